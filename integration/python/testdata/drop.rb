@@ -3,7 +3,7 @@
 
 # An adapter without an SDK, written after docs/protocol.md alone: it takes the files of a folder and
 # puts files into one. It connects in the second way, with TLS.
-require "digest"
+require "digest/sha2" # "digest" alone loads SHA256 at its first use, which fails when threads do so at once
 require "grpc"
 require "google/protobuf/empty_pb"
 require "json"
