@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -97,7 +98,7 @@ func (r *rabbit) refusesLoss(t *testing.T, scheme string) {
 		"transient": {func() error { _, err := ch.QueueDeclare("transient", false, false, false, false, nil); return err }, "make it durable"},
 		"deleted":   {func() error { _, err := ch.QueueDeclare("deleted", true, true, false, false, nil); return err }, "auto-delete"},
 	} {
-		if scheme != "amqp" && name == "deleted" {
+		if scheme != "amqp" && r.version == 3 && name == "deleted" {
 			continue // it is deleted by looking at it
 		}
 		if err := c.make(); err != nil {
@@ -156,7 +157,7 @@ func (r *rabbit) waitsForRoom(t *testing.T, scheme string) {
 			break
 		}
 	}
-	if err == nil || sdk.IsPermanent(err) || scheme == "amqp" && !sdk.IsDisconnected(err) {
+	if err == nil || sdk.IsPermanent(err) || r.isNative(scheme) && !sdk.IsDisconnected(err) {
 		t.Errorf("a full queue: %v, want an error that passes", err)
 	}
 	if _, err := r.channel(t).QueuePurge(queue, false); err != nil {
@@ -182,7 +183,7 @@ func (r *rabbit) putsAsideWithReason(t *testing.T, scheme string) {
 		"Fairlead-Dead-Letter-Reason": "no route matches it", "Fairlead-Dead-Letter-Key": "id:m-1",
 		"Fairlead-Dead-Letter-Message-Id": "m-1", "n": "5",
 	} {
-		if scheme != "amqp" { // the broker keeps them together, as they were encoded
+		if !r.isNative(scheme) { // the broker keeps them together, as they were encoded
 			if text := fmt.Sprint(all[0].Headers); !strings.Contains(text, name) || !strings.Contains(text, want.(string)) {
 				t.Errorf("%s with %v is not among %q", name, want, text)
 			}
@@ -384,21 +385,26 @@ func (r *rabbit) bodies(t *testing.T, queue string) (all []string) {
 // blocks has the broker take no messages. None that is sent meanwhile is in doubt: each is refused, or
 // confirmed in the end. By AMQP 1.0 only later versions refuse any; see newRabbit3.
 func (r *rabbit) blocks(t *testing.T, scheme string) {
-	queue, in := r.queue(t, nil), r.queue(t, nil)
+	queue, in, other, dead := r.queue(t, nil), r.queue(t, nil), r.queue(t, nil), r.queue(t, nil)
 	s := r.sender(t, scheme, map[string]any{"queue": queue, "timeout": "1s"})
 	for i := range 3 {
 		r.putAs(t, scheme, in, fmt.Sprint(i), "n", "1", []byte("x"))
+		r.putAs(t, scheme, other, fmt.Sprint(i), "n", "1", []byte("x"))
 	}
-	h := r.location(t, scheme, map[string]any{"queue": in, "dead_letter_queue": r.queue(t, nil), "timeout": "1s"})
+	h := r.location(t, scheme, map[string]any{"queue": in, "dead_letter_queue": dead, "timeout": "1s"})
 	h.WaitItems("in", 3)
 	free := r.alarm(t)
 	defer free()
 	sent := startStream(t.Context(), t, s, true)
-	if scheme == "amqp" {
+	if r.isNative(scheme) {
 		sent.awaitRefusal()
 	}
+	// A node that takes over meanwhile has to empty the queue.
+	late := r.location(t, scheme, map[string]any{"queue": other, "dead_letter_queue": dead, "timeout": "1s"})
+	late.WaitItems("in", 3)
 	for i := range 3 {
-		if err := h.Settle("in", fmt.Sprint("id:", i), sdk.Delivered); err != nil {
+		key := fmt.Sprint("id:", i)
+		if err := errors.Join(h.Settle("in", key, sdk.Delivered), late.Settle("in", key, sdk.Delivered)); err != nil {
 			t.Errorf("acknowledge message %d while publishers are blocked: %v", i, err)
 		}
 	}
@@ -466,8 +472,10 @@ func (r *rabbit) losesItsLogin(t *testing.T, scheme string) {
 
 // refusesLarge sends more than the broker takes.
 func (r *rabbit) refusesLarge(t *testing.T, scheme string) {
-	r.s.Control(t, "rabbitmqctl", "eval", "application:set_env(rabbit, max_message_size, 1000000).")
-	defer r.s.Control(t, "rabbitmqctl", "eval", "application:unset_env(rabbit, max_message_size).")
+	// Version 3 reads the first setting, version 4 the second.
+	const limit = "application:set_env(rabbit, max_message_size, %[1]d), persistent_term:put(max_message_size, %[1]d)."
+	r.s.Control(t, "rabbitmqctl", "eval", fmt.Sprintf(limit, 1_000_000))
+	defer r.s.Control(t, "rabbitmqctl", "eval", fmt.Sprintf(limit, 128<<20))
 	s := r.sender(t, scheme, map[string]any{"queue": r.queue(t, nil)})
 	for range 2 { // the first time the broker says so, the second time it is known
 		err := s.Send(t.Context(), message(newID(t), strings.Repeat("x", 1_100_000)))

@@ -139,7 +139,7 @@ func (r *rabbit) suffers(t *testing.T, what trouble) {
 	what.begin(all)
 	late := make([]*adaptertest.Handler, len(all))
 	for i, s := range all {
-		if what.doubts || s.scheme == "amqp" { // by AMQP 1.0 this version blocks no publishers
+		if what.doubts || r.isNative(s.scheme) { // the plugin of 3.10 blocks no publishers
 			s.sending.awaitRefusal()
 		}
 		late[i] = s.location(t, s.before)

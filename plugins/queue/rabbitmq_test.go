@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"maps"
 	"os"
 	"slices"
@@ -19,6 +20,8 @@ import (
 type rabbit struct {
 	s    *servers.Server
 	conn *amqp.Connection
+	// version is the major one. Version 3 speaks AMQP 1.0 by a plugin, version 4 by itself.
+	version int
 }
 
 func (r *rabbit) connect(t testing.TB) {
@@ -28,6 +31,9 @@ func (r *rabbit) connect(t testing.TB) {
 		t.Fatal(err)
 	}
 }
+
+// isNative reports whether the broker speaks the protocol without a plugin.
+func (r *rabbit) isNative(scheme string) bool { return scheme == "amqp" || r.version > 3 }
 
 // channel is one for the test.
 func (r *rabbit) channel(t testing.TB) *amqp.Channel {
@@ -119,8 +125,12 @@ func (r *rabbit) messages(t testing.TB, queue string) (all []amqp.Delivery) {
 	}
 }
 
-func TestRabbitMQ(t *testing.T) {
-	r := &rabbit{s: servers.Start(t, "rabbitmq", "START_TIMEOUT=300")}
+func TestRabbitMQ(t *testing.T) { testRabbitMQ(t, 3) }
+
+func TestRabbitMQ4(t *testing.T) { testRabbitMQ(t, 4) }
+
+func testRabbitMQ(t *testing.T, version int) {
+	r := &rabbit{s: servers.Start(t, "rabbitmq", "START_TIMEOUT=300", fmt.Sprint("RABBITMQ=", version)), version: version}
 	r.connect(t)
 	t.Cleanup(func() { r.conn.Close() })
 	both := map[string]func(*testing.T, string){

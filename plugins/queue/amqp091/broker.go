@@ -101,9 +101,9 @@ func (c *conn) checkQueue(ctx context.Context, name string, allowLoss bool) (amq
 	case err != nil:
 		return q, err
 	case differs.property == "durable":
-		return q, fmt.Errorf("queue %q is transient, so its messages are lost when the broker restarts: make it durable, or set allow_loss: true", name)
+		return q, mq.Transient(name)
 	case differs.property == "auto_delete":
-		return q, fmt.Errorf("queue %q is deleted with its messages when the last consumer leaves (auto-delete): make one that stays, or set allow_loss: true", name)
+		return q, mq.AutoDeleted(name)
 	}
 	return q, nil
 }

@@ -6,11 +6,13 @@
 // RabbitMQ 3 implements the protocol by a plugin with gaps: it confirms messages to missing queues,
 // does not report the deletion of a queue, does not confirm the detaching of a link, and fails when
 // credit is drained. The package therefore checks its queues regularly, on separate sessions;
-// rabbit3.go has the workarounds.
+// rabbit3.go has the workarounds. RabbitMQ 4 confirms no acknowledgements either, and describes its
+// queues on request: see rabbit4.go.
 package amqp10
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/url"
@@ -163,6 +165,17 @@ func (c *conn) receiver(ctx context.Context, s *amqp.Session, queue string, mode
 	return r, nil
 }
 
+// check checks that the queue exists and, as far as the broker tells, keeps its messages.
+func (b *broker) check(ctx context.Context, c *conn, queue string) error {
+	switch c.rabbit {
+	case 3:
+		return b.checkRabbit3(ctx, c, queue)
+	case 4:
+		return b.checkRabbit4(ctx, c, queue)
+	}
+	return c.exists(ctx, queue)
+}
+
 // Look implements mq.Broker. Without a target it looks at the location's queue.
 func (b *broker) Look(ctx context.Context, at mq.Target) (string, error) {
 	c, err := b.dial(ctx)
@@ -180,6 +193,9 @@ func (b *broker) Look(ctx context.Context, at mq.Target) (string, error) {
 		err = b.check(ctx, c, name)
 	default: // the login may be one that may only send
 		_, err = c.sender(ctx, name)
+	}
+	if errors.Is(err, errBlocked) {
+		return fmt.Sprintf("queue %q could not be checked: %v", name, errBlocked), nil
 	}
 	return fmt.Sprintf("queue %q is there", name), err
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/Azure/go-amqp"
 
@@ -28,15 +27,15 @@ func (c *conn) exists(ctx context.Context, queue string) error {
 	return s.Close(ctx)
 }
 
-// check checks that the queue exists and, as far as the broker tells, keeps its messages.
-func (b *broker) check(ctx context.Context, c *conn, queue string) error {
+// checkRabbit3 checks that the queue exists and, as far as the broker tells, keeps its messages.
+func (b *broker) checkRabbit3(ctx context.Context, c *conn, queue string) error {
 	if strings.HasPrefix(queue, "/exchange/") || strings.HasPrefix(queue, "/topic/") {
-		if c.rabbit == 3 && !b.cfg.AllowLoss {
+		if !b.cfg.AllowLoss {
 			return fmt.Errorf("RabbitMQ 3 confirms messages to %s also when no queue takes them: send by amqp://, or set allow_loss: true", queue)
 		}
 		return nil
 	}
-	if err := c.exists(ctx, queue); err != nil || c.rabbit != 3 || b.cfg.AllowLoss || strings.HasPrefix(queue, "/") {
+	if err := c.exists(ctx, queue); err != nil || b.cfg.AllowLoss || strings.HasPrefix(queue, "/") {
 		return err
 	}
 	s, err := c.c.NewSession(ctx, nil)
@@ -49,9 +48,9 @@ func (b *broker) check(ctx context.Context, c *conn, queue string) error {
 	var said *amqp.Error
 	switch {
 	case errors.As(err, &said) && strings.Contains(said.Description, "arg 'durable'"):
-		return fmt.Errorf("queue %q is transient, so its messages are lost when the broker restarts: make it durable, or set allow_loss: true", queue)
+		return mq.Transient(queue)
 	case errors.As(err, &said) && strings.Contains(said.Description, "arg 'auto_delete'"):
-		return fmt.Errorf("queue %q is deleted with its messages when the last consumer leaves (auto-delete): make one that stays, or set allow_loss: true", queue)
+		return mq.AutoDeleted(queue)
 	}
 	return nil // it is as it should be, it differs in something else, or the login may not declare it
 }
@@ -99,28 +98,4 @@ func (r *receiver) bounce() {
 			return
 		}
 	}
-}
-
-// quietFor is the wait after which a searched queue counts as empty.
-const quietFor = time.Second
-
-// await returns the next message of a search, or nil if the queue is empty.
-func (s *shelf) await(ctx context.Context) (*mq.Message, error) {
-	if !s.credited {
-		if err := s.link.IssueCredit(1); err != nil {
-			return nil, err
-		}
-	}
-	s.credited = true
-	quiet, cancel := context.WithTimeout(ctx, quietFor)
-	defer cancel()
-	m, err := s.link.Receive(quiet, nil)
-	switch {
-	case err == nil:
-		s.credited = false
-		return received(m, s.queue), nil
-	case quiet.Err() != nil && ctx.Err() == nil:
-		return nil, nil
-	}
-	return nil, fmt.Errorf("queue %q: %w", s.queue, err)
 }

@@ -49,7 +49,10 @@ func (b *broker) Receive(ctx context.Context, most int, ordered bool) (mq.Receiv
 		}
 		return s, nil
 	}
-	err = b.check(ctx, c, b.cfg.Queue)
+	// A broker that is short of memory needs its consumers most.
+	if err = b.check(ctx, c, b.cfg.Queue); errors.Is(err, errBlocked) {
+		err = nil
+	}
 	var r *receiver
 	if err == nil {
 		r, err = c.attach(ctx, b.cfg.Queue, most)
@@ -72,7 +75,7 @@ func (c *conn) attach(ctx context.Context, queue string, most int) (*receiver, e
 	r := &receiver{c: c, queue: queue, most: most, locks: newLocks(c, queue), stopCh: make(chan struct{})}
 	s, err := c.session, error(nil)
 	second := amqp.ReceiverSettleModeSecond
-	if c.rabbit != 3 {
+	if c.rabbit == 0 { // RabbitMQ does not have this mode
 		if r.link, err = c.receiver(ctx, s, queue, &second); err == nil {
 			return r, nil
 		}
@@ -83,10 +86,22 @@ func (c *conn) attach(ctx context.Context, queue string, most int) (*receiver, e
 	if r.link, err = c.receiver(ctx, s, queue, nil); err != nil {
 		return nil, err
 	}
-	if c.rabbit == 3 {
+	switch c.rabbit {
+	case 3:
 		r.rounds, err = c.rounds(ctx, s)
+	case 4:
+		r.rounds, err = roundsByDrain(ctx, s)
 	}
 	return r, err
+}
+
+// drain takes back a link's credit, and returns nil when the broker has answered. The library also
+// returns nil for the call during which the link ends, so only a second call proves the first.
+func drain(ctx context.Context, link *amqp.Receiver) error {
+	if err := link.DrainCredit(ctx, nil); err != nil {
+		return err
+	}
+	return link.DrainCredit(ctx, nil)
 }
 
 // watch ends the connection when the queue has been deleted.
@@ -208,47 +223,4 @@ func (r *receiver) Close() {
 	close(r.stopCh)
 	r.c.close()
 	r.wg.Wait()
-}
-
-// shelf gets messages one by one.
-type shelf struct {
-	*receiver
-	credited bool // of RabbitMQ 3: a message may come at any time
-}
-
-// Shelf implements mq.Broker.
-func (b *broker) Shelf(ctx context.Context, queue string) (mq.Shelf, error) {
-	c, err := b.dial(ctx)
-	if err != nil {
-		return nil, err
-	}
-	r, err := c.attach(ctx, queue, 1)
-	if err != nil {
-		c.close()
-		return nil, err
-	}
-	r.stopped = true // credit is given by Next alone
-	return &shelf{receiver: r}, nil
-}
-
-// Next implements mq.Shelf. The broker confirms the draining of credit after the last message.
-func (s *shelf) Next(ctx context.Context) (*mq.Message, error) {
-	if s.c.rabbit == 3 {
-		return s.await(ctx)
-	}
-	if err := s.link.IssueCredit(1); err != nil {
-		return nil, err
-	}
-	if err := s.link.DrainCredit(ctx, nil); err != nil {
-		return nil, fmt.Errorf("queue %q: %w", s.queue, err)
-	}
-	if m := s.link.Prefetched(); m != nil {
-		return s.hold(m), nil
-	}
-	return nil, nil
-}
-
-// Return implements mq.Shelf.
-func (s *shelf) Return(ctx context.Context, m *mq.Message) error {
-	return s.answer(ctx, m, func(raw *amqp.Message) error { return s.link.ReleaseMessage(ctx, raw) })
 }

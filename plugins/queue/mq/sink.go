@@ -99,7 +99,7 @@ func TooLarge(size int64, headers int, limit int64) error {
 	return sdk.TooLarge(fmt.Errorf("content of %d bytes with %d bytes of headers is more than the broker takes in one message, %d bytes; raise its limit, or give the port a claim_check", size, headers, limit), limit)
 }
 
-var rabbitLimit = regexp.MustCompile(`message size (\d+) is larger than configured max size (\d+)`)
+var rabbitLimit = regexp.MustCompile(`message size (\d+) is larger than (?:configured )?max size (\d+)`)
 
 // RabbitLimit parses RabbitMQ's error for a message above its limit, and returns the message's size
 // and the limit; 0: the text is another error.
