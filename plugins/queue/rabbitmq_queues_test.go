@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -79,6 +80,39 @@ func (r *rabbit) triesAgainUncounted(t *testing.T, scheme string) {
 	}
 	if left := r.messages(t, queue); len(left) > 0 {
 		t.Errorf("%d messages are left", len(left))
+	}
+}
+
+// keepsDeadLettersThroughSearches resumes a message more often than its queue of dead letters allows
+// deliveries. Each search also passes the dead letter in front. RabbitMQ 4 has such a limit by default.
+func (r *rabbit) keepsDeadLettersThroughSearches(t *testing.T, scheme string) {
+	if !r.isNative(scheme) {
+		t.Skip("the plugin does not tell how often a message was delivered")
+	}
+	const limit = 3
+	queue, dead := r.queue(t, nil), r.queue(t, amqp.Table{"x-queue-type": "quorum", "x-delivery-limit": limit})
+	at := map[string]any{"queue": queue, "dead_letter_queue": dead}
+	h := r.location(t, scheme, at)
+	for _, id := range []string{"passed", "wanted"} {
+		r.putAs(t, scheme, queue, id, "n", "1", []byte(id))
+		h.WaitItem("in", "id:"+id)
+		if err := h.Suspend("in", "id:"+id, "no route matches it"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, id := range append(slices.Repeat([]string{"wanted"}, 3*limit), "passed") {
+		h.Kill()
+		r.noConsumer(t, dead)
+		h = r.location(t, scheme, at)
+		h.WaitWorking("in")
+		if err := h.Recall("in", "id:"+id); err != nil {
+			t.Fatal(err)
+		}
+		item := h.WaitItem("in", "id:"+id)
+		content, err := h.Take("in", item.Key)
+		if err != nil || string(content.Parts[0].Content) != id || content.Context["queue.message_id"] != id {
+			t.Fatalf("message %s came back as %+v, %v", id, content, err)
+		}
 	}
 }
 

@@ -146,6 +146,7 @@ func testRabbitMQ(t *testing.T, version int) {
 		"gives back what it holds when it stops": r.givesBackWhenPaused,
 		"puts suspended messages aside":          r.putsAsideWithReason,
 		"tries again within the delivery limit":  r.triesAgainUncounted,
+		"keeps dead letters through searches":    r.keepsDeadLettersThroughSearches,
 		"waits for room in a full queue":         r.waitsForRoom,
 		"doubts nothing while the broker blocks": r.blocks,
 		"waits for its queue to be made":         r.isMissingAtFirst,

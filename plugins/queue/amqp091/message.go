@@ -22,6 +22,7 @@ func received(d *amqp.Delivery) *mq.Message {
 		Destination: d.RoutingKey, Headers: d.Headers, Body: d.Body,
 		Raw: raw{d.DeliveryTag, d.ContentEncoding, d.Type, d.AppId, d.Timestamp},
 	}
+	m.Deliveries, _ = d.Headers["x-delivery-count"].(int64) // of quorum queues
 	if d.Priority > 0 {
 		m.Priority = &d.Priority
 	}

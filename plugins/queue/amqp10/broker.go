@@ -91,7 +91,7 @@ func (b *broker) dial(ctx context.Context) (*conn, error) {
 			opts.SASLType = amqp.SASLTypePlain(b.cfg.User, b.cfg.Password)
 		}
 		defer context.AfterFunc(ctx, func() { raw.Close() })()
-		c.wire = &wire{Conn: raw}
+		c.wire = newWire(raw)
 		if c.c, err = amqp.NewConn(ctx, c.wire, opts); err != nil {
 			raw.Close()
 			return err

@@ -20,7 +20,7 @@ func received(m *amqp.Message, queue string) *mq.Message {
 	out := &mq.Message{Destination: queue, Headers: m.ApplicationProperties, Raw: m}
 	out.Number, _ = m.Annotations[sequenceNumber].(int64)
 	if h := m.Header; h != nil {
-		out.TimeToLive = h.TTL
+		out.TimeToLive, out.Deliveries = h.TTL, int64(h.DeliveryCount)
 		if h.Priority != usualPriority {
 			out.Priority = &h.Priority
 		}

@@ -69,8 +69,8 @@ func (b *broker) checkRabbit4(ctx context.Context, c *conn, queue string) error 
 	return nil
 }
 
-// get asks the management node about a path, on a separate session. The error is errBlocked if the
-// request cannot be written within the time.
+// get asks the management node about a path, on a separate session of a connection that has no links
+// yet. The error is errBlocked if the request cannot be written within the time.
 func (c *conn) get(ctx context.Context, path string, writeWithin time.Duration) (*amqp.Message, error) {
 	s, err := c.c.NewSession(ctx, nil)
 	if err != nil {
@@ -84,6 +84,12 @@ func (c *conn) get(ctx context.Context, path string, writeWithin time.Duration) 
 	requests, err := s.NewSender(ctx, managementNode, &amqp.SenderOptions{Name: name, SourceAddress: name, Properties: paired, SettlementMode: &settled})
 	if err != nil {
 		return nil, err
+	}
+	// The broker refuses a request that overtakes the credit for the answer.
+	select {
+	case <-c.wire.creditCh:
+	case <-ctx.Done():
+		return nil, ctx.Err()
 	}
 	request := &amqp.Message{
 		Properties: &amqp.MessageProperties{MessageID: name, To: &path, Subject: pointer("GET"), ReplyTo: pointer("$me")},

@@ -117,6 +117,8 @@ type Message struct {
 	// Number is the broker's own number of the message, 0 if messages have none. It tells the same
 	// message, handed out again, from a copy.
 	Number int64
+	// Deliveries is how often the broker has handed the message out before, if it counts that.
+	Deliveries int64
 	// Held ends when the broker delivers the message to another consumer although the connection is
 	// up; nil: this cannot happen.
 	Held context.Context

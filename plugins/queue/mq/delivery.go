@@ -167,6 +167,7 @@ func deadLetter(key string, m *Message, reason string) *Message {
 	}
 	// The ID is the same at every attempt, and short enough for every broker.
 	dead.ID, dead.TimeToLive = uuid.NewSHA1(uuid.NameSpaceOID, []byte(key)).String(), 0
+	maps.DeleteFunc(dead.Headers, func(name string, _ any) bool { return countsDeliveries(name) })
 	dead.Headers[headerDeadKey] = key
 	for name, value := range map[string]string{headerDeadFrom: m.Destination, headerDeadWhy: reason, headerDeadID: m.ID} {
 		if value != "" {

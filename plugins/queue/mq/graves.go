@@ -4,9 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/google/uuid"
 
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -17,6 +20,10 @@ const (
 	shelfIdle = 5 * time.Second
 	// maxGraves bounds the dead letters in the index; each needs about 200 bytes.
 	maxGraves = 100_000
+	// renewAfter is the number of deliveries after which a dead letter is replaced by a copy. Each
+	// search counts as a delivery of all dead letters that it passes, and brokers drop a message after
+	// a number of deliveries: quorum queues of RabbitMQ 4 after 20, unless configured otherwise.
+	renewAfter = 2
 )
 
 // graves finds dead letters by the key of the original message. A queue can only be read from its
@@ -193,16 +200,15 @@ func (g *graves) look(ctx context.Context, key string) (*Message, error) {
 			return nil, err
 		}
 		found := Text(m.Headers[headerDeadKey])
-		if found == "" {
-			found = "?" + fmt.Sprint(len(g.at)) // not ours: it goes back when the shelf is closed
-		}
-		was := g.at[found]
-		if was != nil && (was.Number == 0 || was.Number != m.Number) { // a second copy, left by a crash
+		if found != "" && g.hasCopy(ctx, found, m) {
 			if err := g.shelf.Accept(ctx, m); err != nil {
 				g.shut()
 				return nil, err
 			}
 			continue
+		}
+		if found == "" {
+			found = "?" + fmt.Sprint(len(g.at)) // not ours: it goes back when the shelf is closed
 		}
 		if len(g.at) >= maxGraves {
 			g.shut()
@@ -213,6 +219,32 @@ func (g *graves) look(ctx context.Context, key string) (*Message, error) {
 			return m, nil
 		}
 	}
+}
+
+// hasCopy reports whether a dead letter can be deleted because the queue has a copy: one that a crash
+// has left, or one that is made now because the dead letter was delivered often.
+func (g *graves) hasCopy(ctx context.Context, key string, m *Message) bool {
+	if was := g.at[key]; was != nil {
+		return was.Number == 0 || was.Number != m.Number
+	}
+	return m.Deliveries >= renewAfter && g.copyToEnd(ctx, m)
+}
+
+// copyToEnd sends a copy of a dead letter to the end of its queue, and reports whether the broker has
+// confirmed the copy. If not, the search goes on with the dead letter itself.
+func (g *graves) copyToEnd(ctx context.Context, m *Message) bool {
+	ctx, cancel := context.WithTimeout(ctx, g.source.cfg.Timeout)
+	defer cancel()
+	copied := *m
+	copied.ID = uuid.NewString() // a broker that detects duplicates would confirm the old ID and drop the copy
+	copied.Headers = maps.Clone(m.Headers)
+	maps.DeleteFunc(copied.Headers, func(name string, _ any) bool { return countsDeliveries(name) })
+	err := g.source.letters.publish(ctx, &copied)
+	if err != nil {
+		g.source.env.Log.Warn("a dead letter cannot be renewed, and is lost when it reaches its queue's limit of deliveries",
+			"key", Text(m.Headers[headerDeadKey]), "deliveries", m.Deliveries, "error", err)
+	}
+	return err == nil
 }
 
 // shut ends the search; all dead letters are in their queue again.

@@ -102,8 +102,12 @@ func encode(m *sdk.Message, takes func(name string) bool) (*Message, error) {
 // message was refused or expired. A message that is sent on is another one, without such a past.
 func brokersOwn(header string) bool {
 	header = strings.ToLower(header)
-	return header == "x-death" || header == "x-delivery-count" || header == "x-acquired-count" ||
+	return header == "x-death" || countsDeliveries(header) ||
 		strings.HasPrefix(header, "x-first-death-") || strings.HasPrefix(header, "x-last-death-")
+}
+
+func countsDeliveries(header string) bool {
+	return header == "x-delivery-count" || header == "x-acquired-count"
 }
 
 // decode returns the context of a received message. Headers that Fairlead has written become the
