@@ -318,7 +318,8 @@ func (w *world) commits() bool {
 }
 
 // atWork reports whether the current owner of every group has acted under the newest epoch
-// since the given moment.
+// since the given moment. A plugin that has outlived its runtime does not count: it may act until its
+// lease ends, and the takeover is still to come.
 func (w *world) atWork(since time.Duration) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -349,7 +350,7 @@ func (w *world) heldLocked(group string, t term, since time.Duration) bool {
 	for _, n := range w.nodes {
 		for _, k := range n.works {
 			if k.tenure.Group == group && k.tenure.Epoch == t.epoch && k.tenure.Incarnation == t.incarnation &&
-				k.mayActLocked() && !k.draining && (w.idle || k.acted >= since) {
+				n.p == k.p && k.mayActLocked() && !k.draining && (w.idle || k.acted >= since) {
 				return true
 			}
 		}
