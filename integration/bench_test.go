@@ -125,14 +125,10 @@ func (r *receiveBench) ours(b *testing.B) figures {
 	r.emptyDestination(b)
 	appear := r.fill(b, "out")
 	before := r.usage(b)
-	stop := r.watch(b)
 	began := time.Now()
 	appear()
-	r.src.drained(b, "out", 3*time.Minute)
+	awaitEmpty(b, filepath.Join(r.src.Data, "out"), 3*time.Minute)
 	f := figures{"ours": time.Since(began).Seconds()}
-	for name, at := range stop() {
-		f[name+"-ms"] = max(0, float64(at.Sub(began).Microseconds())/1e3)
-	}
 	for name, busy := range r.usage(b) {
 		f[name+"-cpu-ms"] = float64((busy - before[name]).Milliseconds())
 	}
@@ -360,48 +356,23 @@ func BenchmarkFTPReceiveOneGiB(b *testing.B) {
 	b.ReportMetric(most()-idle, "MiB-above-idle-most")
 }
 
-// watch notes when the destination has its first temporary file (the first send has
-// begun), its first final name, and all of them: where the time goes.
-func (r *receiveBench) watch(b *testing.B) (stop func() map[string]time.Time) {
-	ctx, cancel := context.WithCancel(b.Context())
-	done := make(chan struct{})
-	seen := map[string]time.Time{}
-	note := func(name string, when bool) {
-		if _, known := seen[name]; when && !known {
-			seen[name] = time.Now()
+// awaitEmpty waits until a directory has no entry. It reads a single name at each look: to read
+// thousands would take a tenth of a core from Fairlead, and nothing from a loop or tool, whose end
+// is known without a look.
+func awaitEmpty(b *testing.B, path string, within time.Duration) {
+	b.Helper()
+	eventually(b, within, func() string {
+		dir, err := os.Open(path)
+		if err != nil {
+			return err.Error()
 		}
-	}
-	look := func() {
-		entries, _ := os.ReadDir(r.dst)
-		final := len(entries)
-		for _, e := range entries {
-			if strings.HasPrefix(e.Name(), ".fairlead-") {
-				final--
-			}
+		defer dir.Close()
+		left, err := dir.Readdirnames(1)
+		if errors.Is(err, io.EOF) {
+			return ""
 		}
-		note("first-send-begun", len(entries) > 0)
-		note("first-arrived", final > 0)
-		note("all-arrived", final == r.files)
-	}
-	go func() { // ends with ctx
-		defer close(done)
-		tick := time.NewTicker(10 * time.Millisecond)
-		defer tick.Stop()
-		for {
-			select {
-			case <-ctx.Done():
-				look()
-				return
-			case <-tick.C:
-				look()
-			}
-		}
-	}()
-	return func() map[string]time.Time {
-		cancel()
-		<-done
-		return seen
-	}
+		return fmt.Sprintf("%s still has %q (%v)", path, left, err)
+	})
 }
 
 // usage is the processor time that was used so far: by the node, by each adapter, and

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -102,6 +103,7 @@ func (c carrier) move(b *testing.B, files, size int) (took, busy float64) {
 			b.Fatal(err)
 		}
 	}
+	syscall.Sync() // what was written before is not to be paid for in the measured time
 	began, before := time.Now(), machineTime(b)
 	for i := range files {
 		name := fmt.Sprintf("file-%05d", i)
@@ -116,14 +118,11 @@ func (c carrier) move(b *testing.B, files, size int) (took, busy float64) {
 			b.Fatal(err)
 		}
 	}
-	eventually(b, toolLimit, func() string {
-		arrived, left := len(finalNames(b, c.to)), len(finalNames(b, c.from))
-		if arrived == files && left == 0 {
-			return ""
-		}
-		return fmt.Sprintf("%d of %d have arrived, %d are left", arrived, files, left)
-	})
+	awaitEmpty(b, c.from, toolLimit)
 	took, busy = time.Since(began).Seconds(), float64((machineTime(b) - before).Milliseconds())
+	if arrived := len(finalNames(b, c.to)); arrived != files {
+		b.Fatalf("%d of %d files have arrived", arrived, files)
+	}
 	// The next round begins with an empty directory: this one stays until the end, because
 	// ext4 is slow to find room where many files were deleted just before.
 	away, err := os.MkdirTemp(filepath.Dir(c.to), "away-")
