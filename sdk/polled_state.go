@@ -48,7 +48,11 @@ func (l *polled) failing() bool {
 	return l.listErr != nil
 }
 
+// refresh reports the present state. It holds reportMu throughout, because otherwise the earlier of two
+// concurrent calls could report last, and its state would stay.
 func (l *polled) refresh() {
+	l.reportMu.Lock()
+	defer l.reportMu.Unlock()
 	l.mu.Lock()
 	state, err := adapterpb.EndpointState_IDLE, l.listErr
 	if err == nil {
@@ -64,6 +68,6 @@ func (l *polled) refresh() {
 	}
 	l.mu.Unlock()
 	if l.s.accepting.Err() == nil {
-		l.report(state, err)
+		l.reportLocked(state, err)
 	}
 }
