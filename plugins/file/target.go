@@ -250,30 +250,42 @@ func (w *writer) Write(p []byte) (int, error) {
 	return n, files.Refused(err)
 }
 
-// ReadFrom implements [io.ReaderFrom]. Where the file system can share blocks between two files, a
-// part of another file is shared and not copied. Later changes of one file do not change the other
+// ReadFrom implements [io.ReaderFrom]. A part of another file is not copied where the file system can
+// share blocks between two files, or write directly. Later changes of one file do not change the other
 // file.
 func (w *writer) ReadFrom(r io.Reader) (written int64, err error) {
-	part, ok := r.(*io.LimitedReader)
-	if ok {
-		source, isFile := part.R.(*os.File)
-		ok = isFile && sharesBlocks(source, w.File)
-	}
-	if !ok {
-		if w.piece == nil {
-			w.piece = make([]byte, copyPiece)
+	if part, ok := r.(*io.LimitedReader); ok {
+		if source, isFile := part.R.(*os.File); isFile {
+			written, err = w.pass(source, part.N)
+			if part.N -= written; !errors.Is(err, errors.ErrUnsupported) {
+				return written, files.Refused(err)
+			}
 		}
-		return io.CopyBuffer(struct{ io.Writer }{w}, r, w.piece)
 	}
-	for part.N > 0 {
+	if w.piece == nil {
+		w.piece = make([]byte, copyPiece)
+	}
+	n, err := io.CopyBuffer(struct{ io.Writer }{w}, r, w.piece)
+	return written + n, err
+}
+
+// pass adds size bytes of another file without copying them. If the error is errors.ErrUnsupported,
+// the rest has to be copied.
+func (w *writer) pass(source *os.File, size int64) (written int64, err error) {
+	passPiece := writeDirect
+	if sharesBlocks(source, w.File) {
+		passPiece = func(to, from *os.File, n int64) (int64, error) { return to.ReadFrom(io.LimitReader(from, n)) }
+	} else if !takesDirect(w.File) {
+		return 0, errors.ErrUnsupported
+	}
+	for written < size {
 		if err := w.ctx.Err(); err != nil {
-			return written, files.Refused(err)
+			return written, err
 		}
-		n, err := w.File.ReadFrom(&io.LimitedReader{R: part.R, N: min(part.N, writeBackEvery)})
+		n, err := passPiece(w.File, source, min(size-written, writeBackEvery))
 		w.wrote(n)
-		written, part.N = written+n, part.N-n
-		if err != nil || n == 0 {
-			return written, files.Refused(err)
+		if written += n; err != nil || n == 0 {
+			return written, err
 		}
 	}
 	return written, nil
