@@ -178,16 +178,17 @@ func (s *spooler) part(p Part, n int) (*adapterpb.Part, error) {
 		out.Size, out.Sha256, out.Content = size, sum[:], &adapterpb.Part_Inline{Inline: head.Bytes()}
 		return out, nil
 	}
-	hash := sha256.New()
-	path, size, err := s.spool(n, io.TeeReader(io.MultiReader(&head, r), hash))
+	hash := newHasher()
+	defer func() { out.Sha256 = hash.sum() }()
+	path, size, err := s.spool(n, io.MultiReader(&head, r), hash)
 	if err != nil {
 		return nil, err
 	}
-	out.Size, out.Sha256, out.Content = size, hash.Sum(nil), &adapterpb.Part_Spooled{Spooled: path}
+	out.Size, out.Content = size, &adapterpb.Part_Spooled{Spooled: path}
 	return out, nil
 }
 
-func (s *spooler) spool(n int, r io.Reader) (path string, size int64, err error) {
+func (s *spooler) spool(n int, r io.Reader, hash *hasher) (path string, size int64, err error) {
 	if s.dir == "" {
 		return "", 0, s.tooMuch(s.read - 1)
 	}
@@ -197,7 +198,7 @@ func (s *spooler) spool(n int, r io.Reader) (path string, size int64, err error)
 		return "", 0, spoolFailed(err)
 	}
 	s.files = append(s.files, path)
-	size, err = s.fill(f, r)
+	size, err = s.fill(f, r, hash)
 	if closeErr := f.Close(); err == nil && closeErr != nil {
 		err = spoolFailed(closeErr)
 	}
@@ -211,23 +212,26 @@ const (
 	// begins with a part that is still being read: a slow source must not occupy the
 	// destination's connections.
 	maxStreamingWait = 30 * time.Second
-	// copyBuffer is the number of bytes that are read and written at once.
-	copyBuffer = 256 << 10
 )
 
-var copyBuffers = sync.Pool{New: func() any { return new([copyBuffer]byte) }}
-
 // fill copies into the file and reports the progress.
-func (s *spooler) fill(f *os.File, r io.Reader) (size int64, err error) {
-	buf := copyBuffers.Get().(*[copyBuffer]byte)
-	defer copyBuffers.Put(buf)
+func (s *spooler) fill(f *os.File, r io.Reader, hash *hasher) (size int64, err error) {
 	for {
-		n, err := io.CopyBuffer(spoolFile{f}, io.LimitReader(r, announceEvery), buf[:])
-		size += n
-		if err != nil || n < announceEvery {
-			return size, err
+		piece := hash.buffer()
+		n, readErr := r.Read(piece[:min(copyBuffer, announceEvery-size%announceEvery)])
+		hash.add(piece[:n])
+		if _, err := f.Write(piece[:n]); err != nil {
+			return size, spoolFailed(err)
 		}
-		s.reportProgress(f.Name(), size)
+		size += int64(n)
+		switch {
+		case readErr == io.EOF: //nolint:errorlint // an io.EOF inside another error is not the end
+			return size, nil
+		case readErr != nil:
+			return size, readErr
+		case n > 0 && size%announceEvery == 0:
+			s.reportProgress(f.Name(), size)
+		}
 	}
 }
 
@@ -249,18 +253,6 @@ func (s *spooler) reportProgress(path string, available int64) {
 // spoolFailed marks an error of the node's own disk, such as a full disk. The endpoint backs
 // off until there is space again, and no item is suspended.
 func spoolFailed(err error) error { return Disconnected(fmt.Errorf("spool: %w", err)) }
-
-// spoolFile marks errors of writing to the spool, to distinguish them from errors of reading
-// the source.
-type spoolFile struct{ f *os.File }
-
-func (s spoolFile) Write(b []byte) (int, error) {
-	n, err := s.f.Write(b)
-	if err != nil {
-		err = spoolFailed(err)
-	}
-	return n, err
-}
 
 // discard deletes the files of a failed reading, so that the next reading can use the same
 // directory. The runtime deletes the directory in any case.
