@@ -51,7 +51,6 @@ func contentHash(m *Message) uint64 {
 // findReplacedLocked checks after a complete listing whether similar items have replaced most of
 // the known items, and remembers the vanished items by likeness.
 func (r *receiver) findReplacedLocked() {
-	r.replaced = nil
 	gone, all := map[uint64][]string{}, 0
 	missing := 0
 	for key, k := range r.fates {

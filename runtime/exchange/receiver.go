@@ -274,6 +274,10 @@ func (r *receiver) listedLocked(l *adapterpb.Listing) {
 	if !l.GetFinal() {
 		return
 	}
+	r.replaced = nil
+	if r.keeps { // other items replace none, and a busy location has many fates to go through
+		r.findReplacedLocked()
+	}
 	if len(r.listing) > 0 {
 		r.removes, r.keeps = !r.keeps, false
 	}
@@ -282,13 +286,12 @@ func (r *receiver) listedLocked(l *adapterpb.Listing) {
 	r.waiting.clear()
 	clear(r.keptWaiting)
 	r.enqueueKeptLocked() // first, because these items are older than the listed ones
-	r.findReplacedLocked()
 	for _, c := range r.partial {
 		r.enqueueLocked(c)
 	}
 	for key, k := range r.fates {
 		// A settled item is expected to be missing: its grace time counts from the settling.
-		if !r.listsLocked(key) && r.underWay[key] == nil && k.fate.GetState() != pb.Fate_SETTLED {
+		if k.fate.GetState() != pb.Fate_SETTLED && !r.listsLocked(key) && r.underWay[key] == nil {
 			k.listed = false
 			if k.absent++; k.absent == 1 {
 				k.since = time.Now()
