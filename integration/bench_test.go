@@ -22,6 +22,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
 	"github.com/fairlead-io/fairlead/integration/servers"
+	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
 // The benchmarks compare Fairlead with plain loops on the same FTP client library, in
@@ -33,9 +34,44 @@ import (
 // Fairlead gives, one file after the other: the content synced, the rename, the
 // directory synced, and only then the deletion at the source.
 
-// pollEvery is short because the loops need not wait for any poll: half of it counts,
-// on average, as Fairlead's time.
-const pollEvery = 100 * time.Millisecond
+// onOrder is an interval of polls that no benchmark lasts for. A location is polled when the files are
+// there, as a loop or a tool is started: each lists them once.
+const onOrder = time.Hour
+
+// poll orders a poll of a location.
+func poll(c *cluster.Cluster, location string) func(ctx context.Context) error {
+	return func(ctx context.Context) error {
+		client, err := c.Nodes[0].Client()
+		if err != nil {
+			return err
+		}
+		defer client.Close()
+		_, err = client.SetLocation(ctx, location, api.LocationPoll)
+		return err
+	}
+}
+
+// prepareMachine gives every round the same start. What was written before is not to be paid for in
+// the measured time. And a virtual machine may give memory that is free for some seconds back to its
+// host, after which the first use takes several times as long: so memory for three copies of a large
+// file is used once.
+func prepareMachine(b *testing.B, size int) {
+	b.Helper()
+	syscall.Sync()
+	if size < linkedFrom {
+		return
+	}
+	memory, err := syscall.Mmap(-1, 0, 3*size, syscall.PROT_WRITE, syscall.MAP_PRIVATE|syscall.MAP_ANON)
+	if err != nil {
+		b.Fatal(err)
+	}
+	for at := 0; at < len(memory); at += os.Getpagesize() {
+		memory[at] = 1
+	}
+	if err := syscall.Munmap(memory); err != nil {
+		b.Fatal(err)
+	}
+}
 
 // usualLog has the server log transfers, as distributions configure it. For tests it logs every command
 // and reply, with three system calls for each.
@@ -70,7 +106,7 @@ receive_locations:
     to: [disk]
 send_ports:
   disk: {host: intake, adapter: file, max_in_flight: 64, endpoint: {directory: %q, name: "{{ftp.name}}"}}
-`, r.src.addr(), connections, pollEvery, r.dst), "intake")
+`, r.src.addr(), connections, onOrder, r.dst), "intake")
 	return r
 }
 
@@ -120,13 +156,16 @@ func (r *receiveBench) report(b *testing.B, median figures) {
 	b.ReportMetric(0, "ns/op") // says nothing here
 }
 
-// ours lets the files appear where the cluster polls, and waits until none is left.
+// ours lets the files appear, has the cluster poll, and waits until none is left.
 func (r *receiveBench) ours(b *testing.B) figures {
 	r.emptyDestination(b)
 	appear := r.fill(b, "out")
 	before := r.usage(b)
 	began := time.Now()
 	appear()
+	if err := poll(r.c, "files")(b.Context()); err != nil {
+		b.Fatal(err)
+	}
 	awaitEmpty(b, filepath.Join(r.src.Data, "out"), 3*time.Minute)
 	f := figures{"ours": time.Since(began).Seconds()}
 	for name, busy := range r.usage(b) {
@@ -185,7 +224,7 @@ func (r *receiveBench) fill(b *testing.B, folder string) (appear func()) {
 		}
 		r.create(b, filepath.Join(hidden, names[i]), block)
 	}
-	syscall.Sync() // what was written before is not to be paid for in the measured time
+	prepareMachine(b, r.size)
 	return func() {
 		for _, name := range names {
 			if err := os.Rename(filepath.Join(hidden, name), filepath.Join(r.src.Data, folder, name)); err != nil {

@@ -87,7 +87,7 @@ func BenchmarkPOP3AgainstTools(b *testing.B) {
 	deployWay(b, way{
 		receive: fmt.Sprintf("adapter: pop3, endpoint: {address: %q, user: tester, password: secret}", ours.addr()),
 		send:    fmt.Sprintf("adapter: file, endpoint: {directory: %q}", out["fairlead"]),
-	})
+	}, 100*time.Millisecond)
 	box := filepath.Join(out["fetchmail"], "box")
 	run := map[string]func(ctx context.Context) *exec.Cmd{
 		"mpop": func(ctx context.Context) *exec.Cmd {

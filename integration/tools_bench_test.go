@@ -11,10 +11,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/demo/cluster"
 	"github.com/fairlead-io/fairlead/integration/servers"
 )
 
@@ -28,7 +28,7 @@ import (
 // carrier moves files from one directory to the other.
 type carrier struct {
 	from, to string
-	// run moves the files; nil: the carrier polls by itself.
+	// run moves the files, or has them moved.
 	run func(ctx context.Context) error
 }
 
@@ -103,7 +103,7 @@ func (c carrier) move(b *testing.B, files, size int) (took, busy float64) {
 			b.Fatal(err)
 		}
 	}
-	syscall.Sync() // what was written before is not to be paid for in the measured time
+	prepareMachine(b, size)
 	began, before := time.Now(), machineTime(b)
 	for i := range files {
 		name := fmt.Sprintf("file-%05d", i)
@@ -111,12 +111,10 @@ func (c carrier) move(b *testing.B, files, size int) (took, busy float64) {
 			b.Fatal(err)
 		}
 	}
-	if c.run != nil {
-		ctx, cancel := context.WithTimeout(b.Context(), toolLimit)
-		defer cancel()
-		if err := c.run(ctx); err != nil {
-			b.Fatal(err)
-		}
+	ctx, cancel := context.WithTimeout(b.Context(), toolLimit)
+	defer cancel()
+	if err := c.run(ctx); err != nil {
+		b.Fatal(err)
 	}
 	awaitEmpty(b, c.from, toolLimit)
 	took, busy = time.Since(began).Seconds(), float64((machineTime(b) - before).Milliseconds())
@@ -191,7 +189,7 @@ type way struct {
 }
 
 // deployWay starts a cluster of one that carries files on the way.
-func deployWay(b *testing.B, w way) {
+func deployWay(b *testing.B, w way, pollEvery time.Duration) *cluster.Cluster {
 	b.Helper()
 	c := startCluster(b, 1)
 	deploy(b, c, fmt.Sprintf(`
@@ -201,6 +199,7 @@ receive_locations:
 send_ports:
   out: {host: carrier, max_in_flight: 64, %s}
 `, w.receive, pollEvery, w.send), "carrier")
+	return c
 }
 
 var toolSizes = []struct {
@@ -216,7 +215,7 @@ func benchWays(b *testing.B, make func(b *testing.B, connections int) way) {
 			}
 			b.Run(fmt.Sprintf("%s/connections-%d", s.name, connections), func(b *testing.B) {
 				w := make(b, connections)
-				deployWay(b, w)
+				w.ours.run = poll(deployWay(b, w, onOrder), "in")
 				// It breaks off downloads of this size from vsftpd: 426.
 				if _, err := exec.LookPath("rclone"); err != nil || s.files == 1 {
 					delete(w.tools, "rclone")
