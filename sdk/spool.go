@@ -225,7 +225,7 @@ func (s *spooler) fill(f *os.File, r io.Reader, hash *hasher) (size int64, err e
 		}
 		size += int64(n)
 		switch {
-		case readErr == io.EOF: //nolint:errorlint // an io.EOF inside another error is not the end
+		case readErr == io.EOF: // an io.EOF inside another error is not the end
 			return size, nil
 		case readErr != nil:
 			return size, readErr
