@@ -128,7 +128,7 @@ func (w *world) onlyFit() bool {
 func (p *process) digest() ledger.Digest {
 	d := p.ledger.Digest()
 	if d.Index > 0 && p.n.differing.Load() {
-		d.Sum++
+		d.Sum += 1 + uint64(p.n.id) // two replicas that were damaged alike would outvote a right one
 	}
 	return d
 }
