@@ -28,6 +28,10 @@ func (p *place) process(host string) int {
 	return 0
 }
 
+// The main thread stays with the main goroutine. Go ends every other thread with the goroutine that has
+// locked it, but not this one: as the debugger of hold it would never let go.
+func init() { runtime.LockOSThread() }
+
 // hold keeps a process from ending when it is killed, until release: like a system call to a
 // share that does not answer, a debugger stops its main thread on the way to its end.
 func (p *place) hold(pid int) {
