@@ -164,7 +164,10 @@ func TestNodesThatStandStillAreNamed(t *testing.T) {
 		}
 	}
 	kill(0)
-	t.Log(p.await("node " + p.c.Nodes[0].Name + " is dead: start it"))
+	// Once the node's lease has run out, the line also says when.
+	if line := p.await("node " + p.c.Nodes[0].Name + " is dead"); !strings.Contains(line, ": start it") {
+		t.Errorf("the line names nothing that mends it: %s", line)
+	}
 	kill(1)
 	t.Log(p.await("no quorum: nothing is owned"))
 	if out, status := p.order("host", "list"); status != 3 || strings.Contains(out, "starting") {
