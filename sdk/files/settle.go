@@ -40,6 +40,8 @@ func (s *source) settle(ctx context.Context, work []*settlement) ([]error, error
 	for i, w := range work {
 		paths[i] = s.path(w.listed)
 	}
+	// Calls run concurrently, and a listing is valid only for this one: cache it on a copy.
+	s = s.on(s.server)
 	s.found = map[string][]fs.FileInfo{}
 	infos, errs := statAll(ctx, s.server, paths)
 	outcomes := make([]error, len(work))

@@ -1,0 +1,65 @@
+package files_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"sync"
+	"testing"
+
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// listedFiles creates n files and lists them through a file system without sessions, on which all
+// calls share one source.
+func listedFiles(t *testing.T, n int) (*disk, sdk.PolledSource, []sdk.Item) {
+	t.Helper()
+	d := newDisk(t)
+	for i := range n {
+		d.put(t, fmt.Sprint(i), []byte("order"))
+	}
+	src := newSource(t, mannered{folder{d.dir}, replaces})
+	items, err := src.List(t.Context())
+	if err != nil || len(items) != n {
+		t.Fatalf("List: got %d items, %v; want %d", len(items), err, n)
+	}
+	return d, src, items
+}
+
+func removeItem(t *testing.T, d *disk, item sdk.Item) {
+	t.Helper()
+	if err := os.Remove(filepath.Join(d.dir, item.Context["file.name"])); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// Missing files make Settle cache the directory listing. The race detector fails this test if
+// concurrent calls share that cache.
+func TestConcurrentSettlesOfMissingFiles(t *testing.T) {
+	d, src, items := listedFiles(t, 16)
+	for _, item := range items {
+		removeItem(t, d, item)
+	}
+	var wg sync.WaitGroup
+	for _, item := range items {
+		wg.Go(func() {
+			if err := src.Settle(t.Context(), item); !sdk.IsGone(err) {
+				t.Errorf("Settle %s: got %v, want gone", item.Key, err)
+			}
+		})
+	}
+	wg.Wait()
+}
+
+// A stale listing would make a deleted file look like one that exists and cannot be read.
+func TestSettleDoesNotLeaveAStaleListing(t *testing.T) {
+	d, src, items := listedFiles(t, 2)
+	removeItem(t, d, items[0])
+	if err := src.Settle(t.Context(), items[0]); !sdk.IsGone(err) {
+		t.Fatalf("Settle: got %v, want gone", err)
+	}
+	removeItem(t, d, items[1])
+	if _, err := src.Open(t.Context(), items[1]); !sdk.IsGone(err) {
+		t.Errorf("Open of a deleted file: got %v, want gone", err)
+	}
+}
