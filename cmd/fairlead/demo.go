@@ -42,12 +42,13 @@ Exit status 0 only if nothing was lost or doubled.`,
 				return err
 			}
 			args := []string{options.Program, "--binary", c.env.executable, "--adapters", o.Adapters}
-			cmd.LocalNonPersistentFlags().Visit(func(f *pflag.Flag) {
-				if f.Name != "adapters" {
+			// Not Visit: cobra returns a new flag set, which has no record of the flags that were set.
+			cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
+				if f.Changed && f.Name != "adapters" {
 					args = append(args, "--"+f.Name+"="+f.Value.String())
 				}
 			})
-			return become(program, args)
+			return c.env.become(program, args)
 		},
 	}
 	o.Flags(cmd.Flags())

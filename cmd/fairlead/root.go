@@ -45,6 +45,8 @@ type environment struct {
 	executable string
 	// settings is the user's own directory for settings of programs; empty: there is none.
 	settings string
+	// become replaces this process with another program.
+	become func(program string, args []string) error
 }
 
 func osEnvironment() environment {
@@ -58,6 +60,7 @@ func osEnvironment() environment {
 		keyboard:   isTerminal(os.Stdin),
 		executable: exe,
 		settings:   settings,
+		become:     become,
 	}
 }
 
