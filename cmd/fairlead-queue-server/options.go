@@ -33,12 +33,18 @@ func options(s queueserver.Settings) (*server.Options, error) {
 	o := &server.Options{
 		ServerName: s.Name, Host: "127.0.0.1", Port: server.RANDOM_PORT, NoSigs: true, MaxPayload: maxPayload,
 		Accounts: []*server.Account{system}, SystemAccount: system.Name,
-		Users: []*server.User{
-			{Username: s.User, Password: s.Password},
-			{Username: admin, Password: s.Password, Account: system},
-		},
 		JetStream: true, StoreDir: s.Dir, JetStreamMaxStore: s.MaxBytes, JetStreamMaxMemory: 64 << 20,
 		SyncAlways: true, DisableJetStreamBanner: true,
+	}
+	// With only a system account and the global account, NATS admits anonymous clients to the
+	// global account unless its configuration has an authorization block. No field of Options
+	// has that effect. The queues cannot move to another account: it is part of their path on disk.
+	if err := o.ProcessConfigString("authorization {}"); err != nil {
+		return nil, fmt.Errorf("require authentication: %w", err)
+	}
+	o.Users = []*server.User{
+		{Username: s.User, Password: s.Password},
+		{Username: admin, Password: s.Password, Account: system},
 	}
 	if len(s.Routes) == 0 {
 		return o, nil
