@@ -123,6 +123,11 @@ type Config struct {
 	// Steps, if not nil, is called at every step of every message. It is for tests.
 	Steps func(Step)
 	Log   *slog.Logger
+
+	// Delivery is used if Deliverer is nil.
+	//
+	// Deprecated: Set Deliverer.
+	Delivery Delivering
 }
 
 // Exchange delivers the messages of a group's receive locations during one tenure.
@@ -141,6 +146,7 @@ type Exchange struct {
 
 // New starts an exchange. Its locations are idle until Attach gives them handlers.
 func New(cfg Config) *Exchange {
+	cfg = cfg.withDeprecated()
 	ctx, cancel := context.WithCancel(context.Background())
 	e := &Exchange{
 		cfg: cfg, ctx: ctx, cancel: cancel, workers: workers.New(),

@@ -106,6 +106,15 @@ type Handler struct {
 	// Predecessor, if not nil, returns an error while an earlier process of the same endpoints
 	// exists: none is started beside it. It is called often and must not block.
 	Predecessor func() error
+
+	// Locations are additional receive locations.
+	//
+	// Deprecated: Use Endpoints.
+	Locations []string
+	// Ports are additional send ports.
+	//
+	// Deprecated: Use Endpoints.
+	Ports []Port
 }
 
 // locations are the names of the handler's receive locations.
@@ -192,7 +201,7 @@ func Start(cfg Config) *Host {
 	}
 	h.entering, h.cancelEntering = context.WithCancel(ctx)
 	for _, spec := range cfg.Handlers {
-		r := &runner{h: h, spec: spec, log: cfg.Log.With("host", cfg.Name, "adapter", spec.Adapter), state: "starting", retry: make(chan struct{}, 1)}
+		r := &runner{h: h, spec: spec.withDeprecated(), log: cfg.Log.With("host", cfg.Name, "adapter", spec.Adapter), state: "starting", retry: make(chan struct{}, 1)}
 		h.runners = append(h.runners, r)
 		h.tasks.Go(r.loop)
 	}

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/config"
@@ -57,8 +58,9 @@ type Config struct {
 	Peers func(addresses []string)
 }
 
-// Node is one Fairlead node. Create it with New. Each part of a node is a package, whose
-// comment says what the part answers for.
+// Node is one Fairlead node. Create it with New and call Start. It implements [api.Backend], so an
+// embedding program can deploy, inspect and operate the cluster through it. Until Start has
+// succeeded, those methods return an error.
 type Node struct {
 	cfg  Config
 	name string
@@ -113,7 +115,7 @@ type Node struct {
 
 	// closers undo what was opened, last in, first out.
 	closers []func(context.Context) error
-	started bool
+	started atomic.Bool
 	once    sync.Once
 	stopErr error
 	done    chan struct{}
@@ -152,7 +154,7 @@ func (n *Node) Start(ctx context.Context) (err error) {
 		}
 	}
 	n.run()
-	n.started = true
+	n.started.Store(true)
 	return nil
 }
 
@@ -223,7 +225,7 @@ func (n *Node) Stop(ctx context.Context) error {
 
 func (n *Node) stop(ctx context.Context) error {
 	var err error
-	if n.started {
+	if n.started.Load() {
 		n.leave()
 		left := make(chan struct{})
 		go func() { defer close(left); n.tenure.Wait() }() // bounded by leaveLimit
@@ -247,7 +249,7 @@ func (n *Node) undo(ctx context.Context) error {
 	n.cancel()
 	var errs []error
 	// A transfer of the leadership is quicker than an election.
-	if n.ledger != nil && n.started {
+	if n.ledger != nil && n.started.Load() {
 		if err := n.ledger.TransferLeadership(ctx); err != nil {
 			n.log.Debug("leadership not transferred", "error", err)
 		}
