@@ -63,7 +63,8 @@ type Location struct {
 	Waiting []Waiting
 }
 
-func (l Location) record() string { return cmp.Or(l.Record, l.Name) }
+// The receiver is a pointer because a copy would read LookingSince without its lock.
+func (l *Location) record() string { return cmp.Or(l.Record, l.Name) }
 
 // Link connects the exchange to a handler.
 type Link interface {
