@@ -43,13 +43,12 @@ func TestTwoNodesSendOneNameToAShareWithoutNoReplace(t *testing.T) {
 				here := newShare(t, m)
 				there := mountShare(t, here.server, m)
 				props := map[string]any{"name": "{{ftp.name}}", "if_exists": exists}
-				var second error
-				here.beforeName("a.txt", func() {
-					second = newSink(t, there.mount, props).Send(t.Context(), message(newID(t), "a.txt", "second"))
+				second := here.beforeNameErr("a.txt", func() error {
+					return newSink(t, there.mount, props).Send(t.Context(), message(newID(t), "a.txt", "second"))
 				})
 				first := newSink(t, here.mount, props).Send(t.Context(), message(newID(t), "a.txt", "first"))
 				want := []string{}
-				for content, err := range map[string]error{"first": first, "second": second} {
+				for content, err := range map[string]error{"first": first, "second": second()} {
 					if err == nil {
 						want = append(want, content)
 					} else if exists == "rename" {
@@ -82,9 +81,8 @@ func TestTwoNodesMoveOneNameOnAShareWithoutNoReplace(t *testing.T) {
 			if err := os.Mkdir(filepath.Join(here.server, "done"), 0o700); err != nil {
 				t.Fatal(err)
 			}
-			var second error
-			here.beforeName("a.txt", func() { second = settle(there, "second") })
-			if err := errors.Join(settle(here, "first"), second); err != nil {
+			second := here.beforeNameErr("a.txt", func() error { return settle(there, "second") })
+			if err := errors.Join(settle(here, "first"), second()); err != nil {
 				t.Error(err)
 			}
 			if got := contents(t, filepath.Join(here.server, "done")); !slices.Equal(got, []string{"first", "second"}) {

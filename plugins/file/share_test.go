@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"os"
 	"strings"
 	"sync"
@@ -141,6 +142,21 @@ func (n *shareNode) Link(ctx context.Context, target fs.InodeEmbedder, name stri
 	}
 	n.before.happen(name)
 	return n.LoopbackNode.Link(ctx, target, name, out)
+}
+
+// beforeNameErr is beforeName for an action that can fail, and returns a function that gets its
+// error. A channel carries the error because the race detector sees no ordering through the kernel.
+func (s share) beforeNameErr(name string, do func() error) (result func() error) {
+	errCh := make(chan error, 1)
+	s.beforeName(name, func() { errCh <- do() })
+	return func() error {
+		select {
+		case err := <-errCh:
+			return err
+		default:
+			return errors.New("no file was given the name " + name)
+		}
+	}
 }
 
 // beforeName sets what happens just before the server gives a file this name for this client.

@@ -63,7 +63,9 @@ func TestTheHistorySaysHowLongAnItemWasLeftAndWhy(t *testing.T) {
 		defer e.Close()
 		s.list()
 		time.Sleep(time.Hour)
+		w.mu.Lock()
 		busy = false
+		w.mu.Unlock()
 		s.list()
 		calm()
 		received := w.toldOf("received")

@@ -339,8 +339,8 @@ func TestCommitsOfManyItemsShareEntries(t *testing.T) {
 		}
 		w := newWorld(t, names...)
 		w.latency = 5 * time.Millisecond
+		w.location = func(l *Location) { l.MaxInFlight = 64 }
 		e, s := w.owner(map[string]PortPolicy{"out": retrying(3)})
-		e.receivers["in"].loc.MaxInFlight = 64
 		defer e.Close()
 		s.list()
 		time.Sleep(10 * time.Second)

@@ -3,6 +3,7 @@ package host
 import (
 	"context"
 	"errors"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -11,8 +12,10 @@ import (
 
 // starts sends starts to the gate one after the other, and records those that have begun.
 type starts struct {
-	t     *testing.T
-	g     *Gate
+	t *testing.T
+	g *Gate
+
+	mu    sync.Mutex // for starts that begin together; the test reads after synctest.Wait
 	begun []string
 	leave map[string]func()
 }
@@ -28,6 +31,8 @@ func (s *starts) come(first bool, names ...string) {
 		go func() {
 			leave, err := s.g.Enter(s.t.Context(), first)
 			if err == nil {
+				s.mu.Lock()
+				defer s.mu.Unlock()
 				s.begun, s.leave[name] = append(s.begun, name), leave
 			}
 		}()

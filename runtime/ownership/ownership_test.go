@@ -33,17 +33,16 @@ func (w *world) waitOwned(d time.Duration) {
 }
 
 // schedule injects and repairs random faults, and checks the invariants.
-func schedule(t *testing.T, seed uint64, sabotage func(*world)) (doubles int) {
+func schedule(t *testing.T, seed uint64, sabotage func(*simNode)) (doubles int) {
 	synctest.Test(t, func(t *testing.T) {
 		version := uint32(ledger.MachineVersion)
 		if sabotage != nil { // the state machine keeps later leaders from expiring too early
 			version = oldVersion
 		}
-		w := newWorldOf(t, seed, 3, version, func(*simNode) {}, groups...)
+		w := newWorldOf(t, seed, 3, version, func(n *simNode) {
+			n.sabotage, n.silent = sabotage, sabotage != nil
+		}, groups...)
 		defer w.close()
-		if sabotage != nil {
-			sabotage(w)
-		}
 		w.waitOwned(5 * ttl)
 		w.trouble(seed)
 		doubles = w.doubles
@@ -145,11 +144,7 @@ func TestNoTwoNodesActForAGroupUnderRandomFaults(t *testing.T) {
 // The checker must find a violation if the mechanism is switched off.
 func TestTheCheckerSeesALeaderThatExpiresTooEarly(t *testing.T) {
 	for seed := range uint64(40) {
-		impatient := func(w *world) {
-			for _, n := range w.nodes {
-				n.coord.cfg.TTL, n.silent = ttl/3, true
-			}
-		}
+		impatient := func(n *simNode) { n.coord.cfg.TTL = ttl / 3 }
 		if schedule(t, seed, impatient) > 0 {
 			return
 		}
@@ -159,11 +154,7 @@ func TestTheCheckerSeesALeaderThatExpiresTooEarly(t *testing.T) {
 
 func TestTheCheckerSeesLeasesCountedFromTheAnswer(t *testing.T) {
 	for seed := range uint64(40) {
-		careless := func(w *world) {
-			for _, n := range w.nodes {
-				n.tenant.cfg.TTL, n.silent = ttl*2, true
-			}
-		}
+		careless := func(n *simNode) { n.tenant.cfg.TTL = ttl * 2 }
 		if schedule(t, seed, careless) > 0 {
 			return
 		}

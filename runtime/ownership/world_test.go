@@ -44,6 +44,9 @@ type world struct {
 }
 
 type simNode struct {
+	// sabotage changes the coordinator or the tenant of the first start, before they run.
+	sabotage func(*simNode)
+
 	w       *world
 	id      int
 	name    string
@@ -178,6 +181,9 @@ func (n *simNode) start() {
 		},
 		DrainTimeout: func(string) time.Duration { return 100 * time.Millisecond },
 	})
+	if n.sabotage != nil && boot == 1 {
+		n.sabotage(n)
+	}
 	n.done.Go(func() { n.coord.Run(ctx) })
 	gone := make(chan struct{})
 	n.gone = gone

@@ -119,7 +119,7 @@ func (c client) ask(ctx context.Context, content io.Reader, request string, args
 }
 
 func (c client) List(ctx context.Context) ([]sdk.Item, error) {
-	conn, in, err := c.ask(ctx, nothing, "LIST")
+	conn, in, err := c.ask(ctx, bytes.NewReader(nil), "LIST")
 	if err != nil {
 		return nil, err
 	}
@@ -138,10 +138,8 @@ func (c client) List(ctx context.Context) ([]sdk.Item, error) {
 	}
 }
 
-var nothing = bytes.NewReader(nil)
-
 func (c client) Open(ctx context.Context, it sdk.Item) (*sdk.Content, error) {
-	conn, in, err := c.ask(ctx, nothing, "GET %s", it.Key)
+	conn, in, err := c.ask(ctx, bytes.NewReader(nil), "GET %s", it.Key)
 	if err != nil {
 		return nil, err
 	}
@@ -185,7 +183,7 @@ func (c client) confirmed(conn net.Conn, in *bufio.Reader) error {
 }
 
 func (c client) Settle(ctx context.Context, it sdk.Item) error {
-	conn, in, err := c.ask(ctx, nothing, "DEL %s", it.Key)
+	conn, in, err := c.ask(ctx, bytes.NewReader(nil), "DEL %s", it.Key)
 	if err != nil {
 		return err
 	}
