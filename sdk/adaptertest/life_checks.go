@@ -185,6 +185,9 @@ func (c *sourceCheck) keepsOrder() {
 	if !c.Ordered {
 		c.t.Skip("the case does not say that the source keeps the order")
 	}
+	if c.f.MakeOrdered != nil {
+		c.f.MakeOrdered(c.t)
+	}
 	var want []string
 	for i := range 8 {
 		name := fmt.Sprintf("ordered-%d.txt", 9-i) // not the order of the names
@@ -193,9 +196,6 @@ func (c *sourceCheck) keepsOrder() {
 	}
 	e := c.endpoint()
 	e.Ordered = true
-	if c.f.MakeOrdered != nil {
-		c.f.MakeOrdered(c.t)
-	}
 	h := c.startEndpoint(e)
 	h.Lease(time.Hour)
 	for i, name := range want {
