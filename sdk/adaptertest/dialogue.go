@@ -206,7 +206,9 @@ func (h *Handler) awaitPause(location string) {
 	h.t.Helper()
 	if h.process == nil {
 		h.WaitStopped(location)
-		return
+		if !h.polls(location) {
+			return
+		}
 	}
 	h.Ping()
 	h.within(quietTime, func() bool { return false }) // a listing may be under way
