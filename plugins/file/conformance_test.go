@@ -1,6 +1,7 @@
 package main
 
 import (
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -40,6 +41,7 @@ func (p *place) put(t testing.TB, name string, content []byte) {
 }
 
 func (p *place) source(properties map[string]any) adaptertest.SourceFixture {
+	properties = maps.Clone(properties)
 	properties["directory"] = p.dir
 	return adaptertest.SourceFixture{
 		Properties: properties,
@@ -81,6 +83,7 @@ func TestSourceConformance(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			adaptertest.Source(t, adaptertest.SourceCase{
+				Concurrent:   true,
 				Adapter:      adapter(),
 				New:          func(t testing.TB) adaptertest.SourceFixture { return newPlace(t).source(c.properties) },
 				NameProperty: "file.name",
@@ -98,9 +101,11 @@ func TestSinkConformance(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			adaptertest.Sink(t, adaptertest.SinkCase{
-				Adapter: adapter(),
+				Concurrent: true,
+				Adapter:    adapter(),
 				New: func(t testing.TB) adaptertest.SinkFixture {
 					p := newPlace(t)
+					properties := maps.Clone(properties)
 					properties["directory"] = p.dir
 					return adaptertest.SinkFixture{
 						Properties: properties,

@@ -110,7 +110,8 @@ func TestConformance(t *testing.T) {
 						properties = []any{"after_delivery", after}
 					}
 					adaptertest.Source(t, adaptertest.SourceCase{
-						Adapter: adapter(), NameProperty: "ftp.name", Kept: after == files.AfterKeep,
+						Concurrent: true,
+						Adapter:    adapter(), NameProperty: "ftp.name", Kept: after == files.AfterKeep,
 						New: func(t testing.TB) adaptertest.SourceFixture {
 							r := newRestartable(t, cfg)
 							return adaptertest.SourceFixture{
@@ -123,7 +124,8 @@ func TestConformance(t *testing.T) {
 			}
 			t.Run("sink", func(t *testing.T) {
 				adaptertest.Sink(t, adaptertest.SinkCase{
-					Adapter: adapter(), Deduplicates: true, Probes: true,
+					Concurrent: true,
+					Adapter:    adapter(), Deduplicates: true, Probes: true,
 					New: func(t testing.TB) adaptertest.SinkFixture {
 						r := newRestartable(t, cfg)
 						return adaptertest.SinkFixture{
@@ -144,7 +146,8 @@ func TestSinkConformanceOfOtherWaysToPlaceFiles(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			adaptertest.Sink(t, adaptertest.SinkCase{
-				Adapter: adapter(), Deduplicates: true, Probes: true,
+				Concurrent: true,
+				Adapter:    adapter(), Deduplicates: true, Probes: true,
 				New: func(t testing.TB) adaptertest.SinkFixture {
 					r := newRestartable(t, ftpd.Config{})
 					return adaptertest.SinkFixture{

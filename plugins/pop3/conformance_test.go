@@ -16,7 +16,8 @@ func TestConformance(t *testing.T) {
 	} {
 		t.Run(c.content+" "+c.split+" "+c.after, func(t *testing.T) {
 			adaptertest.Source(t, adaptertest.SourceCase{
-				Adapter: adapter(),
+				Concurrent: true,
+				Adapter:    adapter(),
 				New: func(t testing.TB) adaptertest.SourceFixture {
 					server := startServer(t, popd.Config{})
 					return adaptertest.SourceFixture{

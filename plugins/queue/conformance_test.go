@@ -13,6 +13,7 @@ import (
 
 func TestSourceConformance(t *testing.T) {
 	adaptertest.Source(t, adaptertest.SourceCase{
+		Concurrent:   true,
 		Adapter:      adapter(),
 		New:          newSourceFixture,
 		NameProperty: "file.name",
@@ -74,7 +75,8 @@ func newSourceFixture(t testing.TB) adaptertest.SourceFixture {
 // Absent as long as the broker drops what is sent again; see probe_test.go.
 func TestSinkConformance(t *testing.T) {
 	adaptertest.Sink(t, adaptertest.SinkCase{
-		Adapter: adapter(),
+		Concurrent: true,
+		Adapter:    adapter(),
 		New: func(t testing.TB) adaptertest.SinkFixture {
 			t.Helper()
 			b := newBroker(t, natsd.Config{MaxPayload: 8 << 20})

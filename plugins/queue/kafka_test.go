@@ -185,7 +185,8 @@ func nameOf(r *kgo.Record) string {
 
 func TestKafkaSourceConformance(t *testing.T) {
 	adaptertest.Source(t, adaptertest.SourceCase{
-		Adapter: adapter(), NameProperty: "file.name", Recalls: true, Stored: true, Ordered: true, Timeout: 30 * time.Second, MaxInFlight: 32,
+		Concurrent: true,
+		Adapter:    adapter(), NameProperty: "file.name", Recalls: true, Stored: true, Ordered: true, Timeout: 30 * time.Second, MaxInFlight: 32,
 		New: func(t testing.TB) adaptertest.SourceFixture {
 			// A partition for each item: how far a group is in one is a single number.
 			k := newKafka(t, 64, "orders")
@@ -217,7 +218,8 @@ func TestKafkaSourceConformance(t *testing.T) {
 
 func TestKafkaSinkConformance(t *testing.T) {
 	adaptertest.Sink(t, adaptertest.SinkCase{
-		Adapter: adapter(), Context: map[string]string{"ftp.name": "Zoë\r\n.txt"},
+		Concurrent: true,
+		Adapter:    adapter(), Context: map[string]string{"ftp.name": "Zoë\r\n.txt"},
 		New: func(t testing.TB) adaptertest.SinkFixture {
 			k := newKafka(t, 3, "orders")
 			return adaptertest.SinkFixture{
@@ -239,6 +241,7 @@ func TestKafkaSinkConformance(t *testing.T) {
 // Fates come in any order; what is committed has nothing undone before it, and a commit
 // without a clear answer is repeated.
 func TestKafkaOffsetsFollowTheFates(t *testing.T) {
+	t.Parallel()
 	k := newKafka(t, 1, "orders")
 	for i := range 3 {
 		k.put(t, &kgo.Record{Topic: "orders", Value: []byte(fmt.Sprint(i))})

@@ -33,7 +33,8 @@ func TestSourceConformance(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			adaptertest.Source(t, adaptertest.SourceCase{
-				Adapter: adapter(),
+				Concurrent: true,
+				Adapter:    adapter(),
 				New: func(t testing.TB) adaptertest.SourceFixture {
 					s := startServer(t)
 					return adaptertest.SourceFixture{
@@ -69,7 +70,8 @@ func TestSinkConformance(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			adaptertest.Sink(t, adaptertest.SinkCase{
-				Adapter: adapter(),
+				Concurrent: true,
+				Adapter:    adapter(),
 				New: func(t testing.TB) adaptertest.SinkFixture {
 					s := startServer(t)
 					return adaptertest.SinkFixture{

@@ -100,6 +100,9 @@ type SourceCase struct {
 	// Goroutines are functions (as goleak.IgnoreAnyFunction names them) whose
 	// goroutines outlive a handler for a good reason.
 	Goroutines []string
+	// Concurrent runs several checks at a time, which is faster because most of them wait.
+	// Set it if the fixtures that New returns share nothing, including what Down stops.
+	Concurrent bool
 }
 
 // SourceFixture is the real thing at the other end of a source. Properties, Put and
@@ -159,6 +162,8 @@ type SinkCase struct {
 	Timeout time.Duration
 	// Goroutines, as in [SourceCase].
 	Goroutines []string
+	// Concurrent, as in [SourceCase].
+	Concurrent bool
 }
 
 // SinkFixture is the real thing at the other end of a sink. Properties and Received

@@ -295,19 +295,22 @@ func sourceFixture(more map[string]any) func(testing.TB) adaptertest.SourceFixtu
 
 func TestPolledSource(t *testing.T) {
 	adaptertest.Source(t, adaptertest.SourceCase{
-		Adapter: memory, New: sourceFixture(nil), NameProperty: "custom.name",
+		Concurrent: true,
+		Adapter:    memory, New: sourceFixture(nil), NameProperty: "custom.name",
 	})
 }
 
 func TestSourceThatKeepsItems(t *testing.T) {
 	adaptertest.Source(t, adaptertest.SourceCase{
-		Adapter: memory, New: sourceFixture(map[string]any{"keep": true}), Kept: true,
+		Concurrent: true,
+		Adapter:    memory, New: sourceFixture(map[string]any{"keep": true}), Kept: true,
 	})
 }
 
 func TestBatcher(t *testing.T) {
 	adaptertest.Source(t, adaptertest.SourceCase{
-		Adapter: memory, New: sourceFixture(map[string]any{"batch": true}),
+		Concurrent: true,
+		Adapter:    memory, New: sourceFixture(map[string]any{"batch": true}),
 	})
 }
 

@@ -1,6 +1,7 @@
 package adaptertest
 
 import (
+	"sync"
 	"testing"
 )
 
@@ -13,17 +14,38 @@ type Check struct {
 	run func(t testing.TB)
 }
 
-// runAll runs the checks as subtests.
-func runAll(t *testing.T, checks []Check) {
+// leakCheck names the check that inspects all goroutines of the process, and so has to run alone.
+const leakCheck = "leaves no goroutines"
+
+// maxConcurrent limits how many checks of a concurrent case run at a time.
+const maxConcurrent = 5
+
+// runAll runs the checks as subtests. It does not use t.Parallel: the checks mostly wait, so the
+// number of cores is the wrong limit, and they have to finish before runAll returns.
+func runAll(t *testing.T, checks []Check, concurrent bool) {
 	t.Helper()
+	var running sync.WaitGroup
+	defer running.Wait()
+	slots := make(chan struct{}, maxConcurrent)
 	for _, check := range checks {
-		t.Run(check.Name, func(t *testing.T) {
-			defer func() {
-				if t.Failed() {
-					t.Log(check.Duty)
-				}
-			}()
-			check.run(t)
+		if !concurrent || check.Name == leakCheck {
+			running.Wait()
+			t.Run(check.Name, check.subtest)
+			continue
+		}
+		slots <- struct{}{}
+		running.Go(func() {
+			defer func() { <-slots }()
+			t.Run(check.Name, check.subtest)
 		})
 	}
+}
+
+func (c Check) subtest(t *testing.T) {
+	defer func() {
+		if t.Failed() {
+			t.Log(c.Duty)
+		}
+	}()
+	c.run(t)
 }

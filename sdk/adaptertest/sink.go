@@ -23,7 +23,7 @@ func Sink(t *testing.T, c SinkCase) {
 	if c.Launch == nil && c.Adapter.Send == nil || c.New == nil {
 		t.Fatal("adaptertest: SinkCase needs an Adapter with Send, or Launch, and New")
 	}
-	runAll(t, SinkChecks(c))
+	runAll(t, SinkChecks(c), c.Concurrent)
 }
 
 // SinkChecks are the checks of [Sink], for those that run them without go test: see
@@ -69,7 +69,7 @@ func SinkChecks(c SinkCase) []Check {
 			"and nothing of the attempts before.", (*sinkCheck).survivesKills)
 		add("ends with its session", endsDuty, func(c *sinkCheck) { c.start().ends() })
 	} else {
-		add("leaves no goroutines", "What an endpoint has started ends with it.", (*sinkCheck).leavesNothing)
+		add(leakCheck, "What an endpoint has started ends with it.", (*sinkCheck).leavesNothing)
 	}
 	return checks
 }
@@ -183,7 +183,7 @@ func (c *sinkCheck) sendsMany() {
 
 func (c *sinkCheck) deduplicates() {
 	if !c.Deduplicates {
-		c.t.Skip("the case does not say that the destination deduplicates")
+		c.t.Skip("not applicable: the case does not set Deduplicates")
 	}
 	m := c.newMessage(1000)
 	h := c.start()
@@ -199,7 +199,7 @@ func (c *sinkCheck) deduplicates() {
 
 func (c *sinkCheck) probes() {
 	if !c.Probes {
-		c.t.Skip("the case does not say that the port probes")
+		c.t.Skip("not applicable: the case does not set Probes")
 	}
 	h := c.start()
 	m, other := c.newMessage(1000), c.newMessage(1000)
@@ -290,7 +290,7 @@ func (c *sinkCheck) drains() {
 
 func (c *sinkCheck) disconnects() {
 	if c.f.Down == nil || c.f.Up == nil {
-		c.t.Skip("the case does not say how the destination goes down and up")
+		c.t.Skip("not applicable: the fixture has no Down and Up")
 	}
 	h := c.start()
 	m := c.newMessage(500)

@@ -19,7 +19,7 @@ func Source(t *testing.T, c SourceCase) {
 	if c.Launch == nil && c.Adapter.Receive == nil || c.New == nil {
 		t.Fatal("adaptertest: SourceCase needs an Adapter with Receive, or Launch, and New")
 	}
-	runAll(t, SourceChecks(c))
+	runAll(t, SourceChecks(c), c.Concurrent)
 }
 
 // SourceChecks are the checks of [Source], for those that run them without go test: see
@@ -77,7 +77,7 @@ func SourceChecks(c SourceCase) []Check {
 			"what was not settled has to be there, whole and under the same key.", (*sourceCheck).survivesKills)
 		add("ends with its session", endsDuty, func(c *sourceCheck) { c.start().ends() })
 	} else {
-		add("leaves no goroutines", "What an endpoint has started ends with it.", (*sourceCheck).leavesNothing)
+		add(leakCheck, "What an endpoint has started ends with it.", (*sourceCheck).leavesNothing)
 	}
 	return checks
 }

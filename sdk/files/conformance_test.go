@@ -101,6 +101,7 @@ func TestSourcesKeepWhatTheSDKPromises(t *testing.T) {
 		for manner, m := range map[string]manners{"replaces": replaces, "refuses": refuses} {
 			t.Run(name+"/"+manner, func(t *testing.T) {
 				adaptertest.Source(t, adaptertest.SourceCase{
+					Concurrent:   true,
 					Adapter:      adapterWith(m),
 					New:          func(t testing.TB) adaptertest.SourceFixture { return newDisk(t).source(properties) },
 					NameProperty: "file.name",
@@ -120,7 +121,8 @@ func TestSinksKeepWhatTheSDKPromises(t *testing.T) {
 		for manner, m := range map[string]manners{"replaces": replaces, "refuses": refuses, "both": both} {
 			t.Run(name+"/"+manner, func(t *testing.T) {
 				adaptertest.Sink(t, adaptertest.SinkCase{
-					Adapter: adapterWith(m),
+					Concurrent: true,
+					Adapter:    adapterWith(m),
 					New: func(t testing.TB) adaptertest.SinkFixture {
 						d := newDisk(t)
 						return adaptertest.SinkFixture{
