@@ -16,7 +16,7 @@ func promtoolOf(t *testing.T) string {
 		promtool, err = exec.LookPath(filepath.Join(cmp.Or(os.Getenv("SERVERS_ROOT"), "/opt/test-servers"), "usr/bin/promtool"))
 	}
 	if err != nil {
-		t.Skip("needs promtool, of Debian's package prometheus")
+		t.Skip("needs promtool (Debian: prometheus)")
 	}
 	return promtool
 }

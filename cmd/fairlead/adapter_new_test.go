@@ -57,7 +57,7 @@ func inProject(t *testing.T, dir, name string, args ...string) {
 // Each project passes the kit as it is.
 func TestNewAdaptersInGoPassTheirTests(t *testing.T) {
 	if testing.Short() {
-		t.Skip("compiles programs")
+		t.Skip("slow: compiles programs")
 	}
 	for _, kind := range sortedKinds() {
 		t.Run(kind, func(t *testing.T) {
@@ -76,6 +76,9 @@ func TestNewAdaptersInGoPassTheirTests(t *testing.T) {
 }
 
 func TestNewAdaptersInPythonPassTheKit(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs the conformance kit on four Python adapters")
+	}
 	const interpreter = "/usr/bin/python3"
 	if out, err := exec.Command(interpreter, "-c", "import grpc, google.protobuf").CombinedOutput(); err != nil {
 		t.Skipf("%s has no grpcio (Debian: python3-grpcio; `make servers` installs it): %v: %s", interpreter, err, out)
@@ -96,7 +99,7 @@ func TestNewAdaptersInPythonPassTheKit(t *testing.T) {
 // A binary that breaks a promise fails with words for its author.
 func TestAdapterTestSaysWhatIsWrong(t *testing.T) {
 	if testing.Short() {
-		t.Skip("compiles a program")
+		t.Skip("slow: compiles programs")
 	}
 	dir := newProject(t, "go", "polled")
 	source := filepath.Join(dir, "main.go")

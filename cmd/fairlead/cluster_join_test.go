@@ -159,7 +159,7 @@ func issue(t *testing.T, a *authority.Authority, node string, at time.Time) []by
 
 func TestANodeJoinsFromAnEmptyDirectory(t *testing.T) {
 	if testing.Short() {
-		t.Skip("needs seconds")
+		t.Skip("slow: starts real nodes")
 	}
 	a, b, c := newMachine(t), newMachine(t), newMachine(t)
 	if r := a.make("node-a", "init", "edi", "--host", "127.0.0.1", "--profile", "local"); r.code != 0 {
@@ -270,7 +270,7 @@ func TestANodeJoinsFromAnEmptyDirectory(t *testing.T) {
 // A node that starts has the ledger of its latest snapshot until it hears from a leader.
 func TestNodesFindEachOtherAfterTheKeysWereRotatedAndAllStopped(t *testing.T) {
 	if testing.Short() {
-		t.Skip("needs seconds")
+		t.Skip("slow: starts real nodes")
 	}
 	a, b := newMachine(t), newMachine(t)
 	if r := a.make("node-a", "init", "edi", "--host", "127.0.0.1", "--profile", "local"); r.code != 0 {
@@ -341,7 +341,7 @@ func wantAskedForToken(t *testing.T, m *machine) {
 
 func TestTokensThatAdmitNobody(t *testing.T) {
 	if testing.Short() {
-		t.Skip("needs seconds")
+		t.Skip("slow: starts real nodes")
 	}
 	a, stranger := newMachine(t), newMachine(t)
 	for _, m := range []*machine{a, stranger} {

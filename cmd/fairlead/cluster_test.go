@@ -128,6 +128,7 @@ func TestRecoveryIsRefusedWhileAnotherVoterAnswers(t *testing.T) {
 }
 
 func TestRecoveryIsRefusedWhileTheNodeRuns(t *testing.T) {
+	t.Parallel()
 	file, dir := stoppedNode(t, nobody)
 	lock, err := datadir.Open(t.Context(), dir)
 	if err != nil {
@@ -151,7 +152,7 @@ func TestRecoveryOfADirectoryWithoutALedgerIsRefused(t *testing.T) {
 
 func TestRecoveryByAnotherUserThanTheNodesIsRefused(t *testing.T) {
 	if os.Geteuid() != 0 {
-		t.Skip("only root can give a directory away")
+		t.Skip("needs root to change the owner of a directory")
 	}
 	file, dir := stoppedNode(t, nobody)
 	if err := os.Chown(dir, 65534, 65534); err != nil {

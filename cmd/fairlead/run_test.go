@@ -157,6 +157,7 @@ func TestRunRefusesAWrongNodeFileWithItsPlace(t *testing.T) {
 }
 
 func TestANodeWhoseAddressIsTakenSaysWhich(t *testing.T) {
+	t.Parallel()
 	port, release, err := freeport.Take(3)
 	if err != nil {
 		t.Fatal(err)

@@ -15,7 +15,7 @@ import (
 func builtAdapters(t *testing.T, names ...string) string {
 	t.Helper()
 	if testing.Short() {
-		t.Skip("builds adapters")
+		t.Skip("slow: compiles programs")
 	}
 	dir := t.TempDir()
 	for _, name := range names {

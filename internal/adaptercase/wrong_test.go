@@ -121,7 +121,7 @@ send: {endpoint: {directory: "${DIR}/out"}, folder: out, deduplicates: true}
 			t.Parallel()
 			path := filepath.Join(t.TempDir(), handler.Prefix+wrong)
 			if err := os.Symlink(self, path); err != nil {
-				t.Skip(err)
+				t.Skipf("needs symbolic links: %v", err)
 			}
 			binary := handler.Inspect(t.Context(), path, nil)
 			if binary.Err != nil {

@@ -15,7 +15,7 @@ import (
 func mounted(t *testing.T) (m *mount, says func(file *string, format string, args ...any)) {
 	t.Helper()
 	if runtime.GOOS != "linux" {
-		t.Skip("reads Linux's files")
+		t.Skip("needs Linux")
 	}
 	dir, err := filepath.EvalSymlinks(t.TempDir())
 	if err != nil {

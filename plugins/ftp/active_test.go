@@ -89,7 +89,7 @@ func listeners(t *testing.T) int {
 	inodes := map[string]bool{}
 	fds, err := os.ReadDir("/proc/self/fd")
 	if err != nil {
-		t.Skip("counts sockets as Linux does")
+		t.Skip("needs Linux: reads /proc")
 	}
 	for _, fd := range fds {
 		if target, err := os.Readlink("/proc/self/fd/" + fd.Name()); err == nil && strings.HasPrefix(target, "socket:[") {
@@ -281,7 +281,7 @@ func TestActivePortsAndAddressAreWhatTheServerIsTold(t *testing.T) {
 func TestActiveModeOverIPv6(t *testing.T) {
 	l, err := net.Listen("tcp", "[::1]:0")
 	if err != nil {
-		t.Skip("no IPv6 here")
+		t.Skip("needs IPv6 on the loopback interface")
 	}
 	s := activeServer(t, true, nil, nil)
 	forwarded := make(chan struct{})

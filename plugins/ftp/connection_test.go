@@ -150,6 +150,7 @@ func TestTimesOfManyFilesAreAskedOverSeveralConnections(t *testing.T) {
 }
 
 func TestHalfReadFileCostsItsConnectionOnly(t *testing.T) {
+	t.Parallel()
 	everyServer(t, func(t *testing.T, s *testServer) {
 		s.write(t, "big", noise(1, 8<<20))
 		src := newSource(t, with(s.props, "connections", 1))

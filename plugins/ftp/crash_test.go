@@ -160,12 +160,12 @@ func TestCrashAtAnyCommandEndsInOneWholeFile(t *testing.T) {
 func crashAt(t *testing.T, properties []any, taken, large bool, commands int, reaches bool) (died bool) {
 	t.Helper()
 	s := startServer(t, ftpd.Config{})
-	body := []byte("five!")
+	body, other := []byte("five!"), "FIVE!"
 	if large {
-		body = noise(1, 3<<19)
+		body, other = largeContents()
 	}
 	if taken {
-		s.write(t, "a", []byte(strings.ToUpper(string(body))))
+		s.write(t, "a", []byte(other))
 	}
 	props := with(with(s.props, "timeout", "2s"), properties...)
 	m := newMessage(t, body, "ftp.name", "a", "ftp.modified", "2020-01-01T00:00:00Z")
@@ -198,7 +198,7 @@ func crashAt(t *testing.T, properties []any, taken, large bool, commands int, re
 	if got := filesOf(t, s.Dir, string(body)); len(got) != 1 {
 		t.Errorf("after %d commands (the last one done: %t), probe %s: the message is in %q", commands, reaches, arrivalName(arrival), got)
 	}
-	if taken && content(t, s.Dir, "a") != strings.ToUpper(string(body)) {
+	if taken && content(t, s.Dir, "a") != other {
 		t.Errorf("after %d commands: somebody else's file was overwritten", commands)
 	}
 	return died
@@ -229,3 +229,9 @@ func filesOf(t *testing.T, dir, body string) []string {
 	}
 	return all
 }
+
+// largeContents returns a message that is large enough to be resumed, and a different file's content.
+var largeContents = sync.OnceValues(func() ([]byte, string) {
+	body := noise(1, 3<<19)
+	return body, strings.ToUpper(string(body))
+})

@@ -60,6 +60,7 @@ func mustSay(t *testing.T, x *adapterpb.Examination, all ...string) {
 }
 
 func TestExamineSaysWhatWouldBeTakenAndWhyNotTheRest(t *testing.T) {
+	t.Parallel()
 	for _, mlsd := range []bool{true, false} {
 		s := startServer(t, ftpd.Config{TLS: ftpd.Explicit, DisableMLSD: !mlsd})
 		for _, name := range []string{"a.edi", "b.edi", "c.edi", "d.edi", "new.edi", "e.txt", "f.edi.part"} {

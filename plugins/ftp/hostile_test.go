@@ -26,7 +26,7 @@ const (
 // spoil. The test reports its findings with the fault's name in front.
 func everyFault(t *testing.T, test func(t *testing.T, m *meddler, s *testServer, where func() string) error) {
 	if testing.Short() {
-		t.Skip("many silences")
+		t.Skip("slow: waits for many server timeouts")
 	}
 	for _, mlsd := range []bool{true, false} {
 		for name, f := range faults {

@@ -234,6 +234,7 @@ func dripping(c *scriptedConn, to io.Writer, text string) {
 
 // Progress, be it ever so slow, is not silence: in a reply, in a listing, in an upload.
 func TestDripIsNotSilence(t *testing.T) {
+	t.Parallel()
 	drips := func(reply string) handler {
 		return func(c *scriptedConn, _ string) { dripping(c, c.Conn, reply+"\r\n") }
 	}

@@ -14,6 +14,7 @@ import (
 // Some servers show the present time as that of each file. No file is ever the same for long
 // enough to be taken then, which people have to be told.
 func TestFilesWithThePresentTimeAreReportedAsLeftOut(t *testing.T) {
+	t.Parallel()
 	began := time.Now().UTC()
 	var listings atomic.Int64
 	modified := func() string { // a second later at each listing, however fast they come

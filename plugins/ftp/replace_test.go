@@ -107,6 +107,7 @@ func (f *folder) handlers() map[string]handler {
 // whatever command was the last of an owner, the old content is there until the new one has the
 // name, and the next owner leaves the new one alone.
 func TestFileIsReplacedWhereARenameOntoOneIsRefused(t *testing.T) {
+	t.Parallel()
 	for _, checksum := range []string{files.SumNone, files.SumMD5} {
 		for _, reaches := range []bool{false, true} {
 			for commands := 0; ; commands++ {

@@ -93,6 +93,7 @@ const mebibyte = 1 << 20
 const resumeTries = 5
 
 func TestDownloadThatBreaksOffIsGoneOnWith(t *testing.T) {
+	t.Parallel()
 	for name, snap := range map[string]func(c *scriptedConn, data net.Conn){
 		"426": aborted,
 		"421": func(c *scriptedConn, data net.Conn) {
@@ -125,6 +126,7 @@ func TestDownloadThatBreaksOffIsGoneOnWith(t *testing.T) {
 
 // What is not beyond doubt the same file is read anew, from its first byte.
 func TestDownloadThatBreaksOffIsNotGoneOnWith(t *testing.T) {
+	t.Parallel()
 	for name, row := range map[string]struct {
 		change func(f *brittleFile) map[string]handler
 		props  []any
@@ -147,6 +149,9 @@ func TestDownloadThatBreaksOffIsNotGoneOnWith(t *testing.T) {
 		"ascii":                {func(*brittleFile) map[string]handler { return nil }, []any{"transfer", "ascii"}},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name == "REST refused" && testing.Short() {
+				t.Skip("slow: waits through 15 seconds of retry pauses")
+			}
 			t.Parallel()
 			f := &brittleFile{content: noise(1, 4*mebibyte), piece: 2 * mebibyte, breaks: 1, snap: aborted}
 			more := row.change(f)
@@ -170,7 +175,7 @@ func TestDownloadThatBreaksOffIsNotGoneOnWith(t *testing.T) {
 // get ahead each time is not.
 func TestDownloadThatGetsNoFurtherIsGivenUp(t *testing.T) {
 	if testing.Short() {
-		t.Skip("makes all pauses")
+		t.Skip("slow: waits through 15 seconds of retry pauses")
 	}
 	f := &brittleFile{content: noise(1, 4*mebibyte), piece: 2 * mebibyte, breaks: 1, snap: aborted}
 	logins := 0

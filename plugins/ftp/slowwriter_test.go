@@ -77,7 +77,7 @@ func takenFromSlowWriter(t *testing.T, cfg ftpd.Config, stableFor time.Duration,
 // delivered, cut off, though a read lock waited for it to stop changing.
 func TestSymptomHalfAFileIsDeliveredWhileItIsWritten(t *testing.T) {
 	if testing.Short() {
-		t.Skip("writes slowly")
+		t.Skip("slow: waits for a file that is written slowly")
 	}
 	for name, cfg := range map[string]ftpd.Config{"MLSD": {}, "LIST": {DisableMLSD: true}} {
 		t.Run(name, func(t *testing.T) {

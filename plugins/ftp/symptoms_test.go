@@ -184,6 +184,7 @@ func join2(client net.Conn, to string) {
 // axpdev-lab/aeroftp#655: a server refuses on the control connection while the client
 // waits in the handshake of the data connection. The time-out ends both.
 func TestSymptomHandshakeThatIsNotAnsweredHangs(t *testing.T) {
+	t.Parallel()
 	hang := func(c *scriptedConn, _ string) { c.hang() }
 	accepted := func(reply string) handler {
 		return func(c *scriptedConn, _ string) {
@@ -233,6 +234,7 @@ func TestSymptomHandshakeThatIsNotAnsweredHangs(t *testing.T) {
 // for the greeting of a silent server, in LIST, and for the reply that ends a transfer,
 // because a time-out of the dial covers the dial alone. Each wait has one here.
 func TestSymptomSilentServerIsWaitedForForEver(t *testing.T) {
+	t.Parallel()
 	hang := func(c *scriptedConn, _ string) { c.hang() }
 	begun := func(text string) handler { // all of it comes, but for the end
 		return func(c *scriptedConn, _ string) {

@@ -14,6 +14,7 @@ import (
 // Regression: while a queue had no leader, a message that was sent again as soon as the time of the
 // attempt before was over waited for its confirmation for ever.
 func TestARequestThatFollowsAnOverdueOneHasItsTimeToo(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	if _, err := b.nc.SubscribeSync("silent"); err != nil {
 		t.Fatal(err)

@@ -41,6 +41,7 @@ func TestBrokerRestartInMidWorkLosesAndDoublesNothing(t *testing.T) {
 }
 
 func TestLostConfirmationOfAnAcknowledgementIsAnErrorAndCanBeRepeated(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	b.put(t, "orders.a", "x")
@@ -86,6 +87,7 @@ func TestMessageWorkedOnForLongIsNotOfferedAgain(t *testing.T) {
 }
 
 func TestWhatADeadNodeHeldComesToAnotherAfterAckWait(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	b.put(t, "orders.a", "x")
@@ -107,6 +109,7 @@ func TestWhatADeadNodeHeldComesToAnotherAfterAckWait(t *testing.T) {
 }
 
 func TestGivenUpConnectionEndsRunWithAnError(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{Storage: jetstream.FileStorage})
 	r := receive(t, b.s.URL(), nil)

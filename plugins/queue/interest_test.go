@@ -24,6 +24,7 @@ func (b *broker) consumerFor(t testing.TB, stream, name string, subjects ...stri
 }
 
 func TestMessageIsSentOnlyWhileAConsumerWouldGetIt(t *testing.T) {
+	t.Parallel()
 	renamed := &jetstream.SubjectTransformConfig{Source: "orders.*", Destination: "kept.{{wildcard(1)}}"}
 	for name, c := range map[string]struct {
 		others, taker []string // filters
@@ -101,6 +102,7 @@ func TestSendAsksTheBrokerNothingButTheFirstTime(t *testing.T) {
 }
 
 func TestDeadLetterThatNobodyWouldGetIsNotTakenForDelivered(t *testing.T) {
+	t.Parallel()
 	b := withDeadLetters(t, jetstream.StreamConfig{Retention: jetstream.InterestPolicy})
 	b.put(t, "orders.a", "bad")
 	r := receive(t, b.s.URL(), map[string]any{"dead_letter_subject": "dead.orders", "ack_wait": "1s"})

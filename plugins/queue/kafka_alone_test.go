@@ -67,6 +67,7 @@ func TestPartitionsAreReadWithoutTheirGroup(t *testing.T) {
 
 // While the brokers are away nothing is lost, and offsets follow a coordinator that has moved.
 func TestPartitionsOutliveBrokersAndCoordinators(t *testing.T) {
+	t.Parallel()
 	k := newKafkaOf(t, 3, 2, "orders")
 	k.putEverywhere(t, 2)
 	h := k.alone(t, map[string]any{"partitions": "all", "timeout": "2s"})

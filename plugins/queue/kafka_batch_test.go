@@ -190,6 +190,7 @@ func TestSuspendedBatchIsReadAgain(t *testing.T) {
 // Consumers of a group come and go while records arrive. Each new owner of a partition makes the
 // same batches.
 func TestBatchesOutliveRebalances(t *testing.T) {
+	t.Parallel()
 	const partitions, records = 4, 400
 	k := newKafka(t, partitions, "orders")
 	random := rand.New(rand.NewPCG(1, 2))

@@ -130,6 +130,7 @@ func TestMessagesShareTransactions(t *testing.T) {
 // A message whose transaction failed before the commit has not arrived, and the error says so. The
 // next attempt ends the open transaction.
 func TestBrokenTransactionLeavesNothing(t *testing.T) {
+	t.Parallel()
 	k := newKafka(t, 1, "orders")
 	s := k.splitter(t, map[string]any{"timeout": "1s"})
 	produced := 0
@@ -174,6 +175,7 @@ func TestBrokenTransactionLeavesNothing(t *testing.T) {
 
 // Without an answer to the commit, the message may have arrived.
 func TestUnclearCommitIsInDoubt(t *testing.T) {
+	t.Parallel()
 	k := newKafka(t, 1, "orders")
 	s := k.splitter(t, map[string]any{"timeout": "1s"})
 	k.ControlKey(int16(kmsg.EndTxn), func(kmsg.Request) (kmsg.Response, error, bool) {

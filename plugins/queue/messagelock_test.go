@@ -43,6 +43,7 @@ func (b *sessionBroker) awaitRenewals(t *testing.T, more int) {
 }
 
 func TestTheLocksOfMessagesAreRenewed(t *testing.T) {
+	t.Parallel()
 	b, h := lockedQueue(t, 3)
 	h.WaitItems("in", 3)
 	b.awaitRenewals(t, 6)
@@ -59,6 +60,7 @@ func TestTheLocksOfMessagesAreRenewed(t *testing.T) {
 // When one lock is lost, the message with this lock comes again under its key. The other messages
 // stay held.
 func TestALostMessageLockBringsOneMessageAgain(t *testing.T) {
+	t.Parallel()
 	b, h := lockedQueue(t, 3)
 	h.WaitItems("in", 3)
 	b.awaitRenewals(t, 3)

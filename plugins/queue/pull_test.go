@@ -281,6 +281,7 @@ func TestReceivingEndsAlsoWithoutABroker(t *testing.T) {
 }
 
 func TestMessageLostWithTheConnectionComesAgain(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	p := newProxy(t, b.s.Addr())

@@ -34,6 +34,7 @@ func TestMessagesWaitForARabbitThatStopsReading(t *testing.T) {
 // RabbitMQ has been seen to leave one request on a connection unanswered for ever, while its heartbeats
 // went on: the port stood still.
 func TestAPortLeavesAConnectionWithoutAnswers(t *testing.T) {
+	t.Parallel()
 	b := newRabbit3(t)
 	s, err := openSink(t.Context(), decode[sendProperties](t, b.properties(map[string]any{"timeout": "500ms", "allow_loss": true})), quiet)
 	if err != nil {

@@ -87,7 +87,7 @@ func (r *rabbit) triesAgainUncounted(t *testing.T, scheme string) {
 // deliveries. Each search also passes the dead letter in front. RabbitMQ 4 has such a limit by default.
 func (r *rabbit) keepsDeadLettersThroughSearches(t *testing.T, scheme string) {
 	if !r.isNative(scheme) {
-		t.Skip("the plugin does not tell how often a message was delivered")
+		t.Skip("RabbitMQ's AMQP 1.0 plugin does not report delivery counts")
 	}
 	const limit = 3
 	queue, dead := r.queue(t, nil), r.queue(t, amqp.Table{"x-queue-type": "quorum", "x-delivery-limit": limit})

@@ -91,6 +91,7 @@ func TestALostSessionLockBringsTheMessageAgain(t *testing.T) {
 }
 
 func TestTheLockOfASessionIsRenewed(t *testing.T) {
+	t.Parallel()
 	b := newSessionBroker(t)
 	b.lockFor = time.Second
 	b.putSession("a", 1)

@@ -242,6 +242,7 @@ func TestMessageGivenBackComesAgainWhenSaidAndNotWhenItsHolderIsDone(t *testing.
 }
 
 func TestSameSequenceNumberInANewStreamIsAnotherItem(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	b.put(t, "orders.a", "old")

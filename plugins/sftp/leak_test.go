@@ -17,7 +17,7 @@ const faultyPolls = 1000
 
 func TestNothingIsLeftAfterManyFaults(t *testing.T) {
 	if testing.Short() {
-		t.Skip("many handshakes")
+		t.Skip("slow: checks for leaks over many connections")
 	}
 	before := goleak.IgnoreCurrent()
 	t.Run("faults", manyFaults) // whose servers end with it

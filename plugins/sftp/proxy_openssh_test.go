@@ -15,7 +15,7 @@ import (
 func TestOpenSSHAsSOCKSProxy(t *testing.T) {
 	client, err := exec.LookPath("ssh")
 	if err != nil {
-		t.Skip("no ssh")
+		t.Skip("needs ssh (Debian: openssh-client)")
 	}
 	dir, props := startOpenSSH(t, "SFTP_ONLY=0")
 	host, port, err := net.SplitHostPort(props["address"].(string))

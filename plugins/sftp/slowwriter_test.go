@@ -76,7 +76,7 @@ func takenFromSlowWriter(t *testing.T, stableFor time.Duration, seed uint64) (wh
 // delivered, cut off, though a read lock waited for it to stop changing.
 func TestSymptomHalfAFileIsDeliveredWhileItIsWritten(t *testing.T) {
 	if testing.Short() {
-		t.Skip("writes slowly")
+		t.Skip("slow: waits for a file that is written slowly")
 	}
 	t.Run("with stable_for", func(t *testing.T) {
 		t.Parallel()

@@ -57,7 +57,7 @@ func FuzzPatternsWithANameInCommon(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, a, b, name string) {
 		if max(len(a), len(b)) > 40 || len(name) > 40 {
-			t.Skip()
+			t.Skip("the fuzz input is too long")
 		}
 		common := haveNameInCommon(a, b)
 		inA, errA := path.Match(a, name)

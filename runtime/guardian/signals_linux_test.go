@@ -22,7 +22,7 @@ import (
 func needsHangups(t *testing.T) {
 	t.Helper()
 	if signal.Ignored(unix.SIGHUP) {
-		t.Skip("hangups are ignored here, as under nohup")
+		t.Skip("needs SIGHUP, which this process ignores (as under nohup)")
 	}
 }
 
@@ -200,7 +200,7 @@ func inNamespace(args ...string) func(*exec.Cmd) {
 func needNamespaces(t *testing.T) {
 	t.Helper()
 	if out, err := exec.Command("unshare", "--pid", "--fork", "--mount-proc", "true").CombinedOutput(); err != nil {
-		t.Skipf("SKIPPED: PID namespaces are not permitted here: %v: %s", err, out)
+		t.Skipf("PID namespaces are not permitted here: %v: %s", err, out)
 	}
 }
 

@@ -55,6 +55,7 @@ func openQuick(t *testing.T) (*Ledger, *quickBeats, *disk) {
 // term, because a former leader had appended one of them just after it had learnt its
 // successor's term.
 func TestALeaderWritesNothingUnderTheTermOfItsSuccessor(t *testing.T) {
+	t.Parallel()
 	for range 20 {
 		l, q, store := openQuick(t)
 		if err := l.Bootstrap([]Server{{Node: "a", Address: "a", Voter: true}}); err != nil {

@@ -26,6 +26,7 @@ func own(t *testing.T, l *Ledger) {
 }
 
 func TestOneNodeIsAClusterAndSurvivesARestart(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, "a")
 	n := c.nodes["a"]
 	if has, err := n.HasState(); err != nil || has {
@@ -58,6 +59,7 @@ func TestOneNodeIsAClusterAndSurvivesARestart(t *testing.T) {
 }
 
 func TestRefusalComesBackWithItsKindAndIndex(t *testing.T) {
+	t.Parallel()
 	var mu sync.Mutex
 	var heard []error
 	c := newCluster(t)
@@ -88,6 +90,7 @@ func TestRefusalComesBackWithItsKindAndIndex(t *testing.T) {
 }
 
 func TestCommandsSurviveTheLeader(t *testing.T) {
+	t.Parallel()
 	c := bootstrapped(t, "a", "b", "c")
 	old := c.leader()
 	own(t, old.Ledger)
@@ -181,6 +184,7 @@ func TestLeaderHandsOver(t *testing.T) {
 }
 
 func TestWithoutAMajorityNothingIsCommitted(t *testing.T) {
+	t.Parallel()
 	c := bootstrapped(t, "a", "b", "c")
 	leader := c.leader()
 	for name := range c.nodes {
@@ -292,6 +296,7 @@ func (n *node) keepOnly(t *testing.T, entries uint64) {
 }
 
 func TestServersAreAddedAndRemoved(t *testing.T) {
+	t.Parallel()
 	c := bootstrapped(t, "a")
 	c.start("b", t.TempDir())
 	leader := c.nodes["a"]
@@ -343,6 +348,7 @@ func TestClosedLedgerRefuses(t *testing.T) {
 }
 
 func TestEndedContextProposesNothing(t *testing.T) {
+	t.Parallel()
 	c := bootstrapped(t, "a")
 	n := c.leader()
 	ctx, cancel := context.WithCancel(t.Context())

@@ -9,6 +9,7 @@ import (
 )
 
 func TestOneOfThreeDisksBecomesAClusterWithAllThatItHas(t *testing.T) {
+	t.Parallel()
 	c := bootstrapped(t, "a", "b", "c")
 	leader := c.leader()
 	for _, cmd := range []*pb.Command{

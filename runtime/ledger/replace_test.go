@@ -165,7 +165,7 @@ func TestAServerThatMovedIsFoundAndItsEntryFollows(t *testing.T) {
 	c.kill(moved)
 	c.start(moved, dir)
 	if c.address(moved) == before {
-		t.Skip("the system gave the same port again")
+		t.Skip("needs a new port, but the system assigned the old one again")
 	}
 	waitFor(t, "the new address", func() bool {
 		servers, err := c.leader().Servers()
@@ -358,6 +358,7 @@ func TestADisksNameStaysAndGoesWithIt(t *testing.T) {
 }
 
 func TestALogThatWasLostAloneIsANewDisk(t *testing.T) {
+	t.Parallel()
 	for how, lose := range map[string]func(string) error{
 		"removed": os.Remove,
 		"emptied": func(log string) error { return os.Truncate(log, 0) },

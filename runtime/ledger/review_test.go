@@ -72,7 +72,7 @@ func TestTheVotersComeToRestAtAnOddNumber(t *testing.T) {
 			s.peers = append(s.peers, p)
 		}
 		if 2*live <= voters {
-			t.Skip("no leader could be there")
+			t.Skip("the generated cluster has no majority, so it has no leader")
 		}
 		for step := 0; ; step++ {
 			changes := nextChanges(s)

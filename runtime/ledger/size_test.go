@@ -6,12 +6,16 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/race"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
 // A port that refuses for a weekend suspends a million messages, each with what people are
 // shown of it.
 func TestASuspendedMessageTakesFewBytes(t *testing.T) {
+	if race.Enabled {
+		t.Skip("measures memory, which the race detector changes")
+	}
 	const items, most = 20_000, 620
 	m := running(t)
 	noon := time.Date(2026, 12, 22, 12, 0, 0, 0, time.UTC)

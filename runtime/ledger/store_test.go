@@ -179,6 +179,7 @@ func TestStoredNumberOfWrongSizeIsAnError(t *testing.T) {
 }
 
 func TestSecondProcessOnADirectoryIsToldSo(t *testing.T) {
+	t.Parallel()
 	_, path := newStore(t)
 	_, err := openStore(path)
 	if err == nil || !strings.Contains(err.Error(), "another process uses this data directory") {

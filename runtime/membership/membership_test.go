@@ -85,6 +85,7 @@ func born(incarnation string) func(Member) bool {
 }
 
 func TestThreeNodesFindEachOtherAndHearWhatEachSays(t *testing.T) {
+	t.Parallel()
 	said := func(name string) Meta {
 		return Meta{Incarnation: name + "1", ClusterAddress: name + ":7300", Role: "member", Version: "1.0", Expect: 3}
 	}
@@ -167,11 +168,12 @@ func TestANodeComesBackOnAnotherAddress(t *testing.T) {
 	b = gossip(t, Config{Node: "b", Meta: Meta{Incarnation: "b2"}, Join: []string{addressOf(a)}})
 	sees(t, a, "b", "in its second life", func(m Member) bool { return born("b2")(m) && m.Address == addressOf(b) })
 	if addressOf(b) == old {
-		t.Skip("the system gave the same port again")
+		t.Skip("needs a new port, but the system assigned the old one again")
 	}
 }
 
 func TestACrashIsDeathAndAStopIsLeaving(t *testing.T) {
+	t.Parallel()
 	a := gossip(t, Config{Node: "a"})
 	b := gossip(t, Config{Node: "b", Join: []string{addressOf(a)}})
 	c := gossip(t, Config{Node: "c", Join: []string{addressOf(a)}})
@@ -190,6 +192,7 @@ func TestACrashIsDeathAndAStopIsLeaving(t *testing.T) {
 }
 
 func TestANodeThatWasForgottenIsFoundAgain(t *testing.T) {
+	t.Parallel()
 	a := gossip(t, Config{Node: "a", gossipToDead: time.Millisecond})
 	third := gossip(t, Config{Node: "c", Join: []string{addressOf(a)}, gossipToDead: time.Millisecond})
 	b := gossip(t, Config{Node: "b", Meta: Meta{Incarnation: "b1"}, Join: []string{addressOf(a)}})

@@ -58,6 +58,7 @@ func (c *cable) DialTimeout(addr string, timeout time.Duration) (net.Conn, error
 }
 
 func TestPartsFindEachOtherAfterALongPartition(t *testing.T) {
+	t.Parallel()
 	cables := []*cable{newCable(t), newCable(t), newCable(t)}
 	var ms []*Membership
 	for i, name := range []string{"a", "b", "c"} {

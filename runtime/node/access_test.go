@@ -30,7 +30,7 @@ type guarded struct {
 func startGuarded(t *testing.T) *guarded {
 	t.Helper()
 	if testing.Short() {
-		t.Skip("needs seconds")
+		t.Skip("slow: starts real nodes")
 	}
 	dir, err := os.MkdirTemp("", "fl") // short enough for a socket's path
 	if err != nil {

@@ -30,7 +30,7 @@ func startNodes(t testing.TB, profiles ...string) []*Node {
 func startPrepared(t testing.TB, prepare func(*Node), profiles ...string) []*Node {
 	t.Helper()
 	if testing.Short() {
-		t.Skip("needs seconds")
+		t.Skip("slow: starts real nodes")
 	}
 	first, release, err := freeport.Take(2 * len(profiles))
 	if err != nil {

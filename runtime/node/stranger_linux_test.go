@@ -50,7 +50,7 @@ func TestAnotherUserOfTheMachine(t *testing.T) {
 func TestAsAStranger(t *testing.T) {
 	socket, address := os.Getenv(strangerSocket), os.Getenv(strangerHTTP)
 	if socket == "" {
-		t.Skip("is run by TestAnotherUserOfTheMachine")
+		t.Skip("helper process: runs only when another test starts it")
 	}
 	if os.Getuid() != nobody {
 		t.Fatalf("runs as user %d", os.Getuid())

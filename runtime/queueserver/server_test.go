@@ -52,7 +52,7 @@ func newServer(t *testing.T, change func(*Config)) *Server {
 	}
 	dirs := []string{t.TempDir(), t.TempDir()}
 	if err := os.Symlink(self, filepath.Join(dirs[1], Program)); err != nil {
-		t.Skip(err)
+		t.Skipf("needs symbolic links: %v", err)
 	}
 	cfg := Config{
 		Node: "node-a", Disk: "0a1b", Cluster: "test", Dirs: dirs, Dir: filepath.Join(t.TempDir(), "queue"), Servers: 1, MaxBytes: 1 << 30,

@@ -13,6 +13,7 @@ import (
 	"net/http/cookiejar"
 	"net/http/httptest"
 	"net/url"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -306,7 +307,11 @@ func TestSessionsEnd(t *testing.T) {
 	if got, err := s.holder(first, now.Add(sessionLasts)); got != nil || !errors.Is(err, errEnded) {
 		t.Errorf("after its time: %v, %v", got, err)
 	}
-	for range maxSessions {
+	// begin scans all sessions, so fill most of the table directly.
+	for i := range maxSessions - 3 {
+		s.open[strconv.Itoa(i)] = session{h, now.Add(time.Second + sessionLasts)}
+	}
+	for range 3 {
 		s.begin(h, now.Add(time.Second))
 	}
 	if got, _ := s.holder(first, now); got != nil || len(s.open) != maxSessions {

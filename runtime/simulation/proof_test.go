@@ -13,6 +13,9 @@ const switchedOff = 3000
 // TestCheckersSeeWhatIsSwitchedOff switches off one safety mechanism after the other.
 // Without a violation, the checkers would prove nothing.
 func TestCheckersSeeWhatIsSwitchedOff(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: searches hundreds of simulated schedules")
+	}
 	for _, s := range sabotages {
 		t.Run(strings.ReplaceAll(string(s), " ", "-"), func(t *testing.T) {
 			seen := false
@@ -32,6 +35,9 @@ func TestCheckersSeeWhatIsSwitchedOff(t *testing.T) {
 // TestAFailingSeedFailsAgain repeats failing schedules. Remaining randomness may change the
 // outcome of some, but not of most: that is why TestSeed tries more than once.
 func TestAFailingSeedFailsAgain(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: searches hundreds of simulated schedules")
+	}
 	const seeds, times = 6, 4
 	var failing []uint64
 	for from := uint64(0); len(failing) < seeds && from < switchedOff; from += 100 {

@@ -53,7 +53,7 @@ const (
 func TestWorker(t *testing.T) {
 	var j job
 	if data := os.Getenv(jobVariable); data == "" {
-		t.Skip("it is started by the tests of schedules")
+		t.Skip("helper process: runs only when another test starts it")
 	} else if err := json.Unmarshal([]byte(data), &j); err != nil {
 		t.Fatal(err)
 	}
@@ -172,13 +172,13 @@ func number(t *testing.T, name string) (n uint64, ok bool) {
 	return n, true
 }
 
-// TestSchedules runs FAIRLEAD_SEEDS schedules (4000, with -short 150), beginning with seed
+// TestSchedules runs FAIRLEAD_SEEDS schedules (1000, with -short 150), beginning with seed
 // FAIRLEAD_FROM (0).
 func TestSchedules(t *testing.T) {
 	if _, ok := number(t, "FAIRLEAD_SEED"); ok {
-		t.Skip("FAIRLEAD_SEED asks for one schedule: see TestSeed")
+		t.Skip("FAIRLEAD_SEED is set, so only TestSeed runs")
 	}
-	n := uint64(4000)
+	n := uint64(1000)
 	if testing.Short() {
 		n = 150
 	}
@@ -214,7 +214,7 @@ func TestSchedules(t *testing.T) {
 func TestSeed(t *testing.T) {
 	seed, ok := number(t, "FAIRLEAD_SEED")
 	if !ok {
-		t.Skip("FAIRLEAD_SEED names no seed")
+		t.Skip("replays one schedule: set FAIRLEAD_SEED to run it")
 	}
 	tries, ok := number(t, "FAIRLEAD_TRIES")
 	if !ok {

@@ -25,9 +25,12 @@ type browser struct {
 // startBrowser starts Chromium with one empty page, or skips the test where there is none.
 func startBrowser(t *testing.T) *browser {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("slow: starts a browser")
+	}
 	path, err := exec.LookPath("chromium")
 	if err != nil {
-		t.Skip("no chromium in PATH: apt-get install chromium")
+		t.Skip("needs chromium (Debian: chromium)")
 	}
 	profile, err := os.MkdirTemp("", "fl-chromium-")
 	if err != nil {

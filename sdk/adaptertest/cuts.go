@@ -13,7 +13,7 @@ import (
 // for a whole one.
 func (c *sourceCheck) survivesCuts() {
 	if c.f.Proxy == nil {
-		c.t.Skip("the case has no proxy between adapter and source")
+		c.t.Skip("not applicable: the fixture has no Proxy")
 	}
 	const large = "large.bin"
 	c.add(large, 300_000)
@@ -23,7 +23,7 @@ func (c *sourceCheck) survivesCuts() {
 	h := c.start()
 	known := c.take(h, len(c.put))
 	if !h.polls(location) {
-		c.t.Skip("what a broker does about a connection that broke is its own affair")
+		c.t.Skip("not applicable: the broker handles broken connections of a pushed source")
 	}
 	for _, after := range []int64{0, 30, 300, 3_000, 100_000, 299_990} {
 		c.f.Proxy.CutAfter(after)
@@ -63,7 +63,7 @@ func (c *sourceCheck) listsAllOrNothing(h *Handler, known map[string]Item, after
 // survivesCuts breaks off sends, on their way there and in the answers.
 func (c *sinkCheck) survivesCuts() {
 	if c.f.Proxy == nil {
-		c.t.Skip("the case has no proxy between adapter and destination")
+		c.t.Skip("not applicable: the fixture has no Proxy")
 	}
 	h := c.start()
 	var all []Message

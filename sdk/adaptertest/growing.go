@@ -52,7 +52,7 @@ func (h *Handler) SendGrowing(port string, m Message, broken string) error {
 func (c *sinkCheck) follows() {
 	h := c.start()
 	if !h.Follows(port) {
-		c.t.Skip("the port takes no content that is still growing, which is optional")
+		c.t.Skip("not applicable: the port does not stream content that is still being read")
 	}
 	half := c.newMessage(3 << 20)
 	err := h.SendGrowing(port, half, "the source is gone")

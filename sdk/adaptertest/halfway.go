@@ -28,7 +28,7 @@ func (c *sinkCheck) sendHalf(h *Handler, m Message) *slowSend {
 	n := h.number()
 	file, err := newSlowFile(filepath.Join(h.spool, fmt.Sprintf("slow-%d", n)), m.Parts[0].Content)
 	if errors.Is(err, errors.ErrUnsupported) {
-		c.t.Skip("this system has no pipes with names")
+		c.t.Skip("needs named pipes")
 	}
 	if err != nil {
 		c.t.Fatalf("spool: %v", err)
@@ -83,7 +83,7 @@ func (c *sinkCheck) showsNothingPartial() {
 	m := c.newMessage(slowSize)
 	s := c.sendHalf(h, m)
 	if s == nil {
-		c.t.Skip("the adapter does not read content from a pipe")
+		c.t.Skip("not applicable: the adapter does not read content from a pipe")
 	}
 	for end := time.Now().Add(quietTime); time.Now().Before(end); h.within(watchEvery, func() bool { return false }) {
 		for _, r := range c.f.Received(c.t) {
@@ -104,7 +104,7 @@ func (c *sinkCheck) stopsHalfWay() {
 	h := c.start()
 	s := c.sendHalf(h, c.newMessage(slowSize))
 	if s == nil {
-		c.t.Skip("the adapter does not read content from a pipe")
+		c.t.Skip("not applicable: the adapter does not read content from a pipe")
 	}
 	h.Lease(time.Millisecond)
 	if code := h.WaitExit(); code != protocol.ExitLeaseEnded {
@@ -118,7 +118,7 @@ func (c *sinkCheck) stopsHalfWay() {
 // survivesKills kills the process at each step of a send, and does what the runtime does then.
 func (c *sinkCheck) survivesKills() {
 	if !c.Probes && !c.Deduplicates {
-		c.t.Skip("the case says neither that the port probes nor that the destination deduplicates: people decide then")
+		c.t.Skip("not applicable: the case sets neither Probes nor Deduplicates")
 	}
 	var all []Message
 	for _, step := range []string{"half way", "when all was read", "before its answer was heard"} {
@@ -130,7 +130,7 @@ func (c *sinkCheck) survivesKills() {
 		default:
 			s := c.sendHalf(h, m)
 			if s == nil {
-				c.t.Skip("the adapter does not read content from a pipe")
+				c.t.Skip("not applicable: the adapter does not read content from a pipe")
 			}
 			if step == "when all was read" {
 				s.file.onCh <- struct{}{}
@@ -148,7 +148,7 @@ func (c *sinkCheck) survivesKills() {
 // tellsNamesakesApart has two messages of one name.
 func (c *sinkCheck) tellsNamesakesApart() {
 	if !c.Probes || c.f.SameName == nil {
-		c.t.Skip("the case does not say how messages get the same name, or the port does not probe")
+		c.t.Skip("not applicable: the case cannot give messages the same name, or does not set Probes")
 	}
 	c.f.Properties = c.f.SameName
 	h := c.start()

@@ -118,7 +118,7 @@ func (c *sourceCheck) offersContent() {
 
 func (c *sourceCheck) recalls() {
 	if c.Kept {
-		c.t.Skip("kept items are not put aside")
+		c.t.Skip("not applicable: the source keeps its items")
 	}
 	c.addSome()
 	h := c.start()
@@ -183,7 +183,7 @@ func (c *sourceCheck) judge(h *Handler, key string, v sdk.Verdict) error {
 // keepsOrder goes through the items one by one, as an ordered location's runtime does.
 func (c *sourceCheck) keepsOrder() {
 	if !c.Ordered {
-		c.t.Skip("the case does not say that the source keeps the order")
+		c.t.Skip("not applicable: the case does not set Ordered")
 	}
 	if c.f.MakeOrdered != nil {
 		c.f.MakeOrdered(c.t)

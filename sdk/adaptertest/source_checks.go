@@ -25,7 +25,7 @@ func (c *sourceCheck) deliversSizes() {
 
 func (c *sourceCheck) deliversNames() {
 	if len(c.Names) == 0 {
-		c.t.Skip("the case has no names to try")
+		c.t.Skip("not applicable: the case has no Names")
 	}
 	for i, name := range c.Names {
 		c.add(name, 20+i)
@@ -137,7 +137,7 @@ func (c *sourceCheck) redelivers() {
 
 func (c *sourceCheck) settlesForPredecessor() {
 	if c.Kept {
-		c.t.Skip("kept items are not settled")
+		c.t.Skip("not applicable: the source keeps its items")
 	}
 	c.addSome()
 	h := c.start()
@@ -168,7 +168,7 @@ func (c *sourceCheck) settleIsExact() {
 
 func (c *sourceCheck) sparesChanged() {
 	if c.f.Replace == nil || c.Kept {
-		c.t.Skip("the case does not say how an item is replaced, or items are kept")
+		c.t.Skip("not applicable: the fixture has no Replace, or the source keeps its items")
 	}
 	const name = "changing.txt"
 	c.add(name, 100)
@@ -197,7 +197,7 @@ func (c *sourceCheck) sparesChanged() {
 // by something longer, as an item that is still being written is.
 func (c *sourceCheck) refusesOtherVersion() {
 	if c.f.Replace == nil {
-		c.t.Skip("the case does not say how an item is replaced")
+		c.t.Skip("not applicable: the fixture has no Replace")
 	}
 	sizes := map[string]int{"shorter.txt": 10, "longer.txt": 1000}
 	for name := range sizes {
@@ -272,7 +272,7 @@ func (c *sourceCheck) drains() {
 
 func (c *sourceCheck) backsOff() {
 	if c.f.Down == nil || c.f.Up == nil {
-		c.t.Skip("the case does not say how the source goes down and up")
+		c.t.Skip("not applicable: the fixture has no Down and Up")
 	}
 	c.addSome()
 	c.f.Down(c.t)
