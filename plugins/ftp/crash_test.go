@@ -182,7 +182,7 @@ func crashAt(t *testing.T, properties []any, taken, large bool, commands int, re
 	if err != nil {
 		t.Fatalf("after %d commands: probe: %v", commands, err)
 	}
-	before := filesOf(t, s.Dir, string(body))
+	before := filesOf(t, s.Dir, string(body), other)
 	if (arrival == sdk.Arrived) != (len(before) == 1) {
 		t.Errorf("after %d commands (the last one done: %t): probe says %s, and there are %q", commands, reaches, arrivalName(arrival), before)
 	}
@@ -195,7 +195,7 @@ func crashAt(t *testing.T, properties []any, taken, large bool, commands int, re
 	if arrival != sdk.Arrived {
 		send(t, next, m)
 	}
-	if got := filesOf(t, s.Dir, string(body)); len(got) != 1 {
+	if got := filesOf(t, s.Dir, string(body), other); len(got) != 1 {
 		t.Errorf("after %d commands (the last one done: %t), probe %s: the message is in %q", commands, reaches, arrivalName(arrival), got)
 	}
 	if taken && content(t, s.Dir, "a") != other {
@@ -206,7 +206,8 @@ func crashAt(t *testing.T, properties []any, taken, large bool, commands int, re
 
 // filesOf returns the files with this content that a consumer sees, and makes sure that
 // none is there in part, and none without its checksum if there are checksums.
-func filesOf(t *testing.T, dir, body string) []string {
+// A file with the content other is not ours, and is ignored.
+func filesOf(t *testing.T, dir, body, other string) []string {
 	t.Helper()
 	var all []string
 	err := filepath.WalkDir(dir, func(path string, e os.DirEntry, err error) error {
@@ -219,7 +220,7 @@ func filesOf(t *testing.T, dir, body string) []string {
 			return err
 		case string(data) == body:
 			all = append(all, e.Name())
-		case ext != ".sha256" && ext != ".md5" && string(data) != strings.ToUpper(body):
+		case ext != ".sha256" && ext != ".md5" && string(data) != other:
 			return fmt.Errorf("%s has %d bytes that nobody sent", path, len(data))
 		}
 		return nil

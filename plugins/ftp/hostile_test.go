@@ -93,7 +93,7 @@ func TestSendSurvivesEveryFaultAtEveryReply(t *testing.T) {
 		k := newSink(t, with(props, "address", m.addr, "timeout", m.patience))
 		message := newMessage(t, []byte("five!"), "ftp.name", "a")
 		first := k.Send(testContext(t), message)
-		there := len(filesOf(t, s.Dir, "five!"))
+		there := len(filesOf(t, s.Dir, "five!", "FIVE!"))
 		if first == nil && there != 1 {
 			t.Errorf("%s: sent, and there are %d files", where(), there)
 		}
@@ -104,7 +104,7 @@ func TestSendSurvivesEveryFaultAtEveryReply(t *testing.T) {
 		if first != nil {
 			sendAgain(t, newSink(t, props), message)
 		}
-		if got := filesOf(t, s.Dir, "five!"); len(got) != 1 {
+		if got := filesOf(t, s.Dir, "five!", "FIVE!"); len(got) != 1 {
 			t.Errorf("%s: the message is in %q", where(), got)
 		}
 		return first
