@@ -230,12 +230,20 @@ func locationOf(m *adapterpb.FromAdapter) string {
 	return ""
 }
 
-// Drain takes up no new items and ends the waits for retries. It returns when all deliveries have
-// ended, or ctx has.
+// Drain stops intake at every location and ends the waits for retries. It returns when all
+// deliveries have ended, or ctx has.
 func (e *Exchange) Drain(ctx context.Context) {
+	// Intake stops first. A delivery that gives up its retry frees its lane, and the next item of
+	// that lane must not overtake it.
+	for _, r := range e.receivers {
+		r.stopIntake()
+	}
 	e.drainOnce.Do(func() { close(e.draining) })
 	for _, r := range e.receivers {
-		r.drain(ctx.Done())
+		select {
+		case <-r.stopIntake():
+		case <-ctx.Done():
+		}
 	}
 	e.committer.flush(ctx)
 }
@@ -245,7 +253,7 @@ func (e *Exchange) Drain(ctx context.Context) {
 func (e *Exchange) Close() {
 	e.cancel()
 	for _, r := range e.receivers {
-		r.drain(nil) // does not block for long, because every step ends with the exchange's context
+		<-r.stopIntake() // does not block for long, because every step ends with the exchange's context
 	}
 	e.tasks.Wait()
 	e.committer.workers.Wait()

@@ -449,21 +449,18 @@ func (r *receiver) finished(d *delivery) {
 	r.startLocked()
 }
 
-// drain starts no further deliveries, and returns when all have ended or done is closed.
-func (r *receiver) drain(done <-chan struct{}) {
+// stopIntake prevents further deliveries from starting. It returns a channel that is closed when
+// those in flight have ended, and may be called repeatedly.
+func (r *receiver) stopIntake() <-chan struct{} {
 	r.mu.Lock()
+	defer r.mu.Unlock()
 	if !r.stopping {
 		r.stopping, r.idle = true, make(chan struct{})
 		if len(r.underWay) == 0 {
 			close(r.idle)
 		}
 	}
-	idle := r.idle
-	r.mu.Unlock()
-	select {
-	case <-idle:
-	case <-done:
-	}
+	return r.idle
 }
 
 // setFate sets an item's committed fate; nil removes it.
