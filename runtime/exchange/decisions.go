@@ -50,7 +50,7 @@ func (d *delivery) waited() string {
 
 // tellAnswer adds the answer of a probe to the history, except the usual one: that an attempt which
 // has just failed did not arrive.
-func (d *delivery) tellAnswer(port string, arrival adapterpb.Arrival, suspends bool) {
+func (d *delivery) tellAnswer(port string, arrival adapterpb.Arrival, policy PortPolicy) {
 	if arrival == adapterpb.Arrival_ARRIVAL_ABSENT && !d.inDoubt {
 		return
 	}
@@ -60,7 +60,9 @@ func (d *delivery) tellAnswer(port string, arrival adapterpb.Arrival, suspends b
 		text = "an earlier attempt has arrived: it is not sent again"
 	case arrival == adapterpb.Arrival_ARRIVAL_ABSENT:
 		text = "no earlier attempt has arrived: it is sent"
-	case suspends:
+	case policy.SuspendInDoubt && d.resend.allows(port):
+		text = "an earlier attempt may have arrived and the port cannot tell; sending again because an operator resumed the message"
+	case policy.SuspendInDoubt:
 		text = "an earlier attempt may have arrived: the port cannot tell; it is suspended, as in_doubt says"
 	}
 	d.addEvent(Event{Kind: "asked", Port: port, Text: text})

@@ -38,6 +38,7 @@ type delivery struct {
 	id   string // the message's ID, the same at every attempt
 	// inDoubt means that an attempt from before this delivery may have arrived.
 	inDoubt bool
+	resend  *resendPermit // nil unless an operator has resumed the item
 	// inFlow means that the delivery has no goroutine; see flow.go. The receiver's lock guards it,
 	// and replies, which has the source's answers for a delivery with a goroutine, and its answer to
 	// the request for content.
@@ -78,6 +79,9 @@ type delivery struct {
 func newDelivery(r *receiver, next candidate, fate *pb.Fate, inDoubt bool) *delivery {
 	d := &delivery{
 		candidate: next, r: r, link: r.link, id: fate.GetMessageId(), fate: fate, inDoubt: inDoubt, fresh: fate == nil,
+	}
+	if k := r.fates[next.item.GetKey()]; k != nil {
+		d.resend = k.resend
 	}
 	if d.inFlow = d.fitsFlow(); !d.inFlow || !d.pushed {
 		d.replies = newReplies()

@@ -79,8 +79,9 @@ type knownItem struct {
 	fate *pb.Fate
 	// inDoubt means that an earlier attempt, perhaps by an earlier owner, may have arrived.
 	inDoubt bool
-	absent  int       // number of successive complete listings that lack the item
-	since   time.Time // when the fate was committed, or the item was first missing
+	resend  *resendPermit // from the last resume; nil: none
+	absent  int           // number of successive complete listings that lack the item
+	since   time.Time     // when the fate was committed, or the item was first missing
 	// recalled is when the source was last asked to offer the item again.
 	recalled time.Time
 	likeness uint64 // from the fate or the last listing

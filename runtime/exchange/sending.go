@@ -137,7 +137,7 @@ func (d *delivery) giveUp(ctx context.Context, port string, policy PortPolicy, m
 	case err == nil && arrival == adapterpb.Arrival_ARRIVAL_ARRIVED:
 		d.addEvent(Event{Kind: "sent", Port: port, Text: "an attempt that seemed to fail has arrived"})
 		return nil
-	case policy.SuspendInDoubt && (err != nil || arrival != adapterpb.Arrival_ARRIVAL_ABSENT):
+	case d.suspendsInDoubt(port, policy) && (err != nil || arrival != adapterpb.Arrival_ARRIVAL_ABSENT):
 		s.reason += "; the message may have arrived, the adapter cannot tell, and in_doubt is suspend"
 		s.final = true
 	}
@@ -167,6 +167,7 @@ func (d *delivery) sendOnce(ctx context.Context, port string, policy PortPolicy,
 	d.at(StepSending)
 	if !inDoubt {
 		err := d.deliver(ctx, port, policy, m)
+		d.resend.noteSend(port, policy, err)
 		if err == nil {
 			d.at(StepSent)
 		}
@@ -178,11 +179,11 @@ func (d *delivery) sendOnce(ctx context.Context, port string, policy PortPolicy,
 		return Unreachable("probe: %v", err)
 	}
 	d.log().Info("message in doubt", "port", port, "probe", arrival)
-	d.tellAnswer(port, arrival, policy.SuspendInDoubt)
+	d.tellAnswer(port, arrival, policy)
 	switch {
 	case arrival == adapterpb.Arrival_ARRIVAL_ARRIVED:
 		return nil
-	case arrival != adapterpb.Arrival_ARRIVAL_ABSENT && policy.SuspendInDoubt:
+	case arrival != adapterpb.Arrival_ARRIVAL_ABSENT && d.suspendsInDoubt(port, policy):
 		reason := fmt.Sprintf("send port %q: the message may have arrived, the adapter cannot tell, and in_doubt is suspend", port)
 		return &suspension{port: port, reason: reason, final: true}
 	}
@@ -192,7 +193,9 @@ func (d *delivery) sendOnce(ctx context.Context, port string, policy PortPolicy,
 	if again.Redelivered {
 		again.Context["fairlead.redelivered"] = "true"
 	}
-	return d.deliver(ctx, port, policy, again)
+	err = d.deliver(ctx, port, policy, again)
+	d.resend.noteSend(port, policy, err)
+	return err
 }
 
 func (d *delivery) commitDelivered(ctx context.Context, port string) error {
