@@ -33,7 +33,7 @@ func adapter() sdk.Adapter {
 }
 
 func openSource(_ context.Context, p receiveProperties, env sdk.Env) (sdk.PolledSource, error) {
-	server, err := p.server()
+	server, err := p.server(func(s *share) files.FileSystem { return sourceShare{s} })
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +44,7 @@ func openSource(_ context.Context, p receiveProperties, env sdk.Env) (sdk.Polled
 }
 
 func openSink(_ context.Context, p sendProperties, env sdk.Env) (sdk.Sink, error) {
-	server, err := p.server()
+	server, err := p.server(func(s *share) files.FileSystem { return s })
 	if err != nil {
 		return nil, err
 	}
@@ -54,12 +54,19 @@ func openSink(_ context.Context, p sendProperties, env sdk.Env) (sdk.Sink, error
 	}, server, env), nil
 }
 
-func (c connection) server() (files.FileSystem, error) {
+// server returns a pool of connections, each of which is used through wrap.
+func (c connection) server(wrap func(*share) files.FileSystem) (files.FileSystem, error) {
 	dialer, err := c.Proxy.Dialer(c.Timeout.D())
 	if err != nil {
 		return nil, err
 	}
-	connect := func(ctx context.Context) (files.FileSystem, error) { return c.connect(ctx, dialer) }
+	connect := func(ctx context.Context) (files.FileSystem, error) {
+		s, err := c.connect(ctx, dialer)
+		if err != nil {
+			return nil, err
+		}
+		return wrap(s), nil
+	}
 	return files.NewConnections(connect, files.Limits{Connections: c.Connections, Shared: operations, Timeout: c.Timeout.D()}), nil
 }
 
