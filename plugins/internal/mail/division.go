@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/fairlead-io/fairlead/plugins/internal/mail/parts"
@@ -106,31 +107,46 @@ func isOfType(mediaType, wanted string) bool {
 	return mediaType == wanted
 }
 
-// wants reports whether a part becomes a message of its own.
-func (d Division) wants(p parts.Part) bool {
-	if d.Split == SplitAttachments && !isAttachment(p) {
-		return false
-	}
+// dropReason returns why a part does not become a message of its own, or "" if it does.
+func (d Division) dropReason(p parts.Part) string {
 	matches := func(wanted []string, fits func(string) bool) bool {
-		for _, w := range wanted {
-			if fits(w) {
-				return true
-			}
-		}
-		return len(wanted) == 0
+		return len(wanted) == 0 || slices.ContainsFunc(wanted, fits)
 	}
-	name := strings.ToLower(fileName(p.Name))
-	return matches(d.PartNames, func(pattern string) bool {
-		fits, _ := path.Match(strings.ToLower(pattern), name)
+	fitsName := func(pattern string) bool {
+		fits, _ := path.Match(strings.ToLower(pattern), strings.ToLower(fileName(p.Name)))
 		return fits
-	}) && matches(d.PartTypes, func(wanted string) bool { return isOfType(p.MediaType, wanted) }) &&
-		p.Size >= d.PartMinSize && (d.PartMaxSize == 0 || p.Size <= d.PartMaxSize)
+	}
+	attachments := d.Split == SplitAttachments
+	switch {
+	case attachments && p.Shown && strings.HasPrefix(p.MediaType, "image/"):
+		return "inline image"
+	case attachments && p.Shown:
+		return "mail signature"
+	case attachments && p.Prose && !p.Attached && p.Name == "":
+		return "mail text"
+	case !matches(d.PartNames, fitsName):
+		return "part_names"
+	case !matches(d.PartTypes, func(wanted string) bool { return isOfType(p.MediaType, wanted) }):
+		return "part_types"
+	case p.Size < d.PartMinSize:
+		return "part_min_size"
+	case d.PartMaxSize > 0 && p.Size > d.PartMaxSize:
+		return "part_max_size"
+	}
+	return ""
 }
 
-// isAttachment goes by what mail programs list as such: what is called so, has a name, or
-// is no text. The pictures that a mail's text shows are none, nor are its signatures.
-func isAttachment(p parts.Part) bool {
-	return !p.Shown && (p.Attached || p.Name != "" || !strings.HasPrefix(p.MediaType, "text/"))
+// droppedMax limits mail.dropped_parts to what the history stores of one property.
+const droppedMax = 2000
+
+// dropped describes each part that does not become a message.
+func (d Division) dropped(all []parts.Part) (list []string) {
+	for i, p := range all {
+		if why := d.dropReason(p); why != "" {
+			list = append(list, fmt.Sprintf("%d %s (%d bytes): %s", i+1, parts.OneLine(cmp.Or(p.Name, p.MediaType)), p.Size, why))
+		}
+	}
+	return list
 }
 
 // body chooses the body as BizTalk's POP3 adapter does. When it is told nothing, that is the

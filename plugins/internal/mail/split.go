@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -291,7 +292,7 @@ func (d *divided) learn(m *looked, taken division) {
 	m.parts, m.order = map[int]part{}, nil
 	names := attachmentNames(taken.mail.Parts)
 	for i, p := range taken.mail.Parts {
-		if !d.wants(p) {
+		if d.dropReason(p) != "" {
 			continue
 		}
 		size := p.Size
@@ -383,8 +384,15 @@ func (d *divided) Open(ctx context.Context, item sdk.Item) (*sdk.Content, error)
 		return nil, errors.Join(fmt.Errorf("the mail has changed: part %d is not there", h.number), text.Close())
 	}
 	p := d.part(taken.mail, h.number-1)
+	properties := contextOf(taken.mail, uid)
+	if dropped := strings.Join(d.dropped(taken.mail.Parts), "; "); dropped != "" {
+		properties["mail.dropped_parts"] = cut(dropped, droppedMax)
+		if len(dropped) > droppedMax {
+			d.log.Warn("too many dropped parts to list in mail.dropped_parts", "mail", mail.Key, "parts", dropped)
+		}
+	}
 	return &sdk.Content{
-		Context: contextOf(taken.mail, uid),
+		Context: properties,
 		Parts:   func(yield func(sdk.Part, error) bool) { yield(p, nil) },
 		Close:   text.Close,
 	}, nil

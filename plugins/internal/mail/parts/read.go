@@ -54,11 +54,15 @@ type Part struct {
 	Charset string
 	// Body: its Content-Description is "body". Attached: its disposition is "attachment".
 	Body, Attached bool
-	// Shown: it is an image that the mail's text shows, or a signature of the mail.
+	// Shown is set for an inline image that the mail's HTML refers to, and for the signature of a
+	// multipart/signed.
 	Shown bool
+	// Prose is set for a type of text that mail programs display as the message.
+	Prose bool
 	// Size is that of the decoded content.
 	Size int64
 
+	imageID  string // the Content-ID of an inline image in a multipart/related
 	encoding string
 	from, to int64
 }
@@ -85,6 +89,9 @@ func Read(at io.ReaderAt, size int64) (*Mail, error) {
 			s.mail.remark("text after the end of part %d is left out: %q", i+1, d.footer)
 		}
 		s.mail.Parts[i].Size = n
+	}
+	if err := s.mail.markShownImages(); err != nil {
+		return nil, err
 	}
 	return s.mail, nil
 }
@@ -292,13 +299,20 @@ func (s *scan) entity(h Header, usual string) error {
 		name = params["name"]
 	}
 	charset := strings.ToLower(params["charset"].text())
-	related := len(s.open) > 0 && s.open[len(s.open)-1].mediaType == "multipart/related"
+	var parent multipart
+	if len(s.open) > 0 {
+		parent = *s.open[len(s.open)-1]
+	}
 	p := Part{
 		Name: name.decode(charset), ContentType: Text(contentType), MediaType: mediaType, Charset: charset,
 		Body:     strings.EqualFold(strings.TrimSpace(h.Get("Content-Description")), "body"),
 		Attached: disposition == "attachment",
-		Shown:    related && strings.HasPrefix(mediaType, "image/") && h.Get("Content-Id") != "" || signatures[mediaType],
+		Shown:    parent.mediaType == "multipart/signed" && parent.parts == 2 && signatures[mediaType], // RFC 1847, 2.1
+		Prose:    isProse(mediaType, parent.mediaType),
 		from:     s.pos,
+	}
+	if parent.mediaType == "multipart/related" && strings.HasPrefix(mediaType, "image/") && !p.Attached {
+		p.imageID = strings.Trim(h.Get("Content-Id"), "<> \t")
 	}
 	var err error
 	if p.encoding, err = transferEncoding(h.Get("Content-Transfer-Encoding")); err != nil {
@@ -308,7 +322,7 @@ func (s *scan) entity(h Header, usual string) error {
 	return s.add(p)
 }
 
-// signatures are the types of signatures that belong to the mail, not to what it brings.
+// signatures are the types that the signature of a multipart/signed can have.
 var signatures = map[string]bool{
 	"application/pkcs7-signature": true, "application/x-pkcs7-signature": true, "application/pgp-signature": true,
 }
