@@ -19,7 +19,7 @@ type raw struct {
 func received(d *amqp.Delivery) *mq.Message {
 	m := &mq.Message{
 		ID: d.MessageId, CorrelationID: d.CorrelationId, ReplyTo: d.ReplyTo, ContentType: d.ContentType,
-		Destination: d.RoutingKey, Headers: d.Headers, Body: d.Body,
+		Destination: d.RoutingKey, Headers: mq.UnescapeRouting(d.Headers), Body: d.Body,
 		Raw: raw{d.DeliveryTag, d.ContentEncoding, d.Type, d.AppId, d.Timestamp},
 	}
 	m.Deliveries, _ = d.Headers["x-delivery-count"].(int64) // of quorum queues
@@ -36,7 +36,7 @@ func received(d *amqp.Delivery) *mq.Message {
 func publishing(m *mq.Message) amqp.Publishing {
 	p := amqp.Publishing{
 		MessageId: m.ID, CorrelationId: m.CorrelationID, ReplyTo: m.ReplyTo, ContentType: m.ContentType,
-		Headers: m.Headers, Body: m.Body, DeliveryMode: amqp.Persistent,
+		Headers: mq.EscapeRouting(m.Headers), Body: m.Body, DeliveryMode: amqp.Persistent,
 	}
 	if m.Priority != nil {
 		p.Priority = *m.Priority

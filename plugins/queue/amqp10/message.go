@@ -3,6 +3,7 @@ package amqp10
 import (
 	"bytes"
 	"fmt"
+	"maps"
 	"time"
 
 	"github.com/Azure/go-amqp"
@@ -17,7 +18,7 @@ const usualPriority = 4
 const sequenceNumber = "x-opt-sequence-number"
 
 func received(m *amqp.Message, queue string) *mq.Message {
-	out := &mq.Message{Destination: queue, Headers: m.ApplicationProperties, Raw: m}
+	out := &mq.Message{Destination: queue, Headers: mq.UnescapeRouting(m.ApplicationProperties), Raw: m}
 	out.Number, _ = m.Annotations[sequenceNumber].(int64)
 	if h := m.Header; h != nil {
 		out.TimeToLive, out.Deliveries = h.TTL, int64(h.DeliveryCount)
@@ -77,10 +78,23 @@ func sent(m *mq.Message) *amqp.Message {
 		out.Properties.CorrelationID = m.CorrelationID
 	}
 	if was, ok := m.Raw.(*amqp.Message); ok { // a copy: with what mq has no words for
-		out.Data, out.Value, out.Sequence, out.Annotations = was.Data, was.Value, was.Sequence, was.Annotations
+		out.Data, out.Value, out.Sequence, out.Annotations = was.Data, was.Value, was.Sequence, withoutRouting(was.Annotations)
 		if p := was.Properties; p != nil {
 			out.Properties.Subject, out.Properties.ContentEncoding = p.Subject, p.ContentEncoding
 		}
 	}
 	return out
+}
+
+// withoutRouting renames the annotation x-cc, which is RabbitMQ's CC header in this protocol.
+// Application properties do not route.
+func withoutRouting(annotations amqp.Annotations) amqp.Annotations {
+	keys, ok := annotations["x-cc"]
+	if !ok {
+		return annotations
+	}
+	annotations = maps.Clone(annotations)
+	delete(annotations, "x-cc")
+	annotations["x-opt-fairlead-original-cc"] = keys
+	return annotations
 }
