@@ -116,9 +116,24 @@ func sendFiles(e *entry, source sourceName) string {
 	if name := p.text("FileName"); name != "" {
 		last = name
 	}
-	e.fileName(last, source, map[string]string{"0": "append", "2": "fail"}[p.text("CopyMode")])
+	e.fileName(last, source, e.copyMode(p.text("CopyMode")))
 	p.ignore("UseTempFileOnWrite", "AllowCacheOnWrite", "Username", "Password", "uri")
 	return adapter
+}
+
+// copyMode returns if_exists for a FILE port's CopyMode, or "" for the adapter's default, which
+// overwrites. A missing or unknown mode never overwrites.
+func (e *entry) copyMode(mode string) string {
+	switch mode {
+	case "0":
+		return "append"
+	case "2":
+		return ""
+	case "1", "": // create new, BizTalk's default
+	default:
+		e.note("CopyMode %s is unknown, so the port fails if a file exists. Set if_exists to replace or append if that was intended", shortened(mode))
+	}
+	return "fail"
 }
 
 // fileName writes what a port's files are called, and what happens if there is one already.
