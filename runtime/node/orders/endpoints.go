@@ -88,7 +88,7 @@ func (o *Orders) SetPort(ctx context.Context, name, order string) (*api.PortStat
 	if err != nil {
 		return nil, err
 	}
-	if err := o.answersFor(ctx, p.Host, ""); err != nil {
+	if err := o.authorizePort(ctx, p.Host, name); err != nil {
 		return nil, err
 	}
 	if err := o.setEndpoint(ctx, name, false, order == api.PortStop); err != nil {

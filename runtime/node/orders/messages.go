@@ -20,8 +20,12 @@ func (o *Orders) ResumeMessages(ctx context.Context, order api.MessageOrder) (*a
 		if err != nil {
 			return nil, err
 		}
-		if _, ok := d.SendPorts[order.Port]; !ok {
+		port, ok := d.SendPorts[order.Port]
+		if !ok {
 			return nil, api.NotFound("no send port %q in the deployment; there are %s", order.Port, strings.Join(sorted.Keys(d.SendPorts), ", "))
+		}
+		if err := o.authorizePort(ctx, port.Host, order.Port); err != nil {
+			return nil, err
 		}
 	}
 	return o.messages(ctx, order, pb.OrderItems_RESUME)

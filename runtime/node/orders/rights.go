@@ -2,6 +2,7 @@ package orders
 
 import (
 	"context"
+	"errors"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
@@ -22,6 +23,16 @@ func (o *Orders) answersFor(ctx context.Context, host, location string) error {
 
 func (o *Orders) answersForHost(ctx context.Context, host string) error {
 	return o.answersFor(ctx, host, "")
+}
+
+// authorizePort returns an error unless the caller may use or control a send port of the host.
+func (o *Orders) authorizePort(ctx context.Context, host, port string) error {
+	err := o.answersForHost(ctx, host)
+	var refusal *api.Problem
+	if errors.As(err, &refusal) {
+		refusal.Detail += ", which has send port " + port
+	}
+	return err
 }
 
 // answersForGroup is nil if the sender may give orders about all hosts that move together with the
