@@ -143,7 +143,7 @@ secrets:
 #   enabled: true
 #   # For the queue servers of other nodes. Default: port 7949 beside listen.cluster.
 #   listen: 10.0.0.11:7949
-#   # How many nodes have one: 1, or 3 and more. Default: bootstrap_expect.
+#   # How many nodes have one: 1, or 3 and more. Default: bootstrap_expect, or as many as join if that is 0.
 #   servers: 3
 #   # Most bytes on this disk; send ports wait when they are used up. Default: 10 GiB.
 #   max_bytes: 10737418240

@@ -24,9 +24,11 @@ const (
 	keepEvery = 10 * time.Second
 	// keepWithin bounds one look.
 	keepWithin = 30 * time.Second
+	// listWithin replaces it on other servers, whose request gets no answer during an election.
+	listWithin = 5 * time.Second
 )
 
-// keeper maintains the queues of all servers. Only the leading server's keeper is active.
+// keeper maintains the queues of all servers. Only the leading server changes them.
 type keeper struct {
 	ns       *server.Server
 	settings queueserver.Settings
@@ -39,9 +41,10 @@ type keeper struct {
 	// goneSince has the servers that no longer belong to the cluster. Only run uses it.
 	goneSince map[string]time.Time
 
-	mu      sync.Mutex
-	members []string
-	queues  []queueserver.Queue
+	mu        sync.Mutex
+	members   []string
+	queues    []queueserver.Queue
+	positions map[string]queueserver.Position
 }
 
 func newKeeper(ns *server.Server, s queueserver.Settings, log *slog.Logger) (*keeper, error) {
@@ -79,19 +82,24 @@ func (k *keeper) setMembers(names []string) {
 	k.members = names
 }
 
-// list returns the latest states of the queues; none on servers that do not lead.
-func (k *keeper) list() []queueserver.Queue {
+// list returns the latest states of the queues, which only the leader has, and their positions.
+func (k *keeper) list() ([]queueserver.Queue, map[string]queueserver.Position) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.queues
+	return k.queues, k.positions
 }
 
 func (k *keeper) run(ctx context.Context) {
-	tick := time.NewTicker(keepEvery)
+	tick := time.NewTicker(reportEvery)
 	defer tick.Stop()
-	for {
-		if err := k.look(ctx); err != nil && ctx.Err() == nil {
-			k.log.Debug("the queues were not looked through", "error", err)
+	var due time.Time
+	for servers := 0; ; {
+		// A server that has joined gets its replicas without waiting for the next round.
+		if online := onlineServers(k.ns); online != servers || !time.Now().Before(due) {
+			servers, due = online, time.Now().Add(keepEvery)
+			if err := k.look(ctx); err != nil && ctx.Err() == nil {
+				k.log.Debug("cannot list the queues", "error", err)
+			}
 		}
 		select {
 		case <-tick.C:
@@ -101,21 +109,27 @@ func (k *keeper) run(ctx context.Context) {
 	}
 }
 
-// look deletes settled messages, and removes former servers.
+// look records the positions of the queues. The leader also adds replicas, deletes settled
+// messages and removes former servers.
 func (k *keeper) look(ctx context.Context) error {
 	var found []queueserver.Queue
+	positions := map[string]queueserver.Position{}
 	defer func() {
 		k.mu.Lock()
 		defer k.mu.Unlock()
-		k.queues = found
+		k.queues, k.positions = found, positions
 	}()
-	if len(k.settings.Routes) > 0 && !k.ns.JetStreamIsLeader() {
-		return nil
+	leads, online := len(k.settings.Routes) == 0 || k.ns.JetStreamIsLeader(), onlineServers(k.ns)
+	limit := keepWithin
+	if !leads {
+		limit = listWithin
 	}
-	ctx, cancel := context.WithTimeout(ctx, keepWithin)
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	if err := k.forget(ctx, time.Now()); err != nil {
-		k.log.Warn("a former queue server could not be removed", "error", err)
+	if leads {
+		if err := k.forget(ctx, time.Now()); err != nil {
+			k.log.Warn("a former queue server could not be removed", "error", err)
+		}
 	}
 	streams, seen := k.js.ListStreams(ctx), map[string]bool{}
 	for info := range streams.Info() {
@@ -123,6 +137,15 @@ func (k *keeper) look(ctx context.Context) error {
 			continue
 		}
 		seen[info.Config.Name] = true
+		if p, known := position(info); known {
+			positions[info.Config.Name] = p
+		}
+		if !leads {
+			continue
+		}
+		if err := replicate(ctx, k.js, info.Config, online); err != nil {
+			k.log.Warn("cannot add replicas to queue " + info.Config.Name + ": " + err.Error())
+		}
 		q, err := k.tend(ctx, info, time.Now())
 		if err != nil {
 			k.log.Debug("a queue was not looked at", "queue", info.Config.Name, "error", err)
@@ -144,7 +167,7 @@ const (
 // tend counts the waiting messages of a queue, and deletes those that every reader has settled
 // some time ago.
 func (k *keeper) tend(ctx context.Context, info *jetstream.StreamInfo, now time.Time) (queueserver.Queue, error) {
-	q := queueserver.Queue{Name: info.Config.Name, Waiting: info.State.Msgs}
+	q := queueserver.Queue{Name: info.Config.Name, Waiting: info.State.Msgs, Replicas: copies(info)}
 	if c := info.Cluster; c != nil {
 		k.mu.Lock()
 		members := k.members
@@ -239,7 +262,7 @@ func (k *keeper) forget(ctx context.Context, now time.Time) error {
 	for _, r := range info.Meta.Replicas {
 		peers = append(peers, peer{r.Peer, r.Offline})
 	}
-	id := departed(peers, members, k.goneSince, now, k.settings.Replicas)
+	id := departed(peers, members, k.goneSince, now, queueserver.FullReplicas)
 	if id == "" {
 		return nil
 	}

@@ -98,7 +98,8 @@ func (q *queues) change(s queueserver.Settings) error {
 }
 
 func (q *queues) report() queueserver.Report {
-	r := queueserver.Report{Address: q.ns.Addr().String(), MaxBytes: uint64(q.settings.MaxBytes), Queues: q.keeper.list()}
+	r := queueserver.Report{Address: q.ns.Addr().String(), MaxBytes: uint64(q.settings.MaxBytes)}
+	r.Queues, r.Positions = q.keeper.list()
 	info, err := q.ns.Jsz(&server.JSzOptions{})
 	if err != nil {
 		r.Problem = err.Error()
@@ -109,6 +110,9 @@ func (q *queues) report() queueserver.Report {
 		return r
 	}
 	r.Leads = q.ns.JetStreamIsLeader()
+	if info.Meta != nil {
+		r.Servers = info.Meta.Size
+	}
 	switch m := info.Meta; {
 	case m == nil:
 		r.Ready, r.Problem = false, "is joining the other queue servers"

@@ -114,6 +114,14 @@ type QueueServer struct {
 	MaxBytes uint64 `json:"max_bytes"`
 	// Queues are those of the whole cluster, on the node whose server leads.
 	Queues []Queue `json:"queues,omitempty"`
+	// Resets are the queues that this node has seen come back empty in the last 24 hours.
+	Resets []QueueReset `json:"resets,omitempty"`
+}
+
+// QueueReset describes a queue that has lost its messages and started over.
+type QueueReset struct {
+	Queue    string    `json:"queue"`
+	Detected time.Time `json:"detected"`
 }
 
 // Queue describes a queue of the cluster's queue servers.
@@ -121,6 +129,8 @@ type Queue struct {
 	Name string `json:"name"`
 	// Waiting messages have not been settled by every reader.
 	Waiting uint64 `json:"waiting"`
+	// Replicas is the number of servers that store the queue; 0: an older server does not report it.
+	Replicas int `json:"replicas,omitempty"`
 	// Missing are the nodes that have a part of the queue and are away, or behind.
 	Missing []string `json:"missing,omitempty"`
 }

@@ -56,9 +56,11 @@ type line struct {
 	planned bool
 }
 
+func (of line) key() string { return strings.Join([]string{of.kind, of.name, of.about}, "/") }
+
 func (l *list) add(of line, format string, args ...any) {
 	l.lines = append(l.lines, api.Attention{
-		Key: strings.Join([]string{of.kind, of.name, of.about}, "/"), Kind: of.kind, Name: of.name,
+		Key: of.key(), Kind: of.kind, Name: of.name,
 		Text: fmt.Sprintf(format, args...), Order: of.order, Since: of.since, Planned: of.planned,
 	})
 }

@@ -1,9 +1,11 @@
 package attention
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/queueserver"
 )
 
 // queueServer adds what is wrong with a node's queue server.
@@ -13,6 +15,7 @@ func (l *list) queueServer(n *api.NodeStatus) {
 		return
 	}
 	of := line{kind: "node", name: n.Name, about: "queue server"}
+	l.queueResets(q.Resets)
 	if q.State != "running" {
 		l.add(of, "the queue server of node %s is %s%s", n.Name, q.State, because(q.Reason))
 		return
@@ -26,6 +29,20 @@ func (l *list) queueServer(n *api.NodeStatus) {
 		if len(one.Missing) > 0 {
 			l.add(line{kind: "node", name: n.Name, about: "queue " + one.Name},
 				"queue %s lacks its copy on %s: see that the queue server runs there; if the node is gone for good, replace it: a new one takes its part", one.Name, strings.Join(one.Missing, ", "))
+		} else if one.Replicas > 0 && one.Replicas < queueserver.FullReplicas && len(l.s.Nodes) > 1 {
+			l.add(line{kind: "node", name: n.Name, about: "replicas of queue " + one.Name},
+				"queue %s has %d of %d replicas and does not survive the loss of a node: run queue servers on three nodes, none with queue_server.servers: 1; replicas are then added automatically",
+				one.Name, one.Replicas, queueserver.FullReplicas)
+		}
+	}
+}
+
+// queueResets adds one alert per queue, however many nodes have seen it come back empty.
+func (l *list) queueResets(resets []api.QueueReset) {
+	for _, r := range resets {
+		of := line{kind: "cluster", name: l.s.Cluster.Name, about: "reset of queue " + r.Queue, since: &r.Detected}
+		if !slices.ContainsFunc(l.lines, func(a api.Attention) bool { return a.Key == of.key() }) {
+			l.add(of, "queue %s came back empty: its storage was lost, with any messages that were still waiting; have their senders send them again. This alert clears after 24 hours", r.Queue)
 		}
 	}
 }

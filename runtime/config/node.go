@@ -113,7 +113,7 @@ type NotifySection struct {
 type QueueServerSection struct {
 	Enabled bool   `json:"enabled,omitempty" jsonschema_description:"Run a queue server on this node. Default: false."`
 	Listen  string `json:"listen,omitempty" jsonschema_description:"host:port for the queue servers of other nodes. Default: port 7949 at the host of listen.cluster."`
-	Servers int    `json:"servers,omitempty" jsonschema:"minimum=1,maximum=15" jsonschema_description:"How many nodes run a queue server, the same number on each: 1, or 3 and more, which keep each queue three times. It stays as it is once there are queues. Default: cluster.bootstrap_expect."`
+	Servers int    `json:"servers,omitempty" jsonschema:"minimum=1,maximum=15" jsonschema_description:"How many nodes run a queue server, the same number on each: 1, or 3 and more, which keep each queue three times. A server with queues cannot change from 1 or to 1. Default: cluster.bootstrap_expect; where that is 0, as after cluster init and join, as many as join."`
 	// MaxBytes is 0 if it is not set; see MaxQueueBytes.
 	MaxBytes int64 `json:"max_bytes,omitempty" jsonschema:"minimum=67108864" jsonschema_description:"Most bytes on this node's disk; when they are used up, send ports wait. Default: 10737418240, which is 10 GiB."`
 }

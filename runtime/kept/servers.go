@@ -92,7 +92,7 @@ func (s *Servers) keepConnected() {
 func (s *Servers) refresh() {
 	access, err := s.cfg.Access()
 	now, _ := s.current()
-	if err == nil && now != nil && now.access == access && !now.conn.IsClosed() {
+	if err == nil && now != nil && now.access.Address == access.Address && now.access.Password == access.Password && !now.conn.IsClosed() {
 		return
 	}
 	var next *session

@@ -17,12 +17,15 @@ type Peer struct {
 	Alive   bool
 }
 
+// FullReplicas is the number of replicas that every queue gets once there are that many servers.
+const FullReplicas = 3
+
 // replicas returns the number of replicas of each queue for a number of servers.
 func replicas(servers int) int {
-	if servers < 3 {
+	if servers < FullReplicas {
 		return 1
 	}
-	return 3
+	return FullReplicas
 }
 
 // These directories show whether a single server has used a directory, or one of several.
@@ -53,12 +56,12 @@ func checkDir(dir string, servers int) error {
 	if err != nil {
 		return err
 	}
-	return fmt.Errorf("%s has queues of a server that was alone, such as %s: write queue_server.servers: 1 until they are empty, then remove the directory and set it to %d", dir, queues[0].Name(), servers)
+	return fmt.Errorf("%s has queues of a server that was alone, such as %s: write queue_server.servers: 1 until they are empty, then remove the directory and set it to %d", dir, queues[0].Name(), max(servers, FullReplicas))
 }
 
 // routes returns the addresses of all servers, or why this server cannot start yet. The first
 // start needs all servers, so that they agree on their number. A later start needs one other
-// server.
+// server, as does the first if the number is not configured (0): NATS has no cluster of one.
 func routes(peers []Peer, servers int, formed bool) ([]string, error) {
 	if servers == 1 {
 		return nil, nil
@@ -74,11 +77,15 @@ func routes(peers []Peer, servers int, formed bool) ([]string, error) {
 		}
 	}
 	want := servers
-	if formed {
+	if formed || servers == 0 {
 		want = 2
 	}
 	if alive < want {
-		return nil, fmt.Errorf("waits for other nodes with a queue server: %d of %d are there", alive, want)
+		hint := ""
+		if servers == 0 && !formed {
+			hint = "; if this node stays alone, set queue_server.servers: 1"
+		}
+		return nil, fmt.Errorf("waits for other nodes with a queue server: %d of %d are there%s", alive, want, hint)
 	}
 	slices.Sort(all)
 	return slices.Compact(all), nil

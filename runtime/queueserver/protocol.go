@@ -1,5 +1,7 @@
 package queueserver
 
+import "time"
+
 // Settings are sent to the program's standard input, as a line of JSON: at its start, and
 // whenever Routes, Members or certificates change. The end of the input ends the program.
 type Settings struct {
@@ -47,6 +49,19 @@ type Report struct {
 	MaxBytes uint64 `json:"max_bytes"`
 	// Queues are only reported by the server that leads.
 	Queues []Queue `json:"queues,omitempty"`
+	// Servers is the size of the servers' cluster, including those that are down; 0: unknown.
+	Servers int `json:"servers,omitempty"`
+	// Positions are reported by every server, by queue.
+	Positions map[string]Position `json:"positions,omitempty"`
+}
+
+// Position is the range of sequence numbers in a queue, with the times at which those messages were
+// stored. The times are zero while the queue is empty.
+type Position struct {
+	First     uint64    `json:"first"`
+	Last      uint64    `json:"last"`
+	FirstTime time.Time `json:"first_time,omitzero"`
+	LastTime  time.Time `json:"last_time,omitzero"`
 }
 
 // Queue is the state of a queue.
@@ -54,6 +69,8 @@ type Queue struct {
 	Name string `json:"name"`
 	// Waiting is the number of messages that some reader has not settled.
 	Waiting uint64 `json:"waiting"`
+	// Replicas is the number of servers that store the queue; 0: an older server does not report it.
+	Replicas int `json:"replicas,omitempty"`
 	// Missing are the servers whose copy of the queue is unavailable or behind.
 	Missing []string `json:"missing,omitempty"`
 }

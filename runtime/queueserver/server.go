@@ -44,7 +44,7 @@ type Config struct {
 	Dirs []string
 	// Dir is the directory of the queues.
 	Dir string
-	// Listen is the address for other servers, Servers how many there are.
+	// Listen is the address for other servers, Servers how many there are; 0: as many as join.
 	Listen   string
 	Servers  int
 	MaxBytes int64
@@ -65,11 +65,14 @@ type Status struct {
 	State  string
 	Reason string
 	Report
+	// Resets has the queues that recently came back without their messages, and when that was detected.
+	Resets map[string]time.Time
 }
 
 // Server keeps the program running. Create it with New.
 type Server struct {
-	cfg Config
+	cfg    Config
+	resets *resetDetector // used only by Run
 
 	mu     sync.Mutex
 	status Status
@@ -115,6 +118,7 @@ func (s *Server) AccessFile() string { return filepath.Join(s.cfg.Dir, "access.j
 
 // Run keeps the program running until ctx ends, and then ends it.
 func (s *Server) Run(ctx context.Context) {
+	s.resets = openResetDetector(filepath.Clean(s.cfg.Dir)+"-positions.json", s.cfg.Log)
 	pause := firstPause
 	for ctx.Err() == nil {
 		began := time.Now()
@@ -192,13 +196,15 @@ func (s *Server) attend(ctx context.Context, p *process, settings Settings) erro
 				return p.exit()
 			}
 			heard = time.Now()
-			if r.Address != address {
+			// The count never falls: a queue created while a server is down needs all replicas, too.
+			if want := s.replicasFor(r); r.Address != address || want > settings.Replicas {
+				settings.Replicas = max(settings.Replicas, want)
 				if err := s.admit(r.Address, settings); err != nil {
 					return err
 				}
 				address = r.Address
 			}
-			st := Status{State: "running", Report: r}
+			st := Status{State: "running", Report: r, Resets: s.resets.observe(r.Positions, time.Now())}
 			if !r.Ready {
 				st.State, st.Reason = "starting", r.Problem
 			}
@@ -215,6 +221,21 @@ func (s *Server) attend(ctx context.Context, p *process, settings Settings) erro
 			}
 		}
 	}
+}
+
+// replicasFor returns the number of replicas for new queues. A node counts as soon as it is alive,
+// so that no queue starts with one replica while the third server is still connecting.
+func (s *Server) replicasFor(r Report) int {
+	if s.cfg.Servers != 0 {
+		return replicas(s.cfg.Servers)
+	}
+	alive := 0
+	for _, p := range s.cfg.Peers() {
+		if p.Alive {
+			alive++
+		}
+	}
+	return replicas(max(alive, r.Servers))
 }
 
 // refreshed returns the settings with the present servers and certificates. Unreachable servers

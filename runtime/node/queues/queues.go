@@ -155,12 +155,15 @@ func (q *Queues) Status() *api.QueueServer {
 	st := q.server.Status()
 	out := &api.QueueServer{State: st.State, Reason: st.Reason, Messages: st.Messages, Bytes: st.Bytes, MaxBytes: st.MaxBytes}
 	for _, one := range st.Queues {
-		queue := api.Queue{Name: one.Name, Waiting: one.Waiting}
+		queue := api.Queue{Name: one.Name, Waiting: one.Waiting, Replicas: one.Replicas}
 		for _, server := range one.Missing {
 			node, _, _ := strings.Cut(server, "_")
 			queue.Missing = append(queue.Missing, node)
 		}
 		out.Queues = append(out.Queues, queue)
+	}
+	for _, name := range sorted.Keys(st.Resets) {
+		out.Resets = append(out.Resets, api.QueueReset{Queue: name, Detected: st.Resets[name]})
 	}
 	return out
 }

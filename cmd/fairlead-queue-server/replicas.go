@@ -1,0 +1,64 @@
+package main
+
+import (
+	"context"
+
+	"github.com/nats-io/nats-server/v2/server"
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/fairlead-io/fairlead/runtime/queueserver"
+)
+
+// onlineServers returns the number of reachable servers, or 0 unless this one leads a cluster.
+func onlineServers(ns *server.Server) int {
+	if !ns.JetStreamIsClustered() || !ns.JetStreamIsLeader() {
+		return 0
+	}
+	info, err := ns.Jsz(&server.JSzOptions{})
+	if err != nil || info.Meta == nil {
+		return 0
+	}
+	online := 1
+	for _, r := range info.Meta.Replicas {
+		if !r.Offline {
+			online++
+		}
+	}
+	return online
+}
+
+// replicate raises the replica count of a stream that was created while there were fewer servers.
+// Its consumers inherit the count.
+func replicate(ctx context.Context, js jetstream.JetStream, cfg jetstream.StreamConfig, online int) error {
+	if cfg.Replicas >= queueserver.FullReplicas || online < queueserver.FullReplicas {
+		return nil
+	}
+	cfg.Replicas = queueserver.FullReplicas
+	_, err := js.UpdateStream(ctx, cfg)
+	return err
+}
+
+// copies returns the number of servers that a stream is assigned to.
+func copies(info *jetstream.StreamInfo) int {
+	if info.Cluster == nil {
+		return 1
+	}
+	assigned := len(info.Cluster.Replicas)
+	if info.Cluster.Leader != "" {
+		assigned++
+	}
+	return min(max(assigned, 1), info.Config.Replicas)
+}
+
+// position returns the range of messages in a stream. Only the stream's leader knows it reliably.
+func position(info *jetstream.StreamInfo) (p queueserver.Position, known bool) {
+	if info.Cluster != nil && info.Cluster.Leader == "" {
+		return p, false
+	}
+	s := info.State
+	p = queueserver.Position{First: s.FirstSeq, Last: s.LastSeq}
+	if s.Msgs > 0 {
+		p.FirstTime, p.LastTime = s.FirstTime, s.LastTime
+	}
+	return p, true
+}

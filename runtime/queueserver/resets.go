@@ -1,0 +1,88 @@
+package queueserver
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"maps"
+	"os"
+	"time"
+
+	"github.com/fairlead-io/fairlead/internal/durable"
+)
+
+// resetReportedFor is how long a queue that has lost its messages is reported.
+const resetReportedFor = 24 * time.Hour
+
+// precedes reports whether p can be an earlier position of the same queue as next. A queue that
+// starts over numbers its messages from 1 again: either its last number falls, or a number that
+// was already in use belongs to a newer message.
+func (p Position) precedes(next Position) bool {
+	if next.Last < p.Last {
+		return false
+	}
+	if p.LastTime.IsZero() || next.FirstTime.IsZero() || next.First > p.Last {
+		return true
+	}
+	return next.FirstTime.Equal(p.FirstTime) || !next.FirstTime.After(p.LastTime)
+}
+
+// resetDetector finds queues that have come back without their messages. Its file is outside the
+// directory of the queues, and every node has one, so that it outlives the loss that it detects.
+// Not safe for concurrent use.
+type resetDetector struct {
+	path string
+	log  *slog.Logger
+
+	Positions map[string]Position  `json:"positions"`
+	Resets    map[string]time.Time `json:"resets"`
+}
+
+func openResetDetector(path string, log *slog.Logger) *resetDetector {
+	d := &resetDetector{path: path, log: log}
+	data, err := os.ReadFile(path)
+	if err == nil {
+		err = json.Unmarshal(data, d)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		log.Warn("cannot read the queue positions; messages lost before this start will not be reported", "file", path, "error", err)
+	}
+	if d.Positions == nil {
+		d.Positions = map[string]Position{}
+	}
+	if d.Resets == nil {
+		d.Resets = map[string]time.Time{}
+	}
+	return d
+}
+
+// observe records the current positions, and returns when each recent reset was detected, by queue.
+func (d *resetDetector) observe(positions map[string]Position, now time.Time) map[string]time.Time {
+	changed := false
+	for name, next := range positions {
+		last := d.Positions[name]
+		if !last.precedes(next) {
+			d.Resets[name], changed = now, true
+			d.log.Error("queue has lost its messages and started over", "queue", name, "last_sequence", last.Last)
+		}
+		changed = changed || last.Last != next.Last
+		d.Positions[name] = next
+	}
+	maps.DeleteFunc(d.Resets, func(_ string, at time.Time) bool { return now.Sub(at) >= resetReportedFor })
+	if changed {
+		if err := d.save(); err != nil {
+			d.log.Warn("cannot save the queue positions", "error", err)
+		}
+	}
+	return maps.Clone(d.Resets)
+}
+
+func (d *resetDetector) save() error {
+	data, err := json.Marshal(d)
+	if err != nil {
+		return fmt.Errorf("encode %s: %w", d.path, err)
+	}
+	return durable.Replace(d.path, data)
+}

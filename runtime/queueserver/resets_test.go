@@ -1,0 +1,44 @@
+package queueserver
+
+import (
+	"log/slog"
+	"path/filepath"
+	"testing"
+	"time"
+)
+
+func TestQueueThatStartsOverIsDetectedAcrossRestarts(t *testing.T) {
+	at := func(minute int) time.Time { return time.Date(2026, 1, 1, 0, minute, 0, 0, time.UTC) }
+	before := Position{First: 3, Last: 9, FirstTime: at(3), LastTime: at(9)}
+	for name, c := range map[string]struct {
+		next  Position
+		reset bool
+	}{
+		"unchanged":             {before, false},
+		"grown and trimmed":     {Position{First: 9, Last: 20, FirstTime: at(9), LastTime: at(20)}, false},
+		"only newer messages":   {Position{First: 10, Last: 20, FirstTime: at(10), LastTime: at(20)}, false},
+		"drained":               {Position{First: 10, Last: 9}, false},
+		"empty":                 {Position{}, true},
+		"empty, then refilled":  {Position{First: 1, Last: 2, FirstTime: at(30), LastTime: at(31)}, true},
+		"refilled past its end": {Position{First: 1, Last: 50, FirstTime: at(30), LastTime: at(31)}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			path := filepath.Join(t.TempDir(), "positions.json")
+			observe := func(p Position, now time.Time) bool {
+				d := openResetDetector(path, slog.New(slog.DiscardHandler))
+				return len(d.observe(map[string]Position{"orders": p}, now)) > 0
+			}
+			if observe(before, at(10)) {
+				t.Error("a new queue is reported")
+			}
+			for _, now := range []time.Time{at(40), at(50)} {
+				if got := observe(c.next, now); got != c.reset {
+					t.Errorf("reported at %v: %t, want %t", now, got, c.reset)
+				}
+			}
+			if observe(c.next, at(40).Add(resetReportedFor)) {
+				t.Error("the report does not expire")
+			}
+		})
+	}
+}
