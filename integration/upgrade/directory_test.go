@@ -15,7 +15,7 @@ import (
 // A node of the released version leaves delivered items that are kept, suspended messages,
 // one under way, and a location that is stopped by order. This version goes on with all.
 func TestADataDirectoryOfTheReleasedVersionOpensWhole(t *testing.T) {
-	before, now := releasedBuild(t), today(t)
+	before, now := firstRelease.build(t), today(t)
 	dir := t.TempDir()
 	for _, d := range []string{"kept", "copies", "clash", "taken", "broken", "stopped", "later"} {
 		if err := os.Mkdir(filepath.Join(dir, d), 0o700); err != nil {

@@ -13,7 +13,7 @@ import (
 
 // Scripts written for the released version find every command and flag again.
 func TestCommandsAndFlagsOfTheReleasedVersionAreThere(t *testing.T) {
-	before, now := commandTree(t, releasedBuild(t).binary), commandTree(t, today(t).binary)
+	before, now := commandTree(t, firstRelease.build(t).binary), commandTree(t, today(t).binary)
 	if len(before) < 40 {
 		t.Fatalf("found only %d commands of the released version", len(before))
 	}
@@ -66,10 +66,10 @@ func commandTree(t *testing.T, binary string) map[string][]string {
 // Node files and deployments written for the released version use keys that are still there,
 // with values that are still allowed, and need no others.
 func TestKeysOfTheReleasedVersionsFilesAreThere(t *testing.T) {
-	releasedBuild(t) // skips where the history is not there
+	firstRelease.build(t) // skips where the history is not there
 	for _, name := range []string{"node.json", "deployment.json"} {
 		path := "configs/schema/" + name
-		old, err := exec.CommandContext(t.Context(), "git", "show", released+":"+path).Output()
+		old, err := exec.CommandContext(t.Context(), "git", "show", firstRelease.commit+":"+path).Output()
 		if err != nil {
 			t.Fatalf("read the released %s: %v", name, err)
 		}

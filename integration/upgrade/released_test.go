@@ -13,8 +13,23 @@ import (
 	"github.com/fairlead-io/fairlead/demo/cluster"
 )
 
-// released is the commit that clusters are upgraded from.
-const released = "5b3f638"
+// release is a commit that clusters are upgraded from. It is built at most once per test run.
+type release struct {
+	commit string
+	// programs are the packages to build besides cmd/fairlead, by the name of their binary.
+	programs map[string]string
+
+	once sync.Once
+	dir  string // removed by TestMain
+	err  error
+}
+
+var (
+	firstRelease  = &release{commit: "5b3f638", programs: map[string]string{"fairlead-adapter-file": "./plugins/file"}}
+	secondRelease = &release{commit: "1be2c5d", programs: map[string]string{
+		"fairlead-adapter-file": "./plugins/file", "fairlead-adapter-queue": "./plugins/queue", "fairlead-queue-server": "./cmd/fairlead-queue-server",
+	}}
+)
 
 // build is one build of Fairlead: its binary and its adapters.
 type build struct{ binary, adapters string }
@@ -33,58 +48,63 @@ func today(t *testing.T) build {
 	return b
 }
 
-// builtOnce holds the released build for all tests of the package; TestMain removes it.
-var builtOnce struct {
-	sync.Once
-	dir string
-	err error
-}
-
 func TestMain(m *testing.M) {
 	code := m.Run()
-	if builtOnce.dir != "" {
-		os.RemoveAll(builtOnce.dir)
+	for _, r := range []*release{firstRelease, secondRelease} {
+		if r.dir != "" {
+			os.RemoveAll(r.dir)
+		}
 	}
 	os.Exit(code)
 }
 
-// releasedBuild builds the released commit from the repository's history. Without it the
+// build builds the released commit from the repository's history. Without it the
 // test is skipped, or fails where FAIRLEAD_REQUIRE_UPGRADE is set.
-func releasedBuild(t *testing.T) build {
+func (r *release) build(t *testing.T) build {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("builds the released version")
 	}
-	if out, err := exec.CommandContext(t.Context(), "git", "cat-file", "-e", released+"^{commit}").CombinedOutput(); err != nil {
-		why := fmt.Sprintf("the released version cannot be built: commit %s is not in this checkout (git: %v %s); fetch the whole history", released, err, bytes.TrimSpace(out))
+	if out, err := exec.CommandContext(t.Context(), "git", "cat-file", "-e", r.commit+"^{commit}").CombinedOutput(); err != nil {
+		why := fmt.Sprintf("the released version cannot be built: commit %s is not in this checkout (git: %v %s); fetch the whole history", r.commit, err, bytes.TrimSpace(out))
 		if os.Getenv("FAIRLEAD_REQUIRE_UPGRADE") != "" {
 			t.Fatal(why)
 		}
 		t.Skip(why)
 	}
-	builtOnce.Do(func() {
-		if builtOnce.dir, builtOnce.err = os.MkdirTemp("", "fl-released-"); builtOnce.err == nil {
-			builtOnce.err = buildReleased(t, builtOnce.dir)
+	r.once.Do(func() {
+		if r.dir, r.err = os.MkdirTemp("", "fl-released-"); r.err == nil {
+			r.err = r.compile(t)
 		}
 	})
-	if builtOnce.err != nil {
-		t.Fatalf("build %s: %v", released, builtOnce.err)
+	if r.err != nil {
+		t.Fatalf("build %s: %v", r.commit, r.err)
 	}
-	return build{filepath.Join(builtOnce.dir, "fairlead"), filepath.Join(builtOnce.dir, "adapters")}
+	return build{filepath.Join(r.dir, "fairlead"), filepath.Join(r.dir, "adapters")}
 }
 
-func buildReleased(t *testing.T, dir string) error {
-	source := filepath.Join(dir, "source")
-	archive := filepath.Join(dir, "source.tar")
+func (r *release) compile(t *testing.T) error {
+	source := filepath.Join(r.dir, "source")
+	archive := filepath.Join(r.dir, "source.tar")
 	if err := os.Mkdir(source, 0o700); err != nil {
 		return err
 	}
-	for _, command := range [][]string{
-		{"git", "-C", "../..", "archive", "-o", archive, released},
+	// The flags are those of the Makefile, so that dependencies come from the build cache.
+	goBuild := func(binary, pkg string) []string {
+		return []string{
+			"go", "-C", source, "build", "-tags", "grpcnotrace", "-trimpath", "-buildvcs=false",
+			"-ldflags=-s -w -X main.commit=" + r.commit, "-o", filepath.Join(r.dir, binary), pkg,
+		}
+	}
+	commands := [][]string{
+		{"git", "-C", "../..", "archive", "-o", archive, r.commit},
 		{"tar", "-x", "-f", archive, "-C", source},
-		{"go", "-C", source, "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w -X main.commit=" + released, "-o", filepath.Join(dir, "fairlead"), "./cmd/fairlead"},
-		{"go", "-C", source, "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", filepath.Join(dir, "adapters", "fairlead-adapter-file"), "./plugins/file"},
-	} {
+		goBuild("fairlead", "./cmd/fairlead"),
+	}
+	for name, pkg := range r.programs {
+		commands = append(commands, goBuild(filepath.Join("adapters", name), pkg))
+	}
+	for _, command := range commands {
 		cmd := exec.CommandContext(t.Context(), command[0], command[1:]...)
 		cmd.Env = append(os.Environ(), "CGO_ENABLED=0") // as the Makefile builds
 		if out, err := cmd.CombinedOutput(); err != nil {
@@ -102,7 +122,7 @@ type fleet struct {
 }
 
 // startFleet starts nodes that all run one build.
-func startFleet(t *testing.T, nodes int, b build) *fleet {
+func startFleet(t *testing.T, nodes int, b build, options ...func(*cluster.Config)) *fleet {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "fl-up-") // short, because of the sockets
 	if err != nil {
@@ -112,15 +132,18 @@ func startFleet(t *testing.T, nodes int, b build) *fleet {
 	for i := range f.builds {
 		f.builds[i] = b
 	}
-	f.Cluster, err = cluster.Start(cluster.Config{
+	cfg := cluster.Config{
 		Binary: b.binary, Adapters: b.adapters, Dir: dir, Nodes: nodes,
 		Wrap: func(node int, command []string) []string {
 			f.mu.Lock()
 			defer f.mu.Unlock()
 			return append([]string{f.builds[node].binary}, command[1:]...)
 		},
-	})
-	if err != nil {
+	}
+	for _, option := range options {
+		option(&cfg)
+	}
+	if f.Cluster, err = cluster.Start(cfg); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {

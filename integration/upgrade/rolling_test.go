@@ -40,7 +40,7 @@ send_ports:
 // Three nodes of the released version come to this one while orders pass through them: one
 // goes back once, one is killed, and deployments are made in between.
 func TestNodesAreUpgradedOneAfterTheOtherUnderTraffic(t *testing.T) {
-	before, now := releasedBuild(t), today(t)
+	before, now := firstRelease.build(t), today(t)
 	in, out, kept, copies := t.TempDir(), t.TempDir(), t.TempDir(), t.TempDir()
 	app := func(more string) string { return application(in, out, kept, copies, more) }
 	f := startFleet(t, 3, before)
@@ -51,23 +51,9 @@ func TestNodesAreUpgradedOneAfterTheOtherUnderTraffic(t *testing.T) {
 	known := putAll(t, kept, 20)
 	arrived(t, copies, known)
 	orders := startStream(t, in)
-	// act has a node carry some of the orders.
 	act := func(node string) {
 		t.Helper()
-		eventually(t, "edi is moved to "+node, func() error {
-			if owner(t, f, "edi") == node {
-				return nil
-			}
-			_, err := f.Move(t.Context(), "edi", node)
-			return err
-		})
-		from := len(files(t, out))
-		eventually(t, node+" delivers", func() error {
-			if owner(t, f, "edi") != node || len(files(t, out)) < from+20 {
-				return errors.New("it does not yet")
-			}
-			return nil
-		})
+		f.deliverThrough(t, node, out)
 	}
 
 	f.replace(t, a.Name, build{now.binary, before.adapters}) // the adapters may come later
@@ -132,6 +118,25 @@ func TestNodesAreUpgradedOneAfterTheOtherUnderTraffic(t *testing.T) {
 			err = errors.New("its log does not")
 		}
 		return err
+	})
+}
+
+// deliverThrough moves host edi to a node, and waits until it has delivered some messages to out.
+func (f *fleet) deliverThrough(t *testing.T, node, out string) {
+	t.Helper()
+	eventually(t, "edi is moved to "+node, func() error {
+		if owner(t, f, "edi") == node {
+			return nil
+		}
+		_, err := f.Move(t.Context(), "edi", node)
+		return err
+	})
+	from := len(files(t, out))
+	eventually(t, node+" delivers", func() error {
+		if owner(t, f, "edi") != node || len(files(t, out)) < from+20 {
+			return errors.New("it does not yet")
+		}
+		return nil
 	})
 }
 
