@@ -1,0 +1,224 @@
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"filippo.io/age"
+
+	"github.com/fairlead-io/fairlead/runtime/secrets"
+)
+
+const (
+	flagPassphrase = "a long test passphrase"
+	estateBindings = "${REPO}/runtime/bindings/testdata/estate.xml"
+)
+
+// flagFixtures are the files in the directory of each run.
+var flagFixtures = map[string]string{
+	"app.yaml":    goodDeployment,
+	"hosts.yaml":  "hosts: {edi: {clustered: true}}\n",
+	"values.yaml": "hosts: {edi: {group: from-values}}\n",
+	"passphrase":  flagPassphrase,
+	"node.log":    "a log line\n",
+	"bad.pem":     "not PEM",
+}
+
+// cannedAnswers stand in for routes that fakeNode does not implement.
+var cannedAnswers = map[string]string{
+	"GET /v1/secrets":                              `[{"name": "bank"}]`,
+	"GET /v1/deployments":                          `[{"version": 7}, {"version": 6}]`,
+	"GET /v1/messages/" + suspendedID + "/content": "content",
+}
+
+var (
+	overrideEffects = map[string]string{"--values=values.yaml": "from-values", "--set=hosts.edi.group=from-set": "from-set"}
+	filterEffects   = map[string]string{
+		"--location=loc1": "loc1", "--port=port1": "port1", "--where=size>4711": "4711",
+		"--since=2020-01-02T03:04:05Z": "2020-01-02", "--until=2031-01-02T03:04:05Z": "2031-01-02",
+	}
+	placeEffects = map[string]string{
+		"--config=other.yaml": "file other.yaml", "--data-dir=state": "file state/", "--socket=/tmp/other.sock": "/tmp/other.sock",
+		"--node=node-x": "node-x", "--host=127.0.0.9": "127.0.0.9", "--port=${PORT}": "!:7946",
+	}
+)
+
+func effects(all ...map[string]string) map[string]string {
+	merged := map[string]string{}
+	for _, m := range all {
+		maps.Copy(merged, m)
+	}
+	return merged
+}
+
+var flagCases = []flagCase{
+	{command: "status", effects: map[string]string{
+		"--address=unix:other.sock": "other.sock", "--output=json": `"cluster"`, "--timeout=1ns": "exit 3", "--cert=bad.pem": "exit 2",
+	}},
+	{command: "status", args: "--address=https://127.0.0.1:1 --cert=bad.pem", effects: map[string]string{"--key=other.key": "other.key"}},
+	{command: "status", args: "--interval=1ms", effects: map[string]string{"--watch": "at least 100ms"}},
+	{command: "status", args: "--watch", limit: time.Second, effects: map[string]string{"--interval=100ms": strings.Repeat("GET /v1/status \n", 2)}},
+	{command: "demo", args: "--adapters=${DIR}", setup: withDemo, effects: map[string]string{
+		"--nodes=5": "nodes=5", "--items=7": "items=7", "--size=9": "size=9", "--rate=11": "rate=11", "--cause=stop": "cause=stop",
+		"--keep": "keep=true", "--json": "json=true", "--adapters=elsewhere": "no adapters in elsewhere",
+	}},
+	{command: "events", effects: map[string]string{
+		"--after=12": "after=12", "--group=edi": "!deployment 7", "--node=node-a": "!deployment 7", "--kind=deployed": "!lease ran out", "--since=1h": "!deployment 7",
+	}},
+	{command: "events", limit: time.Second, effects: map[string]string{"--follow": "follow"}},
+	{command: "deploy", args: "hosts.yaml", effects: effects(overrideEffects, map[string]string{"--dry-run": `"dry_run":true`})},
+	{command: "deployment diff", args: "hosts.yaml", effects: overrideEffects},
+	{command: "deployment rollback", args: "6", effects: map[string]string{"--dry-run": `"dry_run":true`}},
+	{command: "validate", args: "hosts.yaml", effects: map[string]string{"--values=missing.yaml": "missing.yaml", "--set=hosts.edi.bogus=1": "bogus"}},
+	{command: "validate", args: "hosts.yaml values.yaml", effects: map[string]string{"--together": "hosts.yaml + values.yaml"}},
+	{command: "validate", args: "app.yaml", effects: map[string]string{"--live": "is not here"}},
+	{command: "validate", args: "${APP} --live --adapters=${ADAPTERS} --only=in,out", setup: withFileAdapter, effects: map[string]string{
+		"--items=1": "and 1 more", "--only=other": "send port other", "--write-test": "write test: wrote", "--endpoint-timeout=1ns": "1ns",
+	}},
+	{command: "validate", args: "${APP} --live", setup: withFileAdapter, effects: map[string]string{"--adapters=${ADAPTERS}": "a.edi"}},
+	{command: "adapter list", effects: map[string]string{"--adapters=.": "!GET /v1/adapters"}},
+	{command: "adapter new", args: "webdav", effects: map[string]string{
+		"--language=python": ".py\n", "--kind=pushed": "sdk.Pushed", "--dir=elsewhere": "file elsewhere/", "--sdk=${REPO}": "replace github.com/fairlead-io/fairlead",
+	}},
+	{command: "adapter test", args: "missing", effects: map[string]string{"--case=other.yaml": "other.yaml"}},
+	{command: "adapter test", args: "${ADAPTERS}/fairlead-adapter-file --case=${CASE} --only=nothing-matches", setup: withFileAdapter,
+		effects: map[string]string{"--only=other-text": "other-text"}},
+	{command: "route test", args: "--location=supplier-orders", effects: map[string]string{
+		"--file=app.yaml": `"source":`, "--location=loc1": "loc1", "--adapter=adapter1": "adapter1", "--context=k=value1": "value1",
+	}},
+	{command: "route test", effects: map[string]string{"--message=" + suspendedID: suspendedID}},
+	{command: "message list", effects: effects(filterEffects, map[string]string{"--state=settled": "state=settled", "--history": "history=", "--limit=17": "limit=17"})},
+	{command: "message content", args: suspendedID, effects: map[string]string{"--part=3": "part=3", "--file=saved": "file saved\ncontent"}},
+	{command: "message resume", args: "--all", effects: effects(filterEffects, map[string]string{"--to=port2": "port2", "--dry-run": "!POST"})},
+	{command: "message resume", effects: map[string]string{"--all": "POST /v1/messages/resume"}},
+	{command: "message discard", args: "--all --yes", effects: effects(filterEffects, map[string]string{"--dry-run": "!POST"})},
+	{command: "message discard", args: "--yes", effects: map[string]string{"--all": "POST /v1/messages/discard"}},
+	{command: "message discard", args: "--all", effects: map[string]string{"--yes": "POST /v1/messages/discard"}},
+	{command: "location release", args: "supplier-orders", effects: map[string]string{"--as=delivered": "release-as-delivered"}},
+	{command: "location release", args: "--as=new", effects: map[string]string{"--all": "GET /v1/"}},
+	{command: "token make", args: "ci --role=operator", effects: map[string]string{
+		"--role=admin": `"admin"`, "--hosts=host1": "host1", "--groups=group1": "group1", "--locations=loc1": "loc1",
+		"--valid-for=4711s": "4711", "--certificate=ci.pem": "-----BEGIN",
+	}},
+	{command: "cluster token", effects: map[string]string{"--valid-for=4711s": "4711"}},
+	{command: "cluster init", args: "edi --host=127.0.0.1", setup: withPort, effects: effects(placeEffects, map[string]string{"--profile=wan": "profile: wan"})},
+	{command: "cluster join", args: "${JOIN} --host=127.0.0.1", setup: withCluster, effects: effects(placeEffects, map[string]string{"--witness": "role: witness"})},
+	{command: "cluster recover", args: "--config=${FILE}", setup: withStoppedNode, effects: map[string]string{
+		"--config=other.yaml": "other.yaml", "--confirm=wrong-name": "wrong-name", "--node.data-dir=other-dir": "other-dir",
+	}},
+	{command: "backup", args: "out.age", effects: map[string]string{"--passphrase-file=passphrase": flagPassphrase}},
+	{command: "restore", args: "${BACKUP} --host=127.0.0.1", setup: withBackup, effects: effects(placeEffects, map[string]string{"--passphrase-file=node.log": "!exit 0"})},
+	{command: "secret export", args: "out.age", effects: map[string]string{"--passphrase-file=passphrase": flagPassphrase}},
+	{command: "secret import", args: "${FILE}", setup: withSecretExport, effects: map[string]string{
+		"--replace": "POST /v1/secrets/bank", "--passphrase-file=node.log": "!GET /v1/secrets",
+	}},
+	{command: "doctor", effects: map[string]string{"--config=other.yaml": "other.yaml", "--bundle=out.zip": "file out.zip"}},
+	{command: "doctor", args: "--bundle=out.zip", effects: map[string]string{"--log=node.log": "log.txt"}},
+	{command: "import bindings", args: estateBindings, effects: map[string]string{
+		"--timezone=Asia/Tokyo": "Asia/Tokyo", "--clustered=Nowhere": "Nowhere", "--drive=D=/srv/drive-d": "/srv/drive-d", "--broker=nats://broker.example:4222": "broker.example",
+	}},
+	{command: "completion bash", effects: map[string]string{"--no-descriptions": "__completeNoDesc"}},
+	{command: "completion zsh", effects: map[string]string{"--no-descriptions": "__completeNoDesc"}},
+	{command: "completion fish", effects: map[string]string{"--no-descriptions": "__completeNoDesc"}},
+	{command: "completion powershell", effects: map[string]string{"--no-descriptions": "__completeNoDesc"}},
+}
+
+func withDemo(t *testing.T) map[string]string {
+	return map[string]string{"DIR": demoDir(t, t.TempDir())}
+}
+
+func withPort(t *testing.T) map[string]string {
+	return map[string]string{"PORT": fmt.Sprint(newMachine(t).port)}
+}
+
+func withStoppedNode(t *testing.T) map[string]string {
+	file, _ := stoppedNode(t, nobody)
+	return map[string]string{"FILE": file}
+}
+
+// perTest caches expensive setups until the end of the test that created them.
+var perTest = map[*testing.T]any{}
+
+func once[T any](t *testing.T, create func() T) T {
+	if _, ok := perTest[t]; !ok {
+		perTest[t] = create()
+		t.Cleanup(func() { delete(perTest, t) })
+	}
+	return perTest[t].(T)
+}
+
+func withFileAdapter(t *testing.T) map[string]string {
+	return once(t, func() map[string]string {
+		adapters, in, out, dir := builtAdapters(t, "file"), t.TempDir(), t.TempDir(), t.TempDir()
+		write(t, filepath.Join(in, "a.edi"), "a")
+		write(t, filepath.Join(in, "b.edi"), "b")
+		app, adapterCase := filepath.Join(dir, "app.yaml"), filepath.Join(dir, "case.yaml")
+		write(t, adapterCase, `send: {endpoint: {directory: "${DIR}/out"}, folder: out}`)
+		write(t, app, fmt.Sprintf(`hosts: {h: {clustered: true}}
+receive_locations:
+  in: {host: h, adapter: file, endpoint: {directory: %q, stable_for: 0s}, to: [out, other]}
+send_ports:
+  out: {host: h, adapter: file, endpoint: {directory: %q}}
+  other: {host: h, adapter: file, endpoint: {directory: %q}}
+`, in, out, dir))
+		return map[string]string{"ADAPTERS": adapters, "APP": app, "CASE": adapterCase}
+	})
+}
+
+// startCluster starts a real cluster of one.
+func startCluster(t *testing.T) *machine {
+	if testing.Short() {
+		t.Skip("starts a node")
+	}
+	m := newMachine(t)
+	if r := m.make("node-a", "init", "edi", "--host", "127.0.0.1", "--profile", "local"); r.code != exitDone {
+		t.Fatal(r.err)
+	}
+	m.start()
+	m.says("nothing needs attention", "status")
+	return m
+}
+
+func withCluster(t *testing.T) map[string]string {
+	m := once(t, func() *machine { return startCluster(t) })
+	return effects(withPort(t), map[string]string{"JOIN": strings.Join(m.joining()[1:], " ")})
+}
+
+func withBackup(t *testing.T) map[string]string {
+	return once(t, func() map[string]string {
+		m := startCluster(t)
+		backup, passphrase := filepath.Join(m.dir, "backup.age"), filepath.Join(m.dir, "passphrase")
+		write(t, passphrase, flagPassphrase)
+		// A backup includes the certificate authority only after the node has stored it as a secret.
+		m.joining()
+		if r := m.order("backup", backup, "--passphrase-file", passphrase); r.code != exitDone {
+			t.Fatal(r.err)
+		}
+		writeEncrypted(t, backup, must2(secrets.OpenFile(flagPassphrase, read(t, backup))))
+		return effects(withPort(t), map[string]string{"BACKUP": backup, "PASSPHRASE": flagPassphrase})
+	})
+}
+
+// writeEncrypted uses the lowest work factor: with the real one, each run would take seconds.
+func writeEncrypted(t *testing.T, path string, data []byte) {
+	recipient := must2(age.NewScryptRecipient(flagPassphrase))
+	recipient.SetWorkFactor(1)
+	var out bytes.Buffer
+	w := must2(age.Encrypt(&out, recipient))
+	must2(w.Write(data))
+	must(w.Close())
+	write(t, path, out.String())
+}
+
+func withSecretExport(t *testing.T) map[string]string {
+	return once(t, func() map[string]string {
+		file := filepath.Join(t.TempDir(), "secrets.age")
+		writeEncrypted(t, file, []byte(`{"bank": "value"}`))
+		return map[string]string{"FILE": file, "PASSPHRASE": flagPassphrase}
+	})
+}
