@@ -4,19 +4,14 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"os"
 	"os/signal"
 	"runtime"
 	"runtime/debug"
-	"sync/atomic"
 	"syscall"
 	"time"
 
-	"google.golang.org/grpc"
-
 	"github.com/fairlead-io/fairlead/sdk/bootclock"
-	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
@@ -27,7 +22,7 @@ const (
 	lastMessagesTime = time.Second
 )
 
-// Serve runs an adapter. It is all that the main function of an adapter's binary needs:
+// Serve runs an adapter as a hashicorp/go-plugin plugin. It is all that its main function needs:
 //
 //	func main() { sdk.Serve(adapter) }
 //
@@ -61,24 +56,9 @@ func Serve(a Adapter) {
 	watchStdin(os.Stdin, os.Exit)
 	watchSignals(srv)
 
-	var grpcServer atomic.Pointer[grpc.Server]
-	go func() {
-		<-srv.doneCh // the session has ended, for whatever reason
-		endGracefully(grpcServer.Load())
-		os.Exit(0)
-	}()
-	listener, opts, hello, err := listen()
-	if err != nil {
-		log.Error("the runtime cannot connect", "error", err)
-		os.Exit(1)
+	if !servePlugin(srv, log) {
+		os.Exit(1) // go-plugin has logged the cause
 	}
-	s := protocol.NewServer(opts)
-	adapterpb.RegisterAdapterServer(s, protocol.FramedServer{AdapterServer: srv})
-	registerShutdown(s)
-	grpcServer.Store(s)
-	version := protocol.Choose(os.Getenv(protocol.VersionsEnv))
-	fmt.Printf("1|%d|%s\n", version, hello) // 1: go-plugin's version of this line
-	_ = s.Serve(listener)                   // returns when the runtime closes the connection
 	// The session may still be cleaning up.
 	srv.wait(cleanupTime + lingerTime)
 }
@@ -93,38 +73,6 @@ func tuneScheduler() {
 	}
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(200)
-	}
-}
-
-// listen returns the connection that the process has inherited from the runtime, or a socket
-// for the runtime. hello is the listener's part of the handshake line.
-func listen() (l net.Listener, opts []grpc.ServerOption, hello string, err error) {
-	conn, err := inheritedConn()
-	if err != nil {
-		return nil, nil, "", err
-	}
-	if conn == nil {
-		return listenForPlugin()
-	}
-	return conn, nil, fmt.Sprintf("%s|%s|grpc|", protocol.Inherited, conn.descriptor), nil
-}
-
-// endGracefully stops the server after its last messages. The wait is bounded, because streams
-// of go-plugin's client would otherwise block the stop until the runtime closes them.
-func endGracefully(s *grpc.Server) {
-	if s == nil {
-		return
-	}
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		s.GracefulStop()
-	}()
-	t := time.NewTimer(lastMessagesTime)
-	defer t.Stop()
-	select {
-	case <-done:
-	case <-t.C:
 	}
 }
 

@@ -89,7 +89,7 @@ func memory(b *testing.B, pid int) (resident, own int) {
 	b.Helper()
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/smaps_rollup", pid))
 	if err != nil {
-		b.Skip(err)
+		b.Skip("needs /proc")
 	}
 	for line := range bytes.Lines(text) {
 		f := bytes.Fields(line)

@@ -20,10 +20,9 @@
 // [StartTimeout] if the plugin is silent: never call Start from a goroutine that serves
 // raft, or while holding a lock.
 //
-// The process inherits one end of a socket pair. No other process can use the pair, so the
-// connection needs neither keys nor an address. Adapters on Windows, and those built with an
-// earlier SDK, listen on a socket as plugins of hashicorp/go-plugin do, with mutual TLS. The
-// handshake line names the kind of connection (sdk/protocol).
+// Every adapter is launched by hashicorp/go-plugin, through this package's runner. The adapter
+// listens on a socket that mutual TLS protects. One that answers with the "inherited" handshake
+// serves on an inherited socket pair instead, to which the runner redirects go-plugin's dialer.
 //
 // [Prepare] does most of this in advance: it launches a process, shakes hands, verifies the
 // description, and leaves the process unconfigured. Without an endpoint, a secret or a

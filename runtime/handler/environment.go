@@ -7,9 +7,11 @@ import (
 	"os"
 	"runtime"
 	"slices"
+	"strings"
 
 	"github.com/hashicorp/go-plugin"
 
+	"github.com/fairlead-io/fairlead/internal/plugincert"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
@@ -39,21 +41,25 @@ func reducedEnv() []string {
 }
 
 // environment returns the complete environment of the process: the inherited variables, the
-// mark for descendants, and the variables for both kinds of connection.
-func (i *instance) environment(certificate string, inherits bool) []string {
+// mark for descendants, and fromPlugin, the variables that go-plugin sets.
+func (i *instance) environment(fromPlugin []string, certificate string) []string {
 	// The first of two values for one variable counts.
 	env := append(append(slices.Clone(i.spec.env), reducedEnv()...),
 		protocol.LogLevelEnv+"="+logLevel(i.spec.log),
 		markEnv+"="+i.dir.path,
-		protocol.Cookie+"="+protocol.CookieValue,
+		plugincert.ClientEnv+"="+certificate,
+		plugincert.AnnounceEnv+"=1",
+		// go-plugin lists the versions in random order, and its subdirectory leaves less room for a
+		// socket's name than existing adapters may need.
 		protocol.VersionsEnv+"="+protocol.Offered(),
-		plugin.EnvUnixSocketDir+"="+i.dir.path,
-		"PLUGIN_CLIENT_CERT="+certificate)
+		plugin.EnvUnixSocketDir+"="+i.dir.path)
 	if i.spec.described {
 		env = append(env, protocol.DescribedEnv+"=1")
 	}
-	if inherits { // after the standard streams and the files that every process inherits
-		env = append(env, fmt.Sprintf("%s=%d", protocol.ConnectionEnv, 3+len(i.spec.inherit)))
+	for _, v := range fromPlugin {
+		if name, _, _ := strings.Cut(v, "="); name != protocol.VersionsEnv && name != plugin.EnvUnixSocketDir {
+			env = append(env, v)
+		}
 	}
 	return env
 }

@@ -54,8 +54,7 @@ type instance struct {
 	adapter adapterpb.AdapterClient
 
 	mu sync.Mutex
-	// disconnect closes the connection, on which the adapter exits. Nil before there is a
-	// connection.
+	// disconnect has go-plugin shut the adapter down. Nil before there is a client.
 	disconnect func()
 	closing    bool
 

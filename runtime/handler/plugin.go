@@ -2,68 +2,48 @@ package handler
 
 import (
 	"context"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
-	"crypto/x509/pkix"
-	"encoding/base64"
 	"encoding/pem"
 	"fmt"
-	"math/big"
-	"net"
-	"strconv"
+	"math"
+	"os/exec"
 	"sync"
-	"time"
 
+	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/go-plugin"
 	"github.com/hashicorp/go-plugin/runner"
 	"google.golang.org/grpc"
 
+	"github.com/fairlead-io/fairlead/internal/plugincert"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+	"github.com/fairlead-io/fairlead/sdk/protocol"
 	"github.com/fairlead-io/fairlead/sdk/wire"
 )
 
-// connectPlugin connects through go-plugin, for adapters that cannot inherit a connection:
-// those built with an earlier SDK, and those on Windows. They listen on a socket that mutual
-// TLS protects. The adapter has the runtime's certificate in its environment; the adapter's
-// certificate is the sixth field of the handshake line.
-func (i *instance) connectPlugin(handshake []string, version int, own *certificate) error {
-	address, err := pluginAddress(handshake[2], handshake[3])
+// connect starts the process through go-plugin and connects to it.
+func (i *instance) connect() error {
+	cert, err := nodeCertificate()
 	if err != nil {
-		return fmt.Errorf("adapter %s: its address: %w", i.spec.name, err)
+		return fmt.Errorf("adapter %s: create certificate: %w", i.spec.name, err)
 	}
-	theirs := x509.NewCertPool() // without a certificate in the handshake, no connection is trusted
-	if len(handshake) > 5 && handshake[5] != "" {
-		der, err := base64.RawStdEncoding.DecodeString(handshake[5])
-		if err != nil {
-			return fmt.Errorf("adapter %s: its certificate: %w", i.spec.name, err)
-		}
-		cert, err := x509.ParseCertificate(der)
-		if err != nil {
-			return fmt.Errorf("adapter %s: its certificate: %w", i.spec.name, err)
-		}
-		theirs.AddCert(cert)
+	pair, err := newInheritedConn()
+	if err != nil {
+		return fmt.Errorf("adapter %s: create socket pair: %w", i.spec.name, err)
 	}
+	defer pair.closeUnused()
+
 	conns := &connTracker{}
-	client := plugin.NewClient(&plugin.ClientConfig{
-		HandshakeConfig:  wire.Handshake,
-		Plugins:          wire.ClientPlugins()[version],
-		AllowedProtocols: []plugin.Protocol{plugin.ProtocolGRPC},
-		Reattach: &plugin.ReattachConfig{
-			Protocol: plugin.ProtocolGRPC, ProtocolVersion: version, Addr: address,
-			ReattachFunc: func() (runner.AttachedRunner, error) { return pluginRunner{i.proc}, nil },
-		},
-		TLSConfig: &tls.Config{
-			Certificates: []tls.Certificate{own.pair}, RootCAs: theirs, ServerName: certifiedName, MinVersion: tls.VersionTLS12,
-		},
-		Logger:          pluginLogger(i.spec.log),
-		SyncStdout:      &lineWriter{log: i.spec.log, stream: "stdout"},
-		SyncStderr:      &lineWriter{log: i.spec.log, stream: "stderr"},
-		GRPCDialOptions: append(dialOptions(), grpc.WithChainStreamInterceptor(conns.track)),
-	})
-	i.onClose(func() { client.Kill(); conns.close() })
+	config := i.clientConfig(cert, conns)
+	config.RunnerFunc = func(_ hclog.Logger, cmd *exec.Cmd, _ string) (runner.Runner, error) {
+		certPEM := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert.Certificate[0]})
+		i.proc.env = i.environment(cmd.Env, string(certPEM))
+		pair.passTo(i.proc)
+		return &pluginRunner{proc: i.proc, pair: pair, config: config}, nil
+	}
+	client := plugin.NewClient(config)
+	i.onClose(func() { client.Kill(); conns.close(); pair.close() })
+
 	c, err := client.Client()
 	if err != nil {
 		return err
@@ -74,21 +54,48 @@ func (i *instance) connectPlugin(handshake []string, version int, own *certifica
 	}
 	adapter, ok := raw.(adapterpb.AdapterClient)
 	if !ok {
-		return fmt.Errorf("dispensed %T, not an adapter's client", raw)
+		return fmt.Errorf("dispensed %T, want an adapter client", raw)
 	}
 	i.adapter = adapter
 	return nil
 }
 
-func pluginAddress(network, address string) (net.Addr, error) {
-	switch network {
-	case "unix":
-		return net.ResolveUnixAddr(network, address)
-	case "tcp":
-		return net.ResolveTCPAddr(network, address)
+func (i *instance) clientConfig(cert tls.Certificate, conns *connTracker) *plugin.ClientConfig {
+	return &plugin.ClientConfig{
+		HandshakeConfig:  wire.Handshake,
+		VersionedPlugins: wire.ClientPlugins(),
+		AllowedProtocols: []plugin.Protocol{plugin.ProtocolGRPC},
+		SkipHostEnv:      true,
+		UnixSocketConfig: &plugin.UnixSocketConfig{TempDir: i.dir.path},
+		// On Windows a plugin tries these ports in order; with 0 the system chooses one.
+		MinPort: 0, MaxPort: math.MaxUint16,
+		// The deadline of launch comes first, and gives the better error.
+		StartTimeout: i.spec.timeout + closeWithin,
+		// go-plugin replaces the empty pool with the certificate from the handshake. An adapter that
+		// sends none is not trusted.
+		TLSConfig: &tls.Config{
+			Certificates: []tls.Certificate{cert}, RootCAs: x509.NewCertPool(),
+			ServerName: plugincert.Name, MinVersion: tls.VersionTLS12,
+		},
+		Logger:              pluginLogger(i.spec.log),
+		PluginLogBufferSize: 16, // unused: see pluginRunner.Stderr
+		SyncStdout:          &lineWriter{log: i.spec.log, stream: "stdout"},
+		SyncStderr:          &lineWriter{log: i.spec.log, stream: "stderr"},
+		GRPCDialOptions: []grpc.DialOption{
+			grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(protocol.MaxFrameBytes)),
+			grpc.WithInitialWindowSize(protocol.WindowBytes),
+			grpc.WithInitialConnWindowSize(protocol.WindowBytes),
+			grpc.WithIdleTimeout(0), // an adapter may exit when its connection closes
+			grpc.WithChainStreamInterceptor(conns.track),
+		},
 	}
-	return nil, fmt.Errorf("unknown network %q", network)
 }
+
+// nodeCertificate is the runtime's certificate for all adapters. It replaces AutoMTLS, which
+// generates a P-521 key for each process.
+var nodeCertificate = sync.OnceValues(func() (tls.Certificate, error) {
+	return plugincert.New(x509.ExtKeyUsageClientAuth)
+})
 
 // connTracker records the connections that go-plugin makes, because go-plugin leaves one
 // open if the plugin ends between its handshake and the runtime's connection.
@@ -114,56 +121,3 @@ func (n *connTracker) close() {
 		c.Close()
 	}
 }
-
-// pluginRunner presents the running process to go-plugin.
-type pluginRunner struct{ p *process }
-
-var _ runner.AttachedRunner = pluginRunner{}
-
-func (r pluginRunner) PluginToHost(n, a string) (string, string, error) { return n, a, nil }
-func (r pluginRunner) HostToPlugin(n, a string) (string, string, error) { return n, a, nil }
-func (r pluginRunner) Kill(context.Context) error                       { return r.p.finish(KillWithin) }
-func (r pluginRunner) ID() string                                       { return strconv.Itoa(r.p.pid()) }
-
-func (r pluginRunner) Wait(ctx context.Context) error {
-	select {
-	case <-r.p.exited:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
-
-// certificate is a key pair for TLS between the runtime and its adapters.
-type certificate struct {
-	pair tls.Certificate
-	text string // PEM
-}
-
-// certifiedName is the name in go-plugin's certificates. Each side only trusts the other's
-// certificate, so the name has no meaning.
-const certifiedName = "localhost"
-
-// nodeCertificate is the runtime's certificate for all adapters. Creating a pair for each
-// process would cost more than the rest of its start.
-var nodeCertificate = sync.OnceValues(func() (*certificate, error) {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		return nil, err
-	}
-	template := &x509.Certificate{
-		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: certifiedName}, DNSNames: []string{certifiedName},
-		// As long as go-plugin's own: a node may run for years.
-		NotBefore: time.Now().Add(-time.Minute), NotAfter: time.Now().AddDate(30, 0, 0),
-		KeyUsage:    x509.KeyUsageDigitalSignature | x509.KeyUsageCertSign,
-		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}, BasicConstraintsValid: true, IsCA: true,
-	}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
-	if err != nil {
-		return nil, err
-	}
-	return &certificate{
-		pair: tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key},
-		text: string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})),
-	}, nil
-})

@@ -7,9 +7,12 @@ import (
 	"log/slog"
 	"os"
 	"runtime"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/plugincert"
 )
 
 // pipesGrace is how long the pipes of an ended process stay open for its remaining output. A
@@ -25,8 +28,9 @@ type process struct {
 	log                *slog.Logger
 	killFuncs          killFuncs
 
-	// handshake has the first line of standard output. handshakeCh is closed when the line
-	// has been read, or standard output has ended without one.
+	// handshake has the handshake line, completed with the certificate if that was announced
+	// before it. handshakeCh is closed when the line has been read, or standard output has ended
+	// without one.
 	handshake   string
 	handshakeCh chan struct{}
 	last        *tail
@@ -216,15 +220,19 @@ func (p *process) drain(pp *pipes) {
 }
 
 func (p *process) readStdout(r io.Reader) {
-	first := true
+	first, announced := true, ""
 	eachLine(r, func(line []byte, cut bool) {
-		if first {
-			first = false
-			p.handshake = string(line)
-			close(p.handshakeCh)
+		if !first {
+			logLine(p.log, line, cut, "stdout")
 			return
 		}
-		logLine(p.log, line, cut, "stdout")
+		if cert, ok := strings.CutPrefix(string(line), plugincert.AnnouncePrefix); ok && announced == "" {
+			announced = cert
+			return
+		}
+		first = false
+		p.handshake = string(line) + announced // the certificate is the last field
+		close(p.handshakeCh)
 	})
 	if first {
 		close(p.handshakeCh)

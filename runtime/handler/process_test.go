@@ -157,7 +157,7 @@ func TestPipesHeldFromOutsideTheGroupAreClosed(t *testing.T) {
 	defer syscall.Close(fd)
 	sh, err := os.Open("/bin/sh")
 	if err != nil {
-		t.Skip(err)
+		t.Skip("needs /bin/sh")
 	}
 	defer sh.Close()
 	forked := make(chan error, 1)
@@ -189,7 +189,7 @@ func TestAdaptersYieldToTheNodeWithAllTheirThreads(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("looks at threads in /proc")
 	}
-	for _, role := range []string{"echo", "good"} { // one connects by a socket pair, the other by go-plugin
+	for _, role := range []string{"echo", "good"} { // with and without the SDK
 		t.Run(role, func(t *testing.T) {
 			s, _, _ := spec(t, role)
 			h := start(t, s)

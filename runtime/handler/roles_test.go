@@ -85,6 +85,15 @@ func playAdapter(role string) {
 	case "echo":
 		sdk.Serve(echo)
 		return
+	case "inherited":
+		serveInherited()
+		return
+	case "uncertified":
+		// go-plugin then serves without TLS.
+		os.Unsetenv("PLUGIN_CLIENT_CERT")
+	case "quitter":
+		sdk.Serve(quitter)
+		return
 	case "starter":
 		sdk.Serve(starter)
 		return

@@ -11,11 +11,11 @@
 //	1|VERSION|NETWORK|ADDRESS|grpc|CERTIFICATE
 //
 // VERSION is the newest version of the protocol that the adapter shares with the list in
-// [VersionsEnv]. With NETWORK "inherited" the adapter serves gRPC, without TLS, on the
-// descriptor whose number is in [ConnectionEnv], and repeats that number as ADDRESS. Every
-// adapter may do as go-plugin does instead, and must where ConnectionEnv is not set: it listens
-// on a socket ("unix" in the directory PLUGIN_UNIX_SOCKET_DIR, or "tcp"), admits only the
-// holder of the certificate in PLUGIN_CLIENT_CERT, and puts its own into the line.
+// [VersionsEnv]. The adapter listens on a socket ("unix" in the directory
+// PLUGIN_UNIX_SOCKET_DIR, or "tcp"), admits only the holder of the certificate in
+// PLUGIN_CLIENT_CERT, and puts its own into the line. Where [ConnectionEnv] is set, it may instead
+// serve gRPC without TLS on that descriptor, with NETWORK "inherited" and the descriptor's number
+// as ADDRESS.
 package protocol
 
 import "google.golang.org/grpc"
@@ -35,7 +35,7 @@ const (
 	// adapter may leave the schemas out when it describes itself, as {}.
 	DescribedEnv = "FAIRLEAD_DESCRIBED"
 	// ConnectionEnv may hold the number of a descriptor: one end of a pair of sockets, whose
-	// other end the runtime has. An adapter that knows it serves there and nowhere else.
+	// other end the runtime has. An adapter may serve there instead of listening.
 	ConnectionEnv = "FAIRLEAD_CONNECTION"
 	// Inherited stands in the handshake line in the place of a network, if the adapter serves
 	// on the connection that it has inherited. The descriptor's number is the address.

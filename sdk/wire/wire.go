@@ -1,8 +1,7 @@
-// Package wire joins runtime and adapter processes through go-plugin, as those need that
-// cannot inherit a connection: the two plugin sets, and the names, numbers and limits of
-// package protocol.
+// Package wire connects the runtime and adapter processes through hashicorp/go-plugin: the
+// handshake, the two plugin sets, and the names, numbers and limits of package protocol.
 //
-// It is for the runtime. Package sdk does without it, so that adapters do not carry go-plugin.
+// It is for the runtime and for package sdk; authors of adapters do not need it.
 package wire
 
 import (
