@@ -187,7 +187,7 @@ def _schema_of(hint: Any) -> dict[str, Any]:
         at = {"type": "array", "items": _schema_of(args[0])}
     elif origin is dict:
         at = {"type": "object", "additionalProperties": _schema_of(args[1])}
-    elif dataclasses.is_dataclass(hint):
+    elif isinstance(hint, type) and dataclasses.is_dataclass(hint):
         at = schema(hint)
     else:
         raise TypeError(f"{hint}: a property cannot have this type")

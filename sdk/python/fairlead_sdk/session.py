@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import threading
 import time
-from typing import Any, Callable, Iterable, Iterator, Optional, Union
+from typing import Any, Iterable, Iterator, Optional, Union
 
 from . import adapter_pb2 as pb
 from .adapter import Adapter, Env
@@ -153,7 +153,7 @@ class Session:
             note=lambda text: opened.note(text) if opened else None,
             changed=lambda: opened.changed() if isinstance(opened, PolledLocation) else None,
         )  # fmt: skip
-        endpoint = side.open(decode(side.properties, e.properties), env)
+        endpoint: Any = side.open(decode(side.properties, e.properties), env)
         if endpoint is None:
             raise TypeError("the adapter's open function returned nothing")
         if self._adapter.receive is side:

@@ -7,7 +7,7 @@ import hashlib
 import os
 import time
 from dataclasses import dataclass, field
-from typing import Callable, Optional
+from typing import Callable
 
 from . import adapter_pb2 as pb
 from .errors import AdapterError, Disconnected, GivenOnce
@@ -89,13 +89,13 @@ class Reading:
         return out
 
     def _spool(
-        self, reader: Reader, number: int, head: bytes, update: Callable[[bytes], None]
+        self, reader: Reader, number: int, head: bytearray, update: Callable[[bytes], None]
     ) -> tuple[str, int]:
         if not self.spool_dir:
             raise self._too_much(self.read - 1)
         path = os.path.join(self.spool_dir, f"part-{number}")
         size = 0
-        chunk: Optional[bytes] = head
+        chunk: bytes | bytearray | None = head
         try:
             descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
         except OSError as err:
