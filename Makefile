@@ -19,13 +19,25 @@ PROTOC_GEN_GO_GRPC := v1.6.2
 NFPM               := v2.48.0
 GOVULNCHECK        := v1.11.0
 
-# Static binaries without the build machine's paths, nor the pages by which gRPC shows its
-# calls (a third of each adapter). The version comes from here and not from go's own stamp,
-# which fails in a checkout that another user owns.
-BUILD := CGO_ENABLED=0 $(GO) build -tags grpcnotrace -trimpath -buildvcs=false -ldflags '-s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)'
+# Static binaries without the build machine's paths or gRPC's trace pages (a third of each adapter).
+# The version comes from here and not from Go's VCS stamp, which fails in a checkout that another
+# user owns. The flags are exported so that binaries, tests and the builds that tests start all
+# share one compilation.
+BUILD_FLAGS := -buildvcs=false -trimpath -tags=grpcnotrace
+export GOFLAGS := $(strip $(filter-out $(BUILD_FLAGS),$(shell $(GO) env GOFLAGS)) $(BUILD_FLAGS))
+export CGO_ENABLED := 0
+BUILD := $(GO) build -ldflags '-s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)'
+
+# SUMMARY runs one `go test` for each `--` that follows it. `make lint` runs vet.
+SUMMARY := $(GO) run ./internal/testsummary -go $(GO)
+UNIT    := $$($(GO) list ./... | grep -v /integration)
+# Integration packages run one at a time, because some keep every core busy on purpose. Their
+# results are not cached, because Go cannot see all that the programs they start depend on.
+SERIAL  := -p 1 -count=1
 
 .DEFAULT_GOAL := all
-.PHONY: all packages demo test test-short bench lint vuln generate fuzz chaos soak clean servers bin/fairlead
+.PHONY: all packages demo bench vuln generate fuzz chaos soak clean servers bin/fairlead
+.PHONY: test test-short test-all test-long test-protocol1 test-race lint lint-go lint-python lint-workflows
 
 # all: bin/fairlead, and in bin/adapters one fairlead-adapter-NAME per folder in plugins/, the queue
 # server and the demo
@@ -51,17 +63,37 @@ FORCE:
 demo: all
 	bin/fairlead demo
 
-# test: every test, and those of the boundary to adapters with its earlier protocol, too; the
-# integration tests run the binaries that `all` builds, and one package after the other: one of
-# them keeps every core busy on purpose
-test: all servers
-	$(GO) test -timeout 30m $$($(GO) list ./... | grep -v /integration)
-	FAIRLEAD_ADAPTER_PROTOCOL=1 $(GO) test -timeout 30m ./runtime/handler ./runtime/host ./sdk/...
-	$(GO) test -timeout 30m -p 1 ./integration/...
+# test: the short tests of every package; needs no root and installs nothing
+test: all
+	@$(SUMMARY) -- -vet=off -short -timeout 10m $(UNIT) \
+		-- -vet=off -short -timeout 10m $(SERIAL) ./integration/...
+	@echo "make test-all runs the slow tests, real servers and the race detector."
 
-# test-short: what needs no other program and no root
-test-short:
-	$(GO) test -short -timeout 10m ./...
+test-short: test
+
+# test-all: what `make test` leaves out; continues after a failed step
+test-all: all
+	@failed=; for step in servers test-long test-protocol1 test-race; do \
+		echo "== make $$step"; start=$$(date +%s); \
+		$(MAKE) --no-print-directory -o all $$step || failed="$$failed $$step"; \
+		echo "== make $$step took $$(($$(date +%s) - start))s"; \
+	done; \
+	if [ -n "$$failed" ]; then echo "test-all failed in:$$failed" >&2; exit 1; fi
+
+# test-long: without -short, the packages in which `make test` may have skipped or shortened a test
+test-long: all
+	@long=$$(GO=$(GO) .ci/long-packages) && \
+	$(SUMMARY) -- -vet=off -timeout 30m $$(echo "$$long" | grep -v /integration) \
+		-- -vet=off -timeout 30m $(SERIAL) $$(echo "$$long" | grep /integration)
+
+# test-protocol1: the boundary between runtime and adapters, with version 1 of the adapter protocol
+test-protocol1:
+	@FAIRLEAD_ADAPTER_PROTOCOL=1 $(SUMMARY) -- -vet=off -timeout 30m ./runtime/handler ./runtime/host ./sdk/...
+
+# test-race: the short tests outside integration/ under the race detector; needs a C compiler.
+# By default, every process built with -race sleeps for a second when it exits.
+test-race:
+	@GORACE=atexit_sleep_ms=0 CGO_ENABLED=1 $(SUMMARY) -- -vet=off -race -short -timeout 20m $(UNIT)
 
 # servers: unpack the real servers that tests use, from Debian's packages, where that is possible
 servers:
@@ -75,9 +107,25 @@ servers:
 bench: all
 	$(GO) test -run '^$$' -bench . -benchmem -timeout 90m ./...
 
-# lint: golangci-lint with .golangci.yml; the first run compiles it, which takes minutes
-lint: $(TOOLS)/golangci-lint-$(GOLANGCI_LINT)
+# lint: Go, Python and the GitHub workflows
+lint: lint-python lint-workflows lint-go
+
+# The first run compiles golangci-lint, which takes minutes.
+lint-go: $(TOOLS)/golangci-lint-$(GOLANGCI_LINT)
 	$< run ./...
+
+lint-python:
+	$(call linter,ruff,ruff,ruff check .)
+	$(call linter,mypy,mypy and types-protobuf,cd sdk/python && mypy --strict)
+
+lint-workflows:
+	$(call linter,actionlint,actionlint,actionlint .github/workflows/*.yml)
+
+# linter PROGRAM,PACKAGES,COMMAND: a missing program is an error if CI is set, and a notice otherwise.
+define linter
+	@if command -v $(1) >/dev/null; then echo '$(3)'; $(3); else \
+		echo "lint: $(1) did not run: install $(2) (.ci/run names the versions)" >&2; [ -z "$(CI)" ]; fi
+endef
 
 # vuln: known vulnerabilities in what the programs call; asks https://vuln.go.dev, or GOVULNDB
 vuln: $(TOOLS)/govulncheck-$(GOVULNCHECK)
@@ -173,7 +221,7 @@ $(TOOLS)/govulncheck-$(GOVULNCHECK):
 
 define tool
 	@mkdir -p $(TOOLS)
-	CGO_ENABLED=0 GOBIN=$(TOOLS)/new $(GO) install $(1)
+	GOBIN=$(TOOLS)/new $(GO) install $(1)
 	mv $(TOOLS)/new/* $@
 	@rmdir $(TOOLS)/new
 endef

@@ -48,7 +48,7 @@ func inProject(t *testing.T, dir, name string, args ...string) {
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
 	c := exec.CommandContext(ctx, name, args...)
-	c.Dir, c.Env, c.WaitDelay = dir, append(os.Environ(), "GOFLAGS=-mod=mod"), time.Second
+	c.Dir, c.Env, c.WaitDelay = dir, append(os.Environ(), "GOFLAGS=-mod=mod "+os.Getenv("GOFLAGS")), time.Second
 	if out, err := c.CombinedOutput(); err != nil {
 		t.Fatalf("%s %s: %v\n%s", name, strings.Join(args, " "), err, out)
 	}

@@ -303,11 +303,10 @@ func TestWhatWasOnlySeenIsTakenAgainAfterACrash(t *testing.T) {
 
 // apache/nifi#3743: a change of the primary node cleared the state of listings, and the
 // new one read the whole directory again.
+//
+// This also runs under -short, so that `make test` includes a failover between real processes.
 func TestANewOwnerKnowsWhatWasDone(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("needs three nodes")
-	}
 	w := newWorld(t)
 	from := w.folder(t, "listed")
 	c := &campaign{t: t, from: from, to: w.destination(t, "file", "listed")}
