@@ -1,0 +1,40 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ci-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  ci:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    # Steps run as root on Debian, whose packages provide the test servers. The tests need
+    # privileges to create namespaces, and an init process to reap the processes they kill.
+    container:
+      image: debian:bookworm
+      options: --privileged --init
+    steps:
+      - name: Install base packages
+        run: |
+          apt-get -qq update
+          apt-get -qq install -y --no-install-recommends bzip2 ca-certificates curl git openssl procps python3
+          git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # the compatibility and upgrade tests build released commits
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: go.mod
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: .ci/run
