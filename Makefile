@@ -16,6 +16,7 @@ SOAK     ?= 30m
 GOLANGCI_LINT      := v2.15.0
 PROTOC_GEN_GO      := v1.36.12
 PROTOC_GEN_GO_GRPC := v1.6.2
+VTPROTOBUF         := v0.6.1-0.20240319094008-0393e58bdf10
 NFPM               := v2.48.0
 GOVULNCHECK        := v1.11.0
 
@@ -132,13 +133,17 @@ vuln: $(TOOLS)/govulncheck-$(GOVULNCHECK)
 	$< $(if $(GOVULNDB),-db $(GOVULNDB)) ./...
 
 # generate: Go and Python code from the protos; needs protoc (Debian: protobuf-compiler)
-generate: $(TOOLS)/protoc-gen-go-$(PROTOC_GEN_GO) $(TOOLS)/protoc-gen-go-grpc-$(PROTOC_GEN_GO_GRPC)
+generate: $(TOOLS)/protoc-gen-go-$(PROTOC_GEN_GO) $(TOOLS)/protoc-gen-go-grpc-$(PROTOC_GEN_GO_GRPC) $(TOOLS)/protoc-gen-go-vtproto-$(VTPROTOBUF)
 	protoc -I . \
 		--plugin=protoc-gen-go=$(TOOLS)/protoc-gen-go-$(PROTOC_GEN_GO) \
 		--plugin=protoc-gen-go-grpc=$(TOOLS)/protoc-gen-go-grpc-$(PROTOC_GEN_GO_GRPC) \
 		--go_out=. --go_opt=paths=source_relative \
 		--go-grpc_out=. --go-grpc_opt=paths=source_relative \
 		$(PROTOS)
+	protoc -I . \
+		--plugin=protoc-gen-go-vtproto=$(TOOLS)/protoc-gen-go-vtproto-$(VTPROTOBUF) \
+		--go-vtproto_out=. --go-vtproto_opt=paths=source_relative,features=marshal+unmarshal+size \
+		sdk/proto/adapter.proto
 	protoc -I sdk/proto --python_out=sdk/python/fairlead_sdk --pyi_out=sdk/python/fairlead_sdk adapter.proto
 
 # fuzz: every fuzz target for FUZZTIME (20s)
@@ -212,6 +217,9 @@ $(TOOLS)/protoc-gen-go-$(PROTOC_GEN_GO):
 
 $(TOOLS)/protoc-gen-go-grpc-$(PROTOC_GEN_GO_GRPC):
 	$(call tool,google.golang.org/grpc/cmd/protoc-gen-go-grpc@$(PROTOC_GEN_GO_GRPC))
+
+$(TOOLS)/protoc-gen-go-vtproto-$(VTPROTOBUF):
+	$(call tool,github.com/planetscale/vtprotobuf/cmd/protoc-gen-go-vtproto@$(VTPROTOBUF))
 
 $(TOOLS)/nfpm-$(NFPM):
 	$(call tool,github.com/goreleaser/nfpm/v2/cmd/nfpm@$(NFPM))

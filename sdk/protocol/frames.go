@@ -128,30 +128,30 @@ func (c FramedClient) Run(ctx context.Context, opts ...grpc.CallOption) (adapter
 	if err != nil {
 		return nil, err
 	}
-	return &clientStream{
-		BidiStreamingClient: stream, out: newFrameEncoder(&adapterpb.ToAdapterFrame{}),
-		in: newFrameDecoder[adapterpb.FromAdapter](&adapterpb.FromAdapterFrame{}, decodeFromAdapter),
-	}, nil
+	return &clientStream{BidiStreamingClient: stream}, nil
 }
 
 type clientStream struct {
 	grpc.BidiStreamingClient[adapterpb.ToAdapterFrame, adapterpb.FromAdapterFrame]
-	out *frameEncoder
-	in  *frameDecoder[adapterpb.FromAdapter]
+	out frameWriter
+	in  inbox[adapterpb.FromAdapter]
 }
 
 func (s *clientStream) sendFrame(messages []*adapterpb.ToAdapter) error {
-	if err := encode(s.out, messages, plainToAdapter); err != nil {
-		return err
-	}
-	return s.SendMsg(s.out)
+	return s.out.send(s, &adapterpb.ToAdapterFrame{Messages: messages}, toAdapterSchema())
 }
 
 func (s *clientStream) Send(m *adapterpb.ToAdapter) error {
 	return s.sendFrame([]*adapterpb.ToAdapter{m})
 }
 
-func (s *clientStream) Recv() (*adapterpb.FromAdapter, error) { return s.in.nextMessage(s) }
+func (s *clientStream) Recv() (*adapterpb.FromAdapter, error) {
+	return s.in.next(func() ([]*adapterpb.FromAdapter, error) {
+		frame := &adapterpb.FromAdapterFrame{}
+		err := receiveFrame(s, frame, fromAdapterSchema())
+		return frame.GetMessages(), err
+	})
+}
 
 // FramedServer is an adapter's server that speaks both protocols: what is sent to
 // RunFramed is served by Run.
@@ -159,27 +159,45 @@ type FramedServer struct{ adapterpb.AdapterServer }
 
 // RunFramed implements [adapterpb.AdapterServer].
 func (s FramedServer) RunFramed(stream grpc.BidiStreamingServer[adapterpb.ToAdapterFrame, adapterpb.FromAdapterFrame]) error {
-	return s.Run(&serverStream{
-		BidiStreamingServer: stream, out: newFrameEncoder(&adapterpb.FromAdapterFrame{}),
-		in: newFrameDecoder[adapterpb.ToAdapter](&adapterpb.ToAdapterFrame{}, decodeToAdapter),
-	})
+	return s.Run(&serverStream{BidiStreamingServer: stream})
 }
 
 type serverStream struct {
 	grpc.BidiStreamingServer[adapterpb.ToAdapterFrame, adapterpb.FromAdapterFrame]
-	out *frameEncoder
-	in  *frameDecoder[adapterpb.ToAdapter]
+	out frameWriter
+	in  inbox[adapterpb.ToAdapter]
 }
 
 func (s *serverStream) sendFrame(messages []*adapterpb.FromAdapter) error {
-	if err := encode(s.out, messages, plainFromAdapter); err != nil {
-		return err
-	}
-	return s.SendMsg(s.out)
+	return s.out.send(s, &adapterpb.FromAdapterFrame{Messages: messages}, fromAdapterSchema())
 }
 
 func (s *serverStream) Send(m *adapterpb.FromAdapter) error {
 	return s.sendFrame([]*adapterpb.FromAdapter{m})
 }
 
-func (s *serverStream) Recv() (*adapterpb.ToAdapter, error) { return s.in.nextMessage(s) }
+func (s *serverStream) Recv() (*adapterpb.ToAdapter, error) {
+	return s.in.next(func() ([]*adapterpb.ToAdapter, error) {
+		frame := &adapterpb.ToAdapterFrame{}
+		err := receiveFrame(s, frame, toAdapterSchema())
+		return frame.GetMessages(), err
+	})
+}
+
+// inbox holds the unread messages of the last frame received.
+type inbox[M any] struct{ unread []*M }
+
+// next returns the next message and receives a frame when none is left. A frame may be empty.
+func (in *inbox[M]) next(receive func() ([]*M, error)) (*M, error) {
+	for len(in.unread) == 0 {
+		messages, err := receive()
+		if err != nil {
+			return nil, err
+		}
+		in.unread = messages
+	}
+	m := in.unread[0]
+	in.unread[0] = nil // an idle stream must not retain message content
+	in.unread = in.unread[1:]
+	return m, nil
+}
