@@ -36,9 +36,9 @@
 // # Environment
 //
 // A plugin gets PATH, HOME, TMPDIR, TZ, LANG, LC_ALL, SSL_CERT_FILE, SSL_CERT_DIR,
-// GOMAXPROCS, GOGC and GOMEMLIMIT if the runtime has them (otherwise half the processors and
-// a GOGC of 200), its log level, the variables of the handshake, and FAIRLEAD_HANDLER, which
-// identifies its descendants. Nothing else.
+// SystemRoot, TEMP, TMP, GOMAXPROCS, GOGC and GOMEMLIMIT if the runtime has them (otherwise half
+// the processors and a GOGC of 200), its log level, the variables of the handshake, and
+// FAIRLEAD_HANDLER, which identifies its descendants. Nothing else.
 //
 // # End of a process
 //

@@ -20,6 +20,7 @@ import (
 // for Go programs.
 var inheritedEnv = []string{
 	"PATH", "HOME", "TMPDIR", "TZ", "LANG", "LC_ALL", "SSL_CERT_FILE", "SSL_CERT_DIR", "GOMAXPROCS", "GOGC", "GOMEMLIMIT",
+	"SystemRoot", "TEMP", "TMP", // Windows; Winsock does not start without SystemRoot
 }
 
 func reducedEnv() []string {

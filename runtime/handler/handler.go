@@ -33,7 +33,7 @@ type Spec struct {
 	// too long for a socket's path, the system's temporary directory is used.
 	RuntimeDir string
 	// Inherit has the files that the process gets as descriptors 3 and up, such as the lock
-	// of the data directory. Start does not close them.
+	// of the data directory. Start does not close them. Ignored on Windows.
 	Inherit []*os.File
 	// Env has variables, as NAME=VALUE, that the process gets besides the usual ones. Nothing
 	// secret belongs there.

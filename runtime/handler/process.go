@@ -161,7 +161,10 @@ func (p *process) fork(file *os.File, pp *pipes) error {
 	if p.killed {
 		return fmt.Errorf("adapter %s: start given up", p.name)
 	}
-	files := append([]*os.File{pp.inR, pp.outW, pp.errW}, p.inherit...)
+	files := []*os.File{pp.inR, pp.outW, pp.errW}
+	if runtime.GOOS != "windows" { // which passes only the standard streams
+		files = append(files, p.inherit...)
+	}
 	path, files := execPath(p.path, p.dir, file, files)
 	proc, err := os.StartProcess(path, []string{p.path}, &os.ProcAttr{
 		Dir: "/", Env: p.env, Files: files, Sys: sysProcAttr(),

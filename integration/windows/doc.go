@@ -1,0 +1,2 @@
+// Package windows tests the Windows build under Wine.
+package windows
