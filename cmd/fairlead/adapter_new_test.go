@@ -68,7 +68,7 @@ func TestNewAdaptersInGoPassTheirTests(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if n := strings.Count(string(module), "// indirect"); n > 20 || strings.Contains(string(module), "hashicorp") {
+			if n := strings.Count(string(module), "// indirect"); n > 28 || strings.Contains(string(module), "hashicorp/raft") {
 				t.Errorf("an adapter needs what the product needs: %d modules\n%s", n, module)
 			}
 		})

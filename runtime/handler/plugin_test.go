@@ -62,7 +62,7 @@ var quitter = sdk.Adapter{
 }
 
 func TestEveryKindOfHandshakeRunsAndExitsCleanly(t *testing.T) {
-	for role, network := range map[string]string{"echo": "unix", "good": "unix", "inherited": "inherited"} {
+	for role, network := range map[string]string{"echo": "unix", "unannounced": "unix", "good": "unix", "inherited": "inherited"} {
 		t.Run(role, func(t *testing.T) {
 			s, heard, _ := spec(t, role)
 			s.Endpoints = []*adapterpb.Endpoint{{Name: "erp", Properties: []byte(`{}`), MaxInFlight: 1}}

@@ -22,6 +22,7 @@ import (
 	"github.com/hashicorp/go-plugin"
 	"go.uber.org/goleak"
 
+	"github.com/fairlead-io/fairlead/internal/plugincert"
 	"github.com/fairlead-io/fairlead/sdk"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
@@ -91,6 +92,12 @@ func playAdapter(role string) {
 	case "uncertified":
 		// go-plugin then serves without TLS.
 		os.Unsetenv("PLUGIN_CLIENT_CERT")
+	case "unannounced": // as under a runtime that does not accept the certificate's own line
+		os.Unsetenv(plugincert.AnnounceEnv)
+		a := echo
+		a.Name = role
+		sdk.Serve(a)
+		return
 	case "quitter":
 		sdk.Serve(quitter)
 		return
