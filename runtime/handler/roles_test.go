@@ -11,7 +11,6 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
-	"runtime"
 	"strconv"
 	"strings"
 	"sync"
@@ -265,6 +264,8 @@ type run struct {
 	role string
 	mu   sync.Mutex
 	out  adapterpb.Adapter_RunServer
+	// hoard stays reachable: the runtime only samples memory use, and would miss a short peak.
+	hoard [][]byte
 }
 
 func (r *run) handle(m *adapterpb.ToAdapter) error {
@@ -325,14 +326,12 @@ func (r *run) command(c string) error {
 	case "env":
 		return r.state("env", strings.Join(os.Environ(), "\n"))
 	case "hoard", "waste":
-		hoard := make([][]byte, 0, 256)
-		for range cap(hoard) {
+		for range 256 {
 			block := bytes.Repeat([]byte{1}, 1<<20)
 			if c == "hoard" {
-				hoard = append(hoard, block)
+				r.hoard = append(r.hoard, block)
 			}
 		}
-		defer runtime.KeepAlive(hoard)
 		return r.state(c, "done")
 	case "last-ack":
 		_ = r.send(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Sent{Sent: &adapterpb.Sent{Call: 99}}})
