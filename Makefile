@@ -64,11 +64,13 @@ FORCE:
 demo: all
 	bin/fairlead demo
 
-# test: the short tests of every package; needs no root and installs nothing
+# test: the short tests, the compatibility checks and one failover of real processes; needs no root
+# and installs nothing
 test: all
 	@$(SUMMARY) -- -vet=off -short -timeout 10m $(UNIT) \
-		-- -vet=off -short -timeout 10m $(SERIAL) ./integration/...
-	@echo "make test-all runs the slow tests, real servers and the race detector."
+		-- -vet=off -short -timeout 10m $(SERIAL) ./integration/compat \
+		-- -vet=off -short -timeout 10m $(SERIAL) -run '^TestANewOwnerKnowsWhatWasDone$$' ./integration/crash
+	@echo "Not run, to save time: the rest of integration/, and the race detector. make test-all runs them and the skipped tests."
 
 test-short: test
 
@@ -81,11 +83,12 @@ test-all: all
 	done; \
 	if [ -n "$$failed" ]; then echo "test-all failed in:$$failed" >&2; exit 1; fi
 
-# test-long: without -short, the packages in which `make test` may have skipped or shortened a test
+# test-long: without -short, integration/ and the packages in which `make test` may have skipped or
+# shortened a test
 test-long: all
 	@long=$$(GO=$(GO) .ci/long-packages) && \
 	$(SUMMARY) -- -vet=off -timeout 30m $$(echo "$$long" | grep -v /integration) \
-		-- -vet=off -timeout 30m $(SERIAL) $$(echo "$$long" | grep /integration)
+		-- -vet=off -timeout 30m $(SERIAL) ./integration/...
 
 # test-protocol1: the boundary between runtime and adapters, with version 1 of the adapter protocol
 test-protocol1:
