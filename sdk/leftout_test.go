@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"iter"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -15,12 +16,22 @@ import (
 // sifting is a source that leaves something out.
 type sifting struct {
 	*fake
+	mu   sync.Mutex
 	left []Omission
+}
+
+func (s *sifting) leave(left ...Omission) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.left = left
 }
 
 func (s *sifting) Omitted() iter.Seq[Omission] {
 	return func(yield func(Omission) bool) {
-		for _, x := range s.left {
+		s.mu.Lock()
+		left := s.left
+		s.mu.Unlock()
+		for _, x := range left {
 			if !yield(x) {
 				return
 			}
@@ -67,16 +78,17 @@ func TestWhatASourceLeavesOutIsToldOnce(t *testing.T) {
 		f := &sifting{fake: listing("a")}
 		a := Adapter{Receive: Polled(func(context.Context, struct{}, Env) (PolledSource, error) { return f, nil })}
 		r := newSide(t, a, 1, "in")
-		f.left = []Omission{{Name: "x.part", Reason: "unfinished"}}
+		first := Omission{Name: "x.part", Reason: "unfinished"}
+		f.leave(first)
 		r.lease(24 * time.Hour)
 		time.Sleep(5*time.Minute + 5*time.Second)
-		f.left = append(f.left, Omission{Name: "b.part", Reason: "unfinished"}, Omission{Name: "readme", Reason: "pattern", Unwanted: true})
+		f.leave(first, Omission{Name: "b.part", Reason: "unfinished"}, Omission{Name: "readme", Reason: "pattern", Unwanted: true})
 		time.Sleep(5 * time.Minute)
 		synctest.Wait()
 		if got := r.leftText(time.Now()); got != "unfinished 2 10m5s [x.part b.part]; pattern 1 4m55s [readme]" {
 			t.Errorf("told is %q", got)
 		}
-		f.left = nil
+		f.leave()
 		time.Sleep(time.Minute)
 		synctest.Wait()
 		if got, n := r.leftText(time.Now()), len(all(r, (*adapterpb.FromAdapter).GetLeftOut)); got != "" || n != 3 {

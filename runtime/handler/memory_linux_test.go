@@ -3,6 +3,8 @@ package handler
 import (
 	"errors"
 	"testing"
+
+	"github.com/fairlead-io/fairlead/internal/race"
 )
 
 const hostMemory = 96 << 20
@@ -22,6 +24,9 @@ func TestAProcessThatTakesTooMuchMemoryIsEnded(t *testing.T) {
 // A process may use more in all than it may have at once. Without the variable for the collector
 // its garbage alone would take it past the limit.
 func TestAProcessNearItsLimitOfMemoryCollectsItsGarbage(t *testing.T) {
+	if race.Enabled {
+		t.Skip("the race detector's own memory exceeds the limit")
+	}
 	t.Setenv("GOGC", "1000000")
 	t.Setenv("GOMEMLIMIT", "100GiB") // of the runtime itself
 	s, heard, _ := spec(t, "good")
