@@ -38,13 +38,13 @@ type keeper struct {
 	js       jetstream.JetStream
 	cancel   context.CancelFunc
 	task     sync.WaitGroup
-	// goneSince has the servers that no longer belong to the cluster. Only run uses it.
-	goneSince map[string]time.Time
 
 	mu        sync.Mutex
 	members   []string
 	queues    []queueserver.Queue
 	positions map[string]queueserver.Position
+	// goneSince has the servers that no longer belong to the cluster.
+	goneSince map[string]time.Time
 }
 
 func newKeeper(ns *server.Server, s queueserver.Settings, log *slog.Logger) (*keeper, error) {
@@ -262,7 +262,9 @@ func (k *keeper) forget(ctx context.Context, now time.Time) error {
 	for _, r := range info.Meta.Replicas {
 		peers = append(peers, peer{r.Peer, r.Offline})
 	}
+	k.mu.Lock()
 	id := departed(peers, members, k.goneSince, now, queueserver.FullReplicas)
+	k.mu.Unlock()
 	if id == "" {
 		return nil
 	}

@@ -146,7 +146,9 @@ func TestThreeServersKeepWhatTheyConfirmThroughTheLossOfOneForGood(t *testing.T)
 			if !q.ns.JetStreamIsLeader() {
 				continue
 			}
+			q.keeper.mu.Lock()
 			q.keeper.goneSince = map[string]time.Time{peerID("c"): now.Add(-goneFor)}
+			q.keeper.mu.Unlock()
 			if err := q.keeper.forget(t.Context(), time.Now()); err != nil {
 				return err.Error()
 			}
