@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"encoding/json"
+	"errors"
 	"io"
 	"log/slog"
 	"maps"
@@ -85,7 +86,16 @@ func (b *broker) stream(t testing.TB, cfg jetstream.StreamConfig) jetstream.Stre
 	if cfg.Subjects == nil {
 		cfg.Subjects = []string{"orders.>"}
 	}
-	s, err := b.js.CreateStream(t.Context(), cfg)
+	// After deleting its last stream, NATS removes the empty directory in the background, which can
+	// make the next creation fail.
+	const createFailed = 10049
+	var s jetstream.Stream
+	var err error
+	await.Until(t, "the stream's store is created", func() bool {
+		s, err = b.js.CreateStream(t.Context(), cfg)
+		var refused *jetstream.APIError
+		return !errors.As(err, &refused) || refused.ErrorCode != createFailed
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
