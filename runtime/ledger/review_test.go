@@ -102,6 +102,8 @@ func watched(t *testing.T) (*reviewer, []Server, *time.Time) {
 	t.Helper()
 	l, _ := inMemory(t, time.Minute, nil)
 	l.identity.set("one")
+	// The running ledger reads its contacts' clock, so the reviewer gets contacts of its own.
+	l = &Ledger{cfg: l.cfg, log: l.log, raft: l.raft, fsm: l.fsm, identity: l.identity, contacts: newContacts(nil, nil, l.contacts.gap)}
 	now := time.Unix(1_000_000, 0)
 	r := newReviewer(l)
 	r.now, l.contacts.now = func() time.Time { return now }, func() time.Time { return now }
