@@ -17,6 +17,8 @@
 //	runtime  Settle               all ports have it (or it will not be delivered)
 //	adapter  Settled
 //	runtime  Send, Probe          at sinks; answered by Sent, Probed
+//	runtime  Publish, Abort,      at sinks that stage, after a Send with stage set;
+//	         Release              each answered by Resolved
 //	runtime  Growth               how far the content of a message has come that is
 //	                              sent while it is being read
 //	runtime  Drain                take up nothing new; adapter answers Drained
@@ -219,7 +221,7 @@ func (x EndpointState_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use EndpointState_State.Descriptor instead.
 func (EndpointState_State) EnumDescriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{36, 0}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{40, 0}
 }
 
 type Error_Kind int32
@@ -281,7 +283,7 @@ func (x Error_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Error_Kind.Descriptor instead.
 func (Error_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{41, 0}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{45, 0}
 }
 
 type DescribeRequest struct {
@@ -717,6 +719,9 @@ type ToAdapter struct {
 	//	*ToAdapter_Pause
 	//	*ToAdapter_Recall
 	//	*ToAdapter_Growth
+	//	*ToAdapter_Publish
+	//	*ToAdapter_Abort
+	//	*ToAdapter_Release
 	Kind          isToAdapter_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -867,6 +872,33 @@ func (x *ToAdapter) GetGrowth() *Growth {
 	return nil
 }
 
+func (x *ToAdapter) GetPublish() *Publish {
+	if x != nil {
+		if x, ok := x.Kind.(*ToAdapter_Publish); ok {
+			return x.Publish
+		}
+	}
+	return nil
+}
+
+func (x *ToAdapter) GetAbort() *Abort {
+	if x != nil {
+		if x, ok := x.Kind.(*ToAdapter_Abort); ok {
+			return x.Abort
+		}
+	}
+	return nil
+}
+
+func (x *ToAdapter) GetRelease() *Release {
+	if x != nil {
+		if x, ok := x.Kind.(*ToAdapter_Release); ok {
+			return x.Release
+		}
+	}
+	return nil
+}
+
 type isToAdapter_Kind interface {
 	isToAdapter_Kind()
 }
@@ -919,6 +951,18 @@ type ToAdapter_Growth struct {
 	Growth *Growth `protobuf:"bytes,12,opt,name=growth,proto3,oneof"`
 }
 
+type ToAdapter_Publish struct {
+	Publish *Publish `protobuf:"bytes,13,opt,name=publish,proto3,oneof"`
+}
+
+type ToAdapter_Abort struct {
+	Abort *Abort `protobuf:"bytes,14,opt,name=abort,proto3,oneof"`
+}
+
+type ToAdapter_Release struct {
+	Release *Release `protobuf:"bytes,15,opt,name=release,proto3,oneof"`
+}
+
 func (*ToAdapter_Configure) isToAdapter_Kind() {}
 
 func (*ToAdapter_Lease) isToAdapter_Kind() {}
@@ -942,6 +986,12 @@ func (*ToAdapter_Pause) isToAdapter_Kind() {}
 func (*ToAdapter_Recall) isToAdapter_Kind() {}
 
 func (*ToAdapter_Growth) isToAdapter_Kind() {}
+
+func (*ToAdapter_Publish) isToAdapter_Kind() {}
+
+func (*ToAdapter_Abort) isToAdapter_Kind() {}
+
+func (*ToAdapter_Release) isToAdapter_Kind() {}
 
 // ToAdapterFrame holds messages in the order in which they were sent.
 type ToAdapterFrame struct {
@@ -1050,6 +1100,7 @@ type FromAdapter struct {
 	//	*FromAdapter_Recalled
 	//	*FromAdapter_Reading
 	//	*FromAdapter_LeftOut
+	//	*FromAdapter_Resolved
 	Kind          isFromAdapter_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1218,6 +1269,15 @@ func (x *FromAdapter) GetLeftOut() *LeftOut {
 	return nil
 }
 
+func (x *FromAdapter) GetResolved() *Resolved {
+	if x != nil {
+		if x, ok := x.Kind.(*FromAdapter_Resolved); ok {
+			return x.Resolved
+		}
+	}
+	return nil
+}
+
 type isFromAdapter_Kind interface {
 	isFromAdapter_Kind()
 }
@@ -1278,6 +1338,10 @@ type FromAdapter_LeftOut struct {
 	LeftOut *LeftOut `protobuf:"bytes,16,opt,name=left_out,json=leftOut,proto3,oneof"`
 }
 
+type FromAdapter_Resolved struct {
+	Resolved *Resolved `protobuf:"bytes,17,opt,name=resolved,proto3,oneof"`
+}
+
 func (*FromAdapter_Ready) isFromAdapter_Kind() {}
 
 func (*FromAdapter_Listing) isFromAdapter_Kind() {}
@@ -1305,6 +1369,8 @@ func (*FromAdapter_Recalled) isFromAdapter_Kind() {}
 func (*FromAdapter_Reading) isFromAdapter_Kind() {}
 
 func (*FromAdapter_LeftOut) isFromAdapter_Kind() {}
+
+func (*FromAdapter_Resolved) isFromAdapter_Kind() {}
 
 // Configure names every endpoint of this handler. Sent once, first.
 type Configure struct {
@@ -1499,7 +1565,9 @@ type Ready struct {
 	// Endpoints that cannot work as configured, with the reason. The others run.
 	Rejected []*EndpointState `protobuf:"bytes,1,rep,name=rejected,proto3" json:"rejected,omitempty"`
 	// Send ports that take messages whose content is still growing.
-	Followers     []string `protobuf:"bytes,2,rep,name=followers,proto3" json:"followers,omitempty"`
+	Followers []string `protobuf:"bytes,2,rep,name=followers,proto3" json:"followers,omitempty"`
+	// Send ports that can stage a message and publish it later: see Send.stage.
+	Stagers       []string `protobuf:"bytes,3,rep,name=stagers,proto3" json:"stagers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1544,6 +1612,13 @@ func (x *Ready) GetRejected() []*EndpointState {
 func (x *Ready) GetFollowers() []string {
 	if x != nil {
 		return x.Followers
+	}
+	return nil
+}
+
+func (x *Ready) GetStagers() []string {
+	if x != nil {
+		return x.Stagers
 	}
 	return nil
 }
@@ -2713,10 +2788,15 @@ func (x *Message) GetAttempted() bool {
 }
 
 type Send struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Call          uint64                 `protobuf:"varint,1,opt,name=call,proto3" json:"call,omitempty"`
-	Port          string                 `protobuf:"bytes,2,opt,name=port,proto3" json:"port,omitempty"`
-	Message       *Message               `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Call    uint64                 `protobuf:"varint,1,opt,name=call,proto3" json:"call,omitempty"`
+	Port    string                 `protobuf:"bytes,2,opt,name=port,proto3" json:"port,omitempty"`
+	Message *Message               `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
+	// Store the message durably where no consumer sees it, and answer with a receipt. The
+	// message cannot arrive before Publish, so no error leaves it in doubt. If message.attempted
+	// is set, remove what earlier attempts staged: the runtime has given up their receipts.
+	// Only for ports in Ready.stagers.
+	Stage         bool `protobuf:"varint,4,opt,name=stage,proto3" json:"stage,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2772,6 +2852,303 @@ func (x *Send) GetMessage() *Message {
 	return nil
 }
 
+func (x *Send) GetStage() bool {
+	if x != nil {
+		return x.Stage
+	}
+	return false
+}
+
+// Publish makes a staged message visible, atomically. The runtime has committed the receipt.
+// It may come from another node than the Send did, and more than once; the message must arrive
+// only once. Answers: ARRIVED; UNKNOWN if repeated is set, the staged message is gone and the
+// adapter cannot tell why; or an error, after which the runtime publishes again or aborts.
+// If repeated is not set and the staged message is gone, the error is PERMANENT.
+type Publish struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Call  uint64                 `protobuf:"varint,1,opt,name=call,proto3" json:"call,omitempty"`
+	Port  string                 `protobuf:"bytes,2,opt,name=port,proto3" json:"port,omitempty"`
+	// The parts have sizes and checksums, but no content.
+	Message *Message `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
+	Receipt string   `protobuf:"bytes,4,opt,name=receipt,proto3" json:"receipt,omitempty"`
+	// An earlier Publish of this receipt may have taken effect.
+	Repeated      bool `protobuf:"varint,5,opt,name=repeated,proto3" json:"repeated,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Publish) Reset() {
+	*x = Publish{}
+	mi := &file_sdk_proto_adapter_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Publish) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Publish) ProtoMessage() {}
+
+func (x *Publish) ProtoReflect() protoreflect.Message {
+	mi := &file_sdk_proto_adapter_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Publish.ProtoReflect.Descriptor instead.
+func (*Publish) Descriptor() ([]byte, []int) {
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *Publish) GetCall() uint64 {
+	if x != nil {
+		return x.Call
+	}
+	return 0
+}
+
+func (x *Publish) GetPort() string {
+	if x != nil {
+		return x.Port
+	}
+	return ""
+}
+
+func (x *Publish) GetMessage() *Message {
+	if x != nil {
+		return x.Message
+	}
+	return nil
+}
+
+func (x *Publish) GetReceipt() string {
+	if x != nil {
+		return x.Receipt
+	}
+	return ""
+}
+
+func (x *Publish) GetRepeated() bool {
+	if x != nil {
+		return x.Repeated
+	}
+	return false
+}
+
+// Abort removes a staged message and all that belongs to its receipt. Answers: ABSENT if this
+// call removed it, so that it can never be published; ARRIVED if it was published before;
+// otherwise UNKNOWN. After an Abort, even an interrupted one, Publish must not take the missing
+// message for a published one.
+type Abort struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Call          uint64                 `protobuf:"varint,1,opt,name=call,proto3" json:"call,omitempty"`
+	Port          string                 `protobuf:"bytes,2,opt,name=port,proto3" json:"port,omitempty"`
+	Receipt       string                 `protobuf:"bytes,3,opt,name=receipt,proto3" json:"receipt,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Abort) Reset() {
+	*x = Abort{}
+	mi := &file_sdk_proto_adapter_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Abort) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Abort) ProtoMessage() {}
+
+func (x *Abort) ProtoReflect() protoreflect.Message {
+	mi := &file_sdk_proto_adapter_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Abort.ProtoReflect.Descriptor instead.
+func (*Abort) Descriptor() ([]byte, []int) {
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *Abort) GetCall() uint64 {
+	if x != nil {
+		return x.Call
+	}
+	return 0
+}
+
+func (x *Abort) GetPort() string {
+	if x != nil {
+		return x.Port
+	}
+	return ""
+}
+
+func (x *Abort) GetReceipt() string {
+	if x != nil {
+		return x.Receipt
+	}
+	return ""
+}
+
+// Release removes the evidence that a message was published. The runtime has committed the
+// delivery. It may come more than once.
+type Release struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Call          uint64                 `protobuf:"varint,1,opt,name=call,proto3" json:"call,omitempty"`
+	Port          string                 `protobuf:"bytes,2,opt,name=port,proto3" json:"port,omitempty"`
+	Receipt       string                 `protobuf:"bytes,3,opt,name=receipt,proto3" json:"receipt,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Release) Reset() {
+	*x = Release{}
+	mi := &file_sdk_proto_adapter_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Release) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Release) ProtoMessage() {}
+
+func (x *Release) ProtoReflect() protoreflect.Message {
+	mi := &file_sdk_proto_adapter_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Release.ProtoReflect.Descriptor instead.
+func (*Release) Descriptor() ([]byte, []int) {
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *Release) GetCall() uint64 {
+	if x != nil {
+		return x.Call
+	}
+	return 0
+}
+
+func (x *Release) GetPort() string {
+	if x != nil {
+		return x.Port
+	}
+	return ""
+}
+
+func (x *Release) GetReceipt() string {
+	if x != nil {
+		return x.Receipt
+	}
+	return ""
+}
+
+// Resolved answers Publish, Abort and Release.
+type Resolved struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Call  uint64                 `protobuf:"varint,1,opt,name=call,proto3" json:"call,omitempty"`
+	// Unset for Release.
+	Arrival Arrival `protobuf:"varint,2,opt,name=arrival,proto3,enum=fairlead.adapter.v1.Arrival" json:"arrival,omitempty"`
+	Error   *Error  `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`
+	// With ARRIVED: the adapter neither published the message in this call nor found it at the
+	// destination. It concludes from its evidence that a consumer has taken it.
+	Inferred bool `protobuf:"varint,4,opt,name=inferred,proto3" json:"inferred,omitempty"`
+	// As in Sent.
+	Replaced      string `protobuf:"bytes,5,opt,name=replaced,proto3" json:"replaced,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Resolved) Reset() {
+	*x = Resolved{}
+	mi := &file_sdk_proto_adapter_proto_msgTypes[35]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Resolved) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Resolved) ProtoMessage() {}
+
+func (x *Resolved) ProtoReflect() protoreflect.Message {
+	mi := &file_sdk_proto_adapter_proto_msgTypes[35]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Resolved.ProtoReflect.Descriptor instead.
+func (*Resolved) Descriptor() ([]byte, []int) {
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{35}
+}
+
+func (x *Resolved) GetCall() uint64 {
+	if x != nil {
+		return x.Call
+	}
+	return 0
+}
+
+func (x *Resolved) GetArrival() Arrival {
+	if x != nil {
+		return x.Arrival
+	}
+	return Arrival_ARRIVAL_UNSPECIFIED
+}
+
+func (x *Resolved) GetError() *Error {
+	if x != nil {
+		return x.Error
+	}
+	return nil
+}
+
+func (x *Resolved) GetInferred() bool {
+	if x != nil {
+		return x.Inferred
+	}
+	return false
+}
+
+func (x *Resolved) GetReplaced() string {
+	if x != nil {
+		return x.Replaced
+	}
+	return ""
+}
+
 // Growth follows a Send whose message has a part that is growing, until that is whole
 // or will never be. Without the end of the growth nothing may arrive.
 type Growth struct {
@@ -2789,7 +3166,7 @@ type Growth struct {
 
 func (x *Growth) Reset() {
 	*x = Growth{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[32]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2801,7 +3178,7 @@ func (x *Growth) String() string {
 func (*Growth) ProtoMessage() {}
 
 func (x *Growth) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[32]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2814,7 +3191,7 @@ func (x *Growth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Growth.ProtoReflect.Descriptor instead.
 func (*Growth) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{32}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Growth) GetCall() uint64 {
@@ -2846,16 +3223,22 @@ func (x *Growth) GetBroken() string {
 }
 
 type Sent struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Call          uint64                 `protobuf:"varint,1,opt,name=call,proto3" json:"call,omitempty"`
-	Error         *Error                 `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Call  uint64                 `protobuf:"varint,1,opt,name=call,proto3" json:"call,omitempty"`
+	Error *Error                 `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`
+	// After Send.stage: identifies the staged message to any process of this adapter. Not empty,
+	// at most 2048 bytes, and without secrets, because the ledger stores it.
+	Receipt string `protobuf:"bytes,3,opt,name=receipt,proto3" json:"receipt,omitempty"`
+	// The name under which this message overwrote another that no consumer had taken, or was
+	// itself dropped in favor of a newer one.
+	Replaced      string `protobuf:"bytes,4,opt,name=replaced,proto3" json:"replaced,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Sent) Reset() {
 	*x = Sent{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[33]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2867,7 +3250,7 @@ func (x *Sent) String() string {
 func (*Sent) ProtoMessage() {}
 
 func (x *Sent) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[33]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2880,7 +3263,7 @@ func (x *Sent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sent.ProtoReflect.Descriptor instead.
 func (*Sent) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{33}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Sent) GetCall() uint64 {
@@ -2897,6 +3280,20 @@ func (x *Sent) GetError() *Error {
 	return nil
 }
 
+func (x *Sent) GetReceipt() string {
+	if x != nil {
+		return x.Receipt
+	}
+	return ""
+}
+
+func (x *Sent) GetReplaced() string {
+	if x != nil {
+		return x.Replaced
+	}
+	return ""
+}
+
 // Probe asks whether a message has already arrived at the port's destination.
 type Probe struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2909,7 +3306,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[34]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2921,7 +3318,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[34]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2934,7 +3331,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{34}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Probe) GetCall() uint64 {
@@ -2969,7 +3366,7 @@ type Probed struct {
 
 func (x *Probed) Reset() {
 	*x = Probed{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[35]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2981,7 +3378,7 @@ func (x *Probed) String() string {
 func (*Probed) ProtoMessage() {}
 
 func (x *Probed) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[35]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2994,7 +3391,7 @@ func (x *Probed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probed.ProtoReflect.Descriptor instead.
 func (*Probed) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{35}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Probed) GetCall() uint64 {
@@ -3031,7 +3428,7 @@ type EndpointState struct {
 
 func (x *EndpointState) Reset() {
 	*x = EndpointState{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[36]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3043,7 +3440,7 @@ func (x *EndpointState) String() string {
 func (*EndpointState) ProtoMessage() {}
 
 func (x *EndpointState) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[36]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3056,7 +3453,7 @@ func (x *EndpointState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndpointState.ProtoReflect.Descriptor instead.
 func (*EndpointState) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{36}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *EndpointState) GetEndpoint() string {
@@ -3096,7 +3493,7 @@ type Drain struct {
 
 func (x *Drain) Reset() {
 	*x = Drain{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[37]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3108,7 +3505,7 @@ func (x *Drain) String() string {
 func (*Drain) ProtoMessage() {}
 
 func (x *Drain) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[37]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3121,7 +3518,7 @@ func (x *Drain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drain.ProtoReflect.Descriptor instead.
 func (*Drain) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{37}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{41}
 }
 
 type Drained struct {
@@ -3132,7 +3529,7 @@ type Drained struct {
 
 func (x *Drained) Reset() {
 	*x = Drained{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[38]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3144,7 +3541,7 @@ func (x *Drained) String() string {
 func (*Drained) ProtoMessage() {}
 
 func (x *Drained) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[38]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3157,7 +3554,7 @@ func (x *Drained) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drained.ProtoReflect.Descriptor instead.
 func (*Drained) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{38}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{42}
 }
 
 // Ping asks for a Pong with the same number: the handler's main loop answers.
@@ -3170,7 +3567,7 @@ type Ping struct {
 
 func (x *Ping) Reset() {
 	*x = Ping{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[39]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3182,7 +3579,7 @@ func (x *Ping) String() string {
 func (*Ping) ProtoMessage() {}
 
 func (x *Ping) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[39]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3195,7 +3592,7 @@ func (x *Ping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ping.ProtoReflect.Descriptor instead.
 func (*Ping) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{39}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Ping) GetNumber() uint64 {
@@ -3214,7 +3611,7 @@ type Pong struct {
 
 func (x *Pong) Reset() {
 	*x = Pong{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[40]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3226,7 +3623,7 @@ func (x *Pong) String() string {
 func (*Pong) ProtoMessage() {}
 
 func (x *Pong) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[40]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3239,7 +3636,7 @@ func (x *Pong) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pong.ProtoReflect.Descriptor instead.
 func (*Pong) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{40}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Pong) GetNumber() uint64 {
@@ -3265,7 +3662,7 @@ type Error struct {
 
 func (x *Error) Reset() {
 	*x = Error{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[41]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3277,7 +3674,7 @@ func (x *Error) String() string {
 func (*Error) ProtoMessage() {}
 
 func (x *Error) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[41]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3290,7 +3687,7 @@ func (x *Error) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Error.ProtoReflect.Descriptor instead.
 func (*Error) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{41}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Error) GetKind() Error_Kind {
@@ -3332,7 +3729,7 @@ type CheckResponse_Problem struct {
 
 func (x *CheckResponse_Problem) Reset() {
 	*x = CheckResponse_Problem{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[42]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3344,7 +3741,7 @@ func (x *CheckResponse_Problem) String() string {
 func (*CheckResponse_Problem) ProtoMessage() {}
 
 func (x *CheckResponse_Problem) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[42]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3388,7 +3785,7 @@ type Examination_Step struct {
 
 func (x *Examination_Step) Reset() {
 	*x = Examination_Step{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[43]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3400,7 +3797,7 @@ func (x *Examination_Step) String() string {
 func (*Examination_Step) ProtoMessage() {}
 
 func (x *Examination_Step) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[43]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3450,7 +3847,7 @@ type Examination_Item struct {
 
 func (x *Examination_Item) Reset() {
 	*x = Examination_Item{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[44]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3462,7 +3859,7 @@ func (x *Examination_Item) String() string {
 func (*Examination_Item) ProtoMessage() {}
 
 func (x *Examination_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[44]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3510,7 +3907,7 @@ type Examination_Rejected struct {
 
 func (x *Examination_Rejected) Reset() {
 	*x = Examination_Rejected{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3522,7 +3919,7 @@ func (x *Examination_Rejected) String() string {
 func (*Examination_Rejected) ProtoMessage() {}
 
 func (x *Examination_Rejected) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3576,7 +3973,7 @@ type LeftOut_Group struct {
 
 func (x *LeftOut_Group) Reset() {
 	*x = LeftOut_Group{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3588,7 +3985,7 @@ func (x *LeftOut_Group) String() string {
 func (*LeftOut_Group) ProtoMessage() {}
 
 func (x *LeftOut_Group) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3688,7 +4085,7 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\bRejected\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\x03R\x05count\x12\x14\n" +
-	"\x05names\x18\x03 \x03(\tR\x05names\"\x8c\x05\n" +
+	"\x05names\x18\x03 \x03(\tR\x05names\"\xb4\x06\n" +
 	"\tToAdapter\x12>\n" +
 	"\tconfigure\x18\x01 \x01(\v2\x1e.fairlead.adapter.v1.ConfigureH\x00R\tconfigure\x122\n" +
 	"\x05lease\x18\x02 \x01(\v2\x1a.fairlead.adapter.v1.LeaseH\x00R\x05lease\x12/\n" +
@@ -3702,12 +4099,15 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\x05pause\x18\n" +
 	" \x01(\v2\x1a.fairlead.adapter.v1.PauseH\x00R\x05pause\x125\n" +
 	"\x06recall\x18\v \x01(\v2\x1b.fairlead.adapter.v1.RecallH\x00R\x06recall\x125\n" +
-	"\x06growth\x18\f \x01(\v2\x1b.fairlead.adapter.v1.GrowthH\x00R\x06growthB\x06\n" +
+	"\x06growth\x18\f \x01(\v2\x1b.fairlead.adapter.v1.GrowthH\x00R\x06growth\x128\n" +
+	"\apublish\x18\r \x01(\v2\x1c.fairlead.adapter.v1.PublishH\x00R\apublish\x122\n" +
+	"\x05abort\x18\x0e \x01(\v2\x1a.fairlead.adapter.v1.AbortH\x00R\x05abort\x128\n" +
+	"\arelease\x18\x0f \x01(\v2\x1c.fairlead.adapter.v1.ReleaseH\x00R\areleaseB\x06\n" +
 	"\x04kind\"L\n" +
 	"\x0eToAdapterFrame\x12:\n" +
 	"\bmessages\x18\x01 \x03(\v2\x1e.fairlead.adapter.v1.ToAdapterR\bmessages\"P\n" +
 	"\x10FromAdapterFrame\x12<\n" +
-	"\bmessages\x18\x01 \x03(\v2 .fairlead.adapter.v1.FromAdapterR\bmessages\"\xc1\x06\n" +
+	"\bmessages\x18\x01 \x03(\v2 .fairlead.adapter.v1.FromAdapterR\bmessages\"\xfe\x06\n" +
 	"\vFromAdapter\x122\n" +
 	"\x05ready\x18\x01 \x01(\v2\x1a.fairlead.adapter.v1.ReadyH\x00R\x05ready\x128\n" +
 	"\alisting\x18\x02 \x01(\v2\x1c.fairlead.adapter.v1.ListingH\x00R\alisting\x122\n" +
@@ -3724,7 +4124,8 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\x04pong\x18\v \x01(\v2\x19.fairlead.adapter.v1.PongH\x00R\x04pong\x12;\n" +
 	"\brecalled\x18\f \x01(\v2\x1d.fairlead.adapter.v1.RecalledH\x00R\brecalled\x128\n" +
 	"\areading\x18\r \x01(\v2\x1c.fairlead.adapter.v1.ReadingH\x00R\areading\x129\n" +
-	"\bleft_out\x18\x10 \x01(\v2\x1c.fairlead.adapter.v1.LeftOutH\x00R\aleftOutB\x06\n" +
+	"\bleft_out\x18\x10 \x01(\v2\x1c.fairlead.adapter.v1.LeftOutH\x00R\aleftOut\x12;\n" +
+	"\bresolved\x18\x11 \x01(\v2\x1d.fairlead.adapter.v1.ResolvedH\x00R\bresolvedB\x06\n" +
 	"\x04kind\"\xa0\x01\n" +
 	"\tConfigure\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12\x12\n" +
@@ -3742,10 +4143,11 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\rmax_in_flight\x18\x05 \x01(\x05R\vmaxInFlight\x12(\n" +
 	"\x10offer_inline_max\x18\x06 \x01(\x03R\x0eofferInlineMax\x12\x16\n" +
 	"\x06paused\x18\a \x01(\bR\x06paused\x12\x18\n" +
-	"\aordered\x18\b \x01(\bR\aordered\"e\n" +
+	"\aordered\x18\b \x01(\bR\aordered\"\x7f\n" +
 	"\x05Ready\x12>\n" +
 	"\brejected\x18\x01 \x03(\v2\".fairlead.adapter.v1.EndpointStateR\brejected\x12\x1c\n" +
-	"\tfollowers\x18\x02 \x03(\tR\tfollowers\"(\n" +
+	"\tfollowers\x18\x02 \x03(\tR\tfollowers\x12\x18\n" +
+	"\astagers\x18\x03 \x03(\tR\astagers\"(\n" +
 	"\x05Lease\x12\x1f\n" +
 	"\vdeadline_ns\x18\x01 \x01(\x03R\n" +
 	"deadlineNs\"\"\n" +
@@ -3843,19 +4245,42 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\tattempted\x18\x05 \x01(\bR\tattempted\x1a:\n" +
 	"\fContextEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"f\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"|\n" +
 	"\x04Send\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x12\n" +
 	"\x04port\x18\x02 \x01(\tR\x04port\x126\n" +
-	"\amessage\x18\x03 \x01(\v2\x1c.fairlead.adapter.v1.MessageR\amessage\"j\n" +
+	"\amessage\x18\x03 \x01(\v2\x1c.fairlead.adapter.v1.MessageR\amessage\x12\x14\n" +
+	"\x05stage\x18\x04 \x01(\bR\x05stage\"\x9f\x01\n" +
+	"\aPublish\x12\x12\n" +
+	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x12\n" +
+	"\x04port\x18\x02 \x01(\tR\x04port\x126\n" +
+	"\amessage\x18\x03 \x01(\v2\x1c.fairlead.adapter.v1.MessageR\amessage\x12\x18\n" +
+	"\areceipt\x18\x04 \x01(\tR\areceipt\x12\x1a\n" +
+	"\brepeated\x18\x05 \x01(\bR\brepeated\"I\n" +
+	"\x05Abort\x12\x12\n" +
+	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x12\n" +
+	"\x04port\x18\x02 \x01(\tR\x04port\x12\x18\n" +
+	"\areceipt\x18\x03 \x01(\tR\areceipt\"K\n" +
+	"\aRelease\x12\x12\n" +
+	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x12\n" +
+	"\x04port\x18\x02 \x01(\tR\x04port\x12\x18\n" +
+	"\areceipt\x18\x03 \x01(\tR\areceipt\"\xc0\x01\n" +
+	"\bResolved\x12\x12\n" +
+	"\x04call\x18\x01 \x01(\x04R\x04call\x126\n" +
+	"\aarrival\x18\x02 \x01(\x0e2\x1c.fairlead.adapter.v1.ArrivalR\aarrival\x120\n" +
+	"\x05error\x18\x03 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\x12\x1a\n" +
+	"\binferred\x18\x04 \x01(\bR\binferred\x12\x1a\n" +
+	"\breplaced\x18\x05 \x01(\tR\breplaced\"j\n" +
 	"\x06Growth\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x1c\n" +
 	"\tavailable\x18\x02 \x01(\x03R\tavailable\x12\x16\n" +
 	"\x06sha256\x18\x03 \x01(\fR\x06sha256\x12\x16\n" +
-	"\x06broken\x18\x04 \x01(\tR\x06broken\"L\n" +
+	"\x06broken\x18\x04 \x01(\tR\x06broken\"\x82\x01\n" +
 	"\x04Sent\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x120\n" +
-	"\x05error\x18\x02 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\"g\n" +
+	"\x05error\x18\x02 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\x12\x18\n" +
+	"\areceipt\x18\x03 \x01(\tR\areceipt\x12\x1a\n" +
+	"\breplaced\x18\x04 \x01(\tR\breplaced\"g\n" +
 	"\x05Probe\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x12\n" +
 	"\x04port\x18\x02 \x01(\tR\x04port\x126\n" +
@@ -3923,7 +4348,7 @@ func file_sdk_proto_adapter_proto_rawDescGZIP() []byte {
 }
 
 var file_sdk_proto_adapter_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_sdk_proto_adapter_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
+var file_sdk_proto_adapter_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
 var file_sdk_proto_adapter_proto_goTypes = []any{
 	(Verdict)(0),                  // 0: fairlead.adapter.v1.Verdict
 	(Arrival)(0),                  // 1: fairlead.adapter.v1.Arrival
@@ -3961,102 +4386,113 @@ var file_sdk_proto_adapter_proto_goTypes = []any{
 	(*Settled)(nil),               // 33: fairlead.adapter.v1.Settled
 	(*Message)(nil),               // 34: fairlead.adapter.v1.Message
 	(*Send)(nil),                  // 35: fairlead.adapter.v1.Send
-	(*Growth)(nil),                // 36: fairlead.adapter.v1.Growth
-	(*Sent)(nil),                  // 37: fairlead.adapter.v1.Sent
-	(*Probe)(nil),                 // 38: fairlead.adapter.v1.Probe
-	(*Probed)(nil),                // 39: fairlead.adapter.v1.Probed
-	(*EndpointState)(nil),         // 40: fairlead.adapter.v1.EndpointState
-	(*Drain)(nil),                 // 41: fairlead.adapter.v1.Drain
-	(*Drained)(nil),               // 42: fairlead.adapter.v1.Drained
-	(*Ping)(nil),                  // 43: fairlead.adapter.v1.Ping
-	(*Pong)(nil),                  // 44: fairlead.adapter.v1.Pong
-	(*Error)(nil),                 // 45: fairlead.adapter.v1.Error
-	(*CheckResponse_Problem)(nil), // 46: fairlead.adapter.v1.CheckResponse.Problem
-	(*Examination_Step)(nil),      // 47: fairlead.adapter.v1.Examination.Step
-	(*Examination_Item)(nil),      // 48: fairlead.adapter.v1.Examination.Item
-	(*Examination_Rejected)(nil),  // 49: fairlead.adapter.v1.Examination.Rejected
-	nil,                           // 50: fairlead.adapter.v1.Item.ContextEntry
-	(*LeftOut_Group)(nil),         // 51: fairlead.adapter.v1.LeftOut.Group
-	nil,                           // 52: fairlead.adapter.v1.Content.ContextEntry
-	nil,                           // 53: fairlead.adapter.v1.Reading.ContextEntry
-	nil,                           // 54: fairlead.adapter.v1.Message.ContextEntry
+	(*Publish)(nil),               // 36: fairlead.adapter.v1.Publish
+	(*Abort)(nil),                 // 37: fairlead.adapter.v1.Abort
+	(*Release)(nil),               // 38: fairlead.adapter.v1.Release
+	(*Resolved)(nil),              // 39: fairlead.adapter.v1.Resolved
+	(*Growth)(nil),                // 40: fairlead.adapter.v1.Growth
+	(*Sent)(nil),                  // 41: fairlead.adapter.v1.Sent
+	(*Probe)(nil),                 // 42: fairlead.adapter.v1.Probe
+	(*Probed)(nil),                // 43: fairlead.adapter.v1.Probed
+	(*EndpointState)(nil),         // 44: fairlead.adapter.v1.EndpointState
+	(*Drain)(nil),                 // 45: fairlead.adapter.v1.Drain
+	(*Drained)(nil),               // 46: fairlead.adapter.v1.Drained
+	(*Ping)(nil),                  // 47: fairlead.adapter.v1.Ping
+	(*Pong)(nil),                  // 48: fairlead.adapter.v1.Pong
+	(*Error)(nil),                 // 49: fairlead.adapter.v1.Error
+	(*CheckResponse_Problem)(nil), // 50: fairlead.adapter.v1.CheckResponse.Problem
+	(*Examination_Step)(nil),      // 51: fairlead.adapter.v1.Examination.Step
+	(*Examination_Item)(nil),      // 52: fairlead.adapter.v1.Examination.Item
+	(*Examination_Rejected)(nil),  // 53: fairlead.adapter.v1.Examination.Rejected
+	nil,                           // 54: fairlead.adapter.v1.Item.ContextEntry
+	(*LeftOut_Group)(nil),         // 55: fairlead.adapter.v1.LeftOut.Group
+	nil,                           // 56: fairlead.adapter.v1.Content.ContextEntry
+	nil,                           // 57: fairlead.adapter.v1.Reading.ContextEntry
+	nil,                           // 58: fairlead.adapter.v1.Message.ContextEntry
 }
 var file_sdk_proto_adapter_proto_depIdxs = []int32{
 	6,  // 0: fairlead.adapter.v1.Description.receive:type_name -> fairlead.adapter.v1.Side
 	6,  // 1: fairlead.adapter.v1.Description.send:type_name -> fairlead.adapter.v1.Side
-	46, // 2: fairlead.adapter.v1.CheckResponse.problems:type_name -> fairlead.adapter.v1.CheckResponse.Problem
+	50, // 2: fairlead.adapter.v1.CheckResponse.problems:type_name -> fairlead.adapter.v1.CheckResponse.Problem
 	16, // 3: fairlead.adapter.v1.ExamineRequest.endpoint:type_name -> fairlead.adapter.v1.Endpoint
-	47, // 4: fairlead.adapter.v1.Examination.steps:type_name -> fairlead.adapter.v1.Examination.Step
-	48, // 5: fairlead.adapter.v1.Examination.items:type_name -> fairlead.adapter.v1.Examination.Item
-	49, // 6: fairlead.adapter.v1.Examination.rejected:type_name -> fairlead.adapter.v1.Examination.Rejected
+	51, // 4: fairlead.adapter.v1.Examination.steps:type_name -> fairlead.adapter.v1.Examination.Step
+	52, // 5: fairlead.adapter.v1.Examination.items:type_name -> fairlead.adapter.v1.Examination.Item
+	53, // 6: fairlead.adapter.v1.Examination.rejected:type_name -> fairlead.adapter.v1.Examination.Rejected
 	15, // 7: fairlead.adapter.v1.ToAdapter.configure:type_name -> fairlead.adapter.v1.Configure
 	18, // 8: fairlead.adapter.v1.ToAdapter.lease:type_name -> fairlead.adapter.v1.Lease
 	19, // 9: fairlead.adapter.v1.ToAdapter.poll:type_name -> fairlead.adapter.v1.Poll
 	27, // 10: fairlead.adapter.v1.ToAdapter.take:type_name -> fairlead.adapter.v1.Take
 	32, // 11: fairlead.adapter.v1.ToAdapter.settle:type_name -> fairlead.adapter.v1.Settle
 	35, // 12: fairlead.adapter.v1.ToAdapter.send:type_name -> fairlead.adapter.v1.Send
-	38, // 13: fairlead.adapter.v1.ToAdapter.probe:type_name -> fairlead.adapter.v1.Probe
-	41, // 14: fairlead.adapter.v1.ToAdapter.drain:type_name -> fairlead.adapter.v1.Drain
-	43, // 15: fairlead.adapter.v1.ToAdapter.ping:type_name -> fairlead.adapter.v1.Ping
+	42, // 13: fairlead.adapter.v1.ToAdapter.probe:type_name -> fairlead.adapter.v1.Probe
+	45, // 14: fairlead.adapter.v1.ToAdapter.drain:type_name -> fairlead.adapter.v1.Drain
+	47, // 15: fairlead.adapter.v1.ToAdapter.ping:type_name -> fairlead.adapter.v1.Ping
 	20, // 16: fairlead.adapter.v1.ToAdapter.pause:type_name -> fairlead.adapter.v1.Pause
 	21, // 17: fairlead.adapter.v1.ToAdapter.recall:type_name -> fairlead.adapter.v1.Recall
-	36, // 18: fairlead.adapter.v1.ToAdapter.growth:type_name -> fairlead.adapter.v1.Growth
-	11, // 19: fairlead.adapter.v1.ToAdapterFrame.messages:type_name -> fairlead.adapter.v1.ToAdapter
-	14, // 20: fairlead.adapter.v1.FromAdapterFrame.messages:type_name -> fairlead.adapter.v1.FromAdapter
-	17, // 21: fairlead.adapter.v1.FromAdapter.ready:type_name -> fairlead.adapter.v1.Ready
-	24, // 22: fairlead.adapter.v1.FromAdapter.listing:type_name -> fairlead.adapter.v1.Listing
-	26, // 23: fairlead.adapter.v1.FromAdapter.offer:type_name -> fairlead.adapter.v1.Offer
-	28, // 24: fairlead.adapter.v1.FromAdapter.content:type_name -> fairlead.adapter.v1.Content
-	31, // 25: fairlead.adapter.v1.FromAdapter.read_failed:type_name -> fairlead.adapter.v1.ReadFailed
-	33, // 26: fairlead.adapter.v1.FromAdapter.settled:type_name -> fairlead.adapter.v1.Settled
-	37, // 27: fairlead.adapter.v1.FromAdapter.sent:type_name -> fairlead.adapter.v1.Sent
-	39, // 28: fairlead.adapter.v1.FromAdapter.probed:type_name -> fairlead.adapter.v1.Probed
-	40, // 29: fairlead.adapter.v1.FromAdapter.endpoint_state:type_name -> fairlead.adapter.v1.EndpointState
-	42, // 30: fairlead.adapter.v1.FromAdapter.drained:type_name -> fairlead.adapter.v1.Drained
-	44, // 31: fairlead.adapter.v1.FromAdapter.pong:type_name -> fairlead.adapter.v1.Pong
-	22, // 32: fairlead.adapter.v1.FromAdapter.recalled:type_name -> fairlead.adapter.v1.Recalled
-	29, // 33: fairlead.adapter.v1.FromAdapter.reading:type_name -> fairlead.adapter.v1.Reading
-	25, // 34: fairlead.adapter.v1.FromAdapter.left_out:type_name -> fairlead.adapter.v1.LeftOut
-	16, // 35: fairlead.adapter.v1.Configure.endpoints:type_name -> fairlead.adapter.v1.Endpoint
-	40, // 36: fairlead.adapter.v1.Ready.rejected:type_name -> fairlead.adapter.v1.EndpointState
-	45, // 37: fairlead.adapter.v1.Recalled.error:type_name -> fairlead.adapter.v1.Error
-	50, // 38: fairlead.adapter.v1.Item.context:type_name -> fairlead.adapter.v1.Item.ContextEntry
-	23, // 39: fairlead.adapter.v1.Listing.items:type_name -> fairlead.adapter.v1.Item
-	51, // 40: fairlead.adapter.v1.LeftOut.groups:type_name -> fairlead.adapter.v1.LeftOut.Group
-	23, // 41: fairlead.adapter.v1.Offer.item:type_name -> fairlead.adapter.v1.Item
-	28, // 42: fairlead.adapter.v1.Offer.content:type_name -> fairlead.adapter.v1.Content
-	52, // 43: fairlead.adapter.v1.Content.context:type_name -> fairlead.adapter.v1.Content.ContextEntry
-	30, // 44: fairlead.adapter.v1.Content.parts:type_name -> fairlead.adapter.v1.Part
-	53, // 45: fairlead.adapter.v1.Reading.context:type_name -> fairlead.adapter.v1.Reading.ContextEntry
-	30, // 46: fairlead.adapter.v1.Reading.part:type_name -> fairlead.adapter.v1.Part
-	45, // 47: fairlead.adapter.v1.ReadFailed.error:type_name -> fairlead.adapter.v1.Error
-	0,  // 48: fairlead.adapter.v1.Settle.verdict:type_name -> fairlead.adapter.v1.Verdict
-	45, // 49: fairlead.adapter.v1.Settled.error:type_name -> fairlead.adapter.v1.Error
-	54, // 50: fairlead.adapter.v1.Message.context:type_name -> fairlead.adapter.v1.Message.ContextEntry
-	30, // 51: fairlead.adapter.v1.Message.parts:type_name -> fairlead.adapter.v1.Part
-	34, // 52: fairlead.adapter.v1.Send.message:type_name -> fairlead.adapter.v1.Message
-	45, // 53: fairlead.adapter.v1.Sent.error:type_name -> fairlead.adapter.v1.Error
-	34, // 54: fairlead.adapter.v1.Probe.message:type_name -> fairlead.adapter.v1.Message
-	1,  // 55: fairlead.adapter.v1.Probed.arrival:type_name -> fairlead.adapter.v1.Arrival
-	45, // 56: fairlead.adapter.v1.Probed.error:type_name -> fairlead.adapter.v1.Error
-	2,  // 57: fairlead.adapter.v1.EndpointState.state:type_name -> fairlead.adapter.v1.EndpointState.State
-	45, // 58: fairlead.adapter.v1.EndpointState.error:type_name -> fairlead.adapter.v1.Error
-	3,  // 59: fairlead.adapter.v1.Error.kind:type_name -> fairlead.adapter.v1.Error.Kind
-	4,  // 60: fairlead.adapter.v1.Adapter.Describe:input_type -> fairlead.adapter.v1.DescribeRequest
-	7,  // 61: fairlead.adapter.v1.Adapter.Check:input_type -> fairlead.adapter.v1.CheckRequest
-	9,  // 62: fairlead.adapter.v1.Adapter.Examine:input_type -> fairlead.adapter.v1.ExamineRequest
-	11, // 63: fairlead.adapter.v1.Adapter.Run:input_type -> fairlead.adapter.v1.ToAdapter
-	12, // 64: fairlead.adapter.v1.Adapter.RunFramed:input_type -> fairlead.adapter.v1.ToAdapterFrame
-	5,  // 65: fairlead.adapter.v1.Adapter.Describe:output_type -> fairlead.adapter.v1.Description
-	8,  // 66: fairlead.adapter.v1.Adapter.Check:output_type -> fairlead.adapter.v1.CheckResponse
-	10, // 67: fairlead.adapter.v1.Adapter.Examine:output_type -> fairlead.adapter.v1.Examination
-	14, // 68: fairlead.adapter.v1.Adapter.Run:output_type -> fairlead.adapter.v1.FromAdapter
-	13, // 69: fairlead.adapter.v1.Adapter.RunFramed:output_type -> fairlead.adapter.v1.FromAdapterFrame
-	65, // [65:70] is the sub-list for method output_type
-	60, // [60:65] is the sub-list for method input_type
-	60, // [60:60] is the sub-list for extension type_name
-	60, // [60:60] is the sub-list for extension extendee
-	0,  // [0:60] is the sub-list for field type_name
+	40, // 18: fairlead.adapter.v1.ToAdapter.growth:type_name -> fairlead.adapter.v1.Growth
+	36, // 19: fairlead.adapter.v1.ToAdapter.publish:type_name -> fairlead.adapter.v1.Publish
+	37, // 20: fairlead.adapter.v1.ToAdapter.abort:type_name -> fairlead.adapter.v1.Abort
+	38, // 21: fairlead.adapter.v1.ToAdapter.release:type_name -> fairlead.adapter.v1.Release
+	11, // 22: fairlead.adapter.v1.ToAdapterFrame.messages:type_name -> fairlead.adapter.v1.ToAdapter
+	14, // 23: fairlead.adapter.v1.FromAdapterFrame.messages:type_name -> fairlead.adapter.v1.FromAdapter
+	17, // 24: fairlead.adapter.v1.FromAdapter.ready:type_name -> fairlead.adapter.v1.Ready
+	24, // 25: fairlead.adapter.v1.FromAdapter.listing:type_name -> fairlead.adapter.v1.Listing
+	26, // 26: fairlead.adapter.v1.FromAdapter.offer:type_name -> fairlead.adapter.v1.Offer
+	28, // 27: fairlead.adapter.v1.FromAdapter.content:type_name -> fairlead.adapter.v1.Content
+	31, // 28: fairlead.adapter.v1.FromAdapter.read_failed:type_name -> fairlead.adapter.v1.ReadFailed
+	33, // 29: fairlead.adapter.v1.FromAdapter.settled:type_name -> fairlead.adapter.v1.Settled
+	41, // 30: fairlead.adapter.v1.FromAdapter.sent:type_name -> fairlead.adapter.v1.Sent
+	43, // 31: fairlead.adapter.v1.FromAdapter.probed:type_name -> fairlead.adapter.v1.Probed
+	44, // 32: fairlead.adapter.v1.FromAdapter.endpoint_state:type_name -> fairlead.adapter.v1.EndpointState
+	46, // 33: fairlead.adapter.v1.FromAdapter.drained:type_name -> fairlead.adapter.v1.Drained
+	48, // 34: fairlead.adapter.v1.FromAdapter.pong:type_name -> fairlead.adapter.v1.Pong
+	22, // 35: fairlead.adapter.v1.FromAdapter.recalled:type_name -> fairlead.adapter.v1.Recalled
+	29, // 36: fairlead.adapter.v1.FromAdapter.reading:type_name -> fairlead.adapter.v1.Reading
+	25, // 37: fairlead.adapter.v1.FromAdapter.left_out:type_name -> fairlead.adapter.v1.LeftOut
+	39, // 38: fairlead.adapter.v1.FromAdapter.resolved:type_name -> fairlead.adapter.v1.Resolved
+	16, // 39: fairlead.adapter.v1.Configure.endpoints:type_name -> fairlead.adapter.v1.Endpoint
+	44, // 40: fairlead.adapter.v1.Ready.rejected:type_name -> fairlead.adapter.v1.EndpointState
+	49, // 41: fairlead.adapter.v1.Recalled.error:type_name -> fairlead.adapter.v1.Error
+	54, // 42: fairlead.adapter.v1.Item.context:type_name -> fairlead.adapter.v1.Item.ContextEntry
+	23, // 43: fairlead.adapter.v1.Listing.items:type_name -> fairlead.adapter.v1.Item
+	55, // 44: fairlead.adapter.v1.LeftOut.groups:type_name -> fairlead.adapter.v1.LeftOut.Group
+	23, // 45: fairlead.adapter.v1.Offer.item:type_name -> fairlead.adapter.v1.Item
+	28, // 46: fairlead.adapter.v1.Offer.content:type_name -> fairlead.adapter.v1.Content
+	56, // 47: fairlead.adapter.v1.Content.context:type_name -> fairlead.adapter.v1.Content.ContextEntry
+	30, // 48: fairlead.adapter.v1.Content.parts:type_name -> fairlead.adapter.v1.Part
+	57, // 49: fairlead.adapter.v1.Reading.context:type_name -> fairlead.adapter.v1.Reading.ContextEntry
+	30, // 50: fairlead.adapter.v1.Reading.part:type_name -> fairlead.adapter.v1.Part
+	49, // 51: fairlead.adapter.v1.ReadFailed.error:type_name -> fairlead.adapter.v1.Error
+	0,  // 52: fairlead.adapter.v1.Settle.verdict:type_name -> fairlead.adapter.v1.Verdict
+	49, // 53: fairlead.adapter.v1.Settled.error:type_name -> fairlead.adapter.v1.Error
+	58, // 54: fairlead.adapter.v1.Message.context:type_name -> fairlead.adapter.v1.Message.ContextEntry
+	30, // 55: fairlead.adapter.v1.Message.parts:type_name -> fairlead.adapter.v1.Part
+	34, // 56: fairlead.adapter.v1.Send.message:type_name -> fairlead.adapter.v1.Message
+	34, // 57: fairlead.adapter.v1.Publish.message:type_name -> fairlead.adapter.v1.Message
+	1,  // 58: fairlead.adapter.v1.Resolved.arrival:type_name -> fairlead.adapter.v1.Arrival
+	49, // 59: fairlead.adapter.v1.Resolved.error:type_name -> fairlead.adapter.v1.Error
+	49, // 60: fairlead.adapter.v1.Sent.error:type_name -> fairlead.adapter.v1.Error
+	34, // 61: fairlead.adapter.v1.Probe.message:type_name -> fairlead.adapter.v1.Message
+	1,  // 62: fairlead.adapter.v1.Probed.arrival:type_name -> fairlead.adapter.v1.Arrival
+	49, // 63: fairlead.adapter.v1.Probed.error:type_name -> fairlead.adapter.v1.Error
+	2,  // 64: fairlead.adapter.v1.EndpointState.state:type_name -> fairlead.adapter.v1.EndpointState.State
+	49, // 65: fairlead.adapter.v1.EndpointState.error:type_name -> fairlead.adapter.v1.Error
+	3,  // 66: fairlead.adapter.v1.Error.kind:type_name -> fairlead.adapter.v1.Error.Kind
+	4,  // 67: fairlead.adapter.v1.Adapter.Describe:input_type -> fairlead.adapter.v1.DescribeRequest
+	7,  // 68: fairlead.adapter.v1.Adapter.Check:input_type -> fairlead.adapter.v1.CheckRequest
+	9,  // 69: fairlead.adapter.v1.Adapter.Examine:input_type -> fairlead.adapter.v1.ExamineRequest
+	11, // 70: fairlead.adapter.v1.Adapter.Run:input_type -> fairlead.adapter.v1.ToAdapter
+	12, // 71: fairlead.adapter.v1.Adapter.RunFramed:input_type -> fairlead.adapter.v1.ToAdapterFrame
+	5,  // 72: fairlead.adapter.v1.Adapter.Describe:output_type -> fairlead.adapter.v1.Description
+	8,  // 73: fairlead.adapter.v1.Adapter.Check:output_type -> fairlead.adapter.v1.CheckResponse
+	10, // 74: fairlead.adapter.v1.Adapter.Examine:output_type -> fairlead.adapter.v1.Examination
+	14, // 75: fairlead.adapter.v1.Adapter.Run:output_type -> fairlead.adapter.v1.FromAdapter
+	13, // 76: fairlead.adapter.v1.Adapter.RunFramed:output_type -> fairlead.adapter.v1.FromAdapterFrame
+	72, // [72:77] is the sub-list for method output_type
+	67, // [67:72] is the sub-list for method input_type
+	67, // [67:67] is the sub-list for extension type_name
+	67, // [67:67] is the sub-list for extension extendee
+	0,  // [0:67] is the sub-list for field type_name
 }
 
 func init() { file_sdk_proto_adapter_proto_init() }
@@ -4077,6 +4513,9 @@ func file_sdk_proto_adapter_proto_init() {
 		(*ToAdapter_Pause)(nil),
 		(*ToAdapter_Recall)(nil),
 		(*ToAdapter_Growth)(nil),
+		(*ToAdapter_Publish)(nil),
+		(*ToAdapter_Abort)(nil),
+		(*ToAdapter_Release)(nil),
 	}
 	file_sdk_proto_adapter_proto_msgTypes[10].OneofWrappers = []any{
 		(*FromAdapter_Ready)(nil),
@@ -4093,6 +4532,7 @@ func file_sdk_proto_adapter_proto_init() {
 		(*FromAdapter_Recalled)(nil),
 		(*FromAdapter_Reading)(nil),
 		(*FromAdapter_LeftOut)(nil),
+		(*FromAdapter_Resolved)(nil),
 	}
 	file_sdk_proto_adapter_proto_msgTypes[26].OneofWrappers = []any{
 		(*Part_Inline)(nil),
@@ -4104,7 +4544,7 @@ func file_sdk_proto_adapter_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sdk_proto_adapter_proto_rawDesc), len(file_sdk_proto_adapter_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   51,
+			NumMessages:   55,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

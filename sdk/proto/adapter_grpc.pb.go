@@ -17,6 +17,8 @@
 //	runtime  Settle               all ports have it (or it will not be delivered)
 //	adapter  Settled
 //	runtime  Send, Probe          at sinks; answered by Sent, Probed
+//	runtime  Publish, Abort,      at sinks that stage, after a Send with stage set;
+//	         Release              each answered by Resolved
 //	runtime  Growth               how far the content of a message has come that is
 //	                              sent while it is being read
 //	runtime  Drain                take up nothing new; adapter answers Drained

@@ -14,6 +14,16 @@ VERDICT_RETRY: Verdict
 VERDICT_SUSPENDED: Verdict
 VERDICT_UNSPECIFIED: Verdict
 
+class Abort(_message.Message):
+    __slots__ = ["call", "port", "receipt"]
+    CALL_FIELD_NUMBER: _ClassVar[int]
+    PORT_FIELD_NUMBER: _ClassVar[int]
+    RECEIPT_FIELD_NUMBER: _ClassVar[int]
+    call: int
+    port: str
+    receipt: str
+    def __init__(self, call: _Optional[int] = ..., port: _Optional[str] = ..., receipt: _Optional[str] = ...) -> None: ...
+
 class CheckRequest(_message.Message):
     __slots__ = ["properties", "receive"]
     PROPERTIES_FIELD_NUMBER: _ClassVar[int]
@@ -207,7 +217,7 @@ class ExamineRequest(_message.Message):
     def __init__(self, endpoint: _Optional[_Union[Endpoint, _Mapping]] = ..., most: _Optional[int] = ..., write_test: bool = ...) -> None: ...
 
 class FromAdapter(_message.Message):
-    __slots__ = ["content", "drained", "endpoint_state", "left_out", "listing", "offer", "pong", "probed", "read_failed", "reading", "ready", "recalled", "sent", "settled"]
+    __slots__ = ["content", "drained", "endpoint_state", "left_out", "listing", "offer", "pong", "probed", "read_failed", "reading", "ready", "recalled", "resolved", "sent", "settled"]
     CONTENT_FIELD_NUMBER: _ClassVar[int]
     DRAINED_FIELD_NUMBER: _ClassVar[int]
     ENDPOINT_STATE_FIELD_NUMBER: _ClassVar[int]
@@ -220,6 +230,7 @@ class FromAdapter(_message.Message):
     READY_FIELD_NUMBER: _ClassVar[int]
     READ_FAILED_FIELD_NUMBER: _ClassVar[int]
     RECALLED_FIELD_NUMBER: _ClassVar[int]
+    RESOLVED_FIELD_NUMBER: _ClassVar[int]
     SENT_FIELD_NUMBER: _ClassVar[int]
     SETTLED_FIELD_NUMBER: _ClassVar[int]
     content: Content
@@ -234,9 +245,10 @@ class FromAdapter(_message.Message):
     reading: Reading
     ready: Ready
     recalled: Recalled
+    resolved: Resolved
     sent: Sent
     settled: Settled
-    def __init__(self, ready: _Optional[_Union[Ready, _Mapping]] = ..., listing: _Optional[_Union[Listing, _Mapping]] = ..., offer: _Optional[_Union[Offer, _Mapping]] = ..., content: _Optional[_Union[Content, _Mapping]] = ..., read_failed: _Optional[_Union[ReadFailed, _Mapping]] = ..., settled: _Optional[_Union[Settled, _Mapping]] = ..., sent: _Optional[_Union[Sent, _Mapping]] = ..., probed: _Optional[_Union[Probed, _Mapping]] = ..., endpoint_state: _Optional[_Union[EndpointState, _Mapping]] = ..., drained: _Optional[_Union[Drained, _Mapping]] = ..., pong: _Optional[_Union[Pong, _Mapping]] = ..., recalled: _Optional[_Union[Recalled, _Mapping]] = ..., reading: _Optional[_Union[Reading, _Mapping]] = ..., left_out: _Optional[_Union[LeftOut, _Mapping]] = ...) -> None: ...
+    def __init__(self, ready: _Optional[_Union[Ready, _Mapping]] = ..., listing: _Optional[_Union[Listing, _Mapping]] = ..., offer: _Optional[_Union[Offer, _Mapping]] = ..., content: _Optional[_Union[Content, _Mapping]] = ..., read_failed: _Optional[_Union[ReadFailed, _Mapping]] = ..., settled: _Optional[_Union[Settled, _Mapping]] = ..., sent: _Optional[_Union[Sent, _Mapping]] = ..., probed: _Optional[_Union[Probed, _Mapping]] = ..., endpoint_state: _Optional[_Union[EndpointState, _Mapping]] = ..., drained: _Optional[_Union[Drained, _Mapping]] = ..., pong: _Optional[_Union[Pong, _Mapping]] = ..., recalled: _Optional[_Union[Recalled, _Mapping]] = ..., reading: _Optional[_Union[Reading, _Mapping]] = ..., left_out: _Optional[_Union[LeftOut, _Mapping]] = ..., resolved: _Optional[_Union[Resolved, _Mapping]] = ...) -> None: ...
 
 class FromAdapterFrame(_message.Message):
     __slots__ = ["messages"]
@@ -409,6 +421,20 @@ class Probed(_message.Message):
     error: Error
     def __init__(self, call: _Optional[int] = ..., arrival: _Optional[_Union[Arrival, str]] = ..., error: _Optional[_Union[Error, _Mapping]] = ...) -> None: ...
 
+class Publish(_message.Message):
+    __slots__ = ["call", "message", "port", "receipt", "repeated"]
+    CALL_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_FIELD_NUMBER: _ClassVar[int]
+    PORT_FIELD_NUMBER: _ClassVar[int]
+    RECEIPT_FIELD_NUMBER: _ClassVar[int]
+    REPEATED_FIELD_NUMBER: _ClassVar[int]
+    call: int
+    message: Message
+    port: str
+    receipt: str
+    repeated: bool
+    def __init__(self, call: _Optional[int] = ..., port: _Optional[str] = ..., message: _Optional[_Union[Message, _Mapping]] = ..., receipt: _Optional[str] = ..., repeated: bool = ...) -> None: ...
+
 class ReadFailed(_message.Message):
     __slots__ = ["error", "key", "location"]
     ERROR_FIELD_NUMBER: _ClassVar[int]
@@ -441,12 +467,14 @@ class Reading(_message.Message):
     def __init__(self, location: _Optional[str] = ..., key: _Optional[str] = ..., context: _Optional[_Mapping[str, str]] = ..., part: _Optional[_Union[Part, _Mapping]] = ..., available: _Optional[int] = ...) -> None: ...
 
 class Ready(_message.Message):
-    __slots__ = ["followers", "rejected"]
+    __slots__ = ["followers", "rejected", "stagers"]
     FOLLOWERS_FIELD_NUMBER: _ClassVar[int]
     REJECTED_FIELD_NUMBER: _ClassVar[int]
+    STAGERS_FIELD_NUMBER: _ClassVar[int]
     followers: _containers.RepeatedScalarFieldContainer[str]
     rejected: _containers.RepeatedCompositeFieldContainer[EndpointState]
-    def __init__(self, rejected: _Optional[_Iterable[_Union[EndpointState, _Mapping]]] = ..., followers: _Optional[_Iterable[str]] = ...) -> None: ...
+    stagers: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, rejected: _Optional[_Iterable[_Union[EndpointState, _Mapping]]] = ..., followers: _Optional[_Iterable[str]] = ..., stagers: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class Recall(_message.Message):
     __slots__ = ["key", "location"]
@@ -466,23 +494,53 @@ class Recalled(_message.Message):
     location: str
     def __init__(self, location: _Optional[str] = ..., key: _Optional[str] = ..., error: _Optional[_Union[Error, _Mapping]] = ...) -> None: ...
 
+class Release(_message.Message):
+    __slots__ = ["call", "port", "receipt"]
+    CALL_FIELD_NUMBER: _ClassVar[int]
+    PORT_FIELD_NUMBER: _ClassVar[int]
+    RECEIPT_FIELD_NUMBER: _ClassVar[int]
+    call: int
+    port: str
+    receipt: str
+    def __init__(self, call: _Optional[int] = ..., port: _Optional[str] = ..., receipt: _Optional[str] = ...) -> None: ...
+
+class Resolved(_message.Message):
+    __slots__ = ["arrival", "call", "error", "inferred", "replaced"]
+    ARRIVAL_FIELD_NUMBER: _ClassVar[int]
+    CALL_FIELD_NUMBER: _ClassVar[int]
+    ERROR_FIELD_NUMBER: _ClassVar[int]
+    INFERRED_FIELD_NUMBER: _ClassVar[int]
+    REPLACED_FIELD_NUMBER: _ClassVar[int]
+    arrival: Arrival
+    call: int
+    error: Error
+    inferred: bool
+    replaced: str
+    def __init__(self, call: _Optional[int] = ..., arrival: _Optional[_Union[Arrival, str]] = ..., error: _Optional[_Union[Error, _Mapping]] = ..., inferred: bool = ..., replaced: _Optional[str] = ...) -> None: ...
+
 class Send(_message.Message):
-    __slots__ = ["call", "message", "port"]
+    __slots__ = ["call", "message", "port", "stage"]
     CALL_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_FIELD_NUMBER: _ClassVar[int]
     PORT_FIELD_NUMBER: _ClassVar[int]
+    STAGE_FIELD_NUMBER: _ClassVar[int]
     call: int
     message: Message
     port: str
-    def __init__(self, call: _Optional[int] = ..., port: _Optional[str] = ..., message: _Optional[_Union[Message, _Mapping]] = ...) -> None: ...
+    stage: bool
+    def __init__(self, call: _Optional[int] = ..., port: _Optional[str] = ..., message: _Optional[_Union[Message, _Mapping]] = ..., stage: bool = ...) -> None: ...
 
 class Sent(_message.Message):
-    __slots__ = ["call", "error"]
+    __slots__ = ["call", "error", "receipt", "replaced"]
     CALL_FIELD_NUMBER: _ClassVar[int]
     ERROR_FIELD_NUMBER: _ClassVar[int]
+    RECEIPT_FIELD_NUMBER: _ClassVar[int]
+    REPLACED_FIELD_NUMBER: _ClassVar[int]
     call: int
     error: Error
-    def __init__(self, call: _Optional[int] = ..., error: _Optional[_Union[Error, _Mapping]] = ...) -> None: ...
+    receipt: str
+    replaced: str
+    def __init__(self, call: _Optional[int] = ..., error: _Optional[_Union[Error, _Mapping]] = ..., receipt: _Optional[str] = ..., replaced: _Optional[str] = ...) -> None: ...
 
 class Settle(_message.Message):
     __slots__ = ["key", "location", "reason", "verdict"]
@@ -531,7 +589,8 @@ class Take(_message.Message):
     def __init__(self, location: _Optional[str] = ..., key: _Optional[str] = ..., spool_dir: _Optional[str] = ..., inline_max: _Optional[int] = ..., max_bytes: _Optional[int] = ...) -> None: ...
 
 class ToAdapter(_message.Message):
-    __slots__ = ["configure", "drain", "growth", "lease", "pause", "ping", "poll", "probe", "recall", "send", "settle", "take"]
+    __slots__ = ["abort", "configure", "drain", "growth", "lease", "pause", "ping", "poll", "probe", "publish", "recall", "release", "send", "settle", "take"]
+    ABORT_FIELD_NUMBER: _ClassVar[int]
     CONFIGURE_FIELD_NUMBER: _ClassVar[int]
     DRAIN_FIELD_NUMBER: _ClassVar[int]
     GROWTH_FIELD_NUMBER: _ClassVar[int]
@@ -540,10 +599,13 @@ class ToAdapter(_message.Message):
     PING_FIELD_NUMBER: _ClassVar[int]
     POLL_FIELD_NUMBER: _ClassVar[int]
     PROBE_FIELD_NUMBER: _ClassVar[int]
+    PUBLISH_FIELD_NUMBER: _ClassVar[int]
     RECALL_FIELD_NUMBER: _ClassVar[int]
+    RELEASE_FIELD_NUMBER: _ClassVar[int]
     SEND_FIELD_NUMBER: _ClassVar[int]
     SETTLE_FIELD_NUMBER: _ClassVar[int]
     TAKE_FIELD_NUMBER: _ClassVar[int]
+    abort: Abort
     configure: Configure
     drain: Drain
     growth: Growth
@@ -552,11 +614,13 @@ class ToAdapter(_message.Message):
     ping: Ping
     poll: Poll
     probe: Probe
+    publish: Publish
     recall: Recall
+    release: Release
     send: Send
     settle: Settle
     take: Take
-    def __init__(self, configure: _Optional[_Union[Configure, _Mapping]] = ..., lease: _Optional[_Union[Lease, _Mapping]] = ..., poll: _Optional[_Union[Poll, _Mapping]] = ..., take: _Optional[_Union[Take, _Mapping]] = ..., settle: _Optional[_Union[Settle, _Mapping]] = ..., send: _Optional[_Union[Send, _Mapping]] = ..., probe: _Optional[_Union[Probe, _Mapping]] = ..., drain: _Optional[_Union[Drain, _Mapping]] = ..., ping: _Optional[_Union[Ping, _Mapping]] = ..., pause: _Optional[_Union[Pause, _Mapping]] = ..., recall: _Optional[_Union[Recall, _Mapping]] = ..., growth: _Optional[_Union[Growth, _Mapping]] = ...) -> None: ...
+    def __init__(self, configure: _Optional[_Union[Configure, _Mapping]] = ..., lease: _Optional[_Union[Lease, _Mapping]] = ..., poll: _Optional[_Union[Poll, _Mapping]] = ..., take: _Optional[_Union[Take, _Mapping]] = ..., settle: _Optional[_Union[Settle, _Mapping]] = ..., send: _Optional[_Union[Send, _Mapping]] = ..., probe: _Optional[_Union[Probe, _Mapping]] = ..., drain: _Optional[_Union[Drain, _Mapping]] = ..., ping: _Optional[_Union[Ping, _Mapping]] = ..., pause: _Optional[_Union[Pause, _Mapping]] = ..., recall: _Optional[_Union[Recall, _Mapping]] = ..., growth: _Optional[_Union[Growth, _Mapping]] = ..., publish: _Optional[_Union[Publish, _Mapping]] = ..., abort: _Optional[_Union[Abort, _Mapping]] = ..., release: _Optional[_Union[Release, _Mapping]] = ...) -> None: ...
 
 class ToAdapterFrame(_message.Message):
     __slots__ = ["messages"]
