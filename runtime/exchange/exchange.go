@@ -104,9 +104,12 @@ type Config struct {
 	// equals the exchange's own, there are no new orders for suspended items. Nil: the exchange
 	// looks at every suspended item instead.
 	Suspended func(record string) int
-	Propose   ProposeFunc
-	Deliverer Deliverer
-	Spool     *Spool
+	// LedgerVersion returns the version of the ledger's state machine in the replica. Sends are
+	// staged from ledger.VersionOfProgress on. Nil: they never are.
+	LedgerVersion func() uint32
+	Propose       ProposeFunc
+	Deliverer     Deliverer
+	Spool         *Spool
 	// Kept stores the content of items that their source gives only once; nil: they are not
 	// stored. Node is this node's name, for messages about such content. KeptShared takes its
 	// place for locations with KeepShared.

@@ -272,7 +272,7 @@ func (d *delivery) sent(ctx context.Context, err error) {
 	d.at(StepSent)
 	state.succeeded()
 	d.addEvent(Event{Kind: "sent", Port: port, Attempt: 1})
-	d.commitThen(ctx, deliveredTo(port), (*delivery).acknowledge)
+	d.commitThen(ctx, d.r.e.deliveredTo(port), (*delivery).acknowledge)
 }
 
 // acknowledge makes the source remove the item.

@@ -199,12 +199,8 @@ func (d *delivery) sendOnce(ctx context.Context, port string, policy PortPolicy,
 }
 
 func (d *delivery) commitDelivered(ctx context.Context, port string) error {
-	if err := d.commit(ctx, deliveredTo(port)); err != nil {
+	if err := d.commit(ctx, d.r.e.deliveredTo(port)); err != nil {
 		return fmt.Errorf("delivered: %w", err)
 	}
 	return nil
-}
-
-func deliveredTo(port string) *pb.FateChange {
-	return &pb.FateChange{Change: &pb.FateChange_Delivered{Delivered: &pb.Delivered{Ports: []string{port}}}}
 }

@@ -10,6 +10,8 @@ import (
 type PortState struct {
 	Name, LastError string
 	Sent            uint64
+	// PossibleDuplicates counts the messages that were sent although the port may have had them.
+	PossibleDuplicates uint64
 	// Retrying is the number of messages that wait for their next attempt, or for the port.
 	Retrying int
 	// Down means that the port is unreachable. Nothing is sent until RetryAt, and then a single

@@ -89,6 +89,9 @@ func hashFate(location, key string, f *pb.Fate) uint64 {
 	for _, ports := range [][]string{f.Pending, f.Delivered, f.GetWaived()} {
 		texts = append(texts, ports...)
 	}
+	for _, p := range f.GetProgress() {
+		texts = append(texts, p.GetPort(), p.GetState().String(), p.GetReceipt())
+	}
 	return hash("fate", texts, uint64(f.State), f.Epoch, uint64(len(f.Pending)), uint64(len(f.Delivered)),
 		number(f.Recall), number(f.Unclear), f.GetLikeness(), f.GetContent())
 }

@@ -31,7 +31,10 @@ func (m *Machine) fates(b *pb.FateBatch) error {
 			now = m.s.Locations[itemID.location].GetFates()[itemID.key]
 			order = append(order, itemID)
 		}
-		next, err := NextFate(now, m.withoutNewFields(c), b.GetEpoch(), m.at)
+		if m.s.Version < VersionOfProgress && (c.GetProgress() != nil || c.GetNotice() != nil) {
+			return fmt.Errorf("%w: change of kind %T", ErrUnknown, c.GetChange())
+		}
+		next, err := NextFate(now, m.withoutNewFields(now, c), b.GetEpoch(), m.at)
 		if err != nil {
 			return fmt.Errorf("location %q, item %q: %w", m.locationOf(itemID.location), itemID.key, err)
 		}
@@ -48,17 +51,29 @@ func (m *Machine) fates(b *pb.FateBatch) error {
 			m.itemEvent(&pb.Event{Kind: "item-suspended", Group: g.Name, Epoch: g.Epoch, GapMs: -1,
 				Text: fmt.Sprintf("location %s, item %q: %s", m.locationOf(c.GetLocation()), c.GetKey(), s.GetReason())})
 		}
+		if n := c.GetNotice(); n != nil {
+			m.itemEvent(&pb.Event{Kind: n.GetKind(), Group: g.Name, Epoch: g.Epoch, GapMs: -1,
+				Text: fmt.Sprintf("location %s, message %s (%s), port %s: %s", m.locationOf(c.GetLocation()), n.GetMessageId(), n.GetName(), n.GetPort(), n.GetText())})
+		}
 	}
 	return nil
 }
 
 // withoutNewFields drops the fields that the cluster's version does not have. Replicas would
 // differ if only the nodes that know a field stored it.
-func (m *Machine) withoutNewFields(c *pb.FateChange) *pb.FateChange {
+func (m *Machine) withoutNewFields(now *pb.Fate, c *pb.FateChange) *pb.FateChange {
 	i, s := c.GetIntend(), c.GetSuspend()
 	switch {
+	case m.s.Version >= VersionOfProgress:
 	case m.s.Version >= VersionOfRecords:
-	case i.GetLikeness() != 0 || i.GetContent() != 0 || i.GetKeptOn() != "":
+		if i != nil {
+			older := &pb.Intend{MessageId: i.MessageId, Ports: i.Ports, OrderKey: i.OrderKey, Likeness: i.Likeness, KeptOn: i.KeptOn}
+			if now == nil {
+				older.Content = i.Content
+			}
+			return &pb.FateChange{Change: &pb.FateChange_Intend{Intend: older}}
+		}
+	case i != nil:
 		return &pb.FateChange{Change: &pb.FateChange_Intend{Intend: &pb.Intend{MessageId: i.MessageId, Ports: i.Ports, OrderKey: i.OrderKey}}}
 	case len(s.GetMissing()) > 0:
 		return &pb.FateChange{Change: &pb.FateChange_Suspend{Suspend: &pb.Suspend{Reason: s.Reason, Name: s.Name, Context: s.Context, Attempts: s.Attempts}}}
@@ -151,6 +166,9 @@ func (m *Machine) fateAfterOrder(now *pb.Fate, o *pb.OrderItems, former bool) (n
 	next = resumed(now, o.GetPort())
 	if m.s.Version < VersionOfRecords {
 		changeDetails(next, func(d *pb.FateDetails) { d.Waived = nil })
+	}
+	if m.s.Version >= VersionOfProgress {
+		permitResend(next, now)
 	}
 	return next, true
 }

@@ -19,7 +19,7 @@ import (
 //	                        SUSPENDED ◀── Suspend(missing ports) ─┘        │
 //	                           └── order: discard ──▶ DISCARDED ───────────┘
 //
-// Adopt leads from unknown and INTENDED to DISCARDED.
+// Adopt leads from unknown and INTENDED to DISCARDED. Progress and Notice keep the state.
 //
 // Repeating a change, as after an unclear answer, has no further effect. A nil fate is an
 // unknown item. NextFate never modifies now. epoch and atMs belong to the command that
@@ -34,6 +34,10 @@ func NextFate(now *pb.Fate, c *pb.FateChange, epoch uint64, atMs int64) (*pb.Fat
 		return next, err
 	case *pb.FateChange_Delivered:
 		return delivered(now, k.Delivered.GetPorts())
+	case *pb.FateChange_Progress:
+		return progressed(now, k.Progress)
+	case *pb.FateChange_Notice:
+		return now, nil
 	case *pb.FateChange_Redirect:
 		return redirect(now, k.Redirect)
 	case *pb.FateChange_Suspend:
@@ -58,8 +62,8 @@ func intend(now *pb.Fate, i *pb.Intend) (*pb.Fate, error) {
 	}
 	if now == nil {
 		f := &pb.Fate{State: pb.Fate_INTENDED, MessageId: i.MessageId, Pending: slices.Clone(i.Ports), KeptOn: i.KeptOn}
-		if i.OrderKey != "" || i.Likeness != 0 || i.Content != 0 {
-			f.SetDetails(&pb.FateDetails{OrderKey: i.OrderKey, Likeness: i.Likeness, Content: i.Content})
+		if i.OrderKey != "" || i.Likeness != 0 || i.Content != 0 || len(i.Unsent) > 0 {
+			f.SetDetails(&pb.FateDetails{OrderKey: i.OrderKey, Likeness: i.Likeness, Content: i.Content, Progress: unsent(i.Unsent)})
 		}
 		return f, nil
 	}
@@ -69,6 +73,12 @@ func intend(now *pb.Fate, i *pb.Intend) (*pb.Fate, error) {
 	next := clone(now)
 	if unrouted(now) { // no route matched the item before
 		next.Pending = slices.Clone(i.Ports)
+		if len(i.Unsent) > 0 {
+			changeDetails(next, func(d *pb.FateDetails) { d.Progress = unsent(i.Unsent) })
+		}
+	}
+	if i.Content != 0 && now.GetContent() == 0 { // the first intent came before the item was read completely
+		changeDetails(next, func(d *pb.FateDetails) { d.Content = i.Content })
 	}
 	next.KeptOn = cmp.Or(i.KeptOn, next.KeptOn)
 	return next, nil
@@ -97,6 +107,7 @@ func delivered(now *pb.Fate, ports []string) (*pb.Fate, error) {
 func completeDelivery(f *pb.Fate) *pb.Fate {
 	if f.State == pb.Fate_INTENDED && len(f.Pending) == 0 && len(f.Delivered) > 0 {
 		f.State = pb.Fate_DELIVERED
+		keepProgress(f, func(p *pb.Progress) bool { return p.State == pb.Progress_STAGED })
 	}
 	return f
 }
@@ -198,6 +209,7 @@ func settled(now *pb.Fate) (*pb.Fate, error) {
 	case pb.Fate_DELIVERED, pb.Fate_SETTLED, pb.Fate_DISCARDED:
 		next := clone(now)
 		next.State, next.Recall = pb.Fate_SETTLED, false
+		keepProgress(next, func(*pb.Progress) bool { return false })
 		return next, nil
 	}
 	return nil, fmt.Errorf("%w: settled before it was delivered to every port", ErrIllegal)

@@ -14,7 +14,12 @@ import (
 //	   ConfirmSource; Piece; Arrived, Attend; SetSecret, SetKey, ShareKey; SetToken;
 //	   Note
 //	4  SetCluster; Grant.ended, Expire.waited_ms; a repeated Register changes the adapters
-const MachineVersion = 4
+//	5  Progress, Notice, Intend.unsent; a repeated Intend adds the content's hash
+const MachineVersion = 5
+
+// VersionOfProgress is the first version in which the ledger records a message's progress at each
+// port, which staged sends depend on.
+const VersionOfProgress = 5
 
 // VersionOfLeases is the first version in which a grant has the length of its leases, and
 // can order the replicas to compute their digests.

@@ -19,6 +19,7 @@ const (
 	waivedNumber   = 14
 	likenessNumber = 15
 	contentNumber  = 17
+	progressNumber = 20
 )
 
 // Details decodes the fate's details. Changing the result does not change the fate.
@@ -196,4 +197,25 @@ func (x *Fate) GetWaived() (ports []string) {
 		ports = append(ports, port)
 	}
 	return ports
+}
+
+// GetProgress returns how far the message has come at each port that has a record of that.
+func (x *Fate) GetProgress() (all []*Progress) {
+	for b := range x.detail(progressNumber) {
+		encoded, _ := protowire.ConsumeBytes(b)
+		p := &Progress{}
+		_ = proto.Unmarshal(encoded, p) // see Details
+		all = append(all, p)
+	}
+	return all
+}
+
+// ProgressAt returns how far the message has come at a port, or nil if there is no record.
+func (x *Fate) ProgressAt(port string) *Progress {
+	for _, p := range x.GetProgress() {
+		if p.GetPort() == port {
+			return p
+		}
+	}
+	return nil
 }

@@ -77,6 +77,63 @@ func (SetNode_Order) EnumDescriptor() ([]byte, []int) {
 	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{10, 0}
 }
 
+type Progress_State int32
+
+const (
+	// The port may have the message. At a port that is not pending: the receipt is released.
+	Progress_NONE Progress_State = 0
+	// The port does not have the message. The owner commits another state before it can arrive.
+	Progress_UNSENT Progress_State = 1
+	// The message is staged, and may have been published. It stays so after the delivery, until
+	// the receipt is released.
+	Progress_STAGED Progress_State = 2
+	// An operator has resumed the message: it is sent once, even if the port may have it.
+	Progress_RESUMED Progress_State = 3
+)
+
+// Enum value maps for Progress_State.
+var (
+	Progress_State_name = map[int32]string{
+		0: "NONE",
+		1: "UNSENT",
+		2: "STAGED",
+		3: "RESUMED",
+	}
+	Progress_State_value = map[string]int32{
+		"NONE":    0,
+		"UNSENT":  1,
+		"STAGED":  2,
+		"RESUMED": 3,
+	}
+)
+
+func (x Progress_State) Enum() *Progress_State {
+	p := new(Progress_State)
+	*p = x
+	return p
+}
+
+func (x Progress_State) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Progress_State) Descriptor() protoreflect.EnumDescriptor {
+	return file_runtime_ledger_ledgerpb_ledger_proto_enumTypes[1].Descriptor()
+}
+
+func (Progress_State) Type() protoreflect.EnumType {
+	return &file_runtime_ledger_ledgerpb_ledger_proto_enumTypes[1]
+}
+
+func (x Progress_State) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Progress_State.Descriptor instead.
+func (Progress_State) EnumDescriptor() ([]byte, []int) {
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{34, 0}
+}
+
 type OrderItems_Order int32
 
 const (
@@ -110,11 +167,11 @@ func (x OrderItems_Order) String() string {
 }
 
 func (OrderItems_Order) Descriptor() protoreflect.EnumDescriptor {
-	return file_runtime_ledger_ledgerpb_ledger_proto_enumTypes[1].Descriptor()
+	return file_runtime_ledger_ledgerpb_ledger_proto_enumTypes[2].Descriptor()
 }
 
 func (OrderItems_Order) Type() protoreflect.EnumType {
-	return &file_runtime_ledger_ledgerpb_ledger_proto_enumTypes[1]
+	return &file_runtime_ledger_ledgerpb_ledger_proto_enumTypes[2]
 }
 
 func (x OrderItems_Order) Number() protoreflect.EnumNumber {
@@ -123,7 +180,7 @@ func (x OrderItems_Order) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use OrderItems_Order.Descriptor instead.
 func (OrderItems_Order) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{41, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{43, 0}
 }
 
 type Fate_State int32
@@ -168,11 +225,11 @@ func (x Fate_State) String() string {
 }
 
 func (Fate_State) Descriptor() protoreflect.EnumDescriptor {
-	return file_runtime_ledger_ledgerpb_ledger_proto_enumTypes[2].Descriptor()
+	return file_runtime_ledger_ledgerpb_ledger_proto_enumTypes[3].Descriptor()
 }
 
 func (Fate_State) Type() protoreflect.EnumType {
-	return &file_runtime_ledger_ledgerpb_ledger_proto_enumTypes[2]
+	return &file_runtime_ledger_ledgerpb_ledger_proto_enumTypes[3]
 }
 
 func (x Fate_State) Number() protoreflect.EnumNumber {
@@ -181,7 +238,7 @@ func (x Fate_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Fate_State.Descriptor instead.
 func (Fate_State) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{70, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{72, 0}
 }
 
 type Command struct {
@@ -2765,6 +2822,8 @@ type FateChange struct {
 	//	*FateChange_Settled
 	//	*FateChange_Forget
 	//	*FateChange_Redirect
+	//	*FateChange_Progress
+	//	*FateChange_Notice
 	//	*FateChange_Adopt
 	Change        isFateChange_Change `protobuf_oneof:"change"`
 	unknownFields protoimpl.UnknownFields
@@ -2876,6 +2935,24 @@ func (x *FateChange) GetRedirect() *Redirect {
 	return nil
 }
 
+func (x *FateChange) GetProgress() *Progress {
+	if x != nil {
+		if x, ok := x.Change.(*FateChange_Progress); ok {
+			return x.Progress
+		}
+	}
+	return nil
+}
+
+func (x *FateChange) GetNotice() *Notice {
+	if x != nil {
+		if x, ok := x.Change.(*FateChange_Notice); ok {
+			return x.Notice
+		}
+	}
+	return nil
+}
+
 func (x *FateChange) GetAdopt() *Adopt {
 	if x != nil {
 		if x, ok := x.Change.(*FateChange_Adopt); ok {
@@ -2916,6 +2993,16 @@ type FateChange_Redirect struct {
 	Redirect *Redirect `protobuf:"bytes,8,opt,name=redirect,proto3,oneof"`
 }
 
+type FateChange_Progress struct {
+	// Since version 5: replaces the progress at one port.
+	Progress *Progress `protobuf:"bytes,9,opt,name=progress,proto3,oneof"`
+}
+
+type FateChange_Notice struct {
+	// Since version 5: adds an event, and leaves the fate as it is.
+	Notice *Notice `protobuf:"bytes,10,opt,name=notice,proto3,oneof"`
+}
+
 type FateChange_Adopt struct {
 	// It counts as delivered, by order: see ReleaseLocation. Since version 3.
 	Adopt *Adopt `protobuf:"bytes,60,opt,name=adopt,proto3,oneof"`
@@ -2933,6 +3020,10 @@ func (*FateChange_Forget) isFateChange_Change() {}
 
 func (*FateChange_Redirect) isFateChange_Change() {}
 
+func (*FateChange_Progress) isFateChange_Change() {}
+
+func (*FateChange_Notice) isFateChange_Change() {}
+
 func (*FateChange_Adopt) isFateChange_Change() {}
 
 type Intend struct {
@@ -2947,7 +3038,9 @@ type Intend struct {
 	Likeness uint64 `protobuf:"fixed64,4,opt,name=likeness,proto3" json:"likeness,omitempty"`
 	Content  uint64 `protobuf:"fixed64,5,opt,name=content,proto3" json:"content,omitempty"`
 	// See Fate; empty: as before.
-	KeptOn        string `protobuf:"bytes,6,opt,name=kept_on,json=keptOn,proto3" json:"kept_on,omitempty"`
+	KeptOn string `protobuf:"bytes,6,opt,name=kept_on,json=keptOn,proto3" json:"kept_on,omitempty"`
+	// Since version 5: ports that begin as Progress.UNSENT.
+	Unsent        []string `protobuf:"bytes,7,rep,name=unsent,proto3" json:"unsent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3024,6 +3117,162 @@ func (x *Intend) GetKeptOn() string {
 	return ""
 }
 
+func (x *Intend) GetUnsent() []string {
+	if x != nil {
+		return x.Unsent
+	}
+	return nil
+}
+
+// Progress is how far a message has come at one port. A pending port without one may have the
+// message.
+type Progress struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Port    string                 `protobuf:"bytes,1,opt,name=port,proto3" json:"port,omitempty"`
+	State   Progress_State         `protobuf:"varint,2,opt,name=state,proto3,enum=fairlead.ledger.v1.Progress_State" json:"state,omitempty"`
+	Receipt string                 `protobuf:"bytes,3,opt,name=receipt,proto3" json:"receipt,omitempty"` // with STAGED
+	// Increases with each change at this port, so that a late copy of a change has no effect.
+	Serial        uint32 `protobuf:"varint,4,opt,name=serial,proto3" json:"serial,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Progress) Reset() {
+	*x = Progress{}
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Progress) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Progress) ProtoMessage() {}
+
+func (x *Progress) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Progress.ProtoReflect.Descriptor instead.
+func (*Progress) Descriptor() ([]byte, []int) {
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *Progress) GetPort() string {
+	if x != nil {
+		return x.Port
+	}
+	return ""
+}
+
+func (x *Progress) GetState() Progress_State {
+	if x != nil {
+		return x.State
+	}
+	return Progress_NONE
+}
+
+func (x *Progress) GetReceipt() string {
+	if x != nil {
+		return x.Receipt
+	}
+	return ""
+}
+
+func (x *Progress) GetSerial() uint32 {
+	if x != nil {
+		return x.Serial
+	}
+	return 0
+}
+
+// Notice reports something about a message that operators must be able to find.
+type Notice struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// possible-duplicate, delivery-inferred or file-replaced
+	Kind          string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	MessageId     string `protobuf:"bytes,2,opt,name=message_id,json=messageId,proto3" json:"message_id,omitempty"`
+	Name          string `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
+	Port          string `protobuf:"bytes,4,opt,name=port,proto3" json:"port,omitempty"`
+	Text          string `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Notice) Reset() {
+	*x = Notice{}
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[35]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Notice) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Notice) ProtoMessage() {}
+
+func (x *Notice) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[35]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Notice.ProtoReflect.Descriptor instead.
+func (*Notice) Descriptor() ([]byte, []int) {
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{35}
+}
+
+func (x *Notice) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *Notice) GetMessageId() string {
+	if x != nil {
+		return x.MessageId
+	}
+	return ""
+}
+
+func (x *Notice) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Notice) GetPort() string {
+	if x != nil {
+		return x.Port
+	}
+	return ""
+}
+
+func (x *Notice) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
 type Redirect struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	From          string                 `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
@@ -3034,7 +3283,7 @@ type Redirect struct {
 
 func (x *Redirect) Reset() {
 	*x = Redirect{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[34]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3046,7 +3295,7 @@ func (x *Redirect) String() string {
 func (*Redirect) ProtoMessage() {}
 
 func (x *Redirect) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[34]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3059,7 +3308,7 @@ func (x *Redirect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redirect.ProtoReflect.Descriptor instead.
 func (*Redirect) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{34}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Redirect) GetFrom() string {
@@ -3085,7 +3334,7 @@ type Delivered struct {
 
 func (x *Delivered) Reset() {
 	*x = Delivered{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[35]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3097,7 +3346,7 @@ func (x *Delivered) String() string {
 func (*Delivered) ProtoMessage() {}
 
 func (x *Delivered) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[35]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3110,7 +3359,7 @@ func (x *Delivered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivered.ProtoReflect.Descriptor instead.
 func (*Delivered) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{35}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Delivered) GetPorts() []string {
@@ -3138,7 +3387,7 @@ type Suspend struct {
 
 func (x *Suspend) Reset() {
 	*x = Suspend{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[36]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3150,7 +3399,7 @@ func (x *Suspend) String() string {
 func (*Suspend) ProtoMessage() {}
 
 func (x *Suspend) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[36]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3163,7 +3412,7 @@ func (x *Suspend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Suspend.ProtoReflect.Descriptor instead.
 func (*Suspend) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{36}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Suspend) GetReason() string {
@@ -3213,7 +3462,7 @@ type Attempt struct {
 
 func (x *Attempt) Reset() {
 	*x = Attempt{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[37]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3225,7 +3474,7 @@ func (x *Attempt) String() string {
 func (*Attempt) ProtoMessage() {}
 
 func (x *Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[37]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3238,7 +3487,7 @@ func (x *Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempt.ProtoReflect.Descriptor instead.
 func (*Attempt) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{37}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Attempt) GetAtMs() int64 {
@@ -3272,7 +3521,7 @@ type Adopt struct {
 
 func (x *Adopt) Reset() {
 	*x = Adopt{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[38]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3284,7 +3533,7 @@ func (x *Adopt) String() string {
 func (*Adopt) ProtoMessage() {}
 
 func (x *Adopt) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[38]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3297,7 +3546,7 @@ func (x *Adopt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Adopt.ProtoReflect.Descriptor instead.
 func (*Adopt) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{38}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Adopt) GetMessageId() string {
@@ -3322,7 +3571,7 @@ type Settled struct {
 
 func (x *Settled) Reset() {
 	*x = Settled{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[39]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3334,7 +3583,7 @@ func (x *Settled) String() string {
 func (*Settled) ProtoMessage() {}
 
 func (x *Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[39]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3347,7 +3596,7 @@ func (x *Settled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settled.ProtoReflect.Descriptor instead.
 func (*Settled) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{39}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{41}
 }
 
 type Forget struct {
@@ -3358,7 +3607,7 @@ type Forget struct {
 
 func (x *Forget) Reset() {
 	*x = Forget{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[40]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3370,7 +3619,7 @@ func (x *Forget) String() string {
 func (*Forget) ProtoMessage() {}
 
 func (x *Forget) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[40]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3383,7 +3632,7 @@ func (x *Forget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forget.ProtoReflect.Descriptor instead.
 func (*Forget) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{40}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{42}
 }
 
 // OrderItems is an operator's decision about suspended items. Each is carried out
@@ -3403,7 +3652,7 @@ type OrderItems struct {
 
 func (x *OrderItems) Reset() {
 	*x = OrderItems{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[41]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3415,7 +3664,7 @@ func (x *OrderItems) String() string {
 func (*OrderItems) ProtoMessage() {}
 
 func (x *OrderItems) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[41]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3428,7 +3677,7 @@ func (x *OrderItems) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderItems.ProtoReflect.Descriptor instead.
 func (*OrderItems) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{41}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *OrderItems) GetOrder() OrderItems_Order {
@@ -3470,7 +3719,7 @@ type ItemRef struct {
 
 func (x *ItemRef) Reset() {
 	*x = ItemRef{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[42]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3482,7 +3731,7 @@ func (x *ItemRef) String() string {
 func (*ItemRef) ProtoMessage() {}
 
 func (x *ItemRef) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[42]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3495,7 +3744,7 @@ func (x *ItemRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemRef.ProtoReflect.Descriptor instead.
 func (*ItemRef) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{42}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ItemRef) GetLocation() string {
@@ -3531,7 +3780,7 @@ type SetEndpoint struct {
 
 func (x *SetEndpoint) Reset() {
 	*x = SetEndpoint{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[43]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3543,7 +3792,7 @@ func (x *SetEndpoint) String() string {
 func (*SetEndpoint) ProtoMessage() {}
 
 func (x *SetEndpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[43]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3556,7 +3805,7 @@ func (x *SetEndpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetEndpoint.ProtoReflect.Descriptor instead.
 func (*SetEndpoint) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{43}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *SetEndpoint) GetName() string {
@@ -3594,7 +3843,7 @@ type ReleaseLocation struct {
 
 func (x *ReleaseLocation) Reset() {
 	*x = ReleaseLocation{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[44]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3606,7 +3855,7 @@ func (x *ReleaseLocation) String() string {
 func (*ReleaseLocation) ProtoMessage() {}
 
 func (x *ReleaseLocation) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[44]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3619,7 +3868,7 @@ func (x *ReleaseLocation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseLocation.ProtoReflect.Descriptor instead.
 func (*ReleaseLocation) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{44}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ReleaseLocation) GetLocation() string {
@@ -3655,7 +3904,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[45]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3667,7 +3916,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[45]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3680,7 +3929,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{45}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Hold) GetBackupMs() int64 {
@@ -3712,7 +3961,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[46]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3724,7 +3973,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[46]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3737,7 +3986,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{46}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Backup) GetAtMs() int64 {
@@ -3796,7 +4045,7 @@ type SetSecret struct {
 
 func (x *SetSecret) Reset() {
 	*x = SetSecret{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[47]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3808,7 +4057,7 @@ func (x *SetSecret) String() string {
 func (*SetSecret) ProtoMessage() {}
 
 func (x *SetSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[47]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3821,7 +4070,7 @@ func (x *SetSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetSecret.ProtoReflect.Descriptor instead.
 func (*SetSecret) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{47}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *SetSecret) GetName() string {
@@ -3860,7 +4109,7 @@ type SetKey struct {
 
 func (x *SetKey) Reset() {
 	*x = SetKey{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[48]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3872,7 +4121,7 @@ func (x *SetKey) String() string {
 func (*SetKey) ProtoMessage() {}
 
 func (x *SetKey) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[48]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3885,7 +4134,7 @@ func (x *SetKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetKey.ProtoReflect.Descriptor instead.
 func (*SetKey) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{48}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *SetKey) GetRecipient() string {
@@ -3927,7 +4176,7 @@ type ShareKey struct {
 
 func (x *ShareKey) Reset() {
 	*x = ShareKey{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[49]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3939,7 +4188,7 @@ func (x *ShareKey) String() string {
 func (*ShareKey) ProtoMessage() {}
 
 func (x *ShareKey) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[49]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3952,7 +4201,7 @@ func (x *ShareKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareKey.ProtoReflect.Descriptor instead.
 func (*ShareKey) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{49}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ShareKey) GetRecipient() string {
@@ -3980,7 +4229,7 @@ type Note struct {
 
 func (x *Note) Reset() {
 	*x = Note{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[50]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3992,7 +4241,7 @@ func (x *Note) String() string {
 func (*Note) ProtoMessage() {}
 
 func (x *Note) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[50]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4005,7 +4254,7 @@ func (x *Note) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Note.ProtoReflect.Descriptor instead.
 func (*Note) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{50}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Note) GetKind() string {
@@ -4036,7 +4285,7 @@ type SetToken struct {
 
 func (x *SetToken) Reset() {
 	*x = SetToken{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[51]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4048,7 +4297,7 @@ func (x *SetToken) String() string {
 func (*SetToken) ProtoMessage() {}
 
 func (x *SetToken) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[51]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4061,7 +4310,7 @@ func (x *SetToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetToken.ProtoReflect.Descriptor instead.
 func (*SetToken) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{51}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *SetToken) GetName() string {
@@ -4102,7 +4351,7 @@ type Token struct {
 
 func (x *Token) Reset() {
 	*x = Token{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[52]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4114,7 +4363,7 @@ func (x *Token) String() string {
 func (*Token) ProtoMessage() {}
 
 func (x *Token) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[52]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4127,7 +4376,7 @@ func (x *Token) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Token.ProtoReflect.Descriptor instead.
 func (*Token) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{52}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Token) GetRole() string {
@@ -4199,7 +4448,7 @@ type Vault struct {
 
 func (x *Vault) Reset() {
 	*x = Vault{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[53]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4211,7 +4460,7 @@ func (x *Vault) String() string {
 func (*Vault) ProtoMessage() {}
 
 func (x *Vault) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[53]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4224,7 +4473,7 @@ func (x *Vault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Vault.ProtoReflect.Descriptor instead.
 func (*Vault) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{53}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Vault) GetRecipient() string {
@@ -4266,7 +4515,7 @@ type Share struct {
 
 func (x *Share) Reset() {
 	*x = Share{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[54]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4278,7 +4527,7 @@ func (x *Share) String() string {
 func (*Share) ProtoMessage() {}
 
 func (x *Share) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[54]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4291,7 +4540,7 @@ func (x *Share) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Share.ProtoReflect.Descriptor instead.
 func (*Share) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{54}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Share) GetRecipient() string {
@@ -4319,7 +4568,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[55]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4331,7 +4580,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[55]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4344,7 +4593,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{55}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -4409,7 +4658,7 @@ type State struct {
 
 func (x *State) Reset() {
 	*x = State{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[56]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4421,7 +4670,7 @@ func (x *State) String() string {
 func (*State) ProtoMessage() {}
 
 func (x *State) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[56]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4434,7 +4683,7 @@ func (x *State) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use State.ProtoReflect.Descriptor instead.
 func (*State) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{56}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *State) GetSessions() map[string]*Session {
@@ -4607,7 +4856,7 @@ type Expecting struct {
 
 func (x *Expecting) Reset() {
 	*x = Expecting{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[57]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4619,7 +4868,7 @@ func (x *Expecting) String() string {
 func (*Expecting) ProtoMessage() {}
 
 func (x *Expecting) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[57]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4632,7 +4881,7 @@ func (x *Expecting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expecting.ProtoReflect.Descriptor instead.
 func (*Expecting) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{57}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Expecting) GetByText() map[string]*Expected {
@@ -4657,7 +4906,7 @@ type Expected struct {
 
 func (x *Expected) Reset() {
 	*x = Expected{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[58]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4669,7 +4918,7 @@ func (x *Expected) String() string {
 func (*Expected) ProtoMessage() {}
 
 func (x *Expected) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[58]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4682,7 +4931,7 @@ func (x *Expected) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expected.ProtoReflect.Descriptor instead.
 func (*Expected) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{58}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Expected) GetSinceMs() int64 {
@@ -4730,7 +4979,7 @@ type Draft struct {
 
 func (x *Draft) Reset() {
 	*x = Draft{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4742,7 +4991,7 @@ func (x *Draft) String() string {
 func (*Draft) ProtoMessage() {}
 
 func (x *Draft) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4755,7 +5004,7 @@ func (x *Draft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Draft.ProtoReflect.Descriptor instead.
 func (*Draft) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{59}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Draft) GetCommand() string {
@@ -4802,7 +5051,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4814,7 +5063,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4827,7 +5076,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{60}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Record) GetLocation() string {
@@ -4921,7 +5170,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4933,7 +5182,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4946,7 +5195,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{61}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Node) GetOrder() SetNode_Order {
@@ -4987,7 +5236,7 @@ type Host struct {
 
 func (x *Host) Reset() {
 	*x = Host{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4999,7 +5248,7 @@ func (x *Host) String() string {
 func (*Host) ProtoMessage() {}
 
 func (x *Host) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5012,7 +5261,7 @@ func (x *Host) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Host.ProtoReflect.Descriptor instead.
 func (*Host) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{62}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Host) GetStopped() bool {
@@ -5041,7 +5290,7 @@ type Event struct {
 	// location-started, location-stopped, port-started, port-stopped,
 	// cluster-founded, upgraded, fates-ended, attention-needed, attention-over, secret-set,
 	// secret-removed, key-changed, key-shared, token-made, token-removed,
-	// node-admitted, cluster-restored, location-released, cluster-set
+	// node-admitted, cluster-restored, location-released, cluster-set, and the kinds of Notice
 	Kind  string `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"`
 	Node  string `protobuf:"bytes,4,opt,name=node,proto3" json:"node,omitempty"`
 	Group string `protobuf:"bytes,5,opt,name=group,proto3" json:"group,omitempty"`
@@ -5064,7 +5313,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5076,7 +5325,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5089,7 +5338,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{63}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Event) GetIndex() uint64 {
@@ -5225,7 +5474,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5237,7 +5486,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5250,7 +5499,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{64}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Session) GetIncarnation() string {
@@ -5418,7 +5667,7 @@ type AdapterInfo struct {
 
 func (x *AdapterInfo) Reset() {
 	*x = AdapterInfo{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5430,7 +5679,7 @@ func (x *AdapterInfo) String() string {
 func (*AdapterInfo) ProtoMessage() {}
 
 func (x *AdapterInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5443,7 +5692,7 @@ func (x *AdapterInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdapterInfo.ProtoReflect.Descriptor instead.
 func (*AdapterInfo) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{65}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *AdapterInfo) GetName() string {
@@ -5492,7 +5741,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5504,7 +5753,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5517,7 +5766,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{66}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Group) GetName() string {
@@ -5651,7 +5900,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5663,7 +5912,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5676,7 +5925,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{67}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *Failure) GetAtMs() int64 {
@@ -5716,7 +5965,7 @@ type Deployment struct {
 
 func (x *Deployment) Reset() {
 	*x = Deployment{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5728,7 +5977,7 @@ func (x *Deployment) String() string {
 func (*Deployment) ProtoMessage() {}
 
 func (x *Deployment) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5741,7 +5990,7 @@ func (x *Deployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deployment.ProtoReflect.Descriptor instead.
 func (*Deployment) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{68}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Deployment) GetVersion() uint64 {
@@ -5809,7 +6058,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5821,7 +6070,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5834,7 +6083,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{69}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *Location) GetFates() map[string]*Fate {
@@ -5874,7 +6123,7 @@ type Fate struct {
 
 func (x *Fate) Reset() {
 	*x = Fate{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5886,7 +6135,7 @@ func (x *Fate) String() string {
 func (*Fate) ProtoMessage() {}
 
 func (x *Fate) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5899,7 +6148,7 @@ func (x *Fate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fate.ProtoReflect.Descriptor instead.
 func (*Fate) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{70}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *Fate) GetState() Fate_State {
@@ -5998,15 +6247,17 @@ type FateDetails struct {
 	Waived []string `protobuf:"bytes,14,rep,name=waived,proto3" json:"waived,omitempty"`
 	// Since version 3, of an item that its source keeps: hashes of name and size, and of the
 	// content, by which the item is known again if the source gives it another key. 0: none.
-	Likeness      uint64 `protobuf:"fixed64,15,opt,name=likeness,proto3" json:"likeness,omitempty"`
-	Content       uint64 `protobuf:"fixed64,17,opt,name=content,proto3" json:"content,omitempty"`
+	Likeness uint64 `protobuf:"fixed64,15,opt,name=likeness,proto3" json:"likeness,omitempty"`
+	Content  uint64 `protobuf:"fixed64,17,opt,name=content,proto3" json:"content,omitempty"`
+	// Since version 5: see Progress.
+	Progress      []*Progress `protobuf:"bytes,20,rep,name=progress,proto3" json:"progress,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FateDetails) Reset() {
 	*x = FateDetails{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6018,7 +6269,7 @@ func (x *FateDetails) String() string {
 func (*FateDetails) ProtoMessage() {}
 
 func (x *FateDetails) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6031,7 +6282,7 @@ func (x *FateDetails) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FateDetails.ProtoReflect.Descriptor instead.
 func (*FateDetails) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{71}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *FateDetails) GetOrderKey() string {
@@ -6081,6 +6332,13 @@ func (x *FateDetails) GetContent() uint64 {
 		return x.Content
 	}
 	return 0
+}
+
+func (x *FateDetails) GetProgress() []*Progress {
+	if x != nil {
+		return x.Progress
+	}
+	return nil
 }
 
 var File_runtime_ledger_ledgerpb_ledger_proto protoreflect.FileDescriptor
@@ -6291,7 +6549,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x128\n" +
-	"\achanges\x18\x04 \x03(\v2\x1e.fairlead.ledger.v1.FateChangeR\achanges\"\xd0\x03\n" +
+	"\achanges\x18\x04 \x03(\v2\x1e.fairlead.ledger.v1.FateChangeR\achanges\"\xc2\x04\n" +
 	"\n" +
 	"FateChange\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x10\n" +
@@ -6301,9 +6559,12 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\asuspend\x18\x05 \x01(\v2\x1b.fairlead.ledger.v1.SuspendH\x00R\asuspend\x127\n" +
 	"\asettled\x18\x06 \x01(\v2\x1b.fairlead.ledger.v1.SettledH\x00R\asettled\x124\n" +
 	"\x06forget\x18\a \x01(\v2\x1a.fairlead.ledger.v1.ForgetH\x00R\x06forget\x12:\n" +
-	"\bredirect\x18\b \x01(\v2\x1c.fairlead.ledger.v1.RedirectH\x00R\bredirect\x121\n" +
+	"\bredirect\x18\b \x01(\v2\x1c.fairlead.ledger.v1.RedirectH\x00R\bredirect\x12:\n" +
+	"\bprogress\x18\t \x01(\v2\x1c.fairlead.ledger.v1.ProgressH\x00R\bprogress\x124\n" +
+	"\x06notice\x18\n" +
+	" \x01(\v2\x1a.fairlead.ledger.v1.NoticeH\x00R\x06notice\x121\n" +
 	"\x05adopt\x18< \x01(\v2\x19.fairlead.ledger.v1.AdoptH\x00R\x05adoptB\b\n" +
-	"\x06change\"\xa9\x01\n" +
+	"\x06change\"\xc1\x01\n" +
 	"\x06Intend\x12\x1d\n" +
 	"\n" +
 	"message_id\x18\x01 \x01(\tR\tmessageId\x12\x14\n" +
@@ -6311,7 +6572,27 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\torder_key\x18\x03 \x01(\tR\borderKey\x12\x1a\n" +
 	"\blikeness\x18\x04 \x01(\x06R\blikeness\x12\x18\n" +
 	"\acontent\x18\x05 \x01(\x06R\acontent\x12\x17\n" +
-	"\akept_on\x18\x06 \x01(\tR\x06keptOn\".\n" +
+	"\akept_on\x18\x06 \x01(\tR\x06keptOn\x12\x16\n" +
+	"\x06unsent\x18\a \x03(\tR\x06unsent\"\xc2\x01\n" +
+	"\bProgress\x12\x12\n" +
+	"\x04port\x18\x01 \x01(\tR\x04port\x128\n" +
+	"\x05state\x18\x02 \x01(\x0e2\".fairlead.ledger.v1.Progress.StateR\x05state\x12\x18\n" +
+	"\areceipt\x18\x03 \x01(\tR\areceipt\x12\x16\n" +
+	"\x06serial\x18\x04 \x01(\rR\x06serial\"6\n" +
+	"\x05State\x12\b\n" +
+	"\x04NONE\x10\x00\x12\n" +
+	"\n" +
+	"\x06UNSENT\x10\x01\x12\n" +
+	"\n" +
+	"\x06STAGED\x10\x02\x12\v\n" +
+	"\aRESUMED\x10\x03\"w\n" +
+	"\x06Notice\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x1d\n" +
+	"\n" +
+	"message_id\x18\x02 \x01(\tR\tmessageId\x12\x12\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\x12\x12\n" +
+	"\x04port\x18\x04 \x01(\tR\x04port\x12\x12\n" +
+	"\x04text\x18\x05 \x01(\tR\x04text\".\n" +
 	"\bRedirect\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\"!\n" +
@@ -6652,7 +6933,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\tDELIVERED\x10\x02\x12\r\n" +
 	"\tSUSPENDED\x10\x03\x12\v\n" +
 	"\aSETTLED\x10\x04\x12\r\n" +
-	"\tDISCARDED\x10\x05J\x04\b\b\x10\tJ\x04\b\v\x10\x10J\x04\b\x11\x10\x12\"\xc9\x02\n" +
+	"\tDISCARDED\x10\x05J\x04\b\b\x10\tJ\x04\b\v\x10\x10J\x04\b\x11\x10\x12\"\x83\x03\n" +
 	"\vFateDetails\x12\x1b\n" +
 	"\torder_key\x18\b \x01(\tR\borderKey\x12\x12\n" +
 	"\x04name\x18\v \x01(\tR\x04name\x12F\n" +
@@ -6660,7 +6941,8 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\battempts\x18\r \x03(\v2\x1b.fairlead.ledger.v1.AttemptR\battempts\x12\x16\n" +
 	"\x06waived\x18\x0e \x03(\tR\x06waived\x12\x1a\n" +
 	"\blikeness\x18\x0f \x01(\x06R\blikeness\x12\x18\n" +
-	"\acontent\x18\x11 \x01(\x06R\acontent\x1a:\n" +
+	"\acontent\x18\x11 \x01(\x06R\acontent\x128\n" +
+	"\bprogress\x18\x14 \x03(\v2\x1c.fairlead.ledger.v1.ProgressR\bprogress\x1a:\n" +
 	"\fContextEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B9Z7github.com/fairlead-io/fairlead/runtime/ledger/ledgerpbb\x06proto3"
@@ -6677,237 +6959,244 @@ func file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP() []byte {
 	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescData
 }
 
-var file_runtime_ledger_ledgerpb_ledger_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 103)
+var file_runtime_ledger_ledgerpb_ledger_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
+var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 105)
 var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	(SetNode_Order)(0),        // 0: fairlead.ledger.v1.SetNode.Order
-	(OrderItems_Order)(0),     // 1: fairlead.ledger.v1.OrderItems.Order
-	(Fate_State)(0),           // 2: fairlead.ledger.v1.Fate.State
-	(*Command)(nil),           // 3: fairlead.ledger.v1.Command
-	(*Register)(nil),          // 4: fairlead.ledger.v1.Register
-	(*Grant)(nil),             // 5: fairlead.ledger.v1.Grant
-	(*Expire)(nil),            // 6: fairlead.ledger.v1.Expire
-	(*SetCluster)(nil),        // 7: fairlead.ledger.v1.SetCluster
-	(*Settings)(nil),          // 8: fairlead.ledger.v1.Settings
-	(*Placement)(nil),         // 9: fairlead.ledger.v1.Placement
-	(*Assign)(nil),            // 10: fairlead.ledger.v1.Assign
-	(*Move)(nil),              // 11: fairlead.ledger.v1.Move
-	(*Release)(nil),           // 12: fairlead.ledger.v1.Release
-	(*SetNode)(nil),           // 13: fairlead.ledger.v1.SetNode
-	(*SetHost)(nil),           // 14: fairlead.ledger.v1.SetHost
-	(*SetGroup)(nil),          // 15: fairlead.ledger.v1.SetGroup
-	(*Piece)(nil),             // 16: fairlead.ledger.v1.Piece
-	(*Found)(nil),             // 17: fairlead.ledger.v1.Found
-	(*Upgrade)(nil),           // 18: fairlead.ledger.v1.Upgrade
-	(*DeploymentSources)(nil), // 19: fairlead.ledger.v1.DeploymentSources
-	(*Source)(nil),            // 20: fairlead.ledger.v1.Source
-	(*ConfirmSource)(nil),     // 21: fairlead.ledger.v1.ConfirmSource
-	(*Leave)(nil),             // 22: fairlead.ledger.v1.Leave
-	(*Deploy)(nil),            // 23: fairlead.ledger.v1.Deploy
-	(*Expectations)(nil),      // 24: fairlead.ledger.v1.Expectations
-	(*Arrived)(nil),           // 25: fairlead.ledger.v1.Arrived
-	(*Waiting)(nil),           // 26: fairlead.ledger.v1.Waiting
-	(*WaitingItem)(nil),       // 27: fairlead.ledger.v1.WaitingItem
-	(*Arrival)(nil),           // 28: fairlead.ledger.v1.Arrival
-	(*Attend)(nil),            // 29: fairlead.ledger.v1.Attend
-	(*Telling)(nil),           // 30: fairlead.ledger.v1.Telling
-	(*Concern)(nil),           // 31: fairlead.ledger.v1.Concern
-	(*Told)(nil),              // 32: fairlead.ledger.v1.Told
-	(*Yield)(nil),             // 33: fairlead.ledger.v1.Yield
-	(*FateBatch)(nil),         // 34: fairlead.ledger.v1.FateBatch
-	(*FateChange)(nil),        // 35: fairlead.ledger.v1.FateChange
-	(*Intend)(nil),            // 36: fairlead.ledger.v1.Intend
-	(*Redirect)(nil),          // 37: fairlead.ledger.v1.Redirect
-	(*Delivered)(nil),         // 38: fairlead.ledger.v1.Delivered
-	(*Suspend)(nil),           // 39: fairlead.ledger.v1.Suspend
-	(*Attempt)(nil),           // 40: fairlead.ledger.v1.Attempt
-	(*Adopt)(nil),             // 41: fairlead.ledger.v1.Adopt
-	(*Settled)(nil),           // 42: fairlead.ledger.v1.Settled
-	(*Forget)(nil),            // 43: fairlead.ledger.v1.Forget
-	(*OrderItems)(nil),        // 44: fairlead.ledger.v1.OrderItems
-	(*ItemRef)(nil),           // 45: fairlead.ledger.v1.ItemRef
-	(*SetEndpoint)(nil),       // 46: fairlead.ledger.v1.SetEndpoint
-	(*ReleaseLocation)(nil),   // 47: fairlead.ledger.v1.ReleaseLocation
-	(*Hold)(nil),              // 48: fairlead.ledger.v1.Hold
-	(*Backup)(nil),            // 49: fairlead.ledger.v1.Backup
-	(*SetSecret)(nil),         // 50: fairlead.ledger.v1.SetSecret
-	(*SetKey)(nil),            // 51: fairlead.ledger.v1.SetKey
-	(*ShareKey)(nil),          // 52: fairlead.ledger.v1.ShareKey
-	(*Note)(nil),              // 53: fairlead.ledger.v1.Note
-	(*SetToken)(nil),          // 54: fairlead.ledger.v1.SetToken
-	(*Token)(nil),             // 55: fairlead.ledger.v1.Token
-	(*Vault)(nil),             // 56: fairlead.ledger.v1.Vault
-	(*Share)(nil),             // 57: fairlead.ledger.v1.Share
-	(*Secret)(nil),            // 58: fairlead.ledger.v1.Secret
-	(*State)(nil),             // 59: fairlead.ledger.v1.State
-	(*Expecting)(nil),         // 60: fairlead.ledger.v1.Expecting
-	(*Expected)(nil),          // 61: fairlead.ledger.v1.Expected
-	(*Draft)(nil),             // 62: fairlead.ledger.v1.Draft
-	(*Record)(nil),            // 63: fairlead.ledger.v1.Record
-	(*Node)(nil),              // 64: fairlead.ledger.v1.Node
-	(*Host)(nil),              // 65: fairlead.ledger.v1.Host
-	(*Event)(nil),             // 66: fairlead.ledger.v1.Event
-	(*Session)(nil),           // 67: fairlead.ledger.v1.Session
-	(*AdapterInfo)(nil),       // 68: fairlead.ledger.v1.AdapterInfo
-	(*Group)(nil),             // 69: fairlead.ledger.v1.Group
-	(*Failure)(nil),           // 70: fairlead.ledger.v1.Failure
-	(*Deployment)(nil),        // 71: fairlead.ledger.v1.Deployment
-	(*Location)(nil),          // 72: fairlead.ledger.v1.Location
-	(*Fate)(nil),              // 73: fairlead.ledger.v1.Fate
-	(*FateDetails)(nil),       // 74: fairlead.ledger.v1.FateDetails
-	nil,                       // 75: fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	nil,                       // 76: fairlead.ledger.v1.Deploy.LocationsEntry
-	nil,                       // 77: fairlead.ledger.v1.Deploy.SourcesEntry
-	nil,                       // 78: fairlead.ledger.v1.Deploy.RenamedEntry
-	nil,                       // 79: fairlead.ledger.v1.Deploy.ExpectedEntry
-	nil,                       // 80: fairlead.ledger.v1.Concern.ToldEntry
-	nil,                       // 81: fairlead.ledger.v1.Suspend.ContextEntry
-	nil,                       // 82: fairlead.ledger.v1.SetKey.SharesEntry
-	nil,                       // 83: fairlead.ledger.v1.SetKey.SealedEntry
-	nil,                       // 84: fairlead.ledger.v1.ShareKey.SharesEntry
-	nil,                       // 85: fairlead.ledger.v1.Vault.SharesEntry
-	nil,                       // 86: fairlead.ledger.v1.Vault.SecretsEntry
-	nil,                       // 87: fairlead.ledger.v1.State.SessionsEntry
-	nil,                       // 88: fairlead.ledger.v1.State.GroupsEntry
-	nil,                       // 89: fairlead.ledger.v1.State.LocationsEntry
-	nil,                       // 90: fairlead.ledger.v1.State.NodesEntry
-	nil,                       // 91: fairlead.ledger.v1.State.HostsEntry
-	nil,                       // 92: fairlead.ledger.v1.State.HoldersEntry
-	nil,                       // 93: fairlead.ledger.v1.State.StoppedLocationsEntry
-	nil,                       // 94: fairlead.ledger.v1.State.StoppedPortsEntry
-	nil,                       // 95: fairlead.ledger.v1.State.RevokedMsEntry
-	nil,                       // 96: fairlead.ledger.v1.State.HeldEntry
-	nil,                       // 97: fairlead.ledger.v1.State.RecordsEntry
-	nil,                       // 98: fairlead.ledger.v1.State.ExpectingEntry
-	nil,                       // 99: fairlead.ledger.v1.State.ConcernsEntry
-	nil,                       // 100: fairlead.ledger.v1.State.TokensEntry
-	nil,                       // 101: fairlead.ledger.v1.Expecting.ByTextEntry
-	nil,                       // 102: fairlead.ledger.v1.Deployment.LocationsEntry
-	nil,                       // 103: fairlead.ledger.v1.Deployment.SourcesEntry
-	nil,                       // 104: fairlead.ledger.v1.Location.FatesEntry
-	nil,                       // 105: fairlead.ledger.v1.FateDetails.ContextEntry
+	(Progress_State)(0),       // 1: fairlead.ledger.v1.Progress.State
+	(OrderItems_Order)(0),     // 2: fairlead.ledger.v1.OrderItems.Order
+	(Fate_State)(0),           // 3: fairlead.ledger.v1.Fate.State
+	(*Command)(nil),           // 4: fairlead.ledger.v1.Command
+	(*Register)(nil),          // 5: fairlead.ledger.v1.Register
+	(*Grant)(nil),             // 6: fairlead.ledger.v1.Grant
+	(*Expire)(nil),            // 7: fairlead.ledger.v1.Expire
+	(*SetCluster)(nil),        // 8: fairlead.ledger.v1.SetCluster
+	(*Settings)(nil),          // 9: fairlead.ledger.v1.Settings
+	(*Placement)(nil),         // 10: fairlead.ledger.v1.Placement
+	(*Assign)(nil),            // 11: fairlead.ledger.v1.Assign
+	(*Move)(nil),              // 12: fairlead.ledger.v1.Move
+	(*Release)(nil),           // 13: fairlead.ledger.v1.Release
+	(*SetNode)(nil),           // 14: fairlead.ledger.v1.SetNode
+	(*SetHost)(nil),           // 15: fairlead.ledger.v1.SetHost
+	(*SetGroup)(nil),          // 16: fairlead.ledger.v1.SetGroup
+	(*Piece)(nil),             // 17: fairlead.ledger.v1.Piece
+	(*Found)(nil),             // 18: fairlead.ledger.v1.Found
+	(*Upgrade)(nil),           // 19: fairlead.ledger.v1.Upgrade
+	(*DeploymentSources)(nil), // 20: fairlead.ledger.v1.DeploymentSources
+	(*Source)(nil),            // 21: fairlead.ledger.v1.Source
+	(*ConfirmSource)(nil),     // 22: fairlead.ledger.v1.ConfirmSource
+	(*Leave)(nil),             // 23: fairlead.ledger.v1.Leave
+	(*Deploy)(nil),            // 24: fairlead.ledger.v1.Deploy
+	(*Expectations)(nil),      // 25: fairlead.ledger.v1.Expectations
+	(*Arrived)(nil),           // 26: fairlead.ledger.v1.Arrived
+	(*Waiting)(nil),           // 27: fairlead.ledger.v1.Waiting
+	(*WaitingItem)(nil),       // 28: fairlead.ledger.v1.WaitingItem
+	(*Arrival)(nil),           // 29: fairlead.ledger.v1.Arrival
+	(*Attend)(nil),            // 30: fairlead.ledger.v1.Attend
+	(*Telling)(nil),           // 31: fairlead.ledger.v1.Telling
+	(*Concern)(nil),           // 32: fairlead.ledger.v1.Concern
+	(*Told)(nil),              // 33: fairlead.ledger.v1.Told
+	(*Yield)(nil),             // 34: fairlead.ledger.v1.Yield
+	(*FateBatch)(nil),         // 35: fairlead.ledger.v1.FateBatch
+	(*FateChange)(nil),        // 36: fairlead.ledger.v1.FateChange
+	(*Intend)(nil),            // 37: fairlead.ledger.v1.Intend
+	(*Progress)(nil),          // 38: fairlead.ledger.v1.Progress
+	(*Notice)(nil),            // 39: fairlead.ledger.v1.Notice
+	(*Redirect)(nil),          // 40: fairlead.ledger.v1.Redirect
+	(*Delivered)(nil),         // 41: fairlead.ledger.v1.Delivered
+	(*Suspend)(nil),           // 42: fairlead.ledger.v1.Suspend
+	(*Attempt)(nil),           // 43: fairlead.ledger.v1.Attempt
+	(*Adopt)(nil),             // 44: fairlead.ledger.v1.Adopt
+	(*Settled)(nil),           // 45: fairlead.ledger.v1.Settled
+	(*Forget)(nil),            // 46: fairlead.ledger.v1.Forget
+	(*OrderItems)(nil),        // 47: fairlead.ledger.v1.OrderItems
+	(*ItemRef)(nil),           // 48: fairlead.ledger.v1.ItemRef
+	(*SetEndpoint)(nil),       // 49: fairlead.ledger.v1.SetEndpoint
+	(*ReleaseLocation)(nil),   // 50: fairlead.ledger.v1.ReleaseLocation
+	(*Hold)(nil),              // 51: fairlead.ledger.v1.Hold
+	(*Backup)(nil),            // 52: fairlead.ledger.v1.Backup
+	(*SetSecret)(nil),         // 53: fairlead.ledger.v1.SetSecret
+	(*SetKey)(nil),            // 54: fairlead.ledger.v1.SetKey
+	(*ShareKey)(nil),          // 55: fairlead.ledger.v1.ShareKey
+	(*Note)(nil),              // 56: fairlead.ledger.v1.Note
+	(*SetToken)(nil),          // 57: fairlead.ledger.v1.SetToken
+	(*Token)(nil),             // 58: fairlead.ledger.v1.Token
+	(*Vault)(nil),             // 59: fairlead.ledger.v1.Vault
+	(*Share)(nil),             // 60: fairlead.ledger.v1.Share
+	(*Secret)(nil),            // 61: fairlead.ledger.v1.Secret
+	(*State)(nil),             // 62: fairlead.ledger.v1.State
+	(*Expecting)(nil),         // 63: fairlead.ledger.v1.Expecting
+	(*Expected)(nil),          // 64: fairlead.ledger.v1.Expected
+	(*Draft)(nil),             // 65: fairlead.ledger.v1.Draft
+	(*Record)(nil),            // 66: fairlead.ledger.v1.Record
+	(*Node)(nil),              // 67: fairlead.ledger.v1.Node
+	(*Host)(nil),              // 68: fairlead.ledger.v1.Host
+	(*Event)(nil),             // 69: fairlead.ledger.v1.Event
+	(*Session)(nil),           // 70: fairlead.ledger.v1.Session
+	(*AdapterInfo)(nil),       // 71: fairlead.ledger.v1.AdapterInfo
+	(*Group)(nil),             // 72: fairlead.ledger.v1.Group
+	(*Failure)(nil),           // 73: fairlead.ledger.v1.Failure
+	(*Deployment)(nil),        // 74: fairlead.ledger.v1.Deployment
+	(*Location)(nil),          // 75: fairlead.ledger.v1.Location
+	(*Fate)(nil),              // 76: fairlead.ledger.v1.Fate
+	(*FateDetails)(nil),       // 77: fairlead.ledger.v1.FateDetails
+	nil,                       // 78: fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	nil,                       // 79: fairlead.ledger.v1.Deploy.LocationsEntry
+	nil,                       // 80: fairlead.ledger.v1.Deploy.SourcesEntry
+	nil,                       // 81: fairlead.ledger.v1.Deploy.RenamedEntry
+	nil,                       // 82: fairlead.ledger.v1.Deploy.ExpectedEntry
+	nil,                       // 83: fairlead.ledger.v1.Concern.ToldEntry
+	nil,                       // 84: fairlead.ledger.v1.Suspend.ContextEntry
+	nil,                       // 85: fairlead.ledger.v1.SetKey.SharesEntry
+	nil,                       // 86: fairlead.ledger.v1.SetKey.SealedEntry
+	nil,                       // 87: fairlead.ledger.v1.ShareKey.SharesEntry
+	nil,                       // 88: fairlead.ledger.v1.Vault.SharesEntry
+	nil,                       // 89: fairlead.ledger.v1.Vault.SecretsEntry
+	nil,                       // 90: fairlead.ledger.v1.State.SessionsEntry
+	nil,                       // 91: fairlead.ledger.v1.State.GroupsEntry
+	nil,                       // 92: fairlead.ledger.v1.State.LocationsEntry
+	nil,                       // 93: fairlead.ledger.v1.State.NodesEntry
+	nil,                       // 94: fairlead.ledger.v1.State.HostsEntry
+	nil,                       // 95: fairlead.ledger.v1.State.HoldersEntry
+	nil,                       // 96: fairlead.ledger.v1.State.StoppedLocationsEntry
+	nil,                       // 97: fairlead.ledger.v1.State.StoppedPortsEntry
+	nil,                       // 98: fairlead.ledger.v1.State.RevokedMsEntry
+	nil,                       // 99: fairlead.ledger.v1.State.HeldEntry
+	nil,                       // 100: fairlead.ledger.v1.State.RecordsEntry
+	nil,                       // 101: fairlead.ledger.v1.State.ExpectingEntry
+	nil,                       // 102: fairlead.ledger.v1.State.ConcernsEntry
+	nil,                       // 103: fairlead.ledger.v1.State.TokensEntry
+	nil,                       // 104: fairlead.ledger.v1.Expecting.ByTextEntry
+	nil,                       // 105: fairlead.ledger.v1.Deployment.LocationsEntry
+	nil,                       // 106: fairlead.ledger.v1.Deployment.SourcesEntry
+	nil,                       // 107: fairlead.ledger.v1.Location.FatesEntry
+	nil,                       // 108: fairlead.ledger.v1.FateDetails.ContextEntry
 }
 var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
-	4,   // 0: fairlead.ledger.v1.Command.register:type_name -> fairlead.ledger.v1.Register
-	5,   // 1: fairlead.ledger.v1.Command.grant:type_name -> fairlead.ledger.v1.Grant
-	6,   // 2: fairlead.ledger.v1.Command.expire:type_name -> fairlead.ledger.v1.Expire
-	10,  // 3: fairlead.ledger.v1.Command.assign:type_name -> fairlead.ledger.v1.Assign
-	11,  // 4: fairlead.ledger.v1.Command.move:type_name -> fairlead.ledger.v1.Move
-	12,  // 5: fairlead.ledger.v1.Command.release:type_name -> fairlead.ledger.v1.Release
-	23,  // 6: fairlead.ledger.v1.Command.deploy:type_name -> fairlead.ledger.v1.Deploy
-	34,  // 7: fairlead.ledger.v1.Command.fates:type_name -> fairlead.ledger.v1.FateBatch
-	22,  // 8: fairlead.ledger.v1.Command.leave:type_name -> fairlead.ledger.v1.Leave
-	13,  // 9: fairlead.ledger.v1.Command.set_node:type_name -> fairlead.ledger.v1.SetNode
-	14,  // 10: fairlead.ledger.v1.Command.set_host:type_name -> fairlead.ledger.v1.SetHost
-	15,  // 11: fairlead.ledger.v1.Command.set_group:type_name -> fairlead.ledger.v1.SetGroup
-	17,  // 12: fairlead.ledger.v1.Command.found:type_name -> fairlead.ledger.v1.Found
-	18,  // 13: fairlead.ledger.v1.Command.upgrade:type_name -> fairlead.ledger.v1.Upgrade
-	33,  // 14: fairlead.ledger.v1.Command.yield:type_name -> fairlead.ledger.v1.Yield
-	44,  // 15: fairlead.ledger.v1.Command.order_items:type_name -> fairlead.ledger.v1.OrderItems
-	46,  // 16: fairlead.ledger.v1.Command.set_endpoint:type_name -> fairlead.ledger.v1.SetEndpoint
-	21,  // 17: fairlead.ledger.v1.Command.confirm_source:type_name -> fairlead.ledger.v1.ConfirmSource
-	16,  // 18: fairlead.ledger.v1.Command.piece:type_name -> fairlead.ledger.v1.Piece
-	25,  // 19: fairlead.ledger.v1.Command.arrived:type_name -> fairlead.ledger.v1.Arrived
-	29,  // 20: fairlead.ledger.v1.Command.attend:type_name -> fairlead.ledger.v1.Attend
-	50,  // 21: fairlead.ledger.v1.Command.set_secret:type_name -> fairlead.ledger.v1.SetSecret
-	51,  // 22: fairlead.ledger.v1.Command.set_key:type_name -> fairlead.ledger.v1.SetKey
-	52,  // 23: fairlead.ledger.v1.Command.share_key:type_name -> fairlead.ledger.v1.ShareKey
-	54,  // 24: fairlead.ledger.v1.Command.set_token:type_name -> fairlead.ledger.v1.SetToken
-	47,  // 25: fairlead.ledger.v1.Command.release_location:type_name -> fairlead.ledger.v1.ReleaseLocation
-	53,  // 26: fairlead.ledger.v1.Command.note:type_name -> fairlead.ledger.v1.Note
-	7,   // 27: fairlead.ledger.v1.Command.set_cluster:type_name -> fairlead.ledger.v1.SetCluster
-	67,  // 28: fairlead.ledger.v1.Register.session:type_name -> fairlead.ledger.v1.Session
-	9,   // 29: fairlead.ledger.v1.Expire.placements:type_name -> fairlead.ledger.v1.Placement
-	9,   // 30: fairlead.ledger.v1.Assign.placements:type_name -> fairlead.ledger.v1.Placement
-	9,   // 31: fairlead.ledger.v1.Release.next:type_name -> fairlead.ledger.v1.Placement
+	5,   // 0: fairlead.ledger.v1.Command.register:type_name -> fairlead.ledger.v1.Register
+	6,   // 1: fairlead.ledger.v1.Command.grant:type_name -> fairlead.ledger.v1.Grant
+	7,   // 2: fairlead.ledger.v1.Command.expire:type_name -> fairlead.ledger.v1.Expire
+	11,  // 3: fairlead.ledger.v1.Command.assign:type_name -> fairlead.ledger.v1.Assign
+	12,  // 4: fairlead.ledger.v1.Command.move:type_name -> fairlead.ledger.v1.Move
+	13,  // 5: fairlead.ledger.v1.Command.release:type_name -> fairlead.ledger.v1.Release
+	24,  // 6: fairlead.ledger.v1.Command.deploy:type_name -> fairlead.ledger.v1.Deploy
+	35,  // 7: fairlead.ledger.v1.Command.fates:type_name -> fairlead.ledger.v1.FateBatch
+	23,  // 8: fairlead.ledger.v1.Command.leave:type_name -> fairlead.ledger.v1.Leave
+	14,  // 9: fairlead.ledger.v1.Command.set_node:type_name -> fairlead.ledger.v1.SetNode
+	15,  // 10: fairlead.ledger.v1.Command.set_host:type_name -> fairlead.ledger.v1.SetHost
+	16,  // 11: fairlead.ledger.v1.Command.set_group:type_name -> fairlead.ledger.v1.SetGroup
+	18,  // 12: fairlead.ledger.v1.Command.found:type_name -> fairlead.ledger.v1.Found
+	19,  // 13: fairlead.ledger.v1.Command.upgrade:type_name -> fairlead.ledger.v1.Upgrade
+	34,  // 14: fairlead.ledger.v1.Command.yield:type_name -> fairlead.ledger.v1.Yield
+	47,  // 15: fairlead.ledger.v1.Command.order_items:type_name -> fairlead.ledger.v1.OrderItems
+	49,  // 16: fairlead.ledger.v1.Command.set_endpoint:type_name -> fairlead.ledger.v1.SetEndpoint
+	22,  // 17: fairlead.ledger.v1.Command.confirm_source:type_name -> fairlead.ledger.v1.ConfirmSource
+	17,  // 18: fairlead.ledger.v1.Command.piece:type_name -> fairlead.ledger.v1.Piece
+	26,  // 19: fairlead.ledger.v1.Command.arrived:type_name -> fairlead.ledger.v1.Arrived
+	30,  // 20: fairlead.ledger.v1.Command.attend:type_name -> fairlead.ledger.v1.Attend
+	53,  // 21: fairlead.ledger.v1.Command.set_secret:type_name -> fairlead.ledger.v1.SetSecret
+	54,  // 22: fairlead.ledger.v1.Command.set_key:type_name -> fairlead.ledger.v1.SetKey
+	55,  // 23: fairlead.ledger.v1.Command.share_key:type_name -> fairlead.ledger.v1.ShareKey
+	57,  // 24: fairlead.ledger.v1.Command.set_token:type_name -> fairlead.ledger.v1.SetToken
+	50,  // 25: fairlead.ledger.v1.Command.release_location:type_name -> fairlead.ledger.v1.ReleaseLocation
+	56,  // 26: fairlead.ledger.v1.Command.note:type_name -> fairlead.ledger.v1.Note
+	8,   // 27: fairlead.ledger.v1.Command.set_cluster:type_name -> fairlead.ledger.v1.SetCluster
+	70,  // 28: fairlead.ledger.v1.Register.session:type_name -> fairlead.ledger.v1.Session
+	10,  // 29: fairlead.ledger.v1.Expire.placements:type_name -> fairlead.ledger.v1.Placement
+	10,  // 30: fairlead.ledger.v1.Assign.placements:type_name -> fairlead.ledger.v1.Placement
+	10,  // 31: fairlead.ledger.v1.Release.next:type_name -> fairlead.ledger.v1.Placement
 	0,   // 32: fairlead.ledger.v1.SetNode.order:type_name -> fairlead.ledger.v1.SetNode.Order
-	19,  // 33: fairlead.ledger.v1.Upgrade.deployments:type_name -> fairlead.ledger.v1.DeploymentSources
-	75,  // 34: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	76,  // 35: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
-	77,  // 36: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
-	78,  // 37: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
-	79,  // 38: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
-	28,  // 39: fairlead.ledger.v1.Arrived.arrivals:type_name -> fairlead.ledger.v1.Arrival
-	26,  // 40: fairlead.ledger.v1.Arrived.waiting:type_name -> fairlead.ledger.v1.Waiting
-	27,  // 41: fairlead.ledger.v1.Waiting.items:type_name -> fairlead.ledger.v1.WaitingItem
-	31,  // 42: fairlead.ledger.v1.Attend.begin:type_name -> fairlead.ledger.v1.Concern
-	30,  // 43: fairlead.ledger.v1.Attend.telling:type_name -> fairlead.ledger.v1.Telling
-	80,  // 44: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
-	35,  // 45: fairlead.ledger.v1.FateBatch.changes:type_name -> fairlead.ledger.v1.FateChange
-	36,  // 46: fairlead.ledger.v1.FateChange.intend:type_name -> fairlead.ledger.v1.Intend
-	38,  // 47: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
-	39,  // 48: fairlead.ledger.v1.FateChange.suspend:type_name -> fairlead.ledger.v1.Suspend
-	42,  // 49: fairlead.ledger.v1.FateChange.settled:type_name -> fairlead.ledger.v1.Settled
-	43,  // 50: fairlead.ledger.v1.FateChange.forget:type_name -> fairlead.ledger.v1.Forget
-	37,  // 51: fairlead.ledger.v1.FateChange.redirect:type_name -> fairlead.ledger.v1.Redirect
-	41,  // 52: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
-	81,  // 53: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
-	40,  // 54: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
-	1,   // 55: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
-	45,  // 56: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
-	82,  // 57: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
-	83,  // 58: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
-	84,  // 59: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
-	55,  // 60: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
-	85,  // 61: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
-	86,  // 62: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
-	87,  // 63: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
-	88,  // 64: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
-	89,  // 65: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
-	71,  // 66: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
-	90,  // 67: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
-	91,  // 68: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
-	66,  // 69: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
-	66,  // 70: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
-	92,  // 71: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
-	93,  // 72: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
-	94,  // 73: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
-	95,  // 74: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
-	96,  // 75: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
-	97,  // 76: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
-	62,  // 77: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
-	98,  // 78: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
-	99,  // 79: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
-	56,  // 80: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
-	100, // 81: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
-	8,   // 82: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
-	101, // 83: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
-	27,  // 84: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
-	0,   // 85: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
-	68,  // 86: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
-	70,  // 87: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
-	102, // 88: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
-	103, // 89: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
-	104, // 90: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
-	2,   // 91: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
-	105, // 92: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
-	40,  // 93: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
-	20,  // 94: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	20,  // 95: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	24,  // 96: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
-	32,  // 97: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
-	57,  // 98: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	57,  // 99: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	57,  // 100: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	58,  // 101: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
-	67,  // 102: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
-	69,  // 103: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
-	72,  // 104: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
-	64,  // 105: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
-	65,  // 106: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
-	48,  // 107: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
-	63,  // 108: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
-	60,  // 109: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
-	31,  // 110: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
-	55,  // 111: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
-	61,  // 112: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
-	20,  // 113: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	73,  // 114: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
-	115, // [115:115] is the sub-list for method output_type
-	115, // [115:115] is the sub-list for method input_type
-	115, // [115:115] is the sub-list for extension type_name
-	115, // [115:115] is the sub-list for extension extendee
-	0,   // [0:115] is the sub-list for field type_name
+	20,  // 33: fairlead.ledger.v1.Upgrade.deployments:type_name -> fairlead.ledger.v1.DeploymentSources
+	78,  // 34: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	79,  // 35: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
+	80,  // 36: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
+	81,  // 37: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
+	82,  // 38: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
+	29,  // 39: fairlead.ledger.v1.Arrived.arrivals:type_name -> fairlead.ledger.v1.Arrival
+	27,  // 40: fairlead.ledger.v1.Arrived.waiting:type_name -> fairlead.ledger.v1.Waiting
+	28,  // 41: fairlead.ledger.v1.Waiting.items:type_name -> fairlead.ledger.v1.WaitingItem
+	32,  // 42: fairlead.ledger.v1.Attend.begin:type_name -> fairlead.ledger.v1.Concern
+	31,  // 43: fairlead.ledger.v1.Attend.telling:type_name -> fairlead.ledger.v1.Telling
+	83,  // 44: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
+	36,  // 45: fairlead.ledger.v1.FateBatch.changes:type_name -> fairlead.ledger.v1.FateChange
+	37,  // 46: fairlead.ledger.v1.FateChange.intend:type_name -> fairlead.ledger.v1.Intend
+	41,  // 47: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
+	42,  // 48: fairlead.ledger.v1.FateChange.suspend:type_name -> fairlead.ledger.v1.Suspend
+	45,  // 49: fairlead.ledger.v1.FateChange.settled:type_name -> fairlead.ledger.v1.Settled
+	46,  // 50: fairlead.ledger.v1.FateChange.forget:type_name -> fairlead.ledger.v1.Forget
+	40,  // 51: fairlead.ledger.v1.FateChange.redirect:type_name -> fairlead.ledger.v1.Redirect
+	38,  // 52: fairlead.ledger.v1.FateChange.progress:type_name -> fairlead.ledger.v1.Progress
+	39,  // 53: fairlead.ledger.v1.FateChange.notice:type_name -> fairlead.ledger.v1.Notice
+	44,  // 54: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
+	1,   // 55: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
+	84,  // 56: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
+	43,  // 57: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
+	2,   // 58: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
+	48,  // 59: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
+	85,  // 60: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
+	86,  // 61: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
+	87,  // 62: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
+	58,  // 63: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
+	88,  // 64: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
+	89,  // 65: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
+	90,  // 66: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
+	91,  // 67: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
+	92,  // 68: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
+	74,  // 69: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
+	93,  // 70: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
+	94,  // 71: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
+	69,  // 72: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
+	69,  // 73: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
+	95,  // 74: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
+	96,  // 75: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
+	97,  // 76: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
+	98,  // 77: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
+	99,  // 78: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
+	100, // 79: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
+	65,  // 80: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
+	101, // 81: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
+	102, // 82: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
+	59,  // 83: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
+	103, // 84: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
+	9,   // 85: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
+	104, // 86: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
+	28,  // 87: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
+	0,   // 88: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
+	71,  // 89: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
+	73,  // 90: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
+	105, // 91: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
+	106, // 92: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
+	107, // 93: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
+	3,   // 94: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
+	108, // 95: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
+	43,  // 96: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
+	38,  // 97: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
+	21,  // 98: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	21,  // 99: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	25,  // 100: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
+	33,  // 101: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
+	60,  // 102: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	60,  // 103: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	60,  // 104: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	61,  // 105: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
+	70,  // 106: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
+	72,  // 107: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
+	75,  // 108: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
+	67,  // 109: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
+	68,  // 110: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
+	51,  // 111: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
+	66,  // 112: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
+	63,  // 113: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
+	32,  // 114: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
+	58,  // 115: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
+	64,  // 116: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
+	21,  // 117: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	76,  // 118: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
+	119, // [119:119] is the sub-list for method output_type
+	119, // [119:119] is the sub-list for method input_type
+	119, // [119:119] is the sub-list for extension type_name
+	119, // [119:119] is the sub-list for extension extendee
+	0,   // [0:119] is the sub-list for field type_name
 }
 
 func init() { file_runtime_ledger_ledgerpb_ledger_proto_init() }
@@ -6952,6 +7241,8 @@ func file_runtime_ledger_ledgerpb_ledger_proto_init() {
 		(*FateChange_Settled)(nil),
 		(*FateChange_Forget)(nil),
 		(*FateChange_Redirect)(nil),
+		(*FateChange_Progress)(nil),
+		(*FateChange_Notice)(nil),
 		(*FateChange_Adopt)(nil),
 	}
 	type x struct{}
@@ -6959,8 +7250,8 @@ func file_runtime_ledger_ledgerpb_ledger_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc), len(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc)),
-			NumEnums:      3,
-			NumMessages:   103,
+			NumEnums:      4,
+			NumMessages:   105,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -27,7 +27,7 @@ func (g *group) newExchange(p *plan, shared *kept.Shared) *exchange.Exchange {
 		Propose:   g.cfg.Peers.Propose, Deliverer: g.cfg.Sender, Spool: g.cfg.Spool, Kept: g.cfg.Kept,
 		Node: g.cfg.Node, NewID: g.cfg.NewID, Tell: g.tell, Keep: g.keep,
 		Arrived: func(location, name string, _ map[string]string) { g.cfg.Arrivals.Note(location, name) },
-		Steps:   g.cfg.Steps, Log: g.log,
+		Steps:   g.cfg.Steps, Log: g.log, LedgerVersion: g.cfg.Peers.Version,
 	}
 	if shared != nil {
 		cfg.KeptShared = shared
