@@ -68,7 +68,7 @@ type contentSend struct {
 
 // sendThrough sends the message through one port, with a claim if it is too large for the port.
 func (d *delivery) sendThrough(ctx context.Context, port string, m *Message, inDoubt bool) error {
-	policy := d.r.e.cfg.Ports[port]
+	policy := d.r.e.sendPorts.policy(port)
 	if policy.HoldsContent {
 		return d.sendContent(ctx, port, m, inDoubt)
 	}
@@ -100,7 +100,7 @@ func (d *delivery) sendThrough(ctx context.Context, port string, m *Message, inD
 
 // needsClaim reports whether the message is known to be too large for the port.
 func (d *delivery) needsClaim(port string, check *ClaimCheck, m *Message) bool {
-	size, largest := sizeOf(m), d.r.e.ports[port].largest.Load()
+	size, largest := sizeOf(m), d.r.e.sendPorts.get(port).largest.Load()
 	return check.Above > 0 && size > check.Above || largest > 0 && size > largest
 }
 
@@ -119,7 +119,7 @@ func (d *delivery) deliver(ctx context.Context, port string, policy PortPolicy, 
 	var refused *sizeError
 	if errors.As(err, &refused) {
 		d.log().Info("message is too large for the port: its content goes through another one", "port", port, "through", check.Port, "error", err)
-		d.r.e.ports[port].largest.Store(max(refused.largest, 0))
+		d.r.e.sendPorts.get(port).largest.Store(max(refused.largest, 0))
 		return tooLarge
 	}
 	return err

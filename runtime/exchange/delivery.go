@@ -32,17 +32,13 @@ var (
 // is committed before the next begins, so that the next owner continues at the same step.
 type delivery struct {
 	candidate
-	awaited
 	r    *receiver
 	link Link
 	id   string // the message's ID, the same at every attempt
 	// inDoubt means that an attempt from before this delivery may have arrived.
 	inDoubt bool
 	resend  *resendPermit // nil unless an operator has resumed the item
-	// inFlow means that the delivery has no goroutine; see flow.go. The receiver's lock guards it,
-	// and replies, which has the source's answers for a delivery with a goroutine, and its answer to
-	// the request for content.
-	inFlow  bool
+	// replies has the source's answers.
 	replies chan *adapterpb.FromAdapter
 	// recorded means that the ledger has the item's fate although the location delivers at least
 	// once; see skipsLedger.
@@ -83,9 +79,7 @@ func newDelivery(r *receiver, next candidate, fate *pb.Fate, inDoubt bool) *deli
 	if k := r.fates[next.item.GetKey()]; k != nil {
 		d.resend = k.resend
 	}
-	if d.inFlow = d.fitsFlow(); !d.inFlow || !d.pushed {
-		d.replies = newReplies()
-	}
+	d.replies = newReplies()
 	d.recorded.Store(fate != nil)
 	return d
 }
@@ -94,16 +88,14 @@ func newReplies() chan *adapterpb.FromAdapter { return make(chan *adapterpb.From
 
 // run does what the item needs. After an error the delivery ends, and the item continues with the
 // next listing, offer or owner. Only in an ordered lane does run itself try again, because no
-// other item may overtake this one. err is why the delivery has failed already, if it has.
-func (d *delivery) run(ctx context.Context, a action, err error) {
+// other item may overtake this one.
+func (d *delivery) run(ctx context.Context, a action) {
 	defer func() {
 		d.saveOnlyCopy(ctx)
 		d.room.free()
 	}()
 	for tries := 0; ; tries++ {
-		if err == nil {
-			err = d.perform(ctx, a)
-		}
+		err := d.perform(ctx, a)
 		if err == nil && d.isDelivered() {
 			d.r.dropKept(d.item.GetKey())
 		}
@@ -116,13 +108,12 @@ func (d *delivery) run(ctx context.Context, a action, err error) {
 		if !d.retriesInLane(err) {
 			break
 		}
-		if !d.r.e.sleep(ctx, outageDelay(tries)) {
+		if !d.r.sleep(ctx, outageDelay(tries)) {
 			return
 		}
 		if a = actionFor(d.currentFate(), d.item.GetKept(), d.pushed); a == nothing {
 			return
 		}
-		err = nil
 	}
 	if d.pushed {
 		// Without an answer, the broker would hold the message back.
@@ -261,6 +252,9 @@ func sendError(errs []error) error {
 
 // ask sends a request to the source's handler and waits for the answer.
 func (d *delivery) ask(ctx context.Context, m *adapterpb.ToAdapter) (*adapterpb.FromAdapter, error) {
+	for len(d.replies) > 0 {
+		<-d.replies // a late answer to an earlier delivery of the item
+	}
 	if err := d.link.Send(ctx, m); err != nil {
 		return nil, fmt.Errorf("source's handler: %w: %w", ErrInterrupted, err)
 	}

@@ -141,11 +141,9 @@ type Exchange struct {
 	cancel    context.CancelFunc
 	committer *committer
 	receivers map[string]*receiver
-	draining  chan struct{}
-	drainOnce sync.Once
 	tasks     sync.WaitGroup
 	workers   *workers.Pool // for deliveries; tasks include the workers
-	ports     map[string]*sendPort
+	sendPorts *sendPorts
 }
 
 // New starts an exchange. Its locations are idle until Attach gives them handlers.
@@ -154,26 +152,22 @@ func New(cfg Config) *Exchange {
 	ctx, cancel := context.WithCancel(context.Background())
 	e := &Exchange{
 		cfg: cfg, ctx: ctx, cancel: cancel, workers: workers.New(),
-		receivers: map[string]*receiver{}, draining: make(chan struct{}), ports: map[string]*sendPort{},
+		receivers: map[string]*receiver{}, sendPorts: newSendPorts(cfg.Ports),
 	}
 	// The receivers copy the fates. Drop this reference, or all fates would stay in memory for
 	// the whole tenure.
 	fates := cfg.Fates
-	e.cfg.Fates = nil
+	e.cfg.Fates, e.cfg.Ports = nil, nil
 	log := cfg.Log
 	e.committer = newCommitter(ctx, cfg.Tenure, cfg.Propose, func(err error) {
 		log.Warn("the tenure has ended: the ledger has refused a commit", "error", err)
 		cancel()
 	}, cfg.Log)
-	for name, policy := range cfg.Ports {
-		e.ports[name] = &sendPort{breaker: newBreaker(policy.Shut)}
-	}
 	for _, l := range cfg.Locations {
 		r := newReceiver(e, l, fates[l.Name])
 		e.receivers[l.Name] = r
 		e.tasks.Go(func() { r.housekeep(ctx) })
 		e.tasks.Go(func() { r.runTimetable(ctx) })
-		e.tasks.Go(func() { r.runFlow(ctx) })
 		if l.KeepShared {
 			e.tasks.Go(func() { r.followStore(ctx) })
 		}
@@ -236,12 +230,9 @@ func locationOf(m *adapterpb.FromAdapter) string {
 // Drain stops intake at every location and ends the waits for retries. It returns when all
 // deliveries have ended, or ctx has.
 func (e *Exchange) Drain(ctx context.Context) {
-	// Intake stops first. A delivery that gives up its retry frees its lane, and the next item of
-	// that lane must not overtake it.
 	for _, r := range e.receivers {
 		r.stopIntake()
 	}
-	e.drainOnce.Do(func() { close(e.draining) })
 	for _, r := range e.receivers {
 		select {
 		case <-r.stopIntake():
@@ -268,23 +259,5 @@ func (e *Exchange) States() ([]api.LocationStatus, []PortState) {
 	for _, r := range e.receivers {
 		ls = append(ls, r.state(time.Now()))
 	}
-	var ps []PortState
-	for name, p := range e.ports {
-		ps = append(ps, p.state(name))
-	}
-	return ls, ps
-}
-
-// sleep waits for d. It returns false if the exchange ends or drains meanwhile.
-func (e *Exchange) sleep(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-e.draining:
-		return false
-	case <-t.C:
-		return true
-	}
+	return ls, e.sendPorts.states()
 }

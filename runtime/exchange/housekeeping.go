@@ -51,7 +51,6 @@ func (r *receiver) housekeep(ctx context.Context) {
 			now := time.Now()
 			r.applyOrders()
 			r.recall(ctx, now)
-			r.endOverdue()
 			r.checkKept(ctx)
 			if r.lacksStore() == "" { // otherwise it is not known which items are in the store
 				r.commitAbsences(ctx, r.releaseKept(r.expiredItems(now)))

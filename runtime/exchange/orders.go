@@ -17,9 +17,7 @@ const recallAgain = 30 * time.Second
 // ports that were stopped or started. Call it after the replica has changed; it does not
 // block for long.
 func (e *Exchange) Refresh() {
-	for _, p := range e.ports {
-		p.breaker.wake()
-	}
+	e.sendPorts.wake()
 	for _, r := range e.receivers {
 		if r.applyOrders() && e.ctx.Err() == nil {
 			e.tasks.Go(func() { r.recall(e.ctx, time.Now()) })

@@ -49,7 +49,7 @@ func (d *delivery) suspendIfOwed(ctx context.Context) (held bool, err error) {
 // longer deployed are replaced by those to which the item would go today.
 func (d *delivery) suspensionOf(ctx context.Context, reason string) *pb.Suspend {
 	s, fate := &pb.Suspend{Reason: reason}, d.currentFate()
-	deployed := func(port string) bool { _, ok := d.r.e.cfg.Ports[port]; return ok }
+	deployed := func(port string) bool { return d.r.e.sendPorts.get(port) != nil }
 	left := slices.DeleteFunc(slices.Clone(fate.GetPending()), func(port string) bool { return !deployed(port) })
 	if len(left) == len(fate.GetPending()) {
 		return s
@@ -94,11 +94,11 @@ func (d *delivery) currentPorts(ctx context.Context) ([]string, error) {
 // hasMessage reports whether a port needs the message no more: the port or its backup has the
 // message, or an operator has discarded it for the port.
 func (e *Exchange) hasMessage(f *pb.Fate, port string) bool {
-	for hops := 0; port != "" && hops <= len(e.cfg.Ports); hops++ {
+	for hops := 0; port != "" && hops <= len(e.sendPorts.all()); hops++ {
 		if slices.Contains(f.GetDelivered(), port) || slices.Contains(f.GetWaived(), port) {
 			return true
 		}
-		port = e.cfg.Ports[port].Backup
+		port = e.sendPorts.policy(port).Backup
 	}
 	return false
 }

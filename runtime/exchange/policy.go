@@ -23,6 +23,8 @@ type PortPolicy struct {
 	// Backup is the port that receives the messages that this port gives up; without a backup
 	// they are suspended.
 	Backup string
+	// BackupAfter is how long the port may be down before messages go to Backup; 0: they wait.
+	BackupAfter time.Duration
 	// SuspendInDoubt suspends a message instead of sending it again if the adapter cannot tell
 	// whether it has arrived.
 	SuspendInDoubt bool

@@ -3,7 +3,9 @@ package exchange
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
+	"time"
 
 	"golang.org/x/time/rate"
 
@@ -37,6 +39,7 @@ type port struct {
 	state *adapterpb.EndpointState
 	// follows means that the port supports growing content.
 	follows bool
+	removed chan struct{} // closed when the port takes no more calls
 }
 
 // PortLimits configures a port on one node.
@@ -53,10 +56,6 @@ type PortLimits struct {
 type call struct {
 	link   Link
 	answer chan *adapterpb.FromAdapter // of capacity 1
-	// done takes the place of answer in a call that StartSend has begun. port and message are its.
-	done    func(error)
-	port    *port
-	message string
 }
 
 type messageAtPort struct{ port, message string }
@@ -72,7 +71,7 @@ func NewPorts() *Ports {
 func (p *Ports) Attach(link Link, name string, limits PortLimits) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.byName[name] = &port{name: name, link: link, slots: make(chan struct{}, max(limits.MaxInFlight, 1)), rate: p.limiterLocked(name, limits.Rate), follows: limits.Follows}
+	p.byName[name] = &port{name: name, link: link, slots: make(chan struct{}, max(limits.MaxInFlight, 1)), rate: p.limiterLocked(name, limits.Rate), follows: limits.Follows, removed: make(chan struct{})}
 }
 
 // limiterLocked returns the port's rate limiter, or nil if its rate is unlimited.
@@ -91,25 +90,34 @@ func (p *Ports) limiterLocked(name string, perSecond float64) *rate.Limiter {
 }
 
 // Detach removes the ports of a handler that has ended.
-func (p *Ports) Detach(link Link) {
+func (p *Ports) Detach(link Link) { p.remove(link, nil) }
+
+// Retire removes the named ports of a handler, or all its ports if none is named, and returns when
+// their calls have been answered or ctx has ended. Calls that have not reached the handler fail
+// without effect, so that stopping the handler afterwards leaves no message in doubt.
+func (p *Ports) Retire(ctx context.Context, link Link, names ...string) {
+	for _, port := range p.remove(link, names) {
+		for range cap(port.slots) {
+			select {
+			case port.slots <- struct{}{}:
+			case <-ctx.Done():
+				return
+			}
+		}
+	}
+}
+
+func (p *Ports) remove(link Link, names []string) (removed []*port) {
 	p.mu.Lock()
+	defer p.mu.Unlock()
 	for name, port := range p.byName {
-		if port.link == link {
+		if port.link == link && (len(names) == 0 || slices.Contains(names, name)) {
 			delete(p.byName, name)
+			close(port.removed)
+			removed = append(removed, port)
 		}
 	}
-	var open []call
-	for number, c := range p.calls {
-		if c.link == link && c.done != nil {
-			delete(p.calls, number)
-			p.finishLocked(c)
-			open = append(open, c)
-		}
-	}
-	p.mu.Unlock()
-	for _, c := range open {
-		c.done(fmt.Errorf("send port %s: its handler ended: %w", c.port.name, ErrInterrupted))
-	}
+	return removed
 }
 
 // Handle processes a message of a handler about its ports; it does not block.
@@ -131,16 +139,9 @@ func (p *Ports) Handle(link Link, m *adapterpb.FromAdapter) {
 	ok = ok && c.link == link
 	if ok {
 		delete(p.calls, number)
-		if c.done != nil {
-			p.finishLocked(c)
-		}
 	}
 	p.mu.Unlock()
-	switch {
-	case !ok:
-	case c.done != nil:
-		c.done(errorOf(m.GetSent().GetError()))
-	default:
+	if ok {
 		c.answer <- m
 	}
 }
@@ -194,46 +195,10 @@ func (p *Ports) SendGrowing(ctx context.Context, name string, m *Message, g *gro
 	return errorOf(reply.GetSent().GetError())
 }
 
-// immediate is a link with a queue. Offer queues a message if there is room, and does not wait.
-type immediate interface {
-	Offer(m *adapterpb.ToAdapter) bool
-}
-
-// StartSend begins to send a message through a port on this node, unless something has to be waited
-// for, and reports whether it has. It calls done once, with what Send would return; done does not
-// block.
-func (p *Ports) StartSend(name string, m *Message, done func(error)) (started bool) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	port := p.byName[name]
-	if port == nil || port.rate != nil {
-		return false
-	}
-	link, ok := port.link.(immediate)
-	if _, locked := p.messageLocks[messageAtPort{name, m.GetId()}]; locked || !ok {
-		return false
-	}
-	select {
-	case port.slots <- struct{}{}:
-	default:
-		return false
-	}
-	p.next++
-	c := call{link: port.link, done: done, port: port, message: m.GetId()}
-	p.messageLocks[messageAtPort{name, m.GetId()}] = nil
-	if !link.Offer(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Send{Send: &adapterpb.Send{Call: p.next, Port: name, Message: m}}}) {
-		p.finishLocked(c)
-		return false
-	}
-	p.calls[p.next] = c
-	return true
-}
-
-// finishLocked frees what a call of StartSend holds.
-func (p *Ports) finishLocked(c call) {
-	<-c.port.slots
-	p.unlockMessageLocked(messageAtPort{c.port.name, c.message})
-}
+// StartSend never starts a send.
+//
+// Deprecated: Use [Ports.Send].
+func (p *Ports) StartSend(string, *Message, func(error)) (started bool) { return false }
 
 // Probe asks a port on this node whether the message has arrived.
 func (p *Ports) Probe(ctx context.Context, name string, m *Message) (adapterpb.Arrival, error) {
@@ -260,19 +225,11 @@ func (p *Ports) ask(ctx context.Context, name string, m *Message, rated bool, g 
 		unlock()
 		return nil, Unreachable("send port %s does not run on this node", name)
 	}
-	select {
-	case port.slots <- struct{}{}:
-	case <-ctx.Done():
+	if err := port.admit(ctx, rated); err != nil {
 		unlock()
-		return nil, Unreachable("send port %s: all its sends are under way: %v", name, ctx.Err())
+		return nil, err
 	}
 	finish := func() { <-port.slots; unlock() }
-	if rated && port.rate != nil {
-		if err := port.rate.Wait(ctx); err != nil {
-			finish()
-			return nil, Unreachable("send port %s: its rate leaves no room in time: %v", name, err)
-		}
-	}
 
 	c := call{link: port.link, answer: make(chan *adapterpb.FromAdapter, 1)}
 	p.mu.Lock()
@@ -309,6 +266,39 @@ func (p *Ports) ask(ctx context.Context, name string, m *Message, rated bool, g 
 			}
 		})
 		return nil, fmt.Errorf("send port %s: %w: %w", name, ErrInterrupted, ctx.Err())
+	}
+}
+
+// admit takes one of the port's slots, and waits for the port's rate if rated is set.
+func (p *port) admit(ctx context.Context, rated bool) error {
+	select {
+	case p.slots <- struct{}{}:
+	case <-p.removed:
+		return Unreachable("send port %s is restarting", p.name)
+	case <-ctx.Done():
+		return Unreachable("send port %s has max_in_flight sends in flight: %v", p.name, ctx.Err())
+	}
+	if rated && p.rate != nil {
+		turn := p.rate.Reserve()
+		timer := time.NewTimer(turn.Delay())
+		defer timer.Stop()
+		select {
+		case <-timer.C:
+		case <-p.removed:
+			turn.Cancel()
+		case <-ctx.Done():
+			turn.Cancel()
+		}
+	}
+	select {
+	case <-p.removed:
+		<-p.slots
+		return Unreachable("send port %s is restarting", p.name)
+	case <-ctx.Done():
+		<-p.slots
+		return Unreachable("send port %s: canceled before the send: %v", p.name, ctx.Err())
+	default:
+		return nil
 	}
 }
 

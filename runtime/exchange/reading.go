@@ -113,7 +113,7 @@ func (d *delivery) takeContent(ctx context.Context) (*adapterpb.Content, error) 
 	}
 	g := growing.NewContent()
 	d.growth.Store(g)
-	reply, err := d.askForContent(ctx, dir)
+	reply, err := d.ask(ctx, d.takeRequest(dir))
 	if err == nil && reply.GetReading() != nil {
 		d.startStreaming(ctx, reply.GetReading(), g)
 		reply, err = d.answer(ctx)
@@ -126,15 +126,6 @@ func (d *delivery) takeContent(ctx context.Context) (*adapterpb.Content, error) 
 	}
 	complete(g, reply.GetContent().GetParts())
 	return reply.GetContent(), nil
-}
-
-// askForContent returns the source's answer, also to a request from when the delivery had no goroutine.
-func (d *delivery) askForContent(ctx context.Context, dir string) (*adapterpb.FromAdapter, error) {
-	if d.asked {
-		d.asked = false
-		return d.answer(ctx)
-	}
-	return d.ask(ctx, d.takeRequest(dir))
 }
 
 // takeRequest asks for the item's content. dir is where large content goes.

@@ -1,6 +1,7 @@
 package exchange
 
 import (
+	"context"
 	"log/slog"
 	"strings"
 	"sync"
@@ -29,7 +30,6 @@ type receiver struct {
 	fates        map[string]*knownItem
 	counts       fateCounts
 	underWay     map[string]*delivery
-	flow         *flow                // takes the steps of deliveries without a goroutine
 	looked       *delivery            // reads an item for an operator; see look.go
 	reoffered    map[string]candidate // offers of items under way, to be answered after the delivery
 	keptWaiting  map[string]bool      // waiting items whose content is in the store
@@ -55,6 +55,7 @@ type receiver struct {
 	keeps    bool          // the listing has items that the source keeps after the settling
 	idle     chan struct{} // closed when the receiver is stopping and nothing is under way
 	stopping bool
+	draining chan struct{} // closed when deliveries must stop waiting for their next attempt
 
 	// stopped is set by order. paused is what the present handler was told last; nil: nothing yet.
 	stopped  bool
@@ -99,7 +100,7 @@ func (k *knownItem) contentHash() uint64 {
 func newReceiver(e *Exchange, l Location, fates map[string]*pb.Fate) *receiver {
 	r := &receiver{
 		e: e, loc: l, log: e.cfg.Log.With("location", l.Name), kept: e.cfg.storeFor(l), stopped: l.Stopped, restored: l.Restored, left: newLeftovers(l.Waiting),
-		fates: make(map[string]*knownItem, len(fates)), underWay: map[string]*delivery{}, flow: newFlow(), reoffered: map[string]candidate{}, waiting: newLanes(l.Ordered),
+		fates: make(map[string]*knownItem, len(fates)), underWay: map[string]*delivery{}, draining: make(chan struct{}), reoffered: map[string]candidate{}, waiting: newLanes(l.Ordered),
 		keptWaiting: map[string]bool{}, readFailures: map[string]int{}, wake: make(chan struct{}, 1), status: "idle",
 		files: newClaimFiles(l),
 	}
@@ -125,7 +126,6 @@ func (r *receiver) attach(link Link) {
 	for _, k := range r.fates {
 		k.recalled = time.Time{}
 	}
-	r.e.tasks.Go(func() { r.endWaits(r.e.ctx, link) })
 	r.mu.Unlock()
 	r.nudge()
 }
@@ -155,18 +155,12 @@ func (r *receiver) handle(link Link, m *adapterpb.FromAdapter) {
 		r.enqueueLocked(candidate{item: k.Offer.GetItem(), content: k.Offer.GetContent(), pushed: true})
 	case *adapterpb.FromAdapter_Content:
 		r.replyLocked(k.Content.GetKey(), m)
-		r.takenLocked(k.Content.GetKey())
 	case *adapterpb.FromAdapter_ReadFailed:
 		r.replyLocked(k.ReadFailed.GetKey(), m)
-		r.takenLocked(k.ReadFailed.GetKey())
 	case *adapterpb.FromAdapter_Reading:
 		r.readingLocked(k.Reading, m)
 	case *adapterpb.FromAdapter_Settled:
-		if d := r.underWay[k.Settled.GetKey()]; d != nil && d.inFlow {
-			d.end(theSource, stepEnd{next: (*delivery).acknowledged, err: settleError(k.Settled.GetError())})
-		} else {
-			r.replyLocked(k.Settled.GetKey(), m)
-		}
+		r.replyLocked(k.Settled.GetKey(), m)
 	case *adapterpb.FromAdapter_Recalled:
 		r.recalledLocked(k.Recalled)
 	case *adapterpb.FromAdapter_EndpointState:
@@ -188,13 +182,6 @@ func (r *receiver) replyLocked(key string, m *adapterpb.FromAdapter) {
 		case d.replies <- m:
 		default: // the delivery has not asked for so many answers
 		}
-	}
-}
-
-// takenLocked continues a delivery without a goroutine that waits for its content.
-func (r *receiver) takenLocked(key string) {
-	if d := r.underWay[key]; d != nil && d.inFlow {
-		d.end(theContent, stepEnd{next: (*delivery).take})
 	}
 }
 
@@ -378,18 +365,14 @@ func (r *receiver) startLocked() {
 		d := newDelivery(r, next, fate, inDoubt)
 		r.underWay[key] = d
 		r.e.committer.countActive(1)
-		if d.inFlow {
-			r.flow.add(stepEnd{d: d, next: (*delivery).begin})
-		} else {
-			r.launch(d, action, nil)
-		}
+		r.launch(d, action)
 	}
 }
 
-// launch runs a delivery in a goroutine. err is why the delivery has failed already, if it has.
-func (r *receiver) launch(d *delivery, a action, err error) {
+// launch runs a delivery in a goroutine.
+func (r *receiver) launch(d *delivery, a action) {
 	r.e.work(func() {
-		d.run(r.e.ctx, a, err)
+		d.run(r.e.ctx, a)
 		r.e.committer.countActive(-1)
 		r.finished(d)
 	})
@@ -450,13 +433,14 @@ func (r *receiver) finished(d *delivery) {
 	r.startLocked()
 }
 
-// stopIntake prevents further deliveries from starting. It returns a channel that is closed when
-// those in flight have ended, and may be called repeatedly.
+// stopIntake prevents further deliveries from starting, and ends the waits for retries. It returns
+// a channel that is closed when those in flight have ended, and may be called repeatedly.
 func (r *receiver) stopIntake() <-chan struct{} {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !r.stopping {
 		r.stopping, r.idle = true, make(chan struct{})
+		close(r.draining) // only now: a delivery that gives up its retry frees its lane
 		if len(r.underWay) == 0 {
 			close(r.idle)
 		}
@@ -585,4 +569,18 @@ func (r *receiver) state(now time.Time) api.LocationStatus {
 	}
 	r.addCountsLocked(&s, now)
 	return s
+}
+
+// sleep waits for d. It returns false if ctx ends or the location drains meanwhile.
+func (r *receiver) sleep(ctx context.Context, d time.Duration) bool {
+	t := time.NewTimer(d)
+	defer t.Stop()
+	select {
+	case <-ctx.Done():
+		return false
+	case <-r.draining:
+		return false
+	case <-t.C:
+		return true
+	}
 }

@@ -25,7 +25,7 @@ func (d *delivery) sendToPort(ctx context.Context, port string, m *Message) erro
 		if !errors.As(err, &s) || s.final {
 			return err
 		}
-		backup := d.r.e.cfg.Ports[port].Backup
+		backup := d.r.e.sendPorts.policy(port).Backup
 		if backup == "" {
 			return err
 		}
@@ -55,11 +55,10 @@ func (d *delivery) redirect(ctx context.Context, port, backup string) (sends boo
 // sendWithRetries sends through one port according to the port's policy, and returns nil when the
 // message has arrived. If an earlier attempt may have arrived, the port is probed first.
 func (d *delivery) sendWithRetries(ctx context.Context, port string, m *Message, inDoubt bool) error {
-	policy, deployed := d.r.e.cfg.Ports[port]
-	if !deployed {
+	state, policy := d.r.e.sendPorts.get(port), d.r.e.sendPorts.policy(port)
+	if state == nil {
 		return &suspension{port: port, reason: fmt.Sprintf("send port %q is not deployed any more", port)}
 	}
-	state := d.r.e.ports[port]
 	if arrived, mayHaveArrived := d.streamingResult(ctx, port, policy); arrived {
 		state.succeeded()
 		d.addEvent(Event{Kind: "sent", Port: port, Attempt: 1})
@@ -67,14 +66,8 @@ func (d *delivery) sendWithRetries(ctx context.Context, port string, m *Message,
 	} else if mayHaveArrived {
 		inDoubt = true
 	}
-	tried, err := false, d.failed // the first attempt may have been made without a goroutine
-	if err != nil {
-		d.failed = nil
-	}
-	for failed := 0; ; err = nil {
-		if err == nil {
-			err = d.attempt(ctx, state, port, policy, m, tried, inDoubt)
-		}
+	for failed, tried := 0, false; ; {
+		err := d.attempt(ctx, state, port, policy, m, tried, inDoubt)
 		if err == nil {
 			state.succeeded()
 			d.addEvent(Event{Kind: "sent", Port: port, Attempt: failed + 1})
@@ -120,7 +113,7 @@ func (d *delivery) pause(ctx context.Context, state *sendPort, wait time.Duratio
 	defer state.retrying.Add(-1)
 	d.r.countRetrying(1)
 	defer d.r.countRetrying(-1)
-	return d.r.e.sleep(ctx, wait)
+	return d.r.sleep(ctx, wait)
 }
 
 // giveUp ends the attempts at one port. If the message is in doubt and the port has a backup,
@@ -147,7 +140,7 @@ func (d *delivery) giveUp(ctx context.Context, port string, policy PortPolicy, m
 // attempt sends once, as soon as the port's breaker allows it. If an earlier attempt may have
 // arrived, the port is probed first. tried means that this delivery has tried the port before.
 func (d *delivery) attempt(ctx context.Context, state *sendPort, port string, policy PortPolicy, m *Message, tried, inDoubt bool) error {
-	if err := state.breaker.wait(ctx, d.r.e.draining); err != nil {
+	if err := state.breaker.wait(ctx, d.r.draining); err != nil {
 		return err
 	}
 	if tried {

@@ -22,8 +22,70 @@ type PortState struct {
 	Shut string
 }
 
-// sendPort has the circuit breaker and the counters of one send port.
+// sendPorts has the deployed send ports, as an exchange sees them. Safe for concurrent use.
+type sendPorts struct {
+	updating sync.Mutex
+	byName   atomic.Pointer[map[string]*sendPort] // replaced and never modified
+}
+
+func newSendPorts(policies map[string]PortPolicy) *sendPorts {
+	s := &sendPorts{}
+	s.byName.Store(&map[string]*sendPort{})
+	s.update(policies)
+	return s
+}
+
+// update replaces the set of ports and their policies. Ports that stay keep their breakers and
+// counters. Deliveries use the new policies from their next attempt.
+func (s *sendPorts) update(policies map[string]PortPolicy) {
+	s.updating.Lock()
+	defer s.updating.Unlock()
+	before, next := s.all(), make(map[string]*sendPort, len(policies))
+	for name, policy := range policies {
+		p := before[name]
+		if p == nil {
+			p = &sendPort{}
+			p.breaker = newBreaker(p.shut)
+		}
+		p.policy.Store(&policy)
+		next[name] = p
+	}
+	s.byName.Store(&next)
+	for _, p := range before {
+		p.breaker.wake()
+	}
+}
+
+func (s *sendPorts) all() map[string]*sendPort { return *s.byName.Load() }
+
+// get returns nil if the port is not deployed.
+func (s *sendPorts) get(name string) *sendPort { return s.all()[name] }
+
+// policy returns the zero policy if the port is not deployed.
+func (s *sendPorts) policy(name string) PortPolicy {
+	if p := s.get(name); p != nil {
+		return *p.policy.Load()
+	}
+	return PortPolicy{}
+}
+
+// wake makes the waiting messages check again whether they may be sent.
+func (s *sendPorts) wake() {
+	for _, p := range s.all() {
+		p.breaker.wake()
+	}
+}
+
+func (s *sendPorts) states() (all []PortState) {
+	for name, p := range s.all() {
+		all = append(all, p.state(name))
+	}
+	return all
+}
+
+// sendPort has the policy, the circuit breaker and the counters of one send port.
 type sendPort struct {
+	policy   atomic.Pointer[PortPolicy]
 	breaker  *breaker
 	sent     atomic.Uint64
 	retrying atomic.Int64
@@ -42,9 +104,7 @@ func (p *sendPort) state(name string) PortState {
 	if down {
 		s.Down, s.DownSince, s.RetryAt = true, since, again
 	}
-	if p.breaker.shut != nil {
-		s.Shut, _ = p.breaker.shut(time.Now())
-	}
+	s.Shut, _ = p.shut(time.Now())
 	return s
 }
 
@@ -59,4 +119,11 @@ func (p *sendPort) succeeded() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.lastError = ""
+}
+
+func (p *sendPort) shut(now time.Time) (why string, until time.Time) {
+	if shut := p.policy.Load().Shut; shut != nil {
+		return shut(now)
+	}
+	return "", time.Time{}
 }

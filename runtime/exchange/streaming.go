@@ -34,8 +34,8 @@ func (d *delivery) startStreaming(ctx context.Context, r *adapterpb.Reading, g *
 		return // transfer suspends the item after it has been read
 	}
 	for _, port := range ports {
-		state := d.r.e.ports[port]
-		if state == nil || !state.breaker.passesNow(time.Now()) || d.r.e.cfg.Ports[port].ClaimCheck != nil || !d.r.e.cfg.Deliverer.Follows(ctx, port) {
+		state := d.r.e.sendPorts.get(port)
+		if state == nil || !state.breaker.passesNow(time.Now()) || d.r.e.sendPorts.policy(port).ClaimCheck != nil || !d.r.e.cfg.Deliverer.Follows(ctx, port) {
 			return
 		}
 	}
@@ -67,7 +67,7 @@ func (d *delivery) abortStreaming(ctx context.Context, g *growing.Content, why e
 	}
 	inDoubt := false
 	for port := range d.streamed {
-		arrived, mayHaveArrived := d.streamingResult(ctx, port, d.r.e.cfg.Ports[port])
+		arrived, mayHaveArrived := d.streamingResult(ctx, port, d.r.e.sendPorts.policy(port))
 		inDoubt = inDoubt || arrived || mayHaveArrived
 	}
 	d.streamed = nil

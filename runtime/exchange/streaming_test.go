@@ -118,7 +118,7 @@ func TestASendAheadThatFailsIsTriedAgain(t *testing.T) {
 func TestNothingIsSentAheadUnlessAllPortsFollow(t *testing.T) {
 	for name, arrange := range map[string]func(*world, *Exchange){
 		"one takes only what is whole": func(w *world, _ *Exchange) { w.deaf = "b" },
-		"one is down":                  func(_ *world, e *Exchange) { e.ports["b"].breaker.report(Unreachable("down"), time.Now()) },
+		"one is down":                  func(_ *world, e *Exchange) { e.sendPorts.get("b").breaker.report(Unreachable("down"), time.Now()) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -74,10 +74,7 @@ type world struct {
 	once, tells bool
 	disks       map[string]ContentStore
 	node        string
-	// waits: each send has to wait for something. started are the sends that had not.
-	waits   bool
-	started int
-	servers *queueServers // nil: content is kept on the nodes' disks
+	servers     *queueServers // nil: content is kept on the nodes' disks
 	// mail: the items are the parts of one mail, which goes when all of them are settled.
 	mail bool
 }
@@ -251,16 +248,7 @@ func (w *world) Deliver(ctx context.Context, _ ownership.Tenure, port string, m 
 	return nil
 }
 
-func (w *world) StartSend(port string, m *Message, done func(error)) bool {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.waits {
-		return false
-	}
-	w.started++
-	go func() { done(w.Deliver(context.Background(), ownership.Tenure{}, port, m)) }()
-	return true
-}
+func (w *world) StartSend(string, *Message, func(error)) bool { return false }
 
 func (w *world) Follows(_ context.Context, port string) bool { return port != w.deaf }
 

@@ -35,9 +35,8 @@ func TestSmallItemsArriveOnceWhereverTheirOwnerIsCutOff(t *testing.T) {
 
 func testCutOff(t *testing.T, hand func(*source)) {
 	for name, change := range map[string]func(*world){
-		"without a goroutine": func(*world) {},
-		"with a goroutine":    func(w *world) { w.waits = true },
-		"in their order":      func(w *world) { w.location = func(l *Location) { l.Ordered, l.Hold = true, true } },
+		"in any order":   func(*world) {},
+		"in their order": func(w *world) { w.location = func(l *Location) { l.Ordered, l.Hold = true, true } },
 	} {
 		t.Run(name, func(t *testing.T) {
 			for cut := 1; cut <= 14; cut++ {
@@ -52,9 +51,6 @@ func testCutOff(t *testing.T, hand func(*source)) {
 						s.end()
 						e.Close()
 					}
-					if w.started == 0 && !w.waits {
-						t.Fatal("no message was sent without a goroutine")
-					}
 					w.arrivedOnce("cut at "+string(rune('a'+cut)), "out")
 				})
 			}
@@ -62,7 +58,7 @@ func testCutOff(t *testing.T, hand func(*source)) {
 	}
 }
 
-func TestWhatGoesWrongWithoutAGoroutineIsTriedAgain(t *testing.T) {
+func TestASmallMessageThatFailsIsTriedAgain(t *testing.T) {
 	for from, hand := range sources {
 		t.Run(from, func(t *testing.T) { testGoesWrong(t, hand) })
 	}
