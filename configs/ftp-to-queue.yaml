@@ -168,6 +168,8 @@ send_ports:
 
     # The port that gets what this one gives up, instead of its being suspended:
     #   backup: archive
+    # Use the backup during an outage, too, once it has lasted this long:
+    #   backup_after: 10m
     # What is too large for the broker: the content goes through a port that writes
     # files first, and a small message that names the file goes to the broker. above
     # is in bytes; default: the broker's own limit.

@@ -93,6 +93,7 @@ type SendPort struct {
 	MaxInFlight int            `json:"max_in_flight" jsonschema:"minimum=1,maximum=4096,default=16" jsonschema_description:"Most sends under way at once."`
 	Ordered     bool           `json:"ordered" jsonschema:"default=false" jsonschema_description:"true: one message at a time, each after the one before has arrived. Every location that sends here must keep order."`
 	Backup      string         `json:"backup,omitempty" jsonschema_description:"Send port that gets what this one gives up. Without it, or if that gives up, too, the message is suspended."`
+	BackupAfter sdk.Duration   `json:"backup_after,omitempty" jsonschema_description:"How long the destination may be unreachable before messages go to backup instead of waiting, such as 10m. Requires backup. Default: messages wait until the outage is over."`
 	ClaimCheck  ClaimCheck     `json:"claim_check,omitzero" jsonschema_description:"For messages that are too large for the destination: their content goes through another send port, which writes files, and a small message that says where it is goes here."`
 	Rate        string         `json:"rate,omitempty" jsonschema_description:"Most messages in a time, such as 50/s, 600/m or 10/h. After a rest up to a second's worth may go at once."`
 	Window      string         `json:"window,omitempty" jsonschema_description:"When messages may be sent, such as 06:00-22:00 or Mon-Fri 06:00-22:00. Others wait."`

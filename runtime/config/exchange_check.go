@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/route"
 	"github.com/fairlead-io/fairlead/runtime/schedule"
@@ -238,6 +239,7 @@ func (c *deploymentCheck) port(name string) {
 		c.errorf(p.with("max_in_flight"), "remove it", "is %d, but an ordered port sends one message at a time", n)
 	}
 	c.backup(p.with("backup"), name)
+	c.backupAfter(p.with("backup_after"), name)
 	c.claimCheck(p.with("claim_check"), name)
 	c.fedInOrder(p.with("ordered"), name)
 }
@@ -264,6 +266,20 @@ func (c *deploymentCheck) backup(p keyPath, name string) {
 			return // a circle that this port only leads into: it is told where it is
 		}
 		seen = append(seen, at)
+	}
+}
+
+// backupAfter rejects a failover delay that has no backup to fail over to, or is zero. Zero could
+// be read as "immediately" or as "never".
+func (c *deploymentCheck) backupAfter(p keyPath, name string) {
+	text, ok := c.lookup(p).(string)
+	if !ok || c.isSuspect(p) {
+		return
+	}
+	if c.text("send_ports", name, "backup") == "" && !c.isSuspect(keyPath{"send_ports", name, "backup"}) {
+		c.errorf(p, "set backup to another send port, or remove backup_after", "requires a backup port")
+	} else if d, err := time.ParseDuration(text); err == nil && d == 0 {
+		c.errorf(p, "use a duration such as 1s or 10m, or remove it to wait for the destination", "must be greater than zero")
 	}
 }
 

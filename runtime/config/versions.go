@@ -37,6 +37,7 @@ var words = []newWords{
 	{2, "routes.*", "name when to"},
 	{2, "send_ports.*", "host adapter endpoint retry in_doubt max_in_flight ordered backup rate window timezone"},
 	{3, "send_ports.*", "claim_check"},
+	{5, "send_ports.*", "backup_after"},
 	{3, "send_ports.*.claim_check", "port above"},
 	{2, "send_ports.*.retry", "attempts interval backoff jitter"},
 	{2, "send_ports.*.in_doubt", "resend suspend"},

@@ -81,7 +81,7 @@ func portPolicy(name string, p config.SendPort, stopped func(name string, receiv
 	hours, _ := p.Hours()
 	return exchange.PortPolicy{
 		Attempts: p.Retry.Attempts, Interval: time.Duration(p.Retry.Interval), Backoff: p.Retry.Backoff, Jitter: p.Retry.Jitter,
-		Backup: p.Backup, SuspendInDoubt: p.InDoubt == "suspend",
+		Backup: p.Backup, BackupAfter: time.Duration(p.BackupAfter), SuspendInDoubt: p.InDoubt == "suspend",
 		Shut: func(now time.Time) (string, time.Time) {
 			if stopped(name, false) {
 				return "stopped by order", time.Time{}
