@@ -54,7 +54,7 @@ func (s *session) openAll(c *adapterpb.Configure) {
 	}
 	wg.Wait()
 	s.out.putUrgent(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Ready{
-		Ready: &adapterpb.Ready{Rejected: rejected, Followers: s.followers()}}})
+		Ready: &adapterpb.Ready{Rejected: rejected, Followers: s.followers(), Stagers: s.stagers()}}})
 	for _, l := range opened {
 		s.spawn(l.run)
 	}
@@ -140,6 +140,9 @@ func (s *session) openPort(ctx context.Context, e *endpoint, ec *adapterpb.Endpo
 		f, ok := sink.(Follower)
 		p = &port{endpoint: e, sink: sink, follows: ok && f.Follows()}
 		p.starter, _ = sink.(Starter)
+		if stager, ok := sink.(StagingSink); ok && stager.Stages() {
+			p.stager = stager
+		}
 		return nil
 	})
 	return p, err

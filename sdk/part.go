@@ -9,6 +9,9 @@ import (
 
 // open returns a reader of the content, which is in memory or in the runtime's spool.
 func (p *MessagePart) open() (io.ReadCloser, error) {
+	if p.staged {
+		return nil, errNoContent
+	}
 	if p.path == "" {
 		return io.NopCloser(bytes.NewReader(p.inline)), nil
 	}
@@ -20,7 +23,9 @@ func (p *MessagePart) open() (io.ReadCloser, error) {
 }
 
 // Bytes returns the content if it is in memory. It must not be changed.
-func (p *MessagePart) Bytes() (content []byte, inMemory bool) { return p.inline, p.path == "" }
+func (p *MessagePart) Bytes() (content []byte, inMemory bool) {
+	return p.inline, p.path == "" && !p.staged
+}
 
 // InlinePart returns a part that holds its content in memory, for [Delivery].Body and for tests of
 // sinks.

@@ -15,14 +15,24 @@ const maxWaiting = 4096
 type port struct {
 	*endpoint
 	sink    Sink
-	starter Starter // the sink, if it is one
-	follows bool    // see Follower
+	starter Starter     // the sink, if it is one
+	follows bool        // see Follower
+	stager  StagingSink // the sink, if this endpoint stages
 	waiting atomic.Int64
 }
 
 func sent(call uint64, err error) *adapterpb.FromAdapter {
 	return &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Sent{
 		Sent: &adapterpb.Sent{Call: call, Error: wireError(err)}}}
+}
+
+// sentMessage is the answer to a Send that may have succeeded.
+func sentMessage(call uint64, m *Message, receipt string, err error) *adapterpb.FromAdapter {
+	answer := sent(call, err)
+	if err == nil {
+		answer.GetSent().Receipt, answer.GetSent().Replaced = receipt, escapeInvalid(m.replaced)
+	}
+	return answer
 }
 
 func probed(call uint64, a Arrival, err error) *adapterpb.FromAdapter {
@@ -37,28 +47,36 @@ func (p *port) send(m *adapterpb.Send) {
 	g := p.s.growths.begin(m) // here, because the next message may already report the growth
 	p.s.op(func() {
 		defer p.s.growths.end(m)
-		err := p.inSlot(func() error {
-			msg, err := sdkMessage(m.GetMessage(), g)
-			if err != nil {
+		var (
+			msg     *Message
+			receipt string
+		)
+		err := p.inSlot(p.s.accepting, func() (err error) {
+			if msg, err = sdkMessage(m.GetMessage(), g); err != nil {
 				return err
 			}
-			err = p.call(p.s.ctx, "send", sendLimit, func(ctx context.Context) error {
+			err = p.call(p.s.ctx, "send", sendLimit, func(ctx context.Context) (err error) {
 				defer g.endWith(ctx)()
-				return g.outcome(p.sink.Send(ctx, msg))
+				if m.GetStage() {
+					receipt, err = p.stage(ctx, msg)
+				} else {
+					err = p.sink.Send(ctx, msg)
+				}
+				return g.outcome(err)
 			})
 			if !g.isBroken() { // otherwise the source has failed, and not the destination
 				p.reportResult(err)
 			}
 			return err
 		})
-		p.say(sent(m.GetCall(), err))
+		p.say(sentMessage(m.GetCall(), msg, receipt, err))
 	})
 }
 
 func (p *port) probe(m *adapterpb.Probe) {
 	p.s.op(func() {
 		answer := Unknown
-		err := p.inSlot(func() error {
+		err := p.inSlot(p.s.accepting, func() error {
 			prober, ok := p.sink.(Prober)
 			if !ok {
 				return nil
@@ -81,13 +99,13 @@ func (p *port) probe(m *adapterpb.Probe) {
 	})
 }
 
-// inSlot waits for a slot and runs f. It fails on drain.
-func (p *port) inSlot(f func() error) error {
+// inSlot waits for a slot and runs f. It fails if ctx ends first.
+func (p *port) inSlot(ctx context.Context, f func() error) error {
 	if p.waiting.Add(1) > maxWaiting {
 		p.waiting.Add(-1)
 		return Disconnected(fmt.Errorf("more than %d calls wait at this port", maxWaiting))
 	}
-	release, err := p.slot(p.s.accepting)
+	release, err := p.slot(ctx)
 	p.waiting.Add(-1)
 	if err != nil {
 		return err

@@ -169,6 +169,12 @@ func (s *session) handle(m *adapterpb.ToAdapter) error {
 		s.growths.note(k.Growth)
 	case *adapterpb.ToAdapter_Probe:
 		s.probe(k.Probe)
+	case *adapterpb.ToAdapter_Publish:
+		s.publish(k.Publish)
+	case *adapterpb.ToAdapter_Abort:
+		s.abort(k.Abort)
+	case *adapterpb.ToAdapter_Release:
+		s.release(k.Release)
 	default:
 		s.log.Warn("message of an unknown kind ignored; is the runtime newer than the adapter?")
 	}

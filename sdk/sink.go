@@ -46,7 +46,69 @@ type Follower interface {
 	Follows() bool
 }
 
-// Arrival is the answer of a Prober.
+// StagingSink is a Sink that can send a message in two steps: store it where no consumer sees it,
+// then publish it atomically. The runtime commits the receipt between the steps, so that after a
+// crash its successor learns the outcome even if a consumer has already taken the message:
+//
+//	Stage, commit the receipt, Publish, commit the delivery, Release
+//
+// Each call may be made on another node than the one before, so the receipt and the destination
+// must hold all state. Send is still used, for example for at-least-once locations; implement it
+// with the same code. All methods share the max_in_flight goroutines of Send. Publish, Abort and
+// Release are also called while the process drains.
+type StagingSink interface {
+	Sink
+	// Stages reports whether this endpoint, as configured, can stage. It is called once, after
+	// opening. If it returns false, the other methods of this interface are never called.
+	Stages() bool
+
+	// Stage stores the complete message durably and invisibly, and returns a receipt that
+	// identifies it to any process of the adapter. The receipt is valid UTF-8 of 1 to
+	// [MaxReceiptBytes] bytes, and holds no secrets, because the ledger stores it.
+	//
+	// The message must not arrive before Publish, so no error leaves it in doubt. If m.Attempted is
+	// set, Stage removes what earlier attempts staged: the runtime has given up their receipts. The
+	// content is growing only if the sink is a [Follower]. The context lasts an hour.
+	Stage(ctx context.Context, m *Message) (receipt string, err error)
+
+	// Publish makes a staged message visible, atomically and durably. The parts of m have sizes
+	// and checksums, but no content. However often Publish is called with a receipt, the message
+	// must arrive only once.
+	//
+	// repeated means that an earlier Publish of this receipt may have taken effect. If the staged
+	// message is then gone, return Arrived only on evidence that it was published and not merely
+	// deleted, because a wrong Arrived loses the message; otherwise return Unknown. If it is gone
+	// and repeated is not set, return a [Permanent] error.
+	//
+	// After an error the runtime calls Publish again, or Abort. A plain error leaves open whether
+	// this call has published the message; a marked error means that it has not. The context lasts
+	// an hour.
+	Publish(ctx context.Context, m *Message, receipt string, repeated bool) (Publication, error)
+
+	// Abort removes a staged message and everything that belongs to its receipt. It returns Absent
+	// if this call removed the message, so that it can never be published; Arrived if the message
+	// was published before; and otherwise Unknown. After an Abort, even an interrupted one, Publish
+	// must not mistake the missing message for a published one. The context lasts a minute.
+	Abort(ctx context.Context, receipt string) (Arrival, error)
+
+	// Release removes the evidence that a message was published, after the runtime has committed
+	// the delivery. It may be called more than once. The context lasts a minute.
+	Release(ctx context.Context, receipt string) error
+}
+
+// MaxReceiptBytes is the maximum length of a receipt; see [StagingSink].
+const MaxReceiptBytes = 2048
+
+// Publication is the result of [StagingSink].Publish.
+type Publication struct {
+	// Arrival is Arrived or Unknown. After Unknown, the port's in_doubt setting decides what happens.
+	Arrival Arrival
+	// Inferred means that the sink neither published the message in this call nor found it at the
+	// destination, but concludes from its evidence that a consumer has taken it.
+	Inferred bool
+}
+
+// Arrival is the answer of a Prober or a StagingSink.
 type Arrival int
 
 const (
@@ -58,7 +120,7 @@ const (
 	Unknown
 )
 
-// Message is a message to send. It is read-only, and valid until Send or Probe returns.
+// Message is a message to send. Its fields are read-only, and it is valid until the call returns.
 type Message struct {
 	// ID is a UUIDv7, the same at every attempt and on every node.
 	ID string
@@ -71,7 +133,17 @@ type Message struct {
 	// Attempted is set when there was an earlier attempt, by this process or another. Remains
 	// of that attempt may be at the destination even if the message has not arrived.
 	Attempted bool
+
+	replaced string
 }
+
+// ReportReplaced tells the runtime that this message overwrote another message that no consumer had
+// taken, or was itself dropped in favor of a newer one. name is the contested name at the
+// destination. Call it before Send or Publish returns successfully; the runtime records an event.
+func (m *Message) ReportReplaced(name string) { m.replaced = name }
+
+// Replaced returns the name given to [Message.ReportReplaced], or "".
+func (m *Message) Replaced() string { return m.replaced }
 
 // Body returns the message's first part.
 func (m *Message) Body() *MessagePart { return &m.Parts[0] }
@@ -88,6 +160,7 @@ type MessagePart struct {
 	inline []byte
 	path   string
 	growth *growth // nil: the content is complete
+	staged bool    // the content is at the destination only; see StagingSink.Publish
 }
 
 // Growing reports whether the content was still being read at its source when Send was called;

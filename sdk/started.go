@@ -23,7 +23,7 @@ type Starter interface {
 
 // start sends a message without a goroutine, if the sink can and nothing has to be waited for.
 func (p *port) start(m *adapterpb.Send) (started bool) {
-	if p.starter == nil || p.s.accepting.Err() != nil || !isInMemory(m.GetMessage()) || !p.slots.TryAcquire(1) {
+	if p.starter == nil || m.GetStage() || p.s.accepting.Err() != nil || !isInMemory(m.GetMessage()) || !p.slots.TryAcquire(1) {
 		return false
 	}
 	msg, err := sdkMessage(m.GetMessage(), nil)
@@ -37,7 +37,7 @@ func (p *port) start(m *adapterpb.Send) (started bool) {
 		if !over.Swap(true) {
 			p.slots.Release(1)
 			p.reportResult(err)
-			p.s.tell(sent(m.GetCall(), err))
+			p.s.tell(sentMessage(m.GetCall(), msg, "", err))
 			p.s.end()
 		}
 	}

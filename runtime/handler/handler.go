@@ -117,6 +117,7 @@ type Handler struct {
 	ready    chan *adapterpb.Ready // receives once
 	rejected []*adapterpb.EndpointState
 	follows  []string
+	stagers  []string
 	isReady  atomic.Bool
 	// receiving is set while Receive runs. lastPong is the time of the adapter's last answer
 	// to a ping, plus the time spent in Receive since (nanoseconds since origin).
@@ -265,7 +266,7 @@ func (h *Handler) awaitReady(ctx context.Context) error {
 	defer t.Stop()
 	select {
 	case r := <-h.ready:
-		h.rejected, h.follows = r.GetRejected(), r.GetFollowers()
+		h.rejected, h.follows, h.stagers = r.GetRejected(), r.GetFollowers(), r.GetStagers()
 		return nil
 	case <-h.done:
 		return h.Err()
@@ -296,6 +297,9 @@ func (h *Handler) Rejected() []*adapterpb.EndpointState { return h.rejected }
 
 // Followers returns the send ports that accept messages whose content is still growing.
 func (h *Handler) Followers() []string { return h.follows }
+
+// Stagers returns the send ports that can stage a message and publish it later.
+func (h *Handler) Stagers() []string { return h.stagers }
 
 // PID returns the process's ID, for display only: the system may reuse it once Done is
 // closed.

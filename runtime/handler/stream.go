@@ -17,21 +17,21 @@ import (
 // the outcome. If the queue is full, Send waits until ctx ends. It returns ErrExited when
 // the process has ended.
 //
-// There are two queues. Send, Growth, Probe and Drain share a short one and keep their
-// order. Poll, Pause, Recall, Take and Settle, the usual answers to messages in Receive,
-// have a queue of 8,192: with no more items in flight than that, they never wait, so Receive
-// may send them with any context. For the others, Receive needs a context with a deadline,
-// because an adapter that waits for its own messages to be read may not read either. Lease,
-// Ping and Configure are sent by the handler only.
+// There are two queues. Send, Growth, Probe, Publish, Abort, Release and Drain share a short
+// one and keep their order. Poll, Pause, Recall, Take and Settle, the usual answers to
+// messages in Receive, have a queue of 8,192: with no more items in flight than that, they
+// never wait, so Receive may send them with any context. For the others, Receive needs a
+// context with a deadline, because an adapter that waits for its own messages to be read may
+// not read either. Lease, Ping and Configure are sent by the handler only.
 func (h *Handler) Send(ctx context.Context, m *adapterpb.ToAdapter) error {
 	queue := h.content
 	switch m.GetKind().(type) {
-	case *adapterpb.ToAdapter_Send, *adapterpb.ToAdapter_Probe:
+	case *adapterpb.ToAdapter_Send, *adapterpb.ToAdapter_Probe, *adapterpb.ToAdapter_Publish:
 		if isTooLarge(m) {
 			return fmt.Errorf("adapter %s: message of %d bytes is over the limit of %d: spool its content",
 				h.spec.Binary.Name, proto.Size(m), protocol.MaxMessageBytes)
 		}
-	case *adapterpb.ToAdapter_Drain, *adapterpb.ToAdapter_Growth:
+	case *adapterpb.ToAdapter_Drain, *adapterpb.ToAdapter_Growth, *adapterpb.ToAdapter_Abort, *adapterpb.ToAdapter_Release:
 	case *adapterpb.ToAdapter_Poll, *adapterpb.ToAdapter_Pause, *adapterpb.ToAdapter_Recall,
 		*adapterpb.ToAdapter_Take, *adapterpb.ToAdapter_Settle:
 		queue = h.control
@@ -58,15 +58,15 @@ func isTooLarge(m *adapterpb.ToAdapter) bool {
 	return protocol.SizeHint(m) > protocol.MaxMessageBytes/2 && proto.Size(m) > protocol.MaxMessageBytes
 }
 
-// Offer queues a message that Send would queue at once, and reports whether it has. It never waits.
-// After false, Send says why.
+// Offer queues a Send, Publish or Release if the queue has room, and reports whether it has. It never
+// waits. After false, Send says why.
 func (h *Handler) Offer(m *adapterpb.ToAdapter) bool {
 	select {
 	case <-h.gone: // first, because the queue may still have room
 		return false
 	default:
 	}
-	if m.GetSend() == nil || isTooLarge(m) {
+	if m.GetSend() == nil && m.GetPublish() == nil && m.GetRelease() == nil || isTooLarge(m) {
 		return false
 	}
 	select {

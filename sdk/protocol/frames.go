@@ -44,6 +44,11 @@ func SizeHint(m proto.Message) int {
 		case *adapterpb.ToAdapter_Send:
 			message := k.Send.GetMessage()
 			return fields + len(k.Send.GetPort()) + contextHint(message.GetContext()) + partsHint(message.GetParts())
+		case *adapterpb.ToAdapter_Publish:
+			message := k.Publish.GetMessage()
+			return fields + len(k.Publish.GetPort()) + len(k.Publish.GetReceipt()) + contextHint(message.GetContext()) + partsHint(message.GetParts())
+		case *adapterpb.ToAdapter_Release:
+			return fields + len(k.Release.GetPort()) + len(k.Release.GetReceipt())
 		case *adapterpb.ToAdapter_Take:
 			return fields + len(k.Take.GetLocation()) + len(k.Take.GetKey()) + len(k.Take.GetSpoolDir())
 		case *adapterpb.ToAdapter_Settle:
@@ -59,7 +64,9 @@ func SizeHint(m proto.Message) int {
 		case *adapterpb.FromAdapter_Settled:
 			return fields + len(k.Settled.GetLocation()) + len(k.Settled.GetKey()) + len(k.Settled.GetError().GetText())
 		case *adapterpb.FromAdapter_Sent:
-			return fields + len(k.Sent.GetError().GetText())
+			return fields + len(k.Sent.GetError().GetText()) + len(k.Sent.GetReceipt()) + len(k.Sent.GetReplaced())
+		case *adapterpb.FromAdapter_Resolved:
+			return fields + len(k.Resolved.GetError().GetText()) + len(k.Resolved.GetReplaced())
 		}
 	}
 	return proto.Size(m)

@@ -1,0 +1,113 @@
+package sdk
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+	"unicode/utf8"
+
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+)
+
+// errNoContent is the error for reading a part in Publish.
+var errNoContent = errors.New("the content of a staged message is not available in Publish")
+
+// errNoStaging is the error for a staging call to a port that does not stage. It is permanent,
+// because the port keeps its configuration for the life of the process.
+func errNoStaging(port string) error {
+	return Permanent(fmt.Errorf("send port %q does not stage messages as it is configured", port))
+}
+
+// stagers returns the names of the ports that stage.
+func (s *session) stagers() (names []string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for name, p := range s.ports {
+		if p.stager != nil {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// stage calls Stage and validates the receipt.
+func (p *port) stage(ctx context.Context, m *Message) (string, error) {
+	if p.stager == nil {
+		return "", errNoStaging(p.name)
+	}
+	receipt, err := p.stager.Stage(ctx, m)
+	if err != nil || receipt != "" && len(receipt) <= MaxReceiptBytes && utf8.ValidString(receipt) {
+		return receipt, err
+	}
+	if receipt != "" {
+		_, err = p.stager.Abort(ctx, receipt) // the runtime never gets the receipt, so it cannot
+	}
+	return "", Permanent(errors.Join(fmt.Errorf("the adapter returned an invalid receipt of %d bytes: want 1 to %d bytes of UTF-8",
+		len(receipt), MaxReceiptBytes), err))
+}
+
+func (s *session) publish(m *adapterpb.Publish) {
+	s.resolve(m, "publish", sendLimit, func(ctx context.Context, sink StagingSink, answer *adapterpb.Resolved) error {
+		msg, err := sdkMessage(m.GetMessage(), nil)
+		if err != nil {
+			return err
+		}
+		for i := range msg.Parts {
+			msg.Parts[i].staged = true
+		}
+		result, err := sink.Publish(ctx, msg, m.GetReceipt(), m.GetRepeated())
+		answer.Arrival = adapterpb.Arrival_ARRIVAL_UNKNOWN
+		if result.Arrival == Arrived {
+			answer.Arrival, answer.Inferred = adapterpb.Arrival_ARRIVAL_ARRIVED, result.Inferred
+			answer.Replaced = escapeInvalid(msg.replaced)
+		}
+		return err
+	})
+}
+
+func (s *session) abort(m *adapterpb.Abort) {
+	s.resolve(m, "abort", settleLimit, func(ctx context.Context, sink StagingSink, answer *adapterpb.Resolved) error {
+		arrival, err := sink.Abort(ctx, m.GetReceipt())
+		answer.Arrival = wireArrival(arrival)
+		return err
+	})
+}
+
+func (s *session) release(m *adapterpb.Release) {
+	s.resolve(m, "release", settleLimit, func(ctx context.Context, sink StagingSink, _ *adapterpb.Resolved) error {
+		return sink.Release(ctx, m.GetReceipt())
+	})
+}
+
+// receiptCall is a Publish, Abort or Release.
+type receiptCall interface {
+	GetCall() uint64
+	GetPort() string
+}
+
+// resolve runs f in a slot of the call's port and sends the answer that f has filled in. Unlike a
+// send, it also runs during a drain, because it completes work that has already begun.
+func (s *session) resolve(m receiptCall, what string, limit time.Duration, f func(context.Context, StagingSink, *adapterpb.Resolved) error) {
+	p := s.port(m.GetPort())
+	s.op(func() {
+		answer := &adapterpb.Resolved{Call: m.GetCall()}
+		var err error
+		switch {
+		case p == nil:
+			err = errNoEndpoint(m.GetPort())
+		case p.stager == nil:
+			err = errNoStaging(p.name)
+		default:
+			err = p.inSlot(s.ctx, func() error {
+				err := p.call(s.ctx, what, limit, func(ctx context.Context) error { return f(ctx, p.stager, answer) })
+				p.reportResult(err)
+				return err
+			})
+		}
+		if err != nil {
+			answer = &adapterpb.Resolved{Call: m.GetCall(), Error: wireError(err)}
+		}
+		_ = s.out.put(s.ctx, &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Resolved{Resolved: answer}})
+	})
+}
