@@ -1,104 +1,222 @@
 package sdk
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"sync"
+	"time"
 
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
+// endpointID identifies an endpoint: names are unique per side.
+type endpointID struct {
+	name    string
+	receive bool
+}
+
+// opening is an endpoint between the runtime's request and the answer.
+type opening struct {
+	config *adapterpb.Endpoint
+	scope  *scope // nil if the name is taken
+
+	// The result is one of these.
+	location location
+	port     *port
+	err      error
+}
+
+func (o *opening) id() endpointID { return endpointID{o.config.GetName(), o.config.GetReceive()} }
+
 // configure opens the endpoints in the background and then sends Ready.
 func (s *session) configure(c *adapterpb.Configure) error {
-	s.mu.Lock()
-	again := s.configured
-	s.configured = true
-	s.mu.Unlock()
-	if again {
+	if s.config != nil {
 		return errors.New("protocol: second Configure")
 	}
-	s.spawn(func() { s.openAll(c) })
+	s.config = c
+	var all []*opening
+	for _, ec := range c.GetEndpoints() {
+		all = append(all, s.reserve(ec))
+	}
+	s.spawn(func() {
+		var wg sync.WaitGroup
+		for _, o := range all {
+			wg.Go(func() { s.open(o) })
+		}
+		wg.Wait()
+		s.out.putUrgent(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Ready{Ready: readyOf(all...)}})
+		for _, o := range all {
+			o.run()
+		}
+	})
 	return nil
 }
 
-func (s *session) openAll(c *adapterpb.Configure) {
-	var (
-		wg       sync.WaitGroup
-		mu       sync.Mutex
-		rejected []*adapterpb.EndpointState
-		opened   []location
-	)
-	seen := map[string]bool{}
-	for _, ec := range c.GetEndpoints() {
-		id := fmt.Sprint(ec.GetReceive(), ec.GetName())
-		twice := seen[id]
-		seen[id] = true
-		wg.Go(func() {
-			l, err := location(nil), errors.New("configured twice under this name")
-			if !twice {
-				l, err = s.open(c, ec)
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			if err != nil {
-				s.log.Error("endpoint rejected", "endpoint", ec.GetName(), "error", errorText(err))
-				rejected = append(rejected, &adapterpb.EndpointState{
-					Endpoint: ec.GetName(), Receive: ec.GetReceive(),
-					State: adapterpb.EndpointState_REJECTED, Error: wireError(err),
-				})
-			} else if l != nil {
-				opened = append(opened, l)
-			}
-		})
+// openOne opens another endpoint in the background and then sends Opened.
+func (s *session) openOne(ec *adapterpb.Endpoint) error {
+	if s.config == nil {
+		return errors.New("protocol: Open before Configure")
 	}
-	wg.Wait()
-	s.out.putUrgent(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Ready{
-		Ready: &adapterpb.Ready{Rejected: rejected, Followers: s.followers(), Stagers: s.stagers()}}})
-	for _, l := range opened {
-		s.spawn(l.run)
-	}
+	o := s.reserve(ec)
+	cmp.Or(o.scope, s.scope).spawn(func() {
+		s.open(o)
+		_ = s.out.put(s.ctx, &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Opened{Opened: &adapterpb.Opened{
+			Endpoint: ec.GetName(), Receive: ec.GetReceive(), Ready: readyOf(o),
+		}}})
+		o.run()
+	})
+	return nil
 }
 
-// followers returns the names of the ports that support growing content.
-func (s *session) followers() (names []string) {
+// reserve takes the endpoint's name. It runs in the main loop, so that a Close that follows finds
+// the endpoint.
+func (s *session) reserve(ec *adapterpb.Endpoint) *opening {
+	o := &opening{config: ec}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for name, p := range s.ports {
-		if p.follows {
-			names = append(names, name)
-		}
+	if s.scopes[o.id()] == nil {
+		o.scope = s.child()
+		s.scopes[o.id()] = o.scope
 	}
-	return names
+	return o
 }
 
-// open opens an endpoint and registers it. It returns the location, or nil for a port.
-func (s *session) open(c *adapterpb.Configure, ec *adapterpb.Endpoint) (location, error) {
-	e := newEndpoint(s, ec)
+// run starts a location that has been opened.
+func (o *opening) run() {
+	if o.location != nil {
+		o.scope.spawn(o.location.run)
+	}
+}
+
+func readyOf(all ...*opening) *adapterpb.Ready {
+	r := &adapterpb.Ready{Reconfigurable: true}
+	for _, o := range all {
+		name := o.config.GetName()
+		if o.err != nil {
+			r.Rejected = append(r.Rejected, &adapterpb.EndpointState{
+				Endpoint: name, Receive: o.config.GetReceive(), State: adapterpb.EndpointState_REJECTED, Error: wireError(o.err),
+			})
+		}
+		if o.port != nil && o.port.follows {
+			r.Followers = append(r.Followers, name)
+		}
+		if o.port != nil && o.port.stager != nil {
+			r.Stagers = append(r.Stagers, name)
+		}
+	}
+	return r
+}
+
+// open opens an endpoint and registers it.
+func (s *session) open(o *opening) {
+	o.location, o.port, o.err = s.callOpen(o)
+	if o.err == nil && !s.register(o) {
+		s.closeEndpoint(o.config.GetName(), o.location, o.port)
+		o.location, o.port, o.err = nil, nil, errClosed
+	}
+	if o.err != nil {
+		s.log.Error("endpoint rejected", "endpoint", o.config.GetName(), "error", errorText(o.err))
+	}
+}
+
+func (s *session) callOpen(o *opening) (l location, p *port, err error) {
+	if o.scope == nil {
+		return nil, nil, errors.New("configured twice under this name")
+	}
+	c, ec := s.config, o.config
+	e := newEndpoint(o.scope, s.log, ec)
 	env := Env{Endpoint: ec.GetName(), Host: c.GetHost(), Node: c.GetNode(), Log: e.log,
 		Cluster: c.GetCluster(), Epoch: c.GetEpoch(),
 		Ordered: ec.GetReceive() && ec.GetOrdered(), MaxInFlight: int(max(1, ec.GetMaxInFlight())), note: e.note}
-	ctx, cancel := context.WithTimeout(s.ctx, openEndpointLimit)
+	ctx, cancel := context.WithTimeout(o.scope.ctx, openEndpointLimit)
 	defer cancel()
-
-	if !ec.GetReceive() {
-		p, err := s.openPort(ctx, e, ec, env)
-		if err != nil {
-			return nil, err
-		}
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		s.ports[e.name] = p
-		return nil, nil
+	if ec.GetReceive() {
+		l, err = s.openLocation(ctx, e, ec, env)
+	} else {
+		p, err = s.openPort(ctx, e, ec, env)
 	}
-	l, err := s.openLocation(ctx, e, ec, env)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
+	return l, p, nil
+}
+
+// register makes an endpoint available to requests, unless it was closed while it was opening.
+func (s *session) register(o *opening) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.locations[e.name] = l
-	return l, nil
+	switch {
+	case s.scopes[o.id()] != o.scope:
+		return false
+	case o.location != nil:
+		s.locations[o.config.GetName()] = o.location
+	default:
+		s.ports[o.config.GetName()] = o.port
+	}
+	return true
+}
+
+// finishTime is how long the operations of an endpoint may continue after Close.
+const finishTime = 3 * time.Second
+
+// errClosed is the error of operations that Close has cut short.
+var errClosed = Disconnected(errors.New("the endpoint is closing"))
+
+// closeOne drains and closes an endpoint in the background, and then sends Closed. If a method of
+// the adapter does not return, Closed is never sent and the runtime restarts the process.
+func (s *session) closeOne(m *adapterpb.Close) {
+	sc, l, p := s.unregister(endpointID{m.GetEndpoint(), m.GetReceive()})
+	s.spawn(func() {
+		if sc != nil {
+			finishing, cancel := context.WithTimeout(s.ctx, finishTime)
+			defer cancel()
+			_ = sc.awaitIdle(finishing)
+			sc.cancel(errClosed)
+			sc.refuseGoroutines()
+			sc.wg.Wait()
+			if sc.awaitIdle(s.ctx) != nil {
+				return
+			}
+			s.closeEndpoint(m.GetEndpoint(), l, p)
+		}
+		_ = s.out.put(s.ctx, &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Closed{Closed: &adapterpb.Closed{
+			Endpoint: m.GetEndpoint(), Receive: m.GetReceive(),
+		}}})
+	})
+}
+
+// unregister stops an endpoint from getting requests and from starting new work.
+func (s *session) unregister(id endpointID) (sc *scope, l location, p *port) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if sc = s.scopes[id]; sc != nil {
+		sc.stopAccepting(errClosed)
+		delete(s.scopes, id)
+	}
+	if id.receive {
+		l = s.locations[id.name]
+		delete(s.locations, id.name)
+	} else {
+		p = s.ports[id.name]
+		delete(s.ports, id.name)
+	}
+	return sc, l, p
+}
+
+// closeEndpoint closes the location or the port; both may be nil.
+func (s *session) closeEndpoint(name string, l location, p *port) {
+	var err error
+	switch {
+	case l != nil:
+		err = l.close()
+	case p != nil:
+		err = p.close()
+	}
+	if err != nil {
+		s.log.Warn("endpoint closed with an error", "endpoint", name, "error", errorText(err))
+	}
 }
 
 func (s *session) openLocation(ctx context.Context, e *endpoint, ec *adapterpb.Endpoint, env Env) (l location, err error) {

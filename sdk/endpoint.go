@@ -35,7 +35,7 @@ var errDraining = Disconnected(errors.New("the handler is draining"))
 
 // endpoint is the common part of locations and ports.
 type endpoint struct {
-	s       *session
+	s       *scope
 	name    string
 	receive bool
 	log     *slog.Logger
@@ -53,14 +53,14 @@ type endpoint struct {
 	noted    string // see Env.Note
 }
 
-func newEndpoint(s *session, c *adapterpb.Endpoint) *endpoint {
+func newEndpoint(s *scope, log *slog.Logger, c *adapterpb.Endpoint) *endpoint {
 	side := "send"
 	if c.GetReceive() {
 		side = "receive"
 	}
 	return &endpoint{
 		s: s, name: c.GetName(), receive: c.GetReceive(),
-		log:     s.log.With("endpoint", c.GetName(), "side", side),
+		log:     log.With("endpoint", c.GetName(), "side", side),
 		slots:   semaphore.NewWeighted(int64(max(1, c.GetMaxInFlight()))),
 		pausing: newPausing(c.GetReceive() && c.GetPaused()),
 		state:   adapterpb.EndpointState_IDLE,
@@ -120,7 +120,7 @@ func (e *endpoint) reportLocked(state adapterpb.EndpointState_State, err error) 
 
 // say queues a message for the runtime. It fails only when the session has ended, and then the
 // runtime no longer listens.
-func (e *endpoint) say(m *adapterpb.FromAdapter) { _ = e.s.out.put(e.s.ctx, m) }
+func (e *endpoint) say(m *adapterpb.FromAdapter) { _ = e.s.out.put(e.s.root.ctx, m) }
 
 // slot waits until fewer than max_in_flight operations are under way, or ctx ends.
 func (e *endpoint) slot(ctx context.Context) (release func(), err error) {

@@ -6,11 +6,10 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"maps"
 	"sync"
-	"sync/atomic"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/workers"
 	"github.com/fairlead-io/fairlead/sdk/bootclock"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
@@ -47,55 +46,38 @@ type location interface {
 	recall(*adapterpb.Recall)
 	take(*adapterpb.Take)
 	settle(*adapterpb.Settle)
-	// run works until the session ends. After a drain it takes up nothing new.
+	// run works until the location's scope ends. After a drain it takes up nothing new.
 	run()
 	close() error
 }
 
 // session serves the stream of Run, from Configure to the end.
 type session struct {
+	*scope
 	adapter Adapter
 	log     *slog.Logger
-	lease   *lease
-	out     *outbox
 
-	// ctx ends with the session. accepting ends with a drain or with the session.
-	ctx           context.Context
-	cancel        context.CancelCauseFunc
-	accepting     context.Context
-	stopAccepting context.CancelCauseFunc
+	// config is set once, by the main loop, before any endpoint is opened.
+	config *adapterpb.Configure
 
-	mu         sync.Mutex
-	configured bool
-	locations  map[string]location
-	ports      map[string]*port
-	closing    bool // no more goroutines may start
-	wg         sync.WaitGroup
-
-	growths growths // contents that are sent while they are being read
-
-	workers *workers.Pool // for operations
-
-	active atomic.Int64 // number of operations under way; see begin
-	idleCh chan struct{}
+	mu        sync.Mutex
+	scopes    map[endpointID]*scope // of the endpoints that are open or opening
+	locations map[string]location
+	ports     map[string]*port
 }
 
 func newSession(ctx context.Context, a Adapter, stream messageSender, h hooks) *session {
-	s := &session{
-		adapter: a, log: h.log, out: newOutbox(stream),
-		locations: map[string]location{}, ports: map[string]*port{},
-		idleCh: make(chan struct{}, 1), workers: workers.New(),
-	}
 	base, cancel := context.WithCancelCause(ctx)
-	s.cancel = cancel
-	s.lease = newLease(h.now, func() {
+	lease := newLease(h.now, func() {
 		// Exit before anything else, because another node may act from now on.
 		h.exit(protocol.ExitLeaseEnded)
 		cancel(errNoLease)
 	})
-	s.ctx = context.WithValue(base, leaseKey{}, s.lease)
-	s.accepting, s.stopAccepting = context.WithCancelCause(s.ctx)
-	return s
+	return &session{
+		scope:   newRootScope(context.WithValue(base, leaseKey{}, lease), cancel, lease, newOutbox(stream)),
+		adapter: a, log: h.log,
+		scopes: map[endpointID]*scope{}, locations: map[string]location{}, ports: map[string]*port{},
+	}
 }
 
 // serve runs the session until the stream or the session's context ends.
@@ -142,6 +124,10 @@ func (s *session) handle(m *adapterpb.ToAdapter) error {
 	switch k := m.GetKind().(type) {
 	case *adapterpb.ToAdapter_Configure:
 		return s.configure(k.Configure)
+	case *adapterpb.ToAdapter_Open:
+		return s.openOne(k.Open.GetEndpoint())
+	case *adapterpb.ToAdapter_Close:
+		s.closeOne(k.Close)
 	case *adapterpb.ToAdapter_Lease:
 		s.lease.renew(bootclock.Time(k.Lease.GetDeadlineNs()))
 	case *adapterpb.ToAdapter_Ping:
@@ -238,69 +224,6 @@ func (s *session) probe(m *adapterpb.Probe) {
 	s.op(func() { _ = s.out.put(s.ctx, probed(m.GetCall(), Unknown, errNoEndpoint(m.GetPort()))) })
 }
 
-// spawn starts a goroutine, for which the end of the session waits. It returns false if the
-// session is ending.
-func (s *session) spawn(f func()) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.closing {
-		return false
-	}
-	s.wg.Go(f)
-	return true
-}
-
-// op runs an operation in a goroutine. Unlike with spawn, a drain waits for the operation.
-func (s *session) op(f func()) {
-	s.begin()
-	operation := func() {
-		defer s.end()
-		f()
-	}
-	if !s.workers.Take(operation) && !s.spawn(func() { s.workers.Work(s.ctx, operation) }) {
-		s.end()
-	}
-}
-
-func (s *session) begin() { s.active.Add(1) }
-
-func (s *session) end() {
-	if s.active.Add(-1) == 0 {
-		nudge(s.idleCh)
-	}
-}
-
-// withSession derives a context from an adapter's context that also ends with the session.
-func (s *session) withSession(ctx context.Context) (context.Context, context.CancelFunc) {
-	if ctx.Done() == nil {
-		// ctx never ends, as in most deliveries, so the cheaper way is enough.
-		return &valuesOf{s.ctx, ctx}, func() {}
-	}
-	return withEndOf(ctx, s.ctx)
-}
-
-// valuesOf is a context that first looks for a value in another context.
-type valuesOf struct {
-	context.Context
-	values context.Context
-}
-
-// Value implements context.Context.
-func (v *valuesOf) Value(key any) any {
-	if value := v.values.Value(key); value != nil {
-		return value
-	}
-	return v.Context.Value(key)
-}
-
-// notDraining returns an error after a drain has begun.
-func (s *session) notDraining() error {
-	if s.accepting.Err() != nil {
-		return context.Cause(s.accepting)
-	}
-	return nil
-}
-
 // drain stops the session from taking up anything new, and sends Drained when no operation is
 // under way. Settles are still carried out until the stream ends, because the runtime may be
 // waiting for other handlers.
@@ -310,23 +233,10 @@ func (s *session) drain() {
 	}
 	s.stopAccepting(errDraining)
 	s.spawn(func() {
-		if s.awaitIdle() == nil {
+		if s.awaitIdle(s.ctx) == nil {
 			s.out.putUrgent(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Drained{Drained: &adapterpb.Drained{}}})
 		}
 	})
-}
-
-func (s *session) awaitIdle() error {
-	for {
-		if s.active.Load() == 0 {
-			return nil
-		}
-		select {
-		case <-s.idleCh:
-		case <-s.ctx.Done():
-			return context.Cause(s.ctx)
-		}
-	}
 }
 
 // drainAndEnd drains and ends the session without a request by the runtime.
@@ -335,7 +245,7 @@ func (s *session) drainAndEnd(limit time.Duration) {
 	ctx, cancel := context.WithTimeout(s.ctx, limit)
 	defer cancel()
 	done := make(chan struct{})
-	if s.spawn(func() { defer close(done); _ = s.awaitIdle() }) {
+	if s.spawn(func() { defer close(done); _ = s.awaitIdle(s.ctx) }) {
 		select {
 		case <-done:
 		case <-ctx.Done():
@@ -347,9 +257,7 @@ func (s *session) drainAndEnd(limit time.Duration) {
 // cleanup waits for all goroutines, closes the endpoints and sends the last messages, within
 // cleanupTime. If a method does not return in time, the endpoints are not closed.
 func (s *session) cleanup() {
-	s.mu.Lock()
-	s.closing = true
-	s.mu.Unlock()
+	s.refuseGoroutines()
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -369,20 +277,14 @@ func (s *session) cleanup() {
 
 func (s *session) closeEndpoints() {
 	s.mu.Lock()
-	locations, ports := s.locations, s.ports
+	locations, ports := maps.Clone(s.locations), maps.Clone(s.ports)
 	s.mu.Unlock()
 	var wg sync.WaitGroup
 	for name, l := range locations {
-		wg.Go(func() { s.closed(name, l.close()) })
+		wg.Go(func() { s.closeEndpoint(name, l, nil) })
 	}
 	for name, p := range ports {
-		wg.Go(func() { s.closed(name, p.close()) })
+		wg.Go(func() { s.closeEndpoint(name, nil, p) })
 	}
 	wg.Wait()
-}
-
-func (s *session) closed(name string, err error) {
-	if err != nil {
-		s.log.Warn("endpoint closed with an error", "endpoint", name, "error", errorText(err))
-	}
 }

@@ -84,7 +84,8 @@ type PolledSource interface {
 	// context lasts a minute.
 	Settle(ctx context.Context, item Item) error
 
-	// Close releases the source's resources. It is called once, after all other methods.
+	// Close releases the source's resources. It is called once, after all other methods. The
+	// process may keep running and open the location again.
 	Close() error
 }
 

@@ -14,21 +14,9 @@ import (
 var errNoContent = errors.New("the content of a staged message is not available in Publish")
 
 // errNoStaging is the error for a staging call to a port that does not stage. It is permanent,
-// because the port keeps its configuration for the life of the process.
+// because the port keeps its configuration until it is closed.
 func errNoStaging(port string) error {
 	return Permanent(fmt.Errorf("send port %q does not stage messages as it is configured", port))
-}
-
-// stagers returns the names of the ports that stage.
-func (s *session) stagers() (names []string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for name, p := range s.ports {
-		if p.stager != nil {
-			names = append(names, name)
-		}
-	}
-	return names
 }
 
 // stage calls Stage and validates the receipt.
@@ -89,8 +77,11 @@ type receiptCall interface {
 // resolve runs f in a slot of the call's port and sends the answer that f has filled in. Unlike a
 // send, it also runs during a drain, because it completes work that has already begun.
 func (s *session) resolve(m receiptCall, what string, limit time.Duration, f func(context.Context, StagingSink, *adapterpb.Resolved) error) {
-	p := s.port(m.GetPort())
-	s.op(func() {
+	p, sc := s.port(m.GetPort()), s.scope
+	if p != nil {
+		sc = p.s
+	}
+	sc.op(func() {
 		answer := &adapterpb.Resolved{Call: m.GetCall()}
 		var err error
 		switch {
@@ -99,8 +90,8 @@ func (s *session) resolve(m receiptCall, what string, limit time.Duration, f fun
 		case p.stager == nil:
 			err = errNoStaging(p.name)
 		default:
-			err = p.inSlot(s.ctx, func() error {
-				err := p.call(s.ctx, what, limit, func(ctx context.Context) error { return f(ctx, p.stager, answer) })
+			err = p.inSlot(sc.ctx, func() error {
+				err := p.call(sc.ctx, what, limit, func(ctx context.Context) error { return f(ctx, p.stager, answer) })
 				p.reportResult(err)
 				return err
 			})

@@ -66,9 +66,9 @@ func isInMemory(m *adapterpb.Message) bool {
 }
 
 // tell queues a message for the runtime and never waits.
-func (s *session) tell(m *adapterpb.FromAdapter) {
+func (s *scope) tell(m *adapterpb.FromAdapter) {
 	if !s.out.tryPut(m) {
-		s.op(func() { _ = s.out.put(s.ctx, m) })
+		s.op(func() { _ = s.out.put(s.root.ctx, m) })
 	}
 }
 
@@ -132,6 +132,7 @@ type startedDelivery struct {
 	done     func(Verdict, error)
 	settling bool // the runtime's verdict is here; guarded by the location's lock
 	over     atomic.Bool
+	answered atomic.Bool // the runtime has the result of its verdict
 }
 
 // errReadOnce is the error for content that the runtime requests after it was sent with the offer.
@@ -168,15 +169,16 @@ func (l *pushed) settleStarted(key string, d *delivery, v decision) {
 
 // endStarted ends a delivery without a goroutine, once. answer: the runtime waits for the result.
 func (l *pushed) endStarted(key string, d *delivery, v Verdict, err error, answer bool) {
-	if d.started.over.Swap(true) {
-		return
-	}
+	first := !d.started.over.Swap(true)
 	// Drop the delivery before the runtime learns of the result, because the next offer under the
 	// same key may follow at once.
 	l.drop(key, d)
-	if answer {
+	if answer && !d.started.answered.Swap(true) { // also after endAllStarted: Close waits for the operation
 		l.s.tell(settled(l.name, key, err))
 		l.s.end()
+	}
+	if !first {
+		return
 	}
 	l.slots.Release(1)
 	if err == nil {

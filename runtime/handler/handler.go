@@ -114,11 +114,9 @@ type Handler struct {
 	lease, ping atomic.Int64
 	wake        chan struct{}
 
-	ready    chan *adapterpb.Ready // receives once
-	rejected []*adapterpb.EndpointState
-	follows  []string
-	stagers  []string
-	isReady  atomic.Bool
+	ready   chan *adapterpb.Ready // receives once
+	answer  *adapterpb.Ready      // what ready has received
+	isReady atomic.Bool
 	// receiving is set while Receive runs. lastPong is the time of the adapter's last answer
 	// to a ping, plus the time spent in Receive since (nanoseconds since origin).
 	receiving atomic.Bool
@@ -265,8 +263,7 @@ func (h *Handler) awaitReady(ctx context.Context) error {
 	t := time.NewTimer(h.spec.times.ready)
 	defer t.Stop()
 	select {
-	case r := <-h.ready:
-		h.rejected, h.follows, h.stagers = r.GetRejected(), r.GetFollowers(), r.GetStagers()
+	case h.answer = <-h.ready:
 		return nil
 	case <-h.done:
 		return h.Err()
@@ -293,13 +290,16 @@ func (h *Handler) startError(err error) error {
 
 // Rejected returns the endpoints that the adapter cannot use as configured, with reasons.
 // All other endpoints run.
-func (h *Handler) Rejected() []*adapterpb.EndpointState { return h.rejected }
+func (h *Handler) Rejected() []*adapterpb.EndpointState { return h.answer.GetRejected() }
 
 // Followers returns the send ports that accept messages whose content is still growing.
-func (h *Handler) Followers() []string { return h.follows }
+func (h *Handler) Followers() []string { return h.answer.GetFollowers() }
 
 // Stagers returns the send ports that can stage a message and publish it later.
-func (h *Handler) Stagers() []string { return h.stagers }
+func (h *Handler) Stagers() []string { return h.answer.GetStagers() }
+
+// Ready returns the adapter's answer to Configure. The caller must not change it.
+func (h *Handler) Ready() *adapterpb.Ready { return h.answer }
 
 // PID returns the process's ID, for display only: the system may reuse it once Done is
 // closed.

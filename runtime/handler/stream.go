@@ -17,7 +17,7 @@ import (
 // the outcome. If the queue is full, Send waits until ctx ends. It returns ErrExited when
 // the process has ended.
 //
-// There are two queues. Send, Growth, Probe, Publish, Abort, Release and Drain share a short
+// There are two queues. Send, Growth, Probe, Publish, Abort, Release, Close and Drain share a short
 // one and keep their order. Poll, Pause, Recall, Take and Settle, the usual answers to
 // messages in Receive, have a queue of 8,192: with no more items in flight than that, they
 // never wait, so Receive may send them with any context. For the others, Receive needs a
@@ -31,9 +31,11 @@ func (h *Handler) Send(ctx context.Context, m *adapterpb.ToAdapter) error {
 			return fmt.Errorf("adapter %s: message of %d bytes is over the limit of %d: spool its content",
 				h.spec.Binary.Name, proto.Size(m), protocol.MaxMessageBytes)
 		}
-	case *adapterpb.ToAdapter_Drain, *adapterpb.ToAdapter_Growth, *adapterpb.ToAdapter_Abort, *adapterpb.ToAdapter_Release:
+	case *adapterpb.ToAdapter_Drain, *adapterpb.ToAdapter_Growth, *adapterpb.ToAdapter_Abort, *adapterpb.ToAdapter_Release,
+		*adapterpb.ToAdapter_Close: // behind the port's sends
 	case *adapterpb.ToAdapter_Poll, *adapterpb.ToAdapter_Pause, *adapterpb.ToAdapter_Recall,
-		*adapterpb.ToAdapter_Take, *adapterpb.ToAdapter_Settle:
+		*adapterpb.ToAdapter_Take, *adapterpb.ToAdapter_Settle,
+		*adapterpb.ToAdapter_Open: // behind the requests for the location that it replaces
 		queue = h.control
 	default:
 		return fmt.Errorf("adapter %s: %T is not for callers to send", h.spec.Binary.Name, m.GetKind())

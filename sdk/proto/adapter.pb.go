@@ -21,6 +21,8 @@
 //	         Release              each answered by Resolved
 //	runtime  Growth               how far the content of a message has come that is
 //	                              sent while it is being read
+//	runtime  Open, Close          one endpoint, while the others keep running; answered
+//	                              by Opened, Closed. Only if Ready.reconfigurable is set
 //	runtime  Drain                take up nothing new; adapter answers Drained
 //
 // When the stream ends, or the lease's deadline passes, the process exits.
@@ -221,7 +223,7 @@ func (x EndpointState_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use EndpointState_State.Descriptor instead.
 func (EndpointState_State) EnumDescriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{40, 0}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{44, 0}
 }
 
 type Error_Kind int32
@@ -283,7 +285,7 @@ func (x Error_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Error_Kind.Descriptor instead.
 func (Error_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{45, 0}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{49, 0}
 }
 
 type DescribeRequest struct {
@@ -722,6 +724,8 @@ type ToAdapter struct {
 	//	*ToAdapter_Publish
 	//	*ToAdapter_Abort
 	//	*ToAdapter_Release
+	//	*ToAdapter_Open
+	//	*ToAdapter_Close
 	Kind          isToAdapter_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -899,6 +903,24 @@ func (x *ToAdapter) GetRelease() *Release {
 	return nil
 }
 
+func (x *ToAdapter) GetOpen() *Open {
+	if x != nil {
+		if x, ok := x.Kind.(*ToAdapter_Open); ok {
+			return x.Open
+		}
+	}
+	return nil
+}
+
+func (x *ToAdapter) GetClose() *Close {
+	if x != nil {
+		if x, ok := x.Kind.(*ToAdapter_Close); ok {
+			return x.Close
+		}
+	}
+	return nil
+}
+
 type isToAdapter_Kind interface {
 	isToAdapter_Kind()
 }
@@ -963,6 +985,14 @@ type ToAdapter_Release struct {
 	Release *Release `protobuf:"bytes,15,opt,name=release,proto3,oneof"`
 }
 
+type ToAdapter_Open struct {
+	Open *Open `protobuf:"bytes,16,opt,name=open,proto3,oneof"`
+}
+
+type ToAdapter_Close struct {
+	Close *Close `protobuf:"bytes,17,opt,name=close,proto3,oneof"`
+}
+
 func (*ToAdapter_Configure) isToAdapter_Kind() {}
 
 func (*ToAdapter_Lease) isToAdapter_Kind() {}
@@ -992,6 +1022,10 @@ func (*ToAdapter_Publish) isToAdapter_Kind() {}
 func (*ToAdapter_Abort) isToAdapter_Kind() {}
 
 func (*ToAdapter_Release) isToAdapter_Kind() {}
+
+func (*ToAdapter_Open) isToAdapter_Kind() {}
+
+func (*ToAdapter_Close) isToAdapter_Kind() {}
 
 // ToAdapterFrame holds messages in the order in which they were sent.
 type ToAdapterFrame struct {
@@ -1101,6 +1135,8 @@ type FromAdapter struct {
 	//	*FromAdapter_Reading
 	//	*FromAdapter_LeftOut
 	//	*FromAdapter_Resolved
+	//	*FromAdapter_Opened
+	//	*FromAdapter_Closed
 	Kind          isFromAdapter_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1278,6 +1314,24 @@ func (x *FromAdapter) GetResolved() *Resolved {
 	return nil
 }
 
+func (x *FromAdapter) GetOpened() *Opened {
+	if x != nil {
+		if x, ok := x.Kind.(*FromAdapter_Opened); ok {
+			return x.Opened
+		}
+	}
+	return nil
+}
+
+func (x *FromAdapter) GetClosed() *Closed {
+	if x != nil {
+		if x, ok := x.Kind.(*FromAdapter_Closed); ok {
+			return x.Closed
+		}
+	}
+	return nil
+}
+
 type isFromAdapter_Kind interface {
 	isFromAdapter_Kind()
 }
@@ -1342,6 +1396,14 @@ type FromAdapter_Resolved struct {
 	Resolved *Resolved `protobuf:"bytes,17,opt,name=resolved,proto3,oneof"`
 }
 
+type FromAdapter_Opened struct {
+	Opened *Opened `protobuf:"bytes,18,opt,name=opened,proto3,oneof"`
+}
+
+type FromAdapter_Closed struct {
+	Closed *Closed `protobuf:"bytes,19,opt,name=closed,proto3,oneof"`
+}
+
 func (*FromAdapter_Ready) isFromAdapter_Kind() {}
 
 func (*FromAdapter_Listing) isFromAdapter_Kind() {}
@@ -1372,7 +1434,11 @@ func (*FromAdapter_LeftOut) isFromAdapter_Kind() {}
 
 func (*FromAdapter_Resolved) isFromAdapter_Kind() {}
 
-// Configure names every endpoint of this handler. Sent once, first.
+func (*FromAdapter_Opened) isFromAdapter_Kind() {}
+
+func (*FromAdapter_Closed) isFromAdapter_Kind() {}
+
+// Configure names the endpoints that this handler starts with. Sent once, first.
 type Configure struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Host      string                 `protobuf:"bytes,1,opt,name=host,proto3" json:"host,omitempty"`
@@ -1567,9 +1633,12 @@ type Ready struct {
 	// Send ports that take messages whose content is still growing.
 	Followers []string `protobuf:"bytes,2,rep,name=followers,proto3" json:"followers,omitempty"`
 	// Send ports that can stage a message and publish it later: see Send.stage.
-	Stagers       []string `protobuf:"bytes,3,rep,name=stagers,proto3" json:"stagers,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Stagers []string `protobuf:"bytes,3,rep,name=stagers,proto3" json:"stagers,omitempty"`
+	// The adapter supports Open and Close. Otherwise the runtime restarts the process to change
+	// an endpoint.
+	Reconfigurable bool `protobuf:"varint,4,opt,name=reconfigurable,proto3" json:"reconfigurable,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Ready) Reset() {
@@ -1623,6 +1692,228 @@ func (x *Ready) GetStagers() []string {
 	return nil
 }
 
+func (x *Ready) GetReconfigurable() bool {
+	if x != nil {
+		return x.Reconfigurable
+	}
+	return false
+}
+
+// Open adds an endpoint to a running handler. No endpoint of this name and side is open.
+type Open struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Endpoint      *Endpoint              `protobuf:"bytes,1,opt,name=endpoint,proto3" json:"endpoint,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Open) Reset() {
+	*x = Open{}
+	mi := &file_sdk_proto_adapter_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Open) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Open) ProtoMessage() {}
+
+func (x *Open) ProtoReflect() protoreflect.Message {
+	mi := &file_sdk_proto_adapter_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Open.ProtoReflect.Descriptor instead.
+func (*Open) Descriptor() ([]byte, []int) {
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *Open) GetEndpoint() *Endpoint {
+	if x != nil {
+		return x.Endpoint
+	}
+	return nil
+}
+
+// Opened answers Open, before the endpoint lists or offers anything.
+type Opened struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Endpoint string                 `protobuf:"bytes,1,opt,name=endpoint,proto3" json:"endpoint,omitempty"`
+	Receive  bool                   `protobuf:"varint,2,opt,name=receive,proto3" json:"receive,omitempty"`
+	// Describes this endpoint only.
+	Ready         *Ready `protobuf:"bytes,3,opt,name=ready,proto3" json:"ready,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Opened) Reset() {
+	*x = Opened{}
+	mi := &file_sdk_proto_adapter_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Opened) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Opened) ProtoMessage() {}
+
+func (x *Opened) ProtoReflect() protoreflect.Message {
+	mi := &file_sdk_proto_adapter_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Opened.ProtoReflect.Descriptor instead.
+func (*Opened) Descriptor() ([]byte, []int) {
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *Opened) GetEndpoint() string {
+	if x != nil {
+		return x.Endpoint
+	}
+	return ""
+}
+
+func (x *Opened) GetReceive() bool {
+	if x != nil {
+		return x.Receive
+	}
+	return false
+}
+
+func (x *Opened) GetReady() *Ready {
+	if x != nil {
+		return x.Ready
+	}
+	return nil
+}
+
+// Close removes an endpoint: the adapter starts no new work for it, finishes or cancels its work
+// in flight, and releases its connections. The endpoint may be unknown, rejected or still opening.
+type Close struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Endpoint      string                 `protobuf:"bytes,1,opt,name=endpoint,proto3" json:"endpoint,omitempty"`
+	Receive       bool                   `protobuf:"varint,2,opt,name=receive,proto3" json:"receive,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Close) Reset() {
+	*x = Close{}
+	mi := &file_sdk_proto_adapter_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Close) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Close) ProtoMessage() {}
+
+func (x *Close) ProtoReflect() protoreflect.Message {
+	mi := &file_sdk_proto_adapter_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Close.ProtoReflect.Descriptor instead.
+func (*Close) Descriptor() ([]byte, []int) {
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *Close) GetEndpoint() string {
+	if x != nil {
+		return x.Endpoint
+	}
+	return ""
+}
+
+func (x *Close) GetReceive() bool {
+	if x != nil {
+		return x.Receive
+	}
+	return false
+}
+
+// Closed answers Close, after every other message about the endpoint. It promises that the
+// endpoint no longer acts. If it does not come, the runtime restarts the process.
+type Closed struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Endpoint      string                 `protobuf:"bytes,1,opt,name=endpoint,proto3" json:"endpoint,omitempty"`
+	Receive       bool                   `protobuf:"varint,2,opt,name=receive,proto3" json:"receive,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Closed) Reset() {
+	*x = Closed{}
+	mi := &file_sdk_proto_adapter_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Closed) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Closed) ProtoMessage() {}
+
+func (x *Closed) ProtoReflect() protoreflect.Message {
+	mi := &file_sdk_proto_adapter_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Closed.ProtoReflect.Descriptor instead.
+func (*Closed) Descriptor() ([]byte, []int) {
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *Closed) GetEndpoint() string {
+	if x != nil {
+		return x.Endpoint
+	}
+	return ""
+}
+
+func (x *Closed) GetReceive() bool {
+	if x != nil {
+		return x.Receive
+	}
+	return false
+}
+
 // Lease is the right to act. The adapter checks it before every outward effect
 // and the process exits when it has passed.
 type Lease struct {
@@ -1635,7 +1926,7 @@ type Lease struct {
 
 func (x *Lease) Reset() {
 	*x = Lease{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[14]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1647,7 +1938,7 @@ func (x *Lease) String() string {
 func (*Lease) ProtoMessage() {}
 
 func (x *Lease) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[14]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1660,7 +1951,7 @@ func (x *Lease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lease.ProtoReflect.Descriptor instead.
 func (*Lease) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{14}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Lease) GetDeadlineNs() int64 {
@@ -1680,7 +1971,7 @@ type Poll struct {
 
 func (x *Poll) Reset() {
 	*x = Poll{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[15]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1692,7 +1983,7 @@ func (x *Poll) String() string {
 func (*Poll) ProtoMessage() {}
 
 func (x *Poll) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[15]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1705,7 +1996,7 @@ func (x *Poll) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Poll.ProtoReflect.Descriptor instead.
 func (*Poll) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{15}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Poll) GetLocation() string {
@@ -1728,7 +2019,7 @@ type Pause struct {
 
 func (x *Pause) Reset() {
 	*x = Pause{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[16]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1740,7 +2031,7 @@ func (x *Pause) String() string {
 func (*Pause) ProtoMessage() {}
 
 func (x *Pause) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[16]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1753,7 +2044,7 @@ func (x *Pause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pause.ProtoReflect.Descriptor instead.
 func (*Pause) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{16}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Pause) GetLocation() string {
@@ -1784,7 +2075,7 @@ type Recall struct {
 
 func (x *Recall) Reset() {
 	*x = Recall{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[17]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1796,7 +2087,7 @@ func (x *Recall) String() string {
 func (*Recall) ProtoMessage() {}
 
 func (x *Recall) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[17]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1809,7 +2100,7 @@ func (x *Recall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recall.ProtoReflect.Descriptor instead.
 func (*Recall) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{17}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Recall) GetLocation() string {
@@ -1838,7 +2129,7 @@ type Recalled struct {
 
 func (x *Recalled) Reset() {
 	*x = Recalled{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[18]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1850,7 +2141,7 @@ func (x *Recalled) String() string {
 func (*Recalled) ProtoMessage() {}
 
 func (x *Recalled) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[18]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1863,7 +2154,7 @@ func (x *Recalled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recalled.ProtoReflect.Descriptor instead.
 func (*Recalled) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{18}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Recalled) GetLocation() string {
@@ -1907,7 +2198,7 @@ type Item struct {
 
 func (x *Item) Reset() {
 	*x = Item{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[19]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1919,7 +2210,7 @@ func (x *Item) String() string {
 func (*Item) ProtoMessage() {}
 
 func (x *Item) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[19]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1932,7 +2223,7 @@ func (x *Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Item.ProtoReflect.Descriptor instead.
 func (*Item) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{19}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Item) GetKey() string {
@@ -1983,7 +2274,7 @@ type Listing struct {
 
 func (x *Listing) Reset() {
 	*x = Listing{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[20]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1995,7 +2286,7 @@ func (x *Listing) String() string {
 func (*Listing) ProtoMessage() {}
 
 func (x *Listing) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[20]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2008,7 +2299,7 @@ func (x *Listing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Listing.ProtoReflect.Descriptor instead.
 func (*Listing) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{20}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Listing) GetLocation() string {
@@ -2045,7 +2336,7 @@ type LeftOut struct {
 
 func (x *LeftOut) Reset() {
 	*x = LeftOut{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[21]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2057,7 +2348,7 @@ func (x *LeftOut) String() string {
 func (*LeftOut) ProtoMessage() {}
 
 func (x *LeftOut) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[21]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2070,7 +2361,7 @@ func (x *LeftOut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeftOut.ProtoReflect.Descriptor instead.
 func (*LeftOut) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{21}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *LeftOut) GetLocation() string {
@@ -2101,7 +2392,7 @@ type Offer struct {
 
 func (x *Offer) Reset() {
 	*x = Offer{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[22]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2113,7 +2404,7 @@ func (x *Offer) String() string {
 func (*Offer) ProtoMessage() {}
 
 func (x *Offer) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[22]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2126,7 +2417,7 @@ func (x *Offer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Offer.ProtoReflect.Descriptor instead.
 func (*Offer) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{22}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Offer) GetLocation() string {
@@ -2167,7 +2458,7 @@ type Take struct {
 
 func (x *Take) Reset() {
 	*x = Take{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[23]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2179,7 +2470,7 @@ func (x *Take) String() string {
 func (*Take) ProtoMessage() {}
 
 func (x *Take) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[23]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2192,7 +2483,7 @@ func (x *Take) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Take.ProtoReflect.Descriptor instead.
 func (*Take) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{23}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Take) GetLocation() string {
@@ -2246,7 +2537,7 @@ type Content struct {
 
 func (x *Content) Reset() {
 	*x = Content{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[24]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2258,7 +2549,7 @@ func (x *Content) String() string {
 func (*Content) ProtoMessage() {}
 
 func (x *Content) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[24]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2271,7 +2562,7 @@ func (x *Content) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Content.ProtoReflect.Descriptor instead.
 func (*Content) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{24}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Content) GetLocation() string {
@@ -2328,7 +2619,7 @@ type Reading struct {
 
 func (x *Reading) Reset() {
 	*x = Reading{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[25]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2340,7 +2631,7 @@ func (x *Reading) String() string {
 func (*Reading) ProtoMessage() {}
 
 func (x *Reading) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[25]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2353,7 +2644,7 @@ func (x *Reading) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reading.ProtoReflect.Descriptor instead.
 func (*Reading) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{25}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Reading) GetLocation() string {
@@ -2410,7 +2701,7 @@ type Part struct {
 
 func (x *Part) Reset() {
 	*x = Part{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[26]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2422,7 +2713,7 @@ func (x *Part) String() string {
 func (*Part) ProtoMessage() {}
 
 func (x *Part) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[26]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2435,7 +2726,7 @@ func (x *Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Part.ProtoReflect.Descriptor instead.
 func (*Part) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{26}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Part) GetName() string {
@@ -2526,7 +2817,7 @@ type ReadFailed struct {
 
 func (x *ReadFailed) Reset() {
 	*x = ReadFailed{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[27]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2538,7 +2829,7 @@ func (x *ReadFailed) String() string {
 func (*ReadFailed) ProtoMessage() {}
 
 func (x *ReadFailed) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[27]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2551,7 +2842,7 @@ func (x *ReadFailed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadFailed.ProtoReflect.Descriptor instead.
 func (*ReadFailed) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{27}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ReadFailed) GetLocation() string {
@@ -2588,7 +2879,7 @@ type Settle struct {
 
 func (x *Settle) Reset() {
 	*x = Settle{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[28]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2600,7 +2891,7 @@ func (x *Settle) String() string {
 func (*Settle) ProtoMessage() {}
 
 func (x *Settle) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[28]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2613,7 +2904,7 @@ func (x *Settle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settle.ProtoReflect.Descriptor instead.
 func (*Settle) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{28}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Settle) GetLocation() string {
@@ -2658,7 +2949,7 @@ type Settled struct {
 
 func (x *Settled) Reset() {
 	*x = Settled{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[29]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2670,7 +2961,7 @@ func (x *Settled) String() string {
 func (*Settled) ProtoMessage() {}
 
 func (x *Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[29]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2683,7 +2974,7 @@ func (x *Settled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settled.ProtoReflect.Descriptor instead.
 func (*Settled) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{29}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Settled) GetLocation() string {
@@ -2724,7 +3015,7 @@ type Message struct {
 
 func (x *Message) Reset() {
 	*x = Message{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[30]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2736,7 +3027,7 @@ func (x *Message) String() string {
 func (*Message) ProtoMessage() {}
 
 func (x *Message) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[30]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2749,7 +3040,7 @@ func (x *Message) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Message.ProtoReflect.Descriptor instead.
 func (*Message) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{30}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Message) GetId() string {
@@ -2803,7 +3094,7 @@ type Send struct {
 
 func (x *Send) Reset() {
 	*x = Send{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[31]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2815,7 +3106,7 @@ func (x *Send) String() string {
 func (*Send) ProtoMessage() {}
 
 func (x *Send) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[31]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2828,7 +3119,7 @@ func (x *Send) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Send.ProtoReflect.Descriptor instead.
 func (*Send) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{31}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Send) GetCall() uint64 {
@@ -2879,7 +3170,7 @@ type Publish struct {
 
 func (x *Publish) Reset() {
 	*x = Publish{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[32]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2891,7 +3182,7 @@ func (x *Publish) String() string {
 func (*Publish) ProtoMessage() {}
 
 func (x *Publish) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[32]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2904,7 +3195,7 @@ func (x *Publish) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Publish.ProtoReflect.Descriptor instead.
 func (*Publish) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{32}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Publish) GetCall() uint64 {
@@ -2957,7 +3248,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[33]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2969,7 +3260,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[33]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2982,7 +3273,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{33}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Abort) GetCall() uint64 {
@@ -3019,7 +3310,7 @@ type Release struct {
 
 func (x *Release) Reset() {
 	*x = Release{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[34]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3031,7 +3322,7 @@ func (x *Release) String() string {
 func (*Release) ProtoMessage() {}
 
 func (x *Release) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[34]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3044,7 +3335,7 @@ func (x *Release) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Release.ProtoReflect.Descriptor instead.
 func (*Release) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{34}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Release) GetCall() uint64 {
@@ -3086,7 +3377,7 @@ type Resolved struct {
 
 func (x *Resolved) Reset() {
 	*x = Resolved{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[35]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3098,7 +3389,7 @@ func (x *Resolved) String() string {
 func (*Resolved) ProtoMessage() {}
 
 func (x *Resolved) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[35]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3111,7 +3402,7 @@ func (x *Resolved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resolved.ProtoReflect.Descriptor instead.
 func (*Resolved) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{35}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Resolved) GetCall() uint64 {
@@ -3166,7 +3457,7 @@ type Growth struct {
 
 func (x *Growth) Reset() {
 	*x = Growth{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[36]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3178,7 +3469,7 @@ func (x *Growth) String() string {
 func (*Growth) ProtoMessage() {}
 
 func (x *Growth) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[36]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3191,7 +3482,7 @@ func (x *Growth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Growth.ProtoReflect.Descriptor instead.
 func (*Growth) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{36}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Growth) GetCall() uint64 {
@@ -3238,7 +3529,7 @@ type Sent struct {
 
 func (x *Sent) Reset() {
 	*x = Sent{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[37]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3250,7 +3541,7 @@ func (x *Sent) String() string {
 func (*Sent) ProtoMessage() {}
 
 func (x *Sent) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[37]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3263,7 +3554,7 @@ func (x *Sent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sent.ProtoReflect.Descriptor instead.
 func (*Sent) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{37}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Sent) GetCall() uint64 {
@@ -3306,7 +3597,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[38]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3318,7 +3609,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[38]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3331,7 +3622,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{38}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Probe) GetCall() uint64 {
@@ -3366,7 +3657,7 @@ type Probed struct {
 
 func (x *Probed) Reset() {
 	*x = Probed{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[39]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3378,7 +3669,7 @@ func (x *Probed) String() string {
 func (*Probed) ProtoMessage() {}
 
 func (x *Probed) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[39]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3391,7 +3682,7 @@ func (x *Probed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probed.ProtoReflect.Descriptor instead.
 func (*Probed) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{39}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Probed) GetCall() uint64 {
@@ -3428,7 +3719,7 @@ type EndpointState struct {
 
 func (x *EndpointState) Reset() {
 	*x = EndpointState{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[40]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3440,7 +3731,7 @@ func (x *EndpointState) String() string {
 func (*EndpointState) ProtoMessage() {}
 
 func (x *EndpointState) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[40]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3453,7 +3744,7 @@ func (x *EndpointState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndpointState.ProtoReflect.Descriptor instead.
 func (*EndpointState) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{40}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *EndpointState) GetEndpoint() string {
@@ -3493,7 +3784,7 @@ type Drain struct {
 
 func (x *Drain) Reset() {
 	*x = Drain{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[41]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3505,7 +3796,7 @@ func (x *Drain) String() string {
 func (*Drain) ProtoMessage() {}
 
 func (x *Drain) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[41]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3518,7 +3809,7 @@ func (x *Drain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drain.ProtoReflect.Descriptor instead.
 func (*Drain) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{41}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{45}
 }
 
 type Drained struct {
@@ -3529,7 +3820,7 @@ type Drained struct {
 
 func (x *Drained) Reset() {
 	*x = Drained{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[42]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3541,7 +3832,7 @@ func (x *Drained) String() string {
 func (*Drained) ProtoMessage() {}
 
 func (x *Drained) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[42]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3554,7 +3845,7 @@ func (x *Drained) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drained.ProtoReflect.Descriptor instead.
 func (*Drained) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{42}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{46}
 }
 
 // Ping asks for a Pong with the same number: the handler's main loop answers.
@@ -3567,7 +3858,7 @@ type Ping struct {
 
 func (x *Ping) Reset() {
 	*x = Ping{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[43]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3579,7 +3870,7 @@ func (x *Ping) String() string {
 func (*Ping) ProtoMessage() {}
 
 func (x *Ping) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[43]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3592,7 +3883,7 @@ func (x *Ping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ping.ProtoReflect.Descriptor instead.
 func (*Ping) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{43}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Ping) GetNumber() uint64 {
@@ -3611,7 +3902,7 @@ type Pong struct {
 
 func (x *Pong) Reset() {
 	*x = Pong{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[44]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3623,7 +3914,7 @@ func (x *Pong) String() string {
 func (*Pong) ProtoMessage() {}
 
 func (x *Pong) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[44]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3636,7 +3927,7 @@ func (x *Pong) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pong.ProtoReflect.Descriptor instead.
 func (*Pong) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{44}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Pong) GetNumber() uint64 {
@@ -3662,7 +3953,7 @@ type Error struct {
 
 func (x *Error) Reset() {
 	*x = Error{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3674,7 +3965,7 @@ func (x *Error) String() string {
 func (*Error) ProtoMessage() {}
 
 func (x *Error) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3687,7 +3978,7 @@ func (x *Error) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Error.ProtoReflect.Descriptor instead.
 func (*Error) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{45}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Error) GetKind() Error_Kind {
@@ -3729,7 +4020,7 @@ type CheckResponse_Problem struct {
 
 func (x *CheckResponse_Problem) Reset() {
 	*x = CheckResponse_Problem{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[46]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3741,7 +4032,7 @@ func (x *CheckResponse_Problem) String() string {
 func (*CheckResponse_Problem) ProtoMessage() {}
 
 func (x *CheckResponse_Problem) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[46]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3785,7 +4076,7 @@ type Examination_Step struct {
 
 func (x *Examination_Step) Reset() {
 	*x = Examination_Step{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3797,7 +4088,7 @@ func (x *Examination_Step) String() string {
 func (*Examination_Step) ProtoMessage() {}
 
 func (x *Examination_Step) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3847,7 +4138,7 @@ type Examination_Item struct {
 
 func (x *Examination_Item) Reset() {
 	*x = Examination_Item{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[48]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3859,7 +4150,7 @@ func (x *Examination_Item) String() string {
 func (*Examination_Item) ProtoMessage() {}
 
 func (x *Examination_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[48]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3907,7 +4198,7 @@ type Examination_Rejected struct {
 
 func (x *Examination_Rejected) Reset() {
 	*x = Examination_Rejected{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[49]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3919,7 +4210,7 @@ func (x *Examination_Rejected) String() string {
 func (*Examination_Rejected) ProtoMessage() {}
 
 func (x *Examination_Rejected) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[49]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3973,7 +4264,7 @@ type LeftOut_Group struct {
 
 func (x *LeftOut_Group) Reset() {
 	*x = LeftOut_Group{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[51]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3985,7 +4276,7 @@ func (x *LeftOut_Group) String() string {
 func (*LeftOut_Group) ProtoMessage() {}
 
 func (x *LeftOut_Group) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[51]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3998,7 +4289,7 @@ func (x *LeftOut_Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeftOut_Group.ProtoReflect.Descriptor instead.
 func (*LeftOut_Group) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{21, 0}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{25, 0}
 }
 
 func (x *LeftOut_Group) GetReason() string {
@@ -4085,7 +4376,7 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\bRejected\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\x03R\x05count\x12\x14\n" +
-	"\x05names\x18\x03 \x03(\tR\x05names\"\xb4\x06\n" +
+	"\x05names\x18\x03 \x03(\tR\x05names\"\x99\a\n" +
 	"\tToAdapter\x12>\n" +
 	"\tconfigure\x18\x01 \x01(\v2\x1e.fairlead.adapter.v1.ConfigureH\x00R\tconfigure\x122\n" +
 	"\x05lease\x18\x02 \x01(\v2\x1a.fairlead.adapter.v1.LeaseH\x00R\x05lease\x12/\n" +
@@ -4102,12 +4393,14 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\x06growth\x18\f \x01(\v2\x1b.fairlead.adapter.v1.GrowthH\x00R\x06growth\x128\n" +
 	"\apublish\x18\r \x01(\v2\x1c.fairlead.adapter.v1.PublishH\x00R\apublish\x122\n" +
 	"\x05abort\x18\x0e \x01(\v2\x1a.fairlead.adapter.v1.AbortH\x00R\x05abort\x128\n" +
-	"\arelease\x18\x0f \x01(\v2\x1c.fairlead.adapter.v1.ReleaseH\x00R\areleaseB\x06\n" +
+	"\arelease\x18\x0f \x01(\v2\x1c.fairlead.adapter.v1.ReleaseH\x00R\arelease\x12/\n" +
+	"\x04open\x18\x10 \x01(\v2\x19.fairlead.adapter.v1.OpenH\x00R\x04open\x122\n" +
+	"\x05close\x18\x11 \x01(\v2\x1a.fairlead.adapter.v1.CloseH\x00R\x05closeB\x06\n" +
 	"\x04kind\"L\n" +
 	"\x0eToAdapterFrame\x12:\n" +
 	"\bmessages\x18\x01 \x03(\v2\x1e.fairlead.adapter.v1.ToAdapterR\bmessages\"P\n" +
 	"\x10FromAdapterFrame\x12<\n" +
-	"\bmessages\x18\x01 \x03(\v2 .fairlead.adapter.v1.FromAdapterR\bmessages\"\xfe\x06\n" +
+	"\bmessages\x18\x01 \x03(\v2 .fairlead.adapter.v1.FromAdapterR\bmessages\"\xec\a\n" +
 	"\vFromAdapter\x122\n" +
 	"\x05ready\x18\x01 \x01(\v2\x1a.fairlead.adapter.v1.ReadyH\x00R\x05ready\x128\n" +
 	"\alisting\x18\x02 \x01(\v2\x1c.fairlead.adapter.v1.ListingH\x00R\alisting\x122\n" +
@@ -4125,7 +4418,9 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\brecalled\x18\f \x01(\v2\x1d.fairlead.adapter.v1.RecalledH\x00R\brecalled\x128\n" +
 	"\areading\x18\r \x01(\v2\x1c.fairlead.adapter.v1.ReadingH\x00R\areading\x129\n" +
 	"\bleft_out\x18\x10 \x01(\v2\x1c.fairlead.adapter.v1.LeftOutH\x00R\aleftOut\x12;\n" +
-	"\bresolved\x18\x11 \x01(\v2\x1d.fairlead.adapter.v1.ResolvedH\x00R\bresolvedB\x06\n" +
+	"\bresolved\x18\x11 \x01(\v2\x1d.fairlead.adapter.v1.ResolvedH\x00R\bresolved\x125\n" +
+	"\x06opened\x18\x12 \x01(\v2\x1b.fairlead.adapter.v1.OpenedH\x00R\x06opened\x125\n" +
+	"\x06closed\x18\x13 \x01(\v2\x1b.fairlead.adapter.v1.ClosedH\x00R\x06closedB\x06\n" +
 	"\x04kind\"\xa0\x01\n" +
 	"\tConfigure\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12\x12\n" +
@@ -4143,11 +4438,24 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\rmax_in_flight\x18\x05 \x01(\x05R\vmaxInFlight\x12(\n" +
 	"\x10offer_inline_max\x18\x06 \x01(\x03R\x0eofferInlineMax\x12\x16\n" +
 	"\x06paused\x18\a \x01(\bR\x06paused\x12\x18\n" +
-	"\aordered\x18\b \x01(\bR\aordered\"\x7f\n" +
+	"\aordered\x18\b \x01(\bR\aordered\"\xa7\x01\n" +
 	"\x05Ready\x12>\n" +
 	"\brejected\x18\x01 \x03(\v2\".fairlead.adapter.v1.EndpointStateR\brejected\x12\x1c\n" +
 	"\tfollowers\x18\x02 \x03(\tR\tfollowers\x12\x18\n" +
-	"\astagers\x18\x03 \x03(\tR\astagers\"(\n" +
+	"\astagers\x18\x03 \x03(\tR\astagers\x12&\n" +
+	"\x0ereconfigurable\x18\x04 \x01(\bR\x0ereconfigurable\"A\n" +
+	"\x04Open\x129\n" +
+	"\bendpoint\x18\x01 \x01(\v2\x1d.fairlead.adapter.v1.EndpointR\bendpoint\"p\n" +
+	"\x06Opened\x12\x1a\n" +
+	"\bendpoint\x18\x01 \x01(\tR\bendpoint\x12\x18\n" +
+	"\areceive\x18\x02 \x01(\bR\areceive\x120\n" +
+	"\x05ready\x18\x03 \x01(\v2\x1a.fairlead.adapter.v1.ReadyR\x05ready\"=\n" +
+	"\x05Close\x12\x1a\n" +
+	"\bendpoint\x18\x01 \x01(\tR\bendpoint\x12\x18\n" +
+	"\areceive\x18\x02 \x01(\bR\areceive\">\n" +
+	"\x06Closed\x12\x1a\n" +
+	"\bendpoint\x18\x01 \x01(\tR\bendpoint\x12\x18\n" +
+	"\areceive\x18\x02 \x01(\bR\areceive\"(\n" +
 	"\x05Lease\x12\x1f\n" +
 	"\vdeadline_ns\x18\x01 \x01(\x03R\n" +
 	"deadlineNs\"\"\n" +
@@ -4348,7 +4656,7 @@ func file_sdk_proto_adapter_proto_rawDescGZIP() []byte {
 }
 
 var file_sdk_proto_adapter_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_sdk_proto_adapter_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
+var file_sdk_proto_adapter_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
 var file_sdk_proto_adapter_proto_goTypes = []any{
 	(Verdict)(0),                  // 0: fairlead.adapter.v1.Verdict
 	(Arrival)(0),                  // 1: fairlead.adapter.v1.Arrival
@@ -4368,131 +4676,141 @@ var file_sdk_proto_adapter_proto_goTypes = []any{
 	(*Configure)(nil),             // 15: fairlead.adapter.v1.Configure
 	(*Endpoint)(nil),              // 16: fairlead.adapter.v1.Endpoint
 	(*Ready)(nil),                 // 17: fairlead.adapter.v1.Ready
-	(*Lease)(nil),                 // 18: fairlead.adapter.v1.Lease
-	(*Poll)(nil),                  // 19: fairlead.adapter.v1.Poll
-	(*Pause)(nil),                 // 20: fairlead.adapter.v1.Pause
-	(*Recall)(nil),                // 21: fairlead.adapter.v1.Recall
-	(*Recalled)(nil),              // 22: fairlead.adapter.v1.Recalled
-	(*Item)(nil),                  // 23: fairlead.adapter.v1.Item
-	(*Listing)(nil),               // 24: fairlead.adapter.v1.Listing
-	(*LeftOut)(nil),               // 25: fairlead.adapter.v1.LeftOut
-	(*Offer)(nil),                 // 26: fairlead.adapter.v1.Offer
-	(*Take)(nil),                  // 27: fairlead.adapter.v1.Take
-	(*Content)(nil),               // 28: fairlead.adapter.v1.Content
-	(*Reading)(nil),               // 29: fairlead.adapter.v1.Reading
-	(*Part)(nil),                  // 30: fairlead.adapter.v1.Part
-	(*ReadFailed)(nil),            // 31: fairlead.adapter.v1.ReadFailed
-	(*Settle)(nil),                // 32: fairlead.adapter.v1.Settle
-	(*Settled)(nil),               // 33: fairlead.adapter.v1.Settled
-	(*Message)(nil),               // 34: fairlead.adapter.v1.Message
-	(*Send)(nil),                  // 35: fairlead.adapter.v1.Send
-	(*Publish)(nil),               // 36: fairlead.adapter.v1.Publish
-	(*Abort)(nil),                 // 37: fairlead.adapter.v1.Abort
-	(*Release)(nil),               // 38: fairlead.adapter.v1.Release
-	(*Resolved)(nil),              // 39: fairlead.adapter.v1.Resolved
-	(*Growth)(nil),                // 40: fairlead.adapter.v1.Growth
-	(*Sent)(nil),                  // 41: fairlead.adapter.v1.Sent
-	(*Probe)(nil),                 // 42: fairlead.adapter.v1.Probe
-	(*Probed)(nil),                // 43: fairlead.adapter.v1.Probed
-	(*EndpointState)(nil),         // 44: fairlead.adapter.v1.EndpointState
-	(*Drain)(nil),                 // 45: fairlead.adapter.v1.Drain
-	(*Drained)(nil),               // 46: fairlead.adapter.v1.Drained
-	(*Ping)(nil),                  // 47: fairlead.adapter.v1.Ping
-	(*Pong)(nil),                  // 48: fairlead.adapter.v1.Pong
-	(*Error)(nil),                 // 49: fairlead.adapter.v1.Error
-	(*CheckResponse_Problem)(nil), // 50: fairlead.adapter.v1.CheckResponse.Problem
-	(*Examination_Step)(nil),      // 51: fairlead.adapter.v1.Examination.Step
-	(*Examination_Item)(nil),      // 52: fairlead.adapter.v1.Examination.Item
-	(*Examination_Rejected)(nil),  // 53: fairlead.adapter.v1.Examination.Rejected
-	nil,                           // 54: fairlead.adapter.v1.Item.ContextEntry
-	(*LeftOut_Group)(nil),         // 55: fairlead.adapter.v1.LeftOut.Group
-	nil,                           // 56: fairlead.adapter.v1.Content.ContextEntry
-	nil,                           // 57: fairlead.adapter.v1.Reading.ContextEntry
-	nil,                           // 58: fairlead.adapter.v1.Message.ContextEntry
+	(*Open)(nil),                  // 18: fairlead.adapter.v1.Open
+	(*Opened)(nil),                // 19: fairlead.adapter.v1.Opened
+	(*Close)(nil),                 // 20: fairlead.adapter.v1.Close
+	(*Closed)(nil),                // 21: fairlead.adapter.v1.Closed
+	(*Lease)(nil),                 // 22: fairlead.adapter.v1.Lease
+	(*Poll)(nil),                  // 23: fairlead.adapter.v1.Poll
+	(*Pause)(nil),                 // 24: fairlead.adapter.v1.Pause
+	(*Recall)(nil),                // 25: fairlead.adapter.v1.Recall
+	(*Recalled)(nil),              // 26: fairlead.adapter.v1.Recalled
+	(*Item)(nil),                  // 27: fairlead.adapter.v1.Item
+	(*Listing)(nil),               // 28: fairlead.adapter.v1.Listing
+	(*LeftOut)(nil),               // 29: fairlead.adapter.v1.LeftOut
+	(*Offer)(nil),                 // 30: fairlead.adapter.v1.Offer
+	(*Take)(nil),                  // 31: fairlead.adapter.v1.Take
+	(*Content)(nil),               // 32: fairlead.adapter.v1.Content
+	(*Reading)(nil),               // 33: fairlead.adapter.v1.Reading
+	(*Part)(nil),                  // 34: fairlead.adapter.v1.Part
+	(*ReadFailed)(nil),            // 35: fairlead.adapter.v1.ReadFailed
+	(*Settle)(nil),                // 36: fairlead.adapter.v1.Settle
+	(*Settled)(nil),               // 37: fairlead.adapter.v1.Settled
+	(*Message)(nil),               // 38: fairlead.adapter.v1.Message
+	(*Send)(nil),                  // 39: fairlead.adapter.v1.Send
+	(*Publish)(nil),               // 40: fairlead.adapter.v1.Publish
+	(*Abort)(nil),                 // 41: fairlead.adapter.v1.Abort
+	(*Release)(nil),               // 42: fairlead.adapter.v1.Release
+	(*Resolved)(nil),              // 43: fairlead.adapter.v1.Resolved
+	(*Growth)(nil),                // 44: fairlead.adapter.v1.Growth
+	(*Sent)(nil),                  // 45: fairlead.adapter.v1.Sent
+	(*Probe)(nil),                 // 46: fairlead.adapter.v1.Probe
+	(*Probed)(nil),                // 47: fairlead.adapter.v1.Probed
+	(*EndpointState)(nil),         // 48: fairlead.adapter.v1.EndpointState
+	(*Drain)(nil),                 // 49: fairlead.adapter.v1.Drain
+	(*Drained)(nil),               // 50: fairlead.adapter.v1.Drained
+	(*Ping)(nil),                  // 51: fairlead.adapter.v1.Ping
+	(*Pong)(nil),                  // 52: fairlead.adapter.v1.Pong
+	(*Error)(nil),                 // 53: fairlead.adapter.v1.Error
+	(*CheckResponse_Problem)(nil), // 54: fairlead.adapter.v1.CheckResponse.Problem
+	(*Examination_Step)(nil),      // 55: fairlead.adapter.v1.Examination.Step
+	(*Examination_Item)(nil),      // 56: fairlead.adapter.v1.Examination.Item
+	(*Examination_Rejected)(nil),  // 57: fairlead.adapter.v1.Examination.Rejected
+	nil,                           // 58: fairlead.adapter.v1.Item.ContextEntry
+	(*LeftOut_Group)(nil),         // 59: fairlead.adapter.v1.LeftOut.Group
+	nil,                           // 60: fairlead.adapter.v1.Content.ContextEntry
+	nil,                           // 61: fairlead.adapter.v1.Reading.ContextEntry
+	nil,                           // 62: fairlead.adapter.v1.Message.ContextEntry
 }
 var file_sdk_proto_adapter_proto_depIdxs = []int32{
 	6,  // 0: fairlead.adapter.v1.Description.receive:type_name -> fairlead.adapter.v1.Side
 	6,  // 1: fairlead.adapter.v1.Description.send:type_name -> fairlead.adapter.v1.Side
-	50, // 2: fairlead.adapter.v1.CheckResponse.problems:type_name -> fairlead.adapter.v1.CheckResponse.Problem
+	54, // 2: fairlead.adapter.v1.CheckResponse.problems:type_name -> fairlead.adapter.v1.CheckResponse.Problem
 	16, // 3: fairlead.adapter.v1.ExamineRequest.endpoint:type_name -> fairlead.adapter.v1.Endpoint
-	51, // 4: fairlead.adapter.v1.Examination.steps:type_name -> fairlead.adapter.v1.Examination.Step
-	52, // 5: fairlead.adapter.v1.Examination.items:type_name -> fairlead.adapter.v1.Examination.Item
-	53, // 6: fairlead.adapter.v1.Examination.rejected:type_name -> fairlead.adapter.v1.Examination.Rejected
+	55, // 4: fairlead.adapter.v1.Examination.steps:type_name -> fairlead.adapter.v1.Examination.Step
+	56, // 5: fairlead.adapter.v1.Examination.items:type_name -> fairlead.adapter.v1.Examination.Item
+	57, // 6: fairlead.adapter.v1.Examination.rejected:type_name -> fairlead.adapter.v1.Examination.Rejected
 	15, // 7: fairlead.adapter.v1.ToAdapter.configure:type_name -> fairlead.adapter.v1.Configure
-	18, // 8: fairlead.adapter.v1.ToAdapter.lease:type_name -> fairlead.adapter.v1.Lease
-	19, // 9: fairlead.adapter.v1.ToAdapter.poll:type_name -> fairlead.adapter.v1.Poll
-	27, // 10: fairlead.adapter.v1.ToAdapter.take:type_name -> fairlead.adapter.v1.Take
-	32, // 11: fairlead.adapter.v1.ToAdapter.settle:type_name -> fairlead.adapter.v1.Settle
-	35, // 12: fairlead.adapter.v1.ToAdapter.send:type_name -> fairlead.adapter.v1.Send
-	42, // 13: fairlead.adapter.v1.ToAdapter.probe:type_name -> fairlead.adapter.v1.Probe
-	45, // 14: fairlead.adapter.v1.ToAdapter.drain:type_name -> fairlead.adapter.v1.Drain
-	47, // 15: fairlead.adapter.v1.ToAdapter.ping:type_name -> fairlead.adapter.v1.Ping
-	20, // 16: fairlead.adapter.v1.ToAdapter.pause:type_name -> fairlead.adapter.v1.Pause
-	21, // 17: fairlead.adapter.v1.ToAdapter.recall:type_name -> fairlead.adapter.v1.Recall
-	40, // 18: fairlead.adapter.v1.ToAdapter.growth:type_name -> fairlead.adapter.v1.Growth
-	36, // 19: fairlead.adapter.v1.ToAdapter.publish:type_name -> fairlead.adapter.v1.Publish
-	37, // 20: fairlead.adapter.v1.ToAdapter.abort:type_name -> fairlead.adapter.v1.Abort
-	38, // 21: fairlead.adapter.v1.ToAdapter.release:type_name -> fairlead.adapter.v1.Release
-	11, // 22: fairlead.adapter.v1.ToAdapterFrame.messages:type_name -> fairlead.adapter.v1.ToAdapter
-	14, // 23: fairlead.adapter.v1.FromAdapterFrame.messages:type_name -> fairlead.adapter.v1.FromAdapter
-	17, // 24: fairlead.adapter.v1.FromAdapter.ready:type_name -> fairlead.adapter.v1.Ready
-	24, // 25: fairlead.adapter.v1.FromAdapter.listing:type_name -> fairlead.adapter.v1.Listing
-	26, // 26: fairlead.adapter.v1.FromAdapter.offer:type_name -> fairlead.adapter.v1.Offer
-	28, // 27: fairlead.adapter.v1.FromAdapter.content:type_name -> fairlead.adapter.v1.Content
-	31, // 28: fairlead.adapter.v1.FromAdapter.read_failed:type_name -> fairlead.adapter.v1.ReadFailed
-	33, // 29: fairlead.adapter.v1.FromAdapter.settled:type_name -> fairlead.adapter.v1.Settled
-	41, // 30: fairlead.adapter.v1.FromAdapter.sent:type_name -> fairlead.adapter.v1.Sent
-	43, // 31: fairlead.adapter.v1.FromAdapter.probed:type_name -> fairlead.adapter.v1.Probed
-	44, // 32: fairlead.adapter.v1.FromAdapter.endpoint_state:type_name -> fairlead.adapter.v1.EndpointState
-	46, // 33: fairlead.adapter.v1.FromAdapter.drained:type_name -> fairlead.adapter.v1.Drained
-	48, // 34: fairlead.adapter.v1.FromAdapter.pong:type_name -> fairlead.adapter.v1.Pong
-	22, // 35: fairlead.adapter.v1.FromAdapter.recalled:type_name -> fairlead.adapter.v1.Recalled
-	29, // 36: fairlead.adapter.v1.FromAdapter.reading:type_name -> fairlead.adapter.v1.Reading
-	25, // 37: fairlead.adapter.v1.FromAdapter.left_out:type_name -> fairlead.adapter.v1.LeftOut
-	39, // 38: fairlead.adapter.v1.FromAdapter.resolved:type_name -> fairlead.adapter.v1.Resolved
-	16, // 39: fairlead.adapter.v1.Configure.endpoints:type_name -> fairlead.adapter.v1.Endpoint
-	44, // 40: fairlead.adapter.v1.Ready.rejected:type_name -> fairlead.adapter.v1.EndpointState
-	49, // 41: fairlead.adapter.v1.Recalled.error:type_name -> fairlead.adapter.v1.Error
-	54, // 42: fairlead.adapter.v1.Item.context:type_name -> fairlead.adapter.v1.Item.ContextEntry
-	23, // 43: fairlead.adapter.v1.Listing.items:type_name -> fairlead.adapter.v1.Item
-	55, // 44: fairlead.adapter.v1.LeftOut.groups:type_name -> fairlead.adapter.v1.LeftOut.Group
-	23, // 45: fairlead.adapter.v1.Offer.item:type_name -> fairlead.adapter.v1.Item
-	28, // 46: fairlead.adapter.v1.Offer.content:type_name -> fairlead.adapter.v1.Content
-	56, // 47: fairlead.adapter.v1.Content.context:type_name -> fairlead.adapter.v1.Content.ContextEntry
-	30, // 48: fairlead.adapter.v1.Content.parts:type_name -> fairlead.adapter.v1.Part
-	57, // 49: fairlead.adapter.v1.Reading.context:type_name -> fairlead.adapter.v1.Reading.ContextEntry
-	30, // 50: fairlead.adapter.v1.Reading.part:type_name -> fairlead.adapter.v1.Part
-	49, // 51: fairlead.adapter.v1.ReadFailed.error:type_name -> fairlead.adapter.v1.Error
-	0,  // 52: fairlead.adapter.v1.Settle.verdict:type_name -> fairlead.adapter.v1.Verdict
-	49, // 53: fairlead.adapter.v1.Settled.error:type_name -> fairlead.adapter.v1.Error
-	58, // 54: fairlead.adapter.v1.Message.context:type_name -> fairlead.adapter.v1.Message.ContextEntry
-	30, // 55: fairlead.adapter.v1.Message.parts:type_name -> fairlead.adapter.v1.Part
-	34, // 56: fairlead.adapter.v1.Send.message:type_name -> fairlead.adapter.v1.Message
-	34, // 57: fairlead.adapter.v1.Publish.message:type_name -> fairlead.adapter.v1.Message
-	1,  // 58: fairlead.adapter.v1.Resolved.arrival:type_name -> fairlead.adapter.v1.Arrival
-	49, // 59: fairlead.adapter.v1.Resolved.error:type_name -> fairlead.adapter.v1.Error
-	49, // 60: fairlead.adapter.v1.Sent.error:type_name -> fairlead.adapter.v1.Error
-	34, // 61: fairlead.adapter.v1.Probe.message:type_name -> fairlead.adapter.v1.Message
-	1,  // 62: fairlead.adapter.v1.Probed.arrival:type_name -> fairlead.adapter.v1.Arrival
-	49, // 63: fairlead.adapter.v1.Probed.error:type_name -> fairlead.adapter.v1.Error
-	2,  // 64: fairlead.adapter.v1.EndpointState.state:type_name -> fairlead.adapter.v1.EndpointState.State
-	49, // 65: fairlead.adapter.v1.EndpointState.error:type_name -> fairlead.adapter.v1.Error
-	3,  // 66: fairlead.adapter.v1.Error.kind:type_name -> fairlead.adapter.v1.Error.Kind
-	4,  // 67: fairlead.adapter.v1.Adapter.Describe:input_type -> fairlead.adapter.v1.DescribeRequest
-	7,  // 68: fairlead.adapter.v1.Adapter.Check:input_type -> fairlead.adapter.v1.CheckRequest
-	9,  // 69: fairlead.adapter.v1.Adapter.Examine:input_type -> fairlead.adapter.v1.ExamineRequest
-	11, // 70: fairlead.adapter.v1.Adapter.Run:input_type -> fairlead.adapter.v1.ToAdapter
-	12, // 71: fairlead.adapter.v1.Adapter.RunFramed:input_type -> fairlead.adapter.v1.ToAdapterFrame
-	5,  // 72: fairlead.adapter.v1.Adapter.Describe:output_type -> fairlead.adapter.v1.Description
-	8,  // 73: fairlead.adapter.v1.Adapter.Check:output_type -> fairlead.adapter.v1.CheckResponse
-	10, // 74: fairlead.adapter.v1.Adapter.Examine:output_type -> fairlead.adapter.v1.Examination
-	14, // 75: fairlead.adapter.v1.Adapter.Run:output_type -> fairlead.adapter.v1.FromAdapter
-	13, // 76: fairlead.adapter.v1.Adapter.RunFramed:output_type -> fairlead.adapter.v1.FromAdapterFrame
-	72, // [72:77] is the sub-list for method output_type
-	67, // [67:72] is the sub-list for method input_type
-	67, // [67:67] is the sub-list for extension type_name
-	67, // [67:67] is the sub-list for extension extendee
-	0,  // [0:67] is the sub-list for field type_name
+	22, // 8: fairlead.adapter.v1.ToAdapter.lease:type_name -> fairlead.adapter.v1.Lease
+	23, // 9: fairlead.adapter.v1.ToAdapter.poll:type_name -> fairlead.adapter.v1.Poll
+	31, // 10: fairlead.adapter.v1.ToAdapter.take:type_name -> fairlead.adapter.v1.Take
+	36, // 11: fairlead.adapter.v1.ToAdapter.settle:type_name -> fairlead.adapter.v1.Settle
+	39, // 12: fairlead.adapter.v1.ToAdapter.send:type_name -> fairlead.adapter.v1.Send
+	46, // 13: fairlead.adapter.v1.ToAdapter.probe:type_name -> fairlead.adapter.v1.Probe
+	49, // 14: fairlead.adapter.v1.ToAdapter.drain:type_name -> fairlead.adapter.v1.Drain
+	51, // 15: fairlead.adapter.v1.ToAdapter.ping:type_name -> fairlead.adapter.v1.Ping
+	24, // 16: fairlead.adapter.v1.ToAdapter.pause:type_name -> fairlead.adapter.v1.Pause
+	25, // 17: fairlead.adapter.v1.ToAdapter.recall:type_name -> fairlead.adapter.v1.Recall
+	44, // 18: fairlead.adapter.v1.ToAdapter.growth:type_name -> fairlead.adapter.v1.Growth
+	40, // 19: fairlead.adapter.v1.ToAdapter.publish:type_name -> fairlead.adapter.v1.Publish
+	41, // 20: fairlead.adapter.v1.ToAdapter.abort:type_name -> fairlead.adapter.v1.Abort
+	42, // 21: fairlead.adapter.v1.ToAdapter.release:type_name -> fairlead.adapter.v1.Release
+	18, // 22: fairlead.adapter.v1.ToAdapter.open:type_name -> fairlead.adapter.v1.Open
+	20, // 23: fairlead.adapter.v1.ToAdapter.close:type_name -> fairlead.adapter.v1.Close
+	11, // 24: fairlead.adapter.v1.ToAdapterFrame.messages:type_name -> fairlead.adapter.v1.ToAdapter
+	14, // 25: fairlead.adapter.v1.FromAdapterFrame.messages:type_name -> fairlead.adapter.v1.FromAdapter
+	17, // 26: fairlead.adapter.v1.FromAdapter.ready:type_name -> fairlead.adapter.v1.Ready
+	28, // 27: fairlead.adapter.v1.FromAdapter.listing:type_name -> fairlead.adapter.v1.Listing
+	30, // 28: fairlead.adapter.v1.FromAdapter.offer:type_name -> fairlead.adapter.v1.Offer
+	32, // 29: fairlead.adapter.v1.FromAdapter.content:type_name -> fairlead.adapter.v1.Content
+	35, // 30: fairlead.adapter.v1.FromAdapter.read_failed:type_name -> fairlead.adapter.v1.ReadFailed
+	37, // 31: fairlead.adapter.v1.FromAdapter.settled:type_name -> fairlead.adapter.v1.Settled
+	45, // 32: fairlead.adapter.v1.FromAdapter.sent:type_name -> fairlead.adapter.v1.Sent
+	47, // 33: fairlead.adapter.v1.FromAdapter.probed:type_name -> fairlead.adapter.v1.Probed
+	48, // 34: fairlead.adapter.v1.FromAdapter.endpoint_state:type_name -> fairlead.adapter.v1.EndpointState
+	50, // 35: fairlead.adapter.v1.FromAdapter.drained:type_name -> fairlead.adapter.v1.Drained
+	52, // 36: fairlead.adapter.v1.FromAdapter.pong:type_name -> fairlead.adapter.v1.Pong
+	26, // 37: fairlead.adapter.v1.FromAdapter.recalled:type_name -> fairlead.adapter.v1.Recalled
+	33, // 38: fairlead.adapter.v1.FromAdapter.reading:type_name -> fairlead.adapter.v1.Reading
+	29, // 39: fairlead.adapter.v1.FromAdapter.left_out:type_name -> fairlead.adapter.v1.LeftOut
+	43, // 40: fairlead.adapter.v1.FromAdapter.resolved:type_name -> fairlead.adapter.v1.Resolved
+	19, // 41: fairlead.adapter.v1.FromAdapter.opened:type_name -> fairlead.adapter.v1.Opened
+	21, // 42: fairlead.adapter.v1.FromAdapter.closed:type_name -> fairlead.adapter.v1.Closed
+	16, // 43: fairlead.adapter.v1.Configure.endpoints:type_name -> fairlead.adapter.v1.Endpoint
+	48, // 44: fairlead.adapter.v1.Ready.rejected:type_name -> fairlead.adapter.v1.EndpointState
+	16, // 45: fairlead.adapter.v1.Open.endpoint:type_name -> fairlead.adapter.v1.Endpoint
+	17, // 46: fairlead.adapter.v1.Opened.ready:type_name -> fairlead.adapter.v1.Ready
+	53, // 47: fairlead.adapter.v1.Recalled.error:type_name -> fairlead.adapter.v1.Error
+	58, // 48: fairlead.adapter.v1.Item.context:type_name -> fairlead.adapter.v1.Item.ContextEntry
+	27, // 49: fairlead.adapter.v1.Listing.items:type_name -> fairlead.adapter.v1.Item
+	59, // 50: fairlead.adapter.v1.LeftOut.groups:type_name -> fairlead.adapter.v1.LeftOut.Group
+	27, // 51: fairlead.adapter.v1.Offer.item:type_name -> fairlead.adapter.v1.Item
+	32, // 52: fairlead.adapter.v1.Offer.content:type_name -> fairlead.adapter.v1.Content
+	60, // 53: fairlead.adapter.v1.Content.context:type_name -> fairlead.adapter.v1.Content.ContextEntry
+	34, // 54: fairlead.adapter.v1.Content.parts:type_name -> fairlead.adapter.v1.Part
+	61, // 55: fairlead.adapter.v1.Reading.context:type_name -> fairlead.adapter.v1.Reading.ContextEntry
+	34, // 56: fairlead.adapter.v1.Reading.part:type_name -> fairlead.adapter.v1.Part
+	53, // 57: fairlead.adapter.v1.ReadFailed.error:type_name -> fairlead.adapter.v1.Error
+	0,  // 58: fairlead.adapter.v1.Settle.verdict:type_name -> fairlead.adapter.v1.Verdict
+	53, // 59: fairlead.adapter.v1.Settled.error:type_name -> fairlead.adapter.v1.Error
+	62, // 60: fairlead.adapter.v1.Message.context:type_name -> fairlead.adapter.v1.Message.ContextEntry
+	34, // 61: fairlead.adapter.v1.Message.parts:type_name -> fairlead.adapter.v1.Part
+	38, // 62: fairlead.adapter.v1.Send.message:type_name -> fairlead.adapter.v1.Message
+	38, // 63: fairlead.adapter.v1.Publish.message:type_name -> fairlead.adapter.v1.Message
+	1,  // 64: fairlead.adapter.v1.Resolved.arrival:type_name -> fairlead.adapter.v1.Arrival
+	53, // 65: fairlead.adapter.v1.Resolved.error:type_name -> fairlead.adapter.v1.Error
+	53, // 66: fairlead.adapter.v1.Sent.error:type_name -> fairlead.adapter.v1.Error
+	38, // 67: fairlead.adapter.v1.Probe.message:type_name -> fairlead.adapter.v1.Message
+	1,  // 68: fairlead.adapter.v1.Probed.arrival:type_name -> fairlead.adapter.v1.Arrival
+	53, // 69: fairlead.adapter.v1.Probed.error:type_name -> fairlead.adapter.v1.Error
+	2,  // 70: fairlead.adapter.v1.EndpointState.state:type_name -> fairlead.adapter.v1.EndpointState.State
+	53, // 71: fairlead.adapter.v1.EndpointState.error:type_name -> fairlead.adapter.v1.Error
+	3,  // 72: fairlead.adapter.v1.Error.kind:type_name -> fairlead.adapter.v1.Error.Kind
+	4,  // 73: fairlead.adapter.v1.Adapter.Describe:input_type -> fairlead.adapter.v1.DescribeRequest
+	7,  // 74: fairlead.adapter.v1.Adapter.Check:input_type -> fairlead.adapter.v1.CheckRequest
+	9,  // 75: fairlead.adapter.v1.Adapter.Examine:input_type -> fairlead.adapter.v1.ExamineRequest
+	11, // 76: fairlead.adapter.v1.Adapter.Run:input_type -> fairlead.adapter.v1.ToAdapter
+	12, // 77: fairlead.adapter.v1.Adapter.RunFramed:input_type -> fairlead.adapter.v1.ToAdapterFrame
+	5,  // 78: fairlead.adapter.v1.Adapter.Describe:output_type -> fairlead.adapter.v1.Description
+	8,  // 79: fairlead.adapter.v1.Adapter.Check:output_type -> fairlead.adapter.v1.CheckResponse
+	10, // 80: fairlead.adapter.v1.Adapter.Examine:output_type -> fairlead.adapter.v1.Examination
+	14, // 81: fairlead.adapter.v1.Adapter.Run:output_type -> fairlead.adapter.v1.FromAdapter
+	13, // 82: fairlead.adapter.v1.Adapter.RunFramed:output_type -> fairlead.adapter.v1.FromAdapterFrame
+	78, // [78:83] is the sub-list for method output_type
+	73, // [73:78] is the sub-list for method input_type
+	73, // [73:73] is the sub-list for extension type_name
+	73, // [73:73] is the sub-list for extension extendee
+	0,  // [0:73] is the sub-list for field type_name
 }
 
 func init() { file_sdk_proto_adapter_proto_init() }
@@ -4516,6 +4834,8 @@ func file_sdk_proto_adapter_proto_init() {
 		(*ToAdapter_Publish)(nil),
 		(*ToAdapter_Abort)(nil),
 		(*ToAdapter_Release)(nil),
+		(*ToAdapter_Open)(nil),
+		(*ToAdapter_Close)(nil),
 	}
 	file_sdk_proto_adapter_proto_msgTypes[10].OneofWrappers = []any{
 		(*FromAdapter_Ready)(nil),
@@ -4533,8 +4853,10 @@ func file_sdk_proto_adapter_proto_init() {
 		(*FromAdapter_Reading)(nil),
 		(*FromAdapter_LeftOut)(nil),
 		(*FromAdapter_Resolved)(nil),
+		(*FromAdapter_Opened)(nil),
+		(*FromAdapter_Closed)(nil),
 	}
-	file_sdk_proto_adapter_proto_msgTypes[26].OneofWrappers = []any{
+	file_sdk_proto_adapter_proto_msgTypes[30].OneofWrappers = []any{
 		(*Part_Inline)(nil),
 		(*Part_Spooled)(nil),
 	}
@@ -4544,7 +4866,7 @@ func file_sdk_proto_adapter_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sdk_proto_adapter_proto_rawDesc), len(file_sdk_proto_adapter_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   55,
+			NumMessages:   59,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

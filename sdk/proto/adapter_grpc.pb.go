@@ -21,6 +21,8 @@
 //	         Release              each answered by Resolved
 //	runtime  Growth               how far the content of a message has come that is
 //	                              sent while it is being read
+//	runtime  Open, Close          one endpoint, while the others keep running; answered
+//	                              by Opened, Closed. Only if Ready.reconfigurable is set
 //	runtime  Drain                take up nothing new; adapter answers Drained
 //
 // When the stream ends, or the lease's deadline passes, the process exits.

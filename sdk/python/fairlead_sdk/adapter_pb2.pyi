@@ -45,6 +45,22 @@ class CheckResponse(_message.Message):
     problems: _containers.RepeatedCompositeFieldContainer[CheckResponse.Problem]
     def __init__(self, problems: _Optional[_Iterable[_Union[CheckResponse.Problem, _Mapping]]] = ...) -> None: ...
 
+class Close(_message.Message):
+    __slots__ = ["endpoint", "receive"]
+    ENDPOINT_FIELD_NUMBER: _ClassVar[int]
+    RECEIVE_FIELD_NUMBER: _ClassVar[int]
+    endpoint: str
+    receive: bool
+    def __init__(self, endpoint: _Optional[str] = ..., receive: bool = ...) -> None: ...
+
+class Closed(_message.Message):
+    __slots__ = ["endpoint", "receive"]
+    ENDPOINT_FIELD_NUMBER: _ClassVar[int]
+    RECEIVE_FIELD_NUMBER: _ClassVar[int]
+    endpoint: str
+    receive: bool
+    def __init__(self, endpoint: _Optional[str] = ..., receive: bool = ...) -> None: ...
+
 class Configure(_message.Message):
     __slots__ = ["cluster", "endpoints", "epoch", "host", "node"]
     CLUSTER_FIELD_NUMBER: _ClassVar[int]
@@ -217,13 +233,15 @@ class ExamineRequest(_message.Message):
     def __init__(self, endpoint: _Optional[_Union[Endpoint, _Mapping]] = ..., most: _Optional[int] = ..., write_test: bool = ...) -> None: ...
 
 class FromAdapter(_message.Message):
-    __slots__ = ["content", "drained", "endpoint_state", "left_out", "listing", "offer", "pong", "probed", "read_failed", "reading", "ready", "recalled", "resolved", "sent", "settled"]
+    __slots__ = ["closed", "content", "drained", "endpoint_state", "left_out", "listing", "offer", "opened", "pong", "probed", "read_failed", "reading", "ready", "recalled", "resolved", "sent", "settled"]
+    CLOSED_FIELD_NUMBER: _ClassVar[int]
     CONTENT_FIELD_NUMBER: _ClassVar[int]
     DRAINED_FIELD_NUMBER: _ClassVar[int]
     ENDPOINT_STATE_FIELD_NUMBER: _ClassVar[int]
     LEFT_OUT_FIELD_NUMBER: _ClassVar[int]
     LISTING_FIELD_NUMBER: _ClassVar[int]
     OFFER_FIELD_NUMBER: _ClassVar[int]
+    OPENED_FIELD_NUMBER: _ClassVar[int]
     PONG_FIELD_NUMBER: _ClassVar[int]
     PROBED_FIELD_NUMBER: _ClassVar[int]
     READING_FIELD_NUMBER: _ClassVar[int]
@@ -233,12 +251,14 @@ class FromAdapter(_message.Message):
     RESOLVED_FIELD_NUMBER: _ClassVar[int]
     SENT_FIELD_NUMBER: _ClassVar[int]
     SETTLED_FIELD_NUMBER: _ClassVar[int]
+    closed: Closed
     content: Content
     drained: Drained
     endpoint_state: EndpointState
     left_out: LeftOut
     listing: Listing
     offer: Offer
+    opened: Opened
     pong: Pong
     probed: Probed
     read_failed: ReadFailed
@@ -248,7 +268,7 @@ class FromAdapter(_message.Message):
     resolved: Resolved
     sent: Sent
     settled: Settled
-    def __init__(self, ready: _Optional[_Union[Ready, _Mapping]] = ..., listing: _Optional[_Union[Listing, _Mapping]] = ..., offer: _Optional[_Union[Offer, _Mapping]] = ..., content: _Optional[_Union[Content, _Mapping]] = ..., read_failed: _Optional[_Union[ReadFailed, _Mapping]] = ..., settled: _Optional[_Union[Settled, _Mapping]] = ..., sent: _Optional[_Union[Sent, _Mapping]] = ..., probed: _Optional[_Union[Probed, _Mapping]] = ..., endpoint_state: _Optional[_Union[EndpointState, _Mapping]] = ..., drained: _Optional[_Union[Drained, _Mapping]] = ..., pong: _Optional[_Union[Pong, _Mapping]] = ..., recalled: _Optional[_Union[Recalled, _Mapping]] = ..., reading: _Optional[_Union[Reading, _Mapping]] = ..., left_out: _Optional[_Union[LeftOut, _Mapping]] = ..., resolved: _Optional[_Union[Resolved, _Mapping]] = ...) -> None: ...
+    def __init__(self, ready: _Optional[_Union[Ready, _Mapping]] = ..., listing: _Optional[_Union[Listing, _Mapping]] = ..., offer: _Optional[_Union[Offer, _Mapping]] = ..., content: _Optional[_Union[Content, _Mapping]] = ..., read_failed: _Optional[_Union[ReadFailed, _Mapping]] = ..., settled: _Optional[_Union[Settled, _Mapping]] = ..., sent: _Optional[_Union[Sent, _Mapping]] = ..., probed: _Optional[_Union[Probed, _Mapping]] = ..., endpoint_state: _Optional[_Union[EndpointState, _Mapping]] = ..., drained: _Optional[_Union[Drained, _Mapping]] = ..., pong: _Optional[_Union[Pong, _Mapping]] = ..., recalled: _Optional[_Union[Recalled, _Mapping]] = ..., reading: _Optional[_Union[Reading, _Mapping]] = ..., left_out: _Optional[_Union[LeftOut, _Mapping]] = ..., resolved: _Optional[_Union[Resolved, _Mapping]] = ..., opened: _Optional[_Union[Opened, _Mapping]] = ..., closed: _Optional[_Union[Closed, _Mapping]] = ...) -> None: ...
 
 class FromAdapterFrame(_message.Message):
     __slots__ = ["messages"]
@@ -356,6 +376,22 @@ class Offer(_message.Message):
     item: Item
     location: str
     def __init__(self, location: _Optional[str] = ..., item: _Optional[_Union[Item, _Mapping]] = ..., content: _Optional[_Union[Content, _Mapping]] = ...) -> None: ...
+
+class Open(_message.Message):
+    __slots__ = ["endpoint"]
+    ENDPOINT_FIELD_NUMBER: _ClassVar[int]
+    endpoint: Endpoint
+    def __init__(self, endpoint: _Optional[_Union[Endpoint, _Mapping]] = ...) -> None: ...
+
+class Opened(_message.Message):
+    __slots__ = ["endpoint", "ready", "receive"]
+    ENDPOINT_FIELD_NUMBER: _ClassVar[int]
+    READY_FIELD_NUMBER: _ClassVar[int]
+    RECEIVE_FIELD_NUMBER: _ClassVar[int]
+    endpoint: str
+    ready: Ready
+    receive: bool
+    def __init__(self, endpoint: _Optional[str] = ..., receive: bool = ..., ready: _Optional[_Union[Ready, _Mapping]] = ...) -> None: ...
 
 class Part(_message.Message):
     __slots__ = ["content_type", "growing", "inline", "name", "sha256", "size", "spooled"]
@@ -467,14 +503,16 @@ class Reading(_message.Message):
     def __init__(self, location: _Optional[str] = ..., key: _Optional[str] = ..., context: _Optional[_Mapping[str, str]] = ..., part: _Optional[_Union[Part, _Mapping]] = ..., available: _Optional[int] = ...) -> None: ...
 
 class Ready(_message.Message):
-    __slots__ = ["followers", "rejected", "stagers"]
+    __slots__ = ["followers", "reconfigurable", "rejected", "stagers"]
     FOLLOWERS_FIELD_NUMBER: _ClassVar[int]
+    RECONFIGURABLE_FIELD_NUMBER: _ClassVar[int]
     REJECTED_FIELD_NUMBER: _ClassVar[int]
     STAGERS_FIELD_NUMBER: _ClassVar[int]
     followers: _containers.RepeatedScalarFieldContainer[str]
+    reconfigurable: bool
     rejected: _containers.RepeatedCompositeFieldContainer[EndpointState]
     stagers: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, rejected: _Optional[_Iterable[_Union[EndpointState, _Mapping]]] = ..., followers: _Optional[_Iterable[str]] = ..., stagers: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, rejected: _Optional[_Iterable[_Union[EndpointState, _Mapping]]] = ..., followers: _Optional[_Iterable[str]] = ..., stagers: _Optional[_Iterable[str]] = ..., reconfigurable: bool = ...) -> None: ...
 
 class Recall(_message.Message):
     __slots__ = ["key", "location"]
@@ -589,12 +627,14 @@ class Take(_message.Message):
     def __init__(self, location: _Optional[str] = ..., key: _Optional[str] = ..., spool_dir: _Optional[str] = ..., inline_max: _Optional[int] = ..., max_bytes: _Optional[int] = ...) -> None: ...
 
 class ToAdapter(_message.Message):
-    __slots__ = ["abort", "configure", "drain", "growth", "lease", "pause", "ping", "poll", "probe", "publish", "recall", "release", "send", "settle", "take"]
+    __slots__ = ["abort", "close", "configure", "drain", "growth", "lease", "open", "pause", "ping", "poll", "probe", "publish", "recall", "release", "send", "settle", "take"]
     ABORT_FIELD_NUMBER: _ClassVar[int]
+    CLOSE_FIELD_NUMBER: _ClassVar[int]
     CONFIGURE_FIELD_NUMBER: _ClassVar[int]
     DRAIN_FIELD_NUMBER: _ClassVar[int]
     GROWTH_FIELD_NUMBER: _ClassVar[int]
     LEASE_FIELD_NUMBER: _ClassVar[int]
+    OPEN_FIELD_NUMBER: _ClassVar[int]
     PAUSE_FIELD_NUMBER: _ClassVar[int]
     PING_FIELD_NUMBER: _ClassVar[int]
     POLL_FIELD_NUMBER: _ClassVar[int]
@@ -606,10 +646,12 @@ class ToAdapter(_message.Message):
     SETTLE_FIELD_NUMBER: _ClassVar[int]
     TAKE_FIELD_NUMBER: _ClassVar[int]
     abort: Abort
+    close: Close
     configure: Configure
     drain: Drain
     growth: Growth
     lease: Lease
+    open: Open
     pause: Pause
     ping: Ping
     poll: Poll
@@ -620,7 +662,7 @@ class ToAdapter(_message.Message):
     send: Send
     settle: Settle
     take: Take
-    def __init__(self, configure: _Optional[_Union[Configure, _Mapping]] = ..., lease: _Optional[_Union[Lease, _Mapping]] = ..., poll: _Optional[_Union[Poll, _Mapping]] = ..., take: _Optional[_Union[Take, _Mapping]] = ..., settle: _Optional[_Union[Settle, _Mapping]] = ..., send: _Optional[_Union[Send, _Mapping]] = ..., probe: _Optional[_Union[Probe, _Mapping]] = ..., drain: _Optional[_Union[Drain, _Mapping]] = ..., ping: _Optional[_Union[Ping, _Mapping]] = ..., pause: _Optional[_Union[Pause, _Mapping]] = ..., recall: _Optional[_Union[Recall, _Mapping]] = ..., growth: _Optional[_Union[Growth, _Mapping]] = ..., publish: _Optional[_Union[Publish, _Mapping]] = ..., abort: _Optional[_Union[Abort, _Mapping]] = ..., release: _Optional[_Union[Release, _Mapping]] = ...) -> None: ...
+    def __init__(self, configure: _Optional[_Union[Configure, _Mapping]] = ..., lease: _Optional[_Union[Lease, _Mapping]] = ..., poll: _Optional[_Union[Poll, _Mapping]] = ..., take: _Optional[_Union[Take, _Mapping]] = ..., settle: _Optional[_Union[Settle, _Mapping]] = ..., send: _Optional[_Union[Send, _Mapping]] = ..., probe: _Optional[_Union[Probe, _Mapping]] = ..., drain: _Optional[_Union[Drain, _Mapping]] = ..., ping: _Optional[_Union[Ping, _Mapping]] = ..., pause: _Optional[_Union[Pause, _Mapping]] = ..., recall: _Optional[_Union[Recall, _Mapping]] = ..., growth: _Optional[_Union[Growth, _Mapping]] = ..., publish: _Optional[_Union[Publish, _Mapping]] = ..., abort: _Optional[_Union[Abort, _Mapping]] = ..., release: _Optional[_Union[Release, _Mapping]] = ..., open: _Optional[_Union[Open, _Mapping]] = ..., close: _Optional[_Union[Close, _Mapping]] = ...) -> None: ...
 
 class ToAdapterFrame(_message.Message):
     __slots__ = ["messages"]

@@ -1,0 +1,176 @@
+package sdk
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+)
+
+// switchboard is an adapter with a send side that logs the calls of all its sinks.
+type switchboard struct {
+	opening func(ctx context.Context, port string)
+	sending func(ctx context.Context, port string) error
+
+	mu    sync.Mutex
+	calls []string
+}
+
+func (b *switchboard) note(call string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.calls = append(b.calls, call)
+}
+
+func (b *switchboard) want(t *testing.T, calls ...string) {
+	t.Helper()
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if !slices.Equal(b.calls, calls) {
+		t.Errorf("calls %q, want %q", b.calls, calls)
+	}
+	b.calls = nil
+}
+
+func (b *switchboard) adapter() Adapter {
+	return Adapter{Send: Sends(func(ctx context.Context, _ struct{}, env Env) (Sink, error) {
+		if b.opening != nil {
+			b.opening(ctx, env.Endpoint)
+		}
+		b.note("open " + env.Endpoint)
+		return &switchboardSink{b, env.Endpoint}, nil
+	})}
+}
+
+type switchboardSink struct {
+	b    *switchboard
+	port string
+}
+
+func (s *switchboardSink) Send(ctx context.Context, _ *Message) (err error) {
+	if s.b.sending != nil {
+		err = s.b.sending(ctx, s.port)
+	}
+	s.b.note("send " + s.port)
+	return err
+}
+
+func (s *switchboardSink) Close() error { s.b.note("close " + s.port); return nil }
+
+func (r *runtimeSide) openEndpoint(name string, receive bool) {
+	r.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Open{Open: &adapterpb.Open{
+		Endpoint: &adapterpb.Endpoint{Name: name, Receive: receive, Properties: []byte("{}"), PollEveryMs: 1000},
+	}}})
+	synctest.Wait()
+}
+
+func (r *runtimeSide) closeEndpoint(name string, receive bool) {
+	r.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Close{Close: &adapterpb.Close{Endpoint: name, Receive: receive}}})
+	synctest.Wait()
+}
+
+func (r *runtimeSide) closedCount() int { return len(all(r, (*adapterpb.FromAdapter).GetClosed)) }
+
+func startSwitchboard(t *testing.T, b *switchboard) *runtimeSide {
+	r := newSide(t, b.adapter(), 1, "out")
+	r.lease(time.Hour)
+	t.Cleanup(func() { close(r.toCh); <-r.ended })
+	b.want(t, "open out")
+	return r
+}
+
+func TestAPortIsReplacedWhileItsNeighborSends(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := &switchboard{sending: func(ctx context.Context, _ string) error { return sleep(ctx, time.Minute) }}
+		r := startSwitchboard(t, b)
+		if !all(r, (*adapterpb.FromAdapter).GetReady)[0].GetReconfigurable() {
+			t.Error("Ready does not announce Open and Close")
+		}
+		r.send(1)
+		r.openEndpoint("other", false)
+		r.closeEndpoint("other", false)
+		r.openEndpoint("other", false)
+		b.want(t, "open other", "close other", "open other")
+		time.Sleep(2 * time.Minute)
+		synctest.Wait()
+		if sent := all(r, (*adapterpb.FromAdapter).GetSent); len(sent) != 1 || sent[0].GetError() != nil {
+			t.Errorf("the neighbor's send: %v", sent)
+		}
+		for _, o := range all(r, (*adapterpb.FromAdapter).GetOpened) {
+			if len(o.GetReady().GetRejected()) > 0 {
+				t.Errorf("rejected: %v", o)
+			}
+		}
+	})
+}
+
+func TestClosedComesOnlyWhenThePortNoLongerActs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		unblock := make(chan struct{})
+		b := &switchboard{sending: func(ctx context.Context, _ string) error { <-ctx.Done(); <-unblock; return ctx.Err() }}
+		r := startSwitchboard(t, b)
+		r.send(1)
+		r.closeEndpoint("out", false)
+		r.send(2)
+		time.Sleep(time.Minute)
+		if sent := all(r, (*adapterpb.FromAdapter).GetSent); r.closedCount() != 0 || len(sent) != 1 || sent[0].GetError().GetKind() != adapterpb.Error_DISCONNECTED {
+			t.Errorf("%d Closed while a send hangs, and answers %v; want none, and the later send refused", r.closedCount(), sent)
+		}
+		close(unblock)
+		synctest.Wait()
+		b.want(t, "send out", "close out")
+		if r.got[len(r.got)-1].GetClosed() == nil {
+			t.Errorf("the last message is %v, want Closed", r.got[len(r.got)-1])
+		}
+	})
+}
+
+func TestAnEndpointIsClosedWhileItOpens(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := &switchboard{opening: func(ctx context.Context, port string) {
+			if port == "slow" {
+				<-ctx.Done()
+			}
+		}}
+		r := startSwitchboard(t, b)
+		r.openEndpoint("slow", false)
+		r.closeEndpoint("slow", false)
+		r.closeEndpoint("unknown", false)
+		b.want(t, "open slow", "close slow")
+		if r.closedCount() != 2 || r.s.port("slow") != nil {
+			t.Errorf("%d Closed, want 2; the port is %v, want none", r.closedCount(), r.s.port("slow"))
+		}
+	})
+}
+
+type emptySource struct{ PolledSource }
+
+func (emptySource) List(context.Context) ([]Item, error) { return nil, nil }
+func (emptySource) Close() error                         { return nil }
+
+func TestAClosedLocationStopsListing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := Adapter{Receive: Polled(func(context.Context, struct{}, Env) (PolledSource, error) { return emptySource{}, nil })}
+		r := newSide(t, a, 1, "stays")
+		defer func() { close(r.toCh); <-r.ended }()
+		r.lease(time.Hour)
+		listings := func(location string) (n int) {
+			for _, l := range all(r, (*adapterpb.FromAdapter).GetListing) {
+				if l.GetLocation() == location {
+					n++
+				}
+			}
+			return n
+		}
+		r.openEndpoint("goes", true)
+		r.closeEndpoint("goes", true)
+		time.Sleep(time.Minute)
+		if r.closedCount() != 1 || listings("goes") != 1 || listings("stays") < 5 {
+			t.Errorf("%d Closed; %d listings of the closed location, want 1; %d of the other", r.closedCount(), listings("goes"), listings("stays"))
+		}
+	})
+}

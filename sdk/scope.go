@@ -1,0 +1,153 @@
+package sdk
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+
+	"github.com/fairlead-io/fairlead/internal/workers"
+)
+
+// scope tracks goroutines and operations that end together. The session has the root scope. Each
+// endpoint has a child scope, so that it can be closed while the others keep running. A child's
+// work also counts as the root's.
+type scope struct {
+	root    *scope // the scope itself if it is the root
+	lease   *lease
+	out     *outbox
+	growths *growths      // content that is sent while it is being read
+	workers *workers.Pool // for operations
+
+	// ctx ends with the scope. accepting ends with a drain or with the scope.
+	ctx           context.Context
+	cancel        context.CancelCauseFunc
+	accepting     context.Context
+	stopAccepting context.CancelCauseFunc
+
+	spawning sync.Mutex
+	closing  bool // no more goroutines may start
+	wg       sync.WaitGroup
+
+	active atomic.Int64 // number of operations in flight; see begin
+	idleCh chan struct{}
+}
+
+func newRootScope(ctx context.Context, cancel context.CancelCauseFunc, l *lease, out *outbox) *scope {
+	s := &scope{lease: l, out: out, growths: &growths{}, workers: workers.New(), ctx: ctx, cancel: cancel, idleCh: make(chan struct{}, 1)}
+	s.root = s
+	s.accepting, s.stopAccepting = context.WithCancelCause(ctx)
+	return s
+}
+
+// child returns a scope that drains and ends with s, or earlier.
+func (s *scope) child() *scope {
+	c := &scope{root: s, lease: s.lease, out: s.out, growths: s.growths, workers: s.workers, idleCh: make(chan struct{}, 1)}
+	ctx, cancel := context.WithCancelCause(s.ctx)
+	c.accepting, c.stopAccepting = context.WithCancelCause(s.accepting)
+	c.ctx, c.cancel = ctx, func(cause error) {
+		c.stopAccepting(cause)
+		cancel(cause)
+	}
+	return c
+}
+
+// spawn starts a goroutine, for which the end of the scope waits. It returns false if the scope
+// is ending.
+func (s *scope) spawn(f func()) bool {
+	s.spawning.Lock()
+	defer s.spawning.Unlock()
+	if s.closing {
+		return false
+	}
+	if s.root == s {
+		s.wg.Go(f)
+		return true
+	}
+	s.wg.Add(1)
+	started := s.root.spawn(func() {
+		defer s.wg.Done()
+		f()
+	})
+	if !started {
+		s.wg.Done()
+	}
+	return started
+}
+
+// refuseGoroutines makes spawn fail from now on, so that wg can be waited for.
+func (s *scope) refuseGoroutines() {
+	s.spawning.Lock()
+	defer s.spawning.Unlock()
+	s.closing = true
+}
+
+// op runs an operation in a goroutine. Unlike with spawn, a drain waits for the operation.
+func (s *scope) op(f func()) {
+	s.begin()
+	operation := func() {
+		defer s.end()
+		f()
+	}
+	if !s.workers.Take(operation) && !s.root.spawn(func() { s.workers.Work(s.root.ctx, operation) }) {
+		s.end()
+	}
+}
+
+func (s *scope) begin() {
+	s.active.Add(1)
+	if s.root != s {
+		s.root.begin()
+	}
+}
+
+func (s *scope) end() {
+	if s.active.Add(-1) == 0 {
+		nudge(s.idleCh)
+	}
+	if s.root != s {
+		s.root.end()
+	}
+}
+
+// awaitIdle waits until no operation is in flight, or ctx ends.
+func (s *scope) awaitIdle(ctx context.Context) error {
+	for s.active.Load() != 0 {
+		select {
+		case <-s.idleCh:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+	return nil
+}
+
+// withSession derives a context from an adapter's context that also ends with the scope.
+func (s *scope) withSession(ctx context.Context) (context.Context, context.CancelFunc) {
+	if ctx.Done() == nil {
+		// ctx never ends, as in most deliveries, so the cheaper way is enough.
+		return &valuesOf{s.ctx, ctx}, func() {}
+	}
+	return withEndOf(ctx, s.ctx)
+}
+
+// valuesOf is a context that first looks for a value in another context.
+type valuesOf struct {
+	context.Context
+	values context.Context
+}
+
+// Value implements context.Context.
+func (v *valuesOf) Value(key any) any {
+	if value := v.values.Value(key); value != nil {
+		return value
+	}
+	return v.Context.Value(key)
+}
+
+// notDraining returns an error after a drain has begun.
+func (s *scope) notDraining() error {
+	if s.accepting.Err() != nil {
+		return context.Cause(s.accepting)
+	}
+	return nil
+}
