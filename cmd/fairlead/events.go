@@ -54,8 +54,8 @@ func newEventsCommand(c *cli) *cobra.Command {
 		Short: "Show what happened in the cluster",
 		Long: `Show what happened in the cluster, oldest first: who owned what, from which node it
 came, why, under which epoch, and how long nobody can have acted in between; orders,
-deployments, and items that were suspended, resumed or discarded. Every node shows the same events; the cluster keeps
-the newest thousand.`,
+deployments, items that were suspended, resumed or discarded, possible duplicates and
+replaced files. Every node shows the same events; the cluster keeps the newest thousand.`,
 		Example: "  fairlead events --follow --group edi --since 2h",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -227,7 +227,7 @@ func renderEvent(p *page, e api.Event) {
 
 func eventStyle(kind string) style {
 	switch kind {
-	case "node-expired", "group-unowned", "group-failed", "item-suspended", "items-discarded":
+	case "node-expired", "group-unowned", "group-failed", "item-suspended", "items-discarded", api.NoticePossibleDuplicate, api.NoticeFileReplaced:
 		return warn
 	default:
 		return plain

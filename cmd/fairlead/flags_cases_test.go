@@ -92,7 +92,7 @@ var flagCases = []flagCase{
 		"--file=app.yaml": `"source":`, "--location=loc1": "loc1", "--adapter=adapter1": "adapter1", "--context=k=value1": "value1",
 	}},
 	{command: "route test", effects: map[string]string{"--message=" + suspendedID: suspendedID}},
-	{command: "message list", effects: effects(filterEffects, map[string]string{"--state=settled": "state=settled", "--history": "history=", "--limit=17": "limit=17"})},
+	{command: "message list", effects: effects(filterEffects, map[string]string{"--state=settled": "state=settled", "--history": "history=", "--notice=file-replaced": "notice=file-replaced", "--limit=17": "limit=17"})},
 	{command: "message content", args: suspendedID, effects: map[string]string{"--part=3": "part=3", "--file=saved": "file saved\ncontent"}},
 	{command: "message resume", args: "--all", effects: effects(filterEffects, map[string]string{"--to=port2": "port2", "--dry-run": "!POST"})},
 	{command: "message resume", effects: map[string]string{"--all": "POST /v1/messages/resume"}},

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -52,9 +53,14 @@ func newMessageListCommand(c *cli) *cobra.Command {
 		Long: `List messages whose fate is not final, oldest first; with --history, or --state
 settled, also those that are done with, as long as their history is kept.
 
+--notice possible-duplicate finds the messages that a port may have received twice,
+including settled ones. --notice file-replaced finds those that overwrote a file that
+no consumer had taken.
+
 --where takes a condition in CEL over id, location, key, name, state, reason, node,
 size, attempts, since, pending, delivered and context.`,
 		Example: `  fairlead message list --state suspended --since 2h
+  fairlead message list --notice possible-duplicate --port erp
   fairlead message list --where 'context["ftp.name"].endsWith(".edi") && attempts > 1'`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -68,6 +74,8 @@ size, attempts, since, pending, delivered and context.`,
 	}
 	c.filterFlags(cmd, &f)
 	cmd.Flags().StringVar(&f.State, "state", "", "only those in this state: "+strings.Join(api.MessageStates, ", "))
+	cmd.Flags().StringVar(&f.Notice, "notice", "", "only those with this notice, including settled ones: "+strings.Join(api.NoticeKinds, ", "))
+	must(cmd.RegisterFlagCompletionFunc("notice", cobra.FixedCompletions(api.NoticeKinds, cobra.ShellCompDirectiveNoFileComp)))
 	cmd.Flags().BoolVar(&f.History, "history", false, "also those that are done with")
 	cmd.Flags().IntVar(&f.Limit, "limit", 0, fmt.Sprintf("show at most so many (default 1000, at most %d)", api.MaxMessages))
 	must(cmd.RegisterFlagCompletionFunc("state", cobra.FixedCompletions(api.MessageStates, cobra.ShellCompDirectiveNoFileComp)))
@@ -161,9 +169,20 @@ func renderMessages(p *page, messages []api.Message) {
 	for _, m := range messages {
 		// A narrow terminal keeps what stands out: see narrow.
 		rows = append(rows, []cell{{text: m.ID}, {text: m.Location}, {m.State, messageStyle(m.State)}, {text: local(&m.Since)},
-			{text: strings.Join(m.Pending, ",")}, {p.fit(m.Name, 40), bold}, {text: p.fit(m.Key, 48)}, {p.fit(m.Reason, 80), warn}})
+			{text: strings.Join(m.Pending, ",")}, {p.fit(m.Name, 40), bold}, {text: p.fit(m.Key, 48)}, {p.fit(cmp.Or(m.Reason, noticeSummary(m.Notices)), 80), warn}})
 	}
 	p.table([]string{"ID", "LOCATION", "STATE", "SINCE", "PENDING", "NAME", "KEY", "REASON"}, rows)
+}
+
+// noticeSummary names each kind of notice once per port.
+func noticeSummary(notices []api.Notice) string {
+	var parts []string
+	for _, n := range notices {
+		if part := n.Kind + " at " + n.Port; !slices.Contains(parts, part) {
+			parts = append(parts, part)
+		}
+	}
+	return strings.Join(parts, ", ")
 }
 
 func messageStyle(state string) style {
@@ -196,6 +215,9 @@ func renderMessage(p *page, m *api.Message) {
 		{"pending", strings.Join(m.Pending, ", ")}, {"delivered", strings.Join(m.Delivered, ", ")},
 		{"content", m.Where},
 	})
+	for _, n := range m.Notices {
+		p.say(eventStyle(n.Kind), "%s at port %s, %s%s", n.Kind, n.Port, local(&n.At), because(n.Text))
+	}
 	if m.State == api.MessageSuspended {
 		p.say(dim, "try it again: fairlead message resume %s [--to PORT]; give it up: fairlead message discard %s", m.ID, m.ID)
 	}

@@ -48,6 +48,11 @@ func newPortCommand(c *cli) *cobra.Command {
 it wait and use up no attempts, and their locations take no more than they may have
 in flight. It stays stopped, whatever happens to nodes and deployments, until it is
 started.`),
+		newPortOrderCommand(c, api.PortAcknowledge, "Clear a port's alerts about possible duplicates and replaced files",
+			`Clear a port's alerts about possible duplicates and replaced files after you have
+checked the destination. Otherwise they end 24 hours after the last incident. The
+next incident raises a new alert, and "fairlead message list --notice" still finds
+the acknowledged messages.`),
 	)
 	return cmd
 }
@@ -98,6 +103,12 @@ func renderPort(p *page, s *api.PortStatus) {
 	p.facts([]fact{
 		{"window", s.Window}, {"rate", s.Rate}, {"sent", fmt.Sprint(s.Sent)}, {"retrying", fmt.Sprint(s.Retrying)},
 	})
+	if n := s.PossibleDuplicates; n != nil {
+		p.say(warn, "%s: fairlead message list --notice %s --port %s", plural(n.Messages, "possible duplicate"), api.NoticePossibleDuplicate, s.Name)
+	}
+	if n := s.ReplacedFiles; n != nil {
+		p.say(warn, "%s: fairlead message list --notice %s --port %s", plural(n.Messages, "replaced file"), api.NoticeFileReplaced, s.Name)
+	}
 	if s.Retrying > 0 {
 		p.say(dim, "see them: fairlead message list --port %s", s.Name)
 	}

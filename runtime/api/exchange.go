@@ -59,7 +59,7 @@ const (
 // Step is an event in the life of a message.
 type Step struct {
 	At time.Time `json:"at"`
-	// Kind is one of the Step constants.
+	// Kind is one of the Step constants, or of NoticeKinds.
 	Kind string `json:"kind"`
 	// Node is the node that took the step.
 	Node string `json:"node"`
@@ -145,10 +145,12 @@ const (
 	PortStart = "start"
 	// PortStop sends nothing through it: its messages wait, and use up no attempts.
 	PortStop = "stop"
+	// PortAcknowledge clears the port's alerts about possible duplicates and replaced files.
+	PortAcknowledge = "acknowledge"
 )
 
 // PortOrders are the orders about a send port that the API takes.
-var PortOrders = []string{PortStart, PortStop}
+var PortOrders = []string{PortStart, PortStop, PortAcknowledge}
 
 // RouteRequest is the body of POST /v1/routes/test: a message that is not there.
 type RouteRequest struct {

@@ -64,6 +64,9 @@ type MessageFilter struct {
 	Location string `json:"location,omitempty"`
 	// Port is a send port that the message goes to, has gone to, or was tried at.
 	Port string `json:"port,omitempty"`
+	// Notice is one of NoticeKinds, and implies History. Together with Port, the notice must be
+	// about that port.
+	Notice string `json:"notice,omitempty"`
 	// ID is how the message's ID begins.
 	ID string `json:"id,omitempty"`
 	// Since and Until are between which times the message was received, Since included;
@@ -99,6 +102,9 @@ func (f MessageFilter) Matcher() (*MessageMatcher, error) {
 	if f.State != "" && !slices.Contains(MessageStates, f.State) {
 		return nil, BadRequest("unknown state %q; known are %s", f.State, strings.Join(MessageStates, ", "))
 	}
+	if f.Notice != "" && !slices.Contains(NoticeKinds, f.Notice) {
+		return nil, BadRequest("unknown notice %q; use one of %s", f.Notice, strings.Join(NoticeKinds, ", "))
+	}
 	if f.Limit < 0 || f.Limit > MaxMessages {
 		return nil, BadRequest("limit %d: want 1 to %d", f.Limit, MaxMessages)
 	}
@@ -109,7 +115,7 @@ func (f MessageFilter) Matcher() (*MessageMatcher, error) {
 	if f.Limit == 0 {
 		f.Limit = defaultMessages
 	}
-	f.History = f.History || f.State == MessageSettled
+	f.History = f.History || f.State == MessageSettled || f.Notice != ""
 	f.ID = strings.ToLower(f.ID)
 	m := &MessageMatcher{Filter: f}
 	if f.Where == "" {
@@ -130,6 +136,7 @@ func (m *MessageMatcher) Matches(msg *Message) (bool, error) {
 		msg.State == MessageSettled && !f.History,
 		f.Location != "" && f.Location != msg.Location,
 		f.Port != "" && !msg.concerns(f.Port),
+		f.Notice != "" && !msg.hasNotice(f.Notice, f.Port),
 		!strings.HasPrefix(msg.ID, f.ID):
 		return false, nil
 	}
@@ -172,7 +179,13 @@ func (m *MessageMatcher) answers(msg *Message) (bool, error) {
 func (m *Message) concerns(port string) bool {
 	return slices.Contains(m.Pending, port) || slices.Contains(m.Delivered, port) ||
 		slices.ContainsFunc(m.Attempts, func(a Attempt) bool { return a.Port == port }) ||
-		slices.ContainsFunc(m.History, func(s Step) bool { return s.Port == port })
+		slices.ContainsFunc(m.History, func(s Step) bool { return s.Port == port }) ||
+		slices.ContainsFunc(m.Notices, func(n Notice) bool { return n.Port == port })
+}
+
+// hasNotice reports whether the message has a notice of the kind. An empty port matches any.
+func (m *Message) hasNotice(kind, port string) bool {
+	return slices.ContainsFunc(m.Notices, func(n Notice) bool { return n.Kind == kind && (port == "" || n.Port == port) })
 }
 
 // whereLanguage is made once: it takes some milliseconds.
@@ -227,7 +240,7 @@ func whereError(issues *cel.Issues) error {
 // query is the filter as part of an address.
 func (f MessageFilter) query() url.Values {
 	q := url.Values{}
-	for name, v := range map[string]string{"state": f.State, "location": f.Location, "port": f.Port, "id": f.ID, "where": f.Where} {
+	for name, v := range map[string]string{"state": f.State, "location": f.Location, "port": f.Port, "notice": f.Notice, "id": f.ID, "where": f.Where} {
 		if v != "" {
 			q.Set(name, v)
 		}
@@ -258,6 +271,8 @@ func filterOf(q url.Values) (f MessageFilter, err error) {
 			f.Location = v
 		case "port":
 			f.Port = v
+		case "notice":
+			f.Notice = v
 		case "id":
 			f.ID = v
 		case "where":
@@ -275,7 +290,7 @@ func filterOf(q url.Values) (f MessageFilter, err error) {
 				err = BadRequest("history=%q: want 1 or 0", v)
 			}
 		default:
-			err = BadRequest("unknown parameter %q; known are state, location, port, id, where, since, until, limit, history", name)
+			err = BadRequest("unknown parameter %q; known are state, location, port, notice, id, where, since, until, limit, history", name)
 		}
 		if err != nil {
 			return f, err

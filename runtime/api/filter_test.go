@@ -141,7 +141,7 @@ func TestConditionThatTakesTooMuchWorkIsAnErrorAndNoAnswer(t *testing.T) {
 
 func TestFilterSurvivesItsWayThroughTheAddress(t *testing.T) {
 	f := MessageFilter{
-		State: MessageHeld, Location: "a&b", Port: "erp=1", ID: "0199a0b0", Where: `context["x"] == "+ %"`,
+		State: MessageHeld, Location: "a&b", Port: "erp=1", Notice: NoticeFileReplaced, ID: "0199a0b0", Where: `context["x"] == "+ %"`,
 		Since: time.Date(2026, 3, 29, 1, 30, 0, 5, time.UTC), Until: time.Date(2026, 10, 25, 1, 30, 0, 0, time.UTC), Limit: 7, History: true,
 	}
 	// A field that is added later and forgotten here is found by this.

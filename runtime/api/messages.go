@@ -109,6 +109,9 @@ func orderFilter(f MessageFilter) (*MessageFilter, error) {
 	if f.State != "" && f.State != MessageSuspended {
 		return nil, BadRequest("state %q: by filter only suspended messages are resumed or discarded; name others by their ids", f.State)
 	}
+	if f.Notice != "" {
+		return nil, BadRequest("notice: this filter only lists messages; give the ids of those to resume or discard")
+	}
 	if f.History {
 		return nil, BadRequest("history: what is in the history only cannot be resumed or discarded")
 	}

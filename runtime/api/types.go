@@ -294,6 +294,13 @@ type PortStatus struct {
 	Rate string `json:"rate"`
 	// Stopped: an order has stopped the port.
 	Stopped bool `json:"stopped"`
+	// Resent counts the sends of messages that the port may already have had. Like Sent, it
+	// restarts when the sending host does.
+	Resent uint64 `json:"resent,omitempty"`
+	// PossibleDuplicates and ReplacedFiles summarize the notices that raise an alert; nil if there
+	// are none. A port with an explicit if_exists: replace has no ReplacedFiles.
+	PossibleDuplicates *RecentNotices `json:"possible_duplicates,omitempty"`
+	ReplacedFiles      *RecentNotices `json:"replaced_files,omitempty"`
 }
 
 // Message describes a message, or one of the past if the history was asked for.
@@ -329,6 +336,8 @@ type Message struct {
 	Settled  *time.Time `json:"settled,omitempty"`
 	// Attempts are the latest failed attempts, the newest last.
 	Attempts []Attempt `json:"attempts"`
+	// Notices report possible duplicates, replaced files and inferred deliveries.
+	Notices []Notice `json:"notices,omitempty"`
 	// Where says in words where the content lies, such as "at its source: file
 	// /out/a.edi, unchanged".
 	Where string `json:"where,omitempty"`
@@ -375,6 +384,8 @@ var EventKinds = []string{
 	"location-started", "location-stopped", "port-started", "port-stopped",
 	// An item suspended by its location's policy, or several items by one order.
 	"item-suspended", "items-resumed", "items-discarded", "fates-ended",
+	// Notices about one message at one port, and an operator's acknowledgment of a port's notices.
+	NoticePossibleDuplicate, NoticeFileReplaced, NoticeDeliveryInferred, "port-acknowledged",
 	// By order, about what the cluster keeps.
 	"secret-set", "secret-removed", "key-changed", "key-shared", "token-made", "token-removed", "node-admitted",
 	"location-released", "cluster-restored", "cluster-set",

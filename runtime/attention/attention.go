@@ -39,6 +39,7 @@ func Of(s *api.Status) []api.Attention {
 	}
 	for i := range s.SendPorts {
 		l.port(&s.SendPorts[i])
+		l.notices(&s.SendPorts[i])
 	}
 	return l.lines
 }

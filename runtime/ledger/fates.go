@@ -52,6 +52,7 @@ func (m *Machine) fates(b *pb.FateBatch) error {
 				Text: fmt.Sprintf("location %s, item %q: %s", m.locationOf(c.GetLocation()), c.GetKey(), s.GetReason())})
 		}
 		if n := c.GetNotice(); n != nil {
+			m.recordNotice(c)
 			m.itemEvent(&pb.Event{Kind: n.GetKind(), Group: g.Name, Epoch: g.Epoch, GapMs: -1,
 				Text: fmt.Sprintf("location %s, message %s (%s), port %s: %s", m.locationOf(c.GetLocation()), n.GetMessageId(), n.GetName(), n.GetPort(), n.GetText())})
 		}

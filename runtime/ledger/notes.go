@@ -27,6 +27,8 @@ func (m *Machine) note(o *pb.Note) error {
 		m.event(&pb.Event{Kind: o.GetKind(), GapMs: -1, Text: o.GetText()})
 	case NotePoll:
 		m.itemEvent(&pb.Event{Kind: o.GetKind(), GapMs: -1, Text: o.GetText()})
+	case NoteAcknowledged:
+		return m.acknowledgeNotices(o.GetText())
 	default:
 		return fmt.Errorf("note of kind %q: %w", o.GetKind(), ErrUnknown)
 	}

@@ -137,6 +137,7 @@ func TestEveryOrderIsRecorded(t *testing.T) {
 		"/v1/locations/{name}/stop":         {location(api.LocationStop), "location-stopped"},
 		"/v1/locations/{name}/start":        {location(api.LocationStart), "location-started"},
 		"/v1/locations/{name}/poll":         {location(api.LocationPoll), "location-polled"},
+		"/v1/ports/{name}/acknowledge":      {port(api.PortAcknowledge), "port-acknowledged"},
 		"/v1/ports/{name}/stop":             {port(api.PortStop), "port-stopped"},
 		"/v1/ports/{name}/start":            {port(api.PortStart), "port-started"},
 		"/v1/messages/resume":               {func() error { _, err := c.ResumeMessages(ctx, letter(0)); return err }, "items-resumed"},

@@ -43,6 +43,11 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 		out.add(portRetrying, float64(p.Retrying), p.Name)
 		out.flag(portDown, p.Down, p.Name)
 	}
+	for _, n := range s.Notices {
+		out.add(portDuplicates, float64(n.Resent), n.Port)
+		out.add(portNotices, float64(n.PossibleDuplicates), n.Port, api.NoticePossibleDuplicate)
+		out.add(portNotices, float64(n.ReplacedFiles), n.Port, api.NoticeFileReplaced)
+	}
 	out.queueServer(s.QueueServer)
 	for location, n := range s.Missing {
 		out.add(locationMissing, float64(n), location)

@@ -139,6 +139,10 @@ var (
 		"Messages that wait on this node to be sent through the port again.", "port")
 	portDown = gauge("port_down",
 		"1 while nothing is sent through the port from this node, because its destination does not answer.", "port")
+	portDuplicates = counter("port_possible_duplicates_total",
+		"Messages that this node sent although the port may already have had them.", "port")
+	portNotices = gauge("port_unacknowledged_notices",
+		"Messages with an unacknowledged notice from the last 24 hours, by kind: possible-duplicate or file-replaced. Every node reports the same value.", "port", "kind")
 )
 
 // families has all families, in the order of the page.
@@ -147,6 +151,6 @@ var families = []metric{
 	groupOwners, groupOwnerInfo, groupActing, groupEpoch, groupUnowned, groupChanges, groupFailed, groupPlanned, groupTakeover,
 	locationState, locationReceived, locationInFlight, locationInDoubt, locationSuspended, locationHeld, locationSettling,
 	locationUndelivered, locationUndeliveredAge, locationMissing, attention,
-	portSent, portRetrying, portDown,
+	portSent, portRetrying, portDown, portDuplicates, portNotices,
 	queueServerUp, queueServerMessages, queueServerBytes, queueServerMaxBytes, queueWaiting,
 }

@@ -37,6 +37,7 @@ func busy() Snapshot {
 			{Name: "supplier-orders", State: "backing-off", Received: 812, InFlight: 3, InDoubt: 2, Suspended: 1, Held: 7, Settling: 5, Undelivered: 9, UndeliveredSince: api.Time(noon.Add(-time.Hour))},
 		},
 		Ports:   []api.PortStatus{{Name: "erp", Sent: 811, Retrying: 4, Down: true}},
+		Notices: []NoticeSample{{Port: "erp", Resent: 3, PossibleDuplicates: 2, ReplacedFiles: 1}},
 		Missing: map[string]int{"supplier-orders": 1}, Concerns: []ConcernSample{{"port", "erp", 1}},
 		QueueServer:   &QueueServerSample{Running: true, Messages: 5000, Bytes: 1 << 20, MaxBytes: 10 << 30, Waiting: map[string]uint64{"orders": 12}},
 		LeaseRenewals: 1000, LeaseRenewalFailures: 2, LeaseLost: 1,

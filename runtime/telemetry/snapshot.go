@@ -28,6 +28,9 @@ type Snapshot struct {
 	Locations []api.LocationStatus
 	// Ports are the send ports of this node.
 	Ports []api.PortStatus
+	// Notices has a sample for every deployed port. The counter must exist on every node before a
+	// failover, or Prometheus would not see its first increase.
+	Notices []NoticeSample
 	// Concerns are the same on every node.
 	Concerns []ConcernSample
 	// Missing counts, by location, the expected items that are overdue.
@@ -61,6 +64,15 @@ type GroupSample struct {
 	Failed bool
 	// Planned: the group has no owner because of an order.
 	Planned bool
+}
+
+// NoticeSample counts a port's possible duplicates and replaced files.
+type NoticeSample struct {
+	Port string
+	// Resent counts this node's sends of messages that the port may already have had.
+	Resent uint64
+	// PossibleDuplicates and ReplacedFiles count the messages in the port's current alerts.
+	PossibleDuplicates, ReplacedFiles int
 }
 
 // ConcernSample counts the open concerns about a node, host, location or port. Concerns that

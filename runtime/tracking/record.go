@@ -28,7 +28,7 @@ type Record struct {
 	Size int64 `json:"size"`
 	// State is one of the constants above; empty if unknown.
 	State string `json:"state"`
-	// Ports maps each send port to the kind of its last step.
+	// Ports maps each send port to the kind of its last step, among the kinds that this package names.
 	Ports map[string]string `json:"ports,omitempty"`
 	// Steps has at least one step, in the order of their times.
 	Steps []Step `json:"steps"`
@@ -63,7 +63,7 @@ func (r *Record) sum() {
 		st := &r.Steps[i]
 		r.Message, r.Location = cmp.Or(r.Message, st.Message), cmp.Or(r.Location, st.Location)
 		r.Key, r.Size = cmp.Or(r.Key, st.Key), cmp.Or(r.Size, st.Size)
-		if st.Port != "" {
+		if _, progress := ranks[st.Kind]; progress && st.Port != "" {
 			if r.Ports == nil {
 				r.Ports = make(map[string]string)
 			}

@@ -121,6 +121,7 @@ func (v *View) portStatuses(state *pb.State, d *config.Deployment, reports map[s
 			h, ok := reports[node].Hosts[p.Host]
 			runs = runs || ok && handlersState(h.Handlers) == "running"
 		}
+		addRecentNotices(&st, state, p, time.Now())
 		st.State = portState(&st, p, runs, time.Now())
 		list = append(list, st)
 	}
@@ -130,6 +131,7 @@ func (v *View) portStatuses(state *pb.State, d *config.Deployment, reports map[s
 // addPort sums up how sending to a port fares from several places.
 func addPort(sum, one api.PortStatus) api.PortStatus {
 	sum.Sent += one.Sent
+	sum.Resent += one.Resent
 	sum.Retrying += one.Retrying
 	sum.LastError = cmp.Or(sum.LastError, one.LastError)
 	sum.Down = sum.Down || one.Down

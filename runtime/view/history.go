@@ -3,6 +3,7 @@ package view
 import (
 	"context"
 	"encoding/json"
+	"slices"
 	"sync"
 	"time"
 
@@ -20,6 +21,11 @@ func queryOf(r *peerpb.HistoryRequest) tracking.Query {
 	}
 	if ns := r.GetUntilNs(); ns != 0 {
 		q.Until = time.Unix(0, ns)
+	}
+	if kind := r.GetStepKind(); kind != "" {
+		q.Match = func(r *tracking.Record) bool {
+			return slices.ContainsFunc(r.Steps, func(st tracking.Step) bool { return st.Kind == kind })
+		}
 	}
 	return q
 }

@@ -21,6 +21,7 @@ import (
 type items struct {
 	v       *View
 	records map[string]*recordFacts
+	notices map[string][]*pb.RecordedNotice // by message ID
 }
 
 // recordFacts has the facts that all items of a record share.
@@ -33,7 +34,9 @@ type recordFacts struct {
 	epoch    uint64
 }
 
-func (v *View) items() *items { return &items{v: v, records: map[string]*recordFacts{}} }
+func (v *View) items() *items {
+	return &items{v: v, records: map[string]*recordFacts{}, notices: v.noticesByMessage()}
+}
 
 func (x *items) record(key string) *recordFacts {
 	if r := x.records[key]; r != nil {
@@ -72,6 +75,8 @@ func (x *items) all() iter.Seq[ledger.Item] {
 // first for a filter that asks for the history, and else the oldest.
 func (x *items) candidates(f *api.MessageFilter) (candidates iter.Seq[ledger.Item], inOrder bool) {
 	switch {
+	case f.Notice != "": // withHistory has found them all
+		return func(func(ledger.Item) bool) {}, true
 	case f.ID != "" || f.State == api.MessageDelivered:
 		return x.all(), false
 	case f.History:
@@ -143,7 +148,7 @@ func (x *items) message(i ledger.Item) api.Message {
 	m := api.Message{
 		ID: f.GetMessageId(), Location: r.name, Record: i.Record, Key: i.Key, Name: cmp.Or(details.GetName(), i.Key), Node: r.owner,
 		Pending: slices.Clip(f.GetPending()), Delivered: slices.Clip(f.GetDelivered()), Reason: f.GetReason(),
-		Since: time.UnixMilli(i.SinceMs).UTC(), Context: details.GetContext(),
+		Since: time.UnixMilli(i.SinceMs).UTC(), Context: details.GetContext(), Notices: x.noticesOf(f.GetMessageId()),
 	}
 	m.Size, _ = api.SizeIn(m.Context)
 	switch f.GetState() {

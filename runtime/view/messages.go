@@ -59,7 +59,7 @@ func (v *View) Messages(ctx context.Context, f api.MessageFilter) (*api.MessageL
 // withHistory returns what the nodes have noted, together with what the ledger has of these
 // messages.
 func (v *View) withHistory(ctx context.Context, f api.MessageFilter, x *items) (all []api.Message, truncated bool, err error) {
-	r := &peerpb.HistoryRequest{Location: f.Location, Limit: tracking.MaxLimit}
+	r := &peerpb.HistoryRequest{Location: f.Location, StepKind: f.Notice, Limit: tracking.MaxLimit}
 	if len(f.ID) == wholeID {
 		r.Message = f.ID
 	}
@@ -73,9 +73,10 @@ func (v *View) withHistory(ctx context.Context, f api.MessageFilter, x *items) (
 	if err != nil {
 		return nil, false, err
 	}
+	records = append(records, x.noticedOnly(records)...)
 	known := x.find(records)
 	for i := range records {
-		m := forgottenMessage(&records[i])
+		m := x.forgotten(&records[i])
 		if item, ok := known[m.ID]; ok && !x.passes(&f, item) {
 			m = x.message(item)
 		}
@@ -88,9 +89,9 @@ func (v *View) withHistory(ctx context.Context, f api.MessageFilter, x *items) (
 // wholeID is the length of a message ID.
 const wholeID = 36
 
-// forgottenMessage describes a message that only the history knows.
-func forgottenMessage(r *tracking.Record) api.Message {
-	m := api.Message{ID: r.Message, Location: r.Location, Key: r.Key, State: api.MessageSettled, Since: r.Last.UTC()}
+// forgotten describes a message whose fate is no longer in the ledger.
+func (x *items) forgotten(r *tracking.Record) api.Message {
+	m := api.Message{ID: r.Message, Location: r.Location, Key: r.Key, State: api.MessageSettled, Since: r.Last.UTC(), Notices: x.noticesOf(r.Message)}
 	if r.State == tracking.StateDiscarded {
 		m.State = api.MessageDiscarded
 	}
@@ -122,6 +123,7 @@ func enrich(m *api.Message, r *tracking.Record) {
 				m.Delivered = append(m.Delivered, st.Port)
 			}
 		}
+		addNoticeStep(m, &st)
 		m.Node = cmp.Or(m.Node, st.Node)
 		m.History = append(m.History, api.Step{
 			At: at, Kind: st.Kind, Node: st.Node, Port: st.Port, Text: st.Text, Size: st.Size, Attempt: st.Attempt,
@@ -136,6 +138,9 @@ func (v *View) Message(ctx context.Context, id string) (*api.Message, error) {
 		return nil, err
 	}
 	x := v.items()
+	if len(records) == 0 {
+		records = slices.DeleteFunc(x.noticedOnly(nil), func(r tracking.Record) bool { return r.Message != id })
+	}
 	item, known := x.withID(id, records)
 	if !known && len(records) == 0 {
 		return nil, api.NotFound("no message %s: neither the ledger nor the history of a node that answers has it", id)
@@ -144,7 +149,7 @@ func (v *View) Message(ctx context.Context, id string) (*api.Message, error) {
 	if known {
 		m = x.message(item)
 	} else {
-		m = forgottenMessage(&records[0])
+		m = x.forgotten(&records[0])
 	}
 	if len(records) > 0 {
 		enrich(&m, &records[0])

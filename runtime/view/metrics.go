@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -92,6 +93,17 @@ func concernSamples(s *pb.State) (samples []telemetry.ConcernSample) {
 	return samples
 }
 
+func noticeSample(p *api.PortStatus, resent uint64) telemetry.NoticeSample {
+	s := telemetry.NoticeSample{Port: p.Name, Resent: resent}
+	if p.PossibleDuplicates != nil {
+		s.PossibleDuplicates = p.PossibleDuplicates.Messages
+	}
+	if p.ReplacedFiles != nil {
+		s.ReplacedFiles = p.ReplacedFiles.Messages
+	}
+	return s
+}
+
 // missing counts the unmet expectations of each location that has any.
 func missing(plan *deployed.Version, s *pb.State, now time.Time) map[string]int {
 	counts := map[string]int{}
@@ -128,7 +140,7 @@ func (v *View) groupSample(state *pb.State, name string, acting bool, now time.T
 // AddTo adds what the view knows to the metrics of this node. acting are the groups that the
 // node acts for now.
 func (v *View) AddTo(snap *telemetry.Snapshot, acting map[string]bool) {
-	now := time.Now()
+	now, own := time.Now(), v.cfg.Report()
 	snap.Nodes, snap.LastTakeoverSeconds = map[string]string{}, v.tally.takeovers()
 	v.cfg.Ledger.View(func(s *pb.State) {
 		sessions := planning.NewestSessions(s)
@@ -144,9 +156,13 @@ func (v *View) AddTo(snap *telemetry.Snapshot, acting map[string]bool) {
 		snap.Concerns = concernSamples(s)
 		if newest := v.cfg.Deployed.Newest(); newest != nil {
 			snap.Missing = missing(newest, s, now)
+			for name, p := range newest.Deployment.SendPorts {
+				st := api.PortStatus{Name: name}
+				addRecentNotices(&st, s, p, now)
+				snap.Notices = append(snap.Notices, noticeSample(&st, own.Ports[name].Resent))
+			}
 		}
 	})
-	own := v.cfg.Report()
 	for _, name := range sorted.Keys(own.Locations) {
 		l := own.Locations[name]
 		l.Name = name

@@ -18,11 +18,12 @@ const shownMessages = 200
 
 // search is what the form for messages was sent with, and what was found.
 type search struct {
-	Text, Sender, State, Location, Since, Until string
-	History                                     bool
+	Text, Sender, State, Location, Notice, Since, Until string
+	History                                             bool
 
 	Messages []api.Message
 	States   []string
+	Notices  []string
 	Ports    []string
 	// First and Last of Total are shown, counted from 1. Truncated: there are still more.
 	First, Last, Total int
@@ -49,7 +50,7 @@ func timeIn(text string) (time.Time, error) {
 
 // filter makes a filter of what was typed, which is text to look for and no condition.
 func (s *search) filter() (f api.MessageFilter, err error) {
-	f = api.MessageFilter{State: s.State, Location: s.Location, History: s.History, Limit: api.MaxMessages}
+	f = api.MessageFilter{State: s.State, Location: s.Location, Notice: s.Notice, History: s.History, Limit: api.MaxMessages}
 	if f.Since, err = timeIn(s.Since); err != nil {
 		return f, err
 	}
@@ -81,7 +82,7 @@ func (p *pages) messages(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	found := search{
 		Text: q.Get("text"), Sender: q.Get("sender"), State: q.Get("state"), Location: q.Get("location"), Since: q.Get("since"), Until: q.Get("until"),
-		History: q.Get("history") != "", States: api.MessageStates,
+		History: q.Get("history") != "", States: api.MessageStates, Notice: q.Get("notice"), Notices: api.NoticeKinds,
 	}
 	f, err := found.filter()
 	if err == nil {

@@ -38,6 +38,9 @@ func (p *pages) overview(w http.ResponseWriter, r *http.Request) {
 	if err == nil {
 		for _, a := range s.Attention {
 			post, verb := requestOf(a.Order)
+			if noticeIn.MatchString(a.Order) {
+				post, verb = "/v1/ports/"+url.PathEscape(a.Name)+"/"+api.PortAcknowledge, api.PortAcknowledge
+			}
 			page.Needs = append(page.Needs, need{a, ownerOf(s, a), post, verb, pageOf(a)})
 		}
 		page.search(r.URL.Query().Get("find"))
@@ -65,12 +68,17 @@ func (o *overview) search(text string) {
 	o.Hidden = all - len(s.ReceiveLocations) - len(s.SendPorts) - len(s.Hosts)
 }
 
-var stateIn = regexp.MustCompile(`--state ([a-z-]+)`)
+var (
+	stateIn  = regexp.MustCompile(`--state ([a-z-]+)`)
+	noticeIn = regexp.MustCompile(`--notice ([a-z-]+)`)
+)
 
 // pageOf returns the page with more about a trouble: the messages that wait for somebody, or the
 // location.
 func pageOf(a api.Attention) string {
-	switch {
+	switch notice := noticeIn.FindStringSubmatch(a.Order); {
+	case notice != nil:
+		return "/messages?notice=" + notice[1]
 	case strings.HasPrefix(a.Order, "fairlead message list"):
 		q := url.Values{"location": {a.Name}}
 		if state := stateIn.FindStringSubmatch(a.Order); state != nil {

@@ -238,7 +238,7 @@ func (x Fate_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Fate_State.Descriptor instead.
 func (Fate_State) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{72, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{74, 0}
 }
 
 type Command struct {
@@ -4650,8 +4650,9 @@ type State struct {
 	// What needs attention, by key; since version 3.
 	Concerns      map[string]*Concern `protobuf:"bytes,31,rep,name=concerns,proto3" json:"concerns,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	Vault         *Vault              `protobuf:"bytes,50,opt,name=vault,proto3" json:"vault,omitempty"`
-	Tokens        map[string]*Token   `protobuf:"bytes,51,rep,name=tokens,proto3" json:"tokens,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // by name; since version 3
-	Settings      *Settings           `protobuf:"bytes,90,opt,name=settings,proto3" json:"settings,omitempty"`                                                                       // since version 4
+	Tokens        map[string]*Token   `protobuf:"bytes,51,rep,name=tokens,proto3" json:"tokens,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`    // by name; since version 3
+	Settings      *Settings           `protobuf:"bytes,90,opt,name=settings,proto3" json:"settings,omitempty"`                                                                          // since version 4
+	Notices       map[string]*Notices `protobuf:"bytes,120,rep,name=notices,proto3" json:"notices,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // by port and kind; since version 5
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4847,6 +4848,134 @@ func (x *State) GetSettings() *Settings {
 	return nil
 }
 
+func (x *State) GetNotices() map[string]*Notices {
+	if x != nil {
+		return x.Notices
+	}
+	return nil
+}
+
+// Notices has one port's notices of one kind: at least one, the newest last, bounded.
+type Notices struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Recorded      []*RecordedNotice      `protobuf:"bytes,1,rep,name=recorded,proto3" json:"recorded,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Notices) Reset() {
+	*x = Notices{}
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Notices) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Notices) ProtoMessage() {}
+
+func (x *Notices) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Notices.ProtoReflect.Descriptor instead.
+func (*Notices) Descriptor() ([]byte, []int) {
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{59}
+}
+
+func (x *Notices) GetRecorded() []*RecordedNotice {
+	if x != nil {
+		return x.Recorded
+	}
+	return nil
+}
+
+type RecordedNotice struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	AtMs          int64                  `protobuf:"varint,1,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
+	Location      string                 `protobuf:"bytes,2,opt,name=location,proto3" json:"location,omitempty"`
+	Key           string                 `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"`
+	Notice        *Notice                `protobuf:"bytes,4,opt,name=notice,proto3" json:"notice,omitempty"`
+	Acknowledged  bool                   `protobuf:"varint,5,opt,name=acknowledged,proto3" json:"acknowledged,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordedNotice) Reset() {
+	*x = RecordedNotice{}
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordedNotice) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordedNotice) ProtoMessage() {}
+
+func (x *RecordedNotice) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordedNotice.ProtoReflect.Descriptor instead.
+func (*RecordedNotice) Descriptor() ([]byte, []int) {
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{60}
+}
+
+func (x *RecordedNotice) GetAtMs() int64 {
+	if x != nil {
+		return x.AtMs
+	}
+	return 0
+}
+
+func (x *RecordedNotice) GetLocation() string {
+	if x != nil {
+		return x.Location
+	}
+	return ""
+}
+
+func (x *RecordedNotice) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *RecordedNotice) GetNotice() *Notice {
+	if x != nil {
+		return x.Notice
+	}
+	return nil
+}
+
+func (x *RecordedNotice) GetAcknowledged() bool {
+	if x != nil {
+		return x.Acknowledged
+	}
+	return false
+}
+
 type Expecting struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	ByText        map[string]*Expected   `protobuf:"bytes,1,rep,name=by_text,json=byText,proto3" json:"by_text,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
@@ -4856,7 +4985,7 @@ type Expecting struct {
 
 func (x *Expecting) Reset() {
 	*x = Expecting{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4868,7 +4997,7 @@ func (x *Expecting) String() string {
 func (*Expecting) ProtoMessage() {}
 
 func (x *Expecting) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4881,7 +5010,7 @@ func (x *Expecting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expecting.ProtoReflect.Descriptor instead.
 func (*Expecting) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{59}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Expecting) GetByText() map[string]*Expected {
@@ -4906,7 +5035,7 @@ type Expected struct {
 
 func (x *Expected) Reset() {
 	*x = Expected{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4918,7 +5047,7 @@ func (x *Expected) String() string {
 func (*Expected) ProtoMessage() {}
 
 func (x *Expected) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4931,7 +5060,7 @@ func (x *Expected) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expected.ProtoReflect.Descriptor instead.
 func (*Expected) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{60}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Expected) GetSinceMs() int64 {
@@ -4979,7 +5108,7 @@ type Draft struct {
 
 func (x *Draft) Reset() {
 	*x = Draft{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4991,7 +5120,7 @@ func (x *Draft) String() string {
 func (*Draft) ProtoMessage() {}
 
 func (x *Draft) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5004,7 +5133,7 @@ func (x *Draft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Draft.ProtoReflect.Descriptor instead.
 func (*Draft) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{61}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Draft) GetCommand() string {
@@ -5051,7 +5180,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5063,7 +5192,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5076,7 +5205,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{62}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Record) GetLocation() string {
@@ -5170,7 +5299,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5182,7 +5311,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5195,7 +5324,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{63}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Node) GetOrder() SetNode_Order {
@@ -5236,7 +5365,7 @@ type Host struct {
 
 func (x *Host) Reset() {
 	*x = Host{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5248,7 +5377,7 @@ func (x *Host) String() string {
 func (*Host) ProtoMessage() {}
 
 func (x *Host) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5261,7 +5390,7 @@ func (x *Host) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Host.ProtoReflect.Descriptor instead.
 func (*Host) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{64}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Host) GetStopped() bool {
@@ -5313,7 +5442,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5325,7 +5454,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5338,7 +5467,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{65}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Event) GetIndex() uint64 {
@@ -5474,7 +5603,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5486,7 +5615,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5499,7 +5628,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{66}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Session) GetIncarnation() string {
@@ -5667,7 +5796,7 @@ type AdapterInfo struct {
 
 func (x *AdapterInfo) Reset() {
 	*x = AdapterInfo{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5679,7 +5808,7 @@ func (x *AdapterInfo) String() string {
 func (*AdapterInfo) ProtoMessage() {}
 
 func (x *AdapterInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5692,7 +5821,7 @@ func (x *AdapterInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdapterInfo.ProtoReflect.Descriptor instead.
 func (*AdapterInfo) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{67}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *AdapterInfo) GetName() string {
@@ -5741,7 +5870,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5753,7 +5882,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5766,7 +5895,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{68}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Group) GetName() string {
@@ -5900,7 +6029,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5912,7 +6041,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5925,7 +6054,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{69}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *Failure) GetAtMs() int64 {
@@ -5965,7 +6094,7 @@ type Deployment struct {
 
 func (x *Deployment) Reset() {
 	*x = Deployment{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5977,7 +6106,7 @@ func (x *Deployment) String() string {
 func (*Deployment) ProtoMessage() {}
 
 func (x *Deployment) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5990,7 +6119,7 @@ func (x *Deployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deployment.ProtoReflect.Descriptor instead.
 func (*Deployment) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{70}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *Deployment) GetVersion() uint64 {
@@ -6058,7 +6187,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6070,7 +6199,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6083,7 +6212,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{71}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *Location) GetFates() map[string]*Fate {
@@ -6123,7 +6252,7 @@ type Fate struct {
 
 func (x *Fate) Reset() {
 	*x = Fate{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[72]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6135,7 +6264,7 @@ func (x *Fate) String() string {
 func (*Fate) ProtoMessage() {}
 
 func (x *Fate) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[72]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6148,7 +6277,7 @@ func (x *Fate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fate.ProtoReflect.Descriptor instead.
 func (*Fate) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{72}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *Fate) GetState() Fate_State {
@@ -6257,7 +6386,7 @@ type FateDetails struct {
 
 func (x *FateDetails) Reset() {
 	*x = FateDetails{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6269,7 +6398,7 @@ func (x *FateDetails) String() string {
 func (*FateDetails) ProtoMessage() {}
 
 func (x *FateDetails) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6282,7 +6411,7 @@ func (x *FateDetails) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FateDetails.ProtoReflect.Descriptor instead.
 func (*FateDetails) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{73}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *FateDetails) GetOrderKey() string {
@@ -6707,7 +6836,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x06Secret\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12\x18\n" +
 	"\achanged\x18\x02 \x01(\x04R\achanged\x12\x13\n" +
-	"\x05at_ms\x18\x03 \x01(\x03R\x04atMs\"\xd5\x13\n" +
+	"\x05at_ms\x18\x03 \x01(\x03R\x04atMs\"\xf0\x14\n" +
 	"\x05State\x12C\n" +
 	"\bsessions\x18\x01 \x03(\v2'.fairlead.ledger.v1.State.SessionsEntryR\bsessions\x12=\n" +
 	"\x06groups\x18\x02 \x03(\v2%.fairlead.ledger.v1.State.GroupsEntryR\x06groups\x12F\n" +
@@ -6735,7 +6864,8 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\bconcerns\x18\x1f \x03(\v2'.fairlead.ledger.v1.State.ConcernsEntryR\bconcerns\x12/\n" +
 	"\x05vault\x182 \x01(\v2\x19.fairlead.ledger.v1.VaultR\x05vault\x12=\n" +
 	"\x06tokens\x183 \x03(\v2%.fairlead.ledger.v1.State.TokensEntryR\x06tokens\x128\n" +
-	"\bsettings\x18Z \x01(\v2\x1c.fairlead.ledger.v1.SettingsR\bsettings\x1aX\n" +
+	"\bsettings\x18Z \x01(\v2\x1c.fairlead.ledger.v1.SettingsR\bsettings\x12@\n" +
+	"\anotices\x18x \x03(\v2&.fairlead.ledger.v1.State.NoticesEntryR\anotices\x1aX\n" +
 	"\rSessionsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x121\n" +
 	"\x05value\x18\x02 \x01(\v2\x1b.fairlead.ledger.v1.SessionR\x05value:\x028\x01\x1aT\n" +
@@ -6779,7 +6909,18 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\v2\x1b.fairlead.ledger.v1.ConcernR\x05value:\x028\x01\x1aT\n" +
 	"\vTokensEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12/\n" +
-	"\x05value\x18\x02 \x01(\v2\x19.fairlead.ledger.v1.TokenR\x05value:\x028\x01\"\xa8\x01\n" +
+	"\x05value\x18\x02 \x01(\v2\x19.fairlead.ledger.v1.TokenR\x05value:\x028\x01\x1aW\n" +
+	"\fNoticesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x121\n" +
+	"\x05value\x18\x02 \x01(\v2\x1b.fairlead.ledger.v1.NoticesR\x05value:\x028\x01\"I\n" +
+	"\aNotices\x12>\n" +
+	"\brecorded\x18\x01 \x03(\v2\".fairlead.ledger.v1.RecordedNoticeR\brecorded\"\xab\x01\n" +
+	"\x0eRecordedNotice\x12\x13\n" +
+	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12\x1a\n" +
+	"\blocation\x18\x02 \x01(\tR\blocation\x12\x10\n" +
+	"\x03key\x18\x03 \x01(\tR\x03key\x122\n" +
+	"\x06notice\x18\x04 \x01(\v2\x1a.fairlead.ledger.v1.NoticeR\x06notice\x12\"\n" +
+	"\facknowledged\x18\x05 \x01(\bR\facknowledged\"\xa8\x01\n" +
 	"\tExpecting\x12B\n" +
 	"\aby_text\x18\x01 \x03(\v2).fairlead.ledger.v1.Expecting.ByTextEntryR\x06byText\x1aW\n" +
 	"\vByTextEntry\x12\x10\n" +
@@ -6960,7 +7101,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP() []byte {
 }
 
 var file_runtime_ledger_ledgerpb_ledger_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 105)
+var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 108)
 var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	(SetNode_Order)(0),        // 0: fairlead.ledger.v1.SetNode.Order
 	(Progress_State)(0),       // 1: fairlead.ledger.v1.Progress.State
@@ -7025,52 +7166,55 @@ var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	(*Share)(nil),             // 60: fairlead.ledger.v1.Share
 	(*Secret)(nil),            // 61: fairlead.ledger.v1.Secret
 	(*State)(nil),             // 62: fairlead.ledger.v1.State
-	(*Expecting)(nil),         // 63: fairlead.ledger.v1.Expecting
-	(*Expected)(nil),          // 64: fairlead.ledger.v1.Expected
-	(*Draft)(nil),             // 65: fairlead.ledger.v1.Draft
-	(*Record)(nil),            // 66: fairlead.ledger.v1.Record
-	(*Node)(nil),              // 67: fairlead.ledger.v1.Node
-	(*Host)(nil),              // 68: fairlead.ledger.v1.Host
-	(*Event)(nil),             // 69: fairlead.ledger.v1.Event
-	(*Session)(nil),           // 70: fairlead.ledger.v1.Session
-	(*AdapterInfo)(nil),       // 71: fairlead.ledger.v1.AdapterInfo
-	(*Group)(nil),             // 72: fairlead.ledger.v1.Group
-	(*Failure)(nil),           // 73: fairlead.ledger.v1.Failure
-	(*Deployment)(nil),        // 74: fairlead.ledger.v1.Deployment
-	(*Location)(nil),          // 75: fairlead.ledger.v1.Location
-	(*Fate)(nil),              // 76: fairlead.ledger.v1.Fate
-	(*FateDetails)(nil),       // 77: fairlead.ledger.v1.FateDetails
-	nil,                       // 78: fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	nil,                       // 79: fairlead.ledger.v1.Deploy.LocationsEntry
-	nil,                       // 80: fairlead.ledger.v1.Deploy.SourcesEntry
-	nil,                       // 81: fairlead.ledger.v1.Deploy.RenamedEntry
-	nil,                       // 82: fairlead.ledger.v1.Deploy.ExpectedEntry
-	nil,                       // 83: fairlead.ledger.v1.Concern.ToldEntry
-	nil,                       // 84: fairlead.ledger.v1.Suspend.ContextEntry
-	nil,                       // 85: fairlead.ledger.v1.SetKey.SharesEntry
-	nil,                       // 86: fairlead.ledger.v1.SetKey.SealedEntry
-	nil,                       // 87: fairlead.ledger.v1.ShareKey.SharesEntry
-	nil,                       // 88: fairlead.ledger.v1.Vault.SharesEntry
-	nil,                       // 89: fairlead.ledger.v1.Vault.SecretsEntry
-	nil,                       // 90: fairlead.ledger.v1.State.SessionsEntry
-	nil,                       // 91: fairlead.ledger.v1.State.GroupsEntry
-	nil,                       // 92: fairlead.ledger.v1.State.LocationsEntry
-	nil,                       // 93: fairlead.ledger.v1.State.NodesEntry
-	nil,                       // 94: fairlead.ledger.v1.State.HostsEntry
-	nil,                       // 95: fairlead.ledger.v1.State.HoldersEntry
-	nil,                       // 96: fairlead.ledger.v1.State.StoppedLocationsEntry
-	nil,                       // 97: fairlead.ledger.v1.State.StoppedPortsEntry
-	nil,                       // 98: fairlead.ledger.v1.State.RevokedMsEntry
-	nil,                       // 99: fairlead.ledger.v1.State.HeldEntry
-	nil,                       // 100: fairlead.ledger.v1.State.RecordsEntry
-	nil,                       // 101: fairlead.ledger.v1.State.ExpectingEntry
-	nil,                       // 102: fairlead.ledger.v1.State.ConcernsEntry
-	nil,                       // 103: fairlead.ledger.v1.State.TokensEntry
-	nil,                       // 104: fairlead.ledger.v1.Expecting.ByTextEntry
-	nil,                       // 105: fairlead.ledger.v1.Deployment.LocationsEntry
-	nil,                       // 106: fairlead.ledger.v1.Deployment.SourcesEntry
-	nil,                       // 107: fairlead.ledger.v1.Location.FatesEntry
-	nil,                       // 108: fairlead.ledger.v1.FateDetails.ContextEntry
+	(*Notices)(nil),           // 63: fairlead.ledger.v1.Notices
+	(*RecordedNotice)(nil),    // 64: fairlead.ledger.v1.RecordedNotice
+	(*Expecting)(nil),         // 65: fairlead.ledger.v1.Expecting
+	(*Expected)(nil),          // 66: fairlead.ledger.v1.Expected
+	(*Draft)(nil),             // 67: fairlead.ledger.v1.Draft
+	(*Record)(nil),            // 68: fairlead.ledger.v1.Record
+	(*Node)(nil),              // 69: fairlead.ledger.v1.Node
+	(*Host)(nil),              // 70: fairlead.ledger.v1.Host
+	(*Event)(nil),             // 71: fairlead.ledger.v1.Event
+	(*Session)(nil),           // 72: fairlead.ledger.v1.Session
+	(*AdapterInfo)(nil),       // 73: fairlead.ledger.v1.AdapterInfo
+	(*Group)(nil),             // 74: fairlead.ledger.v1.Group
+	(*Failure)(nil),           // 75: fairlead.ledger.v1.Failure
+	(*Deployment)(nil),        // 76: fairlead.ledger.v1.Deployment
+	(*Location)(nil),          // 77: fairlead.ledger.v1.Location
+	(*Fate)(nil),              // 78: fairlead.ledger.v1.Fate
+	(*FateDetails)(nil),       // 79: fairlead.ledger.v1.FateDetails
+	nil,                       // 80: fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	nil,                       // 81: fairlead.ledger.v1.Deploy.LocationsEntry
+	nil,                       // 82: fairlead.ledger.v1.Deploy.SourcesEntry
+	nil,                       // 83: fairlead.ledger.v1.Deploy.RenamedEntry
+	nil,                       // 84: fairlead.ledger.v1.Deploy.ExpectedEntry
+	nil,                       // 85: fairlead.ledger.v1.Concern.ToldEntry
+	nil,                       // 86: fairlead.ledger.v1.Suspend.ContextEntry
+	nil,                       // 87: fairlead.ledger.v1.SetKey.SharesEntry
+	nil,                       // 88: fairlead.ledger.v1.SetKey.SealedEntry
+	nil,                       // 89: fairlead.ledger.v1.ShareKey.SharesEntry
+	nil,                       // 90: fairlead.ledger.v1.Vault.SharesEntry
+	nil,                       // 91: fairlead.ledger.v1.Vault.SecretsEntry
+	nil,                       // 92: fairlead.ledger.v1.State.SessionsEntry
+	nil,                       // 93: fairlead.ledger.v1.State.GroupsEntry
+	nil,                       // 94: fairlead.ledger.v1.State.LocationsEntry
+	nil,                       // 95: fairlead.ledger.v1.State.NodesEntry
+	nil,                       // 96: fairlead.ledger.v1.State.HostsEntry
+	nil,                       // 97: fairlead.ledger.v1.State.HoldersEntry
+	nil,                       // 98: fairlead.ledger.v1.State.StoppedLocationsEntry
+	nil,                       // 99: fairlead.ledger.v1.State.StoppedPortsEntry
+	nil,                       // 100: fairlead.ledger.v1.State.RevokedMsEntry
+	nil,                       // 101: fairlead.ledger.v1.State.HeldEntry
+	nil,                       // 102: fairlead.ledger.v1.State.RecordsEntry
+	nil,                       // 103: fairlead.ledger.v1.State.ExpectingEntry
+	nil,                       // 104: fairlead.ledger.v1.State.ConcernsEntry
+	nil,                       // 105: fairlead.ledger.v1.State.TokensEntry
+	nil,                       // 106: fairlead.ledger.v1.State.NoticesEntry
+	nil,                       // 107: fairlead.ledger.v1.Expecting.ByTextEntry
+	nil,                       // 108: fairlead.ledger.v1.Deployment.LocationsEntry
+	nil,                       // 109: fairlead.ledger.v1.Deployment.SourcesEntry
+	nil,                       // 110: fairlead.ledger.v1.Location.FatesEntry
+	nil,                       // 111: fairlead.ledger.v1.FateDetails.ContextEntry
 }
 var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	5,   // 0: fairlead.ledger.v1.Command.register:type_name -> fairlead.ledger.v1.Register
@@ -7101,23 +7245,23 @@ var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	50,  // 25: fairlead.ledger.v1.Command.release_location:type_name -> fairlead.ledger.v1.ReleaseLocation
 	56,  // 26: fairlead.ledger.v1.Command.note:type_name -> fairlead.ledger.v1.Note
 	8,   // 27: fairlead.ledger.v1.Command.set_cluster:type_name -> fairlead.ledger.v1.SetCluster
-	70,  // 28: fairlead.ledger.v1.Register.session:type_name -> fairlead.ledger.v1.Session
+	72,  // 28: fairlead.ledger.v1.Register.session:type_name -> fairlead.ledger.v1.Session
 	10,  // 29: fairlead.ledger.v1.Expire.placements:type_name -> fairlead.ledger.v1.Placement
 	10,  // 30: fairlead.ledger.v1.Assign.placements:type_name -> fairlead.ledger.v1.Placement
 	10,  // 31: fairlead.ledger.v1.Release.next:type_name -> fairlead.ledger.v1.Placement
 	0,   // 32: fairlead.ledger.v1.SetNode.order:type_name -> fairlead.ledger.v1.SetNode.Order
 	20,  // 33: fairlead.ledger.v1.Upgrade.deployments:type_name -> fairlead.ledger.v1.DeploymentSources
-	78,  // 34: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	79,  // 35: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
-	80,  // 36: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
-	81,  // 37: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
-	82,  // 38: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
+	80,  // 34: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	81,  // 35: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
+	82,  // 36: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
+	83,  // 37: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
+	84,  // 38: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
 	29,  // 39: fairlead.ledger.v1.Arrived.arrivals:type_name -> fairlead.ledger.v1.Arrival
 	27,  // 40: fairlead.ledger.v1.Arrived.waiting:type_name -> fairlead.ledger.v1.Waiting
 	28,  // 41: fairlead.ledger.v1.Waiting.items:type_name -> fairlead.ledger.v1.WaitingItem
 	32,  // 42: fairlead.ledger.v1.Attend.begin:type_name -> fairlead.ledger.v1.Concern
 	31,  // 43: fairlead.ledger.v1.Attend.telling:type_name -> fairlead.ledger.v1.Telling
-	83,  // 44: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
+	85,  // 44: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
 	36,  // 45: fairlead.ledger.v1.FateBatch.changes:type_name -> fairlead.ledger.v1.FateChange
 	37,  // 46: fairlead.ledger.v1.FateChange.intend:type_name -> fairlead.ledger.v1.Intend
 	41,  // 47: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
@@ -7129,74 +7273,78 @@ var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	39,  // 53: fairlead.ledger.v1.FateChange.notice:type_name -> fairlead.ledger.v1.Notice
 	44,  // 54: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
 	1,   // 55: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
-	84,  // 56: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
+	86,  // 56: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
 	43,  // 57: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
 	2,   // 58: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
 	48,  // 59: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
-	85,  // 60: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
-	86,  // 61: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
-	87,  // 62: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
+	87,  // 60: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
+	88,  // 61: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
+	89,  // 62: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
 	58,  // 63: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
-	88,  // 64: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
-	89,  // 65: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
-	90,  // 66: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
-	91,  // 67: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
-	92,  // 68: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
-	74,  // 69: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
-	93,  // 70: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
-	94,  // 71: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
-	69,  // 72: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
-	69,  // 73: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
-	95,  // 74: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
-	96,  // 75: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
-	97,  // 76: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
-	98,  // 77: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
-	99,  // 78: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
-	100, // 79: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
-	65,  // 80: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
-	101, // 81: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
-	102, // 82: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
+	90,  // 64: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
+	91,  // 65: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
+	92,  // 66: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
+	93,  // 67: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
+	94,  // 68: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
+	76,  // 69: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
+	95,  // 70: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
+	96,  // 71: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
+	71,  // 72: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
+	71,  // 73: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
+	97,  // 74: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
+	98,  // 75: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
+	99,  // 76: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
+	100, // 77: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
+	101, // 78: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
+	102, // 79: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
+	67,  // 80: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
+	103, // 81: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
+	104, // 82: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
 	59,  // 83: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
-	103, // 84: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
+	105, // 84: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
 	9,   // 85: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
-	104, // 86: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
-	28,  // 87: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
-	0,   // 88: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
-	71,  // 89: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
-	73,  // 90: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
-	105, // 91: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
-	106, // 92: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
-	107, // 93: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
-	3,   // 94: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
-	108, // 95: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
-	43,  // 96: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
-	38,  // 97: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
-	21,  // 98: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	21,  // 99: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	25,  // 100: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
-	33,  // 101: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
-	60,  // 102: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	60,  // 103: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	60,  // 104: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	61,  // 105: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
-	70,  // 106: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
-	72,  // 107: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
-	75,  // 108: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
-	67,  // 109: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
-	68,  // 110: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
-	51,  // 111: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
-	66,  // 112: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
-	63,  // 113: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
-	32,  // 114: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
-	58,  // 115: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
-	64,  // 116: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
-	21,  // 117: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	76,  // 118: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
-	119, // [119:119] is the sub-list for method output_type
-	119, // [119:119] is the sub-list for method input_type
-	119, // [119:119] is the sub-list for extension type_name
-	119, // [119:119] is the sub-list for extension extendee
-	0,   // [0:119] is the sub-list for field type_name
+	106, // 86: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
+	64,  // 87: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
+	39,  // 88: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
+	107, // 89: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
+	28,  // 90: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
+	0,   // 91: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
+	73,  // 92: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
+	75,  // 93: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
+	108, // 94: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
+	109, // 95: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
+	110, // 96: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
+	3,   // 97: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
+	111, // 98: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
+	43,  // 99: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
+	38,  // 100: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
+	21,  // 101: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	21,  // 102: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	25,  // 103: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
+	33,  // 104: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
+	60,  // 105: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	60,  // 106: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	60,  // 107: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	61,  // 108: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
+	72,  // 109: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
+	74,  // 110: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
+	77,  // 111: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
+	69,  // 112: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
+	70,  // 113: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
+	51,  // 114: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
+	68,  // 115: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
+	65,  // 116: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
+	32,  // 117: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
+	58,  // 118: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
+	63,  // 119: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
+	66,  // 120: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
+	21,  // 121: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	78,  // 122: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
+	123, // [123:123] is the sub-list for method output_type
+	123, // [123:123] is the sub-list for method input_type
+	123, // [123:123] is the sub-list for extension type_name
+	123, // [123:123] is the sub-list for extension extendee
+	0,   // [0:123] is the sub-list for field type_name
 }
 
 func init() { file_runtime_ledger_ledgerpb_ledger_proto_init() }
@@ -7251,7 +7399,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc), len(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   105,
+			NumMessages:   108,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

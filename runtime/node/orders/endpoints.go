@@ -91,10 +91,27 @@ func (o *Orders) SetPort(ctx context.Context, name, order string) (*api.PortStat
 	if err := o.authorizePort(ctx, p.Host, name); err != nil {
 		return nil, err
 	}
-	if err := o.setEndpoint(ctx, name, false, order == api.PortStop); err != nil {
+	if order == api.PortAcknowledge {
+		err = o.acknowledge(ctx, name)
+	} else {
+		err = o.setEndpoint(ctx, name, false, order == api.PortStop)
+	}
+	if err != nil {
 		return nil, err
 	}
 	return o.cfg.View.Port(ctx, name)
+}
+
+// acknowledge clears a port's alerts about notices, and returns when this node has applied that.
+func (o *Orders) acknowledge(ctx context.Context, port string) error {
+	if err := o.cfg.Peers.AwaitVersion(ctx, ledger.VersionOfProgress, "this command"); err != nil {
+		return err
+	}
+	note := &pb.Note{Kind: ledger.NoteAcknowledged, Text: port}
+	if err := o.cfg.Peers.ProposeAndApply(ctx, &pb.Command{Kind: &pb.Command_Note{Note: note}}); err != nil {
+		return api.Unavailable("the notices of port %s are not acknowledged: %v", port, err)
+	}
+	return nil
 }
 
 // setEndpoint stops or starts an endpoint, and returns when this node knows.

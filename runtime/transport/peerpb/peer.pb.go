@@ -391,12 +391,16 @@ func (x *PollReply) GetAsked() bool {
 }
 
 type HistoryRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Message       string                 `protobuf:"bytes,1,opt,name=message,proto3" json:"message,omitempty"`                 // its ID; empty: all
-	Location      string                 `protobuf:"bytes,2,opt,name=location,proto3" json:"location,omitempty"`               // empty: all
-	SinceNs       int64                  `protobuf:"varint,3,opt,name=since_ns,json=sinceNs,proto3" json:"since_ns,omitempty"` // Unix time; 0: no bound
-	UntilNs       int64                  `protobuf:"varint,4,opt,name=until_ns,json=untilNs,proto3" json:"until_ns,omitempty"`
-	Limit         int32                  `protobuf:"varint,5,opt,name=limit,proto3" json:"limit,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Message  string                 `protobuf:"bytes,1,opt,name=message,proto3" json:"message,omitempty"`                 // its ID; empty: all
+	Location string                 `protobuf:"bytes,2,opt,name=location,proto3" json:"location,omitempty"`               // empty: all
+	SinceNs  int64                  `protobuf:"varint,3,opt,name=since_ns,json=sinceNs,proto3" json:"since_ns,omitempty"` // Unix time; 0: no bound
+	UntilNs  int64                  `protobuf:"varint,4,opt,name=until_ns,json=untilNs,proto3" json:"until_ns,omitempty"`
+	Limit    int32                  `protobuf:"varint,5,opt,name=limit,proto3" json:"limit,omitempty"`
+	// Only messages with a step of this kind. Older nodes ignore it.
+	StepKind string `protobuf:"bytes,6,opt,name=step_kind,json=stepKind,proto3" json:"step_kind,omitempty"`
+	// Asks only for the name, size and properties of these messages. Older nodes ignore it.
+	Describe      []string `protobuf:"bytes,7,rep,name=describe,proto3" json:"describe,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -464,6 +468,20 @@ func (x *HistoryRequest) GetLimit() int32 {
 		return x.Limit
 	}
 	return 0
+}
+
+func (x *HistoryRequest) GetStepKind() string {
+	if x != nil {
+		return x.StepKind
+	}
+	return ""
+}
+
+func (x *HistoryRequest) GetDescribe() []string {
+	if x != nil {
+		return x.Describe
+	}
+	return nil
 }
 
 type HistoryReply struct {
@@ -1510,13 +1528,15 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\vPollRequest\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\"!\n" +
 	"\tPollReply\x12\x14\n" +
-	"\x05asked\x18\x01 \x01(\bR\x05asked\"\x92\x01\n" +
+	"\x05asked\x18\x01 \x01(\bR\x05asked\"\xcb\x01\n" +
 	"\x0eHistoryRequest\x12\x18\n" +
 	"\amessage\x18\x01 \x01(\tR\amessage\x12\x1a\n" +
 	"\blocation\x18\x02 \x01(\tR\blocation\x12\x19\n" +
 	"\bsince_ns\x18\x03 \x01(\x03R\asinceNs\x12\x19\n" +
 	"\buntil_ns\x18\x04 \x01(\x03R\auntilNs\x12\x14\n" +
-	"\x05limit\x18\x05 \x01(\x05R\x05limit\"@\n" +
+	"\x05limit\x18\x05 \x01(\x05R\x05limit\x12\x1b\n" +
+	"\tstep_kind\x18\x06 \x01(\tR\bstepKind\x12\x1a\n" +
+	"\bdescribe\x18\a \x03(\tR\bdescribe\"@\n" +
 	"\fHistoryReply\x12\x12\n" +
 	"\x04json\x18\x01 \x01(\fR\x04json\x12\x1c\n" +
 	"\ttruncated\x18\x02 \x01(\bR\ttruncated\"\x9c\x01\n" +

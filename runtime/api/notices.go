@@ -1,0 +1,37 @@
+package api
+
+import "time"
+
+// Kinds of [Notice]. Each is also a kind of [Event] and of [Step].
+const (
+	// NoticePossibleDuplicate: the message was sent to a port that may already have had it.
+	NoticePossibleDuplicate = "possible-duplicate"
+	// NoticeFileReplaced: the message overwrote a file that no consumer had taken.
+	NoticeFileReplaced = "file-replaced"
+	// NoticeDeliveryInferred: after a failover the staged file was gone, so the new owner concluded
+	// that it had been published and taken.
+	NoticeDeliveryInferred = "delivery-inferred"
+)
+
+// NoticeKinds are the kinds that GET /v1/messages filters by.
+var NoticeKinds = []string{NoticePossibleDuplicate, NoticeFileReplaced, NoticeDeliveryInferred}
+
+// Notice records something unusual about a message's delivery to one port.
+type Notice struct {
+	At time.Time `json:"at"`
+	// Kind is one of NoticeKinds.
+	Kind string `json:"kind"`
+	Port string `json:"port"`
+	Text string `json:"text"`
+}
+
+// RecentNotices summarizes a port's unacknowledged notices of one kind from the last 24 hours.
+type RecentNotices struct {
+	// Messages is the number of distinct messages.
+	Messages int `json:"messages"`
+	// First and Last are the times of the oldest and the newest notice.
+	First time.Time `json:"first"`
+	Last  time.Time `json:"last"`
+	// Example is the name of the newest message.
+	Example string `json:"example"`
+}

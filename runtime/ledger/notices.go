@@ -1,0 +1,59 @@
+package ledger
+
+import (
+	"fmt"
+	"maps"
+	"time"
+
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+)
+
+// NoteAcknowledged is the kind of note by which an operator acknowledges a port's notices. Its text
+// is the port's name.
+const NoteAcknowledged = "port-acknowledged"
+
+const (
+	// maxNotices limits the notices of one kind at one port. Each such list has its own limit, so
+	// that a port that replaces a file every second does not push out another port's duplicates.
+	maxNotices = 1000
+	// noticeRetention is how long a list is kept after its newest notice.
+	noticeRetention = 30 * 24 * time.Hour
+)
+
+// NoticesOf returns a port's notices of one kind, oldest first.
+func NoticesOf(s *pb.State, port, kind string) []*pb.RecordedNotice {
+	return s.GetNotices()[noticeKey(port, kind)].GetRecorded()
+}
+
+func noticeKey(port, kind string) string { return port + "/" + kind }
+
+// recordNotice keeps a notice in searchable form. It outlives the message's fate.
+func (m *Machine) recordNotice(c *pb.FateChange) {
+	maps.DeleteFunc(m.s.Notices, func(_ string, l *pb.Notices) bool {
+		return m.at-l.Recorded[len(l.Recorded)-1].AtMs > noticeRetention.Milliseconds()
+	})
+	if m.s.Notices == nil {
+		m.s.Notices = map[string]*pb.Notices{}
+	}
+	n := c.GetNotice()
+	key := noticeKey(n.GetPort(), n.GetKind())
+	recorded := &pb.RecordedNotice{AtMs: m.at, Location: m.locationOf(c.GetLocation()), Key: c.GetKey(), Notice: n}
+	m.s.Notices[key] = &pb.Notices{Recorded: appendBounded(m.s.Notices[key].GetRecorded(), recorded, maxNotices)}
+}
+
+// acknowledgeNotices marks the notices that a port has so far.
+func (m *Machine) acknowledgeNotices(port string) error {
+	if m.s.Version < VersionOfProgress {
+		return fmt.Errorf("note of kind %q: %w", NoteAcknowledged, ErrUnknown)
+	}
+	for _, l := range m.s.Notices {
+		for i, r := range l.Recorded {
+			if r.Notice.GetPort() == port && !r.Acknowledged {
+				// Readers may still hold the old value.
+				l.Recorded[i] = &pb.RecordedNotice{AtMs: r.AtMs, Location: r.Location, Key: r.Key, Notice: r.Notice, Acknowledged: true}
+			}
+		}
+	}
+	m.itemEvent(&pb.Event{Kind: NoteAcknowledged, GapMs: -1, Text: port})
+	return nil
+}

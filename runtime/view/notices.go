@@ -1,0 +1,94 @@
+package view
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/tracking"
+)
+
+// alertFor is how long an alert about a past incident lasts unless an operator acknowledges it.
+const alertFor = 24 * time.Hour
+
+// addRecentNotices adds the notices that raise an alert to a port's status.
+func addRecentNotices(st *api.PortStatus, s *pb.State, p config.SendPort, now time.Time) {
+	st.PossibleDuplicates = recentNotices(ledger.NoticesOf(s, st.Name, api.NoticePossibleDuplicate), now)
+	// A port that asks for replacing, as for a price list, would raise an alert that never ends.
+	if p.Endpoint["if_exists"] != "replace" {
+		st.ReplacedFiles = recentNotices(ledger.NoticesOf(s, st.Name, api.NoticeFileReplaced), now)
+	}
+}
+
+// recentNotices summarizes the unacknowledged notices within alertFor; nil if there are none.
+func recentNotices(all []*pb.RecordedNotice, now time.Time) (sum *api.RecentNotices) {
+	messages := map[string]bool{}
+	for _, r := range all {
+		at := time.UnixMilli(r.GetAtMs()).UTC()
+		if r.GetAcknowledged() || now.Sub(at) >= alertFor {
+			continue
+		}
+		if sum == nil {
+			sum = &api.RecentNotices{First: at}
+		}
+		messages[r.GetNotice().GetMessageId()] = true
+		sum.Messages, sum.Last, sum.Example = len(messages), at, cmp.Or(r.GetNotice().GetName(), r.GetKey())
+	}
+	return sum
+}
+
+// noticesByMessage returns the ledger's notices by message ID.
+func (v *View) noticesByMessage() map[string][]*pb.RecordedNotice {
+	var all []*pb.RecordedNotice
+	v.cfg.Ledger.View(func(s *pb.State) {
+		for _, l := range s.GetNotices() {
+			all = append(all, l.GetRecorded()...)
+		}
+	})
+	slices.SortStableFunc(all, func(a, b *pb.RecordedNotice) int { return cmp.Compare(a.GetAtMs(), b.GetAtMs()) })
+	byID := map[string][]*pb.RecordedNotice{}
+	for _, r := range all {
+		id := r.GetNotice().GetMessageId()
+		byID[id] = append(byID[id], r)
+	}
+	return byID
+}
+
+// noticedOnly returns a record without steps for each message that has a notice in the ledger and
+// is not among the records. A node's history can be lost, or unavailable while the node is down.
+func (x *items) noticedOnly(records []tracking.Record) (missing []tracking.Record) {
+	have := make(map[string]bool, len(records))
+	for i := range records {
+		have[records[i].Message] = true
+	}
+	for id, notices := range x.notices {
+		if r := notices[len(notices)-1]; !have[id] {
+			missing = append(missing, tracking.Record{
+				Message: id, Location: r.GetLocation(), Key: r.GetKey(), Name: r.GetNotice().GetName(), Last: time.UnixMilli(r.GetAtMs()),
+			})
+		}
+	}
+	return missing
+}
+
+// noticesOf returns the ledger's notices about a message.
+func (x *items) noticesOf(id string) (notices []api.Notice) {
+	for _, r := range x.notices[id] {
+		n := r.GetNotice()
+		notices = append(notices, api.Notice{At: time.UnixMilli(r.GetAtMs()).UTC(), Kind: n.GetKind(), Port: n.GetPort(), Text: n.GetText()})
+	}
+	return notices
+}
+
+// addNoticeStep adds a notice from the history unless the ledger has reported the same. The ledger
+// keeps a limited number, and none before all nodes are upgraded.
+func addNoticeStep(m *api.Message, st *tracking.Step) {
+	known := slices.ContainsFunc(m.Notices, func(n api.Notice) bool { return n.Kind == st.Kind && n.Port == st.Port })
+	if !known && slices.Contains(api.NoticeKinds, st.Kind) {
+		m.Notices = append(m.Notices, api.Notice{At: st.At.UTC(), Kind: st.Kind, Port: st.Port, Text: st.Text})
+	}
+}

@@ -1,0 +1,51 @@
+package web
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/attention"
+)
+
+// duplicating is a cluster whose second message may have reached the port erp twice.
+type duplicating struct{ *cluster }
+
+func newDuplicating() duplicating {
+	c := newCluster(3)
+	c.messages[1].State = api.MessageSettled
+	c.messages[1].Notices = []api.Notice{{Kind: api.NoticePossibleDuplicate, Port: "erp", Text: "the port cannot be asked"}}
+	return duplicating{c}
+}
+
+func (duplicating) Status(context.Context) (*api.Status, error) {
+	s := &api.Status{
+		Cluster:   api.ClusterStatus{Quorum: true},
+		SendPorts: []api.PortStatus{{Name: "erp", State: "ready", PossibleDuplicates: &api.RecentNotices{Messages: 1}}},
+	}
+	s.Attention = attention.Of(s)
+	return s, nil
+}
+
+func TestPossibleDuplicatesInABrowser(t *testing.T) {
+	b := startBrowser(t)
+	c := newDuplicating()
+	node := serveBackend(t, c)
+	b.open(node)
+	b.open(b.run("document.querySelector('.attention a').href").(string))
+	if text := b.run("document.body.innerText").(string); !strings.Contains(text, "1 to 1 of 1") || !strings.Contains(text, "possible-duplicate at erp") {
+		t.Errorf("the alert links to a page that says %q", text)
+	}
+	b.open(b.run("document.querySelector('tbody a').href").(string))
+	if text := b.run("document.body.innerText").(string); !strings.Contains(text, "the port cannot be asked") {
+		t.Errorf("the message's page says %q", text)
+	}
+	b.open(node)
+	b.run("document.querySelector('.attention button').click()")
+	b.await("notice.textContent.startsWith('Done')")
+	if got := c.given(); !slices.Equal(got, []string{"port erp acknowledge"}) {
+		t.Errorf("the button sent %q", got)
+	}
+}
