@@ -33,7 +33,11 @@ type breaker struct {
 	// order or the timetable, and until when; a zero time means unknown. Nil: never shut.
 	shut func(now time.Time) (why string, until time.Time)
 
+	// backupAfter returns how long messages wait for a port that is down; nil or 0: without limit.
+	backupAfter func() time.Duration
+
 	mu        sync.Mutex
+	removed   bool          // the port is not deployed any more
 	changed   chan struct{} // closed and replaced whenever the breaker changes
 	down      bool
 	downSince time.Time
@@ -52,9 +56,19 @@ func newBreaker(shut func(time.Time) (string, time.Time)) *breaker {
 // longestWait bounds the wait before the next look at a port that is shut or on trial.
 const longestWait = time.Minute
 
-// wait returns when a message may be sent. It fails when ctx or stop ends. The caller must
-// report the result of the send afterwards.
+var (
+	// errOutage means that the port has been down for longer than backup_after.
+	errOutage = errors.New("the port is down")
+	// errPortChanged means that a deployment has removed the port that a message was waiting for.
+	errPortChanged = errors.New("the port was removed")
+)
+
+// wait returns nil when a message may be sent; the caller must then report the result. It fails
+// with errHalted when stop is closed.
 func (b *breaker) wait(ctx context.Context, stop <-chan struct{}) error {
+	if b.passesNow(time.Now()) {
+		return nil
+	}
 	b.mu.Lock()
 	b.waiting++
 	b.mu.Unlock()
@@ -68,19 +82,59 @@ func (b *breaker) wait(ctx context.Context, stop <-chan struct{}) error {
 		if ok {
 			return nil
 		}
+		wait, err := b.limit(wait, time.Now())
+		if err != nil {
+			return err
+		}
 		timer := time.NewTimer(wait)
 		select {
 		case <-timer.C:
 		case <-changed:
 		case <-stop:
 			timer.Stop()
-			return errDraining
+			return errHalted
 		case <-ctx.Done():
 			timer.Stop()
 			return ctx.Err()
 		}
 		timer.Stop()
 	}
+}
+
+// limit shortens a wait to the time when messages go to the backup port, or says why to stop waiting.
+func (b *breaker) limit(wait time.Duration, now time.Time) (time.Duration, error) {
+	var after time.Duration
+	if b.backupAfter != nil {
+		after = b.backupAfter()
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	left := b.downSince.Add(after).Sub(now)
+	switch {
+	case b.removed:
+		return 0, errPortChanged
+	case !b.down || after == 0:
+		return wait, nil
+	case left <= 0:
+		return 0, errOutage
+	}
+	return min(wait, left), nil
+}
+
+// cancelTrial takes the place of report for a send that did not reach the port.
+func (b *breaker) cancelTrial() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.trial = false
+	b.signalLocked()
+}
+
+// remove ends the waits for a port that is not deployed any more.
+func (b *breaker) remove() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.removed = true
+	b.signalLocked()
 }
 
 func (b *breaker) try(now time.Time) (wait time.Duration, changed <-chan struct{}, ok bool) {

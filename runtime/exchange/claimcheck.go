@@ -1,6 +1,7 @@
 package exchange
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -10,7 +11,6 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"sync"
 	"time"
 
 	"github.com/google/uuid"
@@ -51,124 +51,83 @@ type claim struct {
 	ContentType string `json:"content_type,omitempty"`
 }
 
-// claims is the state of a delivery's claim checks.
-type claims struct {
-	mu sync.Mutex
-	// claimed has the ports that are being sent a claim.
-	claimed map[string]bool
-	// contents has the sends through ports that hold content. Several ports may need the same
-	// content in the same place, and the message may go there anyway.
-	contents map[string]*contentSend
-}
-
+// contentSend is a send through a port that holds content. Several ports may need the same content
+// in the same place, and the message may be routed there anyway.
 type contentSend struct {
-	doneCh chan struct{} // closed when err is set
-	err    error
+	done chan struct{} // closed when err is set
+	err  error
 }
 
-// sendThrough sends the message through one port, with a claim if it is too large for the port.
-func (d *delivery) sendThrough(ctx context.Context, port string, m *Message, inDoubt bool) error {
-	policy := d.r.e.sendPorts.policy(port)
-	if policy.HoldsContent {
-		return d.sendContent(ctx, port, m, inDoubt)
-	}
-	check := policy.ClaimCheck
+// errTooLarge ends the attempts to send a message without a claim.
+var errTooLarge = &suspension{reason: "the message is too large", tooLarge: true}
+
+// sendWithClaimCheck sends the message, or its content and then a claim if it is too large.
+func (s *portSend) sendWithClaimCheck(ctx context.Context, check *ClaimCheck) error {
 	// In doubt, the port is probed first: with the message its receiver may have taken the content.
-	if check == nil || inDoubt || !d.needsClaim(port, check, m) {
-		err := d.sendWithRetries(ctx, port, m, inDoubt)
-		var s *suspension
-		if !errors.As(err, &s) || !s.tooLarge {
+	inDoubt := s.doubt.open
+	if inDoubt || !s.needsClaim(check) {
+		if err := s.sendWithRetries(ctx); !errors.Is(err, errTooLarge) {
 			return err
 		}
 	}
-	small, err := check.claimFor(m)
+	failed := func(why string, final bool) error {
+		reason := fmt.Sprintf("send port %q: the message is too large, and its content cannot go through %q: %s", s.port, check.Port, why)
+		return cmp.Or(s.recordDoubt(ctx), error(&suspension{reason: reason, final: final}))
+	}
+	small, err := check.claimFor(s.m)
 	if err != nil {
-		return &suspension{port: port, reason: fmt.Sprintf("send port %q: the message is too large, and its content cannot go through %q: %v", port, check.Port, err)}
+		return failed(err.Error(), false)
 	}
-	// What a former owner or an earlier resumption has sent is not known here.
-	if err := d.sendContent(ctx, check.Port, m, inDoubt || !d.routed); err != nil {
-		var s *suspension
-		if errors.As(err, &s) {
-			return &suspension{port: port, final: s.final, reason: fmt.Sprintf("send port %q: the message is too large, and its content cannot go through %q: %s", port, check.Port, s.reason)}
+	// The ledger does not say whether an earlier delivery has sent the content. But no reader can
+	// have taken it before its claim.
+	content := s.f.newSend(check.Port, s.m, nil, inDoubt || !s.f.first)
+	content.doubt.harmless = !content.tracked && !s.mayHaveArrived()
+	if err := s.f.sendContent(ctx, content); err != nil {
+		if given := (*suspension)(nil); errors.As(err, &given) {
+			return failed(given.reason, given.final)
 		}
-		return err
+		return cmp.Or(s.recordDoubt(ctx), err)
 	}
-	d.setClaimed(port, true)
-	defer d.setClaimed(port, false)
-	return d.sendWithRetries(ctx, port, small, inDoubt)
+	s.m, s.claim = small, true
+	return s.sendWithRetries(ctx)
 }
 
 // needsClaim reports whether the message is known to be too large for the port.
-func (d *delivery) needsClaim(port string, check *ClaimCheck, m *Message) bool {
-	size, largest := sizeOf(m), d.r.e.sendPorts.get(port).largest.Load()
+func (s *portSend) needsClaim(check *ClaimCheck) bool {
+	size, largest := sizeOf(s.m), int64(0)
+	if port := s.f.r.e.sendPorts.get(s.port); port != nil {
+		largest = port.largest.Load()
+	}
 	return check.Above > 0 && size > check.Above || largest > 0 && size > largest
 }
 
-// deliver sends the message through the port, unless the message is too large and the port has a
-// claim check. Then the error is a suspension that says so.
-func (d *delivery) deliver(ctx context.Context, port string, policy PortPolicy, m *Message) error {
-	check := policy.ClaimCheck
-	if check == nil || d.isClaimed(port) {
-		return d.r.e.cfg.Deliverer.Deliver(ctx, d.r.e.cfg.Tenure, port, m)
-	}
-	tooLarge := &suspension{port: port, reason: "the message is too large", tooLarge: true}
-	if d.needsClaim(port, check, m) {
-		return tooLarge
-	}
-	err := d.r.e.cfg.Deliverer.Deliver(ctx, d.r.e.cfg.Tenure, port, m)
-	var refused *sizeError
-	if errors.As(err, &refused) {
-		d.log().Info("message is too large for the port: its content goes through another one", "port", port, "through", check.Port, "error", err)
-		d.r.e.sendPorts.get(port).largest.Store(max(refused.largest, 0))
-		return tooLarge
-	}
-	return err
-}
-
-func (d *delivery) isClaimed(port string) bool {
-	d.claims.mu.Lock()
-	defer d.claims.mu.Unlock()
-	return d.claims.claimed[port]
-}
-
-func (d *delivery) setClaimed(port string, claimed bool) {
-	d.claims.mu.Lock()
-	defer d.claims.mu.Unlock()
-	if d.claims.claimed == nil {
-		d.claims.claimed = map[string]bool{}
-	}
-	d.claims.claimed[port] = claimed
-}
-
-// sendContent sends the message through a port that holds content, once for all that need it there.
-func (d *delivery) sendContent(ctx context.Context, port string, m *Message, inDoubt bool) error {
-	if slices.Contains(d.currentFate().GetDelivered(), port) {
+// sendContent runs a send through a port that holds content, once for all that need it there.
+func (f *fanOut) sendContent(ctx context.Context, s *portSend) error {
+	if slices.Contains(f.fate.current().GetDelivered(), s.port) {
 		return nil // the message was routed there, too
 	}
-	d.claims.mu.Lock()
-	send, begun := d.claims.contents[port]
+	f.mu.Lock()
+	send, begun := f.contents[s.port]
 	if !begun {
-		if d.claims.contents == nil {
-			d.claims.contents = map[string]*contentSend{}
+		if f.contents == nil {
+			f.contents = map[string]*contentSend{}
 		}
-		send = &contentSend{doneCh: make(chan struct{})}
-		d.claims.contents[port] = send
+		send = &contentSend{done: make(chan struct{})}
+		f.contents[s.port] = send
 	}
-	d.claims.mu.Unlock()
+	f.mu.Unlock()
 	if begun {
 		select {
-		case <-send.doneCh:
+		case <-send.done:
 			return send.err
 		case <-ctx.Done():
 			return ctx.Err()
 		}
 	}
-	defer close(send.doneCh)
-	if send.err = d.sendWithRetries(ctx, port, m, inDoubt); send.err != nil {
-		d.claims.mu.Lock()
-		delete(d.claims.contents, port) // the next attempt at the item tries again
-		d.claims.mu.Unlock()
-	}
+	// A failure stays in place until the next pass over the ports, because a send that was set up
+	// before this one ended has outdated progress.
+	defer close(send.done)
+	send.err = s.sendWithRetries(ctx)
 	return send.err
 }
 

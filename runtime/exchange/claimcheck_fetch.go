@@ -93,7 +93,7 @@ func (r *receiver) useFile(ctx context.Context, item *adapterpb.Item, request *a
 		r.mu.Unlock()
 		return nil, Unreachable("location %s: file %s is being used, or the location has no handler", r.loc.Name, nameOf(item))
 	}
-	d := &delivery{candidate: candidate{item: item}, r: r, link: r.link, replies: newReplies()}
+	d := newDelivery(r, candidate{item: item}, nil, false)
 	r.files.used[item.GetKey()] = d
 	r.mu.Unlock()
 	defer func() {
@@ -101,7 +101,7 @@ func (r *receiver) useFile(ctx context.Context, item *adapterpb.Item, request *a
 		defer r.mu.Unlock()
 		delete(r.files.used, item.GetKey())
 	}()
-	return d.ask(ctx, request)
+	return d.source.ask(ctx, request)
 }
 
 // forgetFile makes the next search list the location again.
@@ -128,27 +128,27 @@ func claimOf(content *adapterpb.Content) (c claim, err error) {
 }
 
 // redeem returns the content that a claim stands for; other content stays as it is.
-func (d *delivery) redeem(ctx context.Context, content *adapterpb.Content) (*adapterpb.Content, error) {
-	if !d.r.isClaim(content) {
+func (r *reader) redeem(ctx context.Context, content *adapterpb.Content) (*adapterpb.Content, error) {
+	if !r.r.isClaim(content) {
 		return content, nil
 	}
 	to, err := claimOf(content)
 	if err != nil {
 		return nil, err
 	}
-	files, item, err := d.findFile(ctx, to.Name)
+	files, item, err := r.findFile(ctx, to.Name)
 	if err != nil {
 		return nil, err
 	}
 	if item == nil {
 		return nil, retryable("location %s does not have the claim's file %s: perhaps the message was delivered before, or the file is not listed yet", files.loc.Name, to.Name)
 	}
-	whole, err := d.takeFile(ctx, files, item, to)
+	whole, err := r.takeFile(ctx, files, item, to)
 	if err != nil {
 		files.forgetFile(to.Name)
 		return nil, err
 	}
-	d.file = to.Name
+	r.file = to.Name
 	return whole, nil
 }
 
@@ -157,23 +157,23 @@ func retryable(format string, args ...any) error {
 }
 
 // findFile returns the file with this name, nil if it is not there, and the location that has it.
-func (d *delivery) findFile(ctx context.Context, name string) (files *receiver, item *adapterpb.Item, err error) {
-	if files = d.r.e.receivers[d.r.loc.Claims]; files == nil || files.files == nil {
-		return nil, nil, Unreachable("location %s, which has the content of claims, does not run here", d.r.loc.Claims)
+func (r *reader) findFile(ctx context.Context, name string) (files *receiver, item *adapterpb.Item, err error) {
+	if files = r.r.e.receivers[r.r.loc.Claims]; files == nil || files.files == nil {
+		return nil, nil, Unreachable("location %s, which has the content of claims, does not run here", r.r.loc.Claims)
 	}
 	item, err = files.findFile(ctx, name)
 	return files, item, err
 }
 
 // takeFile reads a claim's file into the spool, and compares it with the claim.
-func (d *delivery) takeFile(ctx context.Context, files *receiver, item *adapterpb.Item, to claim) (*adapterpb.Content, error) {
+func (r *reader) takeFile(ctx context.Context, files *receiver, item *adapterpb.Item, to claim) (*adapterpb.Content, error) {
 	if size := item.GetSize(); size >= 0 && size != to.Size {
 		return nil, retryable("the claim's file %s has %d bytes, and the claim says %d", to.Name, size, to.Size)
 	}
-	if err := d.reserve(ctx, to.Size); err != nil {
+	if err := r.reserve(ctx, to.Size); err != nil {
 		return nil, err
 	}
-	dir, err := d.room.path()
+	dir, err := r.room.path()
 	if err != nil {
 		return nil, err
 	}
@@ -206,11 +206,14 @@ func (d *delivery) removeFile(ctx context.Context) error {
 	if d.r.loc.Claims == "" {
 		return nil
 	}
-	name, err := d.fileName(ctx)
-	if err != nil || name == "" {
-		return err
+	if err := d.reread(ctx); err != nil {
+		return fmt.Errorf("read, to find a claim's file: %w", err)
 	}
-	files, item, err := d.findFile(ctx, name)
+	name := d.reader.file
+	if name == "" {
+		return nil // the item is no claim
+	}
+	files, item, err := d.reader.findFile(ctx, name)
 	if err != nil || item == nil {
 		return err
 	}
@@ -225,22 +228,6 @@ func (d *delivery) removeFile(ctx context.Context) error {
 	}
 	files.forgetFile(name)
 	return nil
-}
-
-// fileName returns the name of the claim's file; empty: the item is no claim. If an earlier owner has
-// delivered the message, the claim is read for its name.
-func (d *delivery) fileName(ctx context.Context) (string, error) {
-	if d.m == nil {
-		content := d.content
-		if content == nil {
-			var err error
-			if content, err = d.fetch(ctx); err != nil {
-				return "", fmt.Errorf("read, to find a claim's file: %w", err)
-			}
-		}
-		d.m = d.message(content)
-	}
-	return d.file, nil
 }
 
 // withoutClaim removes the properties that tell of a claim's file.

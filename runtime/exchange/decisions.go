@@ -2,10 +2,10 @@ package exchange
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
-	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
 // A message's history has the decisions that the exchange makes about the message by itself, with
@@ -27,17 +27,22 @@ func (d *delivery) tellTakenAgain() {
 	case fate.GetEpoch() != 0 && fate.GetEpoch() != d.r.e.cfg.Tenure.Epoch:
 		why = fmt.Sprintf("an earlier owner had begun with it (epoch %d, now %d)", fate.GetEpoch(), d.r.e.cfg.Tenure.Epoch)
 	}
-	if d.inDoubt {
+	if d.fate.isInDoubt() && !allUnsent(fate) {
 		why += ", and may have sent it: each port is asked first"
 	}
 	d.addEvent(Event{Kind: "taken-again", Text: why})
 }
 
+// allUnsent reports whether the ledger rules out that a pending port has the message.
+func allUnsent(f *pb.Fate) bool {
+	return !slices.ContainsFunc(f.GetPending(), func(port string) bool { return f.ProgressAt(port).GetState() != pb.Progress_UNSENT })
+}
+
 // waited returns why an item has waited at its source, or "" if the wait was short.
-func (d *delivery) waited() string {
-	d.r.mu.Lock()
-	defer d.r.mu.Unlock()
-	i := d.r.left.items[d.item.GetKey()]
+func (s *subject) waited() string {
+	s.r.mu.Lock()
+	defer s.r.mu.Unlock()
+	i := s.r.left.items[s.item.GetKey()]
 	if i == nil || time.Since(i.since) < waitedLong {
 		return ""
 	}
@@ -46,26 +51,6 @@ func (d *delivery) waited() string {
 		text += ": " + i.why
 	}
 	return text
-}
-
-// tellAnswer adds the answer of a probe to the history, except the usual one: that an attempt which
-// has just failed did not arrive.
-func (d *delivery) tellAnswer(port string, arrival adapterpb.Arrival, policy PortPolicy) {
-	if arrival == adapterpb.Arrival_ARRIVAL_ABSENT && !d.inDoubt {
-		return
-	}
-	text := "an earlier attempt may have arrived: the port cannot tell; it is sent again, as in_doubt says"
-	switch {
-	case arrival == adapterpb.Arrival_ARRIVAL_ARRIVED:
-		text = "an earlier attempt has arrived: it is not sent again"
-	case arrival == adapterpb.Arrival_ARRIVAL_ABSENT:
-		text = "no earlier attempt has arrived: it is sent"
-	case policy.SuspendInDoubt && d.resend.allows(port):
-		text = "an earlier attempt may have arrived and the port cannot tell; sending again because an operator resumed the message"
-	case policy.SuspendInDoubt:
-		text = "an earlier attempt may have arrived: the port cannot tell; it is suspended, as in_doubt says"
-	}
-	d.addEvent(Event{Kind: "asked", Port: port, Text: text})
 }
 
 // tellEnds adds suspensions and settlings to the history that follow from an item's absence.

@@ -6,6 +6,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/growing"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
+	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -31,12 +32,12 @@ type LocationState = api.LocationStatus
 
 // Growth tracks the progress of content that is still being read.
 //
-// Deprecated: Pass on the value that [Deliverer.DeliverGrowing] receives.
+// Deprecated: Pass on the value that [Request] has.
 type Growth = growing.Content
 
 // Delivering is a [Deliverer] without StartSend.
 //
-// Deprecated: Implement [Deliverer] and set Config.Deliverer.
+// Deprecated: Implement [PortCaller] and set Config.Caller.
 type Delivering interface {
 	Deliver(ctx context.Context, t Tenure, port string, m *Message) error
 	Probe(ctx context.Context, t Tenure, port string, m *Message) (adapterpb.Arrival, error)
@@ -44,15 +45,96 @@ type Delivering interface {
 	DeliverGrowing(ctx context.Context, t Tenure, port string, m *Message, g *Growth) error
 }
 
-// blockingDeliverer declines every StartSend, so the exchange falls back to Deliver.
-type blockingDeliverer struct{ Delivering }
+// Deliverer sends messages through send ports, on whichever node a port runs. Deliver returns nil
+// when the port has confirmed the message. An *AdapterError is the adapter's answer; with
+// ErrInterrupted, the message may or may not have arrived.
+//
+// Deprecated: Implement [PortCaller], which can also stage.
+type Deliverer interface {
+	Deliver(ctx context.Context, t ownership.Tenure, port string, m *Message) error
+	// StartSend is not called any more.
+	StartSend(port string, m *Message, done func(error)) (started bool)
+	Probe(ctx context.Context, t ownership.Tenure, port string, m *Message) (adapterpb.Arrival, error)
+	// Follows reports whether the port supports growing content. DeliverGrowing is like Deliver,
+	// for a message whose content is still being read.
+	Follows(ctx context.Context, port string) bool
+	DeliverGrowing(ctx context.Context, t ownership.Tenure, port string, m *Message, g *growing.Content) error
+}
 
-func (blockingDeliverer) StartSend(string, *Message, func(error)) bool { return false }
+// deliveringCaller is a PortCaller whose ports cannot stage.
+type deliveringCaller struct{ Delivering }
+
+func (c deliveringCaller) Abilities(ctx context.Context, port string) Abilities {
+	return Abilities{Running: true, Follows: c.Follows(ctx, port)}
+}
+
+func (c deliveringCaller) Call(ctx context.Context, t Tenure, r Request) (reply Reply, err error) {
+	switch {
+	case r.Op == OpProbe:
+		reply.Arrival, err = c.Probe(ctx, t, r.Port, r.Message)
+	case r.Op != OpSend:
+		reply.Arrival = adapterpb.Arrival_ARRIVAL_UNKNOWN
+	case r.Growth != nil:
+		err = c.DeliverGrowing(ctx, t, r.Port, r.Message, r.Growth)
+	default:
+		err = c.Deliver(ctx, t, r.Port, r.Message)
+	}
+	return reply, err
+}
 
 // withDeprecated translates the deprecated fields into their replacements.
 func (c Config) withDeprecated() Config {
-	if c.Deliverer == nil && c.Delivery != nil {
-		c.Deliverer = blockingDeliverer{c.Delivery}
+	switch {
+	case c.Caller != nil:
+	case c.Deliverer != nil:
+		c.Caller = deliveringCaller{c.Deliverer}
+	case c.Delivery != nil:
+		c.Caller = deliveringCaller{c.Delivery}
 	}
 	return c
+}
+
+// StartSend never starts a send.
+//
+// Deprecated: Use [Ports.Call].
+func (p *Ports) StartSend(string, *Message, func(error)) (started bool) { return false }
+
+// Follows reports whether the port runs here and supports growing content.
+//
+// Deprecated: Use [Ports.Abilities].
+func (p *Ports) Follows(name string) bool { return p.Abilities(name).Follows }
+
+// Send sends a message through a port on this node.
+//
+// Deprecated: Use [Ports.Call].
+func (p *Ports) Send(ctx context.Context, name string, m *Message) error {
+	return p.SendGrowing(ctx, name, m, nil)
+}
+
+// SendGrowing is like Send, but the message's content is still being read at its source.
+//
+// Deprecated: Use [Ports.Call].
+func (p *Ports) SendGrowing(ctx context.Context, name string, m *Message, g *Growth) error {
+	_, err := p.Call(ctx, Request{Port: name, Message: m, Growth: g})
+	return err
+}
+
+// Probe asks a port on this node whether the message has arrived.
+//
+// Deprecated: Use [Ports.Call].
+func (p *Ports) Probe(ctx context.Context, name string, m *Message) (adapterpb.Arrival, error) {
+	reply, err := p.Call(ctx, Request{Op: OpProbe, Port: name, Message: m})
+	return reply.Arrival, err
+}
+
+// SendRemote sends a message through a port on another node, or probes there.
+//
+// Deprecated: Use [CallRemote].
+func SendRemote(ctx context.Context, client peerpb.PeerClient, t Tenure, port string, m *Message, g *Growth, probe bool) (adapterpb.Arrival, error) {
+	r := Request{Port: port, Message: m, Growth: g}
+	if probe {
+		r.Op = OpProbe
+	}
+	reply, err := CallRemote(ctx, client, t, r)
+	return reply.Arrival, err
 }

@@ -7,7 +7,8 @@ type Event struct {
 	At                           time.Time
 	Message, Location, Key, Name string
 	// Kind is received, taken-again, routed (once for each port), asked (whether the port has
-	// it), sent, failed, suspended, resumed or settled.
+	// it), sent, failed, suspended, resumed or settled; or one of possible-duplicate,
+	// delivery-inferred and file-replaced, which locations without history have, too.
 	Kind    string
 	Port    string
 	Attempt int
@@ -19,15 +20,25 @@ type Event struct {
 }
 
 // hasHistory reports whether the message's events are wanted.
-func (d *delivery) hasHistory() bool {
-	return d.r.e.cfg.Tell != nil && d.id != "" && !d.r.loc.Quiet
+func (s *subject) hasHistory() bool {
+	return s.r.e.cfg.Tell != nil && s.id != "" && !s.r.loc.Quiet
 }
 
 // addEvent adds an event to the message's history.
-func (d *delivery) addEvent(h Event) {
-	if !d.hasHistory() {
-		return
+func (s *subject) addEvent(h Event) {
+	if s.hasHistory() {
+		s.r.e.cfg.Tell(s.event(h))
 	}
-	h.At, h.Message, h.Location, h.Key, h.Name = time.Now(), d.id, d.r.loc.Name, d.item.GetKey(), d.name()
-	d.r.e.cfg.Tell(h)
+}
+
+// event completes an event with the time and the item.
+func (s *subject) event(h Event) Event {
+	h.At, h.Message, h.Location, h.Key, h.Name = time.Now(), s.id, s.r.loc.Name, s.item.GetKey(), s.name()
+	return h
+}
+
+func (s *subject) tellRouted(ports []string) {
+	for _, port := range ports {
+		s.addEvent(Event{Kind: "routed", Port: port})
+	}
 }

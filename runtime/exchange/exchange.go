@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/growing"
 	"github.com/fairlead-io/fairlead/internal/workers"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -27,6 +26,8 @@ type Location struct {
 	// properties, each port once, or none if no route matches. An error suspends the item.
 	Ports []string
 	Route func(properties map[string]string) ([]string, error)
+	// Process is the content step between reading and routing; nil: none.
+	Process Processor `json:"-"`
 	// MaxInFlight bounds the items under way.
 	MaxInFlight int
 	// PollItems and PollBytes bound what is taken up after one listing; 0: unlimited.
@@ -74,21 +75,6 @@ type Link interface {
 	Done() <-chan struct{}
 }
 
-// Deliverer sends messages through send ports, on whichever node a port runs. Deliver returns nil
-// when the port has confirmed the message. An *AdapterError is the adapter's answer; with
-// ErrInterrupted, the message may or may not have arrived.
-type Deliverer interface {
-	Deliver(ctx context.Context, t ownership.Tenure, port string, m *Message) error
-	// StartSend begins to send a message if nothing has to be waited for, and reports whether it
-	// has. It calls done once, with what Deliver would return; done does not block.
-	StartSend(port string, m *Message, done func(error)) (started bool)
-	Probe(ctx context.Context, t ownership.Tenure, port string, m *Message) (adapterpb.Arrival, error)
-	// Follows reports whether the port supports growing content. DeliverGrowing is like Deliver,
-	// for a message whose content is still being read.
-	Follows(ctx context.Context, port string) bool
-	DeliverGrowing(ctx context.Context, t ownership.Tenure, port string, m *Message, g *growing.Content) error
-}
-
 // Config configures an Exchange.
 type Config struct {
 	Tenure    ownership.Tenure
@@ -108,7 +94,7 @@ type Config struct {
 	// staged from ledger.VersionOfProgress on. Nil: they never are.
 	LedgerVersion func() uint32
 	Propose       ProposeFunc
-	Deliverer     Deliverer
+	Caller        PortCaller
 	Spool         *Spool
 	// Kept stores the content of items that their source gives only once; nil: they are not
 	// stored. Node is this node's name, for messages about such content. KeptShared takes its
@@ -128,9 +114,13 @@ type Config struct {
 	Steps func(Step)
 	Log   *slog.Logger
 
-	// Delivery is used if Deliverer is nil.
+	// Deliverer is used if Caller is nil.
 	//
-	// Deprecated: Set Deliverer.
+	// Deprecated: Set Caller.
+	Deliverer Deliverer
+	// Delivery is used if Deliverer is nil, too.
+	//
+	// Deprecated: Set Caller.
 	Delivery Delivering
 }
 

@@ -1,10 +1,11 @@
 package exchange
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/pause"
@@ -86,50 +87,63 @@ func (r *receiver) followStore(ctx context.Context) {
 	}
 }
 
-// fromStore returns the item's content from the store, or nil if it is not there.
-func (d *delivery) fromStore(ctx context.Context) (*adapterpb.Content, error) {
-	if !d.r.hasKept(d.item.GetKey()) {
+// keptCopy puts the content of one item into the location's store when that is needed. Safe for
+// concurrent use.
+type keptCopy struct {
+	*subject
+	fate *itemFate
+
+	mu     sync.Mutex
+	whole  *adapterpb.Content // the complete content; nil: not read yet
+	gone   bool               // the source no longer has the item
+	stored bool               // the content is in the store
+}
+
+// find returns the item's content from the store, or nil if it is not there.
+func (k *keptCopy) find(ctx context.Context) (*adapterpb.Content, error) {
+	if !k.r.hasKept(k.item.GetKey()) {
 		return nil, nil
 	}
-	message, content, err := d.r.kept.Find(ctx, d.r.loc.record(), d.item.GetKey())
-	if errors.Is(err, kept.ErrAway) {
+	message, content, err := k.r.kept.Find(ctx, k.r.loc.record(), k.item.GetKey())
+	if err != nil {
 		return nil, err
 	}
-	if err != nil {
-		return nil, d.suspendFor(ctx, "the source gives the item only once, and the copy that was kept cannot be read: "+err.Error())
-	}
-	if d.id == "" {
-		d.id = message
-	}
-	d.keeping.Lock()
-	defer d.keeping.Unlock()
-	d.stored = content != nil
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.id, k.stored = cmp.Or(k.id, message), content != nil
 	return content, nil
+}
+
+// setID changes the message's ID, which keep may be reading.
+func (k *keptCopy) setID(id string) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.id = id
 }
 
 // keep stores the content. If only this node has it then, the ledger names the node; intend says
 // so of an item that has no fate yet. It may run beside the delivery's own goroutine.
-func (d *delivery) keep(ctx context.Context) error {
-	d.keeping.Lock()
-	defer d.keeping.Unlock()
-	if d.whole == nil || d.stored || d.r.kept == nil || d.isDelivered() {
+func (k *keptCopy) keep(ctx context.Context) error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.whole == nil || k.stored || k.r.kept == nil || k.fate.isDelivered() {
 		return nil
 	}
-	record := d.r.loc.record()
-	if err := d.r.kept.Put(ctx, kept.Copy{Record: record, Message: d.id, Item: d.item, Content: d.whole, Only: d.gone}); err != nil {
+	record := k.r.loc.record()
+	if err := k.r.kept.Put(ctx, kept.Copy{Record: record, Message: k.id, Item: k.item, Content: k.whole, Only: k.gone}); err != nil {
 		return fmt.Errorf("the source gives the item once, and its content cannot be kept: %w", err)
 	}
-	d.stored = true
-	if d.r.kept.IsShared(record, d.item.GetKey()) {
+	k.stored = true
+	if k.r.kept.IsShared(record, k.item.GetKey()) {
 		return nil
 	}
-	d.log().Info("the source does not have the item any more: its content is kept on this node's disk", "node", d.r.e.cfg.Node)
-	if d.currentFate() == nil || d.skipsLedger() {
+	k.log().Info("the source does not have the item any more: its content is kept on this node's disk", "node", k.r.e.cfg.Node)
+	if k.fate.current() == nil || k.fate.skipsLedger() {
 		return nil
 	}
-	intent := &pb.Intend{MessageId: d.id, KeptOn: d.r.e.cfg.Node}
-	if err := d.commit(ctx, &pb.FateChange{Change: &pb.FateChange_Intend{Intend: intent}}); err != nil {
-		d.log().Warn("the ledger does not say where the item's content is kept", "error", err)
+	intent := &pb.Intend{MessageId: k.id, KeptOn: k.r.e.cfg.Node}
+	if err := k.fate.commit(ctx, &pb.FateChange{Change: &pb.FateChange_Intend{Intend: intent}}); err != nil {
+		k.log().Warn("the ledger does not say where the item's content is kept", "error", err)
 	}
 	return nil
 }
@@ -137,80 +151,73 @@ func (d *delivery) keep(ctx context.Context) error {
 // hold notes that the content has been read. The content is stored at once if the source no longer
 // has the item, or may not have it. If that fails, the delivery continues all the same: the
 // source cannot take the item back. A broker has the item until it is told otherwise.
-func (d *delivery) hold(ctx context.Context, c *adapterpb.Content) {
-	d.keeping.Lock()
-	d.whole, d.gone = c, d.gone || c.GetGone()
-	now := d.gone || d.r.loc.KeepShared && !d.pushed
-	d.keeping.Unlock()
+func (k *keptCopy) hold(ctx context.Context, c *adapterpb.Content) {
+	k.mu.Lock()
+	k.whole, k.gone = c, k.gone || c.GetGone()
+	now := k.gone || k.r.loc.KeepShared && !k.pushed
+	k.mu.Unlock()
 	if !now {
 		return
 	}
-	if err := d.keep(ctx); err != nil && ctx.Err() == nil {
-		d.r.setLastError(err)
-		d.log().Error("the node may have the only copy of an item, and has it only in memory", "error", err)
+	if err := k.keep(ctx); err != nil && ctx.Err() == nil {
+		k.r.setLastError(err)
+		k.log().Error("the node may have the only copy of an item, and has it only in memory", "error", err)
 	}
 }
 
-// isDelivered reports whether the content is no longer needed, because every port has the
-// message or the item was discarded.
-func (d *delivery) isDelivered() bool {
-	state := d.currentFate().GetState()
-	return state == pb.Fate_DELIVERED || state == pb.Fate_DISCARDED || state == pb.Fate_SETTLED
-}
-
 // keptOn returns the name of this node if it alone has stored the content, for the intent.
-func (d *delivery) keptOn() string {
-	if key := d.item.GetKey(); d.r.hasKept(key) && !d.r.kept.IsShared(d.r.loc.record(), key) {
-		return d.r.e.cfg.Node
+func (k *keptCopy) keptOn() string {
+	if key := k.item.GetKey(); k.r.hasKept(key) && !k.r.kept.IsShared(k.r.loc.record(), key) {
+		return k.r.e.cfg.Node
 	}
 	return ""
 }
 
 // confirmKept notes beside the stored content that the ledger has a fate for the item.
-func (d *delivery) confirmKept() {
-	if !d.r.hasKept(d.item.GetKey()) {
+func (s *subject) confirmKept() {
+	if !s.r.hasKept(s.item.GetKey()) {
 		return
 	}
-	if err := d.r.kept.Confirm(d.r.loc.record(), d.item.GetKey()); err != nil {
-		d.log().Warn("not noted that the ledger knows an item whose content is kept", "error", err)
+	if err := s.r.kept.Confirm(s.r.loc.record(), s.item.GetKey()); err != nil {
+		s.log().Warn("not noted that the ledger knows an item whose content is kept", "error", err)
 	}
 }
 
 // handleMissing saves the content when a complete listing lacks the item before it is settled:
 // the source may have given the item only once.
-func (d *delivery) handleMissing() {
-	d.keeping.Lock()
-	news := d.whole != nil && !d.gone && !d.pushed
-	d.gone = d.gone || news
-	d.keeping.Unlock()
+func (k *keptCopy) handleMissing() {
+	k.mu.Lock()
+	news := k.whole != nil && !k.gone && !k.pushed
+	k.gone = k.gone || news
+	k.mu.Unlock()
 	if !news {
 		return
 	}
-	if err := d.keep(d.r.e.ctx); err != nil && d.r.e.ctx.Err() == nil {
-		d.r.setLastError(err)
+	if err := k.keep(k.r.e.ctx); err != nil && k.r.e.ctx.Err() == nil {
+		k.r.setLastError(err)
 	}
 }
 
-// saveOnlyCopy runs at the end of a delivery. If the content is nowhere but in memory, it is
+// saveIfOnly runs at the end of a delivery. If the content is nowhere but in memory, it is
 // stored, however long the store has no room; until then the delivery counts against
 // max_in_flight.
-func (d *delivery) saveOnlyCopy(ctx context.Context) {
-	if d.isDelivered() {
+func (k *keptCopy) saveIfOnly(ctx context.Context) {
+	if k.fate.isDelivered() {
 		return
 	}
-	d.keeping.Lock()
-	needed := d.gone && !d.stored
-	d.keeping.Unlock()
+	k.mu.Lock()
+	needed := k.gone && !k.stored
+	k.mu.Unlock()
 	for tries := 0; needed; tries++ {
-		err := d.keep(ctx)
+		err := k.keep(ctx)
 		if err == nil {
 			return
 		}
-		d.r.setLastError(err)
-		d.log().Error("the only copy of an item is in memory, because it cannot be stored", "error", err)
+		k.r.setLastError(err)
+		k.log().Error("the only copy of an item is in memory, because it cannot be stored", "error", err)
 		if !pause.For(ctx, outageDelay(tries)) {
-			if err := d.keep(ctx); err != nil {
-				d.log().Error("the only copy of an item is lost, because the node ends and cannot store it", "error", err)
+			if err := k.keep(ctx); err != nil {
+				k.log().Error("the only copy of an item is lost, because the node ends and cannot store it", "error", err)
 			}
 			return
 		}

@@ -122,14 +122,11 @@ func isDecided(k *knownItem) bool {
 
 // noteUndelivered notes why an item under way is not delivered yet. A broker's message is
 // tracked only from its first failure.
-func (r *receiver) noteUndelivered(d *delivery, why string) {
-	if d.isDelivered() {
-		return // only the settling is missing
-	}
+func (r *receiver) noteUndelivered(item *adapterpb.Item, why string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if k := r.fates[d.item.GetKey()]; !isDecided(k) {
-		i := r.left.add(d.item.GetKey(), d.item)
+	if k := r.fates[item.GetKey()]; !isDecided(k) {
+		i := r.left.add(item.GetKey(), item)
 		i.failed = time.Now()
 		r.left.because(i, why)
 	}

@@ -104,7 +104,7 @@ func (d *delivery) look(part int) (*Looked, error) {
 	if err != nil {
 		return nil, err
 	}
-	reply, err := d.ask(e.ctx, &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Take{Take: &adapterpb.Take{
+	reply, err := d.source.ask(e.ctx, &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Take{Take: &adapterpb.Take{
 		Location: d.r.loc.Name, Key: d.item.GetKey(), SpoolDir: dir, InlineMax: inlineMax, MaxBytes: LookMax,
 	}}})
 	if failed := reply.GetReadFailed(); failed != nil {
@@ -115,7 +115,7 @@ func (d *delivery) look(part int) (*Looked, error) {
 	}
 	content := reply.GetContent()
 	if content.GetGone() {
-		d.hold(e.ctx, content) // the source gives the item only once, so this is the only copy
+		d.copy.hold(e.ctx, content) // the source gives the item only once, so this is the only copy
 	}
 	return OpenPart(content, part)
 }
@@ -140,12 +140,12 @@ func OpenPart(c *adapterpb.Content, part int) (*Looked, error) {
 	return found, nil
 }
 
-// copyForPeople stores a copy of the content for operators. The message continues even if that fails.
-func (d *delivery) copyForPeople(ctx context.Context) {
-	if d.m == nil || d.r.e.cfg.Keep == nil {
+// archive stores a copy of the content for operators. The message continues even if that fails.
+func (s *subject) archive(ctx context.Context, m *Message) {
+	if m == nil || s.r.e.cfg.Keep == nil {
 		return
 	}
-	if err := d.r.e.cfg.Keep(ctx, d.m); err != nil && ctx.Err() == nil {
-		d.log().Warn("no copy of the content is kept", "error", err)
+	if err := s.r.e.cfg.Keep(ctx, m); err != nil && ctx.Err() == nil {
+		s.log().Warn("no copy of the content is kept", "error", err)
 	}
 }

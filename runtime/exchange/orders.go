@@ -76,7 +76,6 @@ func (r *receiver) applyOrder(key string) bool {
 	if n := now.GetSuspensions(); n != 0 && n < k.fate.GetSuspensions() {
 		return false // the replica lacks the latest suspension, so the order was for an earlier one
 	}
-	k.resend = newResendPermit(k.fate, now)
 	r.setFateLocked(key, now, now.GetState() == pb.Fate_INTENDED)
 	k.recalled = time.Time{}
 	delete(r.readFailures, key)

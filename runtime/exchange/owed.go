@@ -75,20 +75,16 @@ func (d *delivery) currentPorts(ctx context.Context) ([]string, error) {
 	if d.r.loc.Route == nil {
 		return d.r.loc.Ports, nil
 	}
-	if d.m == nil {
-		content := d.content
-		if content == nil {
-			var err error
-			if content, err = d.fetch(ctx); err != nil {
-				if kindOf(err) == adapterpb.Error_GONE {
-					return nil, nil // there is nothing to remove
-				}
-				return nil, fmt.Errorf("read, to route it again before it is removed: %w", err)
-			}
-		}
-		d.m = d.message(content)
+	if err := d.reread(ctx); kindOf(err) == adapterpb.Error_GONE {
+		return nil, nil // there is nothing to remove
+	} else if err != nil {
+		return nil, fmt.Errorf("read, to route it again before it is removed: %w", err)
 	}
-	return d.r.portsOf(d.m)
+	m, err := d.r.loc.Process.apply(ctx, d.m)
+	if err != nil {
+		return nil, fmt.Errorf("process, to route it again before it is removed: %w", err)
+	}
+	return d.r.portsOf(m)
 }
 
 // hasMessage reports whether a port needs the message no more: the port or its backup has the

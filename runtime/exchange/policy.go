@@ -32,6 +32,8 @@ type PortPolicy struct {
 	ClaimCheck *ClaimCheck
 	// HoldsContent: other ports send large content through this port first; see ClaimCheck.
 	HoldsContent bool
+	// Process is the content step before a send; nil: none.
+	Process Processor `json:"-"`
 	// Shut returns why nothing may be sent now, and until when (zero: unknown), if the port is
 	// stopped or outside its window. Nil: sending is always allowed.
 	Shut func(now time.Time) (why string, until time.Time) `json:"-"`
@@ -91,7 +93,7 @@ func actionFor(f *pb.Fate, kept, pushed bool) action {
 	case pb.Fate_INTENDED:
 		return deliverRest
 	case pb.Fate_DELIVERED, pb.Fate_DISCARDED:
-		if kept {
+		if kept && !hasReceipts(f) {
 			return nothing
 		}
 		return settleItem

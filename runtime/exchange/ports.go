@@ -9,7 +9,6 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"github.com/fairlead-io/fairlead/internal/growing"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -28,17 +27,19 @@ type Ports struct {
 	// rates are kept when a handler is replaced, so that a new handler does not begin with a
 	// full second's worth of sends.
 	rates map[string]*rate.Limiter
-	tasks sync.WaitGroup
+	// withdrawals has the calls of other nodes that can be withdrawn.
+	withdrawals map[messageAtPort]context.CancelFunc
+	tasks       sync.WaitGroup
 }
 
 type port struct {
-	name  string
-	link  Link
-	slots chan struct{} // of capacity max_in_flight
-	rate  *rate.Limiter
-	state *adapterpb.EndpointState
-	// follows means that the port supports growing content.
-	follows bool
+	name    string
+	link    Link
+	slots   chan struct{} // of capacity max_in_flight
+	rate    *rate.Limiter
+	state   *adapterpb.EndpointState
+	can     Abilities
+	turn    chan struct{} // of capacity 1; held while waiting for the rate
 	removed chan struct{} // closed when the port takes no more calls
 }
 
@@ -51,6 +52,8 @@ type PortLimits struct {
 	Rate float64
 	// Follows means that the port supports growing content.
 	Follows bool
+	// Stages means that the port can stage a message and publish it later.
+	Stages bool
 }
 
 type call struct {
@@ -64,6 +67,7 @@ type messageAtPort struct{ port, message string }
 func NewPorts() *Ports {
 	return &Ports{
 		byName: map[string]*port{}, calls: map[uint64]call{}, messageLocks: map[messageAtPort]chan struct{}{}, rates: map[string]*rate.Limiter{},
+		withdrawals: map[messageAtPort]context.CancelFunc{},
 	}
 }
 
@@ -71,7 +75,11 @@ func NewPorts() *Ports {
 func (p *Ports) Attach(link Link, name string, limits PortLimits) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.byName[name] = &port{name: name, link: link, slots: make(chan struct{}, max(limits.MaxInFlight, 1)), rate: p.limiterLocked(name, limits.Rate), follows: limits.Follows, removed: make(chan struct{})}
+	p.byName[name] = &port{
+		name: name, link: link, can: Abilities{Running: true, Follows: limits.Follows, Stages: limits.Stages},
+		slots: make(chan struct{}, max(limits.MaxInFlight, 1)), rate: p.limiterLocked(name, limits.Rate),
+		turn: make(chan struct{}, 1), removed: make(chan struct{}),
+	}
 }
 
 // limiterLocked returns the port's rate limiter, or nil if its rate is unlimited.
@@ -128,6 +136,8 @@ func (p *Ports) Handle(link Link, m *adapterpb.FromAdapter) {
 		number = k.Sent.GetCall()
 	case *adapterpb.FromAdapter_Probed:
 		number = k.Probed.GetCall()
+	case *adapterpb.FromAdapter_Resolved:
+		number = k.Resolved.GetCall()
 	case *adapterpb.FromAdapter_EndpointState:
 		p.setState(link, k.EndpointState)
 		return
@@ -171,66 +181,48 @@ func (p *Ports) State(name string) (state, lastError string, runs bool) {
 	return "ready", port.state.GetError().GetText(), true
 }
 
-// Follows reports whether the port runs here and supports growing content.
-func (p *Ports) Follows(name string) bool {
+// Abilities returns what a port on this node supports.
+func (p *Ports) Abilities(name string) Abilities {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	port := p.byName[name]
-	return port != nil && port.follows
-}
-
-// Send sends a message through a port on this node.
-func (p *Ports) Send(ctx context.Context, name string, m *Message) error {
-	return p.SendGrowing(ctx, name, m, nil)
-}
-
-// SendGrowing is like Send, but the message's content is still being read at its source.
-func (p *Ports) SendGrowing(ctx context.Context, name string, m *Message, g *growing.Content) error {
-	reply, err := p.ask(ctx, name, m, true, g, func(number uint64) *adapterpb.ToAdapter {
-		return &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Send{Send: &adapterpb.Send{Call: number, Port: name, Message: m}}}
-	})
-	if err != nil {
-		return err
+	if port := p.byName[name]; port != nil {
+		return port.can
 	}
-	return errorOf(reply.GetSent().GetError())
+	return Abilities{}
 }
 
-// StartSend never starts a send.
-//
-// Deprecated: Use [Ports.Send].
-func (p *Ports) StartSend(string, *Message, func(error)) (started bool) { return false }
-
-// Probe asks a port on this node whether the message has arrived.
-func (p *Ports) Probe(ctx context.Context, name string, m *Message) (adapterpb.Arrival, error) {
-	reply, err := p.ask(ctx, name, m, false, nil, func(number uint64) *adapterpb.ToAdapter {
-		return &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Probe{Probe: &adapterpb.Probe{Call: number, Port: name, Message: m}}}
-	})
+// Call passes a request to a port on this node, and returns the answer.
+func (p *Ports) Call(ctx context.Context, r Request) (Reply, error) {
+	name := r.Port
+	unlock, err := p.lockMessage(ctx, messageAtPort{name, r.Message.GetId()})
 	if err != nil {
-		return adapterpb.Arrival_ARRIVAL_UNSPECIFIED, err
-	}
-	return reply.GetProbed().GetArrival(), errorOf(reply.GetProbed().GetError())
-}
-
-// ask sends the port's handler a request about a message, and returns the answer. rated means
-// that the request counts against the port's rate.
-func (p *Ports) ask(ctx context.Context, name string, m *Message, rated bool, g *growing.Content, request func(uint64) *adapterpb.ToAdapter) (*adapterpb.FromAdapter, error) {
-	unlock, err := p.lockMessage(ctx, messageAtPort{name, m.GetId()})
-	if err != nil {
-		return nil, Unreachable("send port %s: an earlier attempt at this message has not ended: %v", name, err)
+		return Reply{}, Unreachable("send port %s: an earlier attempt at this message has not ended: %v", name, err)
 	}
 	p.mu.Lock()
 	port := p.byName[name]
 	p.mu.Unlock()
-	if port == nil {
+	switch {
+	case port == nil:
+		err = Unreachable("send port %s does not run on this node", name)
+	case port.can.Stages || r.Op == OpSend || r.Op == OpProbe:
+		err = port.admit(ctx, &r)
+	case r.Op == OpStage:
+		err = Unreachable("send port %s does not stage messages any more", name)
+	default: // the receipt is from an earlier configuration of the port
 		unlock()
-		return nil, Unreachable("send port %s does not run on this node", name)
+		return Reply{Arrival: adapterpb.Arrival_ARRIVAL_UNKNOWN}, nil
 	}
-	if err := port.admit(ctx, rated); err != nil {
+	if err != nil {
 		unlock()
-		return nil, err
+		return Reply{}, err
 	}
-	finish := func() { <-port.slots; unlock() }
+	return p.ask(ctx, port, &r, func() { <-port.slots; unlock() })
+}
 
+// ask sends a request to the port's handler. It calls finish when the handler has answered or
+// ended, which may be after ctx.
+func (p *Ports) ask(ctx context.Context, port *port, r *Request, finish func()) (Reply, error) {
+	name, g := r.Port, r.Growth
 	c := call{link: port.link, answer: make(chan *adapterpb.FromAdapter, 1)}
 	p.mu.Lock()
 	p.next++
@@ -239,9 +231,9 @@ func (p *Ports) ask(ctx context.Context, name string, m *Message, rated bool, g 
 	p.mu.Unlock()
 	forget := func() { p.mu.Lock(); delete(p.calls, number); p.mu.Unlock(); finish() }
 
-	if err := port.link.Send(ctx, request(number)); err != nil {
+	if err := port.link.Send(ctx, r.toAdapter(number)); err != nil {
 		forget()
-		return nil, fmt.Errorf("send port %s: %w: %w", name, ErrInterrupted, err)
+		return Reply{}, fmt.Errorf("send port %s: %w: %w", name, ErrInterrupted, err)
 	}
 	if g != nil {
 		following, stop := context.WithCancelCause(ctx)
@@ -251,10 +243,10 @@ func (p *Ports) ask(ctx context.Context, name string, m *Message, rated bool, g 
 	select {
 	case reply := <-c.answer:
 		finish()
-		return reply, nil
+		return replyOf(reply)
 	case <-port.link.Done():
 		forget()
-		return nil, fmt.Errorf("send port %s: its handler ended: %w", name, ErrInterrupted)
+		return Reply{}, fmt.Errorf("send port %s: its handler ended: %w", name, ErrInterrupted)
 	case <-ctx.Done():
 		// The handler is still working on the message. Keep the lock until it has finished.
 		p.tasks.Go(func() {
@@ -265,40 +257,77 @@ func (p *Ports) ask(ctx context.Context, name string, m *Message, rated bool, g 
 				forget()
 			}
 		})
-		return nil, fmt.Errorf("send port %s: %w: %w", name, ErrInterrupted, ctx.Err())
+		return Reply{}, fmt.Errorf("send port %s: %w: %w", name, ErrInterrupted, ctx.Err())
 	}
 }
 
-// admit takes one of the port's slots, and waits for the port's rate if rated is set.
-func (p *port) admit(ctx context.Context, rated bool) error {
-	select {
-	case p.slots <- struct{}{}:
-	case <-p.removed:
-		return Unreachable("send port %s is restarting", p.name)
-	case <-ctx.Done():
-		return Unreachable("send port %s has max_in_flight sends in flight: %v", p.name, ctx.Err())
+// errWithdrawn is the error of a request that was withdrawn before it reached the handler.
+var errWithdrawn = Unreachable("the send was withdrawn before it began")
+
+// admit takes one of the port's slots. A request that counts against the port's rate also waits for
+// its turn. Only one such request holds a slot meanwhile, so that the others stay free for publishing.
+func (p *port) admit(ctx context.Context, r *Request) error {
+	if p.rate == nil || !r.Op.writes() {
+		return p.acquire(ctx, p.slots, r.Withdraw)
 	}
-	if rated && p.rate != nil {
-		turn := p.rate.Reserve()
-		timer := time.NewTimer(turn.Delay())
-		defer timer.Stop()
+	if err := p.acquire(ctx, p.turn, r.Withdraw); err != nil {
+		return err
+	}
+	defer func() { <-p.turn }()
+	if err := p.acquire(ctx, p.slots, r.Withdraw); err != nil {
+		return err
+	}
+	turn := p.rate.Reserve()
+	if turn.Delay() == 0 {
+		return nil
+	}
+	timer := time.NewTimer(turn.Delay())
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		return nil
+	case <-p.removed:
+	case <-r.Withdraw:
+	case <-ctx.Done():
+	}
+	turn.Cancel()
+	<-p.slots
+	return p.refusal(ctx)
+}
+
+// acquire takes a place in a semaphore of the port. A free place is taken even after a withdrawal.
+func (p *port) acquire(ctx context.Context, semaphore chan struct{}, withdraw <-chan struct{}) error {
+	select {
+	case semaphore <- struct{}{}:
+	default:
 		select {
-		case <-timer.C:
+		case semaphore <- struct{}{}:
 		case <-p.removed:
-			turn.Cancel()
+			return p.refusal(ctx)
+		case <-withdraw:
+			return errWithdrawn
 		case <-ctx.Done():
-			turn.Cancel()
+			return p.refusal(ctx)
 		}
 	}
 	select {
 	case <-p.removed:
-		<-p.slots
-		return Unreachable("send port %s is restarting", p.name)
-	case <-ctx.Done():
-		<-p.slots
-		return Unreachable("send port %s: canceled before the send: %v", p.name, ctx.Err())
+		<-semaphore
+		return p.refusal(ctx)
 	default:
 		return nil
+	}
+}
+
+// refusal returns why a request has stopped waiting for the port.
+func (p *port) refusal(ctx context.Context) error {
+	select {
+	case <-p.removed:
+		return Unreachable("send port %s is restarting", p.name)
+	case <-ctx.Done():
+		return Unreachable("send port %s: max_in_flight or rate left no room in time: %v", p.name, ctx.Err())
+	default:
+		return errWithdrawn
 	}
 }
 

@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"sync/atomic"
 	"time"
 
 	"github.com/google/uuid"
 
 	"github.com/fairlead-io/fairlead/internal/growing"
+	"github.com/fairlead-io/fairlead/runtime/kept"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -26,55 +28,107 @@ const (
 	unknownSize = 64 << 20
 )
 
-// read reads the item's content into memory or the spool. Nothing is committed before: if the
-// node fails now, the next owner reads the item again.
+// reader reads an item's content into memory or the spool.
+type reader struct {
+	*subject
+	source *sourceLink
+	room   *reservation
+	// growth is the progress of reading a large item; nil before the reading.
+	growth atomic.Pointer[growing.Content]
+	// file is the name of the file whose content the message has instead of a claim.
+	file string
+}
+
+// read is the read step. Nothing is committed before: if the node fails now, the next owner reads
+// the item again. It sets d.stream if it returns before the content is complete.
 func (d *delivery) read(ctx context.Context) error {
 	content := d.content
 	d.content = nil
 	var err error
 	if content == nil {
-		if content, err = d.fromStore(ctx); err != nil {
+		if content, err = d.copy.find(ctx); errors.Is(err, kept.ErrAway) {
 			return err
+		} else if err != nil {
+			return d.suspendFor(ctx, "the source gives the item only once, and the copy that was kept cannot be read: "+err.Error())
 		}
 	}
 	if d.id == "" {
 		d.id = d.r.e.cfg.NewID()
 	}
 	if content == nil {
-		if content, err = d.fetch(ctx); err != nil {
-			return d.handleReadError(ctx, err)
+		reply, failed := d.reader.take(ctx)
+		if begun := reply.GetReading(); begun != nil {
+			m := d.reader.message(&adapterpb.Content{Context: begun.GetContext(), Parts: []*adapterpb.Part{begun.GetPart()}})
+			if d.mayStream(ctx, m) {
+				d.m, d.stream = m, &stream{growth: d.reader.growth.Load(), done: make(chan struct{})}
+				return nil
+			}
+			reply, failed = d.source.answer(ctx)
 		}
+		content, err = contentOf(reply, failed)
 	}
-	if len(content.GetParts()) == 0 {
-		return d.handleReadError(ctx, errors.New("the adapter answered without content"))
+	if err == nil {
+		err = d.accept(ctx, content)
 	}
-	whole, err := d.redeem(ctx, content)
 	if err != nil {
 		return d.handleReadError(ctx, err)
-	}
-	d.m = d.message(whole)
-	d.hold(ctx, content)
-	d.noteReceived()
-	if d.streamed != nil {
-		d.tellRouted(d.currentFate().GetPending()) // held back until now, so that the history begins with received
-	}
-	if d.r.loc.Keep {
-		d.copyForPeople(ctx)
 	}
 	return nil
 }
 
-// noteReceived counts the message, and begins its history.
-func (d *delivery) noteReceived() {
+// accept completes the read step with the item's whole content.
+func (d *delivery) accept(ctx context.Context, content *adapterpb.Content) error {
+	if len(content.GetParts()) == 0 {
+		return errors.New("the adapter answered without content")
+	}
+	whole, err := d.reader.redeem(ctx, content)
+	if err != nil {
+		return err
+	}
+	d.m = d.reader.message(whole)
+	d.copy.hold(ctx, content)
 	d.r.note(d.name(), nil)
 	if d.hasHistory() {
 		d.addEvent(Event{Kind: "received", Size: sizeOf(d.m), Context: d.m.GetContext(), Text: d.waited()})
 	}
+	if d.r.loc.Keep {
+		d.archive(ctx, d.m)
+	}
+	d.at(StepTaken)
+	return nil
 }
 
-// fetch reserves room in the spool and reads the content from the source.
-func (d *delivery) fetch(ctx context.Context) (*adapterpb.Content, error) {
-	size := d.item.GetSize()
+// reread sets d.m for an item that an earlier delivery has sent.
+func (d *delivery) reread(ctx context.Context) error {
+	if d.m != nil {
+		return nil
+	}
+	content := d.content
+	if content == nil {
+		reply, err := d.reader.take(ctx)
+		if reply.GetReading() != nil {
+			reply, err = d.source.answer(ctx)
+		}
+		if content, err = contentOf(reply, err); err != nil {
+			return err
+		}
+	}
+	d.m = d.reader.message(content)
+	return nil
+}
+
+// contentOf returns the content in a source's answer, or its error.
+func contentOf(reply *adapterpb.FromAdapter, err error) (*adapterpb.Content, error) {
+	if failed := reply.GetReadFailed(); failed != nil {
+		err = errorOf(failed.GetError())
+	}
+	return reply.GetContent(), err
+}
+
+// take reserves room in the spool, asks the source for the content, and returns the first answer.
+// For a large item that may be a report of progress.
+func (r *reader) take(ctx context.Context) (*adapterpb.FromAdapter, error) {
+	size := r.item.GetSize()
 	if size < 0 {
 		size = unknownSize
 	}
@@ -82,61 +136,33 @@ func (d *delivery) fetch(ctx context.Context) (*adapterpb.Content, error) {
 	if size > inlineMax {
 		room = size
 	}
-	if err := d.reserve(ctx, room); err != nil {
+	err := r.reserve(ctx, room)
+	dir := ""
+	if err == nil && size > unspooledMax {
+		dir, err = r.room.path()
+		r.growth.Store(growing.NewContent())
+	}
+	if err != nil {
 		return nil, err
 	}
-	return d.takeContent(ctx)
+	return r.source.ask(ctx, &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Take{Take: &adapterpb.Take{
+		Location: r.r.loc.Name, Key: r.item.GetKey(), SpoolDir: dir, InlineMax: inlineMax, MaxBytes: 2*size + 1<<20,
+	}}})
 }
 
-// reserve waits for room in the spool, which takes the place of the room that the delivery has.
-func (d *delivery) reserve(ctx context.Context, size int64) error {
-	d.room.free()
+// reserve waits for room in the spool, which takes the place of the room that the reader has.
+func (r *reader) reserve(ctx context.Context, size int64) error {
+	r.room.free()
 	waited := false
-	room, err := d.r.e.cfg.Spool.reserve(ctx, size, func() { waited = true; d.r.waitingForSpool(1) })
+	room, err := r.r.e.cfg.Spool.reserve(ctx, size, func() { waited = true; r.r.waitingForSpool(1) })
 	if waited {
-		d.r.waitingForSpool(-1)
+		r.r.waitingForSpool(-1)
 	}
 	if err != nil {
 		return err
 	}
-	d.room = room
+	r.room = room
 	return nil
-}
-
-func (d *delivery) takeContent(ctx context.Context) (*adapterpb.Content, error) {
-	dir := ""
-	if size := d.item.GetSize(); size < 0 || size > unspooledMax {
-		var err error
-		if dir, err = d.room.path(); err != nil {
-			return nil, err
-		}
-	}
-	g := growing.NewContent()
-	d.growth.Store(g)
-	reply, err := d.ask(ctx, d.takeRequest(dir))
-	if err == nil && reply.GetReading() != nil {
-		d.startStreaming(ctx, reply.GetReading(), g)
-		reply, err = d.answer(ctx)
-	}
-	if failed := reply.GetReadFailed(); failed != nil {
-		err = errorOf(failed.GetError())
-	}
-	if err != nil {
-		return nil, errors.Join(err, d.abortStreaming(ctx, g, err))
-	}
-	complete(g, reply.GetContent().GetParts())
-	return reply.GetContent(), nil
-}
-
-// takeRequest asks for the item's content. dir is where large content goes.
-func (d *delivery) takeRequest(dir string) *adapterpb.ToAdapter {
-	size := d.item.GetSize()
-	if size < 0 {
-		size = unknownSize
-	}
-	return &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Take{Take: &adapterpb.Take{
-		Location: d.r.loc.Name, Key: d.item.GetKey(), SpoolDir: dir, InlineMax: inlineMax, MaxBytes: 2*size + 1<<20,
-	}}}
 }
 
 // properties returns the properties that an item has before its content is read.
@@ -148,24 +174,24 @@ func (r *receiver) properties(item *adapterpb.Item) map[string]string {
 }
 
 // message builds the message. It is the same at every attempt.
-func (d *delivery) message(content *adapterpb.Content) *Message {
-	properties := make(map[string]string, len(d.item.GetContext())+len(content.GetContext())+3)
-	maps.Copy(properties, d.item.GetContext())
+func (r *reader) message(content *adapterpb.Content) *Message {
+	properties := make(map[string]string, len(r.item.GetContext())+len(content.GetContext())+3)
+	maps.Copy(properties, r.item.GetContext())
 	maps.Copy(properties, content.GetContext())
-	if d.r.loc.Claims != "" {
+	if r.r.loc.Claims != "" {
 		withoutClaim(properties)
 	}
-	if d.r.isClaim(content) { // of a message that is delivered already
+	if r.r.isClaim(content) { // of a message that is delivered already
 		to, _ := claimOf(content)
-		d.file = to.Name
+		r.file = to.Name
 	}
-	properties["fairlead.id"] = d.id
-	properties["fairlead.location"] = d.r.loc.Name
-	if id, err := uuid.Parse(d.id); err == nil {
+	properties["fairlead.id"] = r.id
+	properties["fairlead.location"] = r.r.loc.Name
+	if id, err := uuid.Parse(r.id); err == nil {
 		sec, nsec := id.Time().UnixTime()
 		properties["fairlead.received_at"] = time.Unix(sec, nsec).UTC().Truncate(time.Millisecond).Format(time.RFC3339Nano)
 	}
-	return &Message{Id: d.id, Context: properties, Parts: content.GetParts()}
+	return &Message{Id: r.id, Context: properties, Parts: content.GetParts()}
 }
 
 func sizeOf(m *Message) (n int64) {
@@ -196,7 +222,7 @@ func (d *delivery) handleReadError(ctx context.Context, err error) error {
 
 // handleGone handles an item that has left its source before it was read.
 func (d *delivery) handleGone(ctx context.Context, err error) error {
-	if d.inDoubt || d.currentFate().GetKeptOn() != "" {
+	if d.fate.isInDoubt() || d.currentFate().GetKeptOn() != "" {
 		return fmt.Errorf("%w; it was in doubt", errGone)
 	}
 	// No port was ever sent anything of the item, so its fate can be forgotten.
@@ -204,7 +230,7 @@ func (d *delivery) handleGone(ctx context.Context, err error) error {
 	if d.currentFate() == nil {
 		return errEnded
 	}
-	if err := d.commit(ctx, &pb.FateChange{Change: &pb.FateChange_Forget{Forget: &pb.Forget{}}}); err != nil {
+	if err := d.fate.commit(ctx, &pb.FateChange{Change: &pb.FateChange_Forget{Forget: &pb.Forget{}}}); err != nil {
 		return err
 	}
 	return errEnded

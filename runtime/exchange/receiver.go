@@ -1,7 +1,6 @@
 package exchange
 
 import (
-	"context"
 	"log/slog"
 	"strings"
 	"sync"
@@ -55,7 +54,6 @@ type receiver struct {
 	keeps    bool          // the listing has items that the source keeps after the settling
 	idle     chan struct{} // closed when the receiver is stopping and nothing is under way
 	stopping bool
-	draining chan struct{} // closed when deliveries must stop waiting for their next attempt
 
 	// stopped is set by order. paused is what the present handler was told last; nil: nothing yet.
 	stopped  bool
@@ -80,9 +78,8 @@ type knownItem struct {
 	fate *pb.Fate
 	// inDoubt means that an earlier attempt, perhaps by an earlier owner, may have arrived.
 	inDoubt bool
-	resend  *resendPermit // from the last resume; nil: none
-	absent  int           // number of successive complete listings that lack the item
-	since   time.Time     // when the fate was committed, or the item was first missing
+	absent  int       // number of successive complete listings that lack the item
+	since   time.Time // when the fate was committed, or the item was first missing
 	// recalled is when the source was last asked to offer the item again.
 	recalled time.Time
 	likeness uint64 // from the fate or the last listing
@@ -100,7 +97,7 @@ func (k *knownItem) contentHash() uint64 {
 func newReceiver(e *Exchange, l Location, fates map[string]*pb.Fate) *receiver {
 	r := &receiver{
 		e: e, loc: l, log: e.cfg.Log.With("location", l.Name), kept: e.cfg.storeFor(l), stopped: l.Stopped, restored: l.Restored, left: newLeftovers(l.Waiting),
-		fates: make(map[string]*knownItem, len(fates)), underWay: map[string]*delivery{}, draining: make(chan struct{}), reoffered: map[string]candidate{}, waiting: newLanes(l.Ordered),
+		fates: make(map[string]*knownItem, len(fates)), underWay: map[string]*delivery{}, reoffered: map[string]candidate{}, waiting: newLanes(l.Ordered),
 		keptWaiting: map[string]bool{}, readFailures: map[string]int{}, wake: make(chan struct{}, 1), status: "idle",
 		files: newClaimFiles(l),
 	}
@@ -178,10 +175,7 @@ func (r *receiver) replyLocked(key string, m *adapterpb.FromAdapter) {
 		d = r.files.used[key]
 	}
 	if d != nil {
-		select {
-		case d.replies <- m:
-		default: // the delivery has not asked for so many answers
-		}
+		d.source.reply(m)
 	}
 }
 
@@ -196,7 +190,7 @@ func (r *receiver) readingLocked(reading *adapterpb.Reading, m *adapterpb.FromAd
 	if d == nil {
 		return
 	}
-	if g := d.growth.Load(); g != nil && g.Grow(reading.GetAvailable()) {
+	if g := d.reader.growth.Load(); g != nil && g.Grow(reading.GetAvailable()) {
 		r.replyLocked(reading.GetKey(), m)
 	}
 }
@@ -288,7 +282,7 @@ func (r *receiver) listedLocked(l *adapterpb.Listing) {
 	}
 	for key, d := range r.underWay {
 		if !r.listsLocked(key) {
-			r.e.tasks.Go(d.handleMissing)
+			r.e.tasks.Go(d.copy.handleMissing)
 		}
 	}
 	for key := range r.readFailures {
@@ -418,7 +412,7 @@ func (r *receiver) finished(d *delivery) {
 	defer r.mu.Unlock()
 	key := d.item.GetKey()
 	delete(r.underWay, key)
-	if d.isDelivered() {
+	if d.fate.isDelivered() {
 		r.left.remove(key)
 	}
 	r.waiting.done(d.lane)
@@ -440,7 +434,9 @@ func (r *receiver) stopIntake() <-chan struct{} {
 	defer r.mu.Unlock()
 	if !r.stopping {
 		r.stopping, r.idle = true, make(chan struct{})
-		close(r.draining) // only now: a delivery that gives up its retry frees its lane
+		for _, d := range r.underWay {
+			d.halt.signal(errDraining) // only now: a delivery that gives up its retry frees its lane
+		}
 		if len(r.underWay) == 0 {
 			close(r.idle)
 		}
@@ -569,18 +565,4 @@ func (r *receiver) state(now time.Time) api.LocationStatus {
 	}
 	r.addCountsLocked(&s, now)
 	return s
-}
-
-// sleep waits for d. It returns false if ctx ends or the location drains meanwhile.
-func (r *receiver) sleep(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-r.draining:
-		return false
-	case <-t.C:
-		return true
-	}
 }

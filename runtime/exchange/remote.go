@@ -9,10 +9,13 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"sync"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/fairlead-io/fairlead/internal/growing"
+	"github.com/fairlead-io/fairlead/internal/pause"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -21,45 +24,89 @@ import (
 // chunkSize bounds the content in one message between nodes.
 const chunkSize = 128 << 10
 
-// SendRemote sends a message through a port on another node, or probes there whether the
-// message has arrived. g is the growth of content that is still being read, or nil.
-func SendRemote(ctx context.Context, client peerpb.PeerClient, t ownership.Tenure, port string, m *Message, g *growing.Content, probe bool) (adapterpb.Arrival, error) {
+// withdrawAgain is the pause between requests to withdraw a call, which may overtake the call.
+const withdrawAgain = 200 * time.Millisecond
+
+// CallRemote passes a request to a port on another node. Nodes of releases before staged sends
+// take every request but a probe for a send, so the ledger's version must rule those out.
+func CallRemote(ctx context.Context, client peerpb.PeerClient, t ownership.Tenure, r Request) (Reply, error) {
+	var withdrawing sync.WaitGroup
+	defer withdrawing.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stream, err := client.Deliver(ctx)
 	if err != nil {
-		return 0, Unreachable("send port %s: %v", port, err)
+		return Reply{}, Unreachable("send port %s: %v", r.Port, err)
 	}
-	err = sendContent(stream, t, port, m, g, probe)
+	if r.Withdraw != nil {
+		withdrawing.Go(func() { forwardWithdrawal(ctx, client, &r) })
+	}
+	err = sendContent(stream, t, &r)
 	if err != nil && !errors.Is(err, io.EOF) {
-		return 0, fmt.Errorf("send port %s: %w: %w", port, ErrInterrupted, err)
+		return Reply{}, fmt.Errorf("send port %s: %w: %w", r.Port, ErrInterrupted, err)
 	}
 	reply, err := stream.CloseAndRecv() // if sendContent returned io.EOF, err says why the stream ended
-	if err != nil {
-		return 0, fmt.Errorf("send port %s: %w: %w", port, ErrInterrupted, err)
+	switch {
+	case err != nil:
+		return Reply{}, fmt.Errorf("send port %s: %w: %w", r.Port, ErrInterrupted, err)
+	case reply.GetInterrupted():
+		return Reply{}, fmt.Errorf("%s: %w", reply.GetError().GetText(), ErrInterrupted)
+	case reply.GetWithdrawn():
+		return Reply{}, errWithdrawn
 	}
-	if e := reply.GetError(); e != nil {
-		if reply.GetInterrupted() {
-			return 0, fmt.Errorf("%s: %w", e.GetText(), ErrInterrupted)
-		}
-		return 0, errorOf(e)
-	}
-	return reply.GetArrival(), nil
+	return Reply{Arrival: reply.GetArrival(), Inferred: reply.GetInferred(), Receipt: reply.GetReceipt(), Replaced: reply.GetReplaced()}, errorOf(reply.GetError())
 }
 
-func sendContent(stream peerpb.Peer_DeliverClient, t ownership.Tenure, port string, m *Message, g *growing.Content, probe bool) error {
-	head := proto.CloneOf(m)
-	for _, p := range head.GetParts() {
-		p.Content = nil
+// forwardWithdrawal tells the other node when the request is withdrawn, until ctx ends.
+func forwardWithdrawal(ctx context.Context, client peerpb.PeerClient, r *Request) {
+	select {
+	case <-r.Withdraw:
+	case <-ctx.Done():
+		return
 	}
+	for {
+		_, err := client.Withdraw(ctx, &peerpb.WithdrawRequest{Port: r.Port, Message: r.Message.GetId()})
+		if err != nil || !pause.For(ctx, withdrawAgain) {
+			return // an older node does not know the request
+		}
+	}
+}
+
+// Withdraw ends another node's call without effect, if it is waiting for a slot or the port's rate.
+func (p *Ports) Withdraw(port, message string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if withdraw := p.withdrawals[messageAtPort{port, message}]; withdraw != nil {
+		withdraw()
+	}
+}
+
+// callFor is Call on behalf of another node, which can withdraw the request.
+func (p *Ports) callFor(ctx context.Context, r Request) (Reply, error) {
+	withdrawn, withdraw := context.WithCancel(context.Background())
+	defer withdraw()
+	key := messageAtPort{r.Port, r.Message.GetId()}
+	p.mu.Lock()
+	p.withdrawals[key], r.Withdraw = withdraw, withdrawn.Done()
+	p.mu.Unlock()
+	defer func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		delete(p.withdrawals, key)
+	}()
+	return p.Call(ctx, r)
+}
+
+func sendContent(stream peerpb.Peer_DeliverClient, t ownership.Tenure, r *Request) error {
 	err := stream.Send(&peerpb.DeliverRequest{Kind: &peerpb.DeliverRequest_Head_{Head: &peerpb.DeliverRequest_Head{
-		Port: port, Message: head, Probe: probe, Group: t.Group, Incarnation: t.Incarnation, Epoch: t.Epoch,
+		Port: r.Port, Message: withoutContent(r.Message), Group: t.Group, Incarnation: t.Incarnation, Epoch: t.Epoch,
+		Op: int32(r.Op), Probe: r.Op == OpProbe, Receipt: r.Receipt, Repeated: r.Repeated,
 	}}})
-	if err != nil {
+	if err != nil || !r.Op.needsContent() {
 		return err
 	}
-	for i, p := range m.GetParts() {
-		if err := sendPart(stream, i, p, g); err != nil {
+	for i, p := range r.Message.GetParts() {
+		if err := sendPart(stream, i, p, r.Growth); err != nil {
 			return err
 		}
 	}
@@ -132,50 +179,58 @@ func (p *Ports) Serve(stream peerpb.Peer_DeliverServer, spool *Spool, admit func
 		return errors.New("deliver: the first message is not the head")
 	}
 	if err := admit(head); err != nil {
-		return stream.SendAndClose(reply(0, err))
+		return stream.SendAndClose(reply(Reply{}, err))
 	}
 	m := head.GetMessage()
+	r := Request{Op: Op(head.GetOp()), Port: head.GetPort(), Message: m, Receipt: head.GetReceipt(), Repeated: head.GetRepeated()}
+	switch {
+	case head.GetProbe():
+		r.Op = OpProbe
+	case r.Op < OpSend || r.Op > OpRelease:
+		return stream.SendAndClose(reply(Reply{}, Unreachable("this node does not know operation %d of a send port", r.Op)))
+	case !r.Op.needsContent():
+		return stream.SendAndClose(reply(p.Call(ctx, r)))
+	}
 	room, err := spool.reserve(ctx, spooledBytes(m), func() {})
 	if err != nil {
 		return err
 	}
 	defer room.free()
 	if len(m.GetParts()) == 1 && m.GetParts()[0].GetGrowing() {
-		return stream.SendAndClose(reply(0, p.serveGrowing(stream, head.GetPort(), m, room)))
+		return stream.SendAndClose(reply(p.serveGrowing(stream, r, room)))
 	}
 	if err := receiveContent(stream, m, room); err != nil {
 		// The port has not been sent anything yet.
-		return stream.SendAndClose(reply(0, Unreachable("content from the other node: %v", err)))
+		return stream.SendAndClose(reply(Reply{}, Unreachable("content from the other node: %v", err)))
 	}
-	if head.GetProbe() {
-		arrival, err := p.Probe(ctx, head.GetPort(), m)
-		return stream.SendAndClose(reply(arrival, err))
-	}
-	return stream.SendAndClose(reply(0, p.Send(ctx, head.GetPort(), m)))
+	return stream.SendAndClose(reply(p.callFor(ctx, r)))
 }
 
 // serveGrowing sends a message whose content the other node is still receiving.
-func (p *Ports) serveGrowing(stream peerpb.Peer_DeliverServer, port string, m *Message, room *reservation) error {
+func (p *Ports) serveGrowing(stream peerpb.Peer_DeliverServer, r Request, room *reservation) (Reply, error) {
+	m := r.Message
 	in, err := newIncoming(0, proto.CloneOf(m.GetParts()[0]), room) // a copy, because the handler reads m concurrently
 	if err != nil || in.file == nil {
-		return Unreachable("content from the other node: no spool file for %d bytes: %v", m.GetParts()[0].GetSize(), err)
+		return Reply{}, Unreachable("content from the other node: no spool file for %d bytes: %v", m.GetParts()[0].GetSize(), err)
 	}
 	defer in.close()
 	m.Parts[0].Content = &adapterpb.Part_Spooled{Spooled: in.file.Name()}
-	g := growing.NewContent()
+	r.Growth = growing.NewContent()
+	var answer Reply
 	sent := make(chan error, 1)
-	go func() { sent <- p.SendGrowing(stream.Context(), port, m, g) }() // ends when the growth or the stream ends
-	for !ended(g) {
-		select {
-		case err := <-sent:
-			return err // the port needs no more content
-		default:
-		}
-		if err := in.receiveNext(stream, g); err != nil {
-			g.Break(fmt.Errorf("content from the other node: %w", err))
+	go func() { // ends when the growth or the stream ends
+		var err error
+		answer, err = p.callFor(stream.Context(), r)
+		sent <- err
+	}()
+	// The port may answer before it has all content.
+	for !ended(r.Growth) && len(sent) == 0 {
+		if err := in.receiveNext(stream, r.Growth); err != nil {
+			r.Growth.Break(fmt.Errorf("content from the other node: %w", err))
 		}
 	}
-	return <-sent
+	err = <-sent
+	return answer, err
 }
 
 func ended(g *growing.Content) bool {
@@ -207,8 +262,11 @@ func (in *incoming) receiveNext(stream peerpb.Peer_DeliverServer, g *growing.Con
 	return nil
 }
 
-func reply(a adapterpb.Arrival, err error) *peerpb.DeliverReply {
-	return &peerpb.DeliverReply{Arrival: a, Error: ToWire(err), Interrupted: errors.Is(err, ErrInterrupted)}
+func reply(r Reply, err error) *peerpb.DeliverReply {
+	return &peerpb.DeliverReply{
+		Arrival: r.Arrival, Inferred: r.Inferred, Receipt: r.Receipt, Replaced: r.Replaced,
+		Error: ToWire(err), Interrupted: errors.Is(err, ErrInterrupted), Withdrawn: errors.Is(err, errWithdrawn),
+	}
 }
 
 func spooledBytes(m *Message) int64 {

@@ -100,12 +100,26 @@ func TestSuccessorDoesNotReuseAResume(t *testing.T) {
 	})
 }
 
-func TestStaleResumeInAnOldLedgerPermitsNothing(t *testing.T) {
-	uncounted := &pb.Fate{State: pb.Fate_INTENDED, Recall: true}
-	if !newResendPermit(&pb.Fate{Suspensions: 1}, uncounted).allows("out") {
-		t.Error("the first resume does not permit a send")
-	}
-	if newResendPermit(&pb.Fate{Suspensions: 1, Recall: true}, uncounted).allows("out") {
-		t.Error("a resume that may predate the suspension permits a send")
-	}
+// A replica that lags may still show a resume that this owner has used up.
+func TestAStaleResumePermitsNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newDoubtScenario(t, errBroken)
+		c.resume()
+		c.mu.Lock()
+		stale := c.machine.State().GetLocations()["in"].GetFates()["a"]
+		c.lagging = map[string]*pb.Fate{"a": stale}
+		c.mu.Unlock()
+		c.expect(2, false)
+		c.e.Refresh()
+		c.expect(2, false)
+	})
+}
+
+func TestAResumeOutlastsAChangeOfOwner(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newDoubtScenario(t)
+		c.orderUnheard(pb.OrderItems_RESUME, "", "a")
+		c.takeOver()
+		c.expect(2, true)
+	})
 }

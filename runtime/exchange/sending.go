@@ -13,187 +13,282 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// sendToPort sends the message through one port and commits that it has arrived. If the port
-// gives up, its backup port takes the port's place.
-func (d *delivery) sendToPort(ctx context.Context, port string, m *Message) error {
-	for inDoubt := d.inDoubt; ; {
-		err := d.sendThrough(ctx, port, m, inDoubt)
-		if err == nil {
-			return d.commitDelivered(ctx, port)
-		}
-		var s *suspension
-		if !errors.As(err, &s) || s.final {
-			return err
-		}
-		backup := d.r.e.sendPorts.policy(port).Backup
-		if backup == "" {
-			return err
-		}
-		d.log().Warn("message goes to the backup port", "port", port, "backup", backup, "reason", s.reason)
-		d.addEvent(Event{Kind: "routed", Port: backup, Text: "backup of " + port})
-		sends, err := d.redirect(ctx, port, backup)
-		if err != nil || !sends {
-			return err
-		}
-		port, inDoubt = backup, false // the backup has never been sent this message
-	}
+// portSend sends one message through one port, with retries. try has the steps of an attempt.
+type portSend struct {
+	f      *fanOut
+	port   string
+	m      *Message
+	stream *stream // nil: m is complete
+
+	// tracked means that the ledger records the progress, and state is what it has.
+	tracked bool
+	state   pb.Progress_State
+	// receipt identifies the staged message; empty: none is staged.
+	receipt string
+	doubt   doubt
+	// tried means that an earlier attempt may have left something at the destination.
+	tried bool
+	// claim means that m is a claim, which stands for the content.
+	claim bool
+	// last is the answer that confirmed the arrival.
+	last Reply
 }
 
-// redirect commits that the backup port replaces the port. sends is false if the backup already
-// has the message, or is being sent it because it is one of the message's own ports.
-func (d *delivery) redirect(ctx context.Context, port, backup string) (sends bool, err error) {
-	d.redirects.Lock()
-	defer d.redirects.Unlock()
-	before := d.currentFate()
-	err = d.commit(ctx, &pb.FateChange{Change: &pb.FateChange_Redirect{Redirect: &pb.Redirect{From: port, To: backup}}})
+// newSend continues from the progress in the item's fate. inDoubt applies if there is none.
+func (f *fanOut) newSend(port string, m *Message, stream *stream, inDoubt bool) *portSend {
+	fate := f.fate.current()
+	p := fate.ProgressAt(port)
+	s := &portSend{f: f, port: port, m: m, stream: stream, state: p.GetState(), receipt: p.GetReceipt(), tried: inDoubt}
+	s.tracked = slices.Contains(fate.GetPending(), port) && f.fate.hasProgress()
+	if p != nil {
+		inDoubt = s.state != pb.Progress_UNSENT
+	}
+	s.doubt = doubt{open: inDoubt, inherited: inDoubt, permitted: s.state == pb.Progress_RESUMED}
+	s.tried = s.tried || inDoubt
+	return s
+}
+
+// run returns nil when the message has arrived, and a *suspension if the port has given up.
+func (s *portSend) run(ctx context.Context) error {
+	policy := s.f.r.e.sendPorts.policy(s.port)
+	m, err := policy.Process.apply(ctx, s.m)
 	if err != nil {
-		return false, fmt.Errorf("redirect: %w", err)
+		return s.giveUp(ctx, "processing failed: "+err.Error())
 	}
-	return !slices.Contains(before.GetPending(), backup) && !slices.Contains(before.GetDelivered(), backup), nil
+	s.m = m
+	switch {
+	case policy.HoldsContent:
+		return s.f.sendContent(ctx, s)
+	case policy.ClaimCheck != nil:
+		return s.sendWithClaimCheck(ctx, policy.ClaimCheck)
+	}
+	return s.sendWithRetries(ctx)
 }
 
-// sendWithRetries sends through one port according to the port's policy, and returns nil when the
-// message has arrived. If an earlier attempt may have arrived, the port is probed first.
-func (d *delivery) sendWithRetries(ctx context.Context, port string, m *Message, inDoubt bool) error {
-	state, policy := d.r.e.sendPorts.get(port), d.r.e.sendPorts.policy(port)
-	if state == nil {
-		return &suspension{port: port, reason: fmt.Sprintf("send port %q is not deployed any more", port)}
+func (s *portSend) sendWithRetries(ctx context.Context) error {
+	err := s.retry(ctx)
+	if errors.Is(err, errHalted) {
+		err = s.f.halt.err()
+		if operator := (*suspension)(nil); errors.As(err, &operator) {
+			if s.abort(ctx) {
+				return s.reportArrival(ctx)
+			}
+		}
 	}
-	if arrived, mayHaveArrived := d.streamingResult(ctx, port, policy); arrived {
-		state.succeeded()
-		d.addEvent(Event{Kind: "sent", Port: port, Attempt: 1})
-		return nil
-	} else if mayHaveArrived {
-		inDoubt = true
+	if err == nil {
+		return s.reportArrival(ctx)
 	}
-	for failed, tried := 0, false; ; {
-		err := d.attempt(ctx, state, port, policy, m, tried, inDoubt)
+	if given := (*suspension)(nil); ctx.Err() == nil && (!errors.As(err, &given) || !given.tooLarge) {
+		if failed := s.recordDoubt(ctx); failed != nil {
+			return failed
+		}
+	}
+	return err
+}
+
+// errHalted ends the attempts of a delivery that is halted.
+var errHalted = errors.New("halted")
+
+// retry makes attempts according to the port's policy until one succeeds.
+func (s *portSend) retry(ctx context.Context) error {
+	for failed := 0; ; {
+		port := s.f.r.e.sendPorts.get(s.port)
+		if port == nil {
+			return &suspension{reason: fmt.Sprintf("send port %q is not deployed any more", s.port)}
+		}
+		early := s.stream != nil
+		err := s.attempt(ctx, port)
 		if err == nil {
-			state.succeeded()
-			d.addEvent(Event{Kind: "sent", Port: port, Attempt: failed + 1})
+			port.succeeded()
+			s.f.addEvent(Event{Kind: "sent", Port: s.port, Attempt: failed + 1})
 			return nil
 		}
-		if s := (*suspension)(nil); ctx.Err() != nil || errors.Is(err, errDraining) || errors.As(err, &s) {
+		s.tried = true
+		switch given := (*suspension)(nil); {
+		case ctx.Err() != nil, errors.As(err, &given), errors.Is(err, errHalted), errors.Is(err, errUnread), refused(err):
 			return err
+		case errors.Is(err, errPortChanged):
+			continue
+		case errors.Is(err, errOutage):
+			return s.giveUp(ctx, fmt.Sprintf("unreachable for longer than backup_after (%v)", port.policy.Load().BackupAfter))
+		case early && kindOf(err) != adapterpb.Error_PERMANENT:
+			s.f.log().Info("a send that began while the item was being read has failed", "port", s.port, "error", err)
+			continue // the source may be to blame, so the attempt does not count
 		}
-		state.failed(err)
-		tried = true
-		next := policy.afterFailure(err, errors.Is(err, ErrInterrupted), failed)
-		d.noteAttempt(port, failed, err, next)
-		inDoubt = inDoubt || next.mayHaveArrived
+		port.failed(err)
+		next := port.policy.Load().afterFailure(err, errors.Is(err, ErrInterrupted), failed)
+		s.f.noteAttempt(s.port, failed, err, next.wait)
 		if next.suspend != "" {
-			return d.giveUp(ctx, port, policy, m, inDoubt, next.suspend)
+			return s.giveUp(ctx, next.suspend)
 		}
 		if next.counted {
 			failed++
 		}
-		if next.wait > 0 && !d.pause(ctx, state, next.wait) {
-			return errDraining
+		if s.f.halt.err() != nil || next.wait > 0 && !s.pause(ctx, port, next.wait) {
+			return errHalted
 		}
-	}
-}
-
-// noteAttempt logs a failed attempt, and adds it to the history and to the status.
-func (d *delivery) noteAttempt(port string, failed int, err error, next retryDecision) {
-	d.log().Warn("send failed", "port", port, "error", err, "again_in", next.wait, "retries", failed)
-	d.addEvent(Event{Kind: "failed", Port: port, Attempt: failed + 1, Text: err.Error()})
-	d.r.noteUndelivered(d, "port "+port+" did not accept the message: "+err.Error())
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.attempts = append(d.attempts, &pb.Attempt{AtMs: time.Now().UnixMilli(), Port: port, Error: err.Error()})
-	if extra := len(d.attempts) - maxKeptAttempts; extra > 0 {
-		d.attempts = d.attempts[extra:]
 	}
 }
 
 // pause waits for the next attempt, while other items may take this delivery's place. It
 // returns false if the delivery must end.
-func (d *delivery) pause(ctx context.Context, state *sendPort, wait time.Duration) bool {
-	state.retrying.Add(1)
-	defer state.retrying.Add(-1)
-	d.r.countRetrying(1)
-	defer d.r.countRetrying(-1)
-	return d.r.sleep(ctx, wait)
+func (s *portSend) pause(ctx context.Context, port *sendPort, wait time.Duration) bool {
+	port.retrying.Add(1)
+	defer port.retrying.Add(-1)
+	s.f.r.countRetrying(1)
+	defer s.f.r.countRetrying(-1)
+	return s.f.halt.sleep(ctx, wait) == nil
 }
 
-// giveUp ends the attempts at one port. If the message is in doubt and the port has a backup,
-// the port is probed once more: otherwise the message could arrive at both.
-func (d *delivery) giveUp(ctx context.Context, port string, policy PortPolicy, m *Message, inDoubt bool, reason string) error {
-	s := &suspension{port: port, reason: fmt.Sprintf("send port %q: %s", port, reason)}
-	if !inDoubt || policy.Backup == "" {
-		return s
-	}
-	arrival, err := d.r.e.cfg.Deliverer.Probe(ctx, d.r.e.cfg.Tenure, port, m)
-	switch {
-	case ctx.Err() != nil:
-		return ctx.Err()
-	case err == nil && arrival == adapterpb.Arrival_ARRIVAL_ARRIVED:
-		d.addEvent(Event{Kind: "sent", Port: port, Text: "an attempt that seemed to fail has arrived"})
-		return nil
-	case d.suspendsInDoubt(port, policy) && (err != nil || arrival != adapterpb.Arrival_ARRIVAL_ABSENT):
-		s.reason += "; the message may have arrived, the adapter cannot tell, and in_doubt is suspend"
-		s.final = true
-	}
-	return s
-}
-
-// attempt sends once, as soon as the port's breaker allows it. If an earlier attempt may have
-// arrived, the port is probed first. tried means that this delivery has tried the port before.
-func (d *delivery) attempt(ctx context.Context, state *sendPort, port string, policy PortPolicy, m *Message, tried, inDoubt bool) error {
-	if err := state.breaker.wait(ctx, d.r.draining); err != nil {
-		return err
-	}
-	if tried {
-		m = proto.CloneOf(m) // other ports share the original
-		m.Attempted = true
-	}
-	err := d.sendOnce(ctx, port, policy, m, inDoubt)
-	if s := (*suspension)(nil); errors.As(err, &s) {
-		state.breaker.report(nil, time.Now()) // the port has answered
-	} else {
-		state.breaker.report(err, time.Now())
-	}
-	return err
-}
-
-func (d *delivery) sendOnce(ctx context.Context, port string, policy PortPolicy, m *Message, inDoubt bool) error {
-	d.at(StepSending)
-	if !inDoubt {
-		err := d.deliver(ctx, port, policy, m)
-		d.resend.noteSend(port, policy, err)
-		if err == nil {
-			d.at(StepSent)
+// attempt tries once, as soon as the port's breaker allows it.
+func (s *portSend) attempt(ctx context.Context, port *sendPort) error {
+	if s.stream != nil { // the port was up a moment ago, and a failure may be the source's
+		err := s.try(ctx)
+		if unread := s.awaitContent(ctx); unread != nil {
+			return unread
 		}
 		return err
 	}
-	arrival, err := d.r.e.cfg.Deliverer.Probe(ctx, d.r.e.cfg.Tenure, port, m)
-	if err != nil {
-		// The send did not take place, so no retry is counted: wait until the port can be probed.
-		return Unreachable("probe: %v", err)
+	if err := port.breaker.wait(ctx, s.f.halt.closed); err != nil {
+		return err
 	}
-	d.log().Info("message in doubt", "port", port, "probe", arrival)
-	d.tellAnswer(port, arrival, policy)
-	switch {
-	case arrival == adapterpb.Arrival_ARRIVAL_ARRIVED:
-		return nil
-	case arrival != adapterpb.Arrival_ARRIVAL_ABSENT && d.suspendsInDoubt(port, policy):
-		reason := fmt.Sprintf("send port %q: the message may have arrived, the adapter cannot tell, and in_doubt is suspend", port)
-		return &suspension{port: port, reason: reason, final: true}
+	err := s.try(ctx)
+	if given := (*suspension)(nil); errors.As(err, &given) {
+		port.breaker.report(nil, time.Now()) // the port has answered
+	} else if errors.Is(err, errWithdrawn) {
+		port.breaker.cancelTrial()
+		return errHalted
+	} else {
+		port.breaker.report(err, time.Now())
 	}
-	again := proto.CloneOf(m)
-	again.Attempted = true
-	again.Redelivered = arrival != adapterpb.Arrival_ARRIVAL_ABSENT
-	if again.Redelivered {
-		again.Context["fairlead.redelivered"] = "true"
-	}
-	err = d.deliver(ctx, port, policy, again)
-	d.resend.noteSend(port, policy, err)
 	return err
 }
 
-func (d *delivery) commitDelivered(ctx context.Context, port string) error {
-	if err := d.commit(ctx, d.r.e.deliveredTo(port)); err != nil {
-		return fmt.Errorf("delivered: %w", err)
+// try has the steps of one attempt: publish what is staged, find out what became of earlier
+// attempts, then stage and publish, or send in one step if the port cannot stage.
+func (s *portSend) try(ctx context.Context) error {
+	s.f.at(StepSending)
+	if s.receipt != "" {
+		if err := s.publish(ctx); !errors.Is(err, errStagedLost) {
+			return err
+		}
+	}
+	if arrived, err := s.resolveDoubt(ctx); arrived || err != nil {
+		return err
+	}
+	if s.tracked && !s.f.fate.skipsLedger() {
+		can := s.f.r.e.cfg.Caller.Abilities(ctx, s.port)
+		if !can.Running {
+			return Unreachable("send port %s is not running", s.port)
+		}
+		if can.Stages {
+			if err := s.stage(ctx); err != nil {
+				return err
+			}
+			return s.publish(ctx)
+		}
+	}
+	return s.sendDirectly(ctx)
+}
+
+// sendDirectly sends in one step. Until the answer is committed, the message is in doubt.
+func (s *portSend) sendDirectly(ctx context.Context) (err error) {
+	if err := s.record(ctx, pb.Progress_NONE, ""); err != nil {
+		return err
+	}
+	s.last, err = s.write(ctx, OpSend)
+	switch {
+	case err == nil:
+		s.f.at(StepSent)
+	case mayHaveTakenEffect(err):
+		s.doubt.arise()
+	}
+	return err
+}
+
+// write passes the message to the port. If it is too large and the port has a claim check, the
+// error is a suspension that says so.
+func (s *portSend) write(ctx context.Context, op Op) (Reply, error) {
+	check := s.f.r.e.sendPorts.policy(s.port).ClaimCheck
+	if s.claim {
+		check = nil
+	}
+	if check != nil && s.needsClaim(check) {
+		return Reply{}, errTooLarge
+	}
+	r := Request{Op: op, Port: s.port, Message: s.outgoing(), Withdraw: s.f.halt.closed}
+	if s.stream != nil {
+		r.Growth = s.stream.growth
+	}
+	reply, err := s.f.call(ctx, r)
+	if refusal := (*sizeError)(nil); check != nil && errors.As(err, &refusal) {
+		s.f.log().Info("message is too large for the port: its content goes through another one", "port", s.port, "through", check.Port, "error", err)
+		if port := s.f.r.e.sendPorts.get(s.port); port != nil {
+			port.largest.Store(max(refusal.largest, 0))
+		}
+		return Reply{}, errTooLarge
+	}
+	return reply, err
+}
+
+// outgoing returns the message with what the port must know about earlier attempts.
+func (s *portSend) outgoing() *Message {
+	if !s.tried {
+		return s.m
+	}
+	m := proto.CloneOf(s.m) // other ports share the original
+	m.Attempted, m.Redelivered = true, s.doubt.redelivered
+	if m.Redelivered {
+		m.Context["fairlead.redelivered"] = "true"
+	}
+	return m
+}
+
+// record commits the progress, unless the ledger has it already or does not track this send.
+func (s *portSend) record(ctx context.Context, state pb.Progress_State, receipt string) error {
+	if s.tracked && (state != s.state || receipt != s.receipt) {
+		if err := s.f.fate.commit(ctx, s.f.fate.progress(s.port, state, receipt)); err != nil {
+			return fmt.Errorf("record progress: %w", err)
+		}
+	}
+	s.state, s.receipt = state, receipt
+	return nil
+}
+
+// reportArrival reports what was unusual about the arrival.
+func (s *portSend) reportArrival(ctx context.Context) error {
+	if s.last.Inferred {
+		text := "the staged message is gone and its marker is intact, so it was published and a consumer has taken it"
+		if err := s.f.report(ctx, "delivery-inferred", s.port, text); err != nil {
+			return err
+		}
+	}
+	if s.last.Replaced != "" {
+		return s.f.report(ctx, "file-replaced", s.port, "a message was overwritten before a consumer took it: "+s.last.Replaced)
 	}
 	return nil
+}
+
+// giveUp ends the attempts at this port. It returns nil if an attempt turns out to have arrived.
+// The backup port only gets a message in doubt after a last probe, or it could arrive at both.
+func (s *portSend) giveUp(ctx context.Context, reason string) error {
+	policy := s.f.r.e.sendPorts.policy(s.port)
+	arrived := s.abort(ctx)
+	if !arrived && s.doubt.open && s.receipt == "" && policy.Backup != "" {
+		reply, err := s.f.call(ctx, Request{Op: OpProbe, Port: s.port, Message: s.m})
+		arrived = err == nil && reply.Arrival == adapterpb.Arrival_ARRIVAL_ARRIVED
+		s.doubt.absent = err == nil && reply.Arrival == adapterpb.Arrival_ARRIVAL_ABSENT
+	}
+	given := &suspension{reason: fmt.Sprintf("send port %q: %s", s.port, reason)}
+	switch {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case arrived:
+		s.f.addEvent(Event{Kind: "sent", Port: s.port, Text: "an attempt that seemed to fail has arrived"})
+		return nil
+	case s.mayHaveArrived() && policy.Backup != "" && s.doubt.suspends(policy):
+		given.reason += "; the message may have arrived, the adapter cannot tell, and in_doubt is suspend"
+		given.final = true
+	}
+	return given
 }

@@ -46,12 +46,16 @@ func (s *sendPorts) update(policies map[string]PortPolicy) {
 		if p == nil {
 			p = &sendPort{}
 			p.breaker = newBreaker(p.shut)
+			p.breaker.backupAfter = p.backupAfter
 		}
 		p.policy.Store(&policy)
 		next[name] = p
 	}
 	s.byName.Store(&next)
-	for _, p := range before {
+	for name, p := range before {
+		if next[name] == nil {
+			p.breaker.remove()
+		}
 		p.breaker.wake()
 	}
 }
@@ -85,10 +89,11 @@ func (s *sendPorts) states() (all []PortState) {
 
 // sendPort has the policy, the circuit breaker and the counters of one send port.
 type sendPort struct {
-	policy   atomic.Pointer[PortPolicy]
-	breaker  *breaker
-	sent     atomic.Uint64
-	retrying atomic.Int64
+	policy             atomic.Pointer[PortPolicy]
+	breaker            *breaker
+	sent               atomic.Uint64
+	retrying           atomic.Int64
+	possibleDuplicates atomic.Uint64
 	// largest is the size of the largest message that the port accepts; 0: not known.
 	largest atomic.Int64
 
@@ -101,6 +106,7 @@ func (p *sendPort) state(name string) PortState {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s := PortState{Name: name, LastError: p.lastError, Sent: p.sent.Load(), Retrying: int(p.retrying.Load()) + waiting}
+	s.PossibleDuplicates = p.possibleDuplicates.Load()
 	if down {
 		s.Down, s.DownSince, s.RetryAt = true, since, again
 	}
@@ -126,4 +132,13 @@ func (p *sendPort) shut(now time.Time) (why string, until time.Time) {
 		return shut(now)
 	}
 	return "", time.Time{}
+}
+
+// backupAfter returns 0 while the port is shut, because an operator or the window wants messages to wait.
+func (p *sendPort) backupAfter() time.Duration {
+	policy := p.policy.Load()
+	if why, _ := p.shut(time.Now()); why != "" || policy.Backup == "" {
+		return 0
+	}
+	return policy.BackupAfter
 }

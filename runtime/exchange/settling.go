@@ -1,6 +1,7 @@
 package exchange
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -12,8 +13,11 @@ import (
 // commit: without it, the next owner finds the item missing, or settles it once more.
 func (d *delivery) settle(ctx context.Context) error {
 	state := d.currentFate().GetState()
-	if state != pb.Fate_DELIVERED && state != pb.Fate_DISCARDED || d.item.GetKept() {
+	if state != pb.Fate_DELIVERED && state != pb.Fate_DISCARDED {
 		return nil
+	}
+	if err := d.sends.releaseAll(ctx); err != nil || d.item.GetKept() {
+		return err
 	}
 	if state == pb.Fate_DELIVERED {
 		if held, err := d.suspendIfOwed(ctx); held || err != nil {
@@ -21,10 +25,15 @@ func (d *delivery) settle(ctx context.Context) error {
 		}
 	}
 	d.at(StepSettling)
-	if err := d.removeFile(ctx); err != nil {
-		return err
+	err := d.removeFile(ctx)
+	if err == nil {
+		err = d.verdict(ctx, adapterpb.Verdict_VERDICT_DELIVERED)
 	}
-	if err := d.verdict(ctx, adapterpb.Verdict_VERDICT_DELIVERED); err != nil {
+	if err != nil {
+		// The item stays at its source. Without a fate it would be sent again after every poll.
+		if changes := d.missingChanges(); len(changes) > 0 {
+			err = cmp.Or(d.fate.commit(ctx, changes...), err)
+		}
 		return err
 	}
 	d.noteSettled(ctx)
@@ -35,7 +44,7 @@ func (d *delivery) settle(ctx context.Context) error {
 func (d *delivery) noteSettled(ctx context.Context) {
 	d.at(StepSettled)
 	d.addEvent(Event{Kind: "settled"})
-	if d.skipsLedger() {
+	if d.fate.skipsLedger() {
 		return
 	}
 	change := &pb.FateChange{Location: d.r.loc.record(), Key: d.item.GetKey(), Change: &pb.FateChange_Settled{Settled: &pb.Settled{}}}
@@ -50,7 +59,7 @@ func (d *delivery) noteSettled(ctx context.Context) {
 
 // verdict tells the source what to do with the item, and waits for the confirmation.
 func (d *delivery) verdict(ctx context.Context, v adapterpb.Verdict) error {
-	reply, err := d.ask(ctx, d.settleRequest(v))
+	reply, err := d.source.ask(ctx, d.settleRequest(v))
 	if err != nil {
 		return err
 	}

@@ -5,7 +5,7 @@ package exchange
 type Step string
 
 // The steps of a message, in order. A large message is sent while it is being read: then
-// routed, intended and sending come before taken, and intended comes twice.
+// routed, intended and sending come before taken.
 const (
 	StepOffered   Step = "offered"   // the source has named the item
 	StepTaken     Step = "taken"     // its content is here
@@ -19,14 +19,20 @@ const (
 	StepDone      Step = "done"      // that is committed
 )
 
-// Steps has all steps, in order.
+// The steps between StepSending and StepSent at a port that stages.
+const (
+	StepStored Step = "stored" // the port has staged the message
+	StepStaged Step = "staged" // the receipt is committed
+)
+
+// Steps has the steps that every message takes, in order.
 var Steps = []Step{
 	StepOffered, StepTaken, StepRouted, StepIntended, StepSending, StepSent, StepDelivered, StepSettling, StepSettled, StepDone,
 }
 
 // at reports that the delivery has reached a step.
-func (d *delivery) at(s Step) {
-	if f := d.r.e.cfg.Steps; f != nil {
-		f(s)
+func (s *subject) at(step Step) {
+	if f := s.r.e.cfg.Steps; f != nil {
+		f(step)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/growing"
@@ -11,94 +12,101 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// A large item is sent while it is still being read, so that the transfer takes as long as the
-// slower side and not as long as both together. The intent is committed before the first
-// byte is sent, as always. No port lets a message arrive before its content is complete; if
-// the reading fails, the sends end without effect and the intent is taken back.
-
-// streamedSend is a send that began before the item was read completely.
-type streamedSend struct {
-	done chan struct{} // closed when the port has answered
-	err  error         // the port's answer; set before done is closed
+// stream is the content of a large item that is still being read. The first attempt at each port
+// writes it as it arrives, so that the transfer takes as long as the slower side. The steps are
+// those of any other message, and no port lets the message arrive before finishReading has
+// completed them.
+type stream struct {
+	growth *growing.Content
+	done   chan struct{} // closed when reading has ended
+	whole  *Message      // nil: reading has failed; set before done is closed
 }
 
-// startStreaming begins to send an item that is still being read, if all its ports support
-// growing content and are up. Otherwise the message is sent once it has been read.
-func (d *delivery) startStreaming(ctx context.Context, r *adapterpb.Reading, g *growing.Content) {
-	if d.currentFate() != nil || d.inDoubt || d.pushed || d.r.awaitsContent(d.item) {
-		return // a port may already have the message, and can only be probed with the complete message
+// errUnread ends a send that had no effect, because the item could not be read completely.
+var errUnread = errors.New("the item could not be read completely")
+
+// wait returns the complete message.
+func (s *stream) wait(ctx context.Context) (*Message, error) {
+	select {
+	case <-s.done:
+	case <-ctx.Done():
+		return nil, ctx.Err()
 	}
-	m := d.message(&adapterpb.Content{Context: r.GetContext(), Parts: []*adapterpb.Part{r.GetPart()}})
+	if s.whole == nil {
+		return nil, errUnread
+	}
+	return s.whole, nil
+}
+
+// awaitContent returns when the send's message is complete.
+func (s *portSend) awaitContent(ctx context.Context) error {
+	if s.stream == nil {
+		return nil
+	}
+	m, err := s.stream.wait(ctx)
+	switch {
+	case err == nil:
+		s.m, s.stream = m, nil
+	case s.doubt.open:
+		err = fmt.Errorf("%w: %w", errEnded, err)
+	}
+	return err
+}
+
+// mayStream reports whether the sequence may continue before a message is complete: nothing needs
+// the complete content first, and all ports are up and accept growing content.
+func (d *delivery) mayStream(ctx context.Context, m *Message) bool {
+	if d.currentFate() != nil || d.fate.isInDoubt() || d.pushed || d.r.loc.Process != nil || d.r.awaitsContent(d.item) {
+		return false
+	}
 	ports, err := d.r.portsOf(m)
-	if err != nil || len(ports) == 0 {
-		return // transfer suspends the item after it has been read
-	}
-	for _, port := range ports {
-		state := d.r.e.sendPorts.get(port)
-		if state == nil || !state.breaker.passesNow(time.Now()) || d.r.e.sendPorts.policy(port).ClaimCheck != nil || !d.r.e.cfg.Deliverer.Follows(ctx, port) {
-			return
+	for _, name := range ports {
+		port, policy := d.r.e.sendPorts.get(name), d.r.e.sendPorts.policy(name)
+		if port == nil || !port.breaker.passesNow(time.Now()) || policy.ClaimCheck != nil || policy.Process != nil ||
+			!d.r.e.cfg.Caller.Abilities(ctx, name).Follows {
+			return false
 		}
 	}
-	d.at(StepRouted)
-	if err := d.intend(ctx, ports); err != nil {
-		d.log().Warn("not sent ahead", "error", err)
-		return
-	}
-	d.at(StepIntended)
-	d.streamed = map[string]*streamedSend{}
-	for _, port := range ports {
-		send := &streamedSend{done: make(chan struct{})}
-		d.streamed[port] = send
-		d.r.e.tasks.Go(func() {
-			defer close(send.done)
-			d.at(StepSending)
-			send.err = d.r.e.cfg.Deliverer.DeliverGrowing(ctx, d.r.e.cfg.Tenure, port, m, g)
-		})
-	}
+	return err == nil && len(ports) > 0
 }
 
-// abortStreaming ends the sends of an item that could not be read completely, and takes its
-// intent back, so that the item is new again. If a port cannot rule out that the message has
-// arrived, the message stays in doubt.
-func (d *delivery) abortStreaming(ctx context.Context, g *growing.Content, why error) error {
-	g.Break(why)
-	if d.streamed == nil {
+// finishReading reads the rest of a streamed item, if there is one, and completes the read step.
+func (d *delivery) finishReading(ctx context.Context) error {
+	s := d.stream
+	if s == nil {
 		return nil
 	}
-	inDoubt := false
-	for port := range d.streamed {
-		arrived, mayHaveArrived := d.streamingResult(ctx, port, d.r.e.sendPorts.policy(port))
-		inDoubt = inDoubt || arrived || mayHaveArrived
+	d.stream, d.m = nil, nil
+	defer close(s.done)
+	content, err := contentOf(d.source.answer(ctx))
+	if err == nil {
+		err = d.accept(ctx, content)
 	}
-	d.streamed = nil
-	if inDoubt || ctx.Err() != nil {
-		d.markInDoubt()
-		return nil
+	if err == nil && d.item.GetKept() && d.currentFate() != nil {
+		err = d.fate.commit(ctx, d.intent(nil, nil)) // adds the content's hash
 	}
-	if err := d.commit(ctx, &pb.FateChange{Change: &pb.FateChange_Forget{Forget: &pb.Forget{}}}); err != nil {
-		return fmt.Errorf("take the intent back: %w", err)
+	if err != nil {
+		s.growth.Break(err)
+		return err
 	}
+	d.tellRouted(d.currentFate().GetPending())
+	d.reportArrival()
+	s.whole = d.m
+	complete(s.growth, content.GetParts())
 	return nil
 }
 
-// streamingResult waits for the result of a send that began while the item was being read.
-// mayHaveArrived means that the port has not confirmed the message, but may have it.
-func (d *delivery) streamingResult(ctx context.Context, port string, policy PortPolicy) (arrived, mayHaveArrived bool) {
-	send := d.streamed[port]
-	if send == nil {
-		return false, false
+// abandon handles a streamed item that could not be read completely. results are those of its
+// sends. If none of them can have had an effect, the intent is taken back and the item is new again.
+func (d *delivery) abandon(ctx context.Context, unread error, results []error) error {
+	d.routed = false
+	inDoubt := slices.ContainsFunc(results, func(err error) bool { return !errors.Is(err, errUnread) || errors.Is(err, errEnded) })
+	if inDoubt || ctx.Err() != nil {
+		d.fate.markInDoubt()
+	} else if err := d.fate.commit(ctx, &pb.FateChange{Change: &pb.FateChange_Forget{Forget: &pb.Forget{}}}); err != nil {
+		return fmt.Errorf("take the intent back: %w", err)
 	}
-	select {
-	case <-send.done:
-	case <-ctx.Done():
-		return false, true
-	}
-	if send.err == nil {
-		d.at(StepSent)
-		return true, false
-	}
-	d.log().Info("a message that was sent while it was being read has not arrived", "port", port, "error", send.err)
-	return false, policy.afterFailure(send.err, errors.Is(send.err, ErrInterrupted), 0).mayHaveArrived
+	return d.handleReadError(ctx, unread)
 }
 
 // complete notes that the whole item has been read. Only content with a single part, as

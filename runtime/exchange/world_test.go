@@ -75,6 +75,7 @@ type world struct {
 	disks       map[string]ContentStore
 	node        string
 	servers     *queueServers // nil: content is kept on the nodes' disks
+	folder      *dropFolder   // nil: the ports do not stage
 	// mail: the items are the parts of one mail, which goes when all of them are settled.
 	mail bool
 }
@@ -168,8 +169,9 @@ func (w *world) owner(ports map[string]PortPolicy) (*Exchange, *source) {
 			defer w.mu.Unlock()
 			w.happened = append(w.happened, h)
 		},
-		Ports: ports, Fates: fates, Propose: w.propose, Deliverer: w, Spool: spool,
-		NewID: func() string { return uuid.Must(uuid.NewV7()).String() },
+		Ports: ports, Fates: fates, Propose: w.propose, Caller: w, Spool: spool,
+		LedgerVersion: func() uint32 { return ledger.MachineVersion },
+		NewID:         func() string { return uuid.Must(uuid.NewV7()).String() },
 		Suspended: func(location string) (n int) {
 			w.mu.Lock()
 			defer w.mu.Unlock()
@@ -248,7 +250,16 @@ func (w *world) Deliver(ctx context.Context, _ ownership.Tenure, port string, m 
 	return nil
 }
 
-func (w *world) StartSend(string, *Message, func(error)) bool { return false }
+func (w *world) Abilities(ctx context.Context, port string) Abilities {
+	return Abilities{Running: true, Follows: w.Follows(ctx, port), Stages: w.folder != nil}
+}
+
+func (w *world) Call(ctx context.Context, t ownership.Tenure, r Request) (Reply, error) {
+	if w.folder != nil && r.Op != OpSend && r.Op != OpProbe {
+		return w.folder.call(ctx, r)
+	}
+	return deliveringCaller{w}.Call(ctx, t, r)
+}
 
 func (w *world) Follows(_ context.Context, port string) bool { return port != w.deaf }
 

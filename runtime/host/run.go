@@ -286,6 +286,7 @@ func (r *runner) attach(p Process) {
 		if !e.Receive {
 			r.h.cfg.Ports.Attach(p, e.Name, exchange.PortLimits{
 				MaxInFlight: e.MaxInFlight, Rate: e.Rate, Follows: slices.Contains(p.Followers(), e.Name),
+				Stages: slices.Contains(stagers(p), e.Name),
 			})
 		}
 	}
@@ -339,4 +340,12 @@ func (r *runner) snapshot() HandlerState {
 	return HandlerState{
 		Adapter: r.spec.Adapter, State: state, Error: text, PID: r.pid, Restarts: r.restarts, LastEnd: r.lastEnd, Waiting: r.waiting,
 	}
+}
+
+// stagers returns the send ports of a process that can stage. Process is released without the method.
+func stagers(p Process) []string {
+	if s, ok := p.(interface{ Stagers() []string }); ok {
+		return s.Stagers()
+	}
+	return nil
 }

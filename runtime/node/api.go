@@ -198,7 +198,8 @@ func (n *Node) Deliver(ctx context.Context, t ownership.Tenure, port string, m *
 	if err := n.checkStarted(); err != nil {
 		return err
 	}
-	return n.sender.Deliver(ctx, t, port, m)
+	_, err := n.sender.Call(ctx, t, exchange.Request{Port: port, Message: m})
+	return err
 }
 
 // DeliverGrowing is like Deliver for a message whose content is still being read.
@@ -206,12 +207,13 @@ func (n *Node) DeliverGrowing(ctx context.Context, t ownership.Tenure, port stri
 	if err := n.checkStarted(); err != nil {
 		return err
 	}
-	return n.sender.DeliverGrowing(ctx, t, port, m, g)
+	_, err := n.sender.Call(ctx, t, exchange.Request{Port: port, Message: m, Growth: g})
+	return err
 }
 
 // Follows reports whether a send port supports DeliverGrowing.
 func (n *Node) Follows(ctx context.Context, port string) bool {
-	return n.started.Load() && n.sender.Follows(ctx, port)
+	return n.started.Load() && n.sender.Abilities(ctx, port).Follows
 }
 
 // Probe asks a send port whether the message has arrived at its destination.
@@ -219,5 +221,6 @@ func (n *Node) Probe(ctx context.Context, t ownership.Tenure, port string, m *ex
 	if err := n.checkStarted(); err != nil {
 		return 0, err
 	}
-	return n.sender.Probe(ctx, t, port, m)
+	reply, err := n.sender.Call(ctx, t, exchange.Request{Op: exchange.OpProbe, Port: port, Message: m})
+	return reply.Arrival, err
 }

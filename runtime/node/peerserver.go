@@ -24,7 +24,14 @@ func (s *peerServer) Deliver(stream peerpb.Peer_DeliverServer) error { return s.
 
 // Follows implements peerpb.PeerServer.
 func (s *peerServer) Follows(_ context.Context, r *peerpb.FollowsRequest) (*peerpb.FollowsReply, error) {
-	return &peerpb.FollowsReply{Follows: s.n.ports.Follows(r.GetPort())}, nil
+	can := s.n.ports.Abilities(r.GetPort())
+	return &peerpb.FollowsReply{Running: can.Running, Follows: can.Follows, Stages: can.Stages}, nil
+}
+
+// Withdraw implements peerpb.PeerServer.
+func (s *peerServer) Withdraw(_ context.Context, r *peerpb.WithdrawRequest) (*peerpb.WithdrawReply, error) {
+	s.n.ports.Withdraw(r.GetPort(), r.GetMessage())
+	return &peerpb.WithdrawReply{}, nil
 }
 
 // Applied implements peerpb.PeerServer.

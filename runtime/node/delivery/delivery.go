@@ -4,9 +4,9 @@ package delivery
 import (
 	"context"
 	"slices"
+	"sync"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/growing"
 	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
@@ -16,14 +16,15 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/ownership"
 	"github.com/fairlead-io/fairlead/runtime/planning"
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
-	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
 const (
 	// sendLimit bounds one attempt at a delivery, whatever the adapter's own limits.
 	sendLimit = time.Hour
-	// followsWithin bounds the question whether another node's port follows.
-	followsWithin = time.Second
+	// abilitiesWithin bounds the question what another node's port supports, and abilitiesFor is how
+	// long the answer is used.
+	abilitiesWithin = 5 * time.Second
+	abilitiesFor    = time.Second
 )
 
 // Sender sends the messages of a node. Safe for concurrent use.
@@ -36,68 +37,70 @@ type Sender struct {
 	Peers    *peers.Peers
 	// Spool stores large content from other nodes on its way to Ports.
 	Spool *exchange.Spool
+
+	remote sync.Map // port name to *remoteAbilities
 }
 
-var _ exchange.Deliverer = (*Sender)(nil)
+var _ exchange.PortCaller = (*Sender)(nil)
 
-// Deliver implements exchange.Deliverer.
-func (s *Sender) Deliver(ctx context.Context, t ownership.Tenure, port string, m *exchange.Message) error {
-	_, err := s.toPort(ctx, t, port, m, nil, false)
-	return err
-}
-
-// StartSend implements exchange.Deliverer. Only a port on this node can be sent to without waiting.
-func (s *Sender) StartSend(port string, m *exchange.Message, done func(error)) bool {
-	where, err := s.nodeOf(port)
-	return err == nil && where == s.Node && s.Ports.StartSend(port, m, done)
-}
-
-// DeliverGrowing implements exchange.Deliverer.
-func (s *Sender) DeliverGrowing(ctx context.Context, t ownership.Tenure, port string, m *exchange.Message, g *growing.Content) error {
-	_, err := s.toPort(ctx, t, port, m, g, false)
-	return err
-}
-
-// Probe implements exchange.Deliverer.
-func (s *Sender) Probe(ctx context.Context, t ownership.Tenure, port string, m *exchange.Message) (adapterpb.Arrival, error) {
-	return s.toPort(ctx, t, port, m, nil, true)
-}
-
-// Follows implements exchange.Deliverer.
-func (s *Sender) Follows(ctx context.Context, port string) bool {
-	where, err := s.nodeOf(port)
-	if err != nil || where == s.Node {
-		return err == nil && s.Ports.Follows(port)
+// Call implements exchange.PortCaller.
+func (s *Sender) Call(ctx context.Context, t ownership.Tenure, r exchange.Request) (exchange.Reply, error) {
+	ctx, cancel := context.WithTimeout(ctx, sendLimit)
+	defer cancel()
+	where, err := s.nodeOf(r.Port)
+	if err != nil {
+		return exchange.Reply{}, err
+	}
+	if where == s.Node {
+		return s.Ports.Call(ctx, r)
 	}
 	client, err := s.Peers.Client(where)
 	if err != nil {
-		return false
+		return exchange.Reply{}, exchange.Unreachable("send port %s: %v", r.Port, err)
 	}
-	ctx, cancel := context.WithTimeout(ctx, followsWithin)
-	defer cancel()
-	reply, err := client.Follows(ctx, &peerpb.FollowsRequest{Port: port}) // an older node does not know the question
-	return err == nil && reply.GetFollows()
+	return exchange.CallRemote(ctx, client, t, r)
 }
 
-// toPort sends or probes through the node that runs the port.
-func (s *Sender) toPort(ctx context.Context, t ownership.Tenure, port string, m *exchange.Message, g *growing.Content, probe bool) (adapterpb.Arrival, error) {
-	ctx, cancel := context.WithTimeout(ctx, sendLimit)
-	defer cancel()
+// remoteAbilities is another node's last answer about a port.
+type remoteAbilities struct {
+	mu   sync.Mutex // held while asking, so that waiting messages share the answer
+	node string
+	at   time.Time
+	can  exchange.Abilities
+}
+
+// Abilities implements exchange.PortCaller. An outdated answer is safe: a port refuses to stage
+// if it cannot, and a send in one step is recorded as such.
+func (s *Sender) Abilities(ctx context.Context, port string) exchange.Abilities {
 	where, err := s.nodeOf(port)
 	if err != nil {
-		return 0, err
+		return exchange.Abilities{}
 	}
-	if where != s.Node {
-		client, err := s.Peers.Client(where)
-		if err != nil {
-			return 0, exchange.Unreachable("send port %s: %v", port, err)
-		}
-		return exchange.SendRemote(ctx, client, t, port, m, g, probe)
+	if where == s.Node {
+		return s.Ports.Abilities(port)
 	}
-	if probe {
-		return s.Ports.Probe(ctx, port, m)
+	entry, _ := s.remote.LoadOrStore(port, &remoteAbilities{})
+	last := entry.(*remoteAbilities)
+	asked := time.Now()
+	last.mu.Lock()
+	defer last.mu.Unlock()
+	if last.node == where && (last.at.After(asked) || last.can.Running && time.Since(last.at) < abilitiesFor) {
+		return last.can
 	}
-	return 0, s.Ports.SendGrowing(ctx, port, m, g)
+	last.node, last.can = where, s.askAbilities(ctx, where, port)
+	last.at = time.Now()
+	return last.can
+}
+
+func (s *Sender) askAbilities(ctx context.Context, node, port string) exchange.Abilities {
+	client, err := s.Peers.Client(node)
+	if err != nil {
+		return exchange.Abilities{}
+	}
+	ctx, cancel := context.WithTimeout(ctx, abilitiesWithin)
+	defer cancel()
+	reply, _ := client.Follows(ctx, &peerpb.FollowsRequest{Port: port}) // no answer: not running
+	return exchange.Abilities{Running: reply.GetRunning(), Follows: reply.GetFollows(), Stages: reply.GetStages()}
 }
 
 // nodeOf returns the node that runs the port: the owner of the port's host, or this node if

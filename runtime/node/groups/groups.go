@@ -38,9 +38,13 @@ type Config struct {
 	Launcher   *processes.Launcher
 	Gate       *host.Gate
 	Arrivals   *arrivals.Arrivals
-	// Ports are the ports that run here, and Sender sends to those of all nodes.
+	// Ports are the ports that run here, and Caller reaches those of all nodes.
 	Ports  *exchange.Ports
-	Sender exchange.Deliverer
+	Caller exchange.PortCaller
+	// Sender is used if Caller is nil.
+	//
+	// Deprecated: Set Caller.
+	Sender exchange.Deliverer //nolint:staticcheck // released
 	// Spool holds large content on its way, Kept the content that no source has any more, and
 	// History what has happened to messages. KeptServers lead to the queue servers, for the
 	// content that several nodes keep.

@@ -24,11 +24,12 @@ func (g *group) newExchange(p *plan, shared *kept.Shared) *exchange.Exchange {
 		Tenure: g.tenure, Locations: g.withHolds(p.Locations), Ports: p.Ports,
 		Fates: g.fatesOf(p.Locations), Fate: g.Fate,
 		Suspended: func(record string) int { return g.cfg.Ledger.Tally(record).Suspended },
-		Propose:   g.cfg.Peers.Propose, Deliverer: g.cfg.Sender, Spool: g.cfg.Spool, Kept: g.cfg.Kept,
+		Propose:   g.cfg.Peers.Propose, Caller: g.cfg.Caller, Spool: g.cfg.Spool, Kept: g.cfg.Kept,
 		Node: g.cfg.Node, NewID: g.cfg.NewID, Tell: g.tell, Keep: g.keep,
 		Arrived: func(location, name string, _ map[string]string) { g.cfg.Arrivals.Note(location, name) },
 		Steps:   g.cfg.Steps, Log: g.log, LedgerVersion: g.cfg.Peers.Version,
 	}
+	cfg.Deliverer = g.cfg.Sender //nolint:staticcheck // both are deprecated
 	if shared != nil {
 		cfg.KeptShared = shared
 	}

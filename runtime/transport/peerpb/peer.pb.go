@@ -1168,6 +1168,8 @@ func (x *FollowsRequest) GetPort() string {
 type FollowsReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Follows       bool                   `protobuf:"varint,1,opt,name=follows,proto3" json:"follows,omitempty"`
+	Running       bool                   `protobuf:"varint,2,opt,name=running,proto3" json:"running,omitempty"`
+	Stages        bool                   `protobuf:"varint,3,opt,name=stages,proto3" json:"stages,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1209,19 +1211,127 @@ func (x *FollowsReply) GetFollows() bool {
 	return false
 }
 
+func (x *FollowsReply) GetRunning() bool {
+	if x != nil {
+		return x.Running
+	}
+	return false
+}
+
+func (x *FollowsReply) GetStages() bool {
+	if x != nil {
+		return x.Stages
+	}
+	return false
+}
+
+type WithdrawRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Port          string                 `protobuf:"bytes,1,opt,name=port,proto3" json:"port,omitempty"`
+	Message       string                 `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WithdrawRequest) Reset() {
+	*x = WithdrawRequest{}
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WithdrawRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WithdrawRequest) ProtoMessage() {}
+
+func (x *WithdrawRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WithdrawRequest.ProtoReflect.Descriptor instead.
+func (*WithdrawRequest) Descriptor() ([]byte, []int) {
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *WithdrawRequest) GetPort() string {
+	if x != nil {
+		return x.Port
+	}
+	return ""
+}
+
+func (x *WithdrawRequest) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+type WithdrawReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WithdrawReply) Reset() {
+	*x = WithdrawReply{}
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WithdrawReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WithdrawReply) ProtoMessage() {}
+
+func (x *WithdrawReply) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WithdrawReply.ProtoReflect.Descriptor instead.
+func (*WithdrawReply) Descriptor() ([]byte, []int) {
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{20}
+}
+
 type DeliverReply struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Error   *proto.Error           `protobuf:"bytes,1,opt,name=error,proto3" json:"error,omitempty"`
 	Arrival proto.Arrival          `protobuf:"varint,2,opt,name=arrival,proto3,enum=fairlead.adapter.v1.Arrival" json:"arrival,omitempty"`
 	// With an error: the attempt was cut off, and nobody knows how far it came.
-	Interrupted   bool `protobuf:"varint,3,opt,name=interrupted,proto3" json:"interrupted,omitempty"`
+	Interrupted bool `protobuf:"varint,3,opt,name=interrupted,proto3" json:"interrupted,omitempty"`
+	// With an error: the call was withdrawn, and had no effect.
+	Withdrawn bool `protobuf:"varint,4,opt,name=withdrawn,proto3" json:"withdrawn,omitempty"`
+	// See exchange.Reply.
+	Inferred      bool   `protobuf:"varint,5,opt,name=inferred,proto3" json:"inferred,omitempty"`
+	Receipt       string `protobuf:"bytes,6,opt,name=receipt,proto3" json:"receipt,omitempty"`
+	Replaced      string `protobuf:"bytes,7,opt,name=replaced,proto3" json:"replaced,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DeliverReply) Reset() {
 	*x = DeliverReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[19]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1233,7 +1343,7 @@ func (x *DeliverReply) String() string {
 func (*DeliverReply) ProtoMessage() {}
 
 func (x *DeliverReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[19]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1246,7 +1356,7 @@ func (x *DeliverReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverReply.ProtoReflect.Descriptor instead.
 func (*DeliverReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{19}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *DeliverReply) GetError() *proto.Error {
@@ -1270,6 +1380,34 @@ func (x *DeliverReply) GetInterrupted() bool {
 	return false
 }
 
+func (x *DeliverReply) GetWithdrawn() bool {
+	if x != nil {
+		return x.Withdrawn
+	}
+	return false
+}
+
+func (x *DeliverReply) GetInferred() bool {
+	if x != nil {
+		return x.Inferred
+	}
+	return false
+}
+
+func (x *DeliverReply) GetReceipt() string {
+	if x != nil {
+		return x.Receipt
+	}
+	return ""
+}
+
+func (x *DeliverReply) GetReplaced() string {
+	if x != nil {
+		return x.Replaced
+	}
+	return ""
+}
+
 type StatusRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1278,7 +1416,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[20]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1290,7 +1428,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[20]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1303,7 +1441,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{20}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{22}
 }
 
 type StatusReply struct {
@@ -1315,7 +1453,7 @@ type StatusReply struct {
 
 func (x *StatusReply) Reset() {
 	*x = StatusReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[21]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1327,7 +1465,7 @@ func (x *StatusReply) String() string {
 func (*StatusReply) ProtoMessage() {}
 
 func (x *StatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[21]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1340,7 +1478,7 @@ func (x *StatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusReply.ProtoReflect.Descriptor instead.
 func (*StatusReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{21}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *StatusReply) GetJson() []byte {
@@ -1358,16 +1496,20 @@ type DeliverRequest_Head struct {
 	// Ask whether it has arrived instead of sending it.
 	Probe bool `protobuf:"varint,3,opt,name=probe,proto3" json:"probe,omitempty"`
 	// The right under which the sender acts; refused if it is known to be past.
-	Group         string `protobuf:"bytes,4,opt,name=group,proto3" json:"group,omitempty"`
-	Incarnation   string `protobuf:"bytes,5,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
-	Epoch         uint64 `protobuf:"varint,6,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Group       string `protobuf:"bytes,4,opt,name=group,proto3" json:"group,omitempty"`
+	Incarnation string `protobuf:"bytes,5,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
+	Epoch       uint64 `protobuf:"varint,6,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	// An exchange.Op, and its arguments. Older nodes go by probe alone.
+	Op            int32  `protobuf:"varint,7,opt,name=op,proto3" json:"op,omitempty"`
+	Receipt       string `protobuf:"bytes,8,opt,name=receipt,proto3" json:"receipt,omitempty"`
+	Repeated      bool   `protobuf:"varint,9,opt,name=repeated,proto3" json:"repeated,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DeliverRequest_Head) Reset() {
 	*x = DeliverRequest_Head{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[22]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1379,7 +1521,7 @@ func (x *DeliverRequest_Head) String() string {
 func (*DeliverRequest_Head) ProtoMessage() {}
 
 func (x *DeliverRequest_Head) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[22]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1437,6 +1579,27 @@ func (x *DeliverRequest_Head) GetEpoch() uint64 {
 	return 0
 }
 
+func (x *DeliverRequest_Head) GetOp() int32 {
+	if x != nil {
+		return x.Op
+	}
+	return 0
+}
+
+func (x *DeliverRequest_Head) GetReceipt() string {
+	if x != nil {
+		return x.Receipt
+	}
+	return ""
+}
+
+func (x *DeliverRequest_Head) GetRepeated() bool {
+	if x != nil {
+		return x.Repeated
+	}
+	return false
+}
+
 type DeliverRequest_Chunk struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Part  int32                  `protobuf:"varint,1,opt,name=part,proto3" json:"part,omitempty"`
@@ -1450,7 +1613,7 @@ type DeliverRequest_Chunk struct {
 
 func (x *DeliverRequest_Chunk) Reset() {
 	*x = DeliverRequest_Chunk{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[23]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1462,7 +1625,7 @@ func (x *DeliverRequest_Chunk) String() string {
 func (*DeliverRequest_Chunk) ProtoMessage() {}
 
 func (x *DeliverRequest_Chunk) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[23]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1586,17 +1749,20 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\n" +
 	"NOT_LEADER\x10\x05\x12\v\n" +
 	"\aUNCLEAR\x10\x06\x12\v\n" +
-	"\aTOO_OLD\x10\a\"\xaf\x03\n" +
+	"\aTOO_OLD\x10\a\"\xf5\x03\n" +
 	"\x0eDeliverRequest\x12;\n" +
 	"\x04head\x18\x01 \x01(\v2%.fairlead.peer.v1.DeliverRequest.HeadH\x00R\x04head\x12>\n" +
-	"\x05chunk\x18\x02 \x01(\v2&.fairlead.peer.v1.DeliverRequest.ChunkH\x00R\x05chunk\x1a\xb6\x01\n" +
+	"\x05chunk\x18\x02 \x01(\v2&.fairlead.peer.v1.DeliverRequest.ChunkH\x00R\x05chunk\x1a\xfc\x01\n" +
 	"\x04Head\x12\x12\n" +
 	"\x04port\x18\x01 \x01(\tR\x04port\x126\n" +
 	"\amessage\x18\x02 \x01(\v2\x1c.fairlead.adapter.v1.MessageR\amessage\x12\x14\n" +
 	"\x05probe\x18\x03 \x01(\bR\x05probe\x12\x14\n" +
 	"\x05group\x18\x04 \x01(\tR\x05group\x12 \n" +
 	"\vincarnation\x18\x05 \x01(\tR\vincarnation\x12\x14\n" +
-	"\x05epoch\x18\x06 \x01(\x04R\x05epoch\x1a_\n" +
+	"\x05epoch\x18\x06 \x01(\x04R\x05epoch\x12\x0e\n" +
+	"\x02op\x18\a \x01(\x05R\x02op\x12\x18\n" +
+	"\areceipt\x18\b \x01(\tR\areceipt\x12\x1a\n" +
+	"\brepeated\x18\t \x01(\bR\brepeated\x1a_\n" +
 	"\x05Chunk\x12\x12\n" +
 	"\x04part\x18\x01 \x01(\x05R\x04part\x12\x12\n" +
 	"\x04data\x18\x02 \x01(\fR\x04data\x12\x16\n" +
@@ -1604,21 +1770,32 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\x06broken\x18\x04 \x01(\tR\x06brokenB\x06\n" +
 	"\x04kind\"$\n" +
 	"\x0eFollowsRequest\x12\x12\n" +
-	"\x04port\x18\x01 \x01(\tR\x04port\"(\n" +
+	"\x04port\x18\x01 \x01(\tR\x04port\"Z\n" +
 	"\fFollowsReply\x12\x18\n" +
-	"\afollows\x18\x01 \x01(\bR\afollows\"\x9a\x01\n" +
+	"\afollows\x18\x01 \x01(\bR\afollows\x12\x18\n" +
+	"\arunning\x18\x02 \x01(\bR\arunning\x12\x16\n" +
+	"\x06stages\x18\x03 \x01(\bR\x06stages\"?\n" +
+	"\x0fWithdrawRequest\x12\x12\n" +
+	"\x04port\x18\x01 \x01(\tR\x04port\x12\x18\n" +
+	"\amessage\x18\x02 \x01(\tR\amessage\"\x0f\n" +
+	"\rWithdrawReply\"\x8a\x02\n" +
 	"\fDeliverReply\x120\n" +
 	"\x05error\x18\x01 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\x126\n" +
 	"\aarrival\x18\x02 \x01(\x0e2\x1c.fairlead.adapter.v1.ArrivalR\aarrival\x12 \n" +
-	"\vinterrupted\x18\x03 \x01(\bR\vinterrupted\"\x0f\n" +
+	"\vinterrupted\x18\x03 \x01(\bR\vinterrupted\x12\x1c\n" +
+	"\twithdrawn\x18\x04 \x01(\bR\twithdrawn\x12\x1a\n" +
+	"\binferred\x18\x05 \x01(\bR\binferred\x12\x18\n" +
+	"\areceipt\x18\x06 \x01(\tR\areceipt\x12\x1a\n" +
+	"\breplaced\x18\a \x01(\tR\breplaced\"\x0f\n" +
 	"\rStatusRequest\"!\n" +
 	"\vStatusReply\x12\x12\n" +
-	"\x04json\x18\x01 \x01(\fR\x04json2\xb8\x06\n" +
+	"\x04json\x18\x01 \x01(\fR\x04json2\x88\a\n" +
 	"\x04Peer\x12E\n" +
 	"\x05Renew\x12\x1e.fairlead.peer.v1.RenewRequest\x1a\x1c.fairlead.peer.v1.RenewReply\x12K\n" +
 	"\aPropose\x12 .fairlead.peer.v1.ProposeRequest\x1a\x1e.fairlead.peer.v1.ProposeReply\x12M\n" +
 	"\aDeliver\x12 .fairlead.peer.v1.DeliverRequest\x1a\x1e.fairlead.peer.v1.DeliverReply(\x01\x12K\n" +
-	"\aFollows\x12 .fairlead.peer.v1.FollowsRequest\x1a\x1e.fairlead.peer.v1.FollowsReply\x12H\n" +
+	"\aFollows\x12 .fairlead.peer.v1.FollowsRequest\x1a\x1e.fairlead.peer.v1.FollowsReply\x12N\n" +
+	"\bWithdraw\x12!.fairlead.peer.v1.WithdrawRequest\x1a\x1f.fairlead.peer.v1.WithdrawReply\x12H\n" +
 	"\x06Status\x12\x1f.fairlead.peer.v1.StatusRequest\x1a\x1d.fairlead.peer.v1.StatusReply\x12B\n" +
 	"\x04Died\x12\x1d.fairlead.peer.v1.DiedRequest\x1a\x1b.fairlead.peer.v1.DiedReply\x12B\n" +
 	"\x04Poll\x12\x1d.fairlead.peer.v1.PollRequest\x1a\x1b.fairlead.peer.v1.PollReply\x12K\n" +
@@ -1640,7 +1817,7 @@ func file_runtime_transport_peerpb_peer_proto_rawDescGZIP() []byte {
 }
 
 var file_runtime_transport_peerpb_peer_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_runtime_transport_peerpb_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_runtime_transport_peerpb_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
 var file_runtime_transport_peerpb_peer_proto_goTypes = []any{
 	(ProposeReply_Refusal)(0),    // 0: fairlead.peer.v1.ProposeReply.Refusal
 	(*AppliedRequest)(nil),       // 1: fairlead.peer.v1.AppliedRequest
@@ -1662,46 +1839,50 @@ var file_runtime_transport_peerpb_peer_proto_goTypes = []any{
 	(*DeliverRequest)(nil),       // 17: fairlead.peer.v1.DeliverRequest
 	(*FollowsRequest)(nil),       // 18: fairlead.peer.v1.FollowsRequest
 	(*FollowsReply)(nil),         // 19: fairlead.peer.v1.FollowsReply
-	(*DeliverReply)(nil),         // 20: fairlead.peer.v1.DeliverReply
-	(*StatusRequest)(nil),        // 21: fairlead.peer.v1.StatusRequest
-	(*StatusReply)(nil),          // 22: fairlead.peer.v1.StatusReply
-	(*DeliverRequest_Head)(nil),  // 23: fairlead.peer.v1.DeliverRequest.Head
-	(*DeliverRequest_Chunk)(nil), // 24: fairlead.peer.v1.DeliverRequest.Chunk
-	(*proto.Error)(nil),          // 25: fairlead.adapter.v1.Error
-	(proto.Arrival)(0),           // 26: fairlead.adapter.v1.Arrival
-	(*proto.Message)(nil),        // 27: fairlead.adapter.v1.Message
+	(*WithdrawRequest)(nil),      // 20: fairlead.peer.v1.WithdrawRequest
+	(*WithdrawReply)(nil),        // 21: fairlead.peer.v1.WithdrawReply
+	(*DeliverReply)(nil),         // 22: fairlead.peer.v1.DeliverReply
+	(*StatusRequest)(nil),        // 23: fairlead.peer.v1.StatusRequest
+	(*StatusReply)(nil),          // 24: fairlead.peer.v1.StatusReply
+	(*DeliverRequest_Head)(nil),  // 25: fairlead.peer.v1.DeliverRequest.Head
+	(*DeliverRequest_Chunk)(nil), // 26: fairlead.peer.v1.DeliverRequest.Chunk
+	(*proto.Error)(nil),          // 27: fairlead.adapter.v1.Error
+	(proto.Arrival)(0),           // 28: fairlead.adapter.v1.Arrival
+	(*proto.Message)(nil),        // 29: fairlead.adapter.v1.Message
 }
 var file_runtime_transport_peerpb_peer_proto_depIdxs = []int32{
 	0,  // 0: fairlead.peer.v1.ProposeReply.refusal:type_name -> fairlead.peer.v1.ProposeReply.Refusal
-	23, // 1: fairlead.peer.v1.DeliverRequest.head:type_name -> fairlead.peer.v1.DeliverRequest.Head
-	24, // 2: fairlead.peer.v1.DeliverRequest.chunk:type_name -> fairlead.peer.v1.DeliverRequest.Chunk
-	25, // 3: fairlead.peer.v1.DeliverReply.error:type_name -> fairlead.adapter.v1.Error
-	26, // 4: fairlead.peer.v1.DeliverReply.arrival:type_name -> fairlead.adapter.v1.Arrival
-	27, // 5: fairlead.peer.v1.DeliverRequest.Head.message:type_name -> fairlead.adapter.v1.Message
+	25, // 1: fairlead.peer.v1.DeliverRequest.head:type_name -> fairlead.peer.v1.DeliverRequest.Head
+	26, // 2: fairlead.peer.v1.DeliverRequest.chunk:type_name -> fairlead.peer.v1.DeliverRequest.Chunk
+	27, // 3: fairlead.peer.v1.DeliverReply.error:type_name -> fairlead.adapter.v1.Error
+	28, // 4: fairlead.peer.v1.DeliverReply.arrival:type_name -> fairlead.adapter.v1.Arrival
+	29, // 5: fairlead.peer.v1.DeliverRequest.Head.message:type_name -> fairlead.adapter.v1.Message
 	13, // 6: fairlead.peer.v1.Peer.Renew:input_type -> fairlead.peer.v1.RenewRequest
 	15, // 7: fairlead.peer.v1.Peer.Propose:input_type -> fairlead.peer.v1.ProposeRequest
 	17, // 8: fairlead.peer.v1.Peer.Deliver:input_type -> fairlead.peer.v1.DeliverRequest
 	18, // 9: fairlead.peer.v1.Peer.Follows:input_type -> fairlead.peer.v1.FollowsRequest
-	21, // 10: fairlead.peer.v1.Peer.Status:input_type -> fairlead.peer.v1.StatusRequest
-	3,  // 11: fairlead.peer.v1.Peer.Died:input_type -> fairlead.peer.v1.DiedRequest
-	5,  // 12: fairlead.peer.v1.Peer.Poll:input_type -> fairlead.peer.v1.PollRequest
-	7,  // 13: fairlead.peer.v1.Peer.History:input_type -> fairlead.peer.v1.HistoryRequest
-	9,  // 14: fairlead.peer.v1.Peer.Content:input_type -> fairlead.peer.v1.ContentRequest
-	11, // 15: fairlead.peer.v1.Peer.Reach:input_type -> fairlead.peer.v1.ReachRequest
-	1,  // 16: fairlead.peer.v1.Peer.Applied:input_type -> fairlead.peer.v1.AppliedRequest
-	14, // 17: fairlead.peer.v1.Peer.Renew:output_type -> fairlead.peer.v1.RenewReply
-	16, // 18: fairlead.peer.v1.Peer.Propose:output_type -> fairlead.peer.v1.ProposeReply
-	20, // 19: fairlead.peer.v1.Peer.Deliver:output_type -> fairlead.peer.v1.DeliverReply
-	19, // 20: fairlead.peer.v1.Peer.Follows:output_type -> fairlead.peer.v1.FollowsReply
-	22, // 21: fairlead.peer.v1.Peer.Status:output_type -> fairlead.peer.v1.StatusReply
-	4,  // 22: fairlead.peer.v1.Peer.Died:output_type -> fairlead.peer.v1.DiedReply
-	6,  // 23: fairlead.peer.v1.Peer.Poll:output_type -> fairlead.peer.v1.PollReply
-	8,  // 24: fairlead.peer.v1.Peer.History:output_type -> fairlead.peer.v1.HistoryReply
-	10, // 25: fairlead.peer.v1.Peer.Content:output_type -> fairlead.peer.v1.ContentReply
-	12, // 26: fairlead.peer.v1.Peer.Reach:output_type -> fairlead.peer.v1.ReachReply
-	2,  // 27: fairlead.peer.v1.Peer.Applied:output_type -> fairlead.peer.v1.AppliedReply
-	17, // [17:28] is the sub-list for method output_type
-	6,  // [6:17] is the sub-list for method input_type
+	20, // 10: fairlead.peer.v1.Peer.Withdraw:input_type -> fairlead.peer.v1.WithdrawRequest
+	23, // 11: fairlead.peer.v1.Peer.Status:input_type -> fairlead.peer.v1.StatusRequest
+	3,  // 12: fairlead.peer.v1.Peer.Died:input_type -> fairlead.peer.v1.DiedRequest
+	5,  // 13: fairlead.peer.v1.Peer.Poll:input_type -> fairlead.peer.v1.PollRequest
+	7,  // 14: fairlead.peer.v1.Peer.History:input_type -> fairlead.peer.v1.HistoryRequest
+	9,  // 15: fairlead.peer.v1.Peer.Content:input_type -> fairlead.peer.v1.ContentRequest
+	11, // 16: fairlead.peer.v1.Peer.Reach:input_type -> fairlead.peer.v1.ReachRequest
+	1,  // 17: fairlead.peer.v1.Peer.Applied:input_type -> fairlead.peer.v1.AppliedRequest
+	14, // 18: fairlead.peer.v1.Peer.Renew:output_type -> fairlead.peer.v1.RenewReply
+	16, // 19: fairlead.peer.v1.Peer.Propose:output_type -> fairlead.peer.v1.ProposeReply
+	22, // 20: fairlead.peer.v1.Peer.Deliver:output_type -> fairlead.peer.v1.DeliverReply
+	19, // 21: fairlead.peer.v1.Peer.Follows:output_type -> fairlead.peer.v1.FollowsReply
+	21, // 22: fairlead.peer.v1.Peer.Withdraw:output_type -> fairlead.peer.v1.WithdrawReply
+	24, // 23: fairlead.peer.v1.Peer.Status:output_type -> fairlead.peer.v1.StatusReply
+	4,  // 24: fairlead.peer.v1.Peer.Died:output_type -> fairlead.peer.v1.DiedReply
+	6,  // 25: fairlead.peer.v1.Peer.Poll:output_type -> fairlead.peer.v1.PollReply
+	8,  // 26: fairlead.peer.v1.Peer.History:output_type -> fairlead.peer.v1.HistoryReply
+	10, // 27: fairlead.peer.v1.Peer.Content:output_type -> fairlead.peer.v1.ContentReply
+	12, // 28: fairlead.peer.v1.Peer.Reach:output_type -> fairlead.peer.v1.ReachReply
+	2,  // 29: fairlead.peer.v1.Peer.Applied:output_type -> fairlead.peer.v1.AppliedReply
+	18, // [18:30] is the sub-list for method output_type
+	6,  // [6:18] is the sub-list for method input_type
 	6,  // [6:6] is the sub-list for extension type_name
 	6,  // [6:6] is the sub-list for extension extendee
 	0,  // [0:6] is the sub-list for field type_name
@@ -1722,7 +1903,7 @@ func file_runtime_transport_peerpb_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_runtime_transport_peerpb_peer_proto_rawDesc), len(file_runtime_transport_peerpb_peer_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   24,
+			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -21,17 +21,18 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	Peer_Renew_FullMethodName   = "/fairlead.peer.v1.Peer/Renew"
-	Peer_Propose_FullMethodName = "/fairlead.peer.v1.Peer/Propose"
-	Peer_Deliver_FullMethodName = "/fairlead.peer.v1.Peer/Deliver"
-	Peer_Follows_FullMethodName = "/fairlead.peer.v1.Peer/Follows"
-	Peer_Status_FullMethodName  = "/fairlead.peer.v1.Peer/Status"
-	Peer_Died_FullMethodName    = "/fairlead.peer.v1.Peer/Died"
-	Peer_Poll_FullMethodName    = "/fairlead.peer.v1.Peer/Poll"
-	Peer_History_FullMethodName = "/fairlead.peer.v1.Peer/History"
-	Peer_Content_FullMethodName = "/fairlead.peer.v1.Peer/Content"
-	Peer_Reach_FullMethodName   = "/fairlead.peer.v1.Peer/Reach"
-	Peer_Applied_FullMethodName = "/fairlead.peer.v1.Peer/Applied"
+	Peer_Renew_FullMethodName    = "/fairlead.peer.v1.Peer/Renew"
+	Peer_Propose_FullMethodName  = "/fairlead.peer.v1.Peer/Propose"
+	Peer_Deliver_FullMethodName  = "/fairlead.peer.v1.Peer/Deliver"
+	Peer_Follows_FullMethodName  = "/fairlead.peer.v1.Peer/Follows"
+	Peer_Withdraw_FullMethodName = "/fairlead.peer.v1.Peer/Withdraw"
+	Peer_Status_FullMethodName   = "/fairlead.peer.v1.Peer/Status"
+	Peer_Died_FullMethodName     = "/fairlead.peer.v1.Peer/Died"
+	Peer_Poll_FullMethodName     = "/fairlead.peer.v1.Peer/Poll"
+	Peer_History_FullMethodName  = "/fairlead.peer.v1.Peer/History"
+	Peer_Content_FullMethodName  = "/fairlead.peer.v1.Peer/Content"
+	Peer_Reach_FullMethodName    = "/fairlead.peer.v1.Peer/Reach"
+	Peer_Applied_FullMethodName  = "/fairlead.peer.v1.Peer/Applied"
 )
 
 // PeerClient is the client API for Peer service.
@@ -45,9 +46,10 @@ type PeerClient interface {
 	// Deliver sends a message through a send port that this node runs, or probes
 	// for it there. The first request is the head, then come the parts' bytes.
 	Deliver(ctx context.Context, opts ...grpc.CallOption) (grpc.ClientStreamingClient[DeliverRequest, DeliverReply], error)
-	// Follows says whether a send port that this node runs takes messages whose content is
-	// still growing.
+	// Follows returns the abilities of a send port that this node runs.
 	Follows(ctx context.Context, in *FollowsRequest, opts ...grpc.CallOption) (*FollowsReply, error)
+	// Withdraw ends a Deliver call without effect, if it is still waiting for the port.
+	Withdraw(ctx context.Context, in *WithdrawRequest, opts ...grpc.CallOption) (*WithdrawReply, error)
 	// Status is what this node alone knows: how its locations and ports fare.
 	Status(ctx context.Context, in *StatusRequest, opts ...grpc.CallOption) (*StatusReply, error)
 	// Died takes the word of a node's guardian that its runtime and all its
@@ -113,6 +115,16 @@ func (c *peerClient) Follows(ctx context.Context, in *FollowsRequest, opts ...gr
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(FollowsReply)
 	err := c.cc.Invoke(ctx, Peer_Follows_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *peerClient) Withdraw(ctx context.Context, in *WithdrawRequest, opts ...grpc.CallOption) (*WithdrawReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(WithdrawReply)
+	err := c.cc.Invoke(ctx, Peer_Withdraw_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -209,9 +221,10 @@ type PeerServer interface {
 	// Deliver sends a message through a send port that this node runs, or probes
 	// for it there. The first request is the head, then come the parts' bytes.
 	Deliver(grpc.ClientStreamingServer[DeliverRequest, DeliverReply]) error
-	// Follows says whether a send port that this node runs takes messages whose content is
-	// still growing.
+	// Follows returns the abilities of a send port that this node runs.
 	Follows(context.Context, *FollowsRequest) (*FollowsReply, error)
+	// Withdraw ends a Deliver call without effect, if it is still waiting for the port.
+	Withdraw(context.Context, *WithdrawRequest) (*WithdrawReply, error)
 	// Status is what this node alone knows: how its locations and ports fare.
 	Status(context.Context, *StatusRequest) (*StatusReply, error)
 	// Died takes the word of a node's guardian that its runtime and all its
@@ -251,6 +264,9 @@ func (UnimplementedPeerServer) Deliver(grpc.ClientStreamingServer[DeliverRequest
 }
 func (UnimplementedPeerServer) Follows(context.Context, *FollowsRequest) (*FollowsReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method Follows not implemented")
+}
+func (UnimplementedPeerServer) Withdraw(context.Context, *WithdrawRequest) (*WithdrawReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method Withdraw not implemented")
 }
 func (UnimplementedPeerServer) Status(context.Context, *StatusRequest) (*StatusReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method Status not implemented")
@@ -351,6 +367,24 @@ func _Peer_Follows_Handler(srv interface{}, ctx context.Context, dec func(interf
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(PeerServer).Follows(ctx, req.(*FollowsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Peer_Withdraw_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(WithdrawRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(PeerServer).Withdraw(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Peer_Withdraw_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(PeerServer).Withdraw(ctx, req.(*WithdrawRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -492,6 +526,10 @@ var Peer_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Follows",
 			Handler:    _Peer_Follows_Handler,
+		},
+		{
+			MethodName: "Withdraw",
+			Handler:    _Peer_Withdraw_Handler,
 		},
 		{
 			MethodName: "Status",

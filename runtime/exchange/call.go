@@ -1,0 +1,113 @@
+package exchange
+
+import (
+	"context"
+
+	"github.com/fairlead-io/fairlead/internal/growing"
+	"github.com/fairlead-io/fairlead/runtime/ownership"
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+)
+
+// PortCaller reaches send ports, on whichever node they run.
+type PortCaller interface {
+	// Abilities returns what a port supports at the moment.
+	Abilities(ctx context.Context, port string) Abilities
+	// Call returns the port's answer. An *AdapterError is from the adapter; with ErrInterrupted,
+	// the call may or may not have taken effect.
+	Call(ctx context.Context, t ownership.Tenure, r Request) (Reply, error)
+}
+
+// Abilities are the optional features of a send port.
+type Abilities struct {
+	// Running is false if the port has no handler, or its node did not answer.
+	Running bool
+	// Follows means that the port accepts growing content.
+	Follows bool
+	// Stages means that the port can stage a message and publish it later.
+	Stages bool
+}
+
+// Op is an operation of a send port. sdk/proto/adapter.proto has the contracts.
+type Op int
+
+// The operations of a send port. Their values are sent between nodes.
+const (
+	OpSend Op = iota
+	OpProbe
+	OpStage
+	OpPublish
+	OpAbort
+	OpRelease
+)
+
+// writes reports whether the operation transfers a message to the destination.
+func (o Op) writes() bool { return o == OpSend || o == OpStage }
+
+// needsContent reports whether the port reads the message's content.
+func (o Op) needsContent() bool { return o.writes() || o == OpProbe }
+
+// Request is a call to a send port.
+type Request struct {
+	Op   Op
+	Port string
+	// Message has only its ID for OpAbort and OpRelease, and no content for OpPublish.
+	Message *Message
+	// Growth is the progress of content that is still being read, or nil.
+	Growth *growing.Content
+	// Receipt identifies a staged message. Repeated means that it may have been published.
+	Receipt  string
+	Repeated bool
+	// Withdraw, when closed, ends the wait for a slot or for the port's rate without effect.
+	Withdraw <-chan struct{}
+}
+
+// Reply is a send port's answer.
+type Reply struct {
+	Arrival adapterpb.Arrival
+	// Inferred means that the port concludes the arrival from its evidence, without seeing the message.
+	Inferred bool
+	Receipt  string
+	// Replaced is the name under which one message took the place of another, or "".
+	Replaced string
+}
+
+// toAdapter returns the request in the adapter protocol.
+func (r *Request) toAdapter(call uint64) *adapterpb.ToAdapter {
+	m := &adapterpb.ToAdapter{}
+	switch r.Op {
+	case OpSend, OpStage:
+		m.Kind = &adapterpb.ToAdapter_Send{Send: &adapterpb.Send{Call: call, Port: r.Port, Message: r.Message, Stage: r.Op == OpStage}}
+	case OpProbe:
+		m.Kind = &adapterpb.ToAdapter_Probe{Probe: &adapterpb.Probe{Call: call, Port: r.Port, Message: r.Message}}
+	case OpPublish:
+		m.Kind = &adapterpb.ToAdapter_Publish{Publish: &adapterpb.Publish{Call: call, Port: r.Port, Message: r.Message, Receipt: r.Receipt, Repeated: r.Repeated}}
+	case OpAbort:
+		m.Kind = &adapterpb.ToAdapter_Abort{Abort: &adapterpb.Abort{Call: call, Port: r.Port, Receipt: r.Receipt}}
+	case OpRelease:
+		m.Kind = &adapterpb.ToAdapter_Release{Release: &adapterpb.Release{Call: call, Port: r.Port, Receipt: r.Receipt}}
+	}
+	return m
+}
+
+// replyOf converts an adapter's answer to a request.
+func replyOf(m *adapterpb.FromAdapter) (Reply, error) {
+	if r := m.GetResolved(); r != nil {
+		return Reply{Arrival: r.GetArrival(), Inferred: r.GetInferred(), Replaced: r.GetReplaced()}, errorOf(r.GetError())
+	}
+	if p := m.GetProbed(); p != nil {
+		return Reply{Arrival: p.GetArrival()}, errorOf(p.GetError())
+	}
+	s := m.GetSent()
+	return Reply{Receipt: s.GetReceipt(), Replaced: s.GetReplaced()}, errorOf(s.GetError())
+}
+
+// withoutContent returns a message that shares everything with m except the content of its parts.
+func withoutContent(m *Message) *Message {
+	head := &Message{Id: m.GetId(), Context: m.GetContext(), Redelivered: m.GetRedelivered(), Attempted: m.GetAttempted()}
+	for _, p := range m.GetParts() {
+		head.Parts = append(head.Parts, &adapterpb.Part{
+			Name: p.GetName(), ContentType: p.GetContentType(), Size: p.GetSize(), Sha256: p.GetSha256(), Growing: p.GetGrowing(),
+		})
+	}
+	return head
+}

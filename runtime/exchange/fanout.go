@@ -1,0 +1,166 @@
+package exchange
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+)
+
+// fanOut has the state that the sends of one message to its ports share. Safe for concurrent use.
+type fanOut struct {
+	*subject
+	fate *itemFate
+	halt *halt
+	// first means that no earlier delivery has sent anything of the message.
+	first bool
+
+	// redirects serializes redirect, because two ports may have the same backup port.
+	redirects sync.Mutex
+
+	mu       sync.Mutex
+	attempts []*pb.Attempt // the last failed attempts, the newest last
+	// contents has the sends through ports that hold the content of claims; see claimcheck.go.
+	contents map[string]*contentSend
+	released []string // receipts
+}
+
+// begin starts a pass over the message's ports.
+func (f *fanOut) begin(first bool) {
+	f.first = first
+	maps.DeleteFunc(f.contents, func(_ string, s *contentSend) bool { return s.err != nil })
+}
+
+// deferred returns the ports at which the message cannot arrive before another commit: those that
+// stage, and those that it has to wait for. The intent records them as unsent. For the others the
+// intent is the last commit before the send.
+func (f *fanOut) deferred(ctx context.Context, ports []string) (unsent []string) {
+	if f.fate.skipsLedger() || !f.fate.hasProgress() || f.fate.isInDoubt() && f.fate.current() == nil {
+		return nil
+	}
+	for _, port := range ports {
+		if state := f.r.e.sendPorts.get(port); state != nil && state.breaker.passesNow(time.Now()) {
+			if can := f.r.e.cfg.Caller.Abilities(ctx, port); can.Running && !can.Stages {
+				continue
+			}
+		}
+		unsent = append(unsent, port)
+	}
+	return unsent
+}
+
+// deliver sends the message through one port and commits that it has arrived. If the port gives
+// up, its backup port takes the port's place. stream is nil if the content is complete.
+func (f *fanOut) deliver(ctx context.Context, port string, m *Message, stream *stream) error {
+	for inDoubt := f.fate.isInDoubt(); ; inDoubt = false { // a backup has only the doubt of its progress
+		s := f.newSend(port, m, stream, inDoubt)
+		err := s.run(ctx)
+		if err == nil {
+			return f.commitDelivered(ctx, port)
+		}
+		var given *suspension
+		backup := f.r.e.sendPorts.policy(port).Backup
+		if !errors.As(err, &given) || given.final || backup == "" {
+			return err
+		}
+		if stream != nil {
+			if m, err = stream.wait(ctx); err != nil {
+				return err
+			}
+			stream = nil
+		}
+		f.log().Warn("message goes to the backup port", "port", port, "backup", backup, "reason", given.reason)
+		f.addEvent(Event{Kind: "routed", Port: backup, Text: "backup of " + port})
+		if sends, err := f.redirect(ctx, s, backup); err != nil || !sends {
+			return err
+		}
+		port = backup
+	}
+}
+
+func (f *fanOut) commitDelivered(ctx context.Context, port string) error {
+	if err := f.fate.commit(ctx, f.r.e.deliveredTo(port)); err != nil {
+		return fmt.Errorf("delivered: %w", err)
+	}
+	return f.release(ctx, port)
+}
+
+// redirect commits that the backup port replaces the port of a send. sends is false if the backup
+// already has the message, or is being sent it because it is one of the message's own ports.
+func (f *fanOut) redirect(ctx context.Context, from *portSend, backup string) (sends bool, err error) {
+	if from.mayHaveArrived() {
+		if err := f.reportDuplicate(ctx, from.port, "an earlier attempt may have arrived, and the message goes to the backup port "+backup); err != nil {
+			return false, err
+		}
+	}
+	f.redirects.Lock()
+	defer f.redirects.Unlock()
+	before := f.fate.current()
+	sends = !slices.Contains(before.GetPending(), backup) && !slices.Contains(before.GetDelivered(), backup)
+	changes := []*pb.FateChange{redirection(from.port, backup)}
+	if sends && f.fate.hasProgress() && before.ProgressAt(backup) == nil {
+		changes = append(changes, f.fate.progress(backup, pb.Progress_UNSENT, ""))
+	}
+	if err := f.fate.commit(ctx, changes...); err != nil {
+		return false, fmt.Errorf("redirect: %w", err)
+	}
+	return sends, nil
+}
+
+func redirection(from, to string) *pb.FateChange {
+	return &pb.FateChange{Change: &pb.FateChange_Redirect{Redirect: &pb.Redirect{From: from, To: to}}}
+}
+
+// noteAttempt logs a failed attempt, and adds it to the history and to the status.
+func (f *fanOut) noteAttempt(port string, failed int, err error, wait time.Duration) {
+	f.log().Warn("send failed", "port", port, "error", err, "again_in", wait, "retries", failed)
+	f.addEvent(Event{Kind: "failed", Port: port, Attempt: failed + 1, Text: err.Error()})
+	f.fate.noteUndelivered("port " + port + " did not accept the message: " + err.Error())
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.attempts = append(f.attempts, &pb.Attempt{AtMs: time.Now().UnixMilli(), Port: port, Error: err.Error()})
+	if extra := len(f.attempts) - maxKeptAttempts; extra > 0 {
+		f.attempts = f.attempts[extra:]
+	}
+}
+
+func (f *fanOut) failedAttempts() []*pb.Attempt {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return slices.Clone(f.attempts)
+}
+
+// report adds an event to the cluster's events and to the message's history, even if the location
+// keeps no history or delivers at least once.
+func (f *fanOut) report(ctx context.Context, kind, port, text string) error {
+	f.log().Warn(text, "event", kind, "port", port)
+	if tell := f.r.e.cfg.Tell; tell != nil {
+		tell(f.event(Event{Kind: kind, Port: port, Text: text}))
+	}
+	if !f.fate.hasProgress() {
+		return nil
+	}
+	notice := &pb.Notice{Kind: kind, MessageId: f.id, Name: shortened(f.name()), Port: port, Text: shortened(text)}
+	change := &pb.FateChange{Location: f.r.loc.record(), Key: f.item.GetKey(), Change: &pb.FateChange_Notice{Notice: notice}}
+	if err := f.r.e.committer.commit(ctx, change); err != nil {
+		return fmt.Errorf("report %s: %w", kind, err)
+	}
+	return nil
+}
+
+// reportDuplicate must come before the send, so that no crash can make a duplicate silent.
+func (f *fanOut) reportDuplicate(ctx context.Context, port, text string) error {
+	if state := f.r.e.sendPorts.get(port); state != nil {
+		state.possibleDuplicates.Add(1)
+	}
+	return f.report(ctx, "possible-duplicate", port, text)
+}
+
+func (f *fanOut) call(ctx context.Context, r Request) (Reply, error) {
+	return f.r.e.cfg.Caller.Call(ctx, f.r.e.cfg.Tenure, r)
+}

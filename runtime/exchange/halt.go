@@ -1,0 +1,46 @@
+package exchange
+
+import (
+	"context"
+	"sync"
+	"time"
+)
+
+// halt ends a delivery's waits for its next attempt. Calls that have reached a port continue.
+type halt struct {
+	once   sync.Once
+	closed chan struct{}
+	cause  error // errDraining or a *suspension; set before closed is closed
+}
+
+// signal halts the delivery. The first cause counts.
+func (h *halt) signal(cause error) {
+	h.once.Do(func() {
+		h.cause = cause
+		close(h.closed)
+	})
+}
+
+// err returns the cause, or nil if the delivery is not halted.
+func (h *halt) err() error {
+	select {
+	case <-h.closed:
+		return h.cause
+	default:
+		return nil
+	}
+}
+
+// sleep waits for d. It fails if ctx ends or the delivery is halted meanwhile.
+func (h *halt) sleep(ctx context.Context, d time.Duration) error {
+	t := time.NewTimer(d)
+	defer t.Stop()
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-h.closed:
+		return h.cause
+	case <-t.C:
+		return nil
+	}
+}

@@ -1,0 +1,177 @@
+package exchange
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+)
+
+// A staged send is a two-phase commit with the ledger as coordinator:
+//
+//	UNSENT ── stage ── commit STAGED(receipt) ── publish ── commit Delivered ── release
+//
+// Only a committed receipt is published, and a receipt can be published only once. So an owner that
+// finds UNSENT stages again without doubt, and one that finds STAGED publishes that receipt.
+// docs/guarantees.md has the safety argument.
+
+const (
+	// maxReceipt is the protocol's limit for a receipt, in bytes.
+	maxReceipt = 2048
+	// cleanUpLimit bounds the attempts to abort or release one receipt. Giving up leaves temporary
+	// files at the destination, and has no other effect.
+	cleanUpLimit = 10 * time.Second
+	cleanUpAgain = 200 * time.Millisecond
+)
+
+// errStagedLost means that a staged message is gone, and the port cannot tell why.
+var errStagedLost = errors.New("the staged message is gone, and the port cannot tell whether it was published")
+
+// stage stores the message at the destination, and commits the receipt.
+func (s *portSend) stage(ctx context.Context) error {
+	// The doubt is decided by now. Commit that first, because staging removes the remains of
+	// earlier attempts, by which a probe could tell.
+	if s.doubt.open {
+		if err := s.record(ctx, pb.Progress_UNSENT, ""); err != nil {
+			return err
+		}
+		s.doubt.open = false
+	}
+	reply, err := s.write(ctx, OpStage)
+	if err != nil {
+		return err
+	}
+	if n := len(reply.Receipt); n == 0 || n > maxReceipt {
+		return &AdapterError{adapterpb.Error_PERMANENT, fmt.Sprintf("the adapter returned a receipt of %d bytes; the protocol allows 1 to %d", n, maxReceipt)}
+	}
+	if err := s.awaitContent(ctx); err != nil {
+		return err
+	}
+	s.f.at(StepStored)
+	if err := s.record(ctx, pb.Progress_STAGED, reply.Receipt); err != nil {
+		return err
+	}
+	s.f.at(StepStaged)
+	return nil
+}
+
+// publish makes the staged message visible.
+func (s *portSend) publish(ctx context.Context) error {
+	reply, err := s.f.call(ctx, Request{Op: OpPublish, Port: s.port, Message: withoutContent(s.outgoing()), Receipt: s.receipt, Repeated: s.doubt.open})
+	switch {
+	case err != nil:
+		if mayHaveTakenEffect(err) {
+			s.doubt.arise()
+		}
+		return err
+	case reply.Arrival == adapterpb.Arrival_ARRIVAL_ARRIVED:
+		s.last = reply
+		s.f.at(StepSent)
+		return nil
+	}
+	s.doubt.arise()
+	if err := s.record(ctx, pb.Progress_NONE, ""); err != nil {
+		return err
+	}
+	return errStagedLost
+}
+
+// abort removes the staged message, if there is one, and reports whether it turns out to have been
+// published. The caller commits what follows. Until then the ledger has a receipt whose evidence
+// is gone, which a successor treats as doubt.
+func (s *portSend) abort(ctx context.Context) (arrived bool) {
+	if s.receipt == "" {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, cleanUpLimit)
+	defer cancel()
+	reply, err := s.f.call(ctx, Request{Op: OpAbort, Port: s.port, Message: &Message{Id: s.f.id}, Receipt: s.receipt})
+	switch {
+	case err != nil && s.doubt.open:
+		return false // the receipt is the only way to find out later
+	case err != nil:
+		s.f.log().Warn("a staged message could not be removed from the destination", "port", s.port, "error", err)
+	case reply.Arrival == adapterpb.Arrival_ARRIVAL_ARRIVED && s.doubt.open:
+		s.last = reply
+		return true
+	case reply.Arrival == adapterpb.Arrival_ARRIVAL_ABSENT:
+		s.doubt.open = false
+	default:
+		s.doubt.arise() // another program has taken the staged message
+	}
+	s.receipt = ""
+	return false
+}
+
+// releaseAll cleans up the receipts that are left when no port needs the message any more.
+func (f *fanOut) releaseAll(ctx context.Context) error {
+	for _, p := range f.fate.current().GetProgress() {
+		if err := f.release(ctx, p.GetPort()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// release cleans up the receipt of a port that is no longer pending: the evidence of a published
+// message, or a staged one that is not wanted any more.
+func (f *fanOut) release(ctx context.Context, port string) error {
+	fate := f.fate.current()
+	r := Request{Op: OpAbort, Port: port, Message: &Message{Id: f.id}, Receipt: fate.ProgressAt(port).GetReceipt()}
+	if r.Receipt == "" || f.isReleased(r.Receipt) {
+		return nil
+	}
+	if slices.Contains(fate.GetDelivered(), port) {
+		r.Op = OpRelease
+	}
+	if err := f.cleanUp(ctx, r); err != nil {
+		return err
+	}
+	if f.fate.isDelivered() && !f.item.GetKept() { // "settled" will remove the receipt from the ledger
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		f.released = append(f.released, r.Receipt)
+		return nil
+	}
+	return f.fate.commit(ctx, f.fate.progress(port, pb.Progress_NONE, ""))
+}
+
+func (f *fanOut) isReleased(receipt string) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return slices.Contains(f.released, receipt)
+}
+
+// cleanUp repeats a request for a while, because the port's handler may be restarting. It only
+// fails if the delivery ends first; the next one then continues.
+func (f *fanOut) cleanUp(ctx context.Context, r Request) error {
+	limited, cancel := context.WithTimeout(ctx, cleanUpLimit)
+	defer cancel()
+	for f.r.e.sendPorts.get(r.Port) != nil {
+		_, err := f.call(limited, r)
+		if err == nil {
+			break
+		}
+		again := kindOf(err) != adapterpb.Error_PERMANENT && f.halt.sleep(limited, cleanUpAgain) == nil
+		switch {
+		case again:
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case errors.Is(f.halt.err(), errDraining):
+			return errDraining
+		default:
+			f.log().Warn("temporary files of a staged message are left at the destination", "port", r.Port, "error", err)
+			return nil
+		}
+	}
+	return nil
+}
+
+// hasReceipts reports whether a destination may still have temporary files of the message.
+func hasReceipts(f *pb.Fate) bool {
+	return slices.ContainsFunc(f.GetProgress(), func(p *pb.Progress) bool { return p.GetReceipt() != "" })
+}

@@ -1,0 +1,31 @@
+package exchange
+
+import (
+	"log/slog"
+
+	"github.com/fairlead-io/fairlead/internal/itemcontext"
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+)
+
+// subject identifies the item of a delivery. All parts of the delivery share it.
+type subject struct {
+	candidate
+	r  *receiver
+	id string // the message's ID, the same at every attempt
+}
+
+// name returns the name by which users know the item.
+func (s *subject) name() string { return nameOf(s.item) }
+
+func nameOf(item *adapterpb.Item) string {
+	for _, last := range []string{"name", "attachment", "message_id"} {
+		if v, ok := itemcontext.Find(item.GetContext(), last); ok {
+			return v
+		}
+	}
+	return item.GetKey()
+}
+
+func (s *subject) log() *slog.Logger {
+	return s.r.log.With("item", s.name(), "message", s.id)
+}

@@ -1,0 +1,193 @@
+package exchange
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+)
+
+const (
+	// These bound the data that is stored with a suspended item: its properties in bytes, a single
+	// value, and the number of failed attempts.
+	maxKeptContext  = 4 << 10
+	maxKeptValue    = 512
+	maxKeptAttempts = 10
+)
+
+// suspension is the error of a port that has given up a message. final means that the backup port
+// must not receive the message either; tooLarge that the port's claim check applies.
+type suspension struct {
+	reason          string
+	final, tooLarge bool
+}
+
+func (s *suspension) Error() string { return s.reason }
+
+// Suspend suspends a message that is waiting for a port or for its next attempt, so that an
+// operator can redirect or discard it. A send in progress is completed first. Suspend fails if
+// that delivers the message, or if this exchange does not know it.
+func (e *Exchange) Suspend(ctx context.Context, location, key, reason string) error {
+	r := e.receivers[location]
+	if r == nil {
+		return fmt.Errorf("location %s does not run on this node", location)
+	}
+	r.mu.Lock()
+	d := r.underWay[key]
+	r.mu.Unlock()
+	if d != nil {
+		d.halt.signal(&suspension{reason: reason, final: true})
+		select {
+		case <-d.done:
+		case <-ctx.Done():
+			return fmt.Errorf("a send of the message is still in progress; it is suspended if that fails: %w", ctx.Err())
+		}
+	}
+	return r.suspendIdle(ctx, key, d, reason)
+}
+
+// suspendIdle suspends an intended item that no delivery but ended is working on.
+func (r *receiver) suspendIdle(ctx context.Context, key string, ended *delivery, reason string) error {
+	r.mu.Lock()
+	var fate *pb.Fate
+	if k := r.fates[key]; k != nil {
+		fate = k.fate
+	}
+	busy := r.looked != nil || r.underWay[key] != nil && r.underWay[key] != ended
+	if fate.GetState() == pb.Fate_INTENDED && !busy {
+		r.looked = newDelivery(r, candidate{item: &adapterpb.Item{Key: key}}, fate, true) // keeps deliveries of the item from starting
+	}
+	d := r.looked
+	r.mu.Unlock()
+	switch {
+	case fate.GetState() == pb.Fate_SUSPENDED, fate.GetRecall() && fate.GetState() == pb.Fate_DISCARDED:
+		return nil
+	case fate.GetState() != pb.Fate_INTENDED:
+		return errors.New("the message is not in flight any more; it may have been delivered")
+	case busy:
+		return errors.New("the location is busy with the message; try again")
+	}
+	defer r.endLook()
+	if ended != nil {
+		d.item = ended.item // for its name and properties
+	}
+	return d.suspend(ctx, &pb.Suspend{Reason: reason})
+}
+
+// suspendFor suspends an item that cannot be sent as it is. It never returns nil.
+func (d *delivery) suspendFor(ctx context.Context, reason string) error {
+	return cmp.Or(d.suspend(ctx, &pb.Suspend{Reason: reason}), errEnded)
+}
+
+// suspendUnsent suspends a message that ports have given up. A resume starts at the primary port
+// again, unless its backup may have the message.
+func (d *delivery) suspendUnsent(ctx context.Context, reason string) error {
+	for _, backup := range d.currentFate().GetPending() {
+		if d.currentFate().ProgressAt(backup).GetState() != pb.Progress_UNSENT {
+			continue
+		}
+		if primary := d.primaryOf(ctx, backup); primary != "" {
+			if err := d.fate.commit(ctx, redirection(backup, primary)); err != nil {
+				return fmt.Errorf("suspend: %w", err)
+			}
+		}
+	}
+	return d.suspend(ctx, d.suspensionOf(ctx, reason))
+}
+
+// primaryOf returns the port in whose place a backup port is pending, or "" if it is pending in
+// its own right.
+func (d *delivery) primaryOf(ctx context.Context, backup string) string {
+	ports, err := d.currentPorts(ctx)
+	if err != nil || slices.Contains(ports, backup) {
+		return ""
+	}
+	fate, deployed := d.currentFate(), d.r.e.sendPorts
+	for _, primary := range ports {
+		if slices.Contains(fate.GetPending(), primary) || d.r.e.hasMessage(fate, primary) {
+			continue
+		}
+		for port, hops := primary, 0; port != "" && hops <= len(deployed.all()); hops++ {
+			if port = deployed.policy(port).Backup; port == backup {
+				return primary
+			}
+		}
+	}
+	return ""
+}
+
+// suspend leaves the item for an operator to resume or discard. It returns nil when that is
+// committed.
+func (d *delivery) suspend(ctx context.Context, s *pb.Suspend) error {
+	d.log().Error("item suspended", "reason", s.Reason)
+	if d.r.loc.KeepSuspended && !d.r.loc.Keep {
+		d.archive(ctx, d.m)
+	}
+	s.Name, s.Context, s.Attempts = d.name(), boundedContext(d.r.properties(d.item), d.m.GetContext()), d.sends.failedAttempts()
+	changes := append(d.missingChanges(), &pb.FateChange{Change: &pb.FateChange_Suspend{Suspend: s}})
+	for _, port := range s.Missing {
+		if fate := d.currentFate(); d.fate.hasProgress() && !slices.Contains(fate.GetPending(), port) && fate.ProgressAt(port) == nil {
+			changes = append(changes, d.fate.progress(port, pb.Progress_UNSENT, ""))
+		}
+	}
+	if err := d.fate.commit(ctx, changes...); err != nil {
+		return fmt.Errorf("suspend: %w", err)
+	}
+	d.reportArrival()
+	d.addEvent(Event{Kind: "suspended", Text: s.Reason})
+	// An operator may have given a command already, before this owner had noted the suspension.
+	d.r.applyOrder(d.item.GetKey())
+	if d.pushed {
+		return d.verdict(ctx, adapterpb.Verdict_VERDICT_SUSPENDED)
+	}
+	return nil
+}
+
+// missingChanges returns the changes up to the present fate if the ledger does not have them. The
+// caller must commit them.
+func (d *delivery) missingChanges() (changes []*pb.FateChange) {
+	fate := d.currentFate()
+	if !d.fate.record() {
+		return nil
+	}
+	if d.id == "" {
+		d.id = d.r.e.cfg.NewID()
+	}
+	changes = append(changes, d.intent(slices.Concat(fate.GetPending(), fate.GetDelivered()), nil))
+	for _, port := range fate.GetDelivered() {
+		changes = append(changes, d.r.e.deliveredTo(port))
+	}
+	for _, p := range fate.GetProgress() {
+		changes = append(changes, &pb.FateChange{Change: &pb.FateChange_Progress{Progress: p}})
+	}
+	return changes
+}
+
+// boundedContext returns the properties that are stored with a suspended item.
+func boundedContext(item, message map[string]string) map[string]string {
+	all := maps.Clone(item)
+	maps.Copy(all, message)
+	kept, size := map[string]string{}, 0
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		value := shortened(all[name])
+		if size += len(name) + len(value); size > maxKeptContext {
+			break
+		}
+		kept[name] = value
+	}
+	return kept
+}
+
+// shortened limits a partner's text to what the ledger stores of it.
+func shortened(value string) string {
+	if len(value) > maxKeptValue {
+		return strings.ToValidUTF8(value[:maxKeptValue], "") + "..."
+	}
+	return value
+}
