@@ -10,21 +10,34 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
-// markSource writes the source tags of t into its schema: see [Properties].
-func markSource(s *jsonschema.Schema, t reflect.Type) error {
+// identityTags are the struct tags that declare identities, with the schema keyword of each and
+// the keyword's value for each value of the tag. See [Properties].
+var identityTags = []struct {
+	tag, keyword string
+	values       map[string]any
+}{
+	{"source", protocol.SourceKeyword, map[string]any{"true": true}},
+	{"destination", protocol.DestinationKeyword, map[string]any{"true": true, "path": protocol.DestinationPath}},
+}
+
+// markIdentities writes the identity tags of t into its schema.
+func markIdentities(s *jsonschema.Schema, t reflect.Type) error {
 	for _, f := range reflect.VisibleFields(t) {
-		if f.Tag.Get("source") != "true" {
-			continue
+		for _, id := range identityTags {
+			value, ok := id.values[f.Tag.Get(id.tag)]
+			if !ok {
+				continue
+			}
+			name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+			at, ok := s.Properties.Get(name)
+			if !ok {
+				return fmt.Errorf("tag %s of %s.%s: there is no property %q", id.tag, t, f.Name, name)
+			}
+			if at.Extras == nil {
+				at.Extras = map[string]any{}
+			}
+			at.Extras[id.keyword] = value
 		}
-		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
-		at, ok := s.Properties.Get(name)
-		if !ok {
-			return fmt.Errorf("tag source of %s.%s: there is no property %q", t, f.Name, name)
-		}
-		if at.Extras == nil {
-			at.Extras = map[string]any{}
-		}
-		at.Extras[protocol.SourceKeyword] = true
 	}
 	return nil
 }

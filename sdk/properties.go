@@ -48,6 +48,12 @@ import (
 // mailbox or consumer: when locations are renamed, the fates follow the value of such a
 // property.
 //
+// The tag destination:"true" marks the properties of a send port that decide where its messages
+// end up, in addition to those with the reach tag; use destination:"path" for a directory. After
+// one of them changes, items that were delivered before are not removed from their source until
+// the new destination has them. Without any such tag, every property counts except secrets and
+// durations.
+//
 // The tag several:"VALUE,VALUE" of a receive location's property lists the values with which
 // messages may have several parts, so that a deployment can warn of ports that accept only one
 // part (see [OnePart]). The additional tag several_refused_with:"PROPERTY,PROPERTY" lists
@@ -113,7 +119,7 @@ func reflectSchema(t reflect.Type) (*jsonschema.Schema, error) {
 		RequiredFromJSONSchemaTags: true,
 	}
 	s := r.ReflectFromType(t)
-	return s, errors.Join(markReach(s, t), markSource(s, t), markSeveral(s, t))
+	return s, errors.Join(markReach(s, t), markIdentities(s, t), markSeveral(s, t))
 }
 
 // DecodeProperties decodes an endpoint's properties from JSON, with the defaults of P, and

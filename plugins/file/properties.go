@@ -21,8 +21,8 @@ type receiveProperties struct {
 // sendProperties are the endpoint properties of a send port.
 type sendProperties struct {
 	files.Placement
-	Directory sdk.Template `json:"directory" jsonschema:"required,minLength=1" jsonschema_description:"Directory to write to, as an absolute path that means the same on every node that may own the host. May use {{now:2006/01}}, {{ftp.name}} and other context properties, whose values fill one element and cannot lead elsewhere."`
-	Name      sdk.Template `json:"name" jsonschema:"default={{fairlead.id}}" jsonschema_description:"Name of the file. May use {{fairlead.id}}, {{ftp.name}}, {{now:20060102T150405Z}} and other context properties; now is the time at which the message was taken in. A name with {{fairlead.id}} lets the port tell best whether a message has arrived."`
+	Directory sdk.Template `json:"directory" destination:"path" jsonschema:"required,minLength=1" jsonschema_description:"Directory to write to, as an absolute path that means the same on every node that may own the host. May use {{now:2006/01}}, {{ftp.name}} and other context properties, whose values fill one element and cannot lead elsewhere."`
+	Name      sdk.Template `json:"name" destination:"true" jsonschema:"default={{fairlead.id}}" jsonschema_description:"Name of the file. May use {{fairlead.id}}, {{ftp.name}}, {{now:20060102T150405Z}} and other context properties; now is the time at which the message was taken in. A name with {{fairlead.id}} lets the port tell best whether a message has arrived."`
 	Marker    string       `json:"marker,omitempty" jsonschema_description:"Name of a file that must be in directory (with placeholders: in the part before the first one); without it the directory counts as out of reach. A guard against a file system that is not mounted: an empty mount point looks like a directory whose files are all gone."`
 }
 

@@ -23,7 +23,7 @@ const (
 // connection is what receive locations and send ports have in common.
 type connection struct {
 	Address            string       `json:"address" reach:"21,tls=implicit:990" jsonschema:"required,minLength=1" jsonschema_description:"Server, as host or host:port. Without a port 21 is used, with tls: implicit 990."`
-	User               string       `json:"user" jsonschema:"default=anonymous" jsonschema_description:"Name to log in with."`
+	User               string       `json:"user" destination:"true" jsonschema:"default=anonymous" jsonschema_description:"Name to log in with."`
 	Password           sdk.Secret   `json:"password,omitempty" jsonschema_description:"Password to log in with."`
 	Account            sdk.Secret   `json:"account,omitempty" jsonschema_description:"Account to name (ACCT, RFC 959) when the server asks for one after the user or the password, as some mainframes do."`
 	TLS                string       `json:"tls" jsonschema:"enum=none,enum=explicit,enum=implicit,default=none" jsonschema_description:"Encryption of both channels (RFC 4217): none, explicit (AUTH TLS on the usual port) or implicit (TLS from the first byte)."`
@@ -60,8 +60,8 @@ type receiveProperties struct {
 // sendProperties are the endpoint properties of a send port.
 type sendProperties struct {
 	connection
-	Directory          sdk.Template `json:"directory" jsonschema:"default=." jsonschema_description:"Directory to write to; relative to the login directory unless it begins with a slash. May use {{now:2006/01}}, {{ftp.name}} and other context properties, whose values fill one element and cannot lead elsewhere."`
-	Name               sdk.Template `json:"name" jsonschema:"default={{fairlead.id}}" jsonschema_description:"Name of the file. May use {{fairlead.id}}, {{ftp.name}}, {{now:20060102T150405Z}} and other context properties. A name with {{fairlead.id}} lets the port tell best whether a message has arrived."`
+	Directory          sdk.Template `json:"directory" destination:"path" jsonschema:"default=." jsonschema_description:"Directory to write to; relative to the login directory unless it begins with a slash. May use {{now:2006/01}}, {{ftp.name}} and other context properties, whose values fill one element and cannot lead elsewhere."`
+	Name               sdk.Template `json:"name" destination:"true" jsonschema:"default={{fairlead.id}}" jsonschema_description:"Name of the file. May use {{fairlead.id}}, {{ftp.name}}, {{now:20060102T150405Z}} and other context properties. A name with {{fairlead.id}} lets the port tell best whether a message has arrived."`
 	TemporaryDirectory string       `json:"temporary_directory,omitempty" jsonschema_description:"Directory for files that are being uploaded, on the same file system as directory; relative to the login directory unless it begins with a slash. Default: directory."`
 	files.Placement
 	Verify string `json:"verify" jsonschema:"enum=size,enum=hash,enum=auto,default=size" jsonschema_description:"How an upload is compared with the message before it gets its name: by its size; by a checksum as well, which the server takes (HASH, XSHA256, XSHA512, XSHA1, XMD5, XCRC); or auto: by the checksum if the server offers one."`

@@ -14,10 +14,10 @@ import (
 // connection has the common properties of receive locations and send ports.
 type connection struct {
 	Broker          string       `json:"broker" reach:"4222" jsonschema:"required,minLength=1" jsonschema_description:"Servers of one broker, as nats://host:4222 or tls://host:4222 (NATS JetStream), amqp://host:5672 or amqps://host:5671 (AMQP 0-9-1, RabbitMQ), amqp1://host:5672 or amqps1://host:5671 (AMQP 1.0), kafka://host:9092 or, with TLS, kafkas://host:9093; several are separated by commas. embedded: is the queue server of the node itself."`
-	Stream          string       `json:"stream,omitempty" source:"true" jsonschema:"minLength=1" jsonschema_description:"JetStream stream that holds the messages. Required there."`
-	Queue           string       `json:"queue,omitempty" source:"true" jsonschema:"minLength=1" jsonschema_description:"Queue to receive from or to send to, for AMQP and embedded:, where it is made if it is missing."`
-	Topic           string       `json:"topic,omitempty" source:"true" jsonschema:"minLength=1" jsonschema_description:"Kafka's topic to receive from or to send to. Required there."`
-	VirtualHost     string       `json:"virtual_host,omitempty" source:"true" jsonschema_description:"RabbitMQ's virtual host. Default: /."`
+	Stream          string       `json:"stream,omitempty" destination:"true" source:"true" jsonschema:"minLength=1" jsonschema_description:"JetStream stream that holds the messages. Required there."`
+	Queue           string       `json:"queue,omitempty" destination:"true" source:"true" jsonschema:"minLength=1" jsonschema_description:"Queue to receive from or to send to, for AMQP and embedded:, where it is made if it is missing."`
+	Topic           string       `json:"topic,omitempty" destination:"true" source:"true" jsonschema:"minLength=1" jsonschema_description:"Kafka's topic to receive from or to send to. Required there."`
+	VirtualHost     string       `json:"virtual_host,omitempty" destination:"true" source:"true" jsonschema_description:"RabbitMQ's virtual host. Default: /."`
 	User            string       `json:"user,omitempty" jsonschema_description:"Name to log in with."`
 	Password        sdk.Secret   `json:"password,omitempty" jsonschema_description:"Password to log in with."`
 	Token           sdk.Secret   `json:"token,omitempty" jsonschema_description:"Token to log in with, instead of user and password. JetStream only."`
@@ -30,9 +30,9 @@ type connection struct {
 // sendProperties are the endpoint properties of a send port.
 type sendProperties struct {
 	connection
-	Subject         string       `json:"subject,omitempty" jsonschema:"minLength=1" jsonschema_description:"Subject to publish to; the stream must take it. Required for JetStream."`
-	Exchange        string       `json:"exchange,omitempty" jsonschema_description:"RabbitMQ's exchange to publish to, instead of a queue."`
-	RoutingKey      string       `json:"routing_key,omitempty" jsonschema_description:"By which the exchange finds the queues."`
+	Subject         string       `json:"subject,omitempty" destination:"true" jsonschema:"minLength=1" jsonschema_description:"Subject to publish to; the stream must take it. Required for JetStream."`
+	Exchange        string       `json:"exchange,omitempty" destination:"true" jsonschema_description:"RabbitMQ's exchange to publish to, instead of a queue."`
+	RoutingKey      string       `json:"routing_key,omitempty" destination:"true" jsonschema_description:"By which the exchange finds the queues."`
 	GroupID         sdk.Template `json:"group_id,omitzero" jsonschema_description:"Session that a message belongs to, such as {{fairlead.location}}, for queues with sessions. Default: the message's queue.group_id. AMQP 1.0 only."`
 	Create          bool         `json:"create" jsonschema:"default=false" jsonschema_description:"Create the stream, with this subject alone and on disk, if it does not exist. An existing one is never changed."`
 	DuplicateWindow sdk.Duration `json:"duplicate_window" jsonschema:"default=2m" jsonschema_description:"How long a stream made by create: true remembers message IDs to drop what is sent again."`

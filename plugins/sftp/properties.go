@@ -18,7 +18,7 @@ const defaultPort = "22"
 // connection is what receive locations and send ports have in common.
 type connection struct {
 	Address               string       `json:"address" reach:"22" jsonschema:"required,minLength=1" jsonschema_description:"Server, as host or host:port. Without a port 22 is used."`
-	User                  string       `json:"user" jsonschema:"required,minLength=1" jsonschema_description:"Name to log in with."`
+	User                  string       `json:"user" destination:"true" jsonschema:"required,minLength=1" jsonschema_description:"Name to log in with."`
 	Password              sdk.Secret   `json:"password,omitempty" jsonschema_description:"Password, for the methods password and keyboard-interactive. With private_key it is the second factor of servers that want both."`
 	PrivateKey            sdk.Secret   `json:"private_key,omitempty" jsonschema_description:"Private key in OpenSSH or PEM format: the content of the file, as ${file:/etc/fairlead/partner.key}."`
 	Passphrase            sdk.Secret   `json:"passphrase,omitempty" jsonschema_description:"Passphrase of private_key."`
@@ -49,8 +49,8 @@ type receiveProperties struct {
 type sendProperties struct {
 	connection
 	files.Placement
-	Directory          sdk.Template `json:"directory" jsonschema:"default=." jsonschema_description:"Directory to write to; relative to the login directory unless it begins with a slash. May use {{now:2006/01}}, {{sftp.name}} and other context properties, whose values fill one element and cannot lead elsewhere."`
-	Name               sdk.Template `json:"name" jsonschema:"default={{fairlead.id}}" jsonschema_description:"Name of the file. May use {{fairlead.id}}, {{sftp.name}}, {{now:20060102T150405Z}} and other context properties; now is the time at which the message was taken in. A name with {{fairlead.id}} lets the port tell best whether a message has arrived."`
+	Directory          sdk.Template `json:"directory" destination:"path" jsonschema:"default=." jsonschema_description:"Directory to write to; relative to the login directory unless it begins with a slash. May use {{now:2006/01}}, {{sftp.name}} and other context properties, whose values fill one element and cannot lead elsewhere."`
+	Name               sdk.Template `json:"name" destination:"true" jsonschema:"default={{fairlead.id}}" jsonschema_description:"Name of the file. May use {{fairlead.id}}, {{sftp.name}}, {{now:20060102T150405Z}} and other context properties; now is the time at which the message was taken in. A name with {{fairlead.id}} lets the port tell best whether a message has arrived."`
 	TemporaryDirectory string       `json:"temporary_directory,omitempty" jsonschema_description:"Directory for files that are being uploaded, on the same file system as directory; relative to the login directory unless it begins with a slash. Default: directory."`
 	Resume             bool         `json:"resume" jsonschema:"default=false" jsonschema_description:"Go on with an upload that broke off where it ended, if more than 1 MiB is there. What is there is taken as it is: not for servers that may lose written data in a crash."`
 }

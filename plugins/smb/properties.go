@@ -15,7 +15,7 @@ const defaultPort = "445"
 // connection is what receive locations and send ports have in common.
 type connection struct {
 	Address     string       `json:"address" reach:"445" source:"true" jsonschema:"required,minLength=1" jsonschema_description:"Server, as host or host:port. Without a port 445 is used."`
-	Share       string       `json:"share" source:"true" jsonschema:"required,minLength=1" jsonschema_description:"Name of the share, as orders in \\\\server\\orders."`
+	Share       string       `json:"share" destination:"true" source:"true" jsonschema:"required,minLength=1" jsonschema_description:"Name of the share, as orders in \\\\server\\orders."`
 	User        string       `json:"user" source:"true" jsonschema:"required,minLength=1" jsonschema_description:"Name to log in with."`
 	Domain      string       `json:"domain,omitempty" jsonschema_description:"Windows domain of the user. Empty: an account of the server itself."`
 	Password    sdk.Secret   `json:"password,omitempty" jsonschema_description:"Password of the user."`
@@ -36,8 +36,8 @@ type receiveProperties struct {
 type sendProperties struct {
 	connection
 	files.Placement
-	Directory          sdk.Template `json:"directory" jsonschema:"default=." jsonschema_description:"Directory to write to, in the share, with slashes. May use {{now:2006/01}}, {{smb.name}} and other context properties, whose values fill one element and cannot lead elsewhere."`
-	Name               sdk.Template `json:"name" jsonschema:"default={{fairlead.id}}" jsonschema_description:"Name of the file. May use {{fairlead.id}}, {{smb.name}}, {{now:20060102T150405Z}} and other context properties; now is the time at which the message was taken in. A name with {{fairlead.id}} lets the port tell best whether a message has arrived."`
+	Directory          sdk.Template `json:"directory" destination:"path" jsonschema:"default=." jsonschema_description:"Directory to write to, in the share, with slashes. May use {{now:2006/01}}, {{smb.name}} and other context properties, whose values fill one element and cannot lead elsewhere."`
+	Name               sdk.Template `json:"name" destination:"true" jsonschema:"default={{fairlead.id}}" jsonschema_description:"Name of the file. May use {{fairlead.id}}, {{smb.name}}, {{now:20060102T150405Z}} and other context properties; now is the time at which the message was taken in. A name with {{fairlead.id}} lets the port tell best whether a message has arrived."`
 	TemporaryDirectory string       `json:"temporary_directory,omitempty" jsonschema_description:"Directory for files that are being written, in the share. Default: directory."`
 }
 

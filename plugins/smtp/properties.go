@@ -29,9 +29,9 @@ type sendProperties struct {
 	HelloName string `json:"hello_name,omitempty" jsonschema_description:"Name by which this client introduces itself. Default: the machine's host name."`
 
 	From           sdk.Template `json:"from" jsonschema:"required,example=orders@example.com" jsonschema_description:"Sender's address, such as orders@example.com or Orders <orders@example.com>. Placeholders may be used here and below."`
-	To             sdk.Template `json:"to" jsonschema:"required,example={{mail.header.Reply-To}}" jsonschema_description:"Recipients' addresses, separated by commas."`
-	Cc             sdk.Template `json:"cc,omitzero" jsonschema_description:"Recipients of copies."`
-	Bcc            sdk.Template `json:"bcc,omitzero" jsonschema_description:"Recipients of copies that the others are not told of."`
+	To             sdk.Template `json:"to" destination:"true" jsonschema:"required,example={{mail.header.Reply-To}}" jsonschema_description:"Recipients' addresses, separated by commas."`
+	Cc             sdk.Template `json:"cc,omitzero" destination:"true" jsonschema_description:"Recipients of copies."`
+	Bcc            sdk.Template `json:"bcc,omitzero" destination:"true" jsonschema_description:"Recipients of copies that the others are not told of."`
 	Subject        sdk.Template `json:"subject" jsonschema:"default={{fairlead.id}}" jsonschema_description:"The mail's subject."`
 	SendAs         string       `json:"send_as" jsonschema:"enum=attachment,enum=text,enum=mail,default=attachment" jsonschema_description:"attachment: every part of the message is an attachment. text: its body is the mail's text, and other parts are attachments. mail: the message is a mail already, as from a mailbox with content: raw, and is sent on as it is."`
 	Text           sdk.Template `json:"text,omitzero" jsonschema_description:"With send_as: attachment, the mail's text."`

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -16,11 +17,14 @@ import (
 const unclearSource = "its location read another server or account before, and nobody can tell from which of them this item was known: " +
 	"resume sends it to every port, discard leaves it undelivered"
 
-// suspendIfOwed suspends an item that was delivered under an earlier deployment if a port of
-// today's deployment lacks it: an item must not leave its source before that.
+// inFlightFor is how long after its intent a message counts as in flight rather than as waiting.
+const inFlightFor = time.Minute
+
+// suspendIfOwed suspends an item that was delivered under an earlier deployment if one of its
+// current destinations lacks it: an item must not leave its source before that.
 func (d *delivery) suspendIfOwed(ctx context.Context) (held bool, err error) {
 	fate := d.currentFate()
-	if d.routed && !fate.GetUnclear() {
+	if d.routed && !fate.GetUnclear() && !d.r.e.overtaken(fate) {
 		return false, nil
 	}
 	today, err := d.currentPorts(ctx)
@@ -32,11 +36,15 @@ func (d *delivery) suspendIfOwed(ctx context.Context) (held bool, err error) {
 		missing = slices.DeleteFunc(slices.Clone(today), func(port string) bool { return d.r.e.hasMessage(fate, port) })
 		reason = fmt.Sprintf("it was delivered to %s under an earlier deployment, and %s of today has not got it: resume sends it there, discard removes it from its source",
 			strings.Join(fate.GetDelivered(), ", "), strings.Join(missing, ", "))
+		if slices.ContainsFunc(missing, func(port string) bool { return slices.Contains(fate.GetDelivered(), port) }) {
+			reason = fmt.Sprintf("it was delivered to an earlier destination, not to the current destination of %s: resume sends it there, discard removes it from its source",
+				strings.Join(missing, ", "))
+		}
 	}
 	if len(missing) == 0 {
 		return false, nil
 	}
-	if err := d.suspend(ctx, &pb.Suspend{Reason: reason, Missing: missing}); err != nil {
+	if err := d.suspend(ctx, &pb.Suspend{Reason: reason, Missing: missing, KeepDeliveries: !fate.GetUnclear()}); err != nil {
 		if errors.Is(err, ledger.ErrIllegal) {
 			err = fmt.Errorf("the item stays at its source until every node runs this version of Fairlead: %s", reason)
 		}
@@ -48,7 +56,7 @@ func (d *delivery) suspendIfOwed(ctx context.Context) (held bool, err error) {
 // suspensionOf returns the suspension of an item that some ports gave up. Ports that are no
 // longer deployed are replaced by those to which the item would go today.
 func (d *delivery) suspensionOf(ctx context.Context, reason string) *pb.Suspend {
-	s, fate := &pb.Suspend{Reason: reason}, d.currentFate()
+	s, fate := &pb.Suspend{Reason: reason, KeepDeliveries: true}, d.currentFate()
 	deployed := func(port string) bool { return d.r.e.sendPorts.get(port) != nil }
 	left := slices.DeleteFunc(slices.Clone(fate.GetPending()), func(port string) bool { return !deployed(port) })
 	if len(left) == len(fate.GetPending()) {
@@ -87,19 +95,27 @@ func (d *delivery) currentPorts(ctx context.Context) ([]string, error) {
 	return d.r.portsOf(m)
 }
 
-// hasMessage reports whether a port needs the message no more: the port or its backup has the
-// message, or an operator has discarded it for the port.
+// hasMessage reports whether a port no longer needs the message: see [ledger.Satisfied].
 func (e *Exchange) hasMessage(f *pb.Fate, port string) bool {
-	for hops := 0; port != "" && hops <= len(e.sendPorts.all()); hops++ {
-		if slices.Contains(f.GetDelivered(), port) || slices.Contains(f.GetWaived(), port) {
-			return true
-		}
-		port = e.sendPorts.policy(port).Backup
-	}
-	return false
+	return ledger.Satisfied(f, port, func(port string) (ledger.Destination, string) {
+		policy := e.sendPorts.policy(port)
+		return policy.Destination, policy.Backup
+	})
 }
 
-// deliveredTo returns the change that records a message's arrival at a port.
+// overtaken reports whether a port got a new destination while the message, which the port had
+// already delivered, waited for other ports. A message that was merely in flight during a
+// deployment counts as delivered before it.
+func (e *Exchange) overtaken(f *pb.Fate) bool {
+	if len(f.GetDelivered()) < 2 || time.Since(time.UnixMilli(f.GetIntendedAtMs())) < inFlightFor {
+		return false
+	}
+	return slices.ContainsFunc(f.GetDelivered(), func(port string) bool {
+		return e.sendPorts.get(port) != nil && !e.hasMessage(f, port)
+	})
+}
+
+// deliveredTo returns the change that records a message's arrival at a port's destination.
 func (e *Exchange) deliveredTo(port string) *pb.FateChange {
-	return &pb.FateChange{Change: &pb.FateChange_Delivered{Delivered: &pb.Delivered{Ports: []string{port}}}}
+	return &pb.FateChange{Change: &pb.FateChange_Delivered{Delivered: e.sendPorts.policy(port).Destination.Delivered(port)}}
 }

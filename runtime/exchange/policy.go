@@ -7,12 +7,15 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
 // PortPolicy configures how a send port handles failed sends.
 type PortPolicy struct {
+	// Destination identifies where the port delivers.
+	Destination ledger.Destination
 	// Attempts is the number of retries. Interval is the wait before the first retry; Backoff
 	// multiplies it for each further retry, and Jitter (0 to 1) varies it by up to that share in
 	// either direction.

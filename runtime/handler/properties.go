@@ -16,6 +16,9 @@ type property struct {
 	name           string
 	defaultValue   any
 	source         bool
+	destination    any // the value of protocol.DestinationKeyword
+	secret         bool
+	pattern        string
 	address        bool // the value contains addresses
 	replacesOthers bool // if set, its addresses replace those of all other properties
 	// ports has the default ports of addresses without a port, by conditions of the form
@@ -59,6 +62,7 @@ func readProperty(name string, schema json.RawMessage) property {
 	for keyword, to := range map[string]any{
 		"default": &p.defaultValue, protocol.SourceKeyword: &p.source, protocol.ReachKeyword: &p.address,
 		protocol.ReachInsteadKeyword: &p.replacesOthers, protocol.ReachPortsKeyword: &p.ports,
+		protocol.DestinationKeyword: &p.destination, "writeOnly": &p.secret, "pattern": &p.pattern,
 	} {
 		_ = json.Unmarshal(keywords[keyword], to) // the field keeps its zero value on error
 	}

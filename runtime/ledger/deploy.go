@@ -43,6 +43,7 @@ func (m *Machine) deploy(d *pb.Deploy) error {
 	m.retry("", "there is a new deployment")
 	m.expect(d, inherited)
 	m.assignRecords(d, inherited)
+	m.assignDestinations(d)
 	for location, group := range d.GetLocations() {
 		if m.s.Holders[location] == "" {
 			m.s.Holders[location] = group

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"slices"
+	"strconv"
 
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
@@ -43,6 +44,9 @@ func (m *Machine) computeDigest() Digest {
 	}
 	for key, r := range m.s.Records {
 		sum ^= hash("record", []string{key, r.Location, r.Source, string(r.Resolved)}, r.Deployment, r.Settings, r.SettingsDeployment)
+	}
+	for name, p := range m.s.Ports {
+		sum ^= hash("port", []string{name}, p.First, p.GetLatest().GetWritten(), p.GetLatest().GetResolved(), p.Deployment)
 	}
 	for name, secret := range m.s.GetVault().GetSecrets() {
 		sum ^= hash("secret", []string{name}, secret.Changed)
@@ -91,6 +95,9 @@ func hashFate(location, key string, f *pb.Fate) uint64 {
 	}
 	for _, p := range f.GetProgress() {
 		texts = append(texts, p.GetPort(), p.GetState().String(), p.GetReceipt())
+	}
+	for _, d := range f.GetDeliveries() {
+		texts = append(texts, d.GetPort(), strconv.FormatUint(d.GetDestination(), 16))
 	}
 	return hash("fate", texts, uint64(f.State), f.Epoch, uint64(len(f.Pending)), uint64(len(f.Delivered)),
 		number(f.Recall), number(f.Unclear), f.GetLikeness(), f.GetContent())

@@ -63,6 +63,7 @@ func (m *Machine) fates(b *pb.FateBatch) error {
 // withoutNewFields drops the fields that the cluster's version does not have. Replicas would
 // differ if only the nodes that know a field stored it.
 func (m *Machine) withoutNewFields(now *pb.Fate, c *pb.FateChange) *pb.FateChange {
+	c = m.withoutDestinations(c)
 	i, s := c.GetIntend(), c.GetSuspend()
 	switch {
 	case m.s.Version >= VersionOfProgress:
@@ -127,11 +128,14 @@ func (m *Machine) orderItems(o *pb.OrderItems) error {
 		return fmt.Errorf("%w: order %v about items", ErrUnknown, o.GetOrder())
 	}
 	text = cmp.Or(o.GetReason(), text)
-	perLocation := map[string][]string{}
+	perLocation, destinations := map[string][]string{}, PortsOf(m.s).Destinations()
 	for _, ref := range o.GetItems() {
 		now := m.s.Locations[ref.GetLocation()].GetFates()[ref.GetKey()]
 		if now.GetMessageId() != ref.GetMessageId() {
 			continue
+		}
+		if o.GetOrder() == pb.OrderItems_RESUME && now.GetState() == pb.Fate_SUSPENDED {
+			now = atCurrentDestinations(now, destinations)
 		}
 		next, ok := m.fateAfterOrder(now, o, m.former(ref.GetLocation()))
 		if !ok {

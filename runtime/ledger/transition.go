@@ -33,7 +33,7 @@ func NextFate(now *pb.Fate, c *pb.FateChange, epoch uint64, atMs int64) (*pb.Fat
 		}
 		return next, err
 	case *pb.FateChange_Delivered:
-		return delivered(now, k.Delivered.GetPorts())
+		return delivered(now, k.Delivered)
 	case *pb.FateChange_Progress:
 		return progressed(now, k.Progress)
 	case *pb.FateChange_Notice:
@@ -89,15 +89,18 @@ func unrouted(f *pb.Fate) bool {
 	return f.State == pb.Fate_INTENDED && len(f.Pending) == 0 && len(f.Delivered) == 0
 }
 
-func delivered(now *pb.Fate, ports []string) (*pb.Fate, error) {
+func delivered(now *pb.Fate, d *pb.Delivered) (*pb.Fate, error) {
 	if now == nil {
 		return nil, fmt.Errorf("%w: delivered without intent", ErrIllegal)
 	}
 	next := clone(now)
-	for _, p := range ports {
+	for _, p := range d.GetPorts() {
 		if i := slices.Index(next.Pending, p); i >= 0 {
 			next.Pending = slices.Delete(next.Pending, i, i+1)
 			next.Delivered = append(next.Delivered, p)
+			if d.GetDestination() != 0 || hasDelivery(next, p) {
+				addDelivery(next, p, d.GetDestination())
+			}
 		}
 	}
 	return completeDelivery(next), nil
@@ -143,6 +146,9 @@ func suspend(now *pb.Fate, s *pb.Suspend) (*pb.Fate, error) {
 	}
 	next := clone(now)
 	if len(s.GetMissing()) > 0 { // the item's ports are those of an earlier deployment
+		if s.GetKeepDeliveries() {
+			keepDeliveries(next, s.Missing)
+		}
 		next.Pending = slices.Clone(s.Missing)
 		next.Delivered = slices.DeleteFunc(next.Delivered, func(port string) bool { return slices.Contains(s.Missing, port) })
 	}

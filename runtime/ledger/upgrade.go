@@ -14,12 +14,17 @@ import (
 //	   ConfirmSource; Piece; Arrived, Attend; SetSecret, SetKey, ShareKey; SetToken;
 //	   Note
 //	4  SetCluster; Grant.ended, Expire.waited_ms; a repeated Register changes the adapters
-//	5  Progress, Notice, Intend.unsent; a repeated Intend adds the content's hash
+//	5  Progress, Notice, Intend.unsent; a repeated Intend adds the content's hash;
+//	   destinations: State.ports, Delivered.destination, Suspend.keep_deliveries
 const MachineVersion = 5
 
 // VersionOfProgress is the first version in which the ledger records a message's progress at each
 // port, which staged sends depend on.
 const VersionOfProgress = 5
+
+// VersionOfDestinations is the first version in which a delivery refers to a destination. In
+// earlier versions it refers to a port's name.
+const VersionOfDestinations = 5
 
 // VersionOfLeases is the first version in which a grant has the length of its leases, and
 // can order the replicas to compute their digests.

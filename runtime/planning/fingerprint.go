@@ -60,6 +60,7 @@ func (g *Group) fingerprint(d *config.Deployment) {
 			port := d.SendPorts[p]
 			port.Endpoint = nil // the port's own host follows its endpoint
 			ports[p] = port
+			all = append(all, g.Ports[p].Destination)
 		}
 	}
 	all = append(all, ports)

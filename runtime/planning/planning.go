@@ -65,13 +65,14 @@ type Facts struct {
 	holders map[string]string // groups, by location
 	records map[string]Record // of the group's locations
 	secrets map[string]uint64
+	ports   ledger.Ports
 }
 
 // FactsOf reads the facts from the ledger's state.
 func FactsOf(s *pb.State, group string) Facts {
 	f := Facts{
 		event: ledger.LastEvent(s), stopped: map[string]bool{}, holders: maps.Clone(s.GetHolders()),
-		records: map[string]Record{}, secrets: map[string]uint64{},
+		records: map[string]Record{}, secrets: map[string]uint64{}, ports: ledger.PortsOf(s),
 	}
 	for name := range s.GetHosts() {
 		f.stopped[name] = HostStopped(s, name)
@@ -104,8 +105,11 @@ func Of(group string, f Facts, v *deployed.Version, n Node) (*Group, error) {
 	if err != nil {
 		d, hosts = &config.Deployment{}, nil
 	}
+	destinations := f.ports.Destinations()
 	for name, p := range d.SendPorts {
-		g.Ports[name] = portPolicy(name, p, n.Stopped)
+		policy := portPolicy(name, p, n.Stopped)
+		policy.Destination = destinations[name]
+		g.Ports[name] = policy
 	}
 	addClaimChecks(g.Ports, d)
 	for _, name := range hosts {

@@ -62,6 +62,11 @@ const (
 	LatestOnlyKeyword = "x-fairlead-latest-only"
 	// SourceKeyword is true at a property that is part of a source's identity.
 	SourceKeyword = "x-fairlead-source"
+	// DestinationKeyword is true at a property of a send port that is part of its destination's
+	// identity, or [DestinationPath] if the property is a path, which is compared in its shortest
+	// form.
+	DestinationKeyword = "x-fairlead-destination"
+	DestinationPath    = "path"
 	// SeveralPartsKeyword has the values of a property with which a receive location's
 	// messages may have several parts. OnePartKeyword is true in the schema of a sending side
 	// that takes messages of one part only.

@@ -20,6 +20,7 @@ const (
 	likenessNumber = 15
 	contentNumber  = 17
 	progressNumber = 20
+	deliveryNumber = 25
 )
 
 // Details decodes the fate's details. Changing the result does not change the fate.
@@ -218,4 +219,15 @@ func (x *Fate) ProgressAt(port string) *Progress {
 		}
 	}
 	return nil
+}
+
+// GetDeliveries returns the deliveries that record their destination.
+func (x *Fate) GetDeliveries() (all []*Delivery) {
+	for b := range x.detail(deliveryNumber) {
+		encoded, _ := protowire.ConsumeBytes(b)
+		d := &Delivery{}
+		_ = proto.Unmarshal(encoded, d) // see Details
+		all = append(all, d)
+	}
+	return all
 }

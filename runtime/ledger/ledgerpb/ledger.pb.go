@@ -131,7 +131,7 @@ func (x Progress_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Progress_State.Descriptor instead.
 func (Progress_State) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{34, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{36, 0}
 }
 
 type OrderItems_Order int32
@@ -180,7 +180,7 @@ func (x OrderItems_Order) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use OrderItems_Order.Descriptor instead.
 func (OrderItems_Order) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{43, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{46, 0}
 }
 
 type Fate_State int32
@@ -238,7 +238,7 @@ func (x Fate_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Fate_State.Descriptor instead.
 func (Fate_State) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{74, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{77, 0}
 }
 
 type Command struct {
@@ -1990,9 +1990,13 @@ type Deploy struct {
 	// Since version 3, by the new name: the earlier names that the file gives.
 	Renamed map[string]string `protobuf:"bytes,8,rep,name=renamed,proto3" json:"renamed,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Since version 3: what the locations expect.
-	Expected      map[string]*Expectations `protobuf:"bytes,30,rep,name=expected,proto3" json:"expected,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Expected map[string]*Expectations `protobuf:"bytes,30,rep,name=expected,proto3" json:"expected,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// Since version 5, by send port: the destinations in this deployment, and those in the
+	// previous deployment if State.ports lacks them.
+	Destinations         map[string]*Destination `protobuf:"bytes,120,rep,name=destinations,proto3" json:"destinations,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	PreviousDestinations map[string]*Destination `protobuf:"bytes,121,rep,name=previous_destinations,json=previousDestinations,proto3" json:"previous_destinations,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *Deploy) Reset() {
@@ -2088,6 +2092,149 @@ func (x *Deploy) GetExpected() map[string]*Expectations {
 	return nil
 }
 
+func (x *Deploy) GetDestinations() map[string]*Destination {
+	if x != nil {
+		return x.Destinations
+	}
+	return nil
+}
+
+func (x *Deploy) GetPreviousDestinations() map[string]*Destination {
+	if x != nil {
+		return x.PreviousDestinations
+	}
+	return nil
+}
+
+// Destination identifies where a send port delivers. The hashes cover the endpoint properties
+// that the adapter declares for that.
+type Destination struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// With references as they are written.
+	Written uint64 `protobuf:"fixed64,1,opt,name=written,proto3" json:"written,omitempty"`
+	// With variables and files as the deploying node resolved them; 0: it has none, or they could
+	// not be resolved.
+	Resolved uint64 `protobuf:"fixed64,2,opt,name=resolved,proto3" json:"resolved,omitempty"`
+	// The cluster's secrets that the properties refer to, sorted.
+	Secrets       []string `protobuf:"bytes,3,rep,name=secrets,proto3" json:"secrets,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Destination) Reset() {
+	*x = Destination{}
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Destination) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Destination) ProtoMessage() {}
+
+func (x *Destination) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Destination.ProtoReflect.Descriptor instead.
+func (*Destination) Descriptor() ([]byte, []int) {
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *Destination) GetWritten() uint64 {
+	if x != nil {
+		return x.Written
+	}
+	return 0
+}
+
+func (x *Destination) GetResolved() uint64 {
+	if x != nil {
+		return x.Resolved
+	}
+	return 0
+}
+
+func (x *Destination) GetSecrets() []string {
+	if x != nil {
+		return x.Secrets
+	}
+	return nil
+}
+
+// Port is what is known of a send port's name, also after the port was removed.
+type Port struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The ID of the first destination under this name. Deliveries there record no destination.
+	First  uint64       `protobuf:"fixed64,1,opt,name=first,proto3" json:"first,omitempty"`
+	Latest *Destination `protobuf:"bytes,2,opt,name=latest,proto3" json:"latest,omitempty"`
+	// The newest deployment with this port.
+	Deployment    uint64 `protobuf:"varint,3,opt,name=deployment,proto3" json:"deployment,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Port) Reset() {
+	*x = Port{}
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Port) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Port) ProtoMessage() {}
+
+func (x *Port) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Port.ProtoReflect.Descriptor instead.
+func (*Port) Descriptor() ([]byte, []int) {
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *Port) GetFirst() uint64 {
+	if x != nil {
+		return x.First
+	}
+	return 0
+}
+
+func (x *Port) GetLatest() *Destination {
+	if x != nil {
+		return x.Latest
+	}
+	return nil
+}
+
+func (x *Port) GetDeployment() uint64 {
+	if x != nil {
+		return x.Deployment
+	}
+	return 0
+}
+
 // Expectations are what a receive location expects, each as the text that says it.
 type Expectations struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2098,7 +2245,7 @@ type Expectations struct {
 
 func (x *Expectations) Reset() {
 	*x = Expectations{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[21]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2110,7 +2257,7 @@ func (x *Expectations) String() string {
 func (*Expectations) ProtoMessage() {}
 
 func (x *Expectations) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[21]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2123,7 +2270,7 @@ func (x *Expectations) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expectations.ProtoReflect.Descriptor instead.
 func (*Expectations) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{21}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Expectations) GetTexts() []string {
@@ -2144,7 +2291,7 @@ type Arrived struct {
 
 func (x *Arrived) Reset() {
 	*x = Arrived{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[22]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2156,7 +2303,7 @@ func (x *Arrived) String() string {
 func (*Arrived) ProtoMessage() {}
 
 func (x *Arrived) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[22]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2169,7 +2316,7 @@ func (x *Arrived) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Arrived.ProtoReflect.Descriptor instead.
 func (*Arrived) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{22}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Arrived) GetArrivals() []*Arrival {
@@ -2198,7 +2345,7 @@ type Waiting struct {
 
 func (x *Waiting) Reset() {
 	*x = Waiting{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[23]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2210,7 +2357,7 @@ func (x *Waiting) String() string {
 func (*Waiting) ProtoMessage() {}
 
 func (x *Waiting) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[23]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2223,7 +2370,7 @@ func (x *Waiting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Waiting.ProtoReflect.Descriptor instead.
 func (*Waiting) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{23}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Waiting) GetRecord() string {
@@ -2250,7 +2397,7 @@ type WaitingItem struct {
 
 func (x *WaitingItem) Reset() {
 	*x = WaitingItem{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[24]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2262,7 +2409,7 @@ func (x *WaitingItem) String() string {
 func (*WaitingItem) ProtoMessage() {}
 
 func (x *WaitingItem) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[24]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2275,7 +2422,7 @@ func (x *WaitingItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitingItem.ProtoReflect.Descriptor instead.
 func (*WaitingItem) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{24}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *WaitingItem) GetKey() string {
@@ -2307,7 +2454,7 @@ type Arrival struct {
 
 func (x *Arrival) Reset() {
 	*x = Arrival{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[25]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2319,7 +2466,7 @@ func (x *Arrival) String() string {
 func (*Arrival) ProtoMessage() {}
 
 func (x *Arrival) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[25]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2332,7 +2479,7 @@ func (x *Arrival) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Arrival.ProtoReflect.Descriptor instead.
 func (*Arrival) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{25}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Arrival) GetRecord() string {
@@ -2384,7 +2531,7 @@ type Attend struct {
 
 func (x *Attend) Reset() {
 	*x = Attend{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[26]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2396,7 +2543,7 @@ func (x *Attend) String() string {
 func (*Attend) ProtoMessage() {}
 
 func (x *Attend) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[26]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2409,7 +2556,7 @@ func (x *Attend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attend.ProtoReflect.Descriptor instead.
 func (*Attend) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{26}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Attend) GetBegin() []*Concern {
@@ -2449,7 +2596,7 @@ type Telling struct {
 
 func (x *Telling) Reset() {
 	*x = Telling{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[27]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2461,7 +2608,7 @@ func (x *Telling) String() string {
 func (*Telling) ProtoMessage() {}
 
 func (x *Telling) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[27]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2474,7 +2621,7 @@ func (x *Telling) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Telling.ProtoReflect.Descriptor instead.
 func (*Telling) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{27}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Telling) GetWay() string {
@@ -2529,7 +2676,7 @@ type Concern struct {
 
 func (x *Concern) Reset() {
 	*x = Concern{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[28]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2541,7 +2688,7 @@ func (x *Concern) String() string {
 func (*Concern) ProtoMessage() {}
 
 func (x *Concern) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[28]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2554,7 +2701,7 @@ func (x *Concern) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Concern.ProtoReflect.Descriptor instead.
 func (*Concern) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{28}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Concern) GetKey() string {
@@ -2619,7 +2766,7 @@ type Told struct {
 
 func (x *Told) Reset() {
 	*x = Told{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[29]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2631,7 +2778,7 @@ func (x *Told) String() string {
 func (*Told) ProtoMessage() {}
 
 func (x *Told) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[29]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2644,7 +2791,7 @@ func (x *Told) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Told.ProtoReflect.Descriptor instead.
 func (*Told) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{29}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Told) GetBegun() bool {
@@ -2683,7 +2830,7 @@ type Yield struct {
 
 func (x *Yield) Reset() {
 	*x = Yield{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[30]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2695,7 +2842,7 @@ func (x *Yield) String() string {
 func (*Yield) ProtoMessage() {}
 
 func (x *Yield) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[30]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2708,7 +2855,7 @@ func (x *Yield) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Yield.ProtoReflect.Descriptor instead.
 func (*Yield) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{30}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Yield) GetGroup() string {
@@ -2753,7 +2900,7 @@ type FateBatch struct {
 
 func (x *FateBatch) Reset() {
 	*x = FateBatch{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[31]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2765,7 +2912,7 @@ func (x *FateBatch) String() string {
 func (*FateBatch) ProtoMessage() {}
 
 func (x *FateBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[31]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2778,7 +2925,7 @@ func (x *FateBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FateBatch.ProtoReflect.Descriptor instead.
 func (*FateBatch) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{31}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *FateBatch) GetGroup() string {
@@ -2832,7 +2979,7 @@ type FateChange struct {
 
 func (x *FateChange) Reset() {
 	*x = FateChange{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[32]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2844,7 +2991,7 @@ func (x *FateChange) String() string {
 func (*FateChange) ProtoMessage() {}
 
 func (x *FateChange) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[32]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2857,7 +3004,7 @@ func (x *FateChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FateChange.ProtoReflect.Descriptor instead.
 func (*FateChange) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{32}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *FateChange) GetLocation() string {
@@ -3047,7 +3194,7 @@ type Intend struct {
 
 func (x *Intend) Reset() {
 	*x = Intend{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[33]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3059,7 +3206,7 @@ func (x *Intend) String() string {
 func (*Intend) ProtoMessage() {}
 
 func (x *Intend) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[33]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3072,7 +3219,7 @@ func (x *Intend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Intend.ProtoReflect.Descriptor instead.
 func (*Intend) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{33}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Intend) GetMessageId() string {
@@ -3139,7 +3286,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[34]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3151,7 +3298,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[34]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3164,7 +3311,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{34}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Progress) GetPort() string {
@@ -3210,7 +3357,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[35]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3222,7 +3369,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[35]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3235,7 +3382,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{35}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Notice) GetKind() string {
@@ -3283,7 +3430,7 @@ type Redirect struct {
 
 func (x *Redirect) Reset() {
 	*x = Redirect{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[36]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3295,7 +3442,7 @@ func (x *Redirect) String() string {
 func (*Redirect) ProtoMessage() {}
 
 func (x *Redirect) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[36]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3308,7 +3455,7 @@ func (x *Redirect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redirect.ProtoReflect.Descriptor instead.
 func (*Redirect) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{36}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Redirect) GetFrom() string {
@@ -3326,15 +3473,17 @@ func (x *Redirect) GetTo() string {
 }
 
 type Delivered struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Ports         []string               `protobuf:"bytes,1,rep,name=ports,proto3" json:"ports,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Ports []string               `protobuf:"bytes,1,rep,name=ports,proto3" json:"ports,omitempty"`
+	// Since version 5: see Delivery.
+	Destination   uint64 `protobuf:"fixed64,2,opt,name=destination,proto3" json:"destination,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Delivered) Reset() {
 	*x = Delivered{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[37]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3346,7 +3495,7 @@ func (x *Delivered) String() string {
 func (*Delivered) ProtoMessage() {}
 
 func (x *Delivered) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[37]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3359,7 +3508,7 @@ func (x *Delivered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivered.ProtoReflect.Descriptor instead.
 func (*Delivered) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{37}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Delivered) GetPorts() []string {
@@ -3367,6 +3516,66 @@ func (x *Delivered) GetPorts() []string {
 		return x.Ports
 	}
 	return nil
+}
+
+func (x *Delivered) GetDestination() uint64 {
+	if x != nil {
+		return x.Destination
+	}
+	return 0
+}
+
+// Delivery is a destination that has a message, and the port that sent it there.
+type Delivery struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Port          string                 `protobuf:"bytes,1,opt,name=port,proto3" json:"port,omitempty"`
+	Destination   uint64                 `protobuf:"fixed64,2,opt,name=destination,proto3" json:"destination,omitempty"` // 0: Port.first
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Delivery) Reset() {
+	*x = Delivery{}
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Delivery) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Delivery) ProtoMessage() {}
+
+func (x *Delivery) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Delivery.ProtoReflect.Descriptor instead.
+func (*Delivery) Descriptor() ([]byte, []int) {
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{40}
+}
+
+func (x *Delivery) GetPort() string {
+	if x != nil {
+		return x.Port
+	}
+	return ""
+}
+
+func (x *Delivery) GetDestination() uint64 {
+	if x != nil {
+		return x.Destination
+	}
+	return 0
 }
 
 type Suspend struct {
@@ -3380,14 +3589,17 @@ type Suspend struct {
 	// Since version 3, of an item that was delivered under an earlier deployment: the
 	// ports of today that have not got it. Without it a delivered item cannot be
 	// suspended.
-	Missing       []string `protobuf:"bytes,5,rep,name=missing,proto3" json:"missing,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Missing []string `protobuf:"bytes,5,rep,name=missing,proto3" json:"missing,omitempty"`
+	// Since version 5: missing ports that have delivered the item did so to an earlier destination,
+	// which is remembered for a rollback.
+	KeepDeliveries bool `protobuf:"varint,6,opt,name=keep_deliveries,json=keepDeliveries,proto3" json:"keep_deliveries,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Suspend) Reset() {
 	*x = Suspend{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[38]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3399,7 +3611,7 @@ func (x *Suspend) String() string {
 func (*Suspend) ProtoMessage() {}
 
 func (x *Suspend) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[38]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3412,7 +3624,7 @@ func (x *Suspend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Suspend.ProtoReflect.Descriptor instead.
 func (*Suspend) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{38}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Suspend) GetReason() string {
@@ -3450,6 +3662,13 @@ func (x *Suspend) GetMissing() []string {
 	return nil
 }
 
+func (x *Suspend) GetKeepDeliveries() bool {
+	if x != nil {
+		return x.KeepDeliveries
+	}
+	return false
+}
+
 // Attempt is one attempt that failed.
 type Attempt struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3462,7 +3681,7 @@ type Attempt struct {
 
 func (x *Attempt) Reset() {
 	*x = Attempt{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[39]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3474,7 +3693,7 @@ func (x *Attempt) String() string {
 func (*Attempt) ProtoMessage() {}
 
 func (x *Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[39]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3487,7 +3706,7 @@ func (x *Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempt.ProtoReflect.Descriptor instead.
 func (*Attempt) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{39}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Attempt) GetAtMs() int64 {
@@ -3521,7 +3740,7 @@ type Adopt struct {
 
 func (x *Adopt) Reset() {
 	*x = Adopt{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[40]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3533,7 +3752,7 @@ func (x *Adopt) String() string {
 func (*Adopt) ProtoMessage() {}
 
 func (x *Adopt) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[40]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3546,7 +3765,7 @@ func (x *Adopt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Adopt.ProtoReflect.Descriptor instead.
 func (*Adopt) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{40}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Adopt) GetMessageId() string {
@@ -3571,7 +3790,7 @@ type Settled struct {
 
 func (x *Settled) Reset() {
 	*x = Settled{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[41]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3583,7 +3802,7 @@ func (x *Settled) String() string {
 func (*Settled) ProtoMessage() {}
 
 func (x *Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[41]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3596,7 +3815,7 @@ func (x *Settled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settled.ProtoReflect.Descriptor instead.
 func (*Settled) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{41}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{44}
 }
 
 type Forget struct {
@@ -3607,7 +3826,7 @@ type Forget struct {
 
 func (x *Forget) Reset() {
 	*x = Forget{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[42]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3619,7 +3838,7 @@ func (x *Forget) String() string {
 func (*Forget) ProtoMessage() {}
 
 func (x *Forget) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[42]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3632,7 +3851,7 @@ func (x *Forget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forget.ProtoReflect.Descriptor instead.
 func (*Forget) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{42}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{45}
 }
 
 // OrderItems is an operator's decision about suspended items. Each is carried out
@@ -3652,7 +3871,7 @@ type OrderItems struct {
 
 func (x *OrderItems) Reset() {
 	*x = OrderItems{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[43]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3664,7 +3883,7 @@ func (x *OrderItems) String() string {
 func (*OrderItems) ProtoMessage() {}
 
 func (x *OrderItems) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[43]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3677,7 +3896,7 @@ func (x *OrderItems) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderItems.ProtoReflect.Descriptor instead.
 func (*OrderItems) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{43}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *OrderItems) GetOrder() OrderItems_Order {
@@ -3719,7 +3938,7 @@ type ItemRef struct {
 
 func (x *ItemRef) Reset() {
 	*x = ItemRef{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[44]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3731,7 +3950,7 @@ func (x *ItemRef) String() string {
 func (*ItemRef) ProtoMessage() {}
 
 func (x *ItemRef) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[44]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3744,7 +3963,7 @@ func (x *ItemRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemRef.ProtoReflect.Descriptor instead.
 func (*ItemRef) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{44}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ItemRef) GetLocation() string {
@@ -3780,7 +3999,7 @@ type SetEndpoint struct {
 
 func (x *SetEndpoint) Reset() {
 	*x = SetEndpoint{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[45]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3792,7 +4011,7 @@ func (x *SetEndpoint) String() string {
 func (*SetEndpoint) ProtoMessage() {}
 
 func (x *SetEndpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[45]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3805,7 +4024,7 @@ func (x *SetEndpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetEndpoint.ProtoReflect.Descriptor instead.
 func (*SetEndpoint) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{45}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *SetEndpoint) GetName() string {
@@ -3843,7 +4062,7 @@ type ReleaseLocation struct {
 
 func (x *ReleaseLocation) Reset() {
 	*x = ReleaseLocation{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[46]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3855,7 +4074,7 @@ func (x *ReleaseLocation) String() string {
 func (*ReleaseLocation) ProtoMessage() {}
 
 func (x *ReleaseLocation) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[46]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3868,7 +4087,7 @@ func (x *ReleaseLocation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseLocation.ProtoReflect.Descriptor instead.
 func (*ReleaseLocation) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{46}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ReleaseLocation) GetLocation() string {
@@ -3904,7 +4123,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[47]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3916,7 +4135,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[47]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3929,7 +4148,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{47}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Hold) GetBackupMs() int64 {
@@ -3961,7 +4180,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[48]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3973,7 +4192,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[48]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3986,7 +4205,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{48}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Backup) GetAtMs() int64 {
@@ -4045,7 +4264,7 @@ type SetSecret struct {
 
 func (x *SetSecret) Reset() {
 	*x = SetSecret{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[49]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4057,7 +4276,7 @@ func (x *SetSecret) String() string {
 func (*SetSecret) ProtoMessage() {}
 
 func (x *SetSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[49]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4070,7 +4289,7 @@ func (x *SetSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetSecret.ProtoReflect.Descriptor instead.
 func (*SetSecret) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{49}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *SetSecret) GetName() string {
@@ -4109,7 +4328,7 @@ type SetKey struct {
 
 func (x *SetKey) Reset() {
 	*x = SetKey{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[50]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4121,7 +4340,7 @@ func (x *SetKey) String() string {
 func (*SetKey) ProtoMessage() {}
 
 func (x *SetKey) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[50]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4134,7 +4353,7 @@ func (x *SetKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetKey.ProtoReflect.Descriptor instead.
 func (*SetKey) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{50}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *SetKey) GetRecipient() string {
@@ -4176,7 +4395,7 @@ type ShareKey struct {
 
 func (x *ShareKey) Reset() {
 	*x = ShareKey{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[51]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4188,7 +4407,7 @@ func (x *ShareKey) String() string {
 func (*ShareKey) ProtoMessage() {}
 
 func (x *ShareKey) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[51]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4201,7 +4420,7 @@ func (x *ShareKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareKey.ProtoReflect.Descriptor instead.
 func (*ShareKey) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{51}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ShareKey) GetRecipient() string {
@@ -4229,7 +4448,7 @@ type Note struct {
 
 func (x *Note) Reset() {
 	*x = Note{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[52]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4241,7 +4460,7 @@ func (x *Note) String() string {
 func (*Note) ProtoMessage() {}
 
 func (x *Note) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[52]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4254,7 +4473,7 @@ func (x *Note) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Note.ProtoReflect.Descriptor instead.
 func (*Note) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{52}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Note) GetKind() string {
@@ -4285,7 +4504,7 @@ type SetToken struct {
 
 func (x *SetToken) Reset() {
 	*x = SetToken{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[53]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4297,7 +4516,7 @@ func (x *SetToken) String() string {
 func (*SetToken) ProtoMessage() {}
 
 func (x *SetToken) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[53]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4310,7 +4529,7 @@ func (x *SetToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetToken.ProtoReflect.Descriptor instead.
 func (*SetToken) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{53}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *SetToken) GetName() string {
@@ -4351,7 +4570,7 @@ type Token struct {
 
 func (x *Token) Reset() {
 	*x = Token{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[54]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4363,7 +4582,7 @@ func (x *Token) String() string {
 func (*Token) ProtoMessage() {}
 
 func (x *Token) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[54]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4376,7 +4595,7 @@ func (x *Token) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Token.ProtoReflect.Descriptor instead.
 func (*Token) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{54}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Token) GetRole() string {
@@ -4448,7 +4667,7 @@ type Vault struct {
 
 func (x *Vault) Reset() {
 	*x = Vault{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[55]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4460,7 +4679,7 @@ func (x *Vault) String() string {
 func (*Vault) ProtoMessage() {}
 
 func (x *Vault) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[55]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4473,7 +4692,7 @@ func (x *Vault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Vault.ProtoReflect.Descriptor instead.
 func (*Vault) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{55}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Vault) GetRecipient() string {
@@ -4515,7 +4734,7 @@ type Share struct {
 
 func (x *Share) Reset() {
 	*x = Share{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[56]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4527,7 +4746,7 @@ func (x *Share) String() string {
 func (*Share) ProtoMessage() {}
 
 func (x *Share) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[56]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4540,7 +4759,7 @@ func (x *Share) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Share.ProtoReflect.Descriptor instead.
 func (*Share) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{56}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Share) GetRecipient() string {
@@ -4568,7 +4787,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[57]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4580,7 +4799,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[57]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4593,7 +4812,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{57}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -4652,6 +4871,7 @@ type State struct {
 	Vault         *Vault              `protobuf:"bytes,50,opt,name=vault,proto3" json:"vault,omitempty"`
 	Tokens        map[string]*Token   `protobuf:"bytes,51,rep,name=tokens,proto3" json:"tokens,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`    // by name; since version 3
 	Settings      *Settings           `protobuf:"bytes,90,opt,name=settings,proto3" json:"settings,omitempty"`                                                                          // since version 4
+	Ports         map[string]*Port    `protobuf:"bytes,130,rep,name=ports,proto3" json:"ports,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`     // by name; since version 5
 	Notices       map[string]*Notices `protobuf:"bytes,120,rep,name=notices,proto3" json:"notices,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // by port and kind; since version 5
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4659,7 +4879,7 @@ type State struct {
 
 func (x *State) Reset() {
 	*x = State{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[58]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4671,7 +4891,7 @@ func (x *State) String() string {
 func (*State) ProtoMessage() {}
 
 func (x *State) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[58]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4684,7 +4904,7 @@ func (x *State) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use State.ProtoReflect.Descriptor instead.
 func (*State) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{58}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *State) GetSessions() map[string]*Session {
@@ -4848,6 +5068,13 @@ func (x *State) GetSettings() *Settings {
 	return nil
 }
 
+func (x *State) GetPorts() map[string]*Port {
+	if x != nil {
+		return x.Ports
+	}
+	return nil
+}
+
 func (x *State) GetNotices() map[string]*Notices {
 	if x != nil {
 		return x.Notices
@@ -4865,7 +5092,7 @@ type Notices struct {
 
 func (x *Notices) Reset() {
 	*x = Notices{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4877,7 +5104,7 @@ func (x *Notices) String() string {
 func (*Notices) ProtoMessage() {}
 
 func (x *Notices) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4890,7 +5117,7 @@ func (x *Notices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notices.ProtoReflect.Descriptor instead.
 func (*Notices) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{59}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Notices) GetRecorded() []*RecordedNotice {
@@ -4913,7 +5140,7 @@ type RecordedNotice struct {
 
 func (x *RecordedNotice) Reset() {
 	*x = RecordedNotice{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4925,7 +5152,7 @@ func (x *RecordedNotice) String() string {
 func (*RecordedNotice) ProtoMessage() {}
 
 func (x *RecordedNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4938,7 +5165,7 @@ func (x *RecordedNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedNotice.ProtoReflect.Descriptor instead.
 func (*RecordedNotice) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{60}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *RecordedNotice) GetAtMs() int64 {
@@ -4985,7 +5212,7 @@ type Expecting struct {
 
 func (x *Expecting) Reset() {
 	*x = Expecting{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4997,7 +5224,7 @@ func (x *Expecting) String() string {
 func (*Expecting) ProtoMessage() {}
 
 func (x *Expecting) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5010,7 +5237,7 @@ func (x *Expecting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expecting.ProtoReflect.Descriptor instead.
 func (*Expecting) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{61}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Expecting) GetByText() map[string]*Expected {
@@ -5035,7 +5262,7 @@ type Expected struct {
 
 func (x *Expected) Reset() {
 	*x = Expected{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5047,7 +5274,7 @@ func (x *Expected) String() string {
 func (*Expected) ProtoMessage() {}
 
 func (x *Expected) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5060,7 +5287,7 @@ func (x *Expected) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expected.ProtoReflect.Descriptor instead.
 func (*Expected) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{62}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Expected) GetSinceMs() int64 {
@@ -5108,7 +5335,7 @@ type Draft struct {
 
 func (x *Draft) Reset() {
 	*x = Draft{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5120,7 +5347,7 @@ func (x *Draft) String() string {
 func (*Draft) ProtoMessage() {}
 
 func (x *Draft) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5133,7 +5360,7 @@ func (x *Draft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Draft.ProtoReflect.Descriptor instead.
 func (*Draft) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{63}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Draft) GetCommand() string {
@@ -5180,7 +5407,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5192,7 +5419,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5205,7 +5432,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{64}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Record) GetLocation() string {
@@ -5299,7 +5526,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5311,7 +5538,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5324,7 +5551,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{65}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Node) GetOrder() SetNode_Order {
@@ -5365,7 +5592,7 @@ type Host struct {
 
 func (x *Host) Reset() {
 	*x = Host{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5377,7 +5604,7 @@ func (x *Host) String() string {
 func (*Host) ProtoMessage() {}
 
 func (x *Host) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5390,7 +5617,7 @@ func (x *Host) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Host.ProtoReflect.Descriptor instead.
 func (*Host) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{66}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *Host) GetStopped() bool {
@@ -5442,7 +5669,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5454,7 +5681,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5467,7 +5694,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{67}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Event) GetIndex() uint64 {
@@ -5603,7 +5830,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5615,7 +5842,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5628,7 +5855,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{68}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *Session) GetIncarnation() string {
@@ -5796,7 +6023,7 @@ type AdapterInfo struct {
 
 func (x *AdapterInfo) Reset() {
 	*x = AdapterInfo{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5808,7 +6035,7 @@ func (x *AdapterInfo) String() string {
 func (*AdapterInfo) ProtoMessage() {}
 
 func (x *AdapterInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5821,7 +6048,7 @@ func (x *AdapterInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdapterInfo.ProtoReflect.Descriptor instead.
 func (*AdapterInfo) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{69}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *AdapterInfo) GetName() string {
@@ -5870,7 +6097,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5882,7 +6109,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5895,7 +6122,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{70}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *Group) GetName() string {
@@ -6029,7 +6256,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6041,7 +6268,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6054,7 +6281,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{71}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *Failure) GetAtMs() int64 {
@@ -6094,7 +6321,7 @@ type Deployment struct {
 
 func (x *Deployment) Reset() {
 	*x = Deployment{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[72]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6106,7 +6333,7 @@ func (x *Deployment) String() string {
 func (*Deployment) ProtoMessage() {}
 
 func (x *Deployment) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[72]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6119,7 +6346,7 @@ func (x *Deployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deployment.ProtoReflect.Descriptor instead.
 func (*Deployment) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{72}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *Deployment) GetVersion() uint64 {
@@ -6187,7 +6414,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6199,7 +6426,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6212,7 +6439,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{73}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Location) GetFates() map[string]*Fate {
@@ -6252,7 +6479,7 @@ type Fate struct {
 
 func (x *Fate) Reset() {
 	*x = Fate{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6264,7 +6491,7 @@ func (x *Fate) String() string {
 func (*Fate) ProtoMessage() {}
 
 func (x *Fate) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6277,7 +6504,7 @@ func (x *Fate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fate.ProtoReflect.Descriptor instead.
 func (*Fate) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{74}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Fate) GetState() Fate_State {
@@ -6379,14 +6606,17 @@ type FateDetails struct {
 	Likeness uint64 `protobuf:"fixed64,15,opt,name=likeness,proto3" json:"likeness,omitempty"`
 	Content  uint64 `protobuf:"fixed64,17,opt,name=content,proto3" json:"content,omitempty"`
 	// Since version 5: see Progress.
-	Progress      []*Progress `protobuf:"bytes,20,rep,name=progress,proto3" json:"progress,omitempty"`
+	Progress []*Progress `protobuf:"bytes,20,rep,name=progress,proto3" json:"progress,omitempty"`
+	// Since version 5. A port in Fate.delivered without an entry has delivered to its first
+	// destination, so most fates have none.
+	Deliveries    []*Delivery `protobuf:"bytes,25,rep,name=deliveries,proto3" json:"deliveries,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FateDetails) Reset() {
 	*x = FateDetails{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6398,7 +6628,7 @@ func (x *FateDetails) String() string {
 func (*FateDetails) ProtoMessage() {}
 
 func (x *FateDetails) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6411,7 +6641,7 @@ func (x *FateDetails) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FateDetails.ProtoReflect.Descriptor instead.
 func (*FateDetails) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{75}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *FateDetails) GetOrderKey() string {
@@ -6466,6 +6696,13 @@ func (x *FateDetails) GetContent() uint64 {
 func (x *FateDetails) GetProgress() []*Progress {
 	if x != nil {
 		return x.Progress
+	}
+	return nil
+}
+
+func (x *FateDetails) GetDeliveries() []*Delivery {
+	if x != nil {
+		return x.Deliveries
 	}
 	return nil
 }
@@ -6604,7 +6841,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x06record\x18\x04 \x01(\tR\x06record\x12\x1a\n" +
 	"\bresolved\x18\x05 \x01(\fR\bresolved\")\n" +
 	"\x05Leave\x12 \n" +
-	"\vincarnation\x18\x01 \x01(\tR\vincarnation\"\xc4\x05\n" +
+	"\vincarnation\x18\x01 \x01(\tR\vincarnation\"\xcd\b\n" +
 	"\x06Deploy\x12\x16\n" +
 	"\x06source\x18\x01 \x01(\fR\x06source\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -6614,7 +6851,9 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\tlocations\x18\x06 \x03(\v2).fairlead.ledger.v1.Deploy.LocationsEntryR\tlocations\x12A\n" +
 	"\asources\x18\a \x03(\v2'.fairlead.ledger.v1.Deploy.SourcesEntryR\asources\x12A\n" +
 	"\arenamed\x18\b \x03(\v2'.fairlead.ledger.v1.Deploy.RenamedEntryR\arenamed\x12D\n" +
-	"\bexpected\x18\x1e \x03(\v2(.fairlead.ledger.v1.Deploy.ExpectedEntryR\bexpected\x1a<\n" +
+	"\bexpected\x18\x1e \x03(\v2(.fairlead.ledger.v1.Deploy.ExpectedEntryR\bexpected\x12P\n" +
+	"\fdestinations\x18x \x03(\v2,.fairlead.ledger.v1.Deploy.DestinationsEntryR\fdestinations\x12i\n" +
+	"\x15previous_destinations\x18y \x03(\v24.fairlead.ledger.v1.Deploy.PreviousDestinationsEntryR\x14previousDestinations\x1a<\n" +
 	"\x0eLocationsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1aV\n" +
@@ -6626,7 +6865,23 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a]\n" +
 	"\rExpectedEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x126\n" +
-	"\x05value\x18\x02 \x01(\v2 .fairlead.ledger.v1.ExpectationsR\x05value:\x028\x01\"$\n" +
+	"\x05value\x18\x02 \x01(\v2 .fairlead.ledger.v1.ExpectationsR\x05value:\x028\x01\x1a`\n" +
+	"\x11DestinationsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x125\n" +
+	"\x05value\x18\x02 \x01(\v2\x1f.fairlead.ledger.v1.DestinationR\x05value:\x028\x01\x1ah\n" +
+	"\x19PreviousDestinationsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x125\n" +
+	"\x05value\x18\x02 \x01(\v2\x1f.fairlead.ledger.v1.DestinationR\x05value:\x028\x01\"]\n" +
+	"\vDestination\x12\x18\n" +
+	"\awritten\x18\x01 \x01(\x06R\awritten\x12\x1a\n" +
+	"\bresolved\x18\x02 \x01(\x06R\bresolved\x12\x18\n" +
+	"\asecrets\x18\x03 \x03(\tR\asecrets\"u\n" +
+	"\x04Port\x12\x14\n" +
+	"\x05first\x18\x01 \x01(\x06R\x05first\x127\n" +
+	"\x06latest\x18\x02 \x01(\v2\x1f.fairlead.ledger.v1.DestinationR\x06latest\x12\x1e\n" +
+	"\n" +
+	"deployment\x18\x03 \x01(\x04R\n" +
+	"deployment\"$\n" +
 	"\fExpectations\x12\x14\n" +
 	"\x05texts\x18\x01 \x03(\tR\x05texts\"y\n" +
 	"\aArrived\x127\n" +
@@ -6724,15 +6979,20 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x04text\x18\x05 \x01(\tR\x04text\".\n" +
 	"\bRedirect\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x0e\n" +
-	"\x02to\x18\x02 \x01(\tR\x02to\"!\n" +
+	"\x02to\x18\x02 \x01(\tR\x02to\"C\n" +
 	"\tDelivered\x12\x14\n" +
-	"\x05ports\x18\x01 \x03(\tR\x05ports\"\x88\x02\n" +
+	"\x05ports\x18\x01 \x03(\tR\x05ports\x12 \n" +
+	"\vdestination\x18\x02 \x01(\x06R\vdestination\"@\n" +
+	"\bDelivery\x12\x12\n" +
+	"\x04port\x18\x01 \x01(\tR\x04port\x12 \n" +
+	"\vdestination\x18\x02 \x01(\x06R\vdestination\"\xb1\x02\n" +
 	"\aSuspend\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12B\n" +
 	"\acontext\x18\x03 \x03(\v2(.fairlead.ledger.v1.Suspend.ContextEntryR\acontext\x127\n" +
 	"\battempts\x18\x04 \x03(\v2\x1b.fairlead.ledger.v1.AttemptR\battempts\x12\x18\n" +
-	"\amissing\x18\x05 \x03(\tR\amissing\x1a:\n" +
+	"\amissing\x18\x05 \x03(\tR\amissing\x12'\n" +
+	"\x0fkeep_deliveries\x18\x06 \x01(\bR\x0ekeepDeliveries\x1a:\n" +
 	"\fContextEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"H\n" +
@@ -6836,7 +7096,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x06Secret\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12\x18\n" +
 	"\achanged\x18\x02 \x01(\x04R\achanged\x12\x13\n" +
-	"\x05at_ms\x18\x03 \x01(\x03R\x04atMs\"\xf0\x14\n" +
+	"\x05at_ms\x18\x03 \x01(\x03R\x04atMs\"\x81\x16\n" +
 	"\x05State\x12C\n" +
 	"\bsessions\x18\x01 \x03(\v2'.fairlead.ledger.v1.State.SessionsEntryR\bsessions\x12=\n" +
 	"\x06groups\x18\x02 \x03(\v2%.fairlead.ledger.v1.State.GroupsEntryR\x06groups\x12F\n" +
@@ -6864,7 +7124,8 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\bconcerns\x18\x1f \x03(\v2'.fairlead.ledger.v1.State.ConcernsEntryR\bconcerns\x12/\n" +
 	"\x05vault\x182 \x01(\v2\x19.fairlead.ledger.v1.VaultR\x05vault\x12=\n" +
 	"\x06tokens\x183 \x03(\v2%.fairlead.ledger.v1.State.TokensEntryR\x06tokens\x128\n" +
-	"\bsettings\x18Z \x01(\v2\x1c.fairlead.ledger.v1.SettingsR\bsettings\x12@\n" +
+	"\bsettings\x18Z \x01(\v2\x1c.fairlead.ledger.v1.SettingsR\bsettings\x12;\n" +
+	"\x05ports\x18\x82\x01 \x03(\v2$.fairlead.ledger.v1.State.PortsEntryR\x05ports\x12@\n" +
 	"\anotices\x18x \x03(\v2&.fairlead.ledger.v1.State.NoticesEntryR\anotices\x1aX\n" +
 	"\rSessionsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x121\n" +
@@ -6909,7 +7170,11 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\v2\x1b.fairlead.ledger.v1.ConcernR\x05value:\x028\x01\x1aT\n" +
 	"\vTokensEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12/\n" +
-	"\x05value\x18\x02 \x01(\v2\x19.fairlead.ledger.v1.TokenR\x05value:\x028\x01\x1aW\n" +
+	"\x05value\x18\x02 \x01(\v2\x19.fairlead.ledger.v1.TokenR\x05value:\x028\x01\x1aR\n" +
+	"\n" +
+	"PortsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12.\n" +
+	"\x05value\x18\x02 \x01(\v2\x18.fairlead.ledger.v1.PortR\x05value:\x028\x01\x1aW\n" +
 	"\fNoticesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x121\n" +
 	"\x05value\x18\x02 \x01(\v2\x1b.fairlead.ledger.v1.NoticesR\x05value:\x028\x01\"I\n" +
@@ -7074,7 +7339,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\tDELIVERED\x10\x02\x12\r\n" +
 	"\tSUSPENDED\x10\x03\x12\v\n" +
 	"\aSETTLED\x10\x04\x12\r\n" +
-	"\tDISCARDED\x10\x05J\x04\b\b\x10\tJ\x04\b\v\x10\x10J\x04\b\x11\x10\x12\"\x83\x03\n" +
+	"\tDISCARDED\x10\x05J\x04\b\b\x10\tJ\x04\b\v\x10\x10J\x04\b\x11\x10\x12\"\xc1\x03\n" +
 	"\vFateDetails\x12\x1b\n" +
 	"\torder_key\x18\b \x01(\tR\borderKey\x12\x12\n" +
 	"\x04name\x18\v \x01(\tR\x04name\x12F\n" +
@@ -7083,7 +7348,10 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x06waived\x18\x0e \x03(\tR\x06waived\x12\x1a\n" +
 	"\blikeness\x18\x0f \x01(\x06R\blikeness\x12\x18\n" +
 	"\acontent\x18\x11 \x01(\x06R\acontent\x128\n" +
-	"\bprogress\x18\x14 \x03(\v2\x1c.fairlead.ledger.v1.ProgressR\bprogress\x1a:\n" +
+	"\bprogress\x18\x14 \x03(\v2\x1c.fairlead.ledger.v1.ProgressR\bprogress\x12<\n" +
+	"\n" +
+	"deliveries\x18\x19 \x03(\v2\x1c.fairlead.ledger.v1.DeliveryR\n" +
+	"deliveries\x1a:\n" +
 	"\fContextEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B9Z7github.com/fairlead-io/fairlead/runtime/ledger/ledgerpbb\x06proto3"
@@ -7101,7 +7369,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP() []byte {
 }
 
 var file_runtime_ledger_ledgerpb_ledger_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 108)
+var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 114)
 var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	(SetNode_Order)(0),        // 0: fairlead.ledger.v1.SetNode.Order
 	(Progress_State)(0),       // 1: fairlead.ledger.v1.Progress.State
@@ -7128,93 +7396,99 @@ var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	(*ConfirmSource)(nil),     // 22: fairlead.ledger.v1.ConfirmSource
 	(*Leave)(nil),             // 23: fairlead.ledger.v1.Leave
 	(*Deploy)(nil),            // 24: fairlead.ledger.v1.Deploy
-	(*Expectations)(nil),      // 25: fairlead.ledger.v1.Expectations
-	(*Arrived)(nil),           // 26: fairlead.ledger.v1.Arrived
-	(*Waiting)(nil),           // 27: fairlead.ledger.v1.Waiting
-	(*WaitingItem)(nil),       // 28: fairlead.ledger.v1.WaitingItem
-	(*Arrival)(nil),           // 29: fairlead.ledger.v1.Arrival
-	(*Attend)(nil),            // 30: fairlead.ledger.v1.Attend
-	(*Telling)(nil),           // 31: fairlead.ledger.v1.Telling
-	(*Concern)(nil),           // 32: fairlead.ledger.v1.Concern
-	(*Told)(nil),              // 33: fairlead.ledger.v1.Told
-	(*Yield)(nil),             // 34: fairlead.ledger.v1.Yield
-	(*FateBatch)(nil),         // 35: fairlead.ledger.v1.FateBatch
-	(*FateChange)(nil),        // 36: fairlead.ledger.v1.FateChange
-	(*Intend)(nil),            // 37: fairlead.ledger.v1.Intend
-	(*Progress)(nil),          // 38: fairlead.ledger.v1.Progress
-	(*Notice)(nil),            // 39: fairlead.ledger.v1.Notice
-	(*Redirect)(nil),          // 40: fairlead.ledger.v1.Redirect
-	(*Delivered)(nil),         // 41: fairlead.ledger.v1.Delivered
-	(*Suspend)(nil),           // 42: fairlead.ledger.v1.Suspend
-	(*Attempt)(nil),           // 43: fairlead.ledger.v1.Attempt
-	(*Adopt)(nil),             // 44: fairlead.ledger.v1.Adopt
-	(*Settled)(nil),           // 45: fairlead.ledger.v1.Settled
-	(*Forget)(nil),            // 46: fairlead.ledger.v1.Forget
-	(*OrderItems)(nil),        // 47: fairlead.ledger.v1.OrderItems
-	(*ItemRef)(nil),           // 48: fairlead.ledger.v1.ItemRef
-	(*SetEndpoint)(nil),       // 49: fairlead.ledger.v1.SetEndpoint
-	(*ReleaseLocation)(nil),   // 50: fairlead.ledger.v1.ReleaseLocation
-	(*Hold)(nil),              // 51: fairlead.ledger.v1.Hold
-	(*Backup)(nil),            // 52: fairlead.ledger.v1.Backup
-	(*SetSecret)(nil),         // 53: fairlead.ledger.v1.SetSecret
-	(*SetKey)(nil),            // 54: fairlead.ledger.v1.SetKey
-	(*ShareKey)(nil),          // 55: fairlead.ledger.v1.ShareKey
-	(*Note)(nil),              // 56: fairlead.ledger.v1.Note
-	(*SetToken)(nil),          // 57: fairlead.ledger.v1.SetToken
-	(*Token)(nil),             // 58: fairlead.ledger.v1.Token
-	(*Vault)(nil),             // 59: fairlead.ledger.v1.Vault
-	(*Share)(nil),             // 60: fairlead.ledger.v1.Share
-	(*Secret)(nil),            // 61: fairlead.ledger.v1.Secret
-	(*State)(nil),             // 62: fairlead.ledger.v1.State
-	(*Notices)(nil),           // 63: fairlead.ledger.v1.Notices
-	(*RecordedNotice)(nil),    // 64: fairlead.ledger.v1.RecordedNotice
-	(*Expecting)(nil),         // 65: fairlead.ledger.v1.Expecting
-	(*Expected)(nil),          // 66: fairlead.ledger.v1.Expected
-	(*Draft)(nil),             // 67: fairlead.ledger.v1.Draft
-	(*Record)(nil),            // 68: fairlead.ledger.v1.Record
-	(*Node)(nil),              // 69: fairlead.ledger.v1.Node
-	(*Host)(nil),              // 70: fairlead.ledger.v1.Host
-	(*Event)(nil),             // 71: fairlead.ledger.v1.Event
-	(*Session)(nil),           // 72: fairlead.ledger.v1.Session
-	(*AdapterInfo)(nil),       // 73: fairlead.ledger.v1.AdapterInfo
-	(*Group)(nil),             // 74: fairlead.ledger.v1.Group
-	(*Failure)(nil),           // 75: fairlead.ledger.v1.Failure
-	(*Deployment)(nil),        // 76: fairlead.ledger.v1.Deployment
-	(*Location)(nil),          // 77: fairlead.ledger.v1.Location
-	(*Fate)(nil),              // 78: fairlead.ledger.v1.Fate
-	(*FateDetails)(nil),       // 79: fairlead.ledger.v1.FateDetails
-	nil,                       // 80: fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	nil,                       // 81: fairlead.ledger.v1.Deploy.LocationsEntry
-	nil,                       // 82: fairlead.ledger.v1.Deploy.SourcesEntry
-	nil,                       // 83: fairlead.ledger.v1.Deploy.RenamedEntry
-	nil,                       // 84: fairlead.ledger.v1.Deploy.ExpectedEntry
-	nil,                       // 85: fairlead.ledger.v1.Concern.ToldEntry
-	nil,                       // 86: fairlead.ledger.v1.Suspend.ContextEntry
-	nil,                       // 87: fairlead.ledger.v1.SetKey.SharesEntry
-	nil,                       // 88: fairlead.ledger.v1.SetKey.SealedEntry
-	nil,                       // 89: fairlead.ledger.v1.ShareKey.SharesEntry
-	nil,                       // 90: fairlead.ledger.v1.Vault.SharesEntry
-	nil,                       // 91: fairlead.ledger.v1.Vault.SecretsEntry
-	nil,                       // 92: fairlead.ledger.v1.State.SessionsEntry
-	nil,                       // 93: fairlead.ledger.v1.State.GroupsEntry
-	nil,                       // 94: fairlead.ledger.v1.State.LocationsEntry
-	nil,                       // 95: fairlead.ledger.v1.State.NodesEntry
-	nil,                       // 96: fairlead.ledger.v1.State.HostsEntry
-	nil,                       // 97: fairlead.ledger.v1.State.HoldersEntry
-	nil,                       // 98: fairlead.ledger.v1.State.StoppedLocationsEntry
-	nil,                       // 99: fairlead.ledger.v1.State.StoppedPortsEntry
-	nil,                       // 100: fairlead.ledger.v1.State.RevokedMsEntry
-	nil,                       // 101: fairlead.ledger.v1.State.HeldEntry
-	nil,                       // 102: fairlead.ledger.v1.State.RecordsEntry
-	nil,                       // 103: fairlead.ledger.v1.State.ExpectingEntry
-	nil,                       // 104: fairlead.ledger.v1.State.ConcernsEntry
-	nil,                       // 105: fairlead.ledger.v1.State.TokensEntry
-	nil,                       // 106: fairlead.ledger.v1.State.NoticesEntry
-	nil,                       // 107: fairlead.ledger.v1.Expecting.ByTextEntry
-	nil,                       // 108: fairlead.ledger.v1.Deployment.LocationsEntry
-	nil,                       // 109: fairlead.ledger.v1.Deployment.SourcesEntry
-	nil,                       // 110: fairlead.ledger.v1.Location.FatesEntry
-	nil,                       // 111: fairlead.ledger.v1.FateDetails.ContextEntry
+	(*Destination)(nil),       // 25: fairlead.ledger.v1.Destination
+	(*Port)(nil),              // 26: fairlead.ledger.v1.Port
+	(*Expectations)(nil),      // 27: fairlead.ledger.v1.Expectations
+	(*Arrived)(nil),           // 28: fairlead.ledger.v1.Arrived
+	(*Waiting)(nil),           // 29: fairlead.ledger.v1.Waiting
+	(*WaitingItem)(nil),       // 30: fairlead.ledger.v1.WaitingItem
+	(*Arrival)(nil),           // 31: fairlead.ledger.v1.Arrival
+	(*Attend)(nil),            // 32: fairlead.ledger.v1.Attend
+	(*Telling)(nil),           // 33: fairlead.ledger.v1.Telling
+	(*Concern)(nil),           // 34: fairlead.ledger.v1.Concern
+	(*Told)(nil),              // 35: fairlead.ledger.v1.Told
+	(*Yield)(nil),             // 36: fairlead.ledger.v1.Yield
+	(*FateBatch)(nil),         // 37: fairlead.ledger.v1.FateBatch
+	(*FateChange)(nil),        // 38: fairlead.ledger.v1.FateChange
+	(*Intend)(nil),            // 39: fairlead.ledger.v1.Intend
+	(*Progress)(nil),          // 40: fairlead.ledger.v1.Progress
+	(*Notice)(nil),            // 41: fairlead.ledger.v1.Notice
+	(*Redirect)(nil),          // 42: fairlead.ledger.v1.Redirect
+	(*Delivered)(nil),         // 43: fairlead.ledger.v1.Delivered
+	(*Delivery)(nil),          // 44: fairlead.ledger.v1.Delivery
+	(*Suspend)(nil),           // 45: fairlead.ledger.v1.Suspend
+	(*Attempt)(nil),           // 46: fairlead.ledger.v1.Attempt
+	(*Adopt)(nil),             // 47: fairlead.ledger.v1.Adopt
+	(*Settled)(nil),           // 48: fairlead.ledger.v1.Settled
+	(*Forget)(nil),            // 49: fairlead.ledger.v1.Forget
+	(*OrderItems)(nil),        // 50: fairlead.ledger.v1.OrderItems
+	(*ItemRef)(nil),           // 51: fairlead.ledger.v1.ItemRef
+	(*SetEndpoint)(nil),       // 52: fairlead.ledger.v1.SetEndpoint
+	(*ReleaseLocation)(nil),   // 53: fairlead.ledger.v1.ReleaseLocation
+	(*Hold)(nil),              // 54: fairlead.ledger.v1.Hold
+	(*Backup)(nil),            // 55: fairlead.ledger.v1.Backup
+	(*SetSecret)(nil),         // 56: fairlead.ledger.v1.SetSecret
+	(*SetKey)(nil),            // 57: fairlead.ledger.v1.SetKey
+	(*ShareKey)(nil),          // 58: fairlead.ledger.v1.ShareKey
+	(*Note)(nil),              // 59: fairlead.ledger.v1.Note
+	(*SetToken)(nil),          // 60: fairlead.ledger.v1.SetToken
+	(*Token)(nil),             // 61: fairlead.ledger.v1.Token
+	(*Vault)(nil),             // 62: fairlead.ledger.v1.Vault
+	(*Share)(nil),             // 63: fairlead.ledger.v1.Share
+	(*Secret)(nil),            // 64: fairlead.ledger.v1.Secret
+	(*State)(nil),             // 65: fairlead.ledger.v1.State
+	(*Notices)(nil),           // 66: fairlead.ledger.v1.Notices
+	(*RecordedNotice)(nil),    // 67: fairlead.ledger.v1.RecordedNotice
+	(*Expecting)(nil),         // 68: fairlead.ledger.v1.Expecting
+	(*Expected)(nil),          // 69: fairlead.ledger.v1.Expected
+	(*Draft)(nil),             // 70: fairlead.ledger.v1.Draft
+	(*Record)(nil),            // 71: fairlead.ledger.v1.Record
+	(*Node)(nil),              // 72: fairlead.ledger.v1.Node
+	(*Host)(nil),              // 73: fairlead.ledger.v1.Host
+	(*Event)(nil),             // 74: fairlead.ledger.v1.Event
+	(*Session)(nil),           // 75: fairlead.ledger.v1.Session
+	(*AdapterInfo)(nil),       // 76: fairlead.ledger.v1.AdapterInfo
+	(*Group)(nil),             // 77: fairlead.ledger.v1.Group
+	(*Failure)(nil),           // 78: fairlead.ledger.v1.Failure
+	(*Deployment)(nil),        // 79: fairlead.ledger.v1.Deployment
+	(*Location)(nil),          // 80: fairlead.ledger.v1.Location
+	(*Fate)(nil),              // 81: fairlead.ledger.v1.Fate
+	(*FateDetails)(nil),       // 82: fairlead.ledger.v1.FateDetails
+	nil,                       // 83: fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	nil,                       // 84: fairlead.ledger.v1.Deploy.LocationsEntry
+	nil,                       // 85: fairlead.ledger.v1.Deploy.SourcesEntry
+	nil,                       // 86: fairlead.ledger.v1.Deploy.RenamedEntry
+	nil,                       // 87: fairlead.ledger.v1.Deploy.ExpectedEntry
+	nil,                       // 88: fairlead.ledger.v1.Deploy.DestinationsEntry
+	nil,                       // 89: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
+	nil,                       // 90: fairlead.ledger.v1.Concern.ToldEntry
+	nil,                       // 91: fairlead.ledger.v1.Suspend.ContextEntry
+	nil,                       // 92: fairlead.ledger.v1.SetKey.SharesEntry
+	nil,                       // 93: fairlead.ledger.v1.SetKey.SealedEntry
+	nil,                       // 94: fairlead.ledger.v1.ShareKey.SharesEntry
+	nil,                       // 95: fairlead.ledger.v1.Vault.SharesEntry
+	nil,                       // 96: fairlead.ledger.v1.Vault.SecretsEntry
+	nil,                       // 97: fairlead.ledger.v1.State.SessionsEntry
+	nil,                       // 98: fairlead.ledger.v1.State.GroupsEntry
+	nil,                       // 99: fairlead.ledger.v1.State.LocationsEntry
+	nil,                       // 100: fairlead.ledger.v1.State.NodesEntry
+	nil,                       // 101: fairlead.ledger.v1.State.HostsEntry
+	nil,                       // 102: fairlead.ledger.v1.State.HoldersEntry
+	nil,                       // 103: fairlead.ledger.v1.State.StoppedLocationsEntry
+	nil,                       // 104: fairlead.ledger.v1.State.StoppedPortsEntry
+	nil,                       // 105: fairlead.ledger.v1.State.RevokedMsEntry
+	nil,                       // 106: fairlead.ledger.v1.State.HeldEntry
+	nil,                       // 107: fairlead.ledger.v1.State.RecordsEntry
+	nil,                       // 108: fairlead.ledger.v1.State.ExpectingEntry
+	nil,                       // 109: fairlead.ledger.v1.State.ConcernsEntry
+	nil,                       // 110: fairlead.ledger.v1.State.TokensEntry
+	nil,                       // 111: fairlead.ledger.v1.State.PortsEntry
+	nil,                       // 112: fairlead.ledger.v1.State.NoticesEntry
+	nil,                       // 113: fairlead.ledger.v1.Expecting.ByTextEntry
+	nil,                       // 114: fairlead.ledger.v1.Deployment.LocationsEntry
+	nil,                       // 115: fairlead.ledger.v1.Deployment.SourcesEntry
+	nil,                       // 116: fairlead.ledger.v1.Location.FatesEntry
+	nil,                       // 117: fairlead.ledger.v1.FateDetails.ContextEntry
 }
 var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	5,   // 0: fairlead.ledger.v1.Command.register:type_name -> fairlead.ledger.v1.Register
@@ -7224,127 +7498,135 @@ var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	12,  // 4: fairlead.ledger.v1.Command.move:type_name -> fairlead.ledger.v1.Move
 	13,  // 5: fairlead.ledger.v1.Command.release:type_name -> fairlead.ledger.v1.Release
 	24,  // 6: fairlead.ledger.v1.Command.deploy:type_name -> fairlead.ledger.v1.Deploy
-	35,  // 7: fairlead.ledger.v1.Command.fates:type_name -> fairlead.ledger.v1.FateBatch
+	37,  // 7: fairlead.ledger.v1.Command.fates:type_name -> fairlead.ledger.v1.FateBatch
 	23,  // 8: fairlead.ledger.v1.Command.leave:type_name -> fairlead.ledger.v1.Leave
 	14,  // 9: fairlead.ledger.v1.Command.set_node:type_name -> fairlead.ledger.v1.SetNode
 	15,  // 10: fairlead.ledger.v1.Command.set_host:type_name -> fairlead.ledger.v1.SetHost
 	16,  // 11: fairlead.ledger.v1.Command.set_group:type_name -> fairlead.ledger.v1.SetGroup
 	18,  // 12: fairlead.ledger.v1.Command.found:type_name -> fairlead.ledger.v1.Found
 	19,  // 13: fairlead.ledger.v1.Command.upgrade:type_name -> fairlead.ledger.v1.Upgrade
-	34,  // 14: fairlead.ledger.v1.Command.yield:type_name -> fairlead.ledger.v1.Yield
-	47,  // 15: fairlead.ledger.v1.Command.order_items:type_name -> fairlead.ledger.v1.OrderItems
-	49,  // 16: fairlead.ledger.v1.Command.set_endpoint:type_name -> fairlead.ledger.v1.SetEndpoint
+	36,  // 14: fairlead.ledger.v1.Command.yield:type_name -> fairlead.ledger.v1.Yield
+	50,  // 15: fairlead.ledger.v1.Command.order_items:type_name -> fairlead.ledger.v1.OrderItems
+	52,  // 16: fairlead.ledger.v1.Command.set_endpoint:type_name -> fairlead.ledger.v1.SetEndpoint
 	22,  // 17: fairlead.ledger.v1.Command.confirm_source:type_name -> fairlead.ledger.v1.ConfirmSource
 	17,  // 18: fairlead.ledger.v1.Command.piece:type_name -> fairlead.ledger.v1.Piece
-	26,  // 19: fairlead.ledger.v1.Command.arrived:type_name -> fairlead.ledger.v1.Arrived
-	30,  // 20: fairlead.ledger.v1.Command.attend:type_name -> fairlead.ledger.v1.Attend
-	53,  // 21: fairlead.ledger.v1.Command.set_secret:type_name -> fairlead.ledger.v1.SetSecret
-	54,  // 22: fairlead.ledger.v1.Command.set_key:type_name -> fairlead.ledger.v1.SetKey
-	55,  // 23: fairlead.ledger.v1.Command.share_key:type_name -> fairlead.ledger.v1.ShareKey
-	57,  // 24: fairlead.ledger.v1.Command.set_token:type_name -> fairlead.ledger.v1.SetToken
-	50,  // 25: fairlead.ledger.v1.Command.release_location:type_name -> fairlead.ledger.v1.ReleaseLocation
-	56,  // 26: fairlead.ledger.v1.Command.note:type_name -> fairlead.ledger.v1.Note
+	28,  // 19: fairlead.ledger.v1.Command.arrived:type_name -> fairlead.ledger.v1.Arrived
+	32,  // 20: fairlead.ledger.v1.Command.attend:type_name -> fairlead.ledger.v1.Attend
+	56,  // 21: fairlead.ledger.v1.Command.set_secret:type_name -> fairlead.ledger.v1.SetSecret
+	57,  // 22: fairlead.ledger.v1.Command.set_key:type_name -> fairlead.ledger.v1.SetKey
+	58,  // 23: fairlead.ledger.v1.Command.share_key:type_name -> fairlead.ledger.v1.ShareKey
+	60,  // 24: fairlead.ledger.v1.Command.set_token:type_name -> fairlead.ledger.v1.SetToken
+	53,  // 25: fairlead.ledger.v1.Command.release_location:type_name -> fairlead.ledger.v1.ReleaseLocation
+	59,  // 26: fairlead.ledger.v1.Command.note:type_name -> fairlead.ledger.v1.Note
 	8,   // 27: fairlead.ledger.v1.Command.set_cluster:type_name -> fairlead.ledger.v1.SetCluster
-	72,  // 28: fairlead.ledger.v1.Register.session:type_name -> fairlead.ledger.v1.Session
+	75,  // 28: fairlead.ledger.v1.Register.session:type_name -> fairlead.ledger.v1.Session
 	10,  // 29: fairlead.ledger.v1.Expire.placements:type_name -> fairlead.ledger.v1.Placement
 	10,  // 30: fairlead.ledger.v1.Assign.placements:type_name -> fairlead.ledger.v1.Placement
 	10,  // 31: fairlead.ledger.v1.Release.next:type_name -> fairlead.ledger.v1.Placement
 	0,   // 32: fairlead.ledger.v1.SetNode.order:type_name -> fairlead.ledger.v1.SetNode.Order
 	20,  // 33: fairlead.ledger.v1.Upgrade.deployments:type_name -> fairlead.ledger.v1.DeploymentSources
-	80,  // 34: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	81,  // 35: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
-	82,  // 36: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
-	83,  // 37: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
-	84,  // 38: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
-	29,  // 39: fairlead.ledger.v1.Arrived.arrivals:type_name -> fairlead.ledger.v1.Arrival
-	27,  // 40: fairlead.ledger.v1.Arrived.waiting:type_name -> fairlead.ledger.v1.Waiting
-	28,  // 41: fairlead.ledger.v1.Waiting.items:type_name -> fairlead.ledger.v1.WaitingItem
-	32,  // 42: fairlead.ledger.v1.Attend.begin:type_name -> fairlead.ledger.v1.Concern
-	31,  // 43: fairlead.ledger.v1.Attend.telling:type_name -> fairlead.ledger.v1.Telling
-	85,  // 44: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
-	36,  // 45: fairlead.ledger.v1.FateBatch.changes:type_name -> fairlead.ledger.v1.FateChange
-	37,  // 46: fairlead.ledger.v1.FateChange.intend:type_name -> fairlead.ledger.v1.Intend
-	41,  // 47: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
-	42,  // 48: fairlead.ledger.v1.FateChange.suspend:type_name -> fairlead.ledger.v1.Suspend
-	45,  // 49: fairlead.ledger.v1.FateChange.settled:type_name -> fairlead.ledger.v1.Settled
-	46,  // 50: fairlead.ledger.v1.FateChange.forget:type_name -> fairlead.ledger.v1.Forget
-	40,  // 51: fairlead.ledger.v1.FateChange.redirect:type_name -> fairlead.ledger.v1.Redirect
-	38,  // 52: fairlead.ledger.v1.FateChange.progress:type_name -> fairlead.ledger.v1.Progress
-	39,  // 53: fairlead.ledger.v1.FateChange.notice:type_name -> fairlead.ledger.v1.Notice
-	44,  // 54: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
-	1,   // 55: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
-	86,  // 56: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
-	43,  // 57: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
-	2,   // 58: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
-	48,  // 59: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
-	87,  // 60: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
-	88,  // 61: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
-	89,  // 62: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
-	58,  // 63: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
-	90,  // 64: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
-	91,  // 65: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
-	92,  // 66: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
-	93,  // 67: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
-	94,  // 68: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
-	76,  // 69: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
-	95,  // 70: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
-	96,  // 71: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
-	71,  // 72: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
-	71,  // 73: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
-	97,  // 74: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
-	98,  // 75: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
-	99,  // 76: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
-	100, // 77: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
-	101, // 78: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
-	102, // 79: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
-	67,  // 80: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
-	103, // 81: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
-	104, // 82: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
-	59,  // 83: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
-	105, // 84: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
-	9,   // 85: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
-	106, // 86: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
-	64,  // 87: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
-	39,  // 88: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
-	107, // 89: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
-	28,  // 90: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
-	0,   // 91: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
-	73,  // 92: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
-	75,  // 93: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
-	108, // 94: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
-	109, // 95: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
-	110, // 96: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
-	3,   // 97: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
-	111, // 98: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
-	43,  // 99: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
-	38,  // 100: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
-	21,  // 101: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	21,  // 102: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	25,  // 103: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
-	33,  // 104: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
-	60,  // 105: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	60,  // 106: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	60,  // 107: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	61,  // 108: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
-	72,  // 109: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
-	74,  // 110: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
-	77,  // 111: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
-	69,  // 112: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
-	70,  // 113: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
-	51,  // 114: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
-	68,  // 115: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
-	65,  // 116: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
-	32,  // 117: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
-	58,  // 118: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
-	63,  // 119: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
-	66,  // 120: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
-	21,  // 121: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	78,  // 122: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
-	123, // [123:123] is the sub-list for method output_type
-	123, // [123:123] is the sub-list for method input_type
-	123, // [123:123] is the sub-list for extension type_name
-	123, // [123:123] is the sub-list for extension extendee
-	0,   // [0:123] is the sub-list for field type_name
+	83,  // 34: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	84,  // 35: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
+	85,  // 36: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
+	86,  // 37: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
+	87,  // 38: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
+	88,  // 39: fairlead.ledger.v1.Deploy.destinations:type_name -> fairlead.ledger.v1.Deploy.DestinationsEntry
+	89,  // 40: fairlead.ledger.v1.Deploy.previous_destinations:type_name -> fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
+	25,  // 41: fairlead.ledger.v1.Port.latest:type_name -> fairlead.ledger.v1.Destination
+	31,  // 42: fairlead.ledger.v1.Arrived.arrivals:type_name -> fairlead.ledger.v1.Arrival
+	29,  // 43: fairlead.ledger.v1.Arrived.waiting:type_name -> fairlead.ledger.v1.Waiting
+	30,  // 44: fairlead.ledger.v1.Waiting.items:type_name -> fairlead.ledger.v1.WaitingItem
+	34,  // 45: fairlead.ledger.v1.Attend.begin:type_name -> fairlead.ledger.v1.Concern
+	33,  // 46: fairlead.ledger.v1.Attend.telling:type_name -> fairlead.ledger.v1.Telling
+	90,  // 47: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
+	38,  // 48: fairlead.ledger.v1.FateBatch.changes:type_name -> fairlead.ledger.v1.FateChange
+	39,  // 49: fairlead.ledger.v1.FateChange.intend:type_name -> fairlead.ledger.v1.Intend
+	43,  // 50: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
+	45,  // 51: fairlead.ledger.v1.FateChange.suspend:type_name -> fairlead.ledger.v1.Suspend
+	48,  // 52: fairlead.ledger.v1.FateChange.settled:type_name -> fairlead.ledger.v1.Settled
+	49,  // 53: fairlead.ledger.v1.FateChange.forget:type_name -> fairlead.ledger.v1.Forget
+	42,  // 54: fairlead.ledger.v1.FateChange.redirect:type_name -> fairlead.ledger.v1.Redirect
+	40,  // 55: fairlead.ledger.v1.FateChange.progress:type_name -> fairlead.ledger.v1.Progress
+	41,  // 56: fairlead.ledger.v1.FateChange.notice:type_name -> fairlead.ledger.v1.Notice
+	47,  // 57: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
+	1,   // 58: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
+	91,  // 59: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
+	46,  // 60: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
+	2,   // 61: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
+	51,  // 62: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
+	92,  // 63: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
+	93,  // 64: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
+	94,  // 65: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
+	61,  // 66: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
+	95,  // 67: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
+	96,  // 68: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
+	97,  // 69: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
+	98,  // 70: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
+	99,  // 71: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
+	79,  // 72: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
+	100, // 73: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
+	101, // 74: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
+	74,  // 75: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
+	74,  // 76: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
+	102, // 77: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
+	103, // 78: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
+	104, // 79: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
+	105, // 80: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
+	106, // 81: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
+	107, // 82: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
+	70,  // 83: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
+	108, // 84: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
+	109, // 85: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
+	62,  // 86: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
+	110, // 87: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
+	9,   // 88: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
+	111, // 89: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
+	112, // 90: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
+	67,  // 91: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
+	41,  // 92: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
+	113, // 93: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
+	30,  // 94: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
+	0,   // 95: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
+	76,  // 96: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
+	78,  // 97: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
+	114, // 98: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
+	115, // 99: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
+	116, // 100: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
+	3,   // 101: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
+	117, // 102: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
+	46,  // 103: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
+	40,  // 104: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
+	44,  // 105: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
+	21,  // 106: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	21,  // 107: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	27,  // 108: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
+	25,  // 109: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	25,  // 110: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	35,  // 111: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
+	63,  // 112: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	63,  // 113: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	63,  // 114: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	64,  // 115: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
+	75,  // 116: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
+	77,  // 117: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
+	80,  // 118: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
+	72,  // 119: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
+	73,  // 120: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
+	54,  // 121: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
+	71,  // 122: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
+	68,  // 123: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
+	34,  // 124: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
+	61,  // 125: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
+	26,  // 126: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
+	66,  // 127: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
+	69,  // 128: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
+	21,  // 129: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	81,  // 130: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
+	131, // [131:131] is the sub-list for method output_type
+	131, // [131:131] is the sub-list for method input_type
+	131, // [131:131] is the sub-list for extension type_name
+	131, // [131:131] is the sub-list for extension extendee
+	0,   // [0:131] is the sub-list for field type_name
 }
 
 func init() { file_runtime_ledger_ledgerpb_ledger_proto_init() }
@@ -7382,7 +7664,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_init() {
 		(*Command_Note)(nil),
 		(*Command_SetCluster)(nil),
 	}
-	file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[32].OneofWrappers = []any{
+	file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[34].OneofWrappers = []any{
 		(*FateChange_Intend)(nil),
 		(*FateChange_Delivered)(nil),
 		(*FateChange_Suspend)(nil),
@@ -7399,7 +7681,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc), len(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   108,
+			NumMessages:   114,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

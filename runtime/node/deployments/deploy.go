@@ -100,6 +100,11 @@ func (dp *Deployer) Deploy(ctx context.Context, r api.DeployRequest) (*api.Deplo
 	if reply.Differences, err = dp.differences(current, d); err != nil { // which are for people alone
 		dp.cfg.Log.Warn("no differences are shown", "error", err)
 	}
+	warnings, err := dp.addDestinations(ctx, c, d)
+	if err != nil {
+		return nil, err
+	}
+	reply.Warnings = append(reply.Warnings, warnings...)
 	if reply.Effects, err = dp.followSources(c, d); err != nil || r.DryRun {
 		return reply, err
 	}

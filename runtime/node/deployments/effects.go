@@ -3,7 +3,6 @@ package deployments
 import (
 	"fmt"
 	"iter"
-	"slices"
 	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/sorted"
@@ -37,8 +36,11 @@ func (dp *Deployer) followSources(c *pb.Deploy, d *config.Deployment) (effects [
 	dp.cfg.Adapters.KeepIdentities(c.Sources, d, before, known)
 	c.Renamed = earlierNames(d, before)
 	var records map[string]string
-	dp.cfg.Ledger.View(func(s *pb.State) { records = ledger.RecordsFor(s, c.Sources, c.Renamed) })
-	e := redeployment{to: d, command: c, records: records, undecided: dp.cfg.Ledger.Undecided()}
+	var ports ledger.Ports
+	dp.cfg.Ledger.View(func(s *pb.State) {
+		records, ports = ledger.RecordsFor(s, c.Sources, c.Renamed), ledger.PortsAfter(s, c)
+	})
+	e := redeployment{to: d, command: c, records: records, destinations: ports.Destinations(), undecided: dp.cfg.Ledger.Undecided()}
 	e.count(dp.cfg.Ledger.Fates)
 	dp.cfg.Ledger.View(func(s *pb.State) { effects = e.effects(s) })
 	return effects, nil
@@ -51,6 +53,8 @@ type redeployment struct {
 	// records has the record that each location continues.
 	records   map[string]string
 	undecided ledger.Undecided
+	// destinations are those of the new deployment's send ports.
+	destinations map[string]ledger.Destination
 	// owed are how many delivered items the ports of a location lack.
 	owed map[string]int
 }
@@ -59,7 +63,7 @@ type redeployment struct {
 func (e *redeployment) count(fates func(record string) iter.Seq2[string, *pb.Fate]) {
 	e.owed = map[string]int{}
 	for name, record := range e.records {
-		e.owed[name] = lacking(fates(record), e.to.ReceiveLocations[name].To)
+		e.owed[name] = e.lacking(fates(record), e.to.ReceiveLocations[name].To)
 	}
 }
 
@@ -103,21 +107,6 @@ func (e *redeployment) effects(s *pb.State) (effects []string) {
 		}
 	}
 	return effects
-}
-
-// lacking counts the delivered items that at least one of the ports has not received.
-func lacking(fates iter.Seq2[string, *pb.Fate], ports []string) (n int) {
-	if len(ports) == 0 {
-		return 0
-	}
-	for _, f := range fates {
-		if f.GetState() == pb.Fate_DELIVERED && slices.ContainsFunc(ports, func(port string) bool {
-			return !slices.Contains(f.GetDelivered(), port) && !slices.Contains(f.GetWaived(), port)
-		}) {
-			n++
-		}
-	}
-	return n
 }
 
 func waiting(t ledger.Tally, location string) string {

@@ -17,7 +17,7 @@ from .adapter import Adapter, Env, polled, pushed, sends
 from .errors import AdapterError, Busy, Disconnected, GivenOnce, Gone, Permanent, PropertyError, PropertyErrors
 from .examine import Examination, Examiner
 from .lease import check_lease, guard
-from .properties import SOURCE, Duration, Keywords, Secret, decode, reach, schema, several
+from .properties import DESTINATION, DESTINATION_PATH, SOURCE, Duration, Keywords, Secret, decode, reach, schema, several
 from .process import serve
 from .sink import Arrival, Message, MessagePart, Prober, Sink
 from .source import (
@@ -37,6 +37,7 @@ from .source import (
 )
 
 __all__ = [
+    "DESTINATION", "DESTINATION_PATH",
     "Adapter", "AdapterError", "Arrival", "Busy", "Content", "Deliver", "Delivery", "Disconnected", "Duration",
     "Env", "Examination", "Examiner", "GivenOnce", "Gone", "Item", "Keywords", "Message", "MessagePart", "Omission",
     "Omitter", "Part", "Permanent", "PolledSource", "Prober", "PropertyError", "PropertyErrors", "PushedSource",

@@ -119,6 +119,13 @@ SOURCE = Keywords({"x-fairlead-source": True})
 """Marks the properties that tell one source from another, where the item keys do not. Without
 any, these are the addresses that reach marks and the property user."""
 
+DESTINATION = Keywords({"x-fairlead-destination": True})
+"""Marks the properties of a send port that decide where its messages end up, in addition to the
+addresses that reach marks. Without any, every property counts except secrets and durations."""
+
+DESTINATION_PATH = Keywords({"x-fairlead-destination": "path"})
+"""Like DESTINATION, for a directory: /out and /out/ are the same destination."""
+
 
 def several(*values: str) -> Keywords:
     """Names the values with which messages of a receive location may have several parts."""

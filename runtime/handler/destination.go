@@ -1,0 +1,71 @@
+package handler
+
+import (
+	"fmt"
+	"maps"
+	"net/url"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/fairlead-io/fairlead/sdk/protocol"
+)
+
+// Destination returns the properties that identify the destination of a send port, in canonical
+// form and with defaults. Two ports of an adapter with equal results deliver to the same place.
+//
+// These are the network addresses and the properties that the adapter's schema marks. If it marks
+// none, every property counts except secrets, durations and proxies: mistaking a destination for a
+// new one only suspends items, while the opposite mistake loses them.
+func (b Binary) Destination(properties map[string]any) map[string]any {
+	if b.Send == nil {
+		return maps.Clone(properties)
+	}
+	schema := b.Send.properties()
+	value := schema.valuesOf(properties)
+	declared := slices.ContainsFunc(schema, property.marksDestination)
+	identity := map[string]any{}
+	if !declared {
+		maps.Copy(identity, properties) // a schema may allow properties that it does not list
+	}
+	for _, p := range schema {
+		delete(identity, p.name)
+		v := value(p.name)
+		text, isText := v.(string)
+		switch {
+		case v == nil, isText && text == "", p.replacesOthers:
+		case p.address:
+			var servers []string
+			for server := range strings.SplitSeq(fmt.Sprint(v), ",") {
+				servers = append(servers, placeOf(strings.TrimSpace(server), p.portBy(value)))
+			}
+			slices.Sort(servers)
+			identity[p.name] = strings.Join(slices.Compact(servers), ",")
+		case isText && p.destination == protocol.DestinationPath:
+			identity[p.name] = path.Clean(text)
+		case p.marksDestination(), !declared && !p.secret && !p.isDuration(text):
+			identity[p.name] = v
+		}
+	}
+	return identity
+}
+
+// placeOf is serverOf with the path and query of a URL, which select a place on the server.
+func placeOf(address, port string) string {
+	server := serverOf(address, port)
+	if u, err := url.Parse(address); err == nil && u.Host != "" && hostPort(address, port) != "" {
+		server += strings.TrimSuffix(u.RequestURI(), "/")
+	}
+	return server
+}
+
+func (p property) marksDestination() bool {
+	return p.destination == true || p.destination == protocol.DestinationPath
+}
+
+// isDuration recognizes the pattern that both SDKs give to durations by its units.
+func (p property) isDuration(value string) bool {
+	_, err := time.ParseDuration(value)
+	return err == nil && strings.Contains(p.pattern, "ms|s|m|h")
+}

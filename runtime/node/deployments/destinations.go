@@ -1,0 +1,63 @@
+package deployments
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"maps"
+	"slices"
+
+	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/node/adapters"
+)
+
+// addDestinations adds the destinations of the send ports to a deployment. It returns a warning
+// for each port whose new destination the cluster cannot record yet.
+func (dp *Deployer) addDestinations(ctx context.Context, c *pb.Deploy, d *config.Deployment) (warnings []string, err error) {
+	var before *config.Deployment
+	var known map[string]*pb.Port // entries are replaced, never modified
+	var version uint32
+	dp.cfg.Deployed.View(func(s *pb.State) {
+		before, known, version = dp.cfg.Deployed.Of(s), maps.Clone(s.GetPorts()), s.GetVersion()
+	})
+	if c.Destinations, err = dp.cfg.Adapters.Destinations(ctx, d); err != nil || before == nil {
+		return nil, err
+	}
+	previous, err := dp.cfg.Adapters.Destinations(ctx, before)
+	if err != nil {
+		return nil, err
+	}
+	if len(known) == 0 {
+		c.PreviousDestinations = previous
+	}
+	if version >= ledger.VersionOfDestinations {
+		adapters.KeepDestinations(c.Destinations, previous, known)
+		return nil, nil
+	}
+	for _, name := range sorted.Keys(previous) {
+		if is := c.Destinations[name]; is != nil && is.GetWritten() != previous[name].GetWritten() {
+			warnings = append(warnings, fmt.Sprintf("send port %s gets a new destination while some nodes run an older version: "+
+				"items that it delivered before still count as delivered and can be removed from their source; rename the port to prevent that", name))
+		}
+	}
+	return warnings, nil
+}
+
+// lacking counts the delivered items that the destination of at least one port has not received.
+func (e *redeployment) lacking(fates iter.Seq2[string, *pb.Fate], ports []string) (n int) {
+	if len(ports) == 0 {
+		return 0
+	}
+	lookup := func(port string) (ledger.Destination, string) {
+		return e.destinations[port], e.to.SendPorts[port].Backup
+	}
+	for _, f := range fates {
+		if f.GetState() == pb.Fate_DELIVERED && slices.ContainsFunc(ports, func(port string) bool { return !ledger.Satisfied(f, port, lookup) }) {
+			n++
+		}
+	}
+	return n
+}
