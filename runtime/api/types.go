@@ -84,6 +84,8 @@ type NodeStatus struct {
 	// QueueServer is the state of the node's queue server; nil without one, or while the node
 	// does not answer.
 	QueueServer *QueueServer `json:"queue_server,omitempty"`
+	// DataDir is nil while the node does not answer, or if its version does not report it.
+	DataDir *DataDir `json:"data_dir,omitempty"`
 }
 
 // StuckProcess is an adapter process that exists although it was killed: it is blocked in the

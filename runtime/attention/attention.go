@@ -70,6 +70,8 @@ func (l *list) cluster() {
 	if c := l.s.Cluster; c.Refused {
 		l.add(line{kind: "cluster", name: c.Name, about: "quorum"},
 			"the other nodes refuse this node's certificate: if it was removed, admit it again and start it")
+	} else if why := UnwritableVoters(l.s); !c.Quorum && why != "" {
+		l.add(line{kind: "cluster", name: c.Name, about: "quorum"}, "no quorum: the ledger cannot be written because %s", why)
 	} else if !c.Quorum {
 		l.add(line{kind: "cluster", name: c.Name, about: "quorum"},
 			"no quorum: nothing is owned until a majority of the nodes is back: start them")
@@ -89,6 +91,7 @@ func (l *list) node(n *api.NodeStatus) {
 	for i := range n.Stuck {
 		l.stuck(n.Name, &n.Stuck[i])
 	}
+	l.dataDir(n)
 	l.queueServer(n)
 	of := line{kind: "node", name: n.Name, about: n.State}
 	switch n.State {

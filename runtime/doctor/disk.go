@@ -7,6 +7,8 @@ import (
 	"os"
 	"slices"
 	"time"
+
+	"github.com/fairlead-io/fairlead/runtime/datadir"
 )
 
 const (
@@ -35,7 +37,7 @@ func Disk(dir string, limit time.Duration) []Finding {
 		f.State, f.Remedy = Warning, fmt.Sprintf("more than %v now and then may cost a lease: look what else writes to this disk", limit)
 	}
 	findings := []Finding{f}
-	if free, ok := freeSpace(dir); ok {
+	if free, _, ok := datadir.Space(dir); ok {
 		space := Finding{About: "free space", State: Fine, Text: fmt.Sprintf("%.1f GiB in %s", float64(free)/(1<<30), dir)}
 		if free < leastFree {
 			space.State, space.Remedy = Wrong, "make room: without it nothing is taken from any source"

@@ -6,6 +6,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/datadir"
 	"github.com/fairlead-io/fairlead/runtime/queueserver"
 )
 
@@ -17,7 +18,7 @@ func QueueServer(n *config.Node) []Finding {
 	if err := queueserver.Installed(n.Node.AdapterDirs); err != nil {
 		return []Finding{{"queue server", Wrong, err.Error(), "install the package of this version of Fairlead whole"}}
 	}
-	free, ok := freeSpace(n.Node.DataDir)
+	free, _, ok := datadir.Space(n.Node.DataDir)
 	if most := uint64(n.QueueServer.MaxBytes); ok && free < most/10 {
 		return []Finding{{"queue server", Warning, fmt.Sprintf("may use %d MiB, and the disk has %d MiB left", most>>20, free>>20), "make room, or lower queue_server.max_bytes"}}
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/datadir"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/host"
@@ -101,6 +102,7 @@ type Node struct {
 	keptServers *kept.Servers
 	history     *tracking.Store
 	arrivals    *arrivals.Arrivals
+	monitor     *datadir.Monitor
 
 	// What people see and order.
 	backend  backend
@@ -147,7 +149,7 @@ func (n *Node) Start(ctx context.Context) (err error) {
 		}
 	}()
 	for _, open := range []func(context.Context) error{
-		n.openStores, n.openTransport, n.openLedger, n.openMembership, n.openOwnership, n.openBackend, n.openAPI,
+		n.openStores, n.openTransport, n.openLedger, n.openMonitor, n.openMembership, n.openOwnership, n.openBackend, n.openAPI,
 	} {
 		if err := open(ctx); err != nil {
 			return err

@@ -14,6 +14,7 @@ func (n *Node) report() view.Report {
 		LeaseMS: max(0, n.tenant.Lease().Left().Milliseconds()),
 		Hosts:   map[string]view.HostReport{}, Locations: map[string]api.LocationStatus{}, Ports: map[string]api.PortStatus{},
 		Kept: n.kept.Unknown(keptUnknown), Queues: n.queues.Status(), Mute: n.concerns.Failure(), Credentials: n.credentials.InUse(),
+		DataDir: n.dataDir(),
 	}
 	if err := n.tenant.Unfit(); err != nil {
 		s.Unfit = err.Error()
@@ -36,6 +37,8 @@ func (n *Node) snapshot() telemetry.Snapshot {
 	if end, _ := n.credentials.Expiry(now); end != nil {
 		snap.CertificateEnds = float64(end.Unix())
 	}
+	disk := n.monitor.Health()
+	snap.DiskFreeBytes, snap.DiskTotalBytes = disk.Free, disk.Total
 	acting := map[string]bool{}
 	if n.tenant.Lease().Valid() {
 		for _, group := range n.groups.Names() {

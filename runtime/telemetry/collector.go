@@ -109,6 +109,10 @@ func (p page) node(s *Snapshot) {
 	if s.CertificateEnds > 0 {
 		p.add(nodeCertificate, s.CertificateEnds)
 	}
+	if s.DiskTotalBytes > 0 {
+		p.add(nodeDiskFree, float64(s.DiskFreeBytes))
+		p.add(nodeDiskSize, float64(s.DiskTotalBytes))
+	}
 	p.add(nodeRenewals, float64(s.LeaseRenewals))
 	p.add(nodeRenewalFailures, float64(s.LeaseRenewalFailures))
 	p.add(nodeLeasesLost, float64(s.LeaseLost))

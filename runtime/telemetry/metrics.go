@@ -67,6 +67,10 @@ var (
 		"What is left of this node's lease; at 0 it acts for nothing. Swings between three quarters of the lease and the whole when all is well; lower means a slow network, disk or leader.")
 	nodeCertificate = gauge("node_certificate_end_timestamp_seconds",
 		"When this node's certificate ends, in Unix time. Not there without TLS.")
+	nodeDiskFree = gauge("node_data_dir_free_bytes",
+		"Free space on the file system of this node's data directory. The node stops working at 0.")
+	nodeDiskSize = gauge("node_data_dir_size_bytes",
+		"Size of the file system of this node's data directory.")
 	nodeRenewals = counter("node_lease_renewals_total",
 		"Renewals of this node's lease that succeeded.")
 	nodeRenewalFailures = counter("node_lease_renewal_failures_total",
@@ -147,7 +151,7 @@ var (
 
 // families has all families, in the order of the page.
 var families = []metric{
-	nodeInfo, nodeLeader, nodeLease, nodeCertificate, nodeRenewals, nodeRenewalFailures, nodeLeasesLost, nodeState, clusterQuorum,
+	nodeInfo, nodeLeader, nodeLease, nodeCertificate, nodeDiskFree, nodeDiskSize, nodeRenewals, nodeRenewalFailures, nodeLeasesLost, nodeState, clusterQuorum,
 	groupOwners, groupOwnerInfo, groupActing, groupEpoch, groupUnowned, groupChanges, groupFailed, groupPlanned, groupTakeover,
 	locationState, locationReceived, locationInFlight, locationInDoubt, locationSuspended, locationHeld, locationSettling,
 	locationUndelivered, locationUndeliveredAge, locationMissing, attention,

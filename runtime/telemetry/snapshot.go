@@ -20,6 +20,9 @@ type Snapshot struct {
 	LeaseSeconds float64
 	// CertificateEnds is the end of this node's certificate in Unix time; 0 without TLS.
 	CertificateEnds float64
+	// DiskFreeBytes and DiskTotalBytes describe the data directory's file system; a total of 0 means
+	// unknown.
+	DiskFreeBytes, DiskTotalBytes uint64
 	// Groups are the groups of the running deployment.
 	Groups []GroupSample
 	// Nodes are the states of all nodes by name, as in the API's NodeStatus.

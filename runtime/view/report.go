@@ -36,6 +36,8 @@ type Report struct {
 	Stuck []api.StuckProcess `json:",omitempty"`
 	// Queues is how the node's queue server fares; nil without one.
 	Queues *api.QueueServer `json:",omitempty"`
+	// DataDir describes the node's data directory.
+	DataDir *api.DataDir `json:",omitempty"`
 }
 
 // Credentials are hashes of a node's credentials.

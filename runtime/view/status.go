@@ -50,6 +50,7 @@ func (v *View) Status(ctx context.Context) (*api.Status, error) {
 			s.Cluster.Findings = v.cfg.Findings(s.Cluster.Deployment)
 		}
 		s.Nodes = v.nodeStatuses(state, reports, voters)
+		judgeCopies(s.Nodes, len(voters), state.GetEvents(), time.Now())
 		if d := v.cfg.Deployed.Of(state); d != nil {
 			s.Hosts = v.hostStatuses(state, d, reports)
 			s.ReceiveLocations = locationStatuses(state, v.cfg.Deployed.Now(state), reports, undecided, kept)
@@ -59,6 +60,7 @@ func (v *View) Status(ctx context.Context) (*api.Status, error) {
 	})
 	if !s.Cluster.Quorum {
 		withoutQuorum(s)
+		explainByDisks(s, quorum.Missing)
 	}
 	s.Attention = attention.Of(s)
 	date(s.Attention, since)
@@ -112,7 +114,7 @@ func (v *View) nodeStatuses(state *pb.State, reports map[string]Report, voters [
 			LeaseMS: reports[m.Name].LeaseMS, Adapters: []api.AdapterStatus{},
 			NotifyError: reports[m.Name].Mute, CertificateExpires: reports[m.Name].Expires, CertificateLate: reports[m.Name].Late,
 			Voter: slices.Contains(voters, m.Name), Owns: api.List(owns[m.Name]), Stuck: reports[m.Name].Stuck,
-			QueueServer: reports[m.Name].Queues,
+			QueueServer: reports[m.Name].Queues, DataDir: reports[m.Name].DataDir,
 		}
 		session := sessions[m.Name]
 		for _, a := range session.GetAdapters() {

@@ -33,7 +33,7 @@ func TestPossibleDuplicatesInABrowser(t *testing.T) {
 	b := startBrowser(t)
 	c := newDuplicating()
 	node := serveBackend(t, c)
-	b.open(node)
+	b.open(node + "/")
 	b.open(b.run("document.querySelector('.attention a').href").(string))
 	if text := b.run("document.body.innerText").(string); !strings.Contains(text, "1 to 1 of 1") || !strings.Contains(text, "possible-duplicate at erp") {
 		t.Errorf("the alert links to a page that says %q", text)
@@ -42,7 +42,7 @@ func TestPossibleDuplicatesInABrowser(t *testing.T) {
 	if text := b.run("document.body.innerText").(string); !strings.Contains(text, "the port cannot be asked") {
 		t.Errorf("the message's page says %q", text)
 	}
-	b.open(node)
+	b.open(node + "/")
 	b.run("document.querySelector('.attention button').click()")
 	b.await("notice.textContent.startsWith('Done')")
 	if got := c.given(); !slices.Equal(got, []string{"port erp acknowledge"}) {

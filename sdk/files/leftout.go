@@ -83,6 +83,10 @@ func (f *Filter) kind(name, reason string) (same string, unwanted bool) {
 		return fmt.Sprintf("larger than max_size, %d bytes", f.selection.MaxSize), false
 	case strings.Contains(reason, "min_age is"):
 		return fmt.Sprintf("written less than min_age (%v) ago by the server's time, or at an unknown time", f.selection.MinAge.D()), false
+	case strings.HasPrefix(reason, "it is claimed under epoch"):
+		// A former owner stops within its lease. If this lasts, the ledger has gone back in time.
+		return "claimed under a later epoch than the ledger knows, which happens after restoring older data: " +
+			"check the destination, then delete the file or give it its original name", false
 	case strings.Contains(reason, "cannot be read"):
 		return reason, false
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/pause"
 	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/runtime/attention"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/membership"
@@ -155,7 +156,7 @@ func (w *Watch) tellOfQuorum(ctx context.Context, c *channel) {
 		return
 	}
 	line := []notify.Line{{Kind: "cluster", Name: w.cfg.Cluster, Since: cmp.Or(c.lost, now).UTC(),
-		Text: "no quorum, as " + w.cfg.Node + " sees it: nothing runs until a majority of the nodes is back: start them"}}
+		Text: "no quorum, as " + w.cfg.Node + " sees it: " + w.quorumAdvice(ctx)}}
 	report := notify.NewReport(w.cfg.Cluster, w.cfg.Node, line, nil)
 	if c.toldLost {
 		report = notify.NewReport(w.cfg.Cluster, w.cfg.Node, nil, line)
@@ -168,6 +169,18 @@ func (w *Watch) tellOfQuorum(ctx context.Context, c *channel) {
 		return
 	}
 	c.toldLost = !c.toldLost
+}
+
+// quorumAdvice says what to do about a lost quorum.
+func (w *Watch) quorumAdvice(ctx context.Context) string {
+	ctx, cancel := context.WithTimeout(ctx, commitWithin)
+	defer cancel()
+	if s, err := w.cfg.Status(ctx); err == nil {
+		if why := attention.UnwritableVoters(s); why != "" {
+			return why + ": free up space or repair the file system"
+		}
+	}
+	return "nothing runs until a majority of the nodes is back: start them"
 }
 
 // speaksFirst reports whether this node's name is the first of all live nodes.

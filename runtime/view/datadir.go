@@ -1,0 +1,51 @@
+package view
+
+import (
+	"slices"
+	"time"
+
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/attention"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+)
+
+// explainByDisks names unwritable disks as the cause of a lost quorum. missing are the voters that
+// do not answer.
+func explainByDisks(s *api.Status, missing []string) {
+	why := attention.UnwritableVoters(s)
+	switch {
+	case why == "":
+	case len(missing) == 0:
+		s.Cluster.QuorumText = why
+	default:
+		s.Cluster.QuorumText = why + "; " + s.Cluster.QuorumText
+	}
+}
+
+// judgeCopies raises the alert for copied data directories if the cluster may have lost commits:
+// a majority of the voters runs on copies, and none of these was in use when the first was started.
+// Moving the nodes to new disks one at a time raises no alert.
+func judgeCopies(nodes []api.NodeStatus, voters int, events []*pb.Event, now time.Time) {
+	copies, first := map[string]*api.DataDirCopy{}, now
+	for i := range nodes {
+		if d := nodes[i].DataDir; nodes[i].Voter && d != nil && d.Copy != nil && now.Sub(d.Copy.Found) < alertFor {
+			copies[nodes[i].Name] = d.Copy
+			if d.Copy.Found.Before(first) {
+				first = d.Copy.Found
+			}
+		}
+	}
+	for node, c := range copies {
+		if c.LastUsed.After(first) {
+			delete(copies, node)
+		}
+	}
+	if 2*len(copies) <= voters {
+		return
+	}
+	for node, c := range copies {
+		c.Alert = !slices.ContainsFunc(events, func(e *pb.Event) bool {
+			return e.GetKind() == "node-resumed" && e.GetNode() == node && e.GetAtMs() >= c.Found.UnixMilli()
+		})
+	}
+}
