@@ -57,3 +57,19 @@ func sharesBlocks(from, to *os.File) bool {
 	}
 	return uint32(system.Type) == unix.XFS_SUPER_MAGIC || uint32(system.Type) == unix.BTRFS_SUPER_MAGIC // the numbers have 32 bits
 }
+
+// syncsNewName reports whether syncing a new file also makes its name durable, so that its directory
+// needs no sync. POSIX does not promise that, but these file systems log the creation with the file,
+// leave it to their server, or keep nothing.
+func syncsNewName(f *os.File) bool {
+	var system unix.Statfs_t
+	if unix.Fstatfs(int(f.Fd()), &system) != nil {
+		return false
+	}
+	switch uint32(system.Type) { // the numbers have 32 bits
+	case unix.EXT4_SUPER_MAGIC, unix.XFS_SUPER_MAGIC, unix.BTRFS_SUPER_MAGIC, unix.TMPFS_MAGIC,
+		unix.NFS_SUPER_MAGIC, unix.CIFS_SUPER_MAGIC, unix.SMB2_SUPER_MAGIC:
+		return true
+	}
+	return false
+}

@@ -18,3 +18,5 @@ func beginWriteBack(_ *os.File, _, _ int64) {}
 func awaitWriteBack(_ *os.File, _, _ int64) {}
 
 func sharesBlocks(_, _ *os.File) bool { return false }
+
+func syncsNewName(*os.File) bool { return false }

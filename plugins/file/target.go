@@ -33,11 +33,13 @@ type target struct {
 }
 
 var (
-	_ files.FileSystem     = (*target)(nil)
-	_ files.Appender       = (*target)(nil)
-	_ files.RightsTeller   = (*target)(nil)
-	_ files.FileModeSetter = (*writer)(nil)
-	_ files.FileTimeSetter = (*writer)(nil)
+	_ files.FileSystem      = (*target)(nil)
+	_ files.Appender        = (*target)(nil)
+	_ files.RightsTeller    = (*target)(nil)
+	_ files.DirectorySyncer = (*target)(nil)
+	_ files.UnsyncedCloser  = (*writer)(nil)
+	_ files.FileModeSetter  = (*writer)(nil)
+	_ files.FileTimeSetter  = (*writer)(nil)
 )
 
 func newTarget(base string, log *slog.Logger) *target {
@@ -193,6 +195,16 @@ func (t *target) Mkdir(_ context.Context, path string) error {
 	})
 }
 
+// SyncDirectory implements [files.DirectorySyncer].
+func (t *target) SyncDirectory(_ context.Context, path string) error {
+	dir, err := t.open(path)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	return files.Refused(syncRoot(dir.Root))
+}
+
 // MayRead implements [files.RightsTeller].
 func (t *target) MayRead(path string) error { return mayRead(path) }
 
@@ -211,14 +223,15 @@ const copyPiece = 1 << 20
 // writer is a file that is written.
 type writer struct {
 	*os.File
-	ctx    context.Context
-	target *target
-	dir    *opened
-	name   string
-	isNew  bool  // it was not there, and is appended to
-	size   int64 // how much was written
-	begun  int64 // up to where the disk was set to work
-	piece  []byte
+	ctx     context.Context
+	target  *target
+	dir     *opened
+	name    string
+	isNew   bool  // it was not there, and is appended to
+	created bool  // by Create
+	size    int64 // how much was written
+	begun   int64 // up to where the disk was set to work
+	piece   []byte
 }
 
 func (t *target) write(ctx context.Context, path string, flags int) (io.WriteCloser, error) {
@@ -229,7 +242,7 @@ func (t *target) write(ctx context.Context, path string, flags int) (io.WriteClo
 	if err != nil {
 		return nil, err
 	}
-	w := &writer{ctx: ctx, target: t, dir: dir, name: filepath.Base(path)}
+	w := &writer{ctx: ctx, target: t, dir: dir, name: filepath.Base(path), created: flags&os.O_EXCL != 0}
 	if flags&os.O_APPEND != 0 {
 		_, err = dir.Lstat(w.name)
 		w.isNew = errors.Is(err, fs.ErrNotExist)
@@ -321,7 +334,13 @@ func (w *writer) SetFileTime(modified time.Time) error {
 	return files.Refused(w.dir.Chtimes(w.name, modified, modified))
 }
 
-// Close makes the content last.
+// CloseUnsynced implements [files.UnsyncedCloser].
+func (w *writer) CloseUnsynced() error {
+	defer w.dir.Close()
+	return files.Refused(w.File.Close())
+}
+
+// Close makes the content and the name of a new file durable.
 func (w *writer) Close() error {
 	defer w.dir.Close()
 	var err error
@@ -336,8 +355,9 @@ func (w *writer) Close() error {
 		})
 		err = nil
 	}
+	syncName := w.isNew || w.created && !syncsNewName(w.File)
 	err = errors.Join(err, w.File.Close())
-	if err == nil && w.isNew {
+	if err == nil && syncName {
 		err = syncRoot(w.dir.Root)
 	}
 	return files.Refused(err)

@@ -144,7 +144,8 @@ func TestUploadThatIsNotWholeIsNeverRenamed(t *testing.T) {
 				t.Errorf("it was renamed: %d commands", n)
 			}
 			// What was confirmed and is gone may have been taken by the receiver, under whatever name.
-			if k.knownAbsent(m) == (name == "no such file") || sdk.IsPermanent(err) {
+			// Another attempt would give it another copy.
+			if gone := name == "no such file"; k.knownAbsent(m) == gone || sdk.IsPermanent(err) != gone {
 				t.Errorf("error %v: the message is known not to have arrived, and has to be sent again", err)
 			}
 		})

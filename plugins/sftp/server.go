@@ -263,6 +263,9 @@ func (u *upload) Write(p []byte) (n int, err error) {
 // SetFileMode implements [files.FileModeSetter].
 func (u *upload) SetFileMode(mode fs.FileMode) error { return answer(u.Chmod(mode)) }
 
+// CloseUnsynced implements [files.UnsyncedCloser].
+func (u *upload) CloseUnsynced() error { return u.file.Close() }
+
 // Close asks the server to write the file to its disk, if it supports that.
 func (u *upload) Close() error {
 	var err error

@@ -176,6 +176,9 @@ func (f *file) Write(p []byte) (int, error) {
 	return n, answer(err)
 }
 
+// CloseUnsynced implements [files.UnsyncedCloser].
+func (f *file) CloseUnsynced() error { return answer(f.File.Close()) }
+
 // Close asks the server to write the file to its disk. Some servers do not support that.
 func (f *file) Close() error {
 	var err error

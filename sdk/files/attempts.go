@@ -18,7 +18,7 @@ const cleanUpMax = 10 * time.Second
 // temporaryName is what a message's file is called while it is written.
 func (k *sink) temporaryName(id string) string {
 	if k.OneTemporary {
-		return TemporaryPrefix + id + temporarySuffix
+		return sharedName(id)
 	}
 	return AttemptName(id)
 }
@@ -50,7 +50,47 @@ func (k *sink) cleanUp(ctx context.Context, at place, id string) {
 			return
 		}
 	}
-	k.setLeft(id, false)
+	if k.removeSharedStaging(ctx, at, id, false) == nil {
+		k.setLeft(id, false)
+	}
+}
+
+// removeSharedStaging removes what earlier calls of Stage left at a port whose attempts all use the
+// same names, the markers first. Unless always is set, it does so only if it finds the marker, which
+// costs plain sends a single request.
+func (k *sink) removeSharedStaging(ctx context.Context, at place, id string, always bool) error {
+	if !k.Stages() {
+		return nil
+	}
+	s := &staged{place: at, id: id, attempt: sharedAttempt, names: k.Placement.TemporaryNames}
+	s.path = s.stagedPath()
+	if !always {
+		info, err := k.server.Stat(ctx, s.marker())
+		if err != nil && !isAnswer(err) {
+			return fmt.Errorf("look for %s: %w", s.marker(), err)
+		}
+		if err != nil || info.Size() > 0 {
+			return nil
+		}
+	}
+	names := append(s.markers(), s.scratch(), s.path)
+	if k.Near {
+		names = append(names, s.linking())
+	}
+	return k.removeLeftovers(ctx, names...)
+}
+
+// removeLeftovers removes files in order, and ignores refusals: none of them can be published.
+func (k *sink) removeLeftovers(ctx context.Context, names ...string) error {
+	for _, name := range names {
+		if err := sdk.CheckLease(ctx); err != nil {
+			return err
+		}
+		if err := k.server.Remove(ctx, name); err != nil && !isAnswer(err) {
+			return fmt.Errorf("remove what an earlier attempt left: %w", err)
+		}
+	}
+	return nil
 }
 
 // discard takes away the temporary file of an attempt that failed, now or before the next.
@@ -82,39 +122,60 @@ type attempt struct {
 	size int64
 }
 
-// temps lists the temporary files of a message.
-func (k *sink) temps(ctx context.Context, at place, id string) ([]attempt, error) {
+// temps lists the temporary files of a message that hold content, and the paths of its markers and
+// other auxiliary files. If all attempts use the same names, it only looks for the shared upload.
+func (k *sink) temps(ctx context.Context, at place, id string) (all []attempt, companions []string, err error) {
 	if k.OneTemporary {
-		temp := path.Join(at.temporary, k.temporaryName(id))
+		temp := path.Join(at.temporary, sharedName(id))
 		info, err := k.server.Stat(ctx, temp)
 		if errors.Is(err, fs.ErrNotExist) {
-			return nil, nil
+			return nil, nil, nil
 		}
 		if err != nil {
-			return nil, fmt.Errorf("look for %s: %w", temp, err)
+			return nil, nil, fmt.Errorf("look for %s: %w", temp, err)
 		}
-		return []attempt{{temp, info.Size()}}, nil
+		return []attempt{{temp, info.Size()}}, nil, nil
 	}
 	entries, err := k.server.List(ctx, at.temporary)
 	if k.Placement.CreateDirectories && errors.Is(err, fs.ErrNotExist) {
-		return nil, nil // not even the directory, which Send makes
+		return nil, nil, nil // not even the directory, which Send makes
 	}
 	if err != nil {
-		return nil, fmt.Errorf("list %s: %w", at.temporary, err)
+		return nil, nil, fmt.Errorf("list %s: %w", at.temporary, err)
 	}
-	var all []attempt
 	for _, e := range entries {
-		if IsAttemptOf(e.Name(), id) {
-			all = append(all, attempt{path.Join(at.temporary, e.Name()), e.Size()})
+		switch name := path.Join(at.temporary, e.Name()); {
+		case IsAttemptOf(e.Name(), id):
+			all = append(all, attempt{name, e.Size()})
+		case isCompanionOf(e.Name(), id):
+			companions = append(companions, name)
 		}
 	}
-	return all, nil
+	return all, companions, nil
+}
+
+// unmarkedTemps removes the markers of earlier attempts, and then returns their temporary files. A
+// marker whose staged file was removed first would say that the message was published.
+func (k *sink) unmarkedTemps(ctx context.Context, at place, id string) ([]attempt, error) {
+	temps, companions, err := k.temps(ctx, at, id)
+	if err == nil {
+		err = sdk.CheckLease(ctx) // the listing may already have a successor's files
+	}
+	if err == nil {
+		err = k.removeLeftovers(ctx, companions...)
+	}
+	return temps, err
 }
 
 // removeTemps removes the temporary files of earlier attempts, and gives files back their names
 // that an attempt was about to replace.
 func (k *sink) removeTemps(ctx context.Context, at place, id string) error {
-	temps, err := k.temps(ctx, at, id)
+	if k.OneTemporary {
+		if err := k.removeSharedStaging(ctx, at, id, false); err != nil {
+			return err
+		}
+	}
+	temps, err := k.unmarkedTemps(ctx, at, id)
 	if err != nil {
 		return err
 	}
@@ -153,7 +214,7 @@ func (k *sink) takeOver(ctx context.Context, at place, temp string, m *sdk.Messa
 	case !k.Resume:
 		return 0, k.removeTemps(ctx, at, m.ID)
 	}
-	temps, err := k.temps(ctx, at, m.ID)
+	temps, err := k.unmarkedTemps(ctx, at, m.ID)
 	if err != nil {
 		return 0, err
 	}

@@ -123,5 +123,9 @@ func (p Placement) SidecarName(name string) string {
 // Sidecar is the content of that file, as sha256sum and its kin write and check it
 // (final names have no characters that they would escape).
 func (p Placement) Sidecar(name string, sums *Sums) []byte {
-	return fmt.Appendf(nil, "%s  %s\n", hex.EncodeToString(sums.Sum(p.Checksum)), name)
+	return sidecarLine(name, sums.Sum(p.Checksum))
+}
+
+func sidecarLine(name string, sum []byte) []byte {
+	return fmt.Appendf(nil, "%s  %s\n", hex.EncodeToString(sum), name)
 }

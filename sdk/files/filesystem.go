@@ -118,6 +118,19 @@ type FileTimeSetter interface {
 	SetFileTime(modified time.Time) error
 }
 
+// UnsyncedCloser is what Create of a [FileSystem] may return if Close waits for the disk.
+type UnsyncedCloser interface {
+	// CloseUnsynced closes a file that need not survive a failure of the server.
+	CloseUnsynced() error
+}
+
+// DirectorySyncer is a [FileSystem] whose Rename makes the new name durable in a separate step, which
+// a crash of the process may skip.
+type DirectorySyncer interface {
+	// SyncDirectory makes earlier renames in the directory durable, whichever process made them.
+	SyncDirectory(ctx context.Context, dir string) error
+}
+
 // Refused marks an error as the server's answer: it has done nothing.
 func Refused(err error) error {
 	if err == nil {

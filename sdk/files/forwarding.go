@@ -101,6 +101,11 @@ func (c *Connections) Describe(ctx context.Context) (text string, err error) {
 	return text, err
 }
 
+// SyncDirectory implements [DirectorySyncer].
+func (c *Connections) SyncDirectory(ctx context.Context, dir string) error {
+	return c.do(ctx, true, func(ctx context.Context, on FileSystem) error { return syncDirectory(ctx, on, dir) })
+}
+
 // What a file system need not be able to do is asked for by these, which return
 // errors.ErrUnsupported where it is not.
 
@@ -152,4 +157,18 @@ func describe(ctx context.Context, on FileSystem) (string, error) {
 		return d.Describe(ctx)
 	}
 	return "", nil
+}
+
+func syncDirectory(ctx context.Context, on FileSystem, dir string) error {
+	if s, ok := on.(DirectorySyncer); ok {
+		return s.SyncDirectory(ctx, dir)
+	}
+	return nil
+}
+
+func closeUnsynced(file io.Closer) error {
+	if f, ok := file.(UnsyncedCloser); ok {
+		return f.CloseUnsynced()
+	}
+	return file.Close()
 }

@@ -30,11 +30,16 @@ func IsTemporary(name string) bool {
 // AttemptName is the name of one attempt to write a message. Attempts differ, so that
 // a new one can take the file of an old one away: whoever wrote that, and was frozen
 // just before its rename, will find nothing to rename.
-func AttemptName(id string) string {
+func AttemptName(id string) string { return TemporaryPrefix + id + "." + newSalt() + temporarySuffix }
+
+func newSalt() string {
 	var salt [4]byte
 	_, _ = rand.Read(salt[:]) // never fails
-	return TemporaryPrefix + id + "." + hex.EncodeToString(salt[:]) + temporarySuffix
+	return hex.EncodeToString(salt[:])
 }
+
+// sharedName is the temporary name at ports whose attempts all use the same one.
+func sharedName(id string) string { return TemporaryPrefix + id + temporarySuffix }
 
 // linkingSuffix ends the name of a temporary file that may have its final name as well.
 const linkingSuffix = ".linking" + temporarySuffix
@@ -54,8 +59,9 @@ func IsAttemptOf(name, id string) bool {
 // TakenAway is the error of an upload that the server has confirmed and does not have any more. Its
 // consumer takes files whatever they are called, so that the message may well have arrived.
 func TakenAway(temp string) error {
-	return fmt.Errorf("%s was written whole, and was taken away before it had its name: have the receiver leave files alone that begin with %s, "+
-		"or set temporary_directory", temp, TemporaryPrefix)
+	return fmt.Errorf("%s was uploaded completely and taken away before its rename, so the receiver may already have it: "+
+		"have the receiver and cleanup jobs ignore names that begin with %s, or set temporary_directory; "+
+		"if this user cannot see uploaded files, set write_only", temp, TemporaryPrefix)
 }
 
 // FinalName is the name for a message. It is the same at every attempt: `now` is the

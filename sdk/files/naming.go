@@ -13,41 +13,67 @@ import (
 )
 
 // measuresLater reports whether, between upload and rename, only the file's size has to be checked,
-// as for most ports. A [SizedRenamer] does both at once.
-func (k *sink) measuresLater(hash string) bool {
+// as for most plain sends. A [SizedRenamer] does both at once. A receipt is only issued for a file
+// that was measured.
+func (k *sink) measuresLater(s *staged) bool {
 	_, can := k.server.(SizedRenamer)
-	return can && hash == "" && k.SizeIs != sdk.Estimated && !k.Placement.WriteOnly &&
-		k.Placement.IfExists == ExistsReplace && k.Placement.SidecarName("x") == ""
+	return can && !s.hasReceipt() && k.SizeIs != sdk.Estimated && !k.Placement.WriteOnly &&
+		k.Placement.IfExists == ExistsReplace && s.checksum == ""
 }
 
 // name gives the complete file its final name.
-func (k *sink) name(ctx context.Context, temp string, at place, m *sdk.Message, sums *Sums) error {
-	for _, name := range at.Names() {
-		if name == at.Second && m.Redelivered {
+func (k *sink) name(ctx context.Context, s *staged, m *sdk.Message, repeated bool) error {
+	for _, name := range s.Names() {
+		if name == s.Second && m.Redelivered && !s.hasReceipt() {
 			// The rename of an earlier attempt may have been carried out since the last look.
-			there, err := k.holds(ctx, path.Join(at.Directory, at.Name), k.Name.Unique(), m)
+			there, err := k.holds(ctx, path.Join(s.Directory, s.Name), k.Name.Unique(), m)
 			if there {
-				k.discard(ctx, temp, m.ID)
+				k.discard(ctx, s.path, m.ID)
 			}
 			if there || err != nil {
 				return before(err)
 			}
 		}
-		err := k.inOrder(ctx, temp, path.Join(at.Directory, name), m, func() error {
+		target := path.Join(s.Directory, name)
+		err := k.inOrder(ctx, s, target, m, func() error {
 			// Check the lease here, because a local file system has no guarded connection.
 			if err := sdk.CheckLease(ctx); err != nil {
 				return err
 			}
-			return k.nameOnce(ctx, temp, at, name, m, sums)
+			return k.nameOnce(ctx, s, name, m)
 		})
 		if err == nil {
 			return nil
 		}
 		if !errors.Is(err, fs.ErrExist) {
-			return fmt.Errorf("rename to %s: %w", path.Join(at.Directory, name), err)
+			return fmt.Errorf("rename to %s: %w", target, err)
+		}
+		if repeated {
+			if done, err := k.isOwnFile(ctx, s, name, m); done || err != nil {
+				return err
+			}
 		}
 	}
-	return k.explainTaken(at, fs.ErrExist)
+	return k.explainTaken(s.place, fs.ErrExist)
+}
+
+// isOwnFile checks whether an earlier Publish is the reason why a name is taken. Its rename may have
+// come late, or the server may rename by link and have failed before it removed the staged name.
+func (k *sink) isOwnFile(ctx context.Context, s *staged, name string, m *sdk.Message) (bool, error) {
+	there, err := k.exists(ctx, s.path)
+	switch {
+	case err != nil:
+		return false, before(err)
+	case !there:
+		return false, k.takenAway(ctx, s.path)
+	case !k.Name.Unique() && name != s.Second:
+		return false, nil
+	}
+	own, err := k.holds(ctx, path.Join(s.Directory, name), true, m)
+	if own {
+		return true, inDoubt(removeIfThere(ctx, k.server, s.path))
+	}
+	return false, before(err)
 }
 
 // explainTaken adds the remedy for a name that is taken. The message is tried again by the port's
@@ -63,37 +89,37 @@ func (k *sink) explainTaken(at place, err error) error {
 }
 
 // nameOnce fails with fs.ErrExist if the name is taken and the file there is to stay.
-func (k *sink) nameOnce(ctx context.Context, temp string, at place, name string, m *sdk.Message, sums *Sums) error {
-	target := path.Join(at.Directory, name)
-	if k.measuresLater("") {
-		err := renameSized(ctx, k.server, temp, target, m.Body().Size)
+func (k *sink) nameOnce(ctx context.Context, s *staged, name string, m *sdk.Message) error {
+	target := path.Join(s.Directory, name)
+	if k.measuresLater(s) {
+		err := renameSized(ctx, k.server, s.path, target, m.Body().Size)
 		if !errors.Is(err, ErrOtherSize) && !errors.Is(err, errors.ErrUnsupported) {
-			return k.outcome(ctx, temp, m.ID, err)
+			return k.outcome(ctx, s, err)
 		}
-		if err := k.measure(ctx, temp, m.Body().Size); err != nil {
+		if err := k.measure(ctx, s.path, m.Body().Size); err != nil {
 			return err
 		}
 	}
-	if err := k.writeSidecar(ctx, at, name, sums, m.ID); err != nil {
+	if err := k.writeSidecar(ctx, s, name); err != nil {
 		return err
 	}
 	if k.Placement.IfExists == ExistsReplace {
-		return k.outcome(ctx, temp, m.ID, k.replace(ctx, temp, target, m.ID))
+		return k.outcome(ctx, s, k.replace(ctx, s.path, target, m.ID))
 	}
-	return k.outcome(ctx, temp, m.ID, renameFree(ctx, k.server, temp, target))
+	return k.outcome(ctx, s, renameFree(ctx, k.server, s.path, target))
 }
 
 // outcome classifies the error of a rename. The message is in doubt if the file may have its final
 // name.
-func (k *sink) outcome(ctx context.Context, temp, id string, err error) error {
+func (k *sink) outcome(ctx context.Context, s *staged, err error) error {
 	switch {
 	case err == nil, errors.Is(err, fs.ErrExist), sdk.IsBusy(err), sdk.IsPermanent(err), sdk.IsDisconnected(err), isCounted(err):
 		return err
 	case !isAnswer(err):
-		k.setLeft(id, true) // the temporary file, if it is there, will prove that nothing has arrived
+		k.setLeft(s.id, true) // the temporary file, if it is there, will prove that nothing has arrived
 		return inDoubt(err)
 	}
-	return k.refused(ctx, temp, id, err)
+	return k.refused(ctx, s, err)
 }
 
 // replace is replaceFile. That an old file cannot be deleted is no error: the new one is there.
@@ -112,14 +138,18 @@ const mayRename = "give the user the right to rename files, or set if_exists: ap
 
 // refused finds out whether the server permits no renames at all. Then the port waits until the
 // server or the port is configured differently. Otherwise the refusal concerns only this name.
-func (k *sink) refused(ctx context.Context, temp, id string, err error) error {
+func (k *sink) refused(ctx context.Context, s *staged, err error) error {
 	if errors.Is(err, fs.ErrNotExist) {
-		if isFree(ctx, k.server, temp) == nil {
-			return inDoubt(TakenAway(temp))
+		if isFree(ctx, k.server, s.path) == nil {
+			return k.takenAway(ctx, s.path)
 		}
 		return before(err) // the directory is missing
 	}
-	other := path.Join(path.Dir(temp), AttemptName(id))
+	temp, other := s.path, path.Join(s.temporary, AttemptName(s.id))
+	if s.hasReceipt() {
+		// Test with the marker: a crash while the staged file has another name would lose the message.
+		temp, other = s.marker(), s.scratch()
+	}
 	proof := renameAside(ctx, k.server, temp, other)
 	switch {
 	case proof == nil:
@@ -136,8 +166,8 @@ func (k *sink) refused(ctx context.Context, temp, id string, err error) error {
 // writeSidecar writes the checksum file for this name. It comes before the file itself, which must
 // not be there without its checksum. It must not replace the checksum of another message's file:
 // then the error is fs.ErrExist. All errors occur before the rename of the file.
-func (k *sink) writeSidecar(ctx context.Context, at place, name string, sums *Sums, id string) error {
-	sidecar := k.Placement.SidecarName(name)
+func (k *sink) writeSidecar(ctx context.Context, s *staged, name string) error {
+	at, id, sidecar := s.place, s.id, s.sidecarName(name)
 	if sidecar == "" {
 		return nil
 	}
@@ -149,7 +179,10 @@ func (k *sink) writeSidecar(ctx context.Context, at place, name string, sums *Su
 	// The checksum file has a temporary name of the attempt. So it is removed with the attempt's
 	// other files, and proves as they do that the attempt has not been completed.
 	temp := path.Join(at.temporary, k.temporarySidecar(id))
-	line := k.Placement.Sidecar(name, sums)
+	if s.hasReceipt() {
+		temp = s.scratch() // which a repeated Publish finds without a listing
+	}
+	line := sidecarLine(name, s.sum)
 	err := k.upload(ctx, upload{temp: temp, size: int64(len(line)), content: bytes.NewReader(line), check: func() error { return nil }})
 	if err == nil {
 		err = k.replace(ctx, temp, path.Join(at.Directory, sidecar), id)

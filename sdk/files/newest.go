@@ -2,8 +2,7 @@ package files
 
 import (
 	"context"
-	"errors"
-	"io/fs"
+	"fmt"
 	"sync"
 
 	"github.com/fairlead-io/fairlead/sdk"
@@ -38,9 +37,9 @@ func (n *newest) note(target, id string) {
 	n.ids[target] = max(n.ids[target], id)
 }
 
-// inOrder renames a file that may replace another. If the other file is from a newer message, the
-// older message counts as replaced.
-func (k *sink) inOrder(ctx context.Context, temp, target string, m *sdk.Message, rename func() error) error {
+// inOrder renames a file that may replace another, and reports the replacement. If the other file is
+// from a newer message, the older message is dropped and counts as replaced.
+func (k *sink) inOrder(ctx context.Context, s *staged, target string, m *sdk.Message, rename func() error) error {
 	if k.Placement.IfExists != ExistsReplace || k.Name.Unique() || k.Placement.WriteOnly {
 		return rename()
 	}
@@ -49,13 +48,36 @@ func (k *sink) inOrder(ctx context.Context, temp, target string, m *sdk.Message,
 		return sdk.Disconnected(err)
 	}
 	defer done()
-	if k.newest.after(target, m.ID) && errors.Is(isFree(ctx, k.server, target), fs.ErrExist) {
-		k.env.Log.Info("a newer message has the name already; this one counts as replaced by it", "file", Text(target), "message", m.ID)
-		k.discard(ctx, temp, m.ID)
-		return nil
+	replaces, err := k.exists(ctx, target)
+	if err != nil && !isAnswer(err) {
+		return before(err)
 	}
-	if err = rename(); err == nil {
+	if replaces && s.state == stateMarked {
+		// The marker's second name lets a successor report the replacement after a crash.
+		if err := renameAside(ctx, k.server, s.marker(), s.replacedMarker()); err != nil && !isAnswer(err) {
+			return before(err)
+		}
+	}
+	if replaces && k.newest.after(target, m.ID) {
+		err = k.drop(ctx, s, target)
+	} else if err = rename(); err == nil {
 		k.newest.note(target, m.ID)
 	}
+	if replaces && err == nil {
+		m.ReportReplaced(target)
+	}
 	return err
+}
+
+// drop removes the file of a message that a newer one has superseded.
+func (k *sink) drop(ctx context.Context, s *staged, target string) error {
+	k.env.Log.Info("a newer message has the name already; this one counts as replaced by it", "file", Text(target), "message", s.id)
+	if !s.hasReceipt() {
+		k.discard(ctx, s.path, s.id)
+		return nil
+	}
+	if err := k.server.Remove(ctx, s.path); err != nil && !isAnswer(err) {
+		return inDoubt(fmt.Errorf("remove the superseded file %s: %v", s.path, err))
+	}
+	return nil
 }

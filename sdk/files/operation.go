@@ -194,3 +194,9 @@ func (t *transfer) Close() error {
 	defer t.end()
 	return t.step(t.closer.Close)
 }
+
+// CloseUnsynced implements [UnsyncedCloser].
+func (t *transfer) CloseUnsynced() error {
+	defer t.end()
+	return t.step(func() error { return closeUnsynced(t.closer) })
+}

@@ -68,7 +68,7 @@ func (k *sink) probeAppended(ctx context.Context, target string, m *sdk.Message)
 func (k *sink) probe(ctx context.Context, at place, m *sdk.Message) (sdk.Arrival, error) {
 	// Look for temporary files first: a file that is renamed between the two looks is then found by
 	// the second.
-	temps, err := k.temps(ctx, at, m.ID)
+	temps, _, err := k.temps(ctx, at, m.ID)
 	if err != nil {
 		return sdk.Unknown, err
 	}

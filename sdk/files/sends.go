@@ -48,8 +48,8 @@ func (s *sends) begin(m *sdk.Message) {
 	s.known[m.ID] = was
 }
 
-// end notes how the attempt ended: the message has arrived, or it may have (open), or this attempt
-// had no effect, which does not change what an earlier one may have done.
+// end notes how the attempt ended: the message has arrived or is staged, or it may have arrived (open),
+// or this attempt had no effect, which does not change what an earlier one may have done.
 func (s *sends) end(m *sdk.Message, arrived, open bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -60,6 +60,13 @@ func (s *sends) end(m *sdk.Message, arrived, open bool) {
 	was, ok := s.known[m.ID]
 	// Forgotten meanwhile: then earlier attempts are not known either.
 	s.known[m.ID] = sending{open: was.open || open || !ok, begun: was.begun}
+}
+
+// forget drops what is known of a message that may have been staged by another process.
+func (s *sends) forget(id string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.known, id)
 }
 
 // isFirst reports whether the attempt that is under way is the first by this process.

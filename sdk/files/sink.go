@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"path"
 	"sync"
@@ -55,7 +54,9 @@ type sink struct {
 // port is shared by all connections of a send port.
 type port struct {
 	Port
-	env  sdk.Env
+	env sdk.Env
+	// raw is the server without the translation of temporary names.
+	raw  FileSystem
 	made Made
 	sent sends
 	// newest orders the messages that have the same file name.
@@ -64,6 +65,11 @@ type port struct {
 	// when one did not answer in time.
 	noTimes, noSums sync.Once
 	noHash          atomic.Bool
+	// markerRefused is set while the server refuses to create markers. refusedReleases counts the
+	// consecutive markers that it has refused to delete.
+	markerRefused   atomic.Bool
+	refusedReleases atomic.Int64
+	reserved        reservations
 
 	mu sync.Mutex
 	// left has the IDs of messages that may have temporary files of earlier attempts. Finding these
@@ -72,24 +78,22 @@ type port struct {
 }
 
 var (
-	_ sdk.Prober   = (*sink)(nil)
-	_ sdk.Follower = (*sink)(nil)
-	_ sdk.Examiner = (*sink)(nil)
+	_ sdk.Prober      = (*sink)(nil)
+	_ sdk.Follower    = (*sink)(nil)
+	_ sdk.StagingSink = (*sink)(nil)
+	_ sdk.Examiner    = (*sink)(nil)
 )
 
 // NewSink makes the port's sink. What it sends appears whole, under its final name, or not at
 // all. It closes the server.
 func NewSink(p Port, server FileSystem, env sdk.Env) sdk.Sink {
 	p.TimePrecision = max(p.TimePrecision, 1)
-	switch p.Placement.TemporaryNames {
-	case NamesVisible:
-		server = visible{server, Visible}
-	case NamesShort:
+	if p.Placement.TemporaryNames == NamesShort {
 		// Short names do not contain the message's ID, so all attempts at a message must have the
 		// same name to find its file.
-		server, p.OneTemporary = visible{server, Short}, true
+		p.OneTemporary = true
 	}
-	return &sink{&port{Port: p, env: env, left: map[string]bool{}}, server}
+	return &sink{&port{Port: p, env: env, raw: server, left: map[string]bool{}}, withNames(server, p.Placement.TemporaryNames)}
 }
 
 // on is the port on one connection.
@@ -118,10 +122,25 @@ func (k *sink) placeOf(m *sdk.Message) (place, error) {
 	return place{target, cmp.Or(k.TemporaryDirectory, target.Directory)}, err
 }
 
-// Send writes the content under a temporary name and renames it. Until the rename is asked for
-// nothing has happened that counts, so that trouble of the server makes the port wait and uses
+// Send stages the content and publishes it in one call, without a marker. Until the rename is
+// requested the message cannot have arrived, so that a server failure makes the port wait and uses
 // up no attempt.
-func (k *sink) Send(ctx context.Context, m *sdk.Message) (err error) {
+func (k *sink) Send(ctx context.Context, m *sdk.Message) error {
+	return k.attempt(ctx, m, func(k *sink, at place) (err error) {
+		if k.Placement.IfExists == ExistsAppend {
+			err = k.appendTo(ctx, m, path.Join(at.Directory, at.Name))
+		} else {
+			err = k.put(ctx, m, at)
+		}
+		if err == nil {
+			finish(ctx, k.server)
+		}
+		return err
+	})
+}
+
+// attempt calls do on one connection, once the message's directories exist.
+func (k *sink) attempt(ctx context.Context, m *sdk.Message, do func(k *sink, at place) error) (err error) {
 	at, err := k.placeOf(m)
 	if err != nil {
 		return err
@@ -130,35 +149,23 @@ func (k *sink) Send(ctx context.Context, m *sdk.Message) (err error) {
 	open := true // also if what follows panics
 	defer func() { k.sent.end(m, err == nil, open) }()
 	err = session(ctx, k.server, false, func(on FileSystem) (bool, error) {
-		err := k.on(on).send(ctx, m, at)
+		k := k.on(on)
+		err := k.checkMounted(ctx)
+		if err == nil {
+			err = before(k.makeDirectories(ctx, at))
+		}
+		if err == nil {
+			err = do(k, at)
+		}
+		if err != nil {
+			k.made.Forget(at.temporary, at.Directory)
+		}
 		return !isDoubtful(err), err
 	})
 	if open = isDoubtful(err); err != nil && !open {
 		k.cleanUp(ctx, at, m.ID)
 	}
 	return err
-}
-
-func (k *sink) send(ctx context.Context, m *sdk.Message, at place) error {
-	if k.Marker != "" {
-		if err := reachable(ctx, k.server, Fixed(k.Directory), k.Marker); err != nil {
-			return err
-		}
-	}
-	err := before(k.makeDirectories(ctx, at))
-	switch {
-	case err != nil:
-	case k.Placement.IfExists == ExistsAppend:
-		err = k.appendTo(ctx, m, path.Join(at.Directory, at.Name))
-	default:
-		err = k.put(ctx, m, at)
-	}
-	if err != nil {
-		k.made.Forget(at.temporary, at.Directory)
-		return err
-	}
-	finish(ctx, k.server)
-	return nil
 }
 
 // before marks an error that occurred before the message could arrive: the port waits for its
@@ -183,88 +190,25 @@ func (k *sink) makeDirectories(ctx context.Context, at place) error {
 }
 
 func (k *sink) put(ctx context.Context, m *sdk.Message, at place) error {
-	temp := path.Join(at.temporary, k.temporaryName(m.ID))
-	if k.Placement.TemporaryNames == NamesShort {
+	s := k.newStaged(m, at, false)
+	if s.names == NamesShort {
 		// Two messages may have the same short name.
-		done, err := k.newest.turns.Take(ctx, Short(temp))
+		done, err := k.newest.turns.Take(ctx, Short(s.path))
 		if err != nil {
 			return sdk.Disconnected(err)
 		}
 		defer done()
 	}
-	sees := !k.Placement.WriteOnly
-	// Remove earlier attempts before looking for an arrived file, so that this look is final: an
-	// attempt that was frozen before its rename then has nothing to rename. A leftover temporary
-	// file would also pass for proof that the message has not arrived.
-	offset := int64(0)
-	may := m.Redelivered || m.Attempted && k.sent.isFirst(m) || k.hasLeft(m.ID) || k.OneTemporary && k.Resume
-	if sees && may {
-		var err error
-		if offset, err = k.takeOver(ctx, at, temp, m); err != nil {
-			return before(err)
-		}
+	if err := k.reserve(s); err != nil {
+		return err
 	}
-	// A name with the message's ID belongs to this message alone, and earlier attempts gave it only
-	// to complete files. Any other name may belong to another message's file.
-	if sees && (m.Redelivered || k.Near && k.Name.Unique()) {
-		there, err := k.arrived(ctx, at, m, true)
-		if there && (offset > 0 || k.OneTemporary) {
-			err = k.removeTemps(ctx, at, m.ID)
-		}
-		if there || err != nil {
-			return before(err)
-		}
+	defer k.unreserve(s)
+	if err := k.stage(ctx, s, m); err != nil || s.state == stateArrived {
+		return err
 	}
-	if sees && k.Placement.IfExists == ExistsFail {
-		// Check this before writing the whole file in vain.
-		if err := isFree(ctx, k.server, path.Join(at.Directory, at.Name)); err != nil {
-			return k.explainTaken(at, taken(err))
-		}
-	}
-	sums, err := k.write(ctx, temp, offset, m)
-	if err == nil {
-		err = k.name(ctx, temp, at, m, sums)
-	}
-	switch {
-	case err == nil && k.Resume:
-		k.setLeft(m.ID, false)
-	case err == nil || k.hasLeft(m.ID):
-	case (sdk.IsDisconnected(err) || isCounted(err)) && !isAnswer(err):
-		k.setLeft(m.ID, true) // the server is out of reach: the next attempt sees to it
-	default:
-		k.discard(ctx, temp, m.ID)
-	}
+	_, err := k.publish(ctx, s, m, false)
+	k.endAttempt(ctx, s, err)
 	return err
-}
-
-// write writes the content to a file, whose first bytes may exist. Its errors occur before the
-// rename, so the message has not arrived.
-func (k *sink) write(ctx context.Context, temp string, offset int64, m *sdk.Message) (*Sums, error) {
-	hash, err := k.hashFor(ctx, offset > 0)
-	if err != nil {
-		return nil, err
-	}
-	content, err := m.Body().Open()
-	if err != nil {
-		return nil, fmt.Errorf("open content: %w", err)
-	}
-	defer content.Close()
-	sums := SumsOf(m.Body(), k.Placement.Checksum, hash)
-	up := upload{
-		temp: temp, offset: offset, size: m.Body().Size, content: &summed{content, sums},
-		check:      func() error { return sums.Check(m.Body()) },
-		unmeasured: k.measuresLater(hash),
-	}
-	if t, ok := k.Placement.TimeFor(m); ok {
-		up.modified = t
-	}
-	if err := k.upload(ctx, up); err != nil {
-		return nil, fmt.Errorf("upload to %s: %w", path.Dir(temp), err)
-	}
-	if hash != "" {
-		err = k.verify(ctx, temp, hash, sums)
-	}
-	return sums, err
 }
 
 func remedy(err error) string {

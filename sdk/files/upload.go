@@ -27,6 +27,8 @@ type upload struct {
 	modified time.Time
 	// unmeasured means that the size is checked together with the rename.
 	unmeasured bool
+	// unsynced means that the file need not be durable.
+	unsynced bool
 }
 
 // upload writes the file and compares sizes. Errors that are not the content's are marked by
@@ -50,7 +52,7 @@ func (k *sink) measure(ctx context.Context, temp string, size int64) error {
 	}
 	info, err := k.server.Stat(ctx, temp)
 	if errors.Is(err, fs.ErrNotExist) {
-		return inDoubt(TakenAway(temp))
+		return k.takenAway(ctx, temp)
 	}
 	if err == nil && k.SizeIs != sdk.Estimated {
 		if has := k.sizeOf(ctx, temp, info, size); has != size {
@@ -238,7 +240,11 @@ func (k *sink) close(ctx context.Context, u upload, file io.WriteCloser) error {
 			return errors.Join(err, file.Close())
 		}
 	}
-	if err := file.Close(); err != nil {
+	closeFile := file.Close
+	if u.unsynced {
+		closeFile = func() error { return closeUnsynced(file) }
+	}
+	if err := closeFile(); err != nil {
 		return err
 	}
 	return attributed(later)

@@ -87,18 +87,22 @@ func (k *sink) sameByServer(ctx context.Context, path string, m *sdk.Message) (s
 	if err != nil || at < 0 {
 		return false, false, err
 	}
-	content, err := m.Body().Open()
-	if err != nil {
-		return false, false, fmt.Errorf("open content: %w", err)
-	}
-	defer content.Close()
-	sums := NewSums(hashes[at])
-	if _, err := io.Copy(sums, content); err != nil {
-		return false, false, fmt.Errorf("read content: %w", err)
+	want := m.Body().SHA256
+	if hashes[at] != SumSHA256 || len(want) == 0 {
+		content, err := m.Body().Open()
+		if err != nil {
+			return false, false, nil //nolint:nilerr // Publish has no content; the caller reads the file instead
+		}
+		defer content.Close()
+		sums := NewSums(hashes[at])
+		if _, err := io.Copy(sums, content); err != nil {
+			return false, false, fmt.Errorf("read content: %w", err)
+		}
+		want = sums.Sum(hashes[at])
 	}
 	got, err := k.hash(ctx, path, hashes[at])
 	if isAnswer(err) {
 		return false, false, nil // it may let us read the file all the same
 	}
-	return err == nil && bytes.Equal(got, sums.Sum(hashes[at])), err == nil, err
+	return err == nil && bytes.Equal(got, want), err == nil, err
 }

@@ -30,6 +30,25 @@ type visible struct {
 	as func(name string) string
 }
 
+// withNames translates temporary names as temporary_names says.
+func withNames(server FileSystem, names string) FileSystem {
+	if names != NamesVisible && names != NamesShort {
+		return server
+	}
+	return visible{server, func(name string) string { return serverName(names, name) }}
+}
+
+// serverName is the path that a temporary file has on the server.
+func serverName(names, name string) string {
+	switch names {
+	case NamesVisible:
+		return Visible(name)
+	case NamesShort:
+		return Short(name)
+	}
+	return name
+}
+
 // idLength is that of a message's ID.
 const idLength = 36
 
@@ -171,6 +190,11 @@ func (v visible) Hash(ctx context.Context, name, algorithm string) ([]byte, erro
 func (v visible) Directory(ctx context.Context, dir string) error {
 	_, err := directory(ctx, v.FileSystem, dir)
 	return err
+}
+
+// SyncDirectory implements [DirectorySyncer].
+func (v visible) SyncDirectory(ctx context.Context, dir string) error {
+	return syncDirectory(ctx, v.FileSystem, dir)
 }
 
 // CheckName implements [NameChecker].

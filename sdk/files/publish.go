@@ -1,0 +1,376 @@
+package files
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// Publish implements [sdk.StagingSink]. It renames the staged file. If that is gone and the call is
+// repeated, the marker tells a rename from a cleanup job, which would have removed both files.
+func (k *sink) Publish(ctx context.Context, m *sdk.Message, receipt string, repeated bool) (sdk.Publication, error) {
+	s, err := k.parseReceipt(receipt)
+	if err != nil {
+		return sdk.Publication{}, err
+	}
+	if s.id != m.ID {
+		return sdk.Publication{}, sdk.Permanent(fmt.Errorf("the receipt belongs to message %s, not to %s", s.id, m.ID))
+	}
+	k.sent.forget(m.ID)
+	var result sdk.Publication
+	err = k.withReceipt(ctx, s, func(k *sink) (err error) {
+		if result, err = k.publishReceipt(ctx, s, m, repeated); err != nil {
+			k.made.Forget(s.temporary, s.Directory)
+		} else if result.Arrival == sdk.Arrived {
+			finish(ctx, k.server)
+		}
+		k.setLeft(s.id, err != nil)
+		return err
+	})
+	return result, err
+}
+
+// withReceipt calls do on one connection, with the temporary names that the receipt was issued with.
+func (k *sink) withReceipt(ctx context.Context, s *staged, do func(k *sink) error) error {
+	return session(ctx, withNames(k.raw, s.names), false, func(on FileSystem) (bool, error) {
+		err := do(k.on(on))
+		return !isDoubtful(err), err
+	})
+}
+
+func (k *sink) publishReceipt(ctx context.Context, s *staged, m *sdk.Message, repeated bool) (sdk.Publication, error) {
+	if s.state == stateArrived {
+		return sdk.Publication{Arrival: sdk.Arrived}, nil
+	}
+	interrupted := repeated || k.hasLeft(s.id)
+	// A checksum file must not appear for a file that is gone. Otherwise the rename is the check.
+	if interrupted || s.checksum != "" {
+		found, err := k.locate(ctx, s)
+		if err != nil {
+			return sdk.Publication{}, before(err)
+		}
+		if found != foundStaged {
+			return k.explainGone(ctx, s, m, found, repeated)
+		}
+	}
+	if interrupted {
+		if err := k.tidy(ctx, s, false); err != nil {
+			return sdk.Publication{}, before(err)
+		}
+	}
+	if s.temporary != s.Directory {
+		if err := k.makeDirectories(ctx, s.place); err != nil {
+			return sdk.Publication{}, before(err)
+		}
+	}
+	return k.publish(ctx, s, m, repeated)
+}
+
+// publish is the second half of every send that does not append.
+func (k *sink) publish(ctx context.Context, s *staged, m *sdk.Message, repeated bool) (sdk.Publication, error) {
+	err := k.name(ctx, s, m, repeated)
+	var gone *goneError
+	switch {
+	case err == nil:
+		return sdk.Publication{Arrival: sdk.Arrived}, nil
+	case !errors.As(err, &gone) || gone.path != s.path:
+		return sdk.Publication{}, err
+	}
+	found, err := k.locate(ctx, s)
+	switch {
+	case err != nil:
+		return sdk.Publication{}, inDoubt(fmt.Errorf("%s has disappeared, and checking why failed: %v", s.path, err))
+	case found == foundStaged:
+		return sdk.Publication{}, Counted(fmt.Errorf("the server reported %s as missing, but it is there", s.path))
+	}
+	return k.explainGone(ctx, s, m, found, repeated)
+}
+
+// evidence is what the temporary directory holds of a receipt.
+type evidence int
+
+const (
+	foundNothing  evidence = iota
+	foundStaged            // the staged file
+	foundLinking           // the staged file in the middle of a rename by link
+	foundMarker            // only the marker
+	foundReplaced          // only the marker, under its second name
+)
+
+// locate looks for the files of a receipt. A staged file that is wrongly taken for gone would be
+// lost, and "not found" is also the answer of an unmounted share, and of an FTP server about a file
+// that it cannot open. So the directory must be there, its listing must lack the file, and the file
+// must still be missing after the marker was seen.
+func (k *sink) locate(ctx context.Context, s *staged) (evidence, error) {
+	if there, err := k.exists(ctx, s.path); there || err != nil {
+		return foundStaged, err
+	}
+	for _, dir := range slices.Compact([]string{s.temporary, s.Directory}) {
+		if err := k.checkDirectory(ctx, dir); err != nil {
+			return foundNothing, err
+		}
+	}
+	if !s.hasReceipt() {
+		return foundNothing, nil
+	}
+	if err := k.checkUnlisted(ctx, s); err != nil {
+		return foundNothing, err
+	}
+	found := foundNothing
+	for _, c := range []struct {
+		path  string
+		means evidence
+	}{{s.marker(), foundMarker}, {s.replacedMarker(), foundReplaced}, {s.linking(), foundLinking}, {s.path, foundStaged}} {
+		isMarker := c.means == foundMarker || c.means == foundReplaced
+		if isMarker && s.state != stateMarked || c.means == foundLinking && !k.mayLink(s.names) {
+			continue
+		}
+		there, err := k.exists(ctx, c.path)
+		if err != nil {
+			return foundNothing, err
+		}
+		if there {
+			found = c.means
+		}
+	}
+	return found, nil
+}
+
+// mayLink reports whether to look for a file's [LinkingName]. A server that needs short names may
+// reject the question, and only a local file system renames by link.
+func (k *sink) mayLink(names string) bool { return names != NamesShort || k.Near }
+
+// checkUnlisted returns an error if the directory's listing has the staged file.
+func (k *sink) checkUnlisted(ctx context.Context, s *staged) error {
+	entries, err := k.server.List(ctx, s.temporary)
+	if err != nil && !isAnswer(err) { // some accounts may not list
+		return fmt.Errorf("list %s: %w", s.temporary, err)
+	}
+	for _, e := range entries {
+		if e.Name() == path.Base(s.path) || strings.EqualFold(e.Name(), path.Base(serverName(s.names, s.path))) {
+			return Counted(Refused(fmt.Errorf("the server lists %s but denies access to it; check its permissions, and whether another program has it open", s.path)))
+		}
+	}
+	return nil
+}
+
+func (k *sink) exists(ctx context.Context, name string) (bool, error) {
+	err := isFree(ctx, k.server, name)
+	if errors.Is(err, fs.ErrExist) {
+		return true, nil
+	}
+	if err != nil {
+		err = fmt.Errorf("look for %s: %w", name, err)
+	}
+	return false, err
+}
+
+// explainGone decides about a message whose staged file is gone.
+func (k *sink) explainGone(ctx context.Context, s *staged, m *sdk.Message, found evidence, repeated bool) (sdk.Publication, error) {
+	there, err := k.isPublished(ctx, s, m, found)
+	if err != nil && !isAnswer(err) { // the account may be unable to read final files
+		return sdk.Publication{}, inDoubt(fmt.Errorf("%s is gone, and looking for the final file failed: %v", s.path, err))
+	}
+	switch {
+	case !there && !repeated:
+		// The marker must not pass for evidence later. If it stays, Abort tries again.
+		if err := k.removeMarkers(ctx, s); err != nil {
+			k.env.Log.Warn("cannot remove the marker of a staged file that has disappeared", "error", err)
+		}
+		return sdk.Publication{}, sdk.Permanent(inDoubt(&goneError{s.path}))
+	case !there && found != foundMarker && found != foundReplaced:
+		return sdk.Publication{Arrival: sdk.Unknown}, before(k.tidy(ctx, s, false))
+	}
+	if found == foundReplaced {
+		m.ReportReplaced(path.Join(s.Directory, s.Name))
+	}
+	if err := k.completeRename(ctx, s, found); err != nil {
+		return sdk.Publication{}, inDoubt(fmt.Errorf("complete the rename of %s: %v", s.path, err))
+	}
+	return sdk.Publication{Arrival: sdk.Arrived, Inferred: !there}, nil
+}
+
+// isPublished reports whether a final name has the message's file.
+func (k *sink) isPublished(ctx context.Context, s *staged, m *sdk.Message, found evidence) (bool, error) {
+	if found != foundLinking {
+		return k.arrived(ctx, s.place, m, true)
+	}
+	// The link may have failed because another message with the same content has the name.
+	linking, err := k.server.Stat(ctx, s.linking())
+	if err != nil {
+		return false, err
+	}
+	for _, name := range s.Names() {
+		if final, err := k.server.Stat(ctx, path.Join(s.Directory, name)); err == nil && os.SameFile(linking, final) {
+			return true, nil
+		}
+	}
+	return k.arrived(ctx, s.place, m, false)
+}
+
+// completeRename does what an interrupted Publish had left to do after its rename.
+func (k *sink) completeRename(ctx context.Context, s *staged, found evidence) error {
+	if found == foundLinking {
+		if err := removeIfThere(ctx, k.server, s.linking()); err != nil {
+			return err
+		}
+	}
+	if err := k.tidy(ctx, s, true); err != nil {
+		return err
+	}
+	return syncDirectory(ctx, k.server, s.Directory)
+}
+
+// tidy removes what an interrupted Publish left. A file that it had moved aside is deleted if the
+// message was published, and otherwise gets its name back.
+func (k *sink) tidy(ctx context.Context, s *staged, published bool) error {
+	if !s.hasReceipt() {
+		return nil
+	}
+	leftovers := []string{s.scratch()}
+	for _, name := range s.Names() {
+		target := path.Join(s.Directory, name)
+		if k.Placement.IfExists != ExistsReplace && (k.Name.Unique() || name == s.Second) {
+			leftovers = append(leftovers, lockName(target)) // no other message locks this name
+		}
+		if published && k.Placement.IfExists == ExistsReplace {
+			leftovers = append(leftovers, asideName(target, s.id))
+		}
+	}
+	if err := k.removeLeftovers(ctx, leftovers...); err != nil || published {
+		return err
+	}
+	return k.putAllBack(ctx, s.place, s.id)
+}
+
+// Abort implements [sdk.StagingSink].
+func (k *sink) Abort(ctx context.Context, receipt string) (sdk.Arrival, error) {
+	s, err := k.parseReceipt(receipt)
+	if err != nil {
+		return sdk.Unknown, err
+	}
+	defer k.unreserve(s)
+	k.setLeft(s.id, false)
+	if s.state == stateArrived {
+		return sdk.Arrived, nil
+	}
+	var arrival sdk.Arrival
+	err = k.withReceipt(ctx, s, func(k *sink) (err error) {
+		arrival, err = k.abort(ctx, s)
+		return err
+	})
+	if err != nil {
+		return sdk.Unknown, explainRemoval("abort", s, err)
+	}
+	return arrival, nil
+}
+
+func (k *sink) abort(ctx context.Context, s *staged) (sdk.Arrival, error) {
+	found, err := k.locate(ctx, s)
+	if err != nil {
+		return sdk.Unknown, err
+	}
+	if err := sdk.CheckLease(ctx); err != nil {
+		return sdk.Unknown, err
+	}
+	if found == foundMarker || found == foundReplaced {
+		if err := k.completeRename(ctx, s, found); err != nil {
+			return sdk.Unknown, err
+		}
+		_ = k.removeMarkers(ctx, s) // the answer matters more, and Release removes them, too
+		return sdk.Arrived, nil
+	}
+	if err := k.tidy(ctx, s, false); err != nil {
+		return sdk.Unknown, err
+	}
+	// The marker goes first: without the staged file, it would say that the message was published.
+	if err := k.removeMarkers(ctx, s); err != nil {
+		return sdk.Unknown, err
+	}
+	if found == foundLinking {
+		return sdk.Unknown, removeIfThere(ctx, k.server, s.linking())
+	}
+	err = k.removeChecked(ctx, s.path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return sdk.Unknown, nil
+	}
+	return sdk.Absent, err
+}
+
+// maxRefusedReleases is the number of consecutive markers that the server may refuse to delete
+// before the port stops creating them. An account without that right would otherwise leave one
+// behind for every message.
+const maxRefusedReleases = 3
+
+// Release implements [sdk.StagingSink].
+func (k *sink) Release(ctx context.Context, receipt string) error {
+	s, err := k.parseReceipt(receipt)
+	if err != nil {
+		return err
+	}
+	defer k.unreserve(s)
+	if s.state != stateMarked {
+		return nil
+	}
+	err = k.withReceipt(ctx, s, func(k *sink) error { return k.removeMarkers(ctx, s) })
+	switch {
+	case err == nil:
+		if k.refusedReleases.Swap(0) >= maxRefusedReleases {
+			k.env.Note("")
+		}
+		return nil
+	case errors.Is(err, fs.ErrPermission) && k.refusedReleases.Add(1) == maxRefusedReleases:
+		k.env.Note("the server does not let this user delete marker files, so the port no longer creates them, and after a crash a message " +
+			"that a consumer has already taken is in doubt; allow deleting in " + Text(s.temporary) + ", then restart the host")
+	}
+	return explainRemoval("release", s, err)
+}
+
+// explainRemoval describes the error of an Abort or Release. A refusal concerns one file, and must
+// not make the port back off.
+func explainRemoval(what string, s *staged, err error) error {
+	err = fmt.Errorf("%s %s: %w", what, s.Name, err)
+	if isAnswer(err) {
+		return err
+	}
+	return before(err)
+}
+
+// removeMarkers returns nil only if the receipt has no marker anymore.
+func (k *sink) removeMarkers(ctx context.Context, s *staged) error {
+	if s.state != stateMarked {
+		return nil
+	}
+	for _, marker := range s.markers() { // at most one exists
+		if err := k.removeChecked(ctx, marker); !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	return nil
+}
+
+// removeChecked removes a file. It returns fs.ErrNotExist only if the file is really missing: FTP
+// has the same reply for a file that the user may not delete.
+func (k *sink) removeChecked(ctx context.Context, name string) error {
+	err := k.server.Remove(ctx, name)
+	if errors.Is(err, fs.ErrNotExist) {
+		there, lookErr := k.exists(ctx, name)
+		if lookErr != nil {
+			return lookErr
+		}
+		if there {
+			err = fmt.Errorf("%w (%v)", fs.ErrPermission, err)
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("remove %s: %w", name, err)
+	}
+	return nil
+}

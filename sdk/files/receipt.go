@@ -1,0 +1,130 @@
+package files
+
+import (
+	"cmp"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// staged is a message's complete file under a temporary name. For a two-step send, it is also the
+// content of the receipt, so that publishing depends neither on the process nor on the directory
+// and name that the port has by then.
+type staged struct {
+	place
+	id string
+	// path is the file. It is meaningless if state is stateArrived.
+	path string
+	// attempt distinguishes the files of this receipt from those of other attempts. It is "" in a
+	// plain Send, which has no receipt.
+	attempt string
+	state   string
+	// names is the port's temporary_names.
+	names string
+	// checksum and sum are the algorithm and the value for the checksum file, if there is one.
+	checksum string
+	sum      []byte
+	// markerErr is why the server refused the marker. It is not part of the receipt.
+	markerErr error
+}
+
+// Values of staged.state.
+const (
+	stateMarked   = "marked"   // the file has a marker
+	stateUnmarked = "unmarked" // it has none
+	stateArrived  = "arrived"  // an earlier attempt has delivered the message; nothing is staged
+)
+
+// sharedAttempt is staged.attempt at ports whose attempts all use the same names.
+const sharedAttempt = "staged"
+
+func (s *staged) hasReceipt() bool { return s.attempt != "" }
+
+func (s *staged) stagedPath() string {
+	return path.Join(s.temporary, TemporaryPrefix+s.id+"."+s.attempt+temporarySuffix)
+}
+
+// companion is the path of an auxiliary file. The dash after the ID keeps it from matching
+// [IsAttemptOf], so that no probe, of any version, takes it for proof that the message has not
+// arrived.
+func (s *staged) companion(role string) string {
+	return path.Join(s.temporary, TemporaryPrefix+s.id+"-"+s.attempt+"."+role+temporarySuffix)
+}
+
+func isCompanionOf(name, id string) bool {
+	return strings.HasPrefix(name, TemporaryPrefix+id+"-") && strings.HasSuffix(name, temporarySuffix)
+}
+
+// marker is an empty file that is created before the staged file and outlives its rename.
+func (s *staged) marker() string { return s.companion("marker") }
+
+// replacedMarker is the marker's name once the message is about to replace another or be dropped.
+func (s *staged) replacedMarker() string { return s.companion("replaced") }
+
+func (s *staged) markers() []string { return []string{s.marker(), s.replacedMarker()} }
+
+// scratch is the temporary name of whatever Publish writes.
+func (s *staged) scratch() string { return s.companion("scratch") }
+
+// linking is the staged file's name in the middle of a rename by link; see [LinkingName].
+func (s *staged) linking() string { return LinkingName(serverName(s.names, s.path)) }
+
+func (s *staged) sidecarName(name string) string {
+	return Placement{Checksum: s.checksum}.SidecarName(name)
+}
+
+// receiptFormat has the ID, attempt, state, temporary_names, checksum algorithm and value, final
+// directory and name, and the temporary directory if it differs. Ledgers store receipts, so later
+// versions must keep reading it.
+const receiptFormat = "v1 %s %s %s %q %q %q %q %q %q"
+
+func (s *staged) receipt() string {
+	temporary := s.temporary
+	if temporary == s.Directory {
+		temporary = ""
+	}
+	return fmt.Sprintf(receiptFormat, s.id, s.attempt, s.state, s.names, s.checksum, hex.EncodeToString(s.sum), s.Directory, s.Name, temporary)
+}
+
+// parseReceipt derives all temporary names from the ID and the attempt, so no receipt can make the
+// port rename or remove a file that is not Fairlead's. Errors are [sdk.Permanent].
+func (k *sink) parseReceipt(receipt string) (*staged, error) {
+	s, sum := &staged{}, ""
+	_, err := fmt.Sscanf(receipt, receiptFormat, &s.id, &s.attempt, &s.state, &s.names, &s.checksum, &sum, &s.Directory, &s.Name, &s.temporary)
+	if err == nil {
+		s.sum, err = hex.DecodeString(sum)
+	}
+	if err == nil {
+		err = s.validate()
+	}
+	if err != nil {
+		return nil, sdk.Permanent(fmt.Errorf("receipt %q was not issued by this adapter: %w", receipt, err))
+	}
+	s.temporary = cmp.Or(s.temporary, s.Directory)
+	s.path = s.stagedPath()
+	if k.Placement.IfExists == ExistsRename {
+		s.Second = MarkedName(s.Name, s.id)
+	}
+	return s, nil
+}
+
+func (s *staged) validate() error {
+	if _, err := IDTime(s.id); err != nil {
+		return err
+	}
+	if _, err := hex.DecodeString(s.attempt); err != nil && s.attempt != sharedAttempt {
+		return errors.New("invalid attempt")
+	}
+	if !slices.Contains([]string{stateMarked, stateUnmarked, stateArrived}, s.state) {
+		return errors.New("invalid state")
+	}
+	if s.checksum != "" && hashes[s.checksum] == nil {
+		return errors.New("invalid checksum algorithm")
+	}
+	return CheckName(s.Name)
+}

@@ -1,0 +1,256 @@
+package files
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"strings"
+
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// Stages implements [sdk.StagingSink]. An append has no invisible step, and a write-only account
+// cannot see whether its staged file is still there.
+func (k *sink) Stages() bool { return k.Placement.IfExists != ExistsAppend && !k.Placement.WriteOnly }
+
+// Stage implements [sdk.StagingSink]. It creates the marker and then writes the file.
+func (k *sink) Stage(ctx context.Context, m *sdk.Message) (receipt string, err error) {
+	err = k.attempt(ctx, m, func(k *sink, at place) error {
+		s := k.newStaged(m, at, true)
+		if n := len(s.receipt()) + receiptGrowth; n > sdk.MaxReceiptBytes {
+			return sdk.Permanent(fmt.Errorf("the paths of %s are %d bytes too long for a staged send; use shorter directory names",
+				at.Name, n-sdk.MaxReceiptBytes))
+		}
+		if err := k.reserve(s); err != nil {
+			return err
+		}
+		if err := k.stage(ctx, s, m); err != nil {
+			k.unreserve(s)
+			return err
+		}
+		receipt = s.receipt()
+		return nil
+	})
+	return receipt, err
+}
+
+// receiptGrowth is the maximum that staging adds to a receipt: a SHA-512 checksum in hex.
+const receiptGrowth = 128
+
+// newStaged chooses the names of an attempt. twoStep is false for a plain Send.
+func (k *sink) newStaged(m *sdk.Message, at place, twoStep bool) *staged {
+	s := &staged{place: at, id: m.ID, state: stateUnmarked, path: path.Join(at.temporary, k.temporaryName(m.ID))}
+	if names := k.Placement.TemporaryNames; names != NamesHidden {
+		s.names = names
+	}
+	if k.Placement.SidecarName(at.Name) != "" {
+		s.checksum = k.Placement.Checksum
+	}
+	if !twoStep {
+		return s
+	}
+	s.attempt = sharedAttempt
+	if !k.OneTemporary {
+		s.attempt = newSalt()
+	}
+	// If attempts share their names, an earlier owner's late rename of the staged name would publish
+	// whatever is there. So only the first attempt writes to that name, and later ones rename the
+	// complete file to it.
+	if !k.OneTemporary || !m.Attempted && !m.Redelivered && !k.Resume {
+		s.path = s.stagedPath()
+	}
+	return s
+}
+
+// stage is the first half of every send that does not append. Afterward the complete file is at
+// s.path, unless an earlier attempt turns out to have delivered the message.
+func (k *sink) stage(ctx context.Context, s *staged, m *sdk.Message) error {
+	offset, err := k.prepare(ctx, s, m)
+	if err != nil || s.state == stateArrived {
+		return err
+	}
+	if s.hasReceipt() {
+		err = k.mark(ctx, s, m)
+	}
+	if err == nil {
+		err = k.write(ctx, s, offset, m)
+	}
+	if err == nil && s.hasReceipt() && s.path != s.stagedPath() {
+		if err = before(renameAside(ctx, k.server, s.path, s.stagedPath())); err == nil {
+			s.path = s.stagedPath()
+		} else if errors.Is(err, fs.ErrNotExist) && isFree(ctx, k.server, s.path) == nil {
+			err = k.takenAway(ctx, s.path)
+		}
+	}
+	if err != nil || s.hasReceipt() {
+		k.endAttempt(ctx, s, err)
+	}
+	return err
+}
+
+// prepare deals with what earlier attempts left, and returns how many bytes of s.path can be kept.
+func (k *sink) prepare(ctx context.Context, s *staged, m *sdk.Message) (offset int64, err error) {
+	if k.Placement.WriteOnly {
+		return 0, nil
+	}
+	// Remove earlier attempts before looking for an arrived file, so that this check is final: an
+	// attempt that was frozen before its rename then has nothing to rename. A leftover temporary
+	// file would also pass for proof that the message has not arrived.
+	again := m.Redelivered || m.Attempted && (s.hasReceipt() || k.sent.isFirst(m)) || k.hasLeft(m.ID)
+	if again && k.OneTemporary {
+		if err := k.removeSharedStaging(ctx, s.place, m.ID, s.hasReceipt()); err != nil {
+			return 0, before(err)
+		}
+	}
+	if again || k.OneTemporary && k.Resume {
+		if offset, err = k.takeOver(ctx, s.place, s.path, m); err != nil {
+			return 0, before(err)
+		}
+	}
+	// A name with the message's ID belongs to this message alone, and earlier attempts gave it only
+	// to complete files. Any other name may belong to another message's file.
+	if m.Redelivered || k.Near && k.Name.Unique() {
+		there, err := k.arrived(ctx, s.place, m, true)
+		if there && (offset > 0 || k.OneTemporary) {
+			err = k.removeTemps(ctx, s.place, m.ID)
+		}
+		if there || err != nil {
+			s.state = stateArrived
+			return 0, before(err)
+		}
+	}
+	if k.Placement.IfExists == ExistsFail {
+		// Check this before writing the whole file in vain.
+		if err := isFree(ctx, k.server, path.Join(s.Directory, s.Name)); err != nil {
+			return 0, k.explainTaken(s.place, taken(err))
+		}
+	}
+	return offset, nil
+}
+
+// mark creates the marker. It has the prefix, suffix and mode of the staged file and is never newer,
+// so a cleanup job that selects the staged file by name or age selects the marker, too. It needs no
+// sync of its own: a lost marker only makes the outcome unknown.
+//
+// If the server refuses the marker, the message goes on without one.
+func (k *sink) mark(ctx context.Context, s *staged, m *sdk.Message) error {
+	if k.refusedReleases.Load() >= maxRefusedReleases {
+		return nil
+	}
+	up := upload{temp: s.marker(), content: strings.NewReader(""), check: func() error { return nil }, unmeasured: true, unsynced: true}
+	if t, ok := k.Placement.TimeFor(m); ok {
+		up.modified = t
+	}
+	s.state = stateMarked
+	err := k.upload(ctx, up)
+	switch {
+	case err == nil:
+		return nil
+	case !isAnswer(err), sdk.IsBusy(err):
+		return fmt.Errorf("upload to %s: %w", s.temporary, err)
+	}
+	s.state, s.markerErr = stateUnmarked, err
+	_ = k.server.Remove(ctx, s.marker()) // it may exist without its attributes; the receipt ignores it
+	return nil
+}
+
+// write writes the content to s.path, whose first bytes may exist. Its errors occur before the
+// rename, so the message has not arrived.
+func (k *sink) write(ctx context.Context, s *staged, offset int64, m *sdk.Message) error {
+	hash, err := k.hashFor(ctx, offset > 0)
+	if err != nil {
+		return err
+	}
+	content, err := m.Body().Open()
+	if err != nil {
+		return fmt.Errorf("open content: %w", err)
+	}
+	defer content.Close()
+	sums := SumsOf(m.Body(), k.Placement.Checksum, hash)
+	up := upload{
+		temp: s.path, offset: offset, size: m.Body().Size, content: &summed{content, sums},
+		check:      func() error { return sums.Check(m.Body()) },
+		unmeasured: hash == "" && k.measuresLater(s),
+	}
+	if t, ok := k.Placement.TimeFor(m); ok {
+		up.modified = t
+	}
+	if err := k.upload(ctx, up); err != nil {
+		return fmt.Errorf("upload to %s: %w", s.temporary, err)
+	}
+	s.sum = sums.Sum(s.checksum)
+	if hash != "" {
+		return k.verify(ctx, s.path, hash, sums)
+	}
+	return nil
+}
+
+// endAttempt removes the files of an attempt that failed, or leaves them to the next attempt.
+func (k *sink) endAttempt(ctx context.Context, s *staged, err error) {
+	switch {
+	case err == nil:
+		if k.Resume || s.hasReceipt() {
+			k.setLeft(s.id, false)
+		}
+		k.noteMarker(s)
+	case (sdk.IsDisconnected(err) || isCounted(err)) && !isAnswer(err):
+		k.setLeft(s.id, true) // the server is unreachable
+	default:
+		keep := k.hasLeft(s.id)
+		if s.state == stateMarked {
+			k.discard(ctx, s.marker(), s.id)
+		}
+		if !keep {
+			k.discard(ctx, s.path, s.id)
+		}
+	}
+}
+
+// noteMarker shows in the port's status whether the server accepts uploads but refuses markers.
+func (k *sink) noteMarker(s *staged) {
+	switch {
+	case s.markerErr != nil:
+		k.markerRefused.Store(true)
+		k.env.Note("the server refuses empty marker files, so after a crash a message that a consumer has already taken is in doubt; allow empty files for this user")
+		k.env.Log.Debug("marker refused", "error", s.markerErr)
+	case s.state == stateMarked && k.markerRefused.CompareAndSwap(true, false):
+		k.env.Note("")
+	}
+}
+
+// goneError says that a complete temporary file has disappeared.
+type goneError struct{ path string }
+
+func (e *goneError) Error() string { return TakenAway(e.path).Error() }
+
+// takenAway returns the error for a complete temporary file that has disappeared. It is permanent:
+// a partner that takes temporary files would get another copy from every retry.
+func (k *sink) takenAway(ctx context.Context, temp string) error {
+	if err := k.checkDirectory(ctx, path.Dir(temp)); err != nil {
+		return err
+	}
+	return sdk.Permanent(inDoubt(&goneError{temp}))
+}
+
+// checkDirectory returns an error if files may be missing from dir only because its file system is
+// unavailable. A directory that the port creates on demand may be missing.
+func (k *sink) checkDirectory(ctx context.Context, dir string) error {
+	if err := k.checkMounted(ctx); err != nil {
+		return err
+	}
+	_, err := directory(ctx, k.server, dir)
+	if err == nil || k.Placement.CreateDirectories && errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return sdk.Disconnected(fmt.Errorf("check directory %s: %w%s", Text(dir), err, remedy(err)))
+}
+
+// checkMounted looks for the file that the port's marker property names.
+func (k *sink) checkMounted(ctx context.Context) error {
+	if k.Marker == "" {
+		return nil
+	}
+	return reachable(ctx, k.server, Fixed(k.Directory), k.Marker)
+}
