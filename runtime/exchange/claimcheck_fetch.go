@@ -158,7 +158,7 @@ func retryable(format string, args ...any) error {
 
 // findFile returns the file with this name, nil if it is not there, and the location that has it.
 func (r *reader) findFile(ctx context.Context, name string) (files *receiver, item *adapterpb.Item, err error) {
-	if files = r.r.e.receivers[r.r.loc.Claims]; files == nil || files.files == nil {
+	if files = r.r.e.receivers.get(r.r.loc.Claims); files == nil || files.files == nil {
 		return nil, nil, Unreachable("location %s, which has the content of claims, does not run here", r.r.loc.Claims)
 	}
 	item, err = files.findFile(ctx, name)

@@ -43,6 +43,7 @@ const (
 
 // committer combines the changes of many items into few ledger entries.
 type committer struct {
+	ctx        context.Context // ends the committer
 	tenure     ownership.Tenure
 	propose    ProposeFunc
 	fenced     func(error) // called when the ledger reports that the tenure has ended
@@ -52,6 +53,8 @@ type committer struct {
 	gathering  chan struct{}      // held by the worker that gathers, so that changes are not split between workers
 	active     atomic.Int64       // deliveries that will request a change soon
 	workers    sync.WaitGroup
+	// proposing has, for each worker, a channel that is closed when its latest batch is done.
+	proposing [maxProposals]atomic.Pointer[chan struct{}]
 }
 
 // commitRequest has changes that belong into the same ledger entry. done is called with the
@@ -64,12 +67,12 @@ type commitRequest struct {
 // newCommitter starts a committer, which works until ctx ends.
 func newCommitter(ctx context.Context, t ownership.Tenure, propose ProposeFunc, fenced func(error), log *slog.Logger) *committer {
 	c := &committer{
-		tenure: t, propose: propose, fenced: fenced, log: log,
+		ctx: ctx, tenure: t, propose: propose, fenced: fenced, log: log,
 		queue: make(chan commitRequest, maxBatch), laterQueue: make(chan commitRequest, maxBatch),
 		gathering: make(chan struct{}, 1),
 	}
-	for range maxProposals {
-		c.workers.Go(func() { c.work(ctx) })
+	for i := range maxProposals {
+		c.workers.Go(func() { c.work(ctx, &c.proposing[i]) })
 	}
 	c.workers.Go(func() { c.flushRegularly(ctx) })
 	return c
@@ -133,7 +136,24 @@ func (c *committer) flushRegularly(ctx context.Context) {
 	}
 }
 
-func (c *committer) work(ctx context.Context) {
+// sync returns when every change requested so far has its result, or ctx or the committer has ended.
+func (c *committer) sync(ctx context.Context) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(c.ctx, cancel)()
+	c.flush(ctx)
+	_ = c.commit(ctx) // empty; once it is done, all earlier requests are in batches
+	for i := range c.proposing {
+		if done := c.proposing[i].Load(); done != nil {
+			select {
+			case <-*done:
+			case <-ctx.Done():
+			}
+		}
+	}
+}
+
+func (c *committer) work(ctx context.Context, proposing *atomic.Pointer[chan struct{}]) {
 	for {
 		select {
 		case <-ctx.Done():
@@ -141,11 +161,14 @@ func (c *committer) work(ctx context.Context) {
 		case c.gathering <- struct{}{}:
 		}
 		requests := c.gather(ctx)
+		done := make(chan struct{})
+		proposing.Store(&done)
 		<-c.gathering
+		c.commitBatch(ctx, requests)
+		close(done)
 		if len(requests) == 0 {
 			return // ctx has ended
 		}
-		c.commitBatch(ctx, requests)
 	}
 }
 

@@ -50,6 +50,8 @@ type Location struct {
 	// KeepShared stores the content of every item on several nodes as soon as it is read, until
 	// the item is delivered: its source may have given it only once.
 	KeepShared bool
+	// SharedStore is that store. Default: Config.KeptShared.
+	SharedStore ContentStore
 	// Claims is the location that has the files of claims; empty: claims are delivered as they are.
 	// HoldsClaims means that this is such a location.
 	Claims      string
@@ -130,7 +132,7 @@ type Exchange struct {
 	ctx       context.Context
 	cancel    context.CancelFunc
 	committer *committer
-	receivers map[string]*receiver
+	receivers receiverSet
 	tasks     sync.WaitGroup
 	workers   *workers.Pool // for deliveries; tasks include the workers
 	sendPorts *sendPorts
@@ -142,7 +144,7 @@ func New(cfg Config) *Exchange {
 	ctx, cancel := context.WithCancel(context.Background())
 	e := &Exchange{
 		cfg: cfg, ctx: ctx, cancel: cancel, workers: workers.New(),
-		receivers: map[string]*receiver{}, sendPorts: newSendPorts(cfg.Ports),
+		sendPorts: newSendPorts(cfg.Ports),
 	}
 	// The receivers copy the fates. Drop this reference, or all fates would stay in memory for
 	// the whole tenure.
@@ -154,13 +156,7 @@ func New(cfg Config) *Exchange {
 		cancel()
 	}, cfg.Log)
 	for _, l := range cfg.Locations {
-		r := newReceiver(e, l, fates[l.Name])
-		e.receivers[l.Name] = r
-		e.tasks.Go(func() { r.housekeep(ctx) })
-		e.tasks.Go(func() { r.runTimetable(ctx) })
-		if l.KeepShared {
-			e.tasks.Go(func() { r.followStore(ctx) })
-		}
+		e.Add(l, fates[l.Name])
 	}
 	return e
 }
@@ -175,7 +171,7 @@ func (e *Exchange) work(job func()) {
 // Attach gives the locations to the handler behind link.
 func (e *Exchange) Attach(link Link, locations []string) {
 	for _, name := range locations {
-		if r := e.receivers[name]; r != nil {
+		if r := e.receivers.get(name); r != nil {
 			r.attach(link)
 		}
 	}
@@ -184,7 +180,7 @@ func (e *Exchange) Attach(link Link, locations []string) {
 // Handle processes a handler's message about its locations. Call it in the order in which the
 // handler sent the messages; it does not block.
 func (e *Exchange) Handle(link Link, m *adapterpb.FromAdapter) {
-	r := e.receivers[locationOf(m)]
+	r := e.receivers.get(locationOf(m))
 	if r == nil {
 		return
 	}
@@ -218,26 +214,15 @@ func locationOf(m *adapterpb.FromAdapter) string {
 }
 
 // Drain stops intake at every location and ends the waits for retries. It returns when all
-// deliveries have ended, or ctx has.
-func (e *Exchange) Drain(ctx context.Context) {
-	for _, r := range e.receivers {
-		r.stopIntake()
-	}
-	for _, r := range e.receivers {
-		select {
-		case <-r.stopIntake():
-		case <-ctx.Done():
-		}
-	}
-	e.committer.flush(ctx)
-}
+// deliveries have ended and their changes are committed, or ctx has ended.
+func (e *Exchange) Drain(ctx context.Context) { e.DrainLocations(ctx, e.receivers.names()) }
 
 // Close ends all deliveries at once and waits for their end. Messages that were sent, but whose
 // delivery is not committed, are in doubt for the next owner. It may be called repeatedly.
 func (e *Exchange) Close() {
 	e.cancel()
-	for _, r := range e.receivers {
-		<-r.stopIntake() // does not block for long, because every step ends with the exchange's context
+	for _, r := range e.receivers.all() {
+		r.close()
 	}
 	e.tasks.Wait()
 	e.committer.workers.Wait()
@@ -246,7 +231,7 @@ func (e *Exchange) Close() {
 // States returns how the exchange's locations and ports fare.
 func (e *Exchange) States() ([]api.LocationStatus, []PortState) {
 	var ls []api.LocationStatus
-	for _, r := range e.receivers {
+	for _, r := range e.receivers.all() {
 		ls = append(ls, r.state(time.Now()))
 	}
 	return ls, e.sendPorts.states()

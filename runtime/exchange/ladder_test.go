@@ -299,7 +299,7 @@ func TestRoutesDecideAfterTheItemWasRead(t *testing.T) {
 			t.Errorf("d is %v: %s", w.fate("d"), w.reason("d"))
 		}
 		// When the routes are mended, it is routed again.
-		e.receivers["in"].loc.Route = func(map[string]string) ([]string, error) { return []string{"x"}, nil }
+		e.receivers.get("in").loc.Route = func(map[string]string) ([]string, error) { return []string{"x"}, nil }
 		w.order(e, pb.OrderItems_RESUME, "", "d")
 		calm()
 		if w.fate("d") != pb.Fate_SETTLED || !slices.Contains(w.contents("x"), "d") {

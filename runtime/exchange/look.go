@@ -30,7 +30,7 @@ const (
 // Look reads a suspended item at its source once more, for operators, without changing the item. It
 // returns nil if the exchange has no such location. Only one item of a location is read at a time.
 func (e *Exchange) Look(ctx context.Context, location, key string, part int) (*Looked, error) {
-	r := e.receivers[location]
+	r := e.receivers.get(location)
 	if r == nil {
 		return nil, nil
 	}
@@ -80,7 +80,7 @@ func (r *receiver) beginLook(key string, look func(*delivery)) error {
 	}
 	d := newDelivery(r, candidate{item: &adapterpb.Item{Key: key, Size: -1}}, k.fate, false)
 	r.looked = d
-	r.e.tasks.Go(func() { look(d) }) // under the lock: nothing begins when the exchange stops
+	r.tasks.start(func(context.Context) { look(d) })
 	return nil
 }
 
@@ -93,7 +93,7 @@ func (r *receiver) endLook() {
 
 func (d *delivery) look(part int) (*Looked, error) {
 	e := d.r.e
-	ctx, cancel := context.WithTimeout(e.ctx, lookRoom)
+	ctx, cancel := context.WithTimeout(d.r.tasks.ctx, lookRoom)
 	defer cancel()
 	room, err := e.cfg.Spool.reserve(ctx, LookMax, func() {})
 	if err != nil {
@@ -104,7 +104,7 @@ func (d *delivery) look(part int) (*Looked, error) {
 	if err != nil {
 		return nil, err
 	}
-	reply, err := d.source.ask(e.ctx, &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Take{Take: &adapterpb.Take{
+	reply, err := d.source.ask(d.r.tasks.ctx, &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Take{Take: &adapterpb.Take{
 		Location: d.r.loc.Name, Key: d.item.GetKey(), SpoolDir: dir, InlineMax: inlineMax, MaxBytes: LookMax,
 	}}})
 	if failed := reply.GetReadFailed(); failed != nil {
@@ -115,7 +115,7 @@ func (d *delivery) look(part int) (*Looked, error) {
 	}
 	content := reply.GetContent()
 	if content.GetGone() {
-		d.copy.hold(e.ctx, content) // the source gives the item only once, so this is the only copy
+		d.copy.hold(d.r.tasks.ctx, content) // the source gives the item only once, so this is the only copy
 	}
 	return OpenPart(content, part)
 }

@@ -63,7 +63,7 @@ func TestTheDetailsOfASuspendedItemAreInMemoryOnce(t *testing.T) {
 		defer e.Close()
 		s.list()
 		calm()
-		r := e.receivers["in"]
+		r := e.receivers.get("in")
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		if own := r.fates["one"].fate; own.GetState() != pb.Fate_SUSPENDED || own != e.cfg.Fate("in", "one") {

@@ -18,9 +18,9 @@ const recallAgain = 30 * time.Second
 // block for long.
 func (e *Exchange) Refresh() {
 	e.sendPorts.wake()
-	for _, r := range e.receivers {
-		if r.applyOrders() && e.ctx.Err() == nil {
-			e.tasks.Go(func() { r.recall(e.ctx, time.Now()) })
+	for _, r := range e.receivers.all() {
+		if r.applyOrders() {
+			r.tasks.start(func(ctx context.Context) { r.recall(ctx, time.Now()) })
 		}
 	}
 }
@@ -130,14 +130,14 @@ func (r *receiver) recalledLocked(m *adapterpb.Recalled) {
 			reason = m.GetError().GetText()
 		}
 	}
-	if r.e.ctx.Err() == nil {
-		r.e.tasks.Go(func() { r.commitEnds(r.e.ctx, []*pb.FateChange{r.absenceChange(m.GetKey(), what, reason)}) })
-	}
+	r.tasks.start(func(ctx context.Context) {
+		r.commitEnds(ctx, []*pb.FateChange{r.absenceChange(m.GetKey(), what, reason)})
+	})
 }
 
 // Poll makes the location's handler list its source now. It returns false if no handler runs.
 func (e *Exchange) Poll(ctx context.Context, location string) bool {
-	r := e.receivers[location]
+	r := e.receivers.get(location)
 	if r == nil {
 		return false
 	}
@@ -153,7 +153,7 @@ func (e *Exchange) Poll(ctx context.Context, location string) bool {
 // Hold stops a location from taking up items. The status shows the reason; an empty reason lets
 // the location continue.
 func (e *Exchange) Hold(location, reason string) {
-	r := e.receivers[location]
+	r := e.receivers.get(location)
 	if r == nil {
 		return
 	}
@@ -165,7 +165,7 @@ func (e *Exchange) Hold(location, reason string) {
 
 // SetStopped stops or starts a location by order.
 func (e *Exchange) SetStopped(location string, stopped bool) {
-	r := e.receivers[location]
+	r := e.receivers.get(location)
 	if r == nil {
 		return
 	}
@@ -177,7 +177,7 @@ func (e *Exchange) SetStopped(location string, stopped bool) {
 
 // SetLookingSince changes a location's [Location.LookingSince].
 func (e *Exchange) SetLookingSince(location string, since time.Time) {
-	r := e.receivers[location]
+	r := e.receivers.get(location)
 	if r == nil {
 		return
 	}

@@ -1,9 +1,11 @@
 package exchange
 
 import (
+	"context"
 	"log/slog"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -19,10 +21,13 @@ const maxRetrying = 4
 // receiver runs one receive location. It knows the fates of the location's items, and starts
 // deliveries in the right order and number.
 type receiver struct {
-	e    *Exchange
-	loc  Location
-	log  *slog.Logger
-	kept ContentStore // nil: the location has none
+	e     *Exchange
+	loc   Location
+	log   *slog.Logger
+	kept  ContentStore // nil: the location has none
+	tasks *taskGroup
+	// route is the current function behind loc.Route.
+	route atomic.Pointer[func(map[string]string) ([]string, error)]
 
 	mu           sync.Mutex
 	link         Link
@@ -60,6 +65,7 @@ type receiver struct {
 	heldFor  string        // why the location may not take up items; empty: it may
 	restored string        // the same, since a backup was restored
 	adopting chan adoption // receives the items of the next listing; nil: adopt is not waiting
+	adopted  bool          // Adopt has been called
 	paused   *bool
 	nextPoll time.Time
 	// pollFailed means that the last poll at a fixed time failed.
@@ -99,7 +105,14 @@ func newReceiver(e *Exchange, l Location, fates map[string]*pb.Fate) *receiver {
 		e: e, loc: l, log: e.cfg.Log.With("location", l.Name), kept: e.cfg.storeFor(l), stopped: l.Stopped, restored: l.Restored, left: newLeftovers(l.Waiting),
 		fates: make(map[string]*knownItem, len(fates)), underWay: map[string]*delivery{}, reoffered: map[string]candidate{}, waiting: newLanes(l.Ordered),
 		keptWaiting: map[string]bool{}, readFailures: map[string]int{}, wake: make(chan struct{}, 1), status: "idle",
-		files: newClaimFiles(l),
+		files: newClaimFiles(l), tasks: newTaskGroup(e.ctx),
+	}
+	if l.SharedStore != nil {
+		r.kept = l.SharedStore
+	}
+	if l.Route != nil {
+		r.route.Store(&l.Route)
+		r.loc.Route = func(properties map[string]string) ([]string, error) { return (*r.route.Load())(properties) }
 	}
 	now := time.Now()
 	for key, f := range fates {
@@ -282,7 +295,7 @@ func (r *receiver) listedLocked(l *adapterpb.Listing) {
 	}
 	for key, d := range r.underWay {
 		if !r.listsLocked(key) {
-			r.e.tasks.Go(d.copy.handleMissing)
+			r.tasks.start(func(context.Context) { d.copy.handleMissing() })
 		}
 	}
 	for key := range r.readFailures {
@@ -325,7 +338,7 @@ func (r *receiver) enqueueLocked(c candidate) {
 
 // startLocked starts deliveries while max_in_flight allows and items are waiting.
 func (r *receiver) startLocked() {
-	for r.files == nil && r.hasCapacityLocked() && !r.stopping && r.heldLocked() == "" && r.e.ctx.Err() == nil {
+	for r.files == nil && r.hasCapacityLocked() && !r.stopping && r.heldLocked() == "" && r.tasks.ctx.Err() == nil {
 		next, ok := r.waiting.next()
 		if !ok {
 			return
@@ -366,7 +379,7 @@ func (r *receiver) startLocked() {
 // launch runs a delivery in a goroutine.
 func (r *receiver) launch(d *delivery, a action) {
 	r.e.work(func() {
-		d.run(r.e.ctx, a)
+		d.run(r.tasks.ctx, a)
 		r.e.committer.countActive(-1)
 		r.finished(d)
 	})
@@ -442,6 +455,12 @@ func (r *receiver) stopIntake() <-chan struct{} {
 		}
 	}
 	return r.idle
+}
+
+// close cancels the location's deliveries and tasks, and waits for their end.
+func (r *receiver) close() {
+	r.tasks.stop()
+	<-r.stopIntake() // does not block for long, because every step ends with the tasks' context
 }
 
 // setFate sets an item's committed fate; nil removes it.

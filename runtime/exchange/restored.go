@@ -23,7 +23,7 @@ func (r *receiver) heldLocked() string { return cmp.Or(r.restored, r.heldFor, r.
 // SetRestored stops a location from taking up items after a backup was restored. The status shows the
 // reason; an empty reason lets the location continue.
 func (e *Exchange) SetRestored(location, reason string) {
-	r := e.receivers[location]
+	r := e.receivers.get(location)
 	if r == nil {
 		return
 	}
@@ -34,15 +34,21 @@ func (e *Exchange) SetRestored(location, reason string) {
 }
 
 // Adopt marks everything that a location's source has now as delivered, and calls done when that is
-// committed. The location must be stopped by SetRestored.
+// committed. The location must be stopped by SetRestored. Only the first call has an effect.
 func (e *Exchange) Adopt(location string, done func(context.Context)) {
-	r := e.receivers[location]
-	if r == nil || e.ctx.Err() != nil {
+	r := e.receivers.get(location)
+	if r == nil {
 		return
 	}
-	e.tasks.Go(func() {
-		if r.adopt(e.ctx) {
-			done(e.ctx)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.adopted {
+		return
+	}
+	r.adopted = true
+	r.tasks.start(func(ctx context.Context) {
+		if r.adopt(ctx) {
+			done(ctx)
 		}
 	})
 }

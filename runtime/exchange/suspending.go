@@ -34,7 +34,7 @@ func (s *suspension) Error() string { return s.reason }
 // operator can redirect or discard it. A send in progress is completed first. Suspend fails if
 // that delivers the message, or if this exchange does not know it.
 func (e *Exchange) Suspend(ctx context.Context, location, key, reason string) error {
-	r := e.receivers[location]
+	r := e.receivers.get(location)
 	if r == nil {
 		return fmt.Errorf("location %s does not run on this node", location)
 	}

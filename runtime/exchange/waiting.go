@@ -102,7 +102,7 @@ func (l *leftovers) oldest(before time.Time) (all []Waiting) {
 // Waiting returns the oldest entries that have waited at a location's source since before the given
 // time.
 func (e *Exchange) Waiting(location string, before time.Time) []Waiting {
-	r := e.receivers[location]
+	r := e.receivers.get(location)
 	if r == nil {
 		return nil
 	}

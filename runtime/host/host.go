@@ -9,6 +9,8 @@
 // fast as the node can bear. Stalled reports locations without progress; whether another
 // node can reach their source, the host does not know.
 //
+// Update opens and closes single endpoints of a running process, if its adapter supports that.
+//
 // Package ownership decides when a host may run, placement where, and exchange which items
 // move.
 package host
@@ -22,6 +24,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/exchange"
@@ -95,18 +98,28 @@ type Endpoint struct {
 	Ordered     bool
 	// Paused reports whether a location takes nothing at a time; nil for ports.
 	Paused func(time.Time) bool
+	// Fingerprint changes whenever the endpoint has to be reopened; see Host.Update.
+	Fingerprint string
 }
 
 // Handler is one adapter of the host, with its endpoints.
 type Handler struct {
 	Adapter   string
 	Endpoints []Endpoint
-	// Launch starts the process. receive is called with all its messages, in order.
-	Launch func(ctx context.Context, receive func(*adapterpb.FromAdapter)) (Process, error)
+	// Start starts the process with the given endpoints. receive is called with all its messages,
+	// in order.
+	Start func(ctx context.Context, endpoints []Endpoint, receive func(*adapterpb.FromAdapter)) (Process, error)
+	// Resolve describes an endpoint to a process that is already running. Nil: the handler's
+	// endpoints cannot be updated.
+	Resolve func(ctx context.Context, e Endpoint) (*adapterpb.Endpoint, error)
 	// Predecessor, if not nil, returns an error while an earlier process of the same endpoints
 	// exists: none is started beside it. It is called often and must not block.
 	Predecessor func() error
 
+	// Launch is used if Start is nil.
+	//
+	// Deprecated: Use Start.
+	Launch func(ctx context.Context, receive func(*adapterpb.FromAdapter)) (Process, error)
 	// Locations are additional receive locations.
 	//
 	// Deprecated: Use Endpoints.
@@ -115,16 +128,6 @@ type Handler struct {
 	//
 	// Deprecated: Use Endpoints.
 	Ports []Port
-}
-
-// locations are the names of the handler's receive locations.
-func (h *Handler) locations() (names []string) {
-	for _, e := range h.Endpoints {
-		if e.Receive {
-			names = append(names, e.Name)
-		}
-	}
-	return names
 }
 
 // Config configures a Host.
@@ -184,24 +187,24 @@ type Host struct {
 	once           sync.Once
 	failed         sync.Once
 	progress       *progress
+	restart        atomic.Pointer[RestartPolicy]
 	tasks          sync.WaitGroup
 	done           chan struct{} // closed when all tasks have ended
 }
 
 // Start starts the host's handlers in the background.
 func Start(cfg Config) *Host {
-	if cfg.Restart.Within <= 0 {
-		cfg.Restart = defaultRestart
-	}
 	ctx, cancel := context.WithCancel(context.Background())
 	h := &Host{
 		cfg: cfg, ctx: ctx, cancel: cancel,
 		draining: make(chan struct{}), done: make(chan struct{}),
 		progress: newProgress(cmp.Or(cfg.StallAfter, time.Minute), cmp.Or(cfg.PollStallAfter, 6*time.Minute)),
 	}
+	h.SetRestartPolicy(cfg.Restart)
 	h.entering, h.cancelEntering = context.WithCancel(ctx)
 	for _, spec := range cfg.Handlers {
 		r := &runner{h: h, spec: spec.withDeprecated(), log: cfg.Log.With("host", cfg.Name, "adapter", spec.Adapter), state: "starting", retry: make(chan struct{}, 1)}
+		r.endpoints = r.spec.Endpoints
 		h.runners = append(h.runners, r)
 		h.tasks.Go(r.loop)
 	}
@@ -212,8 +215,17 @@ func Start(cfg Config) *Host {
 	return h
 }
 
+// SetRestartPolicy replaces Config.Restart.
+func (h *Host) SetRestartPolicy(p RestartPolicy) {
+	if p.Within <= 0 {
+		p = defaultRestart
+	}
+	h.restart.Store(&p)
+}
+
 // Stop drains and ends the handlers within ctx, then kills the remaining ones like Kill. The
-// exchange should have finished the host's items before.
+// exchange should have finished the host's items before. Sends in flight are answered first,
+// whichever node they come from, so that none is left in doubt.
 func (h *Host) Stop(ctx context.Context) error {
 	h.once.Do(func() { close(h.draining); h.cancelEntering() })
 	select {

@@ -5,11 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
 	"sync"
 	"time"
 
-	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/handler"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -22,13 +20,16 @@ type runner struct {
 	// retry, of capacity 1, ends a rest.
 	retry chan struct{}
 
-	mu       sync.Mutex
-	state    string // starting, running, failed or stopped
-	err      string
-	pid      int
-	restarts int
-	lastEnd  End
-	waiting  bool // at the gate
+	mu sync.Mutex
+	// endpoints are those of the next process. open has those of the running one; nil: none runs.
+	endpoints []Endpoint
+	open      *openEndpoints
+	state     string // starting, running, failed or stopped
+	err       string
+	pid       int
+	restarts  int
+	lastEnd   End
+	waiting   bool // at the gate
 	// killSurvivor kills a process that has survived SIGKILL once more, and returns nil if
 	// it is gone. Nil if there is none. survivor is the last error about the process.
 	killSurvivor func() error
@@ -41,7 +42,7 @@ func (r *runner) loop() {
 	if !r.awaitPredecessor() {
 		return
 	}
-	limits := restartWindow{policy: r.h.cfg.Restart}
+	var limits restartWindow
 	for failures := 0; ; failures++ {
 		begun, err := r.enter()
 		if err != nil {
@@ -60,10 +61,11 @@ func (r *runner) loop() {
 		r.set("failed", err, 0)
 		r.noteEnd(now, err)
 		ends := 0
+		limits.policy = *r.h.restart.Load()
 		if !errors.Is(err, handler.ErrLeaseEnded) { // the end of the lease is the node's failure, not the handler's
 			ends = limits.ended(now)
 		}
-		if reason := r.failure(ends, err); reason != "" && r.h.fail(reason) {
+		if reason := r.failure(limits.policy, ends, err); reason != "" && r.h.fail(reason) {
 			wait = max(wait, releaseWithin)
 		}
 		r.log.Error("handler ended; it is started again", "error", err, "again_in", wait)
@@ -78,8 +80,7 @@ func (r *runner) loop() {
 
 // failure returns why the host has failed here, or "". ends is the number of the handler's
 // ends in the policy's period, err the reason of the last one.
-func (r *runner) failure(ends int, err error) string {
-	p := r.h.cfg.Restart
+func (r *runner) failure(p RestartPolicy, ends int, err error) string {
 	switch {
 	case errors.Is(err, ErrSurvives):
 		return fmt.Sprintf("handler %s: %v", r.spec.Adapter, err)
@@ -186,11 +187,14 @@ func (r *runner) runProcess(begun func()) error {
 	defer cancel()
 	// Messages of the process wait until the process is attached.
 	attached, failed := make(chan struct{}), make(chan struct{})
-	var p Process
-	p, err := r.spec.Launch(launch, func(m *adapterpb.FromAdapter) {
+	r.mu.Lock()
+	endpoints := r.endpoints
+	r.mu.Unlock()
+	var open *openEndpoints
+	p, err := r.spec.Start(launch, endpoints, func(m *adapterpb.FromAdapter) {
 		select { // only one of these channels is ever closed
 		case <-attached:
-			r.receive(p, m)
+			open.receive(m)
 		case <-failed:
 		}
 	})
@@ -201,14 +205,21 @@ func (r *runner) runProcess(begun func()) error {
 		}
 		return err
 	}
-	r.attach(p)
+	open = attachEndpoints(r, p, endpoints)
 	close(attached)
 	begun()
-	defer r.h.cfg.Ports.Detach(p)
-	defer r.h.progress.forget(r.spec.locations())
+	r.setOpen(open)
+	defer open.detach()
+	defer r.setOpen(nil)
 	r.set("running", nil, p.PID())
 	r.log.Info("handler runs", "pid", p.PID())
 	return r.attend(p)
+}
+
+func (r *runner) setOpen(open *openEndpoints) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.open = open
 }
 
 // enter waits at the gate. begun releases the gate's slot.
@@ -257,10 +268,13 @@ func (r *runner) kill(p Process) error {
 
 // stop drains and ends the process, and renews its lease meanwhile.
 func (r *runner) stop(p Process) error {
-	ctx, cancel := context.WithTimeout(r.h.ctx, stopTimeout)
-	defer cancel()
 	stopped := make(chan error, 1)
-	go func() { stopped <- p.Stop(ctx) }() // bounded by ctx
+	go func() { // bounded by the context of Host.Stop
+		r.h.cfg.Ports.Retire(r.h.ctx, p)
+		ctx, cancel := context.WithTimeout(r.h.ctx, stopTimeout)
+		defer cancel()
+		stopped <- p.Stop(ctx)
+	}()
 	for {
 		extended := r.h.cfg.Lease.Extended()
 		p.Renew(r.h.cfg.Lease.Deadline())
@@ -275,32 +289,6 @@ func (r *runner) stop(p Process) error {
 			}
 			return <-stopped
 		}
-	}
-}
-
-func (r *runner) attach(p Process) {
-	if r.h.cfg.Exchange != nil {
-		r.h.cfg.Exchange.Attach(p, r.spec.locations())
-	}
-	for _, e := range r.spec.Endpoints {
-		if !e.Receive {
-			r.h.cfg.Ports.Attach(p, e.Name, exchange.PortLimits{
-				MaxInFlight: e.MaxInFlight, Rate: e.Rate, Follows: slices.Contains(p.Followers(), e.Name),
-				Stages: slices.Contains(stagers(p), e.Name),
-			})
-		}
-	}
-	for _, s := range p.Rejected() {
-		r.log.Error("endpoint rejected by its adapter", "endpoint", s.GetEndpoint(), "error", s.GetError().GetText())
-		r.receive(p, &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_EndpointState{EndpointState: s}})
-	}
-}
-
-func (r *runner) receive(p Process, m *adapterpb.FromAdapter) {
-	r.h.progress.note(m, time.Now())
-	r.h.cfg.Ports.Handle(p, m)
-	if r.h.cfg.Exchange != nil {
-		r.h.cfg.Exchange.Handle(p, m)
 	}
 }
 
@@ -340,12 +328,4 @@ func (r *runner) snapshot() HandlerState {
 	return HandlerState{
 		Adapter: r.spec.Adapter, State: state, Error: text, PID: r.pid, Restarts: r.restarts, LastEnd: r.lastEnd, Waiting: r.waiting,
 	}
-}
-
-// stagers returns the send ports of a process that can stage. Process is released without the method.
-func stagers(p Process) []string {
-	if s, ok := p.(interface{ Stagers() []string }); ok {
-		return s.Stagers()
-	}
-	return nil
 }

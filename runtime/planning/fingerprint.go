@@ -1,72 +1,66 @@
 package planning
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
-	"maps"
-	"slices"
 
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
+	"github.com/fairlead-io/fairlead/runtime/host"
 )
 
-// useSecrets notes which of the cluster's secrets the endpoints refer to.
-func (g *Group) useSecrets(changed map[string]uint64) {
-	if len(changed) == 0 {
-		return
+// Process returns a fingerprint of the settings that an adapter's process cannot change while it
+// runs.
+func (h Host) Process(adapter string) string { return hash(h.binaries[adapter], h.Memory) }
+
+// fingerprint sets the fingerprints of the endpoints and of the group. secrets has the ledger
+// index at which each secret was last set. Routes and port policies are left out, because the
+// exchange applies them without a restart.
+func (g *Group) fingerprint(d *config.Deployment, secrets map[string]uint64) {
+	locations := map[string]*exchange.Location{}
+	for i := range g.Locations {
+		locations[g.Locations[i].Name] = &g.Locations[i]
 	}
-	g.secrets = map[string]uint64{}
+	all := map[string]any{}
 	for _, h := range g.Hosts {
-		for _, endpoints := range h.Endpoints {
-			for _, e := range endpoints {
-				for _, name := range config.SecretsIn(e.Properties) {
-					g.secrets[name] = changed[name]
+		handlers := map[string][]string{}
+		for adapter, endpoints := range h.Endpoints {
+			handlers[adapter] = []string{h.Process(adapter)}
+			for i := range endpoints {
+				e := &endpoints[i]
+				if used := secretsOf(e, secrets); e.Receive {
+					e.Fingerprint = locationFingerprint(d.ReceiveLocations[e.Name], locations[e.Name], used)
+				} else {
+					e.Fingerprint = hash(e.Name, e.Properties, e.MaxInFlight, e.Rate, e.Ordered, used)
 				}
+				handlers[adapter] = append(handlers[adapter], e.Fingerprint)
 			}
 		}
+		all[h.Name] = handlers
 	}
+	g.Fingerprint = hash(all)
 }
 
-// fingerprint tells plans apart by all that the group's work is built from. It holds no
-// resolved secrets.
-func (g *Group) fingerprint(d *config.Deployment) {
-	var all []any
-	for _, h := range g.Hosts {
-		all = append(all, h.Name, h.Restart, h.binaries)
-		if h.Memory > 0 {
-			all = append(all, h.Memory)
-		}
-		for _, adapter := range slices.Sorted(maps.Keys(h.Endpoints)) {
-			for _, e := range h.Endpoints[adapter] {
-				if e.Receive {
-					l := d.ReceiveLocations[e.Name]
-					l.Attention, l.Expect = 0, nil // nothing starts anew for them
-					all = append(all, e.Name, l)
-				} else {
-					all = append(all, e.Name, d.SendPorts[e.Name])
-				}
-			}
-		}
+func locationFingerprint(l config.ReceiveLocation, planned *exchange.Location, secrets map[string]uint64) string {
+	l.Attention, l.Expect, l.Was = 0, nil, "" // the running location does not use them
+	return hash(planned.Name, l, planned.Record, planned.HoldsClaims, secrets)
+}
+
+// secretsOf selects the secrets that an endpoint refers to.
+func secretsOf(e *host.Endpoint, secrets map[string]uint64) map[string]uint64 {
+	used := map[string]uint64{}
+	for _, name := range config.SecretsIn(e.Properties) {
+		used[name] = secrets[name]
 	}
-	if len(g.secrets) > 0 {
-		all = append(all, g.secrets)
-	}
-	if slices.ContainsFunc(g.Locations, func(l exchange.Location) bool { return l.Route != nil }) {
-		all = append(all, d.Routes)
-	}
-	reach, ports := d.Reach(), map[string]config.SendPort{}
-	for _, l := range g.Locations {
-		all = append(all, l.Record)
-		for _, p := range reach(l.Name) {
-			port := d.SendPorts[p]
-			port.Endpoint = nil // the port's own host follows its endpoint
-			ports[p] = port
-			all = append(all, g.Ports[p].Destination)
-		}
-	}
-	all = append(all, ports)
-	data, err := json.Marshal(all)
+	return used
+}
+
+func hash(values ...any) string {
+	data, err := json.Marshal(values)
 	if err != nil { // the values came from JSON
 		panic("planning: " + err.Error())
 	}
-	g.Fingerprint = string(data)
+	sum := sha256.Sum256(data)
+	return hex.EncodeToString(sum[:])
 }

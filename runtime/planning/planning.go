@@ -25,15 +25,13 @@ type Group struct {
 	Locations    []exchange.Location
 	Ports        map[string]exchange.PortPolicy
 	DrainTimeout time.Duration
-	// Fingerprint is the same for plans that need no new start.
+	// Fingerprint is the same for plans between which no endpoint or process restarts.
 	Fingerprint string
 	// Version is the deployment's, Event the ledger's newest event when the plan was made.
 	Version, Event uint64
 	// Foreign are the locations that the group holds although the deployment gives them to
 	// another one.
 	Foreign []string
-	// secrets are the ledger's indexes at which the secrets in the endpoints were last set.
-	secrets map[string]uint64
 }
 
 // Host is what should run of a host.
@@ -127,8 +125,7 @@ func Of(group string, f Facts, v *deployed.Version, n Node) (*Group, error) {
 		l := &g.Locations[i]
 		l.Record, l.LookingSince, l.Waiting = f.records[l.Name].Key, f.records[l.Name].Since, f.records[l.Name].waiting
 	}
-	g.useSecrets(f.secrets)
-	g.fingerprint(d)
+	g.fingerprint(d, f.secrets)
 	return g, err
 }
 

@@ -111,7 +111,8 @@ func TestOnlyWhatTheWorkIsBuiltFromStartsItAnew(t *testing.T) {
 	}{
 		"another folder":                  {edit("/in", "/there"), true},
 		"a rebuilt adapter":               {func(p *place) { p.file = "2" }, true},
-		"a port's retries":                {edit("directory: /out}", "directory: /out}, retry: {attempts: 9}"), true},
+		"a port's retries":                {edit("directory: /out}", "directory: /out}, retry: {attempts: 9}"), false},
+		"a port's rate":                   {edit("directory: /out}", "directory: /out}, rate: 9/s"), true},
 		"when items need attention":       {edit("1h", "2h"), false},
 		"an endpoint that others use":     {edit("ftp.example", "sftp.example"), false},
 		"the same deployment another day": {func(p *place) { p.state.Index = 99 }, false},

@@ -57,14 +57,14 @@ func (gs *Groups) behind(deployment uint64) (missing []string, waits bool) {
 	}
 	for _, name := range owned {
 		switch g := running[name]; {
-		case g == nil || g.current() == nil:
+		case g == nil || g.appliedPlan() == nil:
 			say("%s has not started", described(name))
 			waits = true
 		case g.follows.Load() < deployment:
 			say("%s ends what is under way by the deployment before", described(name))
 			waits = true
 		default:
-			starting := g.current().unready(say)
+			starting := g.unready(say)
 			waits = waits || starting
 		}
 	}
@@ -78,18 +78,24 @@ func described(group string) string {
 	return "group " + group
 }
 
-// unready names the handlers that do not run. starting: one is about to.
-func (gn *generation) unready(say func(string, ...any)) (starting bool) {
-	for _, name := range sorted.Keys(gn.hosts) {
-		for _, st := range gn.hosts[name].States() {
-			if st.State == "running" {
-				continue
-			}
+// unready names the handlers and endpoints that are not running. starting: one is about to.
+func (g *group) unready(say func(string, ...any)) (starting bool) {
+	for _, h := range g.runningHandlers() {
+		switch st := h.state(); {
+		case st.State == "running":
+		case st.Error != "":
+			say("host %s: handler %s is %s: %s", h.id.host, st.Adapter, st.State, st.Error)
 			starting = starting || st.State == "starting"
-			if st.Error != "" {
-				say("host %s: handler %s is %s: %s", name, st.Adapter, st.State, st.Error)
+		default:
+			say("host %s: handler %s is %s", h.id.host, st.Adapter, st.State)
+			starting = starting || st.State == "starting"
+		}
+		for _, e := range h.Pending() {
+			if e.Err != nil {
+				say("host %s: endpoint %s failed to open: %v", h.id.host, e.Name, e.Err)
 			} else {
-				say("host %s: handler %s is %s", name, st.Adapter, st.State)
+				say("host %s: endpoint %s is opening", h.id.host, e.Name)
+				starting = true
 			}
 		}
 	}

@@ -85,18 +85,6 @@ func (gs *Groups) giveBack(ctx context.Context) {
 
 // waits reports whether nothing of the group has started yet.
 func (g *group) waits() bool {
-	gn := g.current()
-	if gn == nil {
-		return false
-	}
-	waiting := 0
-	for _, h := range gn.hosts {
-		for _, s := range h.States() {
-			if !s.Waiting {
-				return false
-			}
-			waiting++
-		}
-	}
-	return waiting > 0
+	handlers := g.runningHandlers()
+	return len(handlers) > 0 && !slices.ContainsFunc(handlers, func(h *runningHandler) bool { return !h.state().Waiting })
 }

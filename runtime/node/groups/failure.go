@@ -20,7 +20,7 @@ const (
 // watchStalls gives the group to another node when a location's source can be
 // reached from there and not from here. A source that nobody reaches is waited for:
 // moving would not help. It ends with ctx.
-func (g *group) watchStalls(ctx context.Context, gn *generation) {
+func (g *group) watchStalls(ctx context.Context, h *runningHandler) {
 	tick := time.NewTicker(stallEvery)
 	defer tick.Stop()
 	for {
@@ -29,12 +29,10 @@ func (g *group) watchStalls(ctx context.Context, gn *generation) {
 			return
 		case <-tick.C:
 		}
-		for name, h := range gn.hosts {
-			for _, s := range h.Stalled(time.Now()) {
-				if why := g.betterOff(ctx, g.tenure.Group, s); why != "" {
-					g.fail(ctx, "host "+name+": "+why, func() bool { return len(h.Stalled(time.Now())) > 0 })
-					return
-				}
+		for _, s := range h.Stalled(time.Now()) {
+			if why := g.betterOff(ctx, g.tenure.Group, s); why != "" {
+				g.fail(ctx, "host "+h.id.host+": "+why, func() bool { return len(h.Stalled(time.Now())) > 0 })
+				return
 			}
 		}
 	}
@@ -71,7 +69,7 @@ func (gs *Groups) betterOff(ctx context.Context, group string, s host.Stall) str
 const failEvery = 2 * time.Second
 
 // fail releases the group as soon as another node can take it, unless the failure has ended
-// by then. ctx is the generation's.
+// by then. ctx is the handler's.
 func (g *group) fail(ctx context.Context, reason string, lasts func() bool) {
 	g.log.Error("the group has failed on this node", "reason", reason)
 	tick := time.NewTicker(failEvery)

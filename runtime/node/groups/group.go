@@ -3,10 +3,13 @@ package groups
 import (
 	"context"
 	"log/slog"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
-	"time"
 
+	"github.com/fairlead-io/fairlead/runtime/exchange"
+	"github.com/fairlead-io/fairlead/runtime/host"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
 )
 
@@ -18,70 +21,75 @@ type group struct {
 	log    *slog.Logger
 	ctx    context.Context
 	cancel context.CancelFunc
-	// drain receives the context of a requested drain.
-	drain chan context.Context
-	done  chan struct{}
+	// planning ends with ctx or with the request to drain: no further plan is applied.
+	planning       context.Context
+	cancelPlanning context.CancelFunc
+	// exchange lasts as long as the tenure. It has no locations for the unclustered hosts.
+	exchange *exchange.Exchange
+	// drain receives the context of a requested drain, after draining is set.
+	drain    chan context.Context
+	draining atomic.Bool
+	done     chan struct{}
 	// failed receives once why the group should go to another node.
 	failed chan string
 
-	// follows is the newest deployment that the group works by.
+	// follows is the newest deployment that the group has applied.
 	follows atomic.Uint64
+	// stopOrders ends followOrders. Only run uses it.
+	stopOrders func()
 
-	mu     sync.Mutex
-	latest *generation // what runs; nil before the first
+	// Only run changes the fields below, so it reads them without the lock.
+	mu        sync.Mutex
+	plan      *plan // the last one applied; nil before the first
+	handlers  map[handlerID]*runningHandler
+	locations map[string]*runningLocation
 }
 
-// run keeps a generation at work that fits the deployment, until the group is drained or
-// killed.
+// run applies one plan after the other, until the group is drained or killed.
 func (g *group) run() {
 	defer close(g.done)
 	defer g.ended(g)
-	for again := false; ; again = true {
-		p := g.planFor(g.tenure.Group)
-		gn := g.start(p, again)
-		g.set(gn)
-		g.follows.Store(p.Version)
-		watch, stop := context.WithCancel(g.ctx)
-		changed := make(chan struct{})
-		go func() { // ends with watch
-			defer close(changed)
-			g.awaitPlanChange(watch, p)
-		}()
-		goesOn := g.attend(gn, changed, p.DrainTimeout)
-		stop()
-		<-changed
-		if !goesOn {
-			return
-		}
+	defer g.cleanUp()
+	changes, stop := g.cfg.Ledger.Changes()
+	defer stop()
+	for p := g.planFor(g.tenure.Group); p != nil; p = g.nextPlan(p, changes) {
+		g.apply(p)
+	}
+	select {
+	case ctx := <-g.drain:
+		g.stop(ctx, g.everything(), nil)
+	case <-g.ctx.Done():
 	}
 }
 
-// attend waits for the end of a generation, and reports whether another is to follow.
-func (g *group) attend(gn *generation, changed <-chan struct{}, drainTimeout time.Duration) bool {
-	select {
-	case <-g.ctx.Done():
-	case ctx := <-g.drain:
-		gn.draining.Store(true)
-		gn.drain(ctx)
-		return false
-	case <-changed:
-		if g.ctx.Err() == nil {
-			g.log.Info("the deployment has changed, or an order was given: its hosts are started anew")
-			ctx, cancel := context.WithTimeout(g.ctx, drainTimeout)
-			defer cancel()
-			gn.drain(ctx)
-			return g.ctx.Err() == nil
-		}
+// cleanUp ends whatever still runs, beginning with the processes, because only they act.
+func (g *group) cleanUp() {
+	g.cancel()
+	g.killHandlers()
+	g.stopOrders()
+	g.exchange.Close()
+	for _, l := range g.locations {
+		l.closeStore()
 	}
-	gn.kill()
-	return false
+}
+
+func (g *group) killHandlers() {
+	var killing sync.WaitGroup
+	for _, h := range g.runningHandlers() {
+		killing.Go(func() { g.endHandler(h, (*host.Host).Kill) })
+	}
+	killing.Wait()
 }
 
 // Drain implements ownership.Work.
 func (g *group) Drain(ctx context.Context) error {
-	select {
-	case g.drain <- ctx:
-	default: // asked before
+	if !g.draining.Swap(true) {
+		g.drain <- ctx
+		g.cancelPlanning()
+		// Do not wait for run, which may be busy with a deployment until ctx ends.
+		for _, l := range g.runningLocations() {
+			g.exchange.StopIntake([]string{l.Name})
+		}
 	}
 	select {
 	case <-g.done:
@@ -96,7 +104,7 @@ func (g *group) Kill() error {
 	select {
 	case <-g.done:
 	default:
-		g.current().kill()
+		g.killHandlers()
 		<-g.done
 	}
 	return g.survivors.Holding(g.tenure.Group)
@@ -105,15 +113,22 @@ func (g *group) Kill() error {
 // Failed implements ownership.Work.
 func (g *group) Failed() <-chan string { return g.failed }
 
-// current is the generation that runs, nil before the first.
-func (g *group) current() *generation {
+// appliedPlan returns nil before the first plan is applied.
+func (g *group) appliedPlan() *plan {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.latest
+	return g.plan
 }
 
-func (g *group) set(gn *generation) {
+// runningHandlers returns the handlers, sorted by host and adapter.
+func (g *group) runningHandlers() []*runningHandler {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.latest = gn
+	return slices.SortedFunc(maps.Values(g.handlers), func(a, b *runningHandler) int { return a.id.compare(b.id) })
+}
+
+func (g *group) runningLocations() []*runningLocation {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return slices.Collect(maps.Values(g.locations))
 }

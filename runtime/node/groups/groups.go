@@ -1,5 +1,6 @@
-// Package groups runs the groups that a node owns: for each an exchange and the hosts, built
-// from the current deployment, and rebuilt after a change.
+// Package groups runs the groups that a node owns: for each an exchange and the handlers of
+// its hosts. After a deployment or another change, a group restarts only the endpoints that differ
+// from its new plan; see group.apply.
 package groups
 
 import (
@@ -93,8 +94,11 @@ func (gs *Groups) Begin(t ownership.Tenure, lease *ownership.Lease) ownership.Wo
 	g := &group{
 		Groups: gs, tenure: t, lease: lease, log: log,
 		ctx: ctx, cancel: cancel, drain: make(chan context.Context, 1), done: make(chan struct{}),
-		failed: make(chan string, 1),
+		failed: make(chan string, 1), stopOrders: func() {},
+		handlers: map[handlerID]*runningHandler{}, locations: map[string]*runningLocation{},
 	}
+	g.planning, g.cancelPlanning = context.WithCancel(ctx)
+	g.exchange = g.newExchange()
 	gs.mu.Lock()
 	gs.running[g] = true
 	gs.mu.Unlock()

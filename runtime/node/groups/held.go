@@ -1,14 +1,11 @@
 package groups
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/pause"
-	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
@@ -20,16 +17,10 @@ const (
 	endHoldAgain  = 200 * time.Millisecond
 )
 
-// withHolds returns the locations with what holds them since a backup was restored: they take
-// nothing from their first moment.
-func (gs *Groups) withHolds(locations []exchange.Location) []exchange.Location {
-	locations = slices.Clone(locations)
-	gs.cfg.Ledger.View(func(s *pb.State) {
-		for i, l := range locations {
-			locations[i].Restored = ledger.HeldText(l.Name, s.GetHeld()[cmp.Or(l.Record, l.Name)])
-		}
-	})
-	return locations
+// heldText returns why a location is held since a backup was restored, or "".
+func (gs *Groups) heldText(location, record string) (text string) {
+	gs.cfg.Ledger.View(func(s *pb.State) { text = ledger.HeldText(location, s.GetHeld()[record]) })
+	return text
 }
 
 // endHold notes that what a record's source had counts as delivered, until ctx ends.

@@ -2,47 +2,27 @@ package groups
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 
 	"github.com/fairlead-io/fairlead/runtime/exchange"
-	"github.com/fairlead-io/fairlead/runtime/kept"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-func (g *group) newExchange(p *plan, shared *kept.Shared) *exchange.Exchange {
-	for _, l := range p.Locations {
-		g.cfg.Arrivals.Begin(l.Name)
-	}
-	cfg := exchange.Config{
-		Tenure: g.tenure, Locations: g.withHolds(p.Locations), Ports: p.Ports,
-		Fates: g.fatesOf(p.Locations), Fate: g.Fate,
+func (g *group) newExchange() *exchange.Exchange {
+	return exchange.New(exchange.Config{
+		Tenure: g.tenure, Fate: g.Fate,
 		Suspended: func(record string) int { return g.cfg.Ledger.Tally(record).Suspended },
 		Propose:   g.cfg.Peers.Propose, Caller: g.cfg.Caller, Spool: g.cfg.Spool, Kept: g.cfg.Kept,
 		Node: g.cfg.Node, NewID: g.cfg.NewID, Tell: g.tell, Keep: g.keep,
 		Arrived: func(location, name string, _ map[string]string) { g.cfg.Arrivals.Note(location, name) },
 		Steps:   g.cfg.Steps, Log: g.log, LedgerVersion: g.cfg.Peers.Version,
-	}
-	cfg.Deliverer = g.cfg.Sender //nolint:staticcheck // both are deprecated
-	if shared != nil {
-		cfg.KeptShared = shared
-	}
-	return exchange.New(cfg)
-}
-
-// fatesOf are the fates of the locations' items, as the replica has them.
-func (gs *Groups) fatesOf(locations []exchange.Location) map[string]map[string]*pb.Fate {
-	fates := map[string]map[string]*pb.Fate{}
-	for _, l := range locations {
-		fates[l.Name] = maps.Collect(gs.cfg.Ledger.Fates(cmp.Or(l.Record, l.Name)))
-	}
-	return fates
+		Deliverer: g.cfg.Sender, //nolint:staticcheck // both are deprecated
+	})
 }
 
 // Fate is the fate of one item of a record, as the replica has it; nil for none.

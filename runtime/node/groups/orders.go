@@ -4,15 +4,18 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"sync"
 	"time"
 
+	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/ownership"
 	"github.com/fairlead-io/fairlead/runtime/planning"
 )
 
 // orders is what people have ordered about endpoints and messages, as far as a
-// generation has to know: that it has changed shows in the newest events.
+// group has to know: that it has changed shows in the newest events.
 type orders struct {
 	event, items uint64
 	// reset is the newest one to try a group again at once.
@@ -37,14 +40,23 @@ func ordersOf(s *pb.State, group string) orders {
 	return o
 }
 
+// startOrders runs followOrders until stop is called.
+func (g *group) startOrders(locations []exchange.Location) (stop func()) {
+	if g.tenure.Group == ownership.Local {
+		return func() {}
+	}
+	ctx, cancel := context.WithCancel(g.ctx)
+	var following sync.WaitGroup
+	following.Go(func() { g.followOrders(ctx, locations) })
+	return func() { cancel(); following.Wait() }
+}
+
 // followOrders lets the exchange know what people have ordered, and since when the
 // settings are those of today, until ctx ends.
-func (g *group) followOrders(ctx context.Context, gn *generation) {
-	locations := gn.plan.Locations
+func (g *group) followOrders(ctx context.Context, locations []exchange.Location) {
 	changes, stop := g.cfg.Ledger.Changes()
 	defer stop()
 	var known orders
-	adopting := map[string]bool{}
 	for {
 		stopped, since := map[string]bool{}, map[string]time.Time{}
 		held := map[string]*pb.Hold{}
@@ -56,34 +68,33 @@ func (g *group) followOrders(ctx context.Context, gn *generation) {
 			for _, l := range locations {
 				stopped[l.Name] = planning.EndpointStopped(s, l.Name, true)
 				held[l.Name] = s.GetHeld()[cmp.Or(l.Record, l.Name)]
-				if r := planning.RecordOf(s, l.Name); r.Key == l.Record { // else another generation is to follow
+				if r := planning.RecordOf(s, l.Name); r.Key == l.Record { // else the location is about to restart
 					since[l.Name] = r.Since
 				}
 			}
 		})
 		if now != known {
 			if known.event != 0 && now.reset != known.reset {
-				for _, h := range gn.hosts {
+				for _, h := range g.runningHandlers() {
 					h.Retry()
 				}
 			}
 			known = now
 			for name, is := range stopped {
-				gn.exchange.SetStopped(name, is)
+				g.exchange.SetStopped(name, is)
 			}
 			for name, h := range held {
-				gn.exchange.SetRestored(name, ledger.HeldText(name, h))
+				g.exchange.SetRestored(name, ledger.HeldText(name, h))
 			}
 			for _, l := range locations {
-				if held[l.Name].GetDelivered() && !adopting[l.Name] {
-					adopting[l.Name] = true
-					gn.exchange.Adopt(l.Name, func(ctx context.Context) { g.endHold(ctx, cmp.Or(l.Record, l.Name)) })
+				if held[l.Name].GetDelivered() {
+					g.exchange.Adopt(l.Name, func(ctx context.Context) { g.endHold(ctx, cmp.Or(l.Record, l.Name)) })
 				}
 			}
 			for name, since := range since {
-				gn.exchange.SetLookingSince(name, since)
+				g.exchange.SetLookingSince(name, since)
 			}
-			gn.exchange.Refresh()
+			g.exchange.Refresh()
 		}
 		select {
 		case <-changes:

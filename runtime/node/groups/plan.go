@@ -3,10 +3,10 @@ package groups
 import (
 	"context"
 	"errors"
-	"time"
 
 	"github.com/fairlead-io/fairlead/internal/pause"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
+	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
@@ -17,6 +17,35 @@ import (
 type plan struct {
 	*planning.Group
 	rebuilt uint64 // changes of the node's adapters until the plan was made
+	// handlers and locations index the plan.
+	handlers  map[handlerID]planning.Host
+	locations map[string]plannedLocation
+}
+
+// plannedLocation is a location with its endpoint's handler and fingerprint.
+type plannedLocation struct {
+	exchange.Location
+	handler     handlerID
+	fingerprint string
+}
+
+func newPlan(g *planning.Group, rebuilt uint64) *plan {
+	p := &plan{Group: g, rebuilt: rebuilt, handlers: map[handlerID]planning.Host{}, locations: map[string]plannedLocation{}}
+	for _, l := range g.Locations {
+		p.locations[l.Name] = plannedLocation{Location: l}
+	}
+	for _, h := range g.Hosts {
+		for adapter, endpoints := range h.Endpoints {
+			id := handlerID{h.Name, adapter}
+			p.handlers[id] = h
+			for _, e := range endpoints {
+				if e.Receive {
+					p.locations[e.Name] = plannedLocation{p.locations[e.Name].Location, id, e.Fingerprint}
+				}
+			}
+		}
+	}
+	return p
 }
 
 // planFor returns what should run of a group here, by the replica's deployment.
@@ -39,59 +68,35 @@ func (gs *Groups) planFor(group string) *plan {
 	if err != nil { // nothing of the deployment runs
 		gs.cfg.Log.Error("the deployment's routes need a later version of Fairlead on this node", "deployment", p.Version, "error", err)
 	}
-	return &plan{Group: p, rebuilt: rebuilt}
-}
-
-// awaitPlanChange returns when the group's plan differs from the given one, which
-// is at work, and the group is still deployed; or when ctx ends. On the way it
-// lets go of the locations that the deployment has given to other groups.
-func (g *group) awaitPlanChange(ctx context.Context, p *plan) {
-	changes, stop := g.cfg.Ledger.Changes()
-	defer stop()
-	for {
-		// The generation that worked on the foreign locations has ended, and the current plan omits
-		// them.
-		if len(p.Foreign) > 0 {
-			g.yield(ctx, p)
-		}
-		next := g.nextPlan(ctx, g.tenure.Group, p, changes)
-		if next == nil || next.Fingerprint != p.Fingerprint {
-			return
-		}
-		p = next
-		g.follows.Store(p.Version)
-	}
+	return newPlan(p, rebuilt)
 }
 
 // nextPlan waits for an event in the ledger, or a rebuilt adapter, and returns the plan after
-// it; nil when ctx ends.
-func (gs *Groups) nextPlan(ctx context.Context, group string, p *plan, changes <-chan struct{}) *plan {
-	event := p.Event
-	for {
+// it; nil when the group is drained or killed.
+func (g *group) nextPlan(p *plan, changes <-chan struct{}) *plan {
+	group, event := g.tenure.Group, p.Event
+	for g.planning.Err() == nil {
 		var now uint64
 		deployed := group == ownership.Local
-		gs.cfg.Deployed.View(func(s *pb.State) {
+		g.cfg.Deployed.View(func(s *pb.State) {
 			now = ledger.LastEvent(s)
-			_, named := gs.cfg.Deployed.Group(s, group)
+			_, named := g.cfg.Deployed.Group(s, group)
 			deployed = deployed || named
 		})
 		// A group that is no longer deployed is released by its owner.
-		rebuilt, nextRebuilt := gs.cfg.Adapters.Changes()
+		rebuilt, nextRebuilt := g.cfg.Adapters.Changes()
 		if (now != event || rebuilt != p.rebuilt) && deployed {
-			return gs.planFor(group)
+			return g.planFor(group)
 		}
 		event = now
 		select {
-		case <-ctx.Done():
-			return nil
+		case <-g.planning.Done():
 		case <-changes:
 		case <-nextRebuilt:
 		}
 	}
+	return nil
 }
-
-// yieldRetry is the pause between attempts to yield locations.
-const yieldRetry = 200 * time.Millisecond
 
 // yield tells the ledger that this group no longer works on locations of other groups.
 func (g *group) yield(ctx context.Context, p *plan) {
@@ -105,7 +110,7 @@ func (g *group) yield(ctx context.Context, p *plan) {
 			return // stale: the plan for the newer deployment yields
 		}
 		g.log.Debug("locations not yielded yet", "locations", p.Foreign, "error", err)
-		if !pause.For(ctx, yieldRetry) {
+		if !pause.For(ctx, commitRetry) {
 			return
 		}
 	}

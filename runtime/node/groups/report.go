@@ -9,6 +9,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/node/survivors"
+	"github.com/fairlead-io/fairlead/runtime/ownership"
 	"github.com/fairlead-io/fairlead/runtime/view"
 )
 
@@ -16,42 +17,45 @@ import (
 func (gs *Groups) Report(to *view.Report) {
 	var running []survivors.Hosts
 	for _, g := range gs.list() {
-		if gn := g.current(); gn != nil {
-			g.report(to, gn)
-			running = append(running, g.hostsOf(gn))
+		if p := g.appliedPlan(); p != nil {
+			running = append(running, g.report(to, p)...)
 		}
 	}
 	to.Burden, to.Stuck = gs.Burden(), gs.survivors.Report(running)
 }
 
-func (g *group) report(to *view.Report, gn *generation) {
-	listing := map[string]time.Time{}
-	for name, h := range gn.hosts {
-		own := view.HostReport{Epoch: g.tenure.Epoch, Draining: gn.draining.Load()}
-		for _, st := range h.States() {
-			handler := api.HandlerStatus{
-				Adapter: st.Adapter, Node: g.cfg.Node, PID: st.PID, State: st.State, Restarts: st.Restarts, Error: st.Error,
-			}
-			if end := st.LastEnd; !end.At.IsZero() {
-				handler.LastEnd = &api.HandlerEnd{At: end.At.UTC(), Reason: end.Reason}
-			}
-			own.Handlers = append(own.Handlers, handler)
-		}
-		to.Hosts[name] = own
-		maps.Copy(listing, h.Listing(time.Now()))
+func (g *group) report(to *view.Report, p *plan) (running []survivors.Hosts) {
+	hosts := map[string][]api.HandlerStatus{}
+	for _, h := range p.Hosts {
+		hosts[h.Name] = nil
 	}
-	if gn.exchange != nil {
-		locations, ports := gn.exchange.States()
+	listing := map[string]time.Time{}
+	for _, h := range g.runningHandlers() {
+		st := h.state()
+		status := api.HandlerStatus{
+			Adapter: st.Adapter, Node: g.cfg.Node, PID: st.PID, State: st.State, Restarts: st.Restarts, Error: st.Error,
+		}
+		if end := st.LastEnd; !end.At.IsZero() {
+			status.LastEnd = &api.HandlerEnd{At: end.At.UTC(), Reason: end.Reason}
+		}
+		hosts[h.id.host] = append(hosts[h.id.host], status)
+		maps.Copy(listing, h.Listing(time.Now()))
+		running = append(running, g.hostsOf(h))
+	}
+	for name, handlers := range hosts {
+		to.Hosts[name] = view.HostReport{Epoch: g.tenure.Epoch, Draining: g.draining.Load(), Handlers: handlers}
+	}
+	if g.tenure.Group != ownership.Local {
+		locations, ports := g.exchange.States()
 		to.AddExchange(g.cfg.Node, locations, ports, listing)
 	}
+	return running
 }
 
 // exchanges are those of the running groups.
 func (gs *Groups) exchanges() (all []*exchange.Exchange) {
 	for _, g := range gs.list() {
-		if gn := g.current(); gn != nil && gn.exchange != nil {
-			all = append(all, gn.exchange)
-		}
+		all = append(all, g.exchange)
 	}
 	return all
 }

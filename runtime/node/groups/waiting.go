@@ -46,13 +46,12 @@ func (gs *Groups) waiting() (news []*pb.Waiting) {
 	}
 	found := map[string][]*pb.WaitingItem{}
 	for _, g := range gs.list() {
-		gn := g.current()
-		if gn == nil || gn.exchange == nil || gn.draining.Load() {
+		if g.draining.Load() {
 			continue
 		}
-		for _, l := range gn.plan.Locations {
+		for _, l := range g.runningLocations() {
 			if l.Record != "" {
-				found[l.Record] = waitingAt(gn.exchange, l.Name, newest.Deployment.ReceiveLocations[l.Name])
+				found[l.Record] = waitingAt(g.exchange, l.Name, newest.Deployment.ReceiveLocations[l.Name])
 			}
 		}
 	}

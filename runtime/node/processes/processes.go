@@ -82,7 +82,7 @@ func (l *Launcher) Launch(ctx context.Context, h Handler, receive func(*adapterp
 	}
 	var endpoints []*adapterpb.Endpoint
 	for _, e := range h.Host.Endpoints[h.Adapter] {
-		out, err := l.endpoint(ctx, h, e)
+		out, err := l.Resolve(ctx, h, e)
 		if err != nil {
 			return nil, err
 		}
@@ -112,8 +112,8 @@ func (l *Launcher) prepared(h planning.Host, binary handler.Binary) *handler.Pre
 	return l.pool.Take(binary)
 }
 
-// endpoint describes an endpoint to its adapter, with resolved references.
-func (l *Launcher) endpoint(ctx context.Context, h Handler, e host.Endpoint) (*adapterpb.Endpoint, error) {
+// Resolve describes an endpoint to its adapter, with resolved references.
+func (l *Launcher) Resolve(ctx context.Context, h Handler, e host.Endpoint) (*adapterpb.Endpoint, error) {
 	properties, err := l.cfg.Resolver.Resolve(ctx, e.Properties)
 	if err != nil {
 		return nil, fmt.Errorf("endpoint of %s: %w", e.Name, err)

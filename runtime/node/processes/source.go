@@ -63,7 +63,7 @@ func (l *Launcher) confirmSource(ctx context.Context, h Handler, e host.Endpoint
 	now := record
 	l.cfg.Ledger.View(func(s *pb.State) { now = ledger.RecordOf(s, e.Name) })
 	if now != record {
-		return errors.New("its source turned out to be the one that it had before: the host starts anew with what is known of the items")
+		return errors.New("it is the same source as before; the location restarts with its earlier delivery records")
 	}
 	return nil
 }

@@ -1,0 +1,81 @@
+package host
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+)
+
+// ErrRestartNeeded is returned by Update if only a new process can have the endpoints.
+var ErrRestartNeeded = errors.New("the handler must be restarted")
+
+// Reconfigurable reports whether the adapter's process is running and supports Update.
+func (h *Host) Reconfigurable(adapter string) bool {
+	r := h.runner(adapter)
+	if r == nil {
+		return false
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.reconfigurableLocked()
+}
+
+func (r *runner) reconfigurableLocked() bool {
+	return r.open != nil && r.open.reconfigurable && r.spec.Resolve != nil
+}
+
+// Update changes the endpoints of the adapter's process. Endpoints with an unchanged Fingerprint
+// keep running. Update returns when the others no longer act; ctx bounds the wait for their sends
+// in flight. New endpoints are opened in the background; see Pending.
+//
+// The exchange should have drained the locations that close, and must already have those that
+// open. After an error, old endpoints may still act until the host is stopped. Update must not be
+// called concurrently for one adapter.
+func (h *Host) Update(ctx context.Context, adapter string, endpoints []Endpoint) error {
+	r := h.runner(adapter)
+	if r == nil {
+		return ErrRestartNeeded
+	}
+	r.mu.Lock()
+	open, ok := r.open, r.reconfigurableLocked()
+	if ok {
+		r.endpoints = endpoints // also for the next process, should this one crash
+	}
+	r.mu.Unlock()
+	if !ok {
+		return ErrRestartNeeded
+	}
+	return open.update(ctx, endpoints)
+}
+
+// PendingEndpoint is an endpoint that Update has not opened yet.
+type PendingEndpoint struct {
+	Name    string
+	Receive bool
+	// Err is why the last attempt failed; nil during the first.
+	Err error
+}
+
+// Pending returns the endpoints that are still to be opened, by name.
+func (h *Host) Pending() (all []PendingEndpoint) {
+	for _, r := range h.runners {
+		r.mu.Lock()
+		open := r.open
+		r.mu.Unlock()
+		if open != nil {
+			all = append(all, open.pending()...)
+		}
+	}
+	slices.SortFunc(all, func(a, b PendingEndpoint) int { return strings.Compare(a.Name, b.Name) })
+	return all
+}
+
+func (h *Host) runner(adapter string) *runner {
+	for _, r := range h.runners {
+		if r.spec.Adapter == adapter {
+			return r
+		}
+	}
+	return nil
+}

@@ -1,0 +1,74 @@
+package groups
+
+import (
+	"cmp"
+	"context"
+	"maps"
+
+	"github.com/fairlead-io/fairlead/runtime/exchange"
+	"github.com/fairlead-io/fairlead/runtime/kept"
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+)
+
+// runningLocation is a location in the group's exchange.
+type runningLocation struct {
+	plannedLocation
+	store    *kept.Shared // nil unless content is kept on several nodes
+	stopping bool         // intake has stopped for good; only the group's run uses it
+}
+
+// addLocation adds a location to the exchange, with its fates from the replica.
+func (g *group) addLocation(planned plannedLocation) {
+	l, record := &runningLocation{plannedLocation: planned}, cmp.Or(planned.Record, planned.Name)
+	l.Restored = g.heldText(l.Name, record)
+	if l.KeepShared {
+		l.store = kept.OpenShared(kept.SharedConfig{
+			Servers: g.cfg.KeptServers, Disk: g.cfg.Kept, Records: []string{record}, Log: g.log,
+			Owns: func() bool { return g.ctx.Err() == nil && g.lease.Valid() },
+		})
+		l.SharedStore = l.store
+	}
+	g.cfg.Arrivals.Begin(l.Name)
+	g.exchange.Add(l.Location, maps.Collect(g.cfg.Ledger.Fates(record)))
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.locations[l.Name] = l
+}
+
+// removeLocations removes locations whose endpoints are closed.
+func (g *group) removeLocations(names []string) {
+	g.exchange.Remove(g.ctx, names)
+	for _, name := range names {
+		l := g.locations[name]
+		g.mu.Lock()
+		delete(g.locations, name)
+		g.mu.Unlock()
+		l.closeStore()
+	}
+}
+
+func (l *runningLocation) closeStore() {
+	if l.store != nil {
+		l.store.Close()
+	}
+}
+
+func (g *group) exchangeLocations() (all []exchange.Location) {
+	for _, l := range g.runningLocations() {
+		all = append(all, l.Location)
+	}
+	return all
+}
+
+// FindShared returns the message ID and the content of an item that is kept on several nodes, or nil
+// if no group here has the item.
+func (gs *Groups) FindShared(ctx context.Context, record, key string) (message string, c *adapterpb.Content, err error) {
+	for _, g := range gs.list() {
+		for _, l := range g.runningLocations() {
+			if l.store != nil && l.store.IsShared(record, key) {
+				return l.store.Find(ctx, record, key)
+			}
+		}
+	}
+	return "", nil, nil
+}
