@@ -60,6 +60,8 @@ import (
 // properties with which such a port is an error. These must be new properties, so that
 // deployments that were accepted before stay valid.
 //
+// The method Reads of a receive location's properties declares which items it reads: see [Reads].
+//
 // Rules that a schema cannot express go into a method of the struct:
 //
 //	func (p receiveProperties) Validate() error
@@ -119,7 +121,7 @@ func reflectSchema(t reflect.Type) (*jsonschema.Schema, error) {
 		RequiredFromJSONSchemaTags: true,
 	}
 	s := r.ReflectFromType(t)
-	return s, errors.Join(markReach(s, t), markIdentities(s, t), markSeveral(s, t))
+	return s, errors.Join(markReach(s, t), markIdentities(s, t), markSeveral(s, t), markReads(s, t))
 }
 
 // DecodeProperties decodes an endpoint's properties from JSON, with the defaults of P, and

@@ -18,6 +18,9 @@ type receiveProperties struct {
 	Marker    string `json:"marker,omitempty" jsonschema_description:"Name of a file that must be in directory; without it the directory counts as out of reach. A guard against a file system that is not mounted: an empty mount point looks like a directory whose files are all gone."`
 }
 
+// Reads declares which files a location reads.
+func (receiveProperties) Reads() sdk.Reads { return files.Reads() }
+
 // sendProperties are the endpoint properties of a send port.
 type sendProperties struct {
 	files.Placement

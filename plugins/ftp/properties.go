@@ -57,6 +57,9 @@ type receiveProperties struct {
 	Directory string `json:"directory" jsonschema:"default=." jsonschema_description:"Directory to read; relative to the login directory unless it begins with a slash."`
 }
 
+// Reads declares which files a location reads.
+func (receiveProperties) Reads() sdk.Reads { return files.Reads() }
+
 // sendProperties are the endpoint properties of a send port.
 type sendProperties struct {
 	connection

@@ -47,6 +47,16 @@ type receiveProperties struct {
 	mail.Division
 }
 
+// Reads declares which mails a location reads.
+func (receiveProperties) Reads() sdk.Reads {
+	return sdk.Reads{
+		Members: []string{"mailbox", "mailboxes"},
+		Equal:   []string{"search_from", "search_subject", "search_flag", "search_days"},
+		Problem: "reads the same mailbox as {{other}}: both may deliver each mail",
+		Remedy:  "read it with one location that has all ports in to",
+	}
+}
+
 var _ sdk.Properties = receiveProperties{}
 
 // Validate finds what the schema cannot say.

@@ -34,6 +34,15 @@ type receiveProperties struct {
 	mail.Division
 }
 
+// Reads declares that a location reads the whole mailbox of its account.
+func (receiveProperties) Reads() sdk.Reads {
+	return sdk.Reads{
+		Lock:    "session_lock=true",
+		Problem: "reads the same mailbox as {{other}}: both may deliver each mail",
+		Remedy:  "read it with one location that has all ports in to, or set session_lock: true at both if the server lets in one session at a time",
+	}
+}
+
 var _ sdk.Properties = receiveProperties{}
 
 // Validate finds what the schema cannot say.

@@ -58,6 +58,18 @@ type receiveProperties struct {
 	MessageIDHeader   string       `json:"message_id_header,omitempty" jsonschema_description:"Header that identifies a message, for senders who set no message ID. AMQP only."`
 }
 
+// Reads declares which messages a location reads. A broker divides the messages among locations with
+// the same consumer, unless they choose their partitions themselves.
+func (receiveProperties) Reads() sdk.Reads {
+	return sdk.Reads{
+		Cursor: "consumer", Topic: "subject", Wildcards: "*>",
+		Members: []string{"partitions"}, All: "all", Member: "partition",
+		Requires: "partitions", Refuse: true,
+		Problem: "reads {{shared}}, as {{other}} does for the same consumer: both would deliver its messages",
+		Remedy:  "give each partition to one location, or name another consumer",
+	}
+}
+
 // most returns the limit for messages held at once. It exceeds the location's max_in_flight, so
 // that the runtime need not wait for the broker.
 func (p *receiveProperties) most(env sdk.Env) int {

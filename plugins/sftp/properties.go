@@ -45,6 +45,9 @@ type receiveProperties struct {
 	IgnoreSizes bool   `json:"ignore_sizes" jsonschema:"default=false" jsonschema_description:"Take files also if they have less than the size that the server lists: for servers whose sizes are always wrong, such as some mainframes'. A transfer that the server ends early looks the same."`
 }
 
+// Reads declares which files a location reads.
+func (receiveProperties) Reads() sdk.Reads { return files.Reads() }
+
 // sendProperties are the endpoint properties of a send port.
 type sendProperties struct {
 	connection

@@ -32,6 +32,9 @@ type receiveProperties struct {
 	Directory string `json:"directory" jsonschema:"default=." jsonschema_description:"Directory to read, in the share, with slashes."`
 }
 
+// Reads declares which files a location reads.
+func (receiveProperties) Reads() sdk.Reads { return files.Reads() }
+
 // sendProperties are the endpoint properties of a send port.
 type sendProperties struct {
 	connection

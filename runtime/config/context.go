@@ -12,8 +12,6 @@ import (
 type declared struct {
 	// Context has the names of the items' context properties; earlier adapters declare none.
 	Context []string `json:"x-fairlead-context"`
-	// Properties are the endpoint properties of a receive location.
-	Properties map[string]json.RawMessage `json:"properties"`
 }
 
 func (c *deploymentCheck) declaredBy(adapter string) declared {
@@ -24,8 +22,8 @@ func (c *deploymentCheck) declaredBy(adapter string) declared {
 
 // takesFiles reports whether an adapter's receive locations choose files of a directory.
 func (c *deploymentCheck) takesFiles(adapter string) bool {
-	d := c.declaredBy(adapter)
-	return d.Properties["directory"] != nil && d.Properties["pattern"] != nil
+	rules := c.reads(adapter)
+	return rules.Directory != "" && rules.Pattern != ""
 }
 
 // foreign refuses placeholders for context properties that no adapter declares.

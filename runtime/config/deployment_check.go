@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/overlap"
 )
 
 // leastPollInterval keeps a deployment from polling in a loop.
@@ -29,6 +31,8 @@ type deploymentCheck struct {
 	// claimFiles has the locations that read the files of claims for other locations; nil until the
 	// first use.
 	claimFiles map[string]bool
+	// rulesOf caches the results of reads.
+	rulesOf map[string]overlap.Rules
 }
 
 // shape checks keys, types and ranges.
@@ -125,10 +129,8 @@ func (c *deploymentCheck) rules() {
 		c.port(name)
 	}
 	c.routing()
-	told := c.sameSources()
-	c.samePartitions(told)
-	c.overlaps(told)
-	c.mailboxes(told)
+	c.overlaps(c.sameSources())
+	c.sharedClaims()
 	// After a misspelt name something else would seem to be unused.
 	if !c.failed() {
 		c.unused()

@@ -162,6 +162,7 @@ func Reconsider(name string, data []byte, facts Facts) (Findings, error) {
 			}
 		}
 	}
+	c.sharedClaims()
 	return slices.DeleteFunc(c.findings, func(f Finding) bool { return f.Severity != Error }).listed(), nil
 }
 

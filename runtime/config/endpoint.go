@@ -282,8 +282,8 @@ func (c *deploymentCheck) sameSources() (found map[string]bool) {
 			first[key] = name
 			continue
 		}
-		if values[sessionLock] == true {
-			continue // each mail is taken by one of them
+		if rules := c.reads(adapter); rules.Meets(values, rules.Lock) {
+			continue // each item is taken by one of them
 		}
 		severity := Error
 		if !c.flag("receive_locations", name, "enabled", true) || !c.flag("receive_locations", other, "enabled", true) {

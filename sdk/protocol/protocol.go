@@ -67,6 +67,9 @@ const (
 	// form.
 	DestinationKeyword = "x-fairlead-destination"
 	DestinationPath    = "path"
+	// ReadsKeyword has, at the schema of a receive location as a whole, an object that says which
+	// properties select the items that the location reads. The object is a sdk.Reads.
+	ReadsKeyword = "x-fairlead-reads"
 	// SeveralPartsKeyword has the values of a property with which a receive location's
 	// messages may have several parts. OnePartKeyword is true in the schema of a sending side
 	// that takes messages of one part only.

@@ -127,6 +127,8 @@ class Adapter:
     def receive_schema(self) -> bytes:
         assert self.receive is not None
         schema = props.schema(self.receive.properties)
+        if reads := getattr(self.receive.properties, "READS", None):  # see x-fairlead-reads in docs/protocol.md
+            schema["x-fairlead-reads"] = dict(reads)
         if self.context:
             schema["x-fairlead-context"] = list(self.context)
         if self.receive.suspended_at:

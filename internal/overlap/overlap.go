@@ -1,0 +1,178 @@
+// Package overlap compares what receive locations read, by the [sdk.Reads] that their adapter
+// declares. It assumes that the locations have the same source.
+package overlap
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// Rules is an adapter's declaration, with the defaults of its properties.
+type Rules struct {
+	sdk.Reads
+	defaults map[string]any
+}
+
+// Of returns the rules in the schema of an adapter's receive locations.
+func Of(receiveSchema []byte) Rules {
+	var s schema
+	dec := json.NewDecoder(bytes.NewReader(receiveSchema))
+	dec.UseNumber()    // as in endpoints
+	_ = dec.Decode(&s) // a broken schema is reported where it is compiled
+	r := Rules{Reads: s.conventional(), defaults: map[string]any{}}
+	if s.Reads != nil {
+		r.Reads = *s.Reads
+		r.Problem = cmp.Or(r.Problem, "reads the same items as {{other}}")
+	}
+	for name, property := range s.Properties {
+		if keywords, ok := property.(map[string]any); ok {
+			r.defaults[name] = keywords["default"]
+		}
+	}
+	return r
+}
+
+type schema struct {
+	Reads      *sdk.Reads     `json:"x-fairlead-reads"`
+	Context    []string       `json:"x-fairlead-context"`
+	Properties map[string]any `json:"properties"`
+}
+
+// Endpoint has the properties of a receive location.
+type Endpoint = map[string]any
+
+// Conflict reports whether two locations take the same items in a way that the adapter wants
+// reported, and describes what they share.
+func (r Rules) Conflict(a, b Endpoint) (shared string, ok bool) {
+	both := func(condition string) bool { return r.Meets(a, condition) && r.Meets(b, condition) }
+	switch {
+	case r.Requires != "" && (a[r.Requires] == nil || b[r.Requires] == nil):
+	case r.text(a, r.Cursor) != r.text(b, r.Cursor):
+	case both(r.Keeps), both(r.Lock), slices.ContainsFunc(r.Shared, both):
+	default:
+		return r.shared(a, b)
+	}
+	return "", false
+}
+
+// Broadcast reports whether some items go to both locations, because each has its own cursor.
+func (r Rules) Broadcast(a, b Endpoint) bool {
+	return r.text(a, r.Cursor) != r.text(b, r.Cursor) && r.Intersect(a, b)
+}
+
+// Intersect reports whether both locations are known to select some of the same items.
+func (r Rules) Intersect(a, b Endpoint) bool {
+	_, ok := r.shared(a, b)
+	return ok
+}
+
+// Meets reports whether a location meets a condition of the form PROPERTY=VALUE.
+func (r Rules) Meets(e Endpoint, condition string) bool {
+	property, value, ok := strings.Cut(condition, "=")
+	return ok && r.text(e, property) == value
+}
+
+// ItemKeys describes the settings that the keys of a location's items depend on. It is empty for
+// the defaults.
+func (r Rules) ItemKeys(e Endpoint) string {
+	var settings []string
+	for _, property := range r.Keys {
+		if value := canonical(r.text(e, property)); value != canonical(r.text(nil, property)) {
+			settings = append(settings, property+": "+value)
+		}
+	}
+	return strings.Join(settings, ", ")
+}
+
+// canonical gives equal durations the same spelling.
+func canonical(value string) string {
+	if d, err := time.ParseDuration(value); err == nil && value != "0" {
+		return d.String()
+	}
+	return value
+}
+
+// shared reports whether both locations select some of the same items.
+func (r Rules) shared(a, b Endpoint) (what string, ok bool) {
+	filtered := slices.ContainsFunc(r.Filters, func(p string) bool { return a[p] != nil || b[p] != nil })
+	differ := slices.ContainsFunc(r.Equal, func(p string) bool { return r.text(a, p) != r.text(b, p) })
+	if filtered || differ || !r.sameTopic(a, b) || !r.reaches(a, b) && !r.reaches(b, a) {
+		return "", false
+	}
+	if what, ok = r.sharedMember(a, b); !ok || r.Pattern == "" {
+		return what, ok
+	}
+	return r.sharedNames(a, b)
+}
+
+func (r Rules) sameTopic(a, b Endpoint) bool {
+	x, y := r.text(a, r.Topic), r.text(b, r.Topic)
+	return x == y || x == "" || y == "" || strings.ContainsAny(x+y, r.Wildcards)
+}
+
+// reaches reports whether a reads the directory of b.
+func (r Rules) reaches(a, b Endpoint) bool {
+	// A relative path starts at the login directory, which may be the root.
+	from, to := path.Clean("/"+r.text(a, r.Directory)), path.Clean("/"+r.text(b, r.Directory))
+	depth, _ := strconv.Atoi(r.text(a, r.Depth))
+	below, ok := strings.CutPrefix(to, strings.TrimSuffix(from, "/")+"/")
+	return from == to || ok && strings.Count(below, "/")+1 <= depth
+}
+
+func (r Rules) sharedMember(a, b Endpoint) (what string, ok bool) {
+	x, y := r.members(a), r.members(b)
+	if x == nil || y == nil {
+		return "the same " + r.Member + "s", true
+	}
+	for _, member := range x {
+		if slices.Contains(y, member) {
+			return r.Member + " " + member, true
+		}
+	}
+	return "", false
+}
+
+// members returns nil if the location reads all parts of its source.
+func (r Rules) members(e Endpoint) (all []string) {
+	for _, property := range r.Members {
+		if list, ok := e[property].([]any); ok {
+			for _, member := range list {
+				all = append(all, fmt.Sprint(member))
+			}
+		} else if member := r.text(e, property); member != "" {
+			all = append(all, member)
+		}
+	}
+	if slices.Contains(all, r.All) {
+		return nil
+	}
+	return all
+}
+
+func (r Rules) sharedNames(a, b Endpoint) (what string, ok bool) {
+	x, y := cmp.Or(r.text(a, r.Pattern), "*"), cmp.Or(r.text(b, r.Pattern), "*")
+	what = fmt.Sprintf("the patterns %q and %q have names in common", x, y)
+	if r.text(a, r.IgnoreCase) == "true" || r.text(b, r.IgnoreCase) == "true" {
+		x, y = strings.ToLower(x), strings.ToLower(y)
+	}
+	return what, max(len(x), len(y)) <= longestName && haveNameInCommon(x, y)
+}
+
+// text returns a property's value or default, or "" if it has neither.
+func (r Rules) text(e Endpoint, property string) string {
+	for _, v := range []any{e[property], r.defaults[property]} {
+		if v != nil {
+			return fmt.Sprint(v)
+		}
+	}
+	return ""
+}
