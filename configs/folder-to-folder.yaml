@@ -19,4 +19,4 @@ send_ports:
   outbox:
     host: mover
     adapter: file
-    endpoint: {directory: /tmp/fairlead/out, name: "{{file.name}}"}
+    endpoint: {directory: /tmp/fairlead/out, name: "{{file.name}}", if_exists: rename}

@@ -30,7 +30,7 @@ send_ports:
   orders:
     host: outbound
     adapter: file
-    endpoint: {directory: /srv/orders, name: "{{ftp.name}}"}
+    endpoint: {directory: /srv/orders, name: "{{ftp.name}}", if_exists: rename}
     retry: {attempts: 5, interval: 30s, backoff: 2, jitter: 0.2}
   archive:
     host: outbound
@@ -40,7 +40,7 @@ send_ports:
   ledger:
     host: outbound
     adapter: file
-    endpoint: {directory: /srv/ledger, name: "{{ftp.name}}"}
+    endpoint: {directory: /srv/ledger, name: "{{ftp.name}}", if_exists: rename}
     window: "22:00-04:00"      # the ledger takes files at night
     timezone: Europe/Paris
     backup: archive            # what it refuses for good

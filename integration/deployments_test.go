@@ -106,7 +106,7 @@ func folders(every string, names ...string) string {
 		every = "100ms"
 	}
 	return "hosts:\n  out: {clustered: false}\n" + hosts + "receive_locations:\n" + locations +
-		fmt.Sprintf("send_ports:\n  out: {host: out, adapter: file, endpoint: {directory: %q, name: \"{{file.name}}\"}}\n", names[0]+".out")
+		fmt.Sprintf("send_ports:\n  out: {host: out, adapter: file, endpoint: {directory: %q, name: \"{{file.name}}\", if_exists: replace}}\n", names[0]+".out")
 }
 
 // processes are the handlers of all hosts, by host.

@@ -121,8 +121,8 @@ func sendFiles(e *entry, source sourceName) string {
 	return adapter
 }
 
-// copyMode returns if_exists for a FILE port's CopyMode, or "" for the adapter's default, which
-// overwrites. A missing or unknown mode never overwrites.
+// copyMode returns if_exists for a FILE port's CopyMode, or "" if BizTalk overwrote. A missing or
+// unknown mode never overwrites.
 func (e *entry) copyMode(mode string) string {
 	switch mode {
 	case "0":
@@ -148,6 +148,9 @@ func (e *entry) fileName(name string, source sourceName, ifExists string) {
 	case fixed(name):
 		e.set("latest_only", true)
 		e.note("%s is the same name for all messages: each replaces the one before, as it did. If all are wanted, add {{fairlead.id}} to the name and remove latest_only", shortened(name))
+	case !strings.Contains(name, "{{fairlead.id}}"):
+		e.set("if_exists", "fail")
+		e.note("BizTalk overwrote an existing file named %s, even if nobody had fetched it. This port retries instead, and then suspends the message. Set if_exists to rename to keep both files, or to replace to overwrite", shortened(name))
 	}
 }
 

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -29,7 +30,11 @@ func (e *endpointCheck) placeholders(section, name string, s *schema, values map
 				e.warnf(p.with(property), "remove it", "has no effect with %s: %v", other, valueOr(s, values, other))
 			}
 		case !confirmed && !e.isSuspect(p.with(named)):
+			before := len(e.findings)
 			e.sameName(s, values, p, named, property)
+			if _, explicit := values[other]; !explicit && len(e.findings) == before {
+				e.repeatedName(s, values, p, named, other)
+			}
 		}
 	}
 }
@@ -61,6 +66,24 @@ func (e *endpointCheck) sameName(s *schema, values map[string]any, p keyPath, na
 	} else if err == nil {
 		e.warnf(p.with(named), remedy, "%s is the same for messages of the same time: each would replace the one before", quoted(text))
 	}
+}
+
+// repeatedName warns if two messages can get the same name, and the policy for that case was left
+// at its default, which overwrites the earlier message.
+func (e *endpointCheck) repeatedName(s *schema, values map[string]any, p keyPath, named, policy string) {
+	for _, property := range properties(s.raw) {
+		text, _ := valueOr(s, values, property).(string)
+		if refs, _ := references(text); property == named && len(refs) > 0 {
+			return // the name is not known here
+		}
+		if t, err := sdk.ParseTemplate(text); err == nil && t.Unique() && takesPlaceholders(subschema(s.raw, property)) {
+			return
+		}
+	}
+	name, _ := valueOr(s, values, named).(string)
+	overwrites := valueOr(s, values, policy)
+	e.warnf(p.with(named), fmt.Sprintf("add {{fairlead.id}} to it, or set %s explicitly; %s: %v accepts the risk", policy, policy, overwrites),
+		"%s is not unique per message, and %s defaults to %v: a message can overwrite an earlier one that no consumer has fetched", quoted(name), policy, overwrites)
 }
 
 // tellsMessagesApart reports whether a template contains a value of the message itself.
