@@ -74,6 +74,9 @@ type Adapter struct {
 type Env struct {
 	// Endpoint is the name of the receive location or send port.
 	Endpoint string
+	// FormerNames are earlier names of a receive location, the newest last. What an adapter has
+	// marked at the source with one of them, such as a claimed file, belongs to this location.
+	FormerNames []string
 	// Host and Node are the names of the endpoint's host and of the node that runs it.
 	Host, Node string
 	// Cluster identifies the cluster, even among clusters of the same name. The value survives a

@@ -128,7 +128,7 @@ func (s *session) callOpen(o *opening) (l location, p *port, err error) {
 	c, ec := s.config, o.config
 	e := newEndpoint(o.scope, s.log, ec)
 	env := Env{Endpoint: ec.GetName(), Host: c.GetHost(), Node: c.GetNode(), Log: e.log,
-		Cluster: c.GetCluster(), Epoch: c.GetEpoch(),
+		Cluster: c.GetCluster(), Epoch: c.GetEpoch(), FormerNames: ec.GetFormerNames(),
 		Ordered: ec.GetReceive() && ec.GetOrdered(), MaxInFlight: int(max(1, ec.GetMaxInFlight())), note: e.note}
 	ctx, cancel := context.WithTimeout(o.scope.ctx, openEndpointLimit)
 	defer cancel()

@@ -1,6 +1,7 @@
 package planning
 
 import (
+	"slices"
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/exchange"
@@ -28,4 +29,9 @@ func RecordOf(s *pb.State, location string) Record {
 		r.waiting = append(r.waiting, exchange.Waiting{Key: w.GetKey(), Since: time.UnixMilli(w.GetSinceMs())})
 	}
 	return r
+}
+
+// FormerNames returns the earlier names of a location, the newest last.
+func FormerNames(s *pb.State, location string) []string {
+	return slices.Clone(s.GetRecords()[ledger.RecordOf(s, location)].GetNames())
 }

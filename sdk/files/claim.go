@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"iter"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -39,7 +40,10 @@ const (
 // The zero value is of no use. Its methods may be called by several goroutines.
 type Claims struct {
 	location string
-	epoch    uint64
+	// former are the location's tags under its earlier names. Their claims are adopted at any
+	// epoch, because the epochs may be those of another group.
+	former []string
+	epoch  uint64
 
 	mu sync.Mutex
 	// made are claims of this process that are not settled: whoever has an older listing
@@ -55,8 +59,21 @@ const claimsMax = 100_000
 
 // NewClaims returns the claims of one receive location under one owner.
 func NewClaims(env sdk.Env) *Claims {
-	sum := sha256.Sum256([]byte(env.Cluster + "\x00" + env.Endpoint))
-	return &Claims{location: hex.EncodeToString(sum[:4]), epoch: env.Epoch, made: map[string]bool{}}
+	c := &Claims{location: locationTag(env.Cluster, env.Endpoint), epoch: env.Epoch, made: map[string]bool{}}
+	for _, name := range env.FormerNames {
+		c.former = append(c.former, locationTag(env.Cluster, name))
+	}
+	return c
+}
+
+func locationTag(cluster, location string) string {
+	sum := sha256.Sum256([]byte(cluster + "\x00" + location))
+	return hex.EncodeToString(sum[:4])
+}
+
+// owns reports whether this location made the claim, under its present name or an earlier one.
+func (c *Claims) owns(made claim) bool {
+	return made.location == c.location || slices.Contains(c.former, made.location)
 }
 
 // Path is where a file has to be before it is read: name is its path in the location's
@@ -100,7 +117,7 @@ func (c *Claims) Forget(name, key string) {
 func (c *Claims) Hold(names iter.Seq[string], name, key string) bool {
 	for there := range names {
 		made, ok := parse(there)
-		if ok && made.location == c.location && made.version == versionOf(key) && made.name == path.Base(name) {
+		if ok && c.owns(made) && made.version == versionOf(key) && made.name == path.Base(name) {
 			return true
 		}
 	}
@@ -212,9 +229,9 @@ func (c *Claims) original(base string) (name, why string) {
 	switch {
 	case !ok:
 		return base, ""
-	case c == nil || made.location != c.location:
+	case c == nil || !c.owns(made):
 		return base, "it is claimed by another receive location, or by another cluster"
-	case made.epoch > c.epoch:
+	case made.location == c.location && made.epoch > c.epoch:
 		return base, fmt.Sprintf("it is claimed under epoch %d, and this owner's is %d: there is a later owner", made.epoch, c.epoch)
 	}
 	return made.name, ""

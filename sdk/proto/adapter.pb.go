@@ -1534,7 +1534,10 @@ type Endpoint struct {
 	// Receive only: it starts as after Pause with paused set.
 	Paused bool `protobuf:"varint,7,opt,name=paused,proto3" json:"paused,omitempty"`
 	// Receive only: the source gives its items in their order, one by one.
-	Ordered       bool `protobuf:"varint,8,opt,name=ordered,proto3" json:"ordered,omitempty"`
+	Ordered bool `protobuf:"varint,8,opt,name=ordered,proto3" json:"ordered,omitempty"`
+	// Receive only: earlier names of this location, the newest last. What the adapter has marked
+	// at the source with one of them belongs to this location.
+	FormerNames   []string `protobuf:"bytes,9,rep,name=former_names,json=formerNames,proto3" json:"former_names,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1623,6 +1626,13 @@ func (x *Endpoint) GetOrdered() bool {
 		return x.Ordered
 	}
 	return false
+}
+
+func (x *Endpoint) GetFormerNames() []string {
+	if x != nil {
+		return x.FormerNames
+	}
+	return nil
 }
 
 // Ready answers Configure.
@@ -4427,7 +4437,7 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12;\n" +
 	"\tendpoints\x18\x03 \x03(\v2\x1d.fairlead.adapter.v1.EndpointR\tendpoints\x12\x18\n" +
 	"\acluster\x18\x04 \x01(\tR\acluster\x12\x14\n" +
-	"\x05epoch\x18\x05 \x01(\x04R\x05epoch\"\xfc\x01\n" +
+	"\x05epoch\x18\x05 \x01(\x04R\x05epoch\"\x9f\x02\n" +
 	"\bEndpoint\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\areceive\x18\x02 \x01(\bR\areceive\x12\x1e\n" +
@@ -4438,7 +4448,8 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\rmax_in_flight\x18\x05 \x01(\x05R\vmaxInFlight\x12(\n" +
 	"\x10offer_inline_max\x18\x06 \x01(\x03R\x0eofferInlineMax\x12\x16\n" +
 	"\x06paused\x18\a \x01(\bR\x06paused\x12\x18\n" +
-	"\aordered\x18\b \x01(\bR\aordered\"\xa7\x01\n" +
+	"\aordered\x18\b \x01(\bR\aordered\x12!\n" +
+	"\fformer_names\x18\t \x03(\tR\vformerNames\"\xa7\x01\n" +
 	"\x05Ready\x12>\n" +
 	"\brejected\x18\x01 \x03(\v2\".fairlead.adapter.v1.EndpointStateR\brejected\x12\x1c\n" +
 	"\tfollowers\x18\x02 \x03(\tR\tfollowers\x12\x18\n" +

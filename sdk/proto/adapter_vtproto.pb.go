@@ -1707,6 +1707,15 @@ func (m *Endpoint) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.FormerNames) > 0 {
+		for iNdEx := len(m.FormerNames) - 1; iNdEx >= 0; iNdEx-- {
+			i -= len(m.FormerNames[iNdEx])
+			copy(dAtA[i:], m.FormerNames[iNdEx])
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.FormerNames[iNdEx])))
+			i--
+			dAtA[i] = 0x4a
+		}
+	}
 	if m.Ordered {
 		i--
 		if m.Ordered {
@@ -4841,6 +4850,12 @@ func (m *Endpoint) SizeVT() (n int) {
 	}
 	if m.Ordered {
 		n += 2
+	}
+	if len(m.FormerNames) > 0 {
+		for _, s := range m.FormerNames {
+			l = len(s)
+			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
 	}
 	n += len(m.unknownFields)
 	return n
@@ -9219,6 +9234,38 @@ func (m *Endpoint) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Ordered = bool(v != 0)
+		case 9:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field FormerNames", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.FormerNames = append(m.FormerNames, string(dAtA[iNdEx:postIndex]))
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -126,7 +126,9 @@ func (l *Launcher) Resolve(ctx context.Context, h Handler, e host.Endpoint) (*ad
 		return out, nil
 	}
 	stopped := false
-	l.cfg.Ledger.View(func(s *pb.State) { stopped = planning.EndpointStopped(s, e.Name, true) })
+	l.cfg.Ledger.View(func(s *pb.State) {
+		stopped, out.FormerNames = planning.EndpointStopped(s, e.Name, true), planning.FormerNames(s, e.Name)
+	})
 	out.OfferInlineMax, out.Paused = exchange.OfferInlineMax, stopped || e.Paused(time.Now())
 	held := ""
 	if err := l.confirmSource(ctx, h, e, properties); errors.Is(err, errOtherSource) {

@@ -36,6 +36,8 @@ class Env:
     """Tells operators what they should know about an endpoint that works."""
     changed: Callable[[], None] = lambda: None
     """Says that a polled source has something new: it is listed at once."""
+    former_names: Sequence[str] = ()
+    """Earlier names of a receive location. What was marked at the source with one of them is this location's."""
 
 
 @dataclass(frozen=True)

@@ -149,7 +149,7 @@ class Session:
         env = Env(
             endpoint=e.name, log=logger(endpoint=e.name, side="receive" if e.receive else "send"),
             host=c.host, node=c.node, cluster=c.cluster, epoch=c.epoch, ordered=e.receive and e.ordered,
-            max_in_flight=max(1, e.max_in_flight),
+            max_in_flight=max(1, e.max_in_flight), former_names=tuple(e.former_names),
             note=lambda text: opened.note(text) if opened else None,
             changed=lambda: opened.changed() if isinstance(opened, PolledLocation) else None,
         )  # fmt: skip
