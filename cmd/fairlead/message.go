@@ -220,6 +220,8 @@ func renderMessage(p *page, m *api.Message) {
 	}
 	if m.State == api.MessageSuspended {
 		p.say(dim, "try it again: fairlead message resume %s [--to PORT]; give it up: fairlead message discard %s", m.ID, m.ID)
+	} else if m.State == api.MessageInFlight || m.State == api.MessageInDoubt {
+		p.say(dim, "redirect it: fairlead message resume %s --to PORT; discard it: fairlead message discard %s", m.ID, m.ID)
 	}
 	rows := make([][]cell, 0, len(m.Context))
 	for _, name := range slices.Sorted(maps.Keys(m.Context)) {

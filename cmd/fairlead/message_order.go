@@ -32,9 +32,12 @@ type messageOrder struct {
 
 func newResumeCommand(c *cli) *cobra.Command {
 	o := &messageOrder{c: c, verb: "resume", done: "resumed", carryOut: (*api.Client).ResumeMessages}
-	cmd := o.command("Let suspended messages go on", `Let suspended messages go on: each is sent again to the ports that have not
+	cmd := o.command("Resume suspended messages, or redirect messages in flight", `Let suspended messages go on: each is sent again to the ports that have not
 confirmed it, with all its attempts before it; or with --to to another port instead.
 One that no route matched is routed again, by the deployment that runs now.
+
+With --to, a message that is in flight or in doubt can be named by ID, too. Its
+owner stops retrying and sends it to that port instead.
 
 Messages are named by ID, or chosen by --all and what narrows it down. An ID may be
 shortened to its first characters, at least eight of them. What is passed over is
@@ -48,10 +51,12 @@ named with the reason, and the exit status is then 1.`)
 
 func newDiscardCommand(c *cli) *cobra.Command {
 	o := &messageOrder{c: c, verb: "discard", done: "discarded", carryOut: (*api.Client).DiscardMessages, final: true}
-	cmd := o.command("Give suspended messages up", `Give suspended messages up: they go to no other port, and are settled at their
+	cmd := o.command("Discard suspended messages or messages in flight", `Give suspended messages up: they go to no other port, and are settled at their
 source as if they had arrived: a file is deleted or moved, a mail deleted, a queue's
 message acknowledged. This cannot be undone. On a terminal they are shown and you are
 asked first; elsewhere --yes is needed.
+
+A message that is in flight or in doubt can be discarded by ID, too.
 
 Messages are named by ID, or chosen by --all and what narrows it down. An ID may be
 shortened to its first characters, at least eight of them. What is passed over is

@@ -22,7 +22,7 @@ type Exchange interface {
 	Message(ctx context.Context, id string) (*Message, error)
 	// ResumeMessages has suspended messages sent again, and returns when the order is
 	// committed. Messages that cannot be resumed, or are unknown, are no error: the reply names
-	// them.
+	// them. With a port, messages in flight or in doubt can be named by ID, too.
 	ResumeMessages(ctx context.Context, o MessageOrder) (*OrderReply, error)
 	// DiscardMessages gives messages up, as ResumeMessages resumes them: they go to no
 	// other port, and are settled at their source.

@@ -71,11 +71,11 @@ func (n *Node) openBackend(context.Context) error {
 		SuspendedAt: func(l config.ReceiveLocation, key string) string {
 			return n.adapters.SuspendedAt(l.Adapter, l.Endpoint, key)
 		},
-		Lifetime: n.ctx, Log: n.log,
+		InFlight: n.groups.Describe, Lifetime: n.ctx, Log: n.log,
 	})
 	b.Orders = orders.New(orders.Config{
 		Node: n.name, Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers, Succession: n.succession, Groups: n.groups,
-		History: n.history, View: b.View, Log: n.log,
+		Messages: n.messagesOf, History: n.history, View: b.View, Log: n.log,
 	})
 	b.Finder = content.New(content.Config{
 		Node: n.name, Deployed: n.deployed, Peers: n.peers, Members: n.membership.Members, View: b.View,
@@ -108,6 +108,7 @@ func (n *Node) openAPI(context.Context) error {
 	peerpb.RegisterPeerServer(n.transport.Server(), &peerServer{n: n, Server: peers.Server{
 		Peers: n.peers, Alive: n.cluster.Alive, Log: n.log,
 	}})
+	peerpb.RegisterMessagesServer(n.transport.Server(), &messagesServer{n: n})
 	n.transport.Serve()
 
 	encrypted, err := n.httpTLS()

@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -78,4 +79,32 @@ func (s *peerServer) History(ctx context.Context, r *peerpb.HistoryRequest) (*pe
 		return nil, status.Error(codes.Internal, err.Error())
 	}
 	return &peerpb.HistoryReply{Json: data, Truncated: truncated}, nil
+}
+
+// messagesServer carries out other nodes' commands about the messages that this node delivers.
+type messagesServer struct {
+	peerpb.UnimplementedMessagesServer
+	n *Node
+}
+
+// Suspend implements peerpb.MessagesServer.
+func (s *messagesServer) Suspend(ctx context.Context, r *peerpb.SuspendRequest) (*peerpb.SuspendReply, error) {
+	reply := &peerpb.SuspendReply{}
+	if err := s.n.groups.Suspend(ctx, r.GetLocation(), r.GetKey(), r.GetReason()); err != nil {
+		reply.Refusal = err.Error()
+	}
+	return reply, nil
+}
+
+// messagesOf returns the client of another node's messagesServer.
+func (n *Node) messagesOf(node string) (peerpb.MessagesClient, error) {
+	address := n.addressOf(node)
+	if address == "" {
+		return nil, fmt.Errorf("node %s: its address is not known yet", node)
+	}
+	conn, err := n.transport.Conn(address)
+	if err != nil {
+		return nil, err
+	}
+	return peerpb.NewMessagesClient(conn), nil
 }

@@ -29,7 +29,10 @@ var desk = sdk.Adapter{
 type drawer struct{}
 
 func (drawer) List(context.Context) ([]sdk.Item, error) {
-	return []sdk.Item{{Key: "one"}, {Key: "two"}}, nil
+	return []sdk.Item{
+		{Key: "one", Context: map[string]string{"desk.name": "one.txt"}},
+		{Key: "two", Context: map[string]string{"desk.name": "two.txt"}},
+	}, nil
 }
 
 func (drawer) Open(context.Context, sdk.Item) (*sdk.Content, error) {

@@ -49,6 +49,16 @@ type Query struct {
 // error. Damaged steps are left out, counted and logged. At most four queries run at the
 // same time; further ones wait.
 func (s *Store) Query(ctx context.Context, q Query) (records []Record, truncated bool, err error) {
+	return s.search(ctx, q, func(f *finder) error {
+		if q.Message != "" {
+			return f.findMessage()
+		}
+		return f.list(ctx)
+	})
+}
+
+// search runs find on the steps that were noted before the call.
+func (s *Store) search(ctx context.Context, q Query, find func(*finder) error) (records []Record, truncated bool, err error) {
 	if err := s.begin(); err != nil {
 		return nil, false, err
 	}
@@ -65,11 +75,7 @@ func (s *Store) Query(ctx context.Context, q Query) (records []Record, truncated
 	v := s.view()
 	defer s.release(v)
 	f := newFinder(s, q, v)
-	if q.Message != "" {
-		err = f.findMessage()
-	} else {
-		err = f.list(ctx)
-	}
+	err = find(f)
 	newestFirst(f.found)
 	if err != nil {
 		return f.found, true, fmt.Errorf("query the history: %w", err)

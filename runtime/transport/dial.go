@@ -23,13 +23,22 @@ var quickBackoff = backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 
 // Client returns a client for the node at the address. The transport connects when the
 // client is used, and keeps the connection until Close.
 func (t *Transport) Client(address string) (peerpb.PeerClient, error) {
+	conn, err := t.Conn(address)
+	if err != nil {
+		return nil, err
+	}
+	return peerpb.NewPeerClient(conn), nil
+}
+
+// Conn returns the connection that Client uses, for the node's other services.
+func (t *Transport) Conn(address string) (grpc.ClientConnInterface, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.ctx.Err() != nil {
 		return nil, fmt.Errorf("node at %s: %w", address, errClosing)
 	}
 	if conn := t.clients[address]; conn != nil {
-		return peerpb.NewPeerClient(conn), nil
+		return conn, nil
 	}
 	conn, err := newClient(address, func(ctx context.Context, address string) (net.Conn, error) {
 		conn, err := t.dial(ctx, address, peerProtocol, peerByte)
@@ -42,7 +51,7 @@ func (t *Transport) Client(address string) (peerpb.PeerClient, error) {
 		return nil, err
 	}
 	t.clients[address] = conn
-	return peerpb.NewPeerClient(conn), nil
+	return conn, nil
 }
 
 // Dial returns a gRPC connection to the node at the address, for a process without a

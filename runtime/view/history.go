@@ -33,7 +33,7 @@ func queryOf(r *peerpb.HistoryRequest) tracking.Query {
 // histories combines the histories of all live nodes. Nodes that do not answer are missing.
 func (v *View) histories(ctx context.Context, r *peerpb.HistoryRequest) (records []tracking.Record, truncated bool, err error) {
 	lists := make([][]tracking.Record, 1)
-	if lists[0], truncated, err = v.cfg.History.Query(ctx, queryOf(r)); err != nil {
+	if lists[0], truncated, err = v.HistoryHere(ctx, r); err != nil {
 		return nil, false, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, historyTimeout)
@@ -66,5 +66,9 @@ func (v *View) historyOf(ctx context.Context, node string, r *peerpb.HistoryRequ
 
 // HistoryHere answers another node's query with the records of this node's own history.
 func (v *View) HistoryHere(ctx context.Context, r *peerpb.HistoryRequest) (records []tracking.Record, truncated bool, err error) {
+	if len(r.GetDescribe()) > 0 {
+		records, err = v.describeHere(ctx, r.GetDescribe())
+		return records, false, err
+	}
 	return v.cfg.History.Query(ctx, queryOf(r))
 }

@@ -32,28 +32,62 @@ func (v *View) Messages(ctx context.Context, f api.MessageFilter) (*api.MessageL
 			}
 		}
 	}
-	candidates, inOrder := x.candidates(filter)
-	looked, matched := 0, 0
-	for i := range candidates {
-		if looked++; looked%1000 == 0 && ctx.Err() != nil {
-			return nil, ctx.Err()
-		}
-		if outside(filter, i.SinceMs) || x.passes(filter, i) || told[i.Fate.GetMessageId()] {
-			continue
-		}
-		ok, err := s.add(x.message(i))
-		if err != nil {
-			return nil, err
-		}
-		if ok {
-			matched++
-		}
-		if inOrder && matched > filter.Limit {
-			break // what follows is not wanted
-		}
+	if err := x.selectFromLedger(ctx, s, told); err != nil {
+		return nil, err
 	}
 	s.cut()
+	if !needsDescriptions(filter) {
+		if err := v.describe(ctx, s.found); err != nil {
+			return nil, err
+		}
+	}
+	for i := range s.found {
+		s.found[i].Context = nil // with a single one only
+	}
 	return &api.MessageList{Messages: s.found, Truncated: truncated || s.more}, nil
+}
+
+// selectFromLedger offers the ledger's messages to a selection, except those with an ID in skip.
+func (x *items) selectFromLedger(ctx context.Context, s *selection, skip map[string]bool) error {
+	filter := &s.matcher.Filter
+	describe, batchSize := needsDescriptions(filter), 1
+	if describe {
+		batchSize = describeAtOnce
+	}
+	var batch []api.Message
+	looked, matched := 0, 0
+	offer := func() error {
+		if describe {
+			if err := x.v.describe(ctx, batch); err != nil {
+				return err
+			}
+		}
+		for i := range batch {
+			if ok, err := s.add(batch[i]); err != nil {
+				return err
+			} else if ok {
+				matched++
+			}
+		}
+		batch = batch[:0]
+		return nil
+	}
+	candidates, inOrder := x.candidates(filter)
+	for i := range candidates {
+		if looked++; looked%1000 == 0 && ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if outside(filter, i.SinceMs) || x.passes(filter, i) || skip[i.Fate.GetMessageId()] {
+			continue
+		}
+		if batch = append(batch, x.message(i)); len(batch) < batchSize {
+			continue
+		}
+		if err := offer(); err != nil || inOrder && matched > filter.Limit {
+			return err
+		}
+	}
+	return offer()
 }
 
 // withHistory returns what the nodes have noted, together with what the ledger has of these
@@ -154,7 +188,11 @@ func (v *View) Message(ctx context.Context, id string) (*api.Message, error) {
 	if len(records) > 0 {
 		enrich(&m, &records[0])
 	}
-	return &m, nil
+	one := []api.Message{m}
+	if err := v.describe(ctx, one); err != nil {
+		return nil, err
+	}
+	return &one[0], nil
 }
 
 // Selected returns the messages that an order selects, and the skipped ones with the reasons.
@@ -181,8 +219,8 @@ func (v *View) Selected(ctx context.Context, o api.MessageOrder) (chosen []api.M
 		switch m := byID[id]; {
 		case m.ID == "":
 			skipped = append(skipped, api.SkippedMessage{ID: id, Reason: "the ledger does not know it, or not any more"})
-		case m.State != api.MessageSuspended && !m.Former:
-			skipped = append(skipped, api.SkippedMessage{ID: id, Reason: "it is not suspended, but " + m.State})
+		case m.State != api.MessageSuspended && m.State != api.MessageInFlight && m.State != api.MessageInDoubt && !m.Former:
+			skipped = append(skipped, api.SkippedMessage{ID: id, Reason: "it is already " + m.State})
 		default:
 			chosen = append(chosen, m)
 		}

@@ -38,6 +38,8 @@ type Config struct {
 	// SuspendedAt says where a suspended item of a location lies, by what its adapter declares, or
 	// "".
 	SuspendedAt func(l config.ReceiveLocation, key string) string
+	// InFlight returns the name, size and properties of an item that this node is delivering.
+	InFlight func(location, key string) (api.Message, bool)
 	// Findings returns what today's checks find in a running deployment.
 	Findings func(deployment uint64) []string
 	// Lifetime ends when the node stops.

@@ -56,6 +56,7 @@ func (o *Orders) messages(ctx context.Context, order api.MessageOrder, kind pb.O
 			return m.Former
 		})
 	}
+	chosen = o.suspendInFlight(ctx, chosen, &pb.OrderItems{Order: kind, Port: order.Port}, &skipped)
 	reply := &api.OrderReply{Skipped: skipped}
 	for batch := range slices.Chunk(chosen, ordersPerEntry) {
 		items := &pb.OrderItems{Order: kind, Port: order.Port}

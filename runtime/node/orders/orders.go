@@ -17,6 +17,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/node/peers"
 	"github.com/fairlead-io/fairlead/runtime/node/succession"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
+	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 	"github.com/fairlead-io/fairlead/runtime/view"
 )
 
@@ -30,6 +31,8 @@ type Config struct {
 	Succession *succession.Succession
 	Groups     *groups.Groups
 	History    *tracking.Store
+	// Messages returns the client for commands about another node's messages.
+	Messages func(node string) (peerpb.MessagesClient, error)
 	// View shows what has become of an order.
 	View *view.View
 	Log  *slog.Logger

@@ -86,7 +86,112 @@ func (x ProposeReply_Refusal) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ProposeReply_Refusal.Descriptor instead.
 func (ProposeReply_Refusal) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{15, 0}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{18, 0}
+}
+
+type SuspendRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Location      string                 `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
+	Key           string                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
+	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SuspendRequest) Reset() {
+	*x = SuspendRequest{}
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SuspendRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SuspendRequest) ProtoMessage() {}
+
+func (x *SuspendRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SuspendRequest.ProtoReflect.Descriptor instead.
+func (*SuspendRequest) Descriptor() ([]byte, []int) {
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *SuspendRequest) GetLocation() string {
+	if x != nil {
+		return x.Location
+	}
+	return ""
+}
+
+func (x *SuspendRequest) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *SuspendRequest) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+type SuspendReply struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Why the message is not suspended; empty if it is.
+	Refusal       string `protobuf:"bytes,1,opt,name=refusal,proto3" json:"refusal,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SuspendReply) Reset() {
+	*x = SuspendReply{}
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SuspendReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SuspendReply) ProtoMessage() {}
+
+func (x *SuspendReply) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SuspendReply.ProtoReflect.Descriptor instead.
+func (*SuspendReply) Descriptor() ([]byte, []int) {
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *SuspendReply) GetRefusal() string {
+	if x != nil {
+		return x.Refusal
+	}
+	return ""
 }
 
 type AppliedRequest struct {
@@ -100,7 +205,7 @@ type AppliedRequest struct {
 
 func (x *AppliedRequest) Reset() {
 	*x = AppliedRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[0]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -112,7 +217,7 @@ func (x *AppliedRequest) String() string {
 func (*AppliedRequest) ProtoMessage() {}
 
 func (x *AppliedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[0]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -125,7 +230,7 @@ func (x *AppliedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppliedRequest.ProtoReflect.Descriptor instead.
 func (*AppliedRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{0}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *AppliedRequest) GetDeployment() uint64 {
@@ -154,7 +259,7 @@ type AppliedReply struct {
 
 func (x *AppliedReply) Reset() {
 	*x = AppliedReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[1]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -166,7 +271,7 @@ func (x *AppliedReply) String() string {
 func (*AppliedReply) ProtoMessage() {}
 
 func (x *AppliedReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[1]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -179,7 +284,7 @@ func (x *AppliedReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppliedReply.ProtoReflect.Descriptor instead.
 func (*AppliedReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{1}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *AppliedReply) GetMissing() []string {
@@ -207,7 +312,7 @@ type DiedRequest struct {
 
 func (x *DiedRequest) Reset() {
 	*x = DiedRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[2]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -219,7 +324,7 @@ func (x *DiedRequest) String() string {
 func (*DiedRequest) ProtoMessage() {}
 
 func (x *DiedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[2]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -232,7 +337,7 @@ func (x *DiedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiedRequest.ProtoReflect.Descriptor instead.
 func (*DiedRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{2}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *DiedRequest) GetNode() string {
@@ -266,7 +371,7 @@ type DiedReply struct {
 
 func (x *DiedReply) Reset() {
 	*x = DiedReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[3]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -278,7 +383,7 @@ func (x *DiedReply) String() string {
 func (*DiedReply) ProtoMessage() {}
 
 func (x *DiedReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[3]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -291,7 +396,7 @@ func (x *DiedReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiedReply.ProtoReflect.Descriptor instead.
 func (*DiedReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{3}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *DiedReply) GetExpired() int32 {
@@ -310,7 +415,7 @@ type PollRequest struct {
 
 func (x *PollRequest) Reset() {
 	*x = PollRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[4]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -322,7 +427,7 @@ func (x *PollRequest) String() string {
 func (*PollRequest) ProtoMessage() {}
 
 func (x *PollRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[4]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -335,7 +440,7 @@ func (x *PollRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollRequest.ProtoReflect.Descriptor instead.
 func (*PollRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{4}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *PollRequest) GetLocation() string {
@@ -355,7 +460,7 @@ type PollReply struct {
 
 func (x *PollReply) Reset() {
 	*x = PollReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[5]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -367,7 +472,7 @@ func (x *PollReply) String() string {
 func (*PollReply) ProtoMessage() {}
 
 func (x *PollReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[5]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -380,7 +485,7 @@ func (x *PollReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollReply.ProtoReflect.Descriptor instead.
 func (*PollReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{5}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *PollReply) GetAsked() bool {
@@ -400,14 +505,14 @@ type HistoryRequest struct {
 	// Only messages with a step of this kind. Older nodes ignore it.
 	StepKind string `protobuf:"bytes,6,opt,name=step_kind,json=stepKind,proto3" json:"step_kind,omitempty"`
 	// Asks only for the name, size and properties of these messages. Older nodes ignore it.
-	Describe      []string `protobuf:"bytes,7,rep,name=describe,proto3" json:"describe,omitempty"`
+	Describe      []*MessageRef `protobuf:"bytes,7,rep,name=describe,proto3" json:"describe,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *HistoryRequest) Reset() {
 	*x = HistoryRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[6]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -419,7 +524,7 @@ func (x *HistoryRequest) String() string {
 func (*HistoryRequest) ProtoMessage() {}
 
 func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[6]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -432,7 +537,7 @@ func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRequest.ProtoReflect.Descriptor instead.
 func (*HistoryRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{6}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *HistoryRequest) GetMessage() string {
@@ -477,11 +582,71 @@ func (x *HistoryRequest) GetStepKind() string {
 	return ""
 }
 
-func (x *HistoryRequest) GetDescribe() []string {
+func (x *HistoryRequest) GetDescribe() []*MessageRef {
 	if x != nil {
 		return x.Describe
 	}
 	return nil
+}
+
+type MessageRef struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Location      string                 `protobuf:"bytes,2,opt,name=location,proto3" json:"location,omitempty"`
+	Key           string                 `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MessageRef) Reset() {
+	*x = MessageRef{}
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MessageRef) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MessageRef) ProtoMessage() {}
+
+func (x *MessageRef) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MessageRef.ProtoReflect.Descriptor instead.
+func (*MessageRef) Descriptor() ([]byte, []int) {
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *MessageRef) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *MessageRef) GetLocation() string {
+	if x != nil {
+		return x.Location
+	}
+	return ""
+}
+
+func (x *MessageRef) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
 }
 
 type HistoryReply struct {
@@ -495,7 +660,7 @@ type HistoryReply struct {
 
 func (x *HistoryReply) Reset() {
 	*x = HistoryReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[7]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -507,7 +672,7 @@ func (x *HistoryReply) String() string {
 func (*HistoryReply) ProtoMessage() {}
 
 func (x *HistoryReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[7]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -520,7 +685,7 @@ func (x *HistoryReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryReply.ProtoReflect.Descriptor instead.
 func (*HistoryReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{7}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *HistoryReply) GetJson() []byte {
@@ -551,7 +716,7 @@ type ContentRequest struct {
 
 func (x *ContentRequest) Reset() {
 	*x = ContentRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[8]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -563,7 +728,7 @@ func (x *ContentRequest) String() string {
 func (*ContentRequest) ProtoMessage() {}
 
 func (x *ContentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[8]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -576,7 +741,7 @@ func (x *ContentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContentRequest.ProtoReflect.Descriptor instead.
 func (*ContentRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{8}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ContentRequest) GetMessage() string {
@@ -635,7 +800,7 @@ type ContentReply struct {
 
 func (x *ContentReply) Reset() {
 	*x = ContentReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[9]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -647,7 +812,7 @@ func (x *ContentReply) String() string {
 func (*ContentReply) ProtoMessage() {}
 
 func (x *ContentReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[9]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -660,7 +825,7 @@ func (x *ContentReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContentReply.ProtoReflect.Descriptor instead.
 func (*ContentReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{9}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ContentReply) GetName() string {
@@ -714,7 +879,7 @@ type ReachRequest struct {
 
 func (x *ReachRequest) Reset() {
 	*x = ReachRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[10]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -726,7 +891,7 @@ func (x *ReachRequest) String() string {
 func (*ReachRequest) ProtoMessage() {}
 
 func (x *ReachRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[10]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -739,7 +904,7 @@ func (x *ReachRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachRequest.ProtoReflect.Descriptor instead.
 func (*ReachRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{10}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ReachRequest) GetEndpoint() string {
@@ -759,7 +924,7 @@ type ReachReply struct {
 
 func (x *ReachReply) Reset() {
 	*x = ReachReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[11]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -771,7 +936,7 @@ func (x *ReachReply) String() string {
 func (*ReachReply) ProtoMessage() {}
 
 func (x *ReachReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[11]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -784,7 +949,7 @@ func (x *ReachReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachReply.ProtoReflect.Descriptor instead.
 func (*ReachReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{11}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ReachReply) GetReachable() bool {
@@ -816,7 +981,7 @@ type RenewRequest struct {
 
 func (x *RenewRequest) Reset() {
 	*x = RenewRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[12]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -828,7 +993,7 @@ func (x *RenewRequest) String() string {
 func (*RenewRequest) ProtoMessage() {}
 
 func (x *RenewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[12]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -841,7 +1006,7 @@ func (x *RenewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewRequest.ProtoReflect.Descriptor instead.
 func (*RenewRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{12}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RenewRequest) GetIncarnation() string {
@@ -891,7 +1056,7 @@ type RenewReply struct {
 
 func (x *RenewReply) Reset() {
 	*x = RenewReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[13]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -903,7 +1068,7 @@ func (x *RenewReply) String() string {
 func (*RenewReply) ProtoMessage() {}
 
 func (x *RenewReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[13]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -916,7 +1081,7 @@ func (x *RenewReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewReply.ProtoReflect.Descriptor instead.
 func (*RenewReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{13}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *RenewReply) GetIndex() uint64 {
@@ -943,7 +1108,7 @@ type ProposeRequest struct {
 
 func (x *ProposeRequest) Reset() {
 	*x = ProposeRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[14]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -955,7 +1120,7 @@ func (x *ProposeRequest) String() string {
 func (*ProposeRequest) ProtoMessage() {}
 
 func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[14]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -968,7 +1133,7 @@ func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeRequest.ProtoReflect.Descriptor instead.
 func (*ProposeRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{14}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ProposeRequest) GetCommand() []byte {
@@ -990,7 +1155,7 @@ type ProposeReply struct {
 
 func (x *ProposeReply) Reset() {
 	*x = ProposeReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[15]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1002,7 +1167,7 @@ func (x *ProposeReply) String() string {
 func (*ProposeReply) ProtoMessage() {}
 
 func (x *ProposeReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[15]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1015,7 +1180,7 @@ func (x *ProposeReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeReply.ProtoReflect.Descriptor instead.
 func (*ProposeReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{15}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ProposeReply) GetIndex() uint64 {
@@ -1052,7 +1217,7 @@ type DeliverRequest struct {
 
 func (x *DeliverRequest) Reset() {
 	*x = DeliverRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[16]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1064,7 +1229,7 @@ func (x *DeliverRequest) String() string {
 func (*DeliverRequest) ProtoMessage() {}
 
 func (x *DeliverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[16]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1077,7 +1242,7 @@ func (x *DeliverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverRequest.ProtoReflect.Descriptor instead.
 func (*DeliverRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{16}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *DeliverRequest) GetKind() isDeliverRequest_Kind {
@@ -1130,7 +1295,7 @@ type FollowsRequest struct {
 
 func (x *FollowsRequest) Reset() {
 	*x = FollowsRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[17]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1142,7 +1307,7 @@ func (x *FollowsRequest) String() string {
 func (*FollowsRequest) ProtoMessage() {}
 
 func (x *FollowsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[17]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1155,7 +1320,7 @@ func (x *FollowsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowsRequest.ProtoReflect.Descriptor instead.
 func (*FollowsRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{17}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *FollowsRequest) GetPort() string {
@@ -1176,7 +1341,7 @@ type FollowsReply struct {
 
 func (x *FollowsReply) Reset() {
 	*x = FollowsReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[18]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1188,7 +1353,7 @@ func (x *FollowsReply) String() string {
 func (*FollowsReply) ProtoMessage() {}
 
 func (x *FollowsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[18]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1201,7 +1366,7 @@ func (x *FollowsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowsReply.ProtoReflect.Descriptor instead.
 func (*FollowsReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{18}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *FollowsReply) GetFollows() bool {
@@ -1235,7 +1400,7 @@ type WithdrawRequest struct {
 
 func (x *WithdrawRequest) Reset() {
 	*x = WithdrawRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[19]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1247,7 +1412,7 @@ func (x *WithdrawRequest) String() string {
 func (*WithdrawRequest) ProtoMessage() {}
 
 func (x *WithdrawRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[19]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1260,7 +1425,7 @@ func (x *WithdrawRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawRequest.ProtoReflect.Descriptor instead.
 func (*WithdrawRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{19}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *WithdrawRequest) GetPort() string {
@@ -1285,7 +1450,7 @@ type WithdrawReply struct {
 
 func (x *WithdrawReply) Reset() {
 	*x = WithdrawReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[20]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1297,7 +1462,7 @@ func (x *WithdrawReply) String() string {
 func (*WithdrawReply) ProtoMessage() {}
 
 func (x *WithdrawReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[20]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1310,7 +1475,7 @@ func (x *WithdrawReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawReply.ProtoReflect.Descriptor instead.
 func (*WithdrawReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{20}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{23}
 }
 
 type DeliverReply struct {
@@ -1331,7 +1496,7 @@ type DeliverReply struct {
 
 func (x *DeliverReply) Reset() {
 	*x = DeliverReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[21]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1343,7 +1508,7 @@ func (x *DeliverReply) String() string {
 func (*DeliverReply) ProtoMessage() {}
 
 func (x *DeliverReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[21]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1356,7 +1521,7 @@ func (x *DeliverReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverReply.ProtoReflect.Descriptor instead.
 func (*DeliverReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{21}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DeliverReply) GetError() *proto.Error {
@@ -1416,7 +1581,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[22]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1428,7 +1593,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[22]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1441,7 +1606,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{22}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{25}
 }
 
 type StatusReply struct {
@@ -1453,7 +1618,7 @@ type StatusReply struct {
 
 func (x *StatusReply) Reset() {
 	*x = StatusReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[23]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1465,7 +1630,7 @@ func (x *StatusReply) String() string {
 func (*StatusReply) ProtoMessage() {}
 
 func (x *StatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[23]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1478,7 +1643,7 @@ func (x *StatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusReply.ProtoReflect.Descriptor instead.
 func (*StatusReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{23}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *StatusReply) GetJson() []byte {
@@ -1509,7 +1674,7 @@ type DeliverRequest_Head struct {
 
 func (x *DeliverRequest_Head) Reset() {
 	*x = DeliverRequest_Head{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[24]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1521,7 +1686,7 @@ func (x *DeliverRequest_Head) String() string {
 func (*DeliverRequest_Head) ProtoMessage() {}
 
 func (x *DeliverRequest_Head) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[24]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1534,7 +1699,7 @@ func (x *DeliverRequest_Head) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverRequest_Head.ProtoReflect.Descriptor instead.
 func (*DeliverRequest_Head) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{16, 0}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{19, 0}
 }
 
 func (x *DeliverRequest_Head) GetPort() string {
@@ -1613,7 +1778,7 @@ type DeliverRequest_Chunk struct {
 
 func (x *DeliverRequest_Chunk) Reset() {
 	*x = DeliverRequest_Chunk{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[25]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1625,7 +1790,7 @@ func (x *DeliverRequest_Chunk) String() string {
 func (*DeliverRequest_Chunk) ProtoMessage() {}
 
 func (x *DeliverRequest_Chunk) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[25]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1638,7 +1803,7 @@ func (x *DeliverRequest_Chunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverRequest_Chunk.ProtoReflect.Descriptor instead.
 func (*DeliverRequest_Chunk) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{16, 1}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{19, 1}
 }
 
 func (x *DeliverRequest_Chunk) GetPart() int32 {
@@ -1673,7 +1838,13 @@ var File_runtime_transport_peerpb_peer_proto protoreflect.FileDescriptor
 
 const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\n" +
-	"#runtime/transport/peerpb/peer.proto\x12\x10fairlead.peer.v1\x1a\x17sdk/proto/adapter.proto\"I\n" +
+	"#runtime/transport/peerpb/peer.proto\x12\x10fairlead.peer.v1\x1a\x17sdk/proto/adapter.proto\"V\n" +
+	"\x0eSuspendRequest\x12\x1a\n" +
+	"\blocation\x18\x01 \x01(\tR\blocation\x12\x10\n" +
+	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"(\n" +
+	"\fSuspendReply\x12\x18\n" +
+	"\arefusal\x18\x01 \x01(\tR\arefusal\"I\n" +
 	"\x0eAppliedRequest\x12\x1e\n" +
 	"\n" +
 	"deployment\x18\x01 \x01(\x04R\n" +
@@ -1691,15 +1862,20 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\vPollRequest\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\"!\n" +
 	"\tPollReply\x12\x14\n" +
-	"\x05asked\x18\x01 \x01(\bR\x05asked\"\xcb\x01\n" +
+	"\x05asked\x18\x01 \x01(\bR\x05asked\"\xe9\x01\n" +
 	"\x0eHistoryRequest\x12\x18\n" +
 	"\amessage\x18\x01 \x01(\tR\amessage\x12\x1a\n" +
 	"\blocation\x18\x02 \x01(\tR\blocation\x12\x19\n" +
 	"\bsince_ns\x18\x03 \x01(\x03R\asinceNs\x12\x19\n" +
 	"\buntil_ns\x18\x04 \x01(\x03R\auntilNs\x12\x14\n" +
 	"\x05limit\x18\x05 \x01(\x05R\x05limit\x12\x1b\n" +
-	"\tstep_kind\x18\x06 \x01(\tR\bstepKind\x12\x1a\n" +
-	"\bdescribe\x18\a \x03(\tR\bdescribe\"@\n" +
+	"\tstep_kind\x18\x06 \x01(\tR\bstepKind\x128\n" +
+	"\bdescribe\x18\a \x03(\v2\x1c.fairlead.peer.v1.MessageRefR\bdescribe\"J\n" +
+	"\n" +
+	"MessageRef\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
+	"\blocation\x18\x02 \x01(\tR\blocation\x12\x10\n" +
+	"\x03key\x18\x03 \x01(\tR\x03key\"@\n" +
 	"\fHistoryReply\x12\x12\n" +
 	"\x04json\x18\x01 \x01(\fR\x04json\x12\x1c\n" +
 	"\ttruncated\x18\x02 \x01(\bR\ttruncated\"\x9c\x01\n" +
@@ -1802,7 +1978,9 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\aHistory\x12 .fairlead.peer.v1.HistoryRequest\x1a\x1e.fairlead.peer.v1.HistoryReply\x12M\n" +
 	"\aContent\x12 .fairlead.peer.v1.ContentRequest\x1a\x1e.fairlead.peer.v1.ContentReply0\x01\x12E\n" +
 	"\x05Reach\x12\x1e.fairlead.peer.v1.ReachRequest\x1a\x1c.fairlead.peer.v1.ReachReply\x12K\n" +
-	"\aApplied\x12 .fairlead.peer.v1.AppliedRequest\x1a\x1e.fairlead.peer.v1.AppliedReplyB:Z8github.com/fairlead-io/fairlead/runtime/transport/peerpbb\x06proto3"
+	"\aApplied\x12 .fairlead.peer.v1.AppliedRequest\x1a\x1e.fairlead.peer.v1.AppliedReply2W\n" +
+	"\bMessages\x12K\n" +
+	"\aSuspend\x12 .fairlead.peer.v1.SuspendRequest\x1a\x1e.fairlead.peer.v1.SuspendReplyB:Z8github.com/fairlead-io/fairlead/runtime/transport/peerpbb\x06proto3"
 
 var (
 	file_runtime_transport_peerpb_peer_proto_rawDescOnce sync.Once
@@ -1817,75 +1995,81 @@ func file_runtime_transport_peerpb_peer_proto_rawDescGZIP() []byte {
 }
 
 var file_runtime_transport_peerpb_peer_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_runtime_transport_peerpb_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
+var file_runtime_transport_peerpb_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
 var file_runtime_transport_peerpb_peer_proto_goTypes = []any{
 	(ProposeReply_Refusal)(0),    // 0: fairlead.peer.v1.ProposeReply.Refusal
-	(*AppliedRequest)(nil),       // 1: fairlead.peer.v1.AppliedRequest
-	(*AppliedReply)(nil),         // 2: fairlead.peer.v1.AppliedReply
-	(*DiedRequest)(nil),          // 3: fairlead.peer.v1.DiedRequest
-	(*DiedReply)(nil),            // 4: fairlead.peer.v1.DiedReply
-	(*PollRequest)(nil),          // 5: fairlead.peer.v1.PollRequest
-	(*PollReply)(nil),            // 6: fairlead.peer.v1.PollReply
-	(*HistoryRequest)(nil),       // 7: fairlead.peer.v1.HistoryRequest
-	(*HistoryReply)(nil),         // 8: fairlead.peer.v1.HistoryReply
-	(*ContentRequest)(nil),       // 9: fairlead.peer.v1.ContentRequest
-	(*ContentReply)(nil),         // 10: fairlead.peer.v1.ContentReply
-	(*ReachRequest)(nil),         // 11: fairlead.peer.v1.ReachRequest
-	(*ReachReply)(nil),           // 12: fairlead.peer.v1.ReachReply
-	(*RenewRequest)(nil),         // 13: fairlead.peer.v1.RenewRequest
-	(*RenewReply)(nil),           // 14: fairlead.peer.v1.RenewReply
-	(*ProposeRequest)(nil),       // 15: fairlead.peer.v1.ProposeRequest
-	(*ProposeReply)(nil),         // 16: fairlead.peer.v1.ProposeReply
-	(*DeliverRequest)(nil),       // 17: fairlead.peer.v1.DeliverRequest
-	(*FollowsRequest)(nil),       // 18: fairlead.peer.v1.FollowsRequest
-	(*FollowsReply)(nil),         // 19: fairlead.peer.v1.FollowsReply
-	(*WithdrawRequest)(nil),      // 20: fairlead.peer.v1.WithdrawRequest
-	(*WithdrawReply)(nil),        // 21: fairlead.peer.v1.WithdrawReply
-	(*DeliverReply)(nil),         // 22: fairlead.peer.v1.DeliverReply
-	(*StatusRequest)(nil),        // 23: fairlead.peer.v1.StatusRequest
-	(*StatusReply)(nil),          // 24: fairlead.peer.v1.StatusReply
-	(*DeliverRequest_Head)(nil),  // 25: fairlead.peer.v1.DeliverRequest.Head
-	(*DeliverRequest_Chunk)(nil), // 26: fairlead.peer.v1.DeliverRequest.Chunk
-	(*proto.Error)(nil),          // 27: fairlead.adapter.v1.Error
-	(proto.Arrival)(0),           // 28: fairlead.adapter.v1.Arrival
-	(*proto.Message)(nil),        // 29: fairlead.adapter.v1.Message
+	(*SuspendRequest)(nil),       // 1: fairlead.peer.v1.SuspendRequest
+	(*SuspendReply)(nil),         // 2: fairlead.peer.v1.SuspendReply
+	(*AppliedRequest)(nil),       // 3: fairlead.peer.v1.AppliedRequest
+	(*AppliedReply)(nil),         // 4: fairlead.peer.v1.AppliedReply
+	(*DiedRequest)(nil),          // 5: fairlead.peer.v1.DiedRequest
+	(*DiedReply)(nil),            // 6: fairlead.peer.v1.DiedReply
+	(*PollRequest)(nil),          // 7: fairlead.peer.v1.PollRequest
+	(*PollReply)(nil),            // 8: fairlead.peer.v1.PollReply
+	(*HistoryRequest)(nil),       // 9: fairlead.peer.v1.HistoryRequest
+	(*MessageRef)(nil),           // 10: fairlead.peer.v1.MessageRef
+	(*HistoryReply)(nil),         // 11: fairlead.peer.v1.HistoryReply
+	(*ContentRequest)(nil),       // 12: fairlead.peer.v1.ContentRequest
+	(*ContentReply)(nil),         // 13: fairlead.peer.v1.ContentReply
+	(*ReachRequest)(nil),         // 14: fairlead.peer.v1.ReachRequest
+	(*ReachReply)(nil),           // 15: fairlead.peer.v1.ReachReply
+	(*RenewRequest)(nil),         // 16: fairlead.peer.v1.RenewRequest
+	(*RenewReply)(nil),           // 17: fairlead.peer.v1.RenewReply
+	(*ProposeRequest)(nil),       // 18: fairlead.peer.v1.ProposeRequest
+	(*ProposeReply)(nil),         // 19: fairlead.peer.v1.ProposeReply
+	(*DeliverRequest)(nil),       // 20: fairlead.peer.v1.DeliverRequest
+	(*FollowsRequest)(nil),       // 21: fairlead.peer.v1.FollowsRequest
+	(*FollowsReply)(nil),         // 22: fairlead.peer.v1.FollowsReply
+	(*WithdrawRequest)(nil),      // 23: fairlead.peer.v1.WithdrawRequest
+	(*WithdrawReply)(nil),        // 24: fairlead.peer.v1.WithdrawReply
+	(*DeliverReply)(nil),         // 25: fairlead.peer.v1.DeliverReply
+	(*StatusRequest)(nil),        // 26: fairlead.peer.v1.StatusRequest
+	(*StatusReply)(nil),          // 27: fairlead.peer.v1.StatusReply
+	(*DeliverRequest_Head)(nil),  // 28: fairlead.peer.v1.DeliverRequest.Head
+	(*DeliverRequest_Chunk)(nil), // 29: fairlead.peer.v1.DeliverRequest.Chunk
+	(*proto.Error)(nil),          // 30: fairlead.adapter.v1.Error
+	(proto.Arrival)(0),           // 31: fairlead.adapter.v1.Arrival
+	(*proto.Message)(nil),        // 32: fairlead.adapter.v1.Message
 }
 var file_runtime_transport_peerpb_peer_proto_depIdxs = []int32{
-	0,  // 0: fairlead.peer.v1.ProposeReply.refusal:type_name -> fairlead.peer.v1.ProposeReply.Refusal
-	25, // 1: fairlead.peer.v1.DeliverRequest.head:type_name -> fairlead.peer.v1.DeliverRequest.Head
-	26, // 2: fairlead.peer.v1.DeliverRequest.chunk:type_name -> fairlead.peer.v1.DeliverRequest.Chunk
-	27, // 3: fairlead.peer.v1.DeliverReply.error:type_name -> fairlead.adapter.v1.Error
-	28, // 4: fairlead.peer.v1.DeliverReply.arrival:type_name -> fairlead.adapter.v1.Arrival
-	29, // 5: fairlead.peer.v1.DeliverRequest.Head.message:type_name -> fairlead.adapter.v1.Message
-	13, // 6: fairlead.peer.v1.Peer.Renew:input_type -> fairlead.peer.v1.RenewRequest
-	15, // 7: fairlead.peer.v1.Peer.Propose:input_type -> fairlead.peer.v1.ProposeRequest
-	17, // 8: fairlead.peer.v1.Peer.Deliver:input_type -> fairlead.peer.v1.DeliverRequest
-	18, // 9: fairlead.peer.v1.Peer.Follows:input_type -> fairlead.peer.v1.FollowsRequest
-	20, // 10: fairlead.peer.v1.Peer.Withdraw:input_type -> fairlead.peer.v1.WithdrawRequest
-	23, // 11: fairlead.peer.v1.Peer.Status:input_type -> fairlead.peer.v1.StatusRequest
-	3,  // 12: fairlead.peer.v1.Peer.Died:input_type -> fairlead.peer.v1.DiedRequest
-	5,  // 13: fairlead.peer.v1.Peer.Poll:input_type -> fairlead.peer.v1.PollRequest
-	7,  // 14: fairlead.peer.v1.Peer.History:input_type -> fairlead.peer.v1.HistoryRequest
-	9,  // 15: fairlead.peer.v1.Peer.Content:input_type -> fairlead.peer.v1.ContentRequest
-	11, // 16: fairlead.peer.v1.Peer.Reach:input_type -> fairlead.peer.v1.ReachRequest
-	1,  // 17: fairlead.peer.v1.Peer.Applied:input_type -> fairlead.peer.v1.AppliedRequest
-	14, // 18: fairlead.peer.v1.Peer.Renew:output_type -> fairlead.peer.v1.RenewReply
-	16, // 19: fairlead.peer.v1.Peer.Propose:output_type -> fairlead.peer.v1.ProposeReply
-	22, // 20: fairlead.peer.v1.Peer.Deliver:output_type -> fairlead.peer.v1.DeliverReply
-	19, // 21: fairlead.peer.v1.Peer.Follows:output_type -> fairlead.peer.v1.FollowsReply
-	21, // 22: fairlead.peer.v1.Peer.Withdraw:output_type -> fairlead.peer.v1.WithdrawReply
-	24, // 23: fairlead.peer.v1.Peer.Status:output_type -> fairlead.peer.v1.StatusReply
-	4,  // 24: fairlead.peer.v1.Peer.Died:output_type -> fairlead.peer.v1.DiedReply
-	6,  // 25: fairlead.peer.v1.Peer.Poll:output_type -> fairlead.peer.v1.PollReply
-	8,  // 26: fairlead.peer.v1.Peer.History:output_type -> fairlead.peer.v1.HistoryReply
-	10, // 27: fairlead.peer.v1.Peer.Content:output_type -> fairlead.peer.v1.ContentReply
-	12, // 28: fairlead.peer.v1.Peer.Reach:output_type -> fairlead.peer.v1.ReachReply
-	2,  // 29: fairlead.peer.v1.Peer.Applied:output_type -> fairlead.peer.v1.AppliedReply
-	18, // [18:30] is the sub-list for method output_type
-	6,  // [6:18] is the sub-list for method input_type
-	6,  // [6:6] is the sub-list for extension type_name
-	6,  // [6:6] is the sub-list for extension extendee
-	0,  // [0:6] is the sub-list for field type_name
+	10, // 0: fairlead.peer.v1.HistoryRequest.describe:type_name -> fairlead.peer.v1.MessageRef
+	0,  // 1: fairlead.peer.v1.ProposeReply.refusal:type_name -> fairlead.peer.v1.ProposeReply.Refusal
+	28, // 2: fairlead.peer.v1.DeliverRequest.head:type_name -> fairlead.peer.v1.DeliverRequest.Head
+	29, // 3: fairlead.peer.v1.DeliverRequest.chunk:type_name -> fairlead.peer.v1.DeliverRequest.Chunk
+	30, // 4: fairlead.peer.v1.DeliverReply.error:type_name -> fairlead.adapter.v1.Error
+	31, // 5: fairlead.peer.v1.DeliverReply.arrival:type_name -> fairlead.adapter.v1.Arrival
+	32, // 6: fairlead.peer.v1.DeliverRequest.Head.message:type_name -> fairlead.adapter.v1.Message
+	16, // 7: fairlead.peer.v1.Peer.Renew:input_type -> fairlead.peer.v1.RenewRequest
+	18, // 8: fairlead.peer.v1.Peer.Propose:input_type -> fairlead.peer.v1.ProposeRequest
+	20, // 9: fairlead.peer.v1.Peer.Deliver:input_type -> fairlead.peer.v1.DeliverRequest
+	21, // 10: fairlead.peer.v1.Peer.Follows:input_type -> fairlead.peer.v1.FollowsRequest
+	23, // 11: fairlead.peer.v1.Peer.Withdraw:input_type -> fairlead.peer.v1.WithdrawRequest
+	26, // 12: fairlead.peer.v1.Peer.Status:input_type -> fairlead.peer.v1.StatusRequest
+	5,  // 13: fairlead.peer.v1.Peer.Died:input_type -> fairlead.peer.v1.DiedRequest
+	7,  // 14: fairlead.peer.v1.Peer.Poll:input_type -> fairlead.peer.v1.PollRequest
+	9,  // 15: fairlead.peer.v1.Peer.History:input_type -> fairlead.peer.v1.HistoryRequest
+	12, // 16: fairlead.peer.v1.Peer.Content:input_type -> fairlead.peer.v1.ContentRequest
+	14, // 17: fairlead.peer.v1.Peer.Reach:input_type -> fairlead.peer.v1.ReachRequest
+	3,  // 18: fairlead.peer.v1.Peer.Applied:input_type -> fairlead.peer.v1.AppliedRequest
+	1,  // 19: fairlead.peer.v1.Messages.Suspend:input_type -> fairlead.peer.v1.SuspendRequest
+	17, // 20: fairlead.peer.v1.Peer.Renew:output_type -> fairlead.peer.v1.RenewReply
+	19, // 21: fairlead.peer.v1.Peer.Propose:output_type -> fairlead.peer.v1.ProposeReply
+	25, // 22: fairlead.peer.v1.Peer.Deliver:output_type -> fairlead.peer.v1.DeliverReply
+	22, // 23: fairlead.peer.v1.Peer.Follows:output_type -> fairlead.peer.v1.FollowsReply
+	24, // 24: fairlead.peer.v1.Peer.Withdraw:output_type -> fairlead.peer.v1.WithdrawReply
+	27, // 25: fairlead.peer.v1.Peer.Status:output_type -> fairlead.peer.v1.StatusReply
+	6,  // 26: fairlead.peer.v1.Peer.Died:output_type -> fairlead.peer.v1.DiedReply
+	8,  // 27: fairlead.peer.v1.Peer.Poll:output_type -> fairlead.peer.v1.PollReply
+	11, // 28: fairlead.peer.v1.Peer.History:output_type -> fairlead.peer.v1.HistoryReply
+	13, // 29: fairlead.peer.v1.Peer.Content:output_type -> fairlead.peer.v1.ContentReply
+	15, // 30: fairlead.peer.v1.Peer.Reach:output_type -> fairlead.peer.v1.ReachReply
+	4,  // 31: fairlead.peer.v1.Peer.Applied:output_type -> fairlead.peer.v1.AppliedReply
+	2,  // 32: fairlead.peer.v1.Messages.Suspend:output_type -> fairlead.peer.v1.SuspendReply
+	20, // [20:33] is the sub-list for method output_type
+	7,  // [7:20] is the sub-list for method input_type
+	7,  // [7:7] is the sub-list for extension type_name
+	7,  // [7:7] is the sub-list for extension extendee
+	0,  // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_runtime_transport_peerpb_peer_proto_init() }
@@ -1893,7 +2077,7 @@ func file_runtime_transport_peerpb_peer_proto_init() {
 	if File_runtime_transport_peerpb_peer_proto != nil {
 		return
 	}
-	file_runtime_transport_peerpb_peer_proto_msgTypes[16].OneofWrappers = []any{
+	file_runtime_transport_peerpb_peer_proto_msgTypes[19].OneofWrappers = []any{
 		(*DeliverRequest_Head_)(nil),
 		(*DeliverRequest_Chunk_)(nil),
 	}
@@ -1903,9 +2087,9 @@ func file_runtime_transport_peerpb_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_runtime_transport_peerpb_peer_proto_rawDesc), len(file_runtime_transport_peerpb_peer_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   26,
+			NumMessages:   29,
 			NumExtensions: 0,
-			NumServices:   1,
+			NumServices:   2,
 		},
 		GoTypes:           file_runtime_transport_peerpb_peer_proto_goTypes,
 		DependencyIndexes: file_runtime_transport_peerpb_peer_proto_depIdxs,

@@ -1,0 +1,24 @@
+package exchange
+
+import "github.com/fairlead-io/fairlead/runtime/api"
+
+// Describe returns the name, size and properties of an item that is in flight or waiting at its
+// source. For an item that is only listed, just the name is known. ok is false for other items.
+func (e *Exchange) Describe(location, key string) (m api.Message, ok bool) {
+	r := e.receivers.get(location)
+	if r == nil {
+		return m, false
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if d := r.underWay[key]; d != nil {
+		return api.Message{Name: d.name(), Size: max(d.item.GetSize(), 0), Context: r.properties(d.item)}, true
+	}
+	if i := r.left.items[key]; i != nil {
+		return api.Message{Name: i.name}, true
+	}
+	return m, false
+}
+
+// Runs reports whether the location belongs to this exchange.
+func (e *Exchange) Runs(location string) bool { return e.receivers.get(location) != nil }

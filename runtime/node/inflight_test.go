@@ -1,0 +1,96 @@
+package node
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/fairlead-io/fairlead/runtime/api"
+)
+
+// waitForStoppedPort starts two nodes whose two messages wait for the stopped port out. It returns
+// the owner, and a client of the other node.
+func waitForStoppedPort(t *testing.T, track string) (owner *Node, other *api.Client, waiting []api.Message) {
+	t.Helper()
+	source := `
+hosts: {intake: {clustered: true}}
+receive_locations:
+  letters: {enabled: false, track: ` + track + `, host: intake, adapter: desk, endpoint: {}, schedule: {every: 100ms}, to: [out]}
+send_ports:
+  out: {host: intake, adapter: desk, endpoint: {}}
+  archive: {host: intake, adapter: desk, endpoint: {}}
+`
+	nodes, c := deployOnDesks(t, source, "lan", "lan")
+	if _, err := c.SetPort(t.Context(), "out", api.PortStop); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := c.Deploy(t.Context(), api.DeployRequest{Source: strings.Replace(source, "enabled: false, ", "", 1)}); err != nil {
+		t.Fatal(err)
+	}
+	for _, n := range nodes {
+		until(t, "both messages are in flight", func() bool {
+			list, err := n.backend.Messages(t.Context(), api.MessageFilter{State: api.MessageInFlight})
+			if err == nil {
+				waiting = list.Messages
+			}
+			return len(waiting) == 2
+		})
+	}
+	if waiting[0].Node == nodes[0].name {
+		return nodes[0], clientOf(t, nodes[1]), waiting
+	}
+	return nodes[1], c, waiting
+}
+
+func TestAWaitingMessageIsFoundByName(t *testing.T) {
+	for _, track := range []string{"none", "headers"} {
+		t.Run("track "+track, func(t *testing.T) {
+			_, c, waiting := waitForStoppedPort(t, track)
+			wantFound := func(state string) {
+				t.Helper()
+				for _, where := range []string{`name == "one.txt"`, `context["desk.name"] == "one.txt"`} {
+					list, err := c.Messages(t.Context(), api.MessageFilter{Where: where})
+					if err != nil || len(list.Messages) != 1 || list.Messages[0].Key != "one" {
+						t.Errorf("%s, %s: got %+v, %v", state, where, list, err)
+					}
+				}
+			}
+			wantFound("in flight")
+			if m, err := c.Message(t.Context(), waiting[0].ID); err != nil || m.Name != m.Key+".txt" || waiting[0].Name != m.Name {
+				t.Errorf("listed as %q and shown as %+v, %v", waiting[0].Name, m, err)
+			}
+			if track == "none" {
+				return
+			}
+			if _, err := c.SetHost(t.Context(), "intake", api.HostStop); err != nil {
+				t.Fatal(err)
+			}
+			wantFound("with its host stopped")
+		})
+	}
+}
+
+func TestMessagesInFlightAreRedirectedAndDiscardedFromAnyNode(t *testing.T) {
+	owner, other, waiting := waitForStoppedPort(t, "headers")
+	redirected, discarded := waiting[0].ID, waiting[1].ID
+	reply, err := other.ResumeMessages(t.Context(), api.MessageOrder{IDs: []string{redirected}})
+	if err != nil || reply.Done != 0 || len(reply.Skipped) != 1 || !strings.Contains(reply.Skipped[0].Reason, "--to") {
+		t.Errorf("resume without a port: got %+v, %v, want it skipped", reply, err)
+	}
+	if reply, err = other.DiscardMessages(t.Context(), api.MessageOrder{Filter: &api.MessageFilter{}}); err != nil || reply.Done != 0 {
+		t.Errorf("discard by filter: got %+v, %v, want none", reply, err)
+	}
+	if reply, err = other.ResumeMessages(t.Context(), api.MessageOrder{IDs: []string{redirected}, Port: "archive"}); err != nil || reply.Done != 1 {
+		t.Fatalf("redirect: got %+v, %v", reply, err)
+	}
+	if reply, err = clientOf(t, owner).DiscardMessages(t.Context(), api.MessageOrder{IDs: []string{discarded}}); err != nil || reply.Done != 1 {
+		t.Fatalf("discard: got %+v, %v", reply, err)
+	}
+	until(t, "the other port is tried", func() bool {
+		m, err := other.Message(t.Context(), redirected)
+		return err == nil && len(m.Attempts) > 0 && m.Attempts[len(m.Attempts)-1].Port == "archive"
+	})
+	until(t, "the discarded message is settled", func() bool {
+		m, err := other.Message(t.Context(), discarded)
+		return err == nil && m.Settled != nil && len(m.Delivered) == 0
+	})
+}

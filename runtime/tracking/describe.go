@@ -1,0 +1,38 @@
+package tracking
+
+import (
+	"context"
+	"time"
+)
+
+// Describe returns a [Description] for each of the messages whose name is in the history.
+func (s *Store) Describe(ctx context.Context, messages []string) (records []Record, err error) {
+	q := Query{Match: func(r *Record) bool {
+		if r.Name != "" {
+			records = append(records, Description(r.Message, r.Name, r.Size, r.Context))
+		}
+		return false // the steps are not wanted
+	}}
+	_, _, err = s.search(ctx, q, func(f *finder) error {
+		for _, id := range messages {
+			if _, err := f.gather([]byte(id)); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	return records, err
+}
+
+// Description returns a record that has only a message's name, size and properties, limited and
+// redacted as in the history.
+func Description(message, name string, size int64, properties map[string]string) Record {
+	st := Step{Message: message, Name: within(name, maxKey), Size: size}
+	if len(properties) > 0 {
+		st.Context = map[string]string{}
+		bounded(properties, func(key, value, mark string) { st.Context[key] = value + mark })
+	} else {
+		st.At = time.Now() // Merge prefers the earlier record, which should be one with properties
+	}
+	return newRecord([]Step{st}, 0)
+}

@@ -1,0 +1,84 @@
+package view
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/tracking"
+	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
+)
+
+// The ledger stores a message's name and properties only when it is suspended, which keeps every
+// other commit small. For other messages they come from the nodes: from the owner's running
+// delivery, or from a node's history.
+
+const (
+	// describeAtOnce limits the messages in one request, so that the reply fits into a gRPC message.
+	describeAtOnce = 250
+	// describeTimeout limits one request. Operators need the list most when a node or disk hangs.
+	describeTimeout = 2 * time.Second
+)
+
+// needsDescriptions reports whether a filter may depend on what describe adds.
+func needsDescriptions(f *api.MessageFilter) bool {
+	return slices.ContainsFunc([]string{"name", "size", "context"}, func(v string) bool { return strings.Contains(f.Where, v) })
+}
+
+// describe adds the name, size and properties to messages that have only their key as a name.
+func (v *View) describe(ctx context.Context, messages []api.Message) error {
+	var unnamed []*api.Message
+	for i := range messages {
+		if m := &messages[i]; m.Name == m.Key && m.Context == nil {
+			unnamed = append(unnamed, m)
+		}
+	}
+	for some := range slices.Chunk(unnamed, describeAtOnce) {
+		request, byID := &peerpb.HistoryRequest{Limit: 1}, map[string]*api.Message{} // the limit is for older nodes
+		for _, m := range some {
+			request.Describe = append(request.Describe, &peerpb.MessageRef{Id: m.ID, Location: m.Location, Key: m.Key})
+			byID[m.ID] = m
+		}
+		within, cancel := context.WithTimeout(ctx, describeTimeout)
+		records, _, err := v.histories(within, request)
+		cancel()
+		if err != nil {
+			v.cfg.Log.Warn("messages are listed by key because the history is unavailable", "error", err)
+			return ctx.Err()
+		}
+		for i := range records {
+			if m, r := byID[records[i].Message], &records[i]; m != nil {
+				m.Name, m.Size, m.Context = cmp.Or(r.Name, m.Name), cmp.Or(r.Size, m.Size), r.Context
+			}
+		}
+	}
+	return nil
+}
+
+// describeHere returns a record with one step for each of the messages that this node knows.
+func (v *View) describeHere(ctx context.Context, refs []*peerpb.MessageRef) ([]tracking.Record, error) {
+	ids := make([]string, len(refs))
+	for i, ref := range refs {
+		ids[i] = ref.GetId()
+	}
+	records, err := v.cfg.History.Describe(ctx, ids)
+	if err != nil {
+		return nil, err
+	}
+	described := map[string]bool{}
+	for i := range records {
+		described[records[i].Message] = true
+	}
+	for _, ref := range refs {
+		if described[ref.GetId()] || v.cfg.InFlight == nil {
+			continue
+		}
+		if m, ok := v.cfg.InFlight(ref.GetLocation(), ref.GetKey()); ok {
+			records = append(records, tracking.Description(ref.GetId(), m.Name, m.Size, m.Context))
+		}
+	}
+	return records, nil
+}
