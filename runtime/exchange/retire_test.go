@@ -1,0 +1,69 @@
+package exchange
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+)
+
+// startCalls makes three sends at a port that allows one per minute, and whose handler does not answer.
+func startCalls(t *testing.T, withdraw chan struct{}) (*Ports, *mute, chan error) {
+	p, l, results := NewPorts(), &mute{done: make(chan struct{})}, make(chan error, 3)
+	p.Attach(l, "out", PortLimits{MaxInFlight: 2, Rate: 1.0 / 60})
+	for i := range 3 {
+		go func() {
+			_, err := p.Call(t.Context(), Request{Port: "out", Message: &Message{Id: fmt.Sprint(i)}, Withdraw: withdraw})
+			results <- err
+		}()
+	}
+	synctest.Wait()
+	return p, l, results
+}
+
+func (l *mute) confirm(p *Ports) {
+	p.Handle(l, &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Sent{Sent: &adapterpb.Sent{Call: l.last.GetSend().GetCall()}}})
+}
+
+func TestRetireWaitsForSendsInProgressAndRefusesTheOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, l, results := startCalls(t, nil)
+		retired := make(chan struct{})
+		go func() { p.Retire(t.Context(), l); close(retired) }()
+		for range 2 {
+			if err := <-results; err == nil || mayHaveTakenEffect(err) {
+				t.Errorf("a waiting send ended with %v, want an error without effect", err)
+			}
+		}
+		select {
+		case <-retired:
+			t.Fatal("Retire returned before the answer")
+		case <-time.After(time.Second):
+		}
+		l.confirm(p)
+		<-retired
+		if err := <-results; err != nil {
+			t.Errorf("the send in progress ended with %v", err)
+		}
+	})
+}
+
+func TestAWithdrawalEndsOnlyTheSendsThatWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		withdraw := make(chan struct{})
+		p, l, results := startCalls(t, withdraw)
+		close(withdraw)
+		for range 2 {
+			if err := <-results; !errors.Is(err, errWithdrawn) {
+				t.Errorf("a waiting send ended with %v", err)
+			}
+		}
+		l.confirm(p)
+		if err := <-results; err != nil {
+			t.Errorf("the send in progress ended with %v", err)
+		}
+	})
+}
