@@ -12,6 +12,8 @@ import (
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/fairlead-io/fairlead/demo/cluster"
 )
 
 const (
@@ -64,7 +66,7 @@ type queueBench struct {
 	costs   costs
 }
 
-func newQueueBench(b *testing.B, nodes int, delivery string) *queueBench {
+func newQueueBench(b *testing.B, nodes int, delivery string, options ...func(*cluster.Config)) *queueBench {
 	b.Helper()
 	server := startServer(b, "nats")
 	nc, err := nats.Connect("nats://"+server.addr(), nats.UserInfo("tester", "secret"))
@@ -82,7 +84,7 @@ func newQueueBench(b *testing.B, nodes int, delivery string) *queueBench {
 			b.Fatal(err)
 		}
 	}
-	c := startCluster(b, nodes)
+	c := startCluster(b, nodes, options...)
 	deploy(b, c, fmt.Sprintf(`
 hosts:
   carrier: {clustered: true}

@@ -287,7 +287,7 @@ func BenchmarkFTPSendAgainstTools(b *testing.B) {
 }
 
 // sshd is OpenSSH with its own user, and the properties to reach it.
-func sshd(b *testing.B) (s *server, endpoint string) {
+func sshd(b testing.TB) (s *server, endpoint string) {
 	b.Helper()
 	s = startServer(b, "sshd")
 	key, err := os.ReadFile(s.Info["host_key"])

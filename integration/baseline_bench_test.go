@@ -1,0 +1,121 @@
+package integration
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/fairlead-io/fairlead/demo/cluster"
+)
+
+// baseline returns the option that starts a cluster from another build. FAIRLEAD_BASELINE names
+// that build's bin directory.
+func baseline(b *testing.B) func(*cluster.Config) {
+	b.Helper()
+	bin := os.Getenv("FAIRLEAD_BASELINE")
+	if bin == "" {
+		b.Skip("set FAIRLEAD_BASELINE to the bin directory of the build to compare with")
+	}
+	return func(c *cluster.Config) {
+		c.Binary, c.Adapters = filepath.Join(bin, "fairlead"), filepath.Join(bin, "adapters")
+	}
+}
+
+// paired runs rounds of both builds in turn, and reports the median rates and their ratio.
+func paired(b *testing.B, count int, ours, other func() time.Duration) {
+	b.Helper()
+	const rounds = 7
+	ways, took := []func() time.Duration{ours, other}, [2][]time.Duration{}
+	for b.Loop() {
+		for round := range 2 * rounds {
+			way := (round + round/2) % 2
+			prepareMachine(b, 0)
+			took[way] = append(took[way], ways[way]())
+		}
+	}
+	rate := func(all []time.Duration) float64 {
+		slices.Sort(all)
+		return float64(count) / all[len(all)/2].Seconds()
+	}
+	b.ReportMetric(rate(took[0]), "msgs/s")
+	b.ReportMetric(rate(took[1]), "baseline-msgs/s")
+	b.ReportMetric(rate(took[0])/rate(took[1]), "ratio-to-baseline")
+	b.ReportMetric(0, "ns/op")
+}
+
+const smallFiles = 2000
+
+// smallFileRound starts a node, and returns a function that has it move files of 10 KiB. from is
+// file or ftp.
+func smallFileRound(b *testing.B, from, to string, options ...func(*cluster.Config)) func() time.Duration {
+	b.Helper()
+	source, in := dropFolder(b, from)
+	destination, out := dropFolder(b, to)
+	c := startCluster(b, 1, options...)
+	deploy(b, c, fmt.Sprintf(`
+hosts: {h: {clustered: true}}
+receive_locations:
+  in: {host: h, adapter: %s, endpoint: {%s, stable_for: 0s}, schedule: {every: %s}, max_in_flight: 64, to: [out]}
+send_ports:
+  out: {host: h, adapter: %s, endpoint: {%s}, max_in_flight: 64}
+`, from, source, onOrder, to, destination), "h")
+	files, content := 0, make([]byte, 10<<10)
+	return func() time.Duration {
+		for range smallFiles {
+			files++
+			if err := os.WriteFile(filepath.Join(in, strconv.Itoa(files)), content, 0o644); err != nil {
+				b.Fatal(err)
+			}
+		}
+		prepareMachine(b, 0)
+		began := time.Now()
+		if err := poll(c, "in")(b.Context()); err != nil {
+			b.Fatal(err)
+		}
+		awaitEmpty(b, in, 3*time.Minute)
+		took := time.Since(began)
+		if arrived, _ := filepath.Glob(filepath.Join(out, "[^.]*")); len(arrived) != files {
+			b.Fatalf("%d of %d files have arrived", len(arrived), files)
+		}
+		return took
+	}
+}
+
+func BenchmarkAgainstBaseline(b *testing.B) {
+	for _, way := range [][2]string{{"ftp", "file"}, {"file", "file"}, {"file", "ftp"}, {"file", "sftp"}, {"file", "smb"}} {
+		b.Run(way[0]+"-to-"+way[1], func(b *testing.B) {
+			other := smallFileRound(b, way[0], way[1], baseline(b))
+			paired(b, smallFiles, smallFileRound(b, way[0], way[1]), other)
+		})
+	}
+	for _, delivery := range []string{"exactly-once", "at-least-once"} {
+		b.Run("queue-to-queue-"+delivery, func(b *testing.B) {
+			other, ours := newQueueBench(b, 1, delivery, baseline(b)), newQueueBench(b, 1, delivery)
+			paired(b, queueMessages, func() time.Duration { return ours.ours(b) }, func() time.Duration { return other.ours(b) })
+		})
+	}
+}
+
+// BenchmarkKillsOfBaseline counts what TestAnEagerConsumerGetsEachFileOnceThroughKills would find in
+// another build.
+func BenchmarkKillsOfBaseline(b *testing.B) {
+	kills, err := strconv.Atoi(cmp.Or(os.Getenv("FAIRLEAD_KILLS"), "20"))
+	if err != nil {
+		b.Fatalf("FAIRLEAD_KILLS: %v", err)
+	}
+	for _, adapter := range fileAdapters {
+		b.Run(adapter, func(b *testing.B) {
+			for b.Loop() {
+				_, lost, duplicated, _ := killUnderBacklog(b, adapter, kills, baseline(b))
+				b.ReportMetric(float64(lost), "lost")
+				b.ReportMetric(float64(duplicated), "duplicated")
+			}
+			b.ReportMetric(0, "ns/op")
+		})
+	}
+}

@@ -1,0 +1,89 @@
+package crash
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/exchange"
+)
+
+// take removes the files that match a pattern, and returns the hashes of their contents.
+func (f *folder) take(t testing.TB, pattern string) (hashes []string) {
+	t.Helper()
+	names, _ := filepath.Glob(filepath.Join(f.dir, pattern))
+	for _, name := range names {
+		content, err := os.ReadFile(name)
+		if err == nil {
+			err = os.Remove(name)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		hashes = append(hashes, cluster.Hash(content))
+	}
+	return hashes
+}
+
+// The consumer empties the folder while the node is down.
+func TestAConsumerThatTakesItsFilesGetsEachOnce(t *testing.T) {
+	w := newWorld(t)
+	for _, to := range []string{"file", "ftp"} {
+		t.Run(to, func(t *testing.T) {
+			t.Parallel()
+			c := newCampaign(t, w, "taking-"+to, "file", to)
+			out := c.to.(*folder)
+			var taken []string
+			for _, step := range []exchange.Step{exchange.StepStored, exchange.StepStaged, exchange.StepSent, exchange.StepDelivered} {
+				c.node.running()
+				c.node.arm(step, 3, c.node.pid())
+				c.put()
+				c.node.died(step, 3)
+				taken = append(taken, out.take(t, "[^.]*")...)
+				c.node.start()
+				c.rests()
+				taken = append(taken, out.take(t, "[^.]*")...)
+				if v, left := cluster.Judge(c.all, taken), out.take(t, ".*"); !v.OK() || len(left) > 0 {
+					t.Fatalf("after a crash at step %q: %v; %d temporary files are left", step, v, len(left))
+				}
+			}
+		})
+	}
+}
+
+// A missing staged file must not pass for a published one.
+func TestACleanupOfTemporaryFilesLosesNothing(t *testing.T) {
+	w := newWorld(t)
+	for _, policy := range []string{"resend", "suspend"} {
+		t.Run(policy, func(t *testing.T) {
+			t.Parallel()
+			c := between(t, w.source(t, "file", "cleanup-"+policy), w.destination(t, "file", "cleanup-"+policy))
+			c.sizes = c.sizes[:1]
+			c.node.deploy(plan("file", c.from.endpoint(), polled("file"), "file", c.to.endpoint(), "in_doubt: "+policy))
+			c.node.arm(exchange.StepStaged, 1, c.node.pid())
+			c.put()
+			c.node.died(exchange.StepStaged, 1)
+			if removed := c.to.(*folder).take(t, ".*"); len(removed) == 0 {
+				t.Fatal("nothing was staged")
+			}
+			c.node.start()
+			if policy == "resend" {
+				c.settled()
+				return
+			}
+			eventually(t, settledWithin, func() string {
+				list, err := c.node.client.Messages(t.Context(), api.MessageFilter{})
+				if err != nil || len(list.Messages) != 1 || list.Messages[0].State != api.MessageSuspended {
+					return fmt.Sprintf("want one suspended message, have %+v, %v", list, err)
+				}
+				return ""
+			})
+			if c.from.left(t) == "" {
+				t.Error("the item has left its source")
+			}
+		})
+	}
+}
