@@ -5,7 +5,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -103,25 +102,18 @@ func (c *Case) sink(t testing.TB) adaptertest.SinkFixture {
 			return arrived(t, out)
 		}
 	}
-	switch {
-	case s.Left != "":
+	if s.Left != "" {
 		f.Left = p.linesOf(s.Left)
-	case s.Received == "":
-		f.Left = func(t testing.TB) []string {
-			return slices.DeleteFunc(fileNames(t, folder), func(name string) bool { return !strings.HasPrefix(name, ".") })
-		}
 	}
-	switch {
-	case s.Take != "":
+	if s.Take != "" {
 		f.Take = func(testing.TB) { p.run(s.Take) }
-	case s.Received == "":
-		f.Take = func(t testing.TB) {
-			for _, name := range visible(t, folder) {
-				if err := os.Remove(filepath.Join(folder, name)); err != nil {
-					t.Fatal(err)
-				}
-			}
-		}
+	}
+	if s.Received != "" {
+		return f
+	}
+	f = f.WithFolder(folder)
+	if s.Left != "" {
+		f.CleanUp = nil // temporary files are not the folder's hidden ones
 	}
 	return f
 }

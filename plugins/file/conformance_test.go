@@ -113,7 +113,7 @@ func TestSinkConformance(t *testing.T) {
 						Take:       p.take,
 						Down:       p.rename("", ".away"),
 						Up:         p.rename(".away", ""),
-					}
+					}.WithFolder(p.dir)
 				},
 				Deduplicates: true,
 				Probes:       true,

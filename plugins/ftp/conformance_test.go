@@ -131,7 +131,7 @@ func TestConformance(t *testing.T) {
 						return adaptertest.SinkFixture{
 							Properties: with(r.props, "name", "{{fairlead.id}}.bin"),
 							Received:   r.received, Down: r.down, Up: r.up,
-						}
+						}.WithFolder(r.Dir)
 					},
 				})
 			})
@@ -152,7 +152,7 @@ func TestSinkConformanceOfOtherWaysToPlaceFiles(t *testing.T) {
 					r := newRestartable(t, ftpd.Config{})
 					return adaptertest.SinkFixture{
 						Properties: with(r.props, properties...), Received: r.received, Down: r.down, Up: r.up,
-					}
+					}.WithFolder(r.Dir)
 				},
 			})
 		})

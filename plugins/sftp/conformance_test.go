@@ -80,7 +80,7 @@ func TestSinkConformance(t *testing.T) {
 						Take:       s.take,
 						Down:       s.down,
 						Up:         s.up,
-					}
+					}.WithFolder(s.Dir)
 				},
 				Deduplicates: true,
 				Probes:       true,

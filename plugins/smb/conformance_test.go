@@ -125,7 +125,7 @@ func TestSinkConformance(t *testing.T) {
 					s := server.another(t)
 					return adaptertest.SinkFixture{
 						Properties: s.with(properties), Received: s.received, Take: s.take, Down: s.Stop, Up: s.Restart,
-					}
+					}.WithFolder(s.path(""))
 				},
 				Deduplicates: true,
 				Probes:       true,

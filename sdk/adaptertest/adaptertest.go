@@ -1,6 +1,6 @@
 // Package adaptertest checks that an adapter keeps the promises of package sdk. It
 // serves the adapter in the test's process over real gRPC and plays the runtime's
-// part: it grants the lease, polls, takes, settles, sends, probes, drains, and
+// part: it grants the lease, polls, takes, settles, sends, stages, probes, drains, and
 // breaks off at the worst moments.
 //
 // A test supplies the real thing at the other end (an embedded or an installed
@@ -179,6 +179,9 @@ type SinkFixture struct {
 	Take func(t testing.TB)
 	// Left returns what is there besides messages, such as temporary files. nil: it is not looked at.
 	Left func(t testing.TB) []string
+	// CleanUp removes everything that Left would return, as a job that deletes temporary files does.
+	// nil: the checks of staged messages go without it.
+	CleanUp func(t testing.TB)
 	// Proxy, as in [SourceFixture].
 	Proxy *Proxy
 	// SameName are properties with which all messages get the same name. nil: messages have none,

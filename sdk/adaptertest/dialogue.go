@@ -72,6 +72,8 @@ func (h *Handler) note(m *adapterpb.FromAdapter) {
 		h.answer("send", "", fmt.Sprint(k.Sent.GetCall()), m)
 	case *adapterpb.FromAdapter_Probed:
 		h.answer("probe", "", fmt.Sprint(k.Probed.GetCall()), m)
+	case *adapterpb.FromAdapter_Resolved:
+		h.answer("resolve", "", fmt.Sprint(k.Resolved.GetCall()), m)
 	}
 }
 

@@ -23,6 +23,11 @@ func (h *Handler) Follows(port string) bool {
 // off after its half, for this reason, and never becomes whole.
 func (h *Handler) SendGrowing(port string, m Message, broken string) error {
 	h.t.Helper()
+	return wireErr(h.sendGrowing(port, m, broken, false).GetError())
+}
+
+func (h *Handler) sendGrowing(port string, m Message, broken string, stage bool) *adapterpb.Sent {
+	h.t.Helper()
 	n := h.number()
 	content := m.Parts[0].Content
 	path := filepath.Join(h.spool, fmt.Sprintf("growing-%d", n))
@@ -46,7 +51,8 @@ func (h *Handler) SendGrowing(port string, m Message, broken string) error {
 		g.Call = n
 		more = append(more, &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Growth{Growth: g}})
 	}
-	return wireErr(h.ask("send", "", fmt.Sprint(n), sendMessage(n, out), more...).GetSent().GetError())
+	send := &adapterpb.Send{Call: n, Port: port, Message: out, Stage: stage}
+	return h.ask("send", "", fmt.Sprint(n), &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Send{Send: send}}, more...).GetSent()
 }
 
 func (c *sinkCheck) follows() {

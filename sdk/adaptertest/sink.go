@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"maps"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -33,10 +34,11 @@ func SinkChecks(c SinkCase) []Check {
 		c.Sizes = defaultSizes
 	}
 	var checks []Check
+	plain := new(atomic.Bool)
 	add := func(name, duty string, check func(*sinkCheck)) {
 		checks = append(checks, Check{Name: name, Duty: duty, run: func(t testing.TB) {
 			t.Helper()
-			check(&sinkCheck{SinkCase: c, t: t, f: c.New(t)})
+			check(&sinkCheck{SinkCase: c, t: t, f: c.New(t), plain: plain})
 		}})
 	}
 	add("describes itself", "The schema is what people and `fairlead validate` know of the endpoint: "+
@@ -64,6 +66,20 @@ func SinkChecks(c SinkCase) []Check {
 	add("drain takes up nothing new", "After a drain every send is refused as disconnected, so that the process can be replaced.", (*sinkCheck).drains)
 	add("says that it is disconnected, and recovers", "Only `disconnected` leaves the port alone for a while and uses up no attempt; "+
 		"any other error means that the message may have arrived.", (*sinkCheck).disconnects)
+	for _, s := range stagingChecks {
+		checks = append(checks, Check{Name: s.name, Duty: s.duty, run: func(t testing.TB) {
+			t.Helper()
+			if plain.Load() { // saves the fixture, which may start a server
+				t.Skip(notStaging)
+			}
+			check := &sinkCheck{SinkCase: c, t: t, f: c.New(t), plain: plain}
+			h := check.start()
+			if !h.Stages(port) {
+				t.Skip(notStaging)
+			}
+			s.check(check, h)
+		}})
+	}
 	if c.Launch != nil {
 		add("is killed at each step and delivers once", "After a crash the runtime probes and sends again: the message has to be there once, "+
 			"and nothing of the attempts before.", (*sinkCheck).survivesKills)
@@ -79,6 +95,8 @@ type sinkCheck struct {
 	SinkCase
 	t testing.TB
 	f SinkFixture
+	// plain is shared by the checks of a case, and set once one has seen that the port does not stage.
+	plain *atomic.Bool
 }
 
 func (c *sinkCheck) subject() subject { return subject{launch: c.Launch, adapter: c.Adapter} }
@@ -89,6 +107,7 @@ func (c *sinkCheck) startWithoutLease() *Handler {
 		Name: port, Properties: c.f.Properties, MaxInFlight: c.MaxInFlight,
 	})
 	h.timeout = orDefault(c.Timeout, defaultTimeout)
+	c.plain.Store(!h.Stages(port))
 	return h
 }
 

@@ -127,7 +127,7 @@ func TestSinksKeepWhatTheSDKPromises(t *testing.T) {
 						d := newDisk(t)
 						return adaptertest.SinkFixture{
 							Properties: d.with(properties), Received: d.received, Take: d.take, Down: d.away(true), Up: d.away(false),
-						}
+						}.WithFolder(d.dir)
 					},
 					Deduplicates: true,
 					Probes:       true,

@@ -5,7 +5,8 @@ fairlead-adapter-NAME, whose main is one call of serve. It can receive, send, or
 
 - a PolledSource lists what is there, opens items and settles them;
 - a PushedSource is handed a deliver function and calls it;
-- a Sink sends messages, and is a Prober if it can tell what has arrived.
+- a Sink sends messages; it is a Prober if it can tell what has arrived, and a StagingSink if it can
+  store a message invisibly and publish it later.
 
 An endpoint's properties are an annotated dataclass, see the module properties. Scheduling,
 concurrency, back-off, waiting until a growing file is stable, spooling of large content, the lease
@@ -19,7 +20,7 @@ from .examine import Examination, Examiner
 from .lease import check_lease, guard
 from .properties import DESTINATION, DESTINATION_PATH, SOURCE, Duration, Keywords, Secret, decode, reach, schema, several
 from .process import serve
-from .sink import Arrival, Message, MessagePart, Prober, Sink
+from .sink import MAX_RECEIPT_BYTES, Arrival, Message, MessagePart, Prober, Publication, Sink, StagingSink
 from .source import (
     Content,
     Deliver,
@@ -42,5 +43,5 @@ __all__ = [
     "Env", "Examination", "Examiner", "GivenOnce", "Gone", "Item", "Keywords", "Message", "MessagePart", "Omission",
     "Omitter", "Part", "Permanent", "PolledSource", "Prober", "PropertyError", "PropertyErrors", "PushedSource",
     "Recaller", "SOURCE", "Secret", "Sink", "SizeKind", "Verdict", "body", "check_lease", "decode", "guard", "polled",
-    "pushed", "reach", "schema", "sends", "serve", "several",
+    "pushed", "reach", "schema", "sends", "serve", "several", "MAX_RECEIPT_BYTES", "Publication", "StagingSink",
 ]  # fmt: skip

@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING, Callable, Optional
 from . import adapter_pb2 as pb
 from .endpoint import BACKING_OFF, IDLE, Endpoint
 from .errors import Disconnected, Permanent
-from .sink import Arrival, Message, MessagePart, Prober, Sink
-from .wire import wire_error
+from .sink import MAX_RECEIPT_BYTES, Arrival, Message, MessagePart, Prober, Sink, StagingSink
+from .wire import escape_invalid, wire_error
 
 if TYPE_CHECKING:
     from .session import Session
@@ -23,12 +23,13 @@ _ARRIVALS = {
 }
 
 
-def sdk_message(m: pb.Message) -> Message:
-    """The message as sinks see it."""
+def sdk_message(m: pb.Message, staged: bool = False) -> Message:
+    """The message as sinks see it. A staged message has no content."""
     if not m.id or not m.parts:
         raise Permanent(f"message {m.id!r} with {len(m.parts)} parts: want an ID and at least one part")
     parts = [
-        MessagePart(p.name, p.content_type, p.size, p.sha256, inline=p.inline, path=p.spooled) for p in m.parts
+        MessagePart(p.name, p.content_type, p.size, p.sha256, inline=p.inline, path=p.spooled, staged=staged)
+        for p in m.parts
     ]
     return Message(m.id, dict(m.context), parts, m.redelivered, m.attempted)
 
@@ -37,6 +38,7 @@ class Port(Endpoint):
     def __init__(self, session: "Session", config: pb.Endpoint, sink: Sink) -> None:
         super().__init__(session, config)
         self._sink = sink
+        self.stager = sink if isinstance(sink, StagingSink) and sink.stages() else None
 
     def send(self, m: pb.Send) -> None:
         self._do(lambda: self._send(m), lambda err: self._say_sent(m.call, err))
@@ -44,14 +46,62 @@ class Port(Endpoint):
     def probe(self, m: pb.Probe) -> None:
         self._do(lambda: self._probe(m), lambda err: self._say_probed(m.call, Arrival.UNKNOWN, err))
 
-    def _do(self, job: Callable[[], None], refuse: Callable[[Exception], None]) -> None:
+    def publish(self, m: pb.Publish) -> None:
+        def call(sink: StagingSink) -> pb.Resolved:
+            message = sdk_message(m.message, staged=True)
+            result = sink.publish(message, m.receipt, m.repeated)
+            if result.arrival is not Arrival.ARRIVED:
+                return pb.Resolved(arrival=pb.ARRIVAL_UNKNOWN)
+            replaced = escape_invalid(message.replaced)
+            return pb.Resolved(arrival=pb.ARRIVAL_ARRIVED, inferred=result.inferred, replaced=replaced)
+
+        self._resolve(m.call, "publish", call)
+
+    def abort(self, m: pb.Abort) -> None:
+        self._resolve(m.call, "abort", lambda sink: pb.Resolved(arrival=_ARRIVALS[sink.abort(m.receipt)]))
+
+    def release(self, m: pb.Release) -> None:
+        def call(sink: StagingSink) -> pb.Resolved:
+            sink.release(m.receipt)
+            return pb.Resolved()
+
+        self._resolve(m.call, "release", call)
+
+    def _resolve(self, number: int, what: str, call: Callable[[StagingSink], pb.Resolved]) -> None:
+        """Answers a publish, abort or release. They complete work that has begun, so a drain allows them."""
+
+        def answer(resolved: pb.Resolved) -> None:
+            resolved.call = number
+            self.session.out.answer(pb.FromAdapter(resolved=resolved))
+
+        def fail(err: Exception) -> None:
+            answer(pb.Resolved(error=wire_error(err)))
+
+        def job() -> None:
+            try:
+                resolved = self.call(what, lambda: call(self._staging_sink()))
+            except Exception as err:
+                self._fares(err)
+                fail(err)
+            else:
+                self._fares(None)
+                answer(resolved)
+
+        self._do(job, fail, while_draining=True)
+
+    def _staging_sink(self) -> StagingSink:
+        if self.stager is None:
+            raise Permanent(f"send port {self.name!r} does not stage messages as it is configured")
+        return self.stager
+
+    def _do(self, job: Callable[[], None], refuse: Callable[[Exception], None], while_draining: bool = False) -> None:
         """Has a worker do the job, or refuses: on drain, and when too much waits."""
         if self.workers.waiting >= _MOST_WAITING:
             refuse(Disconnected(f"more than {_MOST_WAITING} calls wait at this port"))
             return
 
         def work() -> None:
-            if self.session.draining.is_set():
+            if self.session.draining.is_set() and not while_draining:
                 refuse(Disconnected("the handler is draining"))
             else:
                 job()
@@ -60,13 +110,27 @@ class Port(Endpoint):
 
     def _send(self, m: pb.Send) -> None:
         err: Optional[Exception] = None
+        receipt = replaced = ""
         try:
             message = sdk_message(m.message)
-            self.call("send", lambda: self._sink.send(message))
+            if m.stage:
+                receipt = self.call("stage", lambda: self._stage(message))
+            else:
+                self.call("send", lambda: self._sink.send(message))
+            replaced = escape_invalid(message.replaced)
         except Exception as e:
             err = e
         self._fares(err)
-        self._say_sent(m.call, err)
+        self._say_sent(m.call, err, receipt, replaced)
+
+    def _stage(self, message: Message) -> str:
+        sink = self._staging_sink()
+        receipt = sink.stage(message)
+        if receipt and receipt == escape_invalid(receipt) and len(receipt.encode()) <= MAX_RECEIPT_BYTES:
+            return receipt
+        if receipt:
+            sink.abort(receipt)  # the runtime never gets the receipt, so it cannot
+        raise Permanent(f"the adapter returned an invalid receipt: want 1 to {MAX_RECEIPT_BYTES} bytes of UTF-8")
 
     def _probe(self, m: pb.Probe) -> None:
         answer = Arrival.UNKNOWN
@@ -87,8 +151,9 @@ class Port(Endpoint):
         elif isinstance(err, Disconnected) and not self.session.over.is_set():
             self.report(BACKING_OFF, err)
 
-    def _say_sent(self, call: int, err: Optional[Exception]) -> None:
-        self.session.out.answer(pb.FromAdapter(sent=pb.Sent(call=call, error=wire_error(err))))
+    def _say_sent(self, call: int, err: Optional[Exception], receipt: str = "", replaced: str = "") -> None:
+        sent = pb.Sent(call=call, error=wire_error(err), receipt=receipt, replaced=replaced)
+        self.session.out.answer(pb.FromAdapter(sent=sent))
 
     def _say_probed(self, call: int, answer: Arrival, err: Optional[Exception]) -> None:
         probed = pb.Probed(call=call, arrival=_ARRIVALS[answer], error=wire_error(err))

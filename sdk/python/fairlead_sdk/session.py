@@ -70,7 +70,7 @@ class Session:
             threading.Thread(target=self._open_all, args=(m.configure,), name="open", daemon=True).start()
         elif kind == "drain":
             self.drain()
-        elif kind in ("send", "probe"):
+        elif kind in ("send", "probe", "publish", "abort", "release"):
             self._at_port(kind, m)
         elif kind in ("poll", "pause", "recall", "take", "settle"):
             self._at_location(kind, m)
@@ -86,6 +86,8 @@ class Session:
         err = wire_error(_no_endpoint(asked.port))
         if kind == "send":
             self.out.answer(pb.FromAdapter(sent=pb.Sent(call=asked.call, error=err)))
+        elif kind != "probe":
+            self.out.answer(pb.FromAdapter(resolved=pb.Resolved(call=asked.call, error=err)))
         else:
             probed = pb.Probed(call=asked.call, arrival=pb.ARRIVAL_UNKNOWN, error=err)
             self.out.answer(pb.FromAdapter(probed=probed))
@@ -137,6 +139,7 @@ class Session:
             threads[-1].start()
         for thread in threads:
             thread.join()
+        ready.stagers.extend(name for name, port in self._ports.items() if port.stager is not None)
         self.out.urgent(pb.FromAdapter(ready=ready))
         for location in list(self._locations.values()):
             location.start()

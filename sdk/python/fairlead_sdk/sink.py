@@ -18,15 +18,19 @@ class MessagePart:
     sha256: bytes = b""
     inline: bytes = field(default=b"", repr=False)
     path: str = ""
+    staged: bool = False
+    """The content is at the destination only, as in publish."""
 
     def open(self) -> BinaryIO:
         """A reader of the whole content; it may be called several times."""
+        if self.staged:
+            raise ValueError("the content of a staged message is not available in publish")
         return open(self.path, "rb") if self.path else io.BytesIO(self.inline)
 
 
 @dataclass(frozen=True)
 class Message:
-    """What a sink sends. Its parts may be read until send or probe returns."""
+    """What a sink sends. Its parts may be read until the call returns."""
 
     id: str
     """A UUIDv7, the same at every attempt and on every node."""
@@ -37,6 +41,17 @@ class Message:
     """An earlier attempt may have arrived."""
     attempted: bool = False
     """There was an earlier attempt, by this process or another: what it has left may lie there."""
+    _replaced: list[str] = field(default_factory=list, init=False, repr=False, compare=False)
+
+    def report_replaced(self, name: str) -> None:
+        """Tells the runtime that this message overwrote another that no consumer had taken, or was itself
+        dropped in favor of a newer one. Call it in send or publish, with the contested name."""
+        self._replaced[:] = [name]
+
+    @property
+    def replaced(self) -> str:
+        """The name given to report_replaced, or an empty string."""
+        return "".join(self._replaced)
 
     @property
     def body(self) -> MessagePart:
@@ -57,7 +72,7 @@ class Sink(Protocol):
 
 
 class Arrival(enum.Enum):
-    """The answer of a prober."""
+    """The answer of a prober or a staging sink."""
 
     ARRIVED = 1
     """It is there, whole."""
@@ -74,3 +89,49 @@ class Prober(Protocol):
     def probe(self, message: Message) -> Arrival:
         """Asked before a message is sent again that may have arrived. Answer ARRIVED only on proof:
         a wrong one loses the message. Answer ABSENT only if nothing that arrived can be gone again."""
+
+
+MAX_RECEIPT_BYTES = 2048
+"""The maximum length of a receipt in UTF-8."""
+
+
+@dataclass(frozen=True)
+class Publication:
+    """The result of publish."""
+
+    arrival: Arrival
+    """ARRIVED or UNKNOWN."""
+    inferred: bool = False
+    """The sink neither published the message in this call nor found it at the destination, but concludes
+    from its evidence that a consumer has taken it."""
+
+
+@runtime_checkable
+class StagingSink(Protocol):
+    """A sink that can send in two steps, so that a successor learns the outcome after a crash even if a
+    consumer has already taken the message: stage, commit the receipt, publish, commit the delivery, release.
+
+    Each call may be made on another node, so the receipt and the destination must hold all state. send is
+    still used; implement it with the same code. publish, abort and release are also called during a drain."""
+
+    def stages(self) -> bool:
+        """Whether this endpoint, as configured, can stage. Called once, after opening."""
+
+    def stage(self, message: Message) -> str:
+        """Stores the complete message durably and invisibly. Returns a receipt of 1 to MAX_RECEIPT_BYTES
+        bytes, without secrets. If message.attempted is set, removes what earlier attempts staged."""
+
+    def publish(self, message: Message, receipt: str, repeated: bool) -> Publication:
+        """Makes a staged message visible, atomically, durably and at most once. The message has no content.
+
+        repeated means that an earlier call may have taken effect. If the staged message is then gone, answer
+        ARRIVED only on evidence that it was published and not merely deleted, and otherwise UNKNOWN. If it
+        is gone and repeated is not set, raise Permanent."""
+
+    def abort(self, receipt: str) -> Arrival:
+        """Removes a staged message and all that belongs to its receipt. Answers ABSENT if this call removed
+        it, ARRIVED if it was published before, and otherwise UNKNOWN. Even after an interrupted abort,
+        publish must not mistake the missing message for a published one."""
+
+    def release(self, receipt: str) -> None:
+        """Removes the evidence that a message was published. It may be called more than once."""

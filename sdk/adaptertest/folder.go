@@ -1,0 +1,48 @@
+package adaptertest
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// WithFolder returns the fixture with Take, Left and CleanUp for a destination that is a folder of
+// this machine, where files whose names begin with a dot are temporary. Functions that are already
+// set stay as they are.
+func (f SinkFixture) WithFolder(dir string) SinkFixture {
+	if f.Take == nil {
+		f.Take = func(t testing.TB) { removeFiles(t, dir, folderFiles(t, dir, false)) }
+	}
+	if f.Left == nil {
+		f.Left = func(t testing.TB) []string { return folderFiles(t, dir, true) }
+	}
+	if f.CleanUp == nil {
+		f.CleanUp = func(t testing.TB) { removeFiles(t, dir, folderFiles(t, dir, true)) }
+	}
+	return f
+}
+
+// folderFiles returns the names of either the hidden or the visible files in dir.
+func folderFiles(t testing.TB, dir string, hidden bool) (names []string) {
+	t.Helper()
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, e := range entries {
+		if e.Type().IsRegular() && strings.HasPrefix(e.Name(), ".") == hidden {
+			names = append(names, e.Name())
+		}
+	}
+	return names
+}
+
+func removeFiles(t testing.TB, dir string, names []string) {
+	t.Helper()
+	for _, name := range names {
+		if err := os.Remove(filepath.Join(dir, name)); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
