@@ -154,19 +154,20 @@ func TestWhatIsOnItsWayWhenReceivingEndsIsGivenBackAtOnce(t *testing.T) {
 	if err := r.ended(); err != nil {
 		t.Errorf("Run ended with %v", err)
 	}
-	sent := b.consumer(t).NumAckPending // by the broker, which knows of the end now
-	for range sent - 1 {
+	// NumAckPending does not tell how many messages the first source got: it includes those that
+	// the broker found no subscriber for, and has queued for the next request.
+	other := receive(t, b.s.URL(), map[string]any{"ack_wait": "60s"})
+	for missing := 49; missing > 0; {
 		select {
 		case h := <-r.held:
 			h.end(fmt.Errorf("not handed over"))
+		case h := <-other.held:
+			h.settle(t, sdk.Delivered)
+			missing--
 		case <-time.After(patience):
 			first.end(nil)
-			t.Fatalf("a message is lost on its way, of %d that the broker has sent", sent)
+			t.Fatalf("%d messages were not given back, and wait for ack_wait", missing)
 		}
-	}
-	other := receive(t, b.s.URL(), nil)
-	for range 49 {
-		other.next().settle(t, sdk.Delivered)
 	}
 	first.settle(t, sdk.Delivered) // its delivery outlived Run
 	if info := b.consumer(t); info.NumAckPending != 0 || info.AckFloor.Stream != 50 {
