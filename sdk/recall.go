@@ -45,7 +45,7 @@ func (l *pushed) recall(m *adapterpb.Recall) {
 
 func (l *pushed) beginRecall(key string) (again bool, err error) {
 	if _, ok := l.src.(Recaller); !ok {
-		return false, Permanent(errors.New("this adapter cannot bring items back: put the item where the location receives from, and discard the suspended one"))
+		return false, Permanent(errors.New("this adapter cannot bring items back: discard the suspended message, then submit the item again"))
 	}
 	if err := l.s.notDraining(); err != nil {
 		return false, err

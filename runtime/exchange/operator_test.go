@@ -170,8 +170,8 @@ func TestAnItemThatCannotBeBroughtBackIsSuspendedAgain(t *testing.T) {
 		}
 		w.order(e, pb.OrderItems_DISCARD, "", "one")
 		calm()
-		if w.fate("one") != pb.Fate_SETTLED {
-			t.Errorf("discarded, but its fate is %v", w.fate("one"))
+		if w.fate("one") != pb.Fate_UNKNOWN {
+			t.Errorf("discarded and gone from its source, but its fate is %v", w.fate("one"))
 		}
 	})
 }
@@ -195,8 +195,8 @@ func TestAnItemThatNobodyCanBringBackSaysSo(t *testing.T) {
 		}
 		w.order(e, pb.OrderItems_DISCARD, "", "one")
 		calm()
-		if w.fate("one") != pb.Fate_SETTLED {
-			t.Errorf("discarded, but its fate is %v", w.fate("one"))
+		if w.fate("one") != pb.Fate_UNKNOWN {
+			t.Errorf("discarded and gone from its source, but its fate is %v", w.fate("one"))
 		}
 	})
 }

@@ -77,7 +77,7 @@ func (r *receiver) applyOrder(key string) bool {
 		return false // the replica lacks the latest suspension, so the order was for an earlier one
 	}
 	r.setFateLocked(key, now, now.GetState() == pb.Fate_INTENDED)
-	k.recalled = time.Time{}
+	k.recalled, k.recall = time.Time{}, recallUnanswered
 	delete(r.readFailures, key)
 	r.startLocked() // the item may no longer hold its lane
 	return true
@@ -115,7 +115,14 @@ func (r *receiver) recall(ctx context.Context, now time.Time) {
 // recalledLocked handles the source's answer. Without an error, the source will offer the item.
 func (r *receiver) recalledLocked(m *adapterpb.Recalled) {
 	k := r.fates[m.GetKey()]
-	if m.GetError() == nil || k == nil || r.underWay[m.GetKey()] != nil {
+	switch {
+	case k == nil || !k.fate.GetRecall() || k.recall == recallEnding: // the answer to a repeated request
+		return
+	case m.GetError() == nil:
+		k.recall = recallConfirmed
+		r.resumeOfferLocked(m.GetKey())
+		return
+	case r.underWay[m.GetKey()] != nil:
 		return
 	}
 	r.lastError = fmt.Sprintf("item %q cannot be brought back: %s", m.GetKey(), m.GetError().GetText())
@@ -130,9 +137,7 @@ func (r *receiver) recalledLocked(m *adapterpb.Recalled) {
 			reason = m.GetError().GetText()
 		}
 	}
-	r.tasks.start(func(ctx context.Context) {
-		r.commitEnds(ctx, []*pb.FateChange{r.absenceChange(m.GetKey(), what, reason)})
-	})
+	r.endUnrecalledLocked(m.GetKey(), what, reason)
 }
 
 // Poll makes the location's handler list its source now. It returns false if no handler runs.

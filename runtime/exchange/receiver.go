@@ -88,9 +88,12 @@ type knownItem struct {
 	since   time.Time // when the fate was committed, or the item was first missing
 	// recalled is when the source was last asked to offer the item again.
 	recalled time.Time
-	likeness uint64 // from the fate or the last listing
-	listed   bool   // the last complete listing has the item
-	counted  countedAs
+	recall   recallState
+	// sourceUnaware means that this owner suspended the item while the source was not offering it.
+	sourceUnaware bool
+	likeness      uint64 // from the fate or the last listing
+	listed        bool   // the last complete listing has the item
+	counted       countedAs
 }
 
 func (k *knownItem) contentHash() uint64 {
@@ -361,7 +364,7 @@ func (r *receiver) startLocked() {
 			inDoubt = r.hasKept(key) // an earlier owner's intent may have been committed without an answer
 		}
 		action := actionFor(fate, next.item.GetKept(), next.pushed)
-		if action == nothing || r.looksAtLocked(key) { // the next listing will have the item again
+		if action == nothing || r.looksAtLocked(key) || r.deferOfferLocked(next) { // the item is listed or queued again later
 			r.waiting.done(next.lane)
 			continue
 		}

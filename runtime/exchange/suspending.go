@@ -62,6 +62,7 @@ func (r *receiver) suspendIdle(ctx context.Context, key string, ended *delivery,
 	busy := r.looked != nil || r.underWay[key] != nil && r.underWay[key] != ended
 	if fate.GetState() == pb.Fate_INTENDED && !busy {
 		r.looked = newDelivery(r, candidate{item: &adapterpb.Item{Key: key}}, fate, true) // keeps deliveries of the item from starting
+		r.fates[key].sourceUnaware = true
 	}
 	d := r.looked
 	r.mu.Unlock()

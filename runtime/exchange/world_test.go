@@ -349,6 +349,9 @@ func (s *source) Send(_ context.Context, m *adapterpb.ToAdapter) error {
 			}}})
 			time.Sleep(reading)
 		}
+		if recall := m.GetRecall(); recall != nil && answer.GetOffer() != nil {
+			s.e.Handle(s, &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Recalled{Recalled: &adapterpb.Recalled{Location: "in", Key: recall.GetKey()}}})
+		}
 		s.e.Handle(s, answer)
 	}()
 	return nil

@@ -312,8 +312,8 @@ class PushedLocation(Location):
     def recall(self, key: str) -> None:
         if not isinstance(self._source, Recaller):
             refused: Optional[Exception] = Permanent(
-                "this adapter cannot bring items back: put the item where the location receives from, "
-                "and discard the suspended one"
+                "this adapter cannot bring items back: "
+                "discard the suspended message, then submit the item again"
             )
         elif self.session.draining.is_set():
             refused = Disconnected("the handler is draining")
