@@ -169,11 +169,19 @@ func (d *delivery) route(ctx context.Context, m *Message) error {
 	case len(ports) == 0:
 		return d.suspendFor(ctx, "no route matches it")
 	}
+	have, err := d.carryOver(ctx, ports)
+	if err != nil {
+		return err
+	}
 	if d.stream == nil { // otherwise later, so that the history begins with "received"
 		d.tellRouted(ports)
 	}
 	d.routed = true
-	err = d.fate.commit(ctx, d.intent(ports, d.sends.deferred(ctx, ports)))
+	changes := []*pb.FateChange{d.intent(ports, d.sends.deferred(ctx, ports))}
+	for _, port := range have {
+		changes = append(changes, d.r.e.deliveredTo(port))
+	}
+	err = d.fate.commit(ctx, changes...)
 	if err == nil {
 		return nil
 	}

@@ -22,6 +22,8 @@ type Location struct {
 	// LookingSince is when the settings that select the location's items were last changed; zero:
 	// never. Older items may be at the source although they are no longer listed.
 	LookingSince time.Time
+	// Succession has the locations from which this one may have taken over items.
+	Succession Succession
 	// Ports receive every item, unless Route is set. Route returns the ports for a message's
 	// properties, each port once, or none if no route matches. An error suspends the item.
 	Ports []string

@@ -64,6 +64,9 @@ func (f *fanOut) deliver(ctx context.Context, port string, m *Message, stream *s
 			return f.commitDelivered(ctx, port)
 		}
 		var given *suspension
+		if name := f.r.e.renamedTo(f.fate.current(), port); name != "" && errors.As(err, &given) {
+			return f.followRename(ctx, s, name, m)
+		}
 		backup := f.r.e.sendPorts.policy(port).Backup
 		if !errors.As(err, &given) || given.final || backup == "" {
 			return err

@@ -119,3 +119,33 @@ func (e *Exchange) overtaken(f *pb.Fate) bool {
 func (e *Exchange) deliveredTo(port string) *pb.FateChange {
 	return &pb.FateChange{Change: &pb.FateChange_Delivered{Delivered: e.sendPorts.policy(port).Destination.Delivered(port)}}
 }
+
+// renamedTo returns the name under which a removed port's destination is deployed now, or "" if
+// there is none or the message already goes there.
+func (e *Exchange) renamedTo(f *pb.Fate, port string) string {
+	if e.sendPorts.get(port) != nil {
+		return ""
+	}
+	for name := range e.sendPorts.all() {
+		if e.sendPorts.policy(name).Destination.IsPort(port, name) && !slices.Contains(f.GetPending(), name) && !slices.Contains(f.GetDelivered(), name) {
+			return name
+		}
+	}
+	return ""
+}
+
+// followRename continues a send under its port's new name, from where it has got to.
+func (f *fanOut) followRename(ctx context.Context, s *portSend, name string, m *Message) error {
+	if s.mayHaveArrived() {
+		f.fate.markInDoubt()
+	}
+	rename := &pb.Redirect{From: s.port, To: name, Renamed: true}
+	if err := f.fate.commit(ctx, &pb.FateChange{Change: &pb.FateChange_Redirect{Redirect: rename}}); err != nil {
+		return fmt.Errorf("follow the renamed port: %w", err)
+	}
+	if !slices.Contains(f.fate.current().GetPending(), name) {
+		return errEnded
+	}
+	f.addEvent(Event{Kind: "routed", Port: name, Text: "new name of " + s.port})
+	return f.deliver(ctx, name, m, s.stream)
+}

@@ -59,7 +59,7 @@ func (d *delivery) read(ctx context.Context) error {
 		reply, failed := d.reader.take(ctx)
 		if begun := reply.GetReading(); begun != nil {
 			m := d.reader.message(&adapterpb.Content{Context: begun.GetContext(), Parts: []*adapterpb.Part{begun.GetPart()}})
-			if d.mayStream(ctx, m) {
+			if len(d.earlierFates()) == 0 && d.mayStream(ctx, m) { // carryOver needs the whole content
 				d.m, d.stream = m, &stream{growth: d.reader.growth.Load(), done: make(chan struct{})}
 				return nil
 			}

@@ -20,6 +20,8 @@ func (m *Machine) deploy(d *pb.Deploy) error {
 		return fmt.Errorf("deploy version %d, which names no sources: %w", d.GetVersion(), ErrStale)
 	}
 	inherited := RecordsFor(m.s, d.GetSources(), d.GetRenamed()) // before the new deployment is appended
+	successions := Successions(m.s, d, inherited)
+	m.noteItemKeys(d.GetPreviousItemKeys())
 	m.s.Deployments = appendBounded(m.s.Deployments, &pb.Deployment{
 		Version: d.GetVersion(), Name: d.GetName(), Source: d.GetSource(), Parsed: d.GetParsed(),
 		AtMs: m.at, Groups: d.GetGroups(), Locations: d.GetLocations(), Sources: d.GetSources(),
@@ -44,6 +46,7 @@ func (m *Machine) deploy(d *pb.Deploy) error {
 	m.expect(d, inherited)
 	m.assignRecords(d, inherited)
 	m.assignDestinations(d)
+	m.succeed(d, successions)
 	for location, group := range d.GetLocations() {
 		if m.s.Holders[location] == "" {
 			m.s.Holders[location] = group

@@ -244,14 +244,19 @@ func keepDeliveries(f *pb.Fate, ports []string) {
 // withoutDestinations drops the fields of a change that replicas before VersionOfDestinations
 // ignore.
 func (m *Machine) withoutDestinations(c *pb.FateChange) *pb.FateChange {
-	if m.s.Version >= VersionOfDestinations || c.GetDelivered().GetDestination() == 0 && !c.GetSuspend().GetKeepDeliveries() {
+	if m.s.Version >= VersionOfDestinations {
 		return c
 	}
-	c = proto.CloneOf(c)
-	if d := c.GetDelivered(); d != nil {
-		d.Destination = 0
-	} else {
+	switch {
+	case c.GetDelivered().GetDestination() != 0:
+		c = proto.CloneOf(c)
+		c.GetDelivered().Destination = 0
+	case c.GetSuspend().GetKeepDeliveries():
+		c = proto.CloneOf(c)
 		c.GetSuspend().KeepDeliveries = false
+	case c.GetRedirect().GetRenamed():
+		c = proto.CloneOf(c)
+		c.GetRedirect().Renamed = false
 	}
 	return c
 }

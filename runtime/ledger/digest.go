@@ -44,6 +44,9 @@ func (m *Machine) computeDigest() Digest {
 	}
 	for key, r := range m.s.Records {
 		sum ^= hash("record", []string{key, r.Location, r.Source, string(r.Resolved)}, r.Deployment, r.Settings, r.SettingsDeployment)
+		if r.ItemKeys != "" || len(r.Predecessors) > 0 {
+			sum ^= hash("succession", append([]string{key, r.ItemKeys}, r.Predecessors...))
+		}
 	}
 	for name, p := range m.s.Ports {
 		sum ^= hash("port", []string{name}, p.First, p.GetLatest().GetWritten(), p.GetLatest().GetResolved(), p.Deployment)

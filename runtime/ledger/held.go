@@ -27,7 +27,7 @@ func (m *Machine) hold(record string, backupMs int64) {
 // heldSince is the time of the backup for which a deployed location is held; 0: none is.
 func (m *Machine) heldSince() int64 {
 	for record, h := range m.s.Held {
-		if r := m.s.Records[record]; r != nil && r.Deployment+1 >= newestVersion(m.s) {
+		if r := m.s.Records[record]; r != nil && h.GetBackupMs() != 0 && r.Deployment+1 >= newestVersion(m.s) {
 			return h.GetBackupMs() // the same for all of them
 		}
 	}
@@ -60,7 +60,7 @@ func (m *Machine) releaseLocation(o *pb.ReleaseLocation) error {
 	text := "what is not known at its source is new, by order"
 	if o.GetDelivered() {
 		text = "what its source has counts as delivered, by order"
-		m.s.Held[record] = &pb.Hold{BackupMs: h.GetBackupMs(), Delivered: true}
+		m.s.Held[record] = &pb.Hold{BackupMs: h.GetBackupMs(), Delivered: true, ItemKeys: h.GetItemKeys()}
 	} else {
 		delete(m.s.Held, record)
 	}
@@ -68,7 +68,7 @@ func (m *Machine) releaseLocation(o *pb.ReleaseLocation) error {
 	return nil
 }
 
-// HeldText says why a location takes nothing since a backup was restored, and what ends that.
+// HeldText says why a location is held, and what ends that.
 func HeldText(location string, h *pb.Hold) string {
 	if h == nil {
 		return ""
@@ -76,6 +76,10 @@ func HeldText(location string, h *pb.Hold) string {
 	at := time.UnixMilli(h.GetBackupMs()).UTC().Format(time.RFC3339)
 	if h.GetDelivered() {
 		return "what its source has is being noted as delivered; a source that lists nothing, such as a queue, needs `fairlead location release " + location + " --as new`"
+	}
+	if h.GetBackupMs() == 0 {
+		return "a deployment changed how its items are identified, so it no longer recognizes those that it has delivered: `fairlead location release " + location +
+			" --as delivered` treats everything at the source as delivered, `--as new` sends it, and a rollback ends the hold"
 	}
 	return "the ledger is from the backup of " + at + ", and what is at the source may have been delivered since: `fairlead location release " + location + " --as new` sends it, `--as delivered` does not"
 }

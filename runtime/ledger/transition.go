@@ -124,6 +124,10 @@ func redirect(now *pb.Fate, r *pb.Redirect) (*pb.Fate, error) {
 		return nil, fmt.Errorf("%w: redirected to no port", ErrIllegal)
 	}
 	next := clone(now)
+	if r.GetRenamed() {
+		renamePort(next, r.GetFrom(), r.GetTo())
+		return next, nil
+	}
 	i := slices.Index(next.Pending, r.GetFrom())
 	switch {
 	case i < 0: // redirected before, or delivered meanwhile

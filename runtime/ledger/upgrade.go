@@ -15,7 +15,8 @@ import (
 //	   Note
 //	4  SetCluster; Grant.ended, Expire.waited_ms; a repeated Register changes the adapters
 //	5  Progress, Notice, Intend.unsent; a repeated Intend adds the content's hash;
-//	   destinations: State.ports, Delivered.destination, Suspend.keep_deliveries
+//	   destinations: State.ports, Delivered.destination, Suspend.keep_deliveries,
+//	   Redirect.renamed; Record.predecessors, Record.item_keys
 const MachineVersion = 5
 
 // VersionOfProgress is the first version in which the ledger records a message's progress at each

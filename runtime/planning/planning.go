@@ -124,6 +124,7 @@ func Of(group string, f Facts, v *deployed.Version, n Node) (*Group, error) {
 	for i := range g.Locations {
 		l := &g.Locations[i]
 		l.Record, l.LookingSince, l.Waiting = f.records[l.Name].Key, f.records[l.Name].Since, f.records[l.Name].waiting
+		l.Succession = f.records[l.Name].succession
 	}
 	g.fingerprint(d, f.secrets)
 	return g, err

@@ -16,7 +16,8 @@ type Record struct {
 	// exchange.Location.LookingSince.
 	Since time.Time
 	// waiting is what earlier owners have told of items that wait.
-	waiting []exchange.Waiting
+	waiting    []exchange.Waiting
+	succession exchange.Succession
 }
 
 // RecordOf returns the record of a location.
@@ -24,6 +25,9 @@ func RecordOf(s *pb.State, location string) Record {
 	r := Record{Key: ledger.RecordOf(s, location)}
 	if ms := ledger.LookingSince(s, r.Key); ms != 0 {
 		r.Since = time.UnixMilli(ms)
+	}
+	if from, until := ledger.PredecessorsOf(s, r.Key); len(from) > 0 {
+		r.succession = exchange.Succession{From: from, Until: time.UnixMilli(until)}
 	}
 	for _, w := range s.GetRecords()[r.Key].GetWaiting() {
 		r.waiting = append(r.waiting, exchange.Waiting{Key: w.GetKey(), Since: time.UnixMilli(w.GetSinceMs())})

@@ -1791,7 +1791,9 @@ type Source struct {
 	// are there.
 	Settings uint64 `protobuf:"fixed64,2,opt,name=settings,proto3" json:"settings,omitempty"`
 	// What of the source is read, such as a folder: see Binary.Folder. Empty: not known.
-	Folder        string `protobuf:"bytes,3,opt,name=folder,proto3" json:"folder,omitempty"`
+	Folder string `protobuf:"bytes,3,opt,name=folder,proto3" json:"folder,omitempty"`
+	// Since version 5: the settings that the items' keys depend on; empty: the defaults.
+	ItemKeys      string `protobuf:"bytes,4,opt,name=item_keys,json=itemKeys,proto3" json:"item_keys,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1843,6 +1845,13 @@ func (x *Source) GetSettings() uint64 {
 func (x *Source) GetFolder() string {
 	if x != nil {
 		return x.Folder
+	}
+	return ""
+}
+
+func (x *Source) GetItemKeys() string {
+	if x != nil {
+		return x.ItemKeys
 	}
 	return ""
 }
@@ -1995,8 +2004,11 @@ type Deploy struct {
 	// previous deployment if State.ports lacks them.
 	Destinations         map[string]*Destination `protobuf:"bytes,120,rep,name=destinations,proto3" json:"destinations,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	PreviousDestinations map[string]*Destination `protobuf:"bytes,121,rep,name=previous_destinations,json=previousDestinations,proto3" json:"previous_destinations,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	unknownFields        protoimpl.UnknownFields
-	sizeCache            protoimpl.SizeCache
+	// Since version 5, by location of the previous deployment: Source.item_keys, by the same adapters
+	// as in sources. Missing: the defaults.
+	PreviousItemKeys map[string]string `protobuf:"bytes,122,rep,name=previous_item_keys,json=previousItemKeys,proto3" json:"previous_item_keys,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Deploy) Reset() {
@@ -2102,6 +2114,13 @@ func (x *Deploy) GetDestinations() map[string]*Destination {
 func (x *Deploy) GetPreviousDestinations() map[string]*Destination {
 	if x != nil {
 		return x.PreviousDestinations
+	}
+	return nil
+}
+
+func (x *Deploy) GetPreviousItemKeys() map[string]string {
+	if x != nil {
+		return x.PreviousItemKeys
 	}
 	return nil
 }
@@ -3421,9 +3440,11 @@ func (x *Notice) GetText() string {
 }
 
 type Redirect struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	From          string                 `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
-	To            string                 `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	From  string                 `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
+	To    string                 `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
+	// Since version 5: it is the same port under a new name, and keeps its progress.
+	Renamed       bool `protobuf:"varint,20,opt,name=renamed,proto3" json:"renamed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3470,6 +3491,13 @@ func (x *Redirect) GetTo() string {
 		return x.To
 	}
 	return ""
+}
+
+func (x *Redirect) GetRenamed() bool {
+	if x != nil {
+		return x.Renamed
+	}
+	return false
 }
 
 type Delivered struct {
@@ -4112,11 +4140,12 @@ func (x *ReleaseLocation) GetRecord() string {
 }
 
 // Hold is why a location takes nothing: the ledger was restored from a backup, and what was
-// delivered since is not known.
+// delivered since is not known; or, since version 5, a deployment has changed the items' keys.
 type Hold struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	BackupMs      int64                  `protobuf:"varint,1,opt,name=backup_ms,json=backupMs,proto3" json:"backup_ms,omitempty"`
-	Delivered     bool                   `protobuf:"varint,2,opt,name=delivered,proto3" json:"delivered,omitempty"` // see ReleaseLocation
+	BackupMs      int64                  `protobuf:"varint,1,opt,name=backup_ms,json=backupMs,proto3" json:"backup_ms,omitempty"` // 0: the keys have changed
+	Delivered     bool                   `protobuf:"varint,2,opt,name=delivered,proto3" json:"delivered,omitempty"`               // see ReleaseLocation
+	ItemKeys      string                 `protobuf:"bytes,3,opt,name=item_keys,json=itemKeys,proto3" json:"item_keys,omitempty"`  // of the known items: see Source
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4163,6 +4192,13 @@ func (x *Hold) GetDelivered() bool {
 		return x.Delivered
 	}
 	return false
+}
+
+func (x *Hold) GetItemKeys() string {
+	if x != nil {
+		return x.ItemKeys
+	}
+	return ""
 }
 
 // Backup is what a backup file holds, encrypted as a whole.
@@ -5400,7 +5436,13 @@ type Record struct {
 	// When the first item was taken with these settings; 0: none was.
 	TakenMs int64 `protobuf:"varint,30,opt,name=taken_ms,json=takenMs,proto3" json:"taken_ms,omitempty"`
 	// See Waiting.
-	Waiting       []*WaitingItem `protobuf:"bytes,31,rep,name=waiting,proto3" json:"waiting,omitempty"`
+	Waiting []*WaitingItem `protobuf:"bytes,31,rep,name=waiting,proto3" json:"waiting,omitempty"`
+	// Since version 5: see Source.
+	ItemKeys string `protobuf:"bytes,120,opt,name=item_keys,json=itemKeys,proto3" json:"item_keys,omitempty"`
+	// Since version 5: the records that may know items which this location has taken over when it
+	// was added or changed, and the wall time of that deployment.
+	Predecessors  []string `protobuf:"bytes,121,rep,name=predecessors,proto3" json:"predecessors,omitempty"`
+	SucceededAtMs int64    `protobuf:"varint,122,opt,name=succeeded_at_ms,json=succeededAtMs,proto3" json:"succeeded_at_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5510,6 +5552,27 @@ func (x *Record) GetWaiting() []*WaitingItem {
 		return x.Waiting
 	}
 	return nil
+}
+
+func (x *Record) GetItemKeys() string {
+	if x != nil {
+		return x.ItemKeys
+	}
+	return ""
+}
+
+func (x *Record) GetPredecessors() []string {
+	if x != nil {
+		return x.Predecessors
+	}
+	return nil
+}
+
+func (x *Record) GetSucceededAtMs() int64 {
+	if x != nil {
+		return x.SucceededAtMs
+	}
+	return 0
 }
 
 // Node is what is known of a node whatever its incarnation.
@@ -6829,11 +6892,12 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\asources\x18\x02 \x03(\v22.fairlead.ledger.v1.DeploymentSources.SourcesEntryR\asources\x1aV\n" +
 	"\fSourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x120\n" +
-	"\x05value\x18\x02 \x01(\v2\x1a.fairlead.ledger.v1.SourceR\x05value:\x028\x01\"X\n" +
+	"\x05value\x18\x02 \x01(\v2\x1a.fairlead.ledger.v1.SourceR\x05value:\x028\x01\"u\n" +
 	"\x06Source\x12\x1a\n" +
 	"\bidentity\x18\x01 \x01(\tR\bidentity\x12\x1a\n" +
 	"\bsettings\x18\x02 \x01(\x06R\bsettings\x12\x16\n" +
-	"\x06folder\x18\x03 \x01(\tR\x06folder\"\x91\x01\n" +
+	"\x06folder\x18\x03 \x01(\tR\x06folder\x12\x1b\n" +
+	"\titem_keys\x18\x04 \x01(\tR\bitemKeys\"\x91\x01\n" +
 	"\rConfirmSource\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x14\n" +
@@ -6841,7 +6905,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x06record\x18\x04 \x01(\tR\x06record\x12\x1a\n" +
 	"\bresolved\x18\x05 \x01(\fR\bresolved\")\n" +
 	"\x05Leave\x12 \n" +
-	"\vincarnation\x18\x01 \x01(\tR\vincarnation\"\xcd\b\n" +
+	"\vincarnation\x18\x01 \x01(\tR\vincarnation\"\xf2\t\n" +
 	"\x06Deploy\x12\x16\n" +
 	"\x06source\x18\x01 \x01(\fR\x06source\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -6853,7 +6917,8 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\arenamed\x18\b \x03(\v2'.fairlead.ledger.v1.Deploy.RenamedEntryR\arenamed\x12D\n" +
 	"\bexpected\x18\x1e \x03(\v2(.fairlead.ledger.v1.Deploy.ExpectedEntryR\bexpected\x12P\n" +
 	"\fdestinations\x18x \x03(\v2,.fairlead.ledger.v1.Deploy.DestinationsEntryR\fdestinations\x12i\n" +
-	"\x15previous_destinations\x18y \x03(\v24.fairlead.ledger.v1.Deploy.PreviousDestinationsEntryR\x14previousDestinations\x1a<\n" +
+	"\x15previous_destinations\x18y \x03(\v24.fairlead.ledger.v1.Deploy.PreviousDestinationsEntryR\x14previousDestinations\x12^\n" +
+	"\x12previous_item_keys\x18z \x03(\v20.fairlead.ledger.v1.Deploy.PreviousItemKeysEntryR\x10previousItemKeys\x1a<\n" +
 	"\x0eLocationsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1aV\n" +
@@ -6871,7 +6936,10 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\v2\x1f.fairlead.ledger.v1.DestinationR\x05value:\x028\x01\x1ah\n" +
 	"\x19PreviousDestinationsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x125\n" +
-	"\x05value\x18\x02 \x01(\v2\x1f.fairlead.ledger.v1.DestinationR\x05value:\x028\x01\"]\n" +
+	"\x05value\x18\x02 \x01(\v2\x1f.fairlead.ledger.v1.DestinationR\x05value:\x028\x01\x1aC\n" +
+	"\x15PreviousItemKeysEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"]\n" +
 	"\vDestination\x12\x18\n" +
 	"\awritten\x18\x01 \x01(\x06R\awritten\x12\x1a\n" +
 	"\bresolved\x18\x02 \x01(\x06R\bresolved\x12\x18\n" +
@@ -6976,10 +7044,11 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"message_id\x18\x02 \x01(\tR\tmessageId\x12\x12\n" +
 	"\x04name\x18\x03 \x01(\tR\x04name\x12\x12\n" +
 	"\x04port\x18\x04 \x01(\tR\x04port\x12\x12\n" +
-	"\x04text\x18\x05 \x01(\tR\x04text\".\n" +
+	"\x04text\x18\x05 \x01(\tR\x04text\"H\n" +
 	"\bRedirect\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x0e\n" +
-	"\x02to\x18\x02 \x01(\tR\x02to\"C\n" +
+	"\x02to\x18\x02 \x01(\tR\x02to\x12\x18\n" +
+	"\arenamed\x18\x14 \x01(\bR\arenamed\"C\n" +
 	"\tDelivered\x12\x14\n" +
 	"\x05ports\x18\x01 \x03(\tR\x05ports\x12 \n" +
 	"\vdestination\x18\x02 \x01(\x06R\vdestination\"@\n" +
@@ -7029,10 +7098,11 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x0fReleaseLocation\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x1c\n" +
 	"\tdelivered\x18\x02 \x01(\bR\tdelivered\x12\x16\n" +
-	"\x06record\x18\x03 \x01(\tR\x06record\"A\n" +
+	"\x06record\x18\x03 \x01(\tR\x06record\"^\n" +
 	"\x04Hold\x12\x1b\n" +
 	"\tbackup_ms\x18\x01 \x01(\x03R\bbackupMs\x12\x1c\n" +
-	"\tdelivered\x18\x02 \x01(\bR\tdelivered\"\x9e\x01\n" +
+	"\tdelivered\x18\x02 \x01(\bR\tdelivered\x12\x1b\n" +
+	"\titem_keys\x18\x03 \x01(\tR\bitemKeys\"\x9e\x01\n" +
 	"\x06Backup\x12\x13\n" +
 	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x1a\n" +
@@ -7200,7 +7270,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\rearlier_count\x18\x05 \x01(\x03R\fearlierCount\"5\n" +
 	"\x05Draft\x12\x18\n" +
 	"\acommand\x18\x01 \x01(\tR\acommand\x12\x12\n" +
-	"\x04data\x18\x02 \x01(\fR\x04data\"\xef\x02\n" +
+	"\x04data\x18\x02 \x01(\fR\x04data\"\xd8\x03\n" +
 	"\x06Record\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x16\n" +
 	"\x06source\x18\x02 \x01(\tR\x06source\x12\x1e\n" +
@@ -7214,7 +7284,10 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x05names\x18\b \x03(\tR\x05names\x12\x16\n" +
 	"\x06folder\x18\t \x01(\tR\x06folder\x12\x19\n" +
 	"\btaken_ms\x18\x1e \x01(\x03R\atakenMs\x129\n" +
-	"\awaiting\x18\x1f \x03(\v2\x1f.fairlead.ledger.v1.WaitingItemR\awaiting\"\xa3\x01\n" +
+	"\awaiting\x18\x1f \x03(\v2\x1f.fairlead.ledger.v1.WaitingItemR\awaiting\x12\x1b\n" +
+	"\titem_keys\x18x \x01(\tR\bitemKeys\x12\"\n" +
+	"\fpredecessors\x18y \x03(\tR\fpredecessors\x12&\n" +
+	"\x0fsucceeded_at_ms\x18z \x01(\x03R\rsucceededAtMs\"\xa3\x01\n" +
 	"\x04Node\x127\n" +
 	"\x05order\x18\x01 \x01(\x0e2!.fairlead.ledger.v1.SetNode.OrderR\x05order\x12\x1e\n" +
 	"\vorder_at_ms\x18\x02 \x01(\x03R\torderAtMs\x12\"\n" +
@@ -7369,7 +7442,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP() []byte {
 }
 
 var file_runtime_ledger_ledgerpb_ledger_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 114)
+var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 115)
 var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	(SetNode_Order)(0),        // 0: fairlead.ledger.v1.SetNode.Order
 	(Progress_State)(0),       // 1: fairlead.ledger.v1.Progress.State
@@ -7461,34 +7534,35 @@ var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	nil,                       // 87: fairlead.ledger.v1.Deploy.ExpectedEntry
 	nil,                       // 88: fairlead.ledger.v1.Deploy.DestinationsEntry
 	nil,                       // 89: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
-	nil,                       // 90: fairlead.ledger.v1.Concern.ToldEntry
-	nil,                       // 91: fairlead.ledger.v1.Suspend.ContextEntry
-	nil,                       // 92: fairlead.ledger.v1.SetKey.SharesEntry
-	nil,                       // 93: fairlead.ledger.v1.SetKey.SealedEntry
-	nil,                       // 94: fairlead.ledger.v1.ShareKey.SharesEntry
-	nil,                       // 95: fairlead.ledger.v1.Vault.SharesEntry
-	nil,                       // 96: fairlead.ledger.v1.Vault.SecretsEntry
-	nil,                       // 97: fairlead.ledger.v1.State.SessionsEntry
-	nil,                       // 98: fairlead.ledger.v1.State.GroupsEntry
-	nil,                       // 99: fairlead.ledger.v1.State.LocationsEntry
-	nil,                       // 100: fairlead.ledger.v1.State.NodesEntry
-	nil,                       // 101: fairlead.ledger.v1.State.HostsEntry
-	nil,                       // 102: fairlead.ledger.v1.State.HoldersEntry
-	nil,                       // 103: fairlead.ledger.v1.State.StoppedLocationsEntry
-	nil,                       // 104: fairlead.ledger.v1.State.StoppedPortsEntry
-	nil,                       // 105: fairlead.ledger.v1.State.RevokedMsEntry
-	nil,                       // 106: fairlead.ledger.v1.State.HeldEntry
-	nil,                       // 107: fairlead.ledger.v1.State.RecordsEntry
-	nil,                       // 108: fairlead.ledger.v1.State.ExpectingEntry
-	nil,                       // 109: fairlead.ledger.v1.State.ConcernsEntry
-	nil,                       // 110: fairlead.ledger.v1.State.TokensEntry
-	nil,                       // 111: fairlead.ledger.v1.State.PortsEntry
-	nil,                       // 112: fairlead.ledger.v1.State.NoticesEntry
-	nil,                       // 113: fairlead.ledger.v1.Expecting.ByTextEntry
-	nil,                       // 114: fairlead.ledger.v1.Deployment.LocationsEntry
-	nil,                       // 115: fairlead.ledger.v1.Deployment.SourcesEntry
-	nil,                       // 116: fairlead.ledger.v1.Location.FatesEntry
-	nil,                       // 117: fairlead.ledger.v1.FateDetails.ContextEntry
+	nil,                       // 90: fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
+	nil,                       // 91: fairlead.ledger.v1.Concern.ToldEntry
+	nil,                       // 92: fairlead.ledger.v1.Suspend.ContextEntry
+	nil,                       // 93: fairlead.ledger.v1.SetKey.SharesEntry
+	nil,                       // 94: fairlead.ledger.v1.SetKey.SealedEntry
+	nil,                       // 95: fairlead.ledger.v1.ShareKey.SharesEntry
+	nil,                       // 96: fairlead.ledger.v1.Vault.SharesEntry
+	nil,                       // 97: fairlead.ledger.v1.Vault.SecretsEntry
+	nil,                       // 98: fairlead.ledger.v1.State.SessionsEntry
+	nil,                       // 99: fairlead.ledger.v1.State.GroupsEntry
+	nil,                       // 100: fairlead.ledger.v1.State.LocationsEntry
+	nil,                       // 101: fairlead.ledger.v1.State.NodesEntry
+	nil,                       // 102: fairlead.ledger.v1.State.HostsEntry
+	nil,                       // 103: fairlead.ledger.v1.State.HoldersEntry
+	nil,                       // 104: fairlead.ledger.v1.State.StoppedLocationsEntry
+	nil,                       // 105: fairlead.ledger.v1.State.StoppedPortsEntry
+	nil,                       // 106: fairlead.ledger.v1.State.RevokedMsEntry
+	nil,                       // 107: fairlead.ledger.v1.State.HeldEntry
+	nil,                       // 108: fairlead.ledger.v1.State.RecordsEntry
+	nil,                       // 109: fairlead.ledger.v1.State.ExpectingEntry
+	nil,                       // 110: fairlead.ledger.v1.State.ConcernsEntry
+	nil,                       // 111: fairlead.ledger.v1.State.TokensEntry
+	nil,                       // 112: fairlead.ledger.v1.State.PortsEntry
+	nil,                       // 113: fairlead.ledger.v1.State.NoticesEntry
+	nil,                       // 114: fairlead.ledger.v1.Expecting.ByTextEntry
+	nil,                       // 115: fairlead.ledger.v1.Deployment.LocationsEntry
+	nil,                       // 116: fairlead.ledger.v1.Deployment.SourcesEntry
+	nil,                       // 117: fairlead.ledger.v1.Location.FatesEntry
+	nil,                       // 118: fairlead.ledger.v1.FateDetails.ContextEntry
 }
 var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	5,   // 0: fairlead.ledger.v1.Command.register:type_name -> fairlead.ledger.v1.Register
@@ -7532,101 +7606,102 @@ var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	87,  // 38: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
 	88,  // 39: fairlead.ledger.v1.Deploy.destinations:type_name -> fairlead.ledger.v1.Deploy.DestinationsEntry
 	89,  // 40: fairlead.ledger.v1.Deploy.previous_destinations:type_name -> fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
-	25,  // 41: fairlead.ledger.v1.Port.latest:type_name -> fairlead.ledger.v1.Destination
-	31,  // 42: fairlead.ledger.v1.Arrived.arrivals:type_name -> fairlead.ledger.v1.Arrival
-	29,  // 43: fairlead.ledger.v1.Arrived.waiting:type_name -> fairlead.ledger.v1.Waiting
-	30,  // 44: fairlead.ledger.v1.Waiting.items:type_name -> fairlead.ledger.v1.WaitingItem
-	34,  // 45: fairlead.ledger.v1.Attend.begin:type_name -> fairlead.ledger.v1.Concern
-	33,  // 46: fairlead.ledger.v1.Attend.telling:type_name -> fairlead.ledger.v1.Telling
-	90,  // 47: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
-	38,  // 48: fairlead.ledger.v1.FateBatch.changes:type_name -> fairlead.ledger.v1.FateChange
-	39,  // 49: fairlead.ledger.v1.FateChange.intend:type_name -> fairlead.ledger.v1.Intend
-	43,  // 50: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
-	45,  // 51: fairlead.ledger.v1.FateChange.suspend:type_name -> fairlead.ledger.v1.Suspend
-	48,  // 52: fairlead.ledger.v1.FateChange.settled:type_name -> fairlead.ledger.v1.Settled
-	49,  // 53: fairlead.ledger.v1.FateChange.forget:type_name -> fairlead.ledger.v1.Forget
-	42,  // 54: fairlead.ledger.v1.FateChange.redirect:type_name -> fairlead.ledger.v1.Redirect
-	40,  // 55: fairlead.ledger.v1.FateChange.progress:type_name -> fairlead.ledger.v1.Progress
-	41,  // 56: fairlead.ledger.v1.FateChange.notice:type_name -> fairlead.ledger.v1.Notice
-	47,  // 57: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
-	1,   // 58: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
-	91,  // 59: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
-	46,  // 60: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
-	2,   // 61: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
-	51,  // 62: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
-	92,  // 63: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
-	93,  // 64: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
-	94,  // 65: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
-	61,  // 66: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
-	95,  // 67: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
-	96,  // 68: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
-	97,  // 69: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
-	98,  // 70: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
-	99,  // 71: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
-	79,  // 72: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
-	100, // 73: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
-	101, // 74: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
-	74,  // 75: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
-	74,  // 76: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
-	102, // 77: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
-	103, // 78: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
-	104, // 79: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
-	105, // 80: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
-	106, // 81: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
-	107, // 82: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
-	70,  // 83: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
-	108, // 84: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
-	109, // 85: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
-	62,  // 86: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
-	110, // 87: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
-	9,   // 88: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
-	111, // 89: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
-	112, // 90: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
-	67,  // 91: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
-	41,  // 92: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
-	113, // 93: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
-	30,  // 94: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
-	0,   // 95: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
-	76,  // 96: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
-	78,  // 97: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
-	114, // 98: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
-	115, // 99: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
-	116, // 100: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
-	3,   // 101: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
-	117, // 102: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
-	46,  // 103: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
-	40,  // 104: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
-	44,  // 105: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
-	21,  // 106: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	21,  // 107: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	27,  // 108: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
-	25,  // 109: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	25,  // 110: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	35,  // 111: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
-	63,  // 112: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	63,  // 113: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	63,  // 114: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	64,  // 115: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
-	75,  // 116: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
-	77,  // 117: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
-	80,  // 118: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
-	72,  // 119: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
-	73,  // 120: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
-	54,  // 121: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
-	71,  // 122: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
-	68,  // 123: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
-	34,  // 124: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
-	61,  // 125: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
-	26,  // 126: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
-	66,  // 127: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
-	69,  // 128: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
-	21,  // 129: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	81,  // 130: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
-	131, // [131:131] is the sub-list for method output_type
-	131, // [131:131] is the sub-list for method input_type
-	131, // [131:131] is the sub-list for extension type_name
-	131, // [131:131] is the sub-list for extension extendee
-	0,   // [0:131] is the sub-list for field type_name
+	90,  // 41: fairlead.ledger.v1.Deploy.previous_item_keys:type_name -> fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
+	25,  // 42: fairlead.ledger.v1.Port.latest:type_name -> fairlead.ledger.v1.Destination
+	31,  // 43: fairlead.ledger.v1.Arrived.arrivals:type_name -> fairlead.ledger.v1.Arrival
+	29,  // 44: fairlead.ledger.v1.Arrived.waiting:type_name -> fairlead.ledger.v1.Waiting
+	30,  // 45: fairlead.ledger.v1.Waiting.items:type_name -> fairlead.ledger.v1.WaitingItem
+	34,  // 46: fairlead.ledger.v1.Attend.begin:type_name -> fairlead.ledger.v1.Concern
+	33,  // 47: fairlead.ledger.v1.Attend.telling:type_name -> fairlead.ledger.v1.Telling
+	91,  // 48: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
+	38,  // 49: fairlead.ledger.v1.FateBatch.changes:type_name -> fairlead.ledger.v1.FateChange
+	39,  // 50: fairlead.ledger.v1.FateChange.intend:type_name -> fairlead.ledger.v1.Intend
+	43,  // 51: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
+	45,  // 52: fairlead.ledger.v1.FateChange.suspend:type_name -> fairlead.ledger.v1.Suspend
+	48,  // 53: fairlead.ledger.v1.FateChange.settled:type_name -> fairlead.ledger.v1.Settled
+	49,  // 54: fairlead.ledger.v1.FateChange.forget:type_name -> fairlead.ledger.v1.Forget
+	42,  // 55: fairlead.ledger.v1.FateChange.redirect:type_name -> fairlead.ledger.v1.Redirect
+	40,  // 56: fairlead.ledger.v1.FateChange.progress:type_name -> fairlead.ledger.v1.Progress
+	41,  // 57: fairlead.ledger.v1.FateChange.notice:type_name -> fairlead.ledger.v1.Notice
+	47,  // 58: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
+	1,   // 59: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
+	92,  // 60: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
+	46,  // 61: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
+	2,   // 62: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
+	51,  // 63: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
+	93,  // 64: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
+	94,  // 65: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
+	95,  // 66: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
+	61,  // 67: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
+	96,  // 68: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
+	97,  // 69: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
+	98,  // 70: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
+	99,  // 71: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
+	100, // 72: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
+	79,  // 73: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
+	101, // 74: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
+	102, // 75: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
+	74,  // 76: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
+	74,  // 77: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
+	103, // 78: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
+	104, // 79: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
+	105, // 80: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
+	106, // 81: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
+	107, // 82: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
+	108, // 83: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
+	70,  // 84: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
+	109, // 85: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
+	110, // 86: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
+	62,  // 87: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
+	111, // 88: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
+	9,   // 89: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
+	112, // 90: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
+	113, // 91: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
+	67,  // 92: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
+	41,  // 93: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
+	114, // 94: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
+	30,  // 95: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
+	0,   // 96: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
+	76,  // 97: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
+	78,  // 98: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
+	115, // 99: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
+	116, // 100: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
+	117, // 101: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
+	3,   // 102: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
+	118, // 103: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
+	46,  // 104: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
+	40,  // 105: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
+	44,  // 106: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
+	21,  // 107: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	21,  // 108: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	27,  // 109: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
+	25,  // 110: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	25,  // 111: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	35,  // 112: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
+	63,  // 113: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	63,  // 114: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	63,  // 115: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	64,  // 116: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
+	75,  // 117: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
+	77,  // 118: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
+	80,  // 119: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
+	72,  // 120: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
+	73,  // 121: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
+	54,  // 122: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
+	71,  // 123: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
+	68,  // 124: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
+	34,  // 125: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
+	61,  // 126: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
+	26,  // 127: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
+	66,  // 128: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
+	69,  // 129: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
+	21,  // 130: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	81,  // 131: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
+	132, // [132:132] is the sub-list for method output_type
+	132, // [132:132] is the sub-list for method input_type
+	132, // [132:132] is the sub-list for extension type_name
+	132, // [132:132] is the sub-list for extension extendee
+	0,   // [0:132] is the sub-list for field type_name
 }
 
 func init() { file_runtime_ledger_ledgerpb_ledger_proto_init() }
@@ -7681,7 +7756,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc), len(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   114,
+			NumMessages:   115,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

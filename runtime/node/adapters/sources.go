@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"github.com/fairlead-io/fairlead/internal/overlap"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
@@ -62,4 +63,23 @@ func (b *Binaries) KeepIdentities(sources map[string]*pb.Source, d, before *conf
 			}
 		}
 	}
+}
+
+// ItemKeys returns the settings that the keys of each location's items depend on, by location.
+// Locations with the defaults are missing.
+func (b *Binaries) ItemKeys(d *config.Deployment) map[string]string {
+	all, rules := map[string]string{}, map[string]overlap.Rules{}
+	for name, l := range d.ReceiveLocations {
+		side := b.known(l.Adapter).Receive
+		if side == nil {
+			continue
+		}
+		if _, ok := rules[l.Adapter]; !ok {
+			rules[l.Adapter] = overlap.Of(side.Schema)
+		}
+		if keys := rules[l.Adapter].ItemKeys(l.Endpoint); keys != "" {
+			all[name] = keys
+		}
+	}
+	return all
 }

@@ -19,9 +19,10 @@ func (dp *Deployer) followSources(c *pb.Deploy, d *config.Deployment) (effects [
 		return nil, err
 	}
 	var before *config.Deployment
+	var version uint32
 	var known map[string]*pb.Source // nothing changes them once they are in the ledger
 	dp.cfg.Deployed.View(func(s *pb.State) {
-		if s.GetVersion() < ledger.VersionOfRecords {
+		if version = s.GetVersion(); version < ledger.VersionOfRecords {
 			c.Sources = nil
 			return
 		}
@@ -35,6 +36,12 @@ func (dp *Deployer) followSources(c *pb.Deploy, d *config.Deployment) (effects [
 	}
 	dp.cfg.Adapters.KeepIdentities(c.Sources, d, before, known)
 	c.Renamed = earlierNames(d, before)
+	if version >= ledger.VersionOfDestinations {
+		c.PreviousItemKeys = dp.cfg.Adapters.ItemKeys(before)
+		for name, keys := range dp.cfg.Adapters.ItemKeys(d) {
+			c.Sources[name].ItemKeys = keys
+		}
+	}
 	var records map[string]string
 	var ports ledger.Ports
 	dp.cfg.Ledger.View(func(s *pb.State) {
@@ -42,7 +49,7 @@ func (dp *Deployer) followSources(c *pb.Deploy, d *config.Deployment) (effects [
 	})
 	e := redeployment{to: d, command: c, records: records, destinations: ports.Destinations(), undecided: dp.cfg.Ledger.Undecided()}
 	e.count(dp.cfg.Ledger.Fates)
-	dp.cfg.Ledger.View(func(s *pb.State) { effects = e.effects(s) })
+	dp.cfg.Ledger.View(func(s *pb.State) { effects = append(e.effects(s), e.successions(s)...) })
 	return effects, nil
 }
 

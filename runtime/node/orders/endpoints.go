@@ -75,7 +75,7 @@ func (o *Orders) releaseLocation(ctx context.Context, name, order string) error 
 	err := o.cfg.Peers.ProposeAndApply(ctx, &pb.Command{Kind: &pb.Command_ReleaseLocation{ReleaseLocation: c}})
 	switch {
 	case errors.Is(err, ledger.ErrUnknown):
-		return api.Conflict("location %s is not held since a backup was restored", name)
+		return api.Conflict("location %s is not held", name)
 	case err != nil:
 		return api.Unavailable("not released: %v", err)
 	}

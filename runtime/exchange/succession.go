@@ -1,0 +1,92 @@
+package exchange
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/fairlead-io/fairlead/runtime/ledger"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+)
+
+// Succession has the records of the locations that may have read a location's items before a
+// deployment divided or merged them.
+type Succession struct {
+	From []ledger.Predecessor
+	// Until is when they have stopped taking up those items at the latest.
+	Until time.Time
+}
+
+// earlierFate is what a predecessor knows of an item.
+type earlierFate struct {
+	ledger.Predecessor
+	*pb.Fate
+}
+
+// earlierFates returns the predecessors' fates for the item's key. A broker offers a message to
+// each of its consumers, so pushed items are never taken over.
+func (d *delivery) earlierFates() (all []earlierFate) {
+	if d.pushed {
+		return nil
+	}
+	for _, p := range d.r.loc.Succession.From {
+		f := d.r.e.cfg.Fate(p.Record, d.item.GetKey())
+		if f != nil && f.GetState() != pb.Fate_SETTLED && time.UnixMilli(f.GetIntendedAtMs()).Before(d.r.loc.Succession.Until) {
+			all = append(all, earlierFate{p, f})
+		}
+	}
+	return all
+}
+
+// carryOver returns the ports whose destinations got the item from a predecessor. If it is not
+// certain whether another port needs the item, carryOver suspends it or lets it wait, and returns
+// an error.
+func (d *delivery) carryOver(ctx context.Context, ports []string) (have []string, err error) {
+	earlier := d.earlierFates()
+	if len(earlier) == 0 {
+		return nil, nil
+	}
+	content := contentHash(d.m)
+	earlier = slices.DeleteFunc(earlier, func(was earlierFate) bool {
+		return was.GetContent() != 0 && content != 0 && was.GetContent() != content
+	})
+	sameItem := func(was earlierFate) bool { return was.SameFolder || content != 0 && was.GetContent() == content }
+	for _, port := range ports {
+		if slices.ContainsFunc(earlier, func(was earlierFate) bool { return sameItem(was) && d.r.e.hasMessage(was.Fate, port) }) {
+			have = append(have, port)
+			continue
+		}
+		if d.currentFate() != nil { // an operator has resumed it
+			continue
+		}
+		for _, was := range earlier {
+			if err := d.checkEarlier(ctx, was, port); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return have, nil
+}
+
+// checkEarlier returns nil if a predecessor's fate leaves no doubt that a port needs the item.
+func (d *delivery) checkEarlier(ctx context.Context, was earlierFate, port string) error {
+	destination := d.r.e.sendPorts.policy(port).Destination
+	i := slices.IndexFunc(was.GetPending(), func(name string) bool { return destination.IsPort(name, port) })
+	var doubt string
+	switch {
+	case was.GetState() == pb.Fate_DISCARDED:
+		doubt = "an operator discarded it, or marked it as delivered, at location " + was.Location
+	case d.r.e.hasMessage(was.Fate, port):
+		doubt = fmt.Sprintf("location %s delivered an item with the same key to %s, and the content cannot be compared", was.Location, port)
+	case i < 0:
+		return nil
+	case was.GetState() == pb.Fate_INTENDED && time.Now().Before(d.r.loc.Succession.Until):
+		return fmt.Errorf("waiting for location %s, which may still be delivering it", was.Location)
+	case was.ProgressAt(was.GetPending()[i]).GetState() == pb.Progress_UNSENT:
+		return nil
+	default:
+		doubt = fmt.Sprintf("location %s may have delivered it to %s", was.Location, port)
+	}
+	return d.suspendFor(ctx, doubt+", before a deployment moved the item here: resume sends it, discard does not")
+}

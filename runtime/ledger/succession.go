@@ -1,0 +1,179 @@
+package ledger
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+)
+
+// A location inherits at most one record (see RecordsFor), but a deployment that divides or merges
+// locations moves single items from one to another. The ledger cannot tell which, so it only notes
+// the records that may know them. The new owner looks each unknown item up there, and carries its
+// deliveries over. That needs equal keys: if the keys change, the location is held instead.
+
+// Succession says how a deployment affects a location that it adds or changes.
+type Succession struct {
+	// Predecessors are the keys of the records that may know some of the location's items.
+	Predecessors []string
+	// Held means that items were delivered and kept under keys that the location no longer uses.
+	// ItemKeys are the settings of that time.
+	Held     bool
+	ItemKeys string
+}
+
+// maxUnrelatedFolders is how many locations of other folders may change in one deployment and still
+// count as predecessors. With more, only those of folders above and below count.
+const maxUnrelatedFolders = 16
+
+// Successions returns the successions of a planned deployment, by location. inherited is the result
+// of RecordsFor.
+func Successions(s *pb.State, d *pb.Deploy, inherited map[string]string) map[string]Succession {
+	if s.GetVersion() < VersionOfDestinations {
+		return nil
+	}
+	p := successionPlan{s: s, d: d, newest: newestVersion(s), unchanged: map[string]bool{}}
+	for location, key := range inherited {
+		r := s.Records[key]
+		p.unchanged[key] = r.Deployment == p.newest && r.Settings == d.GetSources()[location].GetSettings()
+	}
+	bySource := map[string][]string{}
+	for _, key := range sortedKeys(s.GetRecords()) {
+		// A location that still has its first settings has given up no item.
+		if r := s.Records[key]; len(s.Locations[key].GetFates()) > 0 && (!p.unchanged[key] || r.SettingsDeployment != 0) {
+			bySource[r.Source] = append(bySource[r.Source], key)
+		}
+	}
+	all := map[string]Succession{}
+	for location, source := range d.GetSources() {
+		if own := inherited[location]; !p.unchanged[own] {
+			all[location] = p.succession(own, source, bySource[source.GetIdentity()])
+		}
+	}
+	return all
+}
+
+type successionPlan struct {
+	s         *pb.State
+	d         *pb.Deploy
+	newest    uint64
+	unchanged map[string]bool // by record
+}
+
+// changesNow reports whether the planned deployment changes or removes a record's location.
+func (p successionPlan) changesNow(key string) bool {
+	return p.s.Records[key].Deployment == p.newest && !p.unchanged[key]
+}
+
+// succession returns the succession of a location. own is its record, or "" for a new one.
+func (p successionPlan) succession(own string, source *pb.Source, candidates []string) (is Succession) {
+	var unrelated []string
+	for _, key := range candidates {
+		switch folder := p.s.Records[key].Folder; {
+		case key == own:
+		case folder == source.GetFolder() || nested(folder, source.GetFolder()):
+			is.Predecessors = append(is.Predecessors, key)
+		case p.changesNow(key):
+			unrelated = append(unrelated, key)
+		}
+	}
+	if len(unrelated) <= maxUnrelatedFolders {
+		is.Predecessors = append(is.Predecessors, unrelated...)
+	}
+	if h := p.s.Held[own]; h != nil && h.BackupMs == 0 && !h.Delivered { // it has taken nothing under its present keys
+		is.Held, is.ItemKeys = h.ItemKeys != source.GetItemKeys(), h.ItemKeys
+		return is
+	}
+	for _, key := range append([]string{own}, is.Predecessors...) {
+		r := p.s.Records[key]
+		if r == nil || r.Folder != source.GetFolder() || key != own && !p.changesNow(key) {
+			continue
+		}
+		keys := r.ItemKeys
+		if r.Deployment == p.newest {
+			keys = p.d.GetPreviousItemKeys()[r.Location]
+		}
+		if keys != source.GetItemKeys() && hasKeptItems(p.s.Locations[key]) {
+			is.Held, is.ItemKeys = true, keys
+			break
+		}
+	}
+	return is
+}
+
+// nested reports whether two folders are paths of which one contains the other.
+func nested(a, b string) bool {
+	a, b = strings.TrimSuffix(path.Clean("/"+a), "/")+"/", strings.TrimSuffix(path.Clean("/"+b), "/")+"/"
+	return strings.HasPrefix(a, b) || strings.HasPrefix(b, a)
+}
+
+func hasKeptItems(l *pb.Location) bool {
+	for _, f := range l.GetFates() {
+		if f.GetLikeness() != 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// noteItemKeys updates the item keys of the deployed locations, which records from before
+// VersionOfDestinations lack.
+func (m *Machine) noteItemKeys(byLocation map[string]string) {
+	if m.s.Version < VersionOfDestinations {
+		return
+	}
+	for _, r := range m.s.Records {
+		if r.Deployment == m.version() {
+			r.ItemKeys = byLocation[r.Location]
+		}
+	}
+}
+
+// succeed records the successions of the newest deployment, whose locations have their records.
+func (m *Machine) succeed(d *pb.Deploy, successions map[string]Succession) {
+	if m.s.Version < VersionOfDestinations {
+		return
+	}
+	for key, r := range m.s.Records {
+		is, changed := successions[r.Location]
+		if changed && r.Deployment == d.GetVersion() {
+			r.ItemKeys = d.GetSources()[r.Location].GetItemKeys()
+			r.Predecessors, r.SucceededAtMs = is.Predecessors, m.at
+			m.holdForKeys(key, is)
+		}
+		r.Predecessors = slices.DeleteFunc(r.Predecessors, func(other string) bool { return m.s.Records[other] == nil }) // pruned
+	}
+}
+
+func (m *Machine) holdForKeys(record string, is Succession) {
+	switch h := m.s.Held[record]; {
+	case h.GetBackupMs() != 0, h.GetDelivered() && !is.Held:
+	case !is.Held:
+		delete(m.s.Held, record)
+	case m.s.Held == nil:
+		m.s.Held = map[string]*pb.Hold{record: {ItemKeys: is.ItemKeys}}
+	default:
+		m.s.Held[record] = &pb.Hold{ItemKeys: is.ItemKeys}
+	}
+}
+
+// Predecessor is a record that may know items which another location has taken over.
+type Predecessor struct {
+	Record, Location string
+	// SameFolder means that equal keys stand for the same item. An adapter's keys may be relative
+	// to the folder.
+	SameFolder bool
+}
+
+// PredecessorsOf returns the predecessors of a record, and the wall time, in ms, until which they
+// may have taken up its items.
+func PredecessorsOf(s *pb.State, key string) (all []Predecessor, untilMs int64) {
+	r := s.GetRecords()[key]
+	for _, other := range r.GetPredecessors() {
+		if was := s.Records[other]; was != nil {
+			all = append(all, Predecessor{Record: other, Location: was.Location, SameFolder: was.Folder == r.Folder})
+		}
+	}
+	return all, r.GetSucceededAtMs() + handoverMs
+}
