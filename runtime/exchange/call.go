@@ -69,6 +69,8 @@ type Reply struct {
 	Receipt  string
 	// Replaced is the name under which one message took the place of another, or "".
 	Replaced string
+	// Destination is the [PortLimits.Destination] of the handler that answered.
+	Destination uint64
 }
 
 // toAdapter returns the request in the adapter protocol.

@@ -28,6 +28,7 @@ type fanOut struct {
 	// contents has the sends through ports that hold the content of claims; see claimcheck.go.
 	contents map[string]*contentSend
 	released []string // receipts
+	answered answeredBy
 }
 
 // begin starts a pass over the message's ports.
@@ -87,7 +88,7 @@ func (f *fanOut) deliver(ctx context.Context, port string, m *Message, stream *s
 }
 
 func (f *fanOut) commitDelivered(ctx context.Context, port string) error {
-	if err := f.fate.commit(ctx, f.r.e.deliveredTo(port)); err != nil {
+	if err := f.fate.commit(ctx, f.answered.correct(f.r.e.deliveredTo(port))); err != nil {
 		return fmt.Errorf("delivered: %w", err)
 	}
 	return f.release(ctx, port)
@@ -165,5 +166,9 @@ func (f *fanOut) reportDuplicate(ctx context.Context, port, text string) error {
 }
 
 func (f *fanOut) call(ctx context.Context, r Request) (Reply, error) {
-	return f.r.e.cfg.Caller.Call(ctx, f.r.e.cfg.Tenure, r)
+	reply, err := f.r.e.cfg.Caller.Call(ctx, f.r.e.cfg.Tenure, r)
+	if err == nil {
+		f.answered.note(r.Port, reply.Destination)
+	}
+	return reply, err
 }

@@ -33,14 +33,15 @@ type Ports struct {
 }
 
 type port struct {
-	name    string
-	link    Link
-	slots   chan struct{} // of capacity max_in_flight
-	rate    *rate.Limiter
-	state   *adapterpb.EndpointState
-	can     Abilities
-	turn    chan struct{} // of capacity 1; held while waiting for the rate
-	removed chan struct{} // closed when the port takes no more calls
+	name        string
+	link        Link
+	destination uint64
+	slots       chan struct{} // of capacity max_in_flight
+	rate        *rate.Limiter
+	state       *adapterpb.EndpointState
+	can         Abilities
+	turn        chan struct{} // of capacity 1; held while waiting for the rate
+	removed     chan struct{} // closed when the port takes no more calls
 }
 
 // PortLimits configures a port on one node.
@@ -54,6 +55,8 @@ type PortLimits struct {
 	Follows bool
 	// Stages means that the port can stage a message and publish it later.
 	Stages bool
+	// Destination is what the handler's deliveries record: see ledger.Destination.Recorded.
+	Destination uint64
 }
 
 type call struct {
@@ -76,7 +79,7 @@ func (p *Ports) Attach(link Link, name string, limits PortLimits) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.byName[name] = &port{
-		name: name, link: link, can: Abilities{Running: true, Follows: limits.Follows, Stages: limits.Stages},
+		name: name, link: link, destination: limits.Destination, can: Abilities{Running: true, Follows: limits.Follows, Stages: limits.Stages},
 		slots: make(chan struct{}, max(limits.MaxInFlight, 1)), rate: p.limiterLocked(name, limits.Rate),
 		turn: make(chan struct{}, 1), removed: make(chan struct{}),
 	}
@@ -216,7 +219,9 @@ func (p *Ports) Call(ctx context.Context, r Request) (Reply, error) {
 		unlock()
 		return Reply{}, err
 	}
-	return p.ask(ctx, port, &r, func() { <-port.slots; unlock() })
+	reply, err := p.ask(ctx, port, &r, func() { <-port.slots; unlock() })
+	reply.Destination = port.destination
+	return reply, err
 }
 
 // ask sends a request to the port's handler. It calls finish when the handler has answered or

@@ -54,7 +54,10 @@ func CallRemote(ctx context.Context, client peerpb.PeerClient, t ownership.Tenur
 	case reply.GetWithdrawn():
 		return Reply{}, errWithdrawn
 	}
-	return Reply{Arrival: reply.GetArrival(), Inferred: reply.GetInferred(), Receipt: reply.GetReceipt(), Replaced: reply.GetReplaced()}, errorOf(reply.GetError())
+	return Reply{
+		Arrival: reply.GetArrival(), Inferred: reply.GetInferred(), Receipt: reply.GetReceipt(), Replaced: reply.GetReplaced(),
+		Destination: reply.GetDestination(),
+	}, errorOf(reply.GetError())
 }
 
 // forwardWithdrawal tells the other node when the request is withdrawn, until ctx ends.
@@ -264,7 +267,7 @@ func (in *incoming) receiveNext(stream peerpb.Peer_DeliverServer, g *growing.Con
 
 func reply(r Reply, err error) *peerpb.DeliverReply {
 	return &peerpb.DeliverReply{
-		Arrival: r.Arrival, Inferred: r.Inferred, Receipt: r.Receipt, Replaced: r.Replaced,
+		Arrival: r.Arrival, Inferred: r.Inferred, Receipt: r.Receipt, Replaced: r.Replaced, Destination: r.Destination,
 		Error: ToWire(err), Interrupted: errors.Is(err, ErrInterrupted), Withdrawn: errors.Is(err, errWithdrawn),
 	}
 }

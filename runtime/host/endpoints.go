@@ -69,7 +69,7 @@ func (o *openEndpoints) attach(ready *adapterpb.Ready, endpoints ...Endpoint) {
 		case !e.Receive:
 			cfg.Ports.Attach(o.p, e.Name, exchange.PortLimits{
 				MaxInFlight: e.MaxInFlight, Rate: e.Rate, Follows: slices.Contains(ready.GetFollowers(), e.Name),
-				Stages: slices.Contains(ready.GetStagers(), e.Name),
+				Stages: slices.Contains(ready.GetStagers(), e.Name), Destination: e.Destination,
 			})
 		case cfg.Exchange != nil:
 			cfg.Exchange.Attach(o.p, []string{e.Name})

@@ -91,6 +91,8 @@ type Endpoint struct {
 	Properties map[string]any
 	// Source is the identity of a location's source, if the deployment names one.
 	Source string
+	// Destination is where a port delivers: see exchange.PortLimits.
+	Destination uint64
 	// PollEvery is the interval between the listings of a location; 0: the exchange orders each.
 	PollEvery   time.Duration
 	MaxInFlight int

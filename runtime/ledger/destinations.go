@@ -64,10 +64,15 @@ func (d Destination) IsPort(name, port string) bool {
 
 // Delivered returns the change that records a delivery through a port.
 func (d Destination) Delivered(port string) *pb.Delivered {
+	return &pb.Delivered{Ports: []string{port}, Destination: d.Recorded(port)}
+}
+
+// Recorded returns the destination that a delivery through a port records: 0 for the port's first.
+func (d Destination) Recorded(port string) uint64 {
 	if slices.Contains(d.FirstOf, port) {
-		return &pb.Delivered{Ports: []string{port}}
+		return 0
 	}
-	return &pb.Delivered{Ports: []string{port}, Destination: d.ID}
+	return d.ID
 }
 
 // Ports is what a state knows of send ports. It stays valid while the state changes.

@@ -32,7 +32,7 @@ func (g *Group) fingerprint(d *config.Deployment, secrets map[string]uint64) {
 				if used := secretsOf(e, secrets); e.Receive {
 					e.Fingerprint = locationFingerprint(d.ReceiveLocations[e.Name], locations[e.Name], used)
 				} else {
-					e.Fingerprint = hash(e.Name, e.Properties, e.MaxInFlight, e.Rate, e.Ordered, used)
+					e.Fingerprint = hash(e.Name, e.Properties, e.MaxInFlight, e.Rate, e.Ordered, e.Destination, used)
 				}
 				handlers[adapter] = append(handlers[adapter], e.Fingerprint)
 			}

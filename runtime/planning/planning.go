@@ -167,7 +167,9 @@ func (g *Group) addHost(routes *route.Table, d *config.Deployment, name string, 
 	}
 	for _, port := range slices.Sorted(maps.Keys(d.SendPorts)) {
 		if p := d.SendPorts[port]; p.Host == name {
-			h.Endpoints[p.Adapter] = append(h.Endpoints[p.Adapter], portEndpoint(port, p))
+			e := portEndpoint(port, p)
+			e.Destination = g.Ports[port].Destination.Recorded(port)
+			h.Endpoints[p.Adapter] = append(h.Endpoints[p.Adapter], e)
 		}
 	}
 	for adapter := range h.Endpoints {

@@ -1490,6 +1490,7 @@ type DeliverReply struct {
 	Inferred      bool   `protobuf:"varint,5,opt,name=inferred,proto3" json:"inferred,omitempty"`
 	Receipt       string `protobuf:"bytes,6,opt,name=receipt,proto3" json:"receipt,omitempty"`
 	Replaced      string `protobuf:"bytes,7,opt,name=replaced,proto3" json:"replaced,omitempty"`
+	Destination   uint64 `protobuf:"fixed64,20,opt,name=destination,proto3" json:"destination,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1571,6 +1572,13 @@ func (x *DeliverReply) GetReplaced() string {
 		return x.Replaced
 	}
 	return ""
+}
+
+func (x *DeliverReply) GetDestination() uint64 {
+	if x != nil {
+		return x.Destination
+	}
+	return 0
 }
 
 type StatusRequest struct {
@@ -1954,7 +1962,7 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\x0fWithdrawRequest\x12\x12\n" +
 	"\x04port\x18\x01 \x01(\tR\x04port\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\"\x0f\n" +
-	"\rWithdrawReply\"\x8a\x02\n" +
+	"\rWithdrawReply\"\xac\x02\n" +
 	"\fDeliverReply\x120\n" +
 	"\x05error\x18\x01 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\x126\n" +
 	"\aarrival\x18\x02 \x01(\x0e2\x1c.fairlead.adapter.v1.ArrivalR\aarrival\x12 \n" +
@@ -1962,7 +1970,8 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\twithdrawn\x18\x04 \x01(\bR\twithdrawn\x12\x1a\n" +
 	"\binferred\x18\x05 \x01(\bR\binferred\x12\x18\n" +
 	"\areceipt\x18\x06 \x01(\tR\areceipt\x12\x1a\n" +
-	"\breplaced\x18\a \x01(\tR\breplaced\"\x0f\n" +
+	"\breplaced\x18\a \x01(\tR\breplaced\x12 \n" +
+	"\vdestination\x18\x14 \x01(\x06R\vdestination\"\x0f\n" +
 	"\rStatusRequest\"!\n" +
 	"\vStatusReply\x12\x12\n" +
 	"\x04json\x18\x01 \x01(\fR\x04json2\x88\a\n" +
