@@ -311,12 +311,14 @@ func (r *run) raceWith(late func() error, n int, happened *bool) {
 			if err := late(); err != nil && !errors.Is(err, fs.ErrNotExist) {
 				r.t.Fatal(err)
 			}
+			r.consume()
 		}
 		return do()
 	}
 	err := r.own(p)
 	*happened = p.calls >= n
-	if r.consume(); r.copies != 1 && !(r.copies == 0 && r.inDoubt && r.mayBeInDoubt()) && !(err != nil && r.mayBeInDoubt()) {
+	r.consume()
+	if reported := r.inDoubt || err != nil; r.copies > 1 || r.copies == 0 && (!reported || !r.mayBeInDoubt()) {
 		r.t.Fatalf("late rename before call %d: %d copies, error %v, files %q", n, r.copies, err, r.disk.names())
 	}
 }
