@@ -207,15 +207,19 @@ func (c *deploymentCheck) times(p keyPath) {
 		zone = ""
 	}
 	window, hours := section["window"].(string)
+	var open *schedule.Window
 	if hours && !c.isSuspect(p.with("window")) {
-		if _, err := schedule.ParseWindow(window, zone); err != nil {
+		var err error
+		if open, err = schedule.ParseWindow(window, zone); err != nil {
 			c.errorf(p.with("window"), "write it as 06:00-22:00 or Mon-Fri 06:00-22:00, Sat 08:00-12:00", "%v", err)
 		}
 	}
 	cron, jobs := section["cron"].(string)
 	if jobs && !c.isSuspect(p.with("cron")) {
-		if _, err := schedule.ParseCron(cron, zone); err != nil {
+		if polls, err := schedule.ParseCron(cron, zone); err != nil {
 			c.errorf(p.with("cron"), "write it as 30 6 * * 1-5: minute, hour, day, month, day of the week", "%s %v", quoted(cron), err)
+		} else if open != nil && !polls.EverWithin(open) {
+			c.errorf(p.with("cron"), "choose a time within the window, or remove the window", "%s is always outside the window %s, so the source would never be polled", quoted(cron), quoted(window))
 		}
 		if _, both := section["every"]; both {
 			c.errorf(p.with("every"), "remove one of them", "cron says when the source is polled")

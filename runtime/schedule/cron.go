@@ -17,8 +17,8 @@ type Cron struct {
 	text string
 }
 
-// everyHour is the parser's mark for a field that matches every value.
-const everyHour = 1 << 63
+// anyValue is the parser's mark for a field that matches every value.
+const anyValue = 1 << 63
 
 // ParseCron reads an expression of five fields (minute, hour, day of the month, month,
 // day of the week), as in crontab(5), or one of @hourly, @daily, @weekly, @monthly and
@@ -54,7 +54,7 @@ func (c *Cron) String() string { return fmt.Sprintf("%s (%s)", c.text, c.zone) }
 
 // Next returns the first time after t, or the zero time if there is none within five years.
 func (c *Cron) Next(t time.Time) time.Time {
-	if c.spec.Hour&everyHour != 0 {
+	if c.spec.Hour&anyValue != 0 {
 		spec := *c.spec
 		spec.Location = c.zone
 		return spec.Next(t.In(c.zone))
