@@ -26,6 +26,10 @@ type Item struct {
 	// Kept means that the source keeps the item after the delivery ("leave on server"). Such an
 	// item is never settled, and counts as delivered for as long as it is listed.
 	Kept bool
+	// Recurring means that the source gives a kept item a new Key from time to time, so that it
+	// is delivered again. Otherwise, when most kept items get new keys at once, the runtime
+	// suspects a restored source and suspends those whose content was delivered before.
+	Recurring bool
 	// StableFor holds the item back until it has been listed with the same key and Version for
 	// this long. If the key or the version contains size and time, this protects against files
 	// that are still being written. 0: the item is taken at once.

@@ -19,8 +19,11 @@ import (
 const fewestReplaced = 3
 
 // likeness is a hash of the properties that an item keeps when its identity changes: its size,
-// and its name unless the name is the key itself.
+// and its name unless the name is the key itself. It is 0 for an item that is never compared.
 func likeness(item *adapterpb.Item) uint64 {
+	if item.GetRecurring() {
+		return 0
+	}
 	name := nameOf(item)
 	if name == item.GetKey() {
 		name = "" // the identity itself

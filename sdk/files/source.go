@@ -359,6 +359,7 @@ func (s *source) item(l listed, now time.Time) sdk.Item {
 		Size:      s.sizeOf(l, versioned),
 		SizeIs:    s.SizeIs,
 		Kept:      s.Taking.AfterDelivery == AfterKeep,
+		Recurring: s.Taking.RetakeInterval.D() > 0,
 		StableFor: s.stableFor(l),
 		Version:   version,
 		Handle:    l,

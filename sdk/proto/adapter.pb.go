@@ -2201,7 +2201,10 @@ type Item struct {
 	// It holds others that are not known yet, such as a mail whose parts will be items:
 	// nothing is taken of it. What is known of items whose keys are its own, a slash and
 	// more, stays as it is.
-	Unopened      bool `protobuf:"varint,5,opt,name=unopened,proto3" json:"unopened,omitempty"`
+	Unopened bool `protobuf:"varint,5,opt,name=unopened,proto3" json:"unopened,omitempty"`
+	// With kept: the source gives the item a new key from time to time so that it is delivered
+	// again. The runtime does not take the repeated content for a sign of a restored source.
+	Recurring     bool `protobuf:"varint,6,opt,name=recurring,proto3" json:"recurring,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2267,6 +2270,13 @@ func (x *Item) GetKept() bool {
 func (x *Item) GetUnopened() bool {
 	if x != nil {
 		return x.Unopened
+	}
+	return false
+}
+
+func (x *Item) GetRecurring() bool {
+	if x != nil {
+		return x.Recurring
 	}
 	return false
 }
@@ -4481,13 +4491,14 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\bRecalled\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x120\n" +
-	"\x05error\x18\x03 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\"\xda\x01\n" +
+	"\x05error\x18\x03 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\"\xf8\x01\n" +
 	"\x04Item\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12@\n" +
 	"\acontext\x18\x02 \x03(\v2&.fairlead.adapter.v1.Item.ContextEntryR\acontext\x12\x12\n" +
 	"\x04size\x18\x03 \x01(\x03R\x04size\x12\x12\n" +
 	"\x04kept\x18\x04 \x01(\bR\x04kept\x12\x1a\n" +
-	"\bunopened\x18\x05 \x01(\bR\bunopened\x1a:\n" +
+	"\bunopened\x18\x05 \x01(\bR\bunopened\x12\x1c\n" +
+	"\trecurring\x18\x06 \x01(\bR\trecurring\x1a:\n" +
 	"\fContextEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"l\n" +

@@ -2316,6 +2316,16 @@ func (m *Item) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Recurring {
+		i--
+		if m.Recurring {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x30
+	}
 	if m.Unopened {
 		i--
 		if m.Unopened {
@@ -5070,6 +5080,9 @@ func (m *Item) SizeVT() (n int) {
 		n += 2
 	}
 	if m.Unopened {
+		n += 2
+	}
+	if m.Recurring {
 		n += 2
 	}
 	n += len(m.unknownFields)
@@ -10658,6 +10671,26 @@ func (m *Item) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Unopened = bool(v != 0)
+		case 6:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Recurring", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Recurring = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -291,7 +291,7 @@ class Growth(_message.Message):
     def __init__(self, call: _Optional[int] = ..., available: _Optional[int] = ..., sha256: _Optional[bytes] = ..., broken: _Optional[str] = ...) -> None: ...
 
 class Item(_message.Message):
-    __slots__ = ["context", "kept", "key", "size", "unopened"]
+    __slots__ = ["context", "kept", "key", "recurring", "size", "unopened"]
     class ContextEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -302,14 +302,16 @@ class Item(_message.Message):
     CONTEXT_FIELD_NUMBER: _ClassVar[int]
     KEPT_FIELD_NUMBER: _ClassVar[int]
     KEY_FIELD_NUMBER: _ClassVar[int]
+    RECURRING_FIELD_NUMBER: _ClassVar[int]
     SIZE_FIELD_NUMBER: _ClassVar[int]
     UNOPENED_FIELD_NUMBER: _ClassVar[int]
     context: _containers.ScalarMap[str, str]
     kept: bool
     key: str
+    recurring: bool
     size: int
     unopened: bool
-    def __init__(self, key: _Optional[str] = ..., context: _Optional[_Mapping[str, str]] = ..., size: _Optional[int] = ..., kept: bool = ..., unopened: bool = ...) -> None: ...
+    def __init__(self, key: _Optional[str] = ..., context: _Optional[_Mapping[str, str]] = ..., size: _Optional[int] = ..., kept: bool = ..., unopened: bool = ..., recurring: bool = ...) -> None: ...
 
 class Lease(_message.Message):
     __slots__ = ["deadline_ns"]

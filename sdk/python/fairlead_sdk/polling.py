@@ -432,4 +432,6 @@ class PolledLocation(Location):
 
 def wire_item(key: str, item: Item) -> pb.Item:
     context = wire_context(item.context)
-    return pb.Item(key=key, context=context, size=item.size, kept=item.kept, unopened=item.unopened)
+    return pb.Item(
+        key=key, context=context, size=item.size, kept=item.kept, unopened=item.unopened, recurring=item.recurring
+    )

@@ -48,6 +48,9 @@ class Item:
     """It holds others that are not known yet, whose keys will be this one's, a slash and more."""
     handle: Any = None
     """The adapter's own: it stays in the process and comes back in open and settle."""
+    recurring: bool = False
+    """The kept item gets a new key from time to time so that it is delivered again. Otherwise new keys
+    for the same content count as a restored source."""
 
 
 @dataclass
