@@ -129,6 +129,14 @@ func (b *breaker) cancelTrial() {
 	b.signalLocked()
 }
 
+// reset closes the breaker, because the port's settings have changed.
+func (b *breaker) reset() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.down, b.failures, b.outages = false, 0, 0
+	b.signalLocked()
+}
+
 // remove ends the waits for a port that is not deployed any more.
 func (b *breaker) remove() {
 	b.mu.Lock()

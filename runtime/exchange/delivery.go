@@ -36,6 +36,8 @@ type delivery struct {
 	stream *stream
 	// routed means that this delivery has determined the ports, by today's deployment.
 	routed bool
+	// routes is the location's routing function at that time.
+	routes *routeFunc
 	// fresh means that the item had no fate, and that its arrival has not been reported yet.
 	fresh bool
 }
@@ -78,7 +80,7 @@ func (d *delivery) run(ctx context.Context, a action) {
 		if !d.retriesInLane(err) {
 			break
 		}
-		if d.halt.sleep(ctx, outageDelay(tries)) != nil {
+		if d.halt.sleep(ctx, outageDelay(tries), nil) != nil {
 			return
 		}
 		if a = actionFor(d.currentFate(), d.item.GetKept(), d.pushed); a == nothing {
@@ -161,6 +163,7 @@ func (d *delivery) deliveredBefore() (key string, alike bool) {
 // route determines the message's ports and commits them with the message ID, before anything is
 // sent.
 func (d *delivery) route(ctx context.Context, m *Message) error {
+	d.routes = d.r.route.Load()
 	ports, err := d.r.portsOf(m)
 	d.at(StepRouted)
 	switch {
@@ -199,6 +202,10 @@ func (d *delivery) intent(ports, unsent []string) *pb.FateChange {
 	}
 	return &pb.FateChange{Change: &pb.FateChange_Intend{Intend: i}}
 }
+
+// rerouted reports whether the routes may have changed while the message waited. A message that
+// was merely in flight during a deployment counts as delivered before it.
+func (d *delivery) rerouted() bool { return d.sends.waited.Load() && d.routes != d.r.route.Load() }
 
 // portsOf returns the ports for a message according to today's deployment.
 func (r *receiver) portsOf(m *Message) ([]string, error) {

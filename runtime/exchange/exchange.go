@@ -66,6 +66,8 @@ type Location struct {
 	Restored string
 	// Waiting has the entries that Exchange.Waiting returned to earlier owners.
 	Waiting []Waiting
+	// Poll is the progress of the last poll at a fixed time, from the ledger; nil: none.
+	Poll *pb.Poll
 }
 
 // The receiver is a pointer because a copy would read LookingSince without its lock.

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -19,6 +20,8 @@ type fanOut struct {
 	halt *halt
 	// first means that no earlier delivery has sent anything of the message.
 	first bool
+	// waited means that the message had to wait for a port or for a retry.
+	waited atomic.Bool
 
 	// redirects serializes redirect, because two ports may have the same backup port.
 	redirects sync.Mutex

@@ -31,8 +31,8 @@ func (h *halt) err() error {
 	}
 }
 
-// sleep waits for d. It fails if ctx ends or the delivery is halted meanwhile.
-func (h *halt) sleep(ctx context.Context, d time.Duration) error {
+// sleep waits for d, or until wake is closed. It fails if ctx ends or the delivery is halted meanwhile.
+func (h *halt) sleep(ctx context.Context, d time.Duration, wake <-chan struct{}) error {
 	t := time.NewTimer(d)
 	defer t.Stop()
 	select {
@@ -40,6 +40,8 @@ func (h *halt) sleep(ctx context.Context, d time.Duration) error {
 		return ctx.Err()
 	case <-h.closed:
 		return h.cause
+	case <-wake:
+		return nil
 	case <-t.C:
 		return nil
 	}

@@ -57,6 +57,7 @@ func (r *receiver) housekeep(ctx context.Context) {
 				r.commitAbsences(ctx, r.releaseKept(r.absentItems(now)))
 			}
 			r.forgetUndelivered(now)
+			r.savePoll(ctx)
 		}
 	}
 }

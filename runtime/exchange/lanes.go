@@ -122,6 +122,16 @@ func (q *lanes) held() (n int) {
 	return n
 }
 
+// isEmpty reports whether no candidate is queued.
+func (q *lanes) isEmpty() bool {
+	for _, l := range q.lanes {
+		if len(l.waiting) > 0 {
+			return false
+		}
+	}
+	return len(q.unordered) == 0
+}
+
 // clear removes all candidates, because the source has sent a new listing.
 func (q *lanes) clear() {
 	q.unordered, q.ready = nil, nil

@@ -39,6 +39,7 @@ func (e *Exchange) DrainLocations(ctx context.Context, locations []string) {
 	for _, r := range e.receivers.named(locations) {
 		select {
 		case <-r.stopIntake():
+			r.savePoll(ctx)
 		case <-ctx.Done():
 		}
 	}
@@ -65,6 +66,14 @@ func (e *Exchange) Remove(ctx context.Context, locations []string) {
 
 // SetPorts replaces the deployed send ports and their policies.
 func (e *Exchange) SetPorts(policies map[string]PortPolicy) { e.sendPorts.update(policies) }
+
+// RetryPort makes the messages that wait for a port try again immediately, with all their retries.
+// Call it after the port's settings have changed.
+func (e *Exchange) RetryPort(name string) {
+	if p := e.sendPorts.get(name); p != nil {
+		p.reset()
+	}
+}
 
 // SetRoute replaces the [Location.Route] of a location that has one.
 func (e *Exchange) SetRoute(location string, route func(properties map[string]string) ([]string, error)) {

@@ -148,6 +148,10 @@ func (e *Exchange) Poll(ctx context.Context, location string) bool {
 	}
 	r.mu.Lock()
 	runs := r.link != nil
+	if runs {
+		r.poll.request(time.Now())
+		r.nudge()
+	}
 	r.mu.Unlock()
 	if runs {
 		r.say(ctx, r.pollNow())

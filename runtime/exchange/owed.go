@@ -24,7 +24,7 @@ const inFlightFor = time.Minute
 // current destinations lacks it: an item must not leave its source before that.
 func (d *delivery) suspendIfOwed(ctx context.Context) (held bool, err error) {
 	fate := d.currentFate()
-	if d.routed && !fate.GetUnclear() && !d.r.e.overtaken(fate) {
+	if d.routed && !d.rerouted() && !fate.GetUnclear() && !d.r.e.overtaken(fate) {
 		return false, nil
 	}
 	today, err := d.currentPorts(ctx)

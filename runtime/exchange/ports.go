@@ -3,6 +3,7 @@ package exchange
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -17,8 +18,11 @@ import (
 type Ports struct {
 	mu     sync.Mutex
 	byName map[string]*port
-	calls  map[uint64]call
-	next   uint64
+	// superseded has the ports whose names another handler has taken, the oldest first: a port that
+	// moves between two groups of this node may open before it has closed.
+	superseded []*port
+	calls      map[uint64]call
+	next       uint64
 	// messageLocks are held by the attempts under way. Another attempt to send the same message
 	// through the same port waits until the first has ended, even if the first one's caller has
 	// given up: two attempts must never overlap, or the message may arrive twice.
@@ -78,6 +82,9 @@ func NewPorts() *Ports {
 func (p *Ports) Attach(link Link, name string, limits PortLimits) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if old := p.byName[name]; old != nil && old.link != link {
+		p.superseded = append(p.superseded, old)
+	}
 	p.byName[name] = &port{
 		name: name, link: link, destination: limits.Destination, can: Abilities{Running: true, Follows: limits.Follows, Stages: limits.Stages},
 		slots: make(chan struct{}, max(limits.MaxInFlight, 1)), rate: p.limiterLocked(name, limits.Rate),
@@ -121,11 +128,19 @@ func (p *Ports) Retire(ctx context.Context, link Link, names ...string) {
 func (p *Ports) remove(link Link, names []string) (removed []*port) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for name, port := range p.byName {
-		if port.link == link && (len(names) == 0 || slices.Contains(names, name)) {
-			delete(p.byName, name)
-			close(port.removed)
-			removed = append(removed, port)
+	remove := func(port *port) bool {
+		if port.link != link || len(names) > 0 && !slices.Contains(names, port.name) {
+			return false
+		}
+		close(port.removed)
+		removed = append(removed, port)
+		return true
+	}
+	maps.DeleteFunc(p.byName, func(_ string, port *port) bool { return remove(port) })
+	p.superseded = slices.DeleteFunc(p.superseded, remove)
+	for i, port := range slices.Backward(p.superseded) {
+		if p.byName[port.name] == nil {
+			p.byName[port.name], p.superseded = port, slices.Delete(p.superseded, i, i+1)
 		}
 	}
 	return removed
@@ -248,7 +263,9 @@ func (p *Ports) ask(ctx context.Context, port *port, r *Request, finish func()) 
 	select {
 	case reply := <-c.answer:
 		finish()
-		return replyOf(reply)
+		answer, err := replyOf(reply)
+		answer.Destination = port.destination
+		return answer, err
 	case <-port.link.Done():
 		forget()
 		return Reply{}, fmt.Errorf("send port %s: its handler ended: %w", name, ErrInterrupted)

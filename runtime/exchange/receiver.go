@@ -27,7 +27,7 @@ type receiver struct {
 	kept  ContentStore // nil: the location has none
 	tasks *taskGroup
 	// route is the current function behind loc.Route.
-	route atomic.Pointer[func(map[string]string) ([]string, error)]
+	route atomic.Pointer[routeFunc]
 
 	mu           sync.Mutex
 	link         Link
@@ -43,6 +43,7 @@ type receiver struct {
 	unopened     map[string]bool      // listed mails whose parts are not known yet
 	partial      []candidate          // candidates of a listing that is not complete yet
 	pollLimit    pollLimit            // what may still be taken up after the last listing
+	poll         *fixedPoll
 	readFailures map[string]int
 	left         leftovers
 	files        *claimFiles // nil: the location delivers its items
@@ -79,6 +80,8 @@ type receiver struct {
 	spooling  int
 }
 
+type routeFunc = func(properties map[string]string) ([]string, error)
+
 // knownItem is an item's fate, and what this owner has observed of the item.
 type knownItem struct {
 	fate *pb.Fate
@@ -108,7 +111,8 @@ func newReceiver(e *Exchange, l Location, fates map[string]*pb.Fate) *receiver {
 		e: e, loc: l, log: e.cfg.Log.With("location", l.Name), kept: e.cfg.storeFor(l), stopped: l.Stopped, restored: l.Restored, left: newLeftovers(l.Waiting),
 		fates: make(map[string]*knownItem, len(fates)), underWay: map[string]*delivery{}, reoffered: map[string]candidate{}, waiting: newLanes(l.Ordered),
 		keptWaiting: map[string]bool{}, readFailures: map[string]int{}, wake: make(chan struct{}, 1), status: "idle",
-		files: newClaimFiles(l), tasks: newTaskGroup(e.ctx),
+		files: newClaimFiles(l), tasks: newTaskGroup(e.ctx), poll: newFixedPoll(l.Poll),
+		pollLimit: pollLimit{items: l.PollItems, bytes: l.PollBytes, begun: int(l.Poll.GetItems()), taken: l.Poll.GetBytes()},
 	}
 	if l.SharedStore != nil {
 		r.kept = l.SharedStore
@@ -131,6 +135,7 @@ func newReceiver(e *Exchange, l Location, fates map[string]*pb.Fate) *receiver {
 
 func (r *receiver) attach(link Link) {
 	r.mu.Lock()
+	r.poll.interrupted = r.pollUnfinishedLocked()
 	r.link, r.paused, r.partial, r.listing, r.pollFailed, r.connected = link, nil, nil, nil, false, time.Now()
 	r.waiting.clear()
 	clear(r.keptWaiting)
@@ -280,7 +285,10 @@ func (r *receiver) listedLocked(l *adapterpb.Listing) {
 		r.removes, r.keeps = !r.keeps, false
 	}
 	r.pollFailed = false
-	r.pollLimit = pollLimit{items: r.loc.PollItems, bytes: r.loc.PollBytes}
+	r.pollLimit = r.poll.listed(r.pollLimit, pollLimit{items: r.loc.PollItems, bytes: r.loc.PollBytes})
+	if r.loc.Timetable.Next != nil {
+		r.nudge() // to record the poll
+	}
 	r.waiting.clear()
 	clear(r.keptWaiting)
 	r.enqueueKeptLocked() // first, because these items are older than the listed ones
@@ -430,6 +438,8 @@ func (r *receiver) finished(d *delivery) {
 	delete(r.underWay, key)
 	if d.fate.isDelivered() {
 		r.left.remove(key)
+	} else if !isDecided(r.fates[key]) {
+		r.poll.failed = true
 	}
 	r.waiting.done(d.lane)
 	if again, ok := r.reoffered[key]; ok {

@@ -96,7 +96,7 @@ func (s *portSend) retry(ctx context.Context) error {
 		if port == nil {
 			return &suspension{reason: fmt.Sprintf("send port %q is not deployed any more", s.port)}
 		}
-		early := s.stream != nil
+		early, changed := s.stream != nil, port.changes()
 		err := s.attempt(ctx, port)
 		if err == nil {
 			port.succeeded()
@@ -104,6 +104,7 @@ func (s *portSend) retry(ctx context.Context) error {
 			return nil
 		}
 		s.tried = true
+		s.f.waited.Store(true)
 		switch given := (*suspension)(nil); {
 		case ctx.Err() != nil, errors.As(err, &given), errors.Is(err, errHalted), errors.Is(err, errUnread), refused(err):
 			return err
@@ -124,20 +125,23 @@ func (s *portSend) retry(ctx context.Context) error {
 		if next.counted {
 			failed++
 		}
-		if s.f.halt.err() != nil || next.wait > 0 && !s.pause(ctx, port, next.wait) {
+		if s.f.halt.err() != nil || next.wait > 0 && !s.pause(ctx, port, next.wait, changed) {
 			return errHalted
+		}
+		if changed != port.changes() {
+			failed = 0 // the attempts were made with other settings
 		}
 	}
 }
 
-// pause waits for the next attempt, while other items may take this delivery's place. It
-// returns false if the delivery must end.
-func (s *portSend) pause(ctx context.Context, port *sendPort, wait time.Duration) bool {
+// pause waits for the next attempt, while other items may take this delivery's place. The
+// wait ends early with changed. It returns false if the delivery must end.
+func (s *portSend) pause(ctx context.Context, port *sendPort, wait time.Duration, changed <-chan struct{}) bool {
 	port.retrying.Add(1)
 	defer port.retrying.Add(-1)
 	s.f.r.countRetrying(1)
 	defer s.f.r.countRetrying(-1)
-	return s.f.halt.sleep(ctx, wait) == nil
+	return s.f.halt.sleep(ctx, wait, changed) == nil
 }
 
 // attempt tries once, as soon as the port's breaker allows it.
@@ -148,6 +152,9 @@ func (s *portSend) attempt(ctx context.Context, port *sendPort) error {
 			return unread
 		}
 		return err
+	}
+	if !port.breaker.passesNow(time.Now()) {
+		s.f.waited.Store(true)
 	}
 	if err := port.breaker.wait(ctx, s.f.halt.closed); err != nil {
 		return err

@@ -45,6 +45,7 @@ func (s *sendPorts) update(policies map[string]PortPolicy) {
 		p := before[name]
 		if p == nil {
 			p = &sendPort{}
+			p.changed.Store(newSignal())
 			p.breaker = newBreaker(p.shut)
 			p.breaker.backupAfter = p.backupAfter
 		}
@@ -96,6 +97,8 @@ type sendPort struct {
 	possibleDuplicates atomic.Uint64
 	// largest is the size of the largest message that the port accepts; 0: not known.
 	largest atomic.Int64
+	// changed is closed and replaced when the port's settings have changed.
+	changed atomic.Pointer[chan struct{}]
 
 	mu        sync.Mutex
 	lastError string
@@ -112,6 +115,21 @@ func (p *sendPort) state(name string) PortState {
 	}
 	s.Shut, _ = p.shut(time.Now())
 	return s
+}
+
+func newSignal() *chan struct{} {
+	ch := make(chan struct{})
+	return &ch
+}
+
+// changes returns a channel that is closed by the next reset.
+func (p *sendPort) changes() <-chan struct{} { return *p.changed.Load() }
+
+// reset forgets what was learned under the port's earlier settings, and ends the waits for retries.
+func (p *sendPort) reset() {
+	p.largest.Store(0)
+	p.breaker.reset()
+	close(*p.changed.Swap(newSignal()))
 }
 
 func (p *sendPort) failed(err error) {

@@ -156,7 +156,7 @@ func (f *fanOut) cleanUp(ctx context.Context, r Request) error {
 		if err == nil {
 			break
 		}
-		again := kindOf(err) != adapterpb.Error_PERMANENT && f.halt.sleep(limited, cleanUpAgain) == nil
+		again := kindOf(err) != adapterpb.Error_PERMANENT && f.halt.sleep(limited, cleanUpAgain, nil) == nil
 		switch {
 		case again:
 		case ctx.Err() != nil:

@@ -91,9 +91,10 @@ func (r *receiver) runTimetable(ctx context.Context) {
 		stopped, fresh, failed := r.timetableState()
 		due := polls.due(now, fresh, failed)
 		r.applyTimetable(ctx, stopped || !open || polls.next != nil, polls.at)
-		if due && open && !stopped {
+		if open && !stopped && r.beginPoll(now, due, fresh) {
 			r.say(ctx, r.pollNow())
 		}
+		r.savePoll(ctx)
 		nap := longestSleep
 		for _, t := range []time.Time{change, polls.at, polls.again} {
 			if !t.IsZero() {
@@ -110,6 +111,20 @@ func (r *receiver) runTimetable(ctx context.Context) {
 		}
 		timer.Stop()
 	}
+}
+
+// beginPoll reports whether to poll now: a poll is due, or an interrupted one has to be repeated. For a
+// fresh handler the repetition takes the place of a poll that seems to have been missed.
+func (r *receiver) beginPoll(now time.Time, due, fresh bool) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if (fresh || !due) && r.link != nil && r.poll.repeat(now) {
+		return true
+	}
+	if due {
+		r.poll.request(now)
+	}
+	return due
 }
 
 // timetableState returns whether the location is stopped, whether its handler is new, and

@@ -31,7 +31,7 @@ func (m *Machine) fates(b *pb.FateBatch) error {
 			now = m.s.Locations[itemID.location].GetFates()[itemID.key]
 			order = append(order, itemID)
 		}
-		if m.s.Version < VersionOfProgress && (c.GetProgress() != nil || c.GetNotice() != nil) {
+		if m.s.Version < VersionOfProgress && (c.GetProgress() != nil || c.GetNotice() != nil || c.GetPoll() != nil) {
 			return fmt.Errorf("%w: change of kind %T", ErrUnknown, c.GetChange())
 		}
 		next, err := NextFate(now, m.withoutNewFields(now, c), b.GetEpoch(), m.at)
@@ -50,6 +50,9 @@ func (m *Machine) fates(b *pb.FateBatch) error {
 		if s := c.GetSuspend(); s != nil {
 			m.itemEvent(&pb.Event{Kind: "item-suspended", Group: g.Name, Epoch: g.Epoch, GapMs: -1,
 				Text: fmt.Sprintf("location %s, item %q: %s", m.locationOf(c.GetLocation()), c.GetKey(), s.GetReason())})
+		}
+		if r := m.s.Records[c.GetLocation()]; r != nil && c.GetPoll() != nil {
+			r.Poll = c.GetPoll()
 		}
 		if n := c.GetNotice(); n != nil {
 			m.recordNotice(c)

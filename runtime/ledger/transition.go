@@ -36,7 +36,7 @@ func NextFate(now *pb.Fate, c *pb.FateChange, epoch uint64, atMs int64) (*pb.Fat
 		return delivered(now, k.Delivered)
 	case *pb.FateChange_Progress:
 		return progressed(now, k.Progress)
-	case *pb.FateChange_Notice:
+	case *pb.FateChange_Notice, *pb.FateChange_Poll:
 		return now, nil
 	case *pb.FateChange_Redirect:
 		return redirect(now, k.Redirect)

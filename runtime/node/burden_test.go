@@ -22,6 +22,9 @@ func TestMain(m *testing.M) {
 	case handler.Prefix + "desk":
 		sdk.Serve(desk)
 		return
+	case handler.Prefix + "tray":
+		sdk.Serve(trayAdapter)
+		return
 	case handler.Prefix + "sink":
 		sdk.Serve(sdk.Adapter{
 			Name: "sink", Version: "1.0.0", Summary: "Takes nothing.",

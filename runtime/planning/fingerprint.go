@@ -7,7 +7,6 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
-	"github.com/fairlead-io/fairlead/runtime/host"
 )
 
 // Process returns a fingerprint of the settings that an adapter's process cannot change while it
@@ -29,7 +28,7 @@ func (g *Group) fingerprint(d *config.Deployment, secrets map[string]uint64) {
 			handlers[adapter] = []string{h.Process(adapter)}
 			for i := range endpoints {
 				e := &endpoints[i]
-				if used := secretsOf(e, secrets); e.Receive {
+				if used := secretsOf(e.Properties, secrets); e.Receive {
 					e.Fingerprint = locationFingerprint(d.ReceiveLocations[e.Name], locations[e.Name], used)
 				} else {
 					e.Fingerprint = hash(e.Name, e.Properties, e.MaxInFlight, e.Rate, e.Ordered, e.Destination, used)
@@ -39,7 +38,15 @@ func (g *Group) fingerprint(d *config.Deployment, secrets map[string]uint64) {
 		}
 		all[h.Name] = handlers
 	}
-	g.Fingerprint = hash(all)
+	g.Fingerprint, g.PortFingerprints = hash(all), map[string]string{}
+	reach := d.Reach()
+	for _, l := range g.Locations {
+		for _, name := range reach(l.Name) {
+			if p := d.SendPorts[name]; g.PortFingerprints[name] == "" {
+				g.PortFingerprints[name] = hash(p, secretsOf(p.Endpoint, secrets))
+			}
+		}
+	}
 }
 
 func locationFingerprint(l config.ReceiveLocation, planned *exchange.Location, secrets map[string]uint64) string {
@@ -48,9 +55,9 @@ func locationFingerprint(l config.ReceiveLocation, planned *exchange.Location, s
 }
 
 // secretsOf selects the secrets that an endpoint refers to.
-func secretsOf(e *host.Endpoint, secrets map[string]uint64) map[string]uint64 {
+func secretsOf(properties map[string]any, secrets map[string]uint64) map[string]uint64 {
 	used := map[string]uint64{}
-	for _, name := range config.SecretsIn(e.Properties) {
+	for _, name := range config.SecretsIn(properties) {
 		used[name] = secrets[name]
 	}
 	return used

@@ -27,6 +27,8 @@ type Group struct {
 	DrainTimeout time.Duration
 	// Fingerprint is the same for plans between which no endpoint or process restarts.
 	Fingerprint string
+	// PortFingerprints change with any setting or secret of a port that the locations can send to.
+	PortFingerprints map[string]string
 	// Version is the deployment's, Event the ledger's newest event when the plan was made.
 	Version, Event uint64
 	// Foreign are the locations that the group holds although the deployment gives them to

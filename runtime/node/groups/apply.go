@@ -28,6 +28,11 @@ func (g *group) apply(next *plan) {
 	if restart {
 		g.start(next)
 	}
+	for name, fingerprint := range next.PortFingerprints {
+		if !first && fingerprint != g.plan.PortFingerprints[name] {
+			g.exchange.RetryPort(name)
+		}
+	}
 	for id, h := range g.handlers {
 		h.SetRestartPolicy(next.handlers[id].Restart)
 	}

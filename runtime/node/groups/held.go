@@ -17,12 +17,6 @@ const (
 	endHoldAgain  = 200 * time.Millisecond
 )
 
-// heldText returns why a location is held since a backup was restored, or "".
-func (gs *Groups) heldText(location, record string) (text string) {
-	gs.cfg.Ledger.View(func(s *pb.State) { text = ledger.HeldText(location, s.GetHeld()[record]) })
-	return text
-}
-
 // endHold notes that what a record's source had counts as delivered, until ctx ends.
 func (gs *Groups) endHold(ctx context.Context, record string) {
 	c := &pb.ReleaseLocation{Record: record}

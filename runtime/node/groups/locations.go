@@ -7,6 +7,8 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/kept"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -20,7 +22,9 @@ type runningLocation struct {
 // addLocation adds a location to the exchange, with its fates from the replica.
 func (g *group) addLocation(planned plannedLocation) {
 	l, record := &runningLocation{plannedLocation: planned}, cmp.Or(planned.Record, planned.Name)
-	l.Restored = g.heldText(l.Name, record)
+	g.cfg.Ledger.View(func(s *pb.State) {
+		l.Restored, l.Poll = ledger.HeldText(l.Name, s.GetHeld()[record]), s.GetRecords()[record].GetPoll()
+	})
 	if l.KeepShared {
 		l.store = kept.OpenShared(kept.SharedConfig{
 			Servers: g.cfg.KeptServers, Disk: g.cfg.Kept, Records: []string{record}, Log: g.log,

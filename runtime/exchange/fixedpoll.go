@@ -1,0 +1,109 @@
+package exchange
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/fairlead-io/fairlead/runtime/ledger"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+)
+
+// stabilizeFor bounds how long a poll stays unfinished because the adapter holds new entries back,
+// for example until they have stopped growing.
+const stabilizeFor = 10 * time.Minute
+
+// fixedPoll tracks whether the latest poll of a location with fixed times has been worked off. Its
+// next poll may be a day away, so the ledger records an unfinished one, and a new handler or owner
+// repeats it. The receiver's lock guards the state.
+type fixedPoll struct {
+	requested time.Time // of the latest poll
+	listing   bool      // its listing is outstanding
+	failed    bool      // a delivery since the last listing has left its item undelivered
+	// interrupted means that the poll has to be repeated. The next listing then continues with the
+	// limits that the poll has left.
+	interrupted, continues bool
+
+	saving chan struct{} // of capacity 1; held during a commit, and guards saved
+	saved  *pb.Poll
+}
+
+func newFixedPoll(saved *pb.Poll) *fixedPoll {
+	return &fixedPoll{saving: make(chan struct{}, 1), saved: saved, interrupted: saved.GetUnfinished()}
+}
+
+// request notes that the source is asked for a listing.
+func (p *fixedPoll) request(now time.Time) {
+	p.requested, p.listing, p.continues, p.interrupted = now, true, false, false
+}
+
+// repeat reports whether an interrupted poll has to be repeated now, and notes the request.
+func (p *fixedPoll) repeat(now time.Time) bool {
+	if !p.interrupted {
+		return false
+	}
+	listed := !p.listing || p.continues
+	p.request(now)
+	p.continues = listed
+	return true
+}
+
+// listed notes a complete listing, and returns the limit for its items.
+func (p *fixedPoll) listed(used, fresh pollLimit) pollLimit {
+	if !p.continues {
+		used = fresh
+	}
+	p.listing, p.failed, p.continues = false, false, false
+	return used
+}
+
+// unfinished reports whether the poll has work left. busy means that items are queued or in flight.
+func (p *fixedPoll) unfinished(busy bool, leftOut []*adapterpb.LeftOut_Group, now time.Time) bool {
+	heldBack := now.Sub(p.requested) < stabilizeFor && slices.ContainsFunc(leftOut, func(g *adapterpb.LeftOut_Group) bool {
+		return !g.GetUnwanted() && g.GetSinceMs() >= p.requested.UnixMilli()
+	})
+	return busy || heldBack || p.listing || p.failed || p.interrupted
+}
+
+func (r *receiver) pollUnfinishedLocked() bool {
+	if r.loc.Timetable.Next == nil || r.pushed {
+		return false
+	}
+	busy := len(r.underWay) > 0 || !r.waiting.isEmpty()
+	return r.poll.unfinished(busy, r.left.reported, time.Now())
+}
+
+// savePoll commits the progress of the poll if it has changed.
+func (r *receiver) savePoll(ctx context.Context) {
+	if version := r.e.cfg.LedgerVersion; version == nil || version() < ledger.VersionOfProgress {
+		return
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(r.tasks.ctx, cancel)()
+	select {
+	case r.poll.saving <- struct{}{}:
+		defer func() { <-r.poll.saving }()
+	case <-ctx.Done():
+		return
+	}
+	now := &pb.Poll{}
+	r.mu.Lock()
+	now.Unfinished = r.pollUnfinishedLocked()
+	if limit := r.pollLimit; now.Unfinished && (limit.items > 0 || limit.bytes > 0) && (!r.poll.listing || r.poll.continues) {
+		now.Items, now.Bytes = int64(limit.begun), limit.taken
+	}
+	r.mu.Unlock()
+	if !now.GetUnfinished() && !r.poll.saved.GetUnfinished() || proto.Equal(now, r.poll.saved) {
+		return
+	}
+	err := r.e.committer.commit(ctx, &pb.FateChange{Location: r.loc.record(), Change: &pb.FateChange_Poll{Poll: now}})
+	if err == nil {
+		r.poll.saved = now
+	} else if ctx.Err() == nil {
+		r.log.Warn("could not record the progress of the poll", "error", err)
+	}
+}
