@@ -26,6 +26,7 @@ const listWait = time.Minute
 
 // claimFiles are the files at a location that reads them for claims. The receiver's lock guards them.
 type claimFiles struct {
+	*receiver
 	// items are those of the last complete listing, by file name; next those of the present one.
 	items, next map[string]*adapterpb.Item
 	// listedCh is closed and replaced at each complete listing.
@@ -34,81 +35,80 @@ type claimFiles struct {
 	used map[string]*delivery
 }
 
-func newClaimFiles(l Location) *claimFiles {
-	if !l.HoldsClaims {
+func newClaimFiles(r *receiver) *claimFiles {
+	if !r.loc.HoldsClaims {
 		return nil
 	}
-	return &claimFiles{listedCh: make(chan struct{}), used: map[string]*delivery{}}
+	return &claimFiles{receiver: r, listedCh: make(chan struct{}), used: map[string]*delivery{}}
 }
 
-// filesListedLocked notes the files of a listing.
-func (r *receiver) filesListedLocked(l *adapterpb.Listing) {
-	f := r.files
-	if f.next == nil {
-		f.next = map[string]*adapterpb.Item{}
+// listedLocked notes the files of a listing.
+func (c *claimFiles) listedLocked(l *adapterpb.Listing) {
+	if c.next == nil {
+		c.next = map[string]*adapterpb.Item{}
 	}
 	for _, item := range l.GetItems() {
-		f.next[nameOf(item)] = item
-		r.left.because(r.left.add(item.GetKey(), item), "no claim has come for them")
+		c.next[nameOf(item)] = item
+		c.status.left.because(c.status.left.add(item.GetKey(), item), "no claim has come for them")
 	}
 	if !l.GetFinal() {
 		return
 	}
-	f.items, f.next = f.next, nil
-	there := make(map[string]bool, len(f.items))
-	for _, item := range f.items {
+	c.items, c.next = c.next, nil
+	there := make(map[string]bool, len(c.items))
+	for _, item := range c.items {
 		there[item.GetKey()] = true
 	}
-	r.left.keepOnly(func(key string) bool { return there[key] })
-	r.left.forgetEarlier()
-	close(f.listedCh)
-	f.listedCh = make(chan struct{})
+	c.status.left.keepOnly(func(key string) bool { return there[key] })
+	c.status.left.forgetEarlier()
+	close(c.listedCh)
+	c.listedCh = make(chan struct{})
 }
 
-// findFile returns the file with this name, nil if the location does not have it.
-func (r *receiver) findFile(ctx context.Context, name string) (*adapterpb.Item, error) {
+// find returns the file with this name, nil if the location does not have it.
+func (c *claimFiles) find(ctx context.Context, name string) (*adapterpb.Item, error) {
 	ctx, cancel := context.WithTimeout(ctx, listWait)
 	defer cancel()
 	// A listing that is under way may have begun before the file was there.
 	for listings := 0; ; listings++ {
-		r.mu.Lock()
-		item, listedCh := r.files.items[name], r.files.listedCh
-		r.mu.Unlock()
+		c.mu.Lock()
+		item, listedCh := c.items[name], c.listedCh
+		c.mu.Unlock()
 		if item != nil || listings == 2 {
 			return item, nil
 		}
-		r.say(ctx, r.pollNow())
+		c.handler.say(ctx, c.handler.pollRequest())
 		select {
 		case <-listedCh:
 		case <-ctx.Done():
-			return nil, Unreachable("location %s, which has the content of claims, has not been listed", r.loc.Name)
+			return nil, Unreachable("location %s, which has the content of claims, has not been listed", c.loc.Name)
 		}
 	}
 }
 
-// useFile asks the location's handler about a file. Only one request about a file is under way.
-func (r *receiver) useFile(ctx context.Context, item *adapterpb.Item, request *adapterpb.ToAdapter) (*adapterpb.FromAdapter, error) {
-	r.mu.Lock()
-	if r.link == nil || r.files.used[item.GetKey()] != nil {
-		r.mu.Unlock()
-		return nil, Unreachable("location %s: file %s is being used, or the location has no handler", r.loc.Name, nameOf(item))
+// use asks the location's handler about a file. Only one request about a file is under way.
+func (c *claimFiles) use(ctx context.Context, item *adapterpb.Item, request *adapterpb.ToAdapter) (*adapterpb.FromAdapter, error) {
+	c.mu.Lock()
+	if c.handler.link == nil || c.used[item.GetKey()] != nil {
+		c.mu.Unlock()
+		return nil, Unreachable("location %s: file %s is being used, or the location has no handler", c.loc.Name, nameOf(item))
 	}
-	d := newDelivery(r, candidate{item: item}, nil, false)
-	r.files.used[item.GetKey()] = d
-	r.mu.Unlock()
+	d := newDelivery(c.receiver, candidate{item: item}, nil, false)
+	c.used[item.GetKey()] = d
+	c.mu.Unlock()
 	defer func() {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		delete(r.files.used, item.GetKey())
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		delete(c.used, item.GetKey())
 	}()
 	return d.source.ask(ctx, request)
 }
 
-// forgetFile makes the next search list the location again.
-func (r *receiver) forgetFile(name string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	delete(r.files.items, name)
+// forget makes the next search list the location again.
+func (c *claimFiles) forget(name string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.items, name)
 }
 
 // isClaim reports whether the content is a claim that this location exchanges for its file.
@@ -145,7 +145,7 @@ func (r *reader) redeem(ctx context.Context, content *adapterpb.Content) (*adapt
 	}
 	whole, err := r.takeFile(ctx, files, item, to)
 	if err != nil {
-		files.forgetFile(to.Name)
+		files.forget(to.Name)
 		return nil, err
 	}
 	r.file = to.Name
@@ -157,16 +157,17 @@ func retryable(format string, args ...any) error {
 }
 
 // findFile returns the file with this name, nil if it is not there, and the location that has it.
-func (r *reader) findFile(ctx context.Context, name string) (files *receiver, item *adapterpb.Item, err error) {
-	if files = r.r.e.receivers.get(r.r.loc.Claims); files == nil || files.files == nil {
+func (r *reader) findFile(ctx context.Context, name string) (files *claimFiles, item *adapterpb.Item, err error) {
+	holder := r.r.e.receivers.get(r.r.loc.Claims)
+	if holder == nil || holder.files == nil {
 		return nil, nil, Unreachable("location %s, which has the content of claims, does not run here", r.r.loc.Claims)
 	}
-	item, err = files.findFile(ctx, name)
-	return files, item, err
+	item, err = holder.files.find(ctx, name)
+	return holder.files, item, err
 }
 
 // takeFile reads a claim's file into the spool, and compares it with the claim.
-func (r *reader) takeFile(ctx context.Context, files *receiver, item *adapterpb.Item, to claim) (*adapterpb.Content, error) {
+func (r *reader) takeFile(ctx context.Context, files *claimFiles, item *adapterpb.Item, to claim) (*adapterpb.Content, error) {
 	if size := item.GetSize(); size >= 0 && size != to.Size {
 		return nil, retryable("the claim's file %s has %d bytes, and the claim says %d", to.Name, size, to.Size)
 	}
@@ -177,7 +178,7 @@ func (r *reader) takeFile(ctx context.Context, files *receiver, item *adapterpb.
 	if err != nil {
 		return nil, err
 	}
-	reply, err := files.useFile(ctx, item, &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Take{Take: &adapterpb.Take{
+	reply, err := files.use(ctx, item, &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Take{Take: &adapterpb.Take{
 		Location: files.loc.Name, Key: item.GetKey(), SpoolDir: dir, InlineMax: inlineMax, MaxBytes: to.Size + 1,
 	}}})
 	if failed := reply.GetReadFailed(); failed != nil {
@@ -217,7 +218,7 @@ func (d *delivery) removeFile(ctx context.Context) error {
 	if err != nil || item == nil {
 		return err
 	}
-	reply, err := files.useFile(ctx, item, &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Settle{Settle: &adapterpb.Settle{
+	reply, err := files.use(ctx, item, &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Settle{Settle: &adapterpb.Settle{
 		Location: files.loc.Name, Key: item.GetKey(), Verdict: adapterpb.Verdict_VERDICT_DELIVERED,
 	}}})
 	if err == nil {
@@ -226,7 +227,7 @@ func (d *delivery) removeFile(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("remove the claim's file %s: %w", name, err)
 	}
-	files.forgetFile(name)
+	files.forget(name)
 	return nil
 }
 

@@ -57,17 +57,17 @@ func (c *fateCounts) update(key string, k *knownItem) {
 }
 
 // addCountsLocked adds the counts to a location's state.
-func (r *receiver) addCountsLocked(s *api.LocationStatus, now time.Time) {
-	s.Suspended, s.InDoubt = r.counts.of[countedSuspended], r.counts.of[countedInDoubt]
-	for key := range r.counts.kept {
-		s.KeptOn = CountKept(s.KeptOn, r.fates[key].fate, now)
+func (t *fateTable) addCountsLocked(s *api.LocationStatus, now time.Time) {
+	s.Suspended, s.InDoubt = t.counts.of[countedSuspended], t.counts.of[countedInDoubt]
+	for key := range t.counts.kept {
+		s.KeptOn = CountKept(s.KeptOn, t.byKey[key].fate, now)
 	}
-	if r.removes || r.pushed {
-		s.Settling = r.counts.of[countedDone]
+	if t.listing.removes || t.handler.pushed {
+		s.Settling = t.counts.of[countedDone]
 		return
 	}
-	for key := range r.underWay { // the source keeps all other delivered items
-		if k := r.fates[key]; k != nil && k.counted == countedDone {
+	for key := range t.deliveries.inFlight { // the source keeps all other delivered items
+		if k := t.byKey[key]; k != nil && k.counted == countedDone {
 			s.Settling++
 		}
 	}

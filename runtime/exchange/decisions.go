@@ -42,7 +42,7 @@ func allUnsent(f *pb.Fate) bool {
 func (s *subject) waited() string {
 	s.r.mu.Lock()
 	defer s.r.mu.Unlock()
-	i := s.r.left.items[s.item.GetKey()]
+	i := s.r.status.left.items[s.item.GetKey()]
 	if i == nil || time.Since(i.since) < waitedLong {
 		return ""
 	}
@@ -51,45 +51,4 @@ func (s *subject) waited() string {
 		text += ": " + i.why
 	}
 	return text
-}
-
-// tellEnds adds suspensions and settlings to the history that follow from an item's absence.
-func (r *receiver) tellEnds(changes []*pb.FateChange) {
-	if r.e.cfg.Tell == nil || r.loc.Quiet {
-		return
-	}
-	for _, change := range changes {
-		h := Event{At: time.Now(), Location: r.loc.Name, Key: change.GetKey()}
-		switch {
-		case change.GetSuspend() != nil:
-			h.Kind, h.Text = "suspended", change.GetSuspend().GetReason()
-		case change.GetSettled() != nil:
-			h.Kind, h.Text = "settled", "it is not at its source any more"
-		default:
-			continue
-		}
-		r.mu.Lock()
-		k := r.fates[change.GetKey()]
-		r.mu.Unlock()
-		if k == nil || k.fate.GetMessageId() == "" {
-			continue
-		}
-		h.Message, h.Name = k.fate.GetMessageId(), k.fate.GetName()
-		r.e.cfg.Tell(h)
-	}
-}
-
-// behindLocked notes the suspended item behind which a candidate waits.
-func (r *receiver) behindLocked(c candidate) {
-	holder := r.waiting.holderOf(c.lane, c.item.GetKey())
-	if holder == "" {
-		return
-	}
-	name := holder
-	if k := r.fates[holder]; k != nil && k.fate.GetName() != "" {
-		name = k.fate.GetName()
-	}
-	if i := r.left.items[c.item.GetKey()]; i != nil {
-		r.left.because(i, "held behind "+name+", which is suspended")
-	}
 }

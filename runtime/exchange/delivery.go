@@ -47,7 +47,7 @@ func newDelivery(r *receiver, next candidate, fate *pb.Fate, inDoubt bool) *deli
 	s := &d.subject
 	d.halt.closed = make(chan struct{})
 	d.fate = itemFate{subject: s, committed: fate, inDoubt: inDoubt, recorded: fate != nil}
-	d.source = newSourceLink(r.link)
+	d.source = newSourceLink(r.handler.link)
 	d.reader = reader{subject: s, source: &d.source}
 	d.copy = keptCopy{subject: s, fate: &d.fate}
 	d.sends = fanOut{subject: s, fate: &d.fate, halt: &d.halt}
@@ -69,12 +69,12 @@ func (d *delivery) run(ctx context.Context, a action) {
 	for tries := 0; ; tries++ {
 		err := d.perform(ctx, a)
 		if err == nil && d.fate.isDelivered() {
-			d.r.dropKept(d.item.GetKey())
+			d.r.kept.drop(d.item.GetKey())
 		}
 		if err == nil || ctx.Err() != nil || errors.Is(err, errDraining) || errors.Is(err, errEnded) {
 			return
 		}
-		d.r.note(d.name(), err)
+		d.r.status.note(d.name(), err)
 		d.fate.noteUndelivered(err.Error())
 		d.log().Warn("item not delivered", "error", err)
 		if !d.retriesInLane(err) {
@@ -157,7 +157,7 @@ func (d *delivery) deliveredBefore() (key string, alike bool) {
 	if d.currentFate() != nil || d.stream != nil {
 		return "", false
 	}
-	return d.r.deliveredAs(d.item, contentHash(d.m))
+	return d.r.listing.deliveredAs(d.item, contentHash(d.m))
 }
 
 // route determines the message's ports and commits them with the message ID, before anything is

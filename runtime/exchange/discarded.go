@@ -22,9 +22,9 @@ const (
 
 // deferOfferLocked sets an offer aside while it is unknown whether it is a discarded item or a new
 // submission, and asks the source. It reports whether it has.
-func (r *receiver) deferOfferLocked(c candidate) bool {
+func (p *dispatcher) deferOfferLocked(c candidate) bool {
 	key := c.item.GetKey()
-	k := r.fates[key]
+	k := p.fates.byKey[key]
 	if k == nil || !c.pushed {
 		return false
 	}
@@ -32,39 +32,39 @@ func (r *receiver) deferOfferLocked(c candidate) bool {
 	if !unanswered && k.recall != recallEnding {
 		return false
 	}
-	r.reoffered[key] = c
+	p.reoffered[key] = c
 	if unanswered {
 		k.recalled = time.Time{}
-		r.tasks.start(func(ctx context.Context) { r.recall(ctx, time.Now()) })
+		p.tasks.start(func(ctx context.Context) { p.recalls.request(ctx, time.Now()) })
 	}
 	return true
 }
 
 // resumeOfferLocked queues the offer that deferOfferLocked has set aside, if there is one.
-func (r *receiver) resumeOfferLocked(key string) {
-	if c, ok := r.reoffered[key]; ok && r.underWay[key] == nil {
-		delete(r.reoffered, key)
-		r.waiting.add(c)
+func (p *dispatcher) resumeOfferLocked(key string) {
+	if c, ok := p.reoffered[key]; ok && p.inFlight[key] == nil {
+		delete(p.reoffered, key)
+		p.waiting.add(c)
 	}
 }
 
 // endUnrecalledLocked commits the consequence of a failed recall in the background.
-func (r *receiver) endUnrecalledLocked(key string, what absence, reason string) {
-	k := r.fates[key]
+func (c *recaller) endUnrecalledLocked(key string, what absence, reason string) {
+	k := c.fates.byKey[key]
 	// The fate stays if the source may still present the discarded item: in a listing, because it
 	// was never told of the suspension, or because an earlier recall has found the item.
 	forget := k.fate.GetState() == pb.Fate_DISCARDED && !k.listed && !k.sourceUnaware && k.recall != recallConfirmed
 	k.recall = recallEnding
-	r.tasks.start(func(ctx context.Context) {
-		changes := []*pb.FateChange{r.absenceChange(key, what, reason)}
+	c.tasks.start(func(ctx context.Context) {
+		changes := []*pb.FateChange{c.janitor.absenceChange(key, what, reason)}
 		if forget {
-			changes = append(changes, r.absenceChange(key, forgetFate, ""))
+			changes = append(changes, c.janitor.absenceChange(key, forgetFate, ""))
 		}
-		r.commitEnds(ctx, changes)
-		r.mu.Lock()
-		defer r.mu.Unlock()
+		c.fates.commitIdle(ctx, changes)
+		c.mu.Lock()
+		defer c.mu.Unlock()
 		k.recall = recallUnanswered
-		r.resumeOfferLocked(key)
-		r.startLocked()
+		c.deliveries.resumeOfferLocked(key)
+		c.deliveries.startLocked()
 	})
 }

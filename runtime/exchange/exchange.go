@@ -236,7 +236,7 @@ func (e *Exchange) Close() {
 func (e *Exchange) States() ([]api.LocationStatus, []PortState) {
 	var ls []api.LocationStatus
 	for _, r := range e.receivers.all() {
-		ls = append(ls, r.state(time.Now()))
+		ls = append(ls, r.status.snapshot(time.Now()))
 	}
 	return ls, e.sendPorts.states()
 }

@@ -71,7 +71,7 @@ func (f *itemFate) commit(ctx context.Context, changes ...*pb.FateChange) error 
 	if durable {
 		err := f.r.e.committer.commit(ctx, changes...)
 		if errors.Is(err, ledger.ErrIllegal) {
-			f.r.reload(f.item.GetKey())
+			f.r.fates.reload(f.item.GetKey())
 		}
 		if err != nil {
 			return err
@@ -99,7 +99,7 @@ func (f *itemFate) apply(changes []*pb.FateChange) error {
 // shareLocked passes the fate on to the receiver.
 func (f *itemFate) shareLocked() {
 	if !f.skipsLedgerLocked() {
-		f.r.setFate(f.item.GetKey(), f.committed, f.committed.GetState() == pb.Fate_INTENDED && f.inDoubt)
+		f.r.fates.set(f.item.GetKey(), f.committed, f.committed.GetState() == pb.Fate_INTENDED && f.inDoubt)
 	}
 }
 
@@ -146,6 +146,6 @@ func (f *itemFate) progress(port string, state pb.Progress_State, receipt string
 // noteUndelivered shows in the status why the item is still at its source.
 func (f *itemFate) noteUndelivered(why string) {
 	if !f.isDelivered() {
-		f.r.noteUndelivered(f.item, why)
+		f.r.status.noteUndelivered(f.item, why)
 	}
 }

@@ -68,42 +68,42 @@ func (p *fixedPoll) unfinished(busy bool, leftOut []*adapterpb.LeftOut_Group, no
 	return busy || heldBack || p.listing || p.failed || p.interrupted
 }
 
-func (r *receiver) pollUnfinishedLocked() bool {
-	if r.loc.Timetable.Next == nil || r.pushed {
+func (s *scheduler) pollUnfinishedLocked() bool {
+	if s.loc.Timetable.Next == nil || s.handler.pushed {
 		return false
 	}
-	busy := len(r.underWay) > 0 || !r.waiting.isEmpty()
-	return r.poll.unfinished(busy, r.left.reported, time.Now())
+	busy := len(s.deliveries.inFlight) > 0 || !s.deliveries.waiting.isEmpty()
+	return s.poll.unfinished(busy, s.status.left.reported, time.Now())
 }
 
 // savePoll commits the progress of the poll if it has changed.
-func (r *receiver) savePoll(ctx context.Context) {
-	if version := r.e.cfg.LedgerVersion; version == nil || version() < ledger.VersionOfProgress {
+func (s *scheduler) savePoll(ctx context.Context) {
+	if version := s.e.cfg.LedgerVersion; version == nil || version() < ledger.VersionOfProgress {
 		return
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(r.tasks.ctx, cancel)()
+	defer context.AfterFunc(s.tasks.ctx, cancel)()
 	select {
-	case r.poll.saving <- struct{}{}:
-		defer func() { <-r.poll.saving }()
+	case s.poll.saving <- struct{}{}:
+		defer func() { <-s.poll.saving }()
 	case <-ctx.Done():
 		return
 	}
 	now := &pb.Poll{}
-	r.mu.Lock()
-	now.Unfinished = r.pollUnfinishedLocked()
-	if limit := r.pollLimit; now.Unfinished && (limit.items > 0 || limit.bytes > 0) && (!r.poll.listing || r.poll.continues) {
+	s.mu.Lock()
+	now.Unfinished = s.pollUnfinishedLocked()
+	if limit := s.deliveries.pollLimit; now.Unfinished && (limit.items > 0 || limit.bytes > 0) && (!s.poll.listing || s.poll.continues) {
 		now.Items, now.Bytes = int64(limit.begun), limit.taken
 	}
-	r.mu.Unlock()
-	if !now.GetUnfinished() && !r.poll.saved.GetUnfinished() || proto.Equal(now, r.poll.saved) {
+	s.mu.Unlock()
+	if !now.GetUnfinished() && !s.poll.saved.GetUnfinished() || proto.Equal(now, s.poll.saved) {
 		return
 	}
-	err := r.e.committer.commit(ctx, &pb.FateChange{Location: r.loc.record(), Change: &pb.FateChange_Poll{Poll: now}})
+	err := s.e.committer.commit(ctx, &pb.FateChange{Location: s.loc.record(), Change: &pb.FateChange_Poll{Poll: now}})
 	if err == nil {
-		r.poll.saved = now
+		s.poll.saved = now
 	} else if ctx.Err() == nil {
-		r.log.Warn("could not record the progress of the poll", "error", err)
+		s.log.Warn("could not record the progress of the poll", "error", err)
 	}
 }

@@ -38,9 +38,15 @@ type expiry struct {
 	since time.Time
 }
 
-// housekeep regularly removes fates from the ledger that no listing or offer needs any more,
+// janitor removes the fates that are no longer needed.
+type janitor struct {
+	*receiver
+	expiring []expiry // settled fates, the oldest first
+}
+
+// run regularly removes fates from the ledger that no listing or offer needs any more,
 // and repeats what has to be asked of the source again.
-func (r *receiver) housekeep(ctx context.Context) {
+func (j *janitor) run(ctx context.Context) {
 	tick := time.NewTicker(housekeeping)
 	defer tick.Stop()
 	for {
@@ -49,36 +55,36 @@ func (r *receiver) housekeep(ctx context.Context) {
 			return
 		case <-tick.C:
 			now := time.Now()
-			r.applyOrders()
-			r.recall(ctx, now)
-			r.checkKept(ctx)
-			if r.lacksStore() == "" { // otherwise it is not known which items are in the store
-				r.commitAbsences(ctx, r.releaseKept(r.expiredItems(now)))
-				r.commitAbsences(ctx, r.releaseKept(r.absentItems(now)))
+			j.recalls.applyOrders()
+			j.recalls.request(ctx, now)
+			j.kept.check(ctx)
+			if j.kept.unavailable() == "" { // otherwise it is not known which items are in the store
+				j.commitAbsences(ctx, j.kept.release(j.expiredItems(now)))
+				j.commitAbsences(ctx, j.kept.release(j.absentItems(now)))
 			}
-			r.forgetUndelivered(now)
-			r.savePoll(ctx)
+			j.status.forgetUndelivered(now)
+			j.schedule.savePoll(ctx)
 		}
 	}
 }
 
 // expiredItems returns the settled items whose grace time is over.
-func (r *receiver) expiredItems(now time.Time) map[string]absence {
-	r.mu.Lock()
-	defer r.mu.Unlock()
+func (j *janitor) expiredItems(now time.Time) map[string]absence {
+	j.mu.Lock()
+	defer j.mu.Unlock()
 	due := map[string]absence{}
-	for len(r.expiring) > 0 {
-		next := r.expiring[0]
+	for len(j.expiring) > 0 {
+		next := j.expiring[0]
 		age := now.Sub(next.since)
-		if age < settledGrace && (len(r.expiring) <= maxSettled || age < shortestGrace) || r.mayComeBackLocked(next.since, now) {
+		if age < settledGrace && (len(j.expiring) <= maxSettled || age < shortestGrace) || j.mayComeBackLocked(next.since, now) {
 			break
 		}
-		r.expiring = r.expiring[1:]
-		k := r.fates[next.key]
+		j.expiring = j.expiring[1:]
+		k := j.fates.byKey[next.key]
 		switch {
 		case k == nil || k.fate.GetState() != pb.Fate_SETTLED || !k.since.Equal(next.since):
-		case r.underWay[next.key] != nil:
-			r.expiring = append(r.expiring, expiry{next.key, k.since})
+		case j.deliveries.inFlight[next.key] != nil:
+			j.expiring = append(j.expiring, expiry{next.key, k.since})
 			return due
 		default:
 			due[next.key] = forgetFate
@@ -90,33 +96,33 @@ func (r *receiver) expiredItems(now time.Time) map[string]absence {
 // mayComeBackLocked reports whether the broker may still offer a message again that was settled at
 // this time: a broker that crashes loses its latest acknowledgements, and offers those messages when
 // it is back.
-func (r *receiver) mayComeBackLocked(settled, now time.Time) bool {
-	return r.pushed && (r.connected.IsZero() || settled.Before(r.connected) && now.Sub(r.connected) < settledGrace)
+func (j *janitor) mayComeBackLocked(settled, now time.Time) bool {
+	return j.handler.pushed && (j.handler.connected.IsZero() || settled.Before(j.handler.connected) && now.Sub(j.handler.connected) < settledGrace)
 }
 
 // absentItems returns the items that have left their source, and the suspended items that are
 // back, with the change that follows.
-func (r *receiver) absentItems(now time.Time) map[string]absence {
-	r.mu.Lock()
-	defer r.mu.Unlock()
+func (j *janitor) absentItems(now time.Time) map[string]absence {
+	j.mu.Lock()
+	defer j.mu.Unlock()
 	due := map[string]absence{}
-	for key, k := range r.fates {
+	for key, k := range j.fates.byKey {
 		state := k.fate.GetState()
-		if r.underWay[key] != nil || state == pb.Fate_SETTLED {
+		if j.deliveries.inFlight[key] != nil || state == pb.Fate_SETTLED {
 			continue
 		}
 		age := now.Sub(k.since)
 		switch {
-		case k.absent > 0 && r.mayBeLeftOut(k.fate):
-		case k.absent > 0 && state == pb.Fate_INTENDED && r.hasKept(key):
+		case k.absent > 0 && j.mayBeLeftOut(k.fate):
+		case k.absent > 0 && state == pb.Fate_INTENDED && j.kept.has(key):
 		case state == pb.Fate_SUSPENDED && k.fate.GetKeptOn() != "": // its source does not matter
 		case k.absent > 0:
-			if what := absent(k.fate, r.removes, k.absent, age, absentGrace); what != keepFate {
+			if what := absent(k.fate, j.listing.removes, k.absent, age, absentGrace); what != keepFate {
 				due[key] = what
 			}
 		case k.listed && state == pb.Fate_SUSPENDED && strings.HasSuffix(k.fate.GetReason(), contentGone):
 			due[key] = noteBack
-		case r.pushed && state == pb.Fate_DELIVERED && age >= pushedGrace && !r.connected.IsZero() && now.Sub(r.connected) >= pushedGrace:
+		case j.handler.pushed && state == pb.Fate_DELIVERED && age >= pushedGrace && !j.handler.connected.IsZero() && now.Sub(j.handler.connected) >= pushedGrace:
 			due[key] = forgetFate
 		}
 	}
@@ -127,14 +133,14 @@ func (r *receiver) absentItems(now time.Time) map[string]absence {
 // today's settings of the location may leave the item out, or an item that replaced it has
 // yet to be compared with it. If its fate were forgotten, the item would be sent again as
 // soon as it is listed.
-func (r *receiver) mayBeLeftOut(f *pb.Fate) bool {
+func (j *janitor) mayBeLeftOut(f *pb.Fate) bool {
 	delivered := f.GetState() == pb.Fate_DELIVERED || f.GetState() == pb.Fate_DISCARDED
-	return delivered && (r.replaced != nil || r.olderThanSettings(f))
+	return delivered && (j.listing.replaced != nil || j.olderThanSettings(f))
 }
 
 // olderThanSettings reports whether an item is from before the location's present settings.
-func (r *receiver) olderThanSettings(f *pb.Fate) bool {
-	return time.UnixMilli(f.GetIntendedAtMs()).Before(r.loc.LookingSince)
+func (j *janitor) olderThanSettings(f *pb.Fate) bool {
+	return time.UnixMilli(f.GetIntendedAtMs()).Before(j.loc.LookingSince)
 }
 
 // Earlier versions have written these reasons to the ledger, and they are compared with it: do
@@ -150,33 +156,33 @@ const (
 )
 
 // commitAbsences commits what the absence of items changes, many items in one ledger entry.
-func (r *receiver) commitAbsences(ctx context.Context, due map[string]absence) {
+func (j *janitor) commitAbsences(ctx context.Context, due map[string]absence) {
 	var e batch
 	for key, what := range due {
-		if e.add(commitRequest{changes: []*pb.FateChange{r.absenceChange(key, what, "")}}); e.full() {
-			r.commitEnds(ctx, e.allChanges())
+		if e.add(commitRequest{changes: []*pb.FateChange{j.absenceChange(key, what, "")}}); e.full() {
+			j.fates.commitIdle(ctx, e.allChanges())
 			e = batch{}
 		}
 	}
-	r.commitEnds(ctx, e.allChanges())
+	j.fates.commitIdle(ctx, e.allChanges())
 }
 
 // absenceChange returns the change of fate for an absent item. reason is for a suspension; if
 // it is empty, the reason is that the item is missing.
-func (r *receiver) absenceChange(key string, what absence, reason string) *pb.FateChange {
-	change := &pb.FateChange{Location: r.loc.record(), Key: key}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	k := r.fates[key]
+func (j *janitor) absenceChange(key string, what absence, reason string) *pb.FateChange {
+	change := &pb.FateChange{Location: j.loc.record(), Key: key}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	k := j.fates.byKey[key]
 	switch {
 	case what == settleFate:
 		change.Change = &pb.FateChange_Settled{Settled: &pb.Settled{}}
 	case what == suspendFate:
 		reason = cmp.Or(reason, k.missingReason())
-		if reason == gone && k != nil && r.olderThanSettings(k.fate) {
+		if reason == gone && k != nil && j.olderThanSettings(k.fate) {
 			reason = leftOut
 		}
-		r.log.Error("item suspended", "item", key, "reason", reason)
+		j.log.Error("item suspended", "item", key, "reason", reason)
 		change.Change = &pb.FateChange_Suspend{Suspend: &pb.Suspend{Reason: reason}}
 	case k != nil && (what == noteGone || what == noteBack):
 		f := k.fate
@@ -191,22 +197,11 @@ func (r *receiver) absenceChange(key string, what absence, reason string) *pb.Fa
 	return change
 }
 
-func (r *receiver) commitEnds(ctx context.Context, changes []*pb.FateChange) {
-	if len(changes) == 0 {
-		return
-	}
-	if err := r.e.committer.commit(ctx, changes...); err != nil {
-		if ctx.Err() == nil && len(changes) > 1 { // find the change that the ledger refuses
-			for _, change := range changes {
-				r.commitEnds(ctx, []*pb.FateChange{change})
-			}
-		} else if ctx.Err() == nil {
-			r.log.Warn("fate not committed", "item", changes[0].GetKey(), "error", err)
-		}
-		return
-	}
-	r.tellEnds(changes)
-	for _, change := range changes {
-		r.applyCommitted(change)
+// expireAgain has the fate of a settled item looked at again.
+func (j *janitor) expireAgain(key string) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if k := j.fates.byKey[key]; k != nil && k.fate.GetState() == pb.Fate_SETTLED {
+		j.expiring = append(j.expiring, expiry{key, k.since})
 	}
 }

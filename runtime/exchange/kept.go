@@ -45,46 +45,13 @@ type ContentStore interface {
 
 // storeFor returns the store for a location's content; nil: there is none.
 func (cfg *Config) storeFor(l Location) ContentStore {
+	if l.SharedStore != nil {
+		return l.SharedStore
+	}
 	if l.KeepShared && cfg.KeptShared != nil {
 		return cfg.KeptShared
 	}
 	return cfg.Kept
-}
-
-// hasKept reports whether an item's content is in the store.
-func (r *receiver) hasKept(key string) bool {
-	return r.kept != nil && r.kept.Has(r.loc.record(), key)
-}
-
-// lacksStore returns why the location may not take anything, if its store is the reason.
-func (r *receiver) lacksStore() string {
-	if r.kept == nil {
-		return ""
-	}
-	return r.kept.Ready(r.loc.record())
-}
-
-// lookAtStore is how often a location looks whether its store is ready.
-const lookAtStore = 250 * time.Millisecond
-
-// followStore has the location go on as soon as its store is ready, with what the store has.
-func (r *receiver) followStore(ctx context.Context) {
-	tick := time.NewTicker(lookAtStore)
-	defer tick.Stop()
-	for before := "not known yet"; ; {
-		if now := r.lacksStore(); now != before {
-			before = now
-			r.nudge()
-			if now == "" {
-				r.checkKept(ctx)
-			}
-		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
-	}
 }
 
 // keptCopy puts the content of one item into the location's store when that is needed. Safe for
@@ -101,10 +68,10 @@ type keptCopy struct {
 
 // find returns the item's content from the store, or nil if it is not there.
 func (k *keptCopy) find(ctx context.Context) (*adapterpb.Content, error) {
-	if !k.r.hasKept(k.item.GetKey()) {
+	if !k.r.kept.has(k.item.GetKey()) {
 		return nil, nil
 	}
-	message, content, err := k.r.kept.Find(ctx, k.r.loc.record(), k.item.GetKey())
+	message, content, err := k.r.kept.store.Find(ctx, k.r.loc.record(), k.item.GetKey())
 	if err != nil {
 		return nil, err
 	}
@@ -126,15 +93,15 @@ func (k *keptCopy) setID(id string) {
 func (k *keptCopy) keep(ctx context.Context) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if k.whole == nil || k.stored || k.r.kept == nil || k.fate.isDelivered() {
+	if k.whole == nil || k.stored || k.r.kept.store == nil || k.fate.isDelivered() {
 		return nil
 	}
 	record := k.r.loc.record()
-	if err := k.r.kept.Put(ctx, kept.Copy{Record: record, Message: k.id, Item: k.item, Content: k.whole, Only: k.gone}); err != nil {
+	if err := k.r.kept.store.Put(ctx, kept.Copy{Record: record, Message: k.id, Item: k.item, Content: k.whole, Only: k.gone}); err != nil {
 		return fmt.Errorf("the source gives the item once, and its content cannot be kept: %w", err)
 	}
 	k.stored = true
-	if k.r.kept.IsShared(record, k.item.GetKey()) {
+	if k.r.kept.store.IsShared(record, k.item.GetKey()) {
 		return nil
 	}
 	k.log().Info("the source does not have the item any more: its content is kept on this node's disk", "node", k.r.e.cfg.Node)
@@ -160,14 +127,14 @@ func (k *keptCopy) hold(ctx context.Context, c *adapterpb.Content) {
 		return
 	}
 	if err := k.keep(ctx); err != nil && ctx.Err() == nil {
-		k.r.setLastError(err)
+		k.r.status.setLastError(err)
 		k.log().Error("the node may have the only copy of an item, and has it only in memory", "error", err)
 	}
 }
 
 // keptOn returns the name of this node if it alone has stored the content, for the intent.
 func (k *keptCopy) keptOn() string {
-	if key := k.item.GetKey(); k.r.hasKept(key) && !k.r.kept.IsShared(k.r.loc.record(), key) {
+	if key := k.item.GetKey(); k.r.kept.has(key) && !k.r.kept.store.IsShared(k.r.loc.record(), key) {
 		return k.r.e.cfg.Node
 	}
 	return ""
@@ -175,10 +142,10 @@ func (k *keptCopy) keptOn() string {
 
 // confirmKept notes beside the stored content that the ledger has a fate for the item.
 func (s *subject) confirmKept() {
-	if !s.r.hasKept(s.item.GetKey()) {
+	if !s.r.kept.has(s.item.GetKey()) {
 		return
 	}
-	if err := s.r.kept.Confirm(s.r.loc.record(), s.item.GetKey()); err != nil {
+	if err := s.r.kept.store.Confirm(s.r.loc.record(), s.item.GetKey()); err != nil {
 		s.log().Warn("not noted that the ledger knows an item whose content is kept", "error", err)
 	}
 }
@@ -194,7 +161,7 @@ func (k *keptCopy) handleMissing() {
 		return
 	}
 	if err := k.keep(k.r.e.ctx); err != nil && k.r.e.ctx.Err() == nil {
-		k.r.setLastError(err)
+		k.r.status.setLastError(err)
 	}
 }
 
@@ -213,7 +180,7 @@ func (k *keptCopy) saveIfOnly(ctx context.Context) {
 		if err == nil {
 			return
 		}
-		k.r.setLastError(err)
+		k.r.status.setLastError(err)
 		k.log().Error("the only copy of an item is in memory, because it cannot be stored", "error", err)
 		if !pause.For(ctx, outageDelay(tries)) {
 			if err := k.keep(ctx); err != nil {
@@ -222,112 +189,6 @@ func (k *keptCopy) saveIfOnly(ctx context.Context) {
 			return
 		}
 	}
-}
-
-// setLastError shows an error in the location's status.
-func (r *receiver) setLastError(err error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.lastError = err.Error()
-}
-
-// dropKept removes the content of an item that every port has, or that was discarded.
-func (r *receiver) dropKept(key string) {
-	if !r.hasKept(key) {
-		return
-	}
-	if err := r.kept.Remove(r.e.ctx, r.loc.record(), key); err != nil && r.e.ctx.Err() == nil {
-		r.log.Warn("content that is no longer needed cannot be deleted", "item", key, "error", err)
-	}
-}
-
-// releaseKept removes the content of items whose fates are about to be forgotten. If that fails, the
-// fate stays: with content and no fate, the item would count as new.
-func (r *receiver) releaseKept(due map[string]absence) map[string]absence {
-	for key, what := range due {
-		if what != forgetFate || !r.hasKept(key) {
-			continue
-		}
-		if r.dropKept(key); r.hasKept(key) {
-			delete(due, key)
-			r.expireAgain(key)
-		}
-	}
-	return due
-}
-
-// expireAgain has the fate of a settled item looked at again.
-func (r *receiver) expireAgain(key string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if k := r.fates[key]; k != nil && k.fate.GetState() == pb.Fate_SETTLED {
-		r.expiring = append(r.expiring, expiry{key, k.since})
-	}
-}
-
-// checkKept removes kept content that is no longer needed, resumes items that were suspended
-// only because their content was on this node, and queues the others.
-func (r *receiver) checkKept(ctx context.Context) {
-	if r.kept == nil {
-		return
-	}
-	for _, item := range r.kept.Items(r.loc.record()) {
-		key := item.Item.GetKey()
-		r.mu.Lock()
-		k, busy := r.fates[key], r.underWay[key] != nil
-		r.mu.Unlock()
-		switch {
-		case busy:
-		case k == nil && item.Known, k != nil && isFinished(k.fate, item.Item):
-			r.dropKept(key)
-		case k != nil && k.fate.GetState() == pb.Fate_SUSPENDED && lacksContent(k.fate.GetReason()):
-			r.resumeKept(ctx, key, k.fate)
-		}
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.link != nil && !r.stopped {
-		r.enqueueKeptLocked()
-		r.startLocked()
-	}
-}
-
-// isFinished reports whether nothing is left to be done for an item.
-func isFinished(f *pb.Fate, item *adapterpb.Item) bool {
-	state := f.GetState()
-	return state == pb.Fate_SETTLED || item.GetKept() && (state == pb.Fate_DELIVERED || state == pb.Fate_DISCARDED)
-}
-
-// enqueueKeptLocked queues the items whose content is in the store, once each.
-func (r *receiver) enqueueKeptLocked() {
-	if r.kept == nil || r.stopped {
-		return
-	}
-	for _, item := range r.kept.Items(r.loc.record()) {
-		key := item.Item.GetKey()
-		k := r.fates[key]
-		if r.keptWaiting[key] || r.underWay[key] != nil || k == nil && item.Known || k != nil && actionFor(k.fate, item.Item.GetKept(), false) == nothing {
-			continue
-		}
-		r.keptWaiting[key] = true
-		r.enqueueLocked(candidate{item: item.Item})
-	}
-}
-
-// resumeKept resumes an item that was suspended only because its content was not to be had, such as
-// on this node while another one owned the location.
-func (r *receiver) resumeKept(ctx context.Context, key string, f *pb.Fate) {
-	order := &pb.OrderItems{Order: pb.OrderItems_RESUME, Reason: "tried again: node " + r.e.cfg.Node + ", which has its content, owns the location again", Items: []*pb.ItemRef{{Location: r.loc.record(), Key: key, MessageId: f.GetMessageId()}}}
-	ctx, cancel := context.WithTimeout(ctx, proposeTimeout)
-	defer cancel()
-	if err := r.e.cfg.Propose(ctx, &pb.Command{Kind: &pb.Command_OrderItems{OrderItems: order}, AtMs: time.Now().UnixMilli()}); err != nil {
-		r.log.Warn("an item whose content is kept here is not resumed yet", "item", key, "error", err)
-		return
-	}
-	if tell := r.e.cfg.Tell; tell != nil && !r.loc.Quiet {
-		tell(Event{At: time.Now(), Message: f.GetMessageId(), Location: r.loc.Name, Key: key, Name: f.GetName(), Kind: "resumed", Text: order.GetReason()})
-	}
-	r.applyOrder(key)
 }
 
 // keptOnGrace is how long an item may be under way before the status counts it among the items

@@ -120,30 +120,6 @@ func isDecided(k *knownItem) bool {
 	return state != pb.Fate_UNKNOWN && state != pb.Fate_INTENDED
 }
 
-// noteUndelivered notes why an item under way is not delivered yet. A broker's message is
-// tracked only from its first failure.
-func (r *receiver) noteUndelivered(item *adapterpb.Item, why string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if k := r.fates[item.GetKey()]; !isDecided(k) {
-		i := r.left.add(item.GetKey(), item)
-		i.failed = time.Now()
-		r.left.because(i, why)
-	}
-}
-
-// forgetUndelivered drops items that a broker has not offered for long: the broker has given
-// them up, or another consumer has received them.
-func (r *receiver) forgetUndelivered(now time.Time) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.pushed {
-		r.left.keepOnly(func(key string) bool {
-			return r.underWay[key] != nil || now.Sub(r.left.items[key].failed) < pushedGrace
-		})
-	}
-}
-
 // reportArrival reports an item that the location takes for the first time.
 func (d *delivery) reportArrival() {
 	f := d.r.e.cfg.Arrived

@@ -19,17 +19,17 @@ import (
 func (e *Exchange) Add(l Location, fates map[string]*pb.Fate) {
 	r := newReceiver(e, l, fates)
 	e.receivers.set(l.Name, r)
-	r.tasks.start(r.housekeep)
-	r.tasks.start(r.runTimetable)
+	r.tasks.start(r.janitor.run)
+	r.tasks.start(r.schedule.run)
 	if l.KeepShared {
-		r.tasks.start(r.followStore)
+		r.tasks.start(r.kept.watch)
 	}
 }
 
 // StopIntake prevents the locations from starting deliveries, and ends their waits for retries.
 func (e *Exchange) StopIntake(locations []string) {
 	for _, r := range e.receivers.named(locations) {
-		r.stopIntake()
+		r.deliveries.stopIntake()
 	}
 }
 
@@ -38,8 +38,8 @@ func (e *Exchange) DrainLocations(ctx context.Context, locations []string) {
 	e.StopIntake(locations) // everywhere first, so that a slow location does not use up the others' time
 	for _, r := range e.receivers.named(locations) {
 		select {
-		case <-r.stopIntake():
-			r.savePoll(ctx)
+		case <-r.deliveries.stopIntake():
+			r.schedule.savePoll(ctx)
 		case <-ctx.Done():
 		}
 	}

@@ -40,9 +40,9 @@ func (e *Exchange) Look(ctx context.Context, location, key string, part int) (*L
 	}
 	answers := make(chan answer)
 	// Read to the end even if ctx has ended, because no other delivery may receive the source's answer.
-	err := r.beginLook(key, func(d *delivery) {
+	err := r.deliveries.beginLook(key, func(d *delivery) {
 		found, err := d.look(part)
-		r.endLook()
+		r.deliveries.endLook()
 		select {
 		case answers <- answer{found, err}:
 		case <-ctx.Done():
@@ -64,31 +64,31 @@ func (e *Exchange) Look(ctx context.Context, location, key string, part int) (*L
 
 // beginLook starts to read the item. The item is not delivered meanwhile, because the answers of the
 // source could be mixed up.
-func (r *receiver) beginLook(key string, look func(*delivery)) error {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	k := r.fates[key]
+func (p *dispatcher) beginLook(key string, look func(*delivery)) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	k := p.fates.byKey[key]
 	switch {
-	case r.link == nil || r.stopping:
+	case p.handler.link == nil || p.stopping:
 		return errors.New("the location has no handler at the moment")
-	case r.pushed:
+	case p.handler.pushed:
 		return errors.New("its source hands out each message once")
-	case k == nil || r.underWay[key] != nil:
+	case k == nil || p.inFlight[key] != nil:
 		return errors.New("the message is under way")
-	case r.looked != nil:
+	case p.looked != nil:
 		return errors.New("another message of the location is being read for somebody; try again")
 	}
-	d := newDelivery(r, candidate{item: &adapterpb.Item{Key: key, Size: -1}}, k.fate, false)
-	r.looked = d
-	r.tasks.start(func(context.Context) { look(d) })
+	d := newDelivery(p.receiver, candidate{item: &adapterpb.Item{Key: key, Size: -1}}, k.fate, false)
+	p.looked = d
+	p.tasks.start(func(context.Context) { look(d) })
 	return nil
 }
 
-func (r *receiver) endLook() {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.looked = nil
-	r.startLocked()
+func (p *dispatcher) endLook() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.looked = nil
+	p.startLocked()
 }
 
 func (d *delivery) look(part int) (*Looked, error) {

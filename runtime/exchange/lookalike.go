@@ -53,15 +53,15 @@ func contentHash(m *Message) uint64 {
 
 // findReplacedLocked checks after a complete listing whether similar items have replaced most of
 // the known items, and remembers the vanished items by likeness.
-func (r *receiver) findReplacedLocked() {
+func (s *listingState) findReplacedLocked() {
 	gone, all := map[uint64][]string{}, 0
 	missing := 0
-	for key, k := range r.fates {
+	for key, k := range s.fates.byKey {
 		if k.likeness == 0 || k.fate.GetState() != pb.Fate_DELIVERED {
 			continue
 		}
 		all++
-		if _, listed := r.listing[key]; !listed {
+		if _, listed := s.keys[key]; !listed {
 			missing++
 			gone[k.likeness] = append(gone[k.likeness], key)
 		}
@@ -73,35 +73,35 @@ func (r *receiver) findReplacedLocked() {
 	for like, keys := range gone {
 		left[like] = len(keys)
 	}
-	for key, like := range r.listing {
+	for key, like := range s.keys {
 		if left[like] > 0 {
 			left[like]--
 			appeared++
-			undecided = undecided || r.fates[key] == nil
+			undecided = undecided || s.fates.byKey[key] == nil
 		}
 	}
 	if 2*appeared >= missing && undecided {
-		r.replaced = gone
+		s.replaced = gone
 	}
 }
 
 // awaitsContent reports whether an item's content must be compared before the item is sent.
-func (r *receiver) awaitsContent(item *adapterpb.Item) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return item.GetKept() && len(r.replaced[likeness(item)]) > 0
+func (s *listingState) awaitsContent(item *adapterpb.Item) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return item.GetKept() && len(s.replaced[likeness(item)]) > 0
 }
 
 // deliveredAs returns the key under which the same item was delivered before, if any. Fates
 // from versions that did not store a content hash are compared by likeness alone.
-func (r *receiver) deliveredAs(item *adapterpb.Item, content uint64) (key string, ok bool) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
+func (s *listingState) deliveredAs(item *adapterpb.Item, content uint64) (key string, ok bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	if !item.GetKept() {
 		return "", false
 	}
-	for _, key := range r.replaced[likeness(item)] {
-		k := r.fates[key]
+	for _, key := range s.replaced[likeness(item)] {
+		k := s.fates.byKey[key]
 		if was := k.contentHash(); k != nil && (was == 0 || content == 0 || was == content) {
 			return key, true
 		}

@@ -66,7 +66,7 @@ func TestTheDetailsOfASuspendedItemAreInMemoryOnce(t *testing.T) {
 		r := e.receivers.get("in")
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		if own := r.fates["one"].fate; own.GetState() != pb.Fate_SUSPENDED || own != e.cfg.Fate("in", "one") {
+		if own := r.fates.byKey["one"].fate; own.GetState() != pb.Fate_SUSPENDED || own != e.cfg.Fate("in", "one") {
 			t.Error("the exchange has a copy of what the ledger's replica holds")
 		}
 	})

@@ -19,53 +19,57 @@ const recallAgain = 30 * time.Second
 func (e *Exchange) Refresh() {
 	e.sendPorts.wake()
 	for _, r := range e.receivers.all() {
-		if r.applyOrders() {
-			r.tasks.start(func(ctx context.Context) { r.recall(ctx, time.Now()) })
+		if r.recalls.applyOrders() {
+			r.tasks.start(func(ctx context.Context) { r.recalls.request(ctx, time.Now()) })
 		}
 	}
 }
+
+// recaller picks up the items that operators have resumed or discarded, and asks the source for them.
+// Its state is in each knownItem.
+type recaller struct{ *receiver }
 
 // ordersPending reports whether the replica's number of suspended items differs from this
 // owner's. Comparing the numbers avoids a look at each of perhaps a million items, which takes
 // seconds. An order and a new suspension may cancel each other out in the number; the order
 // is then found as soon as this owner has counted the suspension.
-func (r *receiver) ordersPending() bool {
-	if r.e.cfg.Suspended == nil {
+func (c *recaller) ordersPending() bool {
+	if c.e.cfg.Suspended == nil {
 		return true
 	}
-	now := r.e.cfg.Suspended(r.loc.record())
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return now != r.counts.of[countedSuspended]
+	now := c.e.cfg.Suspended(c.loc.record())
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return now != c.fates.counts.of[countedSuspended]
 }
 
 // applyOrders takes the fates of items that are no longer suspended from the replica, and
 // reports whether there were any.
-func (r *receiver) applyOrders() bool {
-	if !r.ordersPending() {
+func (c *recaller) applyOrders() bool {
+	if !c.ordersPending() {
 		return false
 	}
-	r.mu.Lock()
+	c.mu.Lock()
 	var suspended []string
-	for key, k := range r.fates {
+	for key, k := range c.fates.byKey {
 		if k.fate.GetState() == pb.Fate_SUSPENDED {
 			suspended = append(suspended, key)
 		}
 	}
-	r.mu.Unlock()
+	c.mu.Unlock()
 	any := false
 	for _, key := range suspended {
-		any = r.applyOrder(key) || any
+		any = c.applyOrder(key) || any
 	}
 	return any
 }
 
 // applyOrder does the same for one item, and reports whether its fate has changed.
-func (r *receiver) applyOrder(key string) bool {
-	now := r.e.cfg.Fate(r.loc.record(), key)
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	k := r.fates[key]
+func (c *recaller) applyOrder(key string) bool {
+	now := c.e.cfg.Fate(c.loc.record(), key)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	k := c.fates.byKey[key]
 	if k != nil && isSameSuspension(k.fate, now) {
 		k.fate = now // the details of a suspended item are in memory once, however many there are
 		return false
@@ -76,10 +80,10 @@ func (r *receiver) applyOrder(key string) bool {
 	if n := now.GetSuspensions(); n != 0 && n < k.fate.GetSuspensions() {
 		return false // the replica lacks the latest suspension, so the order was for an earlier one
 	}
-	r.setFateLocked(key, now, now.GetState() == pb.Fate_INTENDED)
+	c.fates.setLocked(key, now, now.GetState() == pb.Fate_INTENDED)
 	k.recalled, k.recall = time.Time{}, recallUnanswered
-	delete(r.readFailures, key)
-	r.startLocked() // the item may no longer hold its lane
+	delete(c.deliveries.readFailures, key)
+	c.deliveries.startLocked() // the item may no longer hold its lane
 	return true
 }
 
@@ -88,56 +92,56 @@ func isSameSuspension(f, other *pb.Fate) bool {
 		f.GetMessageId() == other.GetMessageId() && f.GetSuspensions() == other.GetSuspensions() && f.GetSuspensions() != 0
 }
 
-// recall asks the source to offer resumed and discarded items again that it had put aside.
-func (r *receiver) recall(ctx context.Context, now time.Time) {
-	r.mu.Lock()
-	link := r.link
+// request asks the source to offer resumed and discarded items again that it had put aside.
+func (c *recaller) request(ctx context.Context, now time.Time) {
+	c.mu.Lock()
+	link := c.handler.link
 	var keys []string
-	for key, k := range r.fates {
-		if k.fate.GetRecall() && k.fate.GetState() != pb.Fate_SUSPENDED && r.underWay[key] == nil && now.Sub(k.recalled) >= recallAgain {
+	for key, k := range c.fates.byKey {
+		if k.fate.GetRecall() && k.fate.GetState() != pb.Fate_SUSPENDED && c.deliveries.inFlight[key] == nil && now.Sub(k.recalled) >= recallAgain {
 			k.recalled = now
 			keys = append(keys, key)
 		}
 	}
-	r.mu.Unlock()
+	c.mu.Unlock()
 	for _, key := range keys {
 		if link == nil {
 			return
 		}
-		err := link.Send(ctx, &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Recall{Recall: &adapterpb.Recall{Location: r.loc.Name, Key: key}}})
+		err := link.Send(ctx, &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Recall{Recall: &adapterpb.Recall{Location: c.loc.Name, Key: key}}})
 		if err != nil { // the next handler will be asked
-			r.log.Warn("the handler could not be asked for an item that was resumed or discarded", "item", key, "error", err)
+			c.log.Warn("the handler could not be asked for an item that was resumed or discarded", "item", key, "error", err)
 			return
 		}
 	}
 }
 
-// recalledLocked handles the source's answer. Without an error, the source will offer the item.
-func (r *receiver) recalledLocked(m *adapterpb.Recalled) {
-	k := r.fates[m.GetKey()]
+// answeredLocked handles the source's answer. Without an error, the source will offer the item.
+func (c *recaller) answeredLocked(m *adapterpb.Recalled) {
+	k := c.fates.byKey[m.GetKey()]
 	switch {
 	case k == nil || !k.fate.GetRecall() || k.recall == recallEnding: // the answer to a repeated request
 		return
 	case m.GetError() == nil:
 		k.recall = recallConfirmed
-		r.resumeOfferLocked(m.GetKey())
+		c.deliveries.resumeOfferLocked(m.GetKey())
 		return
-	case r.underWay[m.GetKey()] != nil:
+	case c.deliveries.inFlight[m.GetKey()] != nil:
 		return
 	}
-	r.lastError = fmt.Sprintf("item %q cannot be brought back: %s", m.GetKey(), m.GetError().GetText())
-	r.log.Warn("item cannot be brought back", "item", m.GetKey(), "error", m.GetError().GetText())
+	c.status.lastError = fmt.Sprintf("item %q cannot be brought back: %s", m.GetKey(), m.GetError().GetText())
+	c.log.Warn("item cannot be brought back", "item", m.GetKey(), "error", m.GetError().GetText())
 	kind, what, reason := m.GetError().GetKind(), settleFate, gone
 	switch {
 	case kind != adapterpb.Error_GONE && kind != adapterpb.Error_PERMANENT:
-		return // recall asks again
+		return // request asks again
 	case k.fate.GetState() == pb.Fate_INTENDED:
 		what = suspendFate
 		if kind == adapterpb.Error_PERMANENT {
 			reason = m.GetError().GetText()
 		}
 	}
-	r.endUnrecalledLocked(m.GetKey(), what, reason)
+	c.endUnrecalledLocked(m.GetKey(), what, reason)
 }
 
 // Poll makes the location's handler list its source now. It returns false if no handler runs.
@@ -147,14 +151,14 @@ func (e *Exchange) Poll(ctx context.Context, location string) bool {
 		return false
 	}
 	r.mu.Lock()
-	runs := r.link != nil
+	runs := r.handler.link != nil
 	if runs {
-		r.poll.request(time.Now())
-		r.nudge()
+		r.schedule.poll.request(time.Now())
+		r.schedule.nudge()
 	}
 	r.mu.Unlock()
 	if runs {
-		r.say(ctx, r.pollNow())
+		r.handler.say(ctx, r.handler.pollRequest())
 	}
 	return runs
 }
@@ -167,9 +171,9 @@ func (e *Exchange) Hold(location, reason string) {
 		return
 	}
 	r.mu.Lock()
-	r.heldFor = reason
+	r.holds.heldFor = reason
 	r.mu.Unlock()
-	r.nudge()
+	r.schedule.nudge()
 }
 
 // SetStopped stops or starts a location by order.
@@ -179,9 +183,9 @@ func (e *Exchange) SetStopped(location string, stopped bool) {
 		return
 	}
 	r.mu.Lock()
-	r.stopped = stopped
+	r.holds.stopped = stopped
 	r.mu.Unlock()
-	r.nudge()
+	r.schedule.nudge()
 }
 
 // SetLookingSince changes a location's [Location.LookingSince].

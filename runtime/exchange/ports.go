@@ -263,9 +263,7 @@ func (p *Ports) ask(ctx context.Context, port *port, r *Request, finish func()) 
 	select {
 	case reply := <-c.answer:
 		finish()
-		answer, err := replyOf(reply)
-		answer.Destination = port.destination
-		return answer, err
+		return replyOf(reply)
 	case <-port.link.Done():
 		forget()
 		return Reply{}, fmt.Errorf("send port %s: its handler ended: %w", name, ErrInterrupted)

@@ -87,7 +87,7 @@ func (d *delivery) accept(ctx context.Context, content *adapterpb.Content) error
 	}
 	d.m = d.reader.message(whole)
 	d.copy.hold(ctx, content)
-	d.r.note(d.name(), nil)
+	d.r.status.note(d.name(), nil)
 	if d.hasHistory() {
 		d.addEvent(Event{Kind: "received", Size: sizeOf(d.m), Context: d.m.GetContext(), Text: d.waited()})
 	}
@@ -154,9 +154,9 @@ func (r *reader) take(ctx context.Context) (*adapterpb.FromAdapter, error) {
 func (r *reader) reserve(ctx context.Context, size int64) error {
 	r.room.free()
 	waited := false
-	room, err := r.r.e.cfg.Spool.reserve(ctx, size, func() { waited = true; r.r.waitingForSpool(1) })
+	room, err := r.r.e.cfg.Spool.reserve(ctx, size, func() { waited = true; r.r.status.waitingForSpool(1) })
 	if waited {
-		r.r.waitingForSpool(-1)
+		r.r.status.waitingForSpool(-1)
 	}
 	if err != nil {
 		return err
@@ -213,7 +213,7 @@ func (d *delivery) handleReadError(ctx context.Context, err error) error {
 	case adapterpb.Error_PERMANENT:
 		return d.suspendFor(ctx, "it cannot be read: "+a.Text)
 	case adapterpb.Error_RETRYABLE:
-		if d.r.readFailed(d.item.GetKey()) {
+		if d.r.deliveries.readFailed(d.item.GetKey()) {
 			return d.suspendFor(ctx, fmt.Sprintf("reading the item has failed %d times: %s", maxReadFailures, a.Text))
 		}
 	}

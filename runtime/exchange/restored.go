@@ -18,7 +18,20 @@ type adoption struct {
 	complete bool
 }
 
-func (r *receiver) heldLocked() string { return cmp.Or(r.restored, r.heldFor, r.lacksStore()) }
+// intakeHolds has the reasons why a location may not pick up items.
+type intakeHolds struct {
+	*receiver
+	stopped  bool          // by an operator
+	heldFor  string        // see Exchange.Hold
+	restored string        // see Exchange.SetRestored
+	adopting chan adoption // receives the items of the next listing; nil: adopt is not waiting
+	adopted  bool          // Adopt has been called
+}
+
+// reasonLocked returns why the location is held, or "". A stop by an operator is not a hold.
+func (h *intakeHolds) reasonLocked() string {
+	return cmp.Or(h.restored, h.heldFor, h.kept.unavailable())
+}
 
 // SetRestored stops a location from taking up items after a backup was restored. The status shows the
 // reason; an empty reason lets the location continue.
@@ -28,9 +41,9 @@ func (e *Exchange) SetRestored(location, reason string) {
 		return
 	}
 	r.mu.Lock()
-	r.restored = reason
+	r.holds.restored = reason
 	r.mu.Unlock()
-	r.nudge()
+	r.schedule.nudge()
 }
 
 // Adopt marks everything that a location's source has now as delivered, and calls done when that is
@@ -42,41 +55,41 @@ func (e *Exchange) Adopt(location string, done func(context.Context)) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.adopted {
+	if r.holds.adopted {
 		return
 	}
-	r.adopted = true
+	r.holds.adopted = true
 	r.tasks.start(func(ctx context.Context) {
-		if r.adopt(ctx) {
+		if r.holds.adopt(ctx) {
 			done(ctx)
 		}
 	})
 }
 
 // adopt returns false if ctx ends, or the location is released, before everything is committed.
-func (r *receiver) adopt(ctx context.Context) bool {
+func (h *intakeHolds) adopt(ctx context.Context) bool {
 	tick := time.NewTicker(adoptAgain)
 	defer tick.Stop()
 	listed := make(chan adoption, 1)
 	for {
-		r.mu.Lock()
-		r.adopting = listed
-		r.mu.Unlock()
-		r.say(ctx, r.pollNow())
+		h.mu.Lock()
+		h.adopting = listed
+		h.mu.Unlock()
+		h.handler.say(ctx, h.handler.pollRequest())
 		select {
 		case a := <-listed:
 			for len(a.changes) > 0 {
 				n := min(len(a.changes), maxBatch)
-				r.commitEnds(ctx, a.changes[:n])
+				h.fates.commitIdle(ctx, a.changes[:n])
 				a.changes = a.changes[n:]
 			}
 			if a.complete && ctx.Err() == nil {
 				return true
 			}
 		case <-tick.C: // the location has no handler, or its source is unreachable
-			r.mu.Lock()
-			released := r.restored == ""
-			r.mu.Unlock()
+			h.mu.Lock()
+			released := h.restored == ""
+			h.mu.Unlock()
 			if released {
 				return false
 			}
@@ -87,26 +100,26 @@ func (r *receiver) adopt(ctx context.Context) bool {
 }
 
 // adoptLocked passes the items of a complete listing to adopt.
-func (r *receiver) adoptLocked() {
-	if r.adopting == nil || r.restored == "" {
+func (h *intakeHolds) adoptLocked() {
+	if h.adopting == nil || h.restored == "" {
 		return
 	}
-	a := adoption{complete: len(r.unopened) == 0}
+	a := adoption{complete: len(h.listing.unopened) == 0}
 	add := func(key string, likeness uint64) {
-		a.changes = append(a.changes, &pb.FateChange{Location: r.loc.record(), Key: key, Change: &pb.FateChange_Adopt{
-			Adopt: &pb.Adopt{MessageId: r.e.cfg.NewID(), Likeness: likeness},
+		a.changes = append(a.changes, &pb.FateChange{Location: h.loc.record(), Key: key, Change: &pb.FateChange_Adopt{
+			Adopt: &pb.Adopt{MessageId: h.e.cfg.NewID(), Likeness: likeness},
 		}})
 	}
-	for key, likeness := range r.listing {
-		if r.fates[key] == nil && !r.unopened[key] {
+	for key, likeness := range h.listing.keys {
+		if h.fates.byKey[key] == nil && !h.listing.unopened[key] {
 			add(key, likeness)
 		}
 	}
-	for key, k := range r.fates {
+	for key, k := range h.fates.byKey {
 		if k.fate.GetState() == pb.Fate_INTENDED { // the item was under way at the time of the backup
 			add(key, 0)
 		}
 	}
-	r.adopting <- a // does not block, because adopt requests one listing at a time
-	r.adopting = nil
+	h.adopting <- a // does not block, because adopt requests one listing at a time
+	h.adopting = nil
 }

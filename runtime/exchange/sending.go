@@ -139,8 +139,8 @@ func (s *portSend) retry(ctx context.Context) error {
 func (s *portSend) pause(ctx context.Context, port *sendPort, wait time.Duration, changed <-chan struct{}) bool {
 	port.retrying.Add(1)
 	defer port.retrying.Add(-1)
-	s.f.r.countRetrying(1)
-	defer s.f.r.countRetrying(-1)
+	s.f.r.deliveries.countRetrying(1)
+	defer s.f.r.deliveries.countRetrying(-1)
 	return s.f.halt.sleep(ctx, wait, changed) == nil
 }
 

@@ -53,7 +53,7 @@ func (d *delivery) noteSettled(ctx context.Context) {
 			return // the tenure has ended, or the item's fate was forgotten
 		}
 		d.at(StepDone)
-		d.r.applyCommitted(change)
+		d.r.fates.applyCommitted(change)
 	})
 }
 

@@ -56,7 +56,7 @@ func (s *portSend) awaitContent(ctx context.Context) error {
 // mayStream reports whether the sequence may continue before a message is complete: nothing needs
 // the complete content first, and all ports are up and accept growing content.
 func (d *delivery) mayStream(ctx context.Context, m *Message) bool {
-	if d.currentFate() != nil || d.fate.isInDoubt() || d.pushed || d.r.loc.Process != nil || d.r.awaitsContent(d.item) {
+	if d.currentFate() != nil || d.fate.isInDoubt() || d.pushed || d.r.loc.Process != nil || d.r.listing.awaitsContent(d.item) {
 		return false
 	}
 	ports, err := d.r.portsOf(m)

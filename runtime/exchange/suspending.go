@@ -39,7 +39,7 @@ func (e *Exchange) Suspend(ctx context.Context, location, key, reason string) er
 		return fmt.Errorf("location %s does not run on this node", location)
 	}
 	r.mu.Lock()
-	d := r.underWay[key]
+	d := r.deliveries.inFlight[key]
 	r.mu.Unlock()
 	if d != nil {
 		d.halt.signal(&suspension{reason: reason, final: true})
@@ -49,23 +49,23 @@ func (e *Exchange) Suspend(ctx context.Context, location, key, reason string) er
 			return fmt.Errorf("a send of the message is still in progress; it is suspended if that fails: %w", ctx.Err())
 		}
 	}
-	return r.suspendIdle(ctx, key, d, reason)
+	return r.deliveries.suspendIdle(ctx, key, d, reason)
 }
 
 // suspendIdle suspends an intended item that no delivery but ended is working on.
-func (r *receiver) suspendIdle(ctx context.Context, key string, ended *delivery, reason string) error {
-	r.mu.Lock()
+func (p *dispatcher) suspendIdle(ctx context.Context, key string, ended *delivery, reason string) error {
+	p.mu.Lock()
 	var fate *pb.Fate
-	if k := r.fates[key]; k != nil {
+	if k := p.fates.byKey[key]; k != nil {
 		fate = k.fate
 	}
-	busy := r.looked != nil || r.underWay[key] != nil && r.underWay[key] != ended
+	busy := p.looked != nil || p.inFlight[key] != nil && p.inFlight[key] != ended
 	if fate.GetState() == pb.Fate_INTENDED && !busy {
-		r.looked = newDelivery(r, candidate{item: &adapterpb.Item{Key: key}}, fate, true) // keeps deliveries of the item from starting
-		r.fates[key].sourceUnaware = true
+		p.looked = newDelivery(p.receiver, candidate{item: &adapterpb.Item{Key: key}}, fate, true) // keeps deliveries of the item from starting
+		p.fates.byKey[key].sourceUnaware = true
 	}
-	d := r.looked
-	r.mu.Unlock()
+	d := p.looked
+	p.mu.Unlock()
 	switch {
 	case fate.GetState() == pb.Fate_SUSPENDED, fate.GetRecall() && fate.GetState() == pb.Fate_DISCARDED:
 		return nil
@@ -74,7 +74,7 @@ func (r *receiver) suspendIdle(ctx context.Context, key string, ended *delivery,
 	case busy:
 		return errors.New("the location is busy with the message; try again")
 	}
-	defer r.endLook()
+	defer p.endLook()
 	if ended != nil {
 		d.item = ended.item // for its name and properties
 	}
@@ -143,7 +143,7 @@ func (d *delivery) suspend(ctx context.Context, s *pb.Suspend) error {
 	d.reportArrival()
 	d.addEvent(Event{Kind: "suspended", Text: s.Reason})
 	// An operator may have given a command already, before this owner had noted the suspension.
-	d.r.applyOrder(d.item.GetKey())
+	d.r.recalls.applyOrder(d.item.GetKey())
 	if d.pushed {
 		return d.verdict(ctx, adapterpb.Verdict_VERDICT_SUSPENDED)
 	}

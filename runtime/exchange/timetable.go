@@ -2,7 +2,6 @@ package exchange
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/pause"
@@ -82,19 +81,46 @@ func (a *pollTimes) due(now time.Time, fresh, failed bool) bool {
 	return due
 }
 
-// runTimetable pauses and polls the location's handler at the right times.
-func (r *receiver) runTimetable(ctx context.Context) {
-	polls := pollTimes{next: r.loc.Timetable.Next}
+// scheduler pauses and polls a location's handler according to its Timetable.
+type scheduler struct {
+	*receiver
+	paused   *bool // what the present handler was told last; nil: nothing yet
+	nextPoll time.Time
+	// pollFailed means that the last poll at a fixed time failed.
+	pollFailed bool
+	poll       *fixedPoll
+	wake       chan struct{} // wakes run after a change; capacity 1
+}
+
+// restartLocked prepares for a new handler.
+func (s *scheduler) restartLocked() {
+	s.poll.interrupted = s.pollUnfinishedLocked()
+	s.paused, s.pollFailed = nil, false
+	s.nudge()
+}
+
+// listedLocked notes a complete listing, and renews the limit for its items.
+func (s *scheduler) listedLocked() {
+	s.pollFailed = false
+	s.deliveries.pollLimit = s.poll.listed(s.deliveries.pollLimit, pollLimit{items: s.loc.PollItems, bytes: s.loc.PollBytes})
+	if s.loc.Timetable.Next != nil {
+		s.nudge() // to record the poll
+	}
+}
+
+// run pauses and polls the location's handler at the right times.
+func (s *scheduler) run(ctx context.Context) {
+	polls := pollTimes{next: s.loc.Timetable.Next}
 	for {
 		now := time.Now()
-		open, change := r.loc.Timetable.open(now)
-		stopped, fresh, failed := r.timetableState()
+		open, change := s.loc.Timetable.open(now)
+		stopped, fresh, failed := s.state()
 		due := polls.due(now, fresh, failed)
-		r.applyTimetable(ctx, stopped || !open || polls.next != nil, polls.at)
-		if open && !stopped && r.beginPoll(now, due, fresh) {
-			r.say(ctx, r.pollNow())
+		s.apply(ctx, stopped || !open || polls.next != nil, polls.at)
+		if open && !stopped && s.beginPoll(now, due, fresh) {
+			s.handler.say(ctx, s.handler.pollRequest())
 		}
-		r.savePoll(ctx)
+		s.savePoll(ctx)
 		nap := longestSleep
 		for _, t := range []time.Time{change, polls.at, polls.again} {
 			if !t.IsZero() {
@@ -104,7 +130,7 @@ func (r *receiver) runTimetable(ctx context.Context) {
 		timer := time.NewTimer(nap)
 		select {
 		case <-timer.C:
-		case <-r.wake:
+		case <-s.wake:
 		case <-ctx.Done():
 			timer.Stop()
 			return
@@ -115,60 +141,50 @@ func (r *receiver) runTimetable(ctx context.Context) {
 
 // beginPoll reports whether to poll now: a poll is due, or an interrupted one has to be repeated. For a
 // fresh handler the repetition takes the place of a poll that seems to have been missed.
-func (r *receiver) beginPoll(now time.Time, due, fresh bool) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if (fresh || !due) && r.link != nil && r.poll.repeat(now) {
+func (s *scheduler) beginPoll(now time.Time, due, fresh bool) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if (fresh || !due) && s.handler.link != nil && s.poll.repeat(now) {
 		return true
 	}
 	if due {
-		r.poll.request(now)
+		s.poll.request(now)
 	}
 	return due
 }
 
-// timetableState returns whether the location is stopped, whether its handler is new, and
+// state returns whether the location is stopped, whether its handler is new, and
 // whether the last poll failed.
-func (r *receiver) timetableState() (stopped, fresh, failed bool) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.stopped || r.heldLocked() != "", r.link != nil && r.paused == nil, r.pollFailed
+func (s *scheduler) state() (stopped, fresh, failed bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.holds.stopped || s.holds.reasonLocked() != "", s.handler.link != nil && s.paused == nil, s.pollFailed
 }
 
-// applyTimetable pauses or continues the handler, unless it is in that state already.
-func (r *receiver) applyTimetable(ctx context.Context, paused bool, poll time.Time) {
-	r.mu.Lock()
-	r.nextPoll = poll
-	news := r.link != nil && (r.paused == nil || *r.paused != paused)
+// apply pauses or continues the handler, unless it is in that state already.
+func (s *scheduler) apply(ctx context.Context, paused bool, poll time.Time) {
+	s.mu.Lock()
+	s.nextPoll = poll
+	news := s.handler.link != nil && (s.paused == nil || *s.paused != paused)
 	if news {
-		r.paused = &paused
-		if paused && !r.pushed {
+		s.paused = &paused
+		if paused && !s.handler.pushed {
 			// Items under way continue. So do a broker's offers, because the broker waits for
 			// an answer.
-			r.waiting.clear()
-			r.left.forget() // their time counts from when the location is open again
+			s.deliveries.waiting.clear()
+			s.status.left.forget() // their time counts from when the location is open again
 		}
 	}
-	r.mu.Unlock()
+	s.mu.Unlock()
 	if news {
-		r.say(ctx, &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Pause{Pause: &adapterpb.Pause{Location: r.loc.Name, Paused: paused}}})
+		s.handler.say(ctx, &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Pause{Pause: &adapterpb.Pause{Location: s.loc.Name, Paused: paused}}})
 	}
 }
 
-func (r *receiver) pollNow() *adapterpb.ToAdapter {
-	return &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Poll{Poll: &adapterpb.Poll{Location: r.loc.Name}}}
-}
-
-// say sends the handler a message that has no answer. If the handler has ended, the next one is
-// told the same.
-func (r *receiver) say(ctx context.Context, m *adapterpb.ToAdapter) {
-	r.mu.Lock()
-	link := r.link
-	r.mu.Unlock()
-	if link == nil {
-		return
-	}
-	if err := link.Send(ctx, m); err != nil && ctx.Err() == nil {
-		r.log.Warn("the handler could not be told", "what", fmt.Sprintf("%T", m.GetKind()), "error", err)
+// nudge wakes run.
+func (s *scheduler) nudge() {
+	select {
+	case s.wake <- struct{}{}:
+	default:
 	}
 }

@@ -108,5 +108,5 @@ func (e *Exchange) Waiting(location string, before time.Time) []Waiting {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.left.oldest(before)
+	return r.status.left.oldest(before)
 }

@@ -1,0 +1,225 @@
+package exchange
+
+import (
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+)
+
+// maxRetrying bounds the deliveries that wait for their next attempt, as a multiple of max_in_flight.
+// They do not count against max_in_flight itself.
+const maxRetrying = 4
+
+// dispatcher queues a location's items, and starts their deliveries in the right order and number.
+type dispatcher struct {
+	*receiver
+	waiting      *lanes // items to be delivered or settled, in their order
+	inFlight     map[string]*delivery
+	looked       *delivery            // reads an item for an operator; see look.go
+	reoffered    map[string]candidate // offers of items in flight, to be answered after the delivery
+	retrying     int                  // deliveries that wait for their next attempt
+	pollLimit    pollLimit            // what may still be picked up after the last listing
+	readFailures map[string]int
+	stopping     bool
+	idle         chan struct{} // closed when the location is stopping and nothing is in flight
+}
+
+func newDispatcher(r *receiver) dispatcher {
+	l := &r.loc
+	return dispatcher{
+		receiver: r, waiting: newLanes(l.Ordered),
+		inFlight: map[string]*delivery{}, reoffered: map[string]candidate{}, readFailures: map[string]int{},
+		pollLimit: pollLimit{items: l.PollItems, bytes: l.PollBytes, begun: int(l.Poll.GetItems()), taken: l.Poll.GetBytes()},
+	}
+}
+
+// behindLocked notes the suspended item behind which a candidate waits.
+func (p *dispatcher) behindLocked(c candidate) {
+	holder := p.waiting.holderOf(c.lane, c.item.GetKey())
+	if holder == "" {
+		return
+	}
+	name := holder
+	if k := p.fates.byKey[holder]; k != nil && k.fate.GetName() != "" {
+		name = k.fate.GetName()
+	}
+	if i := p.status.left.items[c.item.GetKey()]; i != nil {
+		p.status.left.because(i, "held behind "+name+", which is suspended")
+	}
+}
+
+func (p *dispatcher) replyLocked(key string, m *adapterpb.FromAdapter) {
+	d := p.inFlight[key]
+	switch {
+	case p.looksAtLocked(key):
+		d = p.looked
+	case p.files != nil:
+		d = p.files.used[key]
+	}
+	if d != nil {
+		d.source.reply(m)
+	}
+}
+
+func (p *dispatcher) looksAtLocked(key string) bool {
+	return p.looked != nil && p.looked.item.GetKey() == key
+}
+
+// readingLocked notes the progress of reading an item. The delivery receives only the first
+// report, which tells it that it may start streaming.
+func (p *dispatcher) readingLocked(reading *adapterpb.Reading, m *adapterpb.FromAdapter) {
+	d := p.inFlight[reading.GetKey()]
+	if d == nil {
+		return
+	}
+	if g := d.reader.growth.Load(); g != nil && g.Grow(reading.GetAvailable()) {
+		p.replyLocked(reading.GetKey(), m)
+	}
+}
+
+// enqueueLocked queues a candidate in its lane.
+func (p *dispatcher) enqueueLocked(c candidate) {
+	if p.loc.Ordered && p.loc.Lane != nil {
+		lane, err := p.loc.Lane(p.properties(c.item))
+		if err != nil {
+			// Items whose lane is unknown share one lane, so that they keep their order.
+			p.status.lastError = "order_by: " + err.Error()
+		}
+		c.lane = lane
+	}
+	p.behindLocked(c)
+	p.waiting.add(c)
+}
+
+// startLocked starts deliveries while max_in_flight allows and items are waiting.
+func (p *dispatcher) startLocked() {
+	for p.files == nil && p.hasCapacityLocked() && !p.stopping && p.holds.reasonLocked() == "" && p.tasks.ctx.Err() == nil {
+		next, ok := p.waiting.next()
+		if !ok {
+			return
+		}
+		key := next.item.GetKey()
+		delete(p.kept.queued, key)
+		if p.inFlight[key] != nil {
+			if next.pushed {
+				// The broker has given up on the offer that is under way, and waits for an
+				// answer to the new one.
+				p.reoffered[key] = next
+			}
+			continue // the delivery under way will free the lane
+		}
+		var fate *pb.Fate
+		inDoubt := false
+		if k := p.fates.byKey[key]; k != nil {
+			fate, inDoubt = k.fate, k.inDoubt
+		} else {
+			inDoubt = p.kept.has(key) // an earlier owner's intent may have been committed without an answer
+		}
+		action := actionFor(fate, next.item.GetKept(), next.pushed)
+		if action == nothing || p.looksAtLocked(key) || p.deferOfferLocked(next) { // the item is listed or queued again later
+			p.waiting.done(next.lane)
+			continue
+		}
+		if fate == nil && !next.pushed && p.readFailures[key] == 0 && !p.pollLimit.take(next.item.GetSize()) {
+			p.waiting.done(next.lane) // the next listing will have the item again
+			continue
+		}
+		d := newDelivery(p.receiver, next, fate, inDoubt)
+		p.inFlight[key] = d
+		p.e.committer.countActive(1)
+		p.launch(d, action)
+	}
+}
+
+// launch runs a delivery in a goroutine.
+func (p *dispatcher) launch(d *delivery, a action) {
+	p.e.work(func() {
+		d.run(p.tasks.ctx, a)
+		p.e.committer.countActive(-1)
+		p.finished(d)
+	})
+}
+
+// hasCapacityLocked reports whether another delivery may start. Deliveries that wait for their
+// next attempt do not count against max_in_flight, up to maxRetrying.
+func (p *dispatcher) hasCapacityLocked() bool {
+	return len(p.inFlight)-min(p.retrying, maxRetrying*p.loc.MaxInFlight) < p.loc.MaxInFlight
+}
+
+// countRetrying adjusts the number of deliveries that wait for their next attempt.
+func (p *dispatcher) countRetrying(by int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.retrying += by
+	p.e.committer.countActive(-by)
+	p.startLocked()
+}
+
+// finished removes a delivery that has ended, and starts the next.
+func (p *dispatcher) finished(d *delivery) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	key := d.item.GetKey()
+	delete(p.inFlight, key)
+	if d.fate.isDelivered() {
+		p.status.left.remove(key)
+	} else if !isDecided(p.fates.byKey[key]) {
+		p.schedule.poll.failed = true
+	}
+	p.waiting.done(d.lane)
+	if again, ok := p.reoffered[key]; ok {
+		delete(p.reoffered, key)
+		p.waiting.add(again)
+	}
+	if p.stopping && len(p.inFlight) == 0 {
+		close(p.idle)
+		return
+	}
+	p.startLocked()
+}
+
+// stopIntake prevents further deliveries from starting, and ends the waits for retries. It returns
+// a channel that is closed when those in flight have ended, and may be called repeatedly.
+func (p *dispatcher) stopIntake() <-chan struct{} {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !p.stopping {
+		p.stopping, p.idle = true, make(chan struct{})
+		for _, d := range p.inFlight {
+			d.halt.signal(errDraining) // only now: a delivery that gives up its retry frees its lane
+		}
+		if len(p.inFlight) == 0 {
+			close(p.idle)
+		}
+	}
+	return p.idle
+}
+
+// readFailed counts a failed read, and reports whether the item has reached maxReadFailures.
+func (p *dispatcher) readFailed(key string) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(p.readFailures) >= maxCountedReads {
+		clear(p.readFailures)
+	}
+	p.readFailures[key]++
+	return p.readFailures[key] >= maxReadFailures
+}
+
+// pollLimit bounds the new items that are taken up after one listing. Items whose delivery has
+// begun do not count, because they must continue in any case; nor do items that could not be
+// read before, which would otherwise use up the limit at every listing.
+type pollLimit struct {
+	items, begun int
+	bytes, taken int64
+}
+
+// take reports whether another item may be taken up, and counts the item.
+func (r *pollLimit) take(size int64) bool {
+	size = max(size, 0) // negative: unknown
+	if r.items > 0 && r.begun >= r.items || r.bytes > 0 && r.begun > 0 && r.taken+size > r.bytes {
+		return false
+	}
+	r.begun++
+	r.taken += size
+	return true
+}

@@ -1,0 +1,162 @@
+package exchange
+
+import (
+	"context"
+	"time"
+
+	"github.com/fairlead-io/fairlead/runtime/ledger"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+)
+
+// fateTable has the committed fates of a location's items.
+type fateTable struct {
+	*receiver
+	byKey  map[string]*knownItem
+	counts fateCounts
+}
+
+// knownItem is an item's fate, and what this owner has observed of the item.
+type knownItem struct {
+	fate *pb.Fate
+	// inDoubt means that an earlier attempt, perhaps by an earlier owner, may have arrived.
+	inDoubt bool
+	absent  int       // number of successive complete listings that lack the item
+	since   time.Time // when the fate was committed, or the item was first missing
+	// recalled is when the source was last asked to offer the item again.
+	recalled time.Time
+	recall   recallState
+	// sourceUnaware means that this owner suspended the item while the source was not offering it.
+	sourceUnaware bool
+	likeness      uint64 // from the fate or the last listing
+	listed        bool   // the last complete listing has the item
+	counted       countedAs
+}
+
+func (k *knownItem) contentHash() uint64 {
+	if k == nil {
+		return 0
+	}
+	return k.fate.GetContent()
+}
+
+// load fills the table with the fates that earlier owners have committed.
+func (t *fateTable) load(fates map[string]*pb.Fate) {
+	t.byKey = make(map[string]*knownItem, len(fates))
+	for key, f := range fates {
+		t.setLocked(key, f, f.GetState() == pb.Fate_INTENDED)
+	}
+}
+
+// addEvents adds suspensions and settlings to the history that follow from an item's absence.
+func (t *fateTable) addEvents(changes []*pb.FateChange) {
+	if t.e.cfg.Tell == nil || t.loc.Quiet {
+		return
+	}
+	for _, change := range changes {
+		h := Event{At: time.Now(), Location: t.loc.Name, Key: change.GetKey()}
+		switch {
+		case change.GetSuspend() != nil:
+			h.Kind, h.Text = "suspended", change.GetSuspend().GetReason()
+		case change.GetSettled() != nil:
+			h.Kind, h.Text = "settled", "it is not at its source any more"
+		default:
+			continue
+		}
+		t.mu.Lock()
+		k := t.byKey[change.GetKey()]
+		t.mu.Unlock()
+		if k == nil || k.fate.GetMessageId() == "" {
+			continue
+		}
+		h.Message, h.Name = k.fate.GetMessageId(), k.fate.GetName()
+		t.e.cfg.Tell(h)
+	}
+}
+
+// commitIdle commits changes of items that are not in flight, and applies them.
+func (t *fateTable) commitIdle(ctx context.Context, changes []*pb.FateChange) {
+	if len(changes) == 0 {
+		return
+	}
+	if err := t.e.committer.commit(ctx, changes...); err != nil {
+		if ctx.Err() == nil && len(changes) > 1 { // find the change that the ledger refuses
+			for _, change := range changes {
+				t.commitIdle(ctx, []*pb.FateChange{change})
+			}
+		} else if ctx.Err() == nil {
+			t.log.Warn("fate not committed", "item", changes[0].GetKey(), "error", err)
+		}
+		return
+	}
+	t.addEvents(changes)
+	for _, change := range changes {
+		t.applyCommitted(change)
+	}
+}
+
+// set sets an item's committed fate; nil removes it.
+func (t *fateTable) set(key string, f *pb.Fate, inDoubt bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.setLocked(key, f, inDoubt)
+}
+
+func (t *fateTable) setLocked(key string, f *pb.Fate, inDoubt bool) {
+	k := t.byKey[key]
+	if k != nil {
+		t.holdLocked(key, k.fate, false)
+	}
+	if k == nil {
+		k = &knownItem{}
+	}
+	k.fate, k.inDoubt, k.absent, k.since = f, inDoubt, 0, time.Now()
+	t.counts.update(key, k)
+	if f == nil {
+		delete(t.byKey, key)
+		return
+	}
+	t.byKey[key] = k
+	if f.GetLikeness() != 0 {
+		k.likeness = f.GetLikeness()
+	}
+	if isDecided(k) {
+		t.status.left.remove(key)
+	}
+	t.holdLocked(key, f, true)
+	if f.GetState() == pb.Fate_SETTLED {
+		t.janitor.expiring = append(t.janitor.expiring, expiry{key, k.since})
+	}
+}
+
+// applyCommitted applies a committed change to the fate of an item that is not under way.
+func (t *fateTable) applyCommitted(change *pb.FateChange) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	var was *pb.Fate
+	if k := t.byKey[change.GetKey()]; k != nil {
+		was = k.fate
+	}
+	next, err := ledger.NextFate(was, change, t.e.cfg.Tenure.Epoch, time.Now().UnixMilli())
+	if err != nil {
+		t.log.Warn("a committed change does not fit the fate known to this owner", "item", change.GetKey(), "error", err)
+		return
+	}
+	t.setLocked(change.GetKey(), next, false)
+}
+
+// reload takes an item's fate from the replica after the ledger has refused a change, because
+// this owner's view of the item was wrong. The next listing continues from there.
+func (t *fateTable) reload(key string) {
+	if now := t.e.cfg.Fate(t.loc.record(), key); now != nil {
+		t.set(key, now, now.GetState() == pb.Fate_INTENDED)
+	}
+}
+
+// holdLocked makes an item hold its lane while it is suspended, and after it was resumed until it
+// is delivered; on=false ends the holding.
+func (t *fateTable) holdLocked(key string, f *pb.Fate, on bool) {
+	holds := f.GetState() == pb.Fate_SUSPENDED || f.GetState() == pb.Fate_INTENDED && f.GetRecall()
+	if t.loc.Ordered && t.loc.Hold && holds {
+		t.deliveries.waiting.hold(f.GetOrderKey(), key, on)
+	}
+}

@@ -1,0 +1,142 @@
+package exchange
+
+import (
+	"context"
+	"time"
+
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+)
+
+// keptItems are the items of a location whose content is in a ContentStore.
+type keptItems struct {
+	*receiver
+	store  ContentStore    // nil: the location has none
+	queued map[string]bool // items that wait for their delivery
+}
+
+// has reports whether an item's content is in the store.
+func (c *keptItems) has(key string) bool {
+	return c.store != nil && c.store.Has(c.loc.record(), key)
+}
+
+// unavailable returns why the location may not take anything, if its store is the reason.
+func (c *keptItems) unavailable() string {
+	if c.store == nil {
+		return ""
+	}
+	return c.store.Ready(c.loc.record())
+}
+
+// lookAtStore is how often a location looks whether its store is ready.
+const lookAtStore = 250 * time.Millisecond
+
+// watch has the location go on as soon as its store is ready, with what the store has.
+func (c *keptItems) watch(ctx context.Context) {
+	tick := time.NewTicker(lookAtStore)
+	defer tick.Stop()
+	for before := "not known yet"; ; {
+		if now := c.unavailable(); now != before {
+			before = now
+			c.schedule.nudge()
+			if now == "" {
+				c.check(ctx)
+			}
+		}
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// drop removes the content of an item that every port has, or that was discarded.
+func (c *keptItems) drop(key string) {
+	if !c.has(key) {
+		return
+	}
+	if err := c.store.Remove(c.e.ctx, c.loc.record(), key); err != nil && c.e.ctx.Err() == nil {
+		c.log.Warn("content that is no longer needed cannot be deleted", "item", key, "error", err)
+	}
+}
+
+// release removes the content of items whose fates are about to be forgotten. If that fails, the
+// fate stays: with content and no fate, the item would count as new.
+func (c *keptItems) release(due map[string]absence) map[string]absence {
+	for key, what := range due {
+		if what != forgetFate || !c.has(key) {
+			continue
+		}
+		if c.drop(key); c.has(key) {
+			delete(due, key)
+			c.janitor.expireAgain(key)
+		}
+	}
+	return due
+}
+
+// check removes kept content that is no longer needed, resumes items that were suspended
+// only because their content was on this node, and queues the others.
+func (c *keptItems) check(ctx context.Context) {
+	if c.store == nil {
+		return
+	}
+	for _, item := range c.store.Items(c.loc.record()) {
+		key := item.Item.GetKey()
+		c.mu.Lock()
+		k, busy := c.fates.byKey[key], c.deliveries.inFlight[key] != nil
+		c.mu.Unlock()
+		switch {
+		case busy:
+		case k == nil && item.Known, k != nil && isFinished(k.fate, item.Item):
+			c.drop(key)
+		case k != nil && k.fate.GetState() == pb.Fate_SUSPENDED && lacksContent(k.fate.GetReason()):
+			c.resume(ctx, key, k.fate)
+		}
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.handler.link != nil && !c.holds.stopped {
+		c.enqueueLocked()
+		c.deliveries.startLocked()
+	}
+}
+
+// isFinished reports whether nothing is left to be done for an item.
+func isFinished(f *pb.Fate, item *adapterpb.Item) bool {
+	state := f.GetState()
+	return state == pb.Fate_SETTLED || item.GetKept() && (state == pb.Fate_DELIVERED || state == pb.Fate_DISCARDED)
+}
+
+// enqueueLocked queues the items whose content is in the store, once each.
+func (c *keptItems) enqueueLocked() {
+	if c.store == nil || c.holds.stopped {
+		return
+	}
+	for _, item := range c.store.Items(c.loc.record()) {
+		key := item.Item.GetKey()
+		k := c.fates.byKey[key]
+		if c.queued[key] || c.deliveries.inFlight[key] != nil || k == nil && item.Known || k != nil && actionFor(k.fate, item.Item.GetKept(), false) == nothing {
+			continue
+		}
+		c.queued[key] = true
+		c.deliveries.enqueueLocked(candidate{item: item.Item})
+	}
+}
+
+// resume resumes an item that was suspended only because its content was not to be had, such as
+// on this node while another one owned the location.
+func (c *keptItems) resume(ctx context.Context, key string, f *pb.Fate) {
+	order := &pb.OrderItems{Order: pb.OrderItems_RESUME, Reason: "tried again: node " + c.e.cfg.Node + ", which has its content, owns the location again", Items: []*pb.ItemRef{{Location: c.loc.record(), Key: key, MessageId: f.GetMessageId()}}}
+	ctx, cancel := context.WithTimeout(ctx, proposeTimeout)
+	defer cancel()
+	if err := c.e.cfg.Propose(ctx, &pb.Command{Kind: &pb.Command_OrderItems{OrderItems: order}, AtMs: time.Now().UnixMilli()}); err != nil {
+		c.log.Warn("an item whose content is kept here is not resumed yet", "item", key, "error", err)
+		return
+	}
+	if tell := c.e.cfg.Tell; tell != nil && !c.loc.Quiet {
+		tell(Event{At: time.Now(), Message: f.GetMessageId(), Location: c.loc.Name, Key: key, Name: f.GetName(), Kind: "resumed", Text: order.GetReason()})
+	}
+	c.recalls.applyOrder(key)
+}
