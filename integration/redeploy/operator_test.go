@@ -32,6 +32,7 @@ type operator struct {
 // The reasons for which a deployment makes Fairlead ask.
 var expected = map[string]*regexp.Regexp{
 	"ports of today":       regexp.MustCompile(`^it was delivered to .* under an earlier deployment, and .* of today has not got it`),
+	"new destination":      regexp.MustCompile(`^it was delivered to an earlier destination`),
 	"settings of today":    regexp.MustCompile(`the location's settings of today leave it out`),
 	"port is not deployed": regexp.MustCompile(`send port ".*" is not deployed any more`),
 }

@@ -73,6 +73,8 @@ func (d *delivery) suspensionOf(ctx context.Context, reason string) *pb.Suspend 
 	}
 	if s.Missing = left; len(left) > 0 {
 		s.Reason += "; resume sends it to " + strings.Join(left, ", ") + " of today"
+	} else if len(today) > 0 {
+		s.Reason += "; all its current destinations have it, so it can be discarded"
 	}
 	return s
 }

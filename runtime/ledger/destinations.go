@@ -182,9 +182,13 @@ func (m *Machine) assignDestinations(d *pb.Deploy) {
 
 // atCurrentDestinations prepares a suspended item for a resume. A pending port that was renamed
 // gets its new name, and a pending port whose destination already has the message, as after a
-// rollback, counts as delivered.
-func atCurrentDestinations(now *pb.Fate, current map[string]Destination) *pb.Fate {
+// rollback, counts as delivered. named is the port that the operator has chosen, if any.
+func atCurrentDestinations(now *pb.Fate, current map[string]Destination, named string) *pb.Fate {
 	next := clone(now)
+	if d, ok := current[named]; ok && !d.Has(next, named) { // it may have delivered to an earlier destination
+		keepDeliveries(next, []string{named})
+		next.Delivered = without(next.Delivered, named)
+	}
 	for _, port := range now.Pending {
 		if _, deployed := current[port]; deployed {
 			continue

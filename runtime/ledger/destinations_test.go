@@ -169,3 +169,16 @@ func TestRemovedPortsAreForgottenUnlessAFateNamesThem(t *testing.T) {
 	}
 	w.wantHas("renamed", true)
 }
+
+func TestResumeToANamedPortReachesItsNewDestination(t *testing.T) {
+	w := newPortWorld(t, 5)
+	w.deploy(map[string]uint64{"erp": testFolder, "slow": 9}, nil)
+	w.change(intended("a", "id", "erp", "slow"), deliveredTo("a", "erp"), suspended("a", "gave up"))
+	w.deploy(map[string]uint64{"erp": realFolder, "slow": 9}, nil)
+	c := orderOf(pb.OrderItems_RESUME, "a", "id", "erp")
+	c.GetOrderItems().Items[0].Location = "orders"
+	do(t, w.m, c)
+	if got := w.fate().GetPending(); !slices.Equal(got, []string{"erp"}) {
+		t.Errorf("got pending %v, want erp", got)
+	}
+}

@@ -138,7 +138,7 @@ func (m *Machine) orderItems(o *pb.OrderItems) error {
 			continue
 		}
 		if o.GetOrder() == pb.OrderItems_RESUME && now.GetState() == pb.Fate_SUSPENDED {
-			now = atCurrentDestinations(now, destinations)
+			now = atCurrentDestinations(now, destinations, o.GetPort())
 		}
 		next, ok := m.fateAfterOrder(now, o, m.former(ref.GetLocation()))
 		if !ok {
