@@ -33,7 +33,10 @@ type Ports struct {
 	rates map[string]*rate.Limiter
 	// withdrawals has the calls of other nodes that can be withdrawn.
 	withdrawals map[messageAtPort]context.CancelFunc
-	tasks       sync.WaitGroup
+	// staged has the messages that Retire waits for. forgotAt is when abandoned ones were last removed.
+	staged   map[messageAtPort]stagedHere
+	forgotAt time.Time
+	tasks    sync.WaitGroup
 }
 
 type port struct {
@@ -46,6 +49,14 @@ type port struct {
 	can         Abilities
 	turn        chan struct{} // of capacity 1; held while waiting for the rate
 	removed     chan struct{} // closed when the port takes no more calls
+	// retiring is closed when the port takes no more messages, by refuseSends.
+	retiring    chan struct{}
+	refuseSends func()
+}
+
+// is reports whether the port is one of the named ports of a handler; no names: any of them.
+func (p *port) is(link Link, names []string) bool {
+	return p.link == link && (len(names) == 0 || slices.Contains(names, p.name))
 }
 
 // PortLimits configures a port on one node.
@@ -74,7 +85,7 @@ type messageAtPort struct{ port, message string }
 func NewPorts() *Ports {
 	return &Ports{
 		byName: map[string]*port{}, calls: map[uint64]call{}, messageLocks: map[messageAtPort]chan struct{}{}, rates: map[string]*rate.Limiter{},
-		withdrawals: map[messageAtPort]context.CancelFunc{},
+		withdrawals: map[messageAtPort]context.CancelFunc{}, staged: map[messageAtPort]stagedHere{},
 	}
 }
 
@@ -85,10 +96,12 @@ func (p *Ports) Attach(link Link, name string, limits PortLimits) {
 	if old := p.byName[name]; old != nil && old.link != link {
 		p.superseded = append(p.superseded, old)
 	}
+	retiring := make(chan struct{})
 	p.byName[name] = &port{
 		name: name, link: link, destination: limits.Destination, can: Abilities{Running: true, Follows: limits.Follows, Stages: limits.Stages},
 		slots: make(chan struct{}, max(limits.MaxInFlight, 1)), rate: p.limiterLocked(name, limits.Rate),
 		turn: make(chan struct{}, 1), removed: make(chan struct{}),
+		retiring: retiring, refuseSends: sync.OnceFunc(func() { close(retiring) }),
 	}
 }
 
@@ -110,28 +123,14 @@ func (p *Ports) limiterLocked(name string, perSecond float64) *rate.Limiter {
 // Detach removes the ports of a handler that has ended.
 func (p *Ports) Detach(link Link) { p.remove(link, nil) }
 
-// Retire removes the named ports of a handler, or all its ports if none is named, and returns when
-// their calls have been answered or ctx has ended. Calls that have not reached the handler fail
-// without effect, so that stopping the handler afterwards leaves no message in doubt.
-func (p *Ports) Retire(ctx context.Context, link Link, names ...string) {
-	for _, port := range p.remove(link, names) {
-		for range cap(port.slots) {
-			select {
-			case port.slots <- struct{}{}:
-			case <-ctx.Done():
-				return
-			}
-		}
-	}
-}
-
 func (p *Ports) remove(link Link, names []string) (removed []*port) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	remove := func(port *port) bool {
-		if port.link != link || len(names) > 0 && !slices.Contains(names, port.name) {
+		if !port.is(link, names) {
 			return false
 		}
+		port.refuseSends()
 		close(port.removed)
 		removed = append(removed, port)
 		return true
@@ -210,8 +209,11 @@ func (p *Ports) Abilities(name string) Abilities {
 }
 
 // Call passes a request to a port on this node, and returns the answer.
-func (p *Ports) Call(ctx context.Context, r Request) (Reply, error) {
+func (p *Ports) Call(ctx context.Context, r Request) (reply Reply, err error) {
 	name := r.Port
+	if r.Op != OpSend && r.Op != OpProbe {
+		defer func() { p.noteStagingStep(&r, err) }()
+	}
 	unlock, err := p.lockMessage(ctx, messageAtPort{name, r.Message.GetId()})
 	if err != nil {
 		return Reply{}, Unreachable("send port %s: an earlier attempt at this message has not ended: %v", name, err)
@@ -223,6 +225,9 @@ func (p *Ports) Call(ctx context.Context, r Request) (Reply, error) {
 	case port == nil:
 		err = Unreachable("send port %s does not run on this node", name)
 	case port.can.Stages || r.Op == OpSend || r.Op == OpProbe:
+		if r.Op == OpStage {
+			p.beginStaging(port, &r)
+		}
 		err = port.admit(ctx, &r)
 	case r.Op == OpStage:
 		err = Unreachable("send port %s does not stage messages any more", name)
@@ -234,7 +239,7 @@ func (p *Ports) Call(ctx context.Context, r Request) (Reply, error) {
 		unlock()
 		return Reply{}, err
 	}
-	reply, err := p.ask(ctx, port, &r, func() { <-port.slots; unlock() })
+	reply, err = p.ask(ctx, port, &r, func() { <-port.slots; unlock() })
 	reply.Destination = port.destination
 	return reply, err
 }
@@ -288,13 +293,13 @@ var errWithdrawn = Unreachable("the send was withdrawn before it began")
 // its turn. Only one such request holds a slot meanwhile, so that the others stay free for publishing.
 func (p *port) admit(ctx context.Context, r *Request) error {
 	if p.rate == nil || !r.Op.writes() {
-		return p.acquire(ctx, p.slots, r.Withdraw)
+		return p.acquire(ctx, p.slots, r)
 	}
-	if err := p.acquire(ctx, p.turn, r.Withdraw); err != nil {
+	if err := p.acquire(ctx, p.turn, r); err != nil {
 		return err
 	}
 	defer func() { <-p.turn }()
-	if err := p.acquire(ctx, p.slots, r.Withdraw); err != nil {
+	if err := p.acquire(ctx, p.slots, r); err != nil {
 		return err
 	}
 	turn := p.rate.Reserve()
@@ -306,7 +311,7 @@ func (p *port) admit(ctx context.Context, r *Request) error {
 	select {
 	case <-timer.C:
 		return nil
-	case <-p.removed:
+	case <-p.retiring:
 	case <-r.Withdraw:
 	case <-ctx.Done():
 	}
@@ -316,22 +321,26 @@ func (p *port) admit(ctx context.Context, r *Request) error {
 }
 
 // acquire takes a place in a semaphore of the port. A free place is taken even after a withdrawal.
-func (p *port) acquire(ctx context.Context, semaphore chan struct{}, withdraw <-chan struct{}) error {
+func (p *port) acquire(ctx context.Context, semaphore chan struct{}, r *Request) error {
+	closed := p.removed
+	if r.Op.writes() {
+		closed = p.retiring
+	}
 	select {
 	case semaphore <- struct{}{}:
 	default:
 		select {
 		case semaphore <- struct{}{}:
-		case <-p.removed:
+		case <-closed:
 			return p.refusal(ctx)
-		case <-withdraw:
+		case <-r.Withdraw:
 			return errWithdrawn
 		case <-ctx.Done():
 			return p.refusal(ctx)
 		}
 	}
 	select {
-	case <-p.removed:
+	case <-closed:
 		<-semaphore
 		return p.refusal(ctx)
 	default:
@@ -342,7 +351,7 @@ func (p *port) acquire(ctx context.Context, semaphore chan struct{}, withdraw <-
 // refusal returns why a request has stopped waiting for the port.
 func (p *port) refusal(ctx context.Context) error {
 	select {
-	case <-p.removed:
+	case <-p.retiring:
 		return Unreachable("send port %s is restarting", p.name)
 	case <-ctx.Done():
 		return Unreachable("send port %s: max_in_flight or rate left no room in time: %v", p.name, ctx.Err())

@@ -1,6 +1,7 @@
 package exchange
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"testing"
@@ -66,4 +67,51 @@ func TestAWithdrawalEndsOnlyTheSendsThatWait(t *testing.T) {
 			t.Errorf("the send in progress ended with %v", err)
 		}
 	})
+}
+
+// stagingLink is a handler that answers every request immediately.
+type stagingLink struct{ ports *Ports }
+
+func (stagingLink) Done() <-chan struct{} { return nil }
+
+func (l stagingLink) Send(_ context.Context, m *adapterpb.ToAdapter) error {
+	call := m.GetSend().GetCall() + m.GetPublish().GetCall() + m.GetRelease().GetCall()
+	l.ports.Handle(l, &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Resolved{Resolved: &adapterpb.Resolved{Call: call}}})
+	return nil
+}
+
+func TestARetiringPortFinishesItsStagedMessages(t *testing.T) {
+	for name, c := range map[string]struct {
+		rest []Op
+		took time.Duration
+	}{"published and released": {[]Op{OpPublish, OpRelease}, 2 * time.Second}, "abandoned": {nil, finishWithin}} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				p := NewPorts()
+				p.Attach(stagingLink{p}, "out", PortLimits{Stages: true})
+				call := func(op Op, id string) error {
+					_, err := p.Call(t.Context(), Request{Op: op, Port: "out", Message: &Message{Id: id}})
+					return err
+				}
+				if err := call(OpStage, "staged"); err != nil {
+					t.Fatal(err)
+				}
+				began, retired := time.Now(), make(chan struct{})
+				go func() { p.Retire(t.Context(), stagingLink{p}); close(retired) }()
+				for _, op := range c.rest {
+					time.Sleep(time.Second)
+					if call(OpStage, "next") == nil {
+						t.Error("a retiring port has staged another message")
+					}
+					if err := call(op, "staged"); err != nil {
+						t.Errorf("operation %d: %v", op, err)
+					}
+				}
+				<-retired
+				if took := time.Since(began).Truncate(time.Second); took != c.took {
+					t.Errorf("Retire took %v, want %v", took, c.took)
+				}
+			})
+		})
+	}
 }

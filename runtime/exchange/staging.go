@@ -151,24 +151,23 @@ func (f *fanOut) isReleased(receipt string) bool {
 func (f *fanOut) cleanUp(ctx context.Context, r Request) error {
 	limited, cancel := context.WithTimeout(ctx, cleanUpLimit)
 	defer cancel()
-	for f.r.e.sendPorts.get(r.Port) != nil {
+	for {
 		_, err := f.call(limited, r)
 		if err == nil {
-			break
+			return nil
 		}
-		again := kindOf(err) != adapterpb.Error_PERMANENT && f.halt.sleep(limited, cleanUpAgain, nil) == nil
+		again := kindOf(err) != adapterpb.Error_PERMANENT && f.r.e.sendPorts.get(r.Port) != nil && f.halt.sleep(limited, cleanUpAgain, nil) == nil
 		switch {
 		case again:
 		case ctx.Err() != nil:
 			return ctx.Err()
-		case errors.Is(f.halt.err(), errDraining):
+		case errors.Is(f.halt.err(), errDraining) && f.r.e.sendPorts.get(r.Port) != nil:
 			return errDraining
 		default:
 			f.log().Warn("temporary files of a staged message are left at the destination", "port", r.Port, "error", err)
 			return nil
 		}
 	}
-	return nil
 }
 
 // hasReceipts reports whether a destination may still have temporary files of the message.

@@ -2,6 +2,7 @@
 package delivery
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -48,6 +49,9 @@ func (s *Sender) Call(ctx context.Context, t ownership.Tenure, r exchange.Reques
 	ctx, cancel := context.WithTimeout(ctx, sendLimit)
 	defer cancel()
 	where, err := s.nodeOf(r.Port)
+	if err != nil && r.Receipt != "" {
+		where, err = s.lastNodeOf(r.Port), nil // a removed port finishes its staged messages
+	}
 	if err != nil {
 		return exchange.Reply{}, err
 	}
@@ -90,6 +94,18 @@ func (s *Sender) Abilities(ctx context.Context, port string) exchange.Abilities 
 	last.node, last.can = where, s.askAbilities(ctx, where, port)
 	last.at = time.Now()
 	return last.can
+}
+
+// lastNodeOf returns the node that was last known to run a port.
+func (s *Sender) lastNodeOf(port string) string {
+	entry, ok := s.remote.Load(port)
+	if !ok || s.Ports.Abilities(port).Running {
+		return s.Node
+	}
+	last := entry.(*remoteAbilities)
+	last.mu.Lock()
+	defer last.mu.Unlock()
+	return cmp.Or(last.node, s.Node)
 }
 
 func (s *Sender) askAbilities(ctx context.Context, node, port string) exchange.Abilities {

@@ -1,0 +1,103 @@
+package exchange
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+)
+
+// finishWithin is how long a port that retires waits for a message that it has staged to be
+// published and released. That takes two commits, unless the message's owner is gone.
+const finishWithin = 5 * time.Second
+
+// stagedHere is a message that a port on this node has staged or is staging.
+type stagedHere struct {
+	port  *port
+	until time.Time // zero: it is being staged
+}
+
+// Retire removes the named ports of a handler, or all its ports if none is named, and returns when
+// their calls have been answered or ctx has ended. Sends that have not reached the handler fail
+// without effect, and staged messages are finished first, because the next handler may have another
+// destination. So stopping the handler afterwards leaves no message in doubt.
+func (p *Ports) Retire(ctx context.Context, link Link, names ...string) {
+	p.mu.Lock()
+	retiring := slices.DeleteFunc(slices.AppendSeq(slices.Clone(p.superseded), maps.Values(p.byName)), func(port *port) bool { return !port.is(link, names) })
+	p.mu.Unlock()
+	for _, port := range retiring {
+		port.refuseSends()
+	}
+	p.awaitStaged(ctx, retiring)
+	for _, port := range p.remove(link, names) {
+		for range cap(port.slots) {
+			select {
+			case port.slots <- struct{}{}:
+			case <-ctx.Done():
+				return
+			}
+		}
+	}
+}
+
+func (p *Ports) awaitStaged(ctx context.Context, ports []*port) {
+	tick := time.NewTicker(5 * time.Millisecond)
+	defer tick.Stop()
+	for p.hasStaged(ports) {
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (p *Ports) hasStaged(ports []*port) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.forgetAbandonedLocked()
+	for _, s := range p.staged {
+		if slices.Contains(ports, s.port) && !isClosed(s.port.removed) {
+			return true
+		}
+	}
+	return false
+}
+
+func (p *Ports) forgetAbandonedLocked() {
+	now := time.Now()
+	p.forgotAt = now
+	maps.DeleteFunc(p.staged, func(_ messageAtPort, s stagedHere) bool { return !s.until.IsZero() && now.After(s.until) })
+}
+
+// beginStaging must come before the request is admitted, so that Retire either waits for the
+// message or refuses it.
+func (p *Ports) beginStaging(port *port, r *Request) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if time.Since(p.forgotAt) > finishWithin {
+		p.forgetAbandonedLocked()
+	}
+	p.staged[messageAtPort{r.Port, r.Message.GetId()}] = stagedHere{port: port}
+}
+
+// noteStagingStep notes the end of a request about a staged message.
+func (p *Ports) noteStagingStep(r *Request, err error) {
+	key := messageAtPort{r.Port, r.Message.GetId()}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if s, ok := p.staged[key]; ok && err == nil && (r.Op == OpStage || r.Op == OpPublish) {
+		p.staged[key] = stagedHere{port: s.port, until: time.Now().Add(finishWithin)}
+	} else {
+		delete(p.staged, key)
+	}
+}
+
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}
