@@ -24,8 +24,9 @@ type portSend struct {
 	tracked bool
 	state   pb.Progress_State
 	// receipt identifies the staged message; empty: none is staged.
-	receipt string
-	doubt   doubt
+	receipt  string
+	stagedAt uint64 // the destination that issued the receipt
+	doubt    doubt
 	// tried means that an earlier attempt may have left something at the destination.
 	tried bool
 	// claim means that m is a claim, which stands for the content.
@@ -38,7 +39,7 @@ type portSend struct {
 func (f *fanOut) newSend(port string, m *Message, stream *stream, inDoubt bool) *portSend {
 	fate := f.fate.current()
 	p := fate.ProgressAt(port)
-	s := &portSend{f: f, port: port, m: m, stream: stream, state: p.GetState(), receipt: p.GetReceipt(), tried: inDoubt}
+	s := &portSend{f: f, port: port, m: m, stream: stream, state: p.GetState(), receipt: p.GetReceipt(), stagedAt: p.GetDestination(), tried: inDoubt}
 	s.tracked = slices.Contains(fate.GetPending(), port) && f.fate.hasProgress()
 	if p != nil {
 		inDoubt = s.state != pb.Progress_UNSENT
@@ -175,6 +176,9 @@ func (s *portSend) attempt(ctx context.Context, port *sendPort) error {
 // attempts, then stage and publish, or send in one step if the port cannot stage.
 func (s *portSend) try(ctx context.Context) error {
 	s.f.at(StepSending)
+	if arrived, err := s.leaveFormerDestination(ctx); arrived || err != nil {
+		return err
+	}
 	if s.receipt != "" {
 		if err := s.publish(ctx); !errors.Is(err, errStagedLost) {
 			return err
@@ -254,7 +258,11 @@ func (s *portSend) outgoing() *Message {
 // record commits the progress, unless the ledger has it already or does not track this send.
 func (s *portSend) record(ctx context.Context, state pb.Progress_State, receipt string) error {
 	if s.tracked && (state != s.state || receipt != s.receipt) {
-		if err := s.f.fate.commit(ctx, s.f.fate.progress(s.port, state, receipt)); err != nil {
+		change := s.f.fate.progress(s.port, state, receipt)
+		if receipt != "" {
+			change.GetProgress().Destination = s.stagedAt
+		}
+		if err := s.f.fate.commit(ctx, change); err != nil {
 			return fmt.Errorf("record progress: %w", err)
 		}
 	}

@@ -41,6 +41,7 @@ func (s *portSend) stage(ctx context.Context) error {
 		}
 		s.doubt.open = false
 	}
+	s.stagedAt = s.f.r.e.sendPorts.policy(s.port).Destination.ID
 	reply, err := s.write(ctx, OpStage)
 	if err != nil {
 		return err
@@ -78,6 +79,21 @@ func (s *portSend) publish(ctx context.Context) error {
 		return err
 	}
 	return errStagedLost
+}
+
+// leaveFormerDestination gives up the receipt if the port has another destination by now. It reports
+// whether the message turns out to have been published before that.
+func (s *portSend) leaveFormerDestination(ctx context.Context) (arrived bool, err error) {
+	if s.receipt == "" || s.stagedAt == 0 || s.stagedAt == s.f.r.e.sendPorts.policy(s.port).Destination.ID {
+		return false, nil
+	}
+	inDoubt := s.doubt.open
+	if s.abort(ctx) {
+		return true, nil
+	}
+	// Another server does not know the receipt, which is no reason for new doubt.
+	s.receipt, s.doubt.open = "", s.doubt.open && inDoubt
+	return false, s.recordDoubt(ctx)
 }
 
 // abort removes the staged message, if there is one, and reports whether it turns out to have been

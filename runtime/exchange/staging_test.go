@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -398,4 +399,31 @@ func TestAStreamedItemHasTheSameFateAsASmallOne(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The name is taken at the first destination, and an operator points the port at another server.
+func TestAStagedMessageFollowsItsPortToANewDestination(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newStagingWorld(t, "one")
+		w.folder.fail = func(r Request) error {
+			if r.Op == OpPublish {
+				return &AdapterError{adapterpb.Error_BUSY, "the name is taken"}
+			}
+			return nil
+		}
+		policy := PortPolicy{SuspendInDoubt: true, Destination: ledger.Destination{ID: 1}}
+		e, s := w.owner(map[string]PortPolicy{"out": policy})
+		defer e.Close()
+		s.list()
+		calm()
+		w.mu.Lock()
+		w.folder = &dropFolder{w: w, staged: map[string]string{}, markers: map[string]bool{}}
+		w.mu.Unlock()
+		policy.Destination.ID = 2
+		e.sendPorts.update(map[string]PortPolicy{"out": policy})
+		time.Sleep(time.Minute)
+		if len(w.arrivals("out")) != 1 || w.left() != 0 {
+			t.Errorf("%d arrivals, %d items left: %s", len(w.arrivals("out")), w.left(), w.reason("one"))
+		}
+	})
 }

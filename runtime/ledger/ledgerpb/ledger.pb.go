@@ -3378,7 +3378,9 @@ type Progress struct {
 	State   Progress_State         `protobuf:"varint,2,opt,name=state,proto3,enum=fairlead.ledger.v1.Progress_State" json:"state,omitempty"`
 	Receipt string                 `protobuf:"bytes,3,opt,name=receipt,proto3" json:"receipt,omitempty"` // with STAGED
 	// Increases with each change at this port, so that a late copy of a change has no effect.
-	Serial        uint32 `protobuf:"varint,4,opt,name=serial,proto3" json:"serial,omitempty"`
+	Serial uint32 `protobuf:"varint,4,opt,name=serial,proto3" json:"serial,omitempty"`
+	// With STAGED: the ID of the port's destination at the time; 0: not known.
+	Destination   uint64 `protobuf:"fixed64,5,opt,name=destination,proto3" json:"destination,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3437,6 +3439,13 @@ func (x *Progress) GetReceipt() string {
 func (x *Progress) GetSerial() uint32 {
 	if x != nil {
 		return x.Serial
+	}
+	return 0
+}
+
+func (x *Progress) GetDestination() uint64 {
+	if x != nil {
+		return x.Destination
 	}
 	return 0
 }
@@ -7120,12 +7129,13 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\blikeness\x18\x04 \x01(\x06R\blikeness\x12\x18\n" +
 	"\acontent\x18\x05 \x01(\x06R\acontent\x12\x17\n" +
 	"\akept_on\x18\x06 \x01(\tR\x06keptOn\x12\x16\n" +
-	"\x06unsent\x18\a \x03(\tR\x06unsent\"\xc2\x01\n" +
+	"\x06unsent\x18\a \x03(\tR\x06unsent\"\xe4\x01\n" +
 	"\bProgress\x12\x12\n" +
 	"\x04port\x18\x01 \x01(\tR\x04port\x128\n" +
 	"\x05state\x18\x02 \x01(\x0e2\".fairlead.ledger.v1.Progress.StateR\x05state\x12\x18\n" +
 	"\areceipt\x18\x03 \x01(\tR\areceipt\x12\x16\n" +
-	"\x06serial\x18\x04 \x01(\rR\x06serial\"6\n" +
+	"\x06serial\x18\x04 \x01(\rR\x06serial\x12 \n" +
+	"\vdestination\x18\x05 \x01(\x06R\vdestination\"6\n" +
 	"\x05State\x12\b\n" +
 	"\x04NONE\x10\x00\x12\n" +
 	"\n" +
