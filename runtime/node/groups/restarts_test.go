@@ -1,0 +1,105 @@
+package groups
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"testing"
+	"testing/synctest"
+
+	"github.com/fairlead-io/fairlead/runtime/exchange"
+	"github.com/fairlead-io/fairlead/runtime/host"
+	"github.com/fairlead-io/fairlead/runtime/planning"
+	"github.com/fairlead-io/fairlead/sdk/bootclock"
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+)
+
+// idleProcess is an adapter process that does nothing until it is killed.
+type idleProcess struct {
+	host.Process
+	reconfigurable bool
+}
+
+func (p idleProcess) Ready() *adapterpb.Ready {
+	return &adapterpb.Ready{Reconfigurable: p.reconfigurable}
+}
+func (idleProcess) Rejected() []*adapterpb.EndpointState { return nil }
+func (idleProcess) Followers() []string                  { return nil }
+func (idleProcess) Done() <-chan struct{}                { return nil }
+func (idleProcess) Renew(bootclock.Time)                 {}
+func (idleProcess) Kill() error                          { return nil }
+func (idleProcess) PID() int                             { return 1 }
+
+type endlessLease struct{}
+
+func (endlessLease) Deadline() bootclock.Time  { return 0 }
+func (endlessLease) Extended() <-chan struct{} { return nil }
+
+// planWith has a current adapter and an older one that cannot close single endpoints. Location
+// claims reads its files through location files.
+func planWith(changed string, memory int64) *plan {
+	g := &planning.Group{}
+	h := planning.Host{Name: "h", Memory: memory, Endpoints: map[string][]host.Endpoint{}}
+	for adapter, names := range map[string][]string{"current": {"a", "files", "port"}, "older": {"b", "claims", "old-port"}} {
+		for i, name := range names {
+			e := host.Endpoint{Name: name, Receive: i < 2, Fingerprint: name}
+			if name == changed {
+				e.Fingerprint += " changed"
+			}
+			h.Endpoints[adapter] = append(h.Endpoints[adapter], e)
+			if e.Receive {
+				g.Locations = append(g.Locations, exchange.Location{Name: name, Claims: map[string]string{"claims": "files"}[name]})
+			}
+		}
+	}
+	g.Hosts = []planning.Host{h}
+	return newPlan(g, 0)
+}
+
+func runningBy(t *testing.T, p *plan) *group {
+	g := &group{handlers: map[handlerID]*runningHandler{}, locations: map[string]*runningLocation{}}
+	for name, l := range p.locations {
+		g.locations[name] = &runningLocation{plannedLocation: l}
+	}
+	for id, spec := range p.handlers {
+		h := host.Start(host.Config{Ports: exchange.NewPorts(), Lease: endlessLease{}, Log: slog.New(slog.DiscardHandler), Handlers: []host.Handler{{
+			Adapter: id.adapter,
+			Start: func(context.Context, []host.Endpoint, func(*adapterpb.FromAdapter)) (host.Process, error) {
+				return idleProcess{reconfigurable: id.adapter == "current"}, nil
+			},
+			Resolve: func(context.Context, host.Endpoint) (*adapterpb.Endpoint, error) { return &adapterpb.Endpoint{}, nil },
+		}}})
+		t.Cleanup(func() { _ = h.Kill() })
+		g.handlers[id] = &runningHandler{Host: h, id: id, process: spec.Process(id.adapter), endpoints: spec.Endpoints[id.adapter]}
+	}
+	synctest.Wait()
+	return g
+}
+
+func TestWhatAChangeRestarts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := runningBy(t, planWith("", 0))
+		for _, c := range []struct {
+			changed             string
+			memory              int64
+			locations, adapters []string
+		}{
+			{changed: ""},
+			{changed: "port"},
+			{changed: "a", locations: []string{"a"}},
+			{changed: "b", locations: []string{"b", "claims"}, adapters: []string{"older"}},
+			{changed: "old-port", locations: []string{"b", "claims"}, adapters: []string{"older"}},
+			{changed: "files", locations: []string{"b", "claims", "files"}, adapters: []string{"older"}},
+			{memory: 1 << 30, locations: []string{"a", "b", "claims", "files"}, adapters: []string{"current", "older"}},
+		} {
+			r := g.restartsFor(planWith(c.changed, c.memory))
+			var adapters []string
+			for id := range r.handlers {
+				adapters = append(adapters, id.adapter)
+			}
+			if slices.Sort(adapters); !slices.Equal(r.locationNames(), c.locations) || !slices.Equal(adapters, c.adapters) {
+				t.Errorf("%+v: restarts locations %q and adapters %q", c, r.locationNames(), adapters)
+			}
+		}
+	})
+}
