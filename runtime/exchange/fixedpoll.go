@@ -16,7 +16,7 @@ import (
 // for example until they have stopped growing.
 const stabilizeFor = 10 * time.Minute
 
-// fixedPoll tracks whether the latest poll of a location with fixed times has been worked off. Its
+// fixedPoll tracks whether the latest poll of a location with fixed times is finished. Its
 // next poll may be a day away, so the ledger records an unfinished one, and a new handler or owner
 // repeats it. The receiver's lock guards the state.
 type fixedPoll struct {

@@ -87,12 +87,12 @@ func (g *group) openNewPorts(next *plan, r restarts) {
 	}
 }
 
-// stopChanged stops what the plan changes. It returns false if the group is ending instead.
+// stopChanged stops the endpoints that the plan changes. It returns false if the group is ending instead.
 func (g *group) stopChanged(next *plan) bool {
 	for removed := false; g.planning.Err() == nil; {
 		r := g.restartsFor(next)
 		if len(r.locations)+len(r.handlers) > 0 {
-			g.log.Info("restarting what has changed", "deployment", next.Version, "locations", r.locationNames(), "handlers", len(r.handlers))
+			g.log.Info("restarting changed endpoints", "deployment", next.Version, "locations", r.locationNames(), "handlers", len(r.handlers))
 		}
 		removed = removed || len(r.locations) > 0
 		ctx, cancel := context.WithTimeout(g.ctx, next.DrainTimeout)

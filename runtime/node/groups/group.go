@@ -62,7 +62,7 @@ func (g *group) run() {
 	}
 }
 
-// cleanUp ends whatever still runs, beginning with the processes, because only they act.
+// cleanUp stops the group, processes first, because only they act.
 func (g *group) cleanUp() {
 	g.cancel()
 	g.killHandlers()

@@ -7,8 +7,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/host"
 )
 
-// restarts are the running locations and handlers that have to stop. Those that the next plan
-// has are started again.
+// restarts are the running locations and handlers that have to stop. They start again if the next
+// plan has them.
 type restarts struct {
 	locations map[string]bool
 	handlers  map[handlerID]bool
@@ -16,7 +16,7 @@ type restarts struct {
 
 func (r restarts) locationNames() []string { return slices.Sorted(maps.Keys(r.locations)) }
 
-// everything is what a handover stops.
+// everything returns all locations and handlers, for a handover.
 func (g *group) everything() restarts {
 	r := restarts{locations: map[string]bool{}, handlers: map[handlerID]bool{}}
 	for name := range g.locations {
@@ -28,7 +28,7 @@ func (g *group) everything() restarts {
 	return r
 }
 
-// restartsFor returns what has to stop before the plan can run. A handler keeps running if it can
+// restartsFor returns the restarts that are needed before the plan can run. A handler keeps running if it can
 // open and close its changed endpoints one by one.
 func (g *group) restartsFor(next *plan) restarts {
 	r := restarts{locations: map[string]bool{}, handlers: map[handlerID]bool{}}
