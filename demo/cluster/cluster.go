@@ -39,6 +39,9 @@ type Config struct {
 	Addresses []string
 	// QueueServers has each node run a queue server.
 	QueueServers bool
+	// Join sets the nodes up with `fairlead cluster init` and `fairlead cluster join`, one after
+	// the other, instead of writing their node files. Such nodes always use TLS.
+	Join bool
 	// Wrap returns the command to run instead of a node's own, given the node's
 	// number from 0: to run it in a network namespace, say. It has to become the
 	// given command by exec, so that signals reach the node. Default: none.
@@ -104,11 +107,19 @@ func Start(cfg Config) (*Cluster, error) {
 			socket: filepath.Join(cfg.Dir, name+".sock"),
 		}
 		c.Nodes = append(c.Nodes, n)
+		if cfg.Join {
+			continue
+		}
 		if err := n.configure(ports[i], join, ca); err != nil {
 			return nil, err
 		}
 	}
-	for _, n := range c.Nodes {
+	for i, n := range c.Nodes {
+		if cfg.Join {
+			if err := n.enroll(c.Nodes[0], ports[i]); err != nil {
+				return nil, errors.Join(err, c.Close())
+			}
+		}
 		if err := n.Start(); err != nil {
 			return nil, errors.Join(err, c.Close())
 		}
