@@ -10,6 +10,7 @@ PROTOS   := sdk/proto/adapter.proto runtime/ledger/ledgerpb/ledger.proto runtime
 FUZZTIME ?= 20s
 CHAOS_ROUNDS ?= 20
 DEPLOYMENTS ?= 100
+SCENARIOS ?= 500
 SEEDS    ?= 100000
 SOAK     ?= 30m
 
@@ -157,12 +158,13 @@ fuzz:
 	done
 
 # chaos: SEEDS (100000) simulated schedules, owners hurt under load, CHAOS_ROUNDS (20) times,
-# and DEPLOYMENTS (100) one after the other
+# DEPLOYMENTS (100) one after the other, and SCENARIOS (500) generated combinations of features
 chaos: all servers
 	FAIRLEAD_SEEDS=$(SEEDS) $(GO) test -count=1 -timeout 600m -run TestSchedules ./runtime/simulation
 	CHAOS_ROUNDS=$(CHAOS_ROUNDS) $(GO) test -count=1 -timeout 120m -run 'ThroughTheDeath|NeverVisible' -v ./integration
 	CHAOS_ROUNDS=$(CHAOS_ROUNDS) $(GO) test -count=1 -timeout 240m -v ./integration/netns
 	FAIRLEAD_DEPLOYMENTS=$(DEPLOYMENTS) $(GO) test -count=1 -timeout 60m -v ./integration/redeploy
+	FAIRLEAD_SEEDS=$(SCENARIOS) $(GO) test -count=1 -timeout 240m ./integration/combinations
 
 # soak: traffic between all adapters for SOAK (30m), with faults, judged by growth
 soak: all servers

@@ -1,0 +1,179 @@
+//go:build linux
+
+package combinations
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+)
+
+const (
+	// defaultSeeds is how many seeds run without FAIRLEAD_SEEDS.
+	defaultSeeds = 6
+	// defaultPatience outlasts the longest back-off of a port.
+	defaultPatience = 45 * time.Second
+	// atOnce is the default of -parallel. Scenarios mostly wait, so it exceeds the number of cores.
+	atOnce = "4"
+)
+
+func TestMain(m *testing.M) {
+	_ = flag.Set("test.parallel", atOnce)
+	flag.Parse()
+	os.Exit(m.Run())
+}
+
+func number(t *testing.T, name string, otherwise uint64) uint64 {
+	t.Helper()
+	n, err := strconv.ParseUint(cmp.Or(os.Getenv(name), fmt.Sprint(otherwise)), 10, 64)
+	if err != nil {
+		t.Fatalf("%s: %v", name, err)
+	}
+	return n
+}
+
+func optionsFromEnv(t *testing.T) options {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("needs the built binaries")
+	}
+	bin, err := filepath.Abs(cmp.Or(os.Getenv("FAIRLEAD_BIN"), filepath.Join("..", "..", "bin")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := os.Stat(filepath.Join(bin, "fairlead")); err != nil {
+		t.Fatalf("%v: run `make` first", err)
+	}
+	patience, err := time.ParseDuration(cmp.Or(os.Getenv("FAIRLEAD_PATIENCE"), defaultPatience.String()))
+	if err != nil {
+		t.Fatalf("FAIRLEAD_PATIENCE: %v", err)
+	}
+	return options{bin: bin, patience: patience}
+}
+
+// chosen returns the scenario that FAIRLEAD_SCENARIO or FAIRLEAD_SEED selects.
+func chosen(t *testing.T) (s scenario, ok bool) {
+	t.Helper()
+	if file := os.Getenv("FAIRLEAD_SCENARIO"); file != "" {
+		s, err := loadScenario(file)
+		if err != nil {
+			t.Fatalf("%s: %v", file, err)
+		}
+		return s, true
+	}
+	return generate(number(t, "FAIRLEAD_SEED", 0)), os.Getenv("FAIRLEAD_SEED") != ""
+}
+
+// check runs a scenario, and keeps the evidence if it fails.
+func check(t *testing.T, s scenario, o options) {
+	t.Helper()
+	result := execute(t.Context(), s, o)
+	t.Log(result.summary)
+	if len(result.violations) == 0 {
+		os.RemoveAll(result.dir)
+		return
+	}
+	for _, v := range result.violations {
+		t.Errorf("%s: %s", v.kind, v.detail)
+	}
+	file := filepath.Join(result.dir, "scenario.yaml")
+	for name, content := range map[string]string{file: s.String(), filepath.Join(result.dir, "events.log"): strings.Join(result.log, "\n") + "\n"} {
+		if err := os.WriteFile(name, []byte(content), 0o600); err != nil {
+			t.Error(err)
+		}
+	}
+	t.Logf("logs and files are in %s; to shrink it: FAIRLEAD_SCENARIO=%s FAIRLEAD_SHRINK=%s go test -v -run TestShrink ./integration/combinations",
+		result.dir, file, result.violations[0].kind)
+}
+
+// TestSeeds runs FAIRLEAD_SEEDS generated scenarios, starting with the seed FAIRLEAD_FROM.
+func TestSeeds(t *testing.T) {
+	o := optionsFromEnv(t)
+	if _, ok := chosen(t); ok {
+		t.Skip("one scenario is selected, so only TestReplay runs")
+	}
+	from := number(t, "FAIRLEAD_FROM", 0)
+	for i := range number(t, "FAIRLEAD_SEEDS", defaultSeeds) {
+		t.Run(fmt.Sprint(from+i), func(t *testing.T) {
+			t.Parallel()
+			check(t, generate(from+i), o)
+		})
+	}
+}
+
+// TestScenarios runs the files in testdata.
+func TestScenarios(t *testing.T) {
+	o := optionsFromEnv(t)
+	if _, ok := chosen(t); ok {
+		t.Skip("one scenario is selected, so only TestReplay runs")
+	}
+	files, _ := filepath.Glob(filepath.Join("testdata", "*.yaml"))
+	for _, file := range files {
+		t.Run(strings.TrimSuffix(filepath.Base(file), ".yaml"), func(t *testing.T) {
+			t.Parallel()
+			s, err := loadScenario(file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			check(t, s, o)
+		})
+	}
+}
+
+// TestReplay prints and runs one scenario.
+func TestReplay(t *testing.T) {
+	o := optionsFromEnv(t)
+	s, ok := chosen(t)
+	if !ok || os.Getenv("FAIRLEAD_SHRINK") != "" {
+		t.Skip("replays one scenario: set FAIRLEAD_SEED or FAIRLEAD_SCENARIO to run it")
+	}
+	t.Logf("scenario:\n%v", s)
+	check(t, s, o)
+}
+
+// TestShrink reduces one scenario while it shows the kind of violation in FAIRLEAD_SHRINK. For a
+// failure that depends on timing, FAIRLEAD_TRIES gives each candidate several runs.
+func TestShrink(t *testing.T) {
+	o := optionsFromEnv(t)
+	s, ok := chosen(t)
+	if o.stopAt = os.Getenv("FAIRLEAD_SHRINK"); !ok || o.stopAt == "" {
+		t.Skip("shrinks one scenario: set FAIRLEAD_SHRINK, and FAIRLEAD_SEED or FAIRLEAD_SCENARIO, to run it")
+	}
+	out, err := os.CreateTemp("", "fairlead-shrunk-*.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	out.Close()
+	t.Logf("the smallest scenario so far is in %s", out.Name())
+	var detail string
+	fails := func(s scenario) bool {
+		for range number(t, "FAIRLEAD_TRIES", 1) {
+			if len(get[tree](s.Deployment, locations)) == 0 {
+				return false
+			}
+			result := execute(t.Context(), s, o)
+			os.RemoveAll(result.dir)
+			for _, v := range result.violations {
+				if v.kind == o.stopAt {
+					detail = v.detail
+					return os.WriteFile(out.Name(), []byte(s.String()), 0o600) == nil
+				}
+			}
+			if result.has(refused) {
+				return false
+			}
+		}
+		return false
+	}
+	if !fails(s) {
+		t.Fatalf("the scenario showed no violation of the kind %q; raise FAIRLEAD_TRIES if it depends on timing", o.stopAt)
+	}
+	s = shrink(s, fails)
+	t.Logf("%s: %s\n%v", o.stopAt, detail, s)
+}

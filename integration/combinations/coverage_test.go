@@ -1,0 +1,175 @@
+//go:build linux
+
+package combinations
+
+import (
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// excluded lists the keys that the generator never produces, by reason. Each entry is a regular
+// expression for whole keys. An adapter's keys start with ADAPTER.receive or ADAPTER.send.
+var excluded = map[string][]string{
+	"it only raises an alert at a time of day, and does not change what is delivered": {
+		`receive_locations\.\*\.expect(\..*)?`,
+	},
+	"it changes how a connection is made or secured; the adapter's tests cover that against real servers": {
+		`(ftp|imap|smtp)\.\w+\.(tls|ca_file|server_name|insecure_skip_verify|timeout)`,
+		`ftp\.\w+\.(tls13|tls_pins|client_certificate|client_key|proxy|proxy_user|proxy_password)`,
+		`ftp\.\w+\.(connection_limit|disable_epsv|data_mode|active_ports|active_address|trace)`,
+		`(imap|smtp)\.\w+\.(auth|token_file|token_command|token_url|client_id|client_secret|scope)`,
+		`smtp\.send\.(user|password|hello_name)`,
+	},
+	"it adapts to a kind of FTP server that the test does not run": {
+		`ftp\.\w+\.(server_time_zone|encoding|transfer|commands_before|commands_after)`,
+	},
+	"it is for an external broker; scenarios use the embedded queue": {
+		`queue\.\w+\.(stream|topic|virtual_host|user|password|token|credentials_file|ca_file|timeout|allow_loss|create|subject)`,
+		`queue\.receive\.(ack_wait|dead_letter_subject|dead_letter_queue|partitions|batch(\..*)?|sessions|session_idle|message_id_header)`,
+		`queue\.send\.(exchange|routing_key|group_id|duplicate_window|split(\..*)?)`,
+	},
+	"it selects or rewrites mails before delivery starts; the oracle knows only attachments in INBOX": {
+		`imap\.receive\.(mailboxes|copy_to|search_(from|subject|flag|days)|content|body_index|body_type|text_charset)`,
+		`imap\.receive\.(part_types|part_min_size|part_max_size|unmatched)`,
+	},
+	"it changes the form of a mail; the consumer reads one attachment for one recipient": {
+		`smtp\.send\.(cc|bcc|send_as|text|max_size)`,
+	},
+	"it asks for all but the last message to be lost, which leaves nothing to check": {
+		`(file|ftp)\.send\.latest_only`,
+	},
+	"the test's FTP server cannot set it; scenarios use it with the file adapter": {
+		`ftp\.send\.(mode|keep_time)`,
+	},
+	"it would recreate the directory whose absence simulates an outage; scenarios use it with FTP": {
+		`file\.send\.create_directories`,
+	},
+}
+
+var usedAdapters = []string{"file", "ftp", "imap", "queue", "smtp"}
+
+// ofAdapter matches the exclusions that start with the name of an adapter.
+var ofAdapter = regexp.MustCompile(`^\(?(` + strings.Join(usedAdapters, "|") + `)\b`)
+
+// coverageSeeds is how many seeds must be enough to produce every key.
+const coverageSeeds = 2000
+
+func TestEveryDeploymentKeyIsGeneratedOrExcluded(t *testing.T) {
+	file, err := os.ReadFile(filepath.Join("..", "..", "configs", "schema", "deployment.json"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	checkCoverage(t, schemaKeys(decode(t, file), ""), false)
+}
+
+func TestEveryEndpointKeyIsGeneratedOrExcluded(t *testing.T) {
+	bin := optionsFromEnv(t).bin
+	var all []string
+	for _, adapter := range usedAdapters {
+		out, err := exec.CommandContext(t.Context(), filepath.Join(bin, "fairlead"),
+			"adapter", "describe", adapter, "--adapters", filepath.Join(bin, "adapters"), "-o", "json").Output()
+		if err != nil {
+			t.Fatalf("describe %s: %v", adapter, err)
+		}
+		for _, side := range []string{"receive", "send"} {
+			all = append(all, schemaKeys(get[tree](decode(t, out), side, "schema"), adapter+"."+side+".")...)
+		}
+	}
+	checkCoverage(t, all, true)
+}
+
+func decode(t *testing.T, file []byte) (decoded tree) {
+	t.Helper()
+	if err := json.Unmarshal(file, &decoded); err != nil {
+		t.Fatal(err)
+	}
+	return decoded
+}
+
+// checkCoverage checks the keys of either the endpoints or the rest of a deployment.
+func checkCoverage(t *testing.T, all []string, endpoints bool) {
+	t.Helper()
+	generated := generatedKeys()
+	skipped := map[string]bool{}
+	for _, reason := range keys(excluded) {
+		for _, pattern := range excluded[reason] {
+			if ofAdapter.MatchString(pattern) != endpoints {
+				continue
+			}
+			re := regexp.MustCompile("^(" + pattern + ")$")
+			if !slices.ContainsFunc(all, re.MatchString) {
+				t.Errorf("the exclusion %s matches no key; remove it", pattern)
+			}
+			for _, key := range all {
+				skipped[key] = skipped[key] || re.MatchString(key)
+			}
+		}
+	}
+	for _, key := range all {
+		switch {
+		case generated[key] && skipped[key]:
+			t.Errorf("%s is generated; remove its exclusion", key)
+		case !generated[key] && !skipped[key]:
+			t.Errorf("%s is never generated; add it to generate_test.go, or to excluded with a reason", key)
+		}
+	}
+}
+
+// schemaKeys returns the dotted paths of a JSON schema's properties. A * stands for a name that
+// the user chooses.
+func schemaKeys(schema tree, prefix string) (all []string) {
+	for _, key := range keys(get[tree](schema, "properties")) {
+		all = append(append(all, prefix+key), schemaKeys(get[tree](schema, "properties", key), prefix+key+".")...)
+	}
+	if named := get[tree](schema, "additionalProperties"); named != nil {
+		all = append(all, schemaKeys(named, prefix+"*.")...)
+	}
+	if items := get[tree](schema, "items"); items != nil {
+		all = append(all, schemaKeys(items, prefix)...)
+	}
+	return all
+}
+
+// generatedKeys returns the keys of the files that the first seeds deploy.
+func generatedKeys() map[string]bool {
+	found := map[string]bool{}
+	var walk func(v any, prefix string)
+	walk = func(v any, prefix string) {
+		items, _ := v.([]any)
+		for _, item := range items {
+			walk(item, prefix)
+		}
+		t, _ := v.(tree)
+		for key, value := range t {
+			found[prefix+key] = true
+			walk(value, prefix+key+".")
+		}
+	}
+	for seed := range uint64(coverageSeeds) {
+		s := generate(seed)
+		d := s.Deployment
+		for _, e := range slices.Concat([]event{{}}, slices.DeleteFunc(s.Events, func(e event) bool { return e.Set == nil })) {
+			d = edited(d, e.Set)
+			for section, content := range render(d, func(place string) tree { return addressOf(place, "/", "server") }, symbols(time.Time{}, "")) {
+				found[section] = true
+				named, ok := content.(tree)
+				if !ok {
+					walk(content, section+".")
+				}
+				for name := range named {
+					walk(named[name], section+".*.")
+					side := map[string]string{locations: ".receive.", ports: ".send."}[section]
+					walk(get[tree](named, name, "endpoint"), text(named, name, "adapter")+side)
+				}
+			}
+		}
+	}
+	return found
+}

@@ -1,0 +1,206 @@
+//go:build linux
+
+package combinations
+
+import (
+	"bytes"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io"
+	"mime"
+	"mime/multipart"
+	"net"
+	"net/mail"
+	"slices"
+	"sync"
+
+	"github.com/emersion/go-imap/v2"
+	"github.com/emersion/go-imap/v2/imapserver"
+	"github.com/emersion/go-imap/v2/imapserver/imapmemserver"
+	"github.com/emersion/go-smtp"
+
+	"github.com/fairlead-io/fairlead/demo/imapd"
+)
+
+// mailbox is an IMAP source. Its inputs are attachments, two to a mail.
+type mailbox struct {
+	imap   *imapd.Server
+	down   bool
+	inputs map[imap.UID][]*input
+}
+
+func newMailbox() (*mailbox, error) {
+	s, err := imapd.Start(imapd.Config{User: user, Password: password, Capabilities: []imap.Cap{imap.CapMove, imap.CapUIDPlus}})
+	return &mailbox{imap: s, inputs: map[imap.UID][]*input{}}, err
+}
+
+func (m *mailbox) server() string { return m.imap.Addr() }
+func (m *mailbox) close()         { _ = m.setDown(true) }
+
+func (m *mailbox) setDown(down bool) error {
+	if down == m.down {
+		return nil
+	}
+	if m.down = down; down {
+		m.imap.Down()
+		return nil
+	}
+	return m.imap.Up()
+}
+
+func (m *mailbox) put(inputs []*input, _ bool) error {
+	for pair := range slices.Chunk(inputs, 2) {
+		var b bytes.Buffer
+		fmt.Fprintf(&b, "From: partner@example.org\r\nSubject: mail %d\r\nMIME-Version: 1.0\r\nContent-Type: multipart/mixed; boundary=b\r\n\r\n", pair[0].number)
+		for _, in := range pair {
+			fmt.Fprintf(&b, "--b\r\nContent-Type: application/octet-stream\r\nContent-Disposition: attachment; filename=%q\r\nContent-Transfer-Encoding: base64\r\n\r\n", in.name)
+			for line := range slices.Chunk(base64.StdEncoding.AppendEncode(nil, content(in.number, in.size)), 76) {
+				fmt.Fprintf(&b, "%s\r\n", line)
+			}
+		}
+		b.WriteString("--b--\r\n")
+		uid, err := m.imap.Deliver("INBOX", b.Bytes(), imap.AppendOptions{})
+		if err != nil {
+			return err
+		}
+		m.inputs[uid] = pair
+	}
+	return nil
+}
+
+func (m *mailbox) present() (map[int]bool, error) {
+	session := imapmemserver.NewUserSession(m.imap.Account)
+	defer session.Close()
+	if _, err := session.Select("INBOX", nil); err != nil {
+		return nil, err
+	}
+	result, err := session.Search(imapserver.NumKindUID, &imap.SearchCriteria{NotFlag: []imap.Flag{imap.FlagSeen, imap.FlagDeleted}}, &imap.SearchOptions{})
+	if err != nil {
+		return nil, err
+	}
+	found := map[int]bool{}
+	for _, uid := range result.AllUIDs() {
+		for _, in := range m.inputs[uid] {
+			found[in.number] = true
+		}
+	}
+	return found, nil
+}
+
+// mailServer is an SMTP destination.
+type mailServer struct {
+	listener net.Listener
+	smtp     *smtp.Server
+	served   sync.WaitGroup
+	onStep   func(command string)
+
+	mu              sync.Mutex
+	down, rejecting bool
+	received        int64
+	untaken         []taken
+}
+
+func newMailServer(onStep func(string)) (*mailServer, error) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return nil, err
+	}
+	s := &mailServer{listener: l, onStep: onStep}
+	s.smtp = smtp.NewServer(smtp.BackendFunc(func(*smtp.Conn) (smtp.Session, error) { return mailSession{s}, nil }))
+	s.smtp.ErrorLog = discardLog{}
+	s.served.Go(func() { _ = s.smtp.Serve(l) })
+	return s, nil
+}
+
+type discardLog struct{}
+
+func (discardLog) Printf(string, ...any) {}
+func (discardLog) Println(...any)        {}
+
+func (s *mailServer) server() string        { return s.listener.Addr().String() }
+func (s *mailServer) announce(string) error { return nil }
+
+func (s *mailServer) close() {
+	_ = s.smtp.Close()
+	_ = s.listener.Close()
+	s.served.Wait()
+}
+
+func (s *mailServer) setDown(down bool) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.down = down
+	return nil
+}
+
+func (s *mailServer) setRejecting(rejecting bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.rejecting = rejecting
+}
+
+func (s *mailServer) take() (got []taken, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	got, s.untaken = s.untaken, nil
+	return got, nil
+}
+
+type mailSession struct{ *mailServer }
+
+func (mailSession) Reset()                               {}
+func (mailSession) Logout() error                        { return nil }
+func (mailSession) Rcpt(string, *smtp.RcptOptions) error { return nil }
+
+func (s mailSession) Mail(string, *smtp.MailOptions) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.down {
+		return &smtp.SMTPError{Code: 421, Message: "service not available"}
+	}
+	return nil
+}
+
+func (s mailSession) Data(r io.Reader) error {
+	data, err := io.ReadAll(r)
+	if err != nil {
+		return err
+	}
+	if attached, err := attachment(data); err == nil {
+		data = attached // otherwise the oracle reports the whole mail
+	}
+	s.mu.Lock()
+	rejecting := s.rejecting
+	if !rejecting {
+		s.received++
+		s.untaken = append(s.untaken, taken{data: data, rank: s.received})
+	}
+	s.mu.Unlock()
+	if rejecting {
+		return &smtp.SMTPError{Code: 554, Message: "message rejected"}
+	}
+	s.onStep("DATA")
+	return nil
+}
+
+// attachment returns the first base64-encoded part of a mail.
+func attachment(data []byte) ([]byte, error) {
+	m, err := mail.ReadMessage(bytes.NewReader(data))
+	if err != nil {
+		return nil, err
+	}
+	_, params, err := mime.ParseMediaType(m.Header.Get("Content-Type"))
+	if err != nil || params["boundary"] == "" {
+		return nil, errors.Join(err, errors.New("not a multipart mail"))
+	}
+	for parts := multipart.NewReader(m.Body, params["boundary"]); ; {
+		p, err := parts.NextPart()
+		if err != nil {
+			return nil, err
+		}
+		if p.Header.Get("Content-Transfer-Encoding") == "base64" {
+			return io.ReadAll(base64.NewDecoder(base64.StdEncoding, p))
+		}
+	}
+}

@@ -1,0 +1,185 @@
+//go:build linux
+
+package combinations
+
+import (
+	"path"
+	"slices"
+	"strings"
+	"time"
+)
+
+// This file says what a deployment promises for an input. It shares no code with the product.
+
+// retakeInterval is the only value of retake_interval that scenarios use.
+const retakeInterval = 2 * time.Second
+
+// target is a destination that an input must reach.
+type target struct {
+	// port is the last port on the way. backup is its backup port, or nil.
+	port, backup tree
+	// names are the deployed names of the locations and ports on the way.
+	names []string
+	// queued: the way leads through a queue.
+	queued bool
+	// The other fields combine the settings of the whole way.
+	ordered, atLeastOnce, suspendsInDoubt, paused bool
+}
+
+// places returns the destinations of which one must get the input.
+func (t target) places() []string {
+	if t.backup == nil {
+		return []string{text(t.port, "at")}
+	}
+	return []string{text(t.port, "at"), text(t.backup, "at")}
+}
+
+// plan is what one deployment does with an input.
+type plan struct {
+	// id and location are empty if no location takes the input.
+	id       string
+	location tree
+	// targets is empty if no route matches.
+	targets []target
+}
+
+func planFor(d tree, in *input) plan {
+	for _, id := range keys(get[tree](d, locations)) {
+		l := get[tree](d, locations, id)
+		if text(l, "at") != in.source || in.folder != "" && get[int](l, "endpoint", "max_depth") == 0 {
+			continue
+		}
+		if pattern := text(l, "endpoint", "pattern"); pattern != "" {
+			if ok, _ := path.Match(pattern, in.name); !ok {
+				continue
+			}
+		}
+		return plan{id, l, targetsOf(d, id, in, target{ordered: true})}
+	}
+	return plan{}
+}
+
+func (p plan) keeps() bool   { return text(p.location, "endpoint", "after_delivery") == "keep" }
+func (p plan) retakes() bool { return text(p.location, "endpoint", "retake_interval") != "" }
+func (p plan) manual() bool  { return text(p.location, "schedule", "cron") != "" }
+
+func (p plan) paused() bool {
+	return slices.ContainsFunc(p.targets, func(t target) bool { return t.paused })
+}
+
+func (p plan) queued() bool {
+	return slices.ContainsFunc(p.targets, func(t target) bool { return t.queued })
+}
+
+// targetsOf follows an input from a location to its destinations. way describes the way so far.
+func targetsOf(d tree, id string, in *input, way target) (targets []target) {
+	l := get[tree](d, locations, id)
+	way.ordered = way.ordered && get[bool](l, "ordered")
+	way.atLeastOnce = way.atLeastOnce || l["delivery"] == "at-least-once"
+	way.paused = way.paused || l["enabled"] == false
+	for _, portID := range portsOf(d, l, in) {
+		t := way
+		t.port = get[tree](d, ports, portID)
+		backupID := text(t.port, "backup")
+		t.backup = get[tree](d, ports, backupID)
+		t.names = slices.Concat(way.names, []string{nameOf(d, locations, id), nameOf(d, ports, portID), nameOf(d, ports, backupID)})
+		t.suspendsInDoubt = t.suspendsInDoubt || t.port["in_doubt"] == "suspend"
+		t.paused = t.paused || t.port["window"] == closedWindow
+		if adapterOf(text(t.port, "at")) != "queue" {
+			targets = append(targets, t)
+			continue
+		}
+		t.queued = true
+		for _, reader := range keys(get[tree](d, locations)) {
+			if text(d, locations, reader, "at") == t.port["at"] {
+				targets = append(targets, targetsOf(d, reader, in, t)...)
+			}
+		}
+	}
+	return targets
+}
+
+func portsOf(d, location tree, in *input) []string {
+	if to := texts(location, "to"); to != nil {
+		return to
+	}
+	var to []string
+	for _, r := range get[[]any](d, "routes") {
+		when := text(r.(tree), "when")
+		if when == "" || when == endsWith(adapterOf(text(location, "at")), path.Ext(in.name)) {
+			to = append(to, texts(r.(tree), "to")...)
+		}
+	}
+	slices.Sort(to)
+	return slices.Compact(to)
+}
+
+// canDuplicate reports whether a port has no way to prevent a duplicate after a crash.
+func canDuplicate(port tree) bool {
+	return adapterOf(text(port, "at")) == "smtp" || text(port, "endpoint", "if_exists") == "append" || get[bool](port, "endpoint", "write_only")
+}
+
+// onConflict returns what a port does when another input has taken a file's name, or "" if its
+// names are unique.
+func onConflict(port tree) string {
+	name, policy := text(port, "endpoint", "name"), text(port, "endpoint", "if_exists")
+	switch {
+	case name == "" || strings.Contains(name, "fairlead.id"):
+		return ""
+	case policy == "":
+		return "replace"
+	}
+	return policy
+}
+
+// unpaused returns the changes that let a deployment deliver everything.
+func unpaused(d tree) tree {
+	changes := tree{}
+	for id := range get[tree](d, locations) {
+		if get[any](d, locations, id, "enabled") == false {
+			changes[locations+"."+id+".enabled"] = nil
+		}
+	}
+	for id := range get[tree](d, ports) {
+		if text(d, ports, id, "window") == closedWindow {
+			changes[ports+"."+id+".window"] = nil
+		}
+	}
+	return changes
+}
+
+func anyLocation(d tree, is func(l tree) bool) bool {
+	return slices.ContainsFunc(keys(get[tree](d, locations)), func(id string) bool { return is(get[tree](d, locations, id)) })
+}
+
+func usesQueueServer(d tree) bool {
+	return anyLocation(d, func(l tree) bool { return adapterOf(text(l, "at")) == "queue" || l["keep"] == "cluster" })
+}
+
+// hasTwoReaders reports whether two locations take the same files. The oracle cannot judge that,
+// and only shrinking can produce it.
+func hasTwoReaders(d tree) bool {
+	patterns := map[string][]string{}
+	return anyLocation(d, func(l tree) bool {
+		place := text(l, "at")
+		patterns[place] = append(patterns[place], text(l, "endpoint", "pattern"))
+		return adapterOf(place) != "queue" && len(patterns[place]) > 1 && slices.Contains(patterns[place], "")
+	})
+}
+
+// mustBeRefused reports whether a deployment has a location that would never poll.
+func mustBeRefused(d tree) bool {
+	return anyLocation(d, func(l tree) bool {
+		return text(l, "schedule", "cron") == distantCron && text(l, "schedule", "window") == openWindow
+	})
+}
+
+// mayBeRefused reports whether a deployment has two readers of the same claims. Fairlead must
+// either deliver to both or refuse it.
+func mayBeRefused(d tree) bool {
+	readers := map[string]int{}
+	return mustBeRefused(d) || anyLocation(d, func(l tree) bool {
+		readers[text(l, "claims")]++
+		return l["claims"] != nil && readers[text(l, "claims")] > 1
+	})
+}

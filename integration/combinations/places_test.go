@@ -1,0 +1,327 @@
+//go:build linux
+
+package combinations
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/fairlead-io/fairlead/demo/ftpd"
+	"github.com/fairlead-io/fairlead/internal/freeport"
+)
+
+const (
+	// dataDir and tempDir are in the root of a folder. Endpoints point at dataDir.
+	dataDir = "data"
+	tempDir = "tmp"
+
+	markerFile   = ".mounted"
+	doneSuffix   = ".done"
+	appendSuffix = ".log"
+	// occupant is the content of the files with which a destination rejects names.
+	occupant = "occupied\n"
+	// storeRole is part of the name of a place that holds the contents of claim checks.
+	storeRole = "store"
+)
+
+// content returns what an input consists of: one line that starts with its number.
+func content(number, size int) []byte {
+	head := fmt.Sprintf("#%06d %d ", number, size)
+	return append(append([]byte(head), bytes.Repeat([]byte{byte('a' + number%26)}, size)...), '\n')
+}
+
+// numberOf returns the number of the input with exactly this content, or 0.
+func numberOf(data []byte) int {
+	var number, size int
+	if _, err := fmt.Sscanf(string(data[:min(len(data), 20)]), "#%d %d", &number, &size); err != nil || size > len(data) || !bytes.Equal(data, content(number, size)) {
+		return 0
+	}
+	return number
+}
+
+// place is a source or a destination outside Fairlead.
+type place interface {
+	// server returns host:port, or "" for a local folder.
+	server() string
+	// setDown starts or ends an outage.
+	setDown(down bool) error
+	close()
+}
+
+// source is a place that inputs are put into.
+type source interface {
+	place
+	put(inputs []*input, doneFiles bool) error
+	// present returns the numbers of the inputs that have not been removed or marked.
+	present() (map[int]bool, error)
+}
+
+// taken is one message that a consumer has taken.
+type taken struct {
+	data []byte
+	rank int64
+	// torn: the data follows an incomplete append.
+	torn bool
+}
+
+// destination is a place with a consumer.
+type destination interface {
+	place
+	// take consumes what has arrived since the last call.
+	take() ([]taken, error)
+	// setRejecting makes the destination reject messages, or accept them again. While it rejects,
+	// announce is called with the name of each input before the input is put.
+	setRejecting(bool)
+	announce(name string) error
+}
+
+// folder is a directory, which Fairlead reaches directly or through an FTP server.
+type folder struct {
+	root    string
+	onStep  func(command string)
+	address string
+	release func()
+	ftp     *ftpd.Server
+
+	mu sync.Mutex
+	// dir is the current path of the data directory, which an outage of a local folder renames.
+	dir       string
+	rejecting bool
+	occupied  map[string]bool
+	// offset is how much of the file that ports append to has been consumed.
+	offset int
+}
+
+func newFolder(root string, ftp bool, onStep func(string)) (*folder, error) {
+	f := &folder{root: root, dir: filepath.Join(root, dataDir), onStep: onStep, occupied: map[string]bool{}}
+	err := errors.Join(os.MkdirAll(f.dir, 0o700), os.Mkdir(filepath.Join(root, tempDir), 0o700))
+	if err != nil || !ftp {
+		return f, err
+	}
+	port, release, err := freeport.Take(1)
+	if err != nil {
+		return nil, err
+	}
+	f.address, f.release = "127.0.0.1:"+strconv.Itoa(port), release
+	return f, f.setDown(false)
+}
+
+func (f *folder) addMarker() error { return os.WriteFile(filepath.Join(f.dir, markerFile), nil, 0o600) }
+
+func (f *folder) server() string { return f.address }
+
+func (f *folder) close() {
+	if f.address != "" {
+		_ = f.setDown(true)
+		f.release()
+	}
+}
+
+func (f *folder) setDown(down bool) (err error) {
+	switch {
+	case f.address == "":
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		from := f.dir
+		if f.dir = filepath.Join(f.root, dataDir); down {
+			f.dir += ".unmounted"
+		}
+		if from != f.dir {
+			err = os.Rename(from, f.dir)
+		}
+	case down && f.ftp != nil:
+		err, f.ftp = f.ftp.Stop(), nil
+	case !down && f.ftp == nil:
+		f.ftp, err = ftpd.Start(ftpd.Config{Addr: f.address, Root: f.root, User: user, Password: password, Log: func(e ftpd.Event) {
+			if e.Err == nil {
+				f.onStep(e.Command)
+			}
+		}})
+	}
+	return err
+}
+
+// firstModified is the time of input 0. Later inputs are whole seconds younger, which FTP can show.
+var firstModified = time.Now().Add(-48 * time.Hour).Truncate(time.Second)
+
+// put prepares all files first, so that they appear complete and in quick succession.
+func (f *folder) put(inputs []*input, doneFiles bool) error {
+	next := filepath.Join(f.root, "next")
+	var names []string
+	for _, in := range inputs {
+		name := filepath.Join(in.folder, in.name)
+		file, modified := filepath.Join(next, name), firstModified.Add(time.Duration(in.number)*7*time.Second)
+		err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, content(in.number, in.size), 0o600), os.Chtimes(file, modified, modified))
+		if names = append(names, name); doneFiles {
+			names, err = append(names, name+doneSuffix), errors.Join(err, os.WriteFile(file+doneSuffix, nil, 0o600))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if len(inputs) > 0 && inputs[0].folder != "" && !f.has(inputs[0].folder) {
+		names = []string{inputs[0].folder}
+	}
+	for _, name := range names {
+		if err := os.Rename(filepath.Join(next, name), filepath.Join(f.dir, name)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (f *folder) has(name string) bool {
+	_, err := os.Lstat(filepath.Join(f.dir, name))
+	return err == nil
+}
+
+// present identifies files by content, because a claim changes the name. It looks twice, because
+// one pass can miss a file that is being renamed.
+func (f *folder) present() (map[int]bool, error) {
+	found := map[int]bool{}
+	for range 2 {
+		for _, name := range filesIn(f.dir) {
+			file, err := os.Open(name)
+			if errors.Is(err, fs.ErrNotExist) {
+				continue
+			} else if err != nil {
+				return nil, err
+			}
+			head := make([]byte, len("#000000"))
+			_, _ = file.Read(head)
+			file.Close()
+			if number, err := strconv.Atoi(string(head[1:])); err == nil {
+				found[number] = true
+			}
+		}
+	}
+	return found, nil
+}
+
+func filesIn(dir string) (files []string) {
+	_ = filepath.WalkDir(dir, func(name string, e fs.DirEntry, err error) error {
+		if err == nil && !e.IsDir() && e.Name() != markerFile {
+			files = append(files, name)
+		}
+		return nil
+	})
+	return files
+}
+
+// temporary matches the names that docs/files.md tells consumers to leave alone.
+var temporary = regexp.MustCompile(`^\.|\.part$|\.TMP$`)
+
+func (f *folder) take() (got []taken, err error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	entries, err := os.ReadDir(f.dir)
+	for _, e := range entries {
+		var more []taken
+		switch name := e.Name(); {
+		case temporary.MatchString(name) || f.occupied[name]:
+		case strings.HasSuffix(name, appendSuffix):
+			more, err = f.readAppended(name)
+		default:
+			more, err = f.takeFile(name)
+		}
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return got, err
+		}
+		got, err = append(got, more...), nil
+	}
+	return got, err
+}
+
+// takeFile ranks a file by its change time, which the rename to its final name has set.
+func (f *folder) takeFile(name string) ([]taken, error) {
+	from, to := filepath.Join(f.dir, name), filepath.Join(f.root, "taken")
+	before, err := os.Lstat(from)
+	if err != nil {
+		return nil, err
+	}
+	if err := os.Rename(from, to); err != nil {
+		return nil, err
+	}
+	after, statErr := os.Lstat(to)
+	data, err := os.ReadFile(to)
+	if err = errors.Join(statErr, err, os.Remove(to)); err != nil || string(data) == occupant || strings.HasSuffix(name, ".sha256") {
+		return nil, err
+	}
+	t := taken{data: data}
+	if os.SameFile(before, after) {
+		t.rank = before.Sys().(*syscall.Stat_t).Ctim.Nano()
+	}
+	return []taken{t}, nil
+}
+
+func (f *folder) readAppended(name string) (got []taken, err error) {
+	file, err := os.Open(filepath.Join(f.dir, name))
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	info, err := file.Stat()
+	if err != nil || info.Size() <= int64(f.offset) {
+		return nil, err
+	}
+	data := make([]byte, info.Size()-int64(f.offset))
+	n, _ := file.ReadAt(data, int64(f.offset))
+	for line := range bytes.Lines(data[:n]) {
+		if line[len(line)-1] != '\n' {
+			break
+		}
+		f.offset += len(line)
+		start := max(bytes.LastIndexByte(line, '#'), 0)
+		got = append(got, taken{data: line[start:], rank: int64(f.offset), torn: start > 0})
+	}
+	return got, nil
+}
+
+func (f *folder) setRejecting(rejecting bool) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.rejecting = rejecting; !rejecting {
+		clear(f.occupied) // the consumer removes the occupants
+	}
+}
+
+// announce occupies a name, so that a port with `if_exists: fail` cannot use it.
+func (f *folder) announce(name string) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if !f.rejecting {
+		return nil
+	}
+	source := filepath.Join(f.root, "occupant")
+	if err := os.WriteFile(source, []byte(occupant), 0o600); err != nil {
+		return err
+	}
+	defer os.Remove(source)
+	err := os.Link(source, filepath.Join(f.dir, name))
+	if errors.Is(err, fs.ErrExist) {
+		return nil
+	}
+	f.occupied[name] = true
+	return err
+}
+
+// leftovers returns the temporary files and claims, or with all set, every file.
+func (f *folder) leftovers(all bool) []string {
+	files := filesIn(filepath.Join(f.root, tempDir))
+	for _, name := range filesIn(f.dir) {
+		if all || temporary.MatchString(filepath.Base(name)) || strings.HasSuffix(name, ".claim") {
+			files = append(files, name)
+		}
+	}
+	return files
+}

@@ -1,0 +1,291 @@
+//go:build linux
+
+package combinations
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/runtime/api"
+)
+
+const (
+	// commandWithin bounds a command, including the retries while a node starts.
+	commandWithin = 90 * time.Second
+	lookEvery     = 60 * time.Millisecond
+	secretName    = "account"
+)
+
+// options are the settings of a run that are not part of its scenario.
+type options struct {
+	// bin has fairlead and the directory adapters.
+	bin string
+	// patience is how long a run waits without any progress before it reports a violation.
+	patience time.Duration
+	// stopAt ends the run at the first violation of this kind.
+	stopAt string
+}
+
+// outcome is the result of a run.
+type outcome struct {
+	violations []violation
+	summary    string
+	// log has the events with their times. dir has the places and the nodes' logs.
+	log []string
+	dir string
+}
+
+func (o outcome) has(kind string) bool {
+	return slices.ContainsFunc(o.violations, func(v violation) bool { return v.kind == kind })
+}
+
+// run executes one scenario. Only the consumers work in other goroutines.
+type run struct {
+	ctx context.Context
+	options
+	outcome
+	history
+	s       scenario
+	began   time.Time
+	symbols map[string]string
+	world   *world
+	cluster *cluster.Cluster
+
+	// applied is the newest deployment that all nodes are known to have applied.
+	applied int
+	// stopped has the IDs of what a stop event has stopped.
+	stopped map[string]bool
+	// resumes has the last resume of each message, by ID.
+	resumes map[string]resume
+	// restarted is the end of the last planned work that can have restarted a host.
+	restarted time.Time
+	// smallDisk is the data directory if it is on a file system that can be filled.
+	smallDisk string
+	diskFull  bool
+}
+
+// errRefused ends a run whose first deployment was refused.
+var errRefused = errors.New("the first deployment was refused")
+
+// execute runs a scenario. The caller removes the outcome's directory.
+func execute(ctx context.Context, s scenario, o options) outcome {
+	r := &run{ctx: ctx, options: o, s: s, began: time.Now(), stopped: map[string]bool{}, resumes: map[string]resume{}}
+	r.arrivals, r.garbage = map[string]map[int][]arrival{}, map[string][]string{}
+	var err error
+	if r.dir, err = os.MkdirTemp("", "fl-co-"); err != nil { // short, because of the sockets
+		return outcome{violations: []violation{{failed, err.Error()}}}
+	}
+	r.world = newWorld(r.dir, s.Lazy)
+	err = r.play()
+	r.close()
+	if err != nil && !errors.Is(err, errRefused) {
+		r.report(failed, "%v", err)
+	}
+	if errors.Is(err, errRefused) {
+		r.summary = r.log[len(r.log)-1]
+	} else {
+		r.summary = fmt.Sprintf("%d inputs, %d arrivals, %d deployments, %d faults, %d messages resumed", len(r.inputs), r.world.arrived.Load(), len(r.versions), len(r.faults), len(r.resumes))
+	}
+	return r.outcome
+}
+
+func (r *run) play() error {
+	if err := r.startCluster(); err != nil {
+		return err
+	}
+	if err := r.world.prepare(r.s.Deployment); err != nil {
+		return err
+	}
+	for _, e := range r.s.Backlog {
+		if err := r.put(e); err != nil {
+			return err
+		}
+	}
+	if err := r.deploy(r.s.Deployment, 0); err != nil {
+		return err
+	}
+	if len(r.versions) == 0 {
+		return errRefused
+	}
+	for _, e := range r.s.Events {
+		if r.has(r.stopAt) {
+			return nil
+		}
+		if e.Do != "kill" { // which finds its processes first
+			r.awaitArrivals(e.After)
+		}
+		r.logf("%v", e)
+		if err := actions[e.Do](r, e); err != nil {
+			return fmt.Errorf("%v: %w", e, err)
+		}
+	}
+	return r.finish()
+}
+
+func (r *run) startCluster() error {
+	binary, err := os.ReadFile(filepath.Join(r.bin, "adapters", "fairlead-adapter-file"))
+	if err != nil {
+		return err
+	}
+	r.symbols = symbols(r.began, fmt.Sprintf("%x", sha256.Sum256(binary)))
+	if r.s.has("fill") {
+		r.mountSmallDisk()
+	}
+	r.cluster, err = cluster.Start(cluster.Config{
+		Binary: filepath.Join(r.bin, "fairlead"), Adapters: filepath.Join(r.bin, "adapters"), Dir: r.dir,
+		Nodes: max(r.s.Nodes, 1), Join: r.s.Nodes > 1, Profile: "lan", QueueServers: usesQueueServer(r.s.Deployment),
+	})
+	if err != nil {
+		return err
+	}
+	if err := r.awaitNodes(); err != nil {
+		return err
+	}
+	return r.changeSecret(event{})
+}
+
+// mountSmallDisk needs the right to mount. Without it, fill events have no effect.
+func (r *run) mountSmallDisk() {
+	dir := filepath.Join(r.dir, "node-a", "data")
+	err := os.MkdirAll(dir, 0o700)
+	if err == nil {
+		err = syscall.Mount("tmpfs", dir, "tmpfs", 0, "size=64m,mode=700")
+	}
+	if err != nil {
+		r.logf("the disk will not be filled: mount a tmpfs: %v", err)
+		return
+	}
+	r.smallDisk = dir
+}
+
+func (r *run) close() {
+	if r.cluster != nil {
+		_ = r.cluster.Close()
+		for _, n := range r.cluster.Nodes {
+			log, _ := os.ReadFile(n.LogFile())
+			if i := bytes.Index(log, []byte("panic: ")); i >= 0 {
+				r.report(failed, "%s: %s", n.Name, log[i:min(i+1000, len(log))])
+			}
+		}
+	}
+	r.world.close()
+	if r.smallDisk != "" {
+		_ = syscall.Unmount(r.smallDisk, syscall.MNT_DETACH)
+	}
+}
+
+func (r *run) logf(format string, args ...any) {
+	r.log = append(r.log, time.Now().Format("15:04:05.000 ")+fmt.Sprintf(format, args...))
+}
+
+// report records a violation. Three examples of each kind are enough.
+func (r *run) report(kind, format string, args ...any) {
+	v, n := violation{kind, fmt.Sprintf(format, args...)}, 0
+	for _, known := range r.violations {
+		if known.kind == kind {
+			n++
+		}
+	}
+	if n < 3 && !slices.Contains(r.violations, v) {
+		r.violations = append(r.violations, v)
+		r.logf("VIOLATION %s: %s", kind, v.detail)
+	}
+}
+
+// within polls until a condition holds, and reports whether it did in time.
+func (r *run) within(limit, every time.Duration, holds func() bool) bool {
+	tick := time.NewTicker(every)
+	defer tick.Stop()
+	for end := time.Now().Add(limit); !holds(); <-tick.C {
+		if time.Now().After(end) || r.ctx.Err() != nil {
+			return false
+		}
+	}
+	return true
+}
+
+// awaitArrivals times an event. It gives up early, since the traffic may be blocked or over.
+func (r *run) awaitArrivals(n int) {
+	want := r.world.arrived.Load() + int64(n)
+	r.within(600*time.Millisecond, time.Millisecond, func() bool { return r.world.arrived.Load() >= want })
+}
+
+// once calls the API of the first node that runs.
+func (r *run) once(call func(context.Context, *api.Client) error) error {
+	for _, n := range r.cluster.Nodes {
+		if n.PID() == 0 {
+			continue
+		}
+		client, err := n.Client()
+		if err != nil {
+			return err
+		}
+		defer client.Close()
+		ctx, cancel := context.WithTimeout(r.ctx, commandWithin)
+		defer cancel()
+		return call(ctx, client)
+	}
+	return errors.New("no node runs")
+}
+
+// command retries a call until it succeeds, or until a deployment is found to be invalid.
+func (r *run) command(call func(context.Context, *api.Client) error) (err error) {
+	r.within(commandWithin, lookEvery, func() bool {
+		err = r.once(call)
+		return err == nil || findings(err) != ""
+	})
+	return err
+}
+
+func findings(err error) string {
+	if p, ok := errors.AsType[*api.Problem](err); ok {
+		return strings.Join(slices.DeleteFunc(slices.Clone(p.Findings), func(f string) bool { return strings.Contains(f, "warning: ") }), "; ")
+	}
+	return ""
+}
+
+// awaitNodes waits until all nodes run and vote. It resumes those that are drained or quarantined.
+func (r *run) awaitNodes() error {
+	for _, n := range r.cluster.Nodes {
+		if n.PID() == 0 {
+			if err := n.Start(); err != nil {
+				return err
+			}
+		}
+	}
+	for _, n := range r.cluster.Nodes {
+		var s *api.Status
+		var err error
+		if !r.within(commandWithin, lookEvery, func() bool {
+			if s, err = n.Status(r.ctx); err != nil || !s.Cluster.Quorum || len(s.Cluster.Voters) < len(r.cluster.Nodes) {
+				return false
+			}
+			return !slices.ContainsFunc(s.Nodes, func(ns api.NodeStatus) bool {
+				if ns.State == "quarantined" || ns.State == "draining" || ns.State == "paused" {
+					_ = r.once(setNode(ns.Name, api.NodeResume))
+				}
+				return ns.State != "alive"
+			})
+		}) {
+			return fmt.Errorf("%s is not ready after %v: status %+v, error %v", n.Name, commandWithin, s, err)
+		}
+	}
+	return nil
+}
+
+func setNode(name, command string) func(context.Context, *api.Client) error {
+	return func(ctx context.Context, c *api.Client) error {
+		_, err := c.SetNode(ctx, name, command)
+		return err
+	}
+}

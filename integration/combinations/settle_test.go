@@ -1,0 +1,453 @@
+//go:build linux
+
+package combinations
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/fairlead-io/fairlead/runtime/api"
+)
+
+// watchFor is how long a run keeps watching after its condition holds. It spans several polls,
+// so that a message which is sent again and again shows.
+const watchFor = 350 * time.Millisecond
+
+// view is what an operator sees at one moment.
+type view struct {
+	status *api.Status
+	// open are the messages that are not delivered yet.
+	open []api.Message
+}
+
+// resume records that the operator resumed a message which was suspended for a reason.
+type resume struct {
+	at     time.Time
+	reason string
+}
+
+// removalTime bounds how long a removal that started before a deployment takes on a busy machine.
+const removalTime = 10 * time.Second
+
+func (r *run) lookAtSources() error {
+	present := map[string]map[int]bool{}
+	for _, in := range r.inputs {
+		if present[in.source] == nil {
+			found, err := r.world.places[in.source].(source).present()
+			if err != nil {
+				return err
+			}
+			present[in.source] = found
+		}
+		if in.atSource = present[in.source][in.number]; in.atSource {
+			in.seen = max(len(r.versions)-1, 0)
+			for in.stayed < r.applied && time.Since(r.versions[in.stayed+1].at) > removalTime {
+				in.stayed++
+			}
+		}
+	}
+	return nil
+}
+
+// observe updates the history. It looks at the sources before the destinations, so that an input
+// which is gone from its source has had its chance to arrive.
+func (r *run) observe() (v view, err error) {
+	if err := r.lookAtSources(); err != nil {
+		return v, err
+	}
+	err = r.command(func(ctx context.Context, c *api.Client) error {
+		list, err := c.Messages(ctx, api.MessageFilter{Limit: api.MaxMessages})
+		if err == nil {
+			// A discarded message stays listed for as long as its source keeps the item.
+			v.open = slices.DeleteFunc(list.Messages, func(m api.Message) bool { return m.State == api.MessageDiscarded })
+		} else if !r.diskFull { // then only the status has to work
+			return err
+		}
+		if v.status, err = c.Status(ctx); err != nil {
+			return err
+		}
+		var after uint64
+		if len(r.events) > 0 {
+			after = r.events[len(r.events)-1].Index
+		}
+		events, err := c.Events(ctx, after)
+		r.noteEvents(events)
+		if r.diskFull {
+			return nil
+		}
+		return err
+	})
+	if err != nil {
+		return v, err
+	}
+	got, err := r.world.collect()
+	for place, messages := range got {
+		r.noteArrivals(place, messages)
+	}
+	return v, err
+}
+
+// noteEvents also counts a lost lease as a crash: a busy machine causes those by itself.
+func (r *run) noteEvents(events []api.Event) {
+	for _, e := range events {
+		r.events = append(r.events, e)
+		if e.Cause == "lease" || e.Cause == "death" || e.Kind == "node-dead" {
+			r.logf("event %s: %s", e.Kind, e.Text)
+			r.noteCrash(e.At)
+		}
+	}
+}
+
+func (r *run) noteArrivals(place string, messages []taken) {
+	for _, m := range messages {
+		number := numberOf(m.data)
+		if number == 0 || m.torn && !r.faultSince(r.began, interruptsAt(place)) {
+			r.garbage[place] = append(r.garbage[place], fmt.Sprintf("%d bytes: %.40s", len(m.data), m.data))
+			continue
+		}
+		if r.arrivals[place] == nil {
+			r.arrivals[place] = map[int][]arrival{}
+		}
+		r.arrivals[place][number] = append(r.arrivals[place][number], arrival{m.rank})
+	}
+}
+
+func names(m api.Message, in *input) bool {
+	return strings.Contains(m.Name, in.name) || strings.Contains(m.Key, in.name)
+}
+
+// inputsOf returns the inputs that a message can be. exact is false if the message does not say,
+// as when it comes from a queue.
+func (r *run) inputsOf(m api.Message) (inputs []*input, exact bool) {
+	for _, in := range r.inputs {
+		if names(m, in) {
+			inputs = append(inputs, in)
+		}
+	}
+	if len(inputs) > 0 {
+		return inputs, true
+	}
+	for _, in := range r.inputs {
+		if r.anyTarget(in, func(t target) bool { return slices.Contains(t.names, m.Location) }) {
+			inputs = append(inputs, in)
+		}
+	}
+	return inputs, false
+}
+
+// checkMessages judges the open messages, and what has arrived so far.
+func (r *run) checkMessages(v view) {
+	for _, m := range v.open {
+		if m.State != api.MessageSuspended {
+			continue
+		}
+		inputs, _ := r.inputsOf(m)
+		for _, in := range inputs {
+			in.wasSuspended = true
+		}
+		last, again := r.resumes[m.ID]
+		switch {
+		case !slices.ContainsFunc(inputs, func(in *input) bool { return r.maySuspend(in, in.put) }):
+			r.report(suspended, "%s of %s: %s", m.Name, m.Location, m.Reason)
+		case again && m.Reason == last.reason && m.Since.After(last.at) && r.restarted.Before(last.at) &&
+			!slices.ContainsFunc(inputs, func(in *input) bool { return r.maySuspend(in, last.at) }):
+			r.report(unresumable, "%s of %s: %s", m.Name, m.Location, m.Reason)
+		}
+	}
+	for _, found := range r.judge(false) {
+		r.report(found.kind, "%s", found.detail)
+	}
+}
+
+// checkNames requires that the messages of files are listed under the files' names.
+func (r *run) checkNames(v view) {
+	for _, m := range v.open {
+		if inputs, exact := r.inputsOf(m); exact && adapterOf(inputs[0].source) != "imap" && m.Name == m.Key {
+			r.report(unnamed, "a message of %s is %s and listed as %q", m.Location, m.State, m.Name)
+		}
+	}
+}
+
+// await observes until missing returns nothing, and deliveries and suspensions have paused for
+// watchFor. If there is no progress for the run's patience, it returns the last result of missing.
+func (r *run) await(missing func(view) (*violation, error)) (v view, last *violation, err error) {
+	progress, progressAt, heldSince := "", time.Now(), time.Time{}
+	mostSuspended := 0
+	tick := time.NewTicker(lookEvery)
+	defer tick.Stop()
+	for ; r.ctx.Err() == nil; <-tick.C {
+		if v, err = r.observe(); err != nil {
+			return v, nil, err
+		}
+		r.checkMessages(v)
+		if last, err = missing(v); err != nil || r.has(r.stopAt) {
+			return v, nil, err
+		}
+		if p := r.progress(); p != progress {
+			progress, progressAt, heldSince = p, time.Now(), time.Time{}
+		}
+		if n := v.suspended(); n > mostSuspended {
+			mostSuspended, heldSince = n, time.Time{}
+		}
+		switch {
+		case last == nil && heldSince.IsZero():
+			heldSince = time.Now()
+		case last == nil && time.Since(heldSince) > watchFor:
+			return v, nil, nil
+		case last != nil && time.Since(progressAt) > r.patience:
+			return v, last, nil
+		}
+	}
+	return v, nil, r.ctx.Err()
+}
+
+// progress returns a text that changes whenever an input reaches a new place or leaves its source.
+func (r *run) progress() string {
+	reached, waiting := 0, 0
+	for _, inputs := range r.arrivals {
+		reached += len(inputs)
+	}
+	for _, in := range r.inputs {
+		if in.atSource {
+			waiting++
+		}
+	}
+	return fmt.Sprint(reached, waiting)
+}
+
+var aboutDisk = regexp.MustCompile(`(?i)disk|space`)
+
+// alerted reports whether an alert explains why an input has not been delivered.
+func (r *run) alerted(v view, in *input, p plan) bool {
+	return slices.ContainsFunc(v.status.Attention, func(a api.Attention) bool {
+		if r.diskFull {
+			return aboutDisk.MatchString(a.Text)
+		}
+		if strings.Contains(a.Order, "--notice") {
+			return false // it is about messages that were delivered
+		}
+		if a.Kind != "location" && a.Kind != "port" {
+			return true
+		}
+		// Messages for another port can fill the location, and a mail waits for all its parts.
+		return slices.ContainsFunc(keys(get[tree](r.deployment(), ports)), func(id string) bool {
+			return p.location["to"] == nil && a.Name == nameOf(r.deployment(), ports, id)
+		}) || a.Name == nameOf(r.deployment(), locations, p.id) ||
+			r.anyTarget(in, func(t target) bool { return slices.Contains(t.names, a.Name) })
+	})
+}
+
+// settle waits until "nothing needs attention" is either true or no longer claimed: each input
+// has been delivered, has an alert, or waits for a time that the deployment has set.
+func (r *run) settle() error {
+	v, last, err := r.await(func(v view) (*violation, error) {
+		paused := len(unpaused(r.deployment())) > 0
+		for _, in := range r.inputs {
+			p := r.currentPlan(in)
+			excused := p.location == nil || p.paused() || paused && p.location["to"] == nil || p.manual() && !in.polled
+			if (in.atSource || p.queued()) && !excused && !r.delivered(in) && !r.alerted(v, in, p) {
+				return &violation{silent, fmt.Sprintf("%v has reached only %v; %s", in, r.placesWith(in), v)}, nil
+			}
+		}
+		if len(v.status.Attention) == 0 && v.suspended() > 0 {
+			return &violation{silent, fmt.Sprintf("a message is suspended; %s", v)}, nil
+		}
+		return nil, nil
+	})
+	if last != nil {
+		r.report(last.kind, "%s", last.detail)
+		r.excusePolls() // or each later settle would wait again
+	}
+	r.checkNames(v)
+	return err
+}
+
+func (v view) suspended() (n int) {
+	for _, m := range v.open {
+		if m.State == api.MessageSuspended {
+			n++
+		}
+	}
+	return n
+}
+
+func (v view) String() string {
+	var alerts, open []string
+	for _, a := range v.status.Attention {
+		alerts = append(alerts, a.Text)
+	}
+	for _, m := range v.open[:min(len(v.open), 3)] {
+		open = append(open, fmt.Sprintf("%s of %s is %s %s", m.Name, m.Location, m.State, m.Reason))
+	}
+	return fmt.Sprintf("alerts: %q; %d open messages: %q", alerts, len(v.open), open)
+}
+
+// decideAll discards the suspended messages, or treats them as a careful operator would.
+func (r *run) decideAll(discard bool) error {
+	if r.diskFull {
+		return nil
+	}
+	v, err := r.observe()
+	if err != nil {
+		return err
+	}
+	r.checkMessages(v)
+	return r.decide(v, discard)
+}
+
+// decide resumes the suspended messages. It discards those that have no route, those that have
+// arrived everywhere, and with discard all that it can identify.
+func (r *run) decide(v view, discard bool) error {
+	var toResume, toDiscard []string
+	for _, m := range v.open {
+		if m.State != api.MessageSuspended || !m.Since.After(r.resumes[m.ID].at) && time.Since(r.resumes[m.ID].at) < time.Second {
+			continue
+		}
+		inputs, exact := r.inputsOf(m)
+		needed := slices.ContainsFunc(inputs, func(in *input) bool {
+			p := r.currentPlan(in)
+			return len(p.targets) > 0 && !r.fulfills(in, p)
+		})
+		giveUp := exact && (discard || !needed)
+		for _, in := range inputs {
+			in.discarded = in.discarded || giveUp && (discard || len(r.currentPlan(in).targets) == 0)
+			in.resumed = in.resumed || !giveUp
+		}
+		if giveUp {
+			toDiscard = append(toDiscard, m.ID)
+		} else {
+			toResume, r.resumes[m.ID] = append(toResume, m.ID), resume{time.Now(), m.Reason}
+		}
+		r.logf("%s of %s: discard %v; suspended because %s", m.Name, m.Location, giveUp, m.Reason)
+	}
+	return r.command(func(ctx context.Context, c *api.Client) (err error) {
+		if len(toResume) > 0 {
+			_, err = c.ResumeMessages(ctx, api.MessageOrder{IDs: toResume})
+			toResume = nil // the next look shows what is still suspended
+		}
+		if len(toDiscard) > 0 {
+			_, err = c.DiscardMessages(ctx, api.MessageOrder{IDs: toDiscard})
+			toDiscard = nil
+		}
+		return err
+	})
+}
+
+// finish removes every obstacle, lets the operator deal with suspended messages, and judges.
+func (r *run) finish() error {
+	r.logf("finish")
+	err := r.freeDisk(event{})
+	for _, f := range slices.Clone(r.faults) {
+		if f.until.IsZero() {
+			err = errors.Join(err, r.setFault(f, false))
+		}
+	}
+	for _, id := range keys(r.stopped) {
+		if r.stopped[id] {
+			err = errors.Join(err, r.setStopped(id, false))
+		}
+	}
+	if changes := unpaused(r.deployment()); len(changes) > 0 {
+		err = errors.Join(err, r.deploy(edited(r.deployment(), changes), 0))
+	}
+	if err == nil && slices.ContainsFunc(r.inputs, func(in *input) bool { return in.polled }) {
+		err = r.settle() // before further polls hide an abandoned batch
+	}
+	if err != nil || r.has(r.stopAt) {
+		return err
+	}
+	var polled time.Time
+	_, last, err := r.await(func(v view) (*violation, error) {
+		if time.Since(polled) > watchFor {
+			polled = time.Now()
+			for id := range get[tree](r.deployment(), locations) {
+				if text(r.deployment(), locations, id, "schedule", "cron") != "" {
+					_ = r.once(setLocation(nameOf(r.deployment(), locations, id), api.LocationPoll))
+				}
+			}
+		}
+		return r.unfinished(v), r.decide(v, false)
+	})
+	if err != nil || r.has(r.stopAt) {
+		return err
+	}
+	if last != nil {
+		r.report(last.kind, "%s", last.detail)
+	}
+	for _, found := range r.judge(true) {
+		r.report(found.kind, "%s", found.detail)
+	}
+	return nil
+}
+
+// unfinished returns something that must not remain at the end of a run.
+func (r *run) unfinished(v view) *violation {
+	retaking := false
+	for _, in := range r.inputs {
+		p := r.currentPlan(in)
+		if p.location == nil || in.replaced {
+			continue
+		}
+		retaking = retaking || p.retakes()
+		var what string
+		switch {
+		case (in.atSource || p.queued()) && !r.delivered(in):
+			what = fmt.Sprintf("has reached only %v", r.placesWith(in))
+		case in.atSource && !p.keeps():
+			what = "is still at its source"
+		case p.retakes() && !in.discarded && !r.retaken(in):
+			what = "was not taken again"
+		default:
+			continue
+		}
+		kind := stuck
+		if !r.alerted(v, in, p) {
+			kind = silent
+		}
+		return &violation{kind, fmt.Sprintf("%v %s; %s", in, what, v)}
+	}
+	if retaking {
+		return nil // new messages and temporary files never stop coming
+	}
+	if len(v.open) > 0 {
+		return &violation{stuck, v.String()}
+	}
+	for _, name := range keys(r.world.places) {
+		f, ok := r.world.places[name].(*folder)
+		if !ok || r.cannotClean(name) {
+			continue
+		}
+		if files := f.leftovers(strings.Contains(name, storeRole) && !r.anyDiscarded()); len(files) > 0 {
+			return &violation{leftover, fmt.Sprintf("%d files, such as %s", len(files), files[0])}
+		}
+	}
+	return nil
+}
+
+// retaken reports whether an input has arrived twice, or can have replaced its own first copy.
+func (r *run) retaken(in *input) bool {
+	n := 0
+	for _, place := range r.placesWith(in) {
+		n += len(r.arrivals[place][in.number])
+	}
+	return n > len(r.currentPlan(in).targets)
+}
+
+func (r *run) anyDiscarded() bool {
+	return slices.ContainsFunc(r.inputs, func(in *input) bool { return in.discarded })
+}
+
+// cannotClean reports whether a fault interrupted a destination at which no port can look for
+// temporary files: it has left the deployment, or its port may only write.
+func (r *run) cannotClean(place string) bool {
+	d := r.deployment()
+	return r.world.destinations[place] != nil && r.faultSince(r.began, interruptsAt(place)) &&
+		!slices.ContainsFunc(keys(get[tree](d, ports)), func(id string) bool {
+			return text(d, ports, id, "at") == place && !get[bool](d, ports, id, "endpoint", "write_only")
+		})
+}
