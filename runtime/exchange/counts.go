@@ -31,7 +31,7 @@ func (k *knownItem) countsAs() countedAs {
 	case pb.Fate_SUSPENDED:
 		return countedSuspended
 	case pb.Fate_INTENDED:
-		if k.inDoubt {
+		if k.inDoubt && (k.fate.GetRecall() || !k.unsent) {
 			return countedInDoubt
 		}
 	case pb.Fate_DELIVERED, pb.Fate_DISCARDED:

@@ -2,10 +2,7 @@ package exchange
 
 import (
 	"fmt"
-	"slices"
 	"time"
-
-	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
 // A message's history has the decisions that the exchange makes about the message by itself, with
@@ -27,15 +24,10 @@ func (d *delivery) tellTakenAgain() {
 	case fate.GetEpoch() != 0 && fate.GetEpoch() != d.r.e.cfg.Tenure.Epoch:
 		why = fmt.Sprintf("an earlier owner had begun with it (epoch %d, now %d)", fate.GetEpoch(), d.r.e.cfg.Tenure.Epoch)
 	}
-	if d.fate.isInDoubt() && !allUnsent(fate) {
+	if d.fate.isInDoubt() && !fate.IsUnsent() {
 		why += ", and may have sent it: each port is asked first"
 	}
 	d.addEvent(Event{Kind: "taken-again", Text: why})
-}
-
-// allUnsent reports whether the ledger rules out that a pending port has the message.
-func allUnsent(f *pb.Fate) bool {
-	return !slices.ContainsFunc(f.GetPending(), func(port string) bool { return f.ProgressAt(port).GetState() != pb.Progress_UNSENT })
 }
 
 // waited returns why an item has waited at its source, or "" if the wait was short.

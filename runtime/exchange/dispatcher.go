@@ -160,6 +160,10 @@ func (p *dispatcher) finished(d *delivery) {
 	defer p.mu.Unlock()
 	key := d.item.GetKey()
 	delete(p.inFlight, key)
+	if k := p.fates.byKey[key]; k != nil && k.unsent {
+		k.unsent = k.fate.IsUnsent()
+		p.fates.counts.update(key, k)
+	}
 	if d.fate.isDelivered() {
 		p.status.left.remove(key)
 	} else if !isDecided(p.fates.byKey[key]) {

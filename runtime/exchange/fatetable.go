@@ -20,8 +20,10 @@ type knownItem struct {
 	fate *pb.Fate
 	// inDoubt means that an earlier attempt, perhaps by an earlier owner, may have arrived.
 	inDoubt bool
-	absent  int       // number of successive complete listings that lack the item
-	since   time.Time // when the fate was committed, or the item was first missing
+	// unsent means that the ledger has ruled that out for all attempts before the present delivery.
+	unsent bool
+	absent int       // number of successive complete listings that lack the item
+	since  time.Time // when the fate was committed, or the item was first missing
 	// recalled is when the source was last asked to offer the item again.
 	recalled time.Time
 	recall   recallState
@@ -110,6 +112,7 @@ func (t *fateTable) setLocked(key string, f *pb.Fate, inDoubt bool) {
 		k = &knownItem{}
 	}
 	k.fate, k.inDoubt, k.absent, k.since = f, inDoubt, 0, time.Now()
+	k.unsent = inDoubt && (k.unsent || f.IsUnsent())
 	t.counts.update(key, k)
 	if f == nil {
 		delete(t.byKey, key)

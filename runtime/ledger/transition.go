@@ -35,7 +35,11 @@ func NextFate(now *pb.Fate, c *pb.FateChange, epoch uint64, atMs int64) (*pb.Fat
 	case *pb.FateChange_Delivered:
 		return delivered(now, k.Delivered)
 	case *pb.FateChange_Progress:
-		return progressed(now, k.Progress)
+		next, err := progressed(now, k.Progress)
+		if err == nil && next != now && now.GetState() == pb.Fate_INTENDED && now.Epoch != epoch && now.IsUnsent() {
+			next.Epoch = epoch // no earlier owner has sent the message, so it is simply in flight here
+		}
+		return next, err
 	case *pb.FateChange_Notice, *pb.FateChange_Poll:
 		return now, nil
 	case *pb.FateChange_Redirect:

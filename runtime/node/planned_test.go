@@ -196,6 +196,13 @@ func TestPlannedWorkCausesNoDuplicateDoubtOrReordering(t *testing.T) {
 			c.nothingSuspended()
 			return len(c.lines("remote")) >= len(ordered) && len(c.lines("local")) >= len(ordered) && len(c.lines("many")) >= len(wide)
 		})
+		doubtful, err := c.nodes[0].backend.Messages(t.Context(), api.MessageFilter{State: api.MessageInDoubt})
+		if err != nil || len(doubtful.Messages) > 0 {
+			t.Fatalf("listed as in doubt: %+v, %v", doubtful, err)
+		}
+		if l, err := c.nodes[0].backend.Location(t.Context(), "bulk"); err != nil || l.InDoubt > 0 {
+			t.Fatalf("messages that wait for the rate count as in doubt: %+v, %v", l, err)
+		}
 	}
 	c.deploy(strings.Replace(newLocations, "rate: 1/h, ", "", 1))
 	until(t, "the sources are empty", func() bool {

@@ -157,7 +157,7 @@ func (x *items) message(i ledger.Item) api.Message {
 		m.Where = cmp.Or(leftSource(m.Reason), x.v.cfg.SuspendedAt(r.location, i.Key), undeclaredPlace(r.location, m.Context, i.Key))
 	case pb.Fate_INTENDED: // under way here, or begun by an earlier owner
 		m.State = api.MessageInDoubt
-		if r.owner != "" && r.epoch == f.GetEpoch() {
+		if r.owner != "" && (r.epoch == f.GetEpoch() || f.IsUnsent() && !f.GetRecall()) {
 			m.State = api.MessageInFlight
 		}
 	case pb.Fate_DELIVERED:

@@ -231,3 +231,13 @@ func (x *Fate) GetDeliveries() (all []*Delivery) {
 	}
 	return all
 }
+
+// IsUnsent reports whether the ledger rules out that a pending port has the message.
+func (x *Fate) IsUnsent() bool {
+	for _, port := range x.GetPending() {
+		if x.ProgressAt(port).GetState() != Progress_UNSENT {
+			return false
+		}
+	}
+	return true
+}
