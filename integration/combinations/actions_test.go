@@ -212,7 +212,7 @@ func (r *run) deploy(d tree, number uint64) error {
 		return err
 	})
 	switch why := findings(err); {
-	case why != "" && mayBeRefused(d):
+	case why != "" && (mustBeRefused(d) || sharesClaims(d)):
 		r.logf("refused: %s", why)
 		return nil
 	case why != "":

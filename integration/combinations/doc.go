@@ -1,8 +1,8 @@
 // Package combinations tests features together. It generates a deployment and a sequence of
 // events from a seed, runs them on real processes, and judges the result from outside.
 //
-// The oracle knows what was put into the sources, what consumers took from the destinations, and
-// what the API reported. It requires that every input reaches each of its destinations once and
+// The oracle knows only the inputs, the messages that consumers took, and the answers of the
+// API. It requires that every input reaches each of its destinations once and
 // in the promised order, or stays at its source with an alert. It allows only the exceptions in
 // docs/guarantees.md. A failing scenario shrinks to a small file, and every file in testdata
 // is a named test.

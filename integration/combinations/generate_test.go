@@ -41,6 +41,13 @@ func generate(seed uint64) scenario {
 	g.maybe(5, g.d, "adapters.file.sha256", list(fileChecksum))
 	g.s.Deployment = clone(g.d)
 	g.addEvents()
+	if sharesClaims(g.s.Deployment) && g.chance(70) { // otherwise it is probably refused
+		for id := range get[tree](g.s.Deployment, locations) {
+			if contents := text(g.s.Deployment, locations, id, "claims"); contents != "" {
+				set(g.s.Deployment, locations+"."+contents+".endpoint.after_delivery", "keep")
+			}
+		}
+	}
 	return g.s
 }
 

@@ -174,12 +174,13 @@ func mustBeRefused(d tree) bool {
 	})
 }
 
-// mayBeRefused reports whether a deployment has two readers of the same claims. Fairlead must
-// either deliver to both or refuse it.
-func mayBeRefused(d tree) bool {
+// sharesClaims reports whether two locations read the same claims, whose contents are removed.
+// Fairlead must either deliver to both or refuse the deployment.
+func sharesClaims(d tree) bool {
 	readers := map[string]int{}
-	return mustBeRefused(d) || anyLocation(d, func(l tree) bool {
-		readers[text(l, "claims")]++
-		return l["claims"] != nil && readers[text(l, "claims")] > 1
+	return anyLocation(d, func(l tree) bool {
+		contents := text(l, "claims")
+		readers[contents]++
+		return contents != "" && readers[contents] > 1 && text(d, locations, contents, "endpoint", "after_delivery") != "keep"
 	})
 }

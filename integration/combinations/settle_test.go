@@ -164,10 +164,15 @@ func (r *run) checkMessages(v view) {
 	}
 }
 
-// checkNames requires that the messages of files are listed under the files' names.
+// checkNames requires that the messages of files are listed under the files' names. While a
+// message has no owner, its name can come only from its history.
 func (r *run) checkNames(v view) {
 	for _, m := range v.open {
-		if inputs, exact := r.inputsOf(m); exact && adapterOf(inputs[0].source) != "imap" && m.Name == m.Key {
+		inputs, exact := r.inputsOf(m)
+		if !exact || m.Name != m.Key || adapterOf(inputs[0].source) == "imap" || r.faultSince(inputs[0].put, isCrash) {
+			continue
+		}
+		if r.currentPlan(inputs[0]).location["track"] != "none" {
 			r.report(unnamed, "a message of %s is %s and listed as %q", m.Location, m.State, m.Name)
 		}
 	}
@@ -237,7 +242,7 @@ func (r *run) alerted(v view, in *input, p plan) bool {
 		// Messages for another port can fill the location, and a mail waits for all its parts.
 		return slices.ContainsFunc(keys(get[tree](r.deployment(), ports)), func(id string) bool {
 			return p.location["to"] == nil && a.Name == nameOf(r.deployment(), ports, id)
-		}) || a.Name == nameOf(r.deployment(), locations, p.id) ||
+		}) || slices.ContainsFunc(r.allPlans(in), func(p plan) bool { return a.Name == nameOf(r.deployment(), locations, p.id) }) ||
 			r.anyTarget(in, func(t target) bool { return slices.Contains(t.names, a.Name) })
 	})
 }
@@ -422,7 +427,8 @@ func (r *run) unfinished(v view) *violation {
 		if !ok || r.cannotClean(name) {
 			continue
 		}
-		if files := f.leftovers(strings.Contains(name, storeRole) && !r.anyDiscarded()); len(files) > 0 {
+		kept := anyLocation(r.deployment(), func(l tree) bool { return l["at"] == name && plan{location: l}.keeps() })
+		if files := f.leftovers(strings.Contains(name, storeRole) && !kept && !r.anyDiscarded()); len(files) > 0 {
 			return &violation{leftover, fmt.Sprintf("%d files, such as %s", len(files), files[0])}
 		}
 	}
@@ -442,12 +448,18 @@ func (r *run) anyDiscarded() bool {
 	return slices.ContainsFunc(r.inputs, func(in *input) bool { return in.discarded })
 }
 
-// cannotClean reports whether a fault interrupted a destination at which no port can look for
-// temporary files: it has left the deployment, or its port may only write.
+// cannotClean reports whether a fault interrupted a destination whose temporary files Fairlead
+// cannot find: it has left the deployment, its port may only write, or at-least-once delivery has
+// recorded no message IDs.
 func (r *run) cannotClean(place string) bool {
+	if r.world.destinations[place] == nil || !r.faultSince(r.began, interruptsAt(place)) {
+		return false
+	}
 	d := r.deployment()
-	return r.world.destinations[place] != nil && r.faultSince(r.began, interruptsAt(place)) &&
-		!slices.ContainsFunc(keys(get[tree](d, ports)), func(id string) bool {
-			return text(d, ports, id, "at") == place && !get[bool](d, ports, id, "endpoint", "write_only")
-		})
+	listed := slices.ContainsFunc(keys(get[tree](d, ports)), func(id string) bool {
+		return text(d, ports, id, "at") == place && !get[bool](d, ports, id, "endpoint", "write_only")
+	})
+	return !listed || slices.ContainsFunc(r.inputs, func(in *input) bool {
+		return r.anyTarget(in, func(t target) bool { return t.atLeastOnce && slices.Contains(t.places(), place) })
+	})
 }
