@@ -308,7 +308,7 @@ func (h *history) lane(in *input, place string) string {
 	}
 	l := plans[0].location
 	if in.wasSuspended && l["on_failure"] != "hold" || h.anyTarget(in, func(t target) bool {
-		return t.port["at"] == place && (!t.ordered || in.wasSuspended && t.queued)
+		return slices.Contains(t.places(), place) && (!t.ordered || in.wasSuspended && t.queued)
 	}) {
 		return ""
 	}

@@ -84,6 +84,7 @@ func TestTheOracleAllowsOnlyWhatIsGuaranteed(t *testing.T) {
 		"at the wrong place":            {arrived: []int{1, 2}, atSpare: []int{1}, want: misrouted},
 		"at the backup":                 {settings: tree{out + "backup": "spare"}, arrived: []int{1}, atSpare: []int{2}},
 		"at the port and its backup":    {settings: tree{out + "backup": "spare"}, arrived: []int{1, 2}, atSpare: []int{2}, want: duplicated},
+		"at the backup in any order":    {settings: tree{out + "backup": "spare"}, atSpare: []int{2, 1}},
 		"in order":                      {settings: tree{in + "ordered": true}, arrived: []int{1, 2}},
 		"out of order":                  {settings: tree{in + "ordered": true}, arrived: []int{2, 1}, want: reordered},
 		"file twice after a crash":      {arrived: []int{1, 1, 2}, crash: true, event: possibleDuplicate, want: duplicated},
