@@ -155,7 +155,9 @@ func (g *generator) addLocation(f *flow) string {
 	}
 	if f.ordered {
 		l["ordered"] = true
-		g.maybe(40, l, "on_failure", "hold", "suspend")
+		if g.maybe(40, l, "on_failure", "hold", "suspend") && l["on_failure"] == "hold" {
+			delete(l, "delivery") // hold needs exactly-once
+		}
 	} else {
 		g.maybe(35, l, "max_in_flight", 1, 2, 4, 64)
 	}
