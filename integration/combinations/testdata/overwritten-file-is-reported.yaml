@@ -10,4 +10,4 @@ deployment:
 events:
   - {do: put, at: file-in2, count: 3, repeat: true}
   - {do: put, at: file-in2, count: 3, repeat: true}
-  - {do: kill, at: main, after: 6, part: runtime}
+  - {do: put, at: file-in2, count: 3, repeat: true}
