@@ -19,6 +19,9 @@ type way struct {
 	mend func(p *place, folder string)
 }
 
+// restarted is a change of a host that restarts its processes.
+const restarted = "clustered: true, limits: {memory: 1GiB}"
+
 var ways = []way{
 	{"an item that its writer has given up", func(p *place, f string) {
 		p.deploy(f)
@@ -96,15 +99,24 @@ var ways = []way{
 		p.deploy(f)
 		pid := p.process("h")
 		p.hold(pid)
-		p.deploy(f, "every: 200ms", "every: 300ms")
+		p.deploy(f, "clustered: true", restarted)
 	}, "although it was killed", func(p *place, f string) {
 		p.release()
 		p.put(f + "/in/a.edi")
 		p.arrives(f + "/out")
 	}},
 
-	{"a host whose secret is missing", func(p *place, f string) {
+	{"a changed location whose secret is missing", func(p *place, f string) {
+		p.deploy(f)
 		p.deploy(f, `pattern: "*.edi"`, `pattern: "${file:`+p.path(f+"/pattern")+`}"`)
+	}, "does not exist on this node", func(p *place, f string) {
+		if err := os.WriteFile(p.path(f+"/pattern"), []byte("*.edi"), 0o600); err != nil {
+			p.t.Fatal(err)
+		}
+	}},
+
+	{"a host whose secret is missing", func(p *place, f string) {
+		p.deploy(f, "clustered: true", restarted, `pattern: "*.edi"`, `pattern: "${file:`+p.path(f+"/pattern")+`}"`)
 		p.await("host h is failed")
 		if err := os.WriteFile(p.path(f+"/pattern"), []byte("*.edi"), 0o600); err != nil {
 			p.t.Fatal(err)
