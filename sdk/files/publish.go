@@ -353,7 +353,7 @@ func (k *sink) removeMarkers(ctx context.Context, s *staged) error {
 			return err
 		}
 	}
-	return nil
+	return k.checkDirectory(ctx, s.temporary) // the marker may be on a share that is not mounted
 }
 
 // removeChecked removes a file. It returns fs.ErrNotExist only if the file is really missing: FTP
