@@ -218,9 +218,10 @@ func renderMessage(p *page, m *api.Message) {
 	for _, n := range m.Notices {
 		p.say(eventStyle(n.Kind), "%s at port %s, %s%s", n.Kind, n.Port, local(&n.At), because(n.Text))
 	}
-	if m.State == api.MessageSuspended {
+	switch m.State {
+	case api.MessageSuspended:
 		p.say(dim, "try it again: fairlead message resume %s [--to PORT]; give it up: fairlead message discard %s", m.ID, m.ID)
-	} else if m.State == api.MessageInFlight || m.State == api.MessageInDoubt {
+	case api.MessageInFlight, api.MessageInDoubt:
 		p.say(dim, "redirect it: fairlead message resume %s --to PORT; discard it: fairlead message discard %s", m.ID, m.ID)
 	}
 	rows := make([][]cell, 0, len(m.Context))

@@ -259,7 +259,7 @@ func TestNothingThatALongRunningHandlerSaysIsLost(t *testing.T) {
 		time.Sleep(2 * launchTimeout)
 		for i := range 100 {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-			err := ports.Send(ctx, "out", &exchange.Message{Id: fmt.Sprint(i)})
+			_, err := ports.Call(ctx, exchange.Request{Port: "out", Message: &exchange.Message{Id: fmt.Sprint(i)}})
 			cancel()
 			if err != nil {
 				t.Fatalf("send %d: %v", i, err)
