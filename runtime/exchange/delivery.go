@@ -120,6 +120,9 @@ func (d *delivery) perform(ctx context.Context, a action) error {
 // the rest of the content then arrives while the ports write it.
 func (d *delivery) transfer(ctx context.Context) error {
 	d.at(StepOffered)
+	if err := d.takeOver(ctx); err != nil {
+		return err
+	}
 	if d.currentFate().GetUnclear() {
 		return d.suspendFor(ctx, unclearSource)
 	}

@@ -137,6 +137,7 @@ type Exchange struct {
 	cancel    context.CancelFunc
 	committer *committer
 	receivers receiverSet
+	removed   sync.Map // the records of the locations that this exchange has run and removed
 	tasks     sync.WaitGroup
 	workers   *workers.Pool // for deliveries; tasks include the workers
 	sendPorts *sendPorts

@@ -18,6 +18,7 @@ import (
 // change that was committed for the location's record.
 func (e *Exchange) Add(l Location, fates map[string]*pb.Fate) {
 	r := newReceiver(e, l, fates)
+	e.removed.Delete(l.record())
 	e.receivers.set(l.Name, r)
 	r.tasks.start(r.janitor.run)
 	r.tasks.start(r.schedule.run)
@@ -56,6 +57,7 @@ func (e *Exchange) Remove(ctx context.Context, locations []string) {
 		closing.Go(func() {
 			r.close()
 			e.receivers.set(r.loc.Name, nil)
+			e.removed.Store(r.loc.record(), nil)
 		})
 	}
 	closing.Wait()

@@ -34,6 +34,13 @@ func (m *Machine) fates(b *pb.FateBatch) error {
 		if m.s.Version < VersionOfProgress && (c.GetProgress() != nil || c.GetNotice() != nil || c.GetPoll() != nil) {
 			return fmt.Errorf("%w: change of kind %T", ErrUnknown, c.GetChange())
 		}
+		if t := c.GetTakeOver(); t != nil && now == nil {
+			if err := m.checkTakeOver(g.Name, itemID.key, t); err != nil {
+				return err
+			}
+			from := id{t.GetFrom(), itemID.key}
+			changed[from], order = nil, append(order, from)
+		}
 		next, err := NextFate(now, m.withoutNewFields(now, c), b.GetEpoch(), m.at)
 		if err != nil {
 			return fmt.Errorf("location %q, item %q: %w", m.locationOf(itemID.location), itemID.key, err)

@@ -66,3 +66,30 @@ func TestProgressNeedsVersionFive(t *testing.T) {
 		}
 	}
 }
+
+func TestATakeOverMovesAFateThatNoOtherGroupWorksOn(t *testing.T) {
+	for name, c := range map[string]struct {
+		holder, id string
+		moves      bool
+	}{"same group": {"g", "m", true}, "another group": {"other", "m", false}, "another message": {"g", "n", false}} {
+		t.Run(name, func(t *testing.T) {
+			m := NewMachine()
+			play(t, m, &pb.Command{Kind: &pb.Command_Upgrade{Upgrade: &pb.Upgrade{Version: MachineVersion}}}, deploy(1, "g"), registerNewest("a", "a1"), assign(place("g", "a", "a1"), 0))
+			fate := &pb.Fate{State: pb.Fate_INTENDED, MessageId: "m", Pending: []string{"out"}}
+			setProgress(fate, &pb.Progress{Port: "out", State: pb.Progress_STAGED, Receipt: "r", Serial: 1})
+			m.setFate("old", "item", fate)
+			m.s.Holders = map[string]string{"old": c.holder}
+			m.s.Records = map[string]*pb.Record{"old": {Location: "old", Deployment: 1}}
+			moved := Movable(fate, false)
+			moved.MessageId = c.id
+			change := &pb.FateChange{Location: "new", Key: "item", Change: &pb.FateChange_TakeOver{TakeOver: &pb.TakeOver{From: "old", Fate: moved}}}
+			for range 2 { // a proposal may be repeated
+				err := m.fates(&pb.FateBatch{Group: "g", Incarnation: "a1", Epoch: m.s.Groups["g"].GetEpoch(), Changes: []*pb.FateChange{change}})
+				old, receipt := m.s.Locations["old"].GetFates()["item"], m.s.Locations["new"].GetFates()["item"].ProgressAt("out").GetReceipt()
+				if errors.Is(err, ErrIllegal) == c.moves || (old == nil) != c.moves || (receipt == "r") != c.moves {
+					t.Errorf("error %v, old fate %v, new receipt %q", err, old, receipt)
+				}
+			}
+		})
+	}
+}

@@ -34,6 +34,8 @@ func NextFate(now *pb.Fate, c *pb.FateChange, epoch uint64, atMs int64) (*pb.Fat
 		return next, err
 	case *pb.FateChange_Delivered:
 		return delivered(now, k.Delivered)
+	case *pb.FateChange_TakeOver:
+		return takenOver(now, k.TakeOver)
 	case *pb.FateChange_Progress:
 		next, err := progressed(now, k.Progress)
 		if err == nil && next != now && now.GetState() == pb.Fate_INTENDED && now.Epoch != epoch && now.IsUnsent() {

@@ -1,0 +1,48 @@
+package ledger
+
+import (
+	"fmt"
+
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+)
+
+// Movable returns a copy of a fate for a TakeOver. resume ends its suspension, without permitting
+// a send that in_doubt forbids.
+func Movable(f *pb.Fate, resume bool) *pb.Fate {
+	next := clone(f)
+	next.SetDetails(f.Details()) // packed details must not be sent
+	if resume && next.State == pb.Fate_SUSPENDED {
+		unsuspend(next, pb.Fate_INTENDED).Recall = false
+	}
+	return next
+}
+
+// takenOver returns the fate of an item that moves here from another record.
+func takenOver(now *pb.Fate, t *pb.TakeOver) (*pb.Fate, error) {
+	switch id := t.GetFate().GetMessageId(); {
+	case id == "":
+		return nil, fmt.Errorf("%w: a takeover needs a fate", ErrIllegal)
+	case now == nil:
+		return clone(t.Fate), nil
+	case now.MessageId != id:
+		return nil, fmt.Errorf("%w: it already has message ID %s", ErrIllegal, now.MessageId)
+	}
+	return now, nil
+}
+
+// checkTakeOver returns an error unless no other owner can be working on the item that a group
+// takes over.
+func (m *Machine) checkTakeOver(group, key string, t *pb.TakeOver) error {
+	if m.s.Version < VersionOfProgress {
+		return fmt.Errorf("%w: takeover of an item", ErrUnknown)
+	}
+	location, former := LocationOf(m.s, t.GetFrom())
+	was := m.s.Locations[t.GetFrom()].GetFates()[key]
+	if !former && (t.GetFormer() || m.s.Holders[location] != group) {
+		return fmt.Errorf("%w: location %q is deployed in another group", ErrIllegal, location)
+	}
+	if was.GetMessageId() != t.GetFate().GetMessageId() || was.GetState() != pb.Fate_INTENDED && was.GetState() != pb.Fate_SUSPENDED {
+		return fmt.Errorf("%w: item %q is no longer open at location %q", ErrIllegal, key, location)
+	}
+	return nil
+}
