@@ -3,6 +3,7 @@ package files
 import (
 	"context"
 	"fmt"
+	"strings"
 	"sync"
 
 	"github.com/fairlead-io/fairlead/sdk"
@@ -37,10 +38,22 @@ func (n *newest) note(target, id string) {
 	n.ids[target] = max(n.ids[target], id)
 }
 
+// naming serializes the renames of this process to a name that must be free. FTP can only check the
+// name first, and then overwrites.
+var naming Turns
+
 // inOrder renames a file that may replace another, and reports the replacement. If the other file is
 // from a newer message, the older message is dropped and counts as replaced.
 func (k *sink) inOrder(ctx context.Context, s *staged, target string, m *sdk.Message, rename func() error) error {
-	if k.Placement.IfExists != ExistsReplace || k.Name.Unique() || k.Placement.WriteOnly {
+	if k.Name.Unique() || k.Placement.WriteOnly {
+		return rename()
+	}
+	if k.Placement.IfExists != ExistsReplace {
+		done, err := naming.Take(ctx, k.Server+"\x00"+strings.ToLower(target))
+		if err != nil {
+			return sdk.Disconnected(err)
+		}
+		defer done()
 		return rename()
 	}
 	done, err := k.newest.turns.Take(ctx, target)
