@@ -86,12 +86,21 @@ func (c *claimFiles) find(ctx context.Context, name string) (*adapterpb.Item, er
 	}
 }
 
-// use asks the location's handler about a file. Only one request about a file is under way.
+// use asks the location's handler about a file. Requests about the same file take turns.
 func (c *claimFiles) use(ctx context.Context, item *adapterpb.Item, request *adapterpb.ToAdapter) (*adapterpb.FromAdapter, error) {
 	c.mu.Lock()
-	if c.handler.link == nil || c.used[item.GetKey()] != nil {
+	for other := c.used[item.GetKey()]; other != nil; other = c.used[item.GetKey()] {
 		c.mu.Unlock()
-		return nil, Unreachable("location %s: file %s is being used, or the location has no handler", c.loc.Name, nameOf(item))
+		select {
+		case <-other.done: // bounded by answerLimit
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+		c.mu.Lock()
+	}
+	if c.handler.link == nil {
+		c.mu.Unlock()
+		return nil, Unreachable("location %s, which has the content of claims, has no handler", c.loc.Name)
 	}
 	d := newDelivery(c.receiver, candidate{item: item}, nil, false)
 	c.used[item.GetKey()] = d
@@ -100,6 +109,7 @@ func (c *claimFiles) use(ctx context.Context, item *adapterpb.Item, request *ada
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		delete(c.used, item.GetKey())
+		close(d.done)
 	}()
 	return d.source.ask(ctx, request)
 }

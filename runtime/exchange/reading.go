@@ -71,6 +71,9 @@ func (d *delivery) read(ctx context.Context) error {
 		err = d.accept(ctx, content)
 	}
 	if err != nil {
+		if d.pushed {
+			d.content = content // for a retry in the lane: a broker gives the content once per offer
+		}
 		return d.handleReadError(ctx, err)
 	}
 	return nil
