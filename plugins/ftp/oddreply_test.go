@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -83,7 +84,7 @@ func TestDataConnectionGoesToTheHostOfTheControlConnection(t *testing.T) {
 }
 
 // takes is a handler of STOR that reads at most so many bytes, counts them, and replies.
-func takes(most int64, got *int64, reply string) handler {
+func takes(most int64, got *atomic.Int64, reply string) handler {
 	return func(c *scriptedConn, _ string) {
 		c.say("150 go on")
 		data, err := c.data.Accept()
@@ -94,7 +95,8 @@ func takes(most int64, got *int64, reply string) handler {
 		if most >= 0 {
 			from = io.LimitReader(data, most)
 		}
-		*got, _ = io.Copy(io.Discard, from)
+		n, _ := io.Copy(io.Discard, from)
+		got.Store(n)
 		data.Close()
 		if reply == "" {
 			c.Conn.Close()
@@ -129,13 +131,13 @@ func TestUploadThatIsNotWholeIsNeverRenamed(t *testing.T) {
 		"no such file":                            {-1, "226 ok", "550 no such file"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var got int64
+			var got atomic.Int64
 			s := startScripted(t, "MLST SIZE", map[string]handler{"STOR": takes(row.most, &got, row.reply), "SIZE": func(c *scriptedConn, _ string) {
 				if row.size != "" {
 					c.say("%s", row.size)
 					return
 				}
-				c.say("213 %d", got)
+				c.say("213 %d", got.Load())
 			}})
 			k, m := newSink(t, s.props("name", "a", "if_exists", "replace")), newMessage(t, []byte("five!"))
 			err := within(t, 10*time.Second, func() error { return k.Send(testContext(t), m) })
