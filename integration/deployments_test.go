@@ -134,7 +134,8 @@ func TestTheAnswerToADeploymentComesWhenEveryNodeWorksByIt(t *testing.T) {
 	dirs := []string{t.TempDir(), t.TempDir(), t.TempDir(), t.TempDir()}
 	deploy(t, c, folders("100ms", dirs...), "host-0", "host-3")
 	before := processes(t, c)
-	reply := answer(t, c, folders("200ms", dirs...), false)
+	// A changed endpoint keeps its process; a changed memory limit does not.
+	reply := answer(t, c, strings.Replace(folders("200ms", dirs...), "host-0: {", "host-0: {limits: {memory: 1GiB}, ", 1), false)
 	after := processes(t, c)
 	if len(reply.Pending) > 0 || len(reply.Warnings) > 0 {
 		t.Errorf("the answer is %+v, and every node is there", reply)

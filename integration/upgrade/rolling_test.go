@@ -11,6 +11,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
 )
 
 // application moves files of one directory and copies those of another, which stay.
@@ -93,9 +94,9 @@ func TestNodesAreUpgradedOneAfterTheOtherUnderTraffic(t *testing.T) {
 	f.replace(t, c.Name, now)
 	f.replace(t, b.Name, now)
 	f.replace(t, a.Name, now)
-	eventually(t, "the ledger is at version 4", func() error {
+	eventually(t, "the ledger is at the newest version", func() error {
 		text, err := ledgerVersion(t, a)
-		if err == nil && !strings.Contains(text, "version 4") {
+		if err == nil && !strings.Contains(text, fmt.Sprintf("version %d", ledger.MachineVersion)) {
 			err = errors.New(text)
 		}
 		return err
