@@ -114,7 +114,7 @@ func (p *Ports) Send(ctx context.Context, name string, m *Message) error {
 // SendGrowing is like Send, but the message's content is still being read at its source.
 //
 // Deprecated: Use [Ports.Call].
-func (p *Ports) SendGrowing(ctx context.Context, name string, m *Message, g *Growth) error {
+func (p *Ports) SendGrowing(ctx context.Context, name string, m *Message, g *growing.Content) error {
 	_, err := p.Call(ctx, Request{Port: name, Message: m, Growth: g})
 	return err
 }
@@ -130,7 +130,7 @@ func (p *Ports) Probe(ctx context.Context, name string, m *Message) (adapterpb.A
 // SendRemote sends a message through a port on another node, or probes there.
 //
 // Deprecated: Use [CallRemote].
-func SendRemote(ctx context.Context, client peerpb.PeerClient, t Tenure, port string, m *Message, g *Growth, probe bool) (adapterpb.Arrival, error) {
+func SendRemote(ctx context.Context, client peerpb.PeerClient, t ownership.Tenure, port string, m *Message, g *growing.Content, probe bool) (adapterpb.Arrival, error) {
 	r := Request{Port: port, Message: m, Growth: g}
 	if probe {
 		r.Op = OpProbe

@@ -75,7 +75,7 @@ func (n *Node) openBackend(context.Context) error {
 	})
 	b.Orders = orders.New(orders.Config{
 		Node: n.name, Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers, Succession: n.succession, Groups: n.groups,
-		Messages: n.messagesOf, History: n.history, View: b.View, Log: n.log,
+		Messages: messageClients{n}, History: n.history, View: b.View, Log: n.log,
 	})
 	b.Finder = content.New(content.Config{
 		Node: n.name, Deployed: n.deployed, Peers: n.peers, Members: n.membership.Members, View: b.View,
@@ -168,4 +168,11 @@ func (b *backend) Ready(context.Context) error {
 		return api.Unavailable("this node holds no lease")
 	}
 	return nil
+}
+
+type messageClients struct{ n *Node }
+
+// MessagesOf implements orders.MessageClients.
+func (c messageClients) MessagesOf(node string) (peerpb.MessagesClient, error) {
+	return c.n.messagesOf(node)
 }

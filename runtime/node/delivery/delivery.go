@@ -6,6 +6,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/sorted"
@@ -39,7 +40,15 @@ type Sender struct {
 	// Spool stores large content from other nodes on its way to Ports.
 	Spool *exchange.Spool
 
-	remote sync.Map // port name to *remoteAbilities
+	remote atomic.Pointer[sync.Map] // a pointer, so that Sender stays comparable
+}
+
+// remotePorts maps port names to their *remoteAbilities.
+func (s *Sender) remotePorts() *sync.Map {
+	if s.remote.Load() == nil {
+		s.remote.CompareAndSwap(nil, &sync.Map{})
+	}
+	return s.remote.Load()
 }
 
 var _ exchange.PortCaller = (*Sender)(nil)
@@ -83,7 +92,7 @@ func (s *Sender) Abilities(ctx context.Context, port string) exchange.Abilities 
 	if where == s.Node {
 		return s.Ports.Abilities(port)
 	}
-	entry, _ := s.remote.LoadOrStore(port, &remoteAbilities{})
+	entry, _ := s.remotePorts().LoadOrStore(port, &remoteAbilities{})
 	last := entry.(*remoteAbilities)
 	asked := time.Now()
 	last.mu.Lock()
@@ -98,7 +107,7 @@ func (s *Sender) Abilities(ctx context.Context, port string) exchange.Abilities 
 
 // lastNodeOf returns the node that was last known to run a port.
 func (s *Sender) lastNodeOf(port string) string {
-	entry, ok := s.remote.Load(port)
+	entry, ok := s.remotePorts().Load(port)
 	if !ok || s.Ports.Abilities(port).Running {
 		return s.Node
 	}

@@ -56,7 +56,7 @@ func (o *Orders) suspendAtOwner(ctx context.Context, m *api.Message, reason stri
 	case o.cfg.Node:
 		return o.cfg.Groups.Suspend(ctx, m.Location, m.Key, reason)
 	}
-	client, err := o.cfg.Messages(m.Node)
+	client, err := o.cfg.Messages.MessagesOf(m.Node)
 	if err != nil {
 		return err
 	}

@@ -31,8 +31,7 @@ type Config struct {
 	Succession *succession.Succession
 	Groups     *groups.Groups
 	History    *tracking.Store
-	// Messages returns the client for commands about another node's messages.
-	Messages func(node string) (peerpb.MessagesClient, error)
+	Messages   MessageClients
 	// View shows what has become of an order.
 	View *view.View
 	Log  *slog.Logger
@@ -40,6 +39,11 @@ type Config struct {
 
 // Orders takes orders at one node for the whole cluster. Safe for concurrent use.
 type Orders struct{ cfg Config }
+
+// MessageClients returns the clients for commands about other nodes' messages.
+type MessageClients interface {
+	MessagesOf(node string) (peerpb.MessagesClient, error)
+}
 
 // New returns the orders of a node.
 func New(cfg Config) *Orders { return &Orders{cfg: cfg} }
