@@ -202,11 +202,11 @@ func judgeOrder(o overlaps, ledger []string) string {
 }
 
 // judgeRenames returns the names that were given to an upload more than once: messages
-// that were visibly sent twice.
+// that were visibly sent twice. A temporary name may be given again by each attempt to stage.
 func judgeRenames(commands []command) []string {
 	times, found := map[string]int{}, []string(nil)
 	for _, c := range commands {
-		if c.verb == "RNTO" && c.reply == 250 {
+		if c.verb == "RNTO" && c.reply == 250 && !strings.Contains(c.arg, "/.fairlead-") {
 			if times[c.arg]++; times[c.arg] == 2 {
 				found = append(found, c.arg)
 			}

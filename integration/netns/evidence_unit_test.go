@@ -119,6 +119,7 @@ func TestTheJudgeComparesTheServersOwnersWithTheLedgers(t *testing.T) {
 func TestTheJudgeSeesAMessageThatWasSentTwice(t *testing.T) {
 	found := judgeRenames(commandsOf(t,
 		"1 11 RNTO /in/a~1", "1 11 250 ok", "1 11 RNTO /in/b~2", "1 11 550 no",
+		"1 11 RNTO /in/.fairlead-3.staged.part", "1 11 250 ok", "2 12 RNTO /in/.fairlead-3.staged.part", "2 12 250 ok",
 		"2 12 RNTO /in/b~2", "2 12 250 ok", "2 12 RNTO /in/a~1", "2 12 250 ok"))
 	if !slices.Equal(found, []string{"/in/a~1"}) {
 		t.Errorf("found %q", found)
