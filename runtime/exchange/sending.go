@@ -273,7 +273,7 @@ func (s *portSend) record(ctx context.Context, state pb.Progress_State, receipt 
 // reportArrival reports what was unusual about the arrival.
 func (s *portSend) reportArrival(ctx context.Context) error {
 	if s.last.Inferred {
-		text := "the staged message is gone and its marker is intact, so it was published and a consumer has taken it"
+		text := "delivery inferred from the marker: the message was published, and a consumer has already taken it"
 		if err := s.f.report(ctx, "delivery-inferred", s.port, text); err != nil {
 			return err
 		}

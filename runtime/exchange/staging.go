@@ -29,7 +29,7 @@ const (
 )
 
 // errStagedLost means that a staged message is gone, and the port cannot tell why.
-var errStagedLost = errors.New("the staged message is gone, and the port cannot tell whether it was published")
+var errStagedLost = errors.New("staged message not found; the port cannot determine whether it was published")
 
 // stage stores the message at the destination, and commits the receipt.
 func (s *portSend) stage(ctx context.Context) error {

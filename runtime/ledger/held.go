@@ -78,7 +78,7 @@ func HeldText(location string, h *pb.Hold) string {
 		return "what its source has is being noted as delivered; a source that lists nothing, such as a queue, needs `fairlead location release " + location + " --as new`"
 	}
 	if h.GetBackupMs() == 0 {
-		return "a deployment changed how its items are identified, so it no longer recognizes those that it has delivered: `fairlead location release " + location +
+		return "a deployment changed how its items are identified, so delivered items look new: `fairlead location release " + location +
 			" --as delivered` treats everything at the source as delivered, `--as new` sends it, and a rollback ends the hold"
 	}
 	return "the ledger is from the backup of " + at + ", and what is at the source may have been delivered since: `fairlead location release " + location + " --as new` sends it, `--as delivered` does not"

@@ -42,7 +42,7 @@ func (m *Machine) checkTakeOver(group, key string, t *pb.TakeOver) error {
 		return fmt.Errorf("%w: location %q is deployed in another group", ErrIllegal, location)
 	}
 	if was.GetMessageId() != t.GetFate().GetMessageId() || was.GetState() != pb.Fate_INTENDED && was.GetState() != pb.Fate_SUSPENDED {
-		return fmt.Errorf("%w: item %q is no longer open at location %q", ErrIllegal, key, location)
+		return fmt.Errorf("%w: item %q is not in flight or suspended at location %q", ErrIllegal, key, location)
 	}
 	return nil
 }

@@ -176,7 +176,7 @@ func (k *sink) exists(ctx context.Context, name string) (bool, error) {
 func (k *sink) explainGone(ctx context.Context, s *staged, m *sdk.Message, found evidence, repeated bool) (sdk.Publication, error) {
 	there, err := k.isPublished(ctx, s, m, found)
 	if err != nil && !isAnswer(err) { // the account may be unable to read final files
-		return sdk.Publication{}, inDoubt(fmt.Errorf("%s is gone, and looking for the final file failed: %v", s.path, err))
+		return sdk.Publication{}, inDoubt(fmt.Errorf("staged file %s not found, and the check for the final file failed: %v", s.path, err))
 	}
 	switch {
 	case !there && !repeated:
