@@ -216,9 +216,12 @@ func (l *leadership) grant(ctx context.Context, first renewal) {
 	if len(batch) == 0 {
 		return
 	}
-	g := &pb.Grant{Incarnations: make([]string, len(batch))}
-	for i, r := range batch {
-		g.Incarnations[i] = r.Incarnation
+	// A batch of rechecks alone is committed too: it may have to order the next digests.
+	g := &pb.Grant{Incarnations: make([]string, 0, len(batch))}
+	for _, r := range batch {
+		if r.Recheck == "" {
+			g.Incarnations = append(g.Incarnations, r.Incarnation)
+		}
 	}
 	var lease time.Duration
 	l.cfg.Log.View(func(s *pb.State) {
@@ -243,11 +246,14 @@ func (l *leadership) grant(ctx context.Context, first renewal) {
 		}
 	})
 	for _, r := range batch {
-		if err == nil && !alive[r.Incarnation] {
+		switch {
+		case r.Recheck != "":
+			r.answer <- renewalResult{LeaseGrant{Confirmed: r.confirmed}, err}
+		case err == nil && !alive[r.Incarnation]:
 			r.answer <- renewalResult{err: ledger.ErrFenced}
-			continue
+		default:
+			r.answer <- renewalResult{LeaseGrant{Index: index, TTL: lease}, err}
 		}
-		r.answer <- renewalResult{LeaseGrant{Index: index, TTL: lease}, err}
 	}
 	l.observe()
 }
@@ -257,6 +263,10 @@ func (l *leadership) collect(first renewal) (batch []renewal) {
 	for r, more := first, true; more; {
 		var err error
 		l.cfg.Log.View(func(s *pb.State) {
+			if r.Recheck != "" {
+				r.confirmed = l.replicas.recheck(s, r.LeaseRequest)
+				return
+			}
 			if !leaderDecides(s) {
 				err = l.refusal(r.LeaseRequest)
 			}

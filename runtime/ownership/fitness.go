@@ -52,7 +52,11 @@ type missingEntry struct {
 // state, and would miss an order to hand them over.
 func (t *Tenant) requestLease(ctx context.Context, id string) (grant LeaseGrant, err error) {
 	if err := t.Unfit(); errors.Is(err, ErrDiffers) {
-		return grant, err // another leader may not know of the difference
+		// Another leader may not know of the difference, so only a confirmation ends the refusal.
+		if !t.recheck(ctx, id) {
+			return grant, err
+		}
+		t.setUnfit(nil)
 	}
 	if err := t.behind(); err != nil {
 		t.setUnfit(err)
@@ -82,6 +86,18 @@ func (t *Tenant) requestLease(ctx context.Context, id string) (grant LeaseGrant,
 		grant.TTL = t.cfg.TTL
 	}
 	return grant, nil
+}
+
+// recheck sends the digest of a refused replica to the leader, and reports whether a majority
+// agrees with it. A leader of an earlier version never confirms.
+func (t *Tenant) recheck(ctx context.Context, id string) bool {
+	if t.cfg.Digest == nil {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, t.TTL()*3/4)
+	defer cancel()
+	answer, err := t.cfg.lease(ctx, LeaseRequest{Recheck: t.cfg.Session(id).GetNode(), Digest: t.cfg.Digest()})
+	return err == nil && answer.Confirmed
 }
 
 // errUnnamed: the leader is a node of an earlier version, which this cluster refuses.

@@ -202,6 +202,51 @@ func TestALeaderWhoseReplicaDiffersIsRefusedByItself(t *testing.T) {
 	})
 }
 
+// While the third node is down, the leader refuses the intact replica. The next leadership does
+// not know that.
+func TestTwoIntactReplicasOutvoteADamagedLeader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, 16, 3, groups...)
+		defer w.close()
+		w.waitOwned(5 * ttl)
+		odd, first, second := w.nodes[0], w.nodes[1], w.nodes[2]
+		w.leadBy(odd)
+		cut := func(on bool) {
+			w.mu.Lock()
+			defer w.mu.Unlock()
+			second.cut = on
+		}
+		cut(true)
+		w.watch(4*ttl, groups)
+		odd.part()
+		w.watch(5*ttl, groups)
+		if err := first.tenant.Unfit(); !errors.Is(err, ErrDiffers) || !strings.Contains(err.Error(), "start them first") {
+			t.Fatalf("one against one, the follower is told %v", err)
+		}
+		w.leadBy(odd)
+		cut(false)
+		w.watch(10*ttl, groups)
+		for _, n := range w.nodes {
+			if err := n.tenant.Unfit(); errors.Is(err, ErrDiffers) != (n == odd) || n.tenant.Lease().Valid() == (n == odd) {
+				t.Errorf("%s reports %v, lease valid: %v; only the replica of %s differs", n.name, err, n.tenant.Lease().Valid(), odd.name)
+			}
+		}
+		if w.doubles > 0 {
+			t.Errorf("two nodes acted at %d moments", w.doubles)
+		}
+	})
+}
+
+func TestARefusedLeaderCannotConfirmItself(t *testing.T) {
+	s := &pb.State{Nodes: map[string]*pb.Node{"a": {}}}
+	own := ledger.Digest{Index: 7, Sum: 1}
+	var check replicaCheck
+	check.begin(0, own)
+	if check.recheck(s, LeaseRequest{Recheck: "a", Digest: own}) {
+		t.Error("confirmed, although no other replica agrees")
+	}
+}
+
 func TestWhichReplicaIsRight(t *testing.T) {
 	for name, c := range map[string]struct {
 		live int

@@ -19,8 +19,11 @@ type replicaCheck struct {
 	// that have renewed since.
 	own  ledger.Digest
 	sums map[string]uint64
+	// rechecks has the digests of refused nodes, by node. They vote like all others, so that a
+	// leader with a damaged replica cannot refuse the intact ones one after the other.
+	rechecks map[string]uint64
 	// refused has the nodes whose replica differed from the leader's when no majority could
-	// tell which one is right. They renew no more, but still count against the leader's
+	// tell which one is right. While they are silent, they still count against the leader's
 	// replica if a further node differs from it.
 	refused map[string]bool
 }
@@ -32,7 +35,7 @@ func (c *replicaCheck) due(now bootclock.Time, every time.Duration) bool {
 
 // begin starts a comparison of the replicas at the entry of the given digest.
 func (c *replicaCheck) begin(now bootclock.Time, own ledger.Digest) {
-	*c = replicaCheck{at: now, own: own, sums: map[string]uint64{}, refused: c.refused}
+	*c = replicaCheck{at: now, own: own, sums: map[string]uint64{}, rechecks: map[string]uint64{}, refused: c.refused}
 	if c.refused == nil {
 		c.refused = map[string]bool{}
 	}
@@ -54,39 +57,77 @@ func (c *replicaCheck) verdict(s *pb.State, r LeaseRequest) error {
 	return err
 }
 
-func (c *replicaCheck) compare(s *pb.State, r LeaseRequest) error {
-	votes, live, heard, away := map[uint64]int{}, 0, 0, maps.Clone(c.refused)
+// recheck notes the digest of a refused node, and reports whether a majority agrees with it. A
+// replica alone is no majority: the other nodes may only be restarting.
+func (c *replicaCheck) recheck(s *pb.State, r LeaseRequest) bool {
+	if c.sums == nil || r.Digest.Index == 0 || r.Digest.Index != c.own.Index || s.GetNodes()[r.Recheck] == nil {
+		return false
+	}
+	c.rechecks[r.Recheck] = r.Digest.Sum
+	t := c.tally(s)
+	agree := t.votes[r.Digest.Sum]
+	if agree < 2 || 2*agree <= t.voters {
+		return false
+	}
+	delete(c.refused, r.Recheck)
+	return true
+}
+
+// tally is the state of one comparison.
+type tally struct {
+	votes map[uint64]int // by digest
+	// voters counts the live incarnations and the refused nodes that have sent a digest; heard
+	// counts the digests; away counts the other refused nodes.
+	voters, heard, away int
+}
+
+func (c *replicaCheck) tally(s *pb.State) tally {
+	t := tally{votes: map[uint64]int{}}
+	away := maps.Clone(c.refused)
+	for node, sum := range c.rechecks {
+		delete(away, node)
+		t.voters++
+		t.heard++
+		t.votes[sum]++
+	}
 	for id, session := range s.GetSessions() {
-		if session.GetExpired() {
+		if _, counted := c.rechecks[session.GetNode()]; counted || session.GetExpired() {
 			continue
 		}
-		live++
 		delete(away, session.GetNode())
+		t.voters++
 		if sum, ok := c.sums[id]; ok {
-			heard++
-			votes[sum]++
+			t.heard++
+			t.votes[sum]++
 		}
 	}
-	for sum, n := range votes {
-		if 2*n <= live {
+	t.away = len(away)
+	return t
+}
+
+func (c *replicaCheck) compare(s *pb.State, r LeaseRequest) error {
+	t := c.tally(s)
+	for sum, n := range t.votes {
+		if 2*n <= t.voters {
 			continue
 		}
 		if sum == r.Digest.Sum {
 			return nil
 		}
-		return differs(fmt.Sprintf("%d of %d nodes agree with each other at entry %d, and not with this one", n, live, r.Digest.Index))
+		return differs(fmt.Sprintf("%d of %d nodes agree with each other at entry %d, and not with this one", n, t.voters, r.Digest.Index))
 	}
-	if heard < live {
+	if t.heard < t.voters {
 		return nil
 	}
-	all, against := live+len(away), live-votes[c.own.Sum]+len(away)
-	outvoted := len(away) > 0 && 2*against > all
+	all, against := t.voters+t.away, t.voters-t.votes[c.own.Sum]+t.away
+	outvoted := t.away > 0 && 2*against > all
 	switch agrees := r.Digest.Sum == c.own.Sum; {
 	case agrees && outvoted:
 		return differs(fmt.Sprintf("%d of %d nodes had a different copy", against, all))
 	case !agrees && !outvoted:
 		c.refused[s.GetSessions()[r.Incarnation].GetNode()] = true
-		return differs(fmt.Sprintf("it is not that of the leader at entry %d", r.Digest.Index))
+		return differs(fmt.Sprintf("it is not that of the leader at entry %d, and no majority shows which is right. "+
+			"If other nodes are down, start them first and check the status again", r.Digest.Index))
 	}
 	return nil
 }

@@ -13,7 +13,8 @@ import (
 // is fixed.
 var ErrUnfit = errors.New("this node is granted no lease")
 
-// ErrDiffers is an ErrUnfit that lasts until the node is restarted with a new replica.
+// ErrDiffers is an ErrUnfit that lasts until the node is restarted with a new replica, or a
+// majority of the nodes turns out to agree with its replica.
 var ErrDiffers = fmt.Errorf("%w: its copy of the ledger differs from the other nodes'", ErrUnfit)
 
 // Unfit returns an ErrUnfit or ErrDiffers with the text of the node that answered.
@@ -37,6 +38,9 @@ type LeaseRequest struct {
 	Profile string
 	// Digest is the newest digest of the node's replica, or zero.
 	Digest ledger.Digest
+	// Recheck replaces Incarnation with the name of a node that was refused with ErrDiffers. Such
+	// a request gets no lease: it asks the leader to compare the node's replica again.
+	Recheck string
 }
 
 // LeaseGrant is the leader's answer to a granted request.
@@ -46,12 +50,15 @@ type LeaseGrant struct {
 	Index uint64
 	// TTL is how long the lease lasts from the time of the request; 0: as the request says.
 	TTL time.Duration
+	// Confirmed answers a Recheck: a majority of the nodes agrees with the node's replica.
+	Confirmed bool
 }
 
 // renewal is a request that waits for the leader's loop.
 type renewal struct {
 	LeaseRequest
-	answer chan renewalResult // of capacity 1
+	answer    chan renewalResult // of capacity 1
+	confirmed bool               // the result of a recheck
 }
 
 type renewalResult struct {
@@ -68,7 +75,7 @@ func (c *Coordinator) Renew(ctx context.Context, incarnation string) error {
 // Grant requests a lease and returns when the grant is committed. It serves requests of
 // other nodes and of this one.
 func (c *Coordinator) Grant(ctx context.Context, request LeaseRequest) (LeaseGrant, error) {
-	r := renewal{request, make(chan renewalResult, 1)}
+	r := renewal{LeaseRequest: request, answer: make(chan renewalResult, 1)}
 	select {
 	case c.renewals <- r:
 	case <-ctx.Done():

@@ -158,6 +158,7 @@ func (p *Peers) Renew(ctx context.Context, r ownership.LeaseRequest) (grant owne
 	}
 	reply, err := client.Renew(ctx, &peerpb.RenewRequest{
 		Incarnation: r.Incarnation, LeaseNs: int64(r.TTL), Profile: r.Profile, DigestIndex: r.Digest.Index, Digest: r.Digest.Sum,
+		Recheck: r.Recheck,
 	})
 	switch status.Code(err) {
 	case codes.PermissionDenied:
@@ -167,7 +168,7 @@ func (p *Peers) Renew(ctx context.Context, r ownership.LeaseRequest) (grant owne
 	case codes.DataLoss:
 		err = ownership.Unfit(ownership.ErrDiffers, status.Convert(err).Message())
 	}
-	return ownership.LeaseGrant{Index: reply.GetIndex(), TTL: time.Duration(reply.GetLeaseNs())}, err
+	return ownership.LeaseGrant{Index: reply.GetIndex(), TTL: time.Duration(reply.GetLeaseNs()), Confirmed: reply.GetConfirmed()}, err
 }
 
 // Await returns when a condition on the ledger's state holds, or with the error of ctx. The

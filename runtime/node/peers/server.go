@@ -31,11 +31,11 @@ type Server struct {
 func (s *Server) Renew(ctx context.Context, r *peerpb.RenewRequest) (*peerpb.RenewReply, error) {
 	grant, err := s.Peers.cfg.Coordinator.Grant(ctx, ownership.LeaseRequest{
 		Incarnation: r.GetIncarnation(), TTL: time.Duration(r.GetLeaseNs()), Profile: r.GetProfile(),
-		Digest: ledger.Digest{Index: r.GetDigestIndex(), Sum: r.GetDigest()},
+		Digest: ledger.Digest{Index: r.GetDigestIndex(), Sum: r.GetDigest()}, Recheck: r.GetRecheck(),
 	})
 	switch {
 	case err == nil:
-		return &peerpb.RenewReply{Index: grant.Index, LeaseNs: int64(grant.TTL)}, nil
+		return &peerpb.RenewReply{Index: grant.Index, LeaseNs: int64(grant.TTL), Confirmed: grant.Confirmed}, nil
 	case errors.Is(err, ledger.ErrFenced):
 		return nil, status.Error(codes.PermissionDenied, err.Error())
 	case errors.Is(err, ownership.ErrDiffers):

@@ -973,8 +973,10 @@ type RenewRequest struct {
 	LeaseNs int64  `protobuf:"varint,40,opt,name=lease_ns,json=leaseNs,proto3" json:"lease_ns,omitempty"`
 	Profile string `protobuf:"bytes,41,opt,name=profile,proto3" json:"profile,omitempty"`
 	// What the node's replica came to after the entry at digest_index.
-	DigestIndex   uint64 `protobuf:"varint,42,opt,name=digest_index,json=digestIndex,proto3" json:"digest_index,omitempty"`
-	Digest        uint64 `protobuf:"fixed64,43,opt,name=digest,proto3" json:"digest,omitempty"`
+	DigestIndex uint64 `protobuf:"varint,42,opt,name=digest_index,json=digestIndex,proto3" json:"digest_index,omitempty"`
+	Digest      uint64 `protobuf:"fixed64,43,opt,name=digest,proto3" json:"digest,omitempty"`
+	// Instead of incarnation: the node's replica was refused, and it asks for another comparison.
+	Recheck       string `protobuf:"bytes,44,opt,name=recheck,proto3" json:"recheck,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1044,12 +1046,21 @@ func (x *RenewRequest) GetDigest() uint64 {
 	return 0
 }
 
+func (x *RenewRequest) GetRecheck() string {
+	if x != nil {
+		return x.Recheck
+	}
+	return ""
+}
+
 type RenewReply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Of the grant in the ledger.
 	Index uint64 `protobuf:"varint,40,opt,name=index,proto3" json:"index,omitempty"`
 	// How long the lease lasts; 0: as the request says.
-	LeaseNs       int64 `protobuf:"varint,90,opt,name=lease_ns,json=leaseNs,proto3" json:"lease_ns,omitempty"`
+	LeaseNs int64 `protobuf:"varint,90,opt,name=lease_ns,json=leaseNs,proto3" json:"lease_ns,omitempty"`
+	// Answers recheck: a majority of the nodes agrees with the replica.
+	Confirmed     bool `protobuf:"varint,91,opt,name=confirmed,proto3" json:"confirmed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1096,6 +1107,13 @@ func (x *RenewReply) GetLeaseNs() int64 {
 		return x.LeaseNs
 	}
 	return 0
+}
+
+func (x *RenewReply) GetConfirmed() bool {
+	if x != nil {
+		return x.Confirmed
+	}
+	return false
 }
 
 type ProposeRequest struct {
@@ -1906,17 +1924,19 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\n" +
 	"ReachReply\x12\x1c\n" +
 	"\treachable\x18\x01 \x01(\bR\treachable\x12\x12\n" +
-	"\x04text\x18\x02 \x01(\tR\x04text\"\xa0\x01\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\"\xba\x01\n" +
 	"\fRenewRequest\x12 \n" +
 	"\vincarnation\x18\x01 \x01(\tR\vincarnation\x12\x19\n" +
 	"\blease_ns\x18( \x01(\x03R\aleaseNs\x12\x18\n" +
 	"\aprofile\x18) \x01(\tR\aprofile\x12!\n" +
 	"\fdigest_index\x18* \x01(\x04R\vdigestIndex\x12\x16\n" +
-	"\x06digest\x18+ \x01(\x06R\x06digest\"=\n" +
+	"\x06digest\x18+ \x01(\x06R\x06digest\x12\x18\n" +
+	"\arecheck\x18, \x01(\tR\arecheck\"[\n" +
 	"\n" +
 	"RenewReply\x12\x14\n" +
 	"\x05index\x18( \x01(\x04R\x05index\x12\x19\n" +
-	"\blease_ns\x18Z \x01(\x03R\aleaseNs\"*\n" +
+	"\blease_ns\x18Z \x01(\x03R\aleaseNs\x12\x1c\n" +
+	"\tconfirmed\x18[ \x01(\bR\tconfirmed\"*\n" +
 	"\x0eProposeRequest\x12\x18\n" +
 	"\acommand\x18\x01 \x01(\fR\acommand\"\xea\x01\n" +
 	"\fProposeReply\x12\x14\n" +
