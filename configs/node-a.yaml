@@ -45,9 +45,9 @@ listen:
   # API, dashboard and metrics. Default: 127.0.0.1:7948
   http: 127.0.0.1:7948
 
-  # token: it answers nobody without a token (`fairlead token make`). open (default):
-  # whoever reaches it may read, and users of this machine may do everything.
-  http_access: open
+  # token: requests need a token (`fairlead token make`); sign_in implies this. open (default):
+  # anyone who reaches the port may read, and users of this machine may do everything.
+  http_access: token
 
   # Serve it as https, with the certificate of the tls section below. Needed for
   # tokens from other machines. Default: false

@@ -16,6 +16,7 @@ overrides:
 scripts:
   postinstall: packaging/postinstall
   preremove: packaging/preremove
+  postremove: packaging/postremove
 contents:
   - {src: "${DIST}/fairlead", dst: /usr/bin/fairlead, expand: true}
   - {src: "${DIST}/adapters/", dst: /usr/lib/fairlead/adapters/, type: tree, expand: true}
@@ -24,6 +25,10 @@ contents:
   - {src: "${DIST}/completion/_fairlead", dst: /usr/share/zsh/vendor-completions/_fairlead, expand: true}
   - {src: "${DIST}/completion/fairlead.fish", dst: /usr/share/fish/vendor_completions.d/fairlead.fish, expand: true}
   - {src: configs/systemd/fairlead.service, dst: /lib/systemd/system/fairlead.service}
-  - {src: packaging/node.yaml, dst: /etc/fairlead/node.yaml, type: config|noreplace}
+  # postinstall copies the node file on a first installation. As a configuration file of the package,
+  # an unmodified one would be replaced by an upgrade, and its node would change its behavior.
+  - {src: packaging/node.yaml, dst: /usr/share/fairlead/node.yaml}
+  # Keeps rpm from deleting the file that an earlier version of the package owned.
+  - {dst: /etc/fairlead/node.yaml, type: ghost, packager: rpm}
   - {src: "configs/*.yaml", dst: /usr/share/doc/fairlead/examples/}
   - {src: configs/schema/*.json, dst: /usr/share/fairlead/schema/}

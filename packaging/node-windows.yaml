@@ -3,6 +3,8 @@ node:
   data_dir: C:\ProgramData\fairlead
   adapter_dirs: ['C:\Program Files\fairlead\adapters']
 listen:
+  # The web console, the API and /metrics need a token: `fairlead token make NAME`.
+  http_access: token
   socket: C:\ProgramData\fairlead\fairlead.sock
 cluster:
   name: fairlead

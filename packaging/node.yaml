@@ -2,5 +2,8 @@
 # every key; `fairlead validate /etc/fairlead/node.yaml` checks this file.
 node:
   data_dir: /var/lib/fairlead
+listen:
+  # The web console, the API and /metrics need a token: `sudo fairlead token make NAME`.
+  http_access: token
 cluster:
   name: fairlead
