@@ -71,7 +71,7 @@ type Transport struct {
 	joins    *queue
 	conns    *conns        // raft's connections and those of Joins
 	calls    *conns        // the connections of calls with TLS; gRPC closes them
-	newTLS   chan struct{} // receives a signal after SetTLS
+	newTLS   chan struct{} // receives a signal from Recheck
 	trust    trustTimes
 	server   *grpc.Server
 	slots    chan struct{}
@@ -142,10 +142,7 @@ func (t *Transport) SetTLS(secured *tls.Config) error {
 		return err
 	}
 	t.tls.Store(secured)
-	select {
-	case t.newTLS <- struct{}{}:
-	default:
-	}
+	t.Recheck()
 	return nil
 }
 

@@ -3,13 +3,15 @@ package transport
 import (
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
+	"fmt"
 	"time"
 )
 
 // A certificate is checked when a connection opens. It may stop to count while the connection is
 // open: its authority is replaced, its node removed, its time over. Then the connection ends, too,
 // on both sides: at once for raft, which opens another, and after trustTimes.grace for calls, which may
-// be under way.
+// be under way. The calls of a removed node get no grace period.
 
 // trustTimes bound how long a connection outlives the trust in its certificate.
 type trustTimes struct {
@@ -18,6 +20,16 @@ type trustTimes struct {
 }
 
 var usualTrust = trustTimes{every: 5 * time.Second, grace: 10 * time.Second}
+
+var errRevoked = errors.New("revoked")
+
+// Recheck applies Config.Refuse to all open connections now. It does not block.
+func (t *Transport) Recheck() {
+	select {
+	case t.newTLS <- struct{}{}:
+	default:
+	}
+}
 
 // followTrust ends connections whose certificate does not count any more, until the transport closes.
 func (t *Transport) followTrust() {
@@ -46,6 +58,9 @@ func (t *Transport) endDistrusted(now time.Time) {
 		err := t.distrusts(c, current, now)
 		switch {
 		case err == nil:
+		case errors.Is(err, errRevoked):
+			t.log.Info("cluster port: connection ended", "with", c.RemoteAddr(), "reason", err)
+			c.cut()
 		case c.distrusted.IsZero():
 			c.distrusted = now
 			t.retire(c.dialed)
@@ -69,7 +84,7 @@ func (t *Transport) distrusts(c *tracked, current *tls.Config, now time.Time) er
 	}
 	if t.cfg.Refuse != nil {
 		if err := t.cfg.Refuse(chain[0]); err != nil {
-			return err
+			return fmt.Errorf("%w: %w", errRevoked, err)
 		}
 	}
 	if c.trusted == current && now.Before(chain[0].NotAfter) {

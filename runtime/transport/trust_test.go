@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 )
@@ -114,7 +116,7 @@ func TestConnectionsEndWithTheirAuthority(t *testing.T) {
 func TestACallOfARemovedNodeIsCutOff(t *testing.T) {
 	ca := newAuthority(t)
 	var removed atomic.Bool
-	a := listenTrusting(t, ca.node(t), trustTimes{20 * time.Millisecond, 50 * time.Millisecond}, func(*x509.Certificate) error {
+	a := listenTrusting(t, ca.node(t), trustTimes{every: time.Hour, grace: time.Hour}, func(*x509.Certificate) error {
 		if removed.Load() {
 			return errors.New("its node was removed")
 		}
@@ -123,9 +125,10 @@ func TestACallOfARemovedNodeIsCutOff(t *testing.T) {
 	b := listen(t, ca.node(t))
 	open := connect(t, b, a)
 	removed.Store(true)
+	a.Recheck()
 	open.wantEnded(t)
-	if err := <-open.called; err == nil {
-		t.Error("the call went on to its end")
+	if err := <-open.called; status.Code(err) != codes.Unavailable {
+		t.Errorf("the call was not cut off: %v", err)
 	}
 	a.log.waitFor(t, "its node was removed")
 }

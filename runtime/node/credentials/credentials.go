@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net"
 	"os"
 	"slices"
@@ -91,6 +92,7 @@ func (c *Credentials) Run(ctx context.Context) {
 	var tasks sync.WaitGroup
 	tasks.Go(func() { c.keepAuthority(ctx) })
 	tasks.Go(func() { c.follow(ctx) })
+	tasks.Go(func() { c.followRevocations(ctx) })
 	tasks.Wait()
 }
 
@@ -316,6 +318,26 @@ func (c *Credentials) Refuse(cert *x509.Certificate) error {
 		return nil
 	}
 	return fmt.Errorf("the certificate of %s was revoked when the node was removed; `fairlead cluster token` admits it again", cert.Subject.CommonName)
+}
+
+// followRevocations closes the connections of a node as soon as this replica learns of its removal.
+func (c *Credentials) followRevocations(ctx context.Context) {
+	changes, stop := c.cfg.Ledger.Changes()
+	defer stop()
+	var seen map[string]int64
+	for {
+		c.cfg.Ledger.View(func(s *pb.State) {
+			if !maps.Equal(seen, s.GetRevokedMs()) {
+				seen = maps.Clone(s.GetRevokedMs())
+				c.cfg.Transport.Recheck()
+			}
+		})
+		select {
+		case <-ctx.Done():
+			return
+		case <-changes:
+		}
+	}
 }
 
 // keepAgain is the pause between two attempts to give the authority to the ledger.
