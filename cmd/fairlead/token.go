@@ -78,6 +78,9 @@ here, and no node learns it.`,
 					return &usageError{fmt.Errorf("--%s has an empty name: leave it out if the holder is to answer for everything", name)}
 				}
 			}
+			if cmd.Flags().Changed("valid-for") && validFor != 0 && validFor < time.Second {
+				return &usageError{fmt.Errorf("--valid-for %s: want at least 1s, or leave the flag out", validFor)}
+			}
 			if file != "" && validFor == 0 {
 				validFor = certificateLasts
 			}

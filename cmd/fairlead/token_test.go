@@ -105,6 +105,16 @@ func TestATokenForNamesThatAreMissingIsRefused(t *testing.T) {
 	}
 }
 
+// The API counts in milliseconds, and 0 means that the token never expires.
+func TestAValidityUnderASecondIsRefused(t *testing.T) {
+	address := serve(t, admittingNode{quietNode()})
+	for _, value := range []string{"500us", "-500us"} {
+		if r := fairlead(t, "--address", address, "token", "make", "night", "--valid-for", value); r.code != exitWrong || !strings.Contains(r.err, "at least 1s") {
+			t.Errorf("%s: %d %q %q", value, r.code, r.out, r.err)
+		}
+	}
+}
+
 func TestTokensAreListedWithTheirEnd(t *testing.T) {
 	r := fairlead(t, "--address", serve(t, admittingNode{quietNode()}), "token", "list")
 	for _, want := range []string{"anna", "certificate", "2126-03-01 08:00", "never", "expired", "the hosts intake and the groups mail"} {

@@ -8,6 +8,9 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"time"
+
+	"github.com/fairlead-io/fairlead/internal/sessions"
 )
 
 // admit decides whether a request may go on, and returns it with what is known of its sender.
@@ -26,9 +29,7 @@ func (s *Server) admit(r *http.Request) (*http.Request, *Problem) {
 	if isLoopback(local) && !isLocalName(r.Host) {
 		return r, refused("host %q is not a name of this loopback address; use 127.0.0.1 or localhost", r.Host)
 	}
-	remote, err := netip.ParseAddrPort(r.RemoteAddr)
-	from := remote.Addr().Unmap()
-	here := err == nil && from.IsLoopback()
+	here := fromLoopback(r)
 	if isOpen(r.URL.Path) {
 		return r, nil // without anything of the cluster; the only forms that are taken are there
 	}
@@ -39,16 +40,24 @@ func (s *Server) admit(r *http.Request) (*http.Request, *Problem) {
 	case h != nil:
 		who := h.Name
 		if !here {
-			who += " from " + from.String()
+			who += " from " + remoteIP(r).String()
 		}
 		return s.admitHolder(r.WithContext(WithHolder(WithCaller(r.Context(), who), h)), h)
 	case s.opts.TokensOnly:
-		return r, unauthorized("this node asks for a token: `fairlead token make NAME` on the node makes one, FAIRLEAD_TOKEN gives it to the commands")
+		return r, unauthorized("authentication required: create a token on the node with `fairlead token make NAME`, and pass it in FAIRLEAD_TOKEN")
 	case (r.Method == http.MethodPost || s.router.roleFor(r) != RoleViewer) && !here && !s.opts.RemoteChanges:
 		return r, refused("changes and the content of messages are only to be had on the unix socket, from this machine, or with a token or a certificate (`fairlead token make NAME` on the node)")
 	}
 	return r, refusesForm(r)
 }
+
+// remoteIP is the client's address; the zero value if it has none.
+func remoteIP(r *http.Request) netip.Addr {
+	remote, _ := netip.ParseAddrPort(r.RemoteAddr)
+	return remote.Addr().Unmap()
+}
+
+func fromLoopback(r *http.Request) bool { return remoteIP(r).IsLoopback() }
 
 // The page on which people sign in, with those below it, and the files of all pages. They need no
 // token.
@@ -57,7 +66,7 @@ const (
 	AssetsPath = "/assets/"
 )
 
-// TokenCookie has the token of somebody who has signed in, or the name of the session.
+// TokenCookie holds the ID of a web console session.
 const TokenCookie = "fairlead_token"
 
 // isOpen reports whether a path is for everybody: those for signing in, the files of the pages, and
@@ -68,17 +77,22 @@ func isOpen(path string) bool {
 
 // holderOf finds out who has sent a request; nil: the request has nothing that says it.
 func (s *Server) holderOf(r *http.Request, here bool) (*Holder, *Problem) {
-	given := r.Header.Get("Authorization")
-	if c, err := r.Cookie(TokenCookie); given == "" && err == nil && c.Value != "" {
-		given = "Bearer " + c.Value
-	}
-	switch {
+	switch given := authorization(r); {
 	case given != "":
 		return s.bearer(r, given, here)
 	case r.TLS != nil && len(r.TLS.PeerCertificates) > 0:
 		return s.certified(r.TLS.PeerCertificates[0])
 	}
 	return nil, nil
+}
+
+// authorization returns the Authorization header, or the cookie in the same form.
+func authorization(r *http.Request) string {
+	given := r.Header.Get("Authorization")
+	if c, err := r.Cookie(TokenCookie); given == "" && err == nil && c.Value != "" {
+		return "Bearer " + c.Value
+	}
+	return given
 }
 
 func (s *Server) bearer(r *http.Request, given string, here bool) (*Holder, *Problem) {
@@ -89,6 +103,9 @@ func (s *Server) bearer(r *http.Request, given string, here bool) (*Holder, *Pro
 	}
 	if r.TLS == nil && !here {
 		return nil, refused("the token has come unencrypted, and others may have read it: remove it, set listen.http_tls, and use https")
+	}
+	if token, ok := s.sessions.Lookup(secret, time.Now()); ok {
+		secret = token
 	}
 	if t := keeper.TokenOf(secret); t != nil {
 		return t.holder("token "), nil
@@ -101,6 +118,9 @@ func (s *Server) bearer(r *http.Request, given string, here bool) (*Holder, *Pro
 		if h != nil {
 			return h, nil
 		}
+	}
+	if sessions.IsID(secret) {
+		return nil, unauthorized("%v", sessions.ErrEnded)
 	}
 	return nil, unauthorized("the token is not valid, or not any more; see `fairlead token list` on the node")
 }
@@ -128,6 +148,9 @@ func (s *Server) admitHolder(r *http.Request, h *Holder) (*http.Request, *Proble
 	}
 	if !h.All() && strings.HasPrefix(r.URL.Path, "/v1/nodes/") && r.Method == http.MethodPost {
 		return r, refused("%s is for %s, and not for nodes", h.Name, h.Scope)
+	}
+	if p := s.refusesSession(r); p != nil {
+		return r, p
 	}
 	return r, refusesForm(r)
 }

@@ -28,8 +28,8 @@ func (s *Server) guarded(next http.Handler) http.Handler {
 		} else if p != nil {
 			writeProblem(rec, p)
 		} else {
-			r = admitted
-			next.ServeHTTP(rec, r)
+			r = s.withServer(admitted)
+			s.serveAdmitted(rec, r, next)
 		}
 		s.logRequest(r, rec, time.Since(began))
 	})
@@ -98,6 +98,8 @@ type recorder struct {
 	http.ResponseWriter
 	status  int
 	problem string
+	// beforeWrite, if set, can refuse each write of the body.
+	beforeWrite func() error
 }
 
 func (r *recorder) WriteHeader(status int) {
@@ -110,6 +112,11 @@ func (r *recorder) WriteHeader(status int) {
 func (r *recorder) Write(p []byte) (int, error) {
 	if r.status == 0 {
 		r.status = http.StatusOK
+	}
+	if r.beforeWrite != nil {
+		if err := r.beforeWrite(); err != nil {
+			return 0, err
+		}
 	}
 	return r.ResponseWriter.Write(p)
 }

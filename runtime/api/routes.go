@@ -230,6 +230,10 @@ func decode(r *http.Request, limit int64, into any) error {
 		}
 		return BadRequest("the body has more than one JSON value")
 	}
+	var revoked *Problem
+	if errors.As(err, &revoked) {
+		return revoked
+	}
 	var large *http.MaxBytesError
 	if errors.As(err, &large) {
 		return tooLarge(limit)

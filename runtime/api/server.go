@@ -11,6 +11,8 @@ import (
 	"runtime"
 	"sync"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/sessions"
 )
 
 const (
@@ -69,6 +71,9 @@ type Server struct {
 	streams     context.Context
 	endStreams  context.CancelFunc
 	streamSlots streamSlots
+
+	// sessions holds the token behind each console session that BeginSession started.
+	sessions sessions.Store[string]
 
 	serving sync.WaitGroup
 

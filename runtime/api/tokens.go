@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"crypto/x509"
+	"math"
 	"net/http"
 	"net/url"
 	"slices"
@@ -85,6 +86,8 @@ func (q *TokenRequest) wrong(name string) error {
 		return BadRequest("one of hosts, groups and locations is an empty name")
 	case q.ValidForMS < 0:
 		return BadRequest("valid_for_ms is %d, want 0 or more", q.ValidForMS)
+	case q.ValidForMS > math.MaxInt64/int64(time.Millisecond):
+		return BadRequest("valid_for_ms is %d, which is too large; use 0 for a token that does not expire", q.ValidForMS)
 	case q.CertificateRequest != "" && (q.ValidForMS == 0 || q.ValidForMS > MaxCertificate.Milliseconds()):
 		return BadRequest("valid_for_ms is %d: a certificate is valid for at most %d (a year)", q.ValidForMS, MaxCertificate.Milliseconds())
 	}

@@ -292,10 +292,13 @@ func (c *nodeCheck) security() {
 	if l.HTTPTLS && !c.node.TLS.Enabled() && !c.isSuspect(keyPath{"tls"}) {
 		c.errorf(keyPath{"listen", "http_tls"}, "write tls: {ca: ..., cert: ..., key: ...}, or remove http_tls", "there is no certificate to serve https with")
 	}
-	if !loopback(l.HTTP) && l.HTTPAccess == HTTPToken && !l.HTTPTLS {
+	if !loopback(l.HTTP) && c.node.RequiresAuthentication() && !l.HTTPTLS {
 		c.warnf(keyPath{"listen", "http_tls"}, "write http_tls: true", "is not set: tokens from other machines would travel in plain text, and are refused")
 	}
-	if !loopback(l.HTTP) && l.HTTPAccess != HTTPToken {
+	if l.HTTPAccess == "open" && c.node.RequiresAuthentication() {
+		c.warnf(keyPath{"listen", "http_access"}, "write http_access: token, or remove sign_in", "open has no effect: sign_in requires authentication")
+	}
+	if !loopback(l.HTTP) && !c.node.RequiresAuthentication() {
 		c.warnf(keyPath{"listen", "http"}, "use 127.0.0.1, or write http_access: token", "everybody who reaches %s can read the state of the cluster", l.HTTP)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -332,5 +333,22 @@ func TestFilesThatCannotBeRead(t *testing.T) {
 	var findings Findings
 	if _, err := LoadNode("does-not-exist.yaml"); !errors.As(err, &findings) || !strings.HasPrefix(findings[0].Remedy, "it was looked for at /") {
 		t.Errorf("got %v, want the absolute path", err)
+	}
+}
+
+func TestSignInImpliesAuthentication(t *testing.T) {
+	const signIn = "\nsign_in: {issuer: https://login.example, client_id: fairlead, roles: {admins: admin}}"
+	for text, want := range map[string]bool{
+		"listen: {}": false, "listen: {http_access: open}": false, "listen: {http_access: token}": true,
+		"listen: {}" + signIn: true, "listen: {http_access: open}" + signIn: true,
+	} {
+		n, err := ParseNode("node.yaml", []byte("node: {name: a}\n"+text), Offline())
+		if err != nil {
+			t.Fatal(err)
+		}
+		warns := slices.ContainsFunc(n.Warnings, func(f Finding) bool { return strings.Contains(f.String(), "open has no effect") })
+		if n.RequiresAuthentication() != want || warns != (want && strings.Contains(text, "open")) {
+			t.Errorf("%s: requires authentication: %v, warnings: %v", text, !want, n.Warnings)
+		}
 	}
 }

@@ -54,6 +54,12 @@ func (c *nodeCheck) signIn() {
 	}
 }
 
+// RequiresAuthentication reports whether the file closes listen.http to anonymous requests.
+// Configuring sign_in implies that.
+func (n *Node) RequiresAuthentication() bool {
+	return n.Listen.HTTPAccess == HTTPToken || n.SignIn.Issuer != ""
+}
+
 // webAddress refuses addresses without TLS, over which anybody on the way could sign in: except on
 // this machine.
 func (c *nodeCheck) webAddress(p keyPath, address string) {

@@ -83,7 +83,7 @@ func (n *Node) openBackend(context.Context) error {
 	})
 	b.Admission = admission.New(admission.Config{
 		File: n.cfg.File, Ledger: n.ledger, Peers: n.peers, Membership: n.membership, Credentials: n.credentials,
-		Profile: n.settings.Profile, Log: n.log,
+		Deployed: n.deployed, Profile: n.settings.Profile, Log: n.log,
 	})
 	n.concerns = concerns.New(concerns.Config{
 		Node: n.name, Cluster: n.cfg.File.Cluster.Name, Ledger: n.ledger, Peers: n.peers, Status: b.Status,
@@ -117,7 +117,7 @@ func (n *Node) openAPI(context.Context) error {
 	}
 	options := api.Options{
 		Log: n.log, Version: n.cfg.Version, Metrics: telemetry.NewMetrics(n.snapshot),
-		TLS: encrypted, TokensOnly: n.cfg.File.Listen.HTTPAccess == config.HTTPToken,
+		TLS: encrypted, TokensOnly: n.cfg.File.RequiresAuthentication(),
 	}
 	if n.cfg.File.Listen.HTTP != "" && !options.TokensOnly {
 		n.log.Warn("every user of this machine may do everything at listen.http; write http_access: token to end that", "address", n.cfg.File.Listen.HTTP)

@@ -40,8 +40,11 @@ func (b *backend) Backup(ctx context.Context, passphrase string) ([]byte, error)
 		return nil, err
 	}
 	// Without a majority the ledger records nothing, and a backup is needed most. So the backup goes
-	// on when recording fails.
+	// on when recording fails, unless the caller's credentials may have been revoked meanwhile.
 	if err := n.peers.Note(ctx, ledger.NoteBackup, "with all secrets, encrypted with a passphrase"); err != nil {
+		if api.HolderIn(ctx) != nil {
+			return nil, api.Unavailable("the cluster did not record the backup: %v; without a quorum, make backups over the node's socket", err)
+		}
 		n.log.Warn("a backup is made and not recorded", "by", api.Caller(ctx), "error", err)
 	}
 	return secrets.SealFile(passphrase, encoded)

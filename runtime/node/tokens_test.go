@@ -2,7 +2,9 @@ package node
 
 import (
 	"errors"
+	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -49,4 +51,33 @@ func TestTokensCountOnEveryNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	until(t, "the removed token opens nothing", func() bool { return a.backend.TokenOf(lasting) == nil && b.backend.TokenOf(lasting) == nil })
+}
+
+func TestRefusedTokensNameTheRemedy(t *testing.T) {
+	n := startNodes(t, "local")[0]
+	until(t, "the node is ready", func() bool { return n.Ready(t.Context()) == nil })
+	if _, err := n.Deploy(t.Context(), api.DeployRequest{Source: "hosts: {intake: {clustered: true, group: edi}}"}); err != nil {
+		t.Fatal(err)
+	}
+	refused := func(name string, r api.TokenRequest, want string) {
+		t.Helper()
+		r.Role = api.RoleOperator
+		if _, err := n.backend.MakeToken(t.Context(), name, r); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("token %s %+v: got %v, want an error with %q", name, r, err, want)
+		}
+	}
+	refused("x", api.TokenRequest{Groups: []string{"edi", "intake"}}, `no group "intake"`)
+	refused("x", api.TokenRequest{Hosts: []string{"edi"}}, `no host "edi"`)
+	refused("x", api.TokenRequest{Locations: []string{"bank"}}, `no location "bank"`)
+	var makers sync.WaitGroup
+	for i := range ledger.MaxTokens {
+		makers.Go(func() {
+			if _, err := n.backend.MakeToken(t.Context(), "t"+strconv.Itoa(i), api.TokenRequest{Role: api.RoleOperator, Groups: []string{"edi"}}); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	makers.Wait()
+	refused("t1", api.TokenRequest{}, "`fairlead token remove t1`")
+	refused("x", api.TokenRequest{}, "`fairlead token list`")
 }

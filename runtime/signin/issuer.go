@@ -129,5 +129,32 @@ func (i *issuer) verify(ctx context.Context, token string) (*oidc.IDToken, error
 	if err != nil {
 		return nil, err
 	}
-	return known.verifier.Verify(ctx, token)
+	id, err := known.verifier.Verify(ctx, token)
+	if err != nil {
+		return nil, err
+	}
+	if err := i.checkParties(id); err != nil {
+		return nil, err
+	}
+	return id, nil
+}
+
+// checkParties applies the rules of OpenID Connect Core, sections 2 and 3.1.3.7, that go-oidc leaves
+// to its caller: the token names a user, and was issued to this client.
+func (i *issuer) checkParties(id *oidc.IDToken) error {
+	var claims struct {
+		AuthorizedParty *string `json:"azp"`
+	}
+	if err := id.Claims(&claims); err != nil {
+		return fmt.Errorf("read the ID token's azp claim: %w", err)
+	}
+	switch azp := claims.AuthorizedParty; {
+	case id.Subject == "":
+		return errors.New("the ID token has no sub claim")
+	case azp != nil && *azp != i.clientID:
+		return fmt.Errorf("the ID token was issued to the client %.100q (azp), not to %q", *azp, i.clientID)
+	case azp == nil && slices.ContainsFunc(id.Audience, func(a string) bool { return a != i.clientID }):
+		return fmt.Errorf("the ID token has other audiences besides %q, and no azp claim", i.clientID)
+	}
+	return nil
 }

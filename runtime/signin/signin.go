@@ -16,6 +16,7 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
 
+	"github.com/fairlead-io/fairlead/internal/sessions"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
@@ -34,7 +35,7 @@ type People struct {
 	cfg      Config
 	issuer   issuer
 	rules    rules
-	sessions sessions
+	sessions sessions.Store[*api.Holder]
 }
 
 var _ api.People = (*People)(nil)
@@ -56,8 +57,10 @@ func New(c Config) *People {
 
 // Holder implements api.People: for sessions of browsers, and tokens of the issuer.
 func (p *People) Holder(ctx context.Context, secret string) (*api.Holder, error) {
-	if h, err := p.sessions.holder(secret, time.Now()); h != nil || err != nil {
-		return h, err
+	if h, ok := p.sessions.Lookup(secret, time.Now()); ok {
+		return h, nil
+	} else if sessions.IsID(secret) {
+		return nil, sessions.ErrEnded
 	}
 	if strings.Count(secret, ".") != 2 { // a JSON Web Token has three parts
 		return nil, nil //nolint:nilnil // as api.People says
@@ -145,8 +148,8 @@ func (p *People) done(w http.ResponseWriter, r *http.Request) {
 	}
 	p.cfg.Log.Info("somebody has signed in", "who", h.Name, "role", h.Role, "from", r.RemoteAddr)
 	p.setCookie(w, r, http.Cookie{ //nolint:gosec // setCookie adds HttpOnly and Secure
-		Name: api.TokenCookie, Value: p.sessions.begin(h, time.Now()), Path: "/",
-		MaxAge: int(sessionLasts.Seconds()), SameSite: http.SameSiteStrictMode,
+		Name: api.TokenCookie, Value: p.sessions.Begin(h, time.Now()), Path: "/",
+		MaxAge: int(sessions.Lifetime.Seconds()), SameSite: http.SameSiteStrictMode,
 	})
 	// A redirect would still belong to the issuer's page, and browsers would keep the cookie back.
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
@@ -241,7 +244,7 @@ func (p *People) Issuer() string {
 }
 
 // End ends the session with the secret, if there is one.
-func (p *People) End(secret string) { p.sessions.end(secret) }
+func (p *People) End(secret string) { p.sessions.End(secret) }
 
 func back(w http.ResponseWriter, r *http.Request, why string) {
 	http.Redirect(w, r, api.SignInPath+"?why="+why, http.StatusSeeOther)

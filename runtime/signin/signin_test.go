@@ -13,7 +13,6 @@ import (
 	"net/http/cookiejar"
 	"net/http/httptest"
 	"net/url"
-	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -145,12 +144,17 @@ func TestTokensOfTheIssuer(t *testing.T) {
 		claims map[string]any
 		want   string // of the error; empty: accepted
 	}{
-		"as it should be": {nil, ""},
-		"wrong audience":  {map[string]any{"aud": "another-client"}, "audience"},
-		"expired":         {map[string]any{"exp": time.Now().Add(-time.Minute).Unix()}, "expired"},
-		"wrong issuer":    {map[string]any{"iss": "https://elsewhere.example"}, "different provider"},
-		"no role":         {map[string]any{"groups": []string{"guests"}}, "has a role"},
-		"no groups":       {map[string]any{"groups": nil}, "has a role"},
+		"as it should be":           {nil, ""},
+		"wrong audience":            {map[string]any{"aud": "another-client"}, "audience"},
+		"expired":                   {map[string]any{"exp": time.Now().Add(-time.Minute).Unix()}, "expired"},
+		"wrong issuer":              {map[string]any{"iss": "https://elsewhere.example"}, "different provider"},
+		"no role":                   {map[string]any{"groups": []string{"guests"}}, "has a role"},
+		"own azp":                   {map[string]any{"aud": []string{"wiki", "fairlead"}, "azp": "fairlead"}, ""},
+		"foreign azp":               {map[string]any{"aud": []string{"wiki", "fairlead"}, "azp": "wiki"}, "issued to the client"},
+		"foreign azp, one audience": {map[string]any{"azp": "wiki"}, "issued to the client"},
+		"two audiences, no azp":     {map[string]any{"aud": []string{"wiki", "fairlead"}}, "no azp"},
+		"no subject":                {map[string]any{"sub": nil}, "no sub"},
+		"no groups":                 {map[string]any{"groups": nil}, "has a role"},
 	} {
 		h, err := p.Holder(t.Context(), s.sign(tt.claims))
 		if tt.want == "" && (err != nil || h.Name != "anna@example.com" || h.Role != api.RoleOperator || h.Scope.String() != "the groups intake, mail") {
@@ -293,29 +297,6 @@ func TestWhoDoesNotGetIn(t *testing.T) {
 		if who, _ := read(t, b, node); who != "" {
 			t.Errorf("%s: signed in is %q", name, who)
 		}
-	}
-}
-
-func TestSessionsEnd(t *testing.T) {
-	var s sessions
-	now := time.Now()
-	h := &api.Holder{Name: "anna"}
-	first := s.begin(h, now)
-	if got, err := s.holder(first, now.Add(sessionLasts-time.Second)); got != h || err != nil {
-		t.Errorf("a session under way: %v, %v", got, err)
-	}
-	if got, err := s.holder(first, now.Add(sessionLasts)); got != nil || !errors.Is(err, errEnded) {
-		t.Errorf("after its time: %v, %v", got, err)
-	}
-	// begin scans all sessions, so fill most of the table directly.
-	for i := range maxSessions - 3 {
-		s.open[strconv.Itoa(i)] = session{h, now.Add(time.Second + sessionLasts)}
-	}
-	for range 3 {
-		s.begin(h, now.Add(time.Second))
-	}
-	if got, _ := s.holder(first, now); got != nil || len(s.open) != maxSessions {
-		t.Errorf("%d sessions are open, and the first still is: %v", len(s.open), got)
 	}
 }
 

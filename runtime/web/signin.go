@@ -1,6 +1,7 @@
 package web
 
 import (
+	"errors"
 	"net/http"
 	"strings"
 
@@ -13,6 +14,8 @@ const (
 	maxForm = 4 << 10
 	// signOutPath takes the form that ends a session.
 	signOutPath = api.SignInPath + "/end"
+	// whyInvalid is the reason after a sign-in with an unknown token.
+	whyInvalid = "invalid"
 )
 
 // reasons are why somebody is back at the page for signing in.
@@ -21,6 +24,7 @@ var reasons = map[string]string{
 	signin.WhyAgain:    "That took too long, or began in another window. Sign in again.",
 	signin.WhyNoRole:   "You are known, and have no role here. Ask an administrator of this cluster for one.",
 	signin.WhyInsecure: "This address is not encrypted, and others could use your session. Open it with https://.",
+	whyInvalid:         "This token is not valid. It may have expired or been removed.",
 	"token":            "Your session has ended, or the token is not valid any more.",
 }
 
@@ -43,26 +47,46 @@ func (p *pages) signIn(w http.ResponseWriter, r *http.Request) {
 	p.show(w, r, "signin", view{Title: "Sign in", Content: form}, nil)
 }
 
-// signedIn keeps the token in a cookie that scripts and other sites do not see, until the
-// browser is closed. Whether the token is valid shows with the next page.
-func signedIn(w http.ResponseWriter, r *http.Request) {
+// signedIn exchanges the token for a session. The token never goes into the cookie, because
+// browsers send cookies to every port of a host.
+func (p *pages) signedIn(w http.ResponseWriter, r *http.Request) {
 	r.Body = http.MaxBytesReader(w, r.Body, maxForm)
-	keepToken(w, r, strings.TrimSpace(r.PostFormValue("token")), 0)
+	session, err := api.BeginSession(r, strings.TrimSpace(r.PostFormValue("token")))
+	if err != nil {
+		why := whyInvalid
+		if refusal := (*api.Problem)(nil); errors.As(err, &refusal) && refusal.Status == http.StatusForbidden {
+			why = signin.WhyInsecure
+		}
+		p.log.Warn("sign-in refused", "from", r.RemoteAddr, "error", err)
+		http.Redirect(w, r, api.SignInPath+"?why="+why, http.StatusSeeOther)
+		return
+	}
+	p.endSession(r)
+	setSessionCookie(w, r, session, 0)
 	http.Redirect(w, r, "/", http.StatusSeeOther)
 }
 
-// signOut ends the session, and has the browser forget its token.
+// signOut ends the session and deletes its cookie.
 func (p *pages) signOut(w http.ResponseWriter, r *http.Request) {
-	if c, err := r.Cookie(api.TokenCookie); err == nil && p.people != nil {
-		p.people.End(c.Value)
-	}
-	keepToken(w, r, "", -1)
+	p.endSession(r)
+	setSessionCookie(w, r, "", -1)
 	http.Redirect(w, r, api.SignInPath, http.StatusSeeOther)
 }
 
-func keepToken(w http.ResponseWriter, r *http.Request, token string, maxAge int) {
+func (p *pages) endSession(r *http.Request) {
+	c, err := r.Cookie(api.TokenCookie)
+	if err != nil {
+		return
+	}
+	api.EndSession(r, c.Value)
+	if p.people != nil {
+		p.people.End(c.Value)
+	}
+}
+
+func setSessionCookie(w http.ResponseWriter, r *http.Request, session string, maxAge int) {
 	http.SetCookie(w, &http.Cookie{
-		Name: api.TokenCookie, Value: token, Path: "/", MaxAge: maxAge,
+		Name: api.TokenCookie, Value: session, Path: "/", MaxAge: maxAge,
 		HttpOnly: true, SameSite: http.SameSiteStrictMode, Secure: r.TLS != nil,
 	})
 }

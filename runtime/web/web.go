@@ -58,7 +58,7 @@ func New(b Backend, log *slog.Logger, people *signin.People) (map[string]http.Ha
 	}
 	all := map[string]http.HandlerFunc{
 		"GET /{$}": p.overview, "GET /locations/{name}": p.location, "GET /messages": p.messages, "GET /messages/{id}": p.message, "GET /events": p.events,
-		"GET /deployments": p.deployments, "GET " + api.SignInPath: p.signIn, "POST " + api.SignInPath: signedIn, "POST " + signOutPath: p.signOut,
+		"GET /deployments": p.deployments, "GET " + api.SignInPath: p.signIn, "POST " + api.SignInPath: p.signedIn, "POST " + signOutPath: p.signOut,
 	}
 	if people != nil {
 		maps.Copy(all, people.Pages())

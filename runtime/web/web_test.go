@@ -130,16 +130,9 @@ func TestTheSearchTakesAnyText(t *testing.T) {
 	}
 }
 
-func TestSigningInTellsNothingAndKeepsTheTokenFromScripts(t *testing.T) {
+func TestTheSignInPageRevealsNothing(t *testing.T) {
 	if w := get(t, &node{}, api.SignInPath); w.Code != http.StatusOK || strings.Contains(w.Body.String(), "edi") || strings.Contains(w.Body.String(), "page.js") {
 		t.Errorf("the page for signing in: %d %s", w.Code, w.Body)
-	}
-	r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, api.SignInPath, strings.NewReader("token=+secret+"))
-	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	w := serve(t, &node{}, r)
-	cookies := w.Result().Cookies()
-	if w.Code != http.StatusSeeOther || len(cookies) != 1 || cookies[0].Value != "secret" || !cookies[0].HttpOnly || cookies[0].SameSite != http.SameSiteStrictMode {
-		t.Errorf("signed in: %d %+v", w.Code, cookies)
 	}
 }
 

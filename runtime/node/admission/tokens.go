@@ -10,12 +10,14 @@ import (
 	"crypto/x509"
 	"errors"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/authority"
 	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/membership"
@@ -29,6 +31,7 @@ var _ api.TokenKeeper = (*Admission)(nil)
 type Config struct {
 	File        *config.Node
 	Ledger      *ledger.Ledger
+	Deployed    *deployed.Cache
 	Peers       *peers.Peers
 	Membership  *membership.Membership
 	Credentials *credentials.Credentials
@@ -77,6 +80,9 @@ func (a *Admission) MakeToken(ctx context.Context, name string, r api.TokenReque
 	if r.CertificateRequest != "" && !a.cfg.File.Listen.HTTPTLS {
 		return nil, api.Conflict("certificates need https: write listen.http_tls: true, and a tls section if there is none, into the node files, and restart the nodes")
 	}
+	if err := a.checkScope(r); err != nil {
+		return nil, err
+	}
 	now := time.Now().Truncate(time.Second) // as certificates have it
 	t := &pb.Token{Role: r.Role, Hosts: r.Hosts, Groups: r.Groups, Locations: r.Locations, MadeAtMs: now.UnixMilli()}
 	if r.ValidForMS > 0 {
@@ -116,10 +122,46 @@ func (a *Admission) setToken(ctx context.Context, c *pb.SetToken) error {
 		return nil
 	case errors.Is(err, ledger.ErrUnknown):
 		return api.NotFound("the cluster has no token %q", c.GetName())
+	case errors.Is(err, ledger.ErrIllegal) && a.hasToken(c.GetName()):
+		return api.Conflict("token %s exists already; choose another name, or run `fairlead token remove %s` first", c.GetName(), c.GetName())
 	case errors.Is(err, ledger.ErrIllegal):
-		return api.Conflict("token %s: %v; `fairlead token remove %s` ends the one that is there", c.GetName(), err, c.GetName())
+		return api.Conflict("token %s: %v; find expired or unused tokens with `fairlead token list`, and remove them with `fairlead token remove NAME`", c.GetName(), err)
 	}
 	return api.Unavailable("token %s not committed: %v", c.GetName(), err)
+}
+
+func (a *Admission) hasToken(name string) (has bool) {
+	a.cfg.Ledger.View(func(s *pb.State) { has = s.GetTokens()[name] != nil })
+	return has
+}
+
+// checkScope refuses hosts, groups and locations that are not deployed: a token with a misspelled
+// name fails only when its holder needs it. Before the first deployment any name is accepted.
+func (a *Admission) checkScope(r api.TokenRequest) error {
+	var d *config.Deployment
+	a.cfg.Deployed.View(func(s *pb.State) { d = a.cfg.Deployed.Of(s) })
+	if d == nil {
+		return nil
+	}
+	groups := map[string]bool{}
+	for host := range d.Hosts {
+		groups[d.GroupOf(host)] = true
+	}
+	for _, part := range []struct {
+		kind         string
+		named, known []string
+	}{
+		{"host", r.Hosts, sorted.Keys(d.Hosts)},
+		{"group", r.Groups, sorted.Keys(groups)},
+		{"location", r.Locations, sorted.Keys(d.ReceiveLocations)},
+	} {
+		for _, name := range part.named {
+			if !slices.Contains(part.known, name) {
+				return api.BadRequest("the deployment has no %s %q; check the name with `fairlead status`, or deploy it first", part.kind, name)
+			}
+		}
+	}
+	return nil
 }
 
 // TokenOf implements api.TokenKeeper.

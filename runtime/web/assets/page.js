@@ -18,6 +18,7 @@ async function refresh() {
   if (busy) return;
   try {
     const answer = await fetch(location.href, { signal: AbortSignal.timeout(patience) });
+    if (answer.status === 401) return location.assign("/sign-in");
     if (!answer.ok) throw new Error(answer.statusText);
     const now = new DOMParser().parseFromString(await answer.text(), "text/html");
     const top = [...main.querySelectorAll(".wide")].map((table) => table.scrollLeft);
@@ -94,5 +95,6 @@ document.addEventListener("visibilitychange", soon);
 
 const events = new EventSource("/v1/events?follow=1&after=" + main.dataset.newest);
 events.onmessage = soon;
+events.onerror = soon; // the stream ends when the session does
 addEventListener("pagehide", () => events.close());
 due = setTimeout(refresh, patience);
