@@ -10,10 +10,11 @@ import (
 func wantPasswordRequired(t *testing.T, q *queues) {
 	t.Helper()
 	for name, credentials := range map[string]nats.Option{
-		"no credentials":        nats.Name("anonymous"),
-		"no password":           nats.UserInfo(q.settings.User, ""),
-		"wrong password":        nats.UserInfo(q.settings.User, "wrong"),
-		"no password for admin": nats.UserInfo(admin, ""),
+		"no credentials":               nats.Name("anonymous"),
+		"no password":                  nats.UserInfo(q.settings.User, ""),
+		"wrong password":               nats.UserInfo(q.settings.User, "wrong"),
+		"no password for admin":        nats.UserInfo(admin, ""),
+		"adapters' password for admin": nats.UserInfo(admin, q.settings.Password),
 	} {
 		conn, err := nats.Connect("nats://"+q.ns.Addr().String(), credentials)
 		if err == nil {

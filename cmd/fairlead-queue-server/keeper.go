@@ -47,16 +47,16 @@ type keeper struct {
 	goneSince map[string]time.Time
 }
 
-func newKeeper(ns *server.Server, s queueserver.Settings, log *slog.Logger) (*keeper, error) {
+func newKeeper(ns *server.Server, s queueserver.Settings, adminPassword string, log *slog.Logger) (*keeper, error) {
 	k := &keeper{ns: ns, settings: s, log: log, members: s.Members, goneSince: map[string]time.Time{}}
-	connect := func(user string) (*nats.Conn, error) {
-		return nats.Connect("", nats.InProcessServer(ns), nats.UserInfo(user, s.Password), nats.MaxReconnects(-1))
+	connect := func(user, password string) (*nats.Conn, error) {
+		return nats.Connect("", nats.InProcessServer(ns), nats.UserInfo(user, password), nats.MaxReconnects(-1))
 	}
 	var err error
-	if k.user, err = connect(s.User); err != nil {
+	if k.user, err = connect(s.User, s.Password); err != nil {
 		return nil, err
 	}
-	if k.admin, err = connect(admin); err != nil {
+	if k.admin, err = connect(admin, adminPassword); err != nil {
 		k.user.Close()
 		return nil, err
 	}

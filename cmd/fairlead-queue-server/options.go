@@ -1,9 +1,6 @@
 package main
 
 import (
-	"crypto/tls"
-	"crypto/x509"
-	"errors"
 	"fmt"
 	"net"
 	"net/url"
@@ -24,16 +21,18 @@ const (
 	routeUser = "queue"
 	// routeSeconds bounds the handshake with another server.
 	routeSeconds = 5
+	// unlimited is the storage limit of the server itself; see quota.
+	unlimited = 1 << 60
 )
 
 // options returns the server's options. Adapters connect to a loopback address, other servers to
 // Listen.
-func options(s queueserver.Settings) (*server.Options, error) {
+func (q *queues) options(s queueserver.Settings) (*server.Options, error) {
 	system := server.NewAccount(server.DEFAULT_SYSTEM_ACCOUNT)
 	o := &server.Options{
 		ServerName: s.Name, Host: "127.0.0.1", Port: server.RANDOM_PORT, NoSigs: true, MaxPayload: maxPayload,
 		Accounts: []*server.Account{system}, SystemAccount: system.Name,
-		JetStream: true, StoreDir: s.Dir, JetStreamMaxStore: s.MaxBytes, JetStreamMaxMemory: 64 << 20,
+		JetStream: true, StoreDir: s.Dir, JetStreamMaxStore: unlimited, JetStreamMaxMemory: 64 << 20,
 		SyncAlways: true, DisableJetStreamBanner: true,
 	}
 	// With only a system account and the global account, NATS admits anonymous clients to the
@@ -44,7 +43,7 @@ func options(s queueserver.Settings) (*server.Options, error) {
 	}
 	o.Users = []*server.User{
 		{Username: s.User, Password: s.Password},
-		{Username: admin, Password: s.Password, Account: system},
+		{Username: admin, Password: q.adminPassword, Account: system},
 	}
 	if len(s.Routes) == 0 {
 		return o, nil
@@ -63,31 +62,11 @@ func options(s queueserver.Settings) (*server.Options, error) {
 	for _, address := range s.Routes {
 		o.Routes = append(o.Routes, &url.URL{Scheme: "nats", Host: address, User: url.UserPassword(routeUser, s.RoutePassword)})
 	}
-	o.Cluster.TLSConfig, err = mutualTLS(s)
+	o.Cluster.TLSConfig, err = q.trust.mutualTLS(s)
 	if o.Cluster.TLSConfig != nil {
 		o.Cluster.TLSTimeout = float64(routeSeconds)
 	}
 	return o, err
-}
-
-// mutualTLS returns the configuration for both ends of a connection between servers, or nil if
-// there are no certificates.
-func mutualTLS(s queueserver.Settings) (*tls.Config, error) {
-	if len(s.Cert) == 0 {
-		return nil, nil
-	}
-	pair, err := tls.X509KeyPair(s.Cert, s.Key)
-	if err != nil {
-		return nil, fmt.Errorf("tls.cert, tls.key: %w", err)
-	}
-	pool := x509.NewCertPool()
-	if !pool.AppendCertsFromPEM(s.CA) {
-		return nil, errors.New("tls.ca holds no certificate in PEM form")
-	}
-	return &tls.Config{
-		Certificates: []tls.Certificate{pair}, RootCAs: pool, ClientCAs: pool,
-		ClientAuth: tls.RequireAndVerifyClientCert, MinVersion: tls.VersionTLS13,
-	}, nil
 }
 
 // startWithin bounds the start of the server, which reads all queues from the disk first.

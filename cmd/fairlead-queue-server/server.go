@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -23,12 +24,18 @@ type queues struct {
 	settings queueserver.Settings
 	ns       *server.Server
 	keeper   *keeper
-	log      *slog.Logger
+	quota    *quota
+	trust    trust
+	// adminPassword opens the system account. It never leaves this process.
+	adminPassword string
+	log           *slog.Logger
 }
 
 // serve starts the server, and returns when adapters can connect.
 func serve(s queueserver.Settings, log *slog.Logger) (*queues, error) {
-	o, err := options(s)
+	q := &queues{settings: s, adminPassword: rand.Text(), log: log}
+	q.trust.set(s)
+	o, err := q.options(s)
 	if err != nil {
 		return nil, err
 	}
@@ -36,14 +43,19 @@ func serve(s queueserver.Settings, log *slog.Logger) (*queues, error) {
 	if err != nil {
 		return nil, err
 	}
-	q := &queues{settings: s, ns: ns, log: log}
+	q.ns = ns
 	ns.SetLoggerV2(logger{log}, false, false, false)
 	ns.Start()
 	if !ns.ReadyForConnections(startWithin) || !ns.JetStreamEnabled() {
 		ns.Shutdown()
 		return nil, errors.New("the queues could not be opened; the lines before say why")
 	}
-	if q.keeper, err = newKeeper(ns, s, log); err != nil {
+	if q.keeper, err = newKeeper(ns, s, q.adminPassword, log); err != nil {
+		ns.Shutdown()
+		return nil, err
+	}
+	if q.quota, err = startQuota(ns, q.keeper.admin, s.MaxBytes, log); err != nil {
+		q.keeper.close()
 		ns.Shutdown()
 		return nil, err
 	}
@@ -51,6 +63,7 @@ func serve(s queueserver.Settings, log *slog.Logger) (*queues, error) {
 }
 
 func (q *queues) close() {
+	q.quota.close()
 	q.keeper.close()
 	q.ns.Shutdown()
 	q.ns.WaitForShutdown()
@@ -77,16 +90,20 @@ func (q *queues) follow(changes <-chan queueserver.Settings, out *json.Encoder) 
 				return errors.New("the queues were closed after an error; the lines before say why")
 			}
 		}
+		if err := q.closeUntrusted(time.Now()); err != nil {
+			return fmt.Errorf("close connections with invalid certificates: %w", err)
+		}
 	}
 }
 
 // change applies new settings.
 func (q *queues) change(s queueserver.Settings) error {
 	q.keeper.setMembers(s.Members)
+	q.trust.set(s)
 	if slices.Equal(s.Routes, q.settings.Routes) && bytes.Equal(s.Cert, q.settings.Cert) && bytes.Equal(s.CA, q.settings.CA) {
 		return nil
 	}
-	o, err := options(s)
+	o, err := q.options(s)
 	if err != nil {
 		return err
 	}

@@ -22,8 +22,12 @@ func (l *list) queueServer(n *api.NodeStatus) {
 	}
 	if q.Bytes > q.MaxBytes/5*4 {
 		of.about = "queue server's disk"
-		l.add(of, "the queue server of node %s has used %d of %d MiB%s: see that its queues are read, or raise queue_server.max_bytes",
-			n.Name, q.Bytes>>20, q.MaxBytes>>20, longest(l.s.Nodes))
+		effect := ""
+		if q.Bytes >= q.MaxBytes {
+			effect = ", and writers are waiting"
+		}
+		l.add(of, "the queue server of node %s has used %d of %d MiB%s%s: see that its queues are read, or raise queue_server.max_bytes",
+			n.Name, q.Bytes>>20, q.MaxBytes>>20, longest(l.s.Nodes), effect)
 	}
 	for _, one := range q.Queues {
 		if len(one.Missing) > 0 {

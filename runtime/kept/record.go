@@ -32,7 +32,7 @@ type record struct {
 
 	mu    sync.Mutex
 	why   string // why the record is not open; "": it is
-	owner uint64 // sequence of this owner's message
+	owner uint64 // sequence of this owner's message; 0: the queue servers were too full for it
 	items map[string]*held
 	// unclear has the items that the queue servers may have stored without confirming it. Unless
 	// they are removed, the next owner would send them again as new items.
@@ -115,6 +115,9 @@ func (r *record) open(ctx context.Context) error {
 
 // claim writes this owner's message. The lease is checked between reading the sequence of the message
 // before and writing: if another node has become the owner since, the queue servers refuse this one.
+//
+// Full servers accept no message, but their items must still be delivered. In that case claim deletes
+// the previous owner's message, which excludes that owner as well, and returns 0.
 func (r *record) claim(ctx context.Context, s *session) (owner uint64, err error) {
 	var before uint64
 	switch m, err := lastOf(ctx, s, ownerSubject(r.name)); {
@@ -129,10 +132,29 @@ func (r *record) claim(ctx context.Context, s *session) (owner uint64, err error
 	ctx, cancel := context.WithTimeout(ctx, answerWithin)
 	defer cancel()
 	ack, err := s.js.Publish(ctx, ownerSubject(r.name), []byte(r.name), jetstream.WithExpectLastSequencePerSubject(before))
-	if err != nil {
+	refused, _ := errors.AsType[*jetstream.APIError](err)
+	switch {
+	case err == nil:
+		return ack.Sequence, nil
+	case refused == nil || !isFull(refused):
 		return 0, err
+	case before == 0:
+		return 0, nil
 	}
-	return ack.Sequence, nil
+	return 0, s.stream.Purge(ctx, jetstream.WithPurgeSubject(ownerSubject(r.name)), jetstream.WithPurgeSequence(before+1))
+}
+
+// canClaim reports whether the record was opened on full queue servers that have space again.
+func (r *record) canClaim(ctx context.Context) bool {
+	r.mu.Lock()
+	claimed := r.owner != 0
+	r.mu.Unlock()
+	s, err := r.cfg.Servers.current()
+	if claimed || err != nil {
+		return false
+	}
+	owner, err := r.claim(ctx, s)
+	return err == nil && owner != 0
 }
 
 // stored reads the headers of all items.
@@ -230,6 +252,9 @@ func (r *record) store(ctx context.Context, c Copy, known bool) error {
 		return err
 	}
 	defer r.opening.RUnlock()
+	if owner == 0 {
+		return fmt.Errorf("%w: %s", ErrFull, fullRemedy)
+	}
 	h := header{At: time.Now(), Known: known}
 	var content *adapterpb.Content
 	if c.size() <= wholeMax {

@@ -174,13 +174,15 @@ func insist(ctx context.Context, try func(context.Context) error) error {
 		case errors.As(err, &refused) && refused.ErrorCode == jetstream.JSErrCodeStreamWrongLastSequence:
 			return fmt.Errorf("%w: %w", errRefused, err)
 		case errors.As(err, &refused) && isFull(refused):
-			return fmt.Errorf("%w: the queue servers: %w: raise queue_server.max_bytes, or see that queues are read", ErrFull, err)
+			return fmt.Errorf("%w: %s (%w)", ErrFull, fullRemedy, err)
 		}
 		if !pause.For(ctx, insistEvery) {
 			return fmt.Errorf("%w: %w", ErrAway, err)
 		}
 	}
 }
+
+const fullRemedy = "the queue servers are full: raise queue_server.max_bytes, or check that all queues are read"
 
 // isFull reports whether a queue server has used up its disk space.
 func isFull(err *jetstream.APIError) bool {

@@ -168,7 +168,7 @@ const (
 // queue servers.
 func (r *record) follow(ctx context.Context) {
 	for lifted := (time.Time{}); ; {
-		if r.problem() != "" {
+		if r.problem() != "" || r.canClaim(ctx) {
 			lifted = time.Time{}
 			if err := r.open(ctx); err != nil {
 				r.setProblem(err.Error())

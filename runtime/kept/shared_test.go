@@ -26,6 +26,7 @@ import (
 
 // queueServer is a real one, alone.
 type queueServer struct {
+	ns     *server.Server
 	access protocol.QueueAccess
 	away   atomic.Bool
 }
@@ -44,7 +45,7 @@ func startQueueServer(t *testing.T, maxBytes int64) *queueServer {
 	if !ns.ReadyForConnections(time.Minute) {
 		t.Fatal("the server does not start")
 	}
-	return &queueServer{access: protocol.QueueAccess{Address: ns.Addr().String(), Replicas: 1}}
+	return &queueServer{ns: ns, access: protocol.QueueAccess{Address: ns.Addr().String(), Replicas: 1}}
 }
 
 // node is one that uses the queue server, with a disk of its own.
@@ -289,6 +290,43 @@ func TestAFullQueueServerIsSaid(t *testing.T) {
 	if err := n.put(t, "again", false, inline("x")); err != nil {
 		t.Errorf("with room again: %v", err)
 	}
+}
+
+// setLimit limits the account, as the queue server's quota does; -1: no limit.
+func (q *queueServer) setLimit(t *testing.T, limit int64) {
+	t.Helper()
+	limits := map[string]server.JetStreamAccountLimits{"": {MaxMemory: -1, MaxStore: limit, MaxStreams: -1, MaxConsumers: -1}}
+	if err := q.ns.GlobalAccount().UpdateJetStreamLimits(limits); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestNextOwnerReadsFromFullQueueServers(t *testing.T) {
+	q := startQueueServer(t, 1<<30)
+	a := q.node(t).awaitReady(t)
+	if err := a.put(t, "first", false, inline("content")); err != nil {
+		t.Fatal(err)
+	}
+	q.setLimit(t, 16)
+	a.lost.Store(true)
+	b := q.node(t).awaitReady(t)
+	if _, content, err := b.Find(t.Context(), "record", "first"); err != nil || content == nil {
+		t.Fatalf("Find: %v, %v; want the content", content, err)
+	}
+	if err := b.Remove(t.Context(), "record", "first"); err != nil {
+		t.Fatal(err)
+	}
+	if err := b.put(t, "second", false, inline("x")); !errors.Is(err, ErrFull) {
+		t.Errorf("Put while full: %v, want ErrFull", err)
+	}
+
+	b.lost.Store(true) // so that only the deleted claim can exclude a
+	q.setLimit(t, -1)
+	if err := a.put(t, "stale", false, inline("x")); err == nil {
+		t.Error("the previous owner stored an item")
+	}
+	b.lost.Store(false)
+	waiting.Until(t, "the new owner stores items", func() bool { return b.put(t, "second", false, inline("x")) == nil })
 }
 
 // deaf stores messages, and loses the confirmations.

@@ -3,7 +3,7 @@ package queueserver
 import "time"
 
 // Settings are sent to the program's standard input, as a line of JSON: at its start, and
-// whenever Routes, Members or certificates change. The end of the input ends the program.
+// whenever routes, members or credentials change. The end of the input ends the program.
 type Settings struct {
 	// Name is the name of this server, Cluster the name of the cluster.
 	Name    string
@@ -20,6 +20,8 @@ type Settings struct {
 	// RoutePassword and the certificates (PEM, optional) authenticate the other servers.
 	RoutePassword string
 	CA, Cert, Key []byte
+	// Revoked has the nodes that were removed, and when. Their earlier certificates are refused.
+	Revoked map[string]time.Time
 	// Members are the names of all servers of the cluster, running or not; empty: unknown.
 	Members []string
 	// Replicas is the number of servers with a copy of each queue.

@@ -56,6 +56,8 @@ type Config struct {
 	// belong to the cluster, running or not; nil while that is not known.
 	Peers   func() []Peer
 	Members func() []string
+	// Revoked returns when each removed node was removed. Optional.
+	Revoked func() map[string]time.Time
 	Log     *slog.Logger
 }
 
@@ -81,6 +83,9 @@ type Server struct {
 
 // New returns a server that Run starts.
 func New(cfg Config) *Server {
+	if cfg.Revoked == nil {
+		cfg.Revoked = func() map[string]time.Time { return nil }
+	}
 	return &Server{cfg: cfg, status: Status{State: "starting", Reason: "is being started"}}
 }
 
@@ -247,7 +252,7 @@ func (s *Server) refreshed(old Settings) Settings {
 	if all, err := routes(s.cfg.Peers(), s.cfg.Servers, true); err == nil {
 		old.Routes = all
 	}
-	old.Members = s.cfg.Members()
+	old.Members, old.Revoked = s.cfg.Members(), s.cfg.Revoked()
 	if renewed, err := s.certified(old); err == nil {
 		if _, err := tls.X509KeyPair(renewed.Cert, renewed.Key); err == nil || len(renewed.Cert) == 0 { // not half written
 			return renewed
@@ -269,6 +274,7 @@ func (s *Server) settings() (Settings, error) {
 		Name: ServerName(s.cfg.Node, s.cfg.Disk), Cluster: s.cfg.Cluster, Dir: s.cfg.Dir, MaxBytes: s.cfg.MaxBytes,
 		User: "fairlead", Password: hex.EncodeToString(password), Listen: s.cfg.Listen, Routes: all,
 		RoutePassword: hex.EncodeToString(shared.Sum(nil)), Members: s.cfg.Members(), Replicas: replicas(s.cfg.Servers),
+		Revoked: s.cfg.Revoked(),
 	}
 	return s.certified(out)
 }

@@ -10,12 +10,14 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/authority"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/membership"
 	"github.com/fairlead-io/fairlead/runtime/node/adapters"
 	"github.com/fairlead-io/fairlead/runtime/queueserver"
@@ -48,7 +50,7 @@ func New(cfg Config) *Queues {
 			Dir: dirOf(f), Listen: f.QueueServer.Listen, Servers: f.QueueServer.Servers,
 			MaxBytes: f.QueueServer.MaxBytes, Secret: serversSecret(f),
 			CAFile: f.TLS.CA, CertFile: f.TLS.Cert, KeyFile: f.TLS.Key,
-			Peers: q.peers, Members: q.members, Log: cfg.Log.With("component", "queue server"),
+			Peers: q.peers, Members: q.members, Revoked: q.revoked, Log: cfg.Log.With("component", "queue server"),
 		})
 	}
 	return q
@@ -110,6 +112,17 @@ func (q *Queues) peers() (all []queueserver.Peer) {
 			all = append(all, queueserver.Peer{Name: serverOf(m), Address: m.QueueAddress, Alive: m.State == membership.Alive})
 		}
 	}
+	return all
+}
+
+// revoked returns when each removed node was removed.
+func (q *Queues) revoked() map[string]time.Time {
+	all := map[string]time.Time{}
+	q.cfg.Ledger.View(func(s *pb.State) {
+		for node, ms := range s.GetRevokedMs() {
+			all[node] = time.UnixMilli(ms)
+		}
+	})
 	return all
 }
 

@@ -1,0 +1,102 @@
+package main
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/nats-io/nats-server/v2/server"
+	"github.com/nats-io/nats.go"
+)
+
+const (
+	// quotaEvery is the interval between two measurements of the store.
+	quotaEvery = 200 * time.Millisecond
+	// fullSubject, in the system account, is where a full server announces itself at every
+	// measurement. An announcement is valid for fullFor.
+	fullSubject = "fairlead.full"
+	fullFor     = 2 * time.Second
+	// closedLimit is an account limit that no message fits into, but that still allows new streams.
+	closedLimit = 16
+)
+
+// quota enforces queue_server.max_bytes: while any server is full, all servers refuse new messages.
+//
+// The server's own storage limit cannot do this. A server that reaches it gives up its leaderships
+// and stops voting, which also stops readers. An account limit only refuses publishes, but it counts
+// the total of all servers, so it is used as a switch.
+type quota struct {
+	ns       *server.Server
+	peers    *nats.Conn
+	maxBytes uint64
+	log      *slog.Logger
+	cancel   context.CancelFunc
+	task     sync.WaitGroup
+
+	announced atomic.Pointer[time.Time] // when another server last reported that it is full
+	closed    atomic.Bool
+}
+
+// startQuota returns after the first measurement. peers is a connection to the system account.
+func startQuota(ns *server.Server, peers *nats.Conn, maxBytes int64, log *slog.Logger) (*quota, error) {
+	q := &quota{ns: ns, peers: peers, maxBytes: uint64(maxBytes), log: log}
+	if _, err := peers.Subscribe(fullSubject, func(*nats.Msg) { q.announced.Store(new(time.Now())) }); err != nil {
+		return nil, err
+	}
+	q.enforce()
+	ctx, cancel := context.WithCancel(context.Background())
+	q.cancel = cancel
+	q.task.Go(func() {
+		tick := time.NewTicker(quotaEvery)
+		defer tick.Stop()
+		for {
+			select {
+			case <-tick.C:
+				q.enforce()
+			case <-ctx.Done():
+				return
+			}
+		}
+	})
+	return q, nil
+}
+
+func (q *quota) close() {
+	q.cancel()
+	q.task.Wait()
+}
+
+func (q *quota) enforce() {
+	usage, err := q.ns.Jsz(&server.JSzOptions{})
+	if err != nil {
+		return
+	}
+	full := usage.Store >= q.maxBytes
+	if full {
+		_ = q.peers.Publish(fullSubject, nil) // repeated at the next measurement
+	} else if at := q.announced.Load(); at != nil {
+		full = time.Since(*at) < fullFor
+	}
+	// A reload resets the limits, so they are set again for as long as a server is full.
+	if !full && !q.closed.Load() {
+		return
+	}
+	limits := server.JetStreamAccountLimits{
+		MaxMemory: -1, MaxStore: -1, MaxStreams: -1, MaxConsumers: -1, MaxAckPending: -1, MemoryMaxStreamBytes: -1, StoreMaxStreamBytes: -1,
+	}
+	if full {
+		limits.MaxStore = closedLimit
+	}
+	if err := q.ns.GlobalAccount().UpdateJetStreamLimits(map[string]server.JetStreamAccountLimits{"": limits}); err != nil {
+		q.log.Debug("cannot set the storage limit", "error", err)
+		return
+	}
+	switch was := q.closed.Swap(full); {
+	case full && !was:
+		q.log.Warn("a queue server has reached queue_server.max_bytes; writers wait until there is space")
+	case was && !full:
+		q.log.Info("the queue servers accept messages again")
+	}
+}
