@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -113,13 +114,14 @@ func TestGivenUpConnectionEndsRunWithAnError(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{Storage: jetstream.FileStorage})
 	r := receive(t, b.s.URL(), nil)
-	waitFor(t, "the consumer", func() bool {
-		_, err := b.js.Consumer(t.Context(), "ORDERS", "fairlead")
-		return err == nil
+	// Until its first request, Run would end with the timeout of its start instead.
+	waitFor(t, "a request for messages", func() bool {
+		c, err := b.js.Consumer(t.Context(), "ORDERS", "fairlead")
+		return err == nil && c.CachedInfo().NumWaiting > 0
 	})
 	b.stop()
-	if err := r.ended(); !sdk.IsDisconnected(err) {
-		t.Fatalf("Run ended with %v, want a Disconnected error", err)
+	if err := r.ended(); !sdk.IsDisconnected(err) || !strings.Contains(err.Error(), "given up") {
+		t.Fatalf("Run ended with %v, want a Disconnected error for the connection", err)
 	}
 	b.start(t)
 	b.put(t, "orders.a", "x")

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
@@ -9,6 +10,7 @@ import (
 	"log/slog"
 	"maps"
 	"net"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -21,6 +23,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/demo/natsd"
 	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/freeport"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -40,6 +43,13 @@ type broker struct {
 func newBroker(t testing.TB, cfg natsd.Config) *broker {
 	t.Helper()
 	cfg.Dir = t.TempDir()
+	// The port stays reserved while the broker is stopped.
+	port, release, err := freeport.Take(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(release)
+	cfg.Addr = cmp.Or(cfg.Addr, "127.0.0.1:"+strconv.Itoa(port))
 	b := &broker{cfg: cfg}
 	b.start(t)
 	t.Cleanup(b.stop)
