@@ -1,7 +1,6 @@
 package planning
 
 import (
-	"slices"
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/exchange"
@@ -35,7 +34,14 @@ func RecordOf(s *pb.State, location string) Record {
 	return r
 }
 
-// FormerNames returns the earlier names of a location, the newest last.
-func FormerNames(s *pb.State, location string) []string {
-	return slices.Clone(s.GetRecords()[ledger.RecordOf(s, location)].GetNames())
+// FormerNames returns the names of the removed locations that a location has replaced, and then its
+// own earlier names, the newest last.
+func FormerNames(s *pb.State, location string) (names []string) {
+	own := s.GetRecords()[ledger.RecordOf(s, location)]
+	for _, key := range own.GetPredecessors() {
+		if name, removed := ledger.LocationOf(s, key); removed && name != location {
+			names = append(append(names, s.GetRecords()[key].GetNames()...), name)
+		}
+	}
+	return append(names, own.GetNames()...)
 }

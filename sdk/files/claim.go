@@ -32,6 +32,10 @@ const (
 // read. And a former owner that wakes up late can delete only what bears its own epoch,
 // while its successor has adopted the file: renamed it to a name with a later one.
 //
+// A location whose settings no longer select a file that it has claimed gives the claim up: it
+// renames the file to a claim without a location, which any location of the cluster may adopt. The
+// original name would not do, because a partner may write to it at that moment.
+//
 // The last command of a former owner may reach the server after its successor has listed the
 // directory. So a file does not count as gone while a claim of the location has its name (see
 // [Claims.Hold]). A listing that lacks earlier files is made twice, and so is the first one (see
@@ -43,6 +47,8 @@ type Claims struct {
 	// former are the location's tags under its earlier names. Their claims are adopted at any
 	// epoch, because the epochs may be those of another group.
 	former []string
+	// vacant is the tag of the cluster's claims that a location has given up.
+	vacant string
 	epoch  uint64
 
 	mu sync.Mutex
@@ -59,7 +65,7 @@ const claimsMax = 100_000
 
 // NewClaims returns the claims of one receive location under one owner.
 func NewClaims(env sdk.Env) *Claims {
-	c := &Claims{location: locationTag(env.Cluster, env.Endpoint), epoch: env.Epoch, made: map[string]bool{}}
+	c := &Claims{location: locationTag(env.Cluster, env.Endpoint), vacant: locationTag(env.Cluster, ""), epoch: env.Epoch, made: map[string]bool{}}
 	for _, name := range env.FormerNames {
 		c.former = append(c.former, locationTag(env.Cluster, name))
 	}
@@ -71,9 +77,21 @@ func locationTag(cluster, location string) string {
 	return hex.EncodeToString(sum[:4])
 }
 
-// owns reports whether this location made the claim, under its present name or an earlier one.
+// owns reports whether this location made the claim, under its present name or an earlier one, or
+// may adopt it.
 func (c *Claims) owns(made claim) bool {
-	return made.location == c.location || slices.Contains(c.former, made.location)
+	return made.location == c.location || made.location == c.vacant || slices.Contains(c.former, made.location)
+}
+
+// vacated returns the name under which a rejected file's claim is given up, or "" if the file has no
+// claim of this location.
+func (c *Claims) vacated(n Name) string {
+	dir, base := path.Split(n.At)
+	made, ok := parse(base)
+	if !ok || n.At == n.Path || made.location == c.vacant {
+		return ""
+	}
+	return dir + claim{c.vacant, 0, made.version, made.name}.String()
 }
 
 // Path is where a file has to be before it is read: name is its path in the location's

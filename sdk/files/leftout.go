@@ -87,7 +87,7 @@ func (f *Filter) kind(name, reason string) (same string, unwanted bool) {
 		// A former owner stops within its lease. If this lasts, the ledger has gone back in time.
 		return "claimed under a later epoch than the ledger knows, which happens after restoring older data: " +
 			"check the destination, then delete the file or give it its original name", false
-	case strings.Contains(reason, "cannot be read"):
+	case strings.Contains(reason, "cannot be read"), strings.HasPrefix(reason, "claimed under earlier settings"):
 		return reason, false
 	}
 	return reason, true

@@ -42,6 +42,21 @@ func (s *source) claim(ctx context.Context, l listed) error {
 	return nil
 }
 
+// giveUpClaim lets other locations adopt a file that this one has claimed and no longer selects.
+func (s *source) giveUpClaim(ctx context.Context, rejected Name) error {
+	to := s.claims.vacated(rejected)
+	if to == "" {
+		return nil
+	}
+	if err := sdk.CheckLease(ctx); err != nil {
+		return err
+	}
+	if err := isFree(ctx, s.server, s.join(to)); err != nil {
+		return err
+	}
+	return renameAside(ctx, s.server, s.join(rejected.At), s.join(to))
+}
+
 // same compares a file with its listing. It returns [sdk.Gone] if the name is free or belongs to
 // another version.
 func (s *source) same(ctx context.Context, l listed) (err error) {

@@ -305,6 +305,9 @@ func (s *source) sift(ctx context.Context, dir string, entries []fs.FileInfo, no
 	for i, n := range s.filter.Sift(dir, names, s.claims) {
 		if n.Rejected == "" {
 			possible, infos = append(possible, n), append(infos, regular[i])
+		} else if err := s.giveUpClaim(ctx, n); err != nil {
+			s.filter.Skip(n.Path, "claimed under earlier settings, and the claim cannot be given up; rename the file back by hand")
+			s.env.Log.Debug("claim not given up", "file", Text(n.At), "error", err)
 		}
 	}
 	if infos, err = look(ctx, s.server, s.join(dir), infos); err != nil {
