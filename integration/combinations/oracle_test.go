@@ -356,6 +356,9 @@ func (h *history) maySuspend(in *input, since time.Time) bool {
 	if h.versions[len(h.versions)-1].at.After(since) && (h.changedTargets(in) || h.changedReader(in)) {
 		return true
 	}
+	if slices.ContainsFunc(plans, plan.retakes) && h.faultSince(since, isCrash) {
+		return true // the interval can end before the interrupted message is picked up again
+	}
 	repeats := len(h.namesakes(in)) > 0 || slices.ContainsFunc(plans, plan.retakes)
 	return h.anyTarget(in, func(t target) bool {
 		place := text(t.port, "at")

@@ -29,6 +29,9 @@ type knownItem struct {
 	recall   recallState
 	// sourceUnaware means that this owner suspended the item while the source was not offering it.
 	sourceUnaware bool
+	// removalDeferred means that the source was told to remove the item, and will do so together
+	// with others. That cannot be taken back.
+	removalDeferred bool
 	likeness      uint64 // from the fate or the last listing
 	listed        bool   // the last complete listing has the item
 	counted       countedAs
@@ -113,6 +116,7 @@ func (t *fateTable) setLocked(key string, f *pb.Fate, inDoubt bool) {
 	}
 	k.fate, k.inDoubt, k.absent, k.since = f, inDoubt, 0, time.Now()
 	k.unsent = inDoubt && (k.unsent || f.IsUnsent())
+	k.removalDeferred = k.removalDeferred && f.GetState() == pb.Fate_DELIVERED
 	t.counts.update(key, k)
 	if f == nil {
 		delete(t.byKey, key)
@@ -129,6 +133,21 @@ func (t *fateTable) setLocked(key string, f *pb.Fate, inDoubt bool) {
 	if f.GetState() == pb.Fate_SETTLED {
 		t.janitor.expiring = append(t.janitor.expiring, expiry{key, k.since})
 	}
+}
+
+func (t *fateTable) deferRemoval(key string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if k := t.byKey[key]; k != nil {
+		k.removalDeferred = true
+	}
+}
+
+func (t *fateTable) isRemovalDeferred(key string) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	k := t.byKey[key]
+	return k != nil && k.removalDeferred
 }
 
 // applyCommitted applies a committed change to the fate of an item that is not under way.

@@ -1,6 +1,8 @@
 package exchange
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -111,6 +113,31 @@ func TestASuspendedPartIsResumedAloneAndThenTheMailGoes(t *testing.T) {
 		calm()
 		if n := len(w.machine.State().GetLocations()); n != 0 {
 			t.Errorf("the ledger still knows %d locations' fates", n)
+		}
+	})
+}
+
+// The source removes the mail with its last part, so a suspension of the first could not be resumed.
+func TestAPartThatTheSourceHasSettledIsNotSuspendedForANewDestination(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newMail(t)
+		w.location = func(l *Location) {
+			l.Process = func(_ context.Context, m *Message) (*Message, error) {
+				if strings.HasSuffix(string(m.GetParts()[0].GetInline()), "2") {
+					return nil, errors.New("not an invoice")
+				}
+				return m, nil
+			}
+		}
+		e, s := w.owner(map[string]PortPolicy{"out": {Destination: firstDestination}})
+		defer e.Close()
+		s.list()
+		calm()
+		e.SetPorts(map[string]PortPolicy{"out": {Destination: laterDestination}})
+		s.list()
+		calm()
+		if got := w.fate(firstPart); got != pb.Fate_DELIVERED {
+			t.Errorf("the first part is %v (%s), want it delivered", got, w.reason(firstPart))
 		}
 	})
 }

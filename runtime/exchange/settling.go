@@ -3,11 +3,16 @@ package exchange
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
+
+// errDeferred means that the source settles the item together with others. The next listing has it
+// again.
+var errDeferred = fmt.Errorf("removal deferred: %w", errEnded)
 
 // settle makes the source remove the item, and commits that later. Nothing depends on that
 // commit: without it, the next owner finds the item missing, or settles it once more.
@@ -19,7 +24,7 @@ func (d *delivery) settle(ctx context.Context) error {
 	if err := d.sends.releaseAll(ctx); err != nil || d.item.GetKept() {
 		return err
 	}
-	if state == pb.Fate_DELIVERED {
+	if state == pb.Fate_DELIVERED && !d.r.fates.isRemovalDeferred(d.item.GetKey()) {
 		if held, err := d.suspendIfOwed(ctx); held || err != nil {
 			return err
 		}
@@ -30,9 +35,13 @@ func (d *delivery) settle(ctx context.Context) error {
 		err = d.verdict(ctx, adapterpb.Verdict_VERDICT_DELIVERED)
 	}
 	if err != nil {
+		deferred := errors.Is(err, errDeferred)
 		// The item stays at its source. Without a fate it would be sent again after every poll.
 		if changes := d.missingChanges(); len(changes) > 0 {
 			err = cmp.Or(d.fate.commit(ctx, changes...), err)
+		}
+		if deferred {
+			d.r.fates.deferRemoval(d.item.GetKey())
 		}
 		return err
 	}
@@ -80,7 +89,7 @@ func settleError(e *adapterpb.Error) error {
 	case e == nil, e.GetKind() == adapterpb.Error_GONE:
 		return nil
 	case e.GetKind() == adapterpb.Error_BUSY:
-		return errEnded // the source settles the item together with others; the next listing has it again
+		return errDeferred
 	default:
 		return fmt.Errorf("settle: %w", errorOf(e))
 	}
