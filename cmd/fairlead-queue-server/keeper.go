@@ -172,7 +172,11 @@ func (k *keeper) tend(ctx context.Context, info *jetstream.StreamInfo, now time.
 		k.mu.Lock()
 		members := k.members
 		k.mu.Unlock()
+		if c.Leader != "" {
+			q.Holders = append(q.Holders, serverName(c.Leader, members))
+		}
 		for _, r := range c.Replicas {
+			q.Holders = append(q.Holders, serverName(r.Name, members))
 			if r.Offline || !r.Current {
 				q.Missing = append(q.Missing, serverName(r.Name, members))
 			}

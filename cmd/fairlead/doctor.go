@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"time"
 
@@ -18,8 +17,8 @@ func newDoctorCommand(c *cli) *cobra.Command {
 		Use:   "doctor",
 		Short: "Examine this machine and the cluster, and say what would fail",
 		Long: `Examine this machine by the node file: how quickly its disk keeps what is written, free space,
-certificates, the other nodes' addresses. Then ask the node, if it runs, about the majority,
-versions and adapters. Run it as the user of the service. The exit status is 1 if
+certificates, the other nodes' addresses. Then ask the node, if it runs, for the alerts of
+` + "`fairlead status`" + `, failover readiness and versions. Run it as the user of the service. The exit status is 1 if
 something is wrong, and 0 if there are only warnings.
 
 --bundle writes all of that to a zip file for somebody who helps from afar, with status,
@@ -55,7 +54,7 @@ events, metrics and settings, and without passwords and keys.`,
 func (c *cli) examineNode(cmd *cobra.Command, file string) ([]doctor.Finding, error) {
 	var findings []doctor.Finding
 	if file != "" {
-		n, err := config.LoadNode(file, config.WithEnvironment(os.Environ))
+		n, err := config.LoadNode(file, config.WithEnvironment(os.Environ), config.WithAdapterDirs(c.adapterDirs(nil)))
 		if err != nil {
 			return nil, err
 		}
@@ -78,15 +77,7 @@ func (c *cli) examineNode(cmd *cobra.Command, file string) ([]doctor.Finding, er
 	if err != nil {
 		return append(findings, doctor.Finding{About: "node", State: doctor.Warning, Text: err.Error(), Remedy: "start it: the cluster is not examined without it"}), nil
 	}
-	findings = append(findings, doctor.Cluster(s)...)
-	if lines := attentionLines(s); len(lines) > 0 {
-		text := "1 thing needs it"
-		if len(lines) > 1 {
-			text = fmt.Sprintf("%d things need it", len(lines))
-		}
-		findings = append(findings, doctor.Finding{About: "attention", State: doctor.Warning, Text: text, Remedy: "see `fairlead status`"})
-	}
-	return findings, nil
+	return append(findings, doctor.Cluster(s)...), nil
 }
 
 func renderFindings(p *page, findings []doctor.Finding) {

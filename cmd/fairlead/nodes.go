@@ -15,7 +15,7 @@ import (
 func newNodeCommand(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "node",
-		Short:   "List nodes, empty one for maintenance, and forget one that is gone",
+		Short:   "List, show, drain and remove nodes",
 		Example: "  fairlead node list",
 	}
 	groupOnly(cmd)
@@ -31,6 +31,7 @@ func newNodeCommand(c *cli) *cobra.Command {
 					renderNodes)
 			},
 		},
+		newNodeShowCommand(c),
 		newDrainCommand(c),
 		newNodeOrderCommand(c, api.NodePause, "Let a node keep its groups, but take no others",
 			`Let a node keep the groups that it owns, and take no others until it is resumed. The
@@ -133,16 +134,11 @@ func (c *cli) notDrained(ctx context.Context, client *api.Client, name string, c
 
 // groupsOf are the groups that a node owns.
 func groupsOf(ctx context.Context, client *api.Client, name string) ([]string, error) {
-	nodes, err := client.Nodes(ctx)
+	n, err := getNode(ctx, client, name)
 	if err != nil {
 		return nil, err
 	}
-	for _, n := range nodes {
-		if n.Name == name {
-			return n.Owns, nil
-		}
-	}
-	return nil, api.NotFound("no node %q in the cluster", name)
+	return n.Owns, nil
 }
 
 const (
@@ -186,6 +182,9 @@ func renderNodeReply(p *page, r *api.NodeReply) {
 		moved = fmt.Sprintf(", has given away %s: %s", plural(len(r.Moved), "group"), strings.Join(r.Moved, ", "))
 	}
 	p.say(plain, "node %s is %s%s", r.Node, r.State, moved)
+	if r.Readiness != nil {
+		renderReadiness(p, "If you stop "+r.Node+" now", r.Readiness)
+	}
 }
 
 func renderNodes(p *page, nodes []api.NodeStatus) {

@@ -208,7 +208,7 @@ func (b *beats) stop() {
 
 // nodeSettings reads the node file with what is laid over it, and makes the log.
 func (c *cli) nodeSettings(flags *pflag.FlagSet, file string) (*config.Node, *slog.Logger, error) {
-	cfg, err := config.LoadNode(file, config.WithEnvironment(os.Environ), config.WithFlags(flags))
+	cfg, err := config.LoadNode(file, config.WithEnvironment(os.Environ), config.WithFlags(flags), config.WithAdapterDirs(c.adapterDirs(nil)))
 	if err != nil {
 		return nil, nil, err
 	}

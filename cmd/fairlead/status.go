@@ -100,8 +100,11 @@ func renderStatus(p *page, s *api.Status) {
 	if !s.Cluster.Quorum {
 		quorum, st = "NO QUORUM", bad
 	}
-	p.say(st, "cluster %s: %s, leader %s, deployment %s",
-		s.Cluster.Name, quorum, orNone(s.Cluster.Leader), numberOrNone(s.Cluster.Deployment))
+	deployment := numberOrNone(s.Cluster.Deployment)
+	if s.Cluster.Deployment == 0 && !s.Cluster.Quorum {
+		deployment = "not known yet" // a restarted node replays its ledger only once there is a leader
+	}
+	p.say(st, "cluster %s: %s, leader %s, deployment %s", s.Cluster.Name, quorum, orNone(s.Cluster.Leader), deployment)
 	if text := s.Cluster.QuorumText; text != "" {
 		p.say(bad, "%s", text)
 	}

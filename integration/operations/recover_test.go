@@ -7,6 +7,8 @@ import (
 	"testing"
 )
 
+const onlyTwoNodes = "1 thing needs attention:\n  the cluster has only two nodes"
+
 // After cluster recover, the other nodes join with an empty folder for the ledger. They keep the
 // rest of the data directory: their certificates, and content that exists nowhere else.
 func TestTheOthersJoinARecoveredCluster(t *testing.T) {
@@ -15,7 +17,8 @@ func TestTheOthersJoinARecoveredCluster(t *testing.T) {
 	lost.start()
 	join := strings.Fields(lost.run("cluster", "token"))
 	left.make(append(join[1:5], "--host", "127.0.0.1")...)
-	left.start()
+	left.startNode()
+	left.says(onlyTwoNodes, "status")
 	for _, name := range []string{"keeps", "deletes", "out"} {
 		left.folder(name)
 	}
@@ -40,5 +43,5 @@ func TestTheOthersJoinARecoveredCluster(t *testing.T) {
 	}
 	lost.startNode()
 	lost.says("deployment 1", "status")
-	lost.says("nothing needs attention", "status")
+	lost.says(onlyTwoNodes, "status")
 }

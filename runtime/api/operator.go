@@ -26,6 +26,8 @@ type NodeReply struct {
 	State string `json:"state"`
 	// Moved are the groups that the node has given away.
 	Moved []string `json:"moved"`
+	// Readiness says, after a drain, what stops or is lost if the node is stopped now.
+	Readiness *Readiness `json:"readiness,omitempty"`
 }
 
 // Orders about a node. They stay in force when the node restarts.
@@ -77,7 +79,7 @@ func (s *Server) operatorRoutes(mux *router) {
 			if err != nil {
 				return nil, err
 			}
-			return NodeReply{Node: reply.Node, State: reply.State, Moved: orEmpty(reply.Moved)}, nil
+			return NodeReply{Node: reply.Node, State: reply.State, Moved: orEmpty(reply.Moved), Readiness: reply.Readiness}, nil
 		}))
 	}
 	for _, order := range HostOrders {

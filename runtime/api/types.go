@@ -55,6 +55,8 @@ type ClusterStatus struct {
 	Findings []string `json:"findings,omitempty"`
 	// Voters are the names of the nodes whose majority decides.
 	Voters []string `json:"voters"`
+	// Clones are the node names that are in use twice.
+	Clones []Clone `json:"clones,omitempty"`
 }
 
 // NodeStatus describes a node as the answering node sees it.
@@ -86,6 +88,11 @@ type NodeStatus struct {
 	QueueServer *QueueServer `json:"queue_server,omitempty"`
 	// DataDir is nil while the node does not answer, or if its version does not report it.
 	DataDir *DataDir `json:"data_dir,omitempty"`
+	// DeployFileError is why the file in the node's deploy setting is not applied, with the remedy.
+	DeployFileError string `json:"deploy_file_error,omitempty"`
+	// Readiness is nil for a node that is not running, without a quorum, and in an older version's
+	// answer.
+	Readiness *Readiness `json:"readiness,omitempty"`
 }
 
 // StuckProcess is an adapter process that exists although it was killed: it is blocked in the
@@ -133,6 +140,8 @@ type Queue struct {
 	Waiting uint64 `json:"waiting"`
 	// Replicas is the number of servers that store the queue; 0: an older server does not report it.
 	Replicas int `json:"replicas,omitempty"`
+	// Holders are the nodes that store the queue; empty for a single or an older server.
+	Holders []string `json:"holders,omitempty"`
 	// Missing are the nodes that have a part of the queue and are away, or behind.
 	Missing []string `json:"missing,omitempty"`
 }

@@ -22,6 +22,7 @@ func Of(s *api.Status) []api.Attention {
 	if s.Cluster.Refused {
 		return l.lines // this node knows nothing of the others
 	}
+	l.clones()
 	for i := range s.Nodes {
 		l.node(&s.Nodes[i])
 	}
@@ -41,6 +42,7 @@ func Of(s *api.Status) []api.Attention {
 		l.port(&s.SendPorts[i])
 		l.notices(&s.SendPorts[i])
 	}
+	l.readiness()
 	return l.lines
 }
 
@@ -91,6 +93,7 @@ func (l *list) node(n *api.NodeStatus) {
 	for i := range n.Stuck {
 		l.stuck(n.Name, &n.Stuck[i])
 	}
+	l.setup(n)
 	l.dataDir(n)
 	l.queueServer(n)
 	of := line{kind: "node", name: n.Name, about: n.State}

@@ -37,6 +37,7 @@ type nodeOptions struct {
 	offline   bool
 	hostname  func() (string, error)
 	examine   CertificateCheck
+	adapters  []string
 }
 
 // CertificateCheck returns a problem with the files of a node's tls section and its remedy; an empty
@@ -67,6 +68,10 @@ func WithFlags(fs *pflag.FlagSet) Option {
 func WithOverrides(values map[string]any) Option {
 	return func(o *nodeOptions) { o.overrides = values }
 }
+
+// WithAdapterDirs adds directories to the default of node.adapter_dirs. It has no effect if that key
+// is set.
+func WithAdapterDirs(dirs []string) Option { return func(o *nodeOptions) { o.adapters = dirs } }
 
 // Offline leaves references such as ${file:/etc/fairlead/gossip.key} as they are,
 // for checking the file of another machine.
@@ -170,6 +175,11 @@ func (d *document) layers(s *schema, o nodeOptions) (*koanf.Koanf, error) {
 	load := func(p koanf.Provider) { errs = append(errs, k.Load(p, nil)) }
 	// Without a delimiter the keys of the map are taken as they are, dots and all.
 	load(confmap.Provider(withDefaults(s.raw, s.raw, map[string]any{}), ""))
+	for _, dir := range o.adapters {
+		if dirs, _ := k.Get("node.adapter_dirs").([]any); !slices.Contains(dirs, any(dir)) {
+			errs = append(errs, k.Set("node.adapter_dirs", append(dirs, dir)))
+		}
+	}
 	if d.root != nil {
 		d.root.fill(s.raw)
 		load(confmap.Provider(d.root.plain().(map[string]any), ""))

@@ -7,22 +7,17 @@ import (
 	"strings"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/attention"
 )
 
-// Cluster examines what a running node tells of the cluster.
+// Cluster presents a running node's status as findings. The alerts and the failover readiness are
+// those of `fairlead status`; Cluster adds only the comparison of versions.
 func Cluster(s *api.Status) []Finding {
 	if s.Cluster.Refused {
 		return []Finding{quorum(s)} // the node knows nothing of the others
 	}
-	findings := []Finding{quorum(s), versions(s)}
-	findings = append(findings, adapters(s)...)
-	findings = append(findings, queueServers(s)...)
-	for _, n := range s.Nodes {
-		if n.State != "alive" && n.State != "left" {
-			findings = append(findings, Finding{"node " + n.Name, Warning, n.State + ": " + orUnknown(n.Reason), "see `fairlead node list`"})
-		}
-	}
-	return findings
+	findings := slices.Concat([]Finding{quorum(s), versions(s)}, adapters(s), queueServers(s))
+	return slices.Concat(findings, failover(s), alerts(s))
 }
 
 func orUnknown(reason string) string {
@@ -32,29 +27,48 @@ func orUnknown(reason string) string {
 	return reason
 }
 
-// quorum says how many voters may be lost.
 func quorum(s *api.Status) Finding {
-	voters := len(s.Cluster.Voters)
-	majority := voters/2 + 1
-	alive := 0
-	for _, n := range s.Nodes {
-		if n.Voter && n.State != "dead" && n.State != "left" {
-			alive++
-		}
-	}
-	spare := alive - majority
-	f := Finding{About: "majority", State: Fine, Text: fmt.Sprintf("%d of %d voting nodes are here and %d are needed: %d may fail", alive, voters, majority, max(spare, 0))}
 	switch {
 	case s.Cluster.Refused:
-		f.State, f.Text, f.Remedy = Wrong, s.Cluster.QuorumText, "admit this node again; `fairlead cluster recover` is only for a cluster that is lost"
+		return Finding{"majority", Wrong, s.Cluster.QuorumText, "admit this node again; `fairlead cluster recover` is only for a cluster that is lost"}
 	case !s.Cluster.Quorum:
-		f.State, f.Text, f.Remedy = Wrong, "the cluster decides nothing: "+orUnknown(s.Cluster.QuorumText), "start the nodes that are missing; if they are lost for good, `fairlead cluster recover`"
-	case voters == 1:
-		f.State, f.Text, f.Remedy = Warning, "one node votes: when it fails, everything stands still", "add two nodes; one may be a witness"
-	case spare <= 0:
-		f.State, f.Remedy = Warning, "bring back the voters that are missing: the next failure stops everything"
+		return Finding{"majority", Wrong, "no quorum: " + orUnknown(s.Cluster.QuorumText), "start the missing nodes; if they are lost for good, run `fairlead cluster recover`"}
 	}
-	return f
+	return Finding{About: "majority", State: Fine, Text: "the cluster has a quorum; voters: " + strings.Join(s.Cluster.Voters, ", ")}
+}
+
+// failover names the nodes whose failure the cluster does not survive.
+func failover(s *api.Status) []Finding {
+	var critical []string
+	known := false
+	for _, n := range s.Nodes {
+		known = known || n.Readiness != nil
+		if n.Readiness != nil && len(n.Readiness.Risks) > 0 {
+			critical = append(critical, n.Name)
+		}
+	}
+	switch {
+	case !s.Cluster.Quorum:
+		return nil
+	case !known:
+		return []Finding{{"failover", Warning, "the node's version does not report failover readiness", "upgrade the node"}}
+	case len(critical) > 0:
+		return []Finding{{"failover", Warning, "the cluster does not survive the loss of " + strings.Join(critical, " or "), "see `fairlead node show " + critical[0] + "`"}}
+	}
+	return []Finding{{About: "failover", State: Fine, Text: "the cluster survives the loss of any one node"}}
+}
+
+func alerts(s *api.Status) (findings []Finding) {
+	all := s.Attention
+	if all == nil { // an older node leaves that to the client
+		all = attention.Of(s)
+	}
+	for i, a := range all {
+		if a.Kind != "cluster" || !strings.HasSuffix(a.Key, "/quorum") { // see quorum
+			findings = append(findings, Finding{"attention", Warning, attention.Line(&all[i]), "see `fairlead status`"})
+		}
+	}
+	return findings
 }
 
 // versions compares the nodes' versions of Fairlead.
@@ -71,15 +85,13 @@ func versions(s *api.Status) Finding {
 	return Finding{"versions", Warning, "the nodes run " + listed(by), "end the upgrade: new functions wait for the last node"}
 }
 
-// adapters compares which adapters the members have.
+// adapters compares the versions of the members' adapters.
 func adapters(s *api.Status) (findings []Finding) {
-	members := 0
 	having := map[string]map[string][]string{} // by adapter and version
 	for _, n := range s.Nodes {
 		if n.Role == "witness" || n.State == "dead" || n.State == "left" {
 			continue
 		}
-		members++
 		for _, a := range n.Adapters {
 			if having[a.Name] == nil {
 				having[a.Name] = map[string][]string{}
@@ -88,19 +100,12 @@ func adapters(s *api.Status) (findings []Finding) {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(having)) {
-		nodes := 0
-		for _, with := range having[name] {
-			nodes += len(with)
-		}
-		switch {
-		case nodes < members:
-			findings = append(findings, Finding{"adapter " + name, Warning, "only on " + listed(having[name]), "install it on the other members, or they cannot take over its hosts"})
-		case len(having[name]) > 1:
+		if len(having[name]) > 1 {
 			findings = append(findings, Finding{"adapter " + name, Warning, "differs: " + listed(having[name]), "install the same version on every member"})
 		}
 	}
-	if len(findings) == 0 {
-		findings = append(findings, Finding{About: "adapters", State: Fine, Text: fmt.Sprintf("%d, the same on every member", len(having))})
+	if len(findings) == 0 && len(having) > 0 {
+		findings = append(findings, Finding{About: "adapters", State: Fine, Text: fmt.Sprintf("%d, with no differences in version", len(having))})
 	}
 	return findings
 }

@@ -79,7 +79,7 @@ func TestTheDiskIsMeasuredAndLeftAsItWas(t *testing.T) {
 
 func TestTheClusterIsExamined(t *testing.T) {
 	node := func(name, state, version string, adapters ...string) api.NodeStatus {
-		n := api.NodeStatus{Name: name, Role: "member", State: state, Version: version, Voter: true}
+		n := api.NodeStatus{Name: name, Role: "member", State: state, Version: version, Voter: true, Readiness: &api.Readiness{}}
 		for _, a := range adapters {
 			n.Adapters = append(n.Adapters, api.AdapterStatus{Name: a, Version: version})
 		}
@@ -93,6 +93,10 @@ func TestTheClusterIsExamined(t *testing.T) {
 		s.Cluster.Quorum = quorum
 		return s
 	}
+	critical := func(n api.NodeStatus, alert bool) api.NodeStatus {
+		n.Readiness.Risks = []api.Risk{{Kind: api.RiskQuorum, Cause: "the cause", Alert: alert}}
+		return n
+	}
 	removed := status(false, node("a", "alive", "1"), node("b", "suspect", "1"))
 	removed.Cluster.Refused, removed.Cluster.QuorumText = true, "this node's certificate is refused by b"
 	for name, tt := range map[string]struct {
@@ -100,13 +104,14 @@ func TestTheClusterIsExamined(t *testing.T) {
 		state State
 		says  string
 	}{
-		"well":       {status(true, node("a", "alive", "1", "ftp"), node("b", "alive", "1", "ftp"), node("c", "alive", "1", "ftp")), Fine, "1 may fail"},
-		"one":        {status(true, node("a", "alive", "1", "ftp")), Warning, "everything stands still"},
-		"no reserve": {status(true, node("a", "alive", "1"), node("b", "alive", "1"), node("c", "dead", "1")), Warning, "0 may fail"},
-		"no quorum":  {status(false, node("a", "alive", "1"), node("b", "dead", "1"), node("c", "dead", "1")), Wrong, "decides nothing"},
-		"removed":    {removed, Wrong, "is refused by b"},
-		"upgrade":    {status(true, node("a", "alive", "1"), node("b", "alive", "2"), node("c", "alive", "1")), Warning, "a, c (1); b (2)"},
-		"adapters":   {status(true, node("a", "alive", "1", "ftp"), node("b", "alive", "1"), node("c", "alive", "1", "ftp")), Warning, "only on a, c (1)"},
+		"well":        {status(true, node("a", "alive", "1", "ftp"), node("b", "alive", "1", "ftp"), node("c", "alive", "1", "ftp")), Fine, "survives the loss of any one node"},
+		"one":         {status(true, critical(node("a", "alive", "1", "ftp"), false)), Warning, "does not survive the loss of a"},
+		"two":         {status(true, critical(node("a", "alive", "1", "ftp"), true), node("b", "alive", "1", "ftp")), Warning, "the cause: if a fails"},
+		"dead":        {status(true, node("a", "alive", "1", "ftp"), node("b", "alive", "1", "ftp"), node("c", "dead", "1")), Warning, "node c is dead"},
+		"no quorum":   {status(false, node("a", "alive", "1"), node("b", "dead", "1"), node("c", "dead", "1")), Wrong, "no quorum"},
+		"removed":     {removed, Wrong, "is refused by b"},
+		"upgrade":     {status(true, node("a", "alive", "1"), node("b", "alive", "2"), node("c", "alive", "1")), Warning, "a, c (1); b (2)"},
+		"no adapters": {status(true, node("a", "alive", "1", "ftp"), node("b", "alive", "1"), node("c", "alive", "1", "ftp")), Warning, "node b has no adapters"},
 	} {
 		got := Cluster(tt.s)
 		var text strings.Builder

@@ -12,7 +12,8 @@ type VoterTimes struct {
 	// Default 5 s.
 	Steady time.Duration
 	// Left is how long the leader waits for a node that has left before it removes the
-	// server: most nodes soon return with a new version. Default 15 s.
+	// server: most nodes soon return with a new version. One of three voters is removed only
+	// if another node can replace it. Default 15 s.
 	Left time.Duration
 	// Dead is how long neither raft nor gossip must have heard of a voter before it is
 	// replaced, provided that another node can replace it. Default 10 min.
@@ -32,6 +33,8 @@ func (t VoterTimes) withDefaults() VoterTimes {
 const (
 	// maxVoters bounds the voters. More voters make commits slower, not safer.
 	maxVoters = 5
+	// minRedundant is the smallest number of voters that survives the loss of one.
+	minRedundant = 3
 	// evenFor is how long an even number of voters is kept in the hope of one more, before
 	// one of them is demoted.
 	evenFor = 30 * time.Second
@@ -79,9 +82,9 @@ type situation struct {
 
 // nextChanges returns the next steps. A node is added as soon as it is alive and becomes a
 // voter when it is ready. The number of voters is odd and at most maxVoters. A voter is
-// removed if its node has left, if its disk was replaced, or if it has been dead for long
-// and another node can replace it, but never because of gossip alone. At most one step
-// changes the voters, and only if the live servers are a majority of the voters afterwards.
+// removed if its node has left (see keepsVote), if its disk was replaced, or if it has been
+// dead for long and another node can replace it, but never because of gossip alone. At most one
+// step changes the voters, and only if the live servers are a majority of the voters afterwards.
 // Every other step may fail without harm to the rest.
 func nextChanges(s situation) []change {
 	changes := s.replicas()
@@ -145,7 +148,7 @@ func (s situation) obsolete(srv Server) string {
 	case id == s.self:
 	case s.removed[srv.Node] && !s.live[id]:
 		return "removed by order"
-	case s.left[id] >= s.times.Left:
+	case s.left[id] >= s.times.Left && !s.keepsVote(srv):
 		return "left"
 	// Raft must also miss the server: otherwise two nodes with the same name would replace
 	// each other for ever.
@@ -153,6 +156,13 @@ func (s situation) obsolete(srv Server) string {
 		return "its disk was replaced"
 	}
 	return ""
+}
+
+// keepsVote reports whether a voter stays although its node has left. Without it two voters would
+// remain, one of which is then demoted: the cluster would depend on a single node, even after the
+// third one is back.
+func (s situation) keepsVote(srv Server) bool {
+	return srv.Voter && len(s.voters()) == minRedundant && len(s.waiting(false)) == 0
 }
 
 func (s situation) peer(node string) Peer {

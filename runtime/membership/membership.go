@@ -59,6 +59,8 @@ type Membership struct {
 	log   *slog.Logger
 	list  *memberlist.Memberlist
 	table *table
+	// conflicts has the names that were seen at two addresses.
+	conflicts conflicts
 	// keyring has the keys; nil: the gossip is not encrypted.
 	keyring *memberlist.Keyring
 	ctx     context.Context // ends when Leave or Stop begins
@@ -100,6 +102,7 @@ func Start(cfg Config) (*Membership, error) {
 	}
 	m.keyring = c.Keyring
 	m.tasks.Go(m.rejoin)
+	m.tasks.Go(m.probeClones)
 	return m, nil
 }
 
@@ -266,6 +269,7 @@ func (d *delegate) note(n *memberlist.Node, state State) {
 
 func (d *delegate) NotifyConflict(existing, other *memberlist.Node) {
 	d.m.table.conflict(existing.Name, gossipAddress(existing), gossipAddress(other))
+	d.m.conflicts.add(existing.Name, gossipAddress(existing), gossipAddress(other))
 }
 
 // NotifyAlive rejects nodes of another cluster with the same name and key, because two

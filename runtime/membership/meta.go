@@ -35,6 +35,8 @@ type Meta struct {
 	QueueAddress string
 	// QueueDisk names the disk that holds the node's queues; empty: Disk does.
 	QueueDisk string
+	// OS is the node's operating system, as in runtime.GOOS; empty for an older version.
+	OS string
 
 	leaving bool // the node is leaving; set by Leave
 }
@@ -76,6 +78,7 @@ func (m Meta) encode(limit int) []byte {
 	number(11, protowire.EncodeBool(m.Burdened))
 	text(12, m.QueueAddress)
 	text(13, m.QueueDisk)
+	text(20, m.OS)
 	if len(b) > limit {
 		return b[:1] // prevented by check: memberlist would panic
 	}
@@ -133,6 +136,8 @@ func decodeMeta(b []byte) (m Meta, err error) {
 			m.QueueAddress = text
 		case 13:
 			m.QueueDisk = text
+		case 20:
+			m.OS = text
 		}
 	}
 	return m, nil

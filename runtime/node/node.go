@@ -16,6 +16,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/host"
+	"github.com/fairlead-io/fairlead/runtime/internal/selfcheck"
 	"github.com/fairlead-io/fairlead/runtime/kept"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -93,6 +94,7 @@ type Node struct {
 	adapters    *adapters.Binaries
 	queues      *queues.Queues
 	launcher    *processes.Launcher
+	selfCheck   *selfcheck.Checker
 	groups      *groups.Groups
 	ports       *exchange.Ports
 	sender      *delivery.Sender
@@ -170,6 +172,9 @@ func (n *Node) run() {
 		n.arrivals.Run, n.concerns.Run, n.backend.View.Follow, n.backend.Deployer.Review,
 	} {
 		n.tasks.Go(func() { task(n.ctx) })
+	}
+	if n.cfg.File.Node.Role != "witness" {
+		n.tasks.Go(func() { n.selfCheck.Run(n.ctx) })
 	}
 	if n.cfg.File.Deploy != "" {
 		n.tasks.Go(func() { n.backend.Deployer.FollowFile(n.ctx, n.cfg.File.Deploy) })

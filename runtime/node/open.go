@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"time"
 
 	"github.com/google/uuid"
@@ -14,6 +15,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/host"
+	"github.com/fairlead-io/fairlead/runtime/internal/selfcheck"
 	"github.com/fairlead-io/fairlead/runtime/kept"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -141,7 +143,7 @@ func (n *Node) openMembership(context.Context) error {
 		Key: []byte(f.Cluster.GossipKey.Reveal()), Profile: n.settings.Start().Name, Log: n.log,
 		Meta: membership.Meta{
 			ClusterAddress: f.Listen.Cluster, Role: f.Node.Role, Version: n.cfg.Version,
-			Expect: founders, HasState: hasState, ClusterID: n.ledger.ClusterID(), Disk: n.disk,
+			Expect: founders, HasState: hasState, ClusterID: n.ledger.ClusterID(), Disk: n.disk, OS: runtime.GOOS,
 			QueueAddress: queues.Address(f.QueueServer), QueueDisk: n.queueDisk,
 		},
 	})
@@ -235,6 +237,10 @@ func (n *Node) openGroups() {
 		RuntimeDir: n.runDir(), Inherit: inherit, Env: n.queues.Env(), QueueServer: n.queues.Runs, Log: n.log,
 	})
 	n.onStop(func(context.Context) error { n.launcher.Close(); return nil })
+	n.selfCheck = selfcheck.New(selfcheck.Config{
+		Ledger: n.ledger, Deployed: n.deployed, Adapters: n.adapters, Resolver: n.resolver(), Members: n.membership.Members,
+		HasQueueServer: func() bool { return n.queues.Status() != nil },
+	})
 	n.arrivals = arrivals.New(arrivals.Config{Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers})
 	n.sender = &delivery.Sender{
 		Node: n.name, Ports: n.ports, Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers, Spool: n.remoteSpool,

@@ -73,6 +73,8 @@ type Queue struct {
 	Waiting uint64 `json:"waiting"`
 	// Replicas is the number of servers that store the queue; 0: an older server does not report it.
 	Replicas int `json:"replicas,omitempty"`
+	// Holders are the servers that store the queue; empty for a single or an older server.
+	Holders []string `json:"holders,omitempty"`
 	// Missing are the servers whose copy of the queue is unavailable or behind.
 	Missing []string `json:"missing,omitempty"`
 }

@@ -120,6 +120,11 @@ func (p page) node(s *Snapshot) {
 	for name, state := range s.Nodes {
 		p.state(nodeState, name, state, nodeStates)
 	}
+	for name, risks := range s.FailoverRisks {
+		for _, kind := range api.RiskKinds {
+			p.add(nodeFailoverRisks, float64(risks[kind]), name, kind)
+		}
+	}
 }
 
 func (p page) group(g GroupSample) {

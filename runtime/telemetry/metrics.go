@@ -79,6 +79,8 @@ var (
 		"How often this node lost its lease while it wanted it, and ended what it ran. More than 0 without a fault means that the machine is too busy for the profile's times.")
 	nodeState = gauge("node_state",
 		"1 for the state that each node of the cluster is in, as this node sees it, 0 for all others.", "node", "state")
+	nodeFailoverRisks = gauge("node_failover_risks",
+		"Number of things that stop or are lost if the node fails now, by kind: quorum, host, queue or content. Only the leader exports it.", "node", "kind")
 	clusterQuorum = gauge("cluster_quorum",
 		"1 if the cluster can decide, as far as this node knows. At 0 nothing is owned here once the lease has run out.")
 
@@ -151,7 +153,7 @@ var (
 
 // families has all families, in the order of the page.
 var families = []metric{
-	nodeInfo, nodeLeader, nodeLease, nodeCertificate, nodeDiskFree, nodeDiskSize, nodeRenewals, nodeRenewalFailures, nodeLeasesLost, nodeState, clusterQuorum,
+	nodeInfo, nodeLeader, nodeLease, nodeCertificate, nodeDiskFree, nodeDiskSize, nodeRenewals, nodeRenewalFailures, nodeLeasesLost, nodeState, nodeFailoverRisks, clusterQuorum,
 	groupOwners, groupOwnerInfo, groupActing, groupEpoch, groupUnowned, groupChanges, groupFailed, groupPlanned, groupTakeover,
 	locationState, locationReceived, locationInFlight, locationInDoubt, locationSuspended, locationHeld, locationSettling,
 	locationUndelivered, locationUndeliveredAge, locationMissing, attention,

@@ -32,7 +32,8 @@ func busy() Snapshot {
 			{Name: "edi", Owner: "node-a", Owners: 1, Acting: true, Epoch: 4, Changes: map[string]uint64{"death": 2, "move": 1}},
 			{Name: "mail", Owners: 0, Epoch: 9, SinceOwnedSeconds: 31.5, Changes: map[string]uint64{"failure": 3}, Failed: true},
 		},
-		Nodes: map[string]string{"node-a": "alive", "node-b": "dead"},
+		Nodes:         map[string]string{"node-a": "alive", "node-b": "dead"},
+		FailoverRisks: map[string]map[string]int{"node-a": {api.RiskQuorum: 1, api.RiskHost: 2}},
 		Locations: []api.LocationStatus{
 			{Name: "supplier-orders", State: "backing-off", Received: 812, InFlight: 3, InDoubt: 2, Suspended: 1, Held: 7, Settling: 5, Undelivered: 9, UndeliveredSince: api.Time(noon.Add(-time.Hour))},
 		},

@@ -27,6 +27,9 @@ type Snapshot struct {
 	Groups []GroupSample
 	// Nodes are the states of all nodes by name, as in the API's NodeStatus.
 	Nodes map[string]string
+	// FailoverRisks counts, by node and kind, what stops or is lost if the node fails. Only the leader
+	// has it.
+	FailoverRisks map[string]map[string]int
 	// Locations are the receive locations of this node.
 	Locations []api.LocationStatus
 	// Ports are the send ports of this node.

@@ -21,14 +21,17 @@ func (v *View) Host(ctx context.Context, name string) (*api.HostStatus, error) {
 		return nil, err
 	}
 	i := slices.IndexFunc(s.Hosts, func(h api.HostStatus) bool { return h.Name == name })
+	if !s.Cluster.Quorum && s.Cluster.Deployment == 0 {
+		return nil, api.Unavailable("the deployment is not known yet: this node has no quorum")
+	}
 	if i < 0 {
 		return nil, api.NotFound("no host %q in the deployment", name)
 	}
 	return &s.Hosts[i], nil
 }
 
-func (v *View) hostStatuses(state *pb.State, d *config.Deployment, reports map[string]Report) []api.HostStatus {
-	next := placement.Standbys(v.cfg.Placement(state))
+func hostStatuses(state *pb.State, d *config.Deployment, c placement.Cluster, reports map[string]Report) []api.HostStatus {
+	next := placement.Standbys(c)
 	list := []api.HostStatus{}
 	for _, name := range sorted.Keys(d.Hosts) {
 		h := d.Hosts[name]

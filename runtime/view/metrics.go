@@ -142,6 +142,9 @@ func (v *View) groupSample(state *pb.State, name string, acting bool, now time.T
 func (v *View) AddTo(snap *telemetry.Snapshot, acting map[string]bool) {
 	now, own := time.Now(), v.cfg.Report()
 	snap.Nodes, snap.LastTakeoverSeconds = map[string]string{}, v.tally.takeovers()
+	if snap.Leader {
+		snap.FailoverRisks = v.risks.load(now)
+	}
 	v.cfg.Ledger.View(func(s *pb.State) {
 		sessions := planning.NewestSessions(s)
 		for _, m := range v.cfg.Members() {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
+	"github.com/fairlead-io/fairlead/runtime/internal/readiness"
 	"github.com/fairlead-io/fairlead/runtime/membership"
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 )
@@ -38,6 +39,12 @@ type Report struct {
 	Queues *api.QueueServer `json:",omitempty"`
 	// DataDir describes the node's data directory.
 	DataDir *api.DataDir `json:",omitempty"`
+	// Obstacles are the reasons why the node could not run a group that it took over.
+	Obstacles []readiness.Obstacle `json:",omitempty"`
+	// Clones are the duplicate node names that the node has seen.
+	Clones []api.Clone `json:",omitempty"`
+	// DeployFileError is why the node's deploy file is not applied.
+	DeployFileError string `json:",omitempty"`
 }
 
 // Credentials are hashes of a node's credentials.

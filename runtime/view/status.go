@@ -11,6 +11,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/attention"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/membership"
+	"github.com/fairlead-io/fairlead/runtime/placement"
 	"github.com/fairlead-io/fairlead/runtime/planning"
 )
 
@@ -42,8 +43,10 @@ func (v *View) Status(ctx context.Context) (*api.Status, error) {
 	undecided := v.cfg.Ledger.Undecided()
 	kept := keptOf(undecided, time.Now())
 	since := map[string]time.Time{}
+	s.Cluster.Clones = clonesIn(reports)
+	var cluster placement.Cluster
 	v.cfg.Deployed.View(func(state *pb.State) {
-		since = concernedSince(state)
+		since, cluster = concernedSince(state), v.cfg.Placement(state)
 		s.Cluster.ID = state.GetClusterId()
 		if ds := state.GetDeployments(); len(ds) > 0 {
 			s.Cluster.Deployment = ds[len(ds)-1].GetVersion()
@@ -52,13 +55,15 @@ func (v *View) Status(ctx context.Context) (*api.Status, error) {
 		s.Nodes = v.nodeStatuses(state, reports, voters)
 		judgeCopies(s.Nodes, len(voters), state.GetEvents(), time.Now())
 		if d := v.cfg.Deployed.Of(state); d != nil {
-			s.Hosts = v.hostStatuses(state, d, reports)
+			s.Hosts = hostStatuses(state, d, cluster, reports)
 			s.ReceiveLocations = locationStatuses(state, v.cfg.Deployed.Now(state), reports, undecided, kept)
 			s.SendPorts = v.portStatuses(state, d, reports)
 			s.FormerSources = formerSources(state, undecided)
 		}
 	})
-	if !s.Cluster.Quorum {
+	if s.Cluster.Quorum {
+		v.addReadiness(s, cluster, reports)
+	} else {
 		withoutQuorum(s)
 		explainByDisks(s, quorum.Missing)
 	}
@@ -114,7 +119,7 @@ func (v *View) nodeStatuses(state *pb.State, reports map[string]Report, voters [
 			LeaseMS: reports[m.Name].LeaseMS, Adapters: []api.AdapterStatus{},
 			NotifyError: reports[m.Name].Mute, CertificateExpires: reports[m.Name].Expires, CertificateLate: reports[m.Name].Late,
 			Voter: slices.Contains(voters, m.Name), Owns: api.List(owns[m.Name]), Stuck: reports[m.Name].Stuck,
-			QueueServer: reports[m.Name].Queues, DataDir: reports[m.Name].DataDir,
+			QueueServer: reports[m.Name].Queues, DataDir: reports[m.Name].DataDir, DeployFileError: reports[m.Name].DeployFileError,
 		}
 		session := sessions[m.Name]
 		for _, a := range session.GetAdapters() {

@@ -51,6 +51,7 @@ type Config struct {
 type View struct {
 	cfg   Config
 	tally tally
+	risks riskCounts
 }
 
 // New returns a view, whose Follow counts changes of owner for the metrics.

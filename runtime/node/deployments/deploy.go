@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"sync/atomic"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
@@ -57,6 +58,8 @@ type Secrets interface {
 type Deployer struct {
 	cfg    Config
 	review review
+	// fileError is why the deploy file is not applied; see FileError.
+	fileError atomic.Pointer[string]
 }
 
 // New returns the deployer of a node.

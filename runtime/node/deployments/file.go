@@ -3,6 +3,8 @@ package deployments
 import (
 	"context"
 	"errors"
+	"fmt"
+	"net/http"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -33,8 +35,20 @@ func (dp *Deployer) FollowFile(ctx context.Context, path string) {
 	})
 	if err != nil {
 		dp.cfg.Log.Error("deployment file not followed", "file", path, "error", err)
+		dp.setFileError(fmt.Sprintf("%v; create the file or correct deploy in the node file, then restart the node", err))
 	}
 }
+
+// FileError returns why the file that FollowFile follows is not applied, with the remedy; empty if it
+// is applied.
+func (dp *Deployer) FileError() string {
+	if why := dp.fileError.Load(); why != nil {
+		return *why
+	}
+	return ""
+}
+
+func (dp *Deployer) setFileError(why string) { dp.fileError.Store(&why) }
 
 // deployFile deploys the file's content, as soon as the cluster can. It reports whether that
 // was accepted.
@@ -47,10 +61,14 @@ func (dp *Deployer) deployFile(ctx context.Context, path string, data []byte) bo
 		switch {
 		case err == nil:
 			dp.cfg.Log.Info("deployment file", "file", path, "deployment", reply.Version, "changed", reply.Changed)
+			dp.setFileError("")
 			return true
 		case errors.As(err, &p) && len(p.Findings) > 0:
 			dp.cfg.Log.Error("deployment file refused; the running deployment goes on", "file", path, "findings", p.Findings)
+			dp.setFileError(fmt.Sprintf("%s; the file is applied when it is fixed, and `fairlead deploy --dry-run %s` lists all errors", p.Findings[0], path))
 			return false
+		case p != nil && p.Status < http.StatusInternalServerError:
+			dp.setFileError(p.Detail + "; retrying automatically")
 		}
 		dp.cfg.Log.Debug("deployment file not deployed yet", "error", err)
 		if !pause.For(ctx, time.Second) {

@@ -49,6 +49,9 @@ func (o *Orders) SetNode(ctx context.Context, name, order string) (*api.NodeRepl
 	for _, node := range st.Nodes {
 		if node.Name == name {
 			reply.State = node.State
+			if order == api.NodeDrain {
+				reply.Readiness = node.Readiness
+			}
 		}
 	}
 	still := o.ownedBy(name)

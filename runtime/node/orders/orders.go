@@ -86,6 +86,9 @@ func (o *Orders) awaitOrders(ctx context.Context) error {
 // deployment returns the running deployment.
 func (o *Orders) deployment() (d *config.Deployment, err error) {
 	o.cfg.Deployed.View(func(s *pb.State) { d = o.cfg.Deployed.Of(s) })
+	if d == nil && o.cfg.Ledger.Leader() == "" {
+		return nil, api.Unavailable("the deployment is not known yet: this node has no quorum")
+	}
 	if d == nil {
 		return nil, api.NotFound("nothing is deployed")
 	}

@@ -169,6 +169,10 @@ func (q *Queues) Status() *api.QueueServer {
 	out := &api.QueueServer{State: st.State, Reason: st.Reason, Messages: st.Messages, Bytes: st.Bytes, MaxBytes: st.MaxBytes}
 	for _, one := range st.Queues {
 		queue := api.Queue{Name: one.Name, Waiting: one.Waiting, Replicas: one.Replicas}
+		for _, server := range one.Holders {
+			node, _, _ := strings.Cut(server, "_")
+			queue.Holders = append(queue.Holders, node)
+		}
 		for _, server := range one.Missing {
 			node, _, _ := strings.Cut(server, "_")
 			queue.Missing = append(queue.Missing, node)

@@ -1,0 +1,78 @@
+package main
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/fairlead-io/fairlead/runtime/api"
+)
+
+func newNodeShowCommand(c *cli) *cobra.Command {
+	return &cobra.Command{
+		Use:               "show NODE",
+		Short:             "Show a node, and what stops or is lost if it fails now",
+		Example:           "  fairlead node show node-a",
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: c.complete(nodeNames),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return ask(c, cmd, readTimeout,
+				func(ctx context.Context, n *api.Client) (*api.NodeStatus, error) { return getNode(ctx, n, args[0]) },
+				renderNode)
+		},
+	}
+}
+
+func getNode(ctx context.Context, client *api.Client, name string) (*api.NodeStatus, error) {
+	nodes, err := client.Nodes(ctx)
+	if err != nil {
+		return nil, err
+	}
+	i := slices.IndexFunc(nodes, func(n api.NodeStatus) bool { return n.Name == name })
+	if i < 0 {
+		return nil, api.NotFound("no node %q in the cluster", name)
+	}
+	return &nodes[i], nil
+}
+
+func renderNode(p *page, n *api.NodeStatus) {
+	p.say(look(n.State), "node %s is %s%s", n.Name, n.State, because(n.Reason))
+	role, queueServer := n.Role, ""
+	if n.Voter {
+		role += ", voter"
+	}
+	if q := n.QueueServer; q != nil {
+		queueServer = q.State + because(q.Reason)
+	}
+	p.facts([]fact{
+		{"role", role}, {"version", n.Version}, {"owns", strings.Join(n.Owns, ", ")},
+		{"adapters", adapterNames(*n)}, {"queue server", queueServer},
+	})
+	if n.State == "dead" || n.State == "left" {
+		return
+	}
+	p.WriteByte('\n')
+	if n.Readiness == nil {
+		p.say(warn, "Failover readiness is unknown: the cluster has no quorum, or the answering node runs an older version.")
+		return
+	}
+	renderReadiness(p, "If "+n.Name+" fails now", n.Readiness)
+}
+
+// renderReadiness lists the risks. Consecutive risks with the same cause share its explanation.
+func renderReadiness(p *page, condition string, r *api.Readiness) {
+	if len(r.Risks) == 0 {
+		p.say(good, "%s, nothing stops and nothing is lost.", condition)
+		return
+	}
+	p.say(bad, "%s:", condition)
+	for i, risk := range r.Risks {
+		p.say(plain, "  %s", risk.Effect)
+		if i+1 == len(r.Risks) || r.Risks[i+1].Cause != risk.Cause {
+			p.say(plain, "    cause: %s", risk.Cause)
+			p.say(plain, "    fix:   %s", risk.Remedy)
+		}
+	}
+}

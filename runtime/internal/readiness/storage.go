@@ -1,0 +1,56 @@
+package readiness
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/attention"
+)
+
+// queues returns the embedded queues that depend on the failed node. The queue server's own alerts
+// report the causes.
+func (a *assessment) queues(failed string) (risks []api.Risk) {
+	if a.nodes[failed].QueueServer == nil {
+		return nil
+	}
+	for _, n := range a.Status.Nodes {
+		if n.QueueServer == nil {
+			continue
+		}
+		for _, q := range n.QueueServer.Queues { // only the leading server lists them
+			holds := len(q.Holders) == 0 || slices.Contains(q.Holders, failed)
+			remaining := q.Replicas - len(q.Missing) - 1
+			if q.Replicas == 0 || !holds || slices.Contains(q.Missing, failed) || 2*remaining > q.Replicas {
+				continue
+			}
+			effect := "queue " + q.Name + " stops"
+			if q.Replicas == 1 {
+				effect += ", and its messages are lost if the disk is"
+			}
+			c := cause{text: "it has " + attention.Count(q.Replicas, "replica"), remedy: "run queue servers on three nodes", reported: true}
+			if len(q.Missing) > 0 {
+				c.text, c.remedy = "its replica on "+strings.Join(q.Missing, ", ")+" is unavailable", "start the queue server there"
+			}
+			risks = append(risks, c.risk(api.RiskQueue, q.Name, effect))
+		}
+	}
+	return risks
+}
+
+// content returns the locations with undelivered content that only the failed node has. The
+// location's own alert reports it.
+func (a *assessment) content(failed string) (risks []api.Risk) {
+	for _, l := range a.Status.ReceiveLocations {
+		if count := l.KeptOn[failed]; count > 0 {
+			c := cause{
+				text: "the only copy is on this node's disk", reported: true,
+				remedy: "deliver or discard what is listed by `fairlead message list --location " + l.Name + "`; `keep: cluster` replicates new content",
+			}
+			effect := fmt.Sprintf("location %s loses access to %s", l.Name, attention.Count(count, "undelivered message"))
+			risks = append(risks, c.risk(api.RiskContent, l.Name, effect))
+		}
+	}
+	return risks
+}

@@ -1,0 +1,218 @@
+// Package selfcheck finds the reasons why this node could not run a group if it had to take over:
+// a missing queue server, a secret, variable, file or command that it cannot resolve, or settings
+// that its operating system does not support.
+//
+// The check runs in the background, so that a status request never waits for a disk. It connects to
+// nothing and runs no ${command:} program.
+package selfcheck
+
+import (
+	"context"
+	"fmt"
+	"runtime"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/deployed"
+	"github.com/fairlead-io/fairlead/runtime/internal/readiness"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/membership"
+	"github.com/fairlead-io/fairlead/runtime/node/adapters"
+)
+
+const (
+	// interval is the time between checks while the ledger records no event.
+	interval = 5 * time.Second
+	// checkTimeout limits an adapter's check of one endpoint.
+	checkTimeout = 10 * time.Second
+	// maxObstacles limits the size of the node's report.
+	maxObstacles = 20
+)
+
+// Config configures a Checker.
+type Config struct {
+	Ledger   *ledger.Ledger
+	Deployed *deployed.Cache
+	Adapters *adapters.Binaries
+	Resolver config.Resolver
+	// HasQueueServer reports whether a queue server is enabled on this node.
+	HasQueueServer func() bool
+	Members        func() []membership.Member
+}
+
+// Checker checks this node against the running deployment. Safe for concurrent use.
+type Checker struct {
+	cfg       Config
+	os        string
+	obstacles atomic.Pointer[[]readiness.Obstacle]
+}
+
+// New returns a checker that finds nothing until Run is called.
+func New(cfg Config) *Checker { return &Checker{cfg: cfg, os: runtime.GOOS} }
+
+// Obstacles returns the result of the latest check. The caller must not modify it.
+func (c *Checker) Obstacles() []readiness.Obstacle {
+	if found := c.obstacles.Load(); found != nil {
+		return *found
+	}
+	return nil
+}
+
+// Run checks after each cluster event and at regular intervals, until ctx ends.
+func (c *Checker) Run(ctx context.Context) {
+	changes, stop := c.cfg.Ledger.Changes()
+	defer stop()
+	tick := time.NewTicker(interval)
+	defer tick.Stop()
+	var current *needs
+	var checked uint64 // the latest event at the time of the last check
+	for {
+		due := false
+		select {
+		case <-ctx.Done():
+			return
+		case <-changes:
+		case <-tick.C:
+			due = true
+		}
+		var version *deployed.Version
+		var event uint64
+		c.cfg.Deployed.View(func(s *pb.State) { version, event = c.cfg.Deployed.Now(s), ledger.LastEvent(s) })
+		if version == nil || !due && event == checked {
+			continue
+		}
+		if mixed := c.mixedSystems(); current == nil || current.deployment != version.Number || current.mixed != mixed {
+			current = c.needsOf(ctx, version.Deployment, mixed)
+			current.deployment = version.Number
+		}
+		found := c.check(ctx, current)
+		c.obstacles.Store(&found)
+		checked = event
+	}
+}
+
+// mixedSystems reports whether another member runs a different operating system.
+func (c *Checker) mixedSystems() bool {
+	return slices.ContainsFunc(c.cfg.Members(), func(m membership.Member) bool {
+		return m.Role != "witness" && m.OS != "" && m.OS != c.os
+	})
+}
+
+// groups is a set of group names.
+type groups map[string]bool
+
+// needs lists what a deployment's groups require of this node.
+type needs struct {
+	deployment  uint64
+	mixed       bool
+	queueServer groups
+	references  map[string]groups // by reference, such as ${env:HOME}
+	unsupported map[string]groups // by the key that this operating system rejects
+}
+
+func add(to map[string]groups, key, group string) {
+	if to[key] == nil {
+		to[key] = groups{}
+	}
+	to[key][group] = true
+}
+
+// endpoint is a receive location or send port.
+type endpoint struct {
+	key, host, adapter string
+	receive            bool
+	properties         map[string]any
+}
+
+func endpointsOf(d *config.Deployment) (all []endpoint) {
+	for name, l := range d.ReceiveLocations {
+		all = append(all, endpoint{"receive_locations." + name, l.Host, l.Adapter, true, l.Endpoint})
+	}
+	for name, p := range d.SendPorts {
+		all = append(all, endpoint{"send_ports." + name, p.Host, p.Adapter, false, p.Endpoint})
+	}
+	return slices.DeleteFunc(all, func(e endpoint) bool { return !d.Hosts[e.host].Clustered })
+}
+
+// needsOf collects the requirements. Adapters check the endpoints only if operating systems are
+// mixed: otherwise the check at deployment time holds for this node, too.
+func (c *Checker) needsOf(ctx context.Context, d *config.Deployment, mixed bool) *needs {
+	n := &needs{mixed: mixed, queueServer: groups{}, references: map[string]groups{}, unsupported: map[string]groups{}}
+	facts, end := c.cfg.Adapters.Facts()
+	defer end()
+	for _, e := range endpointsOf(d) {
+		group := d.GroupOf(e.host)
+		for _, reference := range config.ReferencesIn(e.properties) {
+			add(n.references, reference, group)
+		}
+		binary, err := c.cfg.Adapters.Lookup(e.adapter)
+		if err != nil {
+			continue // placement knows that
+		}
+		if binary.UsesQueueServer(e.receive, e.properties) {
+			n.queueServer[group] = true
+		}
+		if mixed {
+			for _, p := range c.rejected(ctx, facts.Adapters[e.adapter], e) {
+				add(n.unsupported, e.key+".endpoint."+p.Property, group) // the problem's text may quote a secret
+			}
+		}
+	}
+	for _, l := range d.ReceiveLocations {
+		if l.Keep == config.KeepCluster {
+			n.queueServer[d.GroupOf(l.Host)] = true
+		}
+	}
+	for name, h := range d.Hosts {
+		if h.Clustered && h.Limits.Memory > 0 && c.os != "linux" {
+			add(n.unsupported, "hosts."+name+".limits.memory", d.GroupOf(name))
+		}
+	}
+	return n
+}
+
+// rejected returns the problems that this node's adapter finds in the endpoint's properties.
+func (c *Checker) rejected(ctx context.Context, adapter config.AdapterFacts, e endpoint) []config.Problem {
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
+	properties, err := config.Resolver{Secret: c.cfg.Resolver.Secret}.Resolve(ctx, e.properties)
+	if err != nil || adapter.Check == nil {
+		return nil // references are checked separately
+	}
+	problems, _ := adapter.Check(ctx, e.receive, properties) // a drill reports an adapter that does not start
+	return problems
+}
+
+func (c *Checker) check(ctx context.Context, n *needs) (found []readiness.Obstacle) {
+	const exclude = ", or leave the node out of possible_owners"
+	if len(n.queueServer) > 0 && !c.cfg.HasQueueServer() {
+		found = append(found, readiness.Obstacle{
+			Groups: sorted.Keys(n.queueServer), Problem: "has no queue server",
+			Remedy: "enable queue_server there and restart that node" + exclude,
+		})
+	}
+	unresolved := map[string]groups{} // by error, because one missing key affects every secret
+	for reference, needed := range n.references {
+		if err := c.cfg.Resolver.CheckReference(ctx, reference); err != nil {
+			for group := range needed {
+				add(unresolved, err.Error(), group)
+			}
+		}
+	}
+	for _, why := range sorted.Keys(unresolved) {
+		found = append(found, readiness.Obstacle{
+			Groups: sorted.Keys(unresolved[why]), Problem: "cannot resolve a reference (" + why + ")", Remedy: "fix it on that node" + exclude,
+		})
+	}
+	for _, key := range sorted.Keys(n.unsupported) {
+		found = append(found, readiness.Obstacle{
+			Groups: sorted.Keys(n.unsupported[key]), Problem: fmt.Sprintf("runs %s, where %s is not valid", c.os, key),
+			Remedy: "change that setting" + exclude,
+		})
+	}
+	return found[:min(len(found), maxObstacles)]
+}

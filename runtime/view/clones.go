@@ -1,0 +1,20 @@
+package view
+
+import (
+	"slices"
+
+	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/runtime/api"
+)
+
+// clonesIn returns one entry for each name that any node has seen in use twice.
+func clonesIn(reports map[string]Report) (clones []api.Clone) {
+	for _, node := range sorted.Keys(reports) {
+		for _, c := range reports[node].Clones {
+			if !slices.ContainsFunc(clones, func(known api.Clone) bool { return known.Name == c.Name }) {
+				clones = append(clones, c)
+			}
+		}
+	}
+	return clones
+}
