@@ -149,7 +149,7 @@ func TestADeploymentThatNeedsQueueServersIsRefusedWithoutThem(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	err := c.Deploy(ctx, "test.yaml", fmt.Sprintf(throughTheQueue, t.TempDir(), t.TempDir()))
-	if err == nil || !strings.Contains(err.Error(), "queue_server: {enabled: true}") || !strings.Contains(err.Error(), "node-a") {
+	if err == nil || !strings.Contains(err.Error(), "cluster set queue_server.enabled=true") || !strings.Contains(err.Error(), "node-a") {
 		t.Errorf("got %v, want the remedy and the node", err)
 	}
 }

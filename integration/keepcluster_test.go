@@ -88,7 +88,7 @@ func TestKeepClusterIsRefusedWithoutQueueServers(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	err := c.Deploy(ctx, "test.yaml", fmt.Sprintf(keptOnServers, t.TempDir(), t.TempDir()))
-	if err == nil || !strings.Contains(err.Error(), "keep: cluster needs a queue server") || !strings.Contains(err.Error(), "queue_server: {enabled: true}") {
+	if err == nil || !strings.Contains(err.Error(), "keep: cluster needs a queue server") || !strings.Contains(err.Error(), "cluster set queue_server.enabled=true") {
 		t.Errorf("got %v, want the setting and the remedy", err)
 	}
 }

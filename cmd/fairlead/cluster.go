@@ -28,7 +28,7 @@ const (
 func newClusterCommand(c *cli) *cobra.Command {
 	cmd := &cobra.Command{Use: "cluster", Short: "Make a cluster, admit nodes to it, change its settings, or recover one without a majority"}
 	cmd.AddCommand(newClusterInitCommand(c), newClusterTokenCommand(c), newClusterJoinCommand(c), newClusterRotateCommand(c), newClusterRecoverCommand(c),
-		newClusterSettingsCommand(c), newClusterSetCommand(c))
+		newClusterSettingsCommand(c), newClusterSetCommand(c), newClusterUnsetCommand(c))
 	groupOnly(cmd)
 	return cmd
 }

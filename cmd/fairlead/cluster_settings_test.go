@@ -40,7 +40,7 @@ func TestTheProfileIsSetForTheWholeCluster(t *testing.T) {
 		t.Errorf("settings: %d %q, want %q", r.code, r.out, want)
 	}
 	r = fairlead(t, "--address", address, "cluster", "set", "profile=lan")
-	for _, want := range []string{"profile  lan\nlease    8s\n", "until these nodes start again, one after the other: node-a, node-b", "then a lease lasts 1.5s"} {
+	for _, want := range []string{"profile  lan\nlease    8s\n", "one at a time, to apply the new timeouts: node-a, node-b", "then a lease lasts 1.5s"} {
 		if r.code != 0 || !strings.Contains(r.out, want) {
 			t.Errorf("set: %d %q, want %q", r.code, r.out, want)
 		}

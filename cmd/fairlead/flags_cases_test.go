@@ -105,6 +105,7 @@ var flagCases = []flagCase{
 		"--role=admin": `"admin"`, "--hosts=host1": "host1", "--groups=group1": "group1", "--locations=loc1": "loc1",
 		"--valid-for=4711s": "4711", "--certificate=ci.pem": "-----BEGIN",
 	}},
+	{command: "cluster set", effects: map[string]string{"--file=values.yaml": "from-values"}},
 	{command: "cluster token", effects: map[string]string{"--valid-for=4711s": "4711"}},
 	{command: "cluster init", args: "edi --host=127.0.0.1", setup: withPort, effects: effects(placeEffects, map[string]string{"--profile=wan": "profile: wan"})},
 	{command: "cluster join", args: "${JOIN} --host=127.0.0.1", setup: withCluster, effects: effects(placeEffects, map[string]string{"--witness": "role: witness"})},

@@ -120,7 +120,11 @@ func Start(cfg Config) (*Cluster, error) {
 				return nil, errors.Join(err, c.Close())
 			}
 		}
-		if err := n.Start(); err != nil {
+		err := n.Start()
+		if err == nil && i == 0 && cfg.Join && cfg.QueueServers {
+			err = n.enableQueueServers()
+		}
+		if err != nil {
 			return nil, errors.Join(err, c.Close())
 		}
 	}

@@ -38,25 +38,46 @@ func (n *Node) enroll(first *Node, port int) error {
 		return err
 	}
 	file = bytes.Replace(file, []byte("\nnode:\n"), fmt.Appendf(nil, "\nnode:\n  adapter_dirs: [%q]\n", n.cfg.Adapters), 1)
-	if n.cfg.QueueServers {
-		file = fmt.Appendf(file, "queue_server: {enabled: true, listen: %q}\n", at(n.address, port+3))
-	}
 	return os.WriteFile(n.file(), file, 0o600)
 }
 
 // joinArguments returns the arguments of the command that `fairlead cluster token` prints. It
 // retries until the node has started.
 func (n *Node) joinArguments(ctx context.Context) ([]string, error) {
+	out, err := n.retry(ctx, "cluster", "token")
+	if err != nil {
+		return nil, err
+	}
+	for line := range strings.Lines(out) {
+		if strings.HasPrefix(line, "fairlead cluster join ") {
+			return strings.Fields(line)[1:], nil
+		}
+	}
+	return nil, fmt.Errorf("%s printed no join command: %s", n.Name, out)
+}
+
+// enableQueueServers enables the queue server on all nodes, including those that join later.
+func (n *Node) enableQueueServers() error {
+	ctx, cancel := context.WithTimeout(context.Background(), enrollWithin)
+	defer cancel()
+	_, err := n.retry(ctx, "cluster", "set", "queue_server.enabled=true")
+	return err
+}
+
+// retry runs a command against the node until it succeeds, because the node may still be starting.
+func (n *Node) retry(ctx context.Context, args ...string) (string, error) {
+	var last []byte
 	for {
-		out, err := exec.CommandContext(ctx, n.cfg.Binary, "--address", "unix:"+n.socket, "cluster", "token").CombinedOutput()
-		for line := range strings.Lines(string(out)) {
-			if err == nil && strings.HasPrefix(line, "fairlead cluster join ") {
-				return strings.Fields(line)[1:], nil
-			}
+		out, err := exec.CommandContext(ctx, n.cfg.Binary, append([]string{"--address", "unix:" + n.socket}, args...)...).CombinedOutput()
+		if err == nil {
+			return string(out), nil
+		}
+		if len(out) > 0 {
+			last = out
 		}
 		select {
 		case <-ctx.Done():
-			return nil, fmt.Errorf("get a join token from %s: %w: %s", n.Name, ctx.Err(), out)
+			return "", fmt.Errorf("fairlead %s on %s: %w: %s", strings.Join(args, " "), n.Name, ctx.Err(), last)
 		case <-time.After(100 * time.Millisecond):
 		}
 	}

@@ -43,7 +43,7 @@ func (s *Server) admit(r *http.Request) (*http.Request, *Problem) {
 			who += " from " + remoteIP(r).String()
 		}
 		return s.admitHolder(r.WithContext(WithHolder(WithCaller(r.Context(), who), h)), h)
-	case s.opts.TokensOnly:
+	case s.opts.CurrentTokensOnly(r.Context()):
 		return r, unauthorized("authentication required: create a token on the node with `fairlead token make NAME`, and pass it in FAIRLEAD_TOKEN")
 	case (r.Method == http.MethodPost || s.router.roleFor(r) != RoleViewer) && !here && !s.opts.RemoteChanges:
 		return r, refused("changes and the content of messages are only to be had on the unix socket, from this machine, or with a token or a certificate (`fairlead token make NAME` on the node)")
@@ -110,8 +110,8 @@ func (s *Server) bearer(r *http.Request, given string, here bool) (*Holder, *Pro
 	if t := keeper.TokenOf(secret); t != nil {
 		return t.holder("token "), nil
 	}
-	if s.opts.People != nil {
-		h, err := s.opts.People.Holder(r.Context(), secret)
+	if people := s.opts.CurrentPeople(); people != nil {
+		h, err := people.Holder(r.Context(), secret)
 		if err != nil {
 			return nil, unauthorized("%v", err)
 		}

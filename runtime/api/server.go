@@ -46,6 +46,10 @@ type Options struct {
 	TokensOnly bool
 	// People are those who sign in elsewhere. Nil: there are tokens and certificates only.
 	People People
+	// CurrentTokensOnly and CurrentPeople, if not nil, replace TokensOnly and People. They are
+	// called for each request, so that access can change while the server runs.
+	CurrentTokensOnly func(context.Context) bool
+	CurrentPeople     func() People
 	// TLS encrypts the TCP address. Nil: it is served in plain text.
 	TLS *tls.Config
 	// Heartbeat is the time between two signs of life on an event stream without
@@ -89,6 +93,12 @@ func NewServer(b Backend, o Options) *Server {
 	}
 	if o.Heartbeat <= 0 {
 		o.Heartbeat = heartbeat
+	}
+	if o.CurrentTokensOnly == nil {
+		o.CurrentTokensOnly = func(context.Context) bool { return o.TokensOnly }
+	}
+	if o.CurrentPeople == nil {
+		o.CurrentPeople = func() People { return o.People }
 	}
 	s := &Server{
 		backend: b,

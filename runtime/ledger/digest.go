@@ -73,6 +73,9 @@ func (m *Machine) computeDigest() Digest {
 			sum ^= hash("lease", []string{id}, uint64(s.LeaseMs), uint64(s.LongerMs), s.LongerGranted)
 		}
 	}
+	for key, value := range m.s.GetSettings().GetValues() {
+		sum ^= hash("setting", []string{key, value}, m.s.Settings.Revision)
+	}
 	sum ^= hash("key", []string{m.s.GetVault().GetRecipient()}, m.s.GetVault().GetChanged())
 	return Digest{Index: m.s.Index, Sum: sum}
 }

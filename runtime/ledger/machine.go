@@ -122,6 +122,8 @@ func (m *Machine) Apply(index uint64, c *pb.Command) error {
 		return m.note(k.Note)
 	case *pb.Command_SetCluster:
 		return m.setCluster(k.SetCluster)
+	case *pb.Command_SetSettings:
+		return m.setSettings(k.SetSettings)
 	case *pb.Command_Found:
 		return m.found(k.Found)
 	case *pb.Command_Upgrade:

@@ -2,6 +2,8 @@ package ledger
 
 import (
 	"fmt"
+	"maps"
+	"strings"
 	"time"
 
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -10,6 +12,38 @@ import (
 // VersionOfSettings is the first version in which the ledger has the settings of the cluster as
 // a whole, so that the length of leases may change.
 const VersionOfSettings = 4
+
+// VersionOfSettingValues is the first version in which the ledger has values that override the
+// node files.
+const VersionOfSettingValues = 5
+
+// setSettings replaces the values that override the node files. The event lists only keys,
+// because a value may be a password.
+func (m *Machine) setSettings(o *pb.SetSettings) error {
+	old := m.s.GetSettings()
+	switch {
+	case m.s.Version < VersionOfSettingValues:
+		return fmt.Errorf("%w: cluster-wide settings at ledger version %d", ErrIllegal, m.s.Version)
+	case maps.Equal(o.GetValues(), old.GetValues()):
+		return nil // a retry after an indeterminate result
+	case o.GetRevision() != old.GetRevision():
+		return fmt.Errorf("the cluster's settings were changed concurrently: %w", ErrStale)
+	}
+	var changes []string
+	for _, key := range sortedKeys(o.GetValues()) {
+		if o.GetValues()[key] != old.GetValues()[key] {
+			changes = append(changes, "set "+key)
+		}
+	}
+	for _, key := range sortedKeys(old.GetValues()) {
+		if _, kept := o.GetValues()[key]; !kept {
+			changes = append(changes, "unset "+key)
+		}
+	}
+	m.s.Settings = &pb.Settings{Profile: old.GetProfile(), Values: maps.Clone(o.GetValues()), Revision: old.GetRevision() + 1}
+	m.event(&pb.Event{Kind: "cluster-set", Text: strings.Join(changes, ", ")})
+	return nil
+}
 
 // setCluster changes the cluster's settings. Package ownership explains why the length of leases
 // may change while nodes hold some.
@@ -28,7 +62,8 @@ func (m *Machine) setCluster(o *pb.SetCluster) error {
 			return fmt.Errorf("set the profile: %s holds a lease from before version %d of the ledger: %w", s.Node, VersionOfLeases, ErrStale)
 		}
 	}
-	m.s.Settings = &pb.Settings{Profile: o.GetProfile()}
+	old := m.s.GetSettings()
+	m.s.Settings = &pb.Settings{Profile: o.GetProfile(), Values: old.GetValues(), Revision: old.GetRevision()}
 	text := "profile " + o.GetProfile()
 	if was != "" {
 		text += ", before " + was

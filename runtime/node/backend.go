@@ -21,11 +21,9 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/node/peers"
 	"github.com/fairlead-io/fairlead/runtime/node/settings"
 	"github.com/fairlead-io/fairlead/runtime/node/vault"
-	"github.com/fairlead-io/fairlead/runtime/signin"
 	"github.com/fairlead-io/fairlead/runtime/telemetry"
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 	"github.com/fairlead-io/fairlead/runtime/view"
-	"github.com/fairlead-io/fairlead/runtime/web"
 )
 
 var (
@@ -87,7 +85,7 @@ func (n *Node) openBackend(context.Context) error {
 	})
 	n.concerns = concerns.New(concerns.Config{
 		Node: n.name, Cluster: n.cfg.File.Cluster.Name, Ledger: n.ledger, Peers: n.peers, Status: b.Status,
-		Members: n.membership.Members, Notify: n.cfg.File.Notify, Patience: n.patience, Log: n.log,
+		Members: n.membership.Members, CurrentNotify: n.settings.Notify, Patience: n.patience, Log: n.log,
 	})
 	n.credentials.Serve(credentials.Config{
 		Ledger: n.ledger, Peers: n.peers, Membership: n.membership, Transport: n.transport, Vault: n.vault, Reports: b.Reports,
@@ -115,19 +113,15 @@ func (n *Node) openAPI(context.Context) error {
 	if err != nil {
 		return err
 	}
+	pages := &console{node: n}
 	options := api.Options{
 		Log: n.log, Version: n.cfg.Version, Metrics: telemetry.NewMetrics(n.snapshot),
-		TLS: encrypted, TokensOnly: n.cfg.File.RequiresAuthentication(),
+		TLS: encrypted, CurrentTokensOnly: n.settings.RequiresToken, CurrentPeople: pages.people,
 	}
-	if n.cfg.File.Listen.HTTP != "" && !options.TokensOnly {
+	if n.cfg.File.Listen.HTTP != "" && !n.settings.Current().RequiresAuthentication() {
 		n.log.Warn("every user of this machine may do everything at listen.http; write http_access: token to end that", "address", n.cfg.File.Listen.HTTP)
 	}
-	var people *signin.People // those who sign in elsewhere; nil: nobody does
-	if n.cfg.File.SignIn.Issuer != "" {
-		people = signin.New(signin.Config{Section: n.cfg.File.SignIn, Secret: n.resolver().Text, Log: n.log})
-		options.People = people
-	}
-	if options.Pages, err = web.New(&n.backend, n.log, people); err != nil {
+	if options.Pages, err = pages.routes(); err != nil {
 		return err
 	}
 	server := api.NewServer(&n.backend, options)

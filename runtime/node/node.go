@@ -68,6 +68,7 @@ type Node struct {
 	name string
 	// disk holds this node's part of the ledger, queueDisk its queues.
 	disk, queueDisk string
+	newDisk         bool // the node started without a ledger
 	log             *slog.Logger
 
 	// The cluster, and the way to it.

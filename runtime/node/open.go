@@ -94,7 +94,7 @@ func (n *Node) openLedger(context.Context) (err error) {
 	if n.disk, err = ledger.DiskID(n.cfg.File.Node.DataDir); err != nil {
 		return err
 	}
-	if n.queueDisk, err = queues.Disk(n.cfg.File, n.disk); err != nil {
+	if n.queueDisk, err = queues.Disk(n.settings.Current().Node, n.disk); err != nil {
 		return err
 	}
 	n.ledger, err = ledger.Open(ledger.Config{
@@ -134,7 +134,8 @@ func (n *Node) openMembership(context.Context) error {
 	if err != nil {
 		return err
 	}
-	f, founders := n.cfg.File, n.cfg.File.Cluster.BootstrapExpect
+	n.newDisk = !hasState
+	f, founders := n.settings.Current().Node, n.cfg.File.Cluster.BootstrapExpect
 	if n.credentials.Founds() {
 		founders = 1
 	}
@@ -193,7 +194,6 @@ func (n *Node) openOwnership(context.Context) error {
 	n.peers = peers.New(peers.Config{
 		Node: n.name, Ledger: n.ledger, Coordinator: n.coordinator, Address: n.addressOf, Dial: n.transport.Client,
 	})
-	n.settings.Serve(n.ledger, n.peers)
 	n.vault = vault.New(vault.Config{
 		File: n.cfg.File, Node: n.name, Identity: n.identity, Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers, Log: n.log,
 	})
@@ -210,6 +210,7 @@ func (n *Node) openOwnership(context.Context) error {
 		GiveUp: n.fail, Fit: n.ledger.SetFit,
 		TTL: start.Lease, Profile: start.Name, Digest: n.ledger.Digest, Now: bootclock.Now, Logger: n.log,
 	})
+	n.followSettings()
 	return nil
 }
 
@@ -222,7 +223,8 @@ func (n *Node) resolver() config.Resolver {
 // while they drain.
 func (n *Node) openGroups() {
 	n.queues = queues.New(queues.Config{
-		File: n.cfg.File, Disk: n.queueDisk, Ledger: n.ledger, Membership: n.membership, Adapters: n.adapters, Log: n.log,
+		File: n.settings.Current().Node, Disk: n.queueDisk, LedgerDisk: n.disk,
+		Ledger: n.ledger, Membership: n.membership, Adapters: n.adapters, Log: n.log,
 	})
 	n.onStop(n.queues.Start())
 	n.keptServers = kept.NewServers(kept.ServersConfig{Access: n.queues.Access, Problem: n.queues.Problem, Log: n.log})
@@ -262,6 +264,7 @@ func (n *Node) session(incarnation string) *pb.Session {
 		Incarnation: incarnation, Node: n.name, Role: n.cfg.File.Node.Role, Version: n.cfg.Version,
 		Certifier: n.cfg.Certifier, Lock: n.cfg.LockID, Machine: ledger.MachineVersion,
 		Recipient: n.identity.Recipient(), Profile: n.settings.Start().Name, FileProfile: n.cfg.File.Cluster.Profile,
+		FileSettings: n.settings.FileSettings(),
 	}
 	for _, a := range n.adapters.List() {
 		if a.Err == nil {

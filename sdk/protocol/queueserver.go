@@ -34,7 +34,7 @@ func ReadQueueAccess() (QueueAccess, error) {
 	}
 	data, err := os.ReadFile(path)
 	if errors.Is(err, os.ErrNotExist) {
-		return QueueAccess{}, errors.New("this node's queue server does not run now; `fairlead status` says why")
+		return QueueAccess{}, errors.New("this node's queue server does not run now; `fairlead status` says why, and `fairlead cluster settings` whether queue_server is enabled")
 	}
 	if err != nil {
 		return QueueAccess{}, fmt.Errorf("access to the queue server: %w", err)

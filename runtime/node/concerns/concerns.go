@@ -48,6 +48,9 @@ type Config struct {
 	Status        func(context.Context) (*api.Status, error)
 	Members       func() []membership.Member
 	Notify        config.NotifySection
+	// CurrentNotify, if not nil, replaces Notify. It returns the section that is in effect, and a
+	// function that resolves its references.
+	CurrentNotify func() (config.NotifySection, func(context.Context) (config.NotifySection, error))
 	Patience      Patience
 	Log           *slog.Logger
 }
@@ -65,7 +68,7 @@ func New(cfg Config) *Watch { return &Watch{cfg: cfg} }
 func (w *Watch) Run(ctx context.Context) {
 	var tasks sync.WaitGroup
 	tasks.Go(func() { w.note(ctx) })
-	tasks.Go(func() { w.notify(ctx, channelsOf(w.cfg.Notify)) })
+	tasks.Go(func() { w.notify(ctx) })
 	tasks.Wait()
 }
 

@@ -3,6 +3,7 @@ package concerns
 import (
 	"cmp"
 	"context"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -37,25 +38,51 @@ type channel struct {
 	toldLost bool
 }
 
-func channelsOf(n config.NotifySection) (channels []*channel) {
+// resolveNotify returns a notify section with its references resolved.
+type resolveNotify = func(context.Context) (config.NotifySection, error)
+
+// channelsOf returns the channels of a section. They resolve its references for each notification,
+// so that a changed secret takes effect.
+func channelsOf(n config.NotifySection, resolve resolveNotify) (channels []*channel) {
+	add := func(name string, send func(context.Context, config.NotifySection, notify.Report) error) {
+		channels = append(channels, &channel{name: name, send: func(ctx context.Context, r notify.Report) error {
+			resolved, err := resolve(ctx)
+			if err != nil {
+				return err
+			}
+			return send(ctx, resolved, r)
+		}})
+	}
 	if n.SMTP != "" {
-		m := &notify.Mail{Server: n.SMTP, TLS: n.SMTPTLS, From: n.From, To: n.To, User: n.User, Password: n.Password}
-		channels = append(channels, &channel{name: "mail", send: m.Send})
+		add("mail", func(ctx context.Context, n config.NotifySection, r notify.Report) error {
+			return (&notify.Mail{Server: n.SMTP, TLS: n.SMTPTLS, From: n.From, To: n.To, User: n.User, Password: n.Password}).Send(ctx, r)
+		})
 	}
 	if n.URL != "" {
-		h := &notify.HTTP{URL: n.URL, Authorization: n.Authorization, Template: n.Template}
-		channels = append(channels, &channel{name: "http", send: h.Send})
+		add("http", func(ctx context.Context, n config.NotifySection, r notify.Report) error {
+			return (&notify.HTTP{URL: n.URL, Authorization: n.Authorization, Template: n.Template}).Send(ctx, r)
+		})
 	}
 	return channels
 }
 
+func (w *Watch) notifySection() (config.NotifySection, resolveNotify) {
+	if w.cfg.CurrentNotify != nil {
+		return w.cfg.CurrentNotify()
+	}
+	return w.cfg.Notify, func(context.Context) (config.NotifySection, error) { return w.cfg.Notify, nil }
+}
+
 // notify notifies people of concerns until ctx ends. The ledger chooses the node that does, so
 // that people hear everything once.
-func (w *Watch) notify(ctx context.Context, channels []*channel) {
-	if len(channels) == 0 {
-		return
-	}
+func (w *Watch) notify(ctx context.Context) {
+	var section config.NotifySection
+	var channels []*channel
 	pause.Every(ctx, w.cfg.Patience.Look, func() {
+		if current, resolve := w.notifySection(); !reflect.DeepEqual(current, section) {
+			section, channels = current, channelsOf(current, resolve)
+			w.failure.Store(nil) // it was about the old destination
+		}
 		for _, c := range channels {
 			w.tellOfQuorum(ctx, c)
 			if begun, over := c.due(w.Known(), w.turn(), time.Now()); len(begun)+len(over) > 0 {

@@ -3,13 +3,13 @@ package queues
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/sorted"
@@ -28,7 +28,9 @@ import (
 type Config struct {
 	File *config.Node
 	// Disk names the disk that holds the node's queues.
-	Disk       string
+	Disk string
+	// LedgerDisk is for a server that is enabled later; see [Disk].
+	LedgerDisk string
 	Ledger     *ledger.Ledger
 	Membership *membership.Membership
 	Adapters   *adapters.Binaries
@@ -37,23 +39,31 @@ type Config struct {
 
 // Queues are the queue servers of the cluster, as one node needs them. Safe for concurrent use.
 type Queues struct {
-	cfg    Config
-	server *queueserver.Server // nil: this node has none
+	cfg     Config
+	server  atomic.Pointer[queueserver.Server] // nil: this node has none
+	updates chan sectionUpdate
+	misfit  atomic.Pointer[string] // why the cluster's settings do not apply here
 }
 
 // New returns the queues of a node. Run starts its server.
 func New(cfg Config) *Queues {
-	q, f := &Queues{cfg: cfg}, cfg.File
-	if f.QueueServer.Enabled {
-		q.server = queueserver.New(queueserver.Config{
-			Node: f.Node.Name, Disk: cfg.Disk, Cluster: f.Cluster.Name, Dirs: f.Node.AdapterDirs,
-			Dir: dirOf(f), Listen: f.QueueServer.Listen, Servers: f.QueueServer.Servers,
-			MaxBytes: f.QueueServer.MaxBytes, Secret: serversSecret(f),
-			CAFile: f.TLS.CA, CertFile: f.TLS.Cert, KeyFile: f.TLS.Key,
-			Peers: q.peers, Members: q.members, Revoked: q.revoked, Log: cfg.Log.With("component", "queue server"),
-		})
-	}
+	q := &Queues{cfg: cfg, updates: make(chan sectionUpdate, 1)}
+	q.server.Store(q.newServer(cfg.File, cfg.Disk))
 	return q
+}
+
+// newServer returns nil if the server is not enabled.
+func (q *Queues) newServer(f *config.Node, disk string) *queueserver.Server {
+	if !f.QueueServer.Enabled {
+		return nil
+	}
+	return queueserver.New(queueserver.Config{
+		Node: f.Node.Name, Disk: disk, Cluster: f.Cluster.Name, Dirs: f.Node.AdapterDirs,
+		Dir: dirOf(f), Listen: f.QueueServer.Listen, Servers: f.QueueServer.Servers,
+		MaxBytes: f.QueueServer.MaxBytes, Secret: serversSecret(f),
+		CAFile: f.TLS.CA, CertFile: f.TLS.Cert, KeyFile: f.TLS.Key,
+		Peers: q.peers, Members: q.members, Revoked: q.revoked, Log: q.cfg.Log.With("component", "queue server"),
+	})
 }
 
 // serversSecret is what the queue servers share besides the authority of their certificates: the gossip
@@ -82,28 +92,6 @@ func Disk(f *config.Node, ledgerDisk string) (string, error) {
 		return "", nil
 	}
 	return queueserver.DiskID(dirOf(f), ledgerDisk)
-}
-
-// Start runs the server, if there is one, until stop.
-func (q *Queues) Start() (stop func(context.Context) error) {
-	if q.server == nil {
-		return func(context.Context) error { return nil }
-	}
-	ctx, cancel := context.WithCancel(context.Background())
-	done := make(chan struct{})
-	go func() { // ends with stop
-		defer close(done)
-		q.server.Run(ctx)
-	}()
-	return func(ctx context.Context) error {
-		cancel()
-		select {
-		case <-done:
-			return nil
-		case <-ctx.Done():
-			return fmt.Errorf("queue server: %w", ctx.Err())
-		}
-	}
 }
 
 func (q *Queues) peers() (all []queueserver.Peer) {
@@ -152,20 +140,22 @@ func (q *Queues) members() []string {
 	return names
 }
 
-// Env lets adapters find the queue server.
+// Env lets adapters find the queue server, including one that is enabled after they start.
 func (q *Queues) Env() []string {
-	if q.server == nil {
-		return nil
-	}
-	return []string{protocol.QueueServerEnv + "=" + q.server.AccessFile()}
+	server := queueserver.New(queueserver.Config{Dir: dirOf(q.cfg.File)})
+	return []string{protocol.QueueServerEnv + "=" + server.AccessFile()}
 }
 
 // Status returns the server's state; nil: there is no server.
 func (q *Queues) Status() *api.QueueServer {
-	if q.server == nil {
+	if why := q.misfit.Load(); why != nil && *why != "" && q.server.Load() == nil {
+		return &api.QueueServer{State: "failed", Reason: *why}
+	}
+	server := q.server.Load()
+	if server == nil {
 		return nil
 	}
-	st := q.server.Status()
+	st := server.Status()
 	out := &api.QueueServer{State: st.State, Reason: st.Reason, Messages: st.Messages, Bytes: st.Bytes, MaxBytes: st.MaxBytes}
 	for _, one := range st.Queues {
 		queue := api.Queue{Name: one.Name, Waiting: one.Waiting, Replicas: one.Replicas}
@@ -187,19 +177,21 @@ func (q *Queues) Status() *api.QueueServer {
 
 // Runs reports whether the server runs, and describes its state.
 func (q *Queues) Runs() (runs bool, state string) {
-	if q.server == nil {
+	server := q.server.Load()
+	if server == nil {
 		return false, "this node has no queue server"
 	}
-	st := q.server.Status()
+	st := server.Status()
 	return st.State == "running", "its queue server " + st.Reason
 }
 
 // Access returns how this node's own programs reach the server.
 func (q *Queues) Access() (protocol.QueueAccess, error) {
-	if q.server == nil {
+	server := q.server.Load()
+	if server == nil {
 		return protocol.QueueAccess{}, errors.New("this node has no queue server")
 	}
-	return q.server.Access()
+	return server.Access()
 }
 
 // Problem is why the server does not run; empty: it runs.
@@ -210,9 +202,21 @@ func (q *Queues) Problem() string {
 	return ""
 }
 
-// Check refuses a deployment whose endpoints need queue servers that are not there.
-func (q *Queues) Check(d *config.Deployment) error {
-	needs := map[string]string{} // by host: one of its endpoints, and the setting that is the reason
+// User returns a part of the deployment that needs a queue server, or "". d may be nil.
+func (q *Queues) User(d *config.Deployment) string {
+	if d == nil {
+		return ""
+	}
+	needs := q.needs(d)
+	if len(needs) == 0 {
+		return ""
+	}
+	return needs[sorted.Keys(needs)[0]]
+}
+
+// needs returns, for each host that needs a queue server, one endpoint and the setting that is the reason.
+func (q *Queues) needs(d *config.Deployment) map[string]string {
+	needs := map[string]string{}
 	note := func(host, name, adapter string, receive bool, endpoint map[string]any) {
 		binary, err := q.cfg.Adapters.Lookup(adapter)
 		if err == nil && binary.UsesQueueServer(receive, endpoint) {
@@ -228,10 +232,16 @@ func (q *Queues) Check(d *config.Deployment) error {
 	for name, p := range d.SendPorts {
 		note(p.Host, "send_ports."+name, p.Adapter, false, p.Endpoint)
 	}
+	return needs
+}
+
+// Check refuses a deployment whose endpoints need queue servers that are not there.
+func (q *Queues) Check(d *config.Deployment) error {
+	needs := q.needs(d)
 	var problems []string
 	for _, host := range sorted.Keys(needs) {
 		if lacking := q.lacking(d.Hosts[host].PossibleOwners); len(lacking) > 0 {
-			problems = append(problems, fmt.Sprintf("%s needs a queue server on every node that may run host %s, and there is none on %s: write queue_server: {enabled: true} in the node file there and restart the node, or leave the node out of possible_owners",
+			problems = append(problems, fmt.Sprintf("%s needs a queue server on every node that may run host %s, and there is none on %s: run `fairlead cluster set queue_server.enabled=true`, or leave the node out of possible_owners",
 				needs[host], host, strings.Join(lacking, ", ")))
 		}
 	}

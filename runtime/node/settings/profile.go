@@ -1,5 +1,6 @@
-// Package settings has the settings of a cluster as a whole: the profile, which gives raft, gossip
-// and leases their times. The cluster can change them while everything runs.
+// Package settings manages the cluster-wide settings: the profile, which has the timeouts of raft,
+// gossip and leases, and the values that override the node files. Both are stored in the ledger,
+// cached in the data directory, and can change while the cluster runs.
 package settings
 
 import (

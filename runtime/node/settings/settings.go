@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/durable"
@@ -27,6 +28,29 @@ type Settings struct {
 	ledger *ledger.Ledger
 	peers  *peers.Peers
 	log    *slog.Logger
+	cfg    Config
+
+	mu        sync.Mutex
+	known     cached
+	effective *Effective
+	caughtUp  bool // the replica has everything that was committed before the node started
+	lagging   bool // a request has waited for that in vain
+	unknown   bool // known may lack values: stay closed until caughtUp
+	unsaved   bool // the cache file differs from known
+}
+
+// Config has what the cluster-wide values need from the rest of the node.
+type Config struct {
+	Incarnation func() string
+	// NewDisk is true if the node started without a ledger.
+	NewDisk  bool
+	Resolver config.Resolver
+	// Changed is called by Run when the replica has caught up, and after each change. It must not block.
+	Changed func(*Effective)
+	// QueueServersAnnounced reports whether every live node has a queue server.
+	QueueServersAnnounced func() bool
+	// QueueUser returns a part of the deployment that needs a queue server, or "".
+	QueueUser func() string
 }
 
 // Open finds the profile to start with: the cluster's, as far as this node knows it, or else that of
@@ -41,8 +65,17 @@ func Open(file *config.Node, log *slog.Logger) (*Settings, error) {
 		log.Warn("the cluster's profile cannot be used", "file", file.ProfileFile(), "error", err)
 		known = start
 	}
-	return &Settings{file: file, start: known, log: log}, nil
+	s := &Settings{file: file, start: known, log: log}
+	s.cfg = Config{
+		Incarnation: func() string { return "" }, Changed: func(*Effective) {},
+		QueueServersAnnounced: func() bool { return true }, QueueUser: func() string { return "" },
+	}
+	s.loadCache()
+	return s, nil
 }
+
+// Follow connects the cluster-wide values to the node. Call it before Serve.
+func (s *Settings) Follow(cfg Config) { s.cfg = cfg }
 
 // Serve gives the settings the parts of the node that they need while it runs.
 func (s *Settings) Serve(l *ledger.Ledger, p *peers.Peers) { s.ledger, s.peers = l, p }
@@ -50,12 +83,16 @@ func (s *Settings) Serve(l *ledger.Ledger, p *peers.Peers) { s.ledger, s.peers =
 // Start returns the profile that the node has started with.
 func (s *Settings) Start() Profile { return s.start }
 
-// Run keeps the profile for the next start, and tells when the cluster has another one than the node
-// file, until ctx ends.
+// Run applies changed settings and saves them for the next start, until ctx ends.
 func (s *Settings) Run(ctx context.Context) {
 	changes, stop := s.ledger.Changes()
 	defer stop()
+	var applied *Effective
 	for known := ""; ; {
+		if current, caughtUp := s.refresh(); caughtUp && current != applied { // skip outdated values during replay
+			applied = current
+			s.cfg.Changed(current)
+		}
 		if name := s.inLedger(); name != "" && name != known {
 			known = name
 			s.keep(name)
@@ -96,7 +133,7 @@ func (s *Settings) ClusterSettings(context.Context) (*api.ClusterSettings, error
 	settings.ProfileLeaseMS = profiles[settings.Profile].Lease.Milliseconds()
 	settings.LeaseMS = s.start.Lease.Milliseconds()
 	s.ledger.View(func(state *pb.State) {
-		if state.GetSettings() != nil {
+		if state.GetSettings().GetProfile() != "" {
 			settings.LeaseMS = LeaseBy(state).Milliseconds()
 		}
 		newest := planning.NewestSessions(state)
@@ -108,6 +145,11 @@ func (s *Settings) ClusterSettings(context.Context) (*api.ClusterSettings, error
 			})
 		}
 	})
+	current := s.Current()
+	settings.Values = listValues(current.Values, s.stored().files)
+	if current.Err != nil {
+		settings.Warnings = []string{current.Err.Error()}
+	}
 	return settings, nil
 }
 

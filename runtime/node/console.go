@@ -1,0 +1,74 @@
+package node
+
+import (
+	"net/http"
+	"reflect"
+	"sync"
+
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/signin"
+	"github.com/fairlead-io/fairlead/runtime/web"
+)
+
+// console serves the web console under the sign_in section that is in effect. A change of the
+// section ends the sessions, because their roles were granted under the old one.
+type console struct {
+	node *Node
+
+	mu      sync.Mutex
+	current *consoleState
+}
+
+// consoleState is the console for one sign_in section.
+type consoleState struct {
+	section config.SignInSection
+	people  *signin.People // nil without an issuer
+	pages   map[string]http.HandlerFunc
+}
+
+func (c *console) build(section config.SignInSection) (s *consoleState, err error) {
+	n := c.node
+	s = &consoleState{section: section}
+	if section.Issuer != "" {
+		s.people = signin.New(signin.Config{Section: section, Secret: n.resolver().Text, Log: n.log})
+	}
+	s.pages, err = web.New(&n.backend, n.log, s.people)
+	return s, err
+}
+
+func (c *console) state() *consoleState {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if section := c.node.settings.Current().SignIn; c.current == nil || !reflect.DeepEqual(section, c.current.section) {
+		c.current, _ = c.build(section) // routes has parsed the same templates
+	}
+	return c.current
+}
+
+// people returns the authenticator for OpenID Connect, or nil.
+func (c *console) people() api.People {
+	if people := c.state().people; people != nil {
+		return people
+	}
+	return nil
+}
+
+// routes returns the routes of all pages, including those that exist only with an issuer.
+func (c *console) routes() (map[string]http.HandlerFunc, error) {
+	all, err := c.build(config.SignInSection{Issuer: "any"})
+	if err != nil {
+		return nil, err
+	}
+	routes := map[string]http.HandlerFunc{}
+	for pattern := range all.pages {
+		routes[pattern] = func(w http.ResponseWriter, r *http.Request) {
+			if page := c.state().pages[pattern]; page != nil {
+				page(w, r)
+			} else {
+				http.NotFound(w, r)
+			}
+		}
+	}
+	return routes, nil
+}

@@ -1,0 +1,105 @@
+package queues
+
+import (
+	"context"
+	"fmt"
+	"sync"
+
+	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/membership"
+)
+
+// sectionUpdate is a queue_server section, or why the cluster's does not fit this node.
+type sectionUpdate struct {
+	section config.QueueServerSection
+	problem string
+}
+
+// Configure starts, restarts or stops the server in the background if its section has changed.
+// Calls must not overlap.
+func (q *Queues) Configure(section config.QueueServerSection, misfit error) {
+	update := sectionUpdate{section: section}
+	if misfit != nil {
+		update.problem = misfit.Error()
+	}
+	select {
+	case <-q.updates: // only the latest matters
+	default:
+	}
+	q.updates <- update
+}
+
+// Start runs the server whenever it is enabled, until stop.
+func (q *Queues) Start() (stop func(context.Context) error) {
+	ctx, cancel := context.WithCancel(context.Background())
+	done := make(chan struct{})
+	go func() { // ends with stop
+		defer close(done)
+		q.supervise(ctx)
+	}()
+	return func(ctx context.Context) error {
+		cancel()
+		select {
+		case <-done:
+			return nil
+		case <-ctx.Done():
+			return fmt.Errorf("queue server: %w", ctx.Err())
+		}
+	}
+}
+
+func (q *Queues) supervise(ctx context.Context) {
+	section, stop := q.cfg.File.QueueServer, q.runServer(ctx)
+	for {
+		select {
+		case <-ctx.Done():
+			stop()
+			return
+		case update := <-q.updates:
+			if update.section != section {
+				stop()
+				if section = update.section; !q.replaceServer(&update) {
+					section = config.QueueServerSection{}
+				}
+				stop = q.runServer(ctx)
+			}
+			q.misfit.Store(&update.problem)
+		}
+	}
+}
+
+// runServer runs the current server, if any. stop returns when its process has exited.
+func (q *Queues) runServer(ctx context.Context) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	if server := q.server.Load(); server != nil {
+		running.Go(func() { server.Run(ctx) })
+	}
+	return func() { cancel(); running.Wait() }
+}
+
+// replaceServer creates the server for a section and announces it to the other nodes. On failure
+// it sets the update's problem, and the node has no server.
+func (q *Queues) replaceServer(update *sectionUpdate) (ok bool) {
+	f := *q.cfg.File
+	f.QueueServer = update.section
+	disk, err := Disk(&f, q.cfg.LedgerDisk)
+	if err != nil {
+		update.problem, f.QueueServer = err.Error(), config.QueueServerSection{}
+	}
+	q.server.Store(q.newServer(&f, disk))
+	if err := q.cfg.Membership.Update(func(m *membership.Meta) { m.QueueAddress, m.QueueDisk = Address(f.QueueServer), disk }); err != nil {
+		q.cfg.Log.Warn("the queue server's address is not announced yet", "error", err)
+	}
+	return err == nil
+}
+
+// Announced reports whether every live node has announced a queue server.
+func (q *Queues) Announced() bool {
+	for _, m := range q.cfg.Membership.Members() {
+		if m.State == membership.Alive && m.QueueAddress == "" {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,170 @@
+package settings
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/fairlead-io/fairlead/internal/durable"
+	"github.com/fairlead-io/fairlead/runtime/config"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+)
+
+// cacheFile, in the data directory, has the last known values. A node that restarts without a
+// quorum needs it, because raft applies the log after the last snapshot only under a leader.
+const cacheFile = "settings.json"
+
+// cached is the content of cacheFile.
+type cached struct {
+	Revision uint64               `json:"revision"`
+	Values   config.ClusterValues `json:"values"`
+}
+
+// Effective is a node's configuration with the cluster's values applied. It is immutable.
+type Effective struct {
+	*config.Node
+	Values config.ClusterValues
+	// Err says why some of the values do not apply to this node.
+	Err error
+}
+
+func readCache(file *config.Node) (c cached, err error) {
+	data, err := os.ReadFile(filepath.Join(file.Node.DataDir, cacheFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return c, nil
+	}
+	if err == nil && json.Unmarshal(data, &c) != nil { // its text may quote a password
+		return cached{}, errors.New(cacheFile + " is damaged")
+	}
+	return c, err
+}
+
+// LastKnown returns the configuration that a node would start with. It needs no running node.
+func LastKnown(file *config.Node) *Effective {
+	c, err := readCache(file)
+	node, misfit := file.WithCluster(c.Values)
+	return &Effective{Node: node, Values: c.Values, Err: errors.Join(err, misfit)}
+}
+
+func (s *Settings) loadCache() {
+	var err error
+	if s.known, err = readCache(s.file); err != nil {
+		s.log.Warn("cannot read the last known cluster settings; the HTTP API requires a token until the node has rejoined", "error", err)
+		s.unknown, s.unsaved = true, true
+	}
+	s.applyLocked()
+}
+
+func (s *Settings) applyLocked() {
+	node, err := s.file.WithCluster(s.known.Values)
+	if err != nil {
+		s.log.Error("a cluster setting cannot be applied on this node", "error", err)
+	}
+	s.effective = &Effective{Node: node, Values: s.known.Values, Err: err}
+}
+
+// Current returns the configuration in effect. It reads the replica, so that no request sees a
+// state of the ledger together with older settings.
+func (s *Settings) Current() *Effective {
+	if s.ledger == nil { // the node is still starting
+		return s.effective
+	}
+	incarnation := s.cfg.Incarnation()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	changed := false
+	s.ledger.View(func(state *pb.State) {
+		// This process has registered, so the replica has everything from before its start.
+		s.caughtUp = s.caughtUp || state.GetSessions()[incarnation] != nil
+		// Until then the log is being replayed, and may have older values than the cache.
+		stored := state.GetSettings()
+		if changed = stored.GetRevision() > s.known.Revision || s.caughtUp && !maps.Equal(stored.GetValues(), s.known.Values); changed {
+			s.known = cached{stored.GetRevision(), maps.Clone(stored.GetValues())}
+		}
+	})
+	if changed {
+		s.applyLocked()
+		s.saveLocked()
+		s.log.Info("cluster settings applied", "revision", s.known.Revision)
+	}
+	return s.effective
+}
+
+func (s *Settings) saveLocked() {
+	data, err := json.Marshal(s.known)
+	if err == nil {
+		err = durable.Replace(filepath.Join(s.file.Node.DataDir, cacheFile), data)
+	}
+	if err != nil && !s.unsaved {
+		s.log.Error("cannot save the cluster settings for the next start; retrying", "error", err)
+	}
+	s.unsaved = err != nil
+}
+
+// refresh is Current, and retries a failed write of the cache.
+func (s *Settings) refresh() (current *Effective, caughtUp bool) {
+	current = s.Current()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.unsaved && s.caughtUp {
+		s.saveLocked()
+	}
+	return current, s.caughtUp
+}
+
+// catchUpWithin limits how long an anonymous request waits for a starting node's replica.
+const catchUpWithin = 5 * time.Second
+
+// RequiresToken reports whether the HTTP API refuses anonymous requests.
+//
+// The cluster may have been closed while this node was down, or before it joined. So a node that
+// has found a leader catches up before it answers. Without a leader, the last known settings apply.
+func (s *Settings) RequiresToken(ctx context.Context) bool {
+	closed := func() bool { return s.Current().RequiresAuthentication() }
+	settled := func() bool {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		return s.caughtUp || s.lagging
+	}
+	if !closed() && !settled() && s.ledger.Leader() != "" {
+		waiting, cancel := context.WithTimeout(ctx, catchUpWithin)
+		defer cancel()
+		err := s.peers.Await(waiting, func() bool { return closed() || settled() })
+		if ctx.Err() != nil {
+			return true
+		}
+		if err != nil {
+			s.stopWaiting()
+		}
+	}
+	if closed() {
+		return true
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.unknown && !s.caughtUp
+}
+
+// stopWaiting is for a replica that does not catch up, for example because its disk is full. Its
+// status and metrics stay available under the last known settings, if the node has ever had any.
+func (s *Settings) stopWaiting() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.lagging, s.unknown = true, s.unknown || s.cfg.NewDisk
+}
+
+// Notify returns the notify section in effect, and a function that resolves its references.
+func (s *Settings) Notify() (config.NotifySection, func(context.Context) (config.NotifySection, error)) {
+	e := s.Current()
+	return e.Notify, func(ctx context.Context) (config.NotifySection, error) {
+		if !e.Values.HasSection("notify") { // resolved when the node file was loaded
+			return e.Notify, nil
+		}
+		return s.cfg.Resolver.Notify(ctx, e.Notify)
+	}
+}
