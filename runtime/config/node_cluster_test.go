@@ -70,7 +70,7 @@ func TestInvalidClusterValuesAreRefusedWithoutRepeatingSecrets(t *testing.T) {
 		"queue_server.enabled: ":                                                 assignments("queue_server.enabled=perhaps"),
 		"notify.url: is not an address":                                          assignments("notify.url=ftp://4711"),
 		"notify.password: ":                                                      assignments("notify.password=4711${"),
-		"s.yaml:1:20: notify.password":                                           file("notify: {password: [4711]}"),
+		"s.yaml:1:10: notify.password":                                           file("notify: {password: [4711]}"),
 		"notify: has no destination":                                             assignments("notify.user=edi"),
 		"sign_in: has no issuer":                                                 assignments("sign_in.claim=roles"),
 		"sign_in requires authentication":                                        file(signInFile + "listen: {http_access: open}"),

@@ -32,7 +32,7 @@ func (m *Machine) register(r *pb.Register) error {
 	m.s.Sessions[in.Incarnation] = &pb.Session{
 		Incarnation: in.Incarnation, Node: in.Node, Role: in.Role, Version: in.Version,
 		Adapters: in.Adapters, Certifier: in.Certifier, Lock: in.Lock, Machine: in.Machine, Recipient: in.Recipient,
-		Profile: in.Profile, FileProfile: in.FileProfile,
+		Profile: in.Profile, FileProfile: in.FileProfile, FileSettings: in.FileSettings,
 		Registered: m.index, RegisteredAtMs: m.at,
 	}
 	m.event(&pb.Event{Kind: "node-registered", Node: in.Node, Text: fmt.Sprintf("%s registered as incarnation %s", in.Node, in.Incarnation)})

@@ -153,6 +153,10 @@ func TestEveryOrderIsRecorded(t *testing.T) {
 		"/v1/tokens/{name}":                 {func() error { _, err := c.MakeToken(ctx, "night", api.TokenRequest{Role: api.RoleViewer}); return err }, "token-made"},
 		"/v1/tokens/{name}/remove":          {func() error { return c.RemoveToken(ctx, "night") }, "token-removed"},
 		"/v1/cluster/settings":              {func() error { _, err := c.SetCluster(ctx, api.ClusterChange{Profile: "lan"}); return err }, "cluster-set"},
+		"/v1/cluster/settings/values": {func() error {
+			_, err := c.EditSettings(ctx, api.SettingsEdit{Set: map[string]string{"listen.http_access": "token"}})
+			return err
+		}, "cluster-set"},
 		// Where they are possible only in another cluster than this one.
 		"/v1/locations/{name}/release-as-new":       {nil, "location-released"}, // the ledger's TestHeld... has a restored one
 		"/v1/locations/{name}/release-as-delivered": {nil, "location-released"},
