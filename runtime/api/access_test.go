@@ -73,6 +73,7 @@ type everything struct {
 	DeploymentKeeper
 	ContentKeeper
 	ClusterSetter
+	SettingsEditor
 }
 
 // serves reports whether a route takes a method: it gets as far as its backend, or answers.
