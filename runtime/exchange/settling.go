@@ -21,12 +21,14 @@ func (d *delivery) settle(ctx context.Context) error {
 	if state != pb.Fate_DELIVERED && state != pb.Fate_DISCARDED {
 		return nil
 	}
-	if err := d.sends.releaseAll(ctx); err != nil || d.item.GetKept() {
-		return err
-	}
-	if state == pb.Fate_DELIVERED && !d.r.fates.isRemovalDeferred(d.item.GetKey()) {
-		if held, err := d.suspendIfOwed(ctx); held || err != nil {
+	if !d.r.fates.isRemovalDeferred(d.item.GetKey()) { // otherwise these steps are done
+		if err := d.sends.releaseAll(ctx); err != nil || d.item.GetKept() {
 			return err
+		}
+		if state == pb.Fate_DELIVERED {
+			if held, err := d.suspendIfOwed(ctx); held || err != nil {
+				return err
+			}
 		}
 	}
 	d.at(StepSettling)
