@@ -181,7 +181,7 @@ func startCluster(t *testing.T) *machine {
 		t.Fatal(r.err)
 	}
 	m.start()
-	m.says("nothing needs attention", "status")
+	m.says(": quorum, leader", "status") // this node has no adapters, which is an alert
 	return m
 }
 
