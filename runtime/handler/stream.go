@@ -62,6 +62,8 @@ func isTooLarge(m *adapterpb.ToAdapter) bool {
 
 // Offer queues a Send, Publish or Release if the queue has room, and reports whether it has. It never
 // waits. After false, Send says why.
+//
+// Deprecated: Use Send.
 func (h *Handler) Offer(m *adapterpb.ToAdapter) bool {
 	select {
 	case <-h.gone: // first, because the queue may still have room
