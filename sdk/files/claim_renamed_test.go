@@ -25,8 +25,8 @@ func listClaiming(t *testing.T, dir string, e sdk.Env, pattern string) (sdk.Poll
 	return src, items
 }
 
-// claimItem reads an item, which claims its file.
-func claimItem(t *testing.T, src sdk.PolledSource, item sdk.Item) {
+// readItem reads an item. With claims, that claims its file.
+func readItem(t *testing.T, src sdk.PolledSource, item sdk.Item) {
 	t.Helper()
 	content, err := src.Open(t.Context(), item)
 	if err != nil {
@@ -50,7 +50,7 @@ func TestALocationGivesUpClaimsThatItNoLongerSelects(t *testing.T) {
 		return listClaiming(t, d.dir, e, pattern)
 	}
 	src, claimed := list("edi", "all", "*")
-	claimItem(t, src, claimed[0])
+	readItem(t, src, claimed[0])
 	if _, items := list("edi", "xml", "*.xml"); len(items) != 0 {
 		t.Fatalf("another location lists %d files that the first one still selects", len(items))
 	}
@@ -63,7 +63,7 @@ func TestALocationGivesUpClaimsThatItNoLongerSelects(t *testing.T) {
 	if len(items) != 1 || items[0].Key != claimed[0].Key {
 		t.Fatalf("the new location lists %+v, want the claimed file under its key", items)
 	}
-	claimItem(t, src, items[0])
+	readItem(t, src, items[0])
 	if _, items := list("edi", "all", "*"); len(items) != 0 {
 		t.Errorf("the first location lists %d files that the new one has adopted", len(items))
 	}
@@ -82,7 +82,7 @@ func TestClaimedFilesFollowARenamedLocation(t *testing.T) {
 		return listClaiming(t, d.dir, e, "*")
 	}
 	src, claimed := list("orders", 9)
-	claimItem(t, src, claimed[0])
+	readItem(t, src, claimed[0])
 	if _, items := list("invoices", 10, "bills"); len(items) != 0 {
 		t.Errorf("another location lists %d claimed files", len(items))
 	}

@@ -31,6 +31,9 @@ func (s *source) Open(ctx context.Context, item sdk.Item) (*sdk.Content, error) 
 		return nil, err
 	}
 	r := &reading{source: s, listed: l, ctx: ctx, opened: time.Now()}
+	if interval := s.Taking.RetakeInterval.D(); interval > 0 {
+		s.retakes.noteRead(l.name, r.opened, interval)
+	}
 	if err := r.open(); err != nil {
 		return nil, r.explain(err)
 	}

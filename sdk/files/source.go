@@ -84,9 +84,10 @@ type location struct {
 	filter *Filter
 	claims *Claims
 	// sized is set once the server has told the size of a file. Else 0 says nothing.
-	sized atomic.Bool
-	ends  ends
-	seen  firstSeen
+	sized   atomic.Bool
+	ends    ends
+	seen    firstSeen
+	retakes retakeOrder
 	// last has the items of the last listing, by name.
 	last map[string]sdk.Item
 	// settling has the files that are to be settled together, or nil.
@@ -197,6 +198,9 @@ func (s *source) list(ctx context.Context) ([]sdk.Item, error) {
 	}
 	s.ends.keep(taken, s.versioned)
 	Sort(s.filter, taken, listed.file)
+	if interval := s.Taking.RetakeInterval.D(); interval > 0 {
+		s.retakes.sort(taken, now, interval)
+	}
 	items, last := make([]sdk.Item, len(taken)), make(map[string]sdk.Item, len(taken))
 	retold := s.retold(taken)
 	for i, l := range taken {

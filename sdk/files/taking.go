@@ -93,7 +93,7 @@ func (t Taking) Identity(path, versioned string, now time.Time) (key, version st
 		key, version = path, versioned
 	}
 	if d := t.RetakeInterval.D(); d > 0 {
-		key = fmt.Sprintf("%s|%d", key, now.UnixNano()/int64(d))
+		key = fmt.Sprintf("%s|%d", key, intervalNumber(now, d))
 	}
 	return key, version
 }
