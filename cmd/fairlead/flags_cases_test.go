@@ -73,6 +73,7 @@ var flagCases = []flagCase{
 	{command: "events", limit: time.Second, effects: map[string]string{"--follow": "follow"}},
 	{command: "deploy", args: "hosts.yaml", effects: effects(overrideEffects, map[string]string{"--dry-run": `"dry_run":true`})},
 	{command: "deployment diff", args: "hosts.yaml", effects: overrideEffects},
+	{command: "host drill", args: "intake", effects: map[string]string{"--move": `"move":true`}},
 	{command: "deployment rollback", args: "6", effects: map[string]string{"--dry-run": `"dry_run":true`}},
 	{command: "validate", args: "hosts.yaml", effects: map[string]string{"--values=missing.yaml": "missing.yaml", "--set=hosts.edi.bogus=1": "bogus"}},
 	{command: "validate", args: "hosts.yaml values.yaml", effects: map[string]string{"--together": "hosts.yaml + values.yaml"}},

@@ -12,7 +12,7 @@ import (
 )
 
 func newHostCommand(c *cli) *cobra.Command {
-	cmd := &cobra.Command{Use: "host", Short: "List and show hosts, move, stop and start them",
+	cmd := &cobra.Command{Use: "host", Short: "List, show, move, drill, stop and start hosts",
 		Example: "  fairlead host list"}
 	groupOnly(cmd)
 	cmd.AddCommand(
@@ -40,6 +40,7 @@ func newHostCommand(c *cli) *cobra.Command {
 			},
 		},
 		newMoveCommand(c),
+		newDrillCommand(c),
 		newHostOrderCommand(c, api.HostStart, "Start a host that was stopped",
 			`Start a host that was stopped by order, on the node that is best now.`),
 		newHostOrderCommand(c, api.HostStop, "Stop a host until it is started again",
@@ -130,6 +131,11 @@ func renderHost(p *page, h *hostDetail) {
 	if h.Clustered {
 		p.say(plain, "before: %s; would take over: %s; %s counted against it",
 			orNone(h.LastOwner), orNone(h.Standby), plural(h.Failures, "failover"))
+	}
+	if d := h.LastDrill; d != nil && d.Passed {
+		p.say(plain, "last drill passed at %s: %s", attention.Local(&d.At), d.Summary)
+	} else if d != nil {
+		p.say(bad, "last drill failed at %s: %s", attention.Local(&d.At), d.Summary)
 	}
 	rows := make([][]cell, 0, len(h.Handlers))
 	for _, d := range h.Handlers {

@@ -20,6 +20,9 @@ var excluded = map[string][]string{
 	"it only raises an alert at a time of day, and does not change what is delivered": {
 		`receive_locations\.\*\.expect(\..*)?`,
 	},
+	"it runs at most once a minute, and its moves are those that scenarios already request": {
+		`hosts\.\*\.drill(\..*)?`,
+	},
 	"it changes how a connection is made or secured; the adapter's tests cover that against real servers": {
 		`(ftp|imap|smtp)\.\w+\.(tls|ca_file|server_name|insecure_skip_verify|timeout)`,
 		`ftp\.\w+\.(tls13|tls_pins|client_certificate|client_key|proxy|proxy_user|proxy_password)`,

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-const onlyTwoNodes = "1 thing needs attention:\n  the cluster has only two nodes"
+const onlyTwoNodes = "the cluster has only two nodes"
 
 // After cluster recover, the other nodes join with an empty folder for the ledger. They keep the
 // rest of the data directory: their certificates, and content that exists nowhere else.

@@ -34,6 +34,7 @@ var rights = map[string][]string{
 	},
 	RoleOperator: {
 		"POST /v1/hosts/{name}/move", "POST /v1/hosts/{name}/start", "POST /v1/hosts/{name}/stop", "POST /v1/hosts/{name}/reset", "POST /v1/hosts/{name}/resume",
+		"POST /v1/hosts/{name}/drill",
 		"POST /v1/nodes/{name}/drain", "POST /v1/nodes/{name}/pause", "POST /v1/nodes/{name}/resume",
 		"POST /v1/locations/{name}/start", "POST /v1/locations/{name}/stop", "POST /v1/locations/{name}/poll",
 		"POST /v1/locations/{name}/release-as-new", "POST /v1/locations/{name}/release-as-delivered",

@@ -53,6 +53,7 @@ func (s *Server) routes() http.Handler {
 	get("/healthz", requestTimeout, func(*http.Request) (any, error) { return health{"ok"}, nil })
 	get("/readyz", readyTimeout, s.ready)
 	s.operatorRoutes(mux)
+	s.drillRoutes(mux)
 	s.exchangeRoutes(mux)
 	s.secretRoutes(mux)
 	s.deploymentRoutes(mux)

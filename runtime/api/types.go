@@ -177,6 +177,8 @@ type HostStatus struct {
 	Since *time.Time `json:"since,omitempty"`
 	// LastOwner is who owned the group before; empty if nobody did.
 	LastOwner string `json:"last_owner"`
+	// LastDrill is nil if the host has never been drilled.
+	LastDrill *LastDrill `json:"last_drill,omitempty"`
 	// Planned: an order keeps the host from running, such as the draining of its only node.
 	Planned bool `json:"planned,omitempty"`
 }
@@ -390,6 +392,7 @@ type Event struct {
 var EventKinds = []string{
 	"node-registered", "node-expired", "node-left", "node-drained", "node-paused", "node-resumed", "node-removed",
 	"group-owned", "group-unowned", "group-moving", "group-failed", "group-reset", "group-resumed",
+	"drill-passed", "drill-failed",
 	"host-started", "host-stopped", "deployed", "location-moved",
 	// By order, with the name in Text.
 	"location-started", "location-stopped", "port-started", "port-stopped",

@@ -43,6 +43,7 @@ func Of(s *api.Status) []api.Attention {
 		l.notices(&s.SendPorts[i])
 	}
 	l.readiness()
+	l.drills()
 	return l.lines
 }
 

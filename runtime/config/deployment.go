@@ -36,6 +36,7 @@ type Host struct {
 	AntiAffinity    []Affinity   `json:"anti_affinity,omitempty" jsonschema_description:"Groups that this host's group should not share a node with, by name, or as {group: NAME, hard: true} if it must not. Holds both ways."`
 	Standby         string       `json:"standby" jsonschema:"enum=cold,enum=warm,default=cold" jsonschema_description:"What the next owner has ready. warm: the handlers' processes, started and configured and not active; takes their memory twice and saves the time of their start. cold: nothing. Holds for the group."`
 	DrainTimeout    sdk.Duration `json:"drain_timeout" jsonschema:"default=30s" jsonschema_description:"How long items under way may take to end when the host is moved or stopped; then the handlers are ended."`
+	Drill           Drill        `json:"drill,omitzero" jsonschema_description:"Runs fairlead host drill on a schedule. A failed drill is an alert until a drill passes. Default: no schedule."`
 	Limits          Limits       `json:"limits,omitzero" jsonschema_description:"What the host's adapters may take of a node. Default: all that there is."`
 }
 

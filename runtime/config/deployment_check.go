@@ -157,7 +157,7 @@ func (c *deploymentCheck) host(name string) {
 	if clustered || c.isSuspect(p.with("clustered")) {
 		return
 	}
-	for _, key := range []string{"group", "preferred_owners", "failback", "failover", "anti_affinity", "standby"} {
+	for _, key := range []string{"group", "preferred_owners", "failback", "failover", "anti_affinity", "standby", "drill"} {
 		if _, ok := c.section("hosts", name)[key]; ok && !c.isSuspect(p.with(key)) {
 			c.warnf(p.with(key), "remove it, or set clustered: true", "has no effect: host %s is not clustered", name)
 		}

@@ -34,7 +34,7 @@ type NodeSection struct {
 	Name        string            `json:"name,omitempty" jsonschema_description:"Name of the node, unique in the cluster, kept for life: small letters, digits and dashes. Default: the host name up to its first dot."`
 	Role        string            `json:"role" jsonschema:"enum=member,enum=witness,default=member" jsonschema_description:"member may own hosts; witness only votes, as the third of two."`
 	DataDir     string            `json:"data_dir" jsonschema:"minLength=1,default=/var/lib/fairlead" jsonschema_description:"Directory of this node alone: ledger, spool and lock. Local disk, not a network share."`
-	AdapterDirs []string          `json:"adapter_dirs" jsonschema:"default=/usr/lib/fairlead/adapters" jsonschema_description:"Directories with the fairlead-adapter-NAME binaries, the first match wins."`
+	AdapterDirs []string          `json:"adapter_dirs" jsonschema:"default=/usr/lib/fairlead/adapters" jsonschema_description:"Directories with the fairlead-adapter-NAME binaries, the first match wins. If this key is not set, the adapters directory next to the fairlead binary is searched as well."`
 	TakeRebuilt bool              `json:"take_rebuilt,omitempty" jsonschema_description:"Take adapter binaries that change while the node runs: their hosts finish what is under way and start anew. For machines where adapters are written; elsewhere a binary is trusted as it was at the node's start. Default: false."`
 	Labels      map[string]string `json:"labels,omitempty" jsonschema_description:"Free labels, shown by fairlead node list."`
 }

@@ -19,6 +19,7 @@ const leastPolicyTime = time.Second
 func (c *deploymentCheck) policy(host string) {
 	p := keyPath{"hosts", host}
 	c.failback(p.with("failback"))
+	c.drill(p.with("drill"))
 	for _, key := range []keyPath{p.with("restart", "within"), p.with("failover", "within"), p.with("failover", "retry_after")} {
 		text, _ := c.lookup(key).(string)
 		if d, err := time.ParseDuration(text); err == nil && d < leastPolicyTime && !c.isSuspect(key) {

@@ -21,6 +21,8 @@ var words = []newWords{
 	{2, "hosts.*", "clustered group possible_owners preferred_owners failback restart failover anti_affinity standby drain_timeout"},
 	{3, "hosts.*", "limits"},
 	{3, "hosts.*.limits", "memory"},
+	{5, "hosts.*", "drill"},
+	{5, "hosts.*.drill", "cron timezone move"},
 	{2, "hosts.*.failback", "never immediate window timezone"},
 	{2, "hosts.*.restart", "max within"},
 	{2, "hosts.*.failover", "max within retry_after"},

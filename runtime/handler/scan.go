@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io/fs"
 	"log/slog"
@@ -187,17 +188,27 @@ func side(s *adapterpb.Side) *Side {
 // is set. most bounds the names of items that would be taken, and of items that would not,
 // for each reason.
 func Examine(ctx context.Context, b Binary, endpoint *adapterpb.Endpoint, most int, writeTest bool) (*adapterpb.Examination, error) {
+	return ExamineWith(ctx, b, nil, &adapterpb.ExamineRequest{Endpoint: endpoint, Most: int32(min(most, 1000)), WriteTest: writeTest})
+}
+
+// ErrCannotExamine is returned for an adapter that does not implement Examine.
+var ErrCannotExamine = errors.New("the adapter cannot examine endpoints")
+
+// ExamineWith is [Examine] with additional environment variables for the process.
+func ExamineWith(ctx context.Context, b Binary, env []string, r *adapterpb.ExamineRequest) (*adapterpb.Examination, error) {
 	if b.Err != nil {
 		return nil, b.Err
 	}
-	i, err := launch(ctx, b.launchSpec(orDiscard(nil)))
+	spec := b.launchSpec(orDiscard(nil))
+	spec.env = env
+	i, err := launch(ctx, spec)
 	if err != nil {
 		return nil, err
 	}
 	defer i.close(exitWithin)
-	found, err := i.adapter.Examine(ctx, &adapterpb.ExamineRequest{Endpoint: endpoint, Most: int32(min(most, 1000)), WriteTest: writeTest})
+	found, err := i.adapter.Examine(ctx, r)
 	if status.Code(err) == codes.Unimplemented {
-		return nil, fmt.Errorf("adapter %s was built with an SDK that cannot look at an endpoint; build it anew", b.Name)
+		return nil, reasonf(ErrCannotExamine, "adapter %s was built with an SDK that cannot look at an endpoint; build it anew", b.Name)
 	}
 	if err != nil {
 		return nil, i.callError(ctx, "examine", err)

@@ -118,6 +118,8 @@ func (m *Machine) Apply(index uint64, c *pb.Command) error {
 		return m.setToken(k.SetToken)
 	case *pb.Command_ReleaseLocation:
 		return m.releaseLocation(k.ReleaseLocation)
+	case *pb.Command_RecordDrill:
+		return m.recordDrill(k.RecordDrill)
 	case *pb.Command_Note:
 		return m.note(k.Note)
 	case *pb.Command_SetCluster:

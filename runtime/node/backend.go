@@ -73,7 +73,7 @@ func (n *Node) openBackend(context.Context) error {
 	})
 	b.Orders = orders.New(orders.Config{
 		Node: n.name, Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers, Succession: n.succession, Groups: n.groups,
-		Messages: messageClients{n}, History: n.history, View: b.View, Log: n.log,
+		Messages: messageClients{n}, Examiner: examiner{n}, Lifetime: n.ctx, History: n.history, View: b.View, Log: n.log,
 	})
 	b.Finder = content.New(content.Config{
 		Node: n.name, Deployed: n.deployed, Peers: n.peers, Members: n.membership.Members, View: b.View,
@@ -107,6 +107,7 @@ func (n *Node) openAPI(context.Context) error {
 		Peers: n.peers, Alive: n.cluster.Alive, Log: n.log,
 	}})
 	peerpb.RegisterMessagesServer(n.transport.Server(), &messagesServer{n: n})
+	peerpb.RegisterDrillsServer(n.transport.Server(), &drillsServer{n: n})
 	n.transport.Serve()
 
 	encrypted, err := n.httpTLS()

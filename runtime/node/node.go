@@ -170,7 +170,7 @@ func (n *Node) onStop(f func(context.Context) error) { n.closers = append(n.clos
 func (n *Node) run() {
 	for _, task := range []func(context.Context){
 		n.coordinator.Run, n.cluster.Run, n.settings.Run, n.credentials.Run, n.vault.Run, n.groups.Run, n.launcher.KeepStandby, n.sweepKept,
-		n.arrivals.Run, n.concerns.Run, n.backend.View.Follow, n.backend.Deployer.Review,
+		n.arrivals.Run, n.concerns.Run, n.backend.View.Follow, n.backend.Deployer.Review, n.backend.Orders.RunDrills,
 	} {
 		n.tasks.Go(func() { task(n.ctx) })
 	}

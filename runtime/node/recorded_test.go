@@ -129,6 +129,7 @@ func TestEveryOrderIsRecorded(t *testing.T) {
 		}, "deployed"},
 		"/v1/deployments/{version}/restore": {func() error { _, err := c.Restore(ctx, 1, false); return err }, "deployed"},
 		"/v1/hosts/{name}/move":             {func() error { _, err := c.MoveHost(ctx, "mail", ""); return err }, "group-moving"},
+		"/v1/hosts/{name}/drill":            {func() error { _, err := c.DrillHost(ctx, "mail", api.DrillRequest{}); return err }, "drill-passed"},
 		"/v1/hosts/{name}/stop":             {host("mail", api.HostStop), "host-stopped"},
 		"/v1/hosts/{name}/start":            {host("mail", api.HostStart), "host-started"},
 		"/v1/hosts/{name}/reset":            {host("mail", api.HostReset), "group-reset"},

@@ -42,6 +42,9 @@ func hostStatuses(state *pb.State, d *config.Deployment, c placement.Cluster, re
 			fillOwnership(&st, g)
 			st.Planned = isPlanned(state, g, time.Now())
 			st.Standby = next[st.Group].Node
+			if drill := state.GetDrills()[name]; drill != nil {
+				st.LastDrill = &api.LastDrill{At: time.UnixMilli(drill.GetAtMs()).UTC(), Passed: drill.GetPassed(), Summary: drill.GetSummary()}
+			}
 			runs, here := reports[st.Owner].Hosts[name]
 			st.Handlers = runs.Handlers
 			st.State = clusteredState(g, runs, here && runs.Epoch == st.Epoch, time.Now())

@@ -238,7 +238,7 @@ func (x Fate_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Fate_State.Descriptor instead.
 func (Fate_State) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{81, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{83, 0}
 }
 
 type Command struct {
@@ -271,6 +271,7 @@ type Command struct {
 	//	*Command_ShareKey
 	//	*Command_SetToken
 	//	*Command_ReleaseLocation
+	//	*Command_RecordDrill
 	//	*Command_Note
 	//	*Command_SetCluster
 	//	*Command_SetSettings
@@ -555,6 +556,15 @@ func (x *Command) GetReleaseLocation() *ReleaseLocation {
 	return nil
 }
 
+func (x *Command) GetRecordDrill() *RecordDrill {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_RecordDrill); ok {
+			return x.RecordDrill
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetNote() *Note {
 	if x != nil {
 		if x, ok := x.Kind.(*Command_Note); ok {
@@ -704,6 +714,10 @@ type Command_ReleaseLocation struct {
 	ReleaseLocation *ReleaseLocation `protobuf:"bytes,60,opt,name=release_location,json=releaseLocation,proto3,oneof"` // since version 3
 }
 
+type Command_RecordDrill struct {
+	RecordDrill *RecordDrill `protobuf:"bytes,160,opt,name=record_drill,json=recordDrill,proto3,oneof"` // since version 5
+}
+
 type Command_Note struct {
 	Note *Note `protobuf:"bytes,110,opt,name=note,proto3,oneof"` // since version 3
 }
@@ -767,6 +781,8 @@ func (*Command_ShareKey) isCommand_Kind() {}
 func (*Command_SetToken) isCommand_Kind() {}
 
 func (*Command_ReleaseLocation) isCommand_Kind() {}
+
+func (*Command_RecordDrill) isCommand_Kind() {}
 
 func (*Command_Note) isCommand_Kind() {}
 
@@ -5231,6 +5247,7 @@ type State struct {
 	Expecting map[string]*Expecting `protobuf:"bytes,30,rep,name=expecting,proto3" json:"expecting,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// What needs attention, by key; since version 3.
 	Concerns      map[string]*Concern `protobuf:"bytes,31,rep,name=concerns,proto3" json:"concerns,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Drills        map[string]*Drill   `protobuf:"bytes,160,rep,name=drills,proto3" json:"drills,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // the latest by host; since version 5
 	Vault         *Vault              `protobuf:"bytes,50,opt,name=vault,proto3" json:"vault,omitempty"`
 	Tokens        map[string]*Token   `protobuf:"bytes,51,rep,name=tokens,proto3" json:"tokens,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`    // by name; since version 3
 	Settings      *Settings           `protobuf:"bytes,90,opt,name=settings,proto3" json:"settings,omitempty"`                                                                          // since version 4
@@ -5406,6 +5423,13 @@ func (x *State) GetExpecting() map[string]*Expecting {
 func (x *State) GetConcerns() map[string]*Concern {
 	if x != nil {
 		return x.Concerns
+	}
+	return nil
+}
+
+func (x *State) GetDrills() map[string]*Drill {
+	if x != nil {
+		return x.Drills
 	}
 	return nil
 }
@@ -6032,6 +6056,136 @@ func (x *Host) GetAtMs() int64 {
 	return 0
 }
 
+// RecordDrill records the result of a host's failover drill.
+type RecordDrill struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Host          string                 `protobuf:"bytes,1,opt,name=host,proto3" json:"host,omitempty"`
+	Group         string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
+	Passed        bool                   `protobuf:"varint,3,opt,name=passed,proto3" json:"passed,omitempty"`
+	Summary       string                 `protobuf:"bytes,4,opt,name=summary,proto3" json:"summary,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordDrill) Reset() {
+	*x = RecordDrill{}
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordDrill) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordDrill) ProtoMessage() {}
+
+func (x *RecordDrill) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordDrill.ProtoReflect.Descriptor instead.
+func (*RecordDrill) Descriptor() ([]byte, []int) {
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{74}
+}
+
+func (x *RecordDrill) GetHost() string {
+	if x != nil {
+		return x.Host
+	}
+	return ""
+}
+
+func (x *RecordDrill) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *RecordDrill) GetPassed() bool {
+	if x != nil {
+		return x.Passed
+	}
+	return false
+}
+
+func (x *RecordDrill) GetSummary() string {
+	if x != nil {
+		return x.Summary
+	}
+	return ""
+}
+
+// Drill is the result of a host's latest failover drill.
+type Drill struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	AtMs          int64                  `protobuf:"varint,1,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
+	Passed        bool                   `protobuf:"varint,2,opt,name=passed,proto3" json:"passed,omitempty"`
+	Summary       string                 `protobuf:"bytes,3,opt,name=summary,proto3" json:"summary,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Drill) Reset() {
+	*x = Drill{}
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Drill) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Drill) ProtoMessage() {}
+
+func (x *Drill) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Drill.ProtoReflect.Descriptor instead.
+func (*Drill) Descriptor() ([]byte, []int) {
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{75}
+}
+
+func (x *Drill) GetAtMs() int64 {
+	if x != nil {
+		return x.AtMs
+	}
+	return 0
+}
+
+func (x *Drill) GetPassed() bool {
+	if x != nil {
+		return x.Passed
+	}
+	return false
+}
+
+func (x *Drill) GetSummary() string {
+	if x != nil {
+		return x.Summary
+	}
+	return ""
+}
+
 // Event is one thing that happened.
 type Event struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -6067,7 +6221,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6079,7 +6233,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6092,7 +6246,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{74}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Event) GetIndex() uint64 {
@@ -6230,7 +6384,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6242,7 +6396,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6255,7 +6409,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{75}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Session) GetIncarnation() string {
@@ -6430,7 +6584,7 @@ type AdapterInfo struct {
 
 func (x *AdapterInfo) Reset() {
 	*x = AdapterInfo{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[76]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6442,7 +6596,7 @@ func (x *AdapterInfo) String() string {
 func (*AdapterInfo) ProtoMessage() {}
 
 func (x *AdapterInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[76]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6455,7 +6609,7 @@ func (x *AdapterInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdapterInfo.ProtoReflect.Descriptor instead.
 func (*AdapterInfo) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{76}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *AdapterInfo) GetName() string {
@@ -6504,7 +6658,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[77]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6516,7 +6670,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[77]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6529,7 +6683,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{77}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *Group) GetName() string {
@@ -6663,7 +6817,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[78]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6675,7 +6829,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[78]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6688,7 +6842,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{78}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *Failure) GetAtMs() int64 {
@@ -6728,7 +6882,7 @@ type Deployment struct {
 
 func (x *Deployment) Reset() {
 	*x = Deployment{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[79]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6740,7 +6894,7 @@ func (x *Deployment) String() string {
 func (*Deployment) ProtoMessage() {}
 
 func (x *Deployment) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[79]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6753,7 +6907,7 @@ func (x *Deployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deployment.ProtoReflect.Descriptor instead.
 func (*Deployment) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{79}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *Deployment) GetVersion() uint64 {
@@ -6821,7 +6975,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[80]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6833,7 +6987,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[80]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6846,7 +7000,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{80}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *Location) GetFates() map[string]*Fate {
@@ -6886,7 +7040,7 @@ type Fate struct {
 
 func (x *Fate) Reset() {
 	*x = Fate{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[81]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6898,7 +7052,7 @@ func (x *Fate) String() string {
 func (*Fate) ProtoMessage() {}
 
 func (x *Fate) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[81]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6911,7 +7065,7 @@ func (x *Fate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fate.ProtoReflect.Descriptor instead.
 func (*Fate) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{81}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *Fate) GetState() Fate_State {
@@ -7023,7 +7177,7 @@ type FateDetails struct {
 
 func (x *FateDetails) Reset() {
 	*x = FateDetails{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[82]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7035,7 +7189,7 @@ func (x *FateDetails) String() string {
 func (*FateDetails) ProtoMessage() {}
 
 func (x *FateDetails) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[82]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7048,7 +7202,7 @@ func (x *FateDetails) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FateDetails.ProtoReflect.Descriptor instead.
 func (*FateDetails) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{82}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *FateDetails) GetOrderKey() string {
@@ -7118,7 +7272,7 @@ var File_runtime_ledger_ledgerpb_ledger_proto protoreflect.FileDescriptor
 
 const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\n" +
-	"$runtime/ledger/ledgerpb/ledger.proto\x12\x12fairlead.ledger.v1\"\xde\r\n" +
+	"$runtime/ledger/ledgerpb/ledger.proto\x12\x12fairlead.ledger.v1\"\xa5\x0e\n" +
 	"\aCommand\x12:\n" +
 	"\bregister\x18\x01 \x01(\v2\x1c.fairlead.ledger.v1.RegisterH\x00R\bregister\x121\n" +
 	"\x05grant\x18\x02 \x01(\v2\x19.fairlead.ledger.v1.GrantH\x00R\x05grant\x124\n" +
@@ -7148,7 +7302,8 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\aset_key\x183 \x01(\v2\x1a.fairlead.ledger.v1.SetKeyH\x00R\x06setKey\x12;\n" +
 	"\tshare_key\x184 \x01(\v2\x1c.fairlead.ledger.v1.ShareKeyH\x00R\bshareKey\x12;\n" +
 	"\tset_token\x185 \x01(\v2\x1c.fairlead.ledger.v1.SetTokenH\x00R\bsetToken\x12P\n" +
-	"\x10release_location\x18< \x01(\v2#.fairlead.ledger.v1.ReleaseLocationH\x00R\x0freleaseLocation\x12.\n" +
+	"\x10release_location\x18< \x01(\v2#.fairlead.ledger.v1.ReleaseLocationH\x00R\x0freleaseLocation\x12E\n" +
+	"\frecord_drill\x18\xa0\x01 \x01(\v2\x1f.fairlead.ledger.v1.RecordDrillH\x00R\vrecordDrill\x12.\n" +
 	"\x04note\x18n \x01(\v2\x18.fairlead.ledger.v1.NoteH\x00R\x04note\x12A\n" +
 	"\vset_cluster\x18Z \x01(\v2\x1e.fairlead.ledger.v1.SetClusterH\x00R\n" +
 	"setCluster\x12E\n" +
@@ -7543,7 +7698,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x06Secret\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12\x18\n" +
 	"\achanged\x18\x02 \x01(\x04R\achanged\x12\x13\n" +
-	"\x05at_ms\x18\x03 \x01(\x03R\x04atMs\"\x81\x16\n" +
+	"\x05at_ms\x18\x03 \x01(\x03R\x04atMs\"\x97\x17\n" +
 	"\x05State\x12C\n" +
 	"\bsessions\x18\x01 \x03(\v2'.fairlead.ledger.v1.State.SessionsEntryR\bsessions\x12=\n" +
 	"\x06groups\x18\x02 \x03(\v2%.fairlead.ledger.v1.State.GroupsEntryR\x06groups\x12F\n" +
@@ -7568,7 +7723,8 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\arecords\x18\x0f \x03(\v2&.fairlead.ledger.v1.State.RecordsEntryR\arecords\x12/\n" +
 	"\x05draft\x18\x10 \x01(\v2\x19.fairlead.ledger.v1.DraftR\x05draft\x12F\n" +
 	"\texpecting\x18\x1e \x03(\v2(.fairlead.ledger.v1.State.ExpectingEntryR\texpecting\x12C\n" +
-	"\bconcerns\x18\x1f \x03(\v2'.fairlead.ledger.v1.State.ConcernsEntryR\bconcerns\x12/\n" +
+	"\bconcerns\x18\x1f \x03(\v2'.fairlead.ledger.v1.State.ConcernsEntryR\bconcerns\x12>\n" +
+	"\x06drills\x18\xa0\x01 \x03(\v2%.fairlead.ledger.v1.State.DrillsEntryR\x06drills\x12/\n" +
 	"\x05vault\x182 \x01(\v2\x19.fairlead.ledger.v1.VaultR\x05vault\x12=\n" +
 	"\x06tokens\x183 \x03(\v2%.fairlead.ledger.v1.State.TokensEntryR\x06tokens\x128\n" +
 	"\bsettings\x18Z \x01(\v2\x1c.fairlead.ledger.v1.SettingsR\bsettings\x12;\n" +
@@ -7615,6 +7771,9 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\rConcernsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x121\n" +
 	"\x05value\x18\x02 \x01(\v2\x1b.fairlead.ledger.v1.ConcernR\x05value:\x028\x01\x1aT\n" +
+	"\vDrillsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12/\n" +
+	"\x05value\x18\x02 \x01(\v2\x19.fairlead.ledger.v1.DrillR\x05value:\x028\x01\x1aT\n" +
 	"\vTokensEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12/\n" +
 	"\x05value\x18\x02 \x01(\v2\x19.fairlead.ledger.v1.TokenR\x05value:\x028\x01\x1aR\n" +
@@ -7675,7 +7834,16 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"registered\"5\n" +
 	"\x04Host\x12\x18\n" +
 	"\astopped\x18\x01 \x01(\bR\astopped\x12\x13\n" +
-	"\x05at_ms\x18\x02 \x01(\x03R\x04atMs\"\x8f\x02\n" +
+	"\x05at_ms\x18\x02 \x01(\x03R\x04atMs\"i\n" +
+	"\vRecordDrill\x12\x12\n" +
+	"\x04host\x18\x01 \x01(\tR\x04host\x12\x14\n" +
+	"\x05group\x18\x02 \x01(\tR\x05group\x12\x16\n" +
+	"\x06passed\x18\x03 \x01(\bR\x06passed\x12\x18\n" +
+	"\asummary\x18\x04 \x01(\tR\asummary\"N\n" +
+	"\x05Drill\x12\x13\n" +
+	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12\x16\n" +
+	"\x06passed\x18\x02 \x01(\bR\x06passed\x12\x18\n" +
+	"\asummary\x18\x03 \x01(\tR\asummary\"\x8f\x02\n" +
 	"\x05Event\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x13\n" +
 	"\x05at_ms\x18\x02 \x01(\x03R\x04atMs\x12\x12\n" +
@@ -7824,7 +7992,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP() []byte {
 }
 
 var file_runtime_ledger_ledgerpb_ledger_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 123)
+var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 126)
 var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	(SetNode_Order)(0),        // 0: fairlead.ledger.v1.SetNode.Order
 	(Progress_State)(0),       // 1: fairlead.ledger.v1.Progress.State
@@ -7904,55 +8072,58 @@ var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	(*Record)(nil),            // 75: fairlead.ledger.v1.Record
 	(*Node)(nil),              // 76: fairlead.ledger.v1.Node
 	(*Host)(nil),              // 77: fairlead.ledger.v1.Host
-	(*Event)(nil),             // 78: fairlead.ledger.v1.Event
-	(*Session)(nil),           // 79: fairlead.ledger.v1.Session
-	(*AdapterInfo)(nil),       // 80: fairlead.ledger.v1.AdapterInfo
-	(*Group)(nil),             // 81: fairlead.ledger.v1.Group
-	(*Failure)(nil),           // 82: fairlead.ledger.v1.Failure
-	(*Deployment)(nil),        // 83: fairlead.ledger.v1.Deployment
-	(*Location)(nil),          // 84: fairlead.ledger.v1.Location
-	(*Fate)(nil),              // 85: fairlead.ledger.v1.Fate
-	(*FateDetails)(nil),       // 86: fairlead.ledger.v1.FateDetails
-	nil,                       // 87: fairlead.ledger.v1.Settings.ValuesEntry
-	nil,                       // 88: fairlead.ledger.v1.SetSettings.ValuesEntry
-	nil,                       // 89: fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	nil,                       // 90: fairlead.ledger.v1.Deploy.LocationsEntry
-	nil,                       // 91: fairlead.ledger.v1.Deploy.SourcesEntry
-	nil,                       // 92: fairlead.ledger.v1.Deploy.RenamedEntry
-	nil,                       // 93: fairlead.ledger.v1.Deploy.ExpectedEntry
-	nil,                       // 94: fairlead.ledger.v1.Deploy.DestinationsEntry
-	nil,                       // 95: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
-	nil,                       // 96: fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
-	nil,                       // 97: fairlead.ledger.v1.Concern.ToldEntry
-	nil,                       // 98: fairlead.ledger.v1.Suspend.ContextEntry
-	nil,                       // 99: fairlead.ledger.v1.BackupSource.SettingsEntry
-	nil,                       // 100: fairlead.ledger.v1.SetKey.SharesEntry
-	nil,                       // 101: fairlead.ledger.v1.SetKey.SealedEntry
-	nil,                       // 102: fairlead.ledger.v1.ShareKey.SharesEntry
-	nil,                       // 103: fairlead.ledger.v1.Vault.SharesEntry
-	nil,                       // 104: fairlead.ledger.v1.Vault.SecretsEntry
-	nil,                       // 105: fairlead.ledger.v1.State.SessionsEntry
-	nil,                       // 106: fairlead.ledger.v1.State.GroupsEntry
-	nil,                       // 107: fairlead.ledger.v1.State.LocationsEntry
-	nil,                       // 108: fairlead.ledger.v1.State.NodesEntry
-	nil,                       // 109: fairlead.ledger.v1.State.HostsEntry
-	nil,                       // 110: fairlead.ledger.v1.State.HoldersEntry
-	nil,                       // 111: fairlead.ledger.v1.State.StoppedLocationsEntry
-	nil,                       // 112: fairlead.ledger.v1.State.StoppedPortsEntry
-	nil,                       // 113: fairlead.ledger.v1.State.RevokedMsEntry
-	nil,                       // 114: fairlead.ledger.v1.State.HeldEntry
-	nil,                       // 115: fairlead.ledger.v1.State.RecordsEntry
-	nil,                       // 116: fairlead.ledger.v1.State.ExpectingEntry
-	nil,                       // 117: fairlead.ledger.v1.State.ConcernsEntry
-	nil,                       // 118: fairlead.ledger.v1.State.TokensEntry
-	nil,                       // 119: fairlead.ledger.v1.State.PortsEntry
-	nil,                       // 120: fairlead.ledger.v1.State.NoticesEntry
-	nil,                       // 121: fairlead.ledger.v1.Expecting.ByTextEntry
-	nil,                       // 122: fairlead.ledger.v1.Session.FileSettingsEntry
-	nil,                       // 123: fairlead.ledger.v1.Deployment.LocationsEntry
-	nil,                       // 124: fairlead.ledger.v1.Deployment.SourcesEntry
-	nil,                       // 125: fairlead.ledger.v1.Location.FatesEntry
-	nil,                       // 126: fairlead.ledger.v1.FateDetails.ContextEntry
+	(*RecordDrill)(nil),       // 78: fairlead.ledger.v1.RecordDrill
+	(*Drill)(nil),             // 79: fairlead.ledger.v1.Drill
+	(*Event)(nil),             // 80: fairlead.ledger.v1.Event
+	(*Session)(nil),           // 81: fairlead.ledger.v1.Session
+	(*AdapterInfo)(nil),       // 82: fairlead.ledger.v1.AdapterInfo
+	(*Group)(nil),             // 83: fairlead.ledger.v1.Group
+	(*Failure)(nil),           // 84: fairlead.ledger.v1.Failure
+	(*Deployment)(nil),        // 85: fairlead.ledger.v1.Deployment
+	(*Location)(nil),          // 86: fairlead.ledger.v1.Location
+	(*Fate)(nil),              // 87: fairlead.ledger.v1.Fate
+	(*FateDetails)(nil),       // 88: fairlead.ledger.v1.FateDetails
+	nil,                       // 89: fairlead.ledger.v1.Settings.ValuesEntry
+	nil,                       // 90: fairlead.ledger.v1.SetSettings.ValuesEntry
+	nil,                       // 91: fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	nil,                       // 92: fairlead.ledger.v1.Deploy.LocationsEntry
+	nil,                       // 93: fairlead.ledger.v1.Deploy.SourcesEntry
+	nil,                       // 94: fairlead.ledger.v1.Deploy.RenamedEntry
+	nil,                       // 95: fairlead.ledger.v1.Deploy.ExpectedEntry
+	nil,                       // 96: fairlead.ledger.v1.Deploy.DestinationsEntry
+	nil,                       // 97: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
+	nil,                       // 98: fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
+	nil,                       // 99: fairlead.ledger.v1.Concern.ToldEntry
+	nil,                       // 100: fairlead.ledger.v1.Suspend.ContextEntry
+	nil,                       // 101: fairlead.ledger.v1.BackupSource.SettingsEntry
+	nil,                       // 102: fairlead.ledger.v1.SetKey.SharesEntry
+	nil,                       // 103: fairlead.ledger.v1.SetKey.SealedEntry
+	nil,                       // 104: fairlead.ledger.v1.ShareKey.SharesEntry
+	nil,                       // 105: fairlead.ledger.v1.Vault.SharesEntry
+	nil,                       // 106: fairlead.ledger.v1.Vault.SecretsEntry
+	nil,                       // 107: fairlead.ledger.v1.State.SessionsEntry
+	nil,                       // 108: fairlead.ledger.v1.State.GroupsEntry
+	nil,                       // 109: fairlead.ledger.v1.State.LocationsEntry
+	nil,                       // 110: fairlead.ledger.v1.State.NodesEntry
+	nil,                       // 111: fairlead.ledger.v1.State.HostsEntry
+	nil,                       // 112: fairlead.ledger.v1.State.HoldersEntry
+	nil,                       // 113: fairlead.ledger.v1.State.StoppedLocationsEntry
+	nil,                       // 114: fairlead.ledger.v1.State.StoppedPortsEntry
+	nil,                       // 115: fairlead.ledger.v1.State.RevokedMsEntry
+	nil,                       // 116: fairlead.ledger.v1.State.HeldEntry
+	nil,                       // 117: fairlead.ledger.v1.State.RecordsEntry
+	nil,                       // 118: fairlead.ledger.v1.State.ExpectingEntry
+	nil,                       // 119: fairlead.ledger.v1.State.ConcernsEntry
+	nil,                       // 120: fairlead.ledger.v1.State.DrillsEntry
+	nil,                       // 121: fairlead.ledger.v1.State.TokensEntry
+	nil,                       // 122: fairlead.ledger.v1.State.PortsEntry
+	nil,                       // 123: fairlead.ledger.v1.State.NoticesEntry
+	nil,                       // 124: fairlead.ledger.v1.Expecting.ByTextEntry
+	nil,                       // 125: fairlead.ledger.v1.Session.FileSettingsEntry
+	nil,                       // 126: fairlead.ledger.v1.Deployment.LocationsEntry
+	nil,                       // 127: fairlead.ledger.v1.Deployment.SourcesEntry
+	nil,                       // 128: fairlead.ledger.v1.Location.FatesEntry
+	nil,                       // 129: fairlead.ledger.v1.FateDetails.ContextEntry
 }
 var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	5,   // 0: fairlead.ledger.v1.Command.register:type_name -> fairlead.ledger.v1.Register
@@ -7981,127 +8152,130 @@ var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	62,  // 23: fairlead.ledger.v1.Command.share_key:type_name -> fairlead.ledger.v1.ShareKey
 	64,  // 24: fairlead.ledger.v1.Command.set_token:type_name -> fairlead.ledger.v1.SetToken
 	56,  // 25: fairlead.ledger.v1.Command.release_location:type_name -> fairlead.ledger.v1.ReleaseLocation
-	63,  // 26: fairlead.ledger.v1.Command.note:type_name -> fairlead.ledger.v1.Note
-	8,   // 27: fairlead.ledger.v1.Command.set_cluster:type_name -> fairlead.ledger.v1.SetCluster
-	10,  // 28: fairlead.ledger.v1.Command.set_settings:type_name -> fairlead.ledger.v1.SetSettings
-	79,  // 29: fairlead.ledger.v1.Register.session:type_name -> fairlead.ledger.v1.Session
-	11,  // 30: fairlead.ledger.v1.Expire.placements:type_name -> fairlead.ledger.v1.Placement
-	87,  // 31: fairlead.ledger.v1.Settings.values:type_name -> fairlead.ledger.v1.Settings.ValuesEntry
-	88,  // 32: fairlead.ledger.v1.SetSettings.values:type_name -> fairlead.ledger.v1.SetSettings.ValuesEntry
-	11,  // 33: fairlead.ledger.v1.Assign.placements:type_name -> fairlead.ledger.v1.Placement
-	11,  // 34: fairlead.ledger.v1.Release.next:type_name -> fairlead.ledger.v1.Placement
-	0,   // 35: fairlead.ledger.v1.SetNode.order:type_name -> fairlead.ledger.v1.SetNode.Order
-	21,  // 36: fairlead.ledger.v1.Upgrade.deployments:type_name -> fairlead.ledger.v1.DeploymentSources
-	89,  // 37: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	90,  // 38: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
-	91,  // 39: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
-	92,  // 40: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
-	93,  // 41: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
-	94,  // 42: fairlead.ledger.v1.Deploy.destinations:type_name -> fairlead.ledger.v1.Deploy.DestinationsEntry
-	95,  // 43: fairlead.ledger.v1.Deploy.previous_destinations:type_name -> fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
-	96,  // 44: fairlead.ledger.v1.Deploy.previous_item_keys:type_name -> fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
-	26,  // 45: fairlead.ledger.v1.Port.latest:type_name -> fairlead.ledger.v1.Destination
-	32,  // 46: fairlead.ledger.v1.Arrived.arrivals:type_name -> fairlead.ledger.v1.Arrival
-	30,  // 47: fairlead.ledger.v1.Arrived.waiting:type_name -> fairlead.ledger.v1.Waiting
-	31,  // 48: fairlead.ledger.v1.Waiting.items:type_name -> fairlead.ledger.v1.WaitingItem
-	35,  // 49: fairlead.ledger.v1.Attend.begin:type_name -> fairlead.ledger.v1.Concern
-	34,  // 50: fairlead.ledger.v1.Attend.telling:type_name -> fairlead.ledger.v1.Telling
-	97,  // 51: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
-	39,  // 52: fairlead.ledger.v1.FateBatch.changes:type_name -> fairlead.ledger.v1.FateChange
-	41,  // 53: fairlead.ledger.v1.FateChange.intend:type_name -> fairlead.ledger.v1.Intend
-	46,  // 54: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
-	48,  // 55: fairlead.ledger.v1.FateChange.suspend:type_name -> fairlead.ledger.v1.Suspend
-	51,  // 56: fairlead.ledger.v1.FateChange.settled:type_name -> fairlead.ledger.v1.Settled
-	52,  // 57: fairlead.ledger.v1.FateChange.forget:type_name -> fairlead.ledger.v1.Forget
-	45,  // 58: fairlead.ledger.v1.FateChange.redirect:type_name -> fairlead.ledger.v1.Redirect
-	42,  // 59: fairlead.ledger.v1.FateChange.progress:type_name -> fairlead.ledger.v1.Progress
-	44,  // 60: fairlead.ledger.v1.FateChange.notice:type_name -> fairlead.ledger.v1.Notice
-	40,  // 61: fairlead.ledger.v1.FateChange.poll:type_name -> fairlead.ledger.v1.Poll
-	43,  // 62: fairlead.ledger.v1.FateChange.take_over:type_name -> fairlead.ledger.v1.TakeOver
-	50,  // 63: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
-	1,   // 64: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
-	85,  // 65: fairlead.ledger.v1.TakeOver.fate:type_name -> fairlead.ledger.v1.Fate
-	98,  // 66: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
-	49,  // 67: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
-	2,   // 68: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
-	54,  // 69: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
-	59,  // 70: fairlead.ledger.v1.Backup.source:type_name -> fairlead.ledger.v1.BackupSource
-	99,  // 71: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
-	100, // 72: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
-	101, // 73: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
-	102, // 74: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
-	65,  // 75: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
-	103, // 76: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
-	104, // 77: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
-	105, // 78: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
-	106, // 79: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
-	107, // 80: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
-	83,  // 81: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
-	108, // 82: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
-	109, // 83: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
-	78,  // 84: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
-	78,  // 85: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
-	110, // 86: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
-	111, // 87: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
-	112, // 88: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
-	113, // 89: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
-	114, // 90: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
-	115, // 91: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
-	74,  // 92: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
-	116, // 93: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
-	117, // 94: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
-	66,  // 95: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
-	118, // 96: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
-	9,   // 97: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
-	119, // 98: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
-	120, // 99: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
-	71,  // 100: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
-	44,  // 101: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
-	121, // 102: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
-	31,  // 103: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
-	40,  // 104: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
-	0,   // 105: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
-	80,  // 106: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
-	122, // 107: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
-	82,  // 108: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
-	123, // 109: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
-	124, // 110: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
-	125, // 111: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
-	3,   // 112: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
-	126, // 113: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
-	49,  // 114: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
-	42,  // 115: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
-	47,  // 116: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
-	22,  // 117: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	22,  // 118: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	28,  // 119: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
-	26,  // 120: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	26,  // 121: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	36,  // 122: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
-	67,  // 123: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	67,  // 124: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	67,  // 125: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	68,  // 126: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
-	79,  // 127: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
-	81,  // 128: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
-	84,  // 129: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
-	76,  // 130: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
-	77,  // 131: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
-	57,  // 132: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
-	75,  // 133: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
-	72,  // 134: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
-	35,  // 135: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
-	65,  // 136: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
-	27,  // 137: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
-	70,  // 138: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
-	73,  // 139: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
-	22,  // 140: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	85,  // 141: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
-	142, // [142:142] is the sub-list for method output_type
-	142, // [142:142] is the sub-list for method input_type
-	142, // [142:142] is the sub-list for extension type_name
-	142, // [142:142] is the sub-list for extension extendee
-	0,   // [0:142] is the sub-list for field type_name
+	78,  // 26: fairlead.ledger.v1.Command.record_drill:type_name -> fairlead.ledger.v1.RecordDrill
+	63,  // 27: fairlead.ledger.v1.Command.note:type_name -> fairlead.ledger.v1.Note
+	8,   // 28: fairlead.ledger.v1.Command.set_cluster:type_name -> fairlead.ledger.v1.SetCluster
+	10,  // 29: fairlead.ledger.v1.Command.set_settings:type_name -> fairlead.ledger.v1.SetSettings
+	81,  // 30: fairlead.ledger.v1.Register.session:type_name -> fairlead.ledger.v1.Session
+	11,  // 31: fairlead.ledger.v1.Expire.placements:type_name -> fairlead.ledger.v1.Placement
+	89,  // 32: fairlead.ledger.v1.Settings.values:type_name -> fairlead.ledger.v1.Settings.ValuesEntry
+	90,  // 33: fairlead.ledger.v1.SetSettings.values:type_name -> fairlead.ledger.v1.SetSettings.ValuesEntry
+	11,  // 34: fairlead.ledger.v1.Assign.placements:type_name -> fairlead.ledger.v1.Placement
+	11,  // 35: fairlead.ledger.v1.Release.next:type_name -> fairlead.ledger.v1.Placement
+	0,   // 36: fairlead.ledger.v1.SetNode.order:type_name -> fairlead.ledger.v1.SetNode.Order
+	21,  // 37: fairlead.ledger.v1.Upgrade.deployments:type_name -> fairlead.ledger.v1.DeploymentSources
+	91,  // 38: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	92,  // 39: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
+	93,  // 40: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
+	94,  // 41: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
+	95,  // 42: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
+	96,  // 43: fairlead.ledger.v1.Deploy.destinations:type_name -> fairlead.ledger.v1.Deploy.DestinationsEntry
+	97,  // 44: fairlead.ledger.v1.Deploy.previous_destinations:type_name -> fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
+	98,  // 45: fairlead.ledger.v1.Deploy.previous_item_keys:type_name -> fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
+	26,  // 46: fairlead.ledger.v1.Port.latest:type_name -> fairlead.ledger.v1.Destination
+	32,  // 47: fairlead.ledger.v1.Arrived.arrivals:type_name -> fairlead.ledger.v1.Arrival
+	30,  // 48: fairlead.ledger.v1.Arrived.waiting:type_name -> fairlead.ledger.v1.Waiting
+	31,  // 49: fairlead.ledger.v1.Waiting.items:type_name -> fairlead.ledger.v1.WaitingItem
+	35,  // 50: fairlead.ledger.v1.Attend.begin:type_name -> fairlead.ledger.v1.Concern
+	34,  // 51: fairlead.ledger.v1.Attend.telling:type_name -> fairlead.ledger.v1.Telling
+	99,  // 52: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
+	39,  // 53: fairlead.ledger.v1.FateBatch.changes:type_name -> fairlead.ledger.v1.FateChange
+	41,  // 54: fairlead.ledger.v1.FateChange.intend:type_name -> fairlead.ledger.v1.Intend
+	46,  // 55: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
+	48,  // 56: fairlead.ledger.v1.FateChange.suspend:type_name -> fairlead.ledger.v1.Suspend
+	51,  // 57: fairlead.ledger.v1.FateChange.settled:type_name -> fairlead.ledger.v1.Settled
+	52,  // 58: fairlead.ledger.v1.FateChange.forget:type_name -> fairlead.ledger.v1.Forget
+	45,  // 59: fairlead.ledger.v1.FateChange.redirect:type_name -> fairlead.ledger.v1.Redirect
+	42,  // 60: fairlead.ledger.v1.FateChange.progress:type_name -> fairlead.ledger.v1.Progress
+	44,  // 61: fairlead.ledger.v1.FateChange.notice:type_name -> fairlead.ledger.v1.Notice
+	40,  // 62: fairlead.ledger.v1.FateChange.poll:type_name -> fairlead.ledger.v1.Poll
+	43,  // 63: fairlead.ledger.v1.FateChange.take_over:type_name -> fairlead.ledger.v1.TakeOver
+	50,  // 64: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
+	1,   // 65: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
+	87,  // 66: fairlead.ledger.v1.TakeOver.fate:type_name -> fairlead.ledger.v1.Fate
+	100, // 67: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
+	49,  // 68: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
+	2,   // 69: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
+	54,  // 70: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
+	59,  // 71: fairlead.ledger.v1.Backup.source:type_name -> fairlead.ledger.v1.BackupSource
+	101, // 72: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
+	102, // 73: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
+	103, // 74: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
+	104, // 75: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
+	65,  // 76: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
+	105, // 77: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
+	106, // 78: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
+	107, // 79: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
+	108, // 80: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
+	109, // 81: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
+	85,  // 82: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
+	110, // 83: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
+	111, // 84: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
+	80,  // 85: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
+	80,  // 86: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
+	112, // 87: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
+	113, // 88: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
+	114, // 89: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
+	115, // 90: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
+	116, // 91: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
+	117, // 92: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
+	74,  // 93: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
+	118, // 94: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
+	119, // 95: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
+	120, // 96: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
+	66,  // 97: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
+	121, // 98: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
+	9,   // 99: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
+	122, // 100: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
+	123, // 101: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
+	71,  // 102: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
+	44,  // 103: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
+	124, // 104: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
+	31,  // 105: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
+	40,  // 106: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
+	0,   // 107: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
+	82,  // 108: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
+	125, // 109: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
+	84,  // 110: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
+	126, // 111: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
+	127, // 112: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
+	128, // 113: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
+	3,   // 114: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
+	129, // 115: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
+	49,  // 116: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
+	42,  // 117: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
+	47,  // 118: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
+	22,  // 119: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	22,  // 120: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	28,  // 121: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
+	26,  // 122: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	26,  // 123: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	36,  // 124: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
+	67,  // 125: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	67,  // 126: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	67,  // 127: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	68,  // 128: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
+	81,  // 129: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
+	83,  // 130: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
+	86,  // 131: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
+	76,  // 132: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
+	77,  // 133: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
+	57,  // 134: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
+	75,  // 135: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
+	72,  // 136: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
+	35,  // 137: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
+	79,  // 138: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
+	65,  // 139: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
+	27,  // 140: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
+	70,  // 141: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
+	73,  // 142: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
+	22,  // 143: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	87,  // 144: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
+	145, // [145:145] is the sub-list for method output_type
+	145, // [145:145] is the sub-list for method input_type
+	145, // [145:145] is the sub-list for extension type_name
+	145, // [145:145] is the sub-list for extension extendee
+	0,   // [0:145] is the sub-list for field type_name
 }
 
 func init() { file_runtime_ledger_ledgerpb_ledger_proto_init() }
@@ -8136,6 +8310,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_init() {
 		(*Command_ShareKey)(nil),
 		(*Command_SetToken)(nil),
 		(*Command_ReleaseLocation)(nil),
+		(*Command_RecordDrill)(nil),
 		(*Command_Note)(nil),
 		(*Command_SetCluster)(nil),
 		(*Command_SetSettings)(nil),
@@ -8159,7 +8334,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc), len(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   123,
+			NumMessages:   126,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -32,6 +32,9 @@ type Config struct {
 	Groups     *groups.Groups
 	History    *tracking.Store
 	Messages   MessageClients
+	Examiner   Examiner
+	// Lifetime ends when the node stops.
+	Lifetime context.Context //nolint:containedctx // the node's own
 	// View shows what has become of an order.
 	View *view.View
 	Log  *slog.Logger

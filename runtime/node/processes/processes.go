@@ -52,11 +52,13 @@ type Config struct {
 type Launcher struct {
 	cfg  Config
 	pool *handler.Pool // processes of warm standbys
+	// examining has an element for each running endpoint check of a drill.
+	examining chan struct{}
 }
 
 // New returns a launcher, which Close ends.
 func New(cfg Config) *Launcher {
-	return &Launcher{cfg: cfg, pool: handler.NewPool(handler.PoolConfig{
+	return &Launcher{cfg: cfg, examining: make(chan struct{}, maxExaminations), pool: handler.NewPool(handler.PoolConfig{
 		RuntimeDir: cfg.RuntimeDir, Inherit: cfg.Inherit, Env: cfg.Env, Log: cfg.Log,
 	})}
 }

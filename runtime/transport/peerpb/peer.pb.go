@@ -86,7 +86,105 @@ func (x ProposeReply_Refusal) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ProposeReply_Refusal.Descriptor instead.
 func (ProposeReply_Refusal) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{18, 0}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{20, 0}
+}
+
+type ExamineRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Hosts []string               `protobuf:"bytes,1,rep,name=hosts,proto3" json:"hosts,omitempty"`
+	// The node first waits until it knows this deployment.
+	Deployment    uint64 `protobuf:"varint,2,opt,name=deployment,proto3" json:"deployment,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExamineRequest) Reset() {
+	*x = ExamineRequest{}
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExamineRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExamineRequest) ProtoMessage() {}
+
+func (x *ExamineRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExamineRequest.ProtoReflect.Descriptor instead.
+func (*ExamineRequest) Descriptor() ([]byte, []int) {
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *ExamineRequest) GetHosts() []string {
+	if x != nil {
+		return x.Hosts
+	}
+	return nil
+}
+
+func (x *ExamineRequest) GetDeployment() uint64 {
+	if x != nil {
+		return x.Deployment
+	}
+	return 0
+}
+
+type ExamineReply struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A list of api.DrillEndpoint, as JSON.
+	Json          []byte `protobuf:"bytes,1,opt,name=json,proto3" json:"json,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExamineReply) Reset() {
+	*x = ExamineReply{}
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExamineReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExamineReply) ProtoMessage() {}
+
+func (x *ExamineReply) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExamineReply.ProtoReflect.Descriptor instead.
+func (*ExamineReply) Descriptor() ([]byte, []int) {
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *ExamineReply) GetJson() []byte {
+	if x != nil {
+		return x.Json
+	}
+	return nil
 }
 
 type SuspendRequest struct {
@@ -100,7 +198,7 @@ type SuspendRequest struct {
 
 func (x *SuspendRequest) Reset() {
 	*x = SuspendRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[0]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -112,7 +210,7 @@ func (x *SuspendRequest) String() string {
 func (*SuspendRequest) ProtoMessage() {}
 
 func (x *SuspendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[0]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -125,7 +223,7 @@ func (x *SuspendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendRequest.ProtoReflect.Descriptor instead.
 func (*SuspendRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{0}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *SuspendRequest) GetLocation() string {
@@ -159,7 +257,7 @@ type SuspendReply struct {
 
 func (x *SuspendReply) Reset() {
 	*x = SuspendReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[1]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -171,7 +269,7 @@ func (x *SuspendReply) String() string {
 func (*SuspendReply) ProtoMessage() {}
 
 func (x *SuspendReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[1]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -184,7 +282,7 @@ func (x *SuspendReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendReply.ProtoReflect.Descriptor instead.
 func (*SuspendReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{1}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *SuspendReply) GetRefusal() string {
@@ -205,7 +303,7 @@ type AppliedRequest struct {
 
 func (x *AppliedRequest) Reset() {
 	*x = AppliedRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[2]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -217,7 +315,7 @@ func (x *AppliedRequest) String() string {
 func (*AppliedRequest) ProtoMessage() {}
 
 func (x *AppliedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[2]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -230,7 +328,7 @@ func (x *AppliedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppliedRequest.ProtoReflect.Descriptor instead.
 func (*AppliedRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{2}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *AppliedRequest) GetDeployment() uint64 {
@@ -259,7 +357,7 @@ type AppliedReply struct {
 
 func (x *AppliedReply) Reset() {
 	*x = AppliedReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[3]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -271,7 +369,7 @@ func (x *AppliedReply) String() string {
 func (*AppliedReply) ProtoMessage() {}
 
 func (x *AppliedReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[3]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -284,7 +382,7 @@ func (x *AppliedReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppliedReply.ProtoReflect.Descriptor instead.
 func (*AppliedReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{3}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *AppliedReply) GetMissing() []string {
@@ -312,7 +410,7 @@ type DiedRequest struct {
 
 func (x *DiedRequest) Reset() {
 	*x = DiedRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[4]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -324,7 +422,7 @@ func (x *DiedRequest) String() string {
 func (*DiedRequest) ProtoMessage() {}
 
 func (x *DiedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[4]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -337,7 +435,7 @@ func (x *DiedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiedRequest.ProtoReflect.Descriptor instead.
 func (*DiedRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{4}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *DiedRequest) GetNode() string {
@@ -371,7 +469,7 @@ type DiedReply struct {
 
 func (x *DiedReply) Reset() {
 	*x = DiedReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[5]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -383,7 +481,7 @@ func (x *DiedReply) String() string {
 func (*DiedReply) ProtoMessage() {}
 
 func (x *DiedReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[5]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -396,7 +494,7 @@ func (x *DiedReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiedReply.ProtoReflect.Descriptor instead.
 func (*DiedReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{5}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *DiedReply) GetExpired() int32 {
@@ -415,7 +513,7 @@ type PollRequest struct {
 
 func (x *PollRequest) Reset() {
 	*x = PollRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[6]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -427,7 +525,7 @@ func (x *PollRequest) String() string {
 func (*PollRequest) ProtoMessage() {}
 
 func (x *PollRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[6]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -440,7 +538,7 @@ func (x *PollRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollRequest.ProtoReflect.Descriptor instead.
 func (*PollRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{6}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *PollRequest) GetLocation() string {
@@ -460,7 +558,7 @@ type PollReply struct {
 
 func (x *PollReply) Reset() {
 	*x = PollReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[7]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -472,7 +570,7 @@ func (x *PollReply) String() string {
 func (*PollReply) ProtoMessage() {}
 
 func (x *PollReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[7]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -485,7 +583,7 @@ func (x *PollReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollReply.ProtoReflect.Descriptor instead.
 func (*PollReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{7}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *PollReply) GetAsked() bool {
@@ -512,7 +610,7 @@ type HistoryRequest struct {
 
 func (x *HistoryRequest) Reset() {
 	*x = HistoryRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[8]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -524,7 +622,7 @@ func (x *HistoryRequest) String() string {
 func (*HistoryRequest) ProtoMessage() {}
 
 func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[8]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -537,7 +635,7 @@ func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRequest.ProtoReflect.Descriptor instead.
 func (*HistoryRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{8}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *HistoryRequest) GetMessage() string {
@@ -600,7 +698,7 @@ type MessageRef struct {
 
 func (x *MessageRef) Reset() {
 	*x = MessageRef{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[9]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -612,7 +710,7 @@ func (x *MessageRef) String() string {
 func (*MessageRef) ProtoMessage() {}
 
 func (x *MessageRef) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[9]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -625,7 +723,7 @@ func (x *MessageRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageRef.ProtoReflect.Descriptor instead.
 func (*MessageRef) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{9}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *MessageRef) GetId() string {
@@ -660,7 +758,7 @@ type HistoryReply struct {
 
 func (x *HistoryReply) Reset() {
 	*x = HistoryReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[10]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -672,7 +770,7 @@ func (x *HistoryReply) String() string {
 func (*HistoryReply) ProtoMessage() {}
 
 func (x *HistoryReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[10]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -685,7 +783,7 @@ func (x *HistoryReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryReply.ProtoReflect.Descriptor instead.
 func (*HistoryReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{10}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *HistoryReply) GetJson() []byte {
@@ -716,7 +814,7 @@ type ContentRequest struct {
 
 func (x *ContentRequest) Reset() {
 	*x = ContentRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[11]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -728,7 +826,7 @@ func (x *ContentRequest) String() string {
 func (*ContentRequest) ProtoMessage() {}
 
 func (x *ContentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[11]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -741,7 +839,7 @@ func (x *ContentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContentRequest.ProtoReflect.Descriptor instead.
 func (*ContentRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{11}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ContentRequest) GetMessage() string {
@@ -800,7 +898,7 @@ type ContentReply struct {
 
 func (x *ContentReply) Reset() {
 	*x = ContentReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[12]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -812,7 +910,7 @@ func (x *ContentReply) String() string {
 func (*ContentReply) ProtoMessage() {}
 
 func (x *ContentReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[12]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -825,7 +923,7 @@ func (x *ContentReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContentReply.ProtoReflect.Descriptor instead.
 func (*ContentReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{12}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ContentReply) GetName() string {
@@ -879,7 +977,7 @@ type ReachRequest struct {
 
 func (x *ReachRequest) Reset() {
 	*x = ReachRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[13]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -891,7 +989,7 @@ func (x *ReachRequest) String() string {
 func (*ReachRequest) ProtoMessage() {}
 
 func (x *ReachRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[13]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -904,7 +1002,7 @@ func (x *ReachRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachRequest.ProtoReflect.Descriptor instead.
 func (*ReachRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{13}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ReachRequest) GetEndpoint() string {
@@ -924,7 +1022,7 @@ type ReachReply struct {
 
 func (x *ReachReply) Reset() {
 	*x = ReachReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[14]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -936,7 +1034,7 @@ func (x *ReachReply) String() string {
 func (*ReachReply) ProtoMessage() {}
 
 func (x *ReachReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[14]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -949,7 +1047,7 @@ func (x *ReachReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachReply.ProtoReflect.Descriptor instead.
 func (*ReachReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{14}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ReachReply) GetReachable() bool {
@@ -983,7 +1081,7 @@ type RenewRequest struct {
 
 func (x *RenewRequest) Reset() {
 	*x = RenewRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[15]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -995,7 +1093,7 @@ func (x *RenewRequest) String() string {
 func (*RenewRequest) ProtoMessage() {}
 
 func (x *RenewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[15]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1008,7 +1106,7 @@ func (x *RenewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewRequest.ProtoReflect.Descriptor instead.
 func (*RenewRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{15}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RenewRequest) GetIncarnation() string {
@@ -1067,7 +1165,7 @@ type RenewReply struct {
 
 func (x *RenewReply) Reset() {
 	*x = RenewReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[16]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1079,7 +1177,7 @@ func (x *RenewReply) String() string {
 func (*RenewReply) ProtoMessage() {}
 
 func (x *RenewReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[16]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1092,7 +1190,7 @@ func (x *RenewReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewReply.ProtoReflect.Descriptor instead.
 func (*RenewReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{16}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RenewReply) GetIndex() uint64 {
@@ -1126,7 +1224,7 @@ type ProposeRequest struct {
 
 func (x *ProposeRequest) Reset() {
 	*x = ProposeRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[17]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1138,7 +1236,7 @@ func (x *ProposeRequest) String() string {
 func (*ProposeRequest) ProtoMessage() {}
 
 func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[17]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1151,7 +1249,7 @@ func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeRequest.ProtoReflect.Descriptor instead.
 func (*ProposeRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{17}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ProposeRequest) GetCommand() []byte {
@@ -1173,7 +1271,7 @@ type ProposeReply struct {
 
 func (x *ProposeReply) Reset() {
 	*x = ProposeReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[18]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1185,7 +1283,7 @@ func (x *ProposeReply) String() string {
 func (*ProposeReply) ProtoMessage() {}
 
 func (x *ProposeReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[18]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1198,7 +1296,7 @@ func (x *ProposeReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeReply.ProtoReflect.Descriptor instead.
 func (*ProposeReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{18}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ProposeReply) GetIndex() uint64 {
@@ -1235,7 +1333,7 @@ type DeliverRequest struct {
 
 func (x *DeliverRequest) Reset() {
 	*x = DeliverRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[19]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1247,7 +1345,7 @@ func (x *DeliverRequest) String() string {
 func (*DeliverRequest) ProtoMessage() {}
 
 func (x *DeliverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[19]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1260,7 +1358,7 @@ func (x *DeliverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverRequest.ProtoReflect.Descriptor instead.
 func (*DeliverRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{19}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *DeliverRequest) GetKind() isDeliverRequest_Kind {
@@ -1313,7 +1411,7 @@ type FollowsRequest struct {
 
 func (x *FollowsRequest) Reset() {
 	*x = FollowsRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[20]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1325,7 +1423,7 @@ func (x *FollowsRequest) String() string {
 func (*FollowsRequest) ProtoMessage() {}
 
 func (x *FollowsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[20]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1338,7 +1436,7 @@ func (x *FollowsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowsRequest.ProtoReflect.Descriptor instead.
 func (*FollowsRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{20}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *FollowsRequest) GetPort() string {
@@ -1359,7 +1457,7 @@ type FollowsReply struct {
 
 func (x *FollowsReply) Reset() {
 	*x = FollowsReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[21]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1371,7 +1469,7 @@ func (x *FollowsReply) String() string {
 func (*FollowsReply) ProtoMessage() {}
 
 func (x *FollowsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[21]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1384,7 +1482,7 @@ func (x *FollowsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowsReply.ProtoReflect.Descriptor instead.
 func (*FollowsReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{21}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *FollowsReply) GetFollows() bool {
@@ -1418,7 +1516,7 @@ type WithdrawRequest struct {
 
 func (x *WithdrawRequest) Reset() {
 	*x = WithdrawRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[22]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1430,7 +1528,7 @@ func (x *WithdrawRequest) String() string {
 func (*WithdrawRequest) ProtoMessage() {}
 
 func (x *WithdrawRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[22]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1443,7 +1541,7 @@ func (x *WithdrawRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawRequest.ProtoReflect.Descriptor instead.
 func (*WithdrawRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{22}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *WithdrawRequest) GetPort() string {
@@ -1468,7 +1566,7 @@ type WithdrawReply struct {
 
 func (x *WithdrawReply) Reset() {
 	*x = WithdrawReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[23]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1480,7 +1578,7 @@ func (x *WithdrawReply) String() string {
 func (*WithdrawReply) ProtoMessage() {}
 
 func (x *WithdrawReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[23]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1493,7 +1591,7 @@ func (x *WithdrawReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawReply.ProtoReflect.Descriptor instead.
 func (*WithdrawReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{23}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{25}
 }
 
 type DeliverReply struct {
@@ -1515,7 +1613,7 @@ type DeliverReply struct {
 
 func (x *DeliverReply) Reset() {
 	*x = DeliverReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[24]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1527,7 +1625,7 @@ func (x *DeliverReply) String() string {
 func (*DeliverReply) ProtoMessage() {}
 
 func (x *DeliverReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[24]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1540,7 +1638,7 @@ func (x *DeliverReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverReply.ProtoReflect.Descriptor instead.
 func (*DeliverReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{24}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *DeliverReply) GetError() *proto.Error {
@@ -1607,7 +1705,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[25]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1619,7 +1717,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[25]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1632,7 +1730,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{25}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{27}
 }
 
 type StatusReply struct {
@@ -1644,7 +1742,7 @@ type StatusReply struct {
 
 func (x *StatusReply) Reset() {
 	*x = StatusReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[26]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1656,7 +1754,7 @@ func (x *StatusReply) String() string {
 func (*StatusReply) ProtoMessage() {}
 
 func (x *StatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[26]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1669,7 +1767,7 @@ func (x *StatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusReply.ProtoReflect.Descriptor instead.
 func (*StatusReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{26}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *StatusReply) GetJson() []byte {
@@ -1700,7 +1798,7 @@ type DeliverRequest_Head struct {
 
 func (x *DeliverRequest_Head) Reset() {
 	*x = DeliverRequest_Head{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[27]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1712,7 +1810,7 @@ func (x *DeliverRequest_Head) String() string {
 func (*DeliverRequest_Head) ProtoMessage() {}
 
 func (x *DeliverRequest_Head) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[27]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1725,7 +1823,7 @@ func (x *DeliverRequest_Head) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverRequest_Head.ProtoReflect.Descriptor instead.
 func (*DeliverRequest_Head) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{19, 0}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{21, 0}
 }
 
 func (x *DeliverRequest_Head) GetPort() string {
@@ -1804,7 +1902,7 @@ type DeliverRequest_Chunk struct {
 
 func (x *DeliverRequest_Chunk) Reset() {
 	*x = DeliverRequest_Chunk{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[28]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1816,7 +1914,7 @@ func (x *DeliverRequest_Chunk) String() string {
 func (*DeliverRequest_Chunk) ProtoMessage() {}
 
 func (x *DeliverRequest_Chunk) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[28]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1829,7 +1927,7 @@ func (x *DeliverRequest_Chunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverRequest_Chunk.ProtoReflect.Descriptor instead.
 func (*DeliverRequest_Chunk) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{19, 1}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{21, 1}
 }
 
 func (x *DeliverRequest_Chunk) GetPart() int32 {
@@ -1864,7 +1962,14 @@ var File_runtime_transport_peerpb_peer_proto protoreflect.FileDescriptor
 
 const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\n" +
-	"#runtime/transport/peerpb/peer.proto\x12\x10fairlead.peer.v1\x1a\x17sdk/proto/adapter.proto\"V\n" +
+	"#runtime/transport/peerpb/peer.proto\x12\x10fairlead.peer.v1\x1a\x17sdk/proto/adapter.proto\"F\n" +
+	"\x0eExamineRequest\x12\x14\n" +
+	"\x05hosts\x18\x01 \x03(\tR\x05hosts\x12\x1e\n" +
+	"\n" +
+	"deployment\x18\x02 \x01(\x04R\n" +
+	"deployment\"\"\n" +
+	"\fExamineReply\x12\x12\n" +
+	"\x04json\x18\x01 \x01(\fR\x04json\"V\n" +
 	"\x0eSuspendRequest\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
@@ -2009,7 +2114,9 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\x05Reach\x12\x1e.fairlead.peer.v1.ReachRequest\x1a\x1c.fairlead.peer.v1.ReachReply\x12K\n" +
 	"\aApplied\x12 .fairlead.peer.v1.AppliedRequest\x1a\x1e.fairlead.peer.v1.AppliedReply2W\n" +
 	"\bMessages\x12K\n" +
-	"\aSuspend\x12 .fairlead.peer.v1.SuspendRequest\x1a\x1e.fairlead.peer.v1.SuspendReplyB:Z8github.com/fairlead-io/fairlead/runtime/transport/peerpbb\x06proto3"
+	"\aSuspend\x12 .fairlead.peer.v1.SuspendRequest\x1a\x1e.fairlead.peer.v1.SuspendReply2U\n" +
+	"\x06Drills\x12K\n" +
+	"\aExamine\x12 .fairlead.peer.v1.ExamineRequest\x1a\x1e.fairlead.peer.v1.ExamineReplyB:Z8github.com/fairlead-io/fairlead/runtime/transport/peerpbb\x06proto3"
 
 var (
 	file_runtime_transport_peerpb_peer_proto_rawDescOnce sync.Once
@@ -2024,78 +2131,82 @@ func file_runtime_transport_peerpb_peer_proto_rawDescGZIP() []byte {
 }
 
 var file_runtime_transport_peerpb_peer_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_runtime_transport_peerpb_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
+var file_runtime_transport_peerpb_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
 var file_runtime_transport_peerpb_peer_proto_goTypes = []any{
 	(ProposeReply_Refusal)(0),    // 0: fairlead.peer.v1.ProposeReply.Refusal
-	(*SuspendRequest)(nil),       // 1: fairlead.peer.v1.SuspendRequest
-	(*SuspendReply)(nil),         // 2: fairlead.peer.v1.SuspendReply
-	(*AppliedRequest)(nil),       // 3: fairlead.peer.v1.AppliedRequest
-	(*AppliedReply)(nil),         // 4: fairlead.peer.v1.AppliedReply
-	(*DiedRequest)(nil),          // 5: fairlead.peer.v1.DiedRequest
-	(*DiedReply)(nil),            // 6: fairlead.peer.v1.DiedReply
-	(*PollRequest)(nil),          // 7: fairlead.peer.v1.PollRequest
-	(*PollReply)(nil),            // 8: fairlead.peer.v1.PollReply
-	(*HistoryRequest)(nil),       // 9: fairlead.peer.v1.HistoryRequest
-	(*MessageRef)(nil),           // 10: fairlead.peer.v1.MessageRef
-	(*HistoryReply)(nil),         // 11: fairlead.peer.v1.HistoryReply
-	(*ContentRequest)(nil),       // 12: fairlead.peer.v1.ContentRequest
-	(*ContentReply)(nil),         // 13: fairlead.peer.v1.ContentReply
-	(*ReachRequest)(nil),         // 14: fairlead.peer.v1.ReachRequest
-	(*ReachReply)(nil),           // 15: fairlead.peer.v1.ReachReply
-	(*RenewRequest)(nil),         // 16: fairlead.peer.v1.RenewRequest
-	(*RenewReply)(nil),           // 17: fairlead.peer.v1.RenewReply
-	(*ProposeRequest)(nil),       // 18: fairlead.peer.v1.ProposeRequest
-	(*ProposeReply)(nil),         // 19: fairlead.peer.v1.ProposeReply
-	(*DeliverRequest)(nil),       // 20: fairlead.peer.v1.DeliverRequest
-	(*FollowsRequest)(nil),       // 21: fairlead.peer.v1.FollowsRequest
-	(*FollowsReply)(nil),         // 22: fairlead.peer.v1.FollowsReply
-	(*WithdrawRequest)(nil),      // 23: fairlead.peer.v1.WithdrawRequest
-	(*WithdrawReply)(nil),        // 24: fairlead.peer.v1.WithdrawReply
-	(*DeliverReply)(nil),         // 25: fairlead.peer.v1.DeliverReply
-	(*StatusRequest)(nil),        // 26: fairlead.peer.v1.StatusRequest
-	(*StatusReply)(nil),          // 27: fairlead.peer.v1.StatusReply
-	(*DeliverRequest_Head)(nil),  // 28: fairlead.peer.v1.DeliverRequest.Head
-	(*DeliverRequest_Chunk)(nil), // 29: fairlead.peer.v1.DeliverRequest.Chunk
-	(*proto.Error)(nil),          // 30: fairlead.adapter.v1.Error
-	(proto.Arrival)(0),           // 31: fairlead.adapter.v1.Arrival
-	(*proto.Message)(nil),        // 32: fairlead.adapter.v1.Message
+	(*ExamineRequest)(nil),       // 1: fairlead.peer.v1.ExamineRequest
+	(*ExamineReply)(nil),         // 2: fairlead.peer.v1.ExamineReply
+	(*SuspendRequest)(nil),       // 3: fairlead.peer.v1.SuspendRequest
+	(*SuspendReply)(nil),         // 4: fairlead.peer.v1.SuspendReply
+	(*AppliedRequest)(nil),       // 5: fairlead.peer.v1.AppliedRequest
+	(*AppliedReply)(nil),         // 6: fairlead.peer.v1.AppliedReply
+	(*DiedRequest)(nil),          // 7: fairlead.peer.v1.DiedRequest
+	(*DiedReply)(nil),            // 8: fairlead.peer.v1.DiedReply
+	(*PollRequest)(nil),          // 9: fairlead.peer.v1.PollRequest
+	(*PollReply)(nil),            // 10: fairlead.peer.v1.PollReply
+	(*HistoryRequest)(nil),       // 11: fairlead.peer.v1.HistoryRequest
+	(*MessageRef)(nil),           // 12: fairlead.peer.v1.MessageRef
+	(*HistoryReply)(nil),         // 13: fairlead.peer.v1.HistoryReply
+	(*ContentRequest)(nil),       // 14: fairlead.peer.v1.ContentRequest
+	(*ContentReply)(nil),         // 15: fairlead.peer.v1.ContentReply
+	(*ReachRequest)(nil),         // 16: fairlead.peer.v1.ReachRequest
+	(*ReachReply)(nil),           // 17: fairlead.peer.v1.ReachReply
+	(*RenewRequest)(nil),         // 18: fairlead.peer.v1.RenewRequest
+	(*RenewReply)(nil),           // 19: fairlead.peer.v1.RenewReply
+	(*ProposeRequest)(nil),       // 20: fairlead.peer.v1.ProposeRequest
+	(*ProposeReply)(nil),         // 21: fairlead.peer.v1.ProposeReply
+	(*DeliverRequest)(nil),       // 22: fairlead.peer.v1.DeliverRequest
+	(*FollowsRequest)(nil),       // 23: fairlead.peer.v1.FollowsRequest
+	(*FollowsReply)(nil),         // 24: fairlead.peer.v1.FollowsReply
+	(*WithdrawRequest)(nil),      // 25: fairlead.peer.v1.WithdrawRequest
+	(*WithdrawReply)(nil),        // 26: fairlead.peer.v1.WithdrawReply
+	(*DeliverReply)(nil),         // 27: fairlead.peer.v1.DeliverReply
+	(*StatusRequest)(nil),        // 28: fairlead.peer.v1.StatusRequest
+	(*StatusReply)(nil),          // 29: fairlead.peer.v1.StatusReply
+	(*DeliverRequest_Head)(nil),  // 30: fairlead.peer.v1.DeliverRequest.Head
+	(*DeliverRequest_Chunk)(nil), // 31: fairlead.peer.v1.DeliverRequest.Chunk
+	(*proto.Error)(nil),          // 32: fairlead.adapter.v1.Error
+	(proto.Arrival)(0),           // 33: fairlead.adapter.v1.Arrival
+	(*proto.Message)(nil),        // 34: fairlead.adapter.v1.Message
 }
 var file_runtime_transport_peerpb_peer_proto_depIdxs = []int32{
-	10, // 0: fairlead.peer.v1.HistoryRequest.describe:type_name -> fairlead.peer.v1.MessageRef
+	12, // 0: fairlead.peer.v1.HistoryRequest.describe:type_name -> fairlead.peer.v1.MessageRef
 	0,  // 1: fairlead.peer.v1.ProposeReply.refusal:type_name -> fairlead.peer.v1.ProposeReply.Refusal
-	28, // 2: fairlead.peer.v1.DeliverRequest.head:type_name -> fairlead.peer.v1.DeliverRequest.Head
-	29, // 3: fairlead.peer.v1.DeliverRequest.chunk:type_name -> fairlead.peer.v1.DeliverRequest.Chunk
-	30, // 4: fairlead.peer.v1.DeliverReply.error:type_name -> fairlead.adapter.v1.Error
-	31, // 5: fairlead.peer.v1.DeliverReply.arrival:type_name -> fairlead.adapter.v1.Arrival
-	32, // 6: fairlead.peer.v1.DeliverRequest.Head.message:type_name -> fairlead.adapter.v1.Message
-	16, // 7: fairlead.peer.v1.Peer.Renew:input_type -> fairlead.peer.v1.RenewRequest
-	18, // 8: fairlead.peer.v1.Peer.Propose:input_type -> fairlead.peer.v1.ProposeRequest
-	20, // 9: fairlead.peer.v1.Peer.Deliver:input_type -> fairlead.peer.v1.DeliverRequest
-	21, // 10: fairlead.peer.v1.Peer.Follows:input_type -> fairlead.peer.v1.FollowsRequest
-	23, // 11: fairlead.peer.v1.Peer.Withdraw:input_type -> fairlead.peer.v1.WithdrawRequest
-	26, // 12: fairlead.peer.v1.Peer.Status:input_type -> fairlead.peer.v1.StatusRequest
-	5,  // 13: fairlead.peer.v1.Peer.Died:input_type -> fairlead.peer.v1.DiedRequest
-	7,  // 14: fairlead.peer.v1.Peer.Poll:input_type -> fairlead.peer.v1.PollRequest
-	9,  // 15: fairlead.peer.v1.Peer.History:input_type -> fairlead.peer.v1.HistoryRequest
-	12, // 16: fairlead.peer.v1.Peer.Content:input_type -> fairlead.peer.v1.ContentRequest
-	14, // 17: fairlead.peer.v1.Peer.Reach:input_type -> fairlead.peer.v1.ReachRequest
-	3,  // 18: fairlead.peer.v1.Peer.Applied:input_type -> fairlead.peer.v1.AppliedRequest
-	1,  // 19: fairlead.peer.v1.Messages.Suspend:input_type -> fairlead.peer.v1.SuspendRequest
-	17, // 20: fairlead.peer.v1.Peer.Renew:output_type -> fairlead.peer.v1.RenewReply
-	19, // 21: fairlead.peer.v1.Peer.Propose:output_type -> fairlead.peer.v1.ProposeReply
-	25, // 22: fairlead.peer.v1.Peer.Deliver:output_type -> fairlead.peer.v1.DeliverReply
-	22, // 23: fairlead.peer.v1.Peer.Follows:output_type -> fairlead.peer.v1.FollowsReply
-	24, // 24: fairlead.peer.v1.Peer.Withdraw:output_type -> fairlead.peer.v1.WithdrawReply
-	27, // 25: fairlead.peer.v1.Peer.Status:output_type -> fairlead.peer.v1.StatusReply
-	6,  // 26: fairlead.peer.v1.Peer.Died:output_type -> fairlead.peer.v1.DiedReply
-	8,  // 27: fairlead.peer.v1.Peer.Poll:output_type -> fairlead.peer.v1.PollReply
-	11, // 28: fairlead.peer.v1.Peer.History:output_type -> fairlead.peer.v1.HistoryReply
-	13, // 29: fairlead.peer.v1.Peer.Content:output_type -> fairlead.peer.v1.ContentReply
-	15, // 30: fairlead.peer.v1.Peer.Reach:output_type -> fairlead.peer.v1.ReachReply
-	4,  // 31: fairlead.peer.v1.Peer.Applied:output_type -> fairlead.peer.v1.AppliedReply
-	2,  // 32: fairlead.peer.v1.Messages.Suspend:output_type -> fairlead.peer.v1.SuspendReply
-	20, // [20:33] is the sub-list for method output_type
-	7,  // [7:20] is the sub-list for method input_type
+	30, // 2: fairlead.peer.v1.DeliverRequest.head:type_name -> fairlead.peer.v1.DeliverRequest.Head
+	31, // 3: fairlead.peer.v1.DeliverRequest.chunk:type_name -> fairlead.peer.v1.DeliverRequest.Chunk
+	32, // 4: fairlead.peer.v1.DeliverReply.error:type_name -> fairlead.adapter.v1.Error
+	33, // 5: fairlead.peer.v1.DeliverReply.arrival:type_name -> fairlead.adapter.v1.Arrival
+	34, // 6: fairlead.peer.v1.DeliverRequest.Head.message:type_name -> fairlead.adapter.v1.Message
+	18, // 7: fairlead.peer.v1.Peer.Renew:input_type -> fairlead.peer.v1.RenewRequest
+	20, // 8: fairlead.peer.v1.Peer.Propose:input_type -> fairlead.peer.v1.ProposeRequest
+	22, // 9: fairlead.peer.v1.Peer.Deliver:input_type -> fairlead.peer.v1.DeliverRequest
+	23, // 10: fairlead.peer.v1.Peer.Follows:input_type -> fairlead.peer.v1.FollowsRequest
+	25, // 11: fairlead.peer.v1.Peer.Withdraw:input_type -> fairlead.peer.v1.WithdrawRequest
+	28, // 12: fairlead.peer.v1.Peer.Status:input_type -> fairlead.peer.v1.StatusRequest
+	7,  // 13: fairlead.peer.v1.Peer.Died:input_type -> fairlead.peer.v1.DiedRequest
+	9,  // 14: fairlead.peer.v1.Peer.Poll:input_type -> fairlead.peer.v1.PollRequest
+	11, // 15: fairlead.peer.v1.Peer.History:input_type -> fairlead.peer.v1.HistoryRequest
+	14, // 16: fairlead.peer.v1.Peer.Content:input_type -> fairlead.peer.v1.ContentRequest
+	16, // 17: fairlead.peer.v1.Peer.Reach:input_type -> fairlead.peer.v1.ReachRequest
+	5,  // 18: fairlead.peer.v1.Peer.Applied:input_type -> fairlead.peer.v1.AppliedRequest
+	3,  // 19: fairlead.peer.v1.Messages.Suspend:input_type -> fairlead.peer.v1.SuspendRequest
+	1,  // 20: fairlead.peer.v1.Drills.Examine:input_type -> fairlead.peer.v1.ExamineRequest
+	19, // 21: fairlead.peer.v1.Peer.Renew:output_type -> fairlead.peer.v1.RenewReply
+	21, // 22: fairlead.peer.v1.Peer.Propose:output_type -> fairlead.peer.v1.ProposeReply
+	27, // 23: fairlead.peer.v1.Peer.Deliver:output_type -> fairlead.peer.v1.DeliverReply
+	24, // 24: fairlead.peer.v1.Peer.Follows:output_type -> fairlead.peer.v1.FollowsReply
+	26, // 25: fairlead.peer.v1.Peer.Withdraw:output_type -> fairlead.peer.v1.WithdrawReply
+	29, // 26: fairlead.peer.v1.Peer.Status:output_type -> fairlead.peer.v1.StatusReply
+	8,  // 27: fairlead.peer.v1.Peer.Died:output_type -> fairlead.peer.v1.DiedReply
+	10, // 28: fairlead.peer.v1.Peer.Poll:output_type -> fairlead.peer.v1.PollReply
+	13, // 29: fairlead.peer.v1.Peer.History:output_type -> fairlead.peer.v1.HistoryReply
+	15, // 30: fairlead.peer.v1.Peer.Content:output_type -> fairlead.peer.v1.ContentReply
+	17, // 31: fairlead.peer.v1.Peer.Reach:output_type -> fairlead.peer.v1.ReachReply
+	6,  // 32: fairlead.peer.v1.Peer.Applied:output_type -> fairlead.peer.v1.AppliedReply
+	4,  // 33: fairlead.peer.v1.Messages.Suspend:output_type -> fairlead.peer.v1.SuspendReply
+	2,  // 34: fairlead.peer.v1.Drills.Examine:output_type -> fairlead.peer.v1.ExamineReply
+	21, // [21:35] is the sub-list for method output_type
+	7,  // [7:21] is the sub-list for method input_type
 	7,  // [7:7] is the sub-list for extension type_name
 	7,  // [7:7] is the sub-list for extension extendee
 	0,  // [0:7] is the sub-list for field type_name
@@ -2106,7 +2217,7 @@ func file_runtime_transport_peerpb_peer_proto_init() {
 	if File_runtime_transport_peerpb_peer_proto != nil {
 		return
 	}
-	file_runtime_transport_peerpb_peer_proto_msgTypes[19].OneofWrappers = []any{
+	file_runtime_transport_peerpb_peer_proto_msgTypes[21].OneofWrappers = []any{
 		(*DeliverRequest_Head_)(nil),
 		(*DeliverRequest_Chunk_)(nil),
 	}
@@ -2116,9 +2227,9 @@ func file_runtime_transport_peerpb_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_runtime_transport_peerpb_peer_proto_rawDesc), len(file_runtime_transport_peerpb_peer_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   29,
+			NumMessages:   31,
 			NumExtensions: 0,
-			NumServices:   2,
+			NumServices:   3,
 		},
 		GoTypes:           file_runtime_transport_peerpb_peer_proto_goTypes,
 		DependencyIndexes: file_runtime_transport_peerpb_peer_proto_depIdxs,

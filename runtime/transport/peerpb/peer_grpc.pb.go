@@ -680,3 +680,111 @@ var Messages_ServiceDesc = grpc.ServiceDesc{
 	Streams:  []grpc.StreamDesc{},
 	Metadata: "runtime/transport/peerpb/peer.proto",
 }
+
+const (
+	Drills_Examine_FullMethodName = "/fairlead.peer.v1.Drills/Examine"
+)
+
+// DrillsClient is the client API for Drills service.
+//
+// For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
+//
+// Drills has the calls of a failover drill.
+type DrillsClient interface {
+	// Examine connects to the endpoints of some hosts from this node, without receiving or sending.
+	Examine(ctx context.Context, in *ExamineRequest, opts ...grpc.CallOption) (*ExamineReply, error)
+}
+
+type drillsClient struct {
+	cc grpc.ClientConnInterface
+}
+
+func NewDrillsClient(cc grpc.ClientConnInterface) DrillsClient {
+	return &drillsClient{cc}
+}
+
+func (c *drillsClient) Examine(ctx context.Context, in *ExamineRequest, opts ...grpc.CallOption) (*ExamineReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ExamineReply)
+	err := c.cc.Invoke(ctx, Drills_Examine_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// DrillsServer is the server API for Drills service.
+// All implementations must embed UnimplementedDrillsServer
+// for forward compatibility.
+//
+// Drills has the calls of a failover drill.
+type DrillsServer interface {
+	// Examine connects to the endpoints of some hosts from this node, without receiving or sending.
+	Examine(context.Context, *ExamineRequest) (*ExamineReply, error)
+	mustEmbedUnimplementedDrillsServer()
+}
+
+// UnimplementedDrillsServer must be embedded to have
+// forward compatible implementations.
+//
+// NOTE: this should be embedded by value instead of pointer to avoid a nil
+// pointer dereference when methods are called.
+type UnimplementedDrillsServer struct{}
+
+func (UnimplementedDrillsServer) Examine(context.Context, *ExamineRequest) (*ExamineReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method Examine not implemented")
+}
+func (UnimplementedDrillsServer) mustEmbedUnimplementedDrillsServer() {}
+func (UnimplementedDrillsServer) testEmbeddedByValue()                {}
+
+// UnsafeDrillsServer may be embedded to opt out of forward compatibility for this service.
+// Use of this interface is not recommended, as added methods to DrillsServer will
+// result in compilation errors.
+type UnsafeDrillsServer interface {
+	mustEmbedUnimplementedDrillsServer()
+}
+
+func RegisterDrillsServer(s grpc.ServiceRegistrar, srv DrillsServer) {
+	// If the following call panics, it indicates UnimplementedDrillsServer was
+	// embedded by pointer and is nil.  This will cause panics if an
+	// unimplemented method is ever invoked, so we test this at initialization
+	// time to prevent it from happening at runtime later due to I/O.
+	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
+		t.testEmbeddedByValue()
+	}
+	s.RegisterService(&Drills_ServiceDesc, srv)
+}
+
+func _Drills_Examine_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ExamineRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(DrillsServer).Examine(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Drills_Examine_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(DrillsServer).Examine(ctx, req.(*ExamineRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+// Drills_ServiceDesc is the grpc.ServiceDesc for Drills service.
+// It's only intended for direct use with grpc.RegisterService,
+// and not to be introspected or modified (even as a copy)
+var Drills_ServiceDesc = grpc.ServiceDesc{
+	ServiceName: "fairlead.peer.v1.Drills",
+	HandlerType: (*DrillsServer)(nil),
+	Methods: []grpc.MethodDesc{
+		{
+			MethodName: "Examine",
+			Handler:    _Drills_Examine_Handler,
+		},
+	},
+	Streams:  []grpc.StreamDesc{},
+	Metadata: "runtime/transport/peerpb/peer.proto",
+}

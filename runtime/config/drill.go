@@ -1,0 +1,28 @@
+package config
+
+import (
+	"github.com/fairlead-io/fairlead/runtime/schedule"
+)
+
+// Drill schedules a host's failover drill.
+type Drill struct {
+	Cron     string `json:"cron" jsonschema:"required,minLength=1" jsonschema_description:"When the drill runs: five fields as in crontab, such as 0 3 * * 0, or @hourly, @daily, @weekly, @monthly."`
+	Timezone string `json:"timezone,omitempty" jsonschema_description:"IANA time zone of cron, such as Europe/Paris. Default: UTC."`
+	Move     bool   `json:"move,omitempty" jsonschema_description:"true: also move the host's group to its successor and back, like --move. Default: false."`
+}
+
+// drill checks a host's drill schedule.
+func (c *deploymentCheck) drill(p keyPath) {
+	section, _ := c.lookup(p).(map[string]any)
+	cron, ok := section["cron"].(string)
+	if !ok || c.isSuspect(p.with("cron")) {
+		return
+	}
+	if _, err := schedule.ParseCron(cron, ""); err != nil {
+		c.errorf(p.with("cron"), "write it as 0 3 * * 0: minute, hour, day, month, day of the week", "%s %v", quoted(cron), err)
+	}
+	zone, _ := section["timezone"].(string)
+	if _, err := schedule.LoadZone(zone); err != nil && !c.isSuspect(p.with("timezone")) {
+		c.errorf(p.with("timezone"), "write a name of the IANA database, such as Europe/Paris or UTC", "there is no time zone %s", quoted(zone))
+	}
+}

@@ -1,0 +1,130 @@
+package processes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/deployed"
+	"github.com/fairlead-io/fairlead/runtime/handler"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+)
+
+const (
+	// maxExaminations limits the adapter processes that drills run on this node at a time.
+	maxExaminations = 4
+	// examineTimeout limits the check of one endpoint.
+	examineTimeout = 30 * time.Second
+	// catchUpTimeout is how long this node may take to learn of the drill's deployment.
+	catchUpTimeout = 10 * time.Second
+)
+
+// examination is an endpoint to check.
+type examination struct {
+	name, adapter string
+	receive       bool
+	properties    map[string]any
+	// replicated: the location stores its content on the queue servers.
+	replicated bool
+}
+
+// Examine connects to the endpoints of the hosts with this node's adapters and secrets, as
+// `fairlead validate --live` does. It receives and sends nothing. It first waits until this node knows
+// the given deployment or a later one.
+func (l *Launcher) Examine(ctx context.Context, hosts []string, deployment uint64) ([]api.DrillEndpoint, error) {
+	d, err := l.awaitDeployment(ctx, deployment)
+	if err != nil {
+		return nil, err
+	}
+	all := examinationsOf(d, hosts)
+	results := make([]api.DrillEndpoint, len(all))
+	var running sync.WaitGroup
+	defer running.Wait()
+	for i, e := range all {
+		select {
+		case l.examining <- struct{}{}:
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+		running.Go(func() {
+			defer func() { <-l.examining }()
+			results[i] = api.DrillEndpoint{Kind: "port", Name: e.name}
+			if e.receive {
+				results[i].Kind = "location"
+			}
+			results[i].Problem, results[i].Warnings = l.examine(ctx, e)
+		})
+	}
+	running.Wait()
+	return results, ctx.Err()
+}
+
+func (l *Launcher) awaitDeployment(ctx context.Context, number uint64) (*config.Deployment, error) {
+	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
+	defer cancel()
+	var v *deployed.Version
+	err := l.cfg.Peers.Await(ctx, func() bool {
+		l.cfg.Deployed.View(func(s *pb.State) { v = l.cfg.Deployed.Now(s) })
+		return v != nil && v.Number >= number
+	})
+	if err != nil {
+		return nil, fmt.Errorf("node %s has not received deployment %d: %w", l.cfg.Node, number, err)
+	}
+	return v.Deployment, nil
+}
+
+func examinationsOf(d *config.Deployment, hosts []string) (all []examination) {
+	for _, name := range sorted.Keys(d.ReceiveLocations) {
+		if l := d.ReceiveLocations[name]; l.Enabled && slices.Contains(hosts, l.Host) {
+			all = append(all, examination{name, l.Adapter, true, l.Endpoint, l.Keep == config.KeepCluster})
+		}
+	}
+	for _, name := range sorted.Keys(d.SendPorts) {
+		if p := d.SendPorts[name]; slices.Contains(hosts, p.Host) {
+			all = append(all, examination{name, p.Adapter, false, p.Endpoint, false})
+		}
+	}
+	return all
+}
+
+func (l *Launcher) examine(ctx context.Context, e examination) (problem string, warnings []string) {
+	ctx, cancel := context.WithTimeout(ctx, examineTimeout)
+	defer cancel()
+	binary, err := l.cfg.Adapters.Lookup(e.adapter)
+	if err != nil {
+		return err.Error(), nil
+	}
+	if e.replicated || binary.UsesQueueServer(e.receive, e.properties) {
+		if runs, state := l.cfg.QueueServer(); !runs {
+			return state, nil
+		}
+	}
+	properties, err := l.cfg.Resolver.Resolve(ctx, e.properties)
+	if err != nil {
+		return err.Error(), nil
+	}
+	found, err := handler.ExamineWith(ctx, binary, l.cfg.Env, &adapterpb.ExamineRequest{
+		Endpoint: &adapterpb.Endpoint{Name: e.name, Receive: e.receive, Properties: properties, MaxInFlight: 1},
+	})
+	switch {
+	case errors.Is(err, handler.ErrCannotExamine):
+		return "", []string{"not checked: " + err.Error()}
+	case errors.Is(ctx.Err(), context.DeadlineExceeded):
+		return fmt.Sprintf("no response within %v; check the firewall or the mount on this node", examineTimeout), nil
+	case err != nil:
+		return err.Error(), nil
+	}
+	for _, step := range found.GetSteps() {
+		if step.GetProblem() != "" {
+			problem = step.GetProblem()
+		}
+	}
+	return problem, found.GetWarnings()
+}
