@@ -60,6 +60,11 @@ hosts:
     # which counts for restart. Needs nodes with Linux. Default: no limit
     limits: {memory: 512MiB}
 
+    # Runs `fairlead host drill` on a schedule: every node that could take over connects
+    # to the host's endpoints. With move: true, the group also moves to its successor and
+    # back. A failed drill is an alert. Default: no schedule
+    drill: {cron: "0 3 * * 0", timezone: Europe/Paris, move: false}
+
   # A host without locations need not be clustered: sending is safe on every node.
   outbound:
     clustered: false

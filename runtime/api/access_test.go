@@ -71,6 +71,7 @@ type everything struct {
 	BackupMaker
 	SecretExporter
 	DeploymentKeeper
+	Driller
 	ContentKeeper
 	ClusterSetter
 	SettingsEditor

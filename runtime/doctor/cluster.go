@@ -16,8 +16,7 @@ func Cluster(s *api.Status) []Finding {
 	if s.Cluster.Refused {
 		return []Finding{quorum(s)} // the node knows nothing of the others
 	}
-	findings := slices.Concat([]Finding{quorum(s), versions(s)}, adapters(s), queueServers(s))
-	return slices.Concat(findings, failover(s), alerts(s))
+	return slices.Concat([]Finding{quorum(s), versions(s)}, adapters(s), failover(s), alerts(s))
 }
 
 func orUnknown(reason string) string {

@@ -36,7 +36,11 @@ func (a *assessment) clusteredHosts(failed string) (risks []api.Risk) {
 		}
 		for _, host := range a.hosts[g.Name] {
 			for _, c := range causes {
-				risks = append(risks, c.risk(api.RiskHost, host, "host "+host+" "+effect))
+				risks = append(risks, c.risk(api.RiskHost, host.Name, "host "+host.Name+" "+effect))
+			}
+			if d := host.LastDrill; d != nil && !d.Passed && len(causes) == 0 {
+				c := cause{text: "its last drill failed: " + d.Summary, remedy: "fix that, then run `fairlead host drill " + host.Name + "`", reported: true}
+				risks = append(risks, c.risk(api.RiskHost, host.Name, "host "+host.Name+" "+effect))
 			}
 		}
 	}

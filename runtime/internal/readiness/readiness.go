@@ -49,19 +49,19 @@ type assessment struct {
 	Facts
 	nodes map[string]*api.NodeStatus
 	// hosts has the clustered hosts by group.
-	hosts map[string][]string
+	hosts map[string][]*api.HostStatus
 	// standalone is true for a cluster of one, which does not promise to survive a failure.
 	standalone bool
 }
 
 func newAssessment(f Facts) *assessment {
-	a := &assessment{Facts: f, nodes: map[string]*api.NodeStatus{}, hosts: map[string][]string{}}
+	a := &assessment{Facts: f, nodes: map[string]*api.NodeStatus{}, hosts: map[string][]*api.HostStatus{}}
 	for i, n := range f.Status.Nodes {
 		a.nodes[n.Name] = &f.Status.Nodes[i]
 	}
-	for _, h := range f.Status.Hosts {
+	for i, h := range f.Status.Hosts {
 		if h.Clustered && h.State != "stopped" {
-			a.hosts[h.Group] = append(a.hosts[h.Group], h.Name)
+			a.hosts[h.Group] = append(a.hosts[h.Group], &f.Status.Hosts[i])
 		}
 	}
 	a.standalone = len(a.nodes) == 1 && len(f.Status.Cluster.Voters) <= 1

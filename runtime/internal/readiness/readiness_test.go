@@ -115,6 +115,9 @@ func TestEachCauseRaisesOneAlert(t *testing.T) {
 		"obstacle on an excluded node": {"ABC", func(c *cluster) {
 			c.Obstacles, c.Placement.Groups[0].Possible = map[string][]Obstacle{"c": noQueueServer}, []string{"a", "b"}
 		}, "", ""},
+		"failed drill": {"ABC", func(c *cluster) {
+			c.Status.Hosts[0].LastDrill = &api.LastDrill{Summary: "connection refused"}
+		}, "a:host", "host intake failed its failover drill: connection refused"},
 		"unclustered host on one node": {"ABC", func(c *cluster) {
 			c.Status.Hosts = append(c.Status.Hosts, api.HostStatus{Name: "out", State: "running"})
 			c.Status.SendPorts = []api.PortStatus{{Host: "out", Adapter: "smb", State: "ready"}}

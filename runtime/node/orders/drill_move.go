@@ -54,9 +54,7 @@ func (o *Orders) moveThereAndBack(ctx context.Context, t *drillTarget, successor
 	case !arrived:
 		return []api.DrillMove{there}
 	case owner == home || owner == "": // it failed there and has left again
-		if t.group.Pinned == "" {
-			o.unpin(ctx, t.group.Name)
-		}
+		o.unpin(ctx, t.group.Name)
 		if there.Problem == "" {
 			there.Problem = "the group did not stay there"
 		}
