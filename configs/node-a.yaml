@@ -147,6 +147,9 @@ secrets:
 #   servers: 3
 #   # Most bytes on this disk; send ports wait when they are used up. Default: 10 GiB.
 #   max_bytes: 10737418240
+#   # For applications with a NATS client; open only while a token with queues exists.
+#   # Default: the port after listen.
+#   client_listen: 10.0.0.11:7950
 
 # Deploy this file at start and whenever it changes: for one node and for
 # development. A cluster is given its deployment by `fairlead deploy`.

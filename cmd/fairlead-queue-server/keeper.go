@@ -15,8 +15,8 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/fairlead-io/fairlead/internal/queuestore"
 	"github.com/fairlead-io/fairlead/runtime/queueserver"
-	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
 const (
@@ -43,6 +43,7 @@ type keeper struct {
 	members   []string
 	queues    []queueserver.Queue
 	positions map[string]queueserver.Position
+	deleted   map[string]time.Time
 	// goneSince has the servers that no longer belong to the cluster.
 	goneSince map[string]time.Time
 }
@@ -82,11 +83,12 @@ func (k *keeper) setMembers(names []string) {
 	k.members = names
 }
 
-// list returns the latest states of the queues, which only the leader has, and their positions.
-func (k *keeper) list() ([]queueserver.Queue, map[string]queueserver.Position) {
+// list returns the latest states of the queues, which only the leader has, their positions, and
+// the deleted queues.
+func (k *keeper) list() ([]queueserver.Queue, map[string]queueserver.Position, map[string]time.Time) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.queues, k.positions
+	return k.queues, k.positions, k.deleted
 }
 
 func (k *keeper) run(ctx context.Context) {
@@ -113,11 +115,12 @@ func (k *keeper) run(ctx context.Context) {
 // messages and removes former servers.
 func (k *keeper) look(ctx context.Context) error {
 	var found []queueserver.Queue
+	var deleted map[string]time.Time
 	positions := map[string]queueserver.Position{}
 	defer func() {
 		k.mu.Lock()
 		defer k.mu.Unlock()
-		k.queues, k.positions = found, positions
+		k.queues, k.positions, k.deleted = found, positions, deleted
 	}()
 	leads, online := len(k.settings.Routes) == 0 || k.ns.JetStreamIsLeader(), onlineServers(k.ns)
 	limit := keepWithin
@@ -137,7 +140,10 @@ func (k *keeper) look(ctx context.Context) error {
 			continue
 		}
 		seen[info.Config.Name] = true
-		if p, known := position(info); known {
+		internal := info.Config.Name == queuestore.DeletionsStream
+		if internal {
+			deleted = queuestore.Deletions(info.Config.Metadata)
+		} else if p, known := position(info); known {
 			positions[info.Config.Name] = p
 		}
 		if !leads {
@@ -145,6 +151,9 @@ func (k *keeper) look(ctx context.Context) error {
 		}
 		if err := replicate(ctx, k.js, info.Config, online); err != nil {
 			k.log.Warn("cannot add replicas to queue " + info.Config.Name + ": " + err.Error())
+		}
+		if internal {
+			continue
 		}
 		q, err := k.tend(ctx, info, time.Now())
 		if err != nil {
@@ -193,26 +202,27 @@ func (k *keeper) tend(ctx context.Context, info *jetstream.StreamInfo, now time.
 		}
 		return q, err
 	}
-	if info.Config.Metadata[protocol.QueueKindKey] != protocol.QueueKind {
+	if !queuestore.IsQueue(info.Config) {
 		return q, nil // dead letters, or made by somebody else
 	}
-	readers, settled := 0, uint64(0)
-	consumers := stream.ListConsumers(ctx)
-	for c := range consumers.Info() {
-		if c.Config.Durable == "" {
-			continue // a search
-		}
-		waits := c.NumPending + uint64(c.NumAckPending)
-		if readers == 0 || waits > q.Waiting {
-			q.Waiting = waits
-		}
-		if readers == 0 || c.AckFloor.Stream < settled {
-			settled = c.AckFloor.Stream
-		}
-		readers++
-	}
-	if err := consumers.Err(); err != nil || readers == 0 || settled < info.State.FirstSeq {
+	readers, err := queuestore.Readers(ctx, stream)
+	if err != nil {
 		return q, err
+	}
+	if len(readers) == 0 {
+		if info.State.Msgs > 0 {
+			q.UnreadSince = info.State.FirstTime
+		}
+		return q, nil
+	}
+	q.Waiting = 0
+	settled := readers[0].AckFloor.Stream
+	for _, r := range readers {
+		q.Readers = append(q.Readers, queueserver.Reader{Name: r.Name, Waiting: queuestore.Backlog(r)})
+		q.Waiting, settled = max(q.Waiting, queuestore.Backlog(r)), min(settled, r.AckFloor.Stream)
+	}
+	if settled < info.State.FirstSeq {
+		return q, nil
 	}
 	keep := keptFor
 	if jsz, err := k.ns.Jsz(&server.JSzOptions{}); err == nil && int64(jsz.Store) > k.settings.MaxBytes/2 {

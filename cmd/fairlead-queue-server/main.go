@@ -25,7 +25,7 @@ import (
 )
 
 // maxSettings bounds a line of settings.
-const maxSettings = 1 << 20
+const maxSettings = 8 << 20
 
 // lockWait bounds the wait for an earlier process with the same directory, which ends soon after
 // its node.

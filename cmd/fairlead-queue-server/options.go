@@ -15,6 +15,8 @@ import (
 const (
 	// maxPayload is the largest message: NATS advises against more.
 	maxPayload = 8 << 20
+	// maxSubscriptions limits each connection.
+	maxSubscriptions = 1 << 14
 	// admin is this process's own user, in the system account.
 	admin = "server"
 	// routeUser is the user of the other servers.
@@ -30,7 +32,7 @@ const (
 func (q *queues) options(s queueserver.Settings) (*server.Options, error) {
 	system := server.NewAccount(server.DEFAULT_SYSTEM_ACCOUNT)
 	o := &server.Options{
-		ServerName: s.Name, Host: "127.0.0.1", Port: server.RANDOM_PORT, NoSigs: true, MaxPayload: maxPayload,
+		ServerName: s.Name, Host: "127.0.0.1", Port: server.RANDOM_PORT, NoSigs: true, MaxPayload: maxPayload, MaxSubs: maxSubscriptions,
 		Accounts: []*server.Account{system}, SystemAccount: system.Name,
 		JetStream: true, StoreDir: s.Dir, JetStreamMaxStore: unlimited, JetStreamMaxMemory: 64 << 20,
 		SyncAlways: true, DisableJetStreamBanner: true,

@@ -56,7 +56,7 @@ func position(info *jetstream.StreamInfo) (p queueserver.Position, known bool) {
 		return p, false
 	}
 	s := info.State
-	p = queueserver.Position{First: s.FirstSeq, Last: s.LastSeq}
+	p = queueserver.Position{First: s.FirstSeq, Last: s.LastSeq, Created: info.Created}
 	if s.Msgs > 0 {
 		p.FirstTime, p.LastTime = s.FirstTime, s.LastTime
 	}

@@ -26,6 +26,7 @@ type queues struct {
 	keeper   *keeper
 	quota    *quota
 	trust    trust
+	apps     *applications
 	// adminPassword opens the system account. It never leaves this process.
 	adminPassword string
 	log           *slog.Logger
@@ -59,10 +60,12 @@ func serve(s queueserver.Settings, log *slog.Logger) (*queues, error) {
 		ns.Shutdown()
 		return nil, err
 	}
+	q.apps = newApplications(q)
 	return q, nil
 }
 
 func (q *queues) close() {
+	q.apps.gateway.Close()
 	q.quota.close()
 	q.keeper.close()
 	q.ns.Shutdown()
@@ -74,7 +77,9 @@ func (q *queues) follow(changes <-chan queueserver.Settings, out *json.Encoder) 
 	tick := time.NewTicker(reportEvery)
 	defer tick.Stop()
 	for {
-		if err := out.Encode(q.report()); err != nil {
+		r := q.report()
+		r.ClientAddress, r.ClientProblem = q.apps.apply()
+		if err := out.Encode(r); err != nil {
 			return fmt.Errorf("report: %w", err)
 		}
 		select {
@@ -100,7 +105,8 @@ func (q *queues) follow(changes <-chan queueserver.Settings, out *json.Encoder) 
 func (q *queues) change(s queueserver.Settings) error {
 	q.keeper.setMembers(s.Members)
 	q.trust.set(s)
-	if slices.Equal(s.Routes, q.settings.Routes) && bytes.Equal(s.Cert, q.settings.Cert) && bytes.Equal(s.CA, q.settings.CA) {
+	q.apps.set(s)
+	if len(s.Routes) == 0 || slices.Equal(s.Routes, q.settings.Routes) && bytes.Equal(s.Cert, q.settings.Cert) && bytes.Equal(s.CA, q.settings.CA) {
 		return nil
 	}
 	o, err := q.options(s)
@@ -116,7 +122,7 @@ func (q *queues) change(s queueserver.Settings) error {
 
 func (q *queues) report() queueserver.Report {
 	r := queueserver.Report{Address: q.ns.Addr().String(), MaxBytes: uint64(q.settings.MaxBytes)}
-	r.Queues, r.Positions = q.keeper.list()
+	r.Queues, r.Positions, r.Deleted = q.keeper.list()
 	info, err := q.ns.Jsz(&server.JSzOptions{})
 	if err != nil {
 		r.Problem = err.Error()

@@ -31,6 +31,7 @@ var flagFixtures = map[string]string{
 
 // cannedAnswers stand in for routes that fakeNode does not implement.
 var cannedAnswers = map[string]string{
+	"GET /v1/queues/orders":                        `{"name": "orders", "waiting": 3, "last_sequence": 7, "readers": [{"name": "old"}]}`,
 	"GET /v1/secrets":                              `[{"name": "bank"}]`,
 	"GET /v1/deployments":                          `[{"version": 7}, {"version": 6}]`,
 	"GET /v1/messages/" + suspendedID + "/content": "content",
@@ -106,6 +107,12 @@ var flagCases = []flagCase{
 		"--role=admin": `"admin"`, "--hosts=host1": "host1", "--groups=group1": "group1", "--locations=loc1": "loc1",
 		"--valid-for=4711s": "4711", "--certificate=ci.pem": "-----BEGIN",
 	}},
+	{command: "token make", args: "shop", effects: map[string]string{"--queues=orders:put": "orders:put"}},
+	{command: "queue peek", args: "orders", effects: map[string]string{"--from=17": "from=17", "--limit=17": "limit=17"}},
+	{command: "queue put", args: "orders node.log", effects: map[string]string{"--id=id1": "id1", "--header=Name=value1": "value1"}},
+	{command: "queue purge", args: "orders", effects: map[string]string{"--yes": `"last_sequence":7`, "--dry-run": "would delete 3"}},
+	{command: "queue delete", args: "orders", effects: map[string]string{"--yes": "POST /v1/queues/orders/delete", "--dry-run": "would delete queue"}},
+	{command: "queue delete", args: "orders --yes", effects: map[string]string{"--reader=old": `"reader":"old"`}},
 	{command: "cluster set", effects: map[string]string{"--file=values.yaml": "from-values"}},
 	{command: "cluster token", effects: map[string]string{"--valid-for=4711s": "4711"}},
 	{command: "cluster init", args: "edi --host=127.0.0.1", setup: withPort, effects: effects(placeEffects, map[string]string{"--profile=wan": "profile: wan"})},

@@ -16,7 +16,7 @@ func renderQueues(p *page, nodes []api.NodeStatus) {
 			continue
 		}
 		servers = append(servers, []cell{{n.Name, bold}, state(q.State), count(q.Messages, plain),
-			{text: fmt.Sprintf("%d of %d MiB", q.Bytes>>20, q.MaxBytes>>20)}, {p.fit(q.Reason, 60), warn}})
+			{text: fmt.Sprintf("%d of %d MiB", q.Bytes>>20, q.MaxBytes>>20)}, {text: q.ClientAddress}, {p.fit(q.Reason, 60), warn}})
 		for _, one := range q.Queues {
 			queues = append(queues, []cell{{one.Name, bold}, count(one.Waiting, plain), {strings.Join(one.Missing, ", "), warn}})
 		}
@@ -24,6 +24,6 @@ func renderQueues(p *page, nodes []api.NodeStatus) {
 	if len(servers) == 0 {
 		return
 	}
-	p.section("QUEUE SERVERS", []string{"NODE", "STATE", "MESSAGES", "DISK", "REASON"}, servers)
+	p.section("QUEUE SERVERS", []string{"NODE", "STATE", "MESSAGES", "DISK", "CLIENT-PORT", "REASON"}, servers)
 	p.section("QUEUES", []string{"NAME", "WAITING", "COPY-MISSING-ON"}, queues)
 }

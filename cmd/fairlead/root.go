@@ -144,6 +144,7 @@ func commands(c *cli) []*cobra.Command {
 		newPortCommand(c),
 		newRouteCommand(c),
 		newMessageCommand(c),
+		newQueueCommand(c),
 		newAdapterCommand(c),
 		newSecretCommand(c),
 		newTokenCommand(c),

@@ -67,10 +67,13 @@ With --certificate it is a certificate with its key, in a file for the holder. T
 here, and no node learns it.`,
 		Example: `  fairlead token make grafana
   fairlead token make night-shift --role operator --groups intake,mail --valid-for 720h
+  fairlead token make shop --queues orders:put,invoices:get
   fairlead token make anna --role admin --certificate anna.pem`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if !slices.Contains(api.Roles, request.Role) {
+			if cmd.Flags().Changed("queues") {
+				request.Role = api.RoleApplication
+			} else if !slices.Contains(api.Roles, request.Role) {
 				return &usageError{fmt.Errorf("role %q: want %s", request.Role, strings.Join(api.Roles, ", "))}
 			}
 			for name, names := range map[string][]string{"hosts": request.Hosts, "groups": request.Groups, "locations": request.Locations} {
@@ -100,6 +103,8 @@ here, and no node learns it.`,
 	f.StringSliceVar(&request.Hosts, "hosts", nil, "hosts that an operator answers for (default: all)")
 	f.StringSliceVar(&request.Groups, "groups", nil, "groups whose hosts an operator answers for")
 	f.StringSliceVar(&request.Locations, "locations", nil, "receive locations that an operator answers for")
+	f.StringSliceVar(&request.Queues, "queues", nil, "embedded queues that an application may use instead of the API, each as QUEUE, QUEUE:put or QUEUE:get")
+	cmd.MarkFlagsMutuallyExclusive("queues", "role")
 	f.DurationVar(&validFor, "valid-for", 0, "time until the token expires (default: it does not; a certificate after 2160h)")
 	f.StringVar(&file, "certificate", "", "make a certificate, and write it to this new file with its key")
 	must(cmd.MarkFlagFilename("certificate", "pem"))
@@ -188,7 +193,9 @@ func tokenRow(t *api.Token, now time.Time) []cell {
 			expires = cell{"expired", bad}
 		}
 	}
-	if t.All() {
+	if len(t.Queues) > 0 {
+		answers.text = "the queues " + strings.Join(t.Queues, ", ")
+	} else if t.All() {
 		answers.text = "everything"
 	}
 	return []cell{{text: t.Name}, {text: t.Role}, {text: kind}, expires, {text: t.Made.Local().Format(time.DateOnly)}, answers}

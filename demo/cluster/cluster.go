@@ -42,6 +42,8 @@ type Config struct {
 	// Join sets the nodes up with `fairlead cluster init` and `fairlead cluster join`, one after
 	// the other, instead of writing their node files. Such nodes always use TLS.
 	Join bool
+	// Witness makes the last node a witness. It needs Join.
+	Witness bool
 	// Wrap returns the command to run instead of a node's own, given the node's
 	// number from 0: to run it in a network namespace, say. It has to become the
 	// given command by exec, so that signals reach the node. Default: none.
@@ -49,8 +51,8 @@ type Config struct {
 }
 
 const (
-	// portsOfANode lie in a row: gossip, cluster, http, queue server.
-	portsOfANode = 4
+	// portsOfANode lie in a row: gossip, cluster, http, queue server, queue clients.
+	portsOfANode = 5
 	// fixedPort is the first of nodes with addresses of their own.
 	fixedPort = 7946
 )
@@ -68,6 +70,7 @@ type Node struct {
 	Name, Dir string
 	cfg       Config
 	number    int
+	port      int // the first of its ports
 	address   string
 	socket    string
 
@@ -103,7 +106,7 @@ func Start(cfg Config) (*Cluster, error) {
 	for i := range cfg.Nodes {
 		name := "node-" + string(rune('a'+i))
 		n := &Node{
-			Name: name, Dir: filepath.Join(cfg.Dir, name), cfg: cfg, number: i, address: cfg.Addresses[i],
+			Name: name, Dir: filepath.Join(cfg.Dir, name), cfg: cfg, number: i, port: ports[i], address: cfg.Addresses[i],
 			socket: filepath.Join(cfg.Dir, name+".sock"),
 		}
 		c.Nodes = append(c.Nodes, n)
@@ -116,7 +119,7 @@ func Start(cfg Config) (*Cluster, error) {
 	}
 	for i, n := range c.Nodes {
 		if cfg.Join {
-			if err := n.enroll(c.Nodes[0], ports[i]); err != nil {
+			if err := n.enroll(c.Nodes[0]); err != nil {
 				return nil, errors.Join(err, c.Close())
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
@@ -16,7 +17,7 @@ const enrollWithin = time.Minute
 
 // enroll writes the node's file as docs/operations.md describes: the first node founds the
 // cluster, and the others join it with a token.
-func (n *Node) enroll(first *Node, port int) error {
+func (n *Node) enroll(first *Node) error {
 	ctx, cancel := context.WithTimeout(context.Background(), enrollWithin)
 	defer cancel()
 	if err := os.MkdirAll(n.Dir, 0o700); err != nil {
@@ -29,7 +30,10 @@ func (n *Node) enroll(first *Node, port int) error {
 			return err
 		}
 	}
-	args = append(args, "-c", n.file(), "--node", n.Name, "--host", n.address, "--port", strconv.Itoa(port), "--socket", n.socket)
+	if n.cfg.Witness && n.number == n.cfg.Nodes-1 {
+		args = append(args, "--witness")
+	}
+	args = append(args, "-c", n.file(), "--node", n.Name, "--host", n.address, "--port", strconv.Itoa(n.port), "--socket", n.socket)
 	if out, err := exec.CommandContext(ctx, n.cfg.Binary, args...).CombinedOutput(); err != nil {
 		return fmt.Errorf("set up %s: %w: %s", n.Name, err, out)
 	}
@@ -39,6 +43,27 @@ func (n *Node) enroll(first *Node, port int) error {
 	}
 	file = bytes.Replace(file, []byte("\nnode:\n"), fmt.Appendf(nil, "\nnode:\n  adapter_dirs: [%q]\n", n.cfg.Adapters), 1)
 	return os.WriteFile(n.file(), file, 0o600)
+}
+
+// Replace sets a stopped node up again on an empty disk, under its old name, as docs/operations.md
+// describes: it removes the node from the cluster and joins it with a new token. Both commands go
+// through via, a node that runs.
+func (n *Node) Replace(via *Node) error {
+	if err := os.RemoveAll(filepath.Join(n.Dir, "data")); err != nil {
+		return err
+	}
+	if err := os.Remove(n.file()); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), enrollWithin)
+	defer cancel()
+	if _, err := via.retry(ctx, "node", "remove", n.Name); err != nil {
+		return err
+	}
+	if err := n.enroll(via); err != nil {
+		return err
+	}
+	return n.Start()
 }
 
 // joinArguments returns the arguments of the command that `fairlead cluster token` prints. It

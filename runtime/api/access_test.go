@@ -73,6 +73,7 @@ type everything struct {
 	DeploymentKeeper
 	Driller
 	ContentKeeper
+	QueueManager
 	ClusterSetter
 	SettingsEditor
 }

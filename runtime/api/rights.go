@@ -28,6 +28,7 @@ var rights = map[string][]string{
 		"GET /v1/nodes", "GET /v1/hosts", "GET /v1/hosts/{name}", "GET /v1/hosts/{name}/explain",
 		"GET /v1/locations", "GET /v1/locations/{name}", "GET /v1/ports", "GET /v1/ports/{name}",
 		"GET /v1/messages", "GET /v1/messages/{id}", "POST /v1/routes/test",
+		"GET /v1/queues", "GET /v1/queues/{name}",
 		"GET /v1/adapters", "GET /v1/adapters/{name}", "GET /v1/deployments", "GET /v1/deployments/{version}/differences",
 		"GET /v1/cluster/settings", "GET /v1/secrets", "GET /v1/tokens", // neither has a value
 		"GET /", // there is no such path
@@ -40,9 +41,10 @@ var rights = map[string][]string{
 		"POST /v1/locations/{name}/release-as-new", "POST /v1/locations/{name}/release-as-delivered",
 		"POST /v1/ports/{name}/start", "POST /v1/ports/{name}/stop", "POST /v1/ports/{name}/acknowledge",
 		"POST /v1/messages/resume", "POST /v1/messages/discard", "GET /v1/messages/{id}/content",
+		"GET /v1/queues/{name}/messages", "GET /v1/queues/{name}/messages/{sequence}", "POST /v1/queues/{name}/put", "POST /v1/queues/{name}/purge",
 	},
 	RoleAdmin: {
-		"POST /v1/nodes/{name}/remove",
+		"POST /v1/nodes/{name}/remove", "POST /v1/queues/{name}/delete",
 		"POST /v1/deployments", "POST /v1/deployments/{version}/restore", "GET /v1/deployments/{version}", // a file may hold passwords
 		"POST /v1/secrets/{name}", "POST /v1/secrets/{name}/remove", "POST /v1/secret-key/rotate", "POST /v1/secret-export", "POST /v1/backup",
 		"POST /v1/tokens/{name}", "POST /v1/tokens/{name}/remove", "POST /v1/join-tokens", "POST /v1/credentials/rotate",

@@ -58,6 +58,7 @@ func (s *Server) routes() http.Handler {
 	s.secretRoutes(mux)
 	s.deploymentRoutes(mux)
 	s.tokenRoutes(mux)
+	s.queueRoutes(mux)
 	s.joinRoutes(mux)
 	s.backupRoutes(mux)
 	s.settingsRoutes(mux)

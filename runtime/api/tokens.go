@@ -33,6 +33,9 @@ type Token struct {
 	// Scope is what an operator answers for.
 	Scope
 
+	// Queues are what an application may use: QUEUE, QUEUE:put or QUEUE:get.
+	Queues []string `json:"queues,omitempty"`
+
 	Made time.Time `json:"made"`
 	// Expires is nil if the token does not.
 	Expires *time.Time `json:"expires,omitempty"`
@@ -51,6 +54,8 @@ type TokenRequest struct {
 	Hosts     []string `json:"hosts,omitempty"`
 	Groups    []string `json:"groups,omitempty"`
 	Locations []string `json:"locations,omitempty"`
+	// Queues is required with RoleApplication, and not allowed with other roles; see Token.
+	Queues []string `json:"queues,omitempty"`
 	// ValidForMS is the time until the token expires, in milliseconds; 0: it does not. A
 	// certificate needs one, of at most MaxCertificate.
 	ValidForMS int64 `json:"valid_for_ms,omitempty"`
@@ -78,7 +83,11 @@ func (q *TokenRequest) wrong(name string) error {
 	switch {
 	case !secrets.ValidName(name):
 		return BadRequest("%q cannot be the name of a token; %s", name, secrets.NameRemedy)
-	case !slices.Contains(Roles, q.Role):
+	case (q.Role == RoleApplication) != (len(q.Queues) > 0):
+		return BadRequest("the role application needs queues, and no other role can have any")
+	case q.Role == RoleApplication && q.CertificateRequest != "":
+		return BadRequest("applications log in with a token, not with a certificate")
+	case !slices.Contains(Roles, q.Role) && q.Role != RoleApplication:
 		return BadRequest("role %q: want viewer, operator or admin", q.Role)
 	case q.Role != RoleOperator && !scope.All():
 		return BadRequest("%s belong to operators: a %s has the same rights everywhere", scope, q.Role)

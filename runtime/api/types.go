@@ -125,6 +125,9 @@ type QueueServer struct {
 	Queues []Queue `json:"queues,omitempty"`
 	// Resets are the queues that this node has seen come back empty in the last 24 hours.
 	Resets []QueueReset `json:"resets,omitempty"`
+	// ClientAddress is the open port for applications. ClientProblem is why it cannot be opened.
+	ClientAddress string `json:"client_address,omitempty"`
+	ClientProblem string `json:"client_problem,omitempty"`
 }
 
 // QueueReset describes a queue that has lost its messages and started over.
@@ -144,6 +147,10 @@ type Queue struct {
 	Holders []string `json:"holders,omitempty"`
 	// Missing are the nodes that have a part of the queue and are away, or behind.
 	Missing []string `json:"missing,omitempty"`
+	// Unread: messages have been waiting for some time, and the queue has no reader.
+	Unread bool `json:"unread,omitempty"`
+	// Abandoned are the readers that have a backlog and are no longer used.
+	Abandoned []QueueReader `json:"abandoned,omitempty"`
 }
 
 // AdapterStatus describes an adapter on a node.
@@ -404,7 +411,7 @@ var EventKinds = []string{
 	"secret-set", "secret-removed", "key-changed", "key-shared", "token-made", "token-removed", "node-admitted",
 	"location-released", "cluster-restored", "cluster-set",
 	// By order, which changed nothing.
-	"location-polled", "backup-made", "secrets-exported",
+	"location-polled", "backup-made", "secrets-exported", "queue-put", "queue-purged", "queue-deleted",
 	// What needs somebody's attention, and its end.
 	"attention-needed", "attention-over",
 	"cluster-founded", "cluster-recovered", "upgraded",

@@ -29,7 +29,12 @@ func (l *list) queueServer(n *api.NodeStatus) {
 		l.add(of, "the queue server of node %s has used %d of %d MiB%s%s: see that its queues are read, or raise queue_server.max_bytes",
 			n.Name, q.Bytes>>20, q.MaxBytes>>20, longest(l.s.Nodes), effect)
 	}
+	if q.ClientProblem != "" {
+		of.about = "queue port for applications"
+		l.add(of, "applications cannot connect to the queues on node %s: %s", n.Name, q.ClientProblem)
+	}
 	for _, one := range q.Queues {
+		l.queueReaders(one)
 		if len(one.Missing) > 0 {
 			l.add(line{kind: "node", name: n.Name, about: "queue " + one.Name},
 				"queue %s lacks its copy on %s: see that the queue server runs there; if the node is gone for good, replace it: a new one takes its part", one.Name, strings.Join(one.Missing, ", "))
@@ -38,6 +43,18 @@ func (l *list) queueServer(n *api.NodeStatus) {
 				"queue %s has %d of %d replicas and does not survive the loss of a node: run queue servers on three nodes, none with queue_server.servers: 1; replicas are then added automatically",
 				one.Name, one.Replicas, queueserver.FullReplicas)
 		}
+	}
+}
+
+// queueReaders adds the alerts about messages that no one is going to read.
+func (l *list) queueReaders(q api.Queue) {
+	of := line{kind: "cluster", name: l.s.Cluster.Name, about: "readers of queue " + q.Name}
+	if q.Unread {
+		l.add(of, "queue %s has no reader, and its backlog is %d: check its name in the deployment, or start the application that reads it; see `fairlead queue show %[1]s`", q.Name, q.Waiting)
+	}
+	for _, r := range q.Abandoned {
+		of.about = "reader " + r.Name + " of queue " + q.Name
+		l.add(of, "queue %s keeps a backlog of %d for reader %s, which no receive location or token uses: use that reader again, or run `fairlead queue delete %[1]s --reader %[3]s`", q.Name, r.Waiting, r.Name)
 	}
 }
 

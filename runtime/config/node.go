@@ -116,6 +116,8 @@ type QueueServerSection struct {
 	Servers int    `json:"servers,omitempty" jsonschema:"minimum=1,maximum=15" jsonschema_description:"How many nodes run a queue server, the same number on each: 1, or 3 and more, which keep each queue three times. A server with queues cannot change from 1 or to 1. Default: cluster.bootstrap_expect; where that is 0, as after cluster init and join, as many as join."`
 	// MaxBytes is 0 if it is not set; see MaxQueueBytes.
 	MaxBytes int64 `json:"max_bytes,omitempty" jsonschema:"minimum=67108864" jsonschema_description:"Most bytes on this node's disk; when they are used up, send ports wait. Default: 10737418240, which is 10 GiB."`
+	// ClientListen is empty if it is not set.
+	ClientListen string `json:"client_listen,omitempty" jsonschema_description:"host:port for applications that use the queues with a NATS client. It uses TLS, and is open only while a token with queues exists. Default: the port after queue_server.listen, normally 7950."`
 }
 
 // DefaultQueueBytes is queue_server.max_bytes unless it is set.

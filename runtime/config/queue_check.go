@@ -2,6 +2,7 @@ package config
 
 import (
 	"net"
+	"slices"
 )
 
 // queuePort is that of queue_server.listen unless it is set.
@@ -27,6 +28,11 @@ func (c *nodeCheck) queueServer() {
 		c.errorf(at("servers"), "write servers: 3, with a queue server on a third node, which may be a witness; or servers: 1 on one node alone", "are 2: without one of them the other could take nothing")
 	}
 	c.queueListen(at("listen"))
+	if l := c.node.Listen; q.ClientListen != "" {
+		if _, _, ok := c.address(at("client_listen"), q.ClientListen); ok && slices.Contains([]string{q.Listen, l.Gossip, l.Cluster, l.HTTP}, q.ClientListen) {
+			c.errorf(at("client_listen"), "choose another port", "%s is already used by another listener of this node", quoted(q.ClientListen))
+		}
+	}
 }
 
 func (c *nodeCheck) queueListen(p keyPath) {

@@ -45,9 +45,10 @@ type Side struct {
 	// Probes is for send ports: the adapter can find out which messages have arrived.
 	Probes bool
 
-	once        sync.Once // guards read and suspendedAt
+	once        sync.Once // guards the fields below
 	read        schemaProperties
 	suspendedAt []string // as in protocol.SuspendedAtKeyword
+	cursor      string   // as in sdk.Reads
 }
 
 // Lookup returns the usable binary of the named adapter. The error contains the remedy: the

@@ -42,11 +42,15 @@ func (s *Side) parse() {
 		var schema struct {
 			Properties  map[string]json.RawMessage `json:"properties"`
 			SuspendedAt json.RawMessage            `json:"x-fairlead-suspended-at"`
+			Reads       json.RawMessage            `json:"x-fairlead-reads"`
 		}
 		if json.Unmarshal(s.Schema, &schema) != nil {
 			return
 		}
 		_ = json.Unmarshal(schema.SuspendedAt, &s.suspendedAt)
+		var reads struct{ Cursor string }
+		_ = json.Unmarshal(schema.Reads, &reads)
+		s.cursor = reads.Cursor
 		for _, name := range slices.Sorted(maps.Keys(schema.Properties)) {
 			s.read = append(s.read, readProperty(name, schema.Properties[name]))
 		}

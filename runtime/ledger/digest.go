@@ -55,7 +55,7 @@ func (m *Machine) computeDigest() Digest {
 		sum ^= hash("secret", []string{name}, secret.Changed)
 	}
 	for name, t := range m.s.GetTokens() {
-		texts := slices.Concat([]string{name, t.Role, string(t.Sha256)}, t.Hosts, t.Groups, t.Locations)
+		texts := slices.Concat([]string{name, t.Role, string(t.Sha256)}, t.Hosts, t.Groups, t.Locations, t.Queues)
 		if t.Certificate {
 			texts = append(texts, "certificate")
 		}

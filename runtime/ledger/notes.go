@@ -11,6 +11,10 @@ const (
 	NoteBackup = "backup-made"
 	NoteExport = "secrets-exported"
 	NotePoll   = "location-polled"
+	// These need VersionOfQueues.
+	NoteQueuePut     = "queue-put"
+	NoteQueuePurged  = "queue-purged"
+	NoteQueueDeleted = "queue-deleted"
 )
 
 // maxNote bounds the text of a note, in bytes.
@@ -23,9 +27,9 @@ func (m *Machine) note(o *pb.Note) error {
 		return fmt.Errorf("%w: a note of %d bytes", ErrIllegal, len(o.GetText()))
 	}
 	switch o.GetKind() {
-	case NoteBackup, NoteExport:
+	case NoteQueuePurged, NoteQueueDeleted, NoteBackup, NoteExport:
 		m.event(&pb.Event{Kind: o.GetKind(), GapMs: -1, Text: o.GetText()})
-	case NotePoll:
+	case NotePoll, NoteQueuePut:
 		m.itemEvent(&pb.Event{Kind: o.GetKind(), GapMs: -1, Text: o.GetText()})
 	case NoteAcknowledged:
 		return m.acknowledgeNotices(o.GetText())

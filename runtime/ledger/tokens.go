@@ -9,6 +9,9 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/secrets"
 )
 
+// VersionOfQueues is the first version with tokens for queues and notes about queues.
+const VersionOfQueues = 5
+
 // MaxTokens bounds the tokens of a cluster.
 const MaxTokens = 1000
 
@@ -50,7 +53,7 @@ func rightsOf(t *pb.Token) string {
 	for _, part := range []struct {
 		what  string
 		names []string
-	}{{"hosts", t.GetHosts()}, {"groups", t.GetGroups()}, {"locations", t.GetLocations()}} {
+	}{{"hosts", t.GetHosts()}, {"groups", t.GetGroups()}, {"locations", t.GetLocations()}, {"queues", t.GetQueues()}} {
 		if len(part.names) > 0 {
 			text += " of the " + part.what + " " + strings.Join(part.names, ", ")
 		}

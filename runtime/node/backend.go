@@ -19,6 +19,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/node/deployments"
 	"github.com/fairlead-io/fairlead/runtime/node/orders"
 	"github.com/fairlead-io/fairlead/runtime/node/peers"
+	"github.com/fairlead-io/fairlead/runtime/node/queues"
 	"github.com/fairlead-io/fairlead/runtime/node/settings"
 	"github.com/fairlead-io/fairlead/runtime/node/vault"
 	"github.com/fairlead-io/fairlead/runtime/telemetry"
@@ -35,6 +36,7 @@ var (
 	_ api.SecretExporter   = (*backend)(nil)
 	_ api.TokenKeeper      = (*backend)(nil)
 	_ api.Admitter         = (*backend)(nil)
+	_ api.QueueManager     = (*backend)(nil)
 	_ api.ContentKeeper    = (*backend)(nil)
 	_ api.ClusterSetter    = (*backend)(nil)
 )
@@ -46,6 +48,7 @@ type backend struct {
 	*orders.Orders
 	*deployments.Deployer
 	*content.Finder
+	*queues.Manager
 	*vault.Vault
 	*admission.Admission
 	*credentials.Credentials
@@ -60,7 +63,7 @@ func (n *Node) openBackend(context.Context) error {
 	b.node, b.Binaries, b.Vault, b.Credentials, b.Cluster, b.Settings = n, n.adapters, n.vault, n.credentials, n.cluster, n.settings
 	b.Deployer = deployments.New(deployments.Config{
 		Node: n.name, Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers, Adapters: n.adapters, Members: n.membership.Members,
-		NoLeader: n.cluster.NoLeader, Secrets: n.vault, CheckQueues: n.queues.Check,
+		NoLeader: n.cluster.NoLeader, Secrets: n.vault, CheckQueues: n.queues.Check, QueueWarnings: n.queues.Warnings,
 		AwaitApplied: n.groups.AwaitApplied, Placement: n.succession.Cluster, Log: n.log,
 	})
 	b.View = view.New(view.Config{
@@ -75,6 +78,7 @@ func (n *Node) openBackend(context.Context) error {
 		Node: n.name, Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers, Succession: n.succession, Groups: n.groups,
 		Messages: messageClients{n}, Examiner: examiner{n}, Lifetime: n.ctx, History: n.history, View: b.View, Log: n.log,
 	})
+	b.Manager = n.queues.Manager()
 	b.Finder = content.New(content.Config{
 		Node: n.name, Deployed: n.deployed, Peers: n.peers, Members: n.membership.Members, View: b.View,
 		Copies: n.history, Kept: n.kept, Groups: n.groups,

@@ -223,8 +223,8 @@ func (n *Node) resolver() config.Resolver {
 // while they drain.
 func (n *Node) openGroups() {
 	n.queues = queues.New(queues.Config{
-		File: n.settings.Current().Node, Disk: n.queueDisk, LedgerDisk: n.disk,
-		Ledger: n.ledger, Membership: n.membership, Adapters: n.adapters, Log: n.log,
+		File: n.settings.Current().Node, Disk: n.queueDisk, LedgerDisk: n.disk, Peers: n.peers,
+		Ledger: n.ledger, Deployed: n.deployed, Membership: n.membership, Adapters: n.adapters, Log: n.log,
 	})
 	n.onStop(n.queues.Start())
 	n.keptServers = kept.NewServers(kept.ServersConfig{Access: n.queues.Access, Problem: n.queues.Problem, Log: n.log})

@@ -163,6 +163,9 @@ func TestEveryOrderIsRecorded(t *testing.T) {
 		"/v1/locations/{name}/release-as-delivered": {nil, "location-released"},
 		"/v1/credentials/rotate":                    {nil, "secret-set"}, // TestWhoGetsInByCertificate
 		"/v1/join-tokens":                           {nil, "token-made"},
+		"/v1/queues/{name}/put":                     {nil, "queue-put"}, // integration/queues has all three
+		"/v1/queues/{name}/purge":                   {nil, "queue-purged"},
+		"/v1/queues/{name}/delete":                  {nil, "queue-deleted"},
 		"/v1/routes/test":                           {nil, ""}, // changes nothing
 	}
 	for route := range api.Rights() {

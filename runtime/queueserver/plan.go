@@ -83,7 +83,7 @@ func routes(peers []Peer, servers int, formed bool) ([]string, error) {
 	if alive < want {
 		hint := ""
 		if servers == 0 && !formed {
-			hint = "; if this node stays alone, set queue_server.servers: 1"
+			hint = "; queues do not work until another node joins. If this node stays alone, run `fairlead cluster set queue_server.servers=1`"
 		}
 		return nil, fmt.Errorf("waits for other nodes with a queue server: %d of %d are there%s", alive, want, hint)
 	}

@@ -26,6 +26,17 @@ type Settings struct {
 	Members []string
 	// Replicas is the number of servers with a copy of each queue.
 	Replicas int
+	// ClientListen is the address for applications, which is open only while there are Tokens.
+	ClientListen string
+	Tokens       []Token
+}
+
+// Token is a valid credential of an application.
+type Token struct {
+	Name   string
+	SHA256 []byte
+	// Queues are the grants: QUEUE, QUEUE:put or QUEUE:get.
+	Queues []string
 }
 
 // ContentStream is the stream with content that a source has given only once; see package kept. No
@@ -55,6 +66,11 @@ type Report struct {
 	Servers int `json:"servers,omitempty"`
 	// Positions are reported by every server, by queue.
 	Positions map[string]Position `json:"positions,omitempty"`
+	// Deleted has the queues that operators have deleted, with the time at which each was created.
+	Deleted map[string]time.Time `json:"deleted,omitempty"`
+	// ClientAddress is the open port for applications. ClientProblem is why it cannot be opened.
+	ClientAddress string `json:"client_address,omitempty"`
+	ClientProblem string `json:"client_problem,omitempty"`
 }
 
 // Position is the range of sequence numbers in a queue, with the times at which those messages were
@@ -64,6 +80,8 @@ type Position struct {
 	Last      uint64    `json:"last"`
 	FirstTime time.Time `json:"first_time,omitzero"`
 	LastTime  time.Time `json:"last_time,omitzero"`
+	// Created is when the queue was created.
+	Created time.Time `json:"created,omitzero"`
 }
 
 // Queue is the state of a queue.
@@ -77,4 +95,13 @@ type Queue struct {
 	Holders []string `json:"holders,omitempty"`
 	// Missing are the servers whose copy of the queue is unavailable or behind.
 	Missing []string `json:"missing,omitempty"`
+	// Readers are the durable consumers. If there are none, UnreadSince is the time of the oldest message.
+	Readers     []Reader  `json:"readers,omitempty"`
+	UnreadSince time.Time `json:"unread_since,omitzero"`
+}
+
+// Reader is a durable consumer, and the number of messages that it has not settled.
+type Reader struct {
+	Name    string `json:"name"`
+	Waiting uint64 `json:"waiting"`
 }

@@ -58,6 +58,19 @@ func openResetDetector(path string, log *slog.Logger) *resetDetector {
 	return d
 }
 
+// withoutDeleted forgets the queues that an operator has deleted, and returns the other positions.
+// A new queue with the name of a deleted one has not lost anything.
+func (d *resetDetector) withoutDeleted(positions map[string]Position, deleted map[string]time.Time) map[string]Position {
+	isDeleted := func(name string, p Position) bool {
+		created, ok := deleted[name]
+		return ok && !p.Created.After(created)
+	}
+	maps.DeleteFunc(d.Positions, isDeleted)
+	positions = maps.Clone(positions)
+	maps.DeleteFunc(positions, isDeleted)
+	return positions
+}
+
 // observe records the current positions, and returns when each recent reset was detected, by queue.
 func (d *resetDetector) observe(positions map[string]Position, now time.Time) map[string]time.Time {
 	changed := false
@@ -67,7 +80,7 @@ func (d *resetDetector) observe(positions map[string]Position, now time.Time) ma
 			d.Resets[name], changed = now, true
 			d.log.Error("queue has lost its messages and started over", "queue", name, "last_sequence", last.Last)
 		}
-		changed = changed || last.Last != next.Last
+		changed = changed || last.Last != next.Last || !last.Created.Equal(next.Created)
 		d.Positions[name] = next
 	}
 	maps.DeleteFunc(d.Resets, func(_ string, at time.Time) bool { return now.Sub(at) >= resetReportedFor })

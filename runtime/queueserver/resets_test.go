@@ -42,3 +42,19 @@ func TestQueueThatStartsOverIsDetectedAcrossRestarts(t *testing.T) {
 		})
 	}
 }
+
+func TestDeletedQueueIsNotReportedAsLost(t *testing.T) {
+	d := openResetDetector(filepath.Join(t.TempDir(), "positions.json"), slog.New(slog.DiscardHandler))
+	first := time.Now()
+	deleted := map[string]time.Time{"orders": first}
+	observe := func(p Position, deleted map[string]time.Time) bool {
+		return len(d.observe(d.withoutDeleted(map[string]Position{"orders": p}, deleted), first)) > 0
+	}
+	if observe(Position{Last: 9, Created: first}, nil) || observe(Position{Last: 9, Created: first}, deleted) ||
+		observe(Position{Last: 2, Created: first.Add(time.Second)}, deleted) {
+		t.Error("a queue that was deleted and created again is reported as lost")
+	}
+	if !observe(Position{Last: 1, Created: first.Add(time.Minute)}, deleted) {
+		t.Error("the loss of the new queue is not reported")
+	}
+}

@@ -58,7 +58,10 @@ type Config struct {
 	Members func() []string
 	// Revoked returns when each removed node was removed. Optional.
 	Revoked func() map[string]time.Time
-	Log     *slog.Logger
+	// ClientListen is the address for applications, and Tokens returns their credentials. Optional.
+	ClientListen string
+	Tokens       func() []Token
+	Log          *slog.Logger
 }
 
 // Status is how the server fares.
@@ -85,6 +88,9 @@ type Server struct {
 func New(cfg Config) *Server {
 	if cfg.Revoked == nil {
 		cfg.Revoked = func() map[string]time.Time { return nil }
+	}
+	if cfg.Tokens == nil {
+		cfg.Tokens = func() []Token { return nil }
 	}
 	return &Server{cfg: cfg, status: Status{State: "starting", Reason: "is being started"}}
 }
@@ -191,7 +197,7 @@ func (s *Server) once(ctx context.Context) error {
 func (s *Server) attend(ctx context.Context, p *process, settings Settings) error {
 	tick := time.NewTicker(lookEvery)
 	defer tick.Stop()
-	heard, address := time.Now(), ""
+	heard, address, told := time.Now(), "", settings
 	for {
 		select {
 		case <-ctx.Done():
@@ -209,7 +215,7 @@ func (s *Server) attend(ctx context.Context, p *process, settings Settings) erro
 				}
 				address = r.Address
 			}
-			st := Status{State: "running", Report: r, Resets: s.resets.observe(r.Positions, time.Now())}
+			st := Status{State: "running", Report: r, Resets: s.resets.observe(s.resets.withoutDeleted(r.Positions, r.Deleted), time.Now())}
 			if !r.Ready {
 				st.State, st.Reason = "starting", r.Problem
 			}
@@ -218,8 +224,8 @@ func (s *Server) attend(ctx context.Context, p *process, settings Settings) erro
 			if time.Since(heard) > silentFor {
 				return fmt.Errorf("the program has been silent for %v, and was killed", silentFor)
 			}
-			if newer := s.refreshed(settings); !reflect.DeepEqual(newer, settings) {
-				settings = newer
+			if settings = s.refreshed(settings); !reflect.DeepEqual(settings, told) {
+				told = settings
 				if err := p.tell(settings); err != nil {
 					return err
 				}
@@ -243,16 +249,16 @@ func (s *Server) replicasFor(r Report) int {
 	return replicas(max(alive, r.Servers))
 }
 
-// refreshed returns the settings with the present servers and certificates. Unreachable servers
+// refreshed returns the settings with the present servers and credentials. Unreachable servers
 // remain.
 func (s *Server) refreshed(old Settings) Settings {
-	if len(old.Routes) == 0 {
-		return old
+	if len(old.Routes) > 0 {
+		if all, err := routes(s.cfg.Peers(), s.cfg.Servers, true); err == nil {
+			old.Routes = all
+		}
+		old.Members, old.Revoked = s.cfg.Members(), s.cfg.Revoked()
 	}
-	if all, err := routes(s.cfg.Peers(), s.cfg.Servers, true); err == nil {
-		old.Routes = all
-	}
-	old.Members, old.Revoked = s.cfg.Members(), s.cfg.Revoked()
+	old.Tokens = s.cfg.Tokens()
 	if renewed, err := s.certified(old); err == nil {
 		if _, err := tls.X509KeyPair(renewed.Cert, renewed.Key); err == nil || len(renewed.Cert) == 0 { // not half written
 			return renewed
@@ -274,14 +280,14 @@ func (s *Server) settings() (Settings, error) {
 		Name: ServerName(s.cfg.Node, s.cfg.Disk), Cluster: s.cfg.Cluster, Dir: s.cfg.Dir, MaxBytes: s.cfg.MaxBytes,
 		User: "fairlead", Password: hex.EncodeToString(password), Listen: s.cfg.Listen, Routes: all,
 		RoutePassword: hex.EncodeToString(shared.Sum(nil)), Members: s.cfg.Members(), Replicas: replicas(s.cfg.Servers),
-		Revoked: s.cfg.Revoked(),
+		Revoked: s.cfg.Revoked(), ClientListen: s.cfg.ClientListen, Tokens: s.cfg.Tokens(),
 	}
 	return s.certified(out)
 }
 
 // certified returns the settings with the present certificates.
 func (s *Server) certified(out Settings) (_ Settings, err error) {
-	if s.cfg.CAFile == "" || len(out.Routes) == 0 {
+	if s.cfg.CAFile == "" {
 		return out, nil
 	}
 	for _, f := range []struct {

@@ -4943,6 +4943,7 @@ type Token struct {
 	Certificate   bool                   `protobuf:"varint,110,opt,name=certificate,proto3" json:"certificate,omitempty"`                    // the holder shows a certificate, and no secret
 	Groups        []string               `protobuf:"bytes,111,rep,name=groups,proto3" json:"groups,omitempty"`
 	Locations     []string               `protobuf:"bytes,112,rep,name=locations,proto3" json:"locations,omitempty"`
+	Queues        []string               `protobuf:"bytes,150,rep,name=queues,proto3" json:"queues,omitempty"` // that an application may use; since version 5
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5029,6 +5030,13 @@ func (x *Token) GetGroups() []string {
 func (x *Token) GetLocations() []string {
 	if x != nil {
 		return x.Locations
+	}
+	return nil
+}
+
+func (x *Token) GetQueues() []string {
+	if x != nil {
+		return x.Queues
 	}
 	return nil
 }
@@ -7670,7 +7678,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\bSetToken\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
 	"\x05token\x18\x02 \x01(\v2\x19.fairlead.ledger.v1.TokenR\x05token\x12\x16\n" +
-	"\x06admits\x18< \x01(\tR\x06admits\"\xe3\x01\n" +
+	"\x06admits\x18< \x01(\tR\x06admits\"\xfc\x01\n" +
 	"\x05Token\x12\x12\n" +
 	"\x04role\x18\x01 \x01(\tR\x04role\x12\x16\n" +
 	"\x06sha256\x18\x02 \x01(\fR\x06sha256\x12\x14\n" +
@@ -7680,7 +7688,8 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\rexpires_at_ms\x18\x05 \x01(\x03R\vexpiresAtMs\x12 \n" +
 	"\vcertificate\x18n \x01(\bR\vcertificate\x12\x16\n" +
 	"\x06groups\x18o \x03(\tR\x06groups\x12\x1c\n" +
-	"\tlocations\x18p \x03(\tR\tlocations\"\xee\x02\n" +
+	"\tlocations\x18p \x03(\tR\tlocations\x12\x17\n" +
+	"\x06queues\x18\x96\x01 \x03(\tR\x06queues\"\xee\x02\n" +
 	"\x05Vault\x12\x1c\n" +
 	"\trecipient\x18\x01 \x01(\tR\trecipient\x12=\n" +
 	"\x06shares\x18\x02 \x03(\v2%.fairlead.ledger.v1.Vault.SharesEntryR\x06shares\x12@\n" +

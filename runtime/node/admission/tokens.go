@@ -63,7 +63,7 @@ func (a *Admission) Tokens(context.Context) ([]api.Token, error) {
 func tokenOf(name string, t *pb.Token) *api.Token {
 	out := &api.Token{
 		Name: name, Role: t.GetRole(), Scope: api.Scope{Hosts: api.List(t.GetHosts()), Groups: t.GetGroups(), Locations: t.GetLocations()},
-		Made: time.UnixMilli(t.GetMadeAtMs()).UTC(), Certificate: t.GetCertificate(),
+		Made: time.UnixMilli(t.GetMadeAtMs()).UTC(), Certificate: t.GetCertificate(), Queues: t.GetQueues(),
 	}
 	if ms := t.GetExpiresAtMs(); ms != 0 {
 		at := time.UnixMilli(ms).UTC()
@@ -83,8 +83,11 @@ func (a *Admission) MakeToken(ctx context.Context, name string, r api.TokenReque
 	if err := a.checkScope(r); err != nil {
 		return nil, err
 	}
+	if err := a.checkQueues(ctx, r.Queues); err != nil {
+		return nil, err
+	}
 	now := time.Now().Truncate(time.Second) // as certificates have it
-	t := &pb.Token{Role: r.Role, Hosts: r.Hosts, Groups: r.Groups, Locations: r.Locations, MadeAtMs: now.UnixMilli()}
+	t := &pb.Token{Role: r.Role, Hosts: r.Hosts, Groups: r.Groups, Locations: r.Locations, Queues: r.Queues, MadeAtMs: now.UnixMilli()}
 	if r.ValidForMS > 0 {
 		t.ExpiresAtMs = t.MadeAtMs + r.ValidForMS
 	}

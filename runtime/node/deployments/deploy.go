@@ -35,6 +35,8 @@ type Config struct {
 	Secrets Secrets
 	// CheckQueues refuses a deployment whose endpoints need queue servers that are not there.
 	CheckQueues func(*config.Deployment) error
+	// QueueWarnings returns warnings about queues without readers and renamed consumers. Optional.
+	QueueWarnings func(*config.Deployment) []string
 	// AwaitApplied returns when this node works by a deployment, or with what does not; waits: that
 	// may change soon.
 	AwaitApplied func(ctx context.Context, version uint64) (missing []string, waits bool)
@@ -84,6 +86,9 @@ func (dp *Deployer) Deploy(ctx context.Context, r api.DeployRequest) (*api.Deplo
 		reply.Warnings = append(reply.Warnings, w.String())
 	}
 	reply.Warnings = append(reply.Warnings, dp.adapterGaps(d)...)
+	if dp.cfg.QueueWarnings != nil {
+		reply.Warnings = append(reply.Warnings, dp.cfg.QueueWarnings(d)...)
+	}
 	parsed, err := dp.encode(ctx, d)
 	if err != nil {
 		return nil, err

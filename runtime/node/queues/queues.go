@@ -16,10 +16,12 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/authority"
 	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/membership"
 	"github.com/fairlead-io/fairlead/runtime/node/adapters"
+	"github.com/fairlead-io/fairlead/runtime/node/peers"
 	"github.com/fairlead-io/fairlead/runtime/queueserver"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
@@ -32,6 +34,8 @@ type Config struct {
 	// LedgerDisk is for a server that is enabled later; see [Disk].
 	LedgerDisk string
 	Ledger     *ledger.Ledger
+	Deployed   *deployed.Cache
+	Peers      *peers.Peers
 	Membership *membership.Membership
 	Adapters   *adapters.Binaries
 	Log        *slog.Logger
@@ -39,10 +43,11 @@ type Config struct {
 
 // Queues are the queue servers of the cluster, as one node needs them. Safe for concurrent use.
 type Queues struct {
-	cfg     Config
-	server  atomic.Pointer[queueserver.Server] // nil: this node has none
-	updates chan sectionUpdate
-	misfit  atomic.Pointer[string] // why the cluster's settings do not apply here
+	cfg      Config
+	server   atomic.Pointer[queueserver.Server] // nil: this node has none
+	updates  chan sectionUpdate
+	misfit   atomic.Pointer[string] // why the cluster's settings do not apply here
+	caughtUp atomic.Bool            // see admittedTokens
 }
 
 // New returns the queues of a node. Run starts its server.
@@ -62,6 +67,7 @@ func (q *Queues) newServer(f *config.Node, disk string) *queueserver.Server {
 		Dir: dirOf(f), Listen: f.QueueServer.Listen, Servers: f.QueueServer.Servers,
 		MaxBytes: f.QueueServer.MaxBytes, Secret: serversSecret(f),
 		CAFile: f.TLS.CA, CertFile: f.TLS.Cert, KeyFile: f.TLS.Key,
+		ClientListen: clientAddress(f.QueueServer), Tokens: q.admittedTokens,
 		Peers: q.peers, Members: q.members, Revoked: q.revoked, Log: q.cfg.Log.With("component", "queue server"),
 	})
 }
@@ -157,18 +163,7 @@ func (q *Queues) Status() *api.QueueServer {
 	}
 	st := server.Status()
 	out := &api.QueueServer{State: st.State, Reason: st.Reason, Messages: st.Messages, Bytes: st.Bytes, MaxBytes: st.MaxBytes}
-	for _, one := range st.Queues {
-		queue := api.Queue{Name: one.Name, Waiting: one.Waiting, Replicas: one.Replicas}
-		for _, server := range one.Holders {
-			node, _, _ := strings.Cut(server, "_")
-			queue.Holders = append(queue.Holders, node)
-		}
-		for _, server := range one.Missing {
-			node, _, _ := strings.Cut(server, "_")
-			queue.Missing = append(queue.Missing, node)
-		}
-		out.Queues = append(out.Queues, queue)
-	}
+	out.Queues, out.ClientAddress, out.ClientProblem = describeQueues(st.Queues, q.usage, time.Now()), st.ClientAddress, st.ClientProblem
 	for _, name := range sorted.Keys(st.Resets) {
 		out.Resets = append(out.Resets, api.QueueReset{Queue: name, Detected: st.Resets[name]})
 	}

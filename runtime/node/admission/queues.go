@@ -1,0 +1,23 @@
+package admission
+
+import (
+	"context"
+
+	"github.com/fairlead-io/fairlead/internal/queuestore"
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
+)
+
+// checkQueues refuses an application's token that could not be used.
+func (a *Admission) checkQueues(ctx context.Context, grants []string) error {
+	if len(grants) == 0 {
+		return nil
+	}
+	if _, err := queuestore.ParseRights(grants); err != nil {
+		return api.BadRequest("%v", err)
+	}
+	if a.cfg.Credentials.TLS() == nil {
+		return api.Conflict("applications connect with TLS, and this node has no certificate: add a tls section to the node files, and restart the nodes")
+	}
+	return a.cfg.Peers.AwaitVersion(ctx, ledger.VersionOfQueues, "a token for queues")
+}
