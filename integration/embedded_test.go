@@ -92,7 +92,7 @@ func awaitFiles(t *testing.T, dir string, want int) {
 }
 
 // awaitQueueServers waits until messages can be put into queues on every node.
-func awaitQueueServers(t *testing.T, c *cluster.Cluster) {
+func awaitQueueServers(t testing.TB, c *cluster.Cluster) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()

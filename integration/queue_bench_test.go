@@ -34,26 +34,7 @@ func BenchmarkQueueToQueue(b *testing.B) {
 	for _, nodes := range []int{1, 3} {
 		for _, delivery := range []string{"exactly-once", "at-least-once"} {
 			b.Run(fmt.Sprintf("nodes-%d/%s", nodes, delivery), func(b *testing.B) {
-				q := newQueueBench(b, nodes, delivery)
-				var ours, plain []float64
-				for b.Loop() {
-					for round := range queueRounds {
-						ways := []func(){
-							func() { q.costs.count("plain-", func() { plain = append(plain, q.plain(b).Seconds()) }) },
-							func() { q.costs.count("", func() { ours = append(ours, q.ours(b).Seconds()) }) },
-						}
-						ways[round%2]()
-						ways[1-round%2]()
-					}
-				}
-				slices.Sort(ours)
-				slices.Sort(plain)
-				o, p := ours[len(ours)/2], plain[len(plain)/2]
-				q.costs.report(b, len(ours)*queueMessages)
-				b.ReportMetric(queueMessages/o, "msgs/s")
-				b.ReportMetric(queueMessages/p, "plain-msgs/s")
-				b.ReportMetric(p/o, "ratio-to-plain")
-				b.ReportMetric(0, "ns/op")
+				newQueueBench(b, nodes, delivery).compare(b)
 			})
 		}
 	}
@@ -61,9 +42,10 @@ func BenchmarkQueueToQueue(b *testing.B) {
 
 // queueBench is a broker with four streams, two for each way.
 type queueBench struct {
-	js      jetstream.JetStream
-	streams map[string]jetstream.Stream
-	costs   costs
+	js       jetstream.JetStream
+	streams  map[string]jetstream.Stream
+	subjects map[string]string // by stream
+	costs    costs
 }
 
 func newQueueBench(b *testing.B, nodes int, delivery string, options ...func(*cluster.Config)) *queueBench {
@@ -74,12 +56,13 @@ func newQueueBench(b *testing.B, nodes int, delivery string, options ...func(*cl
 		b.Fatal(err)
 	}
 	b.Cleanup(nc.Close)
-	q := &queueBench{streams: map[string]jetstream.Stream{}}
+	q := &queueBench{streams: map[string]jetstream.Stream{}, subjects: map[string]string{}}
 	if q.js, err = jetstream.New(nc, jetstream.WithPublishAsyncMaxPending(queueWindow)); err != nil {
 		b.Fatal(err)
 	}
 	for _, name := range []string{"PLAININ", "PLAINOUT", "IN", "OUT"} {
-		q.streams[name], err = q.js.CreateStream(b.Context(), jetstream.StreamConfig{Name: name, Subjects: []string{name + ".x"}})
+		q.subjects[name] = name + ".x"
+		q.streams[name], err = q.js.CreateStream(b.Context(), jetstream.StreamConfig{Name: name, Subjects: []string{q.subjects[name]}})
 		if err != nil {
 			b.Fatal(err)
 		}
@@ -108,12 +91,35 @@ send_ports:
 	return q
 }
 
+// compare times both ways in turn, and reports their medians.
+func (q *queueBench) compare(b *testing.B) {
+	var ours, plain []float64
+	for b.Loop() {
+		for round := range queueRounds {
+			ways := []func(){
+				func() { q.costs.count("plain-", func() { plain = append(plain, q.plain(b).Seconds()) }) },
+				func() { q.costs.count("", func() { ours = append(ours, q.ours(b).Seconds()) }) },
+			}
+			ways[round%2]()
+			ways[1-round%2]()
+		}
+	}
+	slices.Sort(ours)
+	slices.Sort(plain)
+	o, p := ours[len(ours)/2], plain[len(plain)/2]
+	q.costs.report(b, len(ours)*queueMessages)
+	b.ReportMetric(queueMessages/o, "msgs/s")
+	b.ReportMetric(queueMessages/p, "plain-msgs/s")
+	b.ReportMetric(p/o, "ratio-to-plain")
+	b.ReportMetric(0, "ns/op")
+}
+
 // fill publishes a round's messages and waits until they are stored.
 func (q *queueBench) fill(b *testing.B, stream string) {
 	b.Helper()
 	content := make([]byte, queueSize)
 	for range queueMessages {
-		if _, err := q.js.PublishAsync(stream+".x", content); err != nil {
+		if _, err := q.js.PublishAsync(q.subjects[stream], content, jetstream.WithStallWait(time.Minute)); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -196,7 +202,7 @@ func (q *queueBench) carry(ctx context.Context, m jetstream.Msg) error {
 	if err != nil {
 		return err
 	}
-	out := &nats.Msg{Subject: "PLAINOUT.x", Data: m.Data(), Header: nats.Header{
+	out := &nats.Msg{Subject: q.subjects["PLAINOUT"], Data: m.Data(), Header: nats.Header{
 		jetstream.MsgIDHeader: []string{fmt.Sprintf("%d:%d", meta.Sequence.Stream, meta.Timestamp.UnixNano())},
 	}}
 	if _, err := q.js.PublishMsg(ctx, out); err != nil {

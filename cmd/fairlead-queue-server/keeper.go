@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -22,6 +23,8 @@ import (
 const (
 	// keepEvery is how often the leading server looks after the queues.
 	keepEvery = 10 * time.Second
+	// watchChangeFor is how long it looks every second instead, after the servers have changed.
+	watchChangeFor = 30 * time.Second
 	// keepWithin bounds one look.
 	keepWithin = 30 * time.Second
 	// listWithin replaces it on other servers, whose request gets no answer during an election.
@@ -94,11 +97,14 @@ func (k *keeper) list() ([]queueserver.Queue, map[string]queueserver.Position, m
 func (k *keeper) run(ctx context.Context) {
 	tick := time.NewTicker(reportEvery)
 	defer tick.Stop()
-	var due time.Time
+	var due, changed time.Time
 	for servers := 0; ; {
-		// A server that has joined gets its replicas without waiting for the next round.
-		if online := onlineServers(k.ns); online != servers || !time.Now().Before(due) {
-			servers, due = online, time.Now().Add(keepEvery)
+		// After a server has joined or left, replicas are moved and reported without delay.
+		if online := onlineServers(k.ns); online != servers {
+			servers, changed = online, time.Now()
+		}
+		if time.Since(changed) < watchChangeFor || !time.Now().Before(due) {
+			due = time.Now().Add(keepEvery)
 			if err := k.look(ctx); err != nil && ctx.Err() == nil {
 				k.log.Debug("cannot list the queues", "error", err)
 			}
@@ -277,6 +283,11 @@ func (k *keeper) forget(ctx context.Context, now time.Time) error {
 		peers = append(peers, peer{r.Peer, r.Offline})
 	}
 	k.mu.Lock()
+	for _, r := range info.Meta.Replicas {
+		if r.Offline && superseded(r.Name, members) {
+			k.goneSince[r.Peer] = now.Add(-goneFor)
+		}
+	}
 	id := departed(peers, members, k.goneSince, now, queueserver.FullReplicas)
 	k.mu.Unlock()
 	if id == "" {
@@ -299,6 +310,14 @@ func (k *keeper) forget(ctx context.Context, now time.Time) error {
 	}
 	k.log.Warn("a queue server has left for good; its part goes to others", "server", id)
 	return nil
+}
+
+// superseded reports whether a server's node is a member with another disk. Such a server does not
+// come back, so there is no reason to wait for it.
+func superseded(server string, members []string) bool {
+	node, _, hasDisk := strings.Cut(server, "_")
+	return hasDisk && !slices.Contains(members, server) &&
+		slices.ContainsFunc(members, func(m string) bool { return strings.HasPrefix(m, node+"_") })
 }
 
 // peer is another server's state, as known to the leader.

@@ -147,3 +147,12 @@ func TestServersThatWereAwaySinceTheStartHaveTheirNames(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAServerWhoseNodeHasAnotherDiskIsSuperseded(t *testing.T) {
+	members := []string{"a_111", "b_222"}
+	for server, want := range map[string]bool{"a_000": true, "a_111": false, "c_333": false, "a": false} {
+		if got := superseded(server, members); got != want {
+			t.Errorf("%s: got %t, want %t", server, got, want)
+		}
+	}
+}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"slices"
 
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go/jetstream"
@@ -61,4 +62,18 @@ func position(info *jetstream.StreamInfo) (p queueserver.Position, known bool) {
 		p.FirstTime, p.LastTime = s.FirstTime, s.LastTime
 	}
 	return p, true
+}
+
+// markOffline returns the queues with the replicas on offline servers listed as missing. The queues
+// may be from before a server died, and listing them again takes long during an election.
+func markOffline(queues []queueserver.Queue, servers []*server.PeerInfo) []queueserver.Queue {
+	queues = slices.Clone(queues)
+	for i, q := range queues {
+		for _, s := range servers {
+			if s.Offline && slices.Contains(q.Holders, s.Name) && !slices.Contains(q.Missing, s.Name) {
+				queues[i].Missing = slices.Concat(queues[i].Missing, []string{s.Name})
+			}
+		}
+	}
+	return queues
 }

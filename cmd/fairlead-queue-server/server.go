@@ -134,7 +134,7 @@ func (q *queues) report() queueserver.Report {
 	}
 	r.Leads = q.ns.JetStreamIsLeader()
 	if info.Meta != nil {
-		r.Servers = info.Meta.Size
+		r.Servers, r.Queues = info.Meta.Size, markOffline(r.Queues, info.Meta.Replicas)
 	}
 	switch m := info.Meta; {
 	case m == nil:

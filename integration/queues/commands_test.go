@@ -1,0 +1,132 @@
+package queues
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+)
+
+// bridge reads the queue orders with the given consumer, and writes files to the given queue.
+const bridge = `
+hosts: {edi: {clustered: true}}
+receive_locations:
+  in: {host: edi, adapter: file, endpoint: {directory: DIR/in, stable_for: 0s}, schedule: {every: 200ms}, to: [to-queue]}
+  from-orders: {host: edi, adapter: queue, endpoint: {broker: "embedded:", queue: orders, consumer: %s}, to: [out]}
+send_ports:
+  to-queue: {host: edi, adapter: queue, endpoint: {broker: "embedded:", queue: %s}}
+  out: {host: edi, adapter: file, endpoint: {directory: DIR/out, name: "{{fairlead.id}}"}}
+`
+
+func (s *site) awaitDelivery(content string) {
+	s.t.Helper()
+	s.until(func() error {
+		if all := s.contents("out"); !slices.Contains(all, content) {
+			return fmt.Errorf("%q is not among the delivered messages %q", content, all)
+		}
+		return nil
+	})
+}
+
+func TestOperatorFixesAMisspelledQueueOnALoneNode(t *testing.T) {
+	s := newSite(t, 1, "in", "out")
+	s.prints("status", "run `fairlead cluster set queue_server.servers=1`")
+	s.prints("queue list", "queues do not work until another node joins")
+	s.run("cluster set queue_server.servers=1")
+	s.prints("queue list", "QUEUES none")
+
+	if out := s.deploy(fmt.Sprintf(bridge, "old", "oders")); !strings.Contains(out, "queue oders has no reader") {
+		t.Errorf("deploy does not warn about the queue:\n%s", out)
+	}
+	s.write("in/1", "first order")
+	s.prints("queue peek oders", "first order")
+	s.prints("queue delete oders --yes", "queue oders is used by send port to-queue")
+	s.prints("queue show orders", "old 0 in use")
+	s.prints("queue delete orders --reader old --yes", "is used by receive location from-orders")
+	s.prints("queue purge kept~content --yes", "manage them with `fairlead message`")
+	s.prints("queue put ordres app.yaml", `there is no queue "ordres"`)
+
+	if out := s.deploy(fmt.Sprintf(bridge, "new", "orders")); !strings.Contains(out, "changes its consumer from old to new") {
+		t.Errorf("deploy does not warn about the consumer:\n%s", out)
+	}
+	s.write("saved", s.run("queue peek oders 1"))
+	s.run("queue put orders saved --id first")
+	s.prints("queue put orders saved --id first", "already has this ID")
+	s.awaitDelivery("first order")
+	s.run("queue put orders saved --id second")
+	s.prints("status", "run `fairlead queue delete orders --reader old`")
+	s.run("queue delete orders --reader old --yes")
+	s.prints("queue purge oders --yes", "deleted 1 waiting message of queue oders")
+	s.prints("queue peek oders", "MESSAGES none")
+	s.run("queue delete oders --yes")
+	s.prints("queue show oders", `there is no queue "oders"`)
+	for _, kind := range []string{"queue-put", "queue-purged", "queue-deleted"} {
+		s.prints("events --kind "+kind, kind)
+	}
+}
+
+func TestApplicationUsesQueuesUntilItsTokenIsRemoved(t *testing.T) {
+	s := newSite(t, 3, "in", "out")
+	s.awaitRedundancy()
+	token := strings.TrimSpace(s.run("token make shop --queues orders:put,invoices:get"))
+	if out := s.deploy(fmt.Sprintf(bridge, "erp", "invoices")); strings.Contains(out, "no reader") {
+		t.Errorf("deploy ignores the application:\n%s", out)
+	}
+	var conn *nats.Conn
+	s.until(func() error {
+		status, err := s.via.Status(t.Context())
+		if err != nil {
+			return err
+		}
+		address := status.Nodes[1].QueueServer.ClientAddress // not the node that created the token
+		if address == "" {
+			return fmt.Errorf("the port is closed: %+v", status.Nodes[1].QueueServer)
+		}
+		conn, err = nats.Connect("tls://"+address, nats.Token(token), nats.RootCAs(filepath.Join(s.via.Dir, "data", "tls", "ca.pem")), nats.NoReconnect())
+		return err
+	})
+	defer conn.Close()
+	js, err := jetstream.New(conn)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.until(func() error {
+		_, err := js.Publish(t.Context(), "queue.orders", []byte("order"), jetstream.WithMsgID("order"))
+		return err
+	})
+	s.awaitDelivery("order")
+
+	s.write("in/1", "invoice")
+	s.until(func() error {
+		reader, err := js.Consumer(t.Context(), "invoices", "app")
+		if err != nil {
+			return err
+		}
+		m, err := reader.Next(jetstream.FetchMaxWait(5 * time.Second))
+		if err != nil {
+			return err
+		}
+		if string(m.Data()) != "invoice" {
+			t.Errorf("got %q, want the invoice", m.Data())
+		}
+		return m.Ack()
+	})
+	s.prints("queue show invoices", "app 0 in use")
+	s.prints("queue show invoices", "replicas 3")
+
+	s.run("token remove shop")
+	s.until(func() error {
+		if !conn.IsClosed() {
+			return fmt.Errorf("the connection is %v", conn.Status())
+		}
+		return nil
+	})
+	s.deploy(fmt.Sprintf(bridge, "erp", "orders"))
+	_, _ = s.try("queue delete invoices --yes")
+	s.prints("queue delete invoices --yes", `there is no queue "invoices"`)
+}
