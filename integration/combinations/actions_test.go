@@ -174,6 +174,9 @@ func (r *run) setFault(f fault, on bool) error {
 	}
 	if on {
 		r.faults = append(r.faults, f)
+		if !f.rejection && r.downSince[f.place].IsZero() {
+			r.downSince[f.place] = time.Now()
+		}
 	} else {
 		defer func() { r.faults[i].until = time.Now() }()
 	}

@@ -67,6 +67,8 @@ type run struct {
 	stopped map[string]bool
 	// resumes has the last resume of each message, by ID.
 	resumes map[string]resume
+	// downSince has the start of each place's first outage.
+	downSince map[string]time.Time
 	// restarted is the end of the last planned work that can have restarted a host.
 	restarted time.Time
 	// smallDisk is the data directory if it is on a file system that can be filled.
@@ -80,6 +82,7 @@ var errRefused = errors.New("the first deployment was refused")
 // execute runs a scenario. The caller removes the outcome's directory.
 func execute(ctx context.Context, s scenario, o options) outcome {
 	r := &run{ctx: ctx, options: o, s: s, began: time.Now(), stopped: map[string]bool{}, resumes: map[string]resume{}}
+	r.downSince = map[string]time.Time{}
 	r.arrivals, r.garbage = map[string]map[int][]arrival{}, map[string][]string{}
 	var err error
 	if r.dir, err = os.MkdirTemp("", "fl-co-"); err != nil { // short, because of the sockets

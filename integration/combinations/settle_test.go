@@ -452,12 +452,20 @@ func (r *run) anyDiscarded() bool {
 	return slices.ContainsFunc(r.inputs, func(in *input) bool { return in.discarded })
 }
 
+// releaseTime is how long the runtime tries to have a delivered message's marker removed.
+const releaseTime = 10 * time.Second
+
 // cannotClean reports whether a fault interrupted a destination whose temporary files Fairlead
-// cannot find: it has left the deployment, its port may only write, or at-least-once delivery has
-// recorded no message IDs.
+// cannot find: it has left the deployment, its port may only write, at-least-once delivery has
+// recorded no message IDs, or the port restarted after the runtime had stopped trying.
 func (r *run) cannotClean(place string) bool {
 	if r.world.destinations[place] == nil || !r.faultSince(r.began, interruptsAt(place)) {
 		return false
+	}
+	for _, f := range r.faults {
+		if f.place == place && f.until.Sub(r.downSince[place]) > releaseTime && (r.restarted.After(r.downSince[place]) || r.faultSince(r.downSince[place], isCrash)) {
+			return true
+		}
 	}
 	d := r.deployment()
 	listed := slices.ContainsFunc(keys(get[tree](d, ports)), func(id string) bool {

@@ -319,13 +319,16 @@ func (k *sink) Release(ctx context.Context, receipt string) error {
 	if s.state != stateMarked {
 		return nil
 	}
-	err = k.withReceipt(ctx, s, func(k *sink) error { return k.removeMarkers(ctx, s) })
-	switch {
+	switch err = k.release(ctx, s); {
 	case err == nil:
+		k.unreleased.remove(s.id)
+		k.releaseOverdue(ctx)
 		if k.refusedReleases.Swap(0) >= maxRefusedReleases {
 			k.env.Note("")
 		}
 		return nil
+	case sdk.IsDisconnected(err) || !isAnswer(err):
+		k.unreleased.add(s)
 	case errors.Is(err, fs.ErrPermission) && k.refusedReleases.Add(1) == maxRefusedReleases:
 		k.env.Note("the server does not let this user delete marker files, so the port no longer creates them, and after a crash a message " +
 			"that a consumer has already taken is in doubt; allow deleting in " + Text(s.temporary) + ", then restart the host")

@@ -70,6 +70,7 @@ type port struct {
 	markerRefused   atomic.Bool
 	refusedReleases atomic.Int64
 	reserved        reservations
+	unreleased      unreleased
 
 	mu sync.Mutex
 	// left has the IDs of messages that may have temporary files of earlier attempts. Finding these

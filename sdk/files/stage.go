@@ -19,6 +19,7 @@ func (k *sink) Stages() bool { return k.Placement.IfExists != ExistsAppend && !k
 func (k *sink) Stage(ctx context.Context, m *sdk.Message) (receipt string, err error) {
 	err = k.attempt(ctx, m, func(k *sink, at place) error {
 		s := k.newStaged(m, at, true)
+		k.unreleased.remove(m.ID) // the new marker may have the same name
 		if n := len(s.receipt()) + receiptGrowth; n > sdk.MaxReceiptBytes {
 			return sdk.Permanent(fmt.Errorf("the paths of %s are %d bytes too long for a staged send; use shorter directory names",
 				at.Name, n-sdk.MaxReceiptBytes))

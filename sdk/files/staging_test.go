@@ -202,6 +202,29 @@ func TestUnavailableDirectoryDecidesNothing(t *testing.T) {
 	}
 }
 
+func TestMarkersLeftByAnOutageGoWithTheNextRelease(t *testing.T) {
+	p := &process{memory: newMemory()}
+	k := p.open(t, files.Port{})
+	publish := func(content string) string {
+		m := newMessage(t, content)
+		receipt := mustStage(t, k, m)
+		if _, err := k.Publish(t.Context(), m, receipt, false); err != nil {
+			t.Fatal(err)
+		}
+		return receipt
+	}
+	first, mounted := publish("first"), p.memory
+	p.memory = newMemory()
+	p.dirs["out"] = false
+	if err := k.Release(t.Context(), first); !sdk.IsDisconnected(err) {
+		t.Fatalf("release during the outage: %v, want Disconnected", err)
+	}
+	p.memory = mounted
+	if err := k.Release(t.Context(), publish("second")); err != nil || slices.ContainsFunc(p.names(), isMarker) {
+		t.Errorf("after the outage: %v with files %q, want no marker", err, p.names())
+	}
+}
+
 // Finding out why a rename was refused takes a trial rename, which a crash may interrupt.
 func TestRefusedRenameNeverMovesTheStagedFile(t *testing.T) {
 	p := &process{memory: newMemory()}
