@@ -274,16 +274,11 @@ func (k *keeper) forget(ctx context.Context, now time.Time) error {
 	if len(k.settings.Routes) == 0 || len(members) == 0 {
 		return nil
 	}
-	info, err := k.ns.Jsz(&server.JSzOptions{})
-	if err != nil || info.Meta == nil {
-		return err
-	}
+	others := otherServers(k.ns)
 	var peers []peer
-	for _, r := range info.Meta.Replicas {
-		peers = append(peers, peer{r.Peer, r.Offline})
-	}
 	k.mu.Lock()
-	for _, r := range info.Meta.Replicas {
+	for _, r := range others {
+		peers = append(peers, peer{r.Peer, r.Offline})
 		if r.Offline && superseded(r.Name, members) {
 			k.goneSince[r.Peer] = now.Add(-goneFor)
 		}

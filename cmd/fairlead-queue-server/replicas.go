@@ -10,17 +10,34 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/queueserver"
 )
 
-// onlineServers returns the number of reachable servers, or 0 unless this one leads a cluster.
-func onlineServers(ns *server.Server) int {
+// otherServers returns the other servers of the cluster, or nil unless this one leads it. A server
+// without a route counts as offline: NATS itself takes 150 seconds to notice a crash.
+func otherServers(ns *server.Server) []*server.PeerInfo {
 	if !ns.JetStreamIsClustered() || !ns.JetStreamIsLeader() {
-		return 0
+		return nil
 	}
 	info, err := ns.Jsz(&server.JSzOptions{})
 	if err != nil || info.Meta == nil {
+		return nil
+	}
+	routes, err := ns.Routez(&server.RoutezOptions{})
+	if err != nil {
+		return nil
+	}
+	for _, r := range info.Meta.Replicas {
+		r.Offline = r.Offline || !slices.ContainsFunc(routes.Routes, func(route *server.RouteInfo) bool { return peerID(route.RemoteName) == r.Peer })
+	}
+	return info.Meta.Replicas
+}
+
+// onlineServers returns the number of reachable servers, or 0 unless this one leads a cluster.
+func onlineServers(ns *server.Server) int {
+	others := otherServers(ns)
+	if others == nil {
 		return 0
 	}
 	online := 1
-	for _, r := range info.Meta.Replicas {
+	for _, r := range others {
 		if !r.Offline {
 			online++
 		}

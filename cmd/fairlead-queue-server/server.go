@@ -134,7 +134,7 @@ func (q *queues) report() queueserver.Report {
 	}
 	r.Leads = q.ns.JetStreamIsLeader()
 	if info.Meta != nil {
-		r.Servers, r.Queues = info.Meta.Size, markOffline(r.Queues, info.Meta.Replicas)
+		r.Servers, r.Queues = info.Meta.Size, markOffline(r.Queues, otherServers(q.ns))
 	}
 	switch m := info.Meta; {
 	case m == nil:

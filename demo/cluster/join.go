@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/pause"
 )
 
 // enrollWithin bounds the setup of one node, including the wait for the first node's election.
@@ -60,10 +62,15 @@ func (n *Node) Replace(via *Node) error {
 	if _, err := via.retry(ctx, "node", "remove", n.Name); err != nil {
 		return err
 	}
-	if err := n.enroll(via); err != nil {
-		return err
+	for { // the name is refused until gossip has noticed that the node is down
+		err := n.enroll(via)
+		if err == nil {
+			return n.Start()
+		}
+		if !pause.For(ctx, time.Second) {
+			return err
+		}
 	}
-	return n.Start()
 }
 
 // joinArguments returns the arguments of the command that `fairlead cluster token` prints. It

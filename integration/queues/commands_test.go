@@ -34,6 +34,7 @@ func (s *site) awaitDelivery(content string) {
 }
 
 func TestOperatorFixesAMisspelledQueueOnALoneNode(t *testing.T) {
+	t.Parallel()
 	s := newSite(t, 1, "in", "out")
 	s.prints("status", "run `fairlead cluster set queue_server.servers=1`")
 	s.prints("queue list", "queues do not work until another node joins")
@@ -71,6 +72,7 @@ func TestOperatorFixesAMisspelledQueueOnALoneNode(t *testing.T) {
 }
 
 func TestApplicationUsesQueuesUntilItsTokenIsRemoved(t *testing.T) {
+	t.Parallel()
 	s := newSite(t, 3, "in", "out")
 	s.awaitRedundancy()
 	token := strings.TrimSpace(s.run("token make shop --queues orders:put,invoices:get"))
