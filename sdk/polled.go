@@ -386,6 +386,9 @@ func (l *polled) mergeLocked(items []Item, started time.Time) merged {
 
 // publish sends a listing in chunks, without the items that were settled meanwhile.
 func (l *polled) publish(m merged) {
+	if paused, _ := l.pausing.get(); paused {
+		l.publishHeld(m.held)
+	}
 	for first := true; first || len(m.offer) > 0; first = false {
 		n, size := 0, 0
 		for n < len(m.offer) && n < chunkItems && size < chunkBytes {
@@ -401,6 +404,18 @@ func (l *polled) publish(m merged) {
 			Final:    m.complete && len(m.offer) == 0,
 		}}})
 		l.listingMu.Unlock()
+	}
+}
+
+// publishHeld sends the items that StableFor holds back, as the first chunks of a listing.
+func (l *polled) publishHeld(held []Item) {
+	for len(held) > 0 {
+		listing := &adapterpb.Listing{Location: l.name}
+		for size := 0; len(held) > 0 && len(listing.HeldBack) < chunkItems && size < chunkBytes; held = held[1:] {
+			item := wireItem(wireKey(held[0].Key), held[0])
+			listing.HeldBack, size = append(listing.HeldBack, item), size+item.SizeVT()
+		}
+		l.say(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Listing{Listing: listing}})
 	}
 }
 

@@ -134,6 +134,8 @@ func (p *nodePlace) completeWithHost() (err error) {
 	return p.complete()
 }
 
+var errDataDirTaken = errors.New("belongs to a node already")
+
 // complete fills in the defaults and refuses places that are taken.
 func (p *nodePlace) complete() (err error) {
 	if p.file, err = filepath.Abs(p.file); err != nil {
@@ -173,7 +175,7 @@ func (p *nodePlace) complete() (err error) {
 	}
 	for _, taken := range []string{"raft", "tls"} {
 		if _, err := os.Stat(filepath.Join(p.dataDir, taken)); err == nil {
-			return fmt.Errorf("%s belongs to a node already: stop the node and move the folders raft and tls out of it, or give another with --data-dir", p.dataDir)
+			return fmt.Errorf("%s %w: stop the node and move the folders raft and tls out of it, or give another with --data-dir", p.dataDir, errDataDirTaken)
 		}
 	}
 	return nil

@@ -35,6 +35,8 @@ var cannedAnswers = map[string]string{
 	"GET /v1/secrets":                              `[{"name": "bank"}]`,
 	"GET /v1/deployments":                          `[{"version": 7}, {"version": 6}]`,
 	"GET /v1/messages/" + suspendedID + "/content": "content",
+
+	"GET /v1/locations/supplier-orders/release-preview": `{"location": "supplier-orders", "count": 1, "removed": 1}`,
 }
 
 var (
@@ -102,6 +104,7 @@ var flagCases = []flagCase{
 	{command: "message discard", args: "--yes", effects: map[string]string{"--all": "POST /v1/messages/discard"}},
 	{command: "message discard", args: "--all", effects: map[string]string{"--yes": "POST /v1/messages/discard"}},
 	{command: "location release", args: "supplier-orders", effects: map[string]string{"--as=delivered": "release-as-delivered"}},
+	{command: "location release", args: "supplier-orders --as=delivered", effects: map[string]string{"--dry-run": "!POST", "--yes": "!without confirmation"}},
 	{command: "location release", args: "--as=new", effects: map[string]string{"--all": "GET /v1/"}},
 	{command: "token make", args: "ci --role=operator", effects: map[string]string{
 		"--role=admin": `"admin"`, "--hosts=host1": "host1", "--groups=group1": "group1", "--locations=loc1": "loc1",
@@ -121,7 +124,7 @@ var flagCases = []flagCase{
 		"--config=other.yaml": "other.yaml", "--confirm=wrong-name": "wrong-name", "--node.data-dir=other-dir": "other-dir",
 	}},
 	{command: "backup", args: "out.age", effects: map[string]string{"--passphrase-file=passphrase": flagPassphrase}},
-	{command: "restore", args: "${BACKUP} --host=127.0.0.1", setup: withBackup, effects: effects(placeEffects, map[string]string{"--passphrase-file=node.log": "!exit 0"})},
+	{command: "restore", args: "${BACKUP} --host=127.0.0.1", setup: withBackup, effects: effects(placeEffects, map[string]string{"--passphrase-file=node.log": "!exit 0", "--revoke-token=token1": "token1"})},
 	{command: "secret export", args: "out.age", effects: map[string]string{"--passphrase-file=passphrase": flagPassphrase}},
 	{command: "secret import", args: "${FILE}", setup: withSecretExport, effects: map[string]string{
 		"--replace": "POST /v1/secrets/bank", "--passphrase-file=node.log": "!GET /v1/secrets",
@@ -203,8 +206,6 @@ func withBackup(t *testing.T) map[string]string {
 		m := startCluster(t)
 		backup, passphrase := filepath.Join(m.dir, "backup.age"), filepath.Join(m.dir, "passphrase")
 		write(t, passphrase, flagPassphrase)
-		// A backup includes the certificate authority only after the node has stored it as a secret.
-		m.joining()
 		if r := m.order("backup", backup, "--passphrase-file", passphrase); r.code != exitDone {
 			t.Fatal(r.err)
 		}

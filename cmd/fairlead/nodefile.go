@@ -20,6 +20,8 @@ type nodeFileValues struct {
 	Cluster, Profile string
 	Join             []string
 	Witness          bool
+	// HTTPTLS and SingleQueueServer reproduce a restored node.
+	HTTPTLS, SingleQueueServer bool
 }
 
 // nodeFileText has every value as JSON, which YAML reads alike.
@@ -36,6 +38,9 @@ listen:
   cluster: {{q .ClusterPort}}
   http: {{q .HTTP}}
   http_access: token   # also for users of this machine; commands go by the socket
+{{- if .Values.HTTPTLS}}
+  http_tls: true
+{{- end}}
   socket: {{q .Socket}}
 cluster:
   name: {{q .Values.Cluster}}
@@ -48,6 +53,9 @@ tls:
   ca: {{q .Files.CA}}
   cert: {{q .Files.Node}}
   key: {{q .Files.Node}}
+{{- if .Values.SingleQueueServer}}
+queue_server: {enabled: true, servers: 1}
+{{- end}}
 `))
 
 func quoteYAML(text string) string { return strconv.Quote(text) }

@@ -38,7 +38,7 @@ func programs(t testing.TB) string {
 
 func newMachine(t testing.TB) *machine {
 	t.Helper()
-	port, release, err := freeport.Take(3)
+	port, release, err := freeport.Take(5) // gossip, cluster, HTTP and the queue server
 	if err != nil {
 		t.Fatal(err)
 	}

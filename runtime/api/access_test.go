@@ -76,6 +76,7 @@ type everything struct {
 	QueueManager
 	ClusterSetter
 	SettingsEditor
+	ReleasePreviewer
 }
 
 // serves reports whether a route takes a method: it gets as far as its backend, or answers.

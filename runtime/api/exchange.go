@@ -219,5 +219,6 @@ func (s *Server) exchangeRoutes(mux *router) {
 		return orderMessages(r, x, x.DiscardMessages, false)
 	})
 	s.endpointRoutes(mux, get)
+	s.releaseRoutes(mux)
 	mux.Handle("/v1/routes/test", s.only(http.MethodPost, changeTimeout, s.asking(testRoute)))
 }

@@ -38,7 +38,7 @@ var rights = map[string][]string{
 		"POST /v1/hosts/{name}/drill",
 		"POST /v1/nodes/{name}/drain", "POST /v1/nodes/{name}/pause", "POST /v1/nodes/{name}/resume",
 		"POST /v1/locations/{name}/start", "POST /v1/locations/{name}/stop", "POST /v1/locations/{name}/poll",
-		"POST /v1/locations/{name}/release-as-new", "POST /v1/locations/{name}/release-as-delivered",
+		"GET /v1/locations/{name}/release-preview", "POST /v1/locations/{name}/release-as-new", "POST /v1/locations/{name}/release-as-delivered",
 		"POST /v1/ports/{name}/start", "POST /v1/ports/{name}/stop", "POST /v1/ports/{name}/acknowledge",
 		"POST /v1/messages/resume", "POST /v1/messages/discard", "GET /v1/messages/{id}/content",
 		"GET /v1/queues/{name}/messages", "GET /v1/queues/{name}/messages/{sequence}", "POST /v1/queues/{name}/put", "POST /v1/queues/{name}/purge",

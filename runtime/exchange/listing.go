@@ -28,7 +28,9 @@ type listingState struct {
 func (s *listingState) addLocked(l *adapterpb.Listing) {
 	if s.keys == nil {
 		s.keys, s.unopened = map[string]uint64{}, map[string]bool{}
+		s.holds.listed = nil
 	}
+	s.holds.collectLocked(l)
 	for _, item := range l.GetItems() {
 		key := item.GetKey()
 		s.keys[key] = 0
@@ -76,7 +78,7 @@ func (s *listingState) completeLocked() {
 		s.deliveries.enqueueLocked(c)
 	}
 	s.noteMissingLocked()
-	s.holds.adoptLocked()
+	s.holds.completeLocked()
 	s.keys, s.partial = nil, nil
 }
 

@@ -3,29 +3,27 @@ package exchange
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/pause"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// adoptAgain is how often a source is asked for the listing whose items count as delivered.
-const adoptAgain = 10 * time.Second
-
-// adoption has the items of a listing that are not known to be delivered.
-type adoption struct {
-	changes []*pb.FateChange
-	// complete means that the listing has no unopened items.
-	complete bool
-}
+// adoptPause is the time between listings while items that count as delivered are not yet stable.
+const adoptPause = time.Second
 
 // intakeHolds has the reasons why a location may not pick up items.
 type intakeHolds struct {
 	*receiver
-	stopped  bool          // by an operator
-	heldFor  string        // see Exchange.Hold
-	restored string        // see Exchange.SetRestored
-	adopting chan adoption // receives the items of the next listing; nil: adopt is not waiting
-	adopted  bool          // Adopt has been called
+	stopped  bool   // by an operator
+	heldFor  string // see Exchange.Hold
+	restored string // see Exchange.SetRestored
+	adopted  bool   // Adopt has been called
+	// listed has the items of the listing in progress while restored is set.
+	listed []sourceItem
+	// watchers each receive the next complete listing.
+	watchers map[chan []sourceItem]struct{}
 }
 
 // reasonLocked returns why the location is held, or "". A stop by an operator is not a hold.
@@ -67,59 +65,70 @@ func (e *Exchange) Adopt(location string, done func(context.Context)) {
 }
 
 // adopt returns false if ctx ends, or the location is released, before everything is committed.
+//
+// The first listing decides which items count. Those that are not yet stable are adopted when they
+// are. An item that gets another key meanwhile is still being written, so it is new.
 func (h *intakeHolds) adopt(ctx context.Context) bool {
-	tick := time.NewTicker(adoptAgain)
-	defer tick.Stop()
-	listed := make(chan adoption, 1)
+	items, err := h.survey(ctx)
+	if err != nil {
+		return false
+	}
+	counts := make(map[string]bool, len(items))
+	for _, item := range items {
+		counts[item.key] = true
+	}
 	for {
-		h.mu.Lock()
-		h.adopting = listed
-		h.mu.Unlock()
-		h.handler.say(ctx, h.handler.pollRequest())
-		select {
-		case a := <-listed:
-			for len(a.changes) > 0 {
-				n := min(len(a.changes), maxBatch)
-				h.fates.commitIdle(ctx, a.changes[:n])
-				a.changes = a.changes[n:]
-			}
-			if a.complete && ctx.Err() == nil {
-				return true
-			}
-		case <-tick.C: // the location has no handler, or its source is unreachable
-			h.mu.Lock()
-			released := h.restored == ""
-			h.mu.Unlock()
-			if released {
-				return false
-			}
-		case <-ctx.Done():
+		changes, unstable := h.adoptions(items, counts)
+		for batch := range slices.Chunk(changes, maxBatch) {
+			h.fates.commitIdle(ctx, batch)
+		}
+		if !unstable {
+			return ctx.Err() == nil
+		}
+		if !pause.For(ctx, adoptPause) {
+			return false
+		}
+		if items, err = h.nextListing(ctx); err != nil {
 			return false
 		}
 	}
 }
 
-// adoptLocked passes the items of a complete listing to adopt.
-func (h *intakeHolds) adoptLocked() {
-	if h.adopting == nil || h.restored == "" {
-		return
-	}
-	a := adoption{complete: len(h.listing.unopened) == 0}
-	add := func(key string, likeness uint64) {
-		a.changes = append(a.changes, &pb.FateChange{Location: h.loc.record(), Key: key, Change: &pb.FateChange_Adopt{
-			Adopt: &pb.Adopt{MessageId: h.e.cfg.NewID(), Likeness: likeness},
-		}})
-	}
-	for key, likeness := range h.listing.keys {
-		if h.fates.byKey[key] == nil && !h.listing.unopened[key] {
-			add(key, likeness)
+// adoptions returns the changes for the items that count, and whether some have to wait.
+func (h *intakeHolds) adoptions(items []sourceItem, counts map[string]bool) (changes []*pb.FateChange, unstable bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, item := range h.undecidedLocked(items) {
+		switch {
+		case !counts[item.key] && h.fates.byKey[item.key] == nil:
+		case item.heldBack:
+			unstable = true
+		default:
+			changes = append(changes, &pb.FateChange{Location: h.loc.record(), Key: item.key, Change: &pb.FateChange_Adopt{
+				Adopt: &pb.Adopt{MessageId: h.e.cfg.NewID(), Likeness: item.likeness},
+			}})
 		}
 	}
+	return changes, unstable
+}
+
+// undecidedLocked returns the items that a release decides about: the listed ones that the ledger
+// does not know, and all that were in flight at the time of the backup.
+func (h *intakeHolds) undecidedLocked(items []sourceItem) (undecided []sourceItem) {
+	inFlight := map[string]bool{}
 	for key, k := range h.fates.byKey {
-		if k.fate.GetState() == pb.Fate_INTENDED { // the item was under way at the time of the backup
-			add(key, 0)
+		if k.fate.GetState() == pb.Fate_INTENDED {
+			inFlight[key] = true
 		}
 	}
-	h.adopting <- a // does not block, because adopt requests one listing at a time
-	h.adopting = nil
+	for _, item := range items {
+		if !item.unopened && (inFlight[item.key] || h.fates.byKey[item.key] == nil) {
+			undecided = append(undecided, item)
+		}
+		delete(inFlight, item.key)
+	}
+	for key := range inFlight {
+		undecided = append(undecided, sourceItem{key: key, name: key, size: -1})
+	}
+	return undecided
 }

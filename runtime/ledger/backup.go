@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -44,6 +46,10 @@ type Restored struct {
 	At       time.Time
 	// Shares are the key of the cluster's secrets for the node.
 	Shares map[string]*pb.Share
+	// Settings, if not nil, replace the cluster-wide values of the backup.
+	Settings map[string]string
+	// RevokedTokens are the names of tokens to leave out.
+	RevokedTokens []string
 }
 
 // ErrNotEmpty: the data directory holds a ledger already.
@@ -85,12 +91,15 @@ func (m *Machine) restore(r Restored) {
 	m.s.ClusterId = successorID(m.s.ClusterId)
 	m.index, m.at = m.s.Index, time.Now().UnixMilli() // wall time, for display only
 	for name, t := range m.s.Tokens {
-		if t.GetRole() == RoleNode { // it may have been used since
+		if t.GetRole() == RoleNode || slices.Contains(r.RevokedTokens, name) { // a join token may have been used since
 			delete(m.s.Tokens, name)
 		}
 	}
 	if m.s.Vault != nil {
 		m.s.Vault.Shares = r.Shares
+	}
+	if old := m.s.GetSettings(); r.Settings != nil && !maps.Equal(r.Settings, old.GetValues()) {
+		m.s.Settings = &pb.Settings{Profile: old.GetProfile(), Values: r.Settings, Revision: old.GetRevision() + 1}
 	}
 	m.holdAll(r.At.UnixMilli())
 	m.event(&pb.Event{Kind: "cluster-restored", Node: r.Node, Text: "from the backup of " + r.At.UTC().Format(time.RFC3339) + ", as cluster " + m.s.ClusterId})
@@ -113,11 +122,17 @@ func (d *offline) begin(m *Machine, address string) error {
 	return errors.Join(d.store.SetUint64([]byte("CurrentTerm"), term), d.store.Set(clusterKey, []byte(m.s.ClusterId)))
 }
 
-// SecretIn returns a secret of a snapshot as it is encrypted; nil: there is none of the name.
-func SecretIn(snapshot []byte, name string) ([]byte, error) {
+// StateIn decodes a snapshot.
+func StateIn(snapshot []byte) (*pb.State, error) {
 	m, err := readSnapshot(bytes.NewReader(snapshot))
 	if err != nil {
 		return nil, err
 	}
-	return m.s.GetVault().GetSecrets()[name].GetSealed(), nil
+	return m.s, nil
+}
+
+// SecretIn returns a secret of a snapshot as it is encrypted; nil: there is none of the name.
+func SecretIn(snapshot []byte, name string) ([]byte, error) {
+	s, err := StateIn(snapshot)
+	return s.GetVault().GetSecrets()[name].GetSealed(), err
 }

@@ -161,3 +161,27 @@ func TestReplicasOfTwoVersionsAgreeAfterTheUpgrade(t *testing.T) {
 		t.Error("the node that was updated last would give up its groups: its copy seems to differ")
 	}
 }
+
+func setSettings(revision uint64, values map[string]string) *pb.Command {
+	return &pb.Command{Kind: &pb.Command_SetSettings{SetSettings: &pb.SetSettings{Values: values, Revision: revision}}}
+}
+
+func TestSettingValuesNeedTheirVersionAndTheCurrentRevision(t *testing.T) {
+	values := map[string]string{"notify.url": `"https://chat.example/key"`}
+	if err := newLeases(t, VersionOfSettingValues-1).apply(setSettings(0, values)); !errors.Is(err, ErrIllegal) {
+		t.Errorf("at an earlier version: %v", err)
+	}
+	l := newLeases(t, VersionOfSettingValues)
+	l.must(setSettings(0, values))
+	l.must(setSettings(0, values)) // a retry
+	if err := l.apply(setSettings(0, nil)); !errors.Is(err, ErrStale) {
+		t.Errorf("a change that is based on an old revision: %v", err)
+	}
+	if events := l.m.State().GetEvents(); events[len(events)-1].GetText() != "set notify.url" {
+		t.Errorf("the event is %v", events[len(events)-1])
+	}
+	l.must(&pb.Command{Kind: &pb.Command_SetCluster{SetCluster: &pb.SetCluster{Profile: "wan"}}})
+	if s := l.m.State().GetSettings(); s.GetRevision() != 1 || len(s.GetValues()) != 1 {
+		t.Errorf("after a change of the profile: %v", s)
+	}
+}

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -20,19 +21,19 @@ func (b *backend) Backup(ctx context.Context, passphrase string) ([]byte, error)
 		return nil, err
 	}
 	n := b.node
+	if n.credentials.Founds() { // a new cluster stores its CA a moment after its first election
+		if _, err := n.credentials.AwaitAuthority(ctx); err != nil {
+			return nil, err
+		}
+	}
+	file := n.cfg.File
 	data := &pb.Backup{
 		// From before the snapshot: what is delivered while it is taken counts as not known.
 		AtMs:    time.Now().UnixMilli(),
-		Cluster: n.cfg.File.Cluster.Name, Profile: n.settings.Profile(), GossipKey: b.Admission.GossipKey(),
+		Cluster: file.Cluster.Name, Profile: n.settings.Profile(), GossipKey: b.Admission.GossipKey(),
+		Source: &pb.BackupSource{Tls: file.TLS.Enabled(), HttpTls: file.Listen.HTTPTLS, Settings: file.FileValues()},
 	}
-	key, err := n.vault.Key()
-	if err != nil {
-		return nil, api.Unavailable("%v", err)
-	}
-	if key != nil {
-		data.Key = key.Encode()
-	}
-	if data.Snapshot, err = n.ledger.Snapshot(ctx); err != nil {
+	if err := b.snapshotWithKey(ctx, data); err != nil {
 		return nil, api.Unavailable("%v", err)
 	}
 	encoded, err := proto.Marshal(data)
@@ -48,4 +49,27 @@ func (b *backend) Backup(ctx context.Context, passphrase string) ([]byte, error)
 		n.log.Warn("a backup is made and not recorded", "by", api.Caller(ctx), "error", err)
 	}
 	return secrets.SealFile(passphrase, encoded)
+}
+
+// snapshotWithKey fills in a snapshot and the key that opens its secrets. It fails if the key was
+// created or rotated meanwhile, because such a backup could not be restored.
+func (b *backend) snapshotWithKey(ctx context.Context, data *pb.Backup) error {
+	encodedKey := func() (string, error) {
+		key, err := b.node.vault.Key()
+		if key == nil {
+			return "", err
+		}
+		return key.Encode(), err
+	}
+	before, err := encodedKey()
+	if err != nil {
+		return err
+	}
+	if data.Snapshot, err = b.node.ledger.Snapshot(ctx); err != nil {
+		return err
+	}
+	if data.Key, err = encodedKey(); err == nil && data.Key != before {
+		err = errors.New("the key of the cluster's secrets changed during the backup; try again")
+	}
+	return err
 }

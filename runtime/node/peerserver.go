@@ -54,6 +54,9 @@ func (s *peerServer) Status(context.Context, *peerpb.StatusRequest) (*peerpb.Sta
 
 // Poll implements peerpb.PeerServer.
 func (s *peerServer) Poll(ctx context.Context, r *peerpb.PollRequest) (*peerpb.PollReply, error) {
+	if r.GetPreview() {
+		return s.n.backend.ServePreview(ctx, r.GetLocation())
+	}
 	return &peerpb.PollReply{Asked: s.n.groups.Poll(ctx, r.GetLocation())}, nil
 }
 

@@ -2284,10 +2284,13 @@ func (x *Item) GetRecurring() bool {
 // Listing is what a polled source holds now. A long one comes in several
 // messages; the last has final set, and only then is the listing complete.
 type Listing struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Location      string                 `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
-	Items         []*Item                `protobuf:"bytes,2,rep,name=items,proto3" json:"items,omitempty"`
-	Final         bool                   `protobuf:"varint,3,opt,name=final,proto3" json:"final,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Location string                 `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
+	Items    []*Item                `protobuf:"bytes,2,rep,name=items,proto3" json:"items,omitempty"`
+	Final    bool                   `protobuf:"varint,3,opt,name=final,proto3" json:"final,omitempty"`
+	// Items that are at the source but not yet stable. The runtime never takes them. Optional, and
+	// only needed while the location is paused: an operator may then mark everything as delivered.
+	HeldBack      []*Item `protobuf:"bytes,4,rep,name=held_back,json=heldBack,proto3" json:"held_back,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2341,6 +2344,13 @@ func (x *Listing) GetFinal() bool {
 		return x.Final
 	}
 	return false
+}
+
+func (x *Listing) GetHeldBack() []*Item {
+	if x != nil {
+		return x.HeldBack
+	}
+	return nil
 }
 
 // LeftOut says which entries of a polled source are there and not listed, and why. It takes
@@ -4501,11 +4511,12 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\trecurring\x18\x06 \x01(\bR\trecurring\x1a:\n" +
 	"\fContextEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"l\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa4\x01\n" +
 	"\aListing\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12/\n" +
 	"\x05items\x18\x02 \x03(\v2\x19.fairlead.adapter.v1.ItemR\x05items\x12\x14\n" +
-	"\x05final\x18\x03 \x01(\bR\x05final\"\xe6\x01\n" +
+	"\x05final\x18\x03 \x01(\bR\x05final\x126\n" +
+	"\theld_back\x18\x04 \x03(\v2\x19.fairlead.adapter.v1.ItemR\bheldBack\"\xe6\x01\n" +
 	"\aLeftOut\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12:\n" +
 	"\x06groups\x18\x02 \x03(\v2\".fairlead.adapter.v1.LeftOut.GroupR\x06groups\x1a\x82\x01\n" +
@@ -4795,44 +4806,45 @@ var file_sdk_proto_adapter_proto_depIdxs = []int32{
 	53, // 47: fairlead.adapter.v1.Recalled.error:type_name -> fairlead.adapter.v1.Error
 	58, // 48: fairlead.adapter.v1.Item.context:type_name -> fairlead.adapter.v1.Item.ContextEntry
 	27, // 49: fairlead.adapter.v1.Listing.items:type_name -> fairlead.adapter.v1.Item
-	59, // 50: fairlead.adapter.v1.LeftOut.groups:type_name -> fairlead.adapter.v1.LeftOut.Group
-	27, // 51: fairlead.adapter.v1.Offer.item:type_name -> fairlead.adapter.v1.Item
-	32, // 52: fairlead.adapter.v1.Offer.content:type_name -> fairlead.adapter.v1.Content
-	60, // 53: fairlead.adapter.v1.Content.context:type_name -> fairlead.adapter.v1.Content.ContextEntry
-	34, // 54: fairlead.adapter.v1.Content.parts:type_name -> fairlead.adapter.v1.Part
-	61, // 55: fairlead.adapter.v1.Reading.context:type_name -> fairlead.adapter.v1.Reading.ContextEntry
-	34, // 56: fairlead.adapter.v1.Reading.part:type_name -> fairlead.adapter.v1.Part
-	53, // 57: fairlead.adapter.v1.ReadFailed.error:type_name -> fairlead.adapter.v1.Error
-	0,  // 58: fairlead.adapter.v1.Settle.verdict:type_name -> fairlead.adapter.v1.Verdict
-	53, // 59: fairlead.adapter.v1.Settled.error:type_name -> fairlead.adapter.v1.Error
-	62, // 60: fairlead.adapter.v1.Message.context:type_name -> fairlead.adapter.v1.Message.ContextEntry
-	34, // 61: fairlead.adapter.v1.Message.parts:type_name -> fairlead.adapter.v1.Part
-	38, // 62: fairlead.adapter.v1.Send.message:type_name -> fairlead.adapter.v1.Message
-	38, // 63: fairlead.adapter.v1.Publish.message:type_name -> fairlead.adapter.v1.Message
-	1,  // 64: fairlead.adapter.v1.Resolved.arrival:type_name -> fairlead.adapter.v1.Arrival
-	53, // 65: fairlead.adapter.v1.Resolved.error:type_name -> fairlead.adapter.v1.Error
-	53, // 66: fairlead.adapter.v1.Sent.error:type_name -> fairlead.adapter.v1.Error
-	38, // 67: fairlead.adapter.v1.Probe.message:type_name -> fairlead.adapter.v1.Message
-	1,  // 68: fairlead.adapter.v1.Probed.arrival:type_name -> fairlead.adapter.v1.Arrival
-	53, // 69: fairlead.adapter.v1.Probed.error:type_name -> fairlead.adapter.v1.Error
-	2,  // 70: fairlead.adapter.v1.EndpointState.state:type_name -> fairlead.adapter.v1.EndpointState.State
-	53, // 71: fairlead.adapter.v1.EndpointState.error:type_name -> fairlead.adapter.v1.Error
-	3,  // 72: fairlead.adapter.v1.Error.kind:type_name -> fairlead.adapter.v1.Error.Kind
-	4,  // 73: fairlead.adapter.v1.Adapter.Describe:input_type -> fairlead.adapter.v1.DescribeRequest
-	7,  // 74: fairlead.adapter.v1.Adapter.Check:input_type -> fairlead.adapter.v1.CheckRequest
-	9,  // 75: fairlead.adapter.v1.Adapter.Examine:input_type -> fairlead.adapter.v1.ExamineRequest
-	11, // 76: fairlead.adapter.v1.Adapter.Run:input_type -> fairlead.adapter.v1.ToAdapter
-	12, // 77: fairlead.adapter.v1.Adapter.RunFramed:input_type -> fairlead.adapter.v1.ToAdapterFrame
-	5,  // 78: fairlead.adapter.v1.Adapter.Describe:output_type -> fairlead.adapter.v1.Description
-	8,  // 79: fairlead.adapter.v1.Adapter.Check:output_type -> fairlead.adapter.v1.CheckResponse
-	10, // 80: fairlead.adapter.v1.Adapter.Examine:output_type -> fairlead.adapter.v1.Examination
-	14, // 81: fairlead.adapter.v1.Adapter.Run:output_type -> fairlead.adapter.v1.FromAdapter
-	13, // 82: fairlead.adapter.v1.Adapter.RunFramed:output_type -> fairlead.adapter.v1.FromAdapterFrame
-	78, // [78:83] is the sub-list for method output_type
-	73, // [73:78] is the sub-list for method input_type
-	73, // [73:73] is the sub-list for extension type_name
-	73, // [73:73] is the sub-list for extension extendee
-	0,  // [0:73] is the sub-list for field type_name
+	27, // 50: fairlead.adapter.v1.Listing.held_back:type_name -> fairlead.adapter.v1.Item
+	59, // 51: fairlead.adapter.v1.LeftOut.groups:type_name -> fairlead.adapter.v1.LeftOut.Group
+	27, // 52: fairlead.adapter.v1.Offer.item:type_name -> fairlead.adapter.v1.Item
+	32, // 53: fairlead.adapter.v1.Offer.content:type_name -> fairlead.adapter.v1.Content
+	60, // 54: fairlead.adapter.v1.Content.context:type_name -> fairlead.adapter.v1.Content.ContextEntry
+	34, // 55: fairlead.adapter.v1.Content.parts:type_name -> fairlead.adapter.v1.Part
+	61, // 56: fairlead.adapter.v1.Reading.context:type_name -> fairlead.adapter.v1.Reading.ContextEntry
+	34, // 57: fairlead.adapter.v1.Reading.part:type_name -> fairlead.adapter.v1.Part
+	53, // 58: fairlead.adapter.v1.ReadFailed.error:type_name -> fairlead.adapter.v1.Error
+	0,  // 59: fairlead.adapter.v1.Settle.verdict:type_name -> fairlead.adapter.v1.Verdict
+	53, // 60: fairlead.adapter.v1.Settled.error:type_name -> fairlead.adapter.v1.Error
+	62, // 61: fairlead.adapter.v1.Message.context:type_name -> fairlead.adapter.v1.Message.ContextEntry
+	34, // 62: fairlead.adapter.v1.Message.parts:type_name -> fairlead.adapter.v1.Part
+	38, // 63: fairlead.adapter.v1.Send.message:type_name -> fairlead.adapter.v1.Message
+	38, // 64: fairlead.adapter.v1.Publish.message:type_name -> fairlead.adapter.v1.Message
+	1,  // 65: fairlead.adapter.v1.Resolved.arrival:type_name -> fairlead.adapter.v1.Arrival
+	53, // 66: fairlead.adapter.v1.Resolved.error:type_name -> fairlead.adapter.v1.Error
+	53, // 67: fairlead.adapter.v1.Sent.error:type_name -> fairlead.adapter.v1.Error
+	38, // 68: fairlead.adapter.v1.Probe.message:type_name -> fairlead.adapter.v1.Message
+	1,  // 69: fairlead.adapter.v1.Probed.arrival:type_name -> fairlead.adapter.v1.Arrival
+	53, // 70: fairlead.adapter.v1.Probed.error:type_name -> fairlead.adapter.v1.Error
+	2,  // 71: fairlead.adapter.v1.EndpointState.state:type_name -> fairlead.adapter.v1.EndpointState.State
+	53, // 72: fairlead.adapter.v1.EndpointState.error:type_name -> fairlead.adapter.v1.Error
+	3,  // 73: fairlead.adapter.v1.Error.kind:type_name -> fairlead.adapter.v1.Error.Kind
+	4,  // 74: fairlead.adapter.v1.Adapter.Describe:input_type -> fairlead.adapter.v1.DescribeRequest
+	7,  // 75: fairlead.adapter.v1.Adapter.Check:input_type -> fairlead.adapter.v1.CheckRequest
+	9,  // 76: fairlead.adapter.v1.Adapter.Examine:input_type -> fairlead.adapter.v1.ExamineRequest
+	11, // 77: fairlead.adapter.v1.Adapter.Run:input_type -> fairlead.adapter.v1.ToAdapter
+	12, // 78: fairlead.adapter.v1.Adapter.RunFramed:input_type -> fairlead.adapter.v1.ToAdapterFrame
+	5,  // 79: fairlead.adapter.v1.Adapter.Describe:output_type -> fairlead.adapter.v1.Description
+	8,  // 80: fairlead.adapter.v1.Adapter.Check:output_type -> fairlead.adapter.v1.CheckResponse
+	10, // 81: fairlead.adapter.v1.Adapter.Examine:output_type -> fairlead.adapter.v1.Examination
+	14, // 82: fairlead.adapter.v1.Adapter.Run:output_type -> fairlead.adapter.v1.FromAdapter
+	13, // 83: fairlead.adapter.v1.Adapter.RunFramed:output_type -> fairlead.adapter.v1.FromAdapterFrame
+	79, // [79:84] is the sub-list for method output_type
+	74, // [74:79] is the sub-list for method input_type
+	74, // [74:74] is the sub-list for extension type_name
+	74, // [74:74] is the sub-list for extension extendee
+	0,  // [0:74] is the sub-list for field type_name
 }
 
 func init() { file_sdk_proto_adapter_proto_init() }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/pause"
+	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
@@ -28,4 +29,14 @@ func (gs *Groups) endHold(ctx context.Context, record string) {
 			return
 		}
 	}
+}
+
+// PreviewRelease lists the source of a held location.
+func (gs *Groups) PreviewRelease(ctx context.Context, location string) (*api.ReleasePreview, error) {
+	for _, e := range gs.exchanges() {
+		if preview, err := e.PreviewRelease(ctx, location); preview != nil || err != nil {
+			return preview, err
+		}
+	}
+	return nil, errors.New("the location is not running yet")
 }

@@ -94,6 +94,9 @@ func (s *Settings) checkEdit(ctx context.Context, before storedSettings, after c
 			return api.Invalid(fmt.Sprintf("%s: the cluster has no secret %s; run `fairlead secret set %s` first", users[name][0], name, name))
 		}
 	}
+	if after["queue_server.servers"] == "1" && before.values["queue_server.servers"] != "1" && len(before.files) > 1 {
+		return api.Conflict("queue_server.servers=1 would give each of the %d nodes separate queues: leave it unset, or set it in the node file of one node", len(before.files))
+	}
 	stopped := before.nodesWhere(func(file map[string]string) bool {
 		return runsQueueServer(before.values, file) && !runsQueueServer(after, file)
 	})

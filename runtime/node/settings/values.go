@@ -51,6 +51,11 @@ func LastKnown(file *config.Node) *Effective {
 	return &Effective{Node: node, Values: c.Values, Err: errors.Join(err, misfit)}
 }
 
+// Forget removes a stopped node's last known values, for a ledger that replaces the node's own.
+func Forget(file *config.Node) error {
+	return os.RemoveAll(filepath.Join(file.Node.DataDir, cacheFile))
+}
+
 func (s *Settings) loadCache() {
 	var err error
 	if s.known, err = readCache(s.file); err != nil {

@@ -505,8 +505,10 @@ func (x *DiedReply) GetExpired() int32 {
 }
 
 type PollRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Location      string                 `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Location string                 `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
+	// List a held location's source, and wait for the result.
+	Preview       bool `protobuf:"varint,2,opt,name=preview,proto3" json:"preview,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -548,10 +550,20 @@ func (x *PollRequest) GetLocation() string {
 	return ""
 }
 
+func (x *PollRequest) GetPreview() bool {
+	if x != nil {
+		return x.Preview
+	}
+	return false
+}
+
 type PollReply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A handler was asked; else none runs it here.
-	Asked         bool `protobuf:"varint,1,opt,name=asked,proto3" json:"asked,omitempty"`
+	Asked bool `protobuf:"varint,1,opt,name=asked,proto3" json:"asked,omitempty"`
+	// For a preview: an api.ReleasePreview as JSON, or why there is none.
+	Preview       []byte `protobuf:"bytes,2,opt,name=preview,proto3" json:"preview,omitempty"`
+	Error         string `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -591,6 +603,20 @@ func (x *PollReply) GetAsked() bool {
 		return x.Asked
 	}
 	return false
+}
+
+func (x *PollReply) GetPreview() []byte {
+	if x != nil {
+		return x.Preview
+	}
+	return nil
+}
+
+func (x *PollReply) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
 }
 
 type HistoryRequest struct {
@@ -1989,11 +2015,14 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\x05proof\x18\x02 \x01(\fR\x05proof\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\"%\n" +
 	"\tDiedReply\x12\x18\n" +
-	"\aexpired\x18\x01 \x01(\x05R\aexpired\")\n" +
+	"\aexpired\x18\x01 \x01(\x05R\aexpired\"C\n" +
 	"\vPollRequest\x12\x1a\n" +
-	"\blocation\x18\x01 \x01(\tR\blocation\"!\n" +
+	"\blocation\x18\x01 \x01(\tR\blocation\x12\x18\n" +
+	"\apreview\x18\x02 \x01(\bR\apreview\"Q\n" +
 	"\tPollReply\x12\x14\n" +
-	"\x05asked\x18\x01 \x01(\bR\x05asked\"\xe9\x01\n" +
+	"\x05asked\x18\x01 \x01(\bR\x05asked\x12\x18\n" +
+	"\apreview\x18\x02 \x01(\fR\apreview\x12\x14\n" +
+	"\x05error\x18\x03 \x01(\tR\x05error\"\xe9\x01\n" +
 	"\x0eHistoryRequest\x12\x18\n" +
 	"\amessage\x18\x01 \x01(\tR\amessage\x12\x1a\n" +
 	"\blocation\x18\x02 \x01(\tR\blocation\x12\x19\n" +

@@ -341,14 +341,16 @@ class LeftOut(_message.Message):
     def __init__(self, location: _Optional[str] = ..., groups: _Optional[_Iterable[_Union[LeftOut.Group, _Mapping]]] = ...) -> None: ...
 
 class Listing(_message.Message):
-    __slots__ = ["final", "items", "location"]
+    __slots__ = ["final", "held_back", "items", "location"]
     FINAL_FIELD_NUMBER: _ClassVar[int]
+    HELD_BACK_FIELD_NUMBER: _ClassVar[int]
     ITEMS_FIELD_NUMBER: _ClassVar[int]
     LOCATION_FIELD_NUMBER: _ClassVar[int]
     final: bool
+    held_back: _containers.RepeatedCompositeFieldContainer[Item]
     items: _containers.RepeatedCompositeFieldContainer[Item]
     location: str
-    def __init__(self, location: _Optional[str] = ..., items: _Optional[_Iterable[_Union[Item, _Mapping]]] = ..., final: bool = ...) -> None: ...
+    def __init__(self, location: _Optional[str] = ..., items: _Optional[_Iterable[_Union[Item, _Mapping]]] = ..., final: bool = ..., held_back: _Optional[_Iterable[_Union[Item, _Mapping]]] = ...) -> None: ...
 
 class Message(_message.Message):
     __slots__ = ["attempted", "context", "id", "parts", "redelivered"]

@@ -285,6 +285,8 @@ class PolledLocation(Location):
 
     def _publish(self, merged: _Merged) -> None:
         """Sends a listing in chunks, without what was settled since."""
+        if self.paused:
+            self._publish_held(merged.held)
         offer, at = merged.offer, 0
         while True:
             begin, size = at, 0
@@ -299,6 +301,17 @@ class PolledLocation(Location):
                 self.session.out.put(pb.FromAdapter(listing=listing))
             if at == len(offer):
                 return
+
+    def _publish_held(self, held: list[Item]) -> None:
+        """Sends the items that stable_for holds back, as the first chunks of a listing."""
+        chunk: list[pb.Item] = []
+        size = 0
+        for count, item in enumerate(held, 1):
+            chunk.append(wire_item(wire_key(item.key), item))
+            size += chunk[-1].ByteSize()
+            if count == len(held) or len(chunk) == _CHUNK_ITEMS or size >= _CHUNK_BYTES:
+                self.session.out.put(pb.FromAdapter(listing=pb.Listing(location=self.name, held_back=chunk)))
+                chunk, size = [], 0
 
     def _tell_left_out(self, held: list[Item]) -> None:
         try:

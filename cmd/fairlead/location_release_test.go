@@ -1,0 +1,74 @@
+package main
+
+import (
+	"context"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/fairlead-io/fairlead/runtime/api"
+)
+
+// heldNode has a held location whose source has another number of files at each listing.
+type heldNode struct {
+	*fakeNode
+
+	heldMu   sync.Mutex
+	counts   []int // the last one repeats; -1 is a failure
+	released bool
+}
+
+func (n *heldNode) PreviewRelease(_ context.Context, location string) (*api.ReleasePreview, error) {
+	n.heldMu.Lock()
+	defer n.heldMu.Unlock()
+	count := n.counts[0]
+	if len(n.counts) > 1 {
+		n.counts = n.counts[1:]
+	}
+	if count < 0 {
+		return nil, api.Unavailable("the share is not mounted")
+	}
+	preview := &api.ReleasePreview{Location: location, Count: count, Removed: count, Digest: strconv.Itoa(count)}
+	for i := range count {
+		preview.Items = append(preview.Items, api.ReleaseItem{Name: "payment-" + strconv.Itoa(i+1)})
+	}
+	return preview, nil
+}
+
+func (n *heldNode) SetLocation(_ context.Context, name, _ string) (*api.LocationStatus, error) {
+	n.heldMu.Lock()
+	defer n.heldMu.Unlock()
+	n.released = true
+	return &api.LocationStatus{Name: name}, nil
+}
+
+func TestReleaseAsDeliveredAsksFirst(t *testing.T) {
+	for name, tt := range map[string]struct {
+		counts   []int
+		typed    []string // nil: there is no terminal
+		flag     string
+		released bool
+		says     string
+	}{
+		"yes":                      {[]int{2}, []string{"y\n"}, "", true, "Treat 2 items as delivered"},
+		"no":                       {[]int{2}, []string{"n\n"}, "", false, "payment-2"},
+		"a file arrives meanwhile": {[]int{2, 3}, []string{"y\n", "n\n"}, "", false, "payment-3"},
+		"no listing":               {[]int{-1}, []string{"y\n"}, "", false, "--yes releases without a list"},
+		"--yes":                    {[]int{2}, []string{"n\n"}, "--yes", true, "payment-2"},
+		"--dry-run":                {[]int{2}, nil, "--dry-run", false, "2 of them to delete or move"},
+		"script":                   {[]int{2}, nil, "", true, "payment-2"},
+		"script without a listing": {[]int{-1}, nil, "", true, "the share is not mounted"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			node := &heldNode{fakeNode: quietNode(), counts: tt.counts}
+			env := environment{in: lineByLine(tt.typed...), terminal: tt.typed != nil, keyboard: tt.typed != nil}
+			r := fairleadIn(t, env, strings.Fields("location release orders --as delivered "+tt.flag+" --address "+serve(t, node))...)
+			node.heldMu.Lock()
+			defer node.heldMu.Unlock()
+			if node.released != tt.released || tt.released && r.code != exitDone || !strings.Contains(r.out+r.err, tt.says) {
+				t.Errorf("released: %t, exit status %d, want %t and %q in:\n%s%s", node.released, r.code, tt.released, tt.says, r.out, r.err)
+			}
+		})
+	}
+}

@@ -1,0 +1,285 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/authority"
+	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/datadir"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/node/settings"
+	"github.com/fairlead-io/fairlead/runtime/secrets"
+)
+
+func newRestoreCommand(c *cli) *cobra.Command {
+	var phrase passphraseFlag
+	var revoke []string
+	p := newNodePlace()
+	cmd := &cobra.Command{
+		Use:   "restore FILE",
+		Short: "Create a one-node cluster from a backup, after all disks are lost",
+		Long: `Create the first node of a new cluster from a backup, with the same certificate authority,
+HTTP access, settings, tokens and secrets. Stop the node first. A node file of the cluster is
+used as it is; a missing one is written, and the package's default file is replaced. Then start
+the node, and let the other nodes join with empty data directories.
+
+Tokens that were revoked after the backup are valid again. The command lists all tokens.
+
+The backup does not know what was delivered after it was made. So every location is held until
+you release it: see 'fairlead status' and 'fairlead location release'.`,
+		Example: "  fairlead restore /backup/edi.age -c /etc/fairlead/node.yaml",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			sealed, err := os.ReadFile(args[0])
+			if err != nil {
+				return &usageError{err}
+			}
+			text, err := c.passphrase(phrase, false)
+			if err != nil {
+				return err
+			}
+			data, err := secrets.OpenFile(text, sealed)
+			if err != nil {
+				return &usageError{fmt.Errorf("%s: %w", args[0], err)}
+			}
+			b, err := decodeBackup(data)
+			if err != nil {
+				return fmt.Errorf("%s is no backup: %w", args[0], err)
+			}
+			done, err := restore(cmd.Context(), p, b, revoke)
+			if err != nil {
+				return err
+			}
+			return c.print(done, done.table)
+		},
+	}
+	p.flags(cmd)
+	phrase.add(cmd)
+	cmd.Flags().StringSliceVar(&revoke, "revoke-token", nil, "names of tokens to leave out, such as those revoked since the backup")
+	return cmd
+}
+
+// backup is a decoded backup file.
+type backup struct {
+	*pb.Backup
+	state *pb.State
+	ca    *authority.Authority // nil: the cluster had none of its own
+}
+
+func decodeBackup(data []byte) (b backup, err error) {
+	b.Backup = &pb.Backup{}
+	if err := proto.Unmarshal(data, b.Backup); err != nil {
+		return b, err
+	}
+	if b.state, err = ledger.StateIn(b.GetSnapshot()); err != nil {
+		return b, err
+	}
+	sealed := b.state.GetVault().GetSecrets()[secrets.Authority].GetSealed()
+	if sealed == nil {
+		return b, nil
+	}
+	key, err := secrets.ParseKey(b.GetKey())
+	if err != nil {
+		return b, err
+	}
+	text, err := key.Open(secrets.Authority, sealed)
+	if err != nil {
+		return b, err
+	}
+	b.ca, err = authority.Parse([]byte(text))
+	return b, err
+}
+
+// fileValues returns the cluster-wide keys of the node file that the backup was made on. Older
+// backups lack them, but `cluster init`, which creates a CA, has always required tokens.
+func (b backup) fileValues() config.ClusterValues {
+	if b.GetSource() == nil && b.ca != nil {
+		return config.ClusterValues{config.KeyHTTPAccess: strconv.Quote(config.HTTPToken)}
+	}
+	return b.GetSource().GetSettings()
+}
+
+func (b backup) hadSingleQueueServer() bool {
+	old := b.fileValues()
+	return old[config.KeyQueueEnabled] == "true" && old["queue_server.servers"] == "1"
+}
+
+// settingsFor returns the backup's cluster-wide settings. It adds the sections of the lost node
+// file that neither they nor the new node file have.
+func (b backup) settingsFor(file *config.Node) config.ClusterValues {
+	values := config.ClusterValues{}
+	old, own := b.fileValues(), file.FileValues()
+	stored := config.ClusterValues(b.state.GetSettings().GetValues())
+	lost := map[string]bool{
+		"listen":       old.Overrides(config.KeyHTTPAccess) && !file.RequiresAuthentication(),
+		"notify":       old["notify.url"]+old["notify.smtp"] != "" && !stored.HasSection("notify") && !own.HasSection("notify"),
+		"sign_in":      old["sign_in.issuer"] != "" && !stored.HasSection("sign_in") && file.SignIn.Issuer == "",
+		"queue_server": old[config.KeyQueueEnabled] == "true" && !b.hadSingleQueueServer() && !file.QueueServer.Enabled,
+	}
+	for key, value := range old {
+		if section, _, _ := strings.Cut(key, "."); lost[section] {
+			values[key] = value
+		}
+	}
+	maps.Copy(values, stored)
+	if lost["listen"] || lost["sign_in"] {
+		values[config.KeyHTTPAccess] = strconv.Quote(config.HTTPToken)
+	}
+	return values
+}
+
+// validTokens returns the tokens that work after the restore.
+func (b backup) validTokens(revoked []string, now time.Time) []api.Token {
+	list := []api.Token{}
+	for _, name := range sorted.Keys(b.state.GetTokens()) {
+		t := b.state.GetTokens()[name]
+		expires := time.UnixMilli(t.GetExpiresAtMs()).UTC()
+		if t.GetRole() == ledger.RoleNode || slices.Contains(revoked, name) || t.GetExpiresAtMs() != 0 && expires.Before(now) {
+			continue
+		}
+		token := api.Token{
+			Name: name, Role: t.GetRole(), Made: time.UnixMilli(t.GetMadeAtMs()).UTC(), Certificate: t.GetCertificate(),
+			Scope: api.Scope{Hosts: api.List(t.GetHosts()), Groups: t.GetGroups(), Locations: t.GetLocations()},
+		}
+		if t.GetExpiresAtMs() != 0 {
+			token.Expires = &expires
+		}
+		list = append(list, token)
+	}
+	return list
+}
+
+// restored is the result of a restore.
+type restored struct {
+	Node       string    `json:"node"`
+	Config     string    `json:"config"`
+	At         time.Time `json:"at"`
+	Deployment uint64    `json:"deployment"`
+	Cluster    string    `json:"cluster"`
+	// TLS is true if nodes use mutual TLS. HTTPAccess is token or open.
+	TLS        bool   `json:"tls"`
+	HTTPAccess string `json:"http_access"`
+	// Settings has the keys of the cluster-wide settings.
+	Settings []string    `json:"settings"`
+	Tokens   []api.Token `json:"tokens"`
+	Notes    []string    `json:"notes,omitempty"`
+}
+
+func (r *restored) table(p *page) {
+	p.say(good, "Restored the backup of %s to node %s, with deployment %d", r.At.Format(time.RFC3339), r.Node, r.Deployment)
+	p.facts([]fact{
+		{"node file", r.Config}, {"TLS between nodes", map[bool]string{true: "on", false: "off"}[r.TLS]},
+		{"HTTP access", r.HTTPAccess}, {"cluster settings", strings.Join(r.Settings, ", ")},
+	})
+	for _, note := range r.Notes {
+		p.say(warn, "%s", note)
+	}
+	var rows [][]cell
+	for i := range r.Tokens {
+		rows = append(rows, tokenRow(&r.Tokens[i], time.Now()))
+	}
+	p.section("VALID TOKENS", tokenHeader, rows)
+	if len(rows) > 0 {
+		p.say(warn, "These tokens work even if they were revoked after the backup. Revoke those again with `fairlead token remove NAME`.")
+	}
+	p.WriteByte('\n')
+	p.say(plain, "Start the node and repeat the deployments made after the backup. Locations are held until you release them: see `fairlead status`.")
+}
+
+// restore writes the backup to the node's empty disk.
+func restore(ctx context.Context, p *nodePlace, b backup, revoke []string) (*restored, error) {
+	for _, name := range revoke {
+		if b.state.GetTokens()[name] == nil {
+			return nil, &usageError{fmt.Errorf("the backup has no token %q; its tokens are: %s", name, strings.Join(sorted.Keys(b.state.GetTokens()), ", "))}
+		}
+	}
+	target, err := planTarget(p, b)
+	if err != nil {
+		return nil, err
+	}
+	lock, err := lockForRestore(ctx, p.dataDir)
+	if err != nil {
+		return nil, err
+	}
+	defer lock.Close()
+	cfg, err := target.prepare()
+	if err != nil {
+		return nil, err
+	}
+	values := b.settingsFor(cfg)
+	r := ledger.Restored{
+		Node: cfg.Node.Name, DataDir: cfg.Node.DataDir, Address: cfg.Listen.Cluster, Snapshot: b.GetSnapshot(), At: time.UnixMilli(b.GetAtMs()),
+		Settings: values, RevokedTokens: revoke,
+	}
+	if b.GetKey() != "" {
+		if r.Shares, err = sharedWith(cfg, b.GetKey()); err != nil {
+			return nil, err
+		}
+	}
+	remains, err := ledger.Restore(r)
+	if errors.Is(err, ledger.ErrNotEmpty) {
+		return nil, &usageError{fmt.Errorf("%w; move the folder raft out of %s first", err, cfg.Node.DataDir)}
+	}
+	if err != nil {
+		return nil, err
+	}
+	if err := settings.Forget(cfg); err != nil {
+		return nil, err
+	}
+	if err := giveToOwner(cfg.Node.DataDir); err != nil {
+		return nil, fmt.Errorf("give the ledger to the owner of %s: %w", cfg.Node.DataDir, err)
+	}
+	done := &restored{
+		Node: cfg.Node.Name, Config: p.file, At: r.At.UTC(), Deployment: remains.Deployment, Cluster: remains.ClusterID,
+		TLS: cfg.TLS.Enabled(), HTTPAccess: "open", Settings: api.List(sorted.Keys(values)),
+		Tokens: b.validTokens(revoke, time.Now()), Notes: target.notes,
+	}
+	if cfg.RequiresAuthentication() || values.Overrides(config.KeyHTTPAccess) {
+		done.HTTPAccess = config.HTTPToken
+	}
+	return done, nil
+}
+
+func lockForRestore(ctx context.Context, dir string) (*datadir.Lock, error) {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return nil, err
+	}
+	if err := ownedByCaller(dir); err != nil && os.Geteuid() != 0 {
+		return nil, &usageError{err}
+	}
+	ctx, cancel := context.WithTimeout(ctx, stoppedWithin)
+	defer cancel()
+	lock, err := datadir.Open(ctx, dir)
+	if err != nil {
+		return nil, fmt.Errorf("the node has to be stopped (`systemctl stop fairlead`): %w", err)
+	}
+	return lock, nil
+}
+
+// sharedWith encrypts the key of the cluster's secrets for the node.
+func sharedWith(cfg *config.Node, text string) (map[string]*pb.Share, error) {
+	identity, err := secrets.OpenIdentity(cfg.Node.DataDir, cfg.Secrets.Passphrase.Reveal())
+	if err != nil {
+		return nil, err
+	}
+	key, err := secrets.ParseKey(text)
+	if err != nil {
+		return nil, err
+	}
+	sealed, err := key.ShareWith(identity.Recipient())
+	return map[string]*pb.Share{cfg.Node.Name: {Recipient: identity.Recipient(), Key: sealed}}, err
+}

@@ -1,0 +1,169 @@
+package main
+
+import (
+	"cmp"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"reflect"
+	"time"
+
+	"github.com/fairlead-io/fairlead/runtime/authority"
+	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
+)
+
+// restoreTarget is the node that a backup is restored to.
+type restoreTarget struct {
+	place  *nodePlace
+	backup backup
+	// existing is the node file that was found, or nil. keep is true if it is used as it is.
+	existing *config.Node
+	keep     bool
+	notes    []string
+}
+
+// planTarget decides whether to use, replace or refuse the node file, and sets the place's data
+// directory. It changes nothing on disk.
+func planTarget(p *nodePlace, b backup) (*restoreTarget, error) {
+	t := &restoreTarget{place: p, backup: b}
+	data, err := os.ReadFile(p.file)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, &usageError{err}
+	}
+	if err == nil {
+		if t.existing, err = config.ParseNode(p.file, data, config.Offline()); err != nil { // its files may be lost, too
+			return nil, err
+		}
+		misfit := t.misfit()
+		if t.keep = misfit == ""; t.keep {
+			p.dataDir = t.existing.Node.DataDir
+			return t, nil
+		}
+		if !isDefaultNodeFile(t.existing) {
+			return nil, &usageError{fmt.Errorf("%s: move the file away, and restore writes a new one; or correct it", misfit)}
+		}
+		p.dataDir, p.socket = cmp.Or(p.dataDir, t.existing.Node.DataDir), cmp.Or(p.socket, t.existing.Listen.Socket)
+		p.node = cmp.Or(p.node, t.existing.Node.Name)
+	}
+	if err := p.completeWithHost(); err != nil && !errors.Is(err, errDataDirTaken) { // prepare checks again, under the lock
+		return nil, &usageError{err}
+	}
+	return t, nil
+}
+
+// misfit says why the existing node file does not reproduce the cluster, or returns "".
+func (t *restoreTarget) misfit() string {
+	file, b := t.existing, t.backup
+	switch {
+	case file.Cluster.Name != b.GetCluster():
+		return fmt.Sprintf("the backup is of the cluster %s, and %s of the cluster %s", b.GetCluster(), t.place.file, file.Cluster.Name)
+	case !file.TLS.Enabled() && (b.ca != nil || b.GetSource().GetTls()):
+		return fmt.Sprintf("the cluster used TLS, and %s has no tls section", t.place.file)
+	}
+	return ""
+}
+
+// isDefaultNodeFile reports whether a node file sets nothing that a generated one would lose, like
+// that of a new package installation.
+func isDefaultNodeFile(file *config.Node) bool {
+	minimal, err := config.LoadNode("", config.WithOverrides(map[string]any{"node.name": file.Node.Name}))
+	if err != nil {
+		return false
+	}
+	minimal.Node.DataDir, minimal.Cluster.Name, minimal.Warnings = file.Node.DataDir, file.Cluster.Name, file.Warnings
+	minimal.Listen.Socket, minimal.Listen.HTTPAccess = file.Listen.Socket, file.Listen.HTTPAccess
+	return reflect.DeepEqual(minimal, file)
+}
+
+// prepare writes the node file and credentials that are missing. The data directory is locked.
+func (t *restoreTarget) prepare() (*config.Node, error) {
+	if err := t.setAsideUnusedLedger(); err != nil {
+		return nil, err
+	}
+	write := t.writeNodeFile
+	if t.keep {
+		write = t.completeExisting
+	}
+	if err := write(); err != nil {
+		return nil, err
+	}
+	if t.backup.GetSource() == nil && !t.keep {
+		t.notes = append(t.notes, "This backup has no node file settings. If you used notify, sign_in or queue_server, set them with `fairlead cluster set`.")
+	}
+	return config.LoadNode(t.place.file)
+}
+
+// setAsideUnusedLedger makes room on a new installation, where the package has started a node. A
+// ledger that has had a deployment stays, and the restore is refused.
+func (t *restoreTarget) setAsideUnusedLedger() error {
+	dir := filepath.Join(t.place.dataDir, "raft")
+	if _, err := os.Stat(dir); err != nil || t.existing == nil || !isDefaultNodeFile(t.existing) {
+		return nil //nolint:nilerr // there is no ledger
+	}
+	if remains, err := ledger.Inspect(t.existing.Node.Name, t.place.dataDir); err != nil || remains.Deployment != 0 {
+		return nil //nolint:nilerr // the refusal has the remedy
+	}
+	aside := dir + ".unused-" + time.Now().UTC().Format("20060102T150405")
+	if err := os.Rename(dir, aside); err != nil {
+		return err
+	}
+	t.notes = append(t.notes, "The node's previous ledger had no deployment, and was moved to "+aside+".")
+	return nil
+}
+
+// completeExisting issues a certificate if the node file refers to one of the cluster's CA.
+func (t *restoreTarget) completeExisting() error {
+	file := t.existing
+	if t.backup.GetSource().GetHttpTls() && !file.Listen.HTTPTLS {
+		t.notes = append(t.notes, "The cluster served HTTPS, and this node file does not: set listen.http_tls: true.")
+	}
+	files := authority.FilesIn(file.Node.DataDir)
+	if file.TLS.Cert != files.Node() || files.Exist() {
+		return nil
+	}
+	credentials, err := t.credentials(file.Node.Name, hostOf(file.Listen.Cluster))
+	if err != nil {
+		return err
+	}
+	if err := files.Write(credentials); err != nil {
+		return fmt.Errorf("write certificates and keys: %w", err)
+	}
+	return nil
+}
+
+func (t *restoreTarget) writeNodeFile() error {
+	p, b := t.place, t.backup
+	if err := p.complete(); err != nil {
+		return &usageError{err}
+	}
+	credentials, err := t.credentials(p.node, p.host)
+	if err != nil {
+		return err
+	}
+	made, err := p.write(nodeFileValues{
+		Cluster: b.GetCluster(), Profile: cmp.Or(b.GetProfile(), "lan"),
+		HTTPTLS: b.GetSource().GetHttpTls(), SingleQueueServer: b.hadSingleQueueServer(),
+	}, credentials)
+	if err == nil && made.Earlier != "" {
+		t.notes = append(t.notes, "The previous node file was moved to "+made.Earlier+".")
+	}
+	return err
+}
+
+// credentials issues the node's certificate. A cluster that had no CA of its own gets one, so that
+// it never comes back with less security than it had.
+func (t *restoreTarget) credentials(node, host string) (authority.Credentials, error) {
+	b := t.backup
+	if b.ca == nil {
+		t.notes = append(t.notes, "The backup has no certificate authority, so the cluster has a new one. Add other nodes with `fairlead cluster token`.")
+		return found(b.GetCluster(), &nodePlace{node: node, host: host})
+	}
+	cert, err := b.ca.Issue(node, host, time.Now())
+	return authority.Credentials{
+		CA: b.ca.PEM(), Node: cert, GossipKey: []byte(base64.StdEncoding.EncodeToString(b.GetGossipKey()) + "\n"),
+	}, err
+}
