@@ -101,7 +101,7 @@ secrets:
   command_dir: /etc/fairlead/commands
 
 # People who sign in at your organisation, by OpenID Connect, and what they may do
-# here. The same on every node. Default: nobody; `fairlead token` makes tokens and certificates.
+# here. Better set once for all nodes: see docs/settings.md. Default: nobody; `fairlead token` makes tokens and certificates.
 # sign_in:
 #   # As the issuer calls itself. It has to know Fairlead as client_id, and let it send
 #   # browsers back to https://ADDRESS/sign-in/done.
@@ -120,7 +120,7 @@ secrets:
 #   groups: {edi-night: intake mail}
 
 # Who is told what needs attention, and when that is over: by mail, by an HTTP request,
-# or both. The same on every node; one of them tells. Default: nobody.
+# or both. Better set once for all nodes: see docs/settings.md. Default: nobody.
 # notify:
 #   # Mail server; encrypted with STARTTLS, or from the beginning on port 465.
 #   # smtp_tls: implicit, or none for a server on this machine.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/doctor"
+	"github.com/fairlead-io/fairlead/runtime/node/settings"
 )
 
 func newDoctorCommand(c *cli) *cobra.Command {
@@ -58,7 +59,7 @@ func (c *cli) examineNode(cmd *cobra.Command, file string) ([]doctor.Finding, er
 		if err != nil {
 			return nil, err
 		}
-		findings = doctor.Machine(cmd.Context(), n, time.Now())
+		findings = doctor.Machine(cmd.Context(), settings.LastKnown(n).Node, time.Now())
 		if !cmd.Flags().Changed("address") {
 			c.address = "unix:" + n.Listen.Socket
 		}

@@ -13,8 +13,9 @@ func (c *nodeCheck) queueServer() {
 	q := &c.node.QueueServer
 	at := func(key string) keyPath { return keyPath{"queue_server", key} }
 	if !q.Enabled {
-		if *q != (QueueServerSection{}) && !c.isSuspect(at("enabled")) {
-			c.warnf(keyPath{"queue_server"}, "write enabled: true in it, or remove it", "does nothing without enabled: true")
+		// The addresses belong here even if the cluster's settings enable the server.
+		if (q.Servers != 0 || q.MaxBytes != 0) && !c.isSuspect(at("enabled")) {
+			c.warnf(keyPath{"queue_server"}, "write enabled: true in it, or remove it", "does nothing without enabled: true, here or in the cluster's settings")
 		}
 		return
 	}

@@ -124,7 +124,7 @@ func (n *Node) openAPI(context.Context) error {
 		TLS: encrypted, CurrentTokensOnly: n.settings.RequiresToken, CurrentPeople: pages.people,
 	}
 	if n.cfg.File.Listen.HTTP != "" && !n.settings.Current().RequiresAuthentication() {
-		n.log.Warn("every user of this machine may do everything at listen.http; write http_access: token to end that", "address", n.cfg.File.Listen.HTTP)
+		n.log.Warn("every user of this machine may do everything at listen.http; run `fairlead cluster set listen.http_access=token`, or write http_access: token", "address", n.cfg.File.Listen.HTTP)
 	}
 	if options.Pages, err = pages.routes(); err != nil {
 		return err

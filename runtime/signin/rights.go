@@ -18,7 +18,7 @@ type rules struct {
 	groups map[string]string
 }
 
-var errNoRole = errors.New("none of your groups has a role here: ask for one under sign_in.roles in the node files")
+var errNoRole = errors.New("none of your groups has a role here: ask for one under sign_in.roles")
 
 // holder returns somebody with the highest role of all values. An operator answers for the groups of
 // all values that make operators.

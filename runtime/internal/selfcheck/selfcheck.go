@@ -192,7 +192,7 @@ func (c *Checker) check(ctx context.Context, n *needs) (found []readiness.Obstac
 	if len(n.queueServer) > 0 && !c.cfg.HasQueueServer() {
 		found = append(found, readiness.Obstacle{
 			Groups: sorted.Keys(n.queueServer), Problem: "has no queue server",
-			Remedy: "enable queue_server there and restart that node" + exclude,
+			Remedy: "run `fairlead cluster set queue_server.enabled=true`" + exclude,
 		})
 	}
 	unresolved := map[string]groups{} // by error, because one missing key affects every secret
