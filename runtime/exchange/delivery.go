@@ -244,7 +244,23 @@ func (d *delivery) sendToPorts(ctx context.Context, m *Message) error {
 		return nil
 	}
 	d.fate.markInDoubt()
-	return cmp.Or(sendError(errs), errEnded)
+	err := cmp.Or(sendError(errs), errEnded)
+	if s := (*suspension)(nil); errors.As(err, &s) {
+		return err // the suspension commits the fate
+	}
+	return cmp.Or(d.recordPartial(ctx), err)
+}
+
+// recordPartial commits the fate of an at-least-once message that only some of its ports have.
+// Otherwise those would get it again after a drain.
+func (d *delivery) recordPartial(ctx context.Context) error {
+	if !d.fate.skipsLedger() || len(d.currentFate().GetDelivered()) == 0 || ctx.Err() != nil {
+		return nil
+	}
+	if err := d.fate.commit(ctx, d.missingChanges()...); err != nil {
+		return fmt.Errorf("record the ports that have the message: %w", err)
+	}
+	return nil
 }
 
 // sendError returns an error that ends the delivery for now, if there is one. Otherwise all failed

@@ -282,6 +282,30 @@ func TestADrainLeavesMessagesThatWereNotSentWithoutDoubt(t *testing.T) {
 	})
 }
 
+func TestADrainDoesNotRepeatWhatOnePortHasAtLeastOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, "one", "three")
+		w.location = func(l *Location) { l.AtLeastOnce, l.Ports = true, []string{"out", "slow"} }
+		w.probe = func(string, *Message) adapterpb.Arrival { return adapterpb.Arrival_ARRIVAL_UNKNOWN }
+		w.fail = func(port string, _ *Message) error {
+			if port == "slow" {
+				return Unreachable("down")
+			}
+			return nil
+		}
+		ports := map[string]PortPolicy{"out": {}, "slow": {SuspendInDoubt: true}}
+		e, s := w.owner(ports)
+		s.list()
+		time.Sleep(time.Minute)
+		e.Drain(t.Context())
+		s.end()
+		e.Close()
+		w.fail = nil
+		w.term(0, ports)
+		w.arrivedOnce("after the drain", "out", "slow")
+	})
+}
+
 func TestEveryResendInDoubtIsReportedOnce(t *testing.T) {
 	for name, atLeastOnce := range map[string]bool{"exactly once": false, "at least once": true} {
 		t.Run(name, func(t *testing.T) {
