@@ -97,8 +97,12 @@ secrets:
   # passphrase: ${command:unseal identity}
 
   # Programs that ${command:NAME} may run, here and in deployments: they ask a
-  # vault, a TPM or a key service. Default: none, no program is run.
+  # vault, a TPM or a key service. Also the place for token_command. Default: none
   command_dir: /etc/fairlead/commands
+
+  # Refuse endpoints that run a program outside command_dir, such as by token_command.
+  # Default: false, such programs run with a warning.
+  confine_commands: true
 
 # People who sign in at your organisation, by OpenID Connect, and what they may do
 # here. Better set once for all nodes: see docs/settings.md. Default: nobody; `fairlead token` makes tokens and certificates.

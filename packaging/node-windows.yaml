@@ -8,3 +8,6 @@ listen:
   socket: C:\ProgramData\fairlead\fairlead.sock
 cluster:
   name: fairlead
+secrets:
+  # Endpoints run only the programs in secrets.command_dir.
+  confine_commands: true

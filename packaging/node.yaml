@@ -7,3 +7,6 @@ listen:
   http_access: token
 cluster:
   name: fairlead
+secrets:
+  # Endpoints run only the programs in secrets.command_dir.
+  confine_commands: true

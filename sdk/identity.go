@@ -10,7 +10,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
-// identityTags are the struct tags that declare identities, with the schema keyword of each and
+// identityTags are the struct tags that declare identities and programs, with the schema keyword of each and
 // the keyword's value for each value of the tag. See [Properties].
 var identityTags = []struct {
 	tag, keyword string
@@ -18,6 +18,7 @@ var identityTags = []struct {
 }{
 	{"source", protocol.SourceKeyword, map[string]any{"true": true}},
 	{"destination", protocol.DestinationKeyword, map[string]any{"true": true, "path": protocol.DestinationPath}},
+	{"command", protocol.CommandKeyword, map[string]any{"true": true}},
 }
 
 // markIdentities writes the identity tags of t into its schema.

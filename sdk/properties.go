@@ -54,6 +54,9 @@ import (
 // the new destination has them. Without any such tag, every property counts except secrets and
 // durations.
 //
+// The tag command:"true" marks a []string with a program that the adapter runs, and its arguments.
+// The runtime confines the program to the node's secrets.command_dir.
+//
 // The tag several:"VALUE,VALUE" of a receive location's property lists the values with which
 // messages may have several parts, so that a deployment can warn of ports that accept only one
 // part (see [OnePart]). The additional tag several_refused_with:"PROPERTY,PROPERTY" lists

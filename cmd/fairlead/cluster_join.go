@@ -94,6 +94,7 @@ func (p *nodePlace) join(ctx context.Context, address string, token authority.To
 	}
 	p.host = host
 	values := nodeFileValues{Cluster: admitted.Cluster, Profile: admitted.Profile, Join: admitted.Join, Witness: witness}
+	values.Unconfined = !admitted.ConfineCommands
 	return p.write(values, authority.Credentials{
 		CA: []byte(admitted.CA), Node: append([]byte(admitted.Certificate), key...), GossipKey: []byte(admitted.GossipKey + "\n"),
 	})

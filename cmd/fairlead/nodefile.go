@@ -22,6 +22,8 @@ type nodeFileValues struct {
 	Witness          bool
 	// HTTPTLS and SingleQueueServer reproduce a restored node.
 	HTTPTLS, SingleQueueServer bool
+	// Unconfined: the cluster may run programs outside secrets.command_dir, so its new nodes must too.
+	Unconfined bool
 }
 
 // nodeFileText has every value as JSON, which YAML reads alike.
@@ -48,6 +50,10 @@ cluster:
   join: [{{range $i, $a := .Values.Join}}{{if $i}}, {{end}}{{q $a}}{{end}}]
   profile: {{.Values.Profile}}
   gossip_key: {{q .GossipKey}}
+{{- if not .Values.Unconfined}}
+secrets:
+  confine_commands: true  # endpoints run only the programs in secrets.command_dir
+{{- end}}
 # The node renews its certificate by itself.
 tls:
   ca: {{q .Files.CA}}

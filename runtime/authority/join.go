@@ -37,6 +37,8 @@ type Admission struct {
 	GossipKey   string `json:"gossip_key"`
 	// Join has the gossip addresses of the members.
 	Join []string `json:"join"`
+	// ConfineCommands is secrets.confine_commands of the admitting node.
+	ConfineCommands bool `json:"confine_commands,omitempty"`
 	// Error says why the node is not admitted.
 	Error string `json:"error,omitempty"`
 }

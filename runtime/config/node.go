@@ -79,7 +79,9 @@ func (t TLSSection) Enabled() bool { return t.CA != "" }
 type SecretsSection struct {
 	// Passphrase has its references resolved.
 	Passphrase sdk.Secret `json:"passphrase,omitempty" jsonschema_description:"Encrypts the node's identity in data_dir, without which the cluster's secrets cannot be opened: ${file:/path}, ${env:NAME} or ${command:NAME}. Default: none, the file is readable for the service's user alone."`
-	CommandDir string     `json:"command_dir,omitempty" jsonschema_description:"Directory with the programs that ${command:NAME} may run, in this file and in deployments. Default: none, no program is run."`
+	CommandDir string     `json:"command_dir,omitempty" jsonschema_description:"Directory with the programs that ${command:NAME} and token_command may run, in this file and in deployments. Default: none."`
+	// ConfineCommands is applied by Confine.
+	ConfineCommands bool `json:"confine_commands,omitempty" jsonschema_description:"Refuse endpoints that run a program outside command_dir, such as by token_command. New node files set it. Default: false, such programs run with a warning."`
 }
 
 // SignInSection says who signs in by OpenID Connect. Without an issuer nobody does.

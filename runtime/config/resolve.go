@@ -14,6 +14,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/fairlead-io/fairlead/internal/mask"
 	"github.com/fairlead-io/fairlead/runtime/secrets"
 )
 
@@ -163,12 +164,23 @@ func (o Resolver) expand(ctx context.Context, text string, trim bool) (string, e
 		if value == "" {
 			return "", fmt.Errorf("${%s:%s} is empty on this node", r.kind, r.argument)
 		}
+		r.register(value)
 		b.WriteString(strings.ReplaceAll(text[at:r.start], "$${", "${"))
 		b.WriteString(value)
 		at = r.end
 	}
 	b.WriteString(strings.ReplaceAll(text[at:], "$${", "${"))
 	return b.String(), nil
+}
+
+// register has the value masked in everything that this process emits from now on.
+func (r reference) register(value string) {
+	text := "${" + r.kind + ":" + r.argument + "}"
+	if r.kind == "secret" || r.kind == "command" {
+		mask.Secret(text, value)
+	} else {
+		mask.Setting(text, value)
+	}
 }
 
 func (o Resolver) read(ctx context.Context, r reference) (string, error) {

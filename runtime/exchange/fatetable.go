@@ -32,9 +32,9 @@ type knownItem struct {
 	// removalDeferred means that the source was told to remove the item, and will do so together
 	// with others. That cannot be taken back.
 	removalDeferred bool
-	likeness      uint64 // from the fate or the last listing
-	listed        bool   // the last complete listing has the item
-	counted       countedAs
+	likeness        uint64 // from the fate or the last listing
+	listed          bool   // the last complete listing has the item
+	counted         countedAs
 }
 
 func (k *knownItem) contentHash() uint64 {

@@ -11,6 +11,8 @@ import (
 
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+
+	"github.com/fairlead-io/fairlead/internal/mask"
 )
 
 const (
@@ -176,7 +178,7 @@ func boundedContext(item, message map[string]string) map[string]string {
 	maps.Copy(all, message)
 	kept, size := map[string]string{}, 0
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		value := shortened(all[name])
+		value := shortened(mask.Data(all[name]))
 		if size += len(name) + len(value); size > maxKeptContext {
 			break
 		}

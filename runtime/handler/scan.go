@@ -211,8 +211,9 @@ func ExamineWith(ctx context.Context, b Binary, env []string, r *adapterpb.Exami
 		return nil, reasonf(ErrCannotExamine, "adapter %s was built with an SDK that cannot look at an endpoint; build it anew", b.Name)
 	}
 	if err != nil {
-		return nil, i.callError(ctx, "examine", err)
+		return nil, i.callError(ctx, "examine", maskStatus(err))
 	}
+	maskExamination(found)
 	return found, nil
 }
 

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/mask"
 )
 
 const (
@@ -153,7 +155,7 @@ type tail struct {
 }
 
 func (t *tail) add(line []byte) {
-	s := printable(line)
+	s := mask.Text(printable(line))
 	if len(s) > tailWidth {
 		s = strings.ToValidUTF8(s[:tailWidth], "") + "..."
 	}

@@ -175,9 +175,10 @@ func (h *Handler) receiveLoop() {
 	for {
 		m, err := h.stream.Recv()
 		if err != nil {
-			h.streamErr = err
+			h.streamErr = maskStatus(err)
 			return
 		}
+		maskMessage(m)
 		switch k := m.GetKind().(type) {
 		case *adapterpb.FromAdapter_Pong:
 			h.notePong()

@@ -63,7 +63,7 @@ func (n *Node) openBackend(context.Context) error {
 	b.node, b.Binaries, b.Vault, b.Credentials, b.Cluster, b.Settings = n, n.adapters, n.vault, n.credentials, n.cluster, n.settings
 	b.Deployer = deployments.New(deployments.Config{
 		Node: n.name, Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers, Adapters: n.adapters, Members: n.membership.Members,
-		NoLeader: n.cluster.NoLeader, Secrets: n.vault, CheckQueues: n.queues.Check, QueueWarnings: n.queues.Warnings,
+		NoLeader: n.cluster.NoLeader, Secrets: n.vault, Commands: n.cfg.File.Secrets, CheckQueues: n.queues.Check, QueueWarnings: n.queues.Warnings,
 		AwaitApplied: n.groups.AwaitApplied, Placement: n.succession.Cluster, Log: n.log,
 	})
 	b.View = view.New(view.Config{

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/mask"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/datadir"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
@@ -134,7 +135,7 @@ func New(cfg Config) (*Node, error) {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	log := cfg.Log
+	log := mask.Logger(cfg.Log)
 	n := &Node{
 		cfg: cfg, name: cfg.File.Node.Name, log: log,
 		patience: concerns.UsualPatience, ports: exchange.NewPorts(), hurry: make(chan struct{}, 1),

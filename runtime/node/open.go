@@ -235,7 +235,7 @@ func (n *Node) openGroups() {
 	}
 	n.launcher = processes.New(processes.Config{
 		Node: n.name, Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers, Adapters: n.adapters, Succession: n.succession,
-		Resolver:   n.resolver(),
+		Resolver: n.resolver(), Commands: n.cfg.File.Secrets,
 		RuntimeDir: n.runDir(), Inherit: inherit, Env: n.queues.Env(), QueueServer: n.queues.Runs, Log: n.log,
 	})
 	n.onStop(func(context.Context) error { n.launcher.Close(); return nil })

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"github.com/fairlead-io/fairlead/internal/mask"
 )
 
 // Kinds of steps, in the order in which a message takes them.
@@ -130,7 +132,7 @@ func bounded(context map[string]string, add func(key, value, mark string)) {
 	slices.Sort(keys)
 	left, missing := maxContext-cutSpare, 0
 	for _, k := range keys {
-		value, mark := cut(context[k], maxValue)
+		value, mark := cut(mask.Data(context[k]), maxValue)
 		if maybeSecret(k) {
 			value, mark = notKept, ""
 		}

@@ -67,6 +67,9 @@ const (
 	// form.
 	DestinationKeyword = "x-fairlead-destination"
 	DestinationPath    = "path"
+	// CommandKeyword is true at a property that holds a program and its arguments, as a list of
+	// strings. The runtime confines the program to the node's secrets.command_dir.
+	CommandKeyword = "x-fairlead-command"
 	// ReadsKeyword has, at the schema of a receive location as a whole, an object that says which
 	// properties select the items that the location reads. The object is a sdk.Reads.
 	ReadsKeyword = "x-fairlead-reads"

@@ -36,7 +36,7 @@ const (
 // of the three ways to get them is used.
 type Tokens struct {
 	TokenFile    string     `json:"token_file,omitempty" jsonschema_description:"File with an access token that another program keeps up to date. It is read at each login."`
-	TokenCommand []string   `json:"token_command,omitempty" jsonschema_description:"Program and arguments that print an access token, or JSON with access_token and perhaps expires_in. No shell is used."`
+	TokenCommand []string   `json:"token_command,omitempty" command:"true" jsonschema_description:"Program in the node's secrets.command_dir, and arguments that print an access token, or JSON with access_token and perhaps expires_in. No shell is used."`
 	TokenURL     string     `json:"token_url,omitempty" jsonschema:"example=https://login.microsoftonline.com/TENANT/oauth2/v2.0/token" jsonschema_description:"Where access tokens are given for client_id and client_secret (the grant of client credentials)."`
 	ClientID     string     `json:"client_id,omitempty" jsonschema_description:"With token_url: the application's ID."`
 	ClientSecret sdk.Secret `json:"client_secret,omitempty" jsonschema_description:"With token_url: the application's secret."`

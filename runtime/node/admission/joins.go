@@ -114,6 +114,7 @@ func (a *Admission) admitNode(ctx context.Context, q authority.JoinRequest) (*au
 	return &authority.Admission{
 		Cluster: a.cfg.File.Cluster.Name, Profile: a.cfg.Profile(), Certificate: string(cert), CA: string(ca),
 		GossipKey: base64.StdEncoding.EncodeToString(a.GossipKey()), Join: a.gossipAddresses(),
+		ConfineCommands: a.cfg.File.Secrets.ConfineCommands,
 	}, nil
 }
 

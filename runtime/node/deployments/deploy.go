@@ -33,6 +33,8 @@ type Config struct {
 	NoLeader func() error
 	// Secrets are those of the cluster.
 	Secrets Secrets
+	// Commands has the node's rules for the programs that endpoints run.
+	Commands config.SecretsSection
 	// CheckQueues refuses a deployment whose endpoints need queue servers that are not there.
 	CheckQueues func(*config.Deployment) error
 	// QueueWarnings returns warnings about queues without readers and renamed consumers. Optional.
@@ -81,7 +83,11 @@ func (dp *Deployer) Deploy(ctx context.Context, r api.DeployRequest) (*api.Deplo
 	if err := dp.cfg.CheckQueues(d); err != nil {
 		return nil, err
 	}
-	reply := &api.DeployReply{Warnings: []string{}}
+	unconfined, err := dp.checkCommands(d)
+	if err != nil {
+		return nil, err
+	}
+	reply := &api.DeployReply{Warnings: api.List(unconfined)}
 	for _, w := range d.Warnings {
 		reply.Warnings = append(reply.Warnings, w.String())
 	}

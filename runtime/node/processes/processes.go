@@ -36,6 +36,8 @@ type Config struct {
 	Succession *succession.Succession
 	// Resolver finds the values of references in endpoints.
 	Resolver config.Resolver
+	// Commands has the node's rules for the programs that endpoints run.
+	Commands config.SecretsSection
 	// RuntimeDir holds the sockets to the processes.
 	RuntimeDir string
 	// Inherit are the files that every process holds open: the data directory's lock, which is
@@ -116,7 +118,7 @@ func (l *Launcher) prepared(h planning.Host, binary handler.Binary) *handler.Pre
 
 // Resolve describes an endpoint to its adapter, with resolved references.
 func (l *Launcher) Resolve(ctx context.Context, h Handler, e host.Endpoint) (*adapterpb.Endpoint, error) {
-	properties, err := l.cfg.Resolver.Resolve(ctx, e.Properties)
+	properties, err := l.properties(ctx, h.Adapter, e.Name, e.Receive, e.Properties)
 	if err != nil {
 		return nil, fmt.Errorf("endpoint of %s: %w", e.Name, err)
 	}

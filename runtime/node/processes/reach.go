@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/mask"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
@@ -37,7 +38,7 @@ func (l *Launcher) Reach(ctx context.Context, location string) (bool, string) {
 			conn.Close()
 			return true, ""
 		}
-		failed = append(failed, err.Error())
+		failed = append(failed, mask.Text(err.Error()))
 	}
 	return false, strings.Join(failed, "; ")
 }

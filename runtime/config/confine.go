@@ -1,0 +1,64 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// Confine applies the node's rules to the properties of an endpoint that name a program with its
+// arguments, such as token_command. The program has to be in CommandDir, and the arguments, which
+// every local user can read, must not contain references.
+//
+// Confine returns a copy of the unresolved properties with each program's full path. A violation is
+// an error if ConfineCommands is set, and otherwise a warning.
+func (s SecretsSection) Confine(properties map[string]any, commands []string) (confined map[string]any, warnings []string, err error) {
+	confined = maps.Clone(properties)
+	for _, name := range commands {
+		words, _ := properties[name].([]any)
+		if len(words) == 0 {
+			continue
+		}
+		program, _ := words[0].(string)
+		path, violation := s.pathOf(program)
+		if violation == nil {
+			confined[name] = slices.Concat([]any{path}, words[1:])
+			violation = checkArguments(words[1:])
+		}
+		switch {
+		case violation == nil:
+		case s.ConfineCommands:
+			return nil, nil, fmt.Errorf("%s: %w", name, violation)
+		default:
+			warnings = append(warnings, fmt.Sprintf("%s: %v (nodes with secrets.confine_commands refuse this)", name, violation))
+		}
+	}
+	return confined, warnings, nil
+}
+
+// pathOf finds a program, given by its name or its full path, in the command directory.
+func (s SecretsSection) pathOf(program string) (string, error) {
+	if s.CommandDir == "" {
+		return "", fmt.Errorf("%s is not in a command directory; set secrets.command_dir in the node files, and put the program there", program)
+	}
+	name := filepath.Base(program)
+	path := filepath.Join(s.CommandDir, name)
+	if (program == name || program == path) && commandLine.MatchString(name) && !strings.Contains(name, " ") {
+		// Without confinement, a name that is not there is still looked up in PATH.
+		if _, err := os.Stat(path); err == nil || s.ConfineCommands {
+			return path, nil
+		}
+	}
+	return "", fmt.Errorf("%s is not in secrets.command_dir; put the program or a link to it into %s, and write only its name", program, s.CommandDir)
+}
+
+func checkArguments(arguments []any) (err error) {
+	eachReference(arguments, func(reference) {
+		err = errors.New("a reference in an argument shows its value to every local user in ps; let the program read the value itself")
+	})
+	return err
+}

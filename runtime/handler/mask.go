@@ -1,0 +1,81 @@
+package handler
+
+import (
+	"google.golang.org/grpc/status"
+
+	"github.com/fairlead-io/fairlead/internal/mask"
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+)
+
+// maskMessage masks resolved secrets in the text that an adapter reports, before the text reaches
+// the ledger, the history or another node. Keys, receipts and message properties stay as they are,
+// because delivery depends on them.
+func maskMessage(m *adapterpb.FromAdapter) {
+	switch k := m.GetKind().(type) {
+	case *adapterpb.FromAdapter_Ready:
+		maskReady(k.Ready)
+	case *adapterpb.FromAdapter_Opened:
+		maskReady(k.Opened.GetReady())
+	case *adapterpb.FromAdapter_EndpointState:
+		maskError(k.EndpointState.GetError())
+	case *adapterpb.FromAdapter_ReadFailed:
+		maskError(k.ReadFailed.GetError())
+	case *adapterpb.FromAdapter_Settled:
+		maskError(k.Settled.GetError())
+	case *adapterpb.FromAdapter_Recalled:
+		maskError(k.Recalled.GetError())
+	case *adapterpb.FromAdapter_Probed:
+		maskError(k.Probed.GetError())
+	case *adapterpb.FromAdapter_Sent:
+		maskError(k.Sent.GetError())
+		k.Sent.Replaced = mask.Text(k.Sent.GetReplaced())
+	case *adapterpb.FromAdapter_Resolved:
+		maskError(k.Resolved.GetError())
+		k.Resolved.Replaced = mask.Text(k.Resolved.GetReplaced())
+	case *adapterpb.FromAdapter_LeftOut:
+		for _, g := range k.LeftOut.GetGroups() {
+			g.Reason = mask.Text(g.GetReason())
+			maskEach(g.GetNames(), mask.Data)
+		}
+	}
+}
+
+func maskReady(r *adapterpb.Ready) {
+	for _, state := range r.GetRejected() {
+		maskError(state.GetError())
+	}
+}
+
+func maskError(e *adapterpb.Error) {
+	if e != nil {
+		e.Text = mask.Text(e.GetText())
+	}
+}
+
+// maskStatus masks the text of a gRPC error, and keeps its code.
+func maskStatus(err error) error {
+	if s, ok := status.FromError(err); ok && mask.Text(s.Message()) != s.Message() {
+		return status.Error(s.Code(), mask.Text(s.Message()))
+	}
+	return err
+}
+
+func maskExamination(e *adapterpb.Examination) {
+	for _, s := range e.GetSteps() {
+		s.Name, s.Detail, s.Problem = mask.Text(s.GetName()), mask.Text(s.GetDetail()), mask.Text(s.GetProblem())
+	}
+	maskEach(e.GetWarnings(), mask.Text)
+	for _, item := range e.GetItems() {
+		item.Name = mask.Data(item.GetName())
+	}
+	for _, r := range e.GetRejected() {
+		r.Reason = mask.Text(r.GetReason())
+		maskEach(r.GetNames(), mask.Data)
+	}
+}
+
+func maskEach(texts []string, masked func(string) string) {
+	for i, text := range texts {
+		texts[i] = masked(text)
+	}
+}

@@ -1,0 +1,20 @@
+package processes
+
+import "context"
+
+// properties returns an endpoint's properties as its adapter gets them: programs are confined, and
+// references are resolved.
+func (l *Launcher) properties(ctx context.Context, adapter, endpoint string, receive bool, written map[string]any) ([]byte, error) {
+	binary, err := l.cfg.Adapters.Lookup(adapter)
+	if err != nil {
+		return nil, err
+	}
+	confined, warnings, err := l.cfg.Commands.Confine(written, binary.Commands(receive))
+	if err != nil {
+		return nil, err
+	}
+	for _, text := range warnings {
+		l.cfg.Log.Warn("an endpoint runs an unconfined program", "endpoint", endpoint, "warning", text)
+	}
+	return l.cfg.Resolver.Resolve(ctx, confined)
+}
