@@ -100,6 +100,9 @@ func (c *cli) recover(ctx context.Context, cfg *config.Node, confirm string) err
 	if err != nil {
 		return err
 	}
+	if cfg.Node.Role == "witness" {
+		c.warnf("%s is a witness, which has no key for the cluster's secrets and certificate authority; recover on a member, or use `fairlead restore`", cfg.Node.Name)
+	}
 	if confirm != "" {
 		if err := refuseIfAnyAnswers(ctx, remains.Others(cfg.Node.Name)); err != nil {
 			return err

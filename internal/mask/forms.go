@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// minLine is the length from which a line of a value with several lines is masked by itself.
-const minLine = 16
+// minSettingWord replaces wordLength for the words of a value that may be an ordinary setting.
+const minSettingWord = 16
 
 // forms returns the spellings in which the value may appear in text. The label is among them
 // and is replaced with itself, so that masking a text twice changes nothing.
@@ -22,9 +22,10 @@ func (e *entry) forms() []string {
 			all = append(all, spellings(part)...)
 		}
 	}
-	for line := range strings.Lines(e.value) {
-		if line = strings.TrimSpace(line); len(line) >= minLine && !strings.HasPrefix(line, "-----") {
-			all = append(all, line)
+	// A server may repeat a single word of a command, or a parser a single line of a key.
+	for word := range strings.FieldsSeq(e.value) {
+		if (len(word) >= minSettingWord || e.certain && len(word) >= wordLength) && !strings.Contains(word, "-----") {
+			all = append(all, word, strings.ToLower(word), strings.ToUpper(word))
 		}
 	}
 	slices.Sort(all)

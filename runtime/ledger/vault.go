@@ -12,6 +12,10 @@ import (
 // VersionOfSecrets is the first version of the state machine that stores secrets.
 const VersionOfSecrets = 3
 
+// VersionOfLending is the first version in which members lend single secrets to a witness, instead
+// of sharing the cluster's key with it.
+const VersionOfLending = 5
+
 // MaxSecrets bounds the secrets of a cluster.
 const MaxSecrets = 1000
 
@@ -110,14 +114,32 @@ func WithoutShare(s *pb.State) map[string]string {
 	return missing
 }
 
-// Recipients returns the public keys of all live members, by node.
+// Recipients returns the public keys of the live nodes that get the cluster's key, by node.
 func Recipients(s *pb.State) map[string]string {
-	all, newest := map[string]string{}, map[string]uint64{}
-	for _, session := range s.GetSessions() {
-		if session.GetExpired() || session.GetRecipient() == "" || session.GetRegistered() < newest[session.GetNode()] {
-			continue
+	all := map[string]string{}
+	for node, session := range identifiedSessions(s) {
+		if session.GetRole() != "witness" || s.GetVersion() < VersionOfLending {
+			all[node] = session.GetRecipient()
 		}
-		newest[session.GetNode()], all[session.GetNode()] = session.GetRegistered(), session.GetRecipient()
 	}
 	return all
+}
+
+// WitnessRecipient returns the public key of a live witness, and "" for any other node.
+func WitnessRecipient(s *pb.State, node string) string {
+	if session := identifiedSessions(s)[node]; session.GetRole() == "witness" {
+		return session.GetRecipient()
+	}
+	return ""
+}
+
+// identifiedSessions returns the newest live session with a public key of each node.
+func identifiedSessions(s *pb.State) map[string]*pb.Session {
+	newest := map[string]*pb.Session{}
+	for _, session := range s.GetSessions() {
+		if !session.GetExpired() && session.GetRecipient() != "" && session.GetRegistered() >= newest[session.GetNode()].GetRegistered() {
+			newest[session.GetNode()] = session
+		}
+	}
+	return newest
 }

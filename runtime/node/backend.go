@@ -112,6 +112,7 @@ func (n *Node) openAPI(context.Context) error {
 	}})
 	peerpb.RegisterMessagesServer(n.transport.Server(), &messagesServer{n: n})
 	peerpb.RegisterDrillsServer(n.transport.Server(), &drillsServer{n: n})
+	peerpb.RegisterVaultServer(n.transport.Server(), vault.Lender{Vault: n.vault})
 	n.transport.Serve()
 
 	encrypted, err := n.httpTLS()

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
@@ -101,13 +102,18 @@ func (s *messagesServer) Suspend(ctx context.Context, r *peerpb.SuspendRequest) 
 
 // messagesOf returns the client of another node's messagesServer.
 func (n *Node) messagesOf(node string) (peerpb.MessagesClient, error) {
-	address := n.addressOf(node)
-	if address == "" {
-		return nil, fmt.Errorf("node %s: its address is not known yet", node)
-	}
-	conn, err := n.transport.Conn(address)
+	conn, err := n.connTo(node)
 	if err != nil {
 		return nil, err
 	}
 	return peerpb.NewMessagesClient(conn), nil
+}
+
+// connTo returns the connection to another node's cluster port.
+func (n *Node) connTo(node string) (grpc.ClientConnInterface, error) {
+	address := n.addressOf(node)
+	if address == "" {
+		return nil, fmt.Errorf("node %s: its address is not known yet", node)
+	}
+	return n.transport.Conn(address)
 }

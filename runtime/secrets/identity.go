@@ -108,6 +108,11 @@ func write(path string, x *age.X25519Identity, passphrase string) error {
 // Recipient is the public part, for [Key.ShareWith].
 func (i *Identity) Recipient() string { return i.x.Recipient().String() }
 
+// Open decrypts a secret that was sealed for this identity under the name.
+func (i *Identity) Open(name string, sealed []byte) (string, error) {
+	return (&Key{i.x}).Open(name, sealed)
+}
+
 // OpenKey decrypts this node's share of the cluster's key.
 func (i *Identity) OpenKey(share []byte) (*Key, error) {
 	text, err := decrypt(i.x, share)

@@ -106,7 +106,7 @@ func (l *Launcher) examine(ctx context.Context, e examination) (problem string, 
 			return state, nil
 		}
 	}
-	properties, err := l.cfg.Resolver.Resolve(ctx, e.properties)
+	properties, err := l.properties(ctx, e.adapter, e.name, e.receive, e.properties)
 	if err != nil {
 		return err.Error(), nil
 	}

@@ -34,12 +34,18 @@ func (v *Vault) Secrets(context.Context) ([]api.Secret, error) {
 	return list, nil
 }
 
-// secretUsers returns the endpoints and cluster settings that refer to each secret, and sign_in of this node's file.
-func (v *Vault) secretUsers(s *pb.State) map[string][]string {
+// settingUsers returns the cluster settings that refer to each secret, and sign_in of this node's file.
+func (v *Vault) settingUsers(s *pb.State) map[string][]string {
 	users := config.ClusterValues(s.GetSettings().GetValues()).Secrets()
 	for _, secret := range config.SecretsIn(v.cfg.File.SignIn.ClientSecret.Reveal()) {
 		users[secret] = append(users[secret], "sign_in")
 	}
+	return users
+}
+
+// secretUsers returns the settings and endpoints that refer to each secret.
+func (v *Vault) secretUsers(s *pb.State) map[string][]string {
+	users := v.settingUsers(s)
 	d := v.cfg.Deployed.Of(s)
 	if d == nil {
 		return users

@@ -3,6 +3,7 @@
 package vault
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"google.golang.org/grpc"
 
 	"github.com/fairlead-io/fairlead/internal/pause"
 	"github.com/fairlead-io/fairlead/internal/sorted"
@@ -30,19 +33,22 @@ type Config struct {
 	Ledger   *ledger.Ledger
 	Deployed *deployed.Cache
 	Peers    *peers.Peers
-	Log      *slog.Logger
+	// Dial returns the connection to another node, by its name.
+	Dial func(node string) (grpc.ClientConnInterface, error)
+	Log  *slog.Logger
 }
 
 // Vault opens the cluster's secrets with a node's identity. Safe for concurrent use.
 type Vault struct {
 	cfg Config
 
-	mu  sync.Mutex
-	key *secrets.Key // as it was last opened; nil before
+	mu       sync.Mutex
+	borrowed map[string]borrowed // by name; only on a witness
+	key      *secrets.Key        // as it was last opened; nil before
 }
 
 // New returns the vault of a node.
-func New(cfg Config) *Vault { return &Vault{cfg: cfg} }
+func New(cfg Config) *Vault { return &Vault{cfg: cfg, borrowed: map[string]borrowed{}} }
 
 // Key returns the cluster's key; nil: there are no secrets yet.
 func (v *Vault) Key() (*secrets.Key, error) {
@@ -73,6 +79,9 @@ func (v *Vault) Open(name string) (string, error) {
 	if len(sealed) == 0 {
 		return "", fmt.Errorf("the cluster has no secret %s; give it one with `fairlead secret set %s`", name, name)
 	}
+	if share == nil && v.isWitness() {
+		return v.borrow(context.Background(), name)
+	}
 	key, err := v.keyOf(recipient, share)
 	if err != nil {
 		return "", err
@@ -96,6 +105,9 @@ func (v *Vault) keyOf(recipient string, share []byte) (*secrets.Key, error) {
 	if v.key != nil && v.key.Recipient() == recipient {
 		return v.key, nil
 	}
+	if share == nil && v.isWitness() {
+		return nil, errWitness
+	}
 	if share == nil {
 		return nil, errNoShare
 	}
@@ -115,6 +127,11 @@ const sharePause = time.Second
 
 // Run shares the cluster's key with members that lack it, until ctx ends.
 func (v *Vault) Run(ctx context.Context) {
+	if v.isWitness() {
+		var borrower sync.WaitGroup
+		defer borrower.Wait()
+		borrower.Go(func() { v.borrowAhead(ctx) })
+	}
 	changes, stop := v.cfg.Ledger.Changes()
 	defer stop()
 	var event uint64
@@ -151,11 +168,13 @@ func (v *Vault) Run(ctx context.Context) {
 	}
 }
 
-// holders returns the live members that can decrypt the secrets, in the order in which they
+// holders returns the live nodes that can decrypt the secrets, in the order in which they
 // share the key.
 func holders(s *pb.State) (names []string) {
-	for name, recipient := range ledger.Recipients(s) {
-		if s.GetVault().GetShares()[name].GetRecipient() == recipient {
+	members := ledger.Recipients(s)
+	for name, share := range s.GetVault().GetShares() {
+		// A witness may have the key from an earlier version, and may be the last node with it.
+		if share.GetRecipient() == cmp.Or(members[name], ledger.WitnessRecipient(s, name)) {
 			names = append(names, name)
 		}
 	}

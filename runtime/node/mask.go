@@ -1,0 +1,38 @@
+package node
+
+import (
+	"context"
+
+	"github.com/fairlead-io/fairlead/internal/mask"
+	"github.com/fairlead-io/fairlead/runtime/api"
+)
+
+// An item's key may contain a secret, such as the directory of its source. The ledger has to store
+// the key unchanged, so it is masked here, where messages leave the node. Every member knows the
+// values, because its readiness check resolves the references of all clustered hosts.
+
+// Messages implements api.Exchange.
+func (b *backend) Messages(ctx context.Context, f api.MessageFilter) (*api.MessageList, error) {
+	list, err := b.View.Messages(ctx, f)
+	if err != nil {
+		return nil, err
+	}
+	for i := range list.Messages {
+		maskKey(&list.Messages[i])
+	}
+	return list, nil
+}
+
+// Message implements api.Exchange.
+func (b *backend) Message(ctx context.Context, id string) (*api.Message, error) {
+	m, err := b.View.Message(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	maskKey(m)
+	return m, nil
+}
+
+func maskKey(m *api.Message) {
+	m.Key, m.Name, m.Where, m.Reason = mask.Data(m.Key), mask.Data(m.Name), mask.Data(m.Where), mask.Data(m.Reason)
+}
