@@ -432,7 +432,9 @@ func (r *run) unfinished(v view) *violation {
 			continue
 		}
 		kept := anyLocation(r.deployment(), func(l tree) bool { return l["at"] == name && plan{location: l}.keeps() })
-		if files := f.leftovers(strings.Contains(name, storeRole) && !kept && !r.anyDiscarded()); len(files) > 0 {
+		// After a crash, the content of a claim that was already consumed can be written again.
+		emptied := strings.Contains(name, storeRole) && !kept && !r.anyDiscarded() && !r.faultSince(r.began, isCrash)
+		if files := f.leftovers(emptied); len(files) > 0 {
 			return &violation{leftover, fmt.Sprintf("%d files, such as %s", len(files), files[0])}
 		}
 	}
