@@ -123,8 +123,7 @@ func (r *locationRelease) confirm(cmd *cobra.Command, shown []api.ReleasePreview
 			return nil, false, fmt.Errorf("%w: nothing was released", err)
 		}
 		if answer = strings.ToLower(answer); answer != "y" && answer != "yes" {
-			r.c.warnf("nothing was released")
-			return nil, false, nil
+			return nil, false, errors.New("nothing was released") // a script must not continue as if it had been
 		}
 		now, err := r.preview(cmd, names)
 		if err != nil {

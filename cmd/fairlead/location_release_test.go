@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"os"
 	"strconv"
 	"strings"
 	"sync"
@@ -66,9 +67,18 @@ func TestReleaseAsDeliveredAsksFirst(t *testing.T) {
 			r := fairleadIn(t, env, strings.Fields("location release orders --as delivered "+tt.flag+" --address "+serve(t, node))...)
 			node.heldMu.Lock()
 			defer node.heldMu.Unlock()
-			if node.released != tt.released || tt.released && r.code != exitDone || !strings.Contains(r.out+r.err, tt.says) {
+			if node.released != tt.released || (r.code == exitDone) != (tt.released || tt.flag == "--dry-run") || !strings.Contains(r.out+r.err, tt.says) {
 				t.Errorf("released: %t, exit status %d, want %t and %q in:\n%s%s", node.released, r.code, tt.released, tt.says, r.out, r.err)
 			}
 		})
+	}
+}
+
+// A cron job's input and output are often the null device. It must not be asked questions.
+func TestTheNullDeviceIsNotATerminal(t *testing.T) {
+	null := must2(os.Open(os.DevNull))
+	defer null.Close()
+	if isTerminal(null) {
+		t.Error("it is taken for one")
 	}
 }

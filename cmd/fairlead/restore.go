@@ -58,7 +58,7 @@ you release it: see 'fairlead status' and 'fairlead location release'.`,
 			}
 			b, err := decodeBackup(data)
 			if err != nil {
-				return fmt.Errorf("%s is no backup: %w", args[0], err)
+				return fmt.Errorf("%s is not a valid backup: %w", args[0], err)
 			}
 			done, err := restore(cmd.Context(), p, b, revoke)
 			if err != nil {

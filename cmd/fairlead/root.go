@@ -72,10 +72,8 @@ func terminalColumns() int {
 	return columns
 }
 
-func isTerminal(f *os.File) bool {
-	info, err := f.Stat()
-	return err == nil && info.Mode()&os.ModeCharDevice != 0
-}
+// isTerminal does not go by the file's mode: /dev/null is a character device, too.
+func isTerminal(f *os.File) bool { return term.IsTerminal(int(f.Fd())) }
 
 // cli holds the global flags.
 type cli struct {

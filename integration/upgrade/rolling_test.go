@@ -65,6 +65,14 @@ func TestNodesAreUpgradedOneAfterTheOtherUnderTraffic(t *testing.T) {
 	if _, err := setProfile(t, a, "wan"); !isConflict(err, "another profile", b.Name+", "+c.Name) {
 		t.Errorf("a change of the profile, which the other nodes do not know: got %v, want it refused with their names", err)
 	}
+	for n, why := range map[*cluster.Node]string{a: b.Name + ", " + c.Name, b: "upgrade every node"} {
+		_, err := ask(t, n, func(ctx context.Context, c *api.Client) (*api.ClusterSettings, error) {
+			return c.EditSettings(ctx, api.SettingsEdit{Set: map[string]string{"listen.http_access": "token"}})
+		})
+		if !isConflict(err, "cluster-wide setting", why) {
+			t.Errorf("a cluster-wide setting through %s: got %v, want it refused with %q", n.Name, err, why)
+		}
+	}
 	if r, err := deploy(t, a, app("")); err != nil || r.Changed {
 		t.Errorf("the same deployment again: got %+v, %v, want no change", r, err)
 	}

@@ -111,6 +111,16 @@ class Polled(unittest.TestCase):
         for _ in range(3):
             r.expect("listing")
 
+    def test_a_paused_location_reports_items_that_are_not_yet_stable(self) -> None:
+        shelf = Shelf()
+        r = Runtime(shelf.adapter(), paused=True)
+        r.say(poll=pb.Poll(location="in"))
+        r.expect("listing")
+        shelf.items.update(Shelf(sdk.Item("a", stable_for=3600)).items)
+        r.say(poll=pb.Poll(location="in"))
+        self.assertEqual([item.key for item in r.expect("listing").held_back], ["a"])
+        self.assertEqual(keys(r.expect("listing", lambda listing: listing.final)), [])
+
     def test_a_failed_listing_is_told_and_tried_again(self) -> None:
         shelf = Shelf()
         shelf.list_error = sdk.Disconnected("no server")
