@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/pause"
 	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
@@ -27,6 +28,8 @@ import (
 const (
 	// interval is the time between checks while the ledger records no event.
 	interval = 5 * time.Second
+	// minInterval keeps a busy ledger from waking the checker for every commit.
+	minInterval = 250 * time.Millisecond
 	// checkTimeout limits an adapter's check of one endpoint.
 	checkTimeout = 10 * time.Second
 	// maxObstacles limits the size of the node's report.
@@ -70,7 +73,7 @@ func (c *Checker) Run(ctx context.Context) {
 	defer tick.Stop()
 	var current *needs
 	var checked uint64 // the latest event at the time of the last check
-	for {
+	for pause.For(ctx, minInterval) {
 		due := false
 		select {
 		case <-ctx.Done():
