@@ -98,7 +98,7 @@ func (t *trust) review(now time.Time) (valid server.PinnedCertSet, invalid map[s
 	valid, invalid = server.PinnedCertSet{}, map[string]error{}
 	for key, chain := range t.accepted {
 		if err := t.checkLocked(chain, now); err != nil {
-			invalid[key] = err
+			invalid[key] = fmt.Errorf("%s: %w", chain[0].Subject.CommonName, err)
 		} else {
 			valid[key] = struct{}{}
 		}
@@ -133,7 +133,7 @@ func (q *queues) closeUntrusted(now time.Time) error {
 	}
 	for key, reason := range invalid {
 		q.trust.forget(key)
-		q.log.Info("closed the connections to another queue server: " + reason.Error())
+		q.log.Info("closed the connections to the queue server of " + reason.Error())
 	}
 	return nil
 }

@@ -60,14 +60,18 @@ func queueNames(ctx context.Context, n *api.Client) ([]string, error) {
 func renderQueueList(p *page, queues []api.QueueDetail) {
 	var rows [][]cell
 	for _, q := range queues {
+		if q.Problem != "" {
+			rows = append(rows, []cell{{q.Name, bold}, {}, {}, {}, {}, {}, {p.fit(q.Problem, 60), warn}})
+			continue
+		}
 		var readers []string
 		for _, r := range q.Readers {
 			readers = append(readers, r.Name)
 		}
 		rows = append(rows, []cell{{q.Name, bold}, count(q.Waiting, plain), {text: local(q.Oldest)}, count(q.DeadLetters, warn),
-			{text: fmt.Sprint(q.Replicas)}, {text: strings.Join(readers, ", ")}})
+			{text: fmt.Sprint(q.Replicas)}, {text: strings.Join(readers, ", ")}, {}})
 	}
-	p.section("QUEUES", []string{"NAME", "WAITING", "OLDEST", "DEAD-LETTERS", "REPLICAS", "READERS"}, rows)
+	p.section("QUEUES", []string{"NAME", "WAITING", "OLDEST", "DEAD-LETTERS", "REPLICAS", "READERS", "PROBLEM"}, rows)
 }
 
 func renderQueue(p *page, q *api.QueueDetail) {

@@ -46,6 +46,7 @@ func TestOperatorFixesAMisspelledQueueOnALoneNode(t *testing.T) {
 	}
 	s.write("in/1", "first order")
 	s.prints("queue peek oders", "first order")
+	s.prints("queue list", "oders 1 ")
 	s.prints("queue delete oders --yes", "queue oders is used by send port to-queue")
 	s.prints("queue show orders", "old 0 in use")
 	s.prints("queue delete orders --reader old --yes", "is used by receive location from-orders")

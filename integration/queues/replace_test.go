@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -56,6 +57,7 @@ func TestEveryMessageArrivesOnceWhileEachNodeIsReplacedWithItsDisk(t *testing.T)
 		}
 
 		s.via = s.Nodes[(i+1)%2] // a member that stays
+		killed := time.Now()
 		if err := victim.Kill(); err != nil {
 			t.Fatal(err)
 		}
@@ -65,7 +67,14 @@ func TestEveryMessageArrivesOnceWhileEachNodeIsReplacedWithItsDisk(t *testing.T)
 		s.run("port start backlog")
 		s.prints("queue show backlog", fmt.Sprintf("waiting %d ", len(sent)))
 		s.awaitRedundancy("orders", "backlog", queueserver.ContentStream)
-		t.Logf("%s is replaced; %d messages have arrived", victim.Name, len(s.contents("out")))
+		delivered := len(s.contents("out"))
+		t.Logf("%s is replaced after %v; %d messages have arrived", victim.Name, time.Since(killed).Round(time.Second), delivered)
+		s.until(func() error {
+			if len(s.contents("out")) == delivered {
+				return errors.New("the traffic has not resumed")
+			}
+			return nil
+		})
 	}
 
 	sent = append(sent, stopTraffic()...)

@@ -41,6 +41,8 @@ type QueueManager interface {
 // QueueDetail describes an embedded queue.
 type QueueDetail struct {
 	Name string `json:"name"`
+	// Problem, in a list, is why nothing else is known about the queue.
+	Problem string `json:"problem,omitempty"`
 	// Waiting is the backlog of the slowest reader; without readers, all messages.
 	Waiting uint64 `json:"waiting"`
 	// Oldest is when the oldest waiting message was stored.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/fairlead-io/fairlead/internal/queuestore"
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -17,8 +18,12 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/queueserver"
 )
 
-// manageTimeout limits one operation. The servers do not answer at all during an election.
-const manageTimeout = 8 * time.Second
+const (
+	// manageTimeout limits one operation. The servers do not answer at all during an election.
+	manageTimeout = 8 * time.Second
+	// maxLookups is how many queues are queried at once.
+	maxLookups = 32
+)
 
 var _ api.QueueManager = (*Manager)(nil)
 
@@ -143,31 +148,41 @@ func (m *Manager) withQueue(ctx context.Context, name string, change func(contex
 	})
 }
 
-// ListQueues implements api.QueueManager.
+// ListQueues implements api.QueueManager. A queue that does not answer is listed with its problem,
+// so that it does not hide the others.
 func (m *Manager) ListQueues(ctx context.Context) ([]api.QueueDetail, error) {
-	return manage(ctx, m, func(ctx context.Context, c connection) (all []api.QueueDetail, err error) {
+	return manage(ctx, m, func(ctx context.Context, c connection) ([]api.QueueDetail, error) {
 		var names []string
 		list := c.js.StreamNames(ctx)
 		for name := range list.Name() {
-			names = append(names, name)
+			if queuestore.CheckName(name) == nil {
+				names = append(names, name)
+			}
 		}
 		slices.Sort(names)
-		for _, name := range names {
-			stream, err := c.open(ctx, name)
-			if _, other := errors.AsType[*api.Problem](err); other {
-				continue
-			}
-			if err != nil {
-				return nil, err
-			}
-			q, _, err := c.describe(ctx, stream)
-			if err != nil {
-				return nil, err
-			}
-			all = append(all, *q)
+		all := make([]api.QueueDetail, len(names))
+		var lookups errgroup.Group
+		lookups.SetLimit(maxLookups)
+		for i, name := range names {
+			lookups.Go(func() error { all[i] = c.summarize(ctx, name); return nil })
 		}
+		_ = lookups.Wait() // none fails
 		return all, list.Err()
 	})
+}
+
+func (c connection) summarize(ctx context.Context, name string) api.QueueDetail {
+	var q *api.QueueDetail
+	stream, err := c.js.Stream(ctx, name)
+	if err == nil {
+		q, _, err = c.describe(ctx, stream)
+	}
+	if err != nil {
+		return api.QueueDetail{
+			Name: name, Problem: "unavailable: " + err.Error(), Readers: []api.QueueReader{}, Ports: []string{}, Locations: []string{}, Tokens: []string{},
+		}
+	}
+	return *q
 }
 
 // ShowQueue implements api.QueueManager.

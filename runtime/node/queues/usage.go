@@ -118,7 +118,7 @@ func unreadQueues(u usage) (warnings []string) {
 	for _, queue := range sorted.Keys(u.queues) {
 		ports := u.queues[queue].ports
 		if len(ports) > 0 && !u.read[queue] && !u.incomplete && queuestore.CheckName(queue) == nil {
-			warnings = append(warnings, fmt.Sprintf("queue %s has no reader, so messages from %s will pile up there: "+
+			warnings = append(warnings, fmt.Sprintf("warning: queue %s has no reader, so messages from %s will pile up there: "+
 				"check the name, add a receive location, or run `fairlead token make NAME --queues %[1]s:get`", queue, users{ports: ports}))
 		}
 	}
@@ -148,7 +148,7 @@ func renamedReaders(before, after *config.Deployment, lookup lookupFunc) (warnin
 		l := after.ReceiveLocations[name]
 		b, _ := lookup(l.Adapter) // positionsOf has found it
 		property, _ := b.Cursor(l.Endpoint)
-		text := fmt.Sprintf("receive location %s changes its %s from %s to %s: a new %[2]s starts at the oldest stored message, so messages "+
+		text := fmt.Sprintf("warning: receive location %s changes its %s from %s to %s: a new %[2]s starts at the oldest stored message, so messages "+
 			"that were already delivered can be delivered again; keep the old name to prevent that", name, property, dropped[p.source], p.reader)
 		if b.UsesQueueServer(true, l.Endpoint) {
 			text += fmt.Sprintf(". If the change is intended, run `fairlead queue delete %s --reader %s` afterward", b.EmbeddedQueue(true, l.Endpoint), dropped[p.source])
