@@ -26,7 +26,7 @@ const (
 //
 // The server's own storage limit cannot do this. A server that reaches it gives up its leaderships
 // and stops voting, which also stops readers. An account limit only refuses publishes, but it counts
-// the total of all servers, so it is used as a switch.
+// the total of all servers, so in a cluster it is used as a switch.
 type quota struct {
 	ns       *server.Server
 	peers    *nats.Conn
@@ -45,9 +45,12 @@ func startQuota(ns *server.Server, peers *nats.Conn, maxBytes int64, log *slog.L
 	if _, err := peers.Subscribe(fullSubject, func(*nats.Msg) { q.announced.Store(new(time.Now())) }); err != nil {
 		return nil, err
 	}
-	q.enforce()
 	ctx, cancel := context.WithCancel(context.Background())
 	q.cancel = cancel
+	if !ns.JetStreamIsClustered() {
+		return q, q.setLimit(maxBytes)
+	}
+	q.enforce()
 	q.task.Go(func() {
 		tick := time.NewTicker(quotaEvery)
 		defer tick.Stop()
@@ -83,13 +86,11 @@ func (q *quota) enforce() {
 	if !full && !q.closed.Load() {
 		return
 	}
-	limits := server.JetStreamAccountLimits{
-		MaxMemory: -1, MaxStore: -1, MaxStreams: -1, MaxConsumers: -1, MaxAckPending: -1, MemoryMaxStreamBytes: -1, StoreMaxStreamBytes: -1,
-	}
+	limit := int64(-1)
 	if full {
-		limits.MaxStore = closedLimit
+		limit = closedLimit
 	}
-	if err := q.ns.GlobalAccount().UpdateJetStreamLimits(map[string]server.JetStreamAccountLimits{"": limits}); err != nil {
+	if err := q.setLimit(limit); err != nil {
 		q.log.Debug("cannot set the storage limit", "error", err)
 		return
 	}
@@ -99,4 +100,11 @@ func (q *quota) enforce() {
 	case was && !full:
 		q.log.Info("the queue servers accept messages again")
 	}
+}
+
+// setLimit sets the storage limit of the account with the queues; -1 means none.
+func (q *quota) setLimit(bytes int64) error {
+	return q.ns.GlobalAccount().UpdateJetStreamLimits(map[string]server.JetStreamAccountLimits{"": {
+		MaxStore: bytes, MaxMemory: -1, MaxStreams: -1, MaxConsumers: -1, MaxAckPending: -1, MemoryMaxStreamBytes: -1, StoreMaxStreamBytes: -1,
+	}})
 }

@@ -63,7 +63,7 @@ func (s *session) serve(ctx context.Context, conn net.Conn, secured *tls.Config)
 	context.AfterFunc(ctx, func() { _ = server.Close() })
 	s.fromServer, s.toServer = bufio.NewReaderSize(server, bufferSize), bufio.NewWriterSize(timedWriter{server}, bufferSize)
 	l.Token, l.User, l.Password, l.Name = "", s.g.cfg.User, s.g.cfg.Password, "token "+s.token.Name
-	text, err := json.Marshal(l) //nolint:gosec // the login is for the queue server, over loopback
+	text, err := json.Marshal(l)
 	if err != nil {
 		return err
 	}

@@ -15,8 +15,9 @@ const RoleApplication = "application"
 const (
 	// MaxQueueMessage is the size limit of a queue message, in bytes, including its headers.
 	MaxQueueMessage = 8 << 20
-	// MaxPeek is the maximum number of messages per peek, and PeekBytes how much of each it returns.
-	MaxPeek   = 100
+	// MaxPeek is the maximum number of messages per peek.
+	MaxPeek = 100
+	// PeekBytes is how much of each message a peek returns.
 	PeekBytes = 1024
 
 	defaultPeek = 10
