@@ -199,7 +199,30 @@ func (h *history) delivered(in *input) bool {
 	if adapterOf(in.source) == "imap" {
 		first = in.first // a finished attachment stays until the rest of its mail is finished
 	}
-	return slices.ContainsFunc(h.plans(in, first, in.seen+1), func(p plan) bool { return !p.keeps() && h.fulfills(in, p) })
+	plans := h.plans(in, first, in.seen+1)
+	for i, p := range plans {
+		if !p.keeps() && (h.fulfills(in, p) || i > 0 && h.straddles(in, plans[i-1], p)) {
+			return true
+		}
+	}
+	return false
+}
+
+// straddles reports whether an input was in flight while a deployment repointed several of its
+// ports: each port has delivered it, some before the change and some after.
+func (h *history) straddles(in *input, before, after plan) bool {
+	if len(before.targets) != len(after.targets) {
+		return false
+	}
+	early, late := false, false
+	for i, t := range after.targets {
+		was, is := h.reached(in, before.targets[i]), h.reached(in, t)
+		if !was && !is {
+			return false
+		}
+		early, late = early || !is, late || !was
+	}
+	return early && late
 }
 
 // judge returns the violations in what has arrived. With final it also requires that nothing is
