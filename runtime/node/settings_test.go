@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -10,15 +11,11 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/authority"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/node/concerns"
 	"github.com/fairlead-io/fairlead/runtime/node/settings"
-	"github.com/fairlead-io/fairlead/runtime/secrets"
 )
 
 func TestNotificationsFollowTheClusterSettings(t *testing.T) {
@@ -56,35 +53,18 @@ func TestADamagedSettingsCacheClosesTheAPI(t *testing.T) {
 	}
 }
 
-func TestTheFirstPossibleBackupOfANewClusterHasItsCA(t *testing.T) {
+// A new cluster stores its CA a moment after its first election. This one never does, because the
+// CA is too large for a secret.
+func TestABackupOfANewClusterWaitsForItsCA(t *testing.T) {
 	n := startPrepared(t, func(n *Node) {
-		ca, err := authority.New("test", time.Now())
-		if err != nil {
-			t.Fatal(err)
-		}
-		founding, err := ca.Encode()
-		if err == nil {
-			err = authority.FilesIn(n.cfg.File.Node.DataDir).Write(authority.Credentials{Founding: founding})
-		}
-		if err != nil {
+		if err := authority.FilesIn(n.cfg.File.Node.DataDir).Write(authority.Credentials{Founding: make([]byte, 100<<10)}); err != nil {
 			t.Fatal(err)
 		}
 	}, "lan")[0]
-	var sealed []byte
-	until(t, "a backup succeeds", func() bool {
-		var err error
-		sealed, err = n.backend.Backup(t.Context(), "correct horse")
-		return err == nil
-	})
-	var b pb.Backup
-	data, err := secrets.OpenFile("correct horse", sealed)
-	if err == nil {
-		err = proto.Unmarshal(data, &b)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	if ca, err := ledger.SecretIn(b.GetSnapshot(), secrets.Authority); ca == nil || b.GetKey() == "" {
-		t.Errorf("the backup lacks the CA or its key: %v", err)
+	until(t, "the cluster has a key for secrets", func() bool { return n.vault.SetSecret(t.Context(), "any", "value") == nil })
+	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+	defer cancel()
+	if _, err := n.backend.Backup(ctx, "correct horse"); err == nil || !strings.Contains(err.Error(), "try again in a moment") {
+		t.Errorf("a backup without the CA: %v", err)
 	}
 }
