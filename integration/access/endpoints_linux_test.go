@@ -1,0 +1,230 @@
+package access
+
+import (
+	"bufio"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/fairlead-io/fairlead/demo/ftpd"
+	"github.com/fairlead-io/fairlead/demo/imapd"
+	"github.com/fairlead-io/fairlead/demo/natsd"
+	"github.com/fairlead-io/fairlead/demo/popd"
+	"github.com/fairlead-io/fairlead/internal/freeport"
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/sdk/protocol"
+)
+
+type tree = map[string]any
+
+// password is accepted by the partners, and valid refers to it.
+const password, valid = "correct-horse", "${secret:valid}"
+
+// partners are the loopback servers that the endpoints connect to.
+type partners struct {
+	dir                         string
+	ftp, imap, pop3, smtp, nats string
+	// tokens is the URL of a token server that refuses, and repeats the request.
+	tokens string
+	// closed is a reserved port without a listener, and secret is another one whose address is the
+	// value of ${secret:address}.
+	closed, secret string
+}
+
+func startPartners(t *testing.T) *partners {
+	t.Helper()
+	port, release, err := freeport.Take(2)
+	check(t, err)
+	t.Cleanup(release)
+	dir := t.TempDir()
+	ftp, err := ftpd.Start(ftpd.Config{Root: dir, User: "app", Password: password})
+	check(t, err)
+	t.Cleanup(func() { _ = ftp.Stop() })
+	imap, err := imapd.Start(imapd.Config{User: "app", Password: password})
+	check(t, err)
+	t.Cleanup(imap.Down)
+	pop3, err := popd.Start(popd.Config{User: "app", Password: password})
+	check(t, err)
+	t.Cleanup(func() { _ = pop3.Stop() })
+	nats, err := natsd.Start(natsd.Config{Dir: t.TempDir()})
+	check(t, err)
+	t.Cleanup(nats.Stop)
+	tokens := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		_ = r.ParseForm()
+		w.Header().Set("Content-Type", "application/json")
+		w.WriteHeader(http.StatusBadRequest)
+		_ = json.NewEncoder(w).Encode(tree{"error": "invalid_client", "error_description": r.Form.Encode()})
+	}))
+	t.Cleanup(tokens.Close)
+	return &partners{
+		dir: dir, ftp: ftp.Addr(), imap: imap.Addr(), pop3: pop3.Addr(), nats: nats.Addr(), smtp: startEchoingSMTP(t), tokens: tokens.URL,
+		closed: fmt.Sprintf("127.0.0.1:%d", port), secret: fmt.Sprintf("127.0.0.1:%d", port+1),
+	}
+}
+
+// startEchoingSMTP starts a mail server that refuses every command after the greeting, and repeats it.
+func startEchoingSMTP(t *testing.T) string {
+	t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	check(t, err)
+	var sessions sync.WaitGroup
+	t.Cleanup(func() { l.Close(); sessions.Wait() }) // the node has stopped by then
+	sessions.Go(func() {
+		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
+			sessions.Go(func() {
+				defer conn.Close()
+				fmt.Fprint(conn, "220 ready\r\n")
+				for lines := bufio.NewScanner(conn); lines.Scan(); {
+					if strings.HasPrefix(lines.Text(), "EHLO") {
+						fmt.Fprint(conn, "250-hello\r\n250 AUTH LOGIN XOAUTH2\r\n")
+					} else {
+						fmt.Fprintf(conn, "550 refused: %s\r\n", lines.Text())
+					}
+				}
+			})
+		}
+	})
+	return l.Addr().String()
+}
+
+// base returns a valid endpoint of an adapter. name makes its source distinct.
+func (p *partners) base(t *testing.T, adapter, name string, receive bool) tree {
+	t.Helper()
+	switch adapter {
+	case "file":
+		check(t, os.Mkdir(filepath.Join(p.dir, name), 0o700))
+		return tree{"directory": filepath.Join(p.dir, name)}
+	case "ftp":
+		check(t, os.Mkdir(filepath.Join(p.dir, name), 0o700))
+		return tree{"address": p.ftp, "tls": "none", "user": "app", "password": valid, "directory": name}
+	case "imap":
+		return tree{"address": p.imap, "tls": "none", "user": "app", "password": valid, "mailbox": name}
+	case "pop3":
+		return tree{"address": p.pop3, "tls": "none", "user": name, "password": valid}
+	case "smtp":
+		return tree{"address": p.smtp, "tls": "none", "hello_name": "localhost", "from": "a@example.com", "to": "b@example.com"}
+	case "sftp":
+		return tree{"address": p.closed, "user": "app", "password": valid, "host_keys": []any{"SHA256:" + strings.Repeat("A", 43)}, "directory": name}
+	case "smb":
+		return tree{"address": p.closed, "share": "edi", "user": "app", "password": valid, "directory": name}
+	case "queue":
+		if receive {
+			return tree{"broker": "nats://" + p.nats, "stream": name, "consumer": name}
+		}
+		return tree{"broker": "nats://" + p.nats, "stream": name, "subject": name}
+	}
+	t.Fatalf("adapter %s has no endpoint here: add one with a loopback address", adapter)
+	return nil
+}
+
+// plant puts a reference into a property, and adds the properties without which it is invalid or
+// unused. A nil value removes one. Properties that name a host get loopback addresses only.
+func (p *partners) plant(e tree, adapter, name, property, reference string, isAddress bool) {
+	with := tree{property: reference}
+	oauth := tree{"user": "app", "password": nil, "token_url": p.tokens, "client_id": "app", "client_secret": valid}
+	switch property {
+	case "broker":
+		with[property] = "nats://${secret:address}"
+	case "proxy":
+		with[property] = "socks5://${secret:address}"
+	case "active_address":
+		with[property] = "${secret:address}"
+	case "token_url":
+		maps.Copy(e, oauth)
+		with[property] = "http://" + p.closed + "/token?key=" + reference
+	case "client_id", "client_secret", "scope":
+		maps.Copy(e, oauth)
+	case "directory":
+		if adapter == "file" {
+			with[property] = e[property].(string) + "/" + reference
+		}
+	default:
+		if isAddress {
+			with[property] = "${secret:address}"
+		}
+	}
+	maps.Copy(e, companions(p, adapter, property))
+	maps.Copy(e, with)
+	if adapter == "pop3" && e["user"] == "app" {
+		e["user"] = name // each location needs its own maildrop
+	}
+	maps.DeleteFunc(e, func(_ string, v any) bool { return v == nil })
+}
+
+func companions(p *partners, adapter, property string) tree {
+	switch property {
+	case "proxy_user", "proxy_password":
+		return tree{"proxy": "socks5://" + p.closed, "proxy_user": "app", "proxy_password": valid}
+	case "client_certificate", "client_key":
+		return tree{"tls": "explicit", "client_certificate": valid, "client_key": valid}
+	case "token_file", "token_command":
+		return tree{"user": "app", "password": nil}
+	case "user", "password":
+		if adapter == "queue" || adapter == "smtp" {
+			return tree{"user": "app", "password": valid}
+		}
+	}
+	return nil
+}
+
+// stringProperty is a place in an endpoint that can hold a reference.
+type stringProperty struct {
+	// path has the property's name, and for an object the name of its field.
+	path                   []string
+	list, address, command bool
+}
+
+// stringProperties walks a schema.
+func stringProperties(schema tree, path ...string) (all []stringProperty) {
+	items, _ := schema["items"].(tree)
+	if schema["type"] == "string" || items["type"] == "string" {
+		return []stringProperty{{path, items != nil, schema[protocol.ReachKeyword] == true, schema[protocol.CommandKeyword] == true}}
+	}
+	properties, _ := schema["properties"].(tree)
+	for _, name := range slices.Sorted(maps.Keys(properties)) {
+		if sub, ok := properties[name].(tree); ok {
+			all = append(all, stringProperties(sub, append(slices.Clone(path), name)...)...)
+		}
+	}
+	return all
+}
+
+// plantedEndpoints returns one endpoint for each string property of a side of an adapter, by name.
+// The properties that hold commands come separately, because a node refuses them.
+func (p *partners) plantedEndpoints(t *testing.T, adapter string, side *api.AdapterSide, receive bool, secret string) (endpoints, commands tree) {
+	t.Helper()
+	endpoints, commands = tree{}, tree{}
+	if side == nil {
+		return endpoints, commands
+	}
+	var schema tree
+	check(t, json.Unmarshal(side.Schema, &schema))
+	for _, property := range stringProperties(schema) {
+		name := strings.ReplaceAll(fmt.Sprintf("%s-%s-%s-%s", adapter, map[bool]string{true: "in", false: "out"}[receive], strings.Join(property.path, "-"), secret), "_", "-")
+		e, key := p.base(t, adapter, name, receive), property.path[0]
+		p.plant(e, adapter, name, key, "${secret:"+secret+"}", property.address)
+		if property.list {
+			e[key] = []any{e[key]}
+		}
+		for _, field := range slices.Backward(property.path[1:]) {
+			e[key] = tree{field: e[key]}
+		}
+		entry := tree{"host": "main", "adapter": adapter, "endpoint": e}
+		if property.command {
+			e[key] = []any{"get-token", "${secret:" + secret + "}"}
+			commands[name] = entry
+		} else {
+			endpoints[name] = entry
+		}
+	}
+	return endpoints, commands
+}
