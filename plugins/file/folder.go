@@ -53,7 +53,7 @@ func (f *folder) answer(err error) error {
 	if err != nil && isPassing(err, f.directory) {
 		return files.InUse(err)
 	}
-	return files.Refused(err)
+	return files.Refused(explainReadOnly(err, f.directory))
 }
 
 // Close implements [files.FileSystem].
@@ -260,4 +260,4 @@ func (f *folder) SameDirectory(_ context.Context, a, b string) (bool, error) {
 func (f *folder) MayRead(path string) error { return mayRead(path) }
 
 // MayWrite implements [files.RightsTeller].
-func (f *folder) MayWrite(dir string) error { return mayWrite(dir) }
+func (f *folder) MayWrite(dir string) error { return explainReadOnly(mayWrite(dir), f.directory) }

@@ -84,7 +84,7 @@ func (t *target) in(path string, do func(dir *os.Root, name string) error) error
 		return err
 	}
 	defer dir.Close()
-	return do(dir.Root, filepath.Base(path))
+	return explainReadOnly(do(dir.Root, filepath.Base(path)), t.base)
 }
 
 // Close implements [files.FileSystem].
@@ -209,7 +209,7 @@ func (t *target) SyncDirectory(_ context.Context, path string) error {
 func (t *target) MayRead(path string) error { return mayRead(path) }
 
 // MayWrite implements [files.RightsTeller].
-func (t *target) MayWrite(dir string) error { return mayWrite(dir) }
+func (t *target) MayWrite(dir string) error { return explainReadOnly(mayWrite(dir), t.base) }
 
 // writeBackEvery is the size of the pieces of a large file that are written back to the disk while
 // the file is still being written, which leaves little to do for the final sync. At most two pieces
@@ -248,7 +248,7 @@ func (t *target) write(ctx context.Context, path string, flags int) (io.WriteClo
 		w.isNew = errors.Is(err, fs.ErrNotExist)
 	}
 	if w.File, err = dir.OpenFile(w.name, flags|unpolled, fileMode); err != nil {
-		return nil, errors.Join(files.Refused(err), dir.Close())
+		return nil, errors.Join(files.Refused(explainReadOnly(err, t.base)), dir.Close())
 	}
 	return w, nil
 }
