@@ -75,6 +75,10 @@ cluster:
   # slower to take over, and patient with the network.
   profile: lan
 
+  # Closes the gossip and cluster ports of a single node, also to users of this
+  # machine. Has no effect with a tls section. Default: false
+  standalone: false
+
   # Encrypts gossip: 16, 24 or 32 bytes, raw or in base64, the same on every node.
   # Make one with: head -c 32 /dev/urandom | base64 > /etc/fairlead/gossip.key
   # Default: none; needed as soon as gossip leaves this machine.

@@ -8,6 +8,8 @@ listen:
   socket: C:\ProgramData\fairlead\fairlead.sock
 cluster:
   name: fairlead
+  # No other node can connect. To build a cluster, use `fairlead cluster init`.
+  standalone: true
 secrets:
   # Endpoints run only the programs in secrets.command_dir.
   confine_commands: true

@@ -7,6 +7,8 @@ listen:
   http_access: token
 cluster:
   name: fairlead
+  # No other node can connect. To build a cluster, use `fairlead cluster init`.
+  standalone: true
 secrets:
   # Endpoints run only the programs in secrets.command_dir.
   confine_commands: true

@@ -76,6 +76,7 @@ func isDefaultNodeFile(file *config.Node) bool {
 	}
 	minimal.Node.DataDir, minimal.Cluster.Name, minimal.Warnings = file.Node.DataDir, file.Cluster.Name, file.Warnings
 	minimal.Listen.Socket, minimal.Listen.HTTPAccess = file.Listen.Socket, file.Listen.HTTPAccess
+	minimal.Cluster.Standalone, minimal.Secrets.ConfineCommands = file.Cluster.Standalone, file.Secrets.ConfineCommands
 	return reflect.DeepEqual(minimal, file)
 }
 

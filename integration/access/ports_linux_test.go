@@ -7,7 +7,6 @@ import (
 	"crypto/tls"
 	"encoding/base64"
 	"errors"
-	"fmt"
 	"io"
 	"maps"
 	"net"
@@ -239,22 +238,34 @@ func probeGossip(t *testing.T, n *cluster.Node, address string) string {
 	check(t, err)
 	to, err := net.ResolveUDPAddr("udp", address)
 	check(t, err)
-	try := func(key []byte, do func(*memberlist.Memberlist) error) error {
-		cfg := memberlist.DefaultLocalConfig()
-		cfg.Name, cfg.BindAddr, cfg.BindPort, cfg.SecretKey, cfg.Label = "probe", "127.0.0.1", 0, key, "demo"
-		cfg.ProbeTimeout, cfg.LogOutput = time.Second, io.Discard
-		list, err := memberlist.Create(cfg)
-		check(t, err)
-		return errors.Join(do(list), list.Shutdown())
+	pings := func(key []byte) bool {
+		list := gossiper(t, "demo", key)
+		_, err := list.Ping(n.Name, to)
+		return errors.Join(err, list.Shutdown()) == nil
 	}
-	ping := func(list *memberlist.Memberlist) error { _, err := list.Ping(n.Name, to); return err }
-	join := func(list *memberlist.Memberlist) error { _, err := list.Join([]string{address}); return err }
-	if err := try(key, ping); err != nil {
-		t.Logf("%s: %v", address, err)
+	if !pings(key) {
 		return ""
 	}
-	if try(nil, ping) == nil || try(nil, join) == nil {
+	if pings(nil) || joins(t, "demo", address) {
 		t.Errorf("%s gossips without the key", address)
 	}
-	return fmt.Sprintf("gossip with a key of %d bytes", len(key))
+	return "encrypted gossip"
+}
+
+// joins reports whether a member without a key can join the gossip at the address.
+func joins(t *testing.T, clusterName, address string) bool {
+	t.Helper()
+	list := gossiper(t, clusterName, nil)
+	_, err := list.Join([]string{address})
+	return errors.Join(err, list.Shutdown()) == nil
+}
+
+func gossiper(t *testing.T, clusterName string, key []byte) *memberlist.Memberlist {
+	t.Helper()
+	cfg := memberlist.DefaultLocalConfig()
+	cfg.Name, cfg.BindAddr, cfg.BindPort, cfg.SecretKey, cfg.Label = "probe", "127.0.0.1", 0, key, clusterName
+	cfg.ProbeTimeout, cfg.LogOutput = time.Second, io.Discard
+	list, err := memberlist.Create(cfg)
+	check(t, err)
+	return list
 }

@@ -1,4 +1,4 @@
-// Package certificates makes certificates for tests and the demo.
+// Package certificates makes certificates for tests, the demo and standalone nodes.
 package certificates
 
 import (

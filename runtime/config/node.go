@@ -59,6 +59,7 @@ type ClusterSection struct {
 	BootstrapExpect int      `json:"bootstrap_expect" jsonschema:"minimum=0,maximum=15,default=1" jsonschema_description:"How many nodes found the cluster, the same number on each. 1: this node alone is one. 0: it is added to one, and never makes one."`
 	Join            []string `json:"join,omitempty" jsonschema_description:"Gossip addresses (host:port) of nodes to look for; this node's own may stand among them."`
 	Profile         string   `json:"profile" jsonschema:"enum=local,enum=lan,enum=wan,default=lan" jsonschema_description:"Times of gossip, ledger and leases of a new cluster: local for nodes on one machine, lan for one site, wan for several sites. Later the command fairlead cluster set changes them for all nodes, and this has no effect."`
+	Standalone      bool     `json:"standalone,omitempty" jsonschema_description:"Close the gossip and cluster ports of a single node, also to users of this machine. Has no effect with a tls section. Packages set it. Default: false."`
 	// GossipKey is the raw key, of 16, 24 or 32 bytes, or empty.
 	GossipKey sdk.Secret `json:"gossip_key,omitempty" jsonschema_description:"Key that encrypts gossip: 16, 24 or 32 bytes, raw or in base64, best as ${file:/path} or ${env:NAME}. The same on every node. Default: none, gossip is readable."`
 }

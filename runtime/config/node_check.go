@@ -207,6 +207,7 @@ func (c *nodeCheck) address(p keyPath, address string) (host, port string, ok bo
 
 func (c *nodeCheck) cluster() {
 	c.founders()
+	c.standalone()
 	c.gossipKey()
 }
 

@@ -352,3 +352,13 @@ func TestSignInImpliesAuthentication(t *testing.T) {
 		}
 	}
 }
+
+func TestStandaloneContradictsPeers(t *testing.T) {
+	const joins = "node: {name: a}\ncluster: {standalone: true, bootstrap_expect: 0, join: [127.0.0.1:7950]}\n"
+	if _, err := ParseNode("node.yaml", []byte(joins), Offline()); err == nil || !strings.Contains(err.Error(), "keeps other nodes out") {
+		t.Errorf("got %v", err)
+	}
+	if n, err := ParseNode("node.yaml", []byte(joins+"tls: {insecure: true}"), Offline()); err != nil || n.IsStandalone() {
+		t.Errorf("with a tls section: %v", err)
+	}
+}

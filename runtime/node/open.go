@@ -79,8 +79,12 @@ func (n *Node) openTransport(context.Context) (err error) {
 	if n.credentials, err = credentials.Open(n.cfg.File, n.log); err != nil {
 		return err
 	}
+	secured, err := n.credentials.ClusterTLS()
+	if err != nil {
+		return err
+	}
 	n.transport, err = transport.Listen(transport.Config{
-		Address: n.cfg.File.Listen.Cluster, TLS: n.credentials.TLS(), Refuse: n.credentials.Refuse,
+		Address: n.cfg.File.Listen.Cluster, TLS: secured, Refuse: n.credentials.Refuse,
 		Joins: n.credentials.HasAuthority, Log: n.log,
 	})
 	if err != nil {
@@ -141,7 +145,7 @@ func (n *Node) openMembership(context.Context) error {
 	}
 	n.membership, err = membership.Start(membership.Config{
 		Node: n.name, Cluster: f.Cluster.Name, Address: f.Listen.Gossip, Join: f.Cluster.Join,
-		Key: []byte(f.Cluster.GossipKey.Reveal()), Profile: n.settings.Start().Name, Log: n.log,
+		Key: credentials.InitialGossipKey(f), Profile: n.settings.Start().Name, Log: n.log,
 		Meta: membership.Meta{
 			ClusterAddress: f.Listen.Cluster, Role: f.Node.Role, Version: n.cfg.Version,
 			Expect: founders, HasState: hasState, ClusterID: n.ledger.ClusterID(), Disk: n.disk, OS: runtime.GOOS,
