@@ -209,8 +209,10 @@ func (v *Vault) changeKey(ctx context.Context) error {
 			sealed[name] = secret.GetSealed()
 		}
 	})
-	if len(recipients) == 0 {
-		return api.Unavailable("no node has registered an identity yet; try again in a moment")
+	// After a restore, the lost nodes count as live until their leases end. A key that only they get
+	// would be lost with all its secrets.
+	if len(recipients) == 0 || !v.isWitness() && recipients[v.cfg.Node] != v.cfg.Identity.Recipient() {
+		return api.Unavailable("this node has not registered its identity yet; try again in a moment")
 	}
 	if len(sealed) > 0 {
 		old, err := v.keyOf(recipient, share)
