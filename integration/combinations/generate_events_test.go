@@ -233,6 +233,9 @@ func (g *generator) editLocation(f *flow, changes tree) {
 
 func (g *generator) stopKeeping(id string, changes tree) {
 	at := locations + "." + id + ".endpoint."
+	if text(g.d, locations, id, "endpoint", "retake") == "never" {
+		return // without it the files have other keys, and the location is held until an operator decides
+	}
 	changes[at+"after_delivery"] = "delete"
 	for _, key := range []string{"retake", "retake_interval"} {
 		if text(g.d, locations, id, "endpoint", key) != "" {

@@ -120,6 +120,7 @@ func (p *dispatcher) startLocked() {
 			continue
 		}
 		if fate == nil && !next.pushed && p.readFailures[key] == 0 && !p.pollLimit.take(next.item.GetSize()) {
+			p.pollLimit.closed = p.loc.Ordered
 			p.waiting.done(next.lane) // the next listing will have the item again
 			continue
 		}
@@ -215,12 +216,14 @@ func (p *dispatcher) readFailed(key string) bool {
 type pollLimit struct {
 	items, begun int
 	bytes, taken int64
+	// closed keeps smaller items from overtaking one that did not fit.
+	closed bool
 }
 
 // take reports whether another item may be taken up, and counts the item.
 func (r *pollLimit) take(size int64) bool {
 	size = max(size, 0) // negative: unknown
-	if r.items > 0 && r.begun >= r.items || r.bytes > 0 && r.begun > 0 && r.taken+size > r.bytes {
+	if r.closed || r.items > 0 && r.begun >= r.items || r.bytes > 0 && r.begun > 0 && r.taken+size > r.bytes {
 		return false
 	}
 	r.begun++

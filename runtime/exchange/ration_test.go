@@ -1,6 +1,7 @@
 package exchange
 
 import (
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -36,6 +37,23 @@ func TestOnePollTakesUpNoMoreThanItMay(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestASmallItemDoesNotOvertakeOneThatExceedsThePoll(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		names := []string{"a", "b-is-much-larger-than-the-others", "c"}
+		w := newWorld(t, names...)
+		w.location = func(l *Location) { l.Ordered, l.PollBytes = true, int64(2*len("content of a")) }
+		e, s := w.owner(map[string]PortPolicy{"out": {}})
+		defer e.Close()
+		for range names {
+			s.list()
+			calm()
+		}
+		if got := w.contents("out"); !slices.Equal(got, names) {
+			t.Errorf("arrived %q, want %q", got, names)
+		}
+	})
 }
 
 // Ten that cannot be read must not keep the others out for ever.
