@@ -30,7 +30,12 @@ func TestFullServerRefusesWritersAndServesReaders(t *testing.T) {
 		_, err := js.Publish(ctx, "orders", make([]byte, size))
 		return err
 	}
-	eventually(t, time.Minute, func() string { return errorText(publish(300 << 10)) })
+	eventually(t, time.Minute, func() string {
+		if err := publish(300 << 10); !servers[2].quota.closed.Load() { // an unconfirmed message may be stored
+			return errorText(err)
+		}
+		return ""
+	})
 	eventually(t, time.Minute, func() string {
 		for _, q := range servers {
 			if !q.quota.closed.Load() {
