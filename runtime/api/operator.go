@@ -123,6 +123,12 @@ func (s *Server) change(a answer) http.Handler {
 			if b, ok := s.backend.(LeaderAwaiter); ok {
 				b.AwaitLeader(r.Context())
 			}
+			// The node may only now have learned that the cluster requires authentication.
+			if HolderIn(r.Context()) == nil && peerOf(r) != unixPeer {
+				if _, p := s.admit(r); p != nil {
+					return nil, p
+				}
+			}
 			return a(r)
 		}).ServeHTTP(w, r)
 	})
