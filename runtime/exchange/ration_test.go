@@ -41,8 +41,9 @@ func TestOnePollTakesUpNoMoreThanItMay(t *testing.T) {
 
 func TestASmallItemDoesNotOvertakeOneThatExceedsThePoll(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		names := []string{"a", "b-is-much-larger-than-the-others", "c"}
-		w := newWorld(t, names...)
+		names := []string{"a", "b, which is larger", "c"}
+		w := newWorld(t, "a", "b", "c")
+		w.items["b"] = "content of " + names[1]
 		w.location = func(l *Location) { l.Ordered, l.PollBytes = true, int64(2*len("content of a")) }
 		e, s := w.owner(map[string]PortPolicy{"out": {}})
 		defer e.Close()
