@@ -258,7 +258,7 @@ func (r *run) settle() error {
 		paused := len(unpaused(r.deployment())) > 0
 		for _, in := range r.inputs {
 			p := r.currentPlan(in)
-			excused := p.location == nil || p.paused() || paused && p.location["to"] == nil || p.manual() && !in.polled
+			excused := p.location == nil || p.paused() || paused && p.location["to"] == nil || p.manual() && (!in.polled || r.changedReader(in))
 			if (in.atSource || p.queued()) && !excused && !r.delivered(in) && !r.alerted(v, in, p) {
 				return &violation{silent, fmt.Sprintf("%v has reached only %v; %s", in, r.placesWith(in), v)}, nil
 			}
