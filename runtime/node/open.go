@@ -199,7 +199,7 @@ func (n *Node) openOwnership(context.Context) error {
 		Node: n.name, Ledger: n.ledger, Coordinator: n.coordinator, Address: n.addressOf, Dial: n.transport.Client,
 	})
 	n.vault = vault.New(vault.Config{
-		File: n.cfg.File, Node: n.name, Identity: n.identity, Dial: n.connTo, Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers, Log: n.log,
+		File: n.cfg.File, Node: n.name, Identity: n.identity, Nodes: nodeDialer{n}, Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers, Log: n.log,
 	})
 	n.openGroups()
 	n.tenant = ownership.NewTenant(ownership.TenantConfig{

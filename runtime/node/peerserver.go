@@ -117,3 +117,8 @@ func (n *Node) connTo(node string) (grpc.ClientConnInterface, error) {
 	}
 	return n.transport.Conn(address)
 }
+
+type nodeDialer struct{ n *Node }
+
+// Dial implements vault.Dialer.
+func (d nodeDialer) Dial(node string) (grpc.ClientConnInterface, error) { return d.n.connTo(node) }

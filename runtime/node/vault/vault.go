@@ -33,22 +33,27 @@ type Config struct {
 	Ledger   *ledger.Ledger
 	Deployed *deployed.Cache
 	Peers    *peers.Peers
-	// Dial returns the connection to another node, by its name.
-	Dial func(node string) (grpc.ClientConnInterface, error)
-	Log  *slog.Logger
+	// Nodes connects a witness with the members.
+	Nodes Dialer
+	Log   *slog.Logger
+}
+
+// Dialer returns the connection to another node, by its name.
+type Dialer interface {
+	Dial(node string) (grpc.ClientConnInterface, error)
 }
 
 // Vault opens the cluster's secrets with a node's identity. Safe for concurrent use.
 type Vault struct {
-	cfg Config
+	cfg   Config
+	loans *loans // only a witness has any
 
-	mu       sync.Mutex
-	borrowed map[string]borrowed // by name; only on a witness
-	key      *secrets.Key        // as it was last opened; nil before
+	mu  sync.Mutex
+	key *secrets.Key // as it was last opened; nil before
 }
 
 // New returns the vault of a node.
-func New(cfg Config) *Vault { return &Vault{cfg: cfg, borrowed: map[string]borrowed{}} }
+func New(cfg Config) *Vault { return &Vault{cfg: cfg, loans: &loans{byName: map[string]borrowed{}}} }
 
 // Key returns the cluster's key; nil: there are no secrets yet.
 func (v *Vault) Key() (*secrets.Key, error) {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -30,6 +31,12 @@ const (
 
 var errWitness = errors.New("this node is a witness, and has no key for the cluster's secrets; run the command on a member")
 
+// loans are the secrets that a witness has borrowed.
+type loans struct {
+	mu     sync.Mutex
+	byName map[string]borrowed
+}
+
 // borrowed is a secret as of the ledger index at which it was set.
 type borrowed struct {
 	value   string
@@ -54,9 +61,9 @@ func (v *Vault) borrow(ctx context.Context, name string) (string, error) {
 	if !needed {
 		return "", errWitness
 	}
-	v.mu.Lock()
-	known, ok := v.borrowed[name]
-	v.mu.Unlock()
+	v.loans.mu.Lock()
+	known, ok := v.loans.byName[name]
+	v.loans.mu.Unlock()
 	if ok && known.changed == request.GetChanged() {
 		return known.value, nil
 	}
@@ -68,9 +75,9 @@ func (v *Vault) borrow(ctx context.Context, name string) (string, error) {
 	for _, member := range members {
 		value, err := v.borrowFrom(ctx, member, request)
 		if err == nil {
-			v.mu.Lock()
-			defer v.mu.Unlock()
-			v.borrowed[name] = borrowed{value, request.GetChanged()}
+			v.loans.mu.Lock()
+			defer v.loans.mu.Unlock()
+			v.loans.byName[name] = borrowed{value, request.GetChanged()}
 			return value, nil
 		}
 		failures = append(failures, member+": "+status.Convert(err).Message())
@@ -79,7 +86,7 @@ func (v *Vault) borrow(ctx context.Context, name string) (string, error) {
 }
 
 func (v *Vault) borrowFrom(ctx context.Context, member string, r *peerpb.LendRequest) (string, error) {
-	conn, err := v.cfg.Dial(member)
+	conn, err := v.cfg.Nodes.Dial(member)
 	if err != nil {
 		return "", err
 	}
@@ -110,13 +117,13 @@ func (v *Vault) borrowAhead(ctx context.Context) {
 				v.cfg.Log.Debug("a secret is not borrowed yet", "error", err)
 			}
 		}
-		v.mu.Lock()
-		for name := range v.borrowed {
+		v.loans.mu.Lock()
+		for name := range v.loans.byName {
 			if !slices.Contains(names, name) {
-				delete(v.borrowed, name)
+				delete(v.loans.byName, name)
 			}
 		}
-		v.mu.Unlock()
+		v.loans.mu.Unlock()
 		if !pause.For(ctx, borrowAgain) {
 			return
 		}
