@@ -23,12 +23,17 @@ import (
 
 // Settings are those of the cluster, as one node knows them. Safe for concurrent use.
 type Settings struct {
-	file   *config.Node
-	start  Profile
-	ledger *ledger.Ledger
-	peers  *peers.Peers
-	log    *slog.Logger
-	cfg    Config
+	file    *config.Node
+	start   Profile
+	ledger  *ledger.Ledger
+	peers   *peers.Peers
+	log     *slog.Logger
+	*shared // a pointer, so that Settings stays comparable
+}
+
+// shared is the state of the cluster-wide values.
+type shared struct {
+	cfg Config
 
 	mu        sync.Mutex
 	known     cached
@@ -65,7 +70,7 @@ func Open(file *config.Node, log *slog.Logger) (*Settings, error) {
 		log.Warn("the cluster's profile cannot be used", "file", file.ProfileFile(), "error", err)
 		known = start
 	}
-	s := &Settings{file: file, start: known, log: log}
+	s := &Settings{shared: &shared{}, file: file, start: known, log: log}
 	s.cfg = Config{
 		Incarnation: func() string { return "" }, Changed: func(*Effective) {},
 		QueueServersAnnounced: func() bool { return true }, QueueUser: func() string { return "" },
