@@ -98,6 +98,8 @@ typed node-a 'fairlead validate --live app.yaml'
 typed node-a 'fairlead status'
 says node-a 'running' 'fairlead host show intake'
 typed node-a 'fairlead host show intake'
+typed node-a 'fairlead node show node-a'
+typed node-a 'fairlead host drill intake'
 typed node-a 'fairlead message list --state suspended'
 typed node-a 'timeout 2 fairlead events --follow || [ $? = 124 ]'
 typed node-a 'fairlead doctor -c node.yaml || [ $? = 1 ]' # a busy machine's disk is slow
