@@ -30,7 +30,7 @@ func TestTheContainerNeedsNothingElse(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for from, to := range map[string]string{"bin/fairlead": "usr/bin/fairlead", "bin/adapters/fairlead-adapter-file": "usr/lib/fairlead/adapters/fairlead-adapter-file", "packaging/node.yaml": "etc/fairlead/node.yaml"} {
+	for from, to := range map[string]string{"bin/fairlead": "usr/bin/fairlead", "bin/adapters/fairlead-adapter-file": "usr/lib/fairlead/adapters/fairlead-adapter-file", "packaging/node-container.yaml": "etc/fairlead/node.yaml"} {
 		data, err := os.ReadFile(filepath.Join(repo(t), from))
 		if err != nil {
 			t.Fatal(err)
