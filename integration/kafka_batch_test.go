@@ -26,7 +26,7 @@ func TestKafkaRecordsBecomeLinesOnceThroughTheDeathOfTheirNode(t *testing.T) {
 	}
 	t.Cleanup(broker.Close)
 	var refusing atomic.Bool
-	refuseOffsets(broker, &refusing)
+	settledOffset := refuseOffsets(broker, &refusing)
 	files, drop := t.TempDir(), t.TempDir()
 	c := startCluster(t, 1)
 	deploy(t, c, fmt.Sprintf(`
@@ -80,6 +80,13 @@ send_ports:
 			t.Fatal(err)
 		}
 		eventually(t, time.Minute, written)
+		// If the broker refused these batches' offsets too, the next batch would wait behind them.
+		eventually(t, time.Minute, func() string {
+			if n := settledOffset.Load(); n < int64(sent) {
+				return fmt.Sprintf("the broker has offset %d of %d", n, sent)
+			}
+			return ""
+		})
 	}
 	lines := linesIn(t, files)
 	slices.Sort(lines)
@@ -111,9 +118,9 @@ send_ports:
 }
 
 // refuseOffsets makes the broker refuse, at times, to set a group's offsets forward. It stores the
-// metadata with them.
-func refuseOffsets(broker *kfake.Cluster, refusing *atomic.Bool) {
-	var last atomic.Int64
+// metadata with them. The result is the last offset that it has accepted.
+func refuseOffsets(broker *kfake.Cluster, refusing *atomic.Bool) *atomic.Int64 {
+	last := new(atomic.Int64)
 	broker.ControlKey(int16(kmsg.OffsetCommit), func(r kmsg.Request) (kmsg.Response, error, bool) {
 		broker.KeepControl()
 		commit := r.(*kmsg.OffsetCommitRequest)
@@ -130,6 +137,7 @@ func refuseOffsets(broker *kfake.Cluster, refusing *atomic.Bool) {
 		answer.Topics = append(answer.Topics, topic)
 		return answer, nil, true
 	})
+	return last
 }
 
 // linesIn returns the lines of all files that are complete.
