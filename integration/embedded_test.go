@@ -41,7 +41,7 @@ func TestTheEmbeddedQueueLosesAndDoublesNothingWhileItsNodesAreKilled(t *testing
 	if testing.Short() {
 		t.Skip("needs the built binaries")
 	}
-	c := startCluster(t, 3, func(cfg *cluster.Config) { cfg.QueueServers, cfg.TLS = true, true })
+	c := startCluster(t, 3, asDocumented, func(cfg *cluster.Config) { cfg.QueueServers, cfg.Witness = true, true })
 	in, out := t.TempDir(), t.TempDir()
 	awaitQueueServers(t, c)
 	deploy(t, c, fmt.Sprintf(throughTheQueue, in, out), "intake", "outbound")

@@ -93,7 +93,7 @@ func TestFilesFromFTPToAStreamThroughTheDeathOfTheirOwner(t *testing.T) {
 			rng := seed(t)
 			ftp, queue := startServer(t, name), startBroker(t)
 			ftp.folder(t, "out")
-			c := startCluster(t, 3)
+			c := startCluster(t, 3, asDocumented)
 			deploy(t, c, fmt.Sprintf(`
 hosts:
   intake: {clustered: true}
@@ -131,7 +131,7 @@ func ftpDir(name string, s *server, folder string) string {
 func TestMailsFromPOP3ToAStreamThroughTheDeathOfTheirOwner(t *testing.T) {
 	rng := seed(t)
 	pop, queue := startServer(t, "dovecot"), startBroker(t)
-	c := startCluster(t, 3)
+	c := startCluster(t, 3, asDocumented)
 	deploy(t, c, fmt.Sprintf(`
 hosts:
   mail: {clustered: true}

@@ -74,8 +74,24 @@ func startCluster(t testing.TB, nodes int, options ...func(*cluster.Config)) *cl
 		}
 		os.RemoveAll(dir)
 	})
+	if cfg.Join {
+		awaitVoters(t, c)
+	}
 	return c
 }
+
+// awaitVoters waits until the nodes that have joined vote, so that the cluster survives a failure.
+func awaitVoters(t testing.TB, c *cluster.Cluster) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	if _, err := c.WaitStatus(ctx, "every node votes", func(s *api.Status) bool { return len(s.Cluster.Voters) == len(c.Nodes) }); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// asDocumented sets the nodes up with `cluster init` and `cluster join`.
+func asDocumented(cfg *cluster.Config) { cfg.Join = true }
 
 func tail(t testing.TB, file string, lines int) {
 	data, err := os.ReadFile(file)

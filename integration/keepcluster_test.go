@@ -27,7 +27,7 @@ func TestWhatASourceGivesOnceOutlivesTheDiskOfItsOwner(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs the built binaries")
 	}
-	c := startCluster(t, 3, func(cfg *cluster.Config) { cfg.QueueServers = true })
+	c := startCluster(t, 3, asDocumented, func(cfg *cluster.Config) { cfg.QueueServers, cfg.Witness = true, true })
 	in, out := t.TempDir(), t.TempDir()
 	awaitQueueServers(t, c)
 	deploy(t, c, fmt.Sprintf(keptOnServers, in, out), "intake")
