@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -123,7 +124,7 @@ func TestNoNoticeAndNoRestartWhileSomethingLives(t *testing.T) {
 	first := st.runtime(t, 1)
 	before := len(st.heard)
 	kill(t, pidOf(t, first), unix.SIGKILL)
-	pids := st.descendants(t)
+	pids := parentsFirst(st.descendants(t))
 	for i, pid := range pids {
 		if i == len(pids)-1 {
 			// The guardian has searched many times by now, at least once after each death.
@@ -246,6 +247,20 @@ func (st *stage) drain() {
 			return
 		}
 	}
+}
+
+// parentsFirst orders two generations of processes. A child that is killed before its parent stays
+// a zombie, because these parents do not reap.
+func parentsFirst(pids []int) []int {
+	var parents, children []int
+	for _, pid := range pids {
+		if _, _, parent := stat(pid); slices.Contains(pids, parent) {
+			children = append(children, pid)
+		} else {
+			parents = append(parents, pid)
+		}
+	}
+	return append(parents, children...)
 }
 
 // waitGone waits until the process has been reaped.
