@@ -88,12 +88,17 @@ var ways = []way{
 	}, "is unowned", func(p *place, f string) { p.deploy(f) }},
 
 	{"a message of which nobody knows whether it has arrived", func(p *place, f string) {
-		p.deploy(f)
+		p.deploy(f, `/out"}`, `/out", name: all.log, if_exists: append}`) // a port that stages leaves no doubt
 		p.rename(f+"/out", f+"/away")
 		p.put(f + "/in/a.edi")
 		p.await("port out is")
 		p.restart(0)
-	}, "1 message in doubt", func(p *place, f string) { p.rename(f+"/away", f+"/out") }},
+		p.await("port out is") // the new owner has tried, too
+	}, "1 message in doubt", func(p *place, f string) {
+		p.rename(f+"/away", f+"/out")
+		p.await("may have delivered")
+		p.mustOrder("port", "acknowledge", "out")
+	}},
 
 	{"a process that a hung share keeps", func(p *place, f string) {
 		p.deploy(f)
