@@ -79,6 +79,7 @@ func TestEachCauseRaisesOneAlert(t *testing.T) {
 		"two members and a witness": {"ABW", unchanged, "", ""},
 		"cluster of one":            {"A", unchanged, "a:quorum a:host", ""},
 		"two members":               {"Ab", unchanged, "a:quorum", "the cluster has only two nodes: if a fails, the cluster loses quorum"},
+		"two voters":                {"AB", unchanged, "a:quorum b:quorum", "only two nodes: if a or b fails"},
 		"votes pending":             {"Abw", unchanged, "a:quorum", "fewer than three nodes vote"},
 		"witness shut down":         {"ABW", func(c *cluster) { c.down(2, "left") }, "a:quorum b:quorum", "node w is shut down: if a or b fails"},
 		"successor shut down":       {"ABW", func(c *cluster) { c.down(1, "left") }, "a:quorum a:host w:quorum", "node b is shut down: if a or w fails"},
