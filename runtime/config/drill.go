@@ -21,8 +21,5 @@ func (c *deploymentCheck) drill(p keyPath) {
 	if _, err := schedule.ParseCron(cron, ""); err != nil {
 		c.errorf(p.with("cron"), "write it as 0 3 * * 0: minute, hour, day, month, day of the week", "%s %v", quoted(cron), err)
 	}
-	zone, _ := section["timezone"].(string)
-	if _, err := schedule.LoadZone(zone); err != nil && !c.isSuspect(p.with("timezone")) {
-		c.errorf(p.with("timezone"), "write a name of the IANA database, such as Europe/Paris or UTC", "there is no time zone %s", quoted(zone))
-	}
+	c.timezone(p, section)
 }

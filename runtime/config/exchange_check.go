@@ -192,20 +192,27 @@ func number64(v any) (int64, bool) {
 	return 0, false
 }
 
+// timezone checks a section's time zone, and returns it, or "" if it is invalid.
+func (c *deploymentCheck) timezone(p keyPath, section map[string]any) string {
+	zone, _ := section["timezone"].(string)
+	_, err := schedule.LoadZone(zone)
+	if err == nil || c.isSuspect(p.with("timezone")) {
+		return zone
+	}
+	const remedy = "write a name of the IANA database, such as Europe/Paris or UTC"
+	if errors.Is(err, schedule.ErrLocal) {
+		c.errorf(p.with("timezone"), remedy, "%s %s", quoted(zone), err)
+	} else {
+		c.errorf(p.with("timezone"), remedy, "unknown time zone %s", quoted(zone))
+	}
+	return ""
+}
+
 // times checks a window, a cron expression and their time zone, which stand in the
 // same section.
 func (c *deploymentCheck) times(p keyPath) {
 	section, _ := c.lookup(p).(map[string]any)
-	zone, _ := section["timezone"].(string)
-	if _, err := schedule.LoadZone(zone); err != nil && !c.isSuspect(p.with("timezone")) {
-		const remedy = "write a name of the IANA database, such as Europe/Paris or UTC"
-		if errors.Is(err, schedule.ErrLocal) {
-			c.errorf(p.with("timezone"), remedy, "%s %s", quoted(zone), err)
-		} else {
-			c.errorf(p.with("timezone"), remedy, "there is no time zone %s", quoted(zone))
-		}
-		zone = ""
-	}
+	zone := c.timezone(p, section)
 	window, hours := section["window"].(string)
 	var open *schedule.Window
 	if hours && !c.isSuspect(p.with("window")) {

@@ -130,7 +130,7 @@ func TestWrongRoutesTimesAndOrders(t *testing.T) {
 		{"window", `schedule: {window: "six-22"}`, "", "", []string{
 			`app.yaml:5:101: receive_locations.orders.schedule.window: "six" is not a time, such as 06:00; write it as 06:00-22:00 or Mon-Fri 06:00-22:00, Sat 08:00-12:00`}},
 		{"time zone", `schedule: {window: "06:00-22:00", timezone: Europe/Pari}`, "", "", []string{
-			`app.yaml:5:126: receive_locations.orders.schedule.timezone: there is no time zone "Europe/Pari"; write a name of the IANA database, such as Europe/Paris or UTC`}},
+			`app.yaml:5:126: receive_locations.orders.schedule.timezone: unknown time zone "Europe/Pari"; write a name of the IANA database, such as Europe/Paris or UTC`}},
 		{"rate", "", `  erp: {host: intake, adapter: file, endpoint: {}, rate: 50}`, "", []string{
 			`app.yaml:7:58: send_ports.erp.rate: is 50, and does not say in what time; write 50/s, 50/m or 50/h, whichever is meant`}},
 		{"unit of a rate", "", `  erp: {host: intake, adapter: file, endpoint: {}, rate: 50/d}`, "", []string{

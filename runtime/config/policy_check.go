@@ -51,7 +51,7 @@ func (c *deploymentCheck) failback(p keyPath) {
 	case errors.Is(err, errLocalZone):
 		c.errorf(p.with("timezone"), remedy, "%s %s", quoted(zone), errLocalZone)
 	case err != nil:
-		c.errorf(p.with("timezone"), remedy, "there is no time zone %s", quoted(zone))
+		c.errorf(p.with("timezone"), remedy, "unknown time zone %s", quoted(zone))
 	}
 }
 

@@ -205,7 +205,7 @@ func TestWrongPolicies(t *testing.T) {
 		{"window that never opens", `failback: {window: "04:00-04:00"}`, []string{
 			`app.yaml:2:48: hosts.intake.failback.window: "04:00-04:00" is never open: it ends when it begins; write 00:00-24:00 for the whole day`}},
 		{"unknown time zone", `failback: {window: "22:00-04:00", timezone: Europe/Pari}`, []string{
-			`app.yaml:2:73: hosts.intake.failback.timezone: there is no time zone "Europe/Pari"; write a name of the IANA database, such as Europe/Paris or UTC`}},
+			`app.yaml:2:73: hosts.intake.failback.timezone: unknown time zone "Europe/Pari"; write a name of the IANA database, such as Europe/Paris or UTC`}},
 		{"each node's own time zone", `failback: {window: "22:00-04:00", timezone: Local}`, []string{
 			`app.yaml:2:73: hosts.intake.failback.timezone: "Local" means another time zone on every node; write a name of the IANA database, such as Europe/Paris or UTC`}},
 		{"empty time zone", `failback: {window: "22:00-04:00", timezone: ""}`, []string{
