@@ -3,6 +3,7 @@ package access
 import (
 	"archive/zip"
 	"encoding/json"
+	"fmt"
 	"io"
 	"io/fs"
 	"maps"
@@ -15,6 +16,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -115,7 +117,7 @@ func deployment(t *testing.T, locations, ports tree) api.DeployRequest {
 func awaitAllUsed(t *testing.T, node *api.Client) {
 	t.Helper()
 	used := map[string]bool{"feed": true, "archive": true}
-	for end := time.Now().Add(3 * time.Minute); ; time.Sleep(200 * time.Millisecond) {
+	await.Success(t, 3*time.Minute, func() error {
 		s, err := node.Status(t.Context())
 		check(t, err)
 		var unused []string
@@ -129,13 +131,11 @@ func awaitAllUsed(t *testing.T, node *api.Client) {
 				unused = append(unused, p.Name+" "+p.State)
 			}
 		}
-		if len(unused) == 0 {
-			return
+		if len(unused) > 0 {
+			return fmt.Errorf("endpoints are still unused: %q", unused)
 		}
-		if time.Now().After(end) {
-			t.Fatalf("endpoints are still unused: %q", unused)
-		}
-	}
+		return nil
+	})
 }
 
 // emitted collects what the node shows, logs and stores, by place.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -101,15 +102,7 @@ func (s *site) prints(command, text string) {
 
 func (s *site) until(check func() error) {
 	s.t.Helper()
-	for end := time.Now().Add(limit); ; time.Sleep(100 * time.Millisecond) {
-		err := check()
-		if err == nil {
-			return
-		}
-		if time.Now().After(end) {
-			s.t.Fatalf("after %v: %v", limit, err)
-		}
-	}
+	await.Success(s.t, limit, check)
 }
 
 // write makes a complete file appear. It may be called from any goroutine.
