@@ -269,7 +269,7 @@ func TestANodeThatCannotTellPeopleIsNamed(t *testing.T) {
 	p.await(": quorum, leader")
 	p.deploy("mute")
 	p.rename("mute/in", "mute/away")
-	t.Log(p.await("node node-a cannot tell people"))
+	t.Log(p.await("node node-a cannot send notifications"))
 	p.rename("mute/away", "mute/in")
 	p.edit(file, "notify:", "# notify:")
 	p.restart(0)

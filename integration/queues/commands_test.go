@@ -51,7 +51,7 @@ func TestOperatorFixesAMisspelledQueueOnALoneNode(t *testing.T) {
 	s.prints("queue show orders", "old 0 in use")
 	s.prints("queue delete orders --reader old --yes", "is used by receive location from-orders")
 	s.prints("queue purge kept~content --yes", "manage them with `fairlead message`")
-	s.prints("queue put ordres app.yaml", `there is no queue "ordres"`)
+	s.prints("queue put ordres app.yaml", `queue "ordres" does not exist`)
 
 	if out := s.deploy(fmt.Sprintf(bridge, "new", "orders")); !strings.Contains(out, "changes its consumer from old to new") {
 		t.Errorf("deploy does not warn about the consumer:\n%s", out)
@@ -66,7 +66,7 @@ func TestOperatorFixesAMisspelledQueueOnALoneNode(t *testing.T) {
 	s.prints("queue purge oders --yes", "deleted 1 waiting message of queue oders")
 	s.prints("queue peek oders", "MESSAGES none")
 	s.run("queue delete oders --yes")
-	s.prints("queue show oders", `there is no queue "oders"`)
+	s.prints("queue show oders", `queue "oders" does not exist`)
 	for _, kind := range []string{"queue-put", "queue-purged", "queue-deleted"} {
 		s.prints("events --kind "+kind, kind)
 	}
@@ -131,5 +131,5 @@ func TestApplicationUsesQueuesUntilItsTokenIsRemoved(t *testing.T) {
 	})
 	s.deploy(fmt.Sprintf(bridge, "erp", "orders"))
 	_, _ = s.try("queue delete invoices --yes")
-	s.prints("queue delete invoices --yes", `there is no queue "invoices"`)
+	s.prints("queue delete invoices --yes", `queue "invoices" does not exist`)
 }

@@ -112,7 +112,7 @@ func TestALocationOfTheNodesQueueMayBecomeOrderedAndBack(t *testing.T) {
 func TestWithoutAQueueServerTheRemedyIsTold(t *testing.T) {
 	t.Setenv(protocol.QueueServerEnv, "")
 	err := newSink(t, "", toQueue).Send(t.Context(), message(newID(t), "x"))
-	if err == nil || !strings.Contains(err.Error(), "queue_server: {enabled: true}") {
+	if err == nil || !strings.Contains(err.Error(), "cluster set queue_server.enabled=true") {
 		t.Errorf("got %v", err)
 	}
 	t.Setenv(protocol.QueueServerEnv, filepath.Join(t.TempDir(), "access.json"))

@@ -86,7 +86,7 @@ func (l *list) cluster() {
 
 func (l *list) node(n *api.NodeStatus) {
 	if n.NotifyError != "" {
-		l.add(line{kind: "node", name: n.Name, about: "notify"}, "node %s cannot tell people what needs attention: %s: change notify in its node file, and restart it", n.Name, n.NotifyError)
+		l.add(line{kind: "node", name: n.Name, about: "notify"}, "node %s cannot send notifications: %s; change notify in the cluster settings or its node file: fairlead cluster settings", n.Name, n.NotifyError)
 	}
 	if n.CertificateLate {
 		l.add(line{kind: "node", name: n.Name, about: "certificate"}, "the certificate of node %s ends on %s, and is not renewed: replace the files of its tls section; the node takes them by itself", n.Name, Local(n.CertificateExpires))
@@ -102,7 +102,7 @@ func (l *list) node(n *api.NodeStatus) {
 	case "alive", "left":
 	case "dead":
 		of.order = "fairlead node remove " + n.Name
-		l.add(of, "node %s is dead%s: start it, or if it is gone for good: %s", n.Name, because(n.Reason), of.order)
+		l.add(of, "node %s is dead%s: start it, or remove it permanently: %s", n.Name, because(n.Reason), of.order)
 	case "draining", "paused":
 		of.planned, of.order = true, "fairlead node resume "+n.Name
 		reason, _, _ := strings.Cut(n.Reason, ";")

@@ -208,7 +208,7 @@ func ExamineWith(ctx context.Context, b Binary, env []string, r *adapterpb.Exami
 	defer i.close(exitWithin)
 	found, err := i.adapter.Examine(ctx, r)
 	if status.Code(err) == codes.Unimplemented {
-		return nil, reasonf(ErrCannotExamine, "adapter %s was built with an SDK that cannot look at an endpoint; build it anew", b.Name)
+		return nil, reasonf(ErrCannotExamine, "adapter %s was built with an SDK that cannot test connections; rebuild it with the current SDK", b.Name)
 	}
 	if err != nil {
 		return nil, i.callError(ctx, "examine", maskStatus(err))

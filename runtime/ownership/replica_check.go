@@ -57,8 +57,8 @@ func (c *replicaCheck) verdict(s *pb.State, r LeaseRequest) error {
 	return err
 }
 
-// recheck notes the digest of a refused node, and reports whether a majority agrees with it. A
-// replica alone is no majority: the other nodes may only be restarting.
+// recheck notes the digest of a refused node, and reports whether a majority agrees with it. At
+// least two replicas must agree, because the other nodes may just be restarting.
 func (c *replicaCheck) recheck(s *pb.State, r LeaseRequest) bool {
 	if c.sums == nil || r.Digest.Index == 0 || r.Digest.Index != c.own.Index || s.GetNodes()[r.Recheck] == nil {
 		return false

@@ -8,10 +8,10 @@ import (
 	"time"
 )
 
-// A certificate is checked when a connection opens. It may stop to count while the connection is
-// open: its authority is replaced, its node removed, its time over. Then the connection ends, too,
-// on both sides: at once for raft, which opens another, and after trustTimes.grace for calls, which may
-// be under way. The calls of a removed node get no grace period.
+// A certificate is checked when a connection opens, but it can become invalid later: its CA is
+// replaced, its node is removed, or it expires. Both sides then close the connection: immediately
+// for raft, which reconnects, and after trustTimes.grace for calls, which may be in flight.
+// The calls of a removed node get no grace period.
 
 // trustTimes bound how long a connection outlives the trust in its certificate.
 type trustTimes struct {

@@ -30,7 +30,7 @@ type QueueAccess struct {
 func ReadQueueAccess() (QueueAccess, error) {
 	path := os.Getenv(QueueServerEnv)
 	if path == "" {
-		return QueueAccess{}, errors.New("this node has no queue server: write queue_server: {enabled: true} in its node file, and restart it")
+		return QueueAccess{}, errors.New("this node has no queue server: run `fairlead cluster set queue_server.enabled=true`")
 	}
 	data, err := os.ReadFile(path)
 	if errors.Is(err, os.ErrNotExist) {

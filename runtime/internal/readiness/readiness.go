@@ -97,7 +97,7 @@ var onlyNode = cause{
 
 // unavailable returns the cause for a node that is down, unhealthy, drained or paused.
 func (a *assessment) unavailable(node string) cause {
-	start := "start it, or if it is gone for good: fairlead node remove " + node
+	start := "start it, or remove it permanently: fairlead node remove " + node
 	switch n := a.nodes[node]; {
 	case n == nil: // gossip has forgotten it, or has not seen it since this node started
 		return cause{text: "node " + node + " is not running", remedy: start}

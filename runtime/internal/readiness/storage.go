@@ -46,7 +46,7 @@ func (a *assessment) content(failed string) (risks []api.Risk) {
 		if count := l.KeptOn[failed]; count > 0 {
 			c := cause{
 				text: "the only copy is on this node's disk", reported: true,
-				remedy: "deliver or discard what is listed by `fairlead message list --location " + l.Name + "`; `keep: cluster` replicates new content",
+				remedy: "deliver or discard these messages (`fairlead message list --location " + l.Name + "`); `keep: cluster` replicates new content",
 			}
 			effect := fmt.Sprintf("location %s loses access to %s", l.Name, attention.Count(count, "undelivered message"))
 			risks = append(risks, c.risk(api.RiskContent, l.Name, effect))

@@ -92,7 +92,7 @@ func (c connection) open(ctx context.Context, name string) (jetstream.Stream, er
 	}
 	stream, err := c.js.Stream(ctx, name)
 	if errors.Is(err, jetstream.ErrStreamNotFound) || err == nil && !queuestore.IsQueue(stream.CachedInfo().Config) {
-		return nil, api.NotFound("there is no queue %q; see `fairlead queue list`", name)
+		return nil, api.NotFound("queue %q does not exist; see `fairlead queue list`", name)
 	}
 	return stream, err
 }
