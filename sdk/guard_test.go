@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -14,12 +15,21 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/bootclock"
 )
 
+// manualClock is safe for concurrent use, because the lease's timer reads it too.
+type manualClock struct{ elapsed atomic.Int64 }
+
+func (c *manualClock) now() bootclock.Time {
+	return bootclock.Time(1).Add(time.Duration(c.elapsed.Load()))
+}
+
+func (c *manualClock) advance(d time.Duration) { c.elapsed.Add(int64(d)) }
+
 func TestAGuardedConnectionWritesNothingAfterTheLease(t *testing.T) {
-	now := bootclock.Time(1)
-	ended := 0
-	l := newLease(func() bootclock.Time { return now }, func() { ended++ })
+	var clock manualClock
+	endedCh := make(chan struct{}) // closing it twice would panic
+	l := newLease(clock.now, func() { close(endedCh) })
 	defer l.stop()
-	l.renew(now.Add(time.Hour))
+	l.renew(clock.now().Add(time.Hour))
 	here, there := net.Pipe()
 	defer here.Close()
 	got := make(chan string, 1)
@@ -31,13 +41,18 @@ func TestAGuardedConnectionWritesNothingAfterTheLease(t *testing.T) {
 	if _, err := c.Write([]byte("RETR a")); err != nil {
 		t.Fatal(err)
 	}
-	now = now.Add(time.Hour) // frozen in the middle of a dialogue, and awake again
+	clock.advance(time.Hour) // the process was frozen between two commands
 	if _, err := c.Write([]byte("DELE a")); !errors.Is(err, errNoLease) {
 		t.Errorf("write after the lease: %v", err)
 	}
 	here.Close()
-	if data := <-got; data != "RETR a" || ended != 1 {
-		t.Errorf("the peer got %q; the end was told %d times", data, ended)
+	if data := <-got; data != "RETR a" {
+		t.Errorf("the peer got %q", data)
+	}
+	select {
+	case <-endedCh:
+	case <-time.After(time.Minute):
+		t.Error("the end of the lease was not reported")
 	}
 	if Guard(t.Context(), here) != here {
 		t.Error("guarded without a lease")
@@ -46,10 +61,10 @@ func TestAGuardedConnectionWritesNothingAfterTheLease(t *testing.T) {
 
 // The system sends the parts of files without the process seeing their bytes.
 func TestAGuardedConnectionSendsNoFileAfterTheLease(t *testing.T) {
-	now := bootclock.Time(1)
-	l := newLease(func() bootclock.Time { return now }, func() {})
+	var clock manualClock
+	l := newLease(clock.now, func() {})
 	defer l.stop()
-	l.renew(now.Add(time.Hour))
+	l.renew(clock.now().Add(time.Hour))
 	dialed, accepted := tcpPair(t)
 	got := make(chan int64, 1)
 	go func() { // ends when the connection is closed
@@ -69,7 +84,7 @@ func TestAGuardedConnectionSendsNoFileAfterTheLease(t *testing.T) {
 	if n, err := io.Copy(c, io.LimitReader(file, pieceBytes+1)); n != pieceBytes+1 || err != nil {
 		t.Errorf("sent %d bytes, %v", n, err)
 	}
-	now = now.Add(time.Hour)
+	clock.advance(time.Hour)
 	if n, err := io.Copy(c, io.LimitReader(file, pieceBytes)); n != 0 || !errors.Is(err, errNoLease) {
 		t.Errorf("after the lease %d bytes were sent, %v", n, err)
 	}
