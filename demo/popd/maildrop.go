@@ -19,6 +19,8 @@ type maildrop struct {
 	next   int
 	locked bool
 	opened time.Time // by the latest login
+	// freedCh is closed when the session that holds the lock ends; nil if no session holds it.
+	freedCh chan struct{}
 }
 
 func (d *maildrop) deliver(content []byte) string {
@@ -40,8 +42,22 @@ func (d *maildrop) lock() bool {
 	return true
 }
 
-// open is lock for a login, which comes too early when the one before was less than delay ago.
+// lockWait is how long a login waits for another session to end. A client that closes its
+// connection and logs in again can be faster than the goroutine that serves its old session.
+const lockWait = 500 * time.Millisecond
+
+// open locks the maildrop for a login. early reports that the previous login was less than delay ago.
 func (d *maildrop) open(delay time.Duration) (opened, early bool) {
+	d.mu.Lock()
+	freedCh := d.freedCh
+	d.mu.Unlock()
+	if freedCh != nil {
+		select {
+		case <-freedCh:
+		case <-time.After(lockWait):
+		}
+	}
+
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	now := time.Now()
@@ -51,7 +67,7 @@ func (d *maildrop) open(delay time.Duration) (opened, early bool) {
 	case d.locked:
 		return false, false
 	}
-	d.locked, d.opened = true, now
+	d.locked, d.opened, d.freedCh = true, now, make(chan struct{})
 	return true, false
 }
 
@@ -59,6 +75,10 @@ func (d *maildrop) unlock() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.locked = false
+	if d.freedCh != nil {
+		close(d.freedCh)
+		d.freedCh = nil
+	}
 }
 
 func (d *maildrop) isLocked() bool {

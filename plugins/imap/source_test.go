@@ -177,10 +177,11 @@ func TestTimeoutCountsOnceAndNotForEveryAttemptToRead(t *testing.T) {
 func TestSilentServerIsLeftAfterTheTimeout(t *testing.T) {
 	for _, at := range []string{"GREETING", "AUTHENTICATE", "SELECT", "NOOP", "UID SEARCH", "RFC822.SIZE"} {
 		t.Run(at, func(t *testing.T) {
+			t.Parallel()
 			server := startServer(t, imap.CapSASLIR)
 			server.deliver(t, plainMail(1))
 			server.SilentAt(at)
-			s := newTestSource(t, mailtest.With(server.props, "timeout", "100ms"))
+			s := newTestSource(t, mailtest.With(server.props, "timeout", "1s"))
 			if _, err := s.List(testContext(t)); err == nil {
 				t.Error("no error from a silent server")
 			}
@@ -192,7 +193,7 @@ func TestSilentServerIsLeftAfterTheTimeout(t *testing.T) {
 func TestReusedConnectionThatFellSilentIsReplaced(t *testing.T) {
 	server := startServer(t)
 	server.deliver(t, plainMail(1))
-	s := newTestSource(t, mailtest.With(server.props, "timeout", "200ms"))
+	s := newTestSource(t, mailtest.With(server.props, "timeout", "1s"))
 	item := mustList(t, s, 1)[0]
 	server.SilentAt("BODY.PEEK")
 	if got := mustRead(t, s, item); got != string(plainMail(1)) {

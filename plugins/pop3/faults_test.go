@@ -37,10 +37,11 @@ func TestSilentServerIsLeftAfterTheTimeout(t *testing.T) {
 		{"UIDL", popd.HalfSilent, popd.Implicit},
 	} {
 		t.Run(c.command, func(t *testing.T) {
+			t.Parallel()
 			server := startServer(t, popd.Config{TLS: c.tls})
 			server.Deliver(plainMail(1))
 			server.faultOnce(c.command, c.fault)
-			s := newTestSource(t, mailtest.With(server.props, "timeout", "100ms"))
+			s := newTestSource(t, mailtest.With(server.props, "timeout", "1s"))
 			_, err := s.List(testContext(t))
 			if !sdk.IsDisconnected(err) {
 				t.Errorf("list: %v, want it marked as disconnected", err)
@@ -51,9 +52,10 @@ func TestSilentServerIsLeftAfterTheTimeout(t *testing.T) {
 	}
 	for _, command := range []string{"RETR", "DELE", "QUIT"} {
 		t.Run(command, func(t *testing.T) {
+			t.Parallel()
 			server := startServer(t, popd.Config{})
 			server.Deliver(plainMail(1))
-			s := newTestSource(t, mailtest.With(server.props, "timeout", "100ms"))
+			s := newTestSource(t, mailtest.With(server.props, "timeout", "1s"))
 			item := mustList(t, s, 1)[0]
 			server.faultOnce(command, popd.HalfSilent)
 			_, _, _, errRead := read(t, s, item)

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -74,12 +75,11 @@ func (s *testServer) commands(name string) int {
 
 // faultOnce makes the first such command fail.
 func (s *testServer) faultOnce(command string, fault popd.Fault) {
-	used := false
+	var used atomic.Bool
 	s.SetFault(func(e popd.Event) popd.Fault {
-		if e.Command != command || used {
+		if e.Command != command || used.Swap(true) {
 			return popd.None
 		}
-		used = true
 		return fault
 	})
 }
