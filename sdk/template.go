@@ -18,6 +18,11 @@ import (
 //
 // `now` takes a layout of Go's time package and uses UTC. A property that no adapter sets is
 // reported when the deployment is validated, and never becomes part of a name.
+//
+// {{filename}} is the item's file name, whichever adapter received it: mail.attachment, or else
+// ADAPTER.name (such as sftp.name), or else the name of the first part. For an item without a
+// name it is the message ID. Slashes, backslashes and control characters become underscores, and
+// so do the names "." and "..".
 type Template struct {
 	text  string
 	parts []templatePart
@@ -90,6 +95,9 @@ func parsePlaceholder(name string) (templatePart, error) {
 	if layout, ok := strings.CutPrefix(name, "now:"); ok && layout != "" {
 		return templatePart{layout: layout}, nil
 	}
+	if name == fileNamePlaceholder {
+		return templatePart{property: name}, nil
+	}
 	for _, known := range knownProperties {
 		family := strings.HasSuffix(known, ".")
 		if name == known && !family || family && strings.HasPrefix(name, known) && name != known {
@@ -99,10 +107,10 @@ func parsePlaceholder(name string) (templatePart, error) {
 	if isForeign(name) {
 		return templatePart{property: name}, nil
 	}
-	if near := nearest(name, knownProperties); near != "" {
+	if near := nearest(name, append([]string{fileNamePlaceholder}, knownProperties...)); near != "" {
 		return templatePart{}, fmt.Errorf("unknown property {{%s}}; did you mean {{%s}}?", name, near)
 	}
-	return templatePart{}, fmt.Errorf("unknown property {{%s}}; known are {{now:LAYOUT}} and the context properties: %s",
+	return templatePart{}, fmt.Errorf("unknown property {{%s}}; known are {{filename}}, {{now:LAYOUT}} and the context properties: %s",
 		name, strings.Join(knownProperties, ", "))
 }
 
@@ -156,6 +164,8 @@ func (t Template) expand(m *Message, now time.Time, check func(property, value s
 			value = now.UTC().Format(p.layout)
 		case p.property == "fairlead.id":
 			value = m.ID
+		case p.property == fileNamePlaceholder:
+			value = fileNameOf(m)
 		case p.property != "":
 			var ok bool
 			if value, ok = m.Context[p.property]; !ok {

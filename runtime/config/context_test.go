@@ -12,7 +12,7 @@ func TestPlaceholdersOfOtherAdaptersAreCheckedByWhatTheyDeclare(t *testing.T) {
 	facts.Adapters["file"] = AdapterFacts{Version: "1.0.0", SendSchema: []byte(
 		`{"type": "object", "properties": {"name": {"type": "string", "examples": ["{{fairlead.id}}.xml"]}}}`)}
 	for name, want := range map[string]string{
-		"{{webdav.name}}": "", "{{webdav.header.ETag}}": "", "{{older.anything}}": "", "{{ftp.name}}": "",
+		"{{webdav.name}}": "", "{{webdav.header.ETag}}": "", "{{older.anything}}": "", "{{ftp.name}}": "", "{{filename}}": "",
 		"{{webdav.nmae}}": "did you mean webdav.name?", "{{nobody.name}}": "no adapter here sets {{nobody.name}}",
 	} {
 		_, err := ParseDeployment("app.yaml", []byte(`

@@ -11,6 +11,7 @@ func TestNamesThatCanRepeatNeedAnExplicitPolicy(t *testing.T) {
 	facts.Adapters["disk"] = AdapterFacts{SendSchema: []byte(testPlacing)}
 	for endpoint, want := range map[string]bool{
 		`name: "{{ftp.name}}"`:                     true,
+		`name: "{{filename}}"`:                     true,
 		`name: "{{now:2006}}-{{ftp.name}}"`:        true,
 		`name: "{{ftp.name}}", if_exists: replace`: false,
 		`name: "{{ftp.name}}", if_exists: fail`:    false,

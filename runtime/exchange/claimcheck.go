@@ -141,6 +141,7 @@ func (c *ClaimCheck) claimFor(m *Message) (*Message, error) {
 	part := m.GetParts()[0]
 	to := claim{Port: c.Port, Size: part.GetSize(), SHA256: hex.EncodeToString(part.GetSha256()), ContentType: part.GetContentType()}
 	whole, now := &sdk.Message{ID: m.GetId(), Context: m.GetContext()}, time.Unix(id.Time().UnixTime())
+	whole.Parts = []sdk.MessagePart{{Name: part.GetName()}} // {{filename}} must expand as it does at the port
 	if to.Directory, err = c.Directory.ExpandPath(whole, now); err != nil {
 		return nil, err
 	}

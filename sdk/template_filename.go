@@ -1,0 +1,48 @@
+package sdk
+
+import (
+	"maps"
+
+	"github.com/fairlead-io/fairlead/internal/itemcontext"
+)
+
+// fileNamePlaceholder is the name of the placeholder {{filename}}. Its value is derived when a
+// template is expanded and is never stored, so it also works for messages that older versions
+// received, suspended or queued.
+const fileNamePlaceholder = "filename"
+
+// fileNameOf returns the value of {{filename}}, which is always a single path element.
+func fileNameOf(m *Message) string {
+	name := originalName(m)
+	if name == "" {
+		return m.ID
+	}
+	if name == "." || name == ".." {
+		return "_"
+	}
+	// Not strings.Map, which would also replace bytes that are not valid UTF-8.
+	safe := []byte(name)
+	for i, b := range safe {
+		if b < ' ' || b == 0x7f || b == '/' || b == '\\' {
+			safe[i] = '_'
+		}
+	}
+	return string(safe)
+}
+
+// originalName returns the name that the item had at its source, or "" if it had none.
+func originalName(m *Message) string {
+	if name := m.Context["mail.attachment"]; name != "" {
+		return name
+	}
+	// claim.name is the file in which a claim check stored the content, not the item's own name.
+	context := maps.Clone(m.Context)
+	delete(context, "claim.name")
+	if name, ok := itemcontext.Find(context, "name"); ok {
+		return name
+	}
+	if len(m.Parts) > 0 {
+		return m.Body().Name
+	}
+	return ""
+}
