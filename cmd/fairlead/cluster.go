@@ -94,7 +94,7 @@ func (c *cli) recover(ctx context.Context, cfg *config.Node, confirm string) err
 	}
 	defer lock.Close()
 	remains, err := ledger.Inspect(cfg.Node.Name, cfg.Node.DataDir)
-	if errors.Is(err, ledger.ErrNoRemains) {
+	if errors.Is(err, ledger.ErrNoLedger) {
 		return &usageError{err}
 	}
 	if err != nil {

@@ -54,7 +54,7 @@ func exitCode(err error) int {
 		return status.code
 	case errors.As(err, &usage), errors.As(err, &counted), errors.As(err, &findings):
 		return exitWrong
-	case errors.Is(err, ledger.ErrDamaged), errors.Is(err, ledger.ErrGivenUp),
+	case errors.Is(err, ledger.ErrDamaged), errors.Is(err, ledger.ErrClusterReplaced),
 		errors.Is(err, datadir.ErrUnusable), errors.Is(err, errTaken): // another start would not help
 		return exitWrong
 	case errors.As(err, &p):

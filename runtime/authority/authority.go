@@ -17,11 +17,11 @@ import (
 )
 
 const (
-	// authorityLasts is how long an authority's certificate is valid, nodeLasts a node's.
-	authorityLasts = 10 * 365 * 24 * time.Hour
-	nodeLasts      = 90 * 24 * time.Hour
-	// backdated lets nodes whose clocks are behind accept a new certificate.
-	backdated = 10 * time.Minute
+	// caValidity is how long an authority's certificate is valid, nodeLasts a node's.
+	caValidity       = 10 * 365 * 24 * time.Hour
+	nodeCertValidity = 90 * 24 * time.Hour
+	// clockSkewAllowance lets nodes whose clocks are behind accept a new certificate.
+	clockSkewAllowance = 10 * time.Minute
 
 	certificateBlock = "CERTIFICATE"
 	keyBlock         = "PRIVATE KEY"
@@ -42,7 +42,7 @@ func New(cluster string, now time.Time) (*Authority, error) {
 	}
 	template := &x509.Certificate{
 		SerialNumber: serial(), Subject: pkix.Name{CommonName: "Fairlead cluster " + cluster},
-		NotBefore: now.Add(-backdated), NotAfter: now.Add(authorityLasts),
+		NotBefore: now.Add(-clockSkewAllowance), NotAfter: now.Add(caValidity),
 		IsCA: true, BasicConstraintsValid: true, MaxPathLenZero: true, KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
@@ -103,7 +103,7 @@ func (a *Authority) Sign(r *Request, at time.Time) ([]byte, error) {
 	template := &x509.Certificate{
 		SerialNumber: serial(), Subject: pkix.Name{CommonName: r.Node},
 		DNSNames: r.csr.DNSNames, IPAddresses: r.csr.IPAddresses,
-		NotBefore: at.Add(-backdated), NotAfter: earlier(at.Add(nodeLasts), a.cert.NotAfter),
+		NotBefore: at.Add(-clockSkewAllowance), NotAfter: earlier(at.Add(nodeCertValidity), a.cert.NotAfter),
 		BasicConstraintsValid: true, KeyUsage: x509.KeyUsageDigitalSignature,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 	}
@@ -115,7 +115,7 @@ func (a *Authority) Sign(r *Request, at time.Time) ([]byte, error) {
 }
 
 // IssuedAt is the time that Sign was given for a certificate.
-func IssuedAt(cert *x509.Certificate) time.Time { return cert.NotBefore.Add(backdated) }
+func IssuedAt(cert *x509.Certificate) time.Time { return cert.NotBefore.Add(clockSkewAllowance) }
 
 // Due reports whether a certificate should be renewed: a third of its time is left.
 func Due(cert *x509.Certificate, now time.Time) bool {
@@ -166,9 +166,9 @@ func earlier(a, b time.Time) time.Time {
 	return b
 }
 
-// names are the names and addresses in a certificate for a node at host. Programs on the same
+// subjectAltNames are the subjectAltNames and addresses in a certificate for a node at host. Programs on the same
 // machine reach listen.http by the loopback's.
-func names(host string) (dns []string, ips []net.IP) {
+func subjectAltNames(host string) (dns []string, ips []net.IP) {
 	dns, ips = []string{"localhost"}, []net.IP{net.IPv4(127, 0, 0, 1).To4(), net.IPv6loopback}
 	if ip := net.ParseIP(host); ip == nil {
 		dns = append(dns, host)

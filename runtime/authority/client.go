@@ -41,7 +41,7 @@ func newIssuer(cluster string, now time.Time) (*x509.Certificate, *ecdsa.Private
 		return nil, nil, fmt.Errorf("make an issuer's key: %w", err)
 	}
 	template := &x509.Certificate{
-		SerialNumber: serial(), Subject: clientIssuer(cluster), NotBefore: now.Add(-backdated), NotAfter: now.Add(authorityLasts),
+		SerialNumber: serial(), Subject: clientIssuer(cluster), NotBefore: now.Add(-clockSkewAllowance), NotAfter: now.Add(caValidity),
 		IsCA: true, BasicConstraintsValid: true, MaxPathLenZero: true, KeyUsage: x509.KeyUsageCertSign,
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
@@ -77,7 +77,7 @@ func (c Client) Issue(request []byte) (*x509.Certificate, error) {
 		return nil, err
 	}
 	template := &x509.Certificate{
-		SerialNumber: serial(), Subject: pkix.Name{CommonName: c.Name}, NotBefore: c.From.Add(-backdated), NotAfter: c.Until,
+		SerialNumber: serial(), Subject: pkix.Name{CommonName: c.Name}, NotBefore: c.From.Add(-clockSkewAllowance), NotAfter: c.Until,
 		BasicConstraintsValid: true, KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, issuer, csr.PublicKey, key)

@@ -83,7 +83,7 @@ func (a Applicant) Join(ctx context.Context, address string, token Token) (admit
 	if err != nil {
 		return nil, "", nil, err
 	}
-	admitted, err = ask(ctx, conn, JoinRequest{Token: token.Secret, Certificate: string(request)})
+	admitted, err = sendJoinRequest(ctx, conn, JoinRequest{Token: token.Secret, Certificate: string(request)})
 	return admitted, host, key, err
 }
 
@@ -101,8 +101,8 @@ func (p Pin) verify(chain []*x509.Certificate) error {
 	return ErrForeign
 }
 
-// ask sends the request over the connection, which serves nothing else.
-func ask(ctx context.Context, conn net.Conn, r JoinRequest) (*Admission, error) {
+// sendJoinRequest sends the request over the connection, which serves nothing else.
+func sendJoinRequest(ctx context.Context, conn net.Conn, r JoinRequest) (*Admission, error) {
 	body, err := json.Marshal(r)
 	if err != nil {
 		return nil, err

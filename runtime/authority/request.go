@@ -31,7 +31,7 @@ func NewRequest(node, host string) (key, request []byte, err error) {
 		return nil, nil, fmt.Errorf("make the node's key: %w", err)
 	}
 	template := &x509.CertificateRequest{Subject: pkix.Name{CommonName: node}}
-	template.DNSNames, template.IPAddresses = names(host)
+	template.DNSNames, template.IPAddresses = subjectAltNames(host)
 	der, err := x509.CreateCertificateRequest(rand.Reader, template, private)
 	if err != nil {
 		return nil, nil, fmt.Errorf("request a certificate for %s at %s: %w", node, host, err)

@@ -12,8 +12,8 @@ import (
 const (
 	// maxHolders bounds the named processes: a few are enough to recognize them.
 	maxHolders = 8
-	// searchFor bounds the search through all processes.
-	searchFor = 500 * time.Millisecond
+	// searchTimeout bounds the search through all processes.
+	searchTimeout = 500 * time.Millisecond
 )
 
 // holders returns the processes that have the file at path open, as far as they are visible.
@@ -33,7 +33,7 @@ func holders(path string) []Holder {
 		return nil
 	}
 	var found []Holder
-	end := time.Now().Add(searchFor)
+	end := time.Now().Add(searchTimeout)
 	for _, name := range names {
 		if time.Now().After(end) || len(found) == maxHolders {
 			break

@@ -90,9 +90,9 @@ func WithLog(log *slog.Logger) Option { return func(o *options) { o.log = log } 
 // Lock is the lock on a data directory. Every process that inherits [Lock.File] holds the
 // lock, too. Safe for concurrent use.
 type Lock struct {
-	file  *os.File
-	id    string
-	shown *presence // nil on a disk of this machine
+	file     *os.File
+	id       string
+	presence *presence // nil on a disk of this machine
 }
 
 // errShared says that other machines may have the same file system, and locks of their own.
@@ -124,11 +124,11 @@ func Open(ctx context.Context, dir string, opts ...Option) (*Lock, error) {
 	if !errors.Is(err, errShared) {
 		return &Lock{file: file}, nil
 	}
-	shown, err := show(ctx, filepath.Join(dir, presenceName), o.log)
+	shown, err := startPresence(ctx, filepath.Join(dir, presenceName), o.log)
 	if err != nil {
 		return nil, errors.Join(err, file.Close())
 	}
-	return &Lock{file: file, shown: shown}, nil
+	return &Lock{file: file, presence: shown}, nil
 }
 
 // File returns the locked file. A child process only inherits the lock if it is started with
@@ -143,7 +143,7 @@ func (l *Lock) ID() string { return l.id }
 // Close closes this process's file. The lock ends when all processes that inherited the file
 // have closed it. Close may be called repeatedly.
 func (l *Lock) Close() error {
-	err := l.shown.close()
+	err := l.presence.close()
 	if closeErr := l.file.Close(); !errors.Is(closeErr, os.ErrClosed) {
 		err = errors.Join(err, closeErr)
 	}
@@ -153,14 +153,14 @@ func (l *Lock) Close() error {
 // waitForLock tries to lock the file until ctx ends.
 func waitForLock(ctx context.Context, path string, log *slog.Logger) (*os.File, error) {
 	begun := time.Now()
-	pause, complain := firstPause, warnAfter
+	pause, nextWarning := firstPause, warnAfter
 	for {
 		file, err := tryLock(path)
 		if !errors.Is(err, errHeld) {
 			return file, err
 		}
-		if waited := time.Since(begun); waited >= complain {
-			complain = waited + warnEvery
+		if waited := time.Since(begun); waited >= nextWarning {
+			nextWarning = waited + warnEvery
 			log.Warn("waiting for the data directory's lock", "file", path, "reason", advice(holders(path)))
 		}
 		timer := time.NewTimer(pause)
@@ -186,7 +186,7 @@ func tryLock(path string) (*os.File, error) {
 		}
 		return nil, errors.Join(err, file.Close())
 	}
-	same, err := leadsTo(path, file)
+	same, err := pathRefersTo(path, file)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("lock %s: %w", path, err), file.Close())
 	}
@@ -209,8 +209,8 @@ func openError(err error) error {
 	return fmt.Errorf("node.data_dir: %w", err)
 }
 
-// leadsTo reports whether the path still leads to the file.
-func leadsTo(path string, file *os.File) (bool, error) {
+// pathRefersTo reports whether the path still leads to the file.
+func pathRefersTo(path string, file *os.File) (bool, error) {
 	opened, err := file.Stat()
 	if err != nil {
 		return false, err

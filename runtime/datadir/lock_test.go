@@ -58,10 +58,10 @@ func TestLockOfADeletedFileIsAnother(t *testing.T) {
 	if first.ID() != "" && first.ID() == second.ID() {
 		t.Error("two files that are both open have the same ID")
 	}
-	if same, err := leadsTo(filepath.Join(dir, "lock"), first.File()); same || err != nil {
+	if same, err := pathRefersTo(filepath.Join(dir, "lock"), first.File()); same || err != nil {
 		t.Errorf("the path leads to the deleted file: %v, %v", same, err)
 	}
-	if same, err := leadsTo(filepath.Join(dir, "lock"), second.File()); !same || err != nil {
+	if same, err := pathRefersTo(filepath.Join(dir, "lock"), second.File()); !same || err != nil {
 		t.Errorf("the path does not lead to the new file: %v, %v", same, err)
 	}
 }

@@ -19,10 +19,10 @@ import (
 const (
 	// presenceName is the name of this file in the data directory.
 	presenceName = "in-use"
-	// beat is the interval at which the file is written. A file that has not changed for patience
+	// heartbeatInterval is the interval at which the file is written. A file that has not changed for patience
 	// was left by a dead node.
-	beat     = 2 * time.Second
-	patience = 4 * beat
+	heartbeatInterval = 2 * time.Second
+	staleAfter        = 4 * heartbeatInterval
 )
 
 // UsedError is returned when a node on another machine uses the data directory.
@@ -45,11 +45,11 @@ type presence struct {
 	done sync.WaitGroup
 }
 
-// show starts to write the file. It returns a *UsedError if another node writes the file already.
-func show(ctx context.Context, path string, log *slog.Logger) (*presence, error) {
+// startPresence starts to write the file. It returns a *UsedError if another node writes the file already.
+func startPresence(ctx context.Context, path string, log *slog.Logger) (*presence, error) {
 	before, err := os.ReadFile(path)
-	for waited := time.Duration(0); err == nil && waited < patience; waited += beat {
-		if !wait(ctx, beat) {
+	for waited := time.Duration(0); err == nil && waited < staleAfter; waited += heartbeatInterval {
+		if !wait(ctx, heartbeatInterval) {
 			return nil, context.Cause(ctx)
 		}
 		now, readErr := os.ReadFile(path)
@@ -63,7 +63,7 @@ func show(ctx context.Context, path string, log *slog.Logger) (*presence, error)
 	if err := p.write(); err != nil {
 		return nil, err
 	}
-	if !wait(ctx, beat) {
+	if !wait(ctx, heartbeatInterval) {
 		return nil, context.Cause(ctx)
 	}
 	if other := p.other(); other != "" {
@@ -71,7 +71,7 @@ func show(ctx context.Context, path string, log *slog.Logger) (*presence, error)
 	}
 	beating, stop := context.WithCancel(context.WithoutCancel(ctx))
 	p.stop = stop
-	p.done.Go(func() { p.beat(beating) })
+	p.done.Go(func() { p.heartbeat(beating) })
 	return p, nil
 }
 
@@ -104,12 +104,12 @@ func (p *presence) other() string {
 	return string(bytes.TrimSpace(now))
 }
 
-// beat writes the file until ctx ends. After a long freeze, another node may have taken over the
+// heartbeat writes the file until ctx ends. After a long freeze, another node may have taken over the
 // directory.
-func (p *presence) beat(ctx context.Context) {
-	for told := false; wait(ctx, beat); {
-		if other := p.other(); other != "" && !told {
-			told = true
+func (p *presence) heartbeat(ctx context.Context) {
+	for logged := false; wait(ctx, heartbeatInterval); {
+		if other := p.other(); other != "" && !logged {
+			logged = true
 			p.log.Error("another node uses this node's data directory: stop one of them", "other", other, "file", p.path)
 		}
 		if err := p.write(); err != nil {

@@ -16,12 +16,12 @@ func TestASecondMachineDoesNotStartInADirectoryThatIsInUse(t *testing.T) {
 	path := filepath.Join(t.TempDir(), presenceName)
 	synctest.Test(t, func(t *testing.T) {
 		log := slog.New(slog.DiscardHandler)
-		first, err := show(t.Context(), path, log)
+		first, err := startPresence(t.Context(), path, log)
 		if err != nil {
 			t.Fatal(err)
 		}
 		var used *UsedError
-		if _, err := show(t.Context(), path, log); !errors.As(err, &used) || !strings.Contains(err.Error(), "data_dir of its own") {
+		if _, err := startPresence(t.Context(), path, log); !errors.As(err, &used) || !strings.Contains(err.Error(), "data_dir of its own") {
 			t.Errorf("a second one: %v, want that the directory is in use", err)
 		}
 		if err := errors.Join(first.close(), first.close()); err != nil {
@@ -34,7 +34,7 @@ func TestASecondMachineDoesNotStartInADirectoryThatIsInUse(t *testing.T) {
 		if err := os.WriteFile(path, []byte("a node on another machine\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		next, err := show(t.Context(), path, log)
+		next, err := startPresence(t.Context(), path, log)
 		if err != nil {
 			t.Fatalf("after a dead one: %v", err)
 		}
@@ -50,7 +50,7 @@ func TestOfTwoThatStartTogetherOneStays(t *testing.T) {
 		results := make(chan error, 2)
 		for range 2 {
 			go func() {
-				p, err := show(context.Background(), path, slog.New(slog.DiscardHandler))
+				p, err := startPresence(context.Background(), path, slog.New(slog.DiscardHandler))
 				if err == nil {
 					t.Cleanup(func() { _ = p.close() })
 				}

@@ -223,7 +223,7 @@ func (q *queueServers) IsShared(record, key string) bool { return q.Has(record, 
 // step counts like an effect on the world: an owner can be cut off before.
 func (q *queueServers) step() error {
 	if q.Ready("") != "" {
-		return kept.ErrAway
+		return kept.ErrUnavailable
 	}
 	q.w.mu.Lock()
 	defer q.w.mu.Unlock()
@@ -234,7 +234,7 @@ func (q *queueServers) Put(ctx context.Context, c kept.Copy) error {
 	// What is not stored yet of a source that gives an item once is with nobody: no owner is cut
 	// off between the two.
 	if q.w.once && q.Ready("") != "" {
-		return kept.ErrAway
+		return kept.ErrUnavailable
 	} else if !q.w.once {
 		if err := q.step(); err != nil {
 			return err
@@ -245,7 +245,7 @@ func (q *queueServers) Put(ctx context.Context, c kept.Copy) error {
 
 func (q *queueServers) Find(ctx context.Context, record, key string) (string, *adapterpb.Content, error) {
 	if q.Ready("") != "" {
-		return "", nil, kept.ErrAway
+		return "", nil, kept.ErrUnavailable
 	}
 	return q.Store.Find(ctx, record, key)
 }

@@ -46,7 +46,7 @@ func (d *delivery) read(ctx context.Context) error {
 	d.content = nil
 	var err error
 	if content == nil {
-		if content, err = d.copy.find(ctx); errors.Is(err, kept.ErrAway) {
+		if content, err = d.copy.find(ctx); errors.Is(err, kept.ErrUnavailable) {
 			return err
 		} else if err != nil {
 			return d.suspendFor(ctx, "the source gives the item only once, and the copy that was kept cannot be read: "+err.Error())

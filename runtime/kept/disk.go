@@ -46,7 +46,7 @@ func write(path string, c Copy, at time.Time) error {
 	if err := errors.Join(os.RemoveAll(path), os.Mkdir(path, 0o700)); err != nil {
 		return err
 	}
-	h, bare := header{At: at}, describe(c.Content)
+	h, bare := header{At: at}, withoutData(c.Content)
 	for n, p := range c.Content.GetParts() {
 		written, err := writePart(partFile(path, n), p)
 		if err != nil {
@@ -54,7 +54,7 @@ func write(path string, c Copy, at time.Time) error {
 		}
 		h.Parts = append(h.Parts, written)
 	}
-	text, err := seal(h, c, bare)
+	text, err := encodeHeader(h, c, bare)
 	if err != nil {
 		return err
 	}
@@ -65,8 +65,8 @@ func write(path string, c Copy, at time.Time) error {
 	return errors.Join(err, durable.Directory(path))
 }
 
-// describe returns content without the bytes of its parts.
-func describe(c *adapterpb.Content) *adapterpb.Content {
+// withoutData returns content without the bytes of its parts.
+func withoutData(c *adapterpb.Content) *adapterpb.Content {
 	bare := &adapterpb.Content{Context: c.GetContext(), Gone: c.GetGone()}
 	for _, p := range c.GetParts() {
 		bare.Parts = append(bare.Parts, &adapterpb.Part{Name: p.GetName(), ContentType: p.GetContentType(), Size: p.GetSize(), Sha256: p.GetSha256()})
@@ -74,9 +74,9 @@ func describe(c *adapterpb.Content) *adapterpb.Content {
 	return bare
 }
 
-// seal returns a header as text that begins with its checksum. The rest of the header comes from c,
+// encodeHeader returns a header as text that begins with its checksum. The rest of the header comes from c,
 // and from its content as it is to be described.
-func seal(h header, c Copy, content *adapterpb.Content) ([]byte, error) {
+func encodeHeader(h header, c Copy, content *adapterpb.Content) ([]byte, error) {
 	h.Record, h.Key, h.Message = c.Record, c.Item.GetKey(), c.Message
 	var errs [3]error
 	h.Item, errs[0] = proto.Marshal(c.Item)
@@ -147,11 +147,11 @@ func readHeader(path string) (*header, error) {
 	if err != nil {
 		return nil, err
 	}
-	return unseal(path, b)
+	return decodeHeader(path, b)
 }
 
-// unseal reads a header that seal has written to a place with this name.
-func unseal(path string, b []byte) (*header, error) {
+// decodeHeader reads a header that seal has written to a place with this name.
+func decodeHeader(path string, b []byte) (*header, error) {
 	const digits = 2 * sha256.Size
 	if len(b) <= digits {
 		return nil, fmt.Errorf("%s is cut off", path)

@@ -33,8 +33,8 @@ const (
 	headFile = "head"
 	// knownFile marks an item that the ledger knows.
 	knownFile = "known"
-	// unfinished is the suffix of a directory that is still being written.
-	unfinished = ".new"
+	// tempSuffix is the suffix of a directory that is still being written.
+	tempSuffix = ".new"
 	// inlineMax is the largest size of a part that Find returns in memory.
 	inlineMax = 256 << 10
 )
@@ -101,7 +101,7 @@ func Open(dir string, budget int64, log *slog.Logger) (*Store, error) {
 	s := &Store{dir: dir, budget: budget, items: map[id]*entry{}}
 	for _, e := range found {
 		path := filepath.Join(dir, e.Name())
-		if filepath.Ext(path) == unfinished {
+		if filepath.Ext(path) == tempSuffix {
 			if err := os.RemoveAll(path); err != nil {
 				return nil, fmt.Errorf("kept content: %w", err)
 			}
@@ -156,10 +156,10 @@ func (s *Store) Put(_ context.Context, c Copy) error {
 	defer s.release(size) // add counts the stored item again
 	path := s.path(i)
 	at := time.Now()
-	if err := write(path+unfinished, c, at); err != nil {
-		return errors.Join(fmt.Errorf("kept content: %w: make room on the disk of %s", err, s.dir), os.RemoveAll(path+unfinished))
+	if err := write(path+tempSuffix, c, at); err != nil {
+		return errors.Join(fmt.Errorf("kept content: %w: make room on the disk of %s", err, s.dir), os.RemoveAll(path+tempSuffix))
 	}
-	if err := errors.Join(os.RemoveAll(path), os.Rename(path+unfinished, path), durable.Directory(s.dir)); err != nil {
+	if err := errors.Join(os.RemoveAll(path), os.Rename(path+tempSuffix, path), durable.Directory(s.dir)); err != nil {
 		return fmt.Errorf("kept content: %w", err)
 	}
 	s.add(i, &entry{Item{c.Message, c.Item, at, false}, size})

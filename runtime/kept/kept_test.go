@@ -46,7 +46,7 @@ func TestContentOutlivesTheProcess(t *testing.T) {
 	s := open(t, dir, 1<<30)
 	put(t, s, "../a", inline("small"), &adapterpb.Part{Size: int64(len(large)), Content: &adapterpb.Part_Spooled{Spooled: spooled}})
 	put(t, s, "b", inline(""))
-	if err := errors.Join(s.Confirm("record", "b"), s.Confirm("record", "none"), os.Remove(spooled), os.Mkdir(filepath.Join(dir, "cut-off"+unfinished), 0o700)); err != nil {
+	if err := errors.Join(s.Confirm("record", "b"), s.Confirm("record", "none"), os.Remove(spooled), os.Mkdir(filepath.Join(dir, "cut-off"+tempSuffix), 0o700)); err != nil {
 		t.Fatal(err)
 	}
 	s = open(t, dir, 1<<30)

@@ -17,17 +17,17 @@ import (
 )
 
 const (
-	// wholeMax is the largest content that is stored together with its header, in one message.
-	wholeMax = 64 << 10
+	// maxSingleMessage is the largest content that is stored together with its header, in one message.
+	maxSingleMessage = 64 << 10
 	// pieceSize is the size of the messages with larger content, and piecesAhead how many are on
 	// the way at once.
-	pieceSize   = 512 << 10
-	piecesAhead = 8
+	pieceSize         = 512 << 10
+	maxPiecesInFlight = 8
 )
 
 // inMemory returns content with its parts in memory, and their checksums.
 func inMemory(c *adapterpb.Content) (whole *adapterpb.Content, parts []part, err error) {
-	whole = describe(c)
+	whole = withoutData(c)
 	for n, p := range c.GetParts() {
 		var data bytes.Buffer
 		written, err := copyPart(&data, p)
@@ -51,10 +51,10 @@ func piecesOf(record, name string) (p pieces) { return pieces(pieceSubjects(reco
 func (p pieces) upload(ctx context.Context, s *session, c *adapterpb.Content) (parts []part, err error) {
 	for n, from := range c.GetParts() {
 		sending, sendCtx := errgroup.WithContext(ctx)
-		sending.SetLimit(piecesAhead)
+		sending.SetLimit(maxPiecesInFlight)
 		w := &pieceWriter{send: func(i int, data []byte) error {
 			sending.Go(func() error {
-				return insist(sendCtx, func(ctx context.Context) error {
+				return retry(sendCtx, func(ctx context.Context) error {
 					_, err := s.js.Publish(ctx, p.subject(n, i), data)
 					return err
 				})
@@ -134,7 +134,7 @@ func (p pieces) copyTo(ctx context.Context, s *session, to io.Writer, part int, 
 
 // lastOf returns the message with a subject. The error is jetstream.ErrMsgNotFound if there is none.
 func lastOf(ctx context.Context, s *session, subject string) (m *jetstream.RawStreamMsg, err error) {
-	err = insist(ctx, func(ctx context.Context) error {
+	err = retry(ctx, func(ctx context.Context) error {
 		m, err = s.stream.GetLastMsgForSubject(ctx, subject)
 		return err
 	})

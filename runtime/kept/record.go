@@ -26,21 +26,21 @@ type record struct {
 	name string
 	// opening is locked by open, and read-locked by all other operations.
 	opening sync.RWMutex
-	// turn serializes the storing of headers. The queue servers refuse a header while they
+	// publishLock serializes the storing of headers. The queue servers refuse a header while they
 	// compare another one with the same message.
-	turn chan struct{}
+	publishLock chan struct{}
 
 	mu    sync.Mutex
 	why   string // why the record is not open; "": it is
 	owner uint64 // sequence of this owner's message; 0: the queue servers were too full for it
-	items map[string]*held
-	// unclear has the items that the queue servers may have stored without confirming it. Unless
+	items map[string]*sharedItem
+	// indeterminate has the items that the queue servers may have stored without confirming it. Unless
 	// they are removed, the next owner would send them again as new items.
-	unclear map[string]bool
+	indeterminate map[string]bool
 }
 
-// held is an item on the queue servers.
-type held struct {
+// sharedItem is an item on the queue servers.
+type sharedItem struct {
 	Item
 	sequence uint64
 	pieces   string // "": the header has the content
@@ -61,7 +61,7 @@ func (r *record) setProblem(why string) {
 	r.why = why
 }
 
-func (r *record) find(key string) *held {
+func (r *record) find(key string) *sharedItem {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.items[key]
@@ -71,7 +71,7 @@ func (r *record) find(key string) *held {
 func (r *record) mayHave(key string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.unclear[key] || r.items[key] != nil
+	return r.indeterminate[key] || r.items[key] != nil
 }
 
 func (r *record) list() (items []Item) {
@@ -109,7 +109,7 @@ func (r *record) open(ctx context.Context) error {
 			found[key] = h // its content may have been fetched
 		}
 	}
-	r.why, r.owner, r.items, r.unclear = "", owner, found, map[string]bool{}
+	r.why, r.owner, r.items, r.indeterminate = "", owner, found, map[string]bool{}
 	return nil
 }
 
@@ -129,7 +129,7 @@ func (r *record) claim(ctx context.Context, s *session) (owner uint64, err error
 	if !r.cfg.Owns() {
 		return 0, errNotOwner
 	}
-	ctx, cancel := context.WithTimeout(ctx, answerWithin)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	ack, err := s.js.Publish(ctx, ownerSubject(r.name), []byte(r.name), jetstream.WithExpectLastSequencePerSubject(before))
 	refused, _ := errors.AsType[*jetstream.APIError](err)
@@ -158,18 +158,18 @@ func (r *record) canClaim(ctx context.Context) bool {
 }
 
 // stored reads the headers of all items.
-func (r *record) stored(ctx context.Context, s *session, owner uint64) (map[string]*held, error) {
+func (r *record) stored(ctx context.Context, s *session, owner uint64) (map[string]*sharedItem, error) {
 	subjects, err := subjectsBelow(ctx, s, itemSubjects(r.name), owner)
 	if err != nil {
 		return nil, err
 	}
-	found := map[string]*held{}
+	found := map[string]*sharedItem{}
 	for _, subject := range subjects {
 		m, err := lastOf(ctx, s, subject)
 		if err != nil {
 			return nil, err
 		}
-		h, err := unseal(subject, m.Data)
+		h, err := decodeHeader(subject, m.Data)
 		if err != nil {
 			r.cfg.Log.Error("kept content on the queue servers is damaged: the item is in doubt", "error", err)
 			continue
@@ -178,7 +178,7 @@ func (r *record) stored(ctx context.Context, s *session, owner uint64) (map[stri
 		if err := proto.Unmarshal(h.Item, item); err != nil {
 			return nil, fmt.Errorf("kept content: %s: %w", subject, err)
 		}
-		found[h.Key] = &held{Item: Item{h.Message, item, h.At, h.Known}, sequence: m.Sequence, pieces: h.Pieces, size: h.size()}
+		found[h.Key] = &sharedItem{Item: Item{h.Message, item, h.At, h.Known}, sequence: m.Sequence, pieces: h.Pieces, size: h.size()}
 	}
 	return found, nil
 }
@@ -186,7 +186,7 @@ func (r *record) stored(ctx context.Context, s *session, owner uint64) (map[stri
 // subjectsBelow lists the subjects that begin with prefix. The server that answers has at least the
 // message with the given sequence.
 func subjectsBelow(ctx context.Context, s *session, prefix string, sequence uint64) (all []string, err error) {
-	err = insist(ctx, func(ctx context.Context) error {
+	err = retry(ctx, func(ctx context.Context) error {
 		info, err := s.stream.Info(ctx, jetstream.WithSubjectFilter(prefix+".>"))
 		if err != nil {
 			return err
@@ -201,7 +201,7 @@ func subjectsBelow(ctx context.Context, s *session, prefix string, sequence uint
 }
 
 // purgeAbandoned deletes the pieces of content whose header was never stored.
-func (r *record) purgeAbandoned(ctx context.Context, s *session, found map[string]*held) error {
+func (r *record) purgeAbandoned(ctx context.Context, s *session, found map[string]*sharedItem) error {
 	needed := map[string]bool{}
 	for _, h := range found {
 		needed[h.pieces] = true
@@ -224,7 +224,7 @@ func (r *record) purgeAbandoned(ctx context.Context, s *session, found map[strin
 }
 
 func purge(ctx context.Context, s *session, p pieces) error {
-	return insist(ctx, func(ctx context.Context) error { return s.stream.Purge(ctx, jetstream.WithPurgeSubject(p.all())) })
+	return retry(ctx, func(ctx context.Context) error { return s.stream.Purge(ctx, jetstream.WithPurgeSubject(p.all())) })
 }
 
 // begin returns the connection and this owner's sequence. The caller unlocks opening.
@@ -234,13 +234,13 @@ func (r *record) begin() (*session, uint64, error) {
 		return nil, 0, err
 	}
 	if !r.opening.TryRLock() {
-		return nil, 0, fmt.Errorf("%w: its items are being looked for", ErrAway)
+		return nil, 0, fmt.Errorf("%w: its items are being looked for", ErrUnavailable)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.why != "" {
 		r.opening.RUnlock()
-		return nil, 0, fmt.Errorf("%w: %s", ErrAway, r.why)
+		return nil, 0, fmt.Errorf("%w: %s", ErrUnavailable, r.why)
 	}
 	return s, r.owner, nil
 }
@@ -257,25 +257,25 @@ func (r *record) store(ctx context.Context, c Copy, known bool) error {
 	}
 	h := header{At: time.Now(), Known: known}
 	var content *adapterpb.Content
-	if c.size() <= wholeMax {
+	if c.size() <= maxSingleMessage {
 		content, h.Parts, err = inMemory(c.Content)
 	} else {
 		h.Pieces = rand.Text()
-		content = describe(c.Content)
+		content = withoutData(c.Content)
 		h.Parts, err = piecesOf(r.name, h.Pieces).upload(ctx, s, c.Content)
 	}
 	if err != nil {
 		return r.abandon(ctx, s, h.Pieces, err)
 	}
-	text, err := seal(h, c, content)
+	text, err := encodeHeader(h, c, content)
 	if err != nil {
 		return r.abandon(ctx, s, h.Pieces, err)
 	}
 	sequence, err := r.publish(ctx, s, itemSubject(r.name, c.Item.GetKey()), text, owner)
-	if errors.Is(err, ErrAway) {
+	if errors.Is(err, ErrUnavailable) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		r.unclear[c.Item.GetKey()] = true
+		r.indeterminate[c.Item.GetKey()] = true
 		r.why = "they have not said whether they have stored an item"
 		return err
 	}
@@ -284,7 +284,7 @@ func (r *record) store(ctx context.Context, c Copy, known bool) error {
 	}
 	r.mu.Lock()
 	before := r.items[c.Item.GetKey()]
-	r.items[c.Item.GetKey()] = &held{Item: Item{c.Message, c.Item, h.At, known}, sequence: sequence, pieces: h.Pieces, size: h.size()}
+	r.items[c.Item.GetKey()] = &sharedItem{Item: Item{c.Message, c.Item, h.At, known}, sequence: sequence, pieces: h.Pieces, size: h.size()}
 	r.mu.Unlock()
 	if before != nil {
 		r.discard(before)
@@ -298,7 +298,7 @@ func (r *record) abandon(ctx context.Context, s *session, name string, err error
 	if name == "" {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, answerWithin)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	if purgeErr := purge(ctx, s, piecesOf(r.name, name)); purgeErr != nil {
 		r.cfg.Log.Debug("pieces of content stay on the queue servers until the next owner comes", "error", purgeErr)
@@ -310,12 +310,12 @@ func (r *record) abandon(ctx context.Context, s *session, name string, err error
 // written its message since.
 func (r *record) publish(ctx context.Context, s *session, subject string, text []byte, owner uint64) (sequence uint64, err error) {
 	select {
-	case r.turn <- struct{}{}:
-		defer func() { <-r.turn }()
+	case r.publishLock <- struct{}{}:
+		defer func() { <-r.publishLock }()
 	case <-ctx.Done():
 		return 0, ctx.Err()
 	}
-	err = insist(ctx, func(ctx context.Context) error {
+	err = retry(ctx, func(ctx context.Context) error {
 		ack, err := s.js.Publish(ctx, subject, text, jetstream.WithExpectLastSequenceForSubject(owner, ownerSubject(r.name)))
 		if err == nil {
 			sequence = ack.Sequence
@@ -344,7 +344,7 @@ func (r *record) read(ctx context.Context, key string) (message string, c *adapt
 	if err != nil {
 		return "", nil, fmt.Errorf("kept content on the queue servers: %w", err)
 	}
-	h, err := unseal(subject, m.Data)
+	h, err := decodeHeader(subject, m.Data)
 	if err != nil {
 		return "", nil, fmt.Errorf("kept content on the queue servers: %w", err)
 	}
@@ -359,7 +359,7 @@ func (r *record) read(ctx context.Context, key string) (message string, c *adapt
 }
 
 // fetch sets c's parts to files on this node's disk, which stay until the item is removed.
-func (r *record) fetch(ctx context.Context, s *session, item *held, h *header, c *adapterpb.Content) error {
+func (r *record) fetch(ctx context.Context, s *session, item *sharedItem, h *header, c *adapterpb.Content) error {
 	if dir := r.fetchedTo(item, ""); dir != "" {
 		return readParts(dir, h, c)
 	}
@@ -367,7 +367,7 @@ func (r *record) fetch(ctx context.Context, s *session, item *held, h *header, c
 	if err := disk.reserve(h.size()); err != nil {
 		return err
 	}
-	dir, err := os.MkdirTemp(disk.dir, "*"+unfinished) // left over, it is deleted at the next start
+	dir, err := os.MkdirTemp(disk.dir, "*"+tempSuffix) // left over, it is deleted at the next start
 	if err == nil {
 		err = piecesOf(r.name, h.Pieces).download(ctx, s, h, c, dir)
 	}
@@ -389,7 +389,7 @@ func (r *record) fetch(ctx context.Context, s *session, item *held, h *header, c
 }
 
 // fetchedTo returns the directory with an item's files, which is dir if there is none yet.
-func (r *record) fetchedTo(item *held, dir string) string {
+func (r *record) fetchedTo(item *sharedItem, dir string) string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	item.fetched = cmp.Or(item.fetched, dir)
@@ -407,7 +407,7 @@ func readParts(dir string, h *header, c *adapterpb.Content) error {
 }
 
 // discard deletes what fetch has written.
-func (r *record) discard(h *held) {
+func (r *record) discard(h *sharedItem) {
 	r.mu.Lock()
 	dir := h.fetched
 	h.fetched = ""
@@ -435,7 +435,7 @@ func (r *record) remove(ctx context.Context, key string) error {
 	if item == nil {
 		return nil
 	}
-	err = insist(ctx, func(ctx context.Context) error {
+	err = retry(ctx, func(ctx context.Context) error {
 		return s.stream.Purge(ctx, jetstream.WithPurgeSubject(itemSubject(r.name, key)), jetstream.WithPurgeSequence(item.sequence+1))
 	})
 	if err != nil {

@@ -16,18 +16,18 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
-// ErrAway: the queue servers do not answer, or have no majority.
-var ErrAway = errors.New("the queue servers do not answer")
+// ErrUnavailable: the queue servers do not answer, or have no majority.
+var ErrUnavailable = errors.New("the queue servers do not answer")
 
 const (
 	// connectEvery is how often the connection is checked.
 	connectEvery = 250 * time.Millisecond
-	// answerWithin bounds the wait for an answer of the queue servers, and insistFor that for an
+	// requestTimeout bounds the wait for an answer of the queue servers, and insistFor that for an
 	// operation, which is repeated: after a death the servers need some seconds to agree on a
 	// leader, and forget what they are asked meanwhile.
-	answerWithin = 3 * time.Second
-	insistFor    = 20 * time.Second
-	insistEvery  = 100 * time.Millisecond
+	requestTimeout = 3 * time.Second
+	retryTimeout   = 20 * time.Second
+	retryInterval  = 100 * time.Millisecond
 )
 
 // ServersConfig configures NewServers.
@@ -116,21 +116,21 @@ func (s *Servers) replace(next *session, why string) {
 	}
 }
 
-// current returns the connection, or an error of type [ErrAway].
+// current returns the connection, or an error of type [ErrUnavailable].
 func (s *Servers) current() (*session, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.session == nil {
-		return nil, fmt.Errorf("%w: %s", ErrAway, s.why)
+		return nil, fmt.Errorf("%w: %s", ErrUnavailable, s.why)
 	}
 	return s.session, nil
 }
 
 // connect connects to the queue server, and creates the stream for content if there is none.
 func connect(ctx context.Context, access protocol.QueueAccess) (_ *session, err error) {
-	ctx, cancel := context.WithTimeout(ctx, answerWithin)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	conn, err := nats.Connect("nats://"+access.Address, nats.UserInfo(access.User, access.Password), nats.NoReconnect(), nats.Timeout(answerWithin))
+	conn, err := nats.Connect("nats://"+access.Address, nats.UserInfo(access.User, access.Password), nats.NoReconnect(), nats.Timeout(requestTimeout))
 	if err != nil {
 		return nil, err
 	}
@@ -159,12 +159,12 @@ func connect(ctx context.Context, access protocol.QueueAccess) (_ *session, err 
 // errRefused: the queue servers have refused a message because of what is stored already.
 var errRefused = errors.New("another owner has stored something since")
 
-// insist repeats an operation until the queue servers answer. The error is ErrAway if they do not.
-func insist(ctx context.Context, try func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(ctx, insistFor)
+// retry repeats an operation until the queue servers answer. The error is ErrAway if they do not.
+func retry(ctx context.Context, try func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, retryTimeout)
 	defer cancel()
 	for {
-		attempt, done := context.WithTimeout(ctx, answerWithin)
+		attempt, done := context.WithTimeout(ctx, requestTimeout)
 		err := try(attempt)
 		done()
 		var refused *jetstream.APIError
@@ -176,8 +176,8 @@ func insist(ctx context.Context, try func(context.Context) error) error {
 		case errors.As(err, &refused) && isFull(refused):
 			return fmt.Errorf("%w: %s (%w)", ErrFull, fullRemedy, err)
 		}
-		if !pause.For(ctx, insistEvery) {
-			return fmt.Errorf("%w: %w", ErrAway, err)
+		if !pause.For(ctx, retryInterval) {
+			return fmt.Errorf("%w: %w", ErrUnavailable, err)
 		}
 	}
 }

@@ -52,9 +52,9 @@ func OpenShared(cfg SharedConfig) *Shared {
 	s := &Shared{cfg: cfg, cancel: cancel, records: map[string]*record{}}
 	for _, name := range cfg.Records {
 		if s.records[name] == nil {
-			r := &record{cfg: &s.cfg, name: name, turn: make(chan struct{}, 1), why: "the items there are not known yet", unclear: map[string]bool{}}
+			r := &record{cfg: &s.cfg, name: name, publishLock: make(chan struct{}, 1), why: "the items there are not known yet", indeterminate: map[string]bool{}}
 			s.records[name] = r
-			s.tasks.Go(func() { r.follow(ctx) })
+			s.tasks.Go(func() { r.maintain(ctx) })
 		}
 	}
 	return s
@@ -160,23 +160,23 @@ func (s *Shared) Remove(ctx context.Context, record, key string) error {
 const (
 	// openEvery is how often a record is tried to be opened, and liftEvery how often its items on
 	// this node's disk are looked for.
-	openEvery = 250 * time.Millisecond
-	liftEvery = 5 * time.Second
+	openEvery   = 250 * time.Millisecond
+	uploadEvery = 5 * time.Second
 )
 
-// follow opens the record, again if necessary, and stores its items from this node's disk on the
+// maintain opens the record, again if necessary, and stores its items from this node's disk on the
 // queue servers.
-func (r *record) follow(ctx context.Context) {
-	for lifted := (time.Time{}); ; {
+func (r *record) maintain(ctx context.Context) {
+	for uploaded := (time.Time{}); ; {
 		if r.problem() != "" || r.canClaim(ctx) {
-			lifted = time.Time{}
+			uploaded = time.Time{}
 			if err := r.open(ctx); err != nil {
 				r.setProblem(err.Error())
 			}
 		}
-		if r.problem() == "" && time.Since(lifted) >= liftEvery {
-			r.lift(ctx)
-			lifted = time.Now()
+		if r.problem() == "" && time.Since(uploaded) >= uploadEvery {
+			r.uploadLocal(ctx)
+			uploaded = time.Now()
 		}
 		if !pause.For(ctx, openEvery) {
 			return
@@ -184,9 +184,9 @@ func (r *record) follow(ctx context.Context) {
 	}
 }
 
-// lift stores the items of this node's disk on the queue servers. Their files stay until Remove,
+// uploadLocal stores the items of this node's disk on the queue servers. Their files stay until Remove,
 // because a delivery may be reading them.
-func (r *record) lift(ctx context.Context) {
+func (r *record) uploadLocal(ctx context.Context) {
 	disk := r.cfg.Disk
 	for _, item := range disk.Items(r.name) {
 		key := item.Item.GetKey()
@@ -215,4 +215,4 @@ func (r *record) lift(ctx context.Context) {
 	}
 }
 
-var errNotOwner = fmt.Errorf("this node's lease has run out: %w", ErrAway)
+var errNotOwner = fmt.Errorf("this node's lease has run out: %w", ErrUnavailable)

@@ -193,7 +193,7 @@ func TestItemsOfTheDiskGoToTheQueueServers(t *testing.T) {
 	if err := n.put(t, "without servers", true, inline("x")); err != nil {
 		t.Fatal(err)
 	}
-	if err := n.put(t, "at the source", false, inline("x")); !errors.Is(err, ErrAway) {
+	if err := n.put(t, "at the source", false, inline("x")); !errors.Is(err, ErrUnavailable) {
 		t.Errorf("an item that is still at its source: %v, want that the queue servers are away", err)
 	}
 	waiting.Until(t, "the location says why it takes nothing", func() bool { return strings.Contains(n.Ready("record"), "it does not run") })
@@ -249,7 +249,7 @@ func TestContentThatSeveralReadAtOnceLeavesNothingBehind(t *testing.T) {
 func TestDamagedContentOnTheQueueServersIsFound(t *testing.T) {
 	q := startQueueServer(t, 1<<30)
 	n := q.node(t).awaitReady(t)
-	if err := errors.Join(n.put(t, "a", false, inline("x")), n.put(t, "b", false, inline(strings.Repeat("x", wholeMax+1)))); err != nil {
+	if err := errors.Join(n.put(t, "a", false, inline("x")), n.put(t, "b", false, inline(strings.Repeat("x", maxSingleMessage+1)))); err != nil {
 		t.Fatal(err)
 	}
 	s, err := n.cfg.Servers.current()
@@ -264,7 +264,7 @@ func TestDamagedContentOnTheQueueServersIsFound(t *testing.T) {
 		}
 	}
 	for _, key := range []string{"a", "b"} {
-		if _, c, err := n.Find(t.Context(), "record", key); err == nil || errors.Is(err, ErrAway) {
+		if _, c, err := n.Find(t.Context(), "record", key); err == nil || errors.Is(err, ErrUnavailable) {
 			t.Errorf("%s: found %v, %v; want an error", key, c, err)
 		}
 	}
@@ -273,7 +273,7 @@ func TestDamagedContentOnTheQueueServersIsFound(t *testing.T) {
 func TestAFullQueueServerIsSaid(t *testing.T) {
 	q := startQueueServer(t, 1<<20)
 	n := q.node(t).awaitReady(t)
-	content := strings.Repeat("x", wholeMax)
+	content := strings.Repeat("x", maxSingleMessage)
 	for i := 0; ; i++ {
 		err := n.put(t, fmt.Sprint(i), false, inline(content))
 		if err == nil && i < 100 {

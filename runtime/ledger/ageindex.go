@@ -10,16 +10,16 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// indexed is an Item as the indexes have it, in less memory.
-type indexed struct {
+// indexEntry is an Item as the indexes have it, in less memory.
+type indexEntry struct {
 	record unique.Handle[string]
 	key    string
 	fate   *pb.Fate
 }
 
-func (i indexed) item() Item { return ItemOf(i.record.Value(), i.key, i.fate) }
+func (i indexEntry) item() Item { return ItemOf(i.record.Value(), i.key, i.fate) }
 
-func byAge(a, b indexed) int {
+func byAge(a, b indexEntry) int {
 	return cmp.Or(cmp.Compare(sinceMs(a.fate), sinceMs(b.fate)), cmp.Compare(a.record.Value(), b.record.Value()), cmp.Compare(a.key, b.key))
 }
 
@@ -30,37 +30,37 @@ func byAge(a, b indexed) int {
 type ageIndex struct {
 	chunks []*chunk // none is empty
 	// self marks the chunks that no copy shares.
-	self *owner
+	self *cowToken
 }
 
 type chunk struct {
-	owner *owner
-	items []indexed
+	owner *cowToken
+	items []indexEntry
 }
 
-// owner has a size, because Go may give values without size the same address.
-type owner struct{ _ byte }
+// cowToken has a size, because Go may give values without size the same address.
+type cowToken struct{ _ byte }
 
 const chunkItems = 128
 
-func newAgeIndex() *ageIndex { return &ageIndex{self: &owner{}} }
+func newAgeIndex() *ageIndex { return &ageIndex{self: &cowToken{}} }
 
 // clone returns a copy. It takes a few microseconds for a million items.
 func (x *ageIndex) clone() *ageIndex {
-	x.self = &owner{} // all chunks are shared now
-	return &ageIndex{chunks: slices.Clone(x.chunks), self: &owner{}}
+	x.self = &cowToken{} // all chunks are shared now
+	return &ageIndex{chunks: slices.Clone(x.chunks), self: &cowToken{}}
 }
 
 // find returns the place of an item: its chunk, and the position there.
-func (x *ageIndex) find(i indexed) (c, at int, found bool) {
+func (x *ageIndex) find(i indexEntry) (c, at int, found bool) {
 	c = sort.Search(len(x.chunks), func(n int) bool { return byAge(x.chunks[n].items[0], i) > 0 })
 	c = max(c-1, 0)
 	at, found = slices.BinarySearchFunc(x.chunks[c].items, i, byAge)
 	return c, at, found
 }
 
-func (x *ageIndex) newChunk(items ...indexed) *chunk {
-	return &chunk{owner: x.self, items: append(make([]indexed, 0, chunkItems), items...)}
+func (x *ageIndex) newChunk(items ...indexEntry) *chunk {
+	return &chunk{owner: x.self, items: append(make([]indexEntry, 0, chunkItems), items...)}
 }
 
 // own returns a chunk that may be changed.
@@ -71,7 +71,7 @@ func (x *ageIndex) own(c int) *chunk {
 	return x.chunks[c]
 }
 
-func (x *ageIndex) add(i indexed) {
+func (x *ageIndex) add(i indexEntry) {
 	if len(x.chunks) == 0 {
 		x.chunks = []*chunk{x.newChunk(i)}
 		return
@@ -99,7 +99,7 @@ func (x *ageIndex) add(i indexed) {
 	k.items = slices.Insert(k.items, at, i)
 }
 
-func (x *ageIndex) remove(i indexed) {
+func (x *ageIndex) remove(i indexEntry) {
 	if len(x.chunks) == 0 {
 		return
 	}

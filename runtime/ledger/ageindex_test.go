@@ -14,16 +14,16 @@ import (
 func TestTheAgeIndexIsASortedSetWhoseCopiesAreIndependent(t *testing.T) {
 	type sameSet struct {
 		index *ageIndex
-		items map[string]indexed
+		items map[string]indexEntry
 	}
 	check := func(t *rapid.T, s sameSet) {
-		want := []indexed{}
+		want := []indexEntry{}
 		for _, i := range s.items {
 			want = append(want, i)
 		}
 		slices.SortFunc(want, byAge)
 		got := slices.Collect(s.index.oldestFirst())
-		if !slices.EqualFunc(got, want, func(a Item, b indexed) bool { return a == b.item() }) {
+		if !slices.EqualFunc(got, want, func(a Item, b indexEntry) bool { return a == b.item() }) {
 			t.Fatalf("the index has %d items, want these %d", len(got), len(want))
 		}
 		slices.Reverse(got)
@@ -37,7 +37,7 @@ func TestTheAgeIndexIsASortedSetWhoseCopiesAreIndependent(t *testing.T) {
 		}
 	}
 	rapid.Check(t, func(t *rapid.T) {
-		sets := []sameSet{{newAgeIndex(), map[string]indexed{}}}
+		sets := []sameSet{{newAgeIndex(), map[string]indexEntry{}}}
 		for range rapid.IntRange(1, 12).Draw(t, "steps") {
 			s := sets[rapid.IntRange(0, len(sets)-1).Draw(t, "set")]
 			from, many := rapid.IntRange(0, 500).Draw(t, "from"), rapid.IntRange(1, 3*chunkItems).Draw(t, "many")
@@ -45,7 +45,7 @@ func TestTheAgeIndexIsASortedSetWhoseCopiesAreIndependent(t *testing.T) {
 			add := rapid.Bool().Draw(t, "add")
 			for n := range many {
 				at := from + n*step
-				i := indexed{record: unique.Make("in"), key: fmt.Sprint(at), fate: &pb.Fate{State: pb.Fate_INTENDED, IntendedAtMs: int64(at / 3)}}
+				i := indexEntry{record: unique.Make("in"), key: fmt.Sprint(at), fate: &pb.Fate{State: pb.Fate_INTENDED, IntendedAtMs: int64(at / 3)}}
 				if add {
 					s.index.add(i)
 					s.items[i.key] = i
@@ -55,7 +55,7 @@ func TestTheAgeIndexIsASortedSetWhoseCopiesAreIndependent(t *testing.T) {
 				}
 			}
 			if rapid.Bool().Draw(t, "copy") {
-				items := map[string]indexed{}
+				items := map[string]indexEntry{}
 				for key, i := range s.items {
 					items[key] = i
 				}
@@ -72,7 +72,7 @@ func TestOldChunksOfTheAgeIndexAreFull(t *testing.T) {
 	const items = 10 * chunkItems
 	x := newAgeIndex()
 	for n := range items {
-		x.add(indexed{record: unique.Make("in"), key: fmt.Sprint(n), fate: &pb.Fate{IntendedAtMs: int64(n)}})
+		x.add(indexEntry{record: unique.Make("in"), key: fmt.Sprint(n), fate: &pb.Fate{IntendedAtMs: int64(n)}})
 	}
 	if len(x.chunks) != items/chunkItems {
 		t.Errorf("%d items are in %d chunks of %d", items, len(x.chunks), chunkItems)

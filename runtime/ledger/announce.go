@@ -12,12 +12,12 @@ import (
 // raft sends an empty request every one to two Timing.Commit, and a takeover by a follower would
 // wait for it. So the leader announces the commits that followers may wait for.
 
-// commitment is a committed entry, with the term of the leader that appended the entry.
-type commitment struct{ index, term uint64 }
+// committedEntry is a committed entry, with the term of the leader that appended the entry.
+type committedEntry struct{ index, term uint64 }
 
-// awaited reports whether a follower may wait for the command. Only the proposer waits for the
+// followersAwait reports whether a follower may wait for the command. Only the proposer waits for the
 // frequent commands.
-func awaited(c *pb.Command) bool {
+func followersAwait(c *pb.Command) bool {
 	switch c.GetKind().(type) {
 	case *pb.Command_Fates, *pb.Command_Grant, *pb.Command_Piece, *pb.Command_Arrived, *pb.Command_Attend:
 		return false
@@ -47,7 +47,7 @@ func (ps *pipelines) remove(p *pipeline) {
 }
 
 // announce has all followers learn of a committed entry. It does not block.
-func (ps *pipelines) announce(c commitment) {
+func (ps *pipelines) announce(c committedEntry) {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
 	for p := range ps.open {
@@ -72,9 +72,9 @@ func sentBy(r *raft.AppendEntriesRequest) *sentRequest {
 	return sent
 }
 
-// with returns the request that announces a commitment, or nil if the follower knows already, lacks
+// announcement returns the request that announces a commitment, or nil if the follower knows already, lacks
 // the entry, or may have another leader's entry at the same index.
-func (s *sentRequest) with(c commitment) *raft.AppendEntriesRequest {
+func (s *sentRequest) announcement(c committedEntry) *raft.AppendEntriesRequest {
 	if s == nil || s.Term != c.term || c.index > s.PrevLogEntry || c.index <= s.LeaderCommitIndex {
 		return nil
 	}

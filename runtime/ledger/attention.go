@@ -9,20 +9,20 @@ import (
 )
 
 const (
-	// maxConcerns bounds the conditions that need attention at a time.
-	maxConcerns = 1000
-	// keptConcern is how long a concern that is over waits for its notification.
-	keptConcern = 24 * time.Hour
+	// maxAlerts bounds the conditions that need attention at a time.
+	maxAlerts = 1000
+	// resolvedAlertRetention is how long a concern that is over waits for its notification.
+	resolvedAlertRetention = 24 * time.Hour
 	// maxWaiting bounds the items of a record whose waiting time is known.
 	maxWaiting = 100
-	// tellWithin is how long a node may take to notify people before another node may do so.
-	tellWithin = 2 * time.Minute
+	// notifyClaimTTL is how long a node may take to notify people before another node may do so.
+	notifyClaimTTL = 2 * time.Minute
 )
 
-// expect notes the expectations of a new deployment's locations. An unchanged expectation
+// setExpectations notes the expectations of a new deployment's locations. An unchanged expectation
 // keeps its count of arrivals, even if the location was renamed; inherited maps locations to
 // their records.
-func (m *Machine) expect(d *pb.Deploy, inherited map[string]string) {
+func (m *Machine) setExpectations(d *pb.Deploy, inherited map[string]string) {
 	if m.s.Version < VersionOfAttention {
 		return
 	}
@@ -68,21 +68,21 @@ func (m *Machine) arrived(a *pb.Arrived) error {
 	return nil
 }
 
-// attend updates the conditions that need attention, with an event for each that begins or
+// updateAlerts updates the conditions that need attention, with an event for each that begins or
 // ends.
-func (m *Machine) attend(a *pb.Attend) error {
+func (m *Machine) updateAlerts(a *pb.Attend) error {
 	for _, c := range a.GetBegin() {
 		if c.GetKey() == "" {
 			return fmt.Errorf("%w: what needs attention has no key", ErrIllegal)
 		}
 	}
 	if t := a.GetTelling(); t != nil {
-		if err := m.tell(t); err != nil {
+		if err := m.recordNotification(t); err != nil {
 			return err
 		}
 	}
 	for _, c := range a.GetBegin() {
-		m.begin(c)
+		m.raiseAlert(c)
 	}
 	for _, key := range a.GetEnd() {
 		c := m.s.Concerns[key]
@@ -91,19 +91,19 @@ func (m *Machine) attend(a *pb.Attend) error {
 		}
 		m.itemEvent(&pb.Event{Kind: "attention-over", GapMs: -1, Text: c.Text})
 		c.EndedMs = m.at
-		m.forgetConcern(c)
+		m.pruneAlert(c)
 	}
 	for _, key := range sortedKeys(m.s.Concerns) { // whose notification has failed for too long
-		if c := m.s.Concerns[key]; c.EndedMs != 0 && m.at-c.EndedMs > keptConcern.Milliseconds() {
+		if c := m.s.Concerns[key]; c.EndedMs != 0 && m.at-c.EndedMs > resolvedAlertRetention.Milliseconds() {
 			delete(m.s.Concerns, key)
 		}
 	}
 	return nil
 }
 
-func (m *Machine) begin(c *pb.Concern) {
+func (m *Machine) raiseAlert(c *pb.Concern) {
 	was := m.s.Concerns[c.Key]
-	if was == nil && len(m.s.Concerns) >= maxConcerns {
+	if was == nil && len(m.s.Concerns) >= maxAlerts {
 		return
 	}
 	if m.s.Concerns == nil {
@@ -115,19 +115,19 @@ func (m *Machine) begin(c *pb.Concern) {
 	}
 }
 
-// forgetConcern removes a concern that is over, unless a notification of its end is due.
-func (m *Machine) forgetConcern(c *pb.Concern) {
+// pruneAlert removes a concern that is over, unless a notification of its end is due.
+func (m *Machine) pruneAlert(c *pb.Concern) {
 	if c.EndedMs != 0 && len(c.Told) == 0 {
 		delete(m.s.Concerns, c.Key)
 	}
 }
 
-// tell notes which node notifies people of concerns, and which notifications were sent.
-func (m *Machine) tell(t *pb.Telling) error {
+// recordNotification notes which node notifies people of concerns, and which notifications were sent.
+func (m *Machine) recordNotification(t *pb.Telling) error {
 	keys := slices.Concat(t.GetBegun(), t.GetOver())
 	for _, key := range keys {
 		told := m.s.Concerns[key].GetTold()[t.GetWay()]
-		if teller := told.GetTeller(); !t.GetDone() && teller != "" && teller != t.GetNode() && m.at-told.GetTellerMs() < tellWithin.Milliseconds() {
+		if teller := told.GetTeller(); !t.GetDone() && teller != "" && teller != t.GetNode() && m.at-told.GetTellerMs() < notifyClaimTTL.Milliseconds() {
 			return fmt.Errorf("tell of %s by %s: %s does: %w", key, t.GetWay(), teller, ErrStale)
 		}
 	}
@@ -145,7 +145,7 @@ func (m *Machine) tell(t *pb.Telling) error {
 			c.Told[t.GetWay()] = &pb.Told{Begun: begun, Teller: t.GetNode(), TellerMs: m.at}
 		case slices.Contains(t.GetOver(), key):
 			delete(c.Told, t.GetWay())
-			m.forgetConcern(c)
+			m.pruneAlert(c)
 		default:
 			c.Told[t.GetWay()] = &pb.Told{Begun: true}
 		}

@@ -82,6 +82,6 @@ func TestOneNodeTellsPeopleAndAnotherIfItIsGone(t *testing.T) {
 	m := NewMachine()
 	play(t, m, &pb.Command{Kind: &pb.Command_Attend{Attend: &pb.Attend{Begin: []*pb.Concern{{Key: "x"}}}}}, tell("a", 0), tell("a", time.Second))
 	refuse(t, m, ErrStale, tell("b", 2*time.Second))
-	play(t, m, tell("b", time.Second+tellWithin))
-	refuse(t, m, ErrStale, tell("a", 2*time.Second+tellWithin))
+	play(t, m, tell("b", time.Second+notifyClaimTTL))
+	refuse(t, m, ErrStale, tell("a", 2*time.Second+notifyClaimTTL))
 }

@@ -58,30 +58,30 @@ var ErrNotEmpty = errors.New("the node's data directory holds a ledger: a backup
 // Restore makes a stopped node with an empty disk a cluster of its own, with the ledger of a
 // backup. All its locations are held: see held.go. The new cluster's ID succeeds the old one, as
 // after Recover.
-func Restore(r Restored) (remains Remains, err error) {
+func Restore(r Restored) (state OfflineState, err error) {
 	m, err := readSnapshot(bytes.NewReader(r.Snapshot))
 	switch {
 	case err != nil:
-		return remains, err
+		return state, err
 	case m.s.Version > MachineVersion:
-		return remains, fmt.Errorf("backup: %w", ErrTooOld)
+		return state, fmt.Errorf("backup: %w", ErrTooOld)
 	case m.s.Version < VersionOfRecords:
-		return remains, errors.New("the backup is from before the ledger knew its sources")
+		return state, errors.New("the backup is from before the ledger knew its sources")
 	}
 	if _, err := DiskID(r.DataDir); err != nil {
-		return remains, err
+		return state, err
 	}
 	d, err := openDisk(r.Node, r.DataDir)
 	if err != nil {
-		return remains, err
+		return state, err
 	}
 	defer func() { err = errors.Join(err, d.close()) }()
 	if has, err := raft.HasExistingState(d.store, d.store, d.snapshots); err != nil || has {
-		return remains, errors.Join(err, ErrNotEmpty)
+		return state, errors.Join(err, ErrNotEmpty)
 	}
 	m.restore(r)
-	if err := d.begin(m, r.Address); err != nil {
-		return remains, fmt.Errorf("restore: %w", err)
+	if err := d.writeFirstSnapshot(m, r.Address); err != nil {
+		return state, fmt.Errorf("restore: %w", err)
 	}
 	return d.inspect()
 }
@@ -105,8 +105,8 @@ func (m *Machine) restore(r Restored) {
 	m.event(&pb.Event{Kind: "cluster-restored", Node: r.Node, Text: "from the backup of " + r.At.UTC().Format(time.RFC3339) + ", as cluster " + m.s.ClusterId})
 }
 
-// begin writes the first snapshot of an empty disk, with this node as the only server.
-func (d *offline) begin(m *Machine, address string) error {
+// writeFirstSnapshot writes the first snapshot of an empty disk, with this node as the only server.
+func (d *offline) writeFirstSnapshot(m *Machine, address string) error {
 	servers := raft.Configuration{Servers: []raft.Server{{ID: serverID(d.node, d.disk), Address: raft.ServerAddress(address), Suffrage: raft.Voter}}}
 	const term = 1
 	sink, err := d.snapshots.Create(raft.SnapshotVersionMax, max(m.s.Index, 1), term, servers, 1, d.transport)

@@ -8,14 +8,14 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// maxCommon bounds the lists that common remembers.
-const maxCommon = 1000
+// maxInterned bounds the lists that common remembers.
+const maxInterned = 1000
 
-// common remembers lists of ports, so that a million fates with the same ports share one list.
-type common map[string][]string // by the ports' names, which cannot contain the separator
+// interner remembers lists of ports, so that a million fates with the same ports share one list.
+type interner map[string][]string // by the ports' names, which cannot contain the separator
 
-// share replaces values of a new fate by equal values of earlier fates.
-func (c common) share(f *pb.Fate) {
+// intern replaces values of a new fate by equal values of earlier fates.
+func (c interner) intern(f *pb.Fate) {
 	f.Pending, f.Delivered = c.list(f.Pending), c.list(f.Delivered)
 	if f.Reason != "" {
 		f.Reason = unique.Make(f.Reason).Value()
@@ -28,7 +28,7 @@ func (c common) share(f *pb.Fate) {
 	}
 }
 
-func (c common) list(ports []string) []string {
+func (c interner) list(ports []string) []string {
 	if len(ports) == 0 {
 		return nil
 	}
@@ -39,7 +39,7 @@ func (c common) list(ports []string) []string {
 	if known, ok := c[key]; ok {
 		return known
 	}
-	if len(c) >= maxCommon {
+	if len(c) >= maxInterned {
 		clear(c)
 	}
 	c[key] = slices.Clip(ports)

@@ -45,12 +45,12 @@ func newContacts(t raft.Transport, votes raft.WithPreVote, gap time.Duration) *c
 func (c *contacts) AppendEntries(id raft.ServerID, at raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	err := c.Transport.AppendEntries(id, at, args, resp)
 	if err == nil && resp.Success {
-		c.note(id, resp.LastLog)
+		c.record(id, resp.LastLog)
 	}
 	return err
 }
 
-func (c *contacts) note(id raft.ServerID, last uint64) {
+func (c *contacts) record(id raft.ServerID, last uint64) {
 	now := c.now()
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -27,10 +27,10 @@ func damaged(file string, cause error) error {
 		ErrDamaged, file, cause, dir, dir)
 }
 
-// guarded calls do, which uses the file through bbolt, and returns damage as an error. bbolt
+// catchCorruption calls do, which uses the file through bbolt, and returns damage as an error. bbolt
 // itself panics on a damaged page, or faults when it reads mapped memory behind the end of
 // the file.
-func guarded(file string, do func() error) (err error) {
+func catchCorruption(file string, do func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if cause := recover(); cause != nil {
@@ -45,7 +45,7 @@ func guarded(file string, do func() error) (err error) {
 // readable.
 func (l *Ledger) startRaft(start func() error) error {
 	dir := filepath.Join(l.cfg.DataDir, "raft")
-	err := guarded(filepath.Join(dir, logFile), start)
+	err := catchCorruption(filepath.Join(dir, logFile), start)
 	if err != nil && err.Error() == "failed to load any existing snapshots" {
 		return damaged(filepath.Join(dir, "snapshots"), errors.New("none of them can be read"))
 	}
@@ -54,7 +54,7 @@ func (l *Ledger) startRaft(start func() error) error {
 
 // readLog opens an existing log read-only. The error is fs.ErrNotExist if the log does not
 // exist or has never been written to.
-func readLog(path string, look func(*bbolt.Tx) error) error {
+func readLog(path string, read func(*bbolt.Tx) error) error {
 	info, err := os.Stat(path)
 	if err == nil && info.Size() == 0 {
 		err = fs.ErrNotExist
@@ -62,12 +62,12 @@ func readLog(path string, look func(*bbolt.Tx) error) error {
 	if err != nil {
 		return fmt.Errorf("open %s: %w", path, err)
 	}
-	return guarded(path, func() error {
+	return catchCorruption(path, func() error {
 		db, err := openBolt(path, &bbolt.Options{Timeout: openTimeout, ReadOnly: true})
 		if err != nil {
 			return err
 		}
-		return errors.Join(db.View(look), db.Close())
+		return errors.Join(db.View(read), db.Close())
 	})
 }
 
@@ -80,7 +80,7 @@ func checkLog(path string) error {
 		}
 		defer file.Close()
 		size := int64(tx.DB().Info().PageSize)
-		p := &pages{file: file, size: size, count: tx.Size() / size, read: map[uint64]bool{}, each: checkEntry}
+		p := &pageChecker{file: file, size: size, count: tx.Size() / size, read: map[uint64]bool{}, each: checkEntry}
 		if err := p.tree("", uint64(tx.Cursor().Bucket().Root()), nil, nil); err != nil {
 			return damaged(path, err)
 		}

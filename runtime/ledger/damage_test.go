@@ -185,7 +185,7 @@ func FuzzPages(f *testing.F) {
 	f.Add(data, uint64(3))
 	f.Add(data[:len(data)/2], uint64(4))
 	f.Fuzz(func(t *testing.T, data []byte, root uint64) {
-		p := &pages{
+		p := &pageChecker{
 			file: bytes.NewReader(data), size: 4096, count: int64(len(data)/4096) + 1, read: map[uint64]bool{}, each: checkEntry,
 		}
 		_ = p.tree("", root, nil, nil) // must end without a panic

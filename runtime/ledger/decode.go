@@ -221,7 +221,7 @@ func (m *Machine) decodeFate(b []byte, l *pb.Location) error {
 	if l.Fates == nil {
 		l.Fates = map[string]*pb.Fate{}
 	}
-	m.common.share(f)
+	m.interner.intern(f)
 	l.Fates[key] = f
 	return nil
 }

@@ -21,7 +21,7 @@ func (m *Machine) deploy(d *pb.Deploy) error {
 	}
 	inherited := RecordsFor(m.s, d.GetSources(), d.GetRenamed()) // before the new deployment is appended
 	successions := Successions(m.s, d, inherited)
-	m.noteItemKeys(d.GetPreviousItemKeys())
+	m.updateItemKeys(d.GetPreviousItemKeys())
 	m.s.Deployments = appendBounded(m.s.Deployments, &pb.Deployment{
 		Version: d.GetVersion(), Name: d.GetName(), Source: d.GetSource(), Parsed: d.GetParsed(),
 		AtMs: m.at, Groups: d.GetGroups(), Locations: d.GetLocations(), Sources: d.GetSources(),
@@ -43,10 +43,10 @@ func (m *Machine) deploy(d *pb.Deploy) error {
 		}
 	}
 	m.retry("", "there is a new deployment")
-	m.expect(d, inherited)
+	m.setExpectations(d, inherited)
 	m.assignRecords(d, inherited)
 	m.assignDestinations(d)
-	m.succeed(d, successions)
+	m.applySuccessions(d, successions)
 	for location, group := range d.GetLocations() {
 		if m.s.Holders[location] == "" {
 			m.s.Holders[location] = group

@@ -34,7 +34,7 @@ func (m *Machine) Digest() Digest { return m.digest }
 func (m *Machine) computeDigest() Digest {
 	sum := m.fatesDigest
 	for id, s := range m.s.Sessions {
-		sum ^= hash("session", []string{id, s.Node}, s.Granted, number(s.Expired), number(s.Left))
+		sum ^= hash("session", []string{id, s.Node}, s.Granted, boolToUint(s.Expired), boolToUint(s.Left))
 	}
 	for name, g := range m.s.Groups {
 		sum ^= hash("group", []string{name, g.Owner, g.Incarnation, g.MovingTo, g.Pinned}, g.Epoch, uint64(g.FailedUntilMs))
@@ -62,7 +62,7 @@ func (m *Machine) computeDigest() Digest {
 		sum ^= hash("token", texts, uint64(t.ExpiresAtMs))
 	}
 	for record, h := range m.s.GetHeld() {
-		sum ^= hash("held", []string{record}, number(h.Delivered))
+		sum ^= hash("held", []string{record}, boolToUint(h.Delivered))
 	}
 	for node, at := range m.s.GetRevokedMs() {
 		sum ^= hash("revoked", []string{node}, uint64(at))
@@ -106,10 +106,10 @@ func hashFate(location, key string, f *pb.Fate) uint64 {
 		texts = append(texts, d.GetPort(), strconv.FormatUint(d.GetDestination(), 16))
 	}
 	return hash("fate", texts, uint64(f.State), f.Epoch, uint64(len(f.Pending)), uint64(len(f.Delivered)),
-		number(f.Recall), number(f.Unclear), f.GetLikeness(), f.GetContent())
+		boolToUint(f.Recall), boolToUint(f.Unclear), f.GetLikeness(), f.GetContent())
 }
 
-func number(b bool) uint64 {
+func boolToUint(b bool) uint64 {
 	if b {
 		return 1
 	}

@@ -28,7 +28,7 @@ func (l *Ledger) Elect() error {
 	}
 	// The request that a leader sends to its successor (Ongaro, Consensus: Bridging Theory
 	// and Practice, section 3.10).
-	_, err = l.requestFilter.do(&raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}, raftIO)
+	_, err = l.requestFilter.do(&raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}, raftRPCTimeout)
 	if err != nil {
 		return fmt.Errorf("stand for election: %w", err)
 	}
@@ -88,7 +88,7 @@ func (r *requestFilter) do(request any, within time.Duration) (any, error) {
 	select {
 	case r.merged <- raft.RPC{Command: request, RespChan: answer}:
 	case <-limit.C:
-		return nil, errSilent
+		return nil, errRaftTimeout
 	case <-r.done:
 		return nil, errClosed
 	}
@@ -96,7 +96,7 @@ func (r *requestFilter) do(request any, within time.Duration) (any, error) {
 	case a := <-answer:
 		return a.Response, a.Error
 	case <-limit.C:
-		return nil, errSilent
+		return nil, errRaftTimeout
 	case <-r.done:
 		return nil, errClosed
 	}

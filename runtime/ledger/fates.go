@@ -98,11 +98,11 @@ func (m *Machine) setFate(location, key string, f *pb.Fate) {
 	l := m.s.Locations[location]
 	was := l.GetFates()[key]
 	if f != nil && f != was { // others may read an old fate
-		m.common.share(f)
+		m.interner.intern(f)
 	}
 	m.fatesDigest ^= hashFate(location, key, was) ^ hashFate(location, key, f)
 	m.undecided.change(location, key, was, f)
-	m.frozen.note(location, key, was)
+	m.frozen.saveOld(location, key, was)
 	if f == nil {
 		if l != nil {
 			delete(l.Fates, key)
@@ -147,7 +147,7 @@ func (m *Machine) orderItems(o *pb.OrderItems) error {
 		if o.GetOrder() == pb.OrderItems_RESUME && now.GetState() == pb.Fate_SUSPENDED {
 			now = atCurrentDestinations(now, destinations, o.GetPort())
 		}
-		next, ok := m.fateAfterOrder(now, o, m.former(ref.GetLocation()))
+		next, ok := m.fateAfterCommand(now, o, m.former(ref.GetLocation()))
 		if !ok {
 			continue
 		}
@@ -166,11 +166,11 @@ func (m *Machine) orderItems(o *pb.OrderItems) error {
 	return nil
 }
 
-// fateAfterOrder returns an item's fate after an order, and whether the order applies to the
+// fateAfterCommand returns an item's fate after an order, and whether the order applies to the
 // item. Items of a location's former source can only be discarded, even if they were under
 // way, because no owner reads that source. The record remembers discarded items for as long
 // as a rollback can bring the source back.
-func (m *Machine) fateAfterOrder(now *pb.Fate, o *pb.OrderItems, former bool) (next *pb.Fate, ok bool) {
+func (m *Machine) fateAfterCommand(now *pb.Fate, o *pb.OrderItems, former bool) (next *pb.Fate, ok bool) {
 	open := now.GetState() == pb.Fate_SUSPENDED || former && now.GetState() == pb.Fate_INTENDED
 	switch discard := o.GetOrder() == pb.OrderItems_DISCARD; {
 	case !open, former && !discard:

@@ -69,8 +69,8 @@ func (m *Machine) freeze() *frozen {
 	return m.frozen
 }
 
-// note preserves a fate's old value. It is called before the fate changes.
-func (f *frozen) note(record, key string, was *pb.Fate) {
+// saveOld preserves a fate's old value. It is called before the fate changes.
+func (f *frozen) saveOld(record, key string, was *pb.Fate) {
 	if f == nil {
 		return
 	}
@@ -79,9 +79,9 @@ func (f *frozen) note(record, key string, was *pb.Fate) {
 	}
 }
 
-// fatesAtOnce is how many fates are collected without a pause, which takes a fraction of a
+// fatesPerBatch is how many fates are collected without a pause, which takes a fraction of a
 // millisecond.
-const fatesAtOnce = 1000
+const fatesPerBatch = 1000
 
 // copyState returns the frozen state. It calls pause between parts, in which the machine may
 // apply commands; the machine must not change in between. The result needs finish.
@@ -94,7 +94,7 @@ func (f *frozen) copyState(pause func()) (c *stateCopy, finish func()) {
 			if _, changed := f.before[item{record, key}]; !changed {
 				fates = append(fates, keyedFate{key, fate})
 			}
-			if collected++; collected%fatesAtOnce == 0 {
+			if collected++; collected%fatesPerBatch == 0 {
 				pause()
 			}
 		}

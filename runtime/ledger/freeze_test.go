@@ -41,7 +41,7 @@ func TestAFrozenStateStaysAsItWas(t *testing.T) {
 
 func TestItemsThatChangeWhileTheyAreCopiedAreAsTheyWere(t *testing.T) {
 	m := running(t)
-	const items = 3 * fatesAtOnce
+	const items = 3 * fatesPerBatch
 	for i := range items {
 		do(t, m, fates("g", "a1", 1, intended(fmt.Sprint(i), "m", "p")))
 	}

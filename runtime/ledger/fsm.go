@@ -16,7 +16,7 @@ import (
 type fsm struct {
 	applied func(index uint64, c *pb.Command, err error)
 	// announce tells the followers of a commit; see announce.go. It may be nil.
-	announce func(commitment)
+	announce func(committedEntry)
 
 	mu      sync.RWMutex
 	machine *Machine
@@ -66,17 +66,17 @@ func (f *fsm) applyOne(l *raft.Log) error {
 	f.mu.Lock()
 	err = f.machine.Apply(l.Index, c)
 	f.mu.Unlock()
-	if f.announce != nil && err == nil && awaited(c) {
-		f.announce(commitment{l.Index, l.Term})
+	if f.announce != nil && err == nil && followersAwait(c) {
+		f.announce(committedEntry{l.Index, l.Term})
 	}
 	f.applied(l.Index, c, err)
 	return err
 }
 
-func (f *fsm) view(look func(*pb.State)) {
+func (f *fsm) view(read func(*pb.State)) {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
-	look(f.machine.State())
+	read(f.machine.State())
 }
 
 func (f *fsm) notify() {

@@ -66,7 +66,7 @@ type networkTransport struct {
 
 func newNetworkTransport(cfg Config, stream raft.StreamLayer, identity *identity, logger hclog.Logger) *networkTransport {
 	return &networkTransport{address: cfg.Address, NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream: &handshakeLayer{stream, identity, maxInTransit(cfg.Timing)}, MaxPool: 3, Timeout: raftIO, Logger: logger,
+		Stream: &handshakeLayer{stream, identity, maxInTransit(cfg.Timing)}, MaxPool: 3, Timeout: raftRPCTimeout, Logger: logger,
 	})}
 }
 

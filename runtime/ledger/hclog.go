@@ -10,15 +10,15 @@ import (
 	"github.com/fairlead-io/fairlead/internal/logs"
 )
 
-// aboutPeers begin raft's errors about peers: raft repeats several times a second that one is
+// peerErrorPrefixes begin raft's errors about peers: raft repeats several times a second that one is
 // unreachable, which membership reports once.
-var aboutPeers = []string{"failed to appendEntries", "failed to heartbeat", "failed to pipeline", "failed to make request", "peer has newer term", "failed to transfer leadership"}
+var peerErrorPrefixes = []string{"failed to appendEntries", "failed to heartbeat", "failed to pipeline", "failed to make request", "peer has newer term", "failed to transfer leadership"}
 
 // newHCLog returns a logger for raft that writes to the node's log. Most of raft's messages
 // only help raft's developers, so only errors are logged above debug level.
 func newHCLog(log *slog.Logger) hclog.Logger {
 	return logs.ForHashicorp(log.With("part", "raft"), "raft", func(level hclog.Level, message string) slog.Level {
-		if level >= hclog.Error && !slices.ContainsFunc(aboutPeers, func(start string) bool { return strings.HasPrefix(message, start) }) {
+		if level >= hclog.Error && !slices.ContainsFunc(peerErrorPrefixes, func(start string) bool { return strings.HasPrefix(message, start) }) {
 			return slog.LevelWarn
 		}
 		return slog.LevelDebug

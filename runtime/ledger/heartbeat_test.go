@@ -36,7 +36,7 @@ func (q *quickBeats) hear(t *testing.T, term uint64) *raft.AppendEntriesResponse
 
 func openQuick(t *testing.T) (*Ledger, *quickBeats, *disk) {
 	t.Helper()
-	_, inner := raft.NewInmemTransportWithTimeout("a", raftIO)
+	_, inner := raft.NewInmemTransportWithTimeout("a", raftRPCTimeout)
 	q := &quickBeats{InmemTransport: inner}
 	store := &disk{InmemStore: raft.NewInmemStore(), waits: make(chan struct{}, 1)}
 	l, err := Open(Config{Node: "a", Timing: brisk, Logs: store, Votes: store, Snapshots: raft.NewInmemSnapshotStore(), Transport: q})

@@ -45,13 +45,13 @@ const diskFile = "disk"
 func DiskID(dataDir string) (string, error) {
 	dir := filepath.Join(dataDir, "raft")
 	path, log := filepath.Join(dir, diskFile), filepath.Join(dir, logFile)
-	id, unread := readDiskID(path)
+	id, readErr := readDiskID(path)
 	inLog, blank, err := logDisk(log)
 	switch {
 	case err != nil:
 		return "", err
-	case unread != nil && inLog == "":
-		return "", unread
+	case readErr != nil && inLog == "":
+		return "", readErr
 	case inLog != "" && id != "" && inLog != id:
 		return "", damaged(log, fmt.Errorf("it belongs to disk %s, %s names %s", inLog, path, id))
 	case inLog != "" && id != "":
@@ -66,7 +66,7 @@ func DiskID(dataDir string) (string, error) {
 		return "", nil
 	}
 	// Write the file first: a named log keeps its name.
-	if err := errors.Join(writeDiskID(dir, id), nameLog(log, id)); err != nil {
+	if err := errors.Join(writeDiskID(dir, id), setLogDiskID(log, id)); err != nil {
 		return "", fmt.Errorf("name the ledger's disk: %w", err)
 	}
 	return id, nil
@@ -110,7 +110,7 @@ func logDisk(path string) (id string, blank bool, err error) {
 	return id, blank, err
 }
 
-func nameLog(path, id string) error {
+func setLogDiskID(path, id string) error {
 	s, err := openStore(path)
 	if err != nil {
 		return err
@@ -152,7 +152,7 @@ func (i *identity) load(store raft.StableStore) error {
 		return fmt.Errorf("cluster's successor: %w", err)
 	}
 	if successor != "" {
-		return givenUp(id, successor)
+		return clusterReplacedError(id, successor)
 	}
 	i.set(id)
 	return nil
@@ -166,13 +166,13 @@ func stored(store raft.StableStore, key []byte) (string, error) {
 	return string(v), nil
 }
 
-// ErrGivenUp: this disk's cluster was given up and recovered from another disk. Entries that
+// ErrClusterReplaced: this disk's cluster was given up and recovered from another disk. Entries that
 // only this disk has are lost. The node can join the recovered cluster with an empty folder for the
 // ledger.
-var ErrGivenUp = errors.New("this node's cluster was given up with `fairlead cluster recover`, and goes on elsewhere")
+var ErrClusterReplaced = errors.New("this node's cluster was given up with `fairlead cluster recover`, and goes on elsewhere")
 
-func givenUp(id, successor string) error {
-	return fmt.Errorf("%w (%s, this disk belongs to %s): stop this node, give it an empty folder for the ledger (in its data directory, mv raft raft.lost), and start it: it joins that one", ErrGivenUp, successor, id)
+func clusterReplacedError(id, successor string) error {
+	return fmt.Errorf("%w (%s, this disk belongs to %s): stop this node, give it an empty folder for the ledger (in its data directory, mv raft raft.lost), and start it: it joins that one", ErrClusterReplaced, successor, id)
 }
 
 // A cluster's ID is the UUID of its founding. A recovery appends its number and a random
@@ -217,9 +217,9 @@ func (l *Ledger) GiveUp(successor string) error {
 		return nil
 	}
 	if err := l.cfg.Votes.Set(successorKey, []byte(successor)); err != nil {
-		return errors.Join(givenUp(mine, successor), fmt.Errorf("note it: %w", err))
+		return errors.Join(clusterReplacedError(mine, successor), fmt.Errorf("note it: %w", err))
 	}
-	return givenUp(mine, successor)
+	return clusterReplacedError(mine, successor)
 }
 
 func (i *identity) set(cluster string) {
@@ -239,10 +239,10 @@ func (i *identity) get() string {
 func (i *identity) refuse(h handshake, why string) {
 	key := h.from + " " + why
 	i.mu.Lock()
-	told := i.refused[key]
+	logged := i.refused[key]
 	i.refused[key] = true
 	i.mu.Unlock()
-	if !told {
+	if !logged {
 		from, _ := splitID(raft.ServerID(h.from))
 		i.log.Error("ledger: a node's messages are refused", "node", from, "reason", why)
 	}
@@ -275,8 +275,8 @@ func (l *Ledger) Founded(ctx context.Context) (string, error) {
 	}
 }
 
-// noteCluster stores the cluster's ID as soon as the state has it.
-func (l *Ledger) noteCluster() {
+// persistClusterID stores the cluster's ID as soon as the state has it.
+func (l *Ledger) persistClusterID() {
 	var id string
 	l.View(func(s *pb.State) { id = s.GetClusterId() })
 	if id == "" || id == l.identity.get() {

@@ -82,8 +82,8 @@ const (
 	snapshotsKept     = 2
 	// logFile holds raft's log and votes, in the folder raft.
 	logFile = "log.db"
-	// raftIO bounds one request to a raft peer, answer included.
-	raftIO = time.Second
+	// raftRPCTimeout bounds one request to a raft peer, answer included.
+	raftRPCTimeout = time.Second
 )
 
 // Ledger is this node's replica of the ledger. Safe for concurrent use.
@@ -104,7 +104,7 @@ type Ledger struct {
 	replicatedIndex uint64 // see replicationAdvances
 	applying        uint64 // see reviewReplica
 	fitness         fitness
-	voteless        voteless
+	nonVoter        nonVoterState
 	candidacy       *candidacy
 	done            chan struct{}
 	watch           sync.WaitGroup
@@ -168,8 +168,8 @@ func (l *Ledger) open() error {
 		return err
 	}
 	l.requestFilter.raft.Store(l.raft)
-	l.noteCluster()
-	l.watch.Go(func() { l.follow(notify) })
+	l.persistClusterID()
+	l.watch.Go(func() { l.watchLeadership(notify) })
 	l.watch.Go(l.watchDisk)
 	return nil
 }
@@ -221,17 +221,17 @@ func raftConfig(cfg Config, notify chan<- bool) *raft.Config {
 	return c
 }
 
-// follow keeps only the latest state of leadership from raft's notices, so that a slow
+// watchLeadership keeps only the latest state of leadership from raft's notices, so that a slow
 // reader neither blocks raft nor acts on an old state. It also checks at every heartbeat
 // whether this node should still lead.
-func (l *Ledger) follow(notify <-chan bool) {
-	look := time.NewTicker(checkInterval(l.cfg))
-	defer look.Stop()
+func (l *Ledger) watchLeadership(notify <-chan bool) {
+	tick := time.NewTicker(checkInterval(l.cfg))
+	defer tick.Stop()
 	for {
 		select {
 		case <-l.done:
 			return
-		case <-look.C:
+		case <-tick.C:
 			l.reviewReplica()
 			l.reviewProgress()
 			l.reviewFitness()
@@ -252,7 +252,7 @@ func (l *Ledger) LeaderCh() <-chan bool { return l.leader }
 
 // View calls look with the replica's state. look must be quick, because it delays commands,
 // and must neither change nor keep the state.
-func (l *Ledger) View(look func(*pb.State)) { l.fsm.view(look) }
+func (l *Ledger) View(read func(*pb.State)) { l.fsm.view(read) }
 
 // Changes returns a channel that receives a signal after the state has changed; several
 // changes may share a signal. stop ends the signals.

@@ -193,7 +193,7 @@ func TestWithoutAMajorityNothingIsCommitted(t *testing.T) {
 		}
 	}
 	_, err := leader.Apply(within(t), deploy(1, "g"))
-	if !errors.Is(err, ErrUnclear) && !errors.Is(err, ErrNotLeader) {
+	if !errors.Is(err, ErrIndeterminate) && !errors.Is(err, ErrNotLeader) {
 		t.Errorf("Apply = %v", err)
 	}
 	waitFor(t, "the leader to step down", func() bool { return !leader.Leading() && leader.Leader() == "" })

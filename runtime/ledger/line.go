@@ -27,13 +27,13 @@ const (
 	// idleLimit is how long a connection may move no bytes in the middle of a request. Raft
 	// itself allows a snapshot minutes.
 	idleLimit = 10 * time.Second
-	// writeAtOnce is how many bytes are written under one deadline.
-	writeAtOnce = 16 << 10
+	// writeChunkSize is how many bytes are written under one deadline.
+	writeChunkSize = 16 << 10
 )
 
 // maxInTransit returns how many bytes one connection may have in transit.
 func maxInTransit(t Timing) int {
-	return max(int(t.Heartbeat/6*slowLinkRate/time.Second), writeAtOnce)
+	return max(int(t.Heartbeat/6*slowLinkRate/time.Second), writeChunkSize)
 }
 
 // limitSize drops entries from the end of a request that is too large. Raft checks which
@@ -102,7 +102,7 @@ func (l *progressConn) SetWriteDeadline(t time.Time) error {
 // Write implements net.Conn.
 func (l *progressConn) Write(b []byte) (written int, err error) {
 	for written < len(b) && err == nil {
-		part := b[written:min(written+writeAtOnce, len(b))]
+		part := b[written:min(written+writeChunkSize, len(b))]
 		if err = l.Conn.SetWriteDeadline(l.writeDeadline(len(part))); err != nil {
 			break
 		}

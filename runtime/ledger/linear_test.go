@@ -118,7 +118,7 @@ func (c *caller) call(ctx context.Context, l *Ledger, op groupOp) (result groupR
 		return groupResult{ok: true}, true
 	case errors.Is(err, ErrNotLeader):
 		return result, false
-	case errors.Is(err, ErrUnclear):
+	case errors.Is(err, ErrIndeterminate):
 		return groupResult{unclear: true}, true
 	}
 	return groupResult{}, true

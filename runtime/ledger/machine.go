@@ -37,14 +37,14 @@ type Machine struct {
 	digest      Digest
 	// undecided indexes the undelivered items by age.
 	undecided Undecided
-	common    common
+	interner  interner
 	// frozen is the state at an earlier moment while a snapshot copies it, else nil.
 	frozen *frozen
 }
 
 // NewMachine returns a machine with an empty state.
 func NewMachine() *Machine {
-	return &Machine{s: emptyState(), undecided: newUndecided(), common: common{}}
+	return &Machine{s: emptyState(), undecided: newUndecided(), interner: interner{}}
 }
 
 func emptyState() *pb.State {
@@ -107,7 +107,7 @@ func (m *Machine) Apply(index uint64, c *pb.Command) error {
 	case *pb.Command_Arrived:
 		return m.arrived(k.Arrived)
 	case *pb.Command_Attend:
-		return m.attend(k.Attend)
+		return m.updateAlerts(k.Attend)
 	case *pb.Command_SetSecret:
 		return m.setSecret(k.SetSecret)
 	case *pb.Command_SetKey:

@@ -14,8 +14,8 @@ import (
 // successor continues after the common entry, has no entries, and reports one more entry as
 // committed: the successor has committed its own entry meanwhile.
 func TestAFollowerDoesNotCommitWhatItsLeaderNeverHad(t *testing.T) {
-	_, follower := raft.NewInmemTransportWithTimeout("a", raftIO)
-	_, leader := raft.NewInmemTransportWithTimeout("b", raftIO)
+	_, follower := raft.NewInmemTransportWithTimeout("a", raftRPCTimeout)
+	_, leader := raft.NewInmemTransportWithTimeout("b", raftRPCTimeout)
 	leader.Connect("a", follower)
 	var mu sync.Mutex
 	var applied []string

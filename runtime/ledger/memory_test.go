@@ -40,7 +40,7 @@ func newMemory(t *testing.T, seed uint64, names ...string) *memory {
 	var inner []*raft.InmemTransport
 	var servers []Server
 	for _, name := range names {
-		_, transport := raft.NewInmemTransportWithTimeout(raft.ServerAddress(name), raftIO)
+		_, transport := raft.NewInmemTransportWithTimeout(raft.ServerAddress(name), raftRPCTimeout)
 		for _, other := range inner {
 			other.Connect(raft.ServerAddress(name), transport)
 			transport.Connect(other.LocalAddr(), other)
@@ -239,7 +239,7 @@ func TestALeaderThatIsCutOffDecidesNothingAndSoonLeadsNoMore(t *testing.T) {
 				late := deploy(1, "late")
 				ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 				defer cancel()
-				if _, err := m.nodes[old].Apply(ctx, late); !errors.Is(err, ErrUnclear) && !errors.Is(err, ErrNotLeader) {
+				if _, err := m.nodes[old].Apply(ctx, late); !errors.Is(err, ErrIndeterminate) && !errors.Is(err, ErrNotLeader) {
 					t.Errorf("Apply = %v", err)
 				}
 				waitFor(t, "the end of its leadership", func() bool { return !m.nodes[old].Leading() })

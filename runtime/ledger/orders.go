@@ -20,7 +20,7 @@ func (m *Machine) setNode(o *pb.SetNode) error {
 	switch {
 	case !ok:
 		return fmt.Errorf("node %q: order %v: %w", o.GetNode(), o.GetOrder(), ErrUnknown)
-	case !m.knows(o.GetNode()):
+	case !m.hasNode(o.GetNode()):
 		return fmt.Errorf("node %q: %w", o.GetNode(), ErrUnknown)
 	}
 	if o.GetOrder() == pb.SetNode_REMOVE {
@@ -51,8 +51,8 @@ func (m *Machine) revoke(node string) {
 	m.s.RevokedMs[node] = m.at
 }
 
-// knows reports whether the node has ever registered.
-func (m *Machine) knows(node string) bool {
+// hasNode reports whether the node has ever registered.
+func (m *Machine) hasNode(node string) bool {
 	if m.s.Nodes[node] != nil {
 		return true
 	}

@@ -8,14 +8,14 @@ import (
 	"io"
 )
 
-// pages checks a bbolt file page by page. bbolt itself trusts its file: on a damaged page it
+// pageChecker checks a bbolt file page by page. bbolt itself trusts its file: on a damaged page it
 // panics, sometimes in its own goroutines, where the panic cannot be recovered. So openStore
 // checks the whole log before bbolt may write to it.
 //
 // A page begins with its number (8 bytes), its kind (2), its number of elements (2) and the
-// number of overflow pages (4). An element has 16 bytes and holds its key's offset, counted
+// number of overflow pageChecker (4). An element has 16 bytes and holds its key's offset, counted
 // from the element. Numbers have the machine's byte order.
-type pages struct {
+type pageChecker struct {
 	file io.ReaderAt
 	// size is the size of a page, count the number of pages in use.
 	size, count int64
@@ -38,7 +38,7 @@ var errPage = errors.New("is not as it was written")
 
 // tree checks a bucket's pages, beginning with the root. All keys must be at least `from`
 // and less than `to`; nil is no bound.
-func (p *pages) tree(bucket string, root uint64, from, to []byte) error {
+func (p *pageChecker) tree(bucket string, root uint64, from, to []byte) error {
 	page, err := p.load(root)
 	if err == nil {
 		err = p.elements(bucket, page, from, to)
@@ -49,7 +49,7 @@ func (p *pages) tree(bucket string, root uint64, from, to []byte) error {
 	return err
 }
 
-func (p *pages) load(id uint64) ([]byte, error) {
+func (p *pageChecker) load(id uint64) ([]byte, error) {
 	if id >= uint64(p.count) || p.read[id] {
 		return nil, errPage
 	}
@@ -73,7 +73,7 @@ func (p *pages) load(id uint64) ([]byte, error) {
 }
 
 // elements checks the elements of one page, and the pages below it.
-func (p *pages) elements(bucket string, page, from, to []byte) error {
+func (p *pageChecker) elements(bucket string, page, from, to []byte) error {
 	if len(page) < pageHeader {
 		return errPage
 	}
@@ -122,7 +122,7 @@ func (p *pages) elements(bucket string, page, from, to []byte) error {
 }
 
 // bucket checks a nested bucket. A small bucket is stored within its element.
-func (p *pages) bucket(name string, value []byte) error {
+func (p *pageChecker) bucket(name string, value []byte) error {
 	if len(value) < bucketHeader {
 		return errPage
 	}

@@ -49,7 +49,7 @@ func (l *Ledger) applyLarge(ctx context.Context, data []byte) (uint64, error) {
 			return index, err
 		}
 		if err != nil { // without its last piece, the command has no effect
-			if errors.Is(err, ErrUnclear) {
+			if errors.Is(err, ErrIndeterminate) {
 				err = cmp.Or(ctx.Err(), ErrNotLeader)
 			}
 			return 0, fmt.Errorf("command of %d bytes not proposed, but for the first %d: %w", len(data), offset, err)

@@ -21,7 +21,7 @@ type pipeline struct {
 	tasks   sync.WaitGroup
 	onClose func() // may be nil
 	// committed receives entries to announce; see announce.go.
-	committed chan commitment
+	committed chan committedEntry
 
 	// sending holds the newest request, except while the next request is being sent, which may
 	// take until the follower has answered.
@@ -31,7 +31,7 @@ type pipeline struct {
 var _ raft.AppendPipeline = (*pipeline)(nil)
 
 func newPipeline(inner raft.AppendPipeline) *pipeline {
-	p := &pipeline{AppendPipeline: inner, replies: make(chan raft.AppendFuture), closed: make(chan struct{}), committed: make(chan commitment, 1), sending: make(chan *sentRequest, 1)}
+	p := &pipeline{AppendPipeline: inner, replies: make(chan raft.AppendFuture), closed: make(chan struct{}), committed: make(chan committedEntry, 1), sending: make(chan *sentRequest, 1)}
 	p.sending <- nil
 	p.tasks.Go(p.read) // these end with Close
 	p.tasks.Go(p.announce)
@@ -44,7 +44,7 @@ func (p *pipeline) announce() {
 		select {
 		case c := <-p.committed:
 			sent := <-p.sending
-			if r := sent.with(c); r != nil {
+			if r := sent.announcement(c); r != nil {
 				// After a failure raft's own next request fails, too.
 				_, _ = p.AppendPipeline.AppendEntries(r, &raft.AppendEntriesResponse{})
 				sent = sentBy(r)

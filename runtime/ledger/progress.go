@@ -34,8 +34,8 @@ type progress struct {
 	attempts           int  // attempts to have another node lead since the last commit
 }
 
-// note records the result of a proposal.
-func (p *progress) note(err error) {
+// record records the result of a proposal.
+func (p *progress) record(err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch {
@@ -74,7 +74,7 @@ func (p *progress) check(leading, waiting bool) (giveUp bool, attempts int) {
 // reviewProgress has another voter start an election if this leader commits nothing.
 func (l *Ledger) reviewProgress() {
 	if advances := l.replicationAdvances(); advances && !l.fitness.replicaStalled.Load() {
-		l.progress.note(nil)
+		l.progress.record(nil)
 	}
 	giveUp, attempts := l.progress.check(l.Leading(), !l.pending.none())
 	if !giveUp {

@@ -19,7 +19,7 @@ func TestAnotherNodeLeadsSoonWhenTheLeadersDiskHangs(t *testing.T) {
 		defer heal()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if _, err := m.nodes[old].Apply(ctx, deploy(1, "g")); !errors.Is(err, ErrUnclear) {
+		if _, err := m.nodes[old].Apply(ctx, deploy(1, "g")); !errors.Is(err, ErrIndeterminate) {
 			t.Fatalf("Apply = %v, want ErrUnclear", err)
 		}
 		began := time.Now()
@@ -73,9 +73,9 @@ func TestALeaderGivesUpWhenItCommitsNothingOfWhatItIsAsked(t *testing.T) {
 	look := func(p *progress, what string) (bool, int) {
 		switch what {
 		case refused:
-			p.note(raft.ErrLeadershipTransferInProgress)
+			p.record(raft.ErrLeadershipTransferInProgress)
 		case done:
-			p.note(nil)
+			p.record(nil)
 		}
 		return p.check(what != follows, what == open)
 	}

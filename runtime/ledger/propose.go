@@ -16,11 +16,11 @@ var (
 	// ErrNotLeader: this node does not lead, or cannot take the command now. Nothing was
 	// proposed.
 	ErrNotLeader = errors.New("this node does not lead the ledger")
-	// ErrUnclear: the command may or may not be committed, now or later.
-	ErrUnclear = errors.New("unclear whether it is committed")
+	// ErrIndeterminate: the command may or may not be committed, now or later.
+	ErrIndeterminate = errors.New("unclear whether it is committed")
 
-	errClosed = errors.New("the ledger is closed")
-	errSilent = errors.New("raft does not answer")
+	errClosed      = errors.New("the ledger is closed")
+	errRaftTimeout = errors.New("raft does not answer")
 )
 
 // Apply proposes a command on the leader, waits until it is committed and applied here, and
@@ -63,7 +63,7 @@ func (l *Ledger) applyOne(ctx context.Context, data []byte) (uint64, error) {
 		errors.Is(err, raft.ErrEnqueueTimeout), errors.Is(err, errClosed):
 		return 0, fmt.Errorf("%w: %w", ErrNotLeader, err)
 	default:
-		return 0, fmt.Errorf("%w: %w", ErrUnclear, err)
+		return 0, fmt.Errorf("%w: %w", ErrIndeterminate, err)
 	}
 	if refused, ok := future.Response().(error); ok {
 		return future.Index(), refused
@@ -91,7 +91,7 @@ func (l *Ledger) propose(ctx context.Context, start func() raft.Future) error {
 	ended := make(chan error, 1)
 	go func() { // ends when raft answers; Close waits for it
 		err := start().Error()
-		l.progress.note(err)
+		l.progress.record(err)
 		l.pending.end(p)
 		ended <- err
 	}()
@@ -103,9 +103,9 @@ func (l *Ledger) propose(ctx context.Context, start func() raft.Future) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	case <-limit.C:
-		return errSilent
+		return errRaftTimeout
 	case <-l.done:
-		return errSilent
+		return errRaftTimeout
 	}
 }
 

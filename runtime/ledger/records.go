@@ -93,8 +93,8 @@ func (m *Machine) newRecord(location, source string) string {
 	return key
 }
 
-// noteDeployment notes that a deployment has the record's location and source.
-func (m *Machine) noteDeployment(key string, source *pb.Source, version uint64, atMs int64) {
+// markDeployed notes that a deployment has the record's location and source.
+func (m *Machine) markDeployed(key string, source *pb.Source, version uint64, atMs int64) {
 	r := m.s.Records[key]
 	if r.Deployment != 0 && r.Settings != source.GetSettings() {
 		r.SettingsDeployment, r.SettingsAtMs = version, atMs
@@ -121,7 +121,7 @@ func (m *Machine) assignRecords(d *pb.Deploy, inherited map[string]string) {
 		if r := m.s.Records[key]; r.Source != source.GetIdentity() { // the same source, now without references
 			r.Source, r.Resolved = source.GetIdentity(), nil
 		}
-		m.noteDeployment(key, source, d.GetVersion(), m.at)
+		m.markDeployed(key, source, d.GetVersion(), m.at)
 	}
 	m.pruneRecords()
 }
@@ -214,7 +214,7 @@ func (m *Machine) inheritResolved(key string) {
 		m.nameRecord(own[0], r.Location)
 	}
 	was.Source, was.Resolved = r.Source, r.Resolved
-	m.noteDeployment(own[0], &pb.Source{Settings: r.Settings, Folder: r.Folder}, r.Deployment, m.at)
+	m.markDeployed(own[0], &pb.Source{Settings: r.Settings, Folder: r.Folder}, r.Deployment, m.at)
 	delete(m.s.Records, key)
 }
 
@@ -256,7 +256,7 @@ func (m *Machine) migrateToRecords(kept []*pb.DeploymentSources) error {
 	}
 	for _, d := range m.s.Deployments {
 		for location, source := range d.GetSources() {
-			m.noteDeployment(recordFor(location, source.GetIdentity()), source, d.GetVersion(), d.GetAtMs())
+			m.markDeployed(recordFor(location, source.GetIdentity()), source, d.GetVersion(), d.GetAtMs())
 		}
 	}
 	for _, location := range sortedKeys(old) {

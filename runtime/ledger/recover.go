@@ -15,8 +15,8 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// Remains describes the ledger on a stopped node's disk.
-type Remains struct {
+// OfflineState describes the ledger on a stopped node's disk.
+type OfflineState struct {
 	// ClusterID is the ID of the disk's cluster; empty if unknown.
 	ClusterID string
 	// Servers is raft's configuration on this disk.
@@ -28,8 +28,8 @@ type Remains struct {
 	Deployment uint64
 }
 
-// ErrNoRemains: the data directory has never been part of a cluster.
-var ErrNoRemains = errors.New("this node's data directory holds no ledger")
+// ErrNoLedger: the data directory has never been part of a cluster.
+var ErrNoLedger = errors.New("this node's data directory holds no ledger")
 
 // offline gives access to the ledger's files of a stopped node.
 type offline struct {
@@ -43,7 +43,7 @@ type offline struct {
 func openDisk(node, dataDir string) (*offline, error) {
 	dir := filepath.Join(dataDir, "raft")
 	if _, err := os.Stat(filepath.Join(dir, logFile)); errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%w: %s does not exist", ErrNoRemains, filepath.Join(dir, logFile))
+		return nil, fmt.Errorf("%w: %s does not exist", ErrNoLedger, filepath.Join(dir, logFile))
 	}
 	id, err := DiskID(dataDir)
 	if err != nil {
@@ -73,7 +73,7 @@ func (d *offline) close() error { return errors.Join(d.transport.Close(), d.stor
 
 // Inspect describes the ledger on a stopped node's disk. It changes nothing, and fails if
 // the node runs.
-func Inspect(node, dataDir string) (r Remains, err error) {
+func Inspect(node, dataDir string) (r OfflineState, err error) {
 	d, err := openDisk(node, dataDir)
 	if err != nil {
 		return r, err
@@ -82,13 +82,13 @@ func Inspect(node, dataDir string) (r Remains, err error) {
 	return d.inspect()
 }
 
-func (d *offline) inspect() (r Remains, err error) {
+func (d *offline) inspect() (r OfflineState, err error) {
 	c, err := raft.GetConfiguration(d.config(), newFSM(nil), d.store, d.store, d.snapshots, d.transport)
 	if err != nil {
 		return r, fmt.Errorf("read the ledger's servers: %w", err)
 	}
 	if len(c.Servers) == 0 {
-		return r, ErrNoRemains
+		return r, ErrNoLedger
 	}
 	for _, s := range c.Servers {
 		node, id := splitID(s.ID)
@@ -147,7 +147,7 @@ func (d *offline) replay() (*Machine, error) {
 // first.
 //
 // The new leader waits until earlier leases have run out, as after any change of leader.
-func Recover(node, dataDir, address string) (r Remains, err error) {
+func Recover(node, dataDir, address string) (r OfflineState, err error) {
 	d, err := openDisk(node, dataDir)
 	if err != nil {
 		return r, err
@@ -189,7 +189,7 @@ func (f *recovering) Snapshot() (raft.FSMSnapshot, error) {
 }
 
 // Others returns the servers except the given node, voters first.
-func (r Remains) Others(node string) []Server {
+func (r OfflineState) Others(node string) []Server {
 	others := slices.DeleteFunc(slices.Clone(r.Servers), func(s Server) bool { return s.Node == node })
 	slices.SortStableFunc(others, func(a, b Server) int { return falseFirst(!a.Voter, !b.Voter) })
 	return others

@@ -77,7 +77,7 @@ func TestOneOfThreeDisksBecomesAClusterWithAllThatItHas(t *testing.T) {
 }
 
 func TestADirectoryWithoutALedgerIsNotRecovered(t *testing.T) {
-	if _, err := Recover("a", t.TempDir(), "127.0.0.1:1"); !errors.Is(err, ErrNoRemains) || !strings.Contains(err.Error(), "raft") {
+	if _, err := Recover("a", t.TempDir(), "127.0.0.1:1"); !errors.Is(err, ErrNoLedger) || !strings.Contains(err.Error(), "raft") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -299,12 +299,12 @@ func TestADiskThatWasGivenUpIsNotOpenedAgain(t *testing.T) {
 		}
 	}
 	next := successorID(successorID(id))
-	if err := n.GiveUp(next); !errors.Is(err, ErrGivenUp) || !strings.Contains(err.Error(), next) {
+	if err := n.GiveUp(next); !errors.Is(err, ErrClusterReplaced) || !strings.Contains(err.Error(), next) {
 		t.Errorf("its successor's successor: %v", err)
 	}
 	cfg := Config{Node: "a", Disk: n.cfg.Disk, DataDir: n.dir, Stream: n.cfg.Stream, Timing: n.cfg.Timing}
 	c.kill("a")
-	if l, err := Open(cfg); !errors.Is(err, ErrGivenUp) {
+	if l, err := Open(cfg); !errors.Is(err, ErrClusterReplaced) {
 		t.Errorf("opened again: %v, %v", l, err)
 	}
 }

@@ -82,7 +82,7 @@ func (l *Ledger) electSuccessor(try int) bool {
 	}
 	l.candidacy.pause(candidacyPause * l.cfg.Timing.Election)
 	l.watch.Go(func() {
-		limit := time.NewTimer(raftIO)
+		limit := time.NewTimer(raftRPCTimeout)
 		defer limit.Stop()
 		for i := range next {
 			select {

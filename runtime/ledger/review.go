@@ -40,9 +40,9 @@ func (l *Ledger) KeepVoters(ctx context.Context, peers func() []Peer) {
 				r.found(ctx) // at once, because the handlers of a new cluster wait for the ID
 			}
 		case <-tick.C:
-			l.noteCluster()
+			l.persistClusterID()
 			if !l.Leading() {
-				r.forget()
+				r.reset()
 				continue
 			}
 			r.review(ctx, peers())
@@ -62,11 +62,11 @@ type reviewer struct {
 
 func newReviewer(l *Ledger) *reviewer {
 	r := &reviewer{Ledger: l, now: time.Now, logged: map[string]string{}}
-	r.forget()
+	r.reset()
 	return r
 }
 
-func (r *reviewer) forget() {
+func (r *reviewer) reset() {
 	r.gone, r.left = map[string]time.Time{}, map[string]time.Time{}
 	r.even, r.last = time.Time{}, time.Time{}
 }
@@ -96,13 +96,13 @@ func (r *reviewer) review(ctx context.Context, peers []Peer) {
 }
 
 // observe updates the observations and returns the facts for the next decision.
-func (r *reviewer) observe(servers []Server, peers []Peer) situation {
+func (r *reviewer) observe(servers []Server, peers []Peer) voterView {
 	now := r.now()
 	if !r.last.IsZero() && now.Sub(r.last) > maxReviewGap {
-		r.forget()
+		r.reset()
 	}
 	r.last = now
-	s := situation{
+	s := voterView{
 		self: string(r.self()), cluster: r.ClusterID(), servers: servers, peers: peers,
 		live: r.live(servers), ready: r.ready(servers),
 		gone: map[string]time.Duration{}, left: map[string]time.Duration{}, times: r.cfg.Voters.withDefaults(),
@@ -189,7 +189,7 @@ func (l *Ledger) change(ctx context.Context, c change) error {
 
 // reportForeignNodes logs each node of another cluster once.
 func (r *reviewer) reportForeignNodes(peers []Peer) {
-	s := situation{cluster: r.ClusterID()}
+	s := voterView{cluster: r.ClusterID()}
 	for _, p := range peers {
 		key := "cluster of " + p.Node
 		if !s.foreign(p) || r.logged[key] == p.ClusterID {
@@ -208,12 +208,12 @@ func (r *reviewer) found(ctx context.Context) {
 	}
 	id, err := uuid.NewRandom()
 	if err == nil {
-		err = r.order(ctx, &pb.Command{Kind: &pb.Command_Found{Found: &pb.Found{ClusterId: id.String()}}})
+		err = r.submit(ctx, &pb.Command{Kind: &pb.Command_Found{Found: &pb.Found{ClusterId: id.String()}}})
 	}
 	if err != nil {
 		r.log.Debug("the cluster has no ID yet", "error", err)
 	}
-	r.noteCluster()
+	r.persistClusterID()
 }
 
 // upgrade raises the state machine's version when every node supports it.
@@ -230,7 +230,7 @@ func (r *reviewer) upgrade(ctx context.Context, servers []Server) {
 	}
 	sources, err := r.sourcesOf(deployments)
 	if err == nil {
-		err = r.order(ctx, &pb.Command{Kind: &pb.Command_Upgrade{Upgrade: &pb.Upgrade{Version: version, Deployments: sources}}})
+		err = r.submit(ctx, &pb.Command{Kind: &pb.Command_Upgrade{Upgrade: &pb.Upgrade{Version: version, Deployments: sources}}})
 	}
 	if err != nil {
 		r.log.Debug("the ledger is not upgraded yet", "version", version, "error", err)
@@ -253,7 +253,7 @@ func (r *reviewer) sourcesOf(deployments []*pb.Deployment) (all []*pb.Deployment
 	return all, nil
 }
 
-func (r *reviewer) order(ctx context.Context, c *pb.Command) error {
+func (r *reviewer) submit(ctx context.Context, c *pb.Command) error {
 	c.AtMs = time.Now().UnixMilli() // wall time, for display only
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()

@@ -33,10 +33,10 @@ func apply(servers []Server, c change) []Server {
 // most five, and as many as there are nodes for.
 func TestTheVotersComeToRestAtAnOddNumber(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		s := situation{
+		s := voterView{
 			self: "a", cluster: "one", live: map[string]bool{}, ready: map[string]bool{},
 			gone: map[string]time.Duration{}, left: map[string]time.Duration{}, times: VoterTimes{}.withDefaults(),
-			even: evenFor,
+			even: evenVotersGrace,
 		}
 		voters, live := 0, 0
 		for i, r := range "abcdefgh"[:rapid.IntRange(1, 8).Draw(t, "nodes")] {
@@ -116,7 +116,7 @@ func (r *reviewer) hears(now *time.Time, servers []Server, d time.Duration, name
 	for i := range int(d / reviewEvery) {
 		*now = now.Add(reviewEvery)
 		for _, n := range names {
-			r.contacts.note(Server{Node: string(n)}.id(), 1<<40)
+			r.contacts.record(Server{Node: string(n)}.id(), 1<<40)
 		}
 		changes = append(changes, nextChanges(r.observe(servers, peers(i)))...)
 	}

@@ -113,7 +113,7 @@ func (m *Machine) live(incarnation string) *pb.Session {
 func (m *Machine) grant(g *pb.Grant) error {
 	for _, id := range g.GetIncarnations() {
 		if s := m.live(id); s != nil {
-			m.noteLongest(s, g)
+			m.trackLongestLease(s, g)
 			s.Granted, s.GrantedAtMs, s.LeaseMs = m.index, m.at, g.GetLeaseMs()
 		}
 	}

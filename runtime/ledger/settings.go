@@ -82,9 +82,9 @@ func (m *Machine) forgetLeaseLengths() {
 	}
 }
 
-// noteLongest keeps the longest lease of an incarnation that may still run. It is called before
+// trackLongestLease keeps the longest lease of an incarnation that may still run. It is called before
 // the grant itself is noted.
-func (m *Machine) noteLongest(s *pb.Session, g *pb.Grant) {
+func (m *Machine) trackLongestLease(s *pb.Session, g *pb.Grant) {
 	if m.s.Version < VersionOfSettings {
 		return
 	}
@@ -102,13 +102,13 @@ func LongestLease(s *pb.Session) time.Duration {
 	return time.Duration(max(s.GetLeaseMs(), s.GetLongerMs())) * time.Millisecond
 }
 
-// CertainlyOver returns when a lease has certainly ended, as the time since its grant was applied
+// ExpiryWait returns when a lease has certainly ended, as the time since its grant was applied
 // on another node: two clocks differ by less than a tenth.
-func CertainlyOver(lease time.Duration) time.Duration { return lease + lease/10 }
+func ExpiryWait(lease time.Duration) time.Duration { return lease + lease/10 }
 
 // mayHoldLease reports whether a lease of the incarnation may still run when the leader has waited
 // as long as it says.
 func (m *Machine) mayHoldLease(s *pb.Session, e *pb.Expire) bool {
 	waited := time.Duration(e.GetWaitedMs()) * time.Millisecond
-	return m.s.Version >= VersionOfSettings && waited < CertainlyOver(LongestLease(s))
+	return m.s.Version >= VersionOfSettings && waited < ExpiryWait(LongestLease(s))
 }

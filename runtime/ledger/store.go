@@ -76,8 +76,8 @@ func openBolt(path string, o *bbolt.Options) (*bbolt.DB, error) {
 	return db, nil
 }
 
-func (s *store) view(look func(*bbolt.Tx) error) error {
-	return s.guard(func() error { return s.db.View(look) })
+func (s *store) view(read func(*bbolt.Tx) error) error {
+	return s.guard(func() error { return s.db.View(read) })
 }
 
 func (s *store) update(change func(*bbolt.Tx) error) error {
@@ -85,7 +85,7 @@ func (s *store) update(change func(*bbolt.Tx) error) error {
 }
 
 func (s *store) guard(do func() error) error {
-	err := guarded(s.path, do)
+	err := catchCorruption(s.path, do)
 	if errors.Is(err, ErrDamaged) && s.onDamaged != nil {
 		s.onDamaged(err)
 		select {} // until the process ends, as on a disk that hangs

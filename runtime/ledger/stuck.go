@@ -18,7 +18,7 @@ func (l *Ledger) watchDisk() {
 		case <-l.done:
 			return
 		case <-tick.C:
-			hangs := l.Leading() && !l.pending.none() && !l.raftAnswers(min(every, raftIO))
+			hangs := l.Leading() && !l.pending.none() && !l.raftAnswers(min(every, raftRPCTimeout))
 			if silent := l.pending.stuck(hangs); silent > 0 && l.cfg.OnStuck != nil {
 				l.cfg.OnStuck(silent)
 			}
@@ -31,7 +31,7 @@ func (l *Ledger) watchDisk() {
 func (l *Ledger) raftAnswers(within time.Duration) bool {
 	// Raft rejects a request of a past term without changing anything.
 	_, err := l.requestFilter.do(&raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}, within)
-	return !errors.Is(err, errSilent)
+	return !errors.Is(err, errRaftTimeout)
 }
 
 // reviewReplica notes whether the replica is still applying the same batch as at the last

@@ -75,7 +75,7 @@ func TestLeaderWhoseDiskHangsIsReported(t *testing.T) {
 	// stuck.
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
-	if _, err := l.Apply(ctx, deploy(2, "g")); !errors.Is(err, ErrUnclear) {
+	if _, err := l.Apply(ctx, deploy(2, "g")); !errors.Is(err, ErrIndeterminate) {
 		t.Errorf("Apply = %v, want ErrUnclear", err)
 	}
 	select {

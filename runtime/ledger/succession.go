@@ -117,9 +117,9 @@ func hasKeptItems(l *pb.Location) bool {
 	return false
 }
 
-// noteItemKeys updates the item keys of the deployed locations, which records from before
+// updateItemKeys updates the item keys of the deployed locations, which records from before
 // VersionOfDestinations lack.
-func (m *Machine) noteItemKeys(byLocation map[string]string) {
+func (m *Machine) updateItemKeys(byLocation map[string]string) {
 	if m.s.Version < VersionOfDestinations {
 		return
 	}
@@ -130,8 +130,8 @@ func (m *Machine) noteItemKeys(byLocation map[string]string) {
 	}
 }
 
-// succeed records the successions of the newest deployment, whose locations have their records.
-func (m *Machine) succeed(d *pb.Deploy, successions map[string]Succession) {
+// applySuccessions records the successions of the newest deployment, whose locations have their records.
+func (m *Machine) applySuccessions(d *pb.Deploy, successions map[string]Succession) {
 	if m.s.Version < VersionOfDestinations {
 		return
 	}

@@ -33,13 +33,13 @@ func (m *Machine) setToken(o *pb.SetToken) error {
 		return fmt.Errorf("%w: there is a token %s already", ErrIllegal, o.GetName())
 	case !secrets.ValidName(o.GetName()) || len(t.GetSha256()) != sha256.Size || t.GetRole() == "":
 		return fmt.Errorf("%w: token %q is not complete", ErrIllegal, o.GetName())
-	case len(m.s.Tokens)-len(m.spentTokens()) >= MaxTokens:
+	case len(m.s.Tokens)-len(m.expiredJoinTokens()) >= MaxTokens:
 		return fmt.Errorf("%w: the cluster has %d tokens, and may not have more", ErrIllegal, len(m.s.Tokens))
 	}
 	if m.s.Tokens == nil {
 		m.s.Tokens = map[string]*pb.Token{}
 	}
-	for _, spent := range m.spentTokens() {
+	for _, spent := range m.expiredJoinTokens() {
 		delete(m.s.Tokens, spent)
 	}
 	m.s.Tokens[o.GetName()] = t
@@ -81,8 +81,8 @@ func (m *Machine) admit(name string, t *pb.Token, node string) error {
 	return nil
 }
 
-// spentTokens are the expired tokens for nodes.
-func (m *Machine) spentTokens() (names []string) {
+// expiredJoinTokens are the expired tokens for nodes.
+func (m *Machine) expiredJoinTokens() (names []string) {
 	for name, t := range m.s.Tokens {
 		if t.GetRole() == RoleNode && t.GetExpiresAtMs() <= m.at {
 			names = append(names, name)

@@ -55,7 +55,7 @@ func (l *Ledger) transfer(ctx context.Context) error {
 	tick := time.NewTicker(max(l.cfg.Timing.Heartbeat/20, time.Millisecond))
 	defer tick.Stop()
 	reason := errors.New("no other voter has the whole ledger")
-	var told *successor // the voter that was asked to start an election
+	var nominee *successor // the voter that was asked to start an election
 	declined := map[raft.ServerID]bool{}
 	var answer <-chan error
 	for l.Leading() {
@@ -63,18 +63,18 @@ func (l *Ledger) transfer(ctx context.Context) error {
 		case err := <-answer:
 			if err != nil {
 				reason = fmt.Errorf("%w: %w", reason, err)
-				declined[told.id()] = true
-				told = nil // the next attempt may choose another voter
+				declined[nominee.id()] = true
+				nominee = nil // the next attempt may choose another voter
 			}
 		case <-tick.C:
-			if told != nil || !l.pending.none() {
+			if nominee != nil || !l.pending.none() {
 				continue
 			}
-			if told = l.candidate(declined); told == nil {
+			if nominee = l.candidate(declined); nominee == nil {
 				continue
 			}
-			answer = l.nominate(told.Server)
-			reason = fmt.Errorf("%s was not elected", told.Node)
+			answer = l.nominate(nominee.Server)
+			reason = fmt.Errorf("%s was not elected", nominee.Node)
 		case <-ctx.Done():
 			return fmt.Errorf("%w: %w", reason, ctx.Err())
 		}

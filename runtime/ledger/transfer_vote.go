@@ -36,8 +36,8 @@ func (l *Ledger) transferVote(ctx context.Context, next Server) error {
 	return nil
 }
 
-// voteless is the state of a non-voter that has no leader.
-type voteless struct {
+// nonVoterState is the state of a non-voter that has no leader.
+type nonVoterState struct {
 	checks, attempts int         // since the last leader or attempt; used by one goroutine
 	asking           atomic.Bool // pre-votes are being requested
 }
@@ -50,7 +50,7 @@ const leaderlessChecks = 4
 // candidate if the voters would elect it, which they only do as long as they do not know of
 // its demotion.
 func (l *Ledger) reviewVote() {
-	v := &l.voteless
+	v := &l.nonVoter
 	v.checks++
 	if _, leader := l.raft.LeaderWithID(); leader != "" || l.raft.State() != raft.Follower {
 		v.checks, v.attempts = 0, 0
@@ -80,7 +80,7 @@ func (l *Ledger) reviewVote() {
 			return
 		}
 		l.log.Warn("this node stands for election once more: the node that has its vote does not know it yet")
-		_, _ = l.requestFilter.do(&raft.TimeoutNowRequest{RPCHeader: l.header()}, raftIO) // the next attempt follows if this one fails
+		_, _ = l.requestFilter.do(&raft.TimeoutNowRequest{RPCHeader: l.header()}, raftRPCTimeout) // the next attempt follows if this one fails
 	})
 }
 

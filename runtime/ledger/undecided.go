@@ -80,15 +80,15 @@ func isUndecided(f *pb.Fate) bool {
 func (u Undecided) change(record, key string, was, is *pb.Fate) {
 	of := unique.Make(record)
 	if isUndecided(was) {
-		u.byAge.remove(indexed{of, key, was})
+		u.byAge.remove(indexEntry{of, key, was})
 		if was.GetKeptOn() != "" {
-			u.kept.remove(indexed{of, key, was})
+			u.kept.remove(indexEntry{of, key, was})
 		}
 	}
 	if isUndecided(is) {
-		u.byAge.add(indexed{of, key, is})
+		u.byAge.add(indexEntry{of, key, is})
 		if is.GetKeptOn() != "" {
-			u.kept.add(indexed{of, key, is})
+			u.kept.add(indexEntry{of, key, is})
 		}
 	}
 	before := u.tallies[record]
@@ -139,7 +139,7 @@ func (l *Ledger) Fates(record string) iter.Seq2[string, *pb.Fate] { return l.fsm
 
 func (f *fsm) fates(record string) iter.Seq2[string, *pb.Fate] {
 	return func(yield func(string, *pb.Fate) bool) {
-		page := make([]Item, 0, fatesAtOnce)
+		page := make([]Item, 0, fatesPerBatch)
 		// give passes the page to the caller without holding the lock.
 		give := func() bool {
 			f.mu.RUnlock()
@@ -155,7 +155,7 @@ func (f *fsm) fates(record string) iter.Seq2[string, *pb.Fate] {
 		f.mu.RLock()
 		defer f.mu.RUnlock()
 		for key, fate := range f.machine.State().GetLocations()[record].GetFates() {
-			if page = append(page, Item{Key: key, Fate: fate}); len(page) == fatesAtOnce && !give() {
+			if page = append(page, Item{Key: key, Fate: fate}); len(page) == fatesPerBatch && !give() {
 				return
 			}
 		}

@@ -39,7 +39,7 @@ func replicaWith(t *testing.T, suspendedItems int) (f *fsm, apply func(*pb.Comma
 
 // If a reader held the ledger's lock while it examines an item, this test would never end.
 func TestTheLedgerGoesOnWhileItemsAreRead(t *testing.T) {
-	const items = 3*fatesAtOnce + 1
+	const items = 3*fatesPerBatch + 1
 	f, apply := replicaWith(t, items)
 	seen := map[string]bool{}
 	for key := range f.fates("in") {
@@ -69,7 +69,7 @@ func TestTheLedgerGoesOnWhileItemsAreRead(t *testing.T) {
 }
 
 func TestAReaderMayLeaveEarly(t *testing.T) {
-	f, apply := replicaWith(t, fatesAtOnce+5)
+	f, apply := replicaWith(t, fatesPerBatch+5)
 	for range f.fates("in") {
 		break
 	}

@@ -35,9 +35,9 @@ const (
 	maxVoters = 5
 	// minRedundant is the smallest number of voters that survives the loss of one.
 	minRedundant = 3
-	// evenFor is how long an even number of voters is kept in the hope of one more, before
+	// evenVotersGrace is how long an even number of voters is kept in the hope of one more, before
 	// one of them is demoted.
-	evenFor = 30 * time.Second
+	evenVotersGrace = 30 * time.Second
 )
 
 // Kinds of changes.
@@ -56,14 +56,14 @@ type change struct {
 	reason string
 }
 
-// ofVoters reports whether the step adds or removes a vote.
-func (c change) ofVoters() bool {
+// affectsVoters reports whether the step adds or removes a vote.
+func (c change) affectsVoters() bool {
 	return c.kind == promote || c.kind == demote || c.kind == remove && c.server.Voter
 }
 
-// situation holds the facts for the leader's decision. Its maps have server IDs as keys,
+// voterView holds the facts for the leader's decision. Its maps have server IDs as keys,
 // unless noted.
-type situation struct {
+type voterView struct {
 	self    string
 	cluster string // the cluster's ID
 	servers []Server
@@ -86,7 +86,7 @@ type situation struct {
 // dead for long and another node can replace it, but never because of gossip alone. At most one
 // step changes the voters, and only if the live servers are a majority of the voters afterwards.
 // Every other step may fail without harm to the rest.
-func nextChanges(s situation) []change {
+func nextChanges(s voterView) []change {
 	changes := s.replicas()
 	if c, ok := s.votes(); ok {
 		changes = append(changes, c)
@@ -95,12 +95,12 @@ func nextChanges(s situation) []change {
 }
 
 // foreign reports whether the node belongs to another cluster.
-func (s situation) foreign(p Peer) bool {
+func (s voterView) foreign(p Peer) bool {
 	return p.ClusterID != "" && s.cluster != "" && p.ClusterID != s.cluster
 }
 
 // replicas returns the steps that change no vote.
-func (s situation) replicas() (changes []change) {
+func (s voterView) replicas() (changes []change) {
 	for _, p := range s.peers {
 		if !p.Alive || p.Address == "" || s.foreign(p) {
 			continue
@@ -131,18 +131,18 @@ func (s situation) replicas() (changes []change) {
 }
 
 // server returns the index of the node's server, or -1.
-func (s situation) server(node string) int {
+func (s voterView) server(node string) int {
 	return slices.IndexFunc(s.servers, func(srv Server) bool { return srv.Node == node })
 }
 
 // joins reports whether the node is about to be added: it is new, or was once removed from
 // this cluster.
-func (s situation) joins(p Peer) bool {
+func (s voterView) joins(p Peer) bool {
 	return p.Alive && p.Address != "" && s.server(p.Node) < 0 && s.cluster != "" && (!p.HasState || p.ClusterID == s.cluster)
 }
 
 // obsolete returns why a server must be removed even without a replacement, or "".
-func (s situation) obsolete(srv Server) string {
+func (s voterView) obsolete(srv Server) string {
 	id := string(srv.id())
 	switch p := s.peer(srv.Node); {
 	case id == s.self:
@@ -161,11 +161,11 @@ func (s situation) obsolete(srv Server) string {
 // keepsVote reports whether a voter stays although its node has left. Without it two voters would
 // remain, one of which is then demoted: the cluster would depend on a single node, even after the
 // third one is back.
-func (s situation) keepsVote(srv Server) bool {
+func (s voterView) keepsVote(srv Server) bool {
 	return srv.Voter && len(s.voters()) == minRedundant && len(s.waiting(false)) == 0
 }
 
-func (s situation) peer(node string) Peer {
+func (s voterView) peer(node string) Peer {
 	i := slices.IndexFunc(s.peers, func(p Peer) bool { return p.Node == node })
 	if i < 0 {
 		return Peer{}
@@ -174,7 +174,7 @@ func (s situation) peer(node string) Peer {
 }
 
 // votes returns the next change of the voters, if any.
-func (s situation) votes() (change, bool) {
+func (s voterView) votes() (change, bool) {
 	for _, c := range slices.Concat(s.removals(), s.promotions(), s.demotions()) {
 		if s.safe(c) {
 			return c, true
@@ -184,7 +184,7 @@ func (s situation) votes() (change, bool) {
 }
 
 // safe reports whether the live servers are a majority of the voters after the change.
-func (s situation) safe(c change) bool {
+func (s voterView) safe(c change) bool {
 	voters, live := 0, 0
 	for _, srv := range s.servers {
 		votes := srv.Voter
@@ -201,7 +201,7 @@ func (s situation) safe(c change) bool {
 	return 2*live > voters
 }
 
-func (s situation) voters() (voters []Server) {
+func (s voterView) voters() (voters []Server) {
 	for _, srv := range s.servers {
 		if srv.Voter {
 			voters = append(voters, srv)
@@ -212,7 +212,7 @@ func (s situation) voters() (voters []Server) {
 
 // waiting returns the non-voters that can become voters; unready includes those that are not
 // ready yet.
-func (s situation) waiting(unready bool) (waiting []Server) {
+func (s voterView) waiting(unready bool) (waiting []Server) {
 	for _, srv := range s.servers {
 		p, id := s.peer(srv.Node), string(srv.id())
 		if srv.Voter || !p.Alive || p.Disk != srv.Disk || s.foreign(p) || s.obsolete(srv) != "" {
@@ -225,7 +225,7 @@ func (s situation) waiting(unready bool) (waiting []Server) {
 	return waiting
 }
 
-func (s situation) removals() (changes []change) {
+func (s voterView) removals() (changes []change) {
 	substitutes := len(s.waiting(false))
 	for _, srv := range s.voters() {
 		id := string(srv.id())
@@ -242,7 +242,7 @@ func (s situation) removals() (changes []change) {
 
 // promotions returns the next promotion. With an odd number of voters, two nodes must be
 // waiting, so that the number soon is odd again.
-func (s situation) promotions() []change {
+func (s voterView) promotions() []change {
 	voters, waiting := len(s.voters()), s.waiting(false)
 	odd := voters%2 == 1
 	if voters >= maxVoters || len(waiting) == 0 || odd && len(waiting) < 2 {
@@ -264,11 +264,11 @@ func (s situation) promotions() []change {
 
 // demotions returns the demotions that would end a surplus or an even number of voters, best
 // first.
-func (s situation) demotions() (changes []change) {
+func (s voterView) demotions() (changes []change) {
 	voters := s.voters()
 	why := "more voters than are of use"
 	if len(voters) <= maxVoters {
-		if len(voters)%2 == 1 || s.even < evenFor && (len(s.waiting(true)) > 0 || slices.ContainsFunc(s.peers, s.joins)) {
+		if len(voters)%2 == 1 || s.even < evenVotersGrace && (len(s.waiting(true)) > 0 || slices.ContainsFunc(s.peers, s.joins)) {
 			return nil
 		}
 		why = "an even number of voters bears no more losses than one less"

@@ -140,7 +140,7 @@ func TestNextChangesOfServers(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got := ""
-			for _, ch := range nextChanges(situation{
+			for _, ch := range nextChanges(voterView{
 				self: "a", cluster: "one", servers: serversOf(c.servers), peers: c.peers,
 				live: setOf(c.live), ready: setOf(c.live), gone: c.gone, left: c.left, even: c.even, removed: map[string]bool{"x": true},
 				times: VoterTimes{}.withDefaults(),
@@ -158,7 +158,7 @@ func TestNextChangesOfServers(t *testing.T) {
 // of the voters afterwards if they were before.
 func TestNoChangeOfVotersLosesTheMajority(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		s := situation{
+		s := voterView{
 			self: "a", cluster: "one", live: map[string]bool{"a": true}, ready: map[string]bool{},
 			gone: map[string]time.Duration{}, left: map[string]time.Duration{}, times: VoterTimes{}.withDefaults(),
 			even: rapid.SampledFrom([]time.Duration{0, time.Hour}).Draw(t, "even"),
@@ -178,7 +178,7 @@ func TestNoChangeOfVotersLosesTheMajority(t *testing.T) {
 		before := len(s.voters())
 		votes := 0
 		for _, c := range nextChanges(s) {
-			if !c.ofVoters() {
+			if !c.affectsVoters() {
 				continue
 			}
 			votes++
@@ -215,13 +215,13 @@ func TestFollowerIsReadyWhenItHasKeptUpForAWhile(t *testing.T) {
 	}
 	wantSteady(0, 0)
 	for i := range uint64(10) {
-		c.note("b", i)
+		c.record("b", i)
 		now = now.Add(500 * time.Millisecond)
 	}
 	wantSteady(5*time.Second, 9)
 	now = now.Add(501 * time.Millisecond) // the follower is silent
 	wantSteady(0, 0)
-	c.note("b", 20)
+	c.record("b", 20)
 	wantSteady(0, 20)
 	now = now.Add(time.Second)
 	wantSteady(time.Second, 20)

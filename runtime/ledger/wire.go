@@ -39,7 +39,7 @@ var refusals = []struct {
 	{peerpb.ProposeReply_UNKNOWN, ErrUnknown},
 	{peerpb.ProposeReply_ILLEGAL, ErrIllegal},
 	{peerpb.ProposeReply_NOT_LEADER, ErrNotLeader},
-	{peerpb.ProposeReply_UNCLEAR, ErrUnclear},
+	{peerpb.ProposeReply_UNCLEAR, ErrIndeterminate},
 	{peerpb.ProposeReply_TOO_OLD, ErrTooOld},
 }
 
@@ -63,7 +63,7 @@ func Err(r *peerpb.ProposeReply) error {
 	if r.GetRefusal() == peerpb.ProposeReply_NONE {
 		return nil
 	}
-	is := ErrUnclear
+	is := ErrIndeterminate
 	for _, known := range refusals {
 		if known.code == r.GetRefusal() {
 			is = known.err

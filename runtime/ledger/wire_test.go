@@ -10,7 +10,7 @@ import (
 )
 
 func TestErrorsKeepTheirKindOnTheWayBetweenNodes(t *testing.T) {
-	kinds := []error{ErrFenced, ErrStale, ErrUnknown, ErrIllegal, ErrNotLeader, ErrUnclear}
+	kinds := []error{ErrFenced, ErrStale, ErrUnknown, ErrIllegal, ErrNotLeader, ErrIndeterminate}
 	for i, want := range kinds {
 		sent := fmt.Errorf("group %q: %w", "g", want)
 		reply := Refusal(7, sent)
@@ -32,11 +32,11 @@ func TestErrorsKeepTheirKindOnTheWayBetweenNodes(t *testing.T) {
 // With an unknown error, the command may have been committed.
 func TestErrorsOfAnotherKindLeaveItOpen(t *testing.T) {
 	for _, sent := range []error{context.DeadlineExceeded, errors.New("raft is already shutdown"), errClosed} {
-		if got := Err(Refusal(0, sent)); !errors.Is(got, ErrUnclear) {
+		if got := Err(Refusal(0, sent)); !errors.Is(got, ErrIndeterminate) {
 			t.Errorf("%v arrived as %v", sent, got)
 		}
 	}
-	if got := Err(&peerpb.ProposeReply{Refusal: 99}); !errors.Is(got, ErrUnclear) || got.Error() == "" {
+	if got := Err(&peerpb.ProposeReply{Refusal: 99}); !errors.Is(got, ErrIndeterminate) || got.Error() == "" {
 		t.Errorf("the refusal of a later version arrived as %v", got)
 	}
 }

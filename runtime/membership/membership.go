@@ -253,18 +253,18 @@ func (d *delegate) GetBroadcasts(int, int) [][]byte { return nil }
 func (d *delegate) LocalState(bool) []byte          { return nil }
 func (d *delegate) MergeRemoteState([]byte, bool)   {}
 
-func (d *delegate) NotifyJoin(n *memberlist.Node)   { d.note(n, Alive) }
-func (d *delegate) NotifyUpdate(n *memberlist.Node) { d.note(n, Alive) }
-func (d *delegate) NotifyLeave(n *memberlist.Node)  { d.note(n, Dead) }
+func (d *delegate) NotifyJoin(n *memberlist.Node)   { d.update(n, Alive) }
+func (d *delegate) NotifyUpdate(n *memberlist.Node) { d.update(n, Alive) }
+func (d *delegate) NotifyLeave(n *memberlist.Node)  { d.update(n, Dead) }
 
-func (d *delegate) note(n *memberlist.Node, state State) {
+func (d *delegate) update(n *memberlist.Node, state State) {
 	meta, err := decodeMeta(n.Meta)
 	// memberlist distinguishes dead nodes from those that left, but never sets n.State. So a
 	// leaving node says so in its metadata.
 	if state == Dead && meta.leaving {
 		state = Left
 	}
-	d.m.table.note(Member{Name: n.Name, Address: gossipAddress(n), State: state, Meta: meta}, err)
+	d.m.table.update(Member{Name: n.Name, Address: gossipAddress(n), State: state, Meta: meta}, err)
 }
 
 func (d *delegate) NotifyConflict(existing, other *memberlist.Node) {

@@ -108,18 +108,18 @@ func TestSeedsThatAreThereAreLeftInPeace(t *testing.T) {
 	}
 	b := gossip(t, Config{Node: "b", Join: []string{"localhost:" + port, a.Address(), "does-not-exist.invalid:1", "no port"}})
 	sees(t, b, "a", "alive", in(Alive))
-	if absent := b.absent(false); len(absent) != 0 {
+	if absent := b.joinTargets(false); len(absent) != 0 {
 		t.Errorf("looks for %v", absent)
 	}
-	if absent := b.absent(true); !slices.Contains(absent, a.Address()) {
+	if absent := b.joinTargets(true); !slices.Contains(absent, a.Address()) {
 		t.Errorf("at the start it looks for %v only", absent)
 	}
-	if absent := a.absent(true); len(absent) != 0 {
+	if absent := a.joinTargets(true); len(absent) != 0 {
 		t.Errorf("a node without seeds looks for %v", absent)
 	}
 	stop(t, a)
 	sees(t, b, "a", "left", in(Left))
-	if absent := b.absent(false); len(absent) == 0 {
+	if absent := b.joinTargets(false); len(absent) == 0 {
 		t.Error("does not look for a seed that is gone")
 	}
 }
@@ -143,12 +143,12 @@ func TestLeavingIsToldBeforeStopAndIsRemembered(t *testing.T) {
 func TestNodesThatAreGoneAreForgottenAfterADay(t *testing.T) {
 	now := time.Unix(0, 0)
 	tb := newTable(nil, func() time.Time { return now })
-	tb.note(Member{Name: "a", State: Alive}, nil)
-	tb.note(Member{Name: "b", State: Alive}, nil)
+	tb.update(Member{Name: "a", State: Alive}, nil)
+	tb.update(Member{Name: "b", State: Alive}, nil)
 	now = now.Add(time.Hour)
-	tb.note(Member{Name: "b", State: Dead}, nil)
+	tb.update(Member{Name: "b", State: Dead}, nil)
 	now = now.Add(forgetAfter)
-	tb.note(Member{Name: "b", State: Dead}, nil) // the state has not changed since
+	tb.update(Member{Name: "b", State: Dead}, nil) // the state has not changed since
 	tb.forget()
 	if len(tb.all()) != 2 {
 		t.Errorf("forgotten too soon: %v", tb.all())

@@ -16,21 +16,21 @@ const (
 	rejoinEvery = 3 * time.Second
 	// resolveTimeout bounds the resolution of one host name.
 	resolveTimeout = 2 * time.Second
-	// insistFor is how long after its start a node contacts its seeds even if it sees them.
+	// forceJoinPeriod is how long after its start a node contacts its seeds even if it sees them.
 	// A node with a new address is ignored until the seeds take its former incarnation for
 	// dead, and it is not told so.
-	insistFor = 30 * time.Second
-	// joinsAtOnce bounds the concurrent attempts to join. An attempt without an answer takes
+	forceJoinPeriod = 30 * time.Second
+	// maxConcurrentJoins bounds the concurrent attempts to join. An attempt without an answer takes
 	// some seconds.
-	joinsAtOnce = 8
+	maxConcurrentJoins = 8
 )
 
 // rejoin searches for the configured seeds and for lost members.
 func (m *Membership) rejoin() {
-	began, found, told := time.Now(), false, ""
+	began, found, logged := time.Now(), false, ""
 	for {
 		m.table.forget()
-		if absent := m.absent(time.Since(began) < insistFor); len(absent) > 0 {
+		if absent := m.joinTargets(time.Since(began) < forceJoinPeriod); len(absent) > 0 {
 			n, err := m.join(absent)
 			switch {
 			case m.ctx.Err() != nil:
@@ -38,8 +38,8 @@ func (m *Membership) rejoin() {
 				found = true
 				m.log.Info("found other nodes", "contacted", n)
 			case n == 0 && err != nil:
-				if tried := strings.Join(absent, " "); tried != told {
-					told = tried
+				if tried := strings.Join(absent, " "); tried != logged {
+					logged = tried
 					m.log.Info("no answer from other nodes of the cluster: they are down or cut off, or have another cluster.name or gossip_key", "tried", absent, "error", err)
 				}
 			}
@@ -61,7 +61,7 @@ func (m *Membership) rejoin() {
 // join contacts the addresses. It returns the number of nodes that answered, and one of the
 // errors.
 func (m *Membership) join(addresses []string) (n int, err error) {
-	slots := make(chan struct{}, joinsAtOnce)
+	slots := make(chan struct{}, maxConcurrentJoins)
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for _, address := range addresses {
@@ -87,9 +87,9 @@ func (m *Membership) join(addresses []string) (n int, err error) {
 	return n, err
 }
 
-// absent returns the addresses of seeds and lost members that are not alive; with insist,
+// joinTargets returns the addresses of seeds and lost members that are not alive; with insist,
 // also of living seeds.
-func (m *Membership) absent(insist bool) []string {
+func (m *Membership) joinTargets(force bool) []string {
 	self := m.Address()
 	living := map[string]bool{self: true}
 	var lost []string
@@ -107,7 +107,7 @@ func (m *Membership) absent(insist bool) []string {
 		if slices.Contains(found, self) {
 			continue
 		}
-		if insist || !slices.ContainsFunc(found, func(a string) bool { return living[a] }) {
+		if force || !slices.ContainsFunc(found, func(a string) bool { return living[a] }) {
 			addresses = append(addresses, found...)
 		}
 	}

@@ -56,12 +56,12 @@ func newTable(log *slog.Logger, now func() time.Time) *table {
 	return &table{log: log, now: now, members: map[string]Member{}, subs: map[chan struct{}]bool{}, foreignNodes: map[string]string{}}
 }
 
-// note stores a node's new state. unread is the error if the node's metadata could not be
+// update stores a node's new state. unread is the error if the node's metadata could not be
 // decoded.
-func (t *table) note(m Member, unread error) {
-	if unread != nil {
+func (t *table) update(m Member, decodeErr error) {
+	if decodeErr != nil {
 		if _, due := t.repeats.Allow(m.Name, repeatEvery, t.now()); due {
-			t.log.Warn("node has metadata that this version cannot read", "node", m.Name, "error", unread)
+			t.log.Warn("node has metadata that this version cannot read", "node", m.Name, "error", decodeErr)
 		}
 	}
 	t.mu.Lock()
@@ -70,7 +70,7 @@ func (t *table) note(m Member, unread error) {
 	if m.Since = t.now(); ok && was.State == m.State {
 		m.Since = was.Since
 	}
-	if m.State != Alive && unread != nil {
+	if m.State != Alive && decodeErr != nil {
 		m.Meta = was.Meta
 	}
 	t.members[m.Name] = m
@@ -87,16 +87,16 @@ func (t *table) conflict(name, one, other string) {
 // foreign logs a node of another cluster once.
 func (t *table) foreign(name, address, its, mine string) {
 	t.mu.Lock()
-	told := t.foreignNodes[name] == its
+	logged := t.foreignNodes[name] == its
 	if len(t.foreignNodes) >= maxForeign {
 		clear(t.foreignNodes)
 	}
 	t.foreignNodes[name] = its
-	if !told {
+	if !logged {
 		t.signalLocked()
 	}
 	t.mu.Unlock()
-	if !told {
+	if !logged {
 		t.log.Error("a node belongs to another cluster of the same name, and is kept out: give one of the clusters another cluster.name, or give that node an empty folder for the ledger (in its data directory, mv raft raft.lost), so that it joins this cluster",
 			"node", name, "address", address, "its_cluster", its, "this_cluster", mine)
 	}

@@ -87,7 +87,7 @@ type Node struct {
 	deployed    *deployed.Cache
 	succession  *succession.Succession
 	coordinator *ownership.Coordinator
-	tenant      *ownership.Tenant
+	tenant      *ownership.LeaseHolder
 	gate        *host.Gate
 	bears       func() bool   // whether anything may start now; see host.Gate
 	hurry       chan struct{} // see ownership's TenantConfig

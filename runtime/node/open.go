@@ -202,7 +202,7 @@ func (n *Node) openOwnership(context.Context) error {
 		File: n.cfg.File, Node: n.name, Identity: n.identity, Nodes: nodeDialer{n}, Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers, Log: n.log,
 	})
 	n.openGroups()
-	n.tenant = ownership.NewTenant(ownership.TenantConfig{
+	n.tenant = ownership.NewLeaseHolder(ownership.LeaseHolderConfig{
 		Replica: n.ledger, Session: n.session, NewIncarnation: newID,
 		Lease: n.peers.Renew, Renewed: func(left time.Duration) { n.gate.Renewed(left > late()) }, Hurry: n.hurry,
 		Propose: n.peers.Propose, Begin: n.groups.Begin, Successor: n.succession.Next, DrainTimeout: n.groups.DrainTimeout,

@@ -156,8 +156,8 @@ func (c *Coordinator) lead(ctx context.Context) (again bool) {
 	changes, stop := c.cfg.Log.Changes()
 	defer stop()
 	l := &leadership{Coordinator: c, observed: map[string]observedGrant{}, since: c.cfg.Now()}
-	c.cfg.Log.View(l.noteTTL)
-	tick := time.NewTimer(l.lookEvery())
+	c.cfg.Log.View(l.updateTTL)
+	tick := time.NewTimer(l.checkInterval())
 	defer tick.Stop()
 	for {
 		select {
@@ -172,10 +172,10 @@ func (c *Coordinator) lead(ctx context.Context) (again bool) {
 		case <-changes:
 			l.place(ctx)
 		case <-tick.C:
-			l.noteProfile(ctx)
+			l.recordProfile(ctx)
 			l.expire(ctx)
 			l.place(ctx)
-			tick.Reset(l.lookEvery())
+			tick.Reset(l.checkInterval())
 		}
 	}
 }
@@ -192,9 +192,9 @@ type leadership struct {
 	replicas                  replicaCheck
 	// ttl is how long leases last now, as of the last look at the ledger.
 	ttl time.Duration
-	// named: grants name the length of their leases, and the state machine keeps the longest.
-	named  bool
-	longer longerLeases
+	// grantsCarryTTL: grants name the length of their leases, and the state machine keeps the longest.
+	grantsCarryTTL bool
+	longer         longerLeases
 }
 
 // observedGrant is an incarnation's last grant, and when this leader first saw it, by its
@@ -205,8 +205,8 @@ type observedGrant struct {
 	// renewed: this leader has seen the grant after an earlier one, so the node was alive
 	// after the election.
 	renewed bool
-	// lasts is the length of the lease. The next renewal comes in a quarter of that.
-	lasts time.Duration
+	// ttl is the length of the lease. The next renewal comes in a quarter of that.
+	ttl time.Duration
 }
 
 // grant commits all waiting renewals in one entry. Every request was received before the
@@ -293,10 +293,10 @@ func milliseconds(d time.Duration) int64 { return int64((d + time.Millisecond - 
 func (l *leadership) observe() {
 	l.cfg.Log.View(func(s *pb.State) {
 		now := l.cfg.Now() // not before the state is read
-		l.noteTTL(s)
+		l.updateTTL(s)
 		for id, session := range s.GetSessions() {
 			if was, ok := l.observed[id]; !ok || was.granted != session.Granted {
-				l.observed[id] = observedGrant{session.Granted, now, ok, l.lastsFor(session)}
+				l.observed[id] = observedGrant{session.Granted, now, ok, l.lastTTL(session)}
 			}
 		}
 		for id := range l.observed {
@@ -331,7 +331,7 @@ func (l *leadership) due() []*pb.Expire {
 	return l.ended(func(s *pb.Session) *pb.Expire {
 		seen := l.observed[s.Incarnation]
 		waited := now.Sub(seen.at).Truncate(time.Millisecond)
-		if waited < ledger.CertainlyOver(l.longest(s)) {
+		if waited < ledger.ExpiryWait(l.longest(s)) {
 			return nil
 		}
 		return &pb.Expire{Granted: seen.granted, WaitedMs: waited.Milliseconds(), Reason: s.Node + " did not renew its lease"}

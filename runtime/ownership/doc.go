@@ -1,6 +1,6 @@
 // Package ownership answers for the rule that at any instant at most one node
 // acts for a group. It has two parts: the [Coordinator], which the ledger's
-// leader runs, and the [Tenant], which every node runs.
+// leader runs, and the [LeaseHolder], which every node runs.
 //
 // # The argument
 //
@@ -8,7 +8,7 @@
 //
 //  1. A node acts only between the moment its own replica has applied "the group
 //     is owned by this incarnation under this epoch" and the end of its lease, or
-//     its own Release, whichever comes first ([Tenant]).
+//     its own Release, whichever comes first ([LeaseHolder]).
 //  2. A lease ends at the time its request was sent plus the TTL that its grant names, on
 //     the boot clock of the node ([Lease]). It is extended only after the grant was
 //     committed, and never shortened.
@@ -83,7 +83,7 @@
 //
 // A node that may act must also know what it acts by. It does not ask for a lease while its
 // replica lacks an entry that was committed several TTLs ago, and the leader refuses one to
-// a node whose replica differs from the others' ([ErrDiffers]). Neither is needed for (1) to
+// a node whose replica differs from the others' ([ErrDiverged]). Neither is needed for (1) to
 // (9): they keep a node from going on with old or wrong fates, and from not hearing orders.
 //
 // What this cannot exclude is one effect that had left the process before it was

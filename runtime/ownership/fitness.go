@@ -14,18 +14,18 @@ import (
 
 // Unfit returns why this node must not act although it is alive and hears the leader, or
 // nil.
-func (t *Tenant) Unfit() error {
+func (t *LeaseHolder) Unfit() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.unfit
 }
 
-func (t *Tenant) setUnfit(err error) {
+func (t *LeaseHolder) setUnfit(err error) {
 	t.mu.Lock()
 	was := t.unfit
 	t.unfit = err
 	t.mu.Unlock()
-	if differs := errors.Is(err, ErrDiffers); differs != errors.Is(was, ErrDiffers) && t.cfg.Fit != nil {
+	if differs := errors.Is(err, ErrDiverged); differs != errors.Is(was, ErrDiverged) && t.cfg.Fit != nil {
 		t.cfg.Fit(!differs)
 	}
 	switch {
@@ -50,8 +50,8 @@ type missingEntry struct {
 // requestLease requests a lease from the leader once, and notes whether this node is fit for
 // one. A node whose replica is stalled does not ask: it would keep groups by an outdated
 // state, and would miss an order to hand them over.
-func (t *Tenant) requestLease(ctx context.Context, id string) (grant LeaseGrant, err error) {
-	if err := t.Unfit(); errors.Is(err, ErrDiffers) {
+func (t *LeaseHolder) requestLease(ctx context.Context, id string) (grant LeaseGrant, err error) {
+	if err := t.Unfit(); errors.Is(err, ErrDiverged) {
 		// Another leader may not know of the difference, so only a confirmation ends the refusal.
 		if !t.recheck(ctx, id) {
 			return grant, err
@@ -80,8 +80,8 @@ func (t *Tenant) requestLease(ctx context.Context, id string) (grant LeaseGrant,
 	}
 	t.committed(grant.Index)
 	if grant.TTL == 0 {
-		if t.leasesNamed() {
-			return grant, errUnnamed
+		if t.grantsRequireTTL() {
+			return grant, errNoTTL
 		}
 		grant.TTL = t.cfg.TTL
 	}
@@ -90,7 +90,7 @@ func (t *Tenant) requestLease(ctx context.Context, id string) (grant LeaseGrant,
 
 // recheck sends the digest of a refused replica to the leader, and reports whether a majority
 // agrees with it. A leader of an earlier version never confirms.
-func (t *Tenant) recheck(ctx context.Context, id string) bool {
+func (t *LeaseHolder) recheck(ctx context.Context, id string) bool {
 	if t.cfg.Digest == nil {
 		return false
 	}
@@ -100,22 +100,22 @@ func (t *Tenant) recheck(ctx context.Context, id string) bool {
 	return err == nil && answer.Confirmed
 }
 
-// errUnnamed: the leader is a node of an earlier version, which this cluster refuses.
-var errUnnamed = errors.New("the leader does not say how long the lease lasts")
+// errNoTTL: the leader is a node of an earlier version, which this cluster refuses.
+var errNoTTL = errors.New("the leader does not say how long the lease lasts")
 
-// leasesNamed reports whether every leader has to say how long a lease lasts.
-func (t *Tenant) leasesNamed() (named bool) {
+// grantsRequireTTL reports whether every leader has to say how long a lease lasts.
+func (t *LeaseHolder) grantsRequireTTL() (named bool) {
 	t.cfg.Replica.View(func(s *pb.State) { named = s.GetVersion() >= ledger.VersionOfSettings })
 	return named
 }
 
-func (t *Tenant) applied() (index uint64) {
+func (t *LeaseHolder) applied() (index uint64) {
 	t.cfg.Replica.View(func(s *pb.State) { index = s.GetIndex() })
 	return index
 }
 
 // committed notes a committed entry, unless an earlier one is already missing.
-func (t *Tenant) committed(index uint64) {
+func (t *LeaseHolder) committed(index uint64) {
 	applied := t.applied()
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -125,7 +125,7 @@ func (t *Tenant) committed(index uint64) {
 }
 
 // behind returns an ErrUnfit if the replica has lacked an entry for too long.
-func (t *Tenant) behind() error {
+func (t *LeaseHolder) behind() error {
 	applied := t.applied()
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -141,7 +141,7 @@ func (t *Tenant) behind() error {
 // awaitRegistration waits until the replica has applied this incarnation's registration, and
 // reports whether it has: a node that is still catching up should not get groups. It ends
 // with ctx.
-func (t *Tenant) awaitRegistration(ctx context.Context, id string, seen uint64) (shown bool) {
+func (t *LeaseHolder) awaitRegistration(ctx context.Context, id string, seen uint64) (shown bool) {
 	node := t.cfg.Session(id).GetNode()
 	changes, stop := t.cfg.Replica.Changes()
 	defer stop()
@@ -165,7 +165,7 @@ func (t *Tenant) awaitRegistration(ctx context.Context, id string, seen uint64) 
 }
 
 // lease requests a lease with the configured function.
-func (c *TenantConfig) lease(ctx context.Context, r LeaseRequest) (LeaseGrant, error) {
+func (c *LeaseHolderConfig) lease(ctx context.Context, r LeaseRequest) (LeaseGrant, error) {
 	if c.Lease != nil {
 		return c.Lease(ctx, r)
 	}
@@ -175,7 +175,7 @@ func (c *TenantConfig) lease(ctx context.Context, r LeaseRequest) (LeaseGrant, e
 // awaitFit waits until the leader would grant this node a lease, and reports whether ctx is
 // still alive. Until then, a new incarnation would only expire like the last one, id, whose
 // name the requests carry.
-func (t *Tenant) awaitFit(ctx context.Context, id string) bool {
+func (t *LeaseHolder) awaitFit(ctx context.Context, id string) bool {
 	for t.Unfit() != nil {
 		if !pause.For(ctx, t.TTL()/4) {
 			return false

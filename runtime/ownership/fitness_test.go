@@ -173,7 +173,7 @@ func TestANodeWhoseReplicaDiffersActsForNobody(t *testing.T) {
 		n := w.followerOwning(groups[0])
 		n.part()
 		w.wantTakeover(groups[0], n.name, 5*ttl)
-		if err := n.tenant.Unfit(); !errors.Is(err, ErrDiffers) || !strings.Contains(err.Error(), "mv raft") {
+		if err := n.tenant.Unfit(); !errors.Is(err, ErrDiverged) || !strings.Contains(err.Error(), "mv raft") {
 			t.Errorf("the node says %v, want that its copy differs, and what to do", err)
 		}
 		for range 10 { // for different leaders
@@ -195,7 +195,7 @@ func TestALeaderWhoseReplicaDiffersIsRefusedByItself(t *testing.T) {
 		odd.part()
 		w.watch(5*ttl, groups)
 		for _, n := range w.nodes {
-			if err := n.tenant.Unfit(); errors.Is(err, ErrDiffers) != (n == odd) {
+			if err := n.tenant.Unfit(); errors.Is(err, ErrDiverged) != (n == odd) {
 				t.Errorf("%s says %v; %s leads, and its replica differs", n.name, err, odd.name)
 			}
 		}
@@ -220,14 +220,14 @@ func TestTwoIntactReplicasOutvoteADamagedLeader(t *testing.T) {
 		w.watch(4*ttl, groups)
 		odd.part()
 		w.watch(5*ttl, groups)
-		if err := first.tenant.Unfit(); !errors.Is(err, ErrDiffers) || !strings.Contains(err.Error(), "start them first") {
+		if err := first.tenant.Unfit(); !errors.Is(err, ErrDiverged) || !strings.Contains(err.Error(), "start them first") {
 			t.Fatalf("one against one, the follower is told %v", err)
 		}
 		w.leadBy(odd)
 		cut(false)
 		w.watch(10*ttl, groups)
 		for _, n := range w.nodes {
-			if err := n.tenant.Unfit(); errors.Is(err, ErrDiffers) != (n == odd) || n.tenant.Lease().Valid() == (n == odd) {
+			if err := n.tenant.Unfit(); errors.Is(err, ErrDiverged) != (n == odd) || n.tenant.Lease().Valid() == (n == odd) {
 				t.Errorf("%s reports %v, lease valid: %v; only the replica of %s differs", n.name, err, n.tenant.Lease().Valid(), odd.name)
 			}
 		}
@@ -299,13 +299,13 @@ func TestALeaderThatRefusesOneAfterTheOtherIsWrongItself(t *testing.T) {
 		return now.verdict(s, LeaseRequest{Incarnation: id, Digest: ledger.Digest{Index: now.own.Index, Sum: sum}})
 	}
 	now.begin(0, ledger.Digest{Index: 7, Sum: 1})
-	if a, b := ask("a", 1), ask("b", 2); a != nil || !errors.Is(b, ErrDiffers) {
+	if a, b := ask("a", 1), ask("b", 2); a != nil || !errors.Is(b, ErrDiverged) {
 		t.Errorf("of two, the leader is told %v and the other one %v", a, b)
 	}
 	s.Sessions["b"], s.Sessions["c"] = session("b", true), session("c", false)
 	now.begin(0, ledger.Digest{Index: 9, Sum: 3})
 	_ = ask("a", 3)
-	if c, a := ask("c", 4), ask("a", 3); c != nil || !errors.Is(a, ErrDiffers) {
+	if c, a := ask("c", 4), ask("a", 3); c != nil || !errors.Is(a, ErrDiverged) {
 		t.Errorf("the third node is told %v and the leader %v", c, a)
 	}
 }
@@ -322,11 +322,11 @@ func TestANodeThatAsksTwiceSpeaksAgainstTheLeaderAllTheSame(t *testing.T) {
 	}
 	now.begin(0, ledger.Digest{Index: 7, Sum: 1})
 	_, _ = ask("a", 1), ask("c", 2)
-	if first := ask("b", 2); !errors.Is(first, ErrDiffers) {
+	if first := ask("b", 2); !errors.Is(first, ErrDiverged) {
 		t.Errorf("nobody can know yet, and the other one is told %v", first)
 	}
 	_ = ask("b", 2)
-	if c, a := ask("c", 2), ask("a", 1); c != nil || !errors.Is(a, ErrDiffers) {
+	if c, a := ask("c", 2), ask("a", 1); c != nil || !errors.Is(a, ErrDiverged) {
 		t.Errorf("the third node is told %v and the leader %v", c, a)
 	}
 }

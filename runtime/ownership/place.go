@@ -55,11 +55,11 @@ func (l *leadership) reassign(s *pb.State, gone *pb.Session, why string) []*pb.P
 
 // plan returns the input of placement with only those nodes for which available returns
 // true.
-func (l *leadership) plan(s *pb.State, there func(incarnation, node string) bool) placement.Cluster {
+func (l *leadership) plan(s *pb.State, available func(incarnation, node string) bool) placement.Cluster {
 	plan := l.cfg.Plan(s)
 	fresh := plan.Nodes[:0]
 	for _, n := range plan.Nodes {
-		if there(n.Incarnation, n.Name) {
+		if available(n.Incarnation, n.Name) {
 			fresh = append(fresh, n)
 		}
 	}
@@ -70,7 +70,7 @@ func (l *leadership) plan(s *pb.State, there func(incarnation, node string) bool
 // fresh reports whether the incarnation has renewed its lease recently under this leader.
 func (l *leadership) fresh(incarnation, _ string) bool {
 	seen := l.observed[incarnation]
-	return seen.renewed && l.cfg.Now().Sub(seen.at) < seen.lasts*3/4
+	return seen.renewed && l.cfg.Now().Sub(seen.at) < seen.ttl*3/4
 }
 
 // available is fresh for takeovers that cannot wait. For a new leader, to which no node has

@@ -114,7 +114,7 @@ func (c *replicaCheck) compare(s *pb.State, r LeaseRequest) error {
 		if sum == r.Digest.Sum {
 			return nil
 		}
-		return differs(fmt.Sprintf("%d of %d nodes agree with each other at entry %d, and not with this one", n, t.voters, r.Digest.Index))
+		return divergedError(fmt.Sprintf("%d of %d nodes agree with each other at entry %d, and not with this one", n, t.voters, r.Digest.Index))
 	}
 	if t.heard < t.voters {
 		return nil
@@ -123,16 +123,16 @@ func (c *replicaCheck) compare(s *pb.State, r LeaseRequest) error {
 	outvoted := t.away > 0 && 2*against > all
 	switch agrees := r.Digest.Sum == c.own.Sum; {
 	case agrees && outvoted:
-		return differs(fmt.Sprintf("%d of %d nodes had a different copy", against, all))
+		return divergedError(fmt.Sprintf("%d of %d nodes had a different copy", against, all))
 	case !agrees && !outvoted:
 		c.refused[s.GetSessions()[r.Incarnation].GetNode()] = true
-		return differs(fmt.Sprintf("it is not that of the leader at entry %d, and no majority shows which is right. "+
+		return divergedError(fmt.Sprintf("it is not that of the leader at entry %d, and no majority shows which is right. "+
 			"If other nodes are down, start them first and check the status again", r.Digest.Index))
 	}
 	return nil
 }
 
-func differs(how string) error {
+func divergedError(how string) error {
 	return fmt.Errorf("%w: %s. Stop this node, give it an empty folder for the ledger (in its data directory, mv raft raft.differs), and start it: "+
-		"it gets a new copy from the other nodes", ErrDiffers, how)
+		"it gets a new copy from the other nodes", ErrDiverged, how)
 }

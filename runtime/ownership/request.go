@@ -13,9 +13,9 @@ import (
 // is fixed.
 var ErrUnfit = errors.New("this node is granted no lease")
 
-// ErrDiffers is an ErrUnfit that lasts until the node is restarted with a new replica, or a
+// ErrDiverged is an ErrUnfit that lasts until the node is restarted with a new replica, or a
 // majority of the nodes turns out to agree with its replica.
-var ErrDiffers = fmt.Errorf("%w: its copy of the ledger differs from the other nodes'", ErrUnfit)
+var ErrDiverged = fmt.Errorf("%w: its copy of the ledger differs from the other nodes'", ErrUnfit)
 
 // Unfit returns an ErrUnfit or ErrDiffers with the text of the node that answered.
 func Unfit(kind error, text string) error { return &unfit{kind, text} }

@@ -14,7 +14,7 @@ import (
 // runningGroups tracks the work of one incarnation's groups. One goroutine uses it; each
 // release runs in its own goroutine.
 type runningGroups struct {
-	t     *Tenant
+	t     *LeaseHolder
 	id    string
 	lease *Lease
 	log   *slog.Logger

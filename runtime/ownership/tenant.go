@@ -62,8 +62,8 @@ const (
 	Anywhere = "*"
 )
 
-// TenantConfig configures a Tenant.
-type TenantConfig struct {
+// LeaseHolderConfig configures a Tenant.
+type LeaseHolderConfig struct {
 	Replica Replica
 	// Session returns the description of this node for the given incarnation.
 	Session func(incarnation string) *pb.Session
@@ -112,10 +112,10 @@ type TenantConfig struct {
 	Logger *slog.Logger
 }
 
-// Tenant keeps this node's lease, and runs the groups that the ledger assigns to this node
+// LeaseHolder keeps this node's lease, and runs the groups that the ledger assigns to this node
 // for as long as the lease allows.
-type Tenant struct {
-	cfg TenantConfig
+type LeaseHolder struct {
+	cfg LeaseHolderConfig
 
 	mu          sync.Mutex
 	incarnation string
@@ -123,7 +123,7 @@ type Tenant struct {
 	surrendered error // why the lease was given up, or nil
 	unfit       error // see Unfit
 	missing     missingEntry
-	lasts       time.Duration // see TTL
+	grantedTTL  time.Duration // see TTL
 	counts      Counts
 }
 
@@ -135,64 +135,64 @@ type Counts struct {
 }
 
 // Counts returns the current counts.
-func (t *Tenant) Counts() Counts {
+func (t *LeaseHolder) Counts() Counts {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.counts
 }
 
-func (t *Tenant) count(add func(*Counts)) {
+func (t *LeaseHolder) count(add func(*Counts)) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	add(&t.counts)
 }
 
-// NewTenant returns a tenant, which Run starts.
-func NewTenant(cfg TenantConfig) *Tenant {
-	return &Tenant{cfg: cfg, lease: newLease(cfg.Now)}
+// NewLeaseHolder returns a tenant, which Run starts.
+func NewLeaseHolder(cfg LeaseHolderConfig) *LeaseHolder {
+	return &LeaseHolder{cfg: cfg, lease: newLease(cfg.Now)}
 }
 
 // TTL returns how long this node's leases last: the newest grant says so.
-func (t *Tenant) TTL() time.Duration {
+func (t *LeaseHolder) TTL() time.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.ttlLocked()
 }
 
-func (t *Tenant) ttlLocked() time.Duration { return cmp.Or(t.lasts, t.cfg.TTL) }
+func (t *LeaseHolder) ttlLocked() time.Duration { return cmp.Or(t.grantedTTL, t.cfg.TTL) }
 
 // setTTL reports whether leases are shorter than before.
-func (t *Tenant) setTTL(ttl time.Duration) (shorter bool) {
+func (t *LeaseHolder) setTTL(ttl time.Duration) (shorter bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	shorter = ttl < t.ttlLocked()
-	t.lasts = ttl
+	t.grantedTTL = ttl
 	return shorter
 }
 
 // Incarnation returns the current incarnation, or "" before the first.
-func (t *Tenant) Incarnation() string {
+func (t *LeaseHolder) Incarnation() string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.incarnation
 }
 
 // Lease returns the current incarnation's lease.
-func (t *Tenant) Lease() *Lease {
+func (t *LeaseHolder) Lease() *Lease {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.lease
 }
 
 // Surrendered returns why this node has given up its lease for good, or nil.
-func (t *Tenant) Surrendered() error {
+func (t *LeaseHolder) Surrendered() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.surrendered
 }
 
 // surrender gives up the lease for good.
-func (t *Tenant) surrender(err error) {
+func (t *LeaseHolder) surrender(err error) {
 	t.mu.Lock()
 	first := t.surrendered == nil
 	if first {
@@ -207,7 +207,7 @@ func (t *Tenant) surrender(err error) {
 
 // Run runs one incarnation after the other until ctx ends; then it drains and releases the
 // node's groups and leaves, for at most the time leave.
-func (t *Tenant) Run(ctx context.Context, leave time.Duration) {
+func (t *LeaseHolder) Run(ctx context.Context, leave time.Duration) {
 	for id := ""; ctx.Err() == nil && t.Surrendered() == nil; {
 		if !t.awaitFit(ctx, id) {
 			return
@@ -224,7 +224,7 @@ func (t *Tenant) Run(ctx context.Context, leave time.Duration) {
 
 // runIncarnation runs one incarnation until it has expired, or has left because ctx has
 // ended.
-func (t *Tenant) runIncarnation(ctx context.Context, id string, lease *Lease, limit time.Duration) {
+func (t *LeaseHolder) runIncarnation(ctx context.Context, id string, lease *Lease, limit time.Duration) {
 	log := t.cfg.Logger.With("incarnation", id)
 	seen, ok := t.register(ctx, id, log)
 	if !ok {
@@ -303,11 +303,11 @@ func (t *Tenant) runIncarnation(ctx context.Context, id string, lease *Lease, li
 
 // margin is how long before the end of the lease all work is killed. It gives the kernel
 // time to end the processes on a busy machine.
-func (t *Tenant) margin() time.Duration { return max(t.TTL()/8, 20*time.Millisecond) }
+func (t *LeaseHolder) margin() time.Duration { return max(t.TTL()/8, 20*time.Millisecond) }
 
 // register registers the incarnation. It returns the index of the last entry that the
 // replica had applied before.
-func (t *Tenant) register(ctx context.Context, id string, log *slog.Logger) (seen uint64, ok bool) {
+func (t *LeaseHolder) register(ctx context.Context, id string, log *slog.Logger) (seen uint64, ok bool) {
 	for {
 		t.cfg.Replica.View(func(s *pb.State) { seen = s.GetIndex() })
 		attempt, cancel := context.WithTimeout(ctx, t.TTL())
@@ -332,7 +332,7 @@ func (t *Tenant) register(ctx context.Context, id string, log *slog.Logger) (see
 
 // renew keeps the lease until ctx ends. If an answer is late, it sends another request and
 // still waits for the first: on a busy machine, a late answer may be the only one.
-func (t *Tenant) renew(ctx context.Context, id string, lease *Lease, log *slog.Logger) {
+func (t *LeaseHolder) renew(ctx context.Context, id string, lease *Lease, log *slog.Logger) {
 	r := renewer{t: t, id: id, lease: lease, log: log, failed: make(chan struct{}, 1), shorter: make(chan struct{}, 1)}
 	var asked sync.WaitGroup
 	defer asked.Wait() // bounded by ask
@@ -356,11 +356,11 @@ func (t *Tenant) renew(ctx context.Context, id string, lease *Lease, log *slog.L
 	}
 }
 
-func (t *Tenant) renewEvery() time.Duration { return t.TTL() / 4 }
+func (t *LeaseHolder) renewEvery() time.Duration { return t.TTL() / 4 }
 
 // renewer renews one incarnation's lease.
 type renewer struct {
-	t       *Tenant
+	t       *LeaseHolder
 	id      string
 	lease   *Lease
 	log     *slog.Logger
@@ -412,7 +412,7 @@ func signal(to chan<- struct{}) {
 // leave ends the incarnation after all its groups are released. It reports false if the
 // ledger has meanwhile assigned another group to the incarnation, which the replica will
 // show.
-func (t *Tenant) leave(ctx context.Context, id string, log *slog.Logger) bool {
+func (t *LeaseHolder) leave(ctx context.Context, id string, log *slog.Logger) bool {
 	ctx, cancel := context.WithTimeout(ctx, t.TTL())
 	defer cancel()
 	err := t.cfg.Propose(ctx, stamp(&pb.Command{Kind: &pb.Command_Leave{Leave: &pb.Leave{Incarnation: id}}}))

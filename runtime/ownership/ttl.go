@@ -29,16 +29,16 @@ func leaderDecides(s *pb.State) bool {
 	return s.GetVersion() >= ledger.VersionOfSettings || len(s.GetDeployments()) == 0
 }
 
-// noteTTL notes how long leases last now.
-func (l *leadership) noteTTL(s *pb.State) {
-	l.ttl, l.named = l.lease(s), s.GetVersion() >= ledger.VersionOfSettings
+// updateTTL notes how long leases last now.
+func (l *leadership) updateTTL(s *pb.State) {
+	l.ttl, l.grantsCarryTTL = l.lease(s), s.GetVersion() >= ledger.VersionOfSettings
 }
 
-// lookEvery returns how often the leader looks for leases that have ended.
-func (l *leadership) lookEvery() time.Duration { return max(l.ttl/20, time.Millisecond) }
+// checkInterval returns how often the leader looks for leases that have ended.
+func (l *leadership) checkInterval() time.Duration { return max(l.ttl/20, time.Millisecond) }
 
-// lastsFor returns the length of an incarnation's last lease.
-func (l *leadership) lastsFor(s *pb.Session) time.Duration {
+// lastTTL returns the length of an incarnation's last lease.
+func (l *leadership) lastTTL(s *pb.Session) time.Duration {
 	if ms := s.GetLeaseMs(); ms > 0 {
 		return time.Duration(ms) * time.Millisecond
 	}
@@ -48,15 +48,15 @@ func (l *leadership) lastsFor(s *pb.Session) time.Duration {
 // longest returns the longest lease of an incarnation that may still run. One without a lease gets
 // as much time to ask for its first.
 func (l *leadership) longest(s *pb.Session) time.Duration {
-	if l.named && s.GetLeaseMs() > 0 {
+	if l.grantsCarryTTL && s.GetLeaseMs() > 0 {
 		return ledger.LongestLease(s)
 	}
-	return max(l.ttl, l.lastsFor(s)) // an earlier leader may have had a longer TTL
+	return max(l.ttl, l.lastTTL(s)) // an earlier leader may have had a longer TTL
 }
 
-// noteProfile writes the profile of a cluster that has none in its ledger yet: all its nodes have
+// recordProfile writes the profile of a cluster that has none in its ledger yet: all its nodes have
 // had the leader's.
-func (l *leadership) noteProfile(ctx context.Context) {
+func (l *leadership) recordProfile(ctx context.Context) {
 	missing := false
 	l.cfg.Log.View(func(s *pb.State) {
 		missing = l.cfg.Profile != "" && s.GetVersion() >= ledger.VersionOfSettings && s.GetSettings().GetProfile() == ""
@@ -73,7 +73,7 @@ type longerLeases struct {
 	// Leases up to the entry index last until at + lasts at most; index 0: nothing to wait for.
 	index uint64
 	at    bootclock.Time
-	lasts time.Duration
+	wait  time.Duration
 }
 
 // ended returns the newest entry up to which all leases have certainly ended, as far as any
@@ -87,10 +87,10 @@ func (w *longerLeases) ended(s *pb.State, now bootclock.Time) uint64 {
 			longer = longer || session.GetLongerGranted() > w.over
 		}
 	}
-	if w.index > 0 && now.Sub(w.at) >= w.lasts {
+	if w.index > 0 && now.Sub(w.at) >= w.wait {
 		w.over, w.index = w.index, 0
 	} else if w.index == 0 && longer {
-		w.index, w.at, w.lasts = s.GetIndex(), now, ledger.CertainlyOver(longest)
+		w.index, w.at, w.wait = s.GetIndex(), now, ledger.ExpiryWait(longest)
 	}
 	return w.over
 }

@@ -69,7 +69,7 @@ type simNode struct {
 	boot     int    // number of its processes
 	proof    []byte // of its current process's death
 	gaveUp   error
-	tenant   *Tenant
+	tenant   *LeaseHolder
 	coord    *Coordinator
 	stop     context.CancelFunc
 	leave    context.CancelFunc // makes the tenant leave in order
@@ -137,7 +137,7 @@ func (n *simNode) start() {
 	certifier := ledger.Certifier(n.proof)
 	n.w.mu.Unlock()
 	n.coord = NewCoordinator(CoordinatorConfig{Log: n, TTL: n.ttl, Profile: n.ttl.String(), Lease: leaseOf, Plan: n.plan, Digest: n.digest, Now: n.now, Logger: log})
-	n.tenant = NewTenant(TenantConfig{
+	n.tenant = NewLeaseHolder(LeaseHolderConfig{
 		Replica: n, TTL: n.ttl, Profile: n.ttl.String(), Digest: n.digest, Now: n.now, Logger: log,
 		Session: func(id string) *pb.Session {
 			return &pb.Session{Incarnation: id, Node: n.name, Certifier: certifier, Machine: ledger.MachineVersion}

@@ -69,9 +69,9 @@ func (b *assignment) weigh(g int) {
 
 // choice is the best node for a group, with the facts that explain the choice.
 type choice struct {
-	node  int // noNode if no node is able
-	able  int // number of able nodes
-	doubt bool
+	node      int // noNode if no node is able
+	able      int // number of able nodes
+	penalized bool
 }
 
 // choose returns the best node in b.able for the group that was weighed, except nodes that a
@@ -92,7 +92,7 @@ func (b *assignment) choose() choice {
 			continue
 		}
 		c.able++
-		c.doubt = c.doubt || w.avoid != 0 || w.soft != 0
+		c.penalized = c.penalized || w.avoid != 0 || w.soft != 0
 		if c.node == noNode || cmp.Or(w.compare(b.weights[c.node]), cmp.Compare(b.load[n], b.load[c.node]), cmp.Compare(n, c.node)) < 0 {
 			c.node = n
 		}
@@ -164,14 +164,14 @@ func (b *assignment) noCandidates(g, not int) string {
 	if len(b.nodes) == 0 {
 		return "no node can own it: no node holds a lease"
 	}
-	var told []string
+	var refusals []string
 	for n := range b.nodes[:min(len(b.nodes), maxRefusals)] {
-		told = append(told, b.nodes[n].Name+": "+b.obstacle(g, n, not))
+		refusals = append(refusals, b.nodes[n].Name+": "+b.obstacle(g, n, not))
 	}
-	if more := len(b.nodes) - len(told); more > 0 {
-		told = append(told, fmt.Sprintf("%d more nodes", more))
+	if more := len(b.nodes) - len(refusals); more > 0 {
+		refusals = append(refusals, fmt.Sprintf("%d more nodes", more))
 	}
-	return "no node can own it: " + strings.Join(told, "; ")
+	return "no node can own it: " + strings.Join(refusals, "; ")
 }
 
 // obstacle returns why the node cannot get the group that was weighed, or "".
@@ -234,7 +234,7 @@ func (b *assignment) failure(g, n int) string {
 // passedOver names the node that would have been chosen without its recent failure or soft
 // anti-affinity.
 func (b *assignment) passedOver(g int, c choice) string {
-	if !c.doubt {
+	if !c.penalized {
 		return ""
 	}
 	better := func(n, than int) bool {

@@ -16,14 +16,14 @@ func Explain(c Cluster, group string) []string {
 		return []string{"no such group in the deployment"}
 	}
 	wanted := b.wanted(g)
-	told := b.groupStatus(g)
+	lines := b.groupStatus(g)
 	b.put(g, noNode)
 	b.candidates(b.groups[g]).and(b.open)
 	b.weigh(g)
 	for n := range b.nodes {
-		told = append(told, b.nodes[n].Name+": "+b.explain(g, n, wanted))
+		lines = append(lines, b.nodes[n].Name+": "+b.explain(g, n, wanted))
 	}
-	return told
+	return lines
 }
 
 // wanted returns the decision about the group, or an empty one.
@@ -41,28 +41,28 @@ func (b *assignment) wanted(g int) Decision {
 }
 
 // groupStatus returns the sentences that concern no single node.
-func (b *assignment) groupStatus(g int) (told []string) {
+func (b *assignment) groupStatus(g int) (lines []string) {
 	group := b.groups[g]
 	if why := b.idle(g); why != "" {
-		told = append(told, "nobody is to own it: "+why)
+		lines = append(lines, "nobody is to own it: "+why)
 	}
 	if group.Owner != "" && b.was[g] == noNode {
-		told = append(told, group.Owner+": owns it, and is not heard of now")
+		lines = append(lines, group.Owner+": owns it, and is not heard of now")
 	}
 	if group.Moving != "" && b.find(group.Moving) == noNode {
-		told = append(told, "its owner has been asked to hand it over")
+		lines = append(lines, "its owner has been asked to hand it over")
 	}
 	if len(b.nodes) == 0 {
-		told = append(told, "no node holds a lease")
+		lines = append(lines, "no node holds a lease")
 	}
-	return told
+	return lines
 }
 
 // explain returns why the node does not own the group that was weighed, or that it does.
 func (b *assignment) explain(g, n int, wanted Decision) string {
 	name := b.nodes[n].Name
 	if n == b.was[g] {
-		return "owns it" + b.staying(g, n, wanted)
+		return "owns it" + b.ownerStatus(g, n, wanted)
 	}
 	if name == b.groups[g].Moving {
 		return "is about to take it over"
@@ -76,8 +76,8 @@ func (b *assignment) explain(g, n int, wanted Decision) string {
 	return "can own it: " + b.merits(g, n)
 }
 
-// staying returns why the owner keeps the group, or why it must hand it over.
-func (b *assignment) staying(g, n int, wanted Decision) string {
+// ownerStatus returns why the owner keeps the group, or why it must hand it over.
+func (b *assignment) ownerStatus(g, n int, wanted Decision) string {
 	group := b.groups[g]
 	switch {
 	case wanted.Node != "":

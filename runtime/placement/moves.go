@@ -88,7 +88,7 @@ func (m *moves) stop() (ds []Decision) {
 // force moves the groups that must not stay with their owner.
 func (m *moves) force() (moved bool) {
 	why := make([]departure, len(m.groups))
-	for _, g := range m.mostBoundFirst(func(g int) bool {
+	for _, g := range m.mostConstrainedFirst(func(g int) bool {
 		if m.movable(g) {
 			why[g] = m.eviction(g)
 		}

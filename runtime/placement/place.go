@@ -17,7 +17,7 @@ func Place(c Cluster) []Decision {
 // place assigns nodes to the groups without an owner, where possible.
 func (b *assignment) place() []Decision {
 	ds := make([]Decision, 0, len(b.groups))
-	for _, g := range b.mostBoundFirst(func(g int) bool { return b.groups[g].Owner == "" }) {
+	for _, g := range b.mostConstrainedFirst(func(g int) bool { return b.groups[g].Owner == "" }) {
 		d := b.assign(g, noNode)
 		if d.Node != "" {
 			b.put(g, b.find(d.Node))
@@ -27,10 +27,10 @@ func (b *assignment) place() []Decision {
 	return ds
 }
 
-// mostBoundFirst returns the groups for which asked returns true. Those with the fewest
+// mostConstrainedFirst returns the groups for which asked returns true. Those with the fewest
 // possible nodes come first, because the others can make room for them but not the reverse;
 // then those with other constraints; then by name.
-func (b *assignment) mostBoundFirst(asked func(g int) bool) []int {
+func (b *assignment) mostConstrainedFirst(asked func(g int) bool) []int {
 	type bound struct{ group, nodes, free int }
 	var all []bound
 	for g, group := range b.groups {

@@ -18,13 +18,13 @@ func addClaimChecks(ports map[string]exchange.PortPolicy, d *config.Deployment) 
 		policy, endpoint := ports[name], d.SendPorts[p.ClaimCheck.Port].Endpoint
 		policy.ClaimCheck = &exchange.ClaimCheck{
 			Port: p.ClaimCheck.Port, Above: p.ClaimCheck.Above,
-			Directory: parsed(endpoint["directory"], ""), Name: parsed(endpoint["name"], config.ContentName),
+			Directory: parseTemplate(endpoint["directory"], ""), Name: parseTemplate(endpoint["name"], config.ContentName),
 		}
 		ports[name] = policy
 	}
 }
 
-func parsed(value any, otherwise string) sdk.Template {
+func parseTemplate(value any, otherwise string) sdk.Template {
 	text, ok := value.(string)
 	if !ok {
 		text = otherwise

@@ -12,11 +12,11 @@ import (
 
 // Cluster is placement's view of the ledger's state, with the groups of the deployment.
 // burdened says of a node why it can bear nothing more; empty: it can.
-func Cluster(s *pb.State, groups []config.Group, burdened func(node string) string) placement.Cluster {
+func Cluster(s *pb.State, groups []config.Group, overloaded func(node string) string) placement.Cluster {
 	c := placement.Cluster{Now: time.Now()}
 	for _, session := range NewestSessions(s) {
 		node := nodeFacts(session, s.GetNodes()[session.GetNode()], c.Now)
-		node.Quarantined = cmp.Or(node.Quarantined, burdened(node.Name))
+		node.Quarantined = cmp.Or(node.Quarantined, overloaded(node.Name))
 		c.Nodes = append(c.Nodes, node)
 	}
 	for _, g := range groups {

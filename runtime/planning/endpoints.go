@@ -13,7 +13,7 @@ import (
 // when it was made.
 func exchangeLocation(name string, l config.ReceiveLocation, routes *route.Table) exchange.Location {
 	out := exchange.Location{
-		Name: name, Adapter: l.Adapter, Ports: l.To, MaxInFlight: atOnce(l.MaxInFlight, l.Ordered && l.OrderBy == ""),
+		Name: name, Adapter: l.Adapter, Ports: l.To, MaxInFlight: concurrencyLimit(l.MaxInFlight, l.Ordered && l.OrderBy == ""),
 		Ordered: l.Ordered, Hold: l.OnFailure == config.FailureHolds,
 		AtLeastOnce: l.Delivery == config.AtLeastOnce, Keep: l.Track == config.TrackContent, Quiet: l.Track == config.TrackNone,
 		KeepSuspended: l.Keep == config.KeepSuspended, KeepShared: l.Keep == config.KeepCluster,
@@ -60,17 +60,17 @@ func locationEndpoint(name string, l config.ReceiveLocation, of *exchange.Locati
 
 func portEndpoint(name string, p config.SendPort) host.Endpoint {
 	rate, _ := p.PerSecond()
-	return host.Endpoint{Name: name, Properties: p.Endpoint, MaxInFlight: atOnce(p.MaxInFlight, p.Ordered), Rate: rate, Ordered: p.Ordered}
+	return host.Endpoint{Name: name, Properties: p.Endpoint, MaxInFlight: concurrencyLimit(p.MaxInFlight, p.Ordered), Rate: rate, Ordered: p.Ordered}
 }
 
-// atOnce is how many items or sends may be under way at an endpoint: max_in_flight, or one where
+// concurrencyLimit is how many items or sends may be under way at an endpoint: max_in_flight, or one where
 // all have one order. Three places enforce the number, because none sees all: the exchange
 // bounds the items that it takes, however many an adapter offers; exchange.Ports bounds the
 // sends of all locations and nodes through a port, whatever its adapter is written with; the SDK
 // bounds the calls of the adapter's own code, because deliveries that wait for a retry do not
 // count in the exchange.
-func atOnce(maxInFlight int, oneOrder bool) int {
-	if oneOrder {
+func concurrencyLimit(maxInFlight int, serial bool) int {
+	if serial {
 		return 1
 	}
 	return maxInFlight

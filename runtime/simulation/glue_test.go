@@ -24,7 +24,7 @@ func (p *process) wireUp() {
 		Now: p.n.w.sabotage.leaderClock(p), Logger: log,
 	})
 	renew, now := p.n.w.sabotage.tenantClock(p)
-	p.tenant = ownership.NewTenant(ownership.TenantConfig{
+	p.tenant = ownership.NewLeaseHolder(ownership.LeaseHolderConfig{
 		Replica: replica{p}, Session: p.session, NewIncarnation: p.newIncarnation,
 		Lease: renew, Digest: p.digest, Hurry: p.hurry, Propose: p.propose, Begin: p.begin, Successor: p.successor,
 		DrainTimeout: func(string) time.Duration { return 150 * time.Millisecond },
@@ -119,7 +119,7 @@ func (p *process) renew(ctx context.Context, r ownership.LeaseRequest) (ownershi
 		answer.Store(&grant)
 		return err
 	})
-	if errors.Is(err, ownership.ErrDiffers) && !p.n.w.differed.Load() {
+	if errors.Is(err, ownership.ErrDiverged) && !p.n.w.differed.Load() {
 		p.n.w.fail("%s: %v", p.name, err)
 	}
 	if err != nil {

@@ -94,7 +94,7 @@ type process struct {
 	wire   *wire
 	ledger *ledger.Ledger
 	coord  *ownership.Coordinator
-	tenant *ownership.Tenant
+	tenant *ownership.LeaseHolder
 	hurry  chan struct{}
 	ttl    time.Duration
 	disk   string // the disk's name

@@ -58,7 +58,7 @@ func (m *nemesis) differ(n *node) func() {
 // process.
 func (w *world) renewReplicas(wrong ...*node) {
 	for _, p := range w.running() {
-		if slices.Contains(wrong, p.n) || errors.Is(p.tenant.Unfit(), ownership.ErrDiffers) {
+		if slices.Contains(wrong, p.n) || errors.Is(p.tenant.Unfit(), ownership.ErrDiverged) {
 			p.n.crash(everything)
 			p.n.start()
 			w.changed("%s has started again with another replica", p.n.name)

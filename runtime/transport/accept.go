@@ -79,20 +79,20 @@ func (t *Transport) dispatch(conn net.Conn) error {
 	}
 	switch protocol {
 	case raftProtocol:
-		return t.hand(conn, t.conns, t.raft)
+		return t.handOff(conn, t.conns, t.raft)
 	case JoinProtocol:
-		return t.hand(conn, t.conns, t.joins)
+		return t.handOff(conn, t.conns, t.joins)
 	case peerProtocol:
 		if _, secured := conn.(*tls.Conn); secured {
-			return t.hand(conn, t.calls, t.peers)
+			return t.handOff(conn, t.calls, t.peers)
 		}
 		return t.peers.put(conn)
 	}
 	return errors.New("it is not a Fairlead node")
 }
 
-// hand notes a connection and passes it on.
-func (t *Transport) hand(conn net.Conn, among *conns, to *queue) error {
+// handOff notes a connection and passes it on.
+func (t *Transport) handOff(conn net.Conn, among *conns, to *connQueue) error {
 	conn, err := among.add(conn)
 	if err != nil {
 		return err
@@ -108,7 +108,7 @@ func (t *Transport) identify(conn net.Conn) (string, net.Conn, error) {
 	if current := t.tls.Load(); current != nil {
 		secured := tls.Server(conn, t.serverTLS(current))
 		if err := secured.HandshakeContext(t.ctx); err != nil {
-			return "", nil, fmt.Errorf("TLS: %w%s", err, hint(err))
+			return "", nil, fmt.Errorf("TLS: %w%s", err, handshakeHint(err))
 		}
 		return secured.ConnectionState().NegotiatedProtocol, secured, nil
 	}
@@ -129,8 +129,8 @@ func (t *Transport) identify(conn net.Conn) (string, net.Conn, error) {
 	return "", conn, nil
 }
 
-// hint returns the remedy for a failed handshake, if known.
-func hint(err error) string {
+// handshakeHint returns the remedy for a failed handshake, if known.
+func handshakeHint(err error) string {
 	var plain tls.RecordHeaderError
 	if errors.As(err, &plain) {
 		return ": the other side does not speak TLS: give all nodes a tls section, or none"

@@ -45,7 +45,7 @@ func (t *Transport) Conn(address string) (grpc.ClientConnInterface, error) {
 		if _, secured := conn.(*tls.Conn); err != nil || !secured {
 			return conn, err
 		}
-		return t.calls.addDialed(conn, address, t.answered(address))
+		return t.calls.addDialed(conn, address, t.onFirstRead(address))
 	})
 	if err != nil {
 		return nil, err
@@ -107,7 +107,7 @@ func (t *Transport) dial(ctx context.Context, address, protocol string, first by
 	var failed *tls.CertificateVerificationError
 	errors.As(err, &failed)
 	if err == nil || failed != nil {
-		t.note(address, failed)
+		t.recordVerification(address, failed)
 	}
 	if failed != nil {
 		// Only this side knows the cause, and its callers try again without a word.
@@ -118,15 +118,15 @@ func (t *Transport) dial(ctx context.Context, address, protocol string, first by
 	return conn, err
 }
 
-// note remembers whether a node's certificate is refused.
-func (t *Transport) note(address string, failed *tls.CertificateVerificationError) {
+// recordVerification remembers whether a node's certificate is refused.
+func (t *Transport) recordVerification(address string, failed *tls.CertificateVerificationError) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	var why error
 	if failed != nil {
 		why = failed.Err
 	}
-	remember(&t.refusing, address, why)
+	storeRefusal(&t.refusing, address, why)
 }
 
 // Refuses returns why this node refused the certificate at the address when it last connected
@@ -180,7 +180,7 @@ func secure(ctx context.Context, conn net.Conn, config *tls.Config, address, pro
 	}
 	secured := tls.Client(conn, c)
 	if err := secured.HandshakeContext(ctx); err != nil {
-		return nil, errors.Join(fmt.Errorf("TLS with %s: %w%s", address, err, hint(err)), conn.Close())
+		return nil, errors.Join(fmt.Errorf("TLS with %s: %w%s", address, err, handshakeHint(err)), conn.Close())
 	}
 	return secured, nil
 }

@@ -12,22 +12,22 @@ import (
 
 var errClosing = errors.New("the node is stopping")
 
-// queue is a listener for accepted connections whose protocol is known.
-type queue struct {
+// connQueue is a listener for accepted connections whose protocol is known.
+type connQueue struct {
 	addr  net.Addr
 	conns chan net.Conn
 	done  chan struct{}
 	once  sync.Once
 }
 
-var _ net.Listener = (*queue)(nil)
+var _ net.Listener = (*connQueue)(nil)
 
-func newQueue(addr net.Addr) *queue {
-	return &queue{addr: addr, conns: make(chan net.Conn), done: make(chan struct{})}
+func newQueue(addr net.Addr) *connQueue {
+	return &connQueue{addr: addr, conns: make(chan net.Conn), done: make(chan struct{})}
 }
 
 // put passes a connection to the next Accept.
-func (q *queue) put(conn net.Conn) error {
+func (q *connQueue) put(conn net.Conn) error {
 	timer := time.NewTimer(handshakeTimeout)
 	defer timer.Stop()
 	select {
@@ -41,7 +41,7 @@ func (q *queue) put(conn net.Conn) error {
 }
 
 // Accept implements net.Listener.
-func (q *queue) Accept() (net.Conn, error) {
+func (q *connQueue) Accept() (net.Conn, error) {
 	select {
 	case conn := <-q.conns:
 		return conn, nil
@@ -51,15 +51,15 @@ func (q *queue) Accept() (net.Conn, error) {
 }
 
 // Close implements net.Listener.
-func (q *queue) Close() error {
+func (q *connQueue) Close() error {
 	q.close()
 	return nil
 }
 
-func (q *queue) close() { q.once.Do(func() { close(q.done) }) }
+func (q *connQueue) close() { q.once.Do(func() { close(q.done) }) }
 
 // Addr implements net.Listener.
-func (q *queue) Addr() net.Addr { return q.addr }
+func (q *connQueue) Addr() net.Addr { return q.addr }
 
 // conns tracks open connections that are closed together.
 type conns struct {
@@ -137,12 +137,12 @@ func (cs *conns) closeAll() {
 	cs.open, cs.closed = map[*tracked]bool{}, true
 	cs.mu.Unlock()
 	for c := range open {
-		c.cut()
+		c.abort()
 	}
 }
 
-// cut closes the connection without the TLS close message, which may block. Its user closes it, too.
-func (c *tracked) cut() {
+// abort closes the connection without the TLS close message, which may block. Its user closes it, too.
+func (c *tracked) abort() {
 	conn := c.Conn
 	if secured, ok := conn.(*tls.Conn); ok {
 		conn = secured.NetConn()

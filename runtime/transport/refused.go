@@ -15,16 +15,16 @@ func (t *Transport) RefusedBy(address string) error {
 	return t.refusedBy[address]
 }
 
-// answered returns what learns from the first answer on a connection to the address whether this
+// onFirstRead returns what learns from the first answer on a connection to the address whether this
 // node's certificate is refused: in TLS 1.3 a client has connected before the server examines it.
-func (t *Transport) answered(address string) func(error) {
+func (t *Transport) onFirstRead(address string) func(error) {
 	return func(err error) {
 		refusal := refusalIn(err)
 		if err != nil && refusal == nil {
 			return // the connection broke
 		}
 		t.mu.Lock()
-		remember(&t.refusedBy, address, refusal)
+		storeRefusal(&t.refusedBy, address, refusal)
 		t.mu.Unlock()
 		if refusal == nil || t.ctx.Err() != nil {
 			return
@@ -50,8 +50,8 @@ func refusalIn(err error) error {
 // maxRefusing bounds the nodes that are remembered for refused certificates.
 const maxRefusing = 1000
 
-// remember stores why a certificate is refused, by address; nil: it is not.
-func remember(refusals *map[string]error, address string, why error) {
+// storeRefusal stores why a certificate is refused, by address; nil: it is not.
+func storeRefusal(refusals *map[string]error, address string, why error) {
 	if why == nil {
 		delete(*refusals, address)
 		return

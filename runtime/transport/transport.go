@@ -66,9 +66,9 @@ type Transport struct {
 	log      *slog.Logger
 	addr     net.Addr // for peers
 	listener net.Listener
-	raft     *queue
-	peers    *queue
-	joins    *queue
+	raft     *connQueue
+	peers    *connQueue
+	joins    *connQueue
 	conns    *conns        // raft's connections and those of Joins
 	calls    *conns        // the connections of calls with TLS; gRPC closes them
 	newTLS   chan struct{} // receives a signal from Recheck
@@ -94,7 +94,7 @@ func Listen(cfg Config) (*Transport, error) {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
-	if err := complete(cfg.TLS); err != nil {
+	if err := validateTLS(cfg.TLS); err != nil {
 		return nil, err
 	}
 	l, err := net.Listen("tcp", cfg.Address)
@@ -111,7 +111,7 @@ func Listen(cfg Config) (*Transport, error) {
 	t := &Transport{
 		cfg: cfg, log: cfg.Log, addr: addr, listener: l, ctx: ctx, cancel: cancel,
 		raft: newQueue(addr), peers: newQueue(addr), joins: newQueue(addr), conns: newConns(), calls: newConns(),
-		newTLS: make(chan struct{}, 1), trust: usualTrust, done: make(chan struct{}),
+		newTLS: make(chan struct{}, 1), trust: defaultTrustTimes, done: make(chan struct{}),
 		slots: make(chan struct{}, maxHandshakes), clients: map[string]*grpc.ClientConn{},
 		server: grpc.NewServer(
 			grpc.MaxRecvMsgSize(maxMessage),
@@ -123,7 +123,7 @@ func Listen(cfg Config) (*Transport, error) {
 	return t, nil
 }
 
-func complete(t *tls.Config) error {
+func validateTLS(t *tls.Config) error {
 	if t != nil && (t.RootCAs == nil || len(t.Certificates) == 0) {
 		// Without RootCAs, Go would trust the system's authorities, and thus any host with a
 		// public certificate.
@@ -138,7 +138,7 @@ func (t *Transport) SetTLS(secured *tls.Config) error {
 	if secured == nil || t.tls.Load() == nil {
 		return errors.New("cluster port: TLS begins and ends with a restart of the node")
 	}
-	if err := complete(secured); err != nil {
+	if err := validateTLS(secured); err != nil {
 		return err
 	}
 	t.tls.Store(secured)
@@ -160,7 +160,7 @@ func (t *Transport) Server() *grpc.Server { return t.server }
 func (t *Transport) Serve() {
 	t.tasks.Go(t.accept)
 	if t.tls.Load() != nil {
-		t.tasks.Go(t.followTrust)
+		t.tasks.Go(t.watchTrust)
 	}
 	t.tasks.Go(func() {
 		if err := t.server.Serve(t.peers); err != nil && t.ctx.Err() == nil {
@@ -199,7 +199,7 @@ func (t *Transport) Close(ctx context.Context) error {
 func (t *Transport) StreamLayer() raft.StreamLayer { return &streamLayer{t.raft, t} }
 
 type streamLayer struct {
-	*queue
+	*connQueue
 	t *Transport
 }
 
@@ -211,7 +211,7 @@ func (s *streamLayer) Dial(address raft.ServerAddress, timeout time.Duration) (n
 	if err != nil {
 		return nil, err
 	}
-	return s.t.conns.addDialed(conn, string(address), s.t.answered(string(address)))
+	return s.t.conns.addDialed(conn, string(address), s.t.onFirstRead(string(address)))
 }
 
 // Close implements raft.StreamLayer. It also closes raft's connections, which raft's own

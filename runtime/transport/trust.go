@@ -19,7 +19,7 @@ type trustTimes struct {
 	grace time.Duration // for calls under way
 }
 
-var usualTrust = trustTimes{every: 5 * time.Second, grace: 10 * time.Second}
+var defaultTrustTimes = trustTimes{every: 5 * time.Second, grace: 10 * time.Second}
 
 var errRevoked = errors.New("revoked")
 
@@ -31,8 +31,8 @@ func (t *Transport) Recheck() {
 	}
 }
 
-// followTrust ends connections whose certificate does not count any more, until the transport closes.
-func (t *Transport) followTrust() {
+// watchTrust ends connections whose certificate does not count any more, until the transport closes.
+func (t *Transport) watchTrust() {
 	tick := time.NewTicker(t.trust.every)
 	defer tick.Stop()
 	for {
@@ -42,38 +42,38 @@ func (t *Transport) followTrust() {
 		case <-tick.C:
 		case <-t.newTLS:
 		}
-		t.endDistrusted(time.Now())
+		t.closeUntrusted(time.Now())
 	}
 }
 
-func (t *Transport) endDistrusted(now time.Time) {
+func (t *Transport) closeUntrusted(now time.Time) {
 	current := t.tls.Load()
 	for _, c := range t.conns.list() {
-		if err := t.distrusts(c, current, now); err != nil {
+		if err := t.checkTrust(c, current, now); err != nil {
 			t.log.Info("cluster port: connection ended", "with", c.RemoteAddr(), "reason", err)
-			c.cut()
+			c.abort()
 		}
 	}
 	for _, c := range t.calls.list() {
-		err := t.distrusts(c, current, now)
+		err := t.checkTrust(c, current, now)
 		switch {
 		case err == nil:
 		case errors.Is(err, errRevoked):
 			t.log.Info("cluster port: connection ended", "with", c.RemoteAddr(), "reason", err)
-			c.cut()
+			c.abort()
 		case c.distrusted.IsZero():
 			c.distrusted = now
 			t.retire(c.dialed)
 			t.log.Info("cluster port: connection ends after the calls under way", "with", c.RemoteAddr(), "reason", err)
 		case now.Sub(c.distrusted) >= t.trust.grace:
-			c.cut()
+			c.abort()
 		}
 	}
 	t.closeRetired(now)
 }
 
-// distrusts returns why the other side's certificate does not count any more, or nil.
-func (t *Transport) distrusts(c *tracked, current *tls.Config, now time.Time) error {
+// checkTrust returns why the other side's certificate does not count any more, or nil.
+func (t *Transport) checkTrust(c *tracked, current *tls.Config, now time.Time) error {
 	secured, ok := c.Conn.(*tls.Conn)
 	if !ok {
 		return nil

@@ -136,7 +136,7 @@ func TestACallOfARemovedNodeIsCutOff(t *testing.T) {
 func TestARemovedNodeLearnsWhyItHasNoConnection(t *testing.T) {
 	ca := newAuthority(t)
 	var removed atomic.Bool
-	a := listenTrusting(t, ca.node(t), usualTrust, func(*x509.Certificate) error {
+	a := listenTrusting(t, ca.node(t), defaultTrustTimes, func(*x509.Certificate) error {
 		if removed.Load() {
 			return errors.New("its node was removed")
 		}
@@ -174,12 +174,12 @@ func TestAConnectionEndsWithItsCertificate(t *testing.T) {
 	ca := newAuthority(t)
 	a, b := listenTrusting(t, ca.node(t), trustTimes{every: time.Hour}, nil), listen(t, ca.node(t))
 	open := connect(t, b, a)
-	a.endDistrusted(time.Now().AddDate(0, 6, 0))
+	a.closeUntrusted(time.Now().AddDate(0, 6, 0))
 	if err := open.in.SetReadDeadline(time.Now().Add(time.Millisecond)); err != nil {
 		t.Fatalf("it ended before its certificate: %v", err)
 	}
-	a.endDistrusted(time.Now().AddDate(2, 0, 0))
+	a.closeUntrusted(time.Now().AddDate(2, 0, 0))
 	open.wantEnded(t)
-	a.endDistrusted(time.Now().AddDate(2, 0, 0)) // calls had their time
+	a.closeUntrusted(time.Now().AddDate(2, 0, 0)) // calls had their time
 	<-open.called
 }

@@ -166,7 +166,7 @@ func (p *Peers) Renew(ctx context.Context, r ownership.LeaseRequest) (grant owne
 	case codes.FailedPrecondition:
 		err = ownership.Unfit(ownership.ErrUnfit, status.Convert(err).Message())
 	case codes.DataLoss:
-		err = ownership.Unfit(ownership.ErrDiffers, status.Convert(err).Message())
+		err = ownership.Unfit(ownership.ErrDiverged, status.Convert(err).Message())
 	}
 	return ownership.LeaseGrant{Index: reply.GetIndex(), TTL: time.Duration(reply.GetLeaseNs()), Confirmed: reply.GetConfirmed()}, err
 }

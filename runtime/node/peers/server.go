@@ -38,7 +38,7 @@ func (s *Server) Renew(ctx context.Context, r *peerpb.RenewRequest) (*peerpb.Ren
 		return &peerpb.RenewReply{Index: grant.Index, LeaseNs: int64(grant.TTL), Confirmed: grant.Confirmed}, nil
 	case errors.Is(err, ledger.ErrFenced):
 		return nil, status.Error(codes.PermissionDenied, err.Error())
-	case errors.Is(err, ownership.ErrDiffers):
+	case errors.Is(err, ownership.ErrDiverged):
 		return nil, status.Error(codes.DataLoss, err.Error())
 	case errors.Is(err, ownership.ErrUnfit):
 		return nil, status.Error(codes.FailedPrecondition, err.Error())
