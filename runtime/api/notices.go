@@ -4,12 +4,13 @@ import "time"
 
 // Kinds of [Notice]. Each is also a kind of [Event] and of [Step].
 const (
-	// NoticePossibleDuplicate: the message was sent to a port that may already have had it.
+	// NoticePossibleDuplicate means that the message was sent to a destination that may already
+	// have received it.
 	NoticePossibleDuplicate = "possible-duplicate"
-	// NoticeFileReplaced: the message overwrote a file that no consumer had taken.
+	// NoticeFileReplaced means that the message overwrote a file that had not been consumed.
 	NoticeFileReplaced = "file-replaced"
-	// NoticeDeliveryInferred: after a failover the staged file was gone, so the new owner concluded
-	// that it had been published and taken.
+	// NoticeDeliveryInferred means that the staged file was missing after a failover, so the new
+	// owner concluded that it had been published and consumed.
 	NoticeDeliveryInferred = "delivery-inferred"
 )
 

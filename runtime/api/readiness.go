@@ -33,7 +33,8 @@ type Risk struct {
 	Remedy string `json:"remedy"`
 	// Alert is false if another alert already reports the cause, and in a cluster of one.
 	Alert bool `json:"alert"`
-	// Planned: the cause is a node that was shut down recently, so nobody is notified yet.
+	// Planned is true if the cause is a node that was shut down recently. No notification is
+	// sent yet.
 	Planned bool `json:"planned,omitempty"`
 }
 

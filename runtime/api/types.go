@@ -6,60 +6,69 @@ import (
 	"time"
 )
 
-// Status is the answer of GET /v1/status. Scripts rely on its fields.
+// Status is the response of GET /v1/status. Its fields are stable, because scripts rely on them.
 type Status struct {
 	Cluster          ClusterStatus    `json:"cluster"`
 	Nodes            []NodeStatus     `json:"nodes"`
 	Hosts            []HostStatus     `json:"hosts"`
 	ReceiveLocations []LocationStatus `json:"receive_locations"`
 	SendPorts        []PortStatus     `json:"send_ports"`
-	// FormerSources need somebody's decision.
+	// FormerSources have undelivered items that an operator must redeploy or discard.
 	FormerSources []FormerSource `json:"former_sources"`
-	// Attention is what needs somebody's attention, the widest trouble first. Nil: nothing, or
-	// the node is of a version that leaves it to the reader.
+	// Attention lists the alerts, broadest impact first. It is nil if there are none, or if the
+	// node runs an older version that leaves computing them to the client.
 	Attention []Attention `json:"attention,omitempty"`
 }
 
-// Attention is a trouble that needs a person.
+// Attention is an alert: a condition that an operator needs to know about.
 type Attention struct {
-	// Key stays the same as long as the trouble lasts.
+	// Key identifies the alert and does not change while the condition lasts.
 	Key string `json:"key"`
-	// Kind is cluster, node, host, location or port, and Name its name.
+	// Kind is cluster, node, host, location or port. Name is the name of that object.
 	Kind string `json:"kind"`
 	Name string `json:"name"`
-	// Text names the trouble and its remedy in one line.
+	// Text is the whole alert on one line: Title, Cause, Action and Order.
 	Text string `json:"text"`
-	// Order is the command that ends the trouble or shows more; empty if the remedy is no
-	// command.
+	// Order is the command that resolves the alert or shows details. It is empty if no command
+	// helps.
 	Order string     `json:"order"`
 	Since *time.Time `json:"since,omitempty"`
-	// Planned: an order has caused the trouble, and nobody is notified.
+	// Planned is true if an operator caused the condition. Planned alerts send no notification.
 	Planned bool `json:"planned"`
+	// Type names the condition, such as "node-dead". docs/how-to/troubleshooting.md has an entry for
+	// each type. Type, Title, Cause and Action are empty in responses from older nodes: show Text then.
+	Type string `json:"type,omitempty"`
+	// Title says briefly what is wrong, such as "node node-b is dead".
+	Title string `json:"title,omitempty"`
+	// Cause explains why, or gives details. It may be empty.
+	Cause string `json:"cause,omitempty"`
+	// Action says what to do. If Order is set, Action introduces it and can be followed by a colon.
+	Action string `json:"action,omitempty"`
 }
 
-// ClusterStatus says whether the cluster can decide anything.
+// ClusterStatus describes the cluster's quorum and current deployment.
 type ClusterStatus struct {
 	Name       string `json:"name"`
 	Leader     string `json:"leader"`
 	Quorum     bool   `json:"quorum"`
 	Deployment uint64 `json:"deployment"`
-	// ID is the cluster's identity, given once when it was founded; empty before.
+	// ID is assigned once, when the cluster is bootstrapped. It is empty until then.
 	ID string `json:"id"`
-	// QuorumText says in words what is missing; empty while Quorum is true.
+	// QuorumText explains why there is no quorum. It is empty while Quorum is true.
 	QuorumText string `json:"quorum_text"`
-	// Refused: there is no quorum here because the other nodes refuse this node's certificate, or
-	// this node theirs.
+	// Refused is true if this node has no quorum because the other nodes reject its certificate,
+	// or it rejects theirs.
 	Refused bool `json:"refused,omitempty"`
-	// Findings are errors of the running deployment, which an earlier version accepted. A new
-	// deployment with the same errors would be refused.
+	// Findings are validation errors in the running deployment, which an earlier version
+	// accepted. A new deployment with the same errors would be rejected.
 	Findings []string `json:"findings,omitempty"`
-	// Voters are the names of the nodes whose majority decides.
+	// Voters are the names of the nodes that count toward quorum.
 	Voters []string `json:"voters"`
 	// Clones are the node names that are in use twice.
 	Clones []Clone `json:"clones,omitempty"`
 }
 
-// NodeStatus describes a node as the answering node sees it.
+// NodeStatus describes a node as seen by the responding node.
 type NodeStatus struct {
 	Name string `json:"name"`
 	Role string `json:"role"`
@@ -69,59 +78,60 @@ type NodeStatus struct {
 	Version     string          `json:"version"`
 	LeaseMS     int64           `json:"lease_ms"`
 	Adapters    []AdapterStatus `json:"adapters"`
-	// Reason says why State is not alive.
+	// Reason explains a State other than alive.
 	Reason string `json:"reason"`
-	// NotifyError is why the node could not notify people; see the section notify.
+	// NotifyError is the error from the node's last notification attempt. See the notify setting.
 	NotifyError string `json:"notify_error,omitempty"`
-	// CertificateExpires is when the node's certificate ends; nil without TLS.
+	// CertificateExpires is when the node's certificate expires; nil without TLS.
 	CertificateExpires *time.Time `json:"certificate_expires,omitempty"`
-	// CertificateLate: the certificate ends soon and is not renewed.
+	// CertificateLate is true if the certificate expires soon and has not been renewed.
 	CertificateLate bool `json:"certificate_late,omitempty"`
-	// Voter says that the node counts for a majority.
+	// Voter is true if the node counts toward quorum.
 	Voter bool `json:"voter"`
 	// Owns are the groups that the node owns.
 	Owns []string `json:"owns"`
-	// Stuck are adapter processes that exist although they were killed.
+	// Stuck lists adapter processes that were killed but have not exited.
 	Stuck []StuckProcess `json:"stuck,omitempty"`
-	// QueueServer is the state of the node's queue server; nil without one, or while the node
-	// does not answer.
+	// QueueServer is nil if the node has no queue server or is not responding.
 	QueueServer *QueueServer `json:"queue_server,omitempty"`
-	// DataDir is nil while the node does not answer, or if its version does not report it.
+	// DataDir is nil if the node is not responding, or runs a version that does not report it.
 	DataDir *DataDir `json:"data_dir,omitempty"`
-	// DeployFileError is why the file in the node's deploy setting is not applied, with the remedy.
+	// DeployFileError explains why the file in the node's deploy setting was not applied, and
+	// how to fix it.
 	DeployFileError string `json:"deploy_file_error,omitempty"`
-	// Readiness is nil for a node that is not running, without a quorum, and in an older version's
-	// answer.
+	// Readiness is nil if the node is not running, if there is no quorum, or if the responding
+	// node runs an older version.
 	Readiness *Readiness `json:"readiness,omitempty"`
 }
 
-// StuckProcess is an adapter process that exists although it was killed: it is blocked in the
-// kernel, mostly by a network share that does not answer. When it ends, its host goes on.
+// StuckProcess is an adapter process that was killed but has not exited. It is blocked in the
+// kernel, usually on an unresponsive network share. Its host resumes once it exits.
 type StuckProcess struct {
 	Host    string `json:"host"`
 	Adapter string `json:"adapter"`
 	PID     int    `json:"pid"`
-	// State is the kernel's, such as "uninterruptible sleep in nfs_wait_bit_killable".
+	// State is the kernel's process state, such as "uninterruptible sleep in
+	// nfs_wait_bit_killable".
 	State string     `json:"state"`
 	Since *time.Time `json:"since,omitempty"`
 	// Shares are the file systems that its endpoints use, such as
 	// "/mnt/orders (nfs4, nas:/orders)".
 	Shares []string `json:"shares,omitempty"`
-	// MayChange: a call to the file system may still change something when it answers. Until
-	// then no other node takes the host.
+	// MayChange is true if a pending file system call could still modify a file. No other node
+	// takes over the host until the call returns.
 	MayChange bool `json:"may_change"`
 }
 
-// QueueServer is the server on a node that keeps queues for adapters.
+// QueueServer describes a node's embedded queue server.
 type QueueServer struct {
-	// State is running, starting or failed; Reason says why it is not running.
+	// State is running, starting or failed. Reason explains why the server is not running.
 	State  string `json:"state"`
 	Reason string `json:"reason,omitempty"`
-	// Messages and Bytes are on the node's disk; no more than MaxBytes may be.
+	// Messages and Bytes are stored on the node's disk. MaxBytes is the limit for Bytes.
 	Messages uint64 `json:"messages"`
 	Bytes    uint64 `json:"bytes"`
 	MaxBytes uint64 `json:"max_bytes"`
-	// Queues are those of the whole cluster, on the node whose server leads.
+	// Queues lists the queues of the whole cluster. Only the leading queue server reports them.
 	Queues []Queue `json:"queues,omitempty"`
 	// Resets are the queues that this node has seen come back empty in the last 24 hours.
 	Resets []QueueReset `json:"resets,omitempty"`
@@ -139,15 +149,15 @@ type QueueReset struct {
 // Queue describes a queue of the cluster's queue servers.
 type Queue struct {
 	Name string `json:"name"`
-	// Waiting messages have not been settled by every reader.
+	// Waiting is the number of messages that at least one reader has not settled.
 	Waiting uint64 `json:"waiting"`
-	// Replicas is the number of servers that store the queue; 0: an older server does not report it.
+	// Replicas is the number of servers that store the queue. Older servers report 0.
 	Replicas int `json:"replicas,omitempty"`
 	// Holders are the nodes that store the queue; empty for a single or an older server.
 	Holders []string `json:"holders,omitempty"`
-	// Missing are the nodes that have a part of the queue and are away, or behind.
+	// Missing lists the nodes whose replica is offline or lagging.
 	Missing []string `json:"missing,omitempty"`
-	// Unread: messages have been waiting for some time, and the queue has no reader.
+	// Unread is true if messages have been waiting for some time and the queue has no reader.
 	Unread bool `json:"unread,omitempty"`
 	// Abandoned are the readers that have a backlog and are no longer used.
 	Abandoned []QueueReader `json:"abandoned,omitempty"`
@@ -170,23 +180,24 @@ type HostStatus struct {
 	State    string          `json:"state"`
 	Reason   string          `json:"reason"`
 	Handlers []HandlerStatus `json:"handlers,omitempty"`
-	// Pinned is the node to which a person has moved the group. The group stays there until
-	// the host is resumed. Empty: the group moves by itself.
+	// Pinned is the node that an operator moved the group to. The group stays there until the
+	// host is resumed. If empty, the group is placed automatically.
 	Pinned string `json:"pinned"`
-	// Failures is how often the group failed over within its policy's time.
+	// Failures is the number of failovers within the failover policy's time window.
 	Failures int `json:"failures"`
-	// FailedUntil is when a failed host is tried again; nil unless it failed.
+	// FailedUntil is when a failed host is retried; nil if it has not failed.
 	FailedUntil *time.Time `json:"failed_until,omitempty"`
-	// Standby is the node that would take over, with "(warm)" after it where the
-	// handlers are started there already. Empty: no node could, or not clustered.
+	// Standby is the node that would take over, followed by "(warm)" if its handlers are already
+	// started. It is empty if no node could take over or the host is not clustered.
 	Standby string `json:"standby"`
-	// Since is when the present owner, or the lack of one, began.
+	// Since is when the host got its current owner or became unowned.
 	Since *time.Time `json:"since,omitempty"`
-	// LastOwner is who owned the group before; empty if nobody did.
+	// LastOwner is the group's previous owner, if any.
 	LastOwner string `json:"last_owner"`
 	// LastDrill is nil if the host has never been drilled.
 	LastDrill *LastDrill `json:"last_drill,omitempty"`
-	// Planned: an order keeps the host from running, such as the draining of its only node.
+	// Planned is true if an operator's command keeps the host from running, such as draining its
+	// only node.
 	Planned bool `json:"planned,omitempty"`
 }
 
@@ -197,24 +208,25 @@ type HandlerStatus struct {
 	PID      int    `json:"pid"`
 	State    string `json:"state"`
 	Restarts int    `json:"restarts"`
-	// Error is why the handler does not run now; LastEnd remains when it runs again.
+	// Error is why the handler is not running now. LastEnd is kept after it restarts.
 	Error   string      `json:"last_error"`
 	LastEnd *HandlerEnd `json:"last_end,omitempty"`
 }
 
-// HandlerEnd is the latest end of an adapter process that nobody had ordered.
+// HandlerEnd describes the most recent unexpected exit of an adapter process.
 type HandlerEnd struct {
 	At     time.Time `json:"at"`
 	Reason string    `json:"reason"`
 }
 
-// FormerSource is a source that no deployed location reads any more, although some of its items
-// are not delivered to every port yet.
+// FormerSource is a source that no deployed location reads anymore, but that still has items
+// which have not reached every port.
 type FormerSource struct {
-	// Location is the last receive location of the source, Source its server and account.
+	// Location is the last receive location that read the source. Source is its server and account.
 	Location string `json:"location"`
 	Source   string `json:"source"`
-	// Undelivered items wait until the source is deployed again, or they are discarded.
+	// Undelivered is the number of items waiting until the source is deployed again or they are
+	// discarded.
 	Undelivered int `json:"undelivered"`
 }
 
@@ -233,65 +245,63 @@ type LocationStatus struct {
 	Suspended int    `json:"suspended"`
 	LastItem  string `json:"last_item"`
 	LastError string `json:"last_error"`
-	// Settling messages are delivered or discarded, and their source has not confirmed the
-	// removal yet.
+	// Settling is the number of delivered or discarded messages whose removal the source has not
+	// confirmed yet.
 	Settling int `json:"settling"`
-	// Held are the items that wait behind a suspended one, in a location with order.
+	// Held is the number of items waiting behind a suspended item in an ordered location.
 	Held int `json:"held"`
-	// NextPoll is when the source is looked at next; nil if that is not known or not
-	// planned.
+	// NextPoll is the time of the next poll; nil if it is unknown or none is scheduled.
 	NextPoll *time.Time `json:"next_poll,omitempty"`
 	// Window says when the location's window opens or closes, such as "closes at 22:00
 	// (Europe/Paris)"; empty without a window.
 	Window string `json:"window"`
-	// Stopped: an order has stopped the location, not the deployment.
+	// Stopped is true if an operator stopped the location.
 	Stopped bool `json:"stopped"`
-	// Disabled: the deployment has enabled: false, which no order changes.
+	// Disabled is true if the deployment sets enabled: false. Commands cannot override that.
 	Disabled bool `json:"disabled,omitempty"`
-	// Source is the identity by which the items are known, such as
-	// ftp://orders@ftp.example:21.
+	// Source is the identity under which items are tracked, such as ftp://orders@ftp.example:21.
 	Source string `json:"source"`
-	// KeptOn are the nodes that alone have the content of undelivered messages, because
-	// the source gives it once, each with how many.
+	// KeptOn counts, by node, the undelivered messages whose only copy is on that node because
+	// the source cannot redeliver them.
 	KeptOn map[string]int `json:"kept_on,omitempty"`
-	// Undelivered are the items that the source has and that are neither delivered nor
-	// suspended, without those that the location's settings do not want. The oldest is there
-	// since UndeliveredSince, as far as its present owner knows.
+	// Undelivered is the number of items at the source that are neither delivered nor suspended,
+	// not counting items that the location's filters exclude. UndeliveredSince is when the
+	// oldest appeared, as far as the current owner knows.
 	Undelivered      int        `json:"undelivered"`
 	UndeliveredSince *time.Time `json:"undelivered_since,omitempty"`
-	// Left groups the undelivered items by reason, with those that the settings exclude; the
-	// oldest first.
+	// Left groups undelivered and excluded items by reason, oldest first.
 	Left []Left `json:"left,omitempty"`
-	// Expected are the rules under expect in the deployment, with their results.
+	// Expected has the result of each expect rule in the deployment.
 	Expected []Expected `json:"expected,omitempty"`
-	// ListingSince is the start of a listing that the source has not answered for too long.
+	// ListingSince is the start time of a listing that is taking too long.
 	ListingSince *time.Time `json:"listing_since,omitempty"`
 }
 
-// Left are entries of a source that are not delivered, for one reason.
+// Left is a group of items that remain at the source for the same reason.
 type Left struct {
 	Reason string    `json:"reason"`
 	Count  int       `json:"count"`
-	Names  []string  `json:"names"` // of some of them
+	Names  []string  `json:"names"` // examples
 	Since  time.Time `json:"since"`
-	// Unwanted: the location's settings exclude the entries.
+	// Unwanted is true if the location's filters exclude the items.
 	Unwanted bool `json:"unwanted"`
-	// Late: the entries have waited for longer than attention_after.
+	// Late is true if the items have waited longer than attention_after.
 	Late bool `json:"late"`
 }
 
-// Expected is the result of one rule under expect.
+// Expected is the result of one expect rule.
 type Expected struct {
 	Rule string `json:"rule"`
-	// Came of AtLeast items, in the period that was due at Due.
+	// Came is the number of items that arrived in the period ending at Due. AtLeast is the
+	// number required.
 	Came    int        `json:"came"`
 	AtLeast int        `json:"at_least"`
 	Due     *time.Time `json:"due,omitempty"`
-	// Missing: fewer have come than are expected.
+	// Missing is true if fewer items arrived than required.
 	Missing bool `json:"missing"`
 }
 
-// PortStatus describes a send port, with the sums over all nodes.
+// PortStatus describes a send port. Counts are summed over all nodes.
 type PortStatus struct {
 	Name      string `json:"name"`
 	Host      string `json:"host"`
@@ -300,22 +310,21 @@ type PortStatus struct {
 	Sent      uint64 `json:"sent"`
 	Retrying  int    `json:"retrying"`
 	LastError string `json:"last_error"`
-	// Down says that the destination as a whole does not answer: nothing is sent
-	// there, and no message uses up its attempts, until one trial succeeds.
+	// Down is true if the destination as a whole is unavailable. Sends are paused, and messages
+	// do not use up their attempts, until a trial send succeeds.
 	Down bool `json:"down"`
-	// DownSince is the start of the outage, RetryAt the time of the next trial; nil while the
-	// destination answers. Of several nodes the earliest counts.
+	// DownSince is the start of the outage and RetryAt is the time of the next trial send. Both
+	// are nil while the destination is up. If nodes disagree, the earliest time is reported.
 	DownSince *time.Time `json:"down_since,omitempty"`
 	RetryAt   *time.Time `json:"retry_at,omitempty"`
 	// Window says when the port's window opens or closes; empty without a window.
 	Window string `json:"window"`
-	// Rate is the limit of messages, as in the deployment, such as "50/s"; empty without a
-	// limit.
+	// Rate is the deployment's rate limit, such as "50/s"; empty if there is none.
 	Rate string `json:"rate"`
-	// Stopped: an order has stopped the port.
+	// Stopped is true if an operator stopped the port.
 	Stopped bool `json:"stopped"`
-	// Resent counts the sends of messages that the port may already have had. Like Sent, it
-	// restarts when the sending host does.
+	// Resent counts sends of messages that the destination may already have received. Like Sent,
+	// it resets when the sending host restarts.
 	Resent uint64 `json:"resent,omitempty"`
 	// PossibleDuplicates and ReplacedFiles summarize the notices that raise an alert; nil if there
 	// are none. A port with an explicit if_exists: replace has no ReplacedFiles.
@@ -323,52 +332,54 @@ type PortStatus struct {
 	ReplacedFiles      *RecentNotices `json:"replaced_files,omitempty"`
 }
 
-// Message describes a message, or one of the past if the history was asked for.
+// Message describes a current message, or a past one if history was requested.
 type Message struct {
-	// ID is the same for every attempt, on all nodes. Empty: the item is held, and not read
-	// yet.
+	// ID is the same for every attempt and on all nodes. It is empty for a held item that has
+	// not been read yet.
 	ID       string `json:"id"`
 	Location string `json:"location"`
-	// Record is the message's record in the ledger. Former: no deployed location reads the
-	// source any more. Both are for the node alone.
+	// Record is the message's record in the ledger. Former is true if no deployed location reads
+	// the source anymore. Both are internal to the node.
 	Record string `json:"-"`
 	Former bool   `json:"-"`
 	// Key is the adapter's name for this version of the item.
 	Key string `json:"key"`
-	// Name is for people, such as the file's name.
+	// Name is a display name, such as the file name.
 	Name string `json:"name"`
 	// State is one of MessageStates.
 	State string `json:"state"`
-	// Node delivers the message, or was the last to; empty if no node has begun.
+	// Node is delivering the message, or was the last to do so. It is empty if delivery has not
+	// started.
 	Node string `json:"node"`
-	// Size of the content in bytes; 0: not known.
+	// Size is the content length in bytes; 0 if unknown.
 	Size int64 `json:"size"`
-	// Delivered are the send ports that have confirmed the message, Pending the others.
+	// Delivered lists the send ports that have confirmed the message. Pending lists the others.
 	Pending   []string `json:"pending"`
 	Delivered []string `json:"delivered"`
 	// Reason says why the message is suspended or held.
 	Reason string `json:"reason"`
-	// Since is the start of the present state or, if not known, of the first attempt.
+	// Since is when the message entered its current state or, if that is unknown, the time of
+	// the first attempt.
 	Since time.Time `json:"since"`
-	// Received is the time at which the item was read, Settled the time at which the source has
-	// confirmed its removal; nil: not known, or not yet.
+	// Received is when the item was read. Settled is when the source confirmed its removal. Each
+	// is nil if it is unknown or has not happened yet.
 	Received *time.Time `json:"received,omitempty"`
 	Settled  *time.Time `json:"settled,omitempty"`
 	// Attempts are the latest failed attempts, the newest last.
 	Attempts []Attempt `json:"attempts"`
 	// Notices report possible duplicates, replaced files and inferred deliveries.
 	Notices []Notice `json:"notices,omitempty"`
-	// Where says in words where the content lies, such as "at its source: file
-	// /out/a.edi, unchanged".
+	// Where describes where the content is stored, for display.
 	Where string `json:"where,omitempty"`
-	// Context has the message's properties, History its steps, the oldest first. Both come with
-	// a single message only, as far as the location's track keeps them.
+	// Context holds the message's properties and History its steps, oldest first. Both are
+	// returned only for a single message, and only to the extent that the location's track
+	// setting records them.
 	Context map[string]string `json:"context,omitempty"`
 	History []Step            `json:"history,omitempty"`
 }
 
-// Event is one thing that happened in the cluster, as this node's replica of the
-// ledger shows it. Events of one ledger entry have the same Index.
+// Event is a cluster event from this node's replica of the ledger. Events from the same ledger
+// entry share an Index.
 type Event struct {
 	Index uint64    `json:"index"`
 	At    time.Time `json:"at"`
@@ -377,42 +388,43 @@ type Event struct {
 	Node  string `json:"node,omitempty"`
 	Group string `json:"group,omitempty"`
 	Host  string `json:"host,omitempty"`
-	// From and To are the nodes of a change of owner.
+	// From and To are the old and new owner in a change of ownership.
 	From  string `json:"from,omitempty"`
 	To    string `json:"to,omitempty"`
 	Epoch uint64 `json:"epoch,omitempty"`
-	// Cause is why the owner changed: deploy, move, drain, leave, failback, balance,
-	// policy, failure, death (certified), lease (run out) or start.
+	// Cause is why the owner changed: deploy, move, drain, leave, failback, balance, policy,
+	// failure, death (certified), lease (expired) or start.
 	Cause string `json:"cause,omitempty"`
-	// GapMS is how long nobody can have acted for the group, in milliseconds: from
-	// the earlier owner's last grant, or its release, to the assignment. Nil: there
-	// was no earlier owner, or the event is not about taking over.
+	// GapMS is how long the group had no acting owner, in milliseconds: from the previous
+	// owner's last lease grant or its release until the new assignment. It is nil if there was
+	// no previous owner or the event is not a takeover.
 	GapMS *int64 `json:"gap_ms,omitempty"`
 	Text  string `json:"text"`
-	// By says who ordered it, and from where, such as "root on node-a" or "token night from
-	// 10.0.0.7 on node-a". Empty: the cluster did it by itself, or an earlier version did.
+	// By identifies who issued the command and from where, such as "root on node-a" or "token
+	// night from 10.0.0.7 on node-a". It is empty for automatic actions and for events recorded
+	// by older versions.
 	By string `json:"by,omitempty"`
 }
 
-// EventKinds are the kinds of events. Scripts pass over kinds that they do not know:
-// later versions add some.
+// EventKinds lists the kinds of events. Later versions add kinds, so scripts should ignore
+// unknown ones.
 var EventKinds = []string{
 	"node-registered", "node-expired", "node-left", "node-drained", "node-paused", "node-resumed", "node-removed",
 	"group-owned", "group-unowned", "group-moving", "group-failed", "group-reset", "group-resumed",
 	"drill-passed", "drill-failed",
 	"host-started", "host-stopped", "deployed", "location-moved",
-	// By order, with the name in Text.
+	// Operator commands. Text has the endpoint's name.
 	"location-started", "location-stopped", "port-started", "port-stopped",
-	// An item suspended by its location's policy, or several items by one order.
+	// An item suspended by its location's policy, or several items changed by one command.
 	"item-suspended", "items-resumed", "items-discarded", "fates-ended",
 	// Notices about one message at one port, and an operator's acknowledgment of a port's notices.
 	NoticePossibleDuplicate, NoticeFileReplaced, NoticeDeliveryInferred, "port-acknowledged",
-	// By order, about what the cluster keeps.
+	// Operator commands that change stored cluster data.
 	"secret-set", "secret-removed", "key-changed", "key-shared", "token-made", "token-removed", "node-admitted",
 	"location-released", "cluster-restored", "cluster-set",
-	// By order, which changed nothing.
+	// Operator commands that are recorded only for auditing.
 	"location-polled", "backup-made", "secrets-exported", "queue-put", "queue-purged", "queue-deleted",
-	// What needs somebody's attention, and its end.
+	// An alert was raised or resolved.
 	"attention-needed", "attention-over",
 	"cluster-founded", "cluster-recovered", "upgraded",
 }
@@ -424,26 +436,26 @@ type Adapter struct {
 	Summary string `json:"summary"`
 	Path    string `json:"path"`
 	SHA256  string `json:"sha256"`
-	// Error says why the file cannot be used; the rest is then empty.
+	// Error explains why the file cannot be used. The other fields are then empty.
 	Error   string       `json:"error,omitempty"`
 	Receive *AdapterSide `json:"receive,omitempty"`
 	Send    *AdapterSide `json:"send,omitempty"`
 }
 
-// Version is the answer of GET /v1/version.
+// Version is the response of GET /v1/version.
 type Version struct {
 	Version string `json:"version"`
-	// Commit is the source revision, empty if the build does not know it.
+	// Commit is the source revision; empty if the build did not record it.
 	Commit string `json:"commit,omitempty"`
 	Go     string `json:"go"`
-	// Platform is such as linux/amd64.
+	// Platform is the OS and architecture, such as linux/amd64.
 	Platform string `json:"platform"`
 }
 
-// AdapterSide describes the endpoints of receive locations, or those of send ports.
+// AdapterSide describes an adapter's receive side or send side.
 type AdapterSide struct {
-	// Schema is the JSON Schema of the endpoint's properties, as the adapter wrote
-	// it: the order of the properties is for people.
+	// Schema is the JSON Schema of the endpoint's properties, exactly as the adapter provides
+	// it, so that the display order of properties is preserved.
 	Schema    json.RawMessage `json:"schema"`
 	Exclusive bool            `json:"exclusive,omitempty"`
 	Probes    bool            `json:"probes,omitempty"`
@@ -456,28 +468,27 @@ type DeployRequest struct {
 	DryRun bool   `json:"dry_run"`
 }
 
-// DeployReply says what was accepted.
+// DeployReply describes an accepted deployment.
 type DeployReply struct {
 	Version  uint64   `json:"version"`
 	Warnings []string `json:"warnings"`
-	// Changed is false if the running deployment is already this one.
+	// Changed is false if this deployment is already running.
 	Changed bool `json:"changed"`
-	// Effects say what the change means for items that are known, a sentence each.
+	// Effects describe how the change affects tracked items, one sentence each.
 	Effects []string `json:"effects"`
-	// Differences say what is other than in the deployment before, a line each.
+	// Differences list the changes from the previous deployment, one line each.
 	Differences []string `json:"differences"`
-	// Pending says what does not work by the deployment yet, on which node and why, a sentence
-	// each. Empty: every node works by it.
+	// Pending lists the parts of the deployment that are not applied yet, with the node and the
+	// reason, one sentence each. It is empty once every node has applied the deployment.
 	Pending []string `json:"pending"`
 }
 
-// MoveRequest is the body of POST /v1/hosts/NAME/move. Without To the cluster
-// chooses.
+// MoveRequest is the body of POST /v1/hosts/NAME/move. If To is empty, the cluster chooses a node.
 type MoveRequest struct {
 	To string `json:"to"`
 }
 
-// MoveReply says who owns the host's group now.
+// MoveReply reports the new owner of the host's group.
 type MoveReply struct {
 	Group string `json:"group"`
 	From  string `json:"from"`
@@ -485,31 +496,30 @@ type MoveReply struct {
 	Epoch uint64 `json:"epoch"`
 }
 
-// Backend is the node behind the API. Its errors are *Problem where the caller is
-// to learn more than "internal error".
+// Backend is the node behind the API. Errors of type *Problem are returned to the client. Other
+// errors are reported only as "internal error".
 type Backend interface {
 	Operator
 	Exchange
 	Status(ctx context.Context) (*Status, error)
 	Host(ctx context.Context, name string) (*HostStatus, error)
-	// MoveHost returns when the new owner is committed and has taken over, or ctx
-	// ends.
+	// MoveHost returns once the new owner is committed and has taken over, or when ctx is done.
 	MoveHost(ctx context.Context, name, to string) (*MoveReply, error)
 	Adapters(ctx context.Context) ([]Adapter, error)
 	Adapter(ctx context.Context, name string) (*Adapter, error)
 	Deploy(ctx context.Context, r DeployRequest) (*DeployReply, error)
-	// Events returns those after index, oldest first.
+	// Events returns the events with an index greater than after, oldest first.
 	Events(ctx context.Context, after uint64) ([]Event, error)
-	// FollowEvents calls each for every later event until ctx ends or it fails.
+	// FollowEvents calls each for every later event, until ctx is done or each returns an error.
 	FollowEvents(ctx context.Context, after uint64, each func(Event) error) error
-	// Ready reports whether this node could act: it has a leader and a lease.
+	// Ready returns nil if this node can act: it knows a leader and holds a lease.
 	Ready(ctx context.Context) error
 }
 
-// List returns a copy that JSON shows as [] and not as null.
+// List returns a copy of s that is never nil, so that it encodes as [] instead of null.
 func List(s []string) []string { return append([]string{}, s...) }
 
-// Time returns a time for a field that is left out if the time is not known.
+// Time returns t in UTC for an optional field, or nil if t is zero.
 func Time(t time.Time) *time.Time {
 	if t.IsZero() {
 		return nil

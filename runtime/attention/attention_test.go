@@ -8,14 +8,14 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// shows begin orders that change nothing: a line with one of them has to say besides what
-// mends it.
-var shows = []string{"fairlead location show", "fairlead port show", "fairlead host show", "fairlead message list"}
+// readOnly are the prefixes of commands that change nothing. An alert with such a command must also
+// say what resolves it.
+var readOnly = []string{"fairlead location show", "fairlead port show", "fairlead host show", "fairlead message list", "fairlead node list"}
 
-// remedies are the words in which a line says what to change, or that nothing has to be.
-var remedies = []string{"change", "by itself", "start", "to resume or to discard", "resume or discard", "discard them", "restart", "says why for each node", "ask the partner", "goes on when", "it waits", "replace the files", "give it"}
+// remedies are phrases that tell the operator what to do, or that no action is needed.
+var remedies = []string{"change", "automatically", "start", "resume or discard", "discard the items", "see why each node", "contact the sender", "until the cause is fixed", "waiting for", "replace the files", "add CPUs", "join this node again"}
 
-func TestEveryLineSaysWhatMendsIt(t *testing.T) {
+func TestEveryAlertHasARemedy(t *testing.T) {
 	at := time.Now().Add(-time.Hour)
 	left := []api.Left{{Reason: "open elsewhere", Count: 2, Names: []string{"a"}, Since: at, Late: true}, {Reason: `pattern "*.x"`, Count: 1, Since: at, Late: true, Unwanted: true}}
 	states := map[string]*api.Status{
@@ -34,6 +34,7 @@ func TestEveryLineSaysWhatMendsIt(t *testing.T) {
 		"failed host":       {Hosts: []api.HostStatus{{State: "failed"}}},
 		"unowned host":      {Hosts: []api.HostStatus{{State: "unowned"}}},
 		"stopped host":      {Hosts: []api.HostStatus{{State: "stopped", Reason: "stopped by order"}}},
+		"host stopped, new": {Hosts: []api.HostStatus{{State: "stopped", Reason: "stopped by an operator"}}},
 		"host without node": {Hosts: []api.HostStatus{{State: "stopped"}}},
 		"starting host":     {Hosts: []api.HostStatus{{State: "starting", Reason: "it waits until this node can start it"}}},
 		"stopped location":  {ReceiveLocations: []api.LocationStatus{{Stopped: true}}},
@@ -57,24 +58,27 @@ func TestEveryLineSaysWhatMendsIt(t *testing.T) {
 			s.Cluster.Quorum = name != "no quorum" && !s.Cluster.Refused
 			lines := Of(s)
 			if len(lines) != 1 {
-				t.Fatalf("lines %+v, want one", lines)
+				t.Fatalf("got alerts %+v, want one", lines)
 			}
 			t.Log(lines[0].Text)
-			mends := lines[0].Order != "" && strings.Contains(lines[0].Text, lines[0].Order)
-			for _, order := range shows {
-				mends = mends && !strings.HasPrefix(lines[0].Order, order)
+			if a := lines[0]; a.Type == "" || a.Title == "" || a.Action == "" || !strings.HasPrefix(a.Text, a.Title) || !strings.HasSuffix(a.Text, a.Order) {
+				t.Errorf("incomplete alert: %+v", a)
+			}
+			resolves := lines[0].Order != "" && strings.Contains(lines[0].Text, lines[0].Order)
+			for _, order := range readOnly {
+				resolves = resolves && !strings.HasPrefix(lines[0].Order, order)
 			}
 			for _, words := range remedies {
-				mends = mends || strings.Contains(lines[0].Text, words)
+				resolves = resolves || strings.Contains(lines[0].Text, words)
 			}
-			if !mends {
-				t.Errorf("the line does not say what mends it: %s", lines[0].Text)
+			if !resolves {
+				t.Errorf("the alert has no remedy: %s", lines[0].Text)
 			}
 		})
 	}
 }
 
-func TestALineHasItsTimeOnce(t *testing.T) {
+func TestLineShowsStartTimeOnce(t *testing.T) {
 	at := time.Date(2025, 3, 1, 12, 0, 0, 0, time.Local)
 	for text, want := range map[string]string{
 		"location in is backing-off":                 "since 1 Mar 12:00: location in is backing-off",
@@ -82,6 +86,24 @@ func TestALineHasItsTimeOnce(t *testing.T) {
 	} {
 		if got := Line(&api.Attention{Text: text, Since: &at}); got != want {
 			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestNoAdviceNeedsAMissingQuorum(t *testing.T) {
+	s := &api.Status{Nodes: []api.NodeStatus{
+		{Name: "a", State: "dead"},
+		{Name: "b", State: "draining", NotifyError: "403"},
+		{Name: "c", State: "quarantined", Reason: "it expired 3 times; until noon, or `fairlead node resume`"},
+		{Name: "d", State: "alive", DataDir: &api.DataDir{Copy: &api.DataDirCopy{Alert: true}}},
+	}}
+	alerts := Of(s)
+	if len(alerts) != 6 {
+		t.Fatalf("got %d alerts, want 6: %+v", len(alerts), alerts)
+	}
+	for _, a := range alerts[1:] { // the first is about the quorum
+		if a.Order != "" || strings.Contains(a.Text, "fairlead ") {
+			t.Errorf("alert advises a command without a quorum: %s", a.Text)
 		}
 	}
 }

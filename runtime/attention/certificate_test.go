@@ -8,14 +8,14 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-func TestACertificateThatNobodyRenewsNeedsAttention(t *testing.T) {
+func TestExpiringCertificateRaisesAlert(t *testing.T) {
 	end := time.Now().AddDate(0, 0, 9)
 	s := &api.Status{Cluster: api.ClusterStatus{Name: "edi", Quorum: true}, Nodes: []api.NodeStatus{
 		{Name: "node-a", State: "alive", CertificateExpires: &end, CertificateLate: true},
 		{Name: "node-b", State: "alive", CertificateExpires: &end},
 	}}
 	lines := Of(s)
-	if len(lines) != 1 || !strings.Contains(lines[0].Text, "certificate of node node-a ends on "+Local(&end)) {
-		t.Errorf("got %+v, want a line for node-a alone", lines)
+	if len(lines) != 1 || !strings.Contains(lines[0].Text, "certificate of node node-a expires on "+Local(&end)) {
+		t.Errorf("got %+v, want one alert, for node-a", lines)
 	}
 }

@@ -8,32 +8,31 @@ import (
 )
 
 const (
-	// A disk is full below fullBelow, where the ledger's next write may fail.
+	// With less than fullBelow bytes free, a disk counts as full: the next ledger write may fail.
 	fullBelow = 1 << 20
-	// Space is low below lowBelow, or below a tenth of a smaller disk.
+	// Space is low with less than lowBelow bytes free, or a tenth of the disk if that is smaller.
 	lowBelow = 1 << 30
 )
 
-// unwritable says why a node cannot write its ledger; empty if it can.
-func unwritable(n *api.NodeStatus) string {
+// unwritable explains why a node cannot write its ledger. The title is empty if it can.
+func unwritable(n *api.NodeStatus) (title, detail string) {
 	switch d := n.DataDir; {
 	case d == nil:
-		return ""
 	case d.TotalBytes > 0 && d.FreeBytes < fullBelow:
-		return fmt.Sprintf("the disk of node %s is full (data_dir %s)", n.Name, d.Path)
+		return "the disk of node " + n.Name + " is full", "data_dir " + d.Path
 	case d.WriteError != "":
-		return fmt.Sprintf("node %s cannot write to its disk (data_dir %s: %s)", n.Name, d.Path, d.WriteError)
+		return "node " + n.Name + " cannot write to its disk", "data_dir " + d.Path + ": " + d.WriteError
 	}
-	return ""
+	return "", ""
 }
 
-// UnwritableVoters names the voters that cannot write their ledger, with the reasons; empty if
-// there are none.
+// UnwritableVoters describes the voters that cannot write their ledger, and why. It returns an empty
+// string if there are none.
 func UnwritableVoters(s *api.Status) string {
 	var reasons []string
 	for i := range s.Nodes {
-		if why := unwritable(&s.Nodes[i]); why != "" && s.Nodes[i].Voter {
-			reasons = append(reasons, why)
+		if title, detail := unwritable(&s.Nodes[i]); title != "" && s.Nodes[i].Voter {
+			reasons = append(reasons, title+" ("+detail+")")
 		}
 	}
 	return strings.Join(reasons, "; ")
@@ -45,15 +44,25 @@ func (l *list) dataDir(n *api.NodeStatus) {
 	if d == nil {
 		return
 	}
-	if why := unwritable(n); why != "" {
-		l.add(line{kind: "node", name: n.Name, about: "disk full"}, "%s: free up space or repair the file system; the node then recovers automatically", why)
+	of := subject{"node", n.Name}
+	if title, detail := unwritable(n); title != "" {
+		l.add(of, alert{
+			typ: typeDiskUnwritable, id: "disk full", title: title, cause: "the ledger cannot be written (" + detail + ")",
+			action: "free up space or repair the file system; the node then recovers automatically",
+		})
 	} else if d.FreeBytes < min(lowBelow, d.TotalBytes/10) {
-		l.add(line{kind: "node", name: n.Name, about: "disk space"},
-			"node %s has only %d MiB of disk space left (data_dir %s): free up space; the node stops working when the disk is full", n.Name, d.FreeBytes>>20, d.Path)
+		l.add(of, alert{
+			typ: typeDiskLow, id: "disk space", title: fmt.Sprintf("node %s has only %d MiB of disk space left", n.Name, d.FreeBytes>>20),
+			cause:  "the disk with data_dir " + d.Path + " is almost full",
+			action: "free up space; the node stops working when the disk is full",
+		})
 	}
 	if c := d.Copy; c != nil && c.Alert {
-		of := line{kind: "node", name: n.Name, about: "copy", order: "fairlead node resume " + n.Name, since: &c.Found}
-		l.add(of, "node %s runs on a copy of its data directory from %s: if the cluster ran after that, later deployments and commands are lost, "+
-			"and items that are still at their source are delivered again; check the destinations, then clear this alert: %s", n.Name, Local(&c.LastUsed), of.order)
+		l.addNeedingQuorum(of, alert{
+			typ: typeDataDirCopied, id: "copy", since: &c.Found, title: "node " + n.Name + " runs on a copy of its data directory",
+			cause: "the copy is from " + Local(&c.LastUsed) + "; if the cluster ran after that, later deployments and commands are lost, " +
+				"and items that are still at their source are delivered again",
+			action: "check the destinations for duplicates, then clear this alert", command: resumeCommand + " " + n.Name,
+		}, "check the destinations for duplicates, and clear this alert after quorum is restored")
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-func TestWhatIsWrongWithAQueueServerIsNamed(t *testing.T) {
+func TestQueueServerAlerts(t *testing.T) {
 	server := func(q api.QueueServer) *api.Status {
 		return &api.Status{
 			Cluster: api.ClusterStatus{Quorum: true},
@@ -16,16 +16,16 @@ func TestWhatIsWrongWithAQueueServerIsNamed(t *testing.T) {
 	}
 	for want, q := range map[string]api.QueueServer{
 		"": {State: "running", Bytes: 10, MaxBytes: 1 << 30, Queues: []api.Queue{{Name: "orders", Waiting: 5}}},
-		"queue server of node node-a is failed: the disk is broken": {State: "failed", Reason: "the disk is broken"},
-		"has used 900 of 1024 MiB, most of them in queue orders":    {State: "running", Bytes: 900 << 20, MaxBytes: 1 << 30, Queues: []api.Queue{{Name: "orders", Waiting: 5}, {Name: "mails"}}},
-		"queue orders lacks its copy on node-c":                     {State: "running", MaxBytes: 1 << 30, Queues: []api.Queue{{Name: "orders", Missing: []string{"node-c"}}}},
+		"queue server of node node-a is failed: the disk is broken":          {State: "failed", Reason: "the disk is broken"},
+		"has used 900 of 1024 MiB, with the largest backlog in queue orders": {State: "running", Bytes: 900 << 20, MaxBytes: 1 << 30, Queues: []api.Queue{{Name: "orders", Waiting: 5}, {Name: "mails"}}},
+		"queue orders is missing its replica on node-c":                      {State: "running", MaxBytes: 1 << 30, Queues: []api.Queue{{Name: "orders", Missing: []string{"node-c"}}}},
 	} {
 		lines := Of(server(q))
 		switch {
 		case want == "" && len(lines) > 0:
-			t.Errorf("all is well, and %q needs attention", lines[0].Text)
+			t.Errorf("unexpected alert %q", lines[0].Text)
 		case want != "" && (len(lines) != 1 || !strings.Contains(lines[0].Text, want)):
-			t.Errorf("got %+v, want one line with %q", lines, want)
+			t.Errorf("got %+v, want one alert with %q", lines, want)
 		}
 	}
 }

@@ -2,7 +2,6 @@ package attention
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -11,7 +10,7 @@ import (
 // failoverPrefix starts the last part of the key of every failover alert.
 const failoverPrefix = "failover: "
 
-// IsFailoverRisk reports whether the alert warns of a future failure, and not of a present one.
+// IsFailoverRisk reports whether the alert warns of a future failure rather than a current one.
 func IsFailoverRisk(a *api.Attention) bool { return strings.Contains(a.Key, "/"+failoverPrefix) }
 
 // readiness adds one alert for each cause of a failover risk that no other alert reports.
@@ -34,15 +33,17 @@ func (l *list) readiness() {
 	}
 	for _, cause := range causes {
 		e := byCause[cause]
-		l.add(line{kind: "cluster", name: l.s.Cluster.Name, about: failoverPrefix + cause, planned: e.first.Planned},
-			"%s: %s; %s", cause, e, e.first.Remedy)
+		l.add(l.clusterSubject(), alert{
+			typ: typeFailoverRisk, id: failoverPrefix + cause, planned: e.first.Planned,
+			title: cause, cause: e.String(), action: e.first.Remedy,
+		})
 	}
 }
 
 // exposure collects the consequences of one cause.
 type exposure struct {
 	first api.Risk
-	// quorum has the nodes whose failure ends the quorum, which outweighs all other effects.
+	// quorum lists the nodes whose failure would cost the quorum. That outweighs all other effects.
 	quorum       []string
 	quorumEffect string
 	others       []string
@@ -65,25 +66,4 @@ func (e *exposure) String() string {
 		return fmt.Sprintf("%s (and %s)", e.others[0], Count(more, "more host"))
 	}
 	return e.others[0]
-}
-
-// setup adds the alerts about a node that cannot do any work as it is configured.
-func (l *list) setup(n *api.NodeStatus) {
-	if n.Role == "member" && n.State == "alive" && len(n.Adapters) == 0 {
-		l.add(line{kind: "node", name: n.Name, about: "adapters"},
-			"node %s has no adapters and cannot run any endpoint: install them or set node.adapter_dirs to their directory, then restart the node", n.Name)
-	}
-	// Several nodes often follow the same file.
-	first := slices.IndexFunc(l.s.Nodes, func(o api.NodeStatus) bool { return o.DeployFileError == n.DeployFileError })
-	if n.DeployFileError != "" && l.s.Nodes[first].Name == n.Name {
-		l.add(line{kind: "node", name: n.Name, about: "deploy file"}, "node %s cannot apply its deploy file: %s", n.Name, n.DeployFileError)
-	}
-}
-
-func (l *list) clones() {
-	for _, c := range l.s.Cluster.Clones {
-		l.add(line{kind: "node", name: c.Name, about: "clone"},
-			"two nodes named %s are running, at %s and %s: stop the clone; to keep its machine, empty its data directory and join it under another name",
-			c.Name, c.Addresses[0], c.Addresses[1])
-	}
 }

@@ -47,8 +47,8 @@ func (a *assessment) clusteredHosts(failed string) (risks []api.Risk) {
 	return risks
 }
 
-// obstacles returns the problems of every node that placement may choose for the group. Today's
-// choice is not enough, because it changes with the load.
+// obstacles returns the problems of every node that placement may choose for the group. Checking
+// only the current choice is not enough, because it changes with the load.
 func (a *assessment) obstacles(g placement.Group, nodes []placement.Node) (causes []cause) {
 	for _, n := range nodes {
 		if n.Quarantined = ""; placement.Refusal(n, g) != "" {

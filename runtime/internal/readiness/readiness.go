@@ -20,7 +20,7 @@ type Facts struct {
 	Placement placement.Cluster
 	// Obstacles are the results of the nodes' self-checks, by node.
 	Obstacles map[string][]Obstacle
-	// Restarting has the nodes that were shut down so recently that they are expected back.
+	// Restarting is the set of nodes that were shut down recently and are expected back.
 	Restarting map[string]bool
 }
 
@@ -82,7 +82,7 @@ func (a *assessment) healthy(node string) bool {
 // cause is the reason for a risk.
 type cause struct {
 	text, remedy string
-	// reported: another alert already says so.
+	// reported is true if another alert already covers this cause.
 	reported bool
 	planned  bool
 }
@@ -97,7 +97,7 @@ var onlyNode = cause{
 
 // unavailable returns the cause for a node that is down, unhealthy, drained or paused.
 func (a *assessment) unavailable(node string) cause {
-	start := "start it, or remove it permanently: fairlead node remove " + node
+	start := "start it, or remove it permanently with `fairlead node remove " + node + "`"
 	switch n := a.nodes[node]; {
 	case n == nil: // gossip has forgotten it, or has not seen it since this node started
 		return cause{text: "node " + node + " is not running", remedy: start}
@@ -108,7 +108,7 @@ func (a *assessment) unavailable(node string) cause {
 	case !a.healthy(node):
 		return cause{text: "node " + node + " is unhealthy", remedy: "see `fairlead status`", reported: true}
 	default:
-		return cause{text: fmt.Sprintf("node %s is %s", node, n.State), remedy: "fairlead node resume " + node, reported: true}
+		return cause{text: fmt.Sprintf("node %s is %s", node, n.State), remedy: "run `fairlead node resume " + node + "`", reported: true}
 	}
 }
 
@@ -147,6 +147,6 @@ func (a *assessment) tooFewVoters() cause {
 	}
 	return cause{
 		text:   "fewer than three nodes vote",
-		remedy: "new nodes get their vote a few seconds after they have caught up; if this lasts, check the leader's log",
+		remedy: "new nodes become voters a few seconds after they catch up; if this persists, check the leader's log",
 	}
 }

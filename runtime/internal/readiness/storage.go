@@ -27,7 +27,7 @@ func (a *assessment) queues(failed string) (risks []api.Risk) {
 			}
 			effect := "queue " + q.Name + " stops"
 			if q.Replicas == 1 {
-				effect += ", and its messages are lost if the disk is"
+				effect += ", and its messages are lost if the disk fails"
 			}
 			c := cause{text: "it has " + attention.Count(q.Replicas, "replica"), remedy: "run queue servers on three nodes", reported: true}
 			if len(q.Missing) > 0 {

@@ -65,7 +65,7 @@ func (c *Checker) Obstacles() []readiness.Obstacle {
 	return nil
 }
 
-// Run checks after each cluster event and at regular intervals, until ctx ends.
+// Run checks after each cluster event and at regular intervals, until ctx is done.
 func (c *Checker) Run(ctx context.Context) {
 	changes, stop := c.cfg.Ledger.Changes()
 	defer stop()
@@ -154,7 +154,7 @@ func (c *Checker) needsOf(ctx context.Context, d *config.Deployment, mixed bool)
 		}
 		binary, err := c.cfg.Adapters.Lookup(e.adapter)
 		if err != nil {
-			continue // placement knows that
+			continue // placement already accounts for a missing adapter
 		}
 		if binary.UsesQueueServer(e.receive, e.properties) {
 			n.queueServer[group] = true

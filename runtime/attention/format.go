@@ -8,55 +8,56 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// Line is the text of what needs attention, with the time of its beginning.
+// Line returns an alert on one line, including its start time.
 func Line(a *api.Attention) string {
-	if a.Since == nil || strings.Contains(a.Text, " since ") { // many texts name a time themselves
+	if a.Since == nil || strings.Contains(a.Text, " since ") { // the text already has the time
 		return a.Text
 	}
 	return "since " + clock(*a.Since) + ": " + a.Text
 }
 
-// HostLine says in a line what a host does and where.
-func HostLine(h *api.HostStatus) string {
-	line := fmt.Sprintf("host %s is %s", h.Name, h.State)
+// HostLine describes a host's state, owner and reason on one line.
+func HostLine(h *api.HostStatus) string { return hostTitle(h) + because(HostReason(h)) }
+
+func hostTitle(h *api.HostStatus) string {
+	title := fmt.Sprintf("host %s is %s", h.Name, h.State)
 	if h.Owner != "" {
-		line += " on " + h.Owner
+		title += " on " + h.Owner
 	}
-	return line + because(HostReason(h))
+	return title
 }
 
-// HostReason is the host's own reason, with what a person has to know besides: that
-// it is tried again, or that it is held where it is.
+// HostReason returns the reason for a host's state, followed by its next retry and its pin, if any.
 func HostReason(h *api.HostStatus) string {
 	parts := make([]string, 0, 3)
 	if h.Reason != "" {
 		parts = append(parts, h.Reason)
 	}
 	if h.FailedUntil != nil {
-		parts = append(parts, "tried again at "+Local(h.FailedUntil))
+		parts = append(parts, "next retry at "+Local(h.FailedUntil))
 	}
 	switch {
 	case h.Pinned != "" && h.Pinned == h.Owner:
-		parts = append(parts, "stays on "+h.Pinned+" until resumed")
+		parts = append(parts, "pinned to "+h.Pinned+" until resumed")
 	case h.Pinned != "":
-		parts = append(parts, "was moved to "+h.Pinned+" by order, which could not keep it")
+		parts = append(parts, "an operator moved it to "+h.Pinned+", which could not keep it")
 	}
 	return strings.Join(parts, "; ")
 }
 
-// DownText says since when a port is down, and when it is tried again.
+// DownText returns a clause with the start of a port's outage and its next retry.
 func DownText(p *api.PortStatus) string {
 	text := ", down"
 	if p.DownSince != nil {
 		text += " since " + Local(p.DownSince)
 	}
 	if p.RetryAt != nil {
-		text += ", tried again at " + Local(p.RetryAt)
+		text += ", next retry at " + Local(p.RetryAt)
 	}
 	return text
 }
 
-// Local formats a time in the time zone of this process; empty for the zero time.
+// Local formats a time in the local time zone. It returns an empty string for nil.
 func Local(t *time.Time) string {
 	if t == nil {
 		return ""
@@ -64,7 +65,7 @@ func Local(t *time.Time) string {
 	return t.Local().Format(time.DateTime)
 }
 
-// Count is a number with its noun.
+// Count formats a number with its noun, such as "2 items".
 func Count(n int, noun string) string {
 	switch {
 	case n == 1:
@@ -82,7 +83,7 @@ func because(reason string) string {
 	return ": " + reason
 }
 
-// clock is a short time: of the last day without its date.
+// clock formats a time briefly, omitting the date for the last 20 hours.
 func clock(t time.Time) string {
 	if time.Since(t) < 20*time.Hour {
 		return t.Local().Format("15:04")
