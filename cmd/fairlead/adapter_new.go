@@ -55,7 +55,7 @@ type project struct {
 func newAdapterNewCommand(c *cli) *cobra.Command {
 	var language, kind, dir, sdk string
 	cmd := &cobra.Command{
-		Use:   "new NAME",
+		Use:   "create NAME",
 		Short: "Write a small adapter project that passes its tests",
 		Long: `Write a small project in Go or Python, in the directory fairlead-adapter-NAME: an adapter that works
 with a local folder, its properties, a test with the kit that plays the runtime's part, and a

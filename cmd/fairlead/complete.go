@@ -36,7 +36,6 @@ func (c *cli) completeFlag(n names) cobra.CompletionFunc {
 }
 
 func (c *cli) offer(cmd *cobra.Command, n names) ([]cobra.Completion, cobra.ShellCompDirective) {
-	c.findAddress()
 	client, err := c.dial()
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp

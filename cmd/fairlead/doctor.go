@@ -61,7 +61,7 @@ func (c *cli) examineNode(cmd *cobra.Command, file string) ([]doctor.Finding, er
 		}
 		findings = doctor.Machine(cmd.Context(), settings.LastKnown(n).Node, time.Now())
 		if !cmd.Flags().Changed("address") {
-			c.address = "unix:" + n.Listen.Socket
+			c.flags.Address = "unix:" + n.Listen.Socket
 		}
 	}
 	client, err := c.dial()

@@ -62,6 +62,8 @@ func effects(all ...map[string]string) map[string]string {
 var flagCases = []flagCase{
 	{command: "status", effects: map[string]string{
 		"--address=unix:other.sock": "other.sock", "--output=json": `"cluster"`, "--timeout=1ns": "exit 3", "--cert=bad.pem": "exit 2",
+		"--config=other.yaml": "other.yaml", "--context=other": `no context "other"`, "--ca=bad.pem": "bad.pem",
+		"--token=token1": "Bearer token1", "--token-file=passphrase": "Bearer " + flagPassphrase,
 	}},
 	{command: "status", args: "--address=https://127.0.0.1:1 --cert=bad.pem", effects: map[string]string{"--key=other.key": "other.key"}},
 	{command: "status", args: "--interval=1ms", effects: map[string]string{"--watch": "at least 100ms"}},
@@ -86,7 +88,7 @@ var flagCases = []flagCase{
 	}},
 	{command: "validate", args: "${APP} --live", setup: withFileAdapter, effects: map[string]string{"--adapters=${ADAPTERS}": "a.edi"}},
 	{command: "adapter list", effects: map[string]string{"--adapters=.": "!GET /v1/adapters"}},
-	{command: "adapter new", args: "webdav", effects: map[string]string{
+	{command: "adapter create", args: "webdav", effects: map[string]string{
 		"--language=python": ".py\n", "--kind=pushed": "sdk.Pushed", "--dir=elsewhere": "file elsewhere/", "--sdk=${REPO}": "replace github.com/fairlead-io/fairlead",
 	}},
 	{command: "adapter test", args: "missing", effects: map[string]string{"--case=other.yaml": "other.yaml"}},
@@ -106,11 +108,11 @@ var flagCases = []flagCase{
 	{command: "location release", args: "supplier-orders", effects: map[string]string{"--as=delivered": "release-as-delivered"}},
 	{command: "location release", args: "supplier-orders --as=delivered", effects: map[string]string{"--dry-run": "!POST", "--yes": "!without confirmation"}},
 	{command: "location release", args: "--as=new", effects: map[string]string{"--all": "GET /v1/"}},
-	{command: "token make", args: "ci --role=operator", effects: map[string]string{
+	{command: "token create", args: "ci --role=operator", effects: map[string]string{
 		"--role=admin": `"admin"`, "--hosts=host1": "host1", "--groups=group1": "group1", "--locations=loc1": "loc1",
 		"--valid-for=4711s": "4711", "--certificate=ci.pem": "-----BEGIN",
 	}},
-	{command: "token make", args: "shop", effects: map[string]string{"--queues=orders:put": "orders:put"}},
+	{command: "token create", args: "shop", effects: map[string]string{"--queues=orders:put": "orders:put"}},
 	{command: "queue peek", args: "orders", effects: map[string]string{"--from=17": "from=17", "--limit=17": "limit=17"}},
 	{command: "queue put", args: "orders node.log", effects: map[string]string{"--id=id1": "id1", "--header=Name=value1": "value1"}},
 	{command: "queue purge", args: "orders", effects: map[string]string{"--yes": `"last_sequence":7`, "--dry-run": "would delete 3"}},

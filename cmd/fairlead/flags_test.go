@@ -174,6 +174,9 @@ func newRecordingProxy(t *testing.T, address string) *recordingProxy {
 		r.Body = io.NopCloser(bytes.NewReader(body))
 		p.mu.Lock()
 		fmt.Fprintf(&p.log, "%s %s %s\n", r.Method, r.URL, body)
+		if token := r.Header.Get("Authorization"); token != "" {
+			fmt.Fprintln(&p.log, token)
+		}
 		p.mu.Unlock()
 		if answer, ok := cannedAnswers[r.Method+" "+r.URL.Path]; ok {
 			w.Header().Set("Content-Type", "application/json")

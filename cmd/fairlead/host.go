@@ -58,11 +58,15 @@ until it is resumed. Then failback and balance apply to it again.`),
 }
 
 func newHostOrderCommand(c *cli, order, short, long string) *cobra.Command {
+	name := order
+	if order == api.HostResume {
+		name = "unpin"
+	}
 	return &cobra.Command{
-		Use:               order + " HOST",
+		Use:               name + " HOST",
 		Short:             short,
 		Long:              long,
-		Example:           "  fairlead host " + order + " intake",
+		Example:           "  fairlead host " + name + " intake",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.complete(hostNames),
 		RunE: func(cmd *cobra.Command, args []string) error {

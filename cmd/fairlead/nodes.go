@@ -33,13 +33,13 @@ func newNodeCommand(c *cli) *cobra.Command {
 		},
 		newNodeShowCommand(c),
 		newDrainCommand(c),
-		newNodeOrderCommand(c, api.NodePause, "Let a node keep its groups, but take no others",
+		newNodeOrderCommand(c, "cordon", api.NodePause, "Let a node keep its groups, but take no others",
 			`Let a node keep the groups that it owns, and take no others until it is resumed. The
 order holds while the node is restarted.`),
-		newNodeOrderCommand(c, api.NodeResume, "Let a node own groups again",
+		newNodeOrderCommand(c, "uncordon", api.NodeResume, "Let a node own groups again",
 			`End a drain, a pause or a quarantine: the node may own groups again. Groups come
 back to it only where their failback says so.`),
-		newNodeOrderCommand(c, api.NodeRemove, "Forget a node that is gone for good",
+		newNodeOrderCommand(c, "remove", api.NodeRemove, "Forget a node that is gone for good",
 			`Forget a node that is gone for good: it does not count for a majority any more and
 is not listed. A node that is running, or that may still act, is refused: stop it
 first. It may come back under the same name.`),
@@ -47,12 +47,12 @@ first. It may come back under the same name.`),
 	return cmd
 }
 
-func newNodeOrderCommand(c *cli, order, short, long string) *cobra.Command {
+func newNodeOrderCommand(c *cli, name, order, short, long string) *cobra.Command {
 	return &cobra.Command{
-		Use:               order + " NODE",
+		Use:               name + " NODE",
 		Short:             short,
 		Long:              long,
-		Example:           "  fairlead node " + order + " node-a",
+		Example:           "  fairlead node " + name + " node-a",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.complete(nodeNames),
 		RunE: func(cmd *cobra.Command, args []string) error {

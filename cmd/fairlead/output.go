@@ -119,12 +119,13 @@ type page struct {
 	bytes.Buffer
 	colour   bool
 	terminal bool
-	columns  int // of the terminal; 0: not known
+	wide     bool // nothing is truncated
+	columns  int  // of the terminal; 0: not known
 }
 
 func (c *cli) newPage() *page {
 	colour := c.env.terminal && c.env.getenv("NO_COLOR") == "" && c.env.getenv("TERM") != "dumb"
-	p := &page{colour: colour, terminal: c.env.terminal}
+	p := &page{colour: colour, terminal: c.env.terminal, wide: c.wide}
 	if c.env.terminal && c.env.columns != nil {
 		p.columns = c.env.columns()
 	}
@@ -139,7 +140,7 @@ func (p *page) say(s style, format string, args ...any) {
 
 // fit shortens text for a terminal; piped it stays whole.
 func (p *page) fit(text string, width int) string {
-	if !p.terminal {
+	if !p.terminal || p.wide {
 		return text
 	}
 	return cut(text, width)
@@ -187,7 +188,7 @@ func (p *page) table(header []string, rows [][]cell) {
 			}
 		}
 	}
-	if p.columns > 0 {
+	if p.columns > 0 && !p.wide {
 		header, rows = narrow(header, rows, p.columns)
 	}
 	width := widthsOf(header, rows)

@@ -1,13 +1,11 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -19,13 +17,6 @@ import (
 )
 
 const (
-	defaultAddress = "unix:/run/fairlead/fairlead.sock"
-	addressEnv     = "FAIRLEAD_ADDRESS"
-	tokenEnv       = "FAIRLEAD_TOKEN"
-	authorityEnv   = "FAIRLEAD_CA"
-	certificateEnv = "FAIRLEAD_CERT"
-	keyEnv         = "FAIRLEAD_KEY"
-
 	readTimeout   = 10 * time.Second
 	changeTimeout = 2 * time.Minute
 )
@@ -77,17 +68,17 @@ func isTerminal(f *os.File) bool { return term.IsTerminal(int(f.Fd())) }
 
 // cli holds the global flags.
 type cli struct {
-	env     environment
-	address string
-	// cert and key are the files by which a node knows the user.
-	cert, key string
-	output    string
-	timeout   time.Duration
+	env   environment
+	flags connectionFlags
+	// output is table, json or yaml. "-o wide" selects table and sets wide.
+	output  string
+	wide    bool
+	timeout time.Duration
 	// began is set when the command line was understood and its command runs.
 	began bool
 }
 
-var outputs = []string{"table", "json", "yaml"}
+var outputs = []string{"table", "json", "yaml", "wide"}
 
 func newRootCommand(c *cli) *cobra.Command {
 	root := &cobra.Command{
@@ -106,15 +97,12 @@ quorum, 4 no such thing.`,
 	groupOnly(root)
 	root.PersistentPreRunE = func(*cobra.Command, []string) error { return c.begin() }
 	f := root.PersistentFlags()
-	f.StringVar(&c.address, "address", "", fmt.Sprintf("node to ask: unix:/path, or http://host:port (default $%s, else %s)", addressEnv, defaultAddress))
-	f.StringVar(&c.cert, "cert", "", fmt.Sprintf("PEM file with your certificate, for https (default $%s, else fairlead/client.pem in your settings)", certificateEnv))
-	f.StringVar(&c.key, "key", "", fmt.Sprintf("PEM file with the certificate's key (default $%s, else the same file)", keyEnv))
+	c.addConnectionFlags(root)
 	f.StringVarP(&c.output, "output", "o", "table", "output as "+strings.Join(outputs, ", "))
 	f.DurationVar(&c.timeout, "timeout", 0, "longest wait for the node (default 10s; 2m for what changes something)")
-	must(root.MarkPersistentFlagFilename("cert", "pem"))
-	must(root.MarkPersistentFlagFilename("key", "pem"))
 	must(root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(outputs, cobra.ShellCompDirectiveNoFileComp)))
 	root.AddCommand(commands(c)...)
+	addAliases(root)
 	root.SetIn(c.env.in)
 	root.SetOut(c.env.out)
 	root.SetErr(c.env.err)
@@ -146,6 +134,7 @@ func commands(c *cli) []*cobra.Command {
 		newAdapterCommand(c),
 		newSecretCommand(c),
 		newTokenCommand(c),
+		newContextCommand(c),
 		newEventsCommand(c),
 		newDoctorCommand(c),
 		newImportCommand(c),
@@ -164,19 +153,35 @@ func (c *cli) begin() error {
 	if c.timeout < 0 {
 		return fmt.Errorf("timeout %s: want more than 0", c.timeout)
 	}
-	c.findAddress()
+	if c.output == "wide" {
+		c.output, c.wide = "table", true
+	}
 	c.began = true
 	return nil
 }
 
-// findAddress takes the node to ask from the environment, or the default, unless
-// the flag says it.
-func (c *cli) findAddress() {
-	if c.address == "" {
-		c.address = c.env.getenv(addressEnv)
+// aliases lists the alternative names of commands. Most are names from earlier releases, which
+// scripts still use.
+var aliases = map[string][]string{
+	"fairlead token create":   {"make"},
+	"fairlead token revoke":   {"delete", "remove"},
+	"fairlead secret delete":  {"remove"},
+	"fairlead node remove":    {"delete"},
+	"fairlead node cordon":    {"pause"},
+	"fairlead node uncordon":  {"resume"},
+	"fairlead host unpin":     {"resume"},
+	"fairlead location stop":  {"pause"},
+	"fairlead port stop":      {"pause"},
+	"fairlead adapter create": {"new"},
+}
+
+func addAliases(cmd *cobra.Command) {
+	cmd.Aliases = aliases[cmd.CommandPath()]
+	if cmd.Name() == "list" {
+		cmd.Aliases = []string{"ls"}
 	}
-	if c.address == "" {
-		c.address = defaultAddress
+	for _, sub := range cmd.Commands() {
+		addAliases(sub)
 	}
 }
 
@@ -197,42 +202,6 @@ func groupOnly(cmd *cobra.Command) {
 		return &usageError{errors.New(text)}
 	}
 	cmd.SuggestionsMinimumDistance = 2
-}
-
-// dial returns the client of the node that the flags name.
-func (c *cli) dial() (*api.Client, error) {
-	client, err := api.Dial(c.address)
-	if err != nil {
-		return nil, &usageError{err}
-	}
-	client.Token = c.env.getenv(tokenEnv)
-	if err := c.identify(client); err != nil {
-		return nil, &usageError{err}
-	}
-	if authority := c.env.getenv(authorityEnv); authority != "" {
-		if err := client.Trust(authority); err != nil {
-			return nil, &usageError{fmt.Errorf("$%s: %w", authorityEnv, err)}
-		}
-	}
-	return client, nil
-}
-
-// identify has the client show the user's certificate. Only one that the command line names has to
-// be of use: the others are for addresses with https.
-func (c *cli) identify(client *api.Client) error {
-	cert, key := c.cert, cmp.Or(c.key, c.env.getenv(keyEnv))
-	if cert == "" {
-		if !strings.HasPrefix(client.Address(), "https://") {
-			return nil
-		}
-		if cert = c.env.getenv(certificateEnv); cert == "" {
-			cert = filepath.Join(c.env.settings, "fairlead", "client.pem")
-			if _, err := os.Stat(cert); err != nil || c.env.settings == "" {
-				return nil
-			}
-		}
-	}
-	return client.Identify(cert, cmp.Or(key, cert))
 }
 
 // bounded gives the command's context its time limit.

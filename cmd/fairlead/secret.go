@@ -107,7 +107,7 @@ func secretList(c *cli) *cobra.Command {
 
 func secretRemove(c *cli) *cobra.Command {
 	return &cobra.Command{
-		Use:               "remove NAME",
+		Use:               "delete NAME",
 		Short:             "Remove a secret that the deployment does not use",
 		Example:           "  fairlead secret remove bank-sftp",
 		Args:              cobra.ExactArgs(1),

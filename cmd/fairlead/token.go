@@ -30,7 +30,7 @@ $FAIRLEAD_CERT, or fairlead/client.pem in the user's settings.`,
 	}
 	groupOnly(cmd)
 	cmd.AddCommand(tokenMake(c), tokenList(c), &cobra.Command{
-		Use:               "remove NAME",
+		Use:               "revoke NAME",
 		Short:             "End the rights of a token's or certificate's holder at once",
 		Example:           "  fairlead token remove grafana",
 		Args:              cobra.ExactArgs(1),
@@ -58,7 +58,7 @@ func tokenMake(c *cli) *cobra.Command {
 	var validFor time.Duration
 	var file string
 	cmd := &cobra.Command{
-		Use:   "make NAME",
+		Use:   "create NAME",
 		Short: "Make a token and print it, once, or a certificate",
 		Long: `Make a token and print it. Nobody can read it again: the cluster keeps only its hash. NAME says
 in events and logs who gave an order.
