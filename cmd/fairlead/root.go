@@ -136,6 +136,7 @@ func commands(c *cli) []*cobra.Command {
 		newTokenCommand(c),
 		newContextCommand(c),
 		newEventsCommand(c),
+		newNotifyCommand(c),
 		newDoctorCommand(c),
 		newImportCommand(c),
 		newClusterCommand(c),

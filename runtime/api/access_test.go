@@ -72,6 +72,7 @@ type everything struct {
 	SecretExporter
 	DeploymentKeeper
 	Driller
+	NotifyTester
 	ContentKeeper
 	QueueManager
 	ClusterSetter

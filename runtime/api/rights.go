@@ -48,7 +48,7 @@ var rights = map[string][]string{
 		"POST /v1/deployments", "POST /v1/deployments/{version}/restore", "GET /v1/deployments/{version}", // a file may hold passwords
 		"POST /v1/secrets/{name}", "POST /v1/secrets/{name}/remove", "POST /v1/secret-key/rotate", "POST /v1/secret-export", "POST /v1/backup",
 		"POST /v1/tokens/{name}", "POST /v1/tokens/{name}/remove", "POST /v1/join-tokens", "POST /v1/credentials/rotate",
-		"POST /v1/cluster/settings", "POST /v1/cluster/settings/values",
+		"POST /v1/cluster/settings", "POST /v1/cluster/settings/values", "POST /v1/notify/test",
 	},
 }
 

@@ -54,6 +54,7 @@ func (s *Server) routes() http.Handler {
 	get("/readyz", readyTimeout, s.ready)
 	s.operatorRoutes(mux)
 	s.drillRoutes(mux)
+	s.notifyRoutes(mux)
 	s.exchangeRoutes(mux)
 	s.secretRoutes(mux)
 	s.deploymentRoutes(mux)

@@ -170,6 +170,11 @@ func (b *backend) Ready(context.Context) error {
 	return nil
 }
 
+// TestNotify implements api.NotifyTester.
+func (b *backend) TestNotify(ctx context.Context) ([]api.NotifyResult, error) {
+	return b.node.concerns.TestNotify(ctx)
+}
+
 type messageClients struct{ n *Node }
 
 // MessagesOf implements orders.MessageClients.

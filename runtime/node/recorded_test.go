@@ -167,6 +167,7 @@ func TestEveryOrderIsRecorded(t *testing.T) {
 		"/v1/queues/{name}/purge":                   {nil, "queue-purged"},
 		"/v1/queues/{name}/delete":                  {nil, "queue-deleted"},
 		"/v1/routes/test":                           {nil, ""}, // changes nothing
+		"/v1/notify/test":                           {nil, ""},
 	}
 	for route := range api.Rights() {
 		path, changes := strings.CutPrefix(route, "POST ")

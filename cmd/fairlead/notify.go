@@ -1,0 +1,48 @@
+package main
+
+import (
+	"context"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/fairlead-io/fairlead/runtime/api"
+)
+
+func newNotifyCommand(c *cli) *cobra.Command {
+	cmd := &cobra.Command{Use: "notify", Short: "Test alert notifications", Example: "  fairlead notify test"}
+	groupOnly(cmd)
+	cmd.AddCommand(&cobra.Command{
+		Use:   "test",
+		Short: "Send a test notification by email and webhook",
+		Long: `Have the node send a test alert through each channel in its notify settings. The test looks like
+a real alert, but is not recorded and is not followed by a message that it has ended. Any node may
+have to send alerts, so run this against each of them.
+
+The exit status is 1 if a channel fails or none is configured.`,
+		Example: "  fairlead notify test",
+		Args:    cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			var results []api.NotifyResult
+			err := ask(c, cmd, changeTimeout, func(ctx context.Context, n *api.Client) (_ []api.NotifyResult, err error) {
+				results, err = n.TestNotify(ctx)
+				return results, err
+			}, renderNotifyResults)
+			if err == nil && slices.ContainsFunc(results, func(r api.NotifyResult) bool { return r.Error != "" }) {
+				return &statusError{exitFailed}
+			}
+			return err
+		},
+	})
+	return cmd
+}
+
+func renderNotifyResults(p *page, results []api.NotifyResult) {
+	for _, r := range results {
+		if r.Error != "" {
+			p.say(bad, "%s: cannot send from %s: %s", r.Channel, r.Node, r.Error)
+		} else {
+			p.say(good, "%s: test notification sent from %s", r.Channel, r.Node)
+		}
+	}
+}
