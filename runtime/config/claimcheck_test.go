@@ -21,11 +21,11 @@ func TestClaimChecks(t *testing.T) {
 		{"own limit, longer names", "{port: contents}", `name: "{{ftp.name}}-{{fairlead.id}}"`, ""},
 		{"no port", "{above: 5}", "", "claim_check.port: is missing"},
 		{"unknown port", "{port: content}", "", `there is no send port "content"; did you mean contents?`},
-		{"itself", "{port: erp}", "", "name a port that writes files"},
+		{"itself", "{port: erp}", "", "use a different port that writes files"},
 		{"size", "{port: contents, above: 0}", "", "claim_check.above"},
-		{"same names", check, `name: "{{ftp.name}}"`, "one message's could replace another's; add {{fairlead.id}}"},
-		{"names known later", check, `name: "${env:NAME}"`, "write the value itself"},
-		{"one file for all", check, "if_exists: append", "needs a file for each message"},
+		{"same names", check, `name: "{{ftp.name}}"`, "one claim's content could overwrite another's; add {{fairlead.id}}"},
+		{"names known later", check, `name: "${env:NAME}"`, "use a literal value"},
+		{"one file for all", check, "if_exists: append", "needs one file per message"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			facts := testFacts()
@@ -49,7 +49,7 @@ func TestClaimChecks(t *testing.T) {
 	text := strings.NewReplacer("CHECK", "{port: other}", "ENDPOINT", "").Replace(claiming) + "  other: {host: h, adapter: queue, endpoint: {broker: c}}\n"
 	facts := testFacts()
 	facts.Adapters["disk"] = AdapterFacts{SendSchema: []byte(testPlacing)}
-	if _, err := ParseDeployment("app.yaml", file(text), facts); err == nil || !strings.Contains(err.Error(), `"other" does not write files`) {
+	if _, err := ParseDeployment("app.yaml", file(text), facts); err == nil || !strings.Contains(err.Error(), `"other" uses adapter queue, which does not write files`) {
 		t.Errorf("a queue for the content: %v", err)
 	}
 }
@@ -63,14 +63,14 @@ send_ports:
   erp: {host: h, adapter: queue, endpoint: {broker: b}}
 `
 
-func TestClaimsAreFetchedFromALocationOfFiles(t *testing.T) {
+func TestClaimsRequireAFileLocation(t *testing.T) {
 	for _, c := range []struct{ name, claims, host, adapter, more, want string }{
 		{"right", "contents", "h", "ftp", "", ""},
 		{"unknown", "content", "h", "ftp", "", `there is no receive location "content"; did you mean contents?`},
-		{"itself", "orders", "h", "ftp", ", to: [erp]", "has claims itself"},
-		{"another group", "contents", "other", "ftp", "", "belongs to another group"},
-		{"not enabled", "contents", "h", "ftp", ", enabled: false", "it is not enabled"},
-		{"with ports", "contents", "h", "ftp", ", to: [erp]", "delivers nothing by itself"},
+		{"itself", "orders", "h", "ftp", ", to: [erp]", "also sets claims"},
+		{"another group", "contents", "other", "ftp", "", "is in a different group"},
+		{"not enabled", "contents", "h", "ftp", ", enabled: false", "is disabled"},
+		{"with ports", "contents", "h", "ftp", ", to: [erp]", "only supplies claim content"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			text := strings.NewReplacer("CLAIMS", c.claims, "HOST", c.host, "ADAPTER", c.adapter, "MORE", c.more).Replace(fetching)

@@ -33,7 +33,7 @@ func (c *deploymentCheck) sharedClaims() {
 			}
 			c.add(severity, keyPath{"receive_locations", name, "claims"}, true, fmt.Sprintf(
 				"receives the same claims as %s, and %s removes their content after the first delivery: the other location would lose the message",
-				c.spot(keyPath{"receive_locations", other.name, "claims"}), removes), remedy)
+				c.formatPosition(keyPath{"receive_locations", other.name, "claims"}), removes), remedy)
 			break
 		}
 		earlier = append(earlier, r)

@@ -12,16 +12,16 @@ import (
 	"time"
 )
 
-// commandTimeout bounds the run of a program that prints a secret.
+// commandTimeout limits the run time of a program that prints a secret.
 const commandTimeout = 10 * time.Second
 
 // commandLine matches a program's name without a directory, followed by arguments.
 var commandLine = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]*( +[^\s]+)*$`)
 
-// run runs a program of the command directory and returns its output. No shell is involved.
+// run runs a program from the command directory, without a shell, and returns its output.
 func (o Resolver) run(ctx context.Context, line string) (string, error) {
 	if o.CommandDir == "" {
-		return "", errors.New("this node runs no commands; name the directory with their programs in the node file, as secrets.command_dir")
+		return "", errors.New("commands are disabled on this node; set secrets.command_dir in the node file to the directory that contains the program")
 	}
 	words := strings.Fields(line)
 	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
@@ -33,11 +33,11 @@ func (o Resolver) run(ctx context.Context, line string) (string, error) {
 	err := c.Run()
 	switch {
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		return "", fmt.Errorf("command %s has not ended after %s", words[0], commandTimeout)
+		return "", fmt.Errorf("command %s timed out after %s", words[0], commandTimeout)
 	case out.full:
-		return "", fmt.Errorf("command %s prints more than 64 KiB", words[0])
-	case err != nil: // neither output nor arguments are repeated: they may be secret
-		return "", fmt.Errorf("command %s of %s: %s; run it as the service's user to see why", words[0], o.CommandDir, plainError(err))
+		return "", fmt.Errorf("command %s printed more than 64 KiB", words[0])
+	case err != nil: // omit output and arguments, which may be secret
+		return "", fmt.Errorf("command %s in %s: %s; run it as the service user to see its output", words[0], o.CommandDir, plainError(err))
 	}
 	return out.text.String(), nil
 }

@@ -10,26 +10,26 @@ import (
 
 // declared has the parts of an adapter's schema that describe the items of its receive locations.
 type declared struct {
-	// Context has the names of the items' context properties; earlier adapters declare none.
+	// Context lists the items' context properties. Older adapters declare none.
 	Context []string `json:"x-fairlead-context"`
 }
 
 func (c *deploymentCheck) declaredBy(adapter string) declared {
 	var d declared
-	_ = json.Unmarshal(c.facts.Adapters[adapter].ReceiveSchema, &d) // one that is no JSON is told of where it is used
+	_ = json.Unmarshal(c.facts.Adapters[adapter].ReceiveSchema, &d) // invalid schemas are reported by the endpoint check
 	return d
 }
 
-// takesFiles reports whether an adapter's receive locations choose files of a directory.
+// takesFiles reports whether an adapter's receive locations select files from a directory.
 func (c *deploymentCheck) takesFiles(adapter string) bool {
 	rules := c.reads(adapter)
 	return rules.Directory != "" && rules.Pattern != ""
 }
 
-// foreign refuses placeholders for context properties that no adapter declares.
-func (e *endpointCheck) foreign(root map[string]any, values map[string]any, p keyPath) {
+// undeclaredPlaceholders rejects placeholders for context properties that no adapter declares.
+func (e *endpointCheck) undeclaredPlaceholders(root map[string]any, values map[string]any, p keyPath) {
 	var known []string
-	silent := map[string]bool{} // adapters that say nothing of their properties
+	silent := map[string]bool{} // adapters that declare no context properties
 	eachText(root, root, values, p, func(s map[string]any, text string, at keyPath) {
 		if !takesPlaceholders(s) {
 			return
@@ -50,7 +50,7 @@ func (e *endpointCheck) foreign(root map[string]any, values map[string]any, p ke
 			if silent[adapter] || slices.ContainsFunc(known, func(k string) bool { return k == name || strings.HasSuffix(k, ".") && strings.HasPrefix(name, k) }) {
 				continue
 			}
-			e.errorf(at, e.suggestion(name, known, "context properties", "install the adapter that sets it"), "no adapter here sets {{%s}}", name)
+			e.errorf(at, e.suggestion(name, known, "context properties", "install the adapter that sets it"), "no installed adapter sets {{%s}}", name)
 			e.suspect(at)
 		}
 	})

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestPlaceholdersOfOtherAdaptersAreCheckedByWhatTheyDeclare(t *testing.T) {
+func TestPlaceholdersAreCheckedAgainstDeclaredProperties(t *testing.T) {
 	facts := testFacts()
 	facts.Adapters["webdav"] = AdapterFacts{Version: "1.0.0", ReceiveSchema: []byte(`{"type": "object", "x-fairlead-context": ["webdav.name", "webdav.header."]}`)}
 	facts.Adapters["older"] = AdapterFacts{Version: "1.0.0", ReceiveSchema: []byte(`{"type": "object"}`)}
@@ -13,7 +13,7 @@ func TestPlaceholdersOfOtherAdaptersAreCheckedByWhatTheyDeclare(t *testing.T) {
 		`{"type": "object", "properties": {"name": {"type": "string", "examples": ["{{fairlead.id}}.xml"]}}}`)}
 	for name, want := range map[string]string{
 		"{{webdav.name}}": "", "{{webdav.header.ETag}}": "", "{{older.anything}}": "", "{{ftp.name}}": "", "{{filename}}": "",
-		"{{webdav.nmae}}": "did you mean webdav.name?", "{{nobody.name}}": "no adapter here sets {{nobody.name}}",
+		"{{webdav.nmae}}": "did you mean webdav.name?", "{{nobody.name}}": "no installed adapter sets {{nobody.name}}",
 	} {
 		_, err := ParseDeployment("app.yaml", []byte(`
 hosts: {outbound: {}}

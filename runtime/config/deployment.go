@@ -11,108 +11,108 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// Deployment is one version of the application: what runs where and goes where.
-// All defaults are set. Written as JSON it is the same for the same content.
+// Deployment is one version of the application: its hosts, endpoints and routes, with all
+// defaults set. Equal deployments have the same JSON encoding.
 type Deployment struct {
-	Hosts            map[string]Host            `json:"hosts,omitempty" jsonschema_description:"Containers of handlers, by name: what is owned, moved and isolated together."`
-	ReceiveLocations map[string]ReceiveLocation `json:"receive_locations,omitempty" jsonschema_description:"Where items come from, by name."`
-	SendPorts        map[string]SendPort        `json:"send_ports,omitempty" jsonschema_description:"Where messages go to, by name."`
-	Routes           []Route                    `json:"routes,omitempty" jsonschema_description:"Where messages of locations without to go: every route that matches applies, in this order, and each port gets a message once. What none matches is suspended."`
-	Adapters         map[string]AdapterPin      `json:"adapters,omitempty" jsonschema_description:"Which binaries of adapters may be used, by the adapter's name. A node with another one cannot own a host that needs it. Adapters that are not named here are not bound."`
+	Hosts            map[string]Host            `json:"hosts,omitempty" jsonschema_description:"Hosts by name. A host is a set of adapter processes that run, move and restart together."`
+	ReceiveLocations map[string]ReceiveLocation `json:"receive_locations,omitempty" jsonschema_description:"Receive locations by name. Each reads items from one source."`
+	SendPorts        map[string]SendPort        `json:"send_ports,omitempty" jsonschema_description:"Send ports by name. Each sends messages to one destination."`
+	Routes           []Route                    `json:"routes,omitempty" jsonschema_description:"Routing rules for receive locations that do not set to. All matching routes apply, and each port gets a message once. A message that matches no route is suspended."`
+	Adapters         map[string]AdapterPin      `json:"adapters,omitempty" jsonschema_description:"Allowed binaries by adapter name. A node with a different binary cannot own a host that uses the adapter. Adapters that are not listed are not restricted."`
 
-	// Warnings are findings that do not keep the deployment from being used.
+	// Warnings are findings that do not prevent deployment.
 	Warnings Findings `json:"-"`
 }
 
-// Host is a container of handlers.
+// Host is a set of adapter handlers that run and move together.
 type Host struct {
-	Clustered       bool         `json:"clustered" jsonschema:"default=false" jsonschema_description:"true: exactly one node at a time runs the host. false: every node does. Receive locations need true."`
-	Group           string       `json:"group,omitempty" jsonschema_description:"Hosts of the same group always move together. Default: the host's own name."`
-	PossibleOwners  []string     `json:"possible_owners,omitempty" jsonschema_description:"Nodes that may own the host. Empty: every member."`
-	PreferredOwners []string     `json:"preferred_owners,omitempty" jsonschema_description:"Nodes that should own the host, the best first. Used when an owner is chosen; see failback."`
-	Failback        Failback     `json:"failback" jsonschema_description:"Whether the host moves by itself to a preferred owner that is back, or to a node with less to do: never, immediate, or in a window of the day. Holds for the group."`
-	Restart         Restart      `json:"restart" jsonschema_description:"How often a host that fails is started again on the same node before its group goes to another one."`
-	Failover        Failover     `json:"failover" jsonschema_description:"How often a group that fails goes to another node before it is failed. Holds for the group."`
-	AntiAffinity    []Affinity   `json:"anti_affinity,omitempty" jsonschema_description:"Groups that this host's group should not share a node with, by name, or as {group: NAME, hard: true} if it must not. Holds both ways."`
-	Standby         string       `json:"standby" jsonschema:"enum=cold,enum=warm,default=cold" jsonschema_description:"What the next owner has ready. warm: the handlers' processes, started and configured and not active; takes their memory twice and saves the time of their start. cold: nothing. Holds for the group."`
-	DrainTimeout    sdk.Duration `json:"drain_timeout" jsonschema:"default=30s" jsonschema_description:"How long items under way may take to end when the host is moved or stopped; then the handlers are ended."`
-	Drill           Drill        `json:"drill,omitzero" jsonschema_description:"Runs fairlead host drill on a schedule. A failed drill is an alert until a drill passes. Default: no schedule."`
-	Limits          Limits       `json:"limits,omitzero" jsonschema_description:"What the host's adapters may take of a node. Default: all that there is."`
+	Clustered       bool         `json:"clustered" jsonschema:"default=false" jsonschema_description:"If true, exactly one node at a time runs the host; if false, every node runs it. Receive locations require true."`
+	Group           string       `json:"group,omitempty" jsonschema_description:"Hosts in the same group always move together. Default: the host's name."`
+	PossibleOwners  []string     `json:"possible_owners,omitempty" jsonschema_description:"Nodes that may own the host. Default: every member."`
+	PreferredOwners []string     `json:"preferred_owners,omitempty" jsonschema_description:"Nodes that should own the host, in order of preference. Applies when an owner is chosen; see also failback."`
+	Failback        Failback     `json:"failback" jsonschema_description:"Whether the host moves automatically to a preferred owner that has returned, or to a less busy node: never, immediate, or during a daily window. Applies to the whole group."`
+	Restart         Restart      `json:"restart" jsonschema_description:"How often a failing host is restarted on the same node before its group fails over."`
+	Failover        Failover     `json:"failover" jsonschema_description:"How often a failing group moves to another node before it is marked as failed. Applies to the whole group."`
+	AntiAffinity    []Affinity   `json:"anti_affinity,omitempty" jsonschema_description:"Groups that should not run on the same node as this host's group. Give a name, or {group: NAME, hard: true} to forbid it. Applies in both directions."`
+	Standby         string       `json:"standby" jsonschema:"enum=cold,enum=warm,default=cold" jsonschema_description:"With warm, the next owner keeps the host's adapter processes started but inactive, which shortens a failover and uses their memory on both nodes. With cold, it starts them on takeover. Applies to the whole group."`
+	DrainTimeout    sdk.Duration `json:"drain_timeout" jsonschema:"default=30s" jsonschema_description:"How long items in flight may take to finish when the host is moved or stopped. The adapter processes are then terminated."`
+	Drill           Drill        `json:"drill,omitzero" jsonschema_description:"Runs fairlead host drill on a schedule. A failed drill raises an alert until a drill passes. Default: no schedule."`
+	Limits          Limits       `json:"limits,omitzero" jsonschema_description:"Resource limits for the host's adapter processes. Default: no limits."`
 }
 
-// Limits bound what a host takes of its node.
+// Limits restricts the resources that a host may use on its node.
 type Limits struct {
-	Memory int64 `json:"memory,omitempty" jsonschema:"minimum=33554432" jsonschema_description:"Most memory of each of the host's adapter processes, in bytes, or as 256MiB. A process that takes more is ended, which counts for restart. Needs nodes with Linux. standby: warm has nothing ready for such a host."`
+	Memory int64 `json:"memory,omitempty" jsonschema:"minimum=33554432" jsonschema_description:"Maximum memory of each adapter process, in bytes or with a unit, such as 256MiB. A process that exceeds it is terminated, which counts as a restart. Requires Linux nodes, and disables standby: warm for the host."`
 }
 
 // ReceiveLocation is one source endpoint.
 type ReceiveLocation struct {
-	Host        string         `json:"host" jsonschema:"required,minLength=1" jsonschema_description:"Host that the location runs in."`
+	Host        string         `json:"host" jsonschema:"required,minLength=1" jsonschema_description:"Host that runs the location."`
 	Adapter     string         `json:"adapter" jsonschema:"required,minLength=1" jsonschema_description:"Adapter that reads the source, such as ftp."`
-	Endpoint    map[string]any `json:"endpoint" jsonschema:"required" jsonschema_description:"The adapter's own properties, see fairlead adapter describe. Texts may hold ${env:NAME} and ${file:/path}, read on the node that runs the location."`
-	Source      string         `json:"source,omitempty" jsonschema_description:"Identity of the source, by which its items are known. Default: its server and account, such as ftp://orders@ftp.example:21. Write the identity that it had when the same source gets another address."`
-	Was         string         `json:"was,omitempty" jsonschema_description:"Earlier name of this location: what is known of its items is carried over. Only needed where several locations of one source are renamed at once."`
-	Schedule    Schedule       `json:"schedule" jsonschema_description:"When the source is asked what it has."`
-	To          []string       `json:"to,omitempty" jsonschema_description:"Names of send ports; every item goes to each of them. Without it the routes decide."`
-	Claims      string         `json:"claims,omitempty" jsonschema_description:"Receive location that has the files of claims, as a port with claim_check writes them. A message that is a claim then comes whole, and its file is removed there when every port has it. That location delivers nothing by itself."`
-	MaxInFlight int            `json:"max_in_flight" jsonschema:"minimum=1,maximum=4096,default=16" jsonschema_description:"Most items under way at once."`
-	Enabled     bool           `json:"enabled" jsonschema:"default=true" jsonschema_description:"false: the location is there and takes nothing."`
-	Ordered     bool           `json:"ordered" jsonschema:"default=false" jsonschema_description:"true: items go strictly one after the other, in the order of the source; with order_by, those that it gives the same text."`
-	OrderBy     string         `json:"order_by,omitempty" jsonschema_description:"Expression in CEL over what is known of an item before it is read, such as context[\"ftp.directory\"]. Items for which it gives different texts may overtake each other."`
-	OnFailure   string         `json:"on_failure" jsonschema:"enum=suspend,enum=hold,default=suspend" jsonschema_description:"What becomes of those behind an item that is suspended, where order is kept. hold: they wait until somebody has decided about it. suspend: they go on."`
-	Delivery    string         `json:"delivery" jsonschema:"enum=exactly-once,enum=at-least-once,default=exactly-once" jsonschema_description:"at-least-once: nothing is recorded of an item that arrives, which is quicker. After a crash items that were under way may arrive twice."`
-	Track       string         `json:"track" jsonschema:"enum=none,enum=headers,enum=content,default=headers" jsonschema_description:"What is kept of each message for people to look at, on the nodes and for a bounded time. headers: what happened to it, and its properties. content: its content, too."`
-	Keep        string         `json:"keep,omitempty" jsonschema:"enum=suspended,enum=cluster" jsonschema_description:"What else is kept of each message's content. suspended: a copy of what a suspended message held, in case its source loses it, for the same bounded time as with track. cluster: for a source that gives each item once. The queue servers of three nodes have the content before it goes anywhere, until every port has it or somebody discards it; see docs/queue-server.md. Default: only what track says."`
-	Attention   sdk.Duration   `json:"attention_after" jsonschema:"default=1h" jsonschema_description:"How long an item may be at the source without being delivered before fairlead status says so. 0s: never."`
-	Expect      []expect.Spec  `json:"expect,omitempty" jsonschema_description:"What is expected to come. fairlead status says what has not. An expectation holds from the first period that begins after it was deployed."`
+	Endpoint    map[string]any `json:"endpoint" jsonschema:"required" jsonschema_description:"The adapter's properties, listed by fairlead adapter describe. Strings may contain ${secret:NAME}, ${env:NAME}, ${file:/path} and ${command:NAME}, which are resolved on the node that runs the location."`
+	Source      string         `json:"source,omitempty" jsonschema_description:"Identity under which the source's items are recorded. When a source moves to a new address, set this to its old identity. By default it is the server and account, such as ftp://orders@ftp.example:21."`
+	Was         string         `json:"was,omitempty" jsonschema_description:"Previous name of this location, whose item records are carried over. Needed only when one deployment renames several locations of the same source."`
+	Schedule    Schedule       `json:"schedule" jsonschema_description:"When the source is polled."`
+	To          []string       `json:"to,omitempty" jsonschema_description:"Send ports that each get every item. If this is not set, the routes apply."`
+	Claims      string         `json:"claims,omitempty" jsonschema_description:"Receive location that holds the files written by a port with claim_check. A claim is then replaced by its file's content, and the file is removed once every port has the message. The named location delivers nothing on its own."`
+	MaxInFlight int            `json:"max_in_flight" jsonschema:"minimum=1,maximum=4096,default=16" jsonschema_description:"Maximum number of items in flight."`
+	Enabled     bool           `json:"enabled" jsonschema:"default=true" jsonschema_description:"If false, the location is deployed but receives nothing."`
+	Ordered     bool           `json:"ordered" jsonschema:"default=false" jsonschema_description:"If true, items are delivered one at a time in the source's order. With order_by, this applies to items with the same key."`
+	OrderBy     string         `json:"order_by,omitempty" jsonschema_description:"CEL expression that computes an ordering key from an item's listed properties, such as context[\"ftp.directory\"]. Items with different keys may overtake each other."`
+	OnFailure   string         `json:"on_failure" jsonschema:"enum=suspend,enum=hold,default=suspend" jsonschema_description:"What an ordered location does when an item is suspended. With hold, later items wait until an operator resolves it. With suspend, they continue."`
+	Delivery    string         `json:"delivery" jsonschema:"enum=exactly-once,enum=at-least-once,default=exactly-once" jsonschema_description:"With at-least-once, successful deliveries are not recorded in the ledger. That is faster, but items in flight during a crash may be delivered twice."`
+	Track       string         `json:"track" jsonschema:"enum=none,enum=headers,enum=content,default=headers" jsonschema_description:"What the message history stores on the nodes, for a limited time. With headers, it stores each message's events and properties; with content, also its content."`
+	Keep        string         `json:"keep,omitempty" jsonschema:"enum=suspended,enum=cluster" jsonschema_description:"Extra copies of message content. With suspended, a suspended message's content is copied in case the source loses it, and retained as long as the history. With cluster, content is stored on three nodes' queue servers before it is sent, until every port has it or an operator discards it; use this for sources that offer each item only once. Default: no copies."`
+	Attention   sdk.Duration   `json:"attention_after" jsonschema:"default=1h" jsonschema_description:"How long an item may wait at the source before an alert is raised. 0s disables the alert."`
+	Expect      []expect.Spec  `json:"expect,omitempty" jsonschema_description:"Items that are expected to arrive. An alert is raised when they are overdue. An expectation applies from the first period that starts after it is deployed."`
 }
 
 // Schedule defines when a source is polled.
 type Schedule struct {
-	Every    sdk.Duration `json:"every" jsonschema:"default=30s" jsonschema_description:"Time between two polls of the source, 100ms or more. Sources that deliver by themselves, such as queues, ignore it."`
-	Cron     string       `json:"cron,omitempty" jsonschema_description:"When the source is polled, instead of every: five fields as in crontab, such as 30 6 * * 1-5, or @hourly, @daily, @weekly, @monthly."`
-	Window   string       `json:"window,omitempty" jsonschema_description:"When items may be taken up, such as 06:00-22:00 or Mon-Fri 06:00-22:00, Sat 08:00-12:00. What is under way at its end goes on."`
-	MaxItems int          `json:"max_items,omitempty" jsonschema:"minimum=1" jsonschema_description:"Most items that are taken up after one poll; the rest is looked at again at the next. Those that were taken up before, and those that could not be read, do not count. Default: all. Sources that deliver by themselves ignore it."`
-	MaxBytes int64        `json:"max_bytes,omitempty" jsonschema:"minimum=1" jsonschema_description:"Most bytes that are taken up after one poll, by the sizes that the source tells, and always one item. Default: all."`
-	Timezone string       `json:"timezone,omitempty" jsonschema_description:"Time zone of cron and window, by its name in the IANA database, such as Europe/Paris. Default: UTC."`
+	Every    sdk.Duration `json:"every" jsonschema:"default=30s" jsonschema_description:"Interval between polls, at least 100ms. Sources that push items, such as queues, ignore it."`
+	Cron     string       `json:"cron,omitempty" jsonschema_description:"Poll times, as an alternative to every: five crontab fields, such as 30 6 * * 1-5, or @hourly, @daily, @weekly or @monthly."`
+	Window   string       `json:"window,omitempty" jsonschema_description:"When items may be picked up, such as 06:00-22:00 or Mon-Fri 06:00-22:00, Sat 08:00-12:00. Items in flight when the window closes are completed."`
+	MaxItems int          `json:"max_items,omitempty" jsonschema:"minimum=1" jsonschema_description:"Maximum number of new items per poll; the rest wait for the next poll. Items that were picked up earlier or are unreadable do not count. Sources that push items ignore it. Default: no limit."`
+	MaxBytes int64        `json:"max_bytes,omitempty" jsonschema:"minimum=1" jsonschema_description:"Maximum total size of the items picked up per poll, as reported by the source. At least one item is always picked up. Default: no limit."`
+	Timezone string       `json:"timezone,omitempty" jsonschema_description:"IANA time zone of cron and window, such as Europe/Paris. Default: UTC."`
 }
 
 // Route sends messages to ports.
 type Route struct {
-	Name string   `json:"name,omitempty" jsonschema_description:"For people."`
-	When string   `json:"when,omitempty" jsonschema_description:"Condition in CEL over location, adapter and context, such as location == \"orders\" && context[\"ftp.name\"].endsWith(\".edi\"). Empty: every message."`
-	To   []string `json:"to" jsonschema:"required,minItems=1" jsonschema_description:"Names of send ports."`
+	Name string   `json:"name,omitempty" jsonschema_description:"Name shown in output and in deployment diffs."`
+	When string   `json:"when,omitempty" jsonschema_description:"CEL condition on location, adapter and context, such as location == \"orders\" && context[\"ftp.name\"].endsWith(\".edi\"). Default: every message."`
+	To   []string `json:"to" jsonschema:"required,minItems=1" jsonschema_description:"Send ports that get the matching messages."`
 }
 
 // SendPort is one destination endpoint.
 type SendPort struct {
-	Host        string         `json:"host" jsonschema:"required,minLength=1" jsonschema_description:"Host that the port runs in."`
-	Adapter     string         `json:"adapter" jsonschema:"required,minLength=1" jsonschema_description:"Adapter that sends, such as queue."`
-	Endpoint    map[string]any `json:"endpoint" jsonschema:"required" jsonschema_description:"The adapter's own properties, see fairlead adapter describe. Texts may hold ${env:NAME} and ${file:/path}, read on the node that runs the port."`
-	Retry       Retry          `json:"retry" jsonschema_description:"What happens after a send that failed and may be tried again. Outages of the destination do not count: sends wait until they are over."`
-	InDoubt     string         `json:"in_doubt" jsonschema:"enum=resend,enum=suspend,default=resend" jsonschema_description:"What happens to a message that may have arrived before a change of owner, when the adapter cannot tell: resend it, marked fairlead.redelivered, or suspend it for somebody to decide."`
-	MaxInFlight int            `json:"max_in_flight" jsonschema:"minimum=1,maximum=4096,default=16" jsonschema_description:"Most sends under way at once."`
-	Ordered     bool           `json:"ordered" jsonschema:"default=false" jsonschema_description:"true: one message at a time, each after the one before has arrived. Every location that sends here must keep order."`
-	Backup      string         `json:"backup,omitempty" jsonschema_description:"Send port that gets what this one gives up. Without it, or if that gives up, too, the message is suspended."`
-	BackupAfter sdk.Duration   `json:"backup_after,omitempty" jsonschema_description:"How long the destination may be unreachable before messages go to backup instead of waiting, such as 10m. Requires backup. Default: messages wait until the outage is over."`
-	ClaimCheck  ClaimCheck     `json:"claim_check,omitzero" jsonschema_description:"For messages that are too large for the destination: their content goes through another send port, which writes files, and a small message that says where it is goes here."`
-	Rate        string         `json:"rate,omitempty" jsonschema_description:"Most messages in a time, such as 50/s, 600/m or 10/h. After a rest up to a second's worth may go at once."`
-	Window      string         `json:"window,omitempty" jsonschema_description:"When messages may be sent, such as 06:00-22:00 or Mon-Fri 06:00-22:00. Others wait."`
-	Timezone    string         `json:"timezone,omitempty" jsonschema_description:"Time zone of window, by its name in the IANA database, such as Europe/Paris. Default: UTC."`
+	Host        string         `json:"host" jsonschema:"required,minLength=1" jsonschema_description:"Host that runs the port."`
+	Adapter     string         `json:"adapter" jsonschema:"required,minLength=1" jsonschema_description:"Adapter that sends the messages, such as queue."`
+	Endpoint    map[string]any `json:"endpoint" jsonschema:"required" jsonschema_description:"The adapter's properties, listed by fairlead adapter describe. Strings may contain ${secret:NAME}, ${env:NAME}, ${file:/path} and ${command:NAME}, which are resolved on the node that runs the port."`
+	Retry       Retry          `json:"retry" jsonschema_description:"Retry policy for failed sends. A destination outage uses no attempts: messages wait until it ends."`
+	InDoubt     string         `json:"in_doubt" jsonschema:"enum=resend,enum=suspend,default=resend" jsonschema_description:"What to do when a message may have arrived before a failover and the adapter cannot check: resend it with fairlead.redelivered set, or suspend it for an operator to decide."`
+	MaxInFlight int            `json:"max_in_flight" jsonschema:"minimum=1,maximum=4096,default=16" jsonschema_description:"Maximum number of concurrent sends."`
+	Ordered     bool           `json:"ordered" jsonschema:"default=false" jsonschema_description:"If true, each message is sent only after the previous one has arrived. Every location that sends to this port must be ordered."`
+	Backup      string         `json:"backup,omitempty" jsonschema_description:"Send port that gets a message when this port cannot deliver it. If there is no backup, or it also fails, the message is suspended."`
+	BackupAfter sdk.Duration   `json:"backup_after,omitempty" jsonschema_description:"How long the destination may be unreachable before messages go to backup instead of waiting, such as 10m. Requires backup. Default: messages wait until the outage ends."`
+	ClaimCheck  ClaimCheck     `json:"claim_check,omitzero" jsonschema_description:"Handles messages that are too large for the destination. Another send port writes the content to a file, and this port sends a small claim that points to it."`
+	Rate        string         `json:"rate,omitempty" jsonschema_description:"Maximum send rate, such as 50/s, 600/m or 10/h. After an idle period, up to one second's worth of messages may be sent in a burst."`
+	Window      string         `json:"window,omitempty" jsonschema_description:"When messages may be sent, such as 06:00-22:00 or Mon-Fri 06:00-22:00. At other times they wait."`
+	Timezone    string         `json:"timezone,omitempty" jsonschema_description:"IANA time zone of window, such as Europe/Paris. Default: UTC."`
 }
 
-// ClaimCheck says how a send port deals with large messages.
+// ClaimCheck configures how a send port handles large messages.
 type ClaimCheck struct {
-	Port  string `json:"port" jsonschema:"required,minLength=1" jsonschema_description:"Send port that the content goes through. It writes files, with {{fairlead.id}} in their names."`
-	Above int64  `json:"above,omitempty" jsonschema:"minimum=1" jsonschema_description:"Size in bytes of the largest message that is sent whole. Default: the destination's own limit."`
+	Port  string `json:"port" jsonschema:"required,minLength=1" jsonschema_description:"Send port that stores the content. It must write files with {{fairlead.id}} in their names."`
+	Above int64  `json:"above,omitempty" jsonschema:"minimum=1" jsonschema_description:"Messages larger than this many bytes are sent as claims. Default: the destination's size limit."`
 }
 
-// Retry is a send port's policy after failures.
+// Retry is a send port's retry policy.
 type Retry struct {
-	Attempts int          `json:"attempts" jsonschema:"minimum=0,maximum=1000,default=3" jsonschema_description:"How often a failed send is tried again before the item is suspended."`
-	Interval sdk.Duration `json:"interval" jsonschema:"default=5m" jsonschema_description:"Time before the first new attempt."`
-	Backoff  float64      `json:"backoff" jsonschema:"minimum=1,maximum=10,default=1" jsonschema_description:"Factor that the time grows by with each further attempt; 1 keeps it, 2 doubles it."`
-	Jitter   float64      `json:"jitter" jsonschema:"minimum=0,maximum=1,default=0.1" jsonschema_description:"Share of the time by which it varies either way, so that many messages do not try at the same moment."`
+	Attempts int          `json:"attempts" jsonschema:"minimum=0,maximum=1000,default=3" jsonschema_description:"Number of retries before the message is suspended."`
+	Interval sdk.Duration `json:"interval" jsonschema:"default=5m" jsonschema_description:"Delay before the first retry."`
+	Backoff  float64      `json:"backoff" jsonschema:"minimum=1,maximum=10,default=1" jsonschema_description:"Multiplier applied to the delay after each retry: 1 keeps it constant, 2 doubles it."`
+	Jitter   float64      `json:"jitter" jsonschema:"minimum=0,maximum=1,default=0.1" jsonschema_description:"Fraction by which each delay is randomly shortened or lengthened, to spread retries out."`
 }
 
 // Group is a set of clustered hosts that are always owned by the same node.
@@ -122,12 +122,12 @@ type Group struct {
 	Hosts []string
 	// PossibleOwners are the nodes that every host allows; empty: every member.
 	PossibleOwners []string
-	// PreferredOwners are those of the hosts in the order of their names, each once.
+	// PreferredOwners joins the hosts' lists in host name order, without duplicates.
 	PreferredOwners []string
 	// Adapters that the hosts' locations and ports need, sorted.
 	Adapters []string
-	// Pins are, of those adapters, the checksums of the binaries that may be used, in
-	// lower-case hex. An adapter that is not here is not bound. nil: none is.
+	// Pins maps each pinned adapter to its allowed checksums, in lowercase hex. It is nil if no
+	// adapter is pinned.
 	Pins map[string][]string
 	// Failback, Failover and Standby are the same for all hosts.
 	Failback Failback
@@ -184,7 +184,7 @@ func (d *Deployment) Groups() []Group {
 	return groups
 }
 
-// GroupOf returns the group of a host: that of its own name where the file names none.
+// GroupOf returns a host's group, which defaults to the host's name.
 func (d *Deployment) GroupOf(host string) string { return cmp.Or(d.Hosts[host].Group, host) }
 
 // LocationGroup returns the group of a receive location's host; empty if there is no such
@@ -197,8 +197,7 @@ func (d *Deployment) LocationGroup(name string) string {
 	return d.GroupOf(l.Host)
 }
 
-// LocationGroups returns, by the name of every receive location, the group of its
-// host. Locations on hosts that are not clustered are missing.
+// LocationGroups maps each receive location on a clustered host to the host's group.
 func (d *Deployment) LocationGroups() map[string]string {
 	groups := make(map[string]string, len(d.ReceiveLocations))
 	for name, l := range d.ReceiveLocations {
@@ -209,7 +208,7 @@ func (d *Deployment) LocationGroups() map[string]string {
 	return groups
 }
 
-// merged sorts anti-affinities by group, each once; hard if one of them is.
+// merged sorts anti-affinities by group and removes duplicates, preferring hard ones.
 func merged(all []Affinity) []Affinity {
 	slices.SortFunc(all, func(a, b Affinity) int {
 		if a.Group == b.Group && a.Hard && !b.Hard {
@@ -220,7 +219,7 @@ func merged(all []Affinity) []Affinity {
 	return slices.CompactFunc(all, func(a, b Affinity) bool { return a.Group == b.Group })
 }
 
-// pins returns the allowed checksums of the adapters, without adapters for which all are allowed.
+// pins returns the allowed checksums of each pinned adapter in the list.
 func (d *Deployment) pins(adapters []string) (pins map[string][]string) {
 	for _, a := range adapters {
 		pin, ok := d.Adapters[a]
@@ -235,7 +234,7 @@ func (d *Deployment) pins(adapters []string) (pins map[string][]string) {
 	return pins
 }
 
-// needs returns the adapters of each host's endpoints, some more than once.
+// needs returns the adapters of each host's endpoints, possibly with duplicates.
 func (d *Deployment) needs() map[string][]string {
 	needs := make(map[string][]string, len(d.Hosts))
 	for _, l := range d.ReceiveLocations {
@@ -260,7 +259,7 @@ func commonOwners(a, b []string) ([]string, bool) {
 	return common, len(common) > 0
 }
 
-// Encode writes the deployment as JSON: the same bytes for the same content.
+// Encode returns the deployment as deterministic JSON.
 func (d *Deployment) Encode() ([]byte, error) {
 	data, err := json.Marshal(d)
 	if err != nil {
@@ -269,10 +268,10 @@ func (d *Deployment) Encode() ([]byte, error) {
 	return data, nil
 }
 
-// DecodeDeployment reads what [Deployment.Encode] or [Deployment.EncodeFor] of any
-// version wrote. Numbers of endpoints stay exact (json.Number). Unknown keys are ignored: a
-// later version only writes them if this version can do without. Keys that an earlier version
-// did not write have their defaults.
+// DecodeDeployment decodes the output of [Deployment.Encode] or [Deployment.EncodeFor] from any
+// version. Numbers in endpoints stay exact (json.Number). Missing keys get their defaults.
+// Unknown keys are ignored, because a later version only writes keys that this version can do
+// without.
 func DecodeDeployment(data []byte) (*Deployment, error) {
 	var d Deployment
 	if err := decodeExactly(data, &d); err != nil {
@@ -284,7 +283,7 @@ func DecodeDeployment(data []byte) (*Deployment, error) {
 // DeploymentSchema returns the JSON Schema of deployment files. It allows any endpoint
 // properties, because their schemas belong to the adapters.
 func DeploymentSchema() ([]byte, error) {
-	return generate[Deployment]("Fairlead deployment file", "Hosts, receive locations and send ports: what runs where and goes where.")
+	return generate[Deployment]("Fairlead deployment file", "A deployment file defines the hosts, receive locations, send ports and routes that a cluster runs.")
 }
 
 var deploymentSchema = sync.OnceValues(func() (*schema, error) {

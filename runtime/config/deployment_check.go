@@ -9,8 +9,8 @@ import (
 	"github.com/fairlead-io/fairlead/internal/overlap"
 )
 
-// leastPollInterval keeps a deployment from polling in a loop.
-const leastPollInterval = 100 * time.Millisecond
+// minPollInterval prevents busy polling.
+const minPollInterval = 100 * time.Millisecond
 
 // deploymentCheck checks rules that involve several parts of a deployment. It works on the
 // file's plain values, so that one mistake does not hide the others: the schema has already
@@ -19,12 +19,11 @@ type deploymentCheck struct {
 	*document
 	facts  Facts
 	schema *schema
-	// sorted are the names in each section, and groups those of the clustered hosts,
-	// once they have been asked for: large files ask often.
+	// sorted caches the names in each section, and groups the names of the clustered groups.
 	sorted map[string][]string
 	groups []string
-	// listed are the routes, reached the ports that items of a location may go to, and
-	// common those that items of any may go to: once they have been asked for, too.
+	// listed caches the routes, reached the ports that each location can send to, and common the
+	// ports that every routed location can send to.
 	listed  []writtenRoute
 	reached map[string][]string
 	common  []string
@@ -41,7 +40,7 @@ func (c *deploymentCheck) shape() error {
 		for _, name := range c.names(section) {
 			for key, v := range c.section(section, name) {
 				if p := (keyPath{section, name, key}); key != "endpoint" && !c.isHandled(p) {
-					c.refuseReferences(v, p, "write the value itself", "references are followed in the properties of endpoints only")
+					c.refuseReferences(v, p, "use a literal value", "references are only allowed in endpoint properties")
 				}
 			}
 		}
@@ -50,8 +49,7 @@ func (c *deploymentCheck) shape() error {
 	return err
 }
 
-// names returns the names in a top-level section, sorted. They are the caller's to
-// read only.
+// names returns the sorted names in a top-level section. The caller must not modify them.
 func (c *deploymentCheck) names(section string) []string {
 	names, ok := c.sorted[section]
 	if !ok {
@@ -71,7 +69,7 @@ func (c *deploymentCheck) has(section, name string) bool {
 	return ok
 }
 
-// section returns the section under a name, or nil if the value is no section.
+// section returns the named entry of a top-level section, or nil if it is not a mapping.
 func (c *deploymentCheck) section(section, name string) map[string]any {
 	m, _ := c.value[section].(map[string]any)
 	v, _ := m[name].(map[string]any)
@@ -99,8 +97,8 @@ func (c *deploymentCheck) list(section, name, key string) []string {
 	return out
 }
 
-// spot names another place in a message.
-func (c *deploymentCheck) spot(p keyPath) string {
+// formatPosition formats a path with its file position, for findings that refer to a second place.
+func (c *deploymentCheck) formatPosition(p keyPath) string {
 	at := c.clamp(c.place(p, true))
 	return fmt.Sprintf("%s (%s:%d:%d)", c.render(p), c.file, at.line, at.column)
 }
@@ -109,7 +107,7 @@ func (c *deploymentCheck) rules() {
 	for _, section := range []string{"hosts", "receive_locations", "send_ports", "adapters"} {
 		for _, name := range c.names(section) {
 			if !validName.MatchString(name) {
-				c.keyErrorf(keyPath{section, name}, nameRemedy(name), "%s cannot be a name here", quoted(name))
+				c.keyErrorf(keyPath{section, name}, nameRemedy(name), "%s is not a valid name", quoted(name))
 			}
 		}
 	}
@@ -131,7 +129,7 @@ func (c *deploymentCheck) rules() {
 	c.routing()
 	c.overlaps(c.sameSources())
 	c.sharedClaims()
-	// After a misspelt name something else would seem to be unused.
+	// A misspelled name would make its target look unused.
 	if !c.failed() {
 		c.unused()
 	}
@@ -142,7 +140,7 @@ func (c *deploymentCheck) host(name string) {
 	clustered := c.flag("hosts", name, "clustered", false)
 	group := c.text("hosts", name, "group")
 	if group != "" && !validName.MatchString(group) && !c.isSuspect(p.with("group")) {
-		c.errorf(p.with("group"), nameRemedy(group), "%s cannot be a name here", quoted(group))
+		c.errorf(p.with("group"), nameRemedy(group), "%s is not a valid name", quoted(group))
 	}
 	possible := c.list("hosts", name, "possible_owners")
 	preferred := c.list("hosts", name, "preferred_owners")
@@ -151,7 +149,7 @@ func (c *deploymentCheck) host(name string) {
 	for i, n := range preferred {
 		if n != "" && len(possible) > 0 && !slices.Contains(possible, n) && !c.isSuspect(p.with("preferred_owners", strconv.Itoa(i))) {
 			c.errorf(p.with("preferred_owners", strconv.Itoa(i)), "add it there, or remove it here",
-				"node %s is preferred and is not in possible_owners, so it could never own the host", n)
+				"preferred owner %s is not in possible_owners, so it can never own the host", n)
 		}
 	}
 	if clustered || c.isSuspect(p.with("clustered")) {
@@ -174,11 +172,11 @@ func (c *deploymentCheck) owners(p keyPath, nodes []string) {
 		case n == "" || c.isSuspect(at):
 			continue
 		case twice:
-			c.errorf(at, "remove one of them", "node %s stands twice", quoted(n))
+			c.errorf(at, "remove one of them", "node %s is listed twice", quoted(n))
 		case !validName.MatchString(n):
-			c.errorf(at, nameRemedy(n), "%s cannot be a node's name", quoted(n))
+			c.errorf(at, nameRemedy(n), "%s is not a valid node name", quoted(n))
 		case c.facts.Nodes != nil && !slices.Contains(c.facts.Nodes, n):
-			c.errorf(at, "nodes of the cluster: "+list(c.facts.Nodes), "there is no node %s", quoted(n))
+			c.errorf(at, "known nodes: "+list(c.facts.Nodes), "there is no node %s", quoted(n))
 		default:
 			continue
 		}
@@ -186,7 +184,7 @@ func (c *deploymentCheck) owners(p keyPath, nodes []string) {
 	}
 }
 
-// ownable refuses groups that no node may own.
+// ownable rejects groups that no node may own.
 func (c *deploymentCheck) ownable() {
 	type member struct {
 		host   string
@@ -206,7 +204,7 @@ func (c *deploymentCheck) ownable() {
 		common, some := commonOwners(first.owners, owners)
 		if ok && !some {
 			c.errorf(keyPath{"hosts", name, "possible_owners"}, "name a node that both allow, or separate the groups",
-				"no node may own all hosts of group %s: shares none with %s", group, c.spot(keyPath{"hosts", first.host, "possible_owners"}))
+				"no node may own all hosts of group %s: this list has no node in common with %s", group, c.formatPosition(keyPath{"hosts", first.host, "possible_owners"}))
 			continue
 		}
 		if !ok {
@@ -234,14 +232,14 @@ func (c *deploymentCheck) location(name string) {
 	c.expectations(p)
 	c.claims(p.with("claims"), name)
 	if every, ok := c.lookup(p.with("schedule", "every")).(string); ok {
-		if d, err := time.ParseDuration(every); err == nil && d < leastPollInterval && !c.isSuspect(p.with("schedule", "every")) {
-			c.errorf(p.with("schedule", "every"), "write 100ms or more, for most sources 30s", "%s is too short a time between two polls", quoted(every))
+		if d, err := time.ParseDuration(every); err == nil && d < minPollInterval && !c.isSuspect(p.with("schedule", "every")) {
+			c.errorf(p.with("schedule", "every"), "use at least 100ms; 30s suits most sources", "poll interval %s is too short", quoted(every))
 		}
 	}
 	c.clusteredHost(p, name)
 }
 
-// clusteredHost refuses locations on hosts that run on every node.
+// clusteredHost rejects locations on hosts that run on every node.
 func (c *deploymentCheck) clusteredHost(p keyPath, name string) {
 	host := c.text("receive_locations", name, "host")
 	if !c.has("hosts", host) || c.flag("hosts", host, "clustered", false) || c.isSuspect(keyPath{"hosts", host, "clustered"}) {
@@ -251,10 +249,10 @@ func (c *deploymentCheck) clusteredHost(p keyPath, name string) {
 	remedy := fmt.Sprintf("set clustered: true on host %s (line %d)", host, at.line)
 	adapter := c.text("receive_locations", name, "adapter")
 	if c.facts.Adapters[adapter].Exclusive {
-		c.errorf(p.with("host"), remedy, "host %s is not clustered, so every node would run this location, and %s has no lock at the source: each item would be taken more than once", host, adapter)
+		c.errorf(p.with("host"), remedy, "host %s is not clustered, so every node would run this location, and %s cannot lock items at the source: items would be received more than once", host, adapter)
 		return
 	}
-	c.errorf(p.with("host"), remedy, "host %s is not clustered, and receive locations on such hosts are not served yet by this version", host)
+	c.errorf(p.with("host"), remedy, "host %s is not clustered, and receive locations require a clustered host", host)
 }
 
 // unused warns of hosts, ports and routes that have no effect.
@@ -266,7 +264,7 @@ func (c *deploymentCheck) unused() {
 			ports[port] = true
 		}
 	}
-	for _, r := range c.routes() { // also one that no location's items can take
+	for _, r := range c.routes() { // including routes that no location can match
 		for _, port := range r.to {
 			ports[port] = true
 		}
@@ -278,12 +276,12 @@ func (c *deploymentCheck) unused() {
 	for _, name := range c.names("send_ports") {
 		hosts[c.text("send_ports", name, "host")] = true
 		if !ports[name] {
-			c.add(Warning, keyPath{"send_ports", name}, true, "nothing is sent to this port", "name it in a location's to or in a route, or remove it")
+			c.add(Warning, keyPath{"send_ports", name}, true, "nothing is sent to this port", "add it to a location's to list or to a route, or remove it")
 		}
 	}
 	for _, name := range c.names("hosts") {
 		if !hosts[name] {
-			c.add(Warning, keyPath{"hosts", name}, true, "nothing runs in this host", "name it as host of a location or port, or remove it")
+			c.add(Warning, keyPath{"hosts", name}, true, "nothing runs in this host", "assign a location or port to it, or remove it")
 		}
 	}
 }

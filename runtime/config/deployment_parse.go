@@ -11,8 +11,8 @@ import (
 
 // Facts describes the node and the cluster for which a deployment is checked.
 type Facts struct {
-	// Adapters by name. nil: unknown; then adapters' names and properties are not checked, and
-	// a warning says so.
+	// Adapters by name. If it is nil, adapter names and properties are not checked, and a
+	// warning is added.
 	Adapters map[string]AdapterFacts
 	// Nodes are the names of the cluster's nodes. nil: owners are not checked.
 	Nodes []string
@@ -26,9 +26,9 @@ type AdapterFacts struct {
 	// ReceiveSchema and SendSchema are the JSON Schemas of the endpoints'
 	// properties; nil if the adapter cannot receive, or cannot send.
 	ReceiveSchema, SendSchema []byte
-	// Exclusive: two handlers at the same source would take items twice.
+	// Exclusive means that two handlers on the same source would receive items twice.
 	Exclusive bool
-	// Probes: the adapter can tell whether a message has arrived.
+	// Probes means that the adapter can check whether a message has arrived.
 	Probes bool
 	// Source returns the identity of the source that a receive location with these properties
 	// reads; may be nil.
@@ -57,9 +57,8 @@ func LoadDeployment(path string, facts Facts) (*Deployment, error) {
 	return ParseDeployment(path, data, facts)
 }
 
-// ParseDeployment reads and checks a deployment file; its name gives the format.
-// The error is of type [Findings] if the file is wrong, and then nothing of it may
-// be used.
+// ParseDeployment parses and validates a deployment file. The name's extension selects the
+// format. If the file is invalid, the error is of type [Findings].
 func ParseDeployment(name string, data []byte, facts Facts) (*Deployment, error) {
 	s, err := deploymentSchema()
 	if err != nil {
@@ -73,8 +72,7 @@ func ParseDeployment(name string, data []byte, facts Facts) (*Deployment, error)
 	if err := c.shape(); err != nil {
 		return nil, err
 	}
-	// Check endpoints and the rules between the parts even after other errors, so that the
-	// user sees all findings at once.
+	// Continue after errors, so that one run reports all findings.
 	if err := c.endpoints(); err != nil {
 		return nil, err
 	}
@@ -92,8 +90,8 @@ func ParseDeployment(name string, data []byte, facts Facts) (*Deployment, error)
 		return nil, err
 	}
 	if size > MaxStored {
-		d.syntax(position{1, 1}, fmt.Sprintf("takes %s with its defaults written out, and %s is the most that nodes can tell each other", megabytes(size), megabytes(MaxStored)),
-			"take out what is not used, or divide it between two clusters")
+		d.syntax(position{1, 1}, fmt.Sprintf("is %s with all defaults applied; the limit for a deployment is %s", megabytes(size), megabytes(MaxStored)),
+			"remove unused entries, or split it between two clusters")
 	}
 	if out.Warnings, err = d.result(); err != nil {
 		return nil, err
@@ -101,8 +99,8 @@ func ParseDeployment(name string, data []byte, facts Facts) (*Deployment, error)
 	return out, nil
 }
 
-// MaxStored bounds a deployment in the ledger, in bytes. The deployment goes to the leader in one
-// message between nodes, whose limit leaves room for other fields.
+// MaxStored is the maximum size of a deployment in the ledger, in bytes. It must fit into one
+// RPC to the leader, with room for other fields.
 const MaxStored = 4<<20 - 64<<10
 
 // stored returns the deployment's size in the ledger: the file, the parsed deployment with all
@@ -112,7 +110,7 @@ func (d *Deployment) stored(source []byte) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	const each = 8 // bytes around a name at most, in protobuf
+	const each = 8 // maximum protobuf overhead per name
 	size := len(source) + len(encoded)
 	for _, g := range d.Groups() {
 		size += len(g.Name) + each
@@ -126,19 +124,19 @@ func (d *Deployment) stored(source []byte) (int, error) {
 func megabytes(n int) string { return fmt.Sprintf("%.1f MB", float64(n)/1e6) }
 
 func readDeployment(name string, data []byte, facts Facts, s *schema) *deploymentCheck {
-	d := &document{file: name, least: "at least hosts, receive_locations and send_ports; to run nothing at all, write hosts: {}"}
+	d := &document{file: name, minimal: "at least hosts, receive_locations and send_ports; to run nothing, use hosts: {}"}
 	d.parse(data)
 	if d.root != nil {
-		d.asMeant(d.root, nil)
+		d.normalize(d.root, nil)
 		d.root.fill(s.raw)
 		d.value = d.root.plain().(map[string]any)
 	}
 	return &deploymentCheck{document: d, facts: facts, schema: s}
 }
 
-// Reconsider checks a running deployment by today's rules and returns its errors. The version that
-// accepted the deployment may have had fewer rules, so the deployment runs on. Endpoints of
-// unknown adapters are not checked.
+// Reconsider validates a running deployment against the current rules and returns the errors.
+// The deployment keeps running, because an older version with fewer rules may have accepted it.
+// Endpoints of unknown adapters are not checked.
 func Reconsider(name string, data []byte, facts Facts) (Findings, error) {
 	s, err := deploymentSchema()
 	if err != nil {
@@ -169,13 +167,13 @@ func Reconsider(name string, data []byte, facts Facts) (Findings, error) {
 // typed decodes the checked values and adds the defaults.
 func (c *deploymentCheck) typed() (*Deployment, error) {
 	k := koanf.New(".")
-	// Endpoints are taken from the tree afterwards: they are not koanf's to merge.
+	// Endpoints are copied from the tree below, so that koanf does not merge their keys.
 	for _, section := range []string{"receive_locations", "send_ports"} {
 		for _, name := range c.names(section) {
 			c.section(section, name)["endpoint"] = map[string]any{}
 		}
 	}
-	c.normalise()
+	c.expandShorthands()
 	values := withDefaults(c.schema.raw, c.schema.raw, c.value)
 	c.complete(values)
 	if err := k.Load(confmap.Provider(values, ""), nil); err != nil {
@@ -189,7 +187,7 @@ func (c *deploymentCheck) typed() (*Deployment, error) {
 		if h.Group == "" {
 			h.Group = name
 		}
-		if err := h.Failback.understand(); err != nil { // it was checked
+		if err := h.Failback.parse(); err != nil { // already validated
 			return nil, fmt.Errorf("hosts.%s.failback: %w", name, err)
 		}
 		d.Hosts[name] = h
@@ -205,7 +203,7 @@ func (c *deploymentCheck) typed() (*Deployment, error) {
 	return &d, nil
 }
 
-// endpoint returns the properties as they stand in the file.
+// endpoint returns the properties as written in the file.
 func (c *deploymentCheck) endpoint(section, name string) map[string]any {
 	t := c.root.child(section).child(name).child("endpoint")
 	properties, _ := t.plain().(map[string]any)

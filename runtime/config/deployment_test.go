@@ -53,7 +53,7 @@ func TestDeploymentDefaults(t *testing.T) {
 	}
 }
 
-func TestDeploymentKeepsWhatIsWritten(t *testing.T) {
+func TestDeploymentKeepsExplicitValues(t *testing.T) {
 	d := mustParse(t, `
 hosts:
   intake: {clustered: true, group: edi, possible_owners: [node-a, node-b], preferred_owners: [node-b], failback: never, drain_timeout: 90s}
@@ -92,7 +92,7 @@ send_ports:
 	}
 }
 
-func TestDeploymentSurvivesTheLedger(t *testing.T) {
+func TestDeploymentEncodingRoundTrips(t *testing.T) {
 	d := mustParse(t, goodDeployment)
 	d.SendPorts["erp"].Endpoint["size"] = int64(9007199254740993)
 	first, err := d.Encode()
@@ -112,7 +112,7 @@ func TestDeploymentSurvivesTheLedger(t *testing.T) {
 	}
 }
 
-func TestTheSameDeploymentInThreeFormatsIsTheSame(t *testing.T) {
+func TestYAMLTOMLAndJSONAreEquivalent(t *testing.T) {
 	toml := `
 [hosts.intake]
 clustered = true
@@ -191,7 +191,7 @@ send_ports:
 	}
 }
 
-func TestTheAdaptersOwnCheckIsMappedOntoTheFile(t *testing.T) {
+func TestAdapterFindingsGetFilePositions(t *testing.T) {
 	var asked []string
 	facts := withCheck(testFacts(), func(ctx context.Context, receive bool, properties []byte) ([]Problem, error) {
 		if _, ok := ctx.Deadline(); !ok {
@@ -216,7 +216,7 @@ func TestTheAdaptersOwnCheckIsMappedOntoTheFile(t *testing.T) {
 	_, err := ParseDeployment("app.yaml", file(text), facts)
 	wantFindings(t, err,
 		`app.yaml:8:5: receive_locations.orders.endpoint: cannot work like this`,
-		`app.yaml:10:17: warning: receive_locations.orders.endpoint.password: is a secret and stands in the file, where everybody can read it who reads the file; write ${secret:NAME}, ${file:/path} or ${env:NAME}`,
+		`app.yaml:10:17: warning: receive_locations.orders.endpoint.password: is a secret stored in plain text; use ${secret:NAME}, ${file:/path} or ${env:NAME}`,
 		`app.yaml:13:16: receive_locations.orders.endpoint.pattern: "[" is not a pattern, nor is ***`,
 	)
 	// A duration cannot be checked before the reference is followed.
@@ -225,8 +225,8 @@ func TestTheAdaptersOwnCheckIsMappedOntoTheFile(t *testing.T) {
 	}
 }
 
-// What the schema finds hides nothing of what the adapter finds elsewhere.
-func TestTheAdapterIsHeardBesideItsSchema(t *testing.T) {
+// Schema errors do not hide the adapter's findings about other properties.
+func TestAdapterCheckRunsDespiteSchemaErrors(t *testing.T) {
 	var asked string
 	facts := withCheck(testFacts(), func(_ context.Context, _ bool, properties []byte) ([]Problem, error) {
 		asked = string(properties)
@@ -250,7 +250,7 @@ func TestTheAdapterIsHeardBesideItsSchema(t *testing.T) {
 	}
 }
 
-func TestAnAdapterThatCannotBeAskedIsAFinding(t *testing.T) {
+func TestFailedAdapterCheckIsReported(t *testing.T) {
 	calls := 0
 	facts := withCheck(testFacts(), func(context.Context, bool, []byte) ([]Problem, error) {
 		calls++
@@ -259,21 +259,21 @@ func TestAnAdapterThatCannotBeAskedIsAFinding(t *testing.T) {
 	text := strings.Replace(goodDeployment, "send_ports:", `  more: {host: intake, adapter: ftp, endpoint: {address: x}, to: [erp]}
 send_ports:`, 1)
 	_, err := ParseDeployment("app.yaml", file(text), facts)
-	wantFindings(t, err, `app.yaml:10:33: receive_locations.more.adapter: adapter ftp could not check its properties: exit status 1; look whether the adapter starts: fairlead adapter describe ftp`)
+	wantFindings(t, err, `app.yaml:10:33: receive_locations.more.adapter: adapter ftp could not check its properties: exit status 1; check that the adapter starts: fairlead adapter describe ftp`)
 	if calls != 1 {
 		t.Errorf("the broken adapter was asked %d times, want once", calls)
 	}
 }
 
-func TestWithoutAdaptersTheRestIsCheckedAndAWarningSaysSo(t *testing.T) {
+func TestValidationWithoutAdaptersWarns(t *testing.T) {
 	d, err := ParseDeployment("app.yaml", file(strings.Replace(goodDeployment, "adapter: ftp", "adapter: anything", 1)), Facts{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantLines(t, d.Warnings, `app.yaml:4:1: warning: receive_locations: adapters and their properties are not checked: none are known here; validate it on a node, or name the adapters' directory`)
+	wantLines(t, d.Warnings, `app.yaml:4:1: warning: receive_locations: no adapters were found, so endpoint properties are not checked; validate the file on a node, or specify the adapter directory`)
 }
 
-func TestDoubtfulDeploymentsAreAcceptedWithWarnings(t *testing.T) {
+func TestQuestionableDeploymentsGetWarnings(t *testing.T) {
 	d := mustParse(t, `
 hosts:
   intake: {clustered: true}
@@ -286,16 +286,16 @@ send_ports:
   unused: {host: intake, adapter: queue, endpoint: {broker: b}}
 `)
 	wantLines(t, d.Warnings,
-		`app.yaml:3:3: warning: hosts.idle: nothing runs in this host; name it as host of a location or port, or remove it`,
+		`app.yaml:3:3: warning: hosts.idle: nothing runs in this host; assign a location or port to it, or remove it`,
 		`app.yaml:3:17: warning: hosts.idle.group: has no effect: host idle is not clustered; remove it, or set clustered: true`,
 		`app.yaml:3:22: warning: hosts.idle.preferred_owners: has no effect: host idle is not clustered; remove it, or set clustered: true`,
-		`app.yaml:5:73: warning: receive_locations.orders.endpoint.password: is a secret and stands in the file, where everybody can read it who reads the file; write ${secret:NAME}, ${file:/path} or ${env:NAME}`,
-		`app.yaml:6:39: warning: receive_locations.spare.endpoint: is the same source as receive_locations.orders.endpoint (app.yaml:5:40): they would take each other's items; remove one of the two, or make what they take differ`,
-		`app.yaml:9:3: warning: send_ports.unused: nothing is sent to this port; name it in a location's to or in a route, or remove it`,
+		`app.yaml:5:73: warning: receive_locations.orders.endpoint.password: is a secret stored in plain text; use ${secret:NAME}, ${file:/path} or ${env:NAME}`,
+		`app.yaml:6:39: warning: receive_locations.spare.endpoint: is the same source as receive_locations.orders.endpoint (app.yaml:5:40): the locations would compete for items; remove one of them, or make them select different items`,
+		`app.yaml:9:3: warning: send_ports.unused: nothing is sent to this port; add it to a location's to list or to a route, or remove it`,
 	)
 }
 
-func TestNothingToRunMustBeSaid(t *testing.T) {
+func TestEmptyDeploymentMustBeExplicit(t *testing.T) {
 	if _, err := ParseDeployment("app.yaml", []byte("hosts: {}\n"), testFacts()); err != nil {
 		t.Errorf("hosts: {}: got %v, want an empty deployment", err)
 	}
@@ -320,11 +320,11 @@ func TestTheDeploymentSchemaIsValid(t *testing.T) {
 	}
 }
 
-func TestAnAdapterSchemaMayNotReachOut(t *testing.T) {
+func TestAdapterSchemaCannotUseExternalReferences(t *testing.T) {
 	facts := testFacts()
 	facts.Adapters["ftp"] = AdapterFacts{Version: "0.1.0", ReceiveSchema: []byte(`{"$ref": "file:///etc/hostname"}`)}
 	_, err := ParseDeployment("app.yaml", file(goodDeployment), facts)
-	if err == nil || !strings.Contains(err.Error(), "app.yaml:7:14: receive_locations.orders.adapter: adapter ftp 0.1.0 has a schema that cannot be used") {
+	if err == nil || !strings.Contains(err.Error(), "app.yaml:7:14: receive_locations.orders.adapter: adapter ftp 0.1.0 has an invalid schema") {
 		t.Errorf("got %v, want a finding at the adapter", err)
 	}
 }

@@ -9,10 +9,10 @@ import (
 	"strings"
 )
 
-// longestValue bounds the part of a value that a difference shows, in characters.
+// longestValue is the maximum number of characters of a value shown in a diff.
 const longestValue = 80
 
-// sectionNouns has the word for an entry of each section.
+// sectionNouns maps each section to the noun for its entries.
 var sectionNouns = map[string]string{
 	"hosts": "host", "receive_locations": "receive location", "send_ports": "send port", "adapters": "adapter",
 }
@@ -36,9 +36,9 @@ func Difference(before, after *Deployment, adapters map[string]AdapterFacts) ([]
 			of := sectionNouns[section] + " " + name
 			switch {
 			case old[name] == nil:
-				c.lines = append(c.lines, of+": new")
+				c.lines = append(c.lines, of+": added")
 			case current[name] == nil:
-				c.lines = append(c.lines, of+": gone")
+				c.lines = append(c.lines, of+": removed")
 			default:
 				c.entry(of, section, object(old, name), object(current, name))
 			}
@@ -48,23 +48,23 @@ func Difference(before, after *Deployment, adapters map[string]AdapterFacts) ([]
 	return c.lines, nil
 }
 
-// routes compares routes by name. Their order means nothing: every route that matches applies.
+// routes compares routes by name. Order is irrelevant, because all matching routes apply.
 func (c *comparison) routes(was, is map[string]any) {
 	for _, name := range unionKeys(was, is) {
 		of := "route " + brief(name)
 		switch {
 		case was[name] == nil:
-			c.lines = append(c.lines, of+": new")
+			c.lines = append(c.lines, of+": added")
 		case is[name] == nil:
-			c.lines = append(c.lines, of+": gone")
+			c.lines = append(c.lines, of+": removed")
 		default:
 			c.entry(of, "routes", object(was, name), object(is, name))
 		}
 	}
 }
 
-// routesByName names each route by its name, or else by its condition. One that has neither, or shares
-// it with an earlier route, is named by its number.
+// routesByName indexes routes by name, or else by condition. If that key is empty or already
+// used, the route's position is the key.
 func routesByName(list any) map[string]any {
 	routes, _ := list.([]any)
 	named := make(map[string]any, len(routes))
@@ -148,7 +148,7 @@ func (c *comparison) schemaOf(section, adapter string) *schema {
 	}
 	var s *schema
 	if len(data) > 0 {
-		s, _ = compileSchema(data) // one that is wrong is told of where the endpoint is checked
+		s, _ = compileSchema(data) // invalid schemas are reported by the endpoint check
 	}
 	c.schemas[key] = s
 	return s
@@ -178,18 +178,18 @@ func (c *comparison) compare(of, path string, was, is any, show func(path string
 		return
 	}
 	switch {
-	case !show(path), was != nil && is != nil && brief(was) == brief(is): // what differs is secret, or far behind
+	case !show(path), was != nil && is != nil && brief(was) == brief(is): // the difference is secret or was truncated
 		c.lines = append(c.lines, of+path+" has changed")
 	case was == nil:
 		c.lines = append(c.lines, of+path+" is "+brief(is)+", was not set")
 	case is == nil:
-		c.lines = append(c.lines, of+path+" is not set any more, was "+brief(was))
+		c.lines = append(c.lines, of+path+" is no longer set, was "+brief(was))
 	default:
 		c.lines = append(c.lines, of+path+" is "+brief(is)+", was "+brief(was))
 	}
 }
 
-// brief writes a value as in a deployment file, and not all of a long one.
+// brief formats a value for a diff, truncating long ones.
 func brief(v any) string {
 	text, ok := v.(string)
 	if !ok {

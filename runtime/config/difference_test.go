@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestDifferencesInWords(t *testing.T) {
+func TestDifference(t *testing.T) {
 	const before = `
 hosts: {intake: {clustered: true}, old: {clustered: true}}
 receive_locations:
@@ -36,16 +36,16 @@ routes:
 		t.Fatal(err)
 	}
 	want := []string{
-		"host old: gone",
-		"receive location further: new",
-		"receive location more: gone",
+		"host old: removed",
+		"receive location further: added",
+		"receive location more: removed",
 		"receive location orders: endpoint.directory is /new, was /in",
 		"receive location orders: endpoint.password has changed",
 		"receive location orders: schedule.every is 45s, was 30s",
 		"send port erp: endpoint.broker has changed",
 		`route big: when is location == "orders" && false, was location == "orders" && true`,
-		`route location == "further": new`,
-		`route location == "more": gone`,
+		`route location == "further": added`,
+		`route location == "more": removed`,
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
@@ -53,13 +53,13 @@ routes:
 	if same, err := Difference(one, parse(before), nil); err != nil || len(same) != 0 {
 		t.Errorf("the same deployment differs: %v, %v", same, err)
 	}
-	// Of an adapter that is not known here nobody can say which values are secret.
+	// For an unknown adapter, any value may be secret.
 	blind, err := Difference(one, two, nil)
 	if text := strings.Join(blind, "\n"); err != nil || strings.Contains(text, "hunter") || strings.Contains(text, "/new") {
 		t.Errorf("without adapters: %s, %v", text, err)
 	}
 	first, err := Difference(nil, one, testFacts().Adapters)
-	if err != nil || !slices.Contains(first, "receive location orders: new") {
+	if err != nil || !slices.Contains(first, "receive location orders: added") {
 		t.Errorf("the first deployment: %v, %v", first, err)
 	}
 }

@@ -1,13 +1,11 @@
-// Package config reads node files and deployment files. It guarantees that the returned
-// values are complete and valid, that no part of a file is silently ignored, and that
-// all mistakes are reported at once, each with its place in the file, the problem and a
-// remedy.
+// Package config loads and validates node files and deployment files. Returned values are
+// complete and valid, no part of a file is silently ignored, and all mistakes are reported
+// together, each with its position, the problem and a remedy.
 //
-// A file is YAML, TOML or JSON by its extension. It is parsed once, into a tree
-// that knows where everything stands; the layers (defaults, file, environment,
-// flags, overrides) are put together by koanf; the result is checked against the
-// JSON Schema that is generated from the Go types, then by the rules a schema
-// cannot say.
+// The extension selects YAML, TOML or JSON. A file is parsed once, into a tree that records
+// positions. koanf merges the layers (defaults, file, environment, flags, overrides). The result
+// is validated against the JSON Schema generated from the Go types, and then against rules that
+// a schema cannot express.
 //
 // Values of secrets never appear in a finding or an error.
 //

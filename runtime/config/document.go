@@ -9,28 +9,28 @@ import (
 	"unicode/utf8"
 )
 
-// document is one file while it is being read: its tree, the checked value, and the findings.
+// document holds a file during validation: its tree, its value and the findings.
 type document struct {
 	file string
-	// least is an example of what the file must hold at least.
-	least string
-	lines [][]byte
-	root  *tree
+	// minimal is an example of a minimal file, for the finding about an empty one.
+	minimal string
+	lines   [][]byte
+	root    *tree
 	// value is the checked value: the file's content, for node files with the other layers.
 	value map[string]any
 	// origins has the origin of values from outside of the file, by joined path.
 	origins map[string]string
 	// handled are the joined paths of values that need no further finding.
 	handled map[string]bool
-	// suspects are the joined paths of values that are wrong or misspelt.
+	// suspects are the joined paths of values that are invalid or misspelled.
 	suspects map[string]bool
 	findings Findings
 	errors   int // among the findings
-	// wide has the characters of long lines that findings are in.
+	// wide caches the character counts of long lines, by line number.
 	wide map[int]int
 }
 
-// keyPath leads to a value: keys, and indexes of lists.
+// keyPath is the path to a value, as map keys and list indexes.
 type keyPath []string
 
 func (p keyPath) with(segments ...string) keyPath {
@@ -48,7 +48,7 @@ func (p position) compare(o position) int {
 	return cmp.Or(cmp.Compare(p.line, o.line), cmp.Compare(p.column, o.column))
 }
 
-// syntax adds an error that has a place and no path.
+// syntax adds an error that has a position but no path.
 func (d *document) syntax(at position, problem, remedy string) {
 	at = d.clamp(at)
 	d.found(Finding{
@@ -102,7 +102,7 @@ func (d *document) origin(p keyPath) (string, bool) {
 	if d.root != nil && d.root.child(p[0]) != nil {
 		return "", false
 	}
-	// A section that only values from outside make up.
+	// The whole section comes from outside the file.
 	for _, o := range sortedKeys(d.origins) {
 		if strings.HasPrefix(o, joined(p)+"\x00") {
 			return d.origins[o], true
@@ -130,7 +130,7 @@ func (d *document) place(p keyPath, atKey bool) position {
 
 var plainKey = regexp.MustCompile(`^[A-Za-z0-9_-]+$`)
 
-// render writes the path for people: keys with dots between, indexes in brackets.
+// render formats a path for display, such as a.b[1].c.
 func (d *document) render(p keyPath) string {
 	var b strings.Builder
 	var at any = d.value
@@ -160,8 +160,8 @@ func (d *document) render(p keyPath) string {
 	return b.String()
 }
 
-// clamp keeps a place inside the file: the YAML library also counts line breaks
-// that editors do not, and points behind the end.
+// clamp limits a position to the file's extent. The YAML library counts line breaks that editors
+// do not, and can point past the end.
 func (d *document) clamp(at position) position {
 	switch {
 	case at.line < 1 || len(d.lines) == 0:
@@ -220,7 +220,7 @@ func (d *document) written(p keyPath) string {
 	return fmt.Sprint(d.lookup(p))
 }
 
-// result returns the warnings, or everything as an error if anything is one.
+// result returns the warnings, or all findings as an error if there is an error among them.
 func (d *document) result() (Findings, error) {
 	fs := d.findings.listed()
 	if fs.Failed() {
@@ -252,13 +252,13 @@ func describe(v any, written string) string {
 		return "no value"
 	case string:
 		if v == "" {
-			return "an empty text"
+			return "an empty string"
 		}
-		return "the text " + quoted(v)
+		return "the string " + quoted(v)
 	case bool:
-		return "the truth value " + strconv.FormatBool(v)
+		return "the boolean " + strconv.FormatBool(v)
 	case map[string]any:
-		return "a section of keys"
+		return "a mapping"
 	case []any:
 		return "a list"
 	default:

@@ -19,7 +19,7 @@ func (c *deploymentCheck) drill(p keyPath) {
 		return
 	}
 	if _, err := schedule.ParseCron(cron, ""); err != nil {
-		c.errorf(p.with("cron"), "write it as 0 3 * * 0: minute, hour, day, month, day of the week", "%s %v", quoted(cron), err)
+		c.errorf(p.with("cron"), "use five fields (minute, hour, day, month, weekday), such as 0 3 * * 0", "%s %v", quoted(cron), err)
 	}
 	c.timezone(p, section)
 }

@@ -9,8 +9,7 @@ import (
 	"time"
 )
 
-// An adapter's own check takes adapterCheckTimeout for one endpoint at most, and
-// allChecksTimeout for all of a deployment.
+// Timeouts of the adapters' own validation: for one endpoint, and for a whole deployment.
 const (
 	adapterCheckTimeout = 10 * time.Second
 	allChecksTimeout    = time.Minute
@@ -24,7 +23,7 @@ func (c *deploymentCheck) endpoints() error {
 		for _, name := range c.names(section) {
 			if c.facts.Adapters == nil && !warned {
 				warned = true
-				c.add(Warning, keyPath{section}, true, "adapters and their properties are not checked: none are known here", "validate it on a node, or name the adapters' directory")
+				c.add(Warning, keyPath{section}, true, "no adapters were found, so endpoint properties are not checked", "validate the file on a node, or specify the adapter directory")
 			}
 			if err := e.run(section, name); err != nil {
 				return err
@@ -34,12 +33,12 @@ func (c *deploymentCheck) endpoints() error {
 	return nil
 }
 
-// endpointCheck checks endpoints. It keeps what is the same for all of an adapter.
+// endpointCheck validates endpoints, caching each adapter's schemas.
 type endpointCheck struct {
 	*deploymentCheck
 	schemas map[string]*schema // by adapter and direction; nil: not usable
-	broken  map[string]bool    // adapters whose own check could not be made
-	until   time.Time          // all checks together; zero: none was made
+	broken  map[string]bool    // adapters whose own check failed to run
+	until   time.Time          // deadline for all checks; zero before the first
 }
 
 func newEndpointCheck(c *deploymentCheck) *endpointCheck {
@@ -50,7 +49,7 @@ func (e *endpointCheck) run(section, name string) error {
 	p := keyPath{section, name, "endpoint"}
 	values, ok := e.lookup(p).(map[string]any)
 	if !ok {
-		return nil // the schema of the deployment says so
+		return nil // reported by the deployment schema
 	}
 	before := e.errors
 	referring := e.references(values, p)
@@ -59,7 +58,7 @@ func (e *endpointCheck) run(section, name string) error {
 	if s == nil {
 		return nil
 	}
-	e.endpointAsMeant(s, p, values)
+	e.normalizeEndpoint(s, p, values)
 	e.referringTypes(s, p, referring)
 	wrong, err := e.check(s, p, values)
 	if err != nil {
@@ -70,7 +69,7 @@ func (e *endpointCheck) run(section, name string) error {
 	if e.errors == before {
 		e.placeholders(section, name, s, values)
 		if section == "receive_locations" {
-			e.several(name, s, values)
+			e.multipart(name, s, values)
 		}
 	}
 	return nil
@@ -102,23 +101,23 @@ func (e *endpointCheck) references(v any, p keyPath) []keyPath {
 	return found
 }
 
-// missingSecrets refuses references to secrets that the cluster does not have.
+// missingSecrets rejects references to secrets that the cluster does not have.
 func (e *endpointCheck) missingSecrets(refs []reference, p keyPath) {
 	for _, r := range refs {
 		if r.kind == "secret" && e.facts.Secrets != nil && !slices.Contains(e.facts.Secrets, r.argument) {
-			e.errorf(p, "give the cluster its value with: fairlead secret set "+r.argument, "the cluster has no secret %s", quoted(r.argument))
+			e.errorf(p, "create it with: fairlead secret set "+r.argument, "the cluster has no secret %s", quoted(r.argument))
 		}
 	}
 }
 
-// referringTypes refuses references in properties that are no texts.
+// referringTypes rejects references in properties that are not strings.
 func (e *endpointCheck) referringTypes(s *schema, base keyPath, referring []keyPath) {
 	for _, p := range referring {
 		sub := subschema(s.raw, p[len(base):]...)
 		if want, ok := sub["type"].(string); ok && want != "string" {
-			e.errorf(p, "write the value itself", "a reference gives text, want %s", wanted([]string{want}, sub))
+			e.errorf(p, "use a literal value", "a reference yields a string, want %s", wanted([]string{want}, sub))
 		}
-		if sub != nil { // otherwise the key itself is unknown, which must be said
+		if sub != nil { // otherwise the unknown key must still be reported
 			e.handle(p)
 		}
 	}
@@ -149,7 +148,7 @@ func (e *endpointCheck) schemaOf(section, name, adapter string) *schema {
 	if !ok {
 		var err error
 		if s, err = compileSchema(data); err != nil {
-			e.errorf(p, "install another version of it, and tell its author", "adapter %s %s has a schema that cannot be used: %v", adapter, facts.Version, err)
+			e.errorf(p, "install another version of the adapter, and report this to its author", "adapter %s %s has an invalid schema: %v", adapter, facts.Version, err)
 		}
 		e.schemas[key] = s
 	}
@@ -161,12 +160,12 @@ func (e *endpointCheck) literalSecrets(root map[string]any, values map[string]an
 	eachText(root, root, values, p, func(s map[string]any, text string, at keyPath) {
 		refs, err := references(text)
 		if s["writeOnly"] == true && text != "" && err == nil && len(refs) == 0 {
-			e.warnf(at, "write ${secret:NAME}, ${file:/path} or ${env:NAME}", "is a secret and stands in the file, where everybody can read it who reads the file")
+			e.warnf(at, "use ${secret:NAME}, ${file:/path} or ${env:NAME}", "is a secret stored in plain text")
 		}
 	})
 }
 
-// eachText calls do with every text in v and its part of the schema. p is v's path.
+// eachText calls do with every string in v and its subschema. p is v's path.
 func eachText(root, s map[string]any, v any, p keyPath, do func(s map[string]any, text string, at keyPath)) {
 	s = resolveRef(root, s)
 	switch v := v.(type) {
@@ -187,9 +186,9 @@ func eachText(root, s map[string]any, v any, p keyPath, do func(s map[string]any
 	}
 }
 
-// ownCheck runs the adapter's own check, for rules that a schema cannot express. After findings of
-// the schema, the adapter only gets the other properties, and only its findings about properties in the
-// file count.
+// ownCheck runs the adapter's own validation, for rules that a schema cannot express. If the
+// schema check failed, the invalid properties are withheld from the adapter, and only its
+// findings about the remaining properties are reported.
 func (e *endpointCheck) ownCheck(section, name string, s *schema, values map[string]any, incomplete bool, wrong []keyPath) {
 	adapter, p := e.text(section, name, "adapter"), keyPath{section, name, "endpoint"}
 	check := e.facts.Adapters[adapter].Check
@@ -204,7 +203,7 @@ func (e *endpointCheck) ownCheck(section, name string, s *schema, values map[str
 	}
 	data, err := json.Marshal(asked)
 	if err != nil {
-		e.errorf(p, "", "cannot be written as JSON")
+		e.errorf(p, "", "cannot be encoded as JSON")
 		return
 	}
 	if e.until.IsZero() {
@@ -216,11 +215,11 @@ func (e *endpointCheck) ownCheck(section, name string, s *schema, values map[str
 	defer cancel()
 	problems, err := check(ctx, section == "receive_locations", data)
 	if err != nil && incomplete {
-		return // the adapter may have missed a property that is wrong
+		return // the adapter may have needed a withheld property
 	}
 	if err != nil {
 		e.broken[adapter] = true
-		e.errorf(keyPath{section, name, "adapter"}, "look whether the adapter starts: fairlead adapter describe "+adapter, "adapter %s could not check its properties: %s", adapter, withoutSecrets(err.Error(), s, values))
+		e.errorf(keyPath{section, name, "adapter"}, "check that the adapter starts: fairlead adapter describe "+adapter, "adapter %s could not check its properties: %s", adapter, withoutSecrets(err.Error(), s, values))
 		return
 	}
 	for _, found := range problems {
@@ -262,7 +261,7 @@ func withoutSecrets(text string, s *schema, values map[string]any) string {
 	return text
 }
 
-// sameSources refuses two locations that take from the same source, and returns the second ones.
+// sameSources rejects locations that read the same source as an earlier one, and returns them.
 func (c *deploymentCheck) sameSources() (found map[string]bool) {
 	found = map[string]bool{}
 	first, schemas := map[string]string{}, map[string]*schema{}
@@ -283,22 +282,22 @@ func (c *deploymentCheck) sameSources() (found map[string]bool) {
 			continue
 		}
 		if rules := c.reads(adapter); rules.Meets(values, rules.Lock) {
-			continue // each item is taken by one of them
+			continue // the source's lock gives each item to one location
 		}
 		severity := Error
 		if !c.flag("receive_locations", name, "enabled", true) || !c.flag("receive_locations", other, "enabled", true) {
 			severity = Warning
 		}
 		c.add(severity, keyPath{"receive_locations", name, "endpoint"}, true,
-			"is the same source as "+c.spot(keyPath{"receive_locations", other, "endpoint"})+": they would take each other's items",
-			"remove one of the two, or make what they take differ")
+			"is the same source as "+c.formatPosition(keyPath{"receive_locations", other, "endpoint"})+": the locations would compete for items",
+			"remove one of them, or make them select different items")
 		found[name] = true
 	}
 	return found
 }
 
-// source returns a text that is equal for endpoints with the same source: the properties with all
-// defaults and without secrets, which have several spellings.
+// source returns a key that is equal for endpoints with the same source: their properties with
+// defaults applied and secrets removed, since a secret can be referenced in several ways.
 func source(s *schema, values map[string]any) string {
 	out := map[string]any{}
 	for k, v := range values {
@@ -322,7 +321,7 @@ func source(s *schema, values map[string]any) string {
 	return string(data)
 }
 
-// inFileOrder returns the names of a section as the file has them.
+// inFileOrder returns a section's names in file order.
 func (c *deploymentCheck) inFileOrder(section string) []string {
 	t := c.root.child(section)
 	if t == nil || t.kind != mapKind {

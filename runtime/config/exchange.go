@@ -12,8 +12,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/schedule"
 )
 
-// Values of ReceiveLocation's OnFailure, Delivery and Track. What an earlier version
-// wrote has none of them, which stands for the first.
+// Values of ReceiveLocation's OnFailure, Delivery, Track and Keep. For the first three, an empty
+// value from an earlier version means the first constant of the group.
 const (
 	FailureSuspends = "suspend"
 	FailureHolds    = "hold"
@@ -29,7 +29,7 @@ const (
 	KeepCluster   = "cluster"
 )
 
-// RouteTable returns the routes, compiled. They were checked.
+// RouteTable returns the compiled routes of a validated deployment.
 func (d *Deployment) RouteTable() (*route.Table, error) {
 	rules := make([]route.Rule, len(d.Routes))
 	for i, r := range d.Routes {
@@ -38,11 +38,12 @@ func (d *Deployment) RouteTable() (*route.Table, error) {
 	return route.Compile(rules)
 }
 
-// PortsOf returns the ports that items of a location may go to, backups and those of claim
-// checks among them, each once, in the order in which they are named.
+// PortsOf returns the distinct ports that a location's items can reach, including backup and
+// claim check ports, in order of first mention.
 func (d *Deployment) PortsOf(location string) (ports []string) { return d.Reach()(location) }
 
-// Reach is [Deployment.PortsOf] for many locations: it looks into the conditions once.
+// Reach returns a faster [Deployment.PortsOf] for many locations, which inspects the route
+// conditions only once.
 func (d *Deployment) Reach() func(location string) (ports []string) {
 	only := make([]string, len(d.Routes))
 	for i, r := range d.Routes {
@@ -61,7 +62,7 @@ func (d *Deployment) Reach() func(location string) (ports []string) {
 	}
 }
 
-// withFurther adds the ports that others pass messages or their content on to.
+// withFurther adds the backup and claim check ports that the given ports lead to.
 func (d *Deployment) withFurther(next []string) (ports []string) {
 	for ; len(next) > 0; next = next[1:] {
 		if slices.Contains(ports, next[0]) {
@@ -77,11 +78,10 @@ func (d *Deployment) withFurther(next []string) (ports []string) {
 	return ports
 }
 
-// onlyOne finds the location that a condition begins with.
+// onlyOne matches a condition that starts with a test for one location.
 var onlyOne = regexp.MustCompile(`^\s*location\s*==\s*["']([^"'\\]*)["']\s*(&&|$)`)
 
-// onlyFor is the one location that a condition can hold for, as far as its beginning
-// tells: empty for any.
+// onlyFor returns the only location that a condition can match, judging by its prefix, or "".
 func onlyFor(when string) string {
 	if strings.Contains(when, "||") || strings.Contains(when, "?") {
 		return ""
@@ -92,8 +92,7 @@ func onlyFor(when string) string {
 	return ""
 }
 
-// Times returns the schedule's window and cron, understood; nil where there is none.
-// They were checked.
+// Times returns the schedule's parsed window and cron expression. Each is nil if it is not set.
 func (s Schedule) Times() (w *schedule.Window, c *schedule.Cron, err error) {
 	if s.Window != "" {
 		if w, err = schedule.ParseWindow(s.Window, s.Timezone); err != nil {
@@ -106,7 +105,7 @@ func (s Schedule) Times() (w *schedule.Window, c *schedule.Cron, err error) {
 	return w, c, err
 }
 
-// Hours returns the port's window, understood; nil for none. It was checked.
+// Hours returns the port's parsed window, or nil if it has none.
 func (p SendPort) Hours() (*schedule.Window, error) {
 	if p.Window == "" {
 		return nil, nil
@@ -114,8 +113,7 @@ func (p SendPort) Hours() (*schedule.Window, error) {
 	return schedule.ParseWindow(p.Window, p.Timezone)
 }
 
-// PerSecond returns the port's rate in messages per second; 0: there is no limit. It
-// was checked.
+// PerSecond returns the port's rate limit in messages per second, or 0 if it has none.
 func (p SendPort) PerSecond() (float64, error) {
 	if p.Rate == "" {
 		return 0, nil

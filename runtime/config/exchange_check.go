@@ -11,7 +11,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/schedule"
 )
 
-// routing checks the routes, and that every location and port has a way.
+// routing validates the routes, and checks that every location has a destination.
 func (c *deploymentCheck) routing() {
 	for i, r := range c.routes() {
 		p := keyPath{"routes", strconv.Itoa(i)}
@@ -23,12 +23,12 @@ func (c *deploymentCheck) routing() {
 	for _, name := range c.names("receive_locations") {
 		p := keyPath{"receive_locations", name}
 		if len(c.list("receive_locations", name, "to")) == 0 && !c.holdsClaims(name) && len(c.routes()) == 0 && !c.isSuspect(p.with("to")) && !c.isSuspect(keyPath{"routes"}) {
-			c.add(Error, p.with("to"), true, "names no send port, and there are no routes: nothing would go anywhere", "name the send ports that get every item, or write routes")
+			c.add(Error, p.with("to"), true, "names no send port, and there are no routes", "list the send ports that get every item, or add routes")
 		}
 	}
 }
 
-// writtenRoute is a route as far as it has the right types.
+// writtenRoute holds the well-typed fields of a route in the file.
 type writtenRoute struct {
 	when string
 	only string // the one location that it can match; empty: any
@@ -62,7 +62,7 @@ func (c *deploymentCheck) readRoutes() []writtenRoute {
 
 func (c *deploymentCheck) condition(p keyPath, when string) {
 	if err := route.CompileWhen(when); err != nil {
-		c.errorf(p, "see https://cel.dev for the language; fairlead route test shows what a route does", "%s", wrongExpression(err))
+		c.errorf(p, "see https://cel.dev for the syntax, and try routes with fairlead route test", "%s", wrongExpression(err))
 		return
 	}
 	if only := onlyFor(when); only != "" && !c.has("receive_locations", only) {
@@ -74,7 +74,7 @@ func (c *deploymentCheck) condition(p keyPath, when string) {
 func wrongExpression(err error) string {
 	var e *route.Error
 	if errors.As(err, &e) && e.Line > 0 {
-		return fmt.Sprintf("is not a right expression: %v", e)
+		return fmt.Sprintf("is not a valid expression: %v", e)
 	}
 	return err.Error()
 }
@@ -92,15 +92,14 @@ func (c *deploymentCheck) portNames(p keyPath, to []string) {
 				c.errorf(at, c.suggestion("", ports, "send ports", "add one under send_ports"), "is empty, want the name of a send port")
 			}
 		case twice:
-			c.errorf(at, "remove one of them", "send port %s stands twice", quoted(port))
+			c.errorf(at, "remove one of them", "send port %s is listed twice", quoted(port))
 		case !c.has("send_ports", port) && !c.isSuspect(at) && !c.isSuspect(keyPath{"send_ports"}):
 			c.errorf(at, c.suggestion(port, ports, "send ports", "add it under send_ports"), "there is no send port %s", quoted(port))
 		}
 	}
 }
 
-// reach are the ports that a location's items may go to, without backups: sorted, each
-// once.
+// reach returns the sorted, distinct ports that a location sends to, excluding backups.
 func (c *deploymentCheck) reach(location string) []string {
 	ports, ok := c.reached[location]
 	if ok {
@@ -123,7 +122,7 @@ func (c *deploymentCheck) reach(location string) []string {
 	return ports
 }
 
-// reachedByAll are the ports of the routes that are for no single location.
+// reachedByAll returns the ports of routes that are not limited to one location.
 func (c *deploymentCheck) reachedByAll() []string {
 	if c.common == nil {
 		c.common = []string{}
@@ -144,7 +143,7 @@ func (c *deploymentCheck) reaches(location, port string) bool {
 	return ok
 }
 
-// order checks what a location says of order, and refuses what would break it.
+// order validates a location's ordering settings, and rejects settings that would break the order.
 func (c *deploymentCheck) order(name string) {
 	p := keyPath{"receive_locations", name}
 	l := c.section("receive_locations", name)
@@ -152,31 +151,31 @@ func (c *deploymentCheck) order(name string) {
 	key, keyed := l["order_by"].(string)
 	if keyed && !c.isSuspect(p.with("order_by")) {
 		if _, err := route.CompileKey(key); err != nil {
-			c.errorf(p.with("order_by"), `write an expression that gives a text, such as context["ftp.directory"]`, "%s", wrongExpression(err))
+			c.errorf(p.with("order_by"), `use an expression that returns a string, such as context["ftp.directory"]`, "%s", wrongExpression(err))
 		}
 	}
 	if !ordered {
 		for _, k := range []string{"order_by", "on_failure"} {
 			if _, ok := l[k]; ok && !c.isSuspect(p.with(k)) && !c.isSuspect(p.with("ordered")) {
-				c.errorf(p.with(k), "write ordered: true, or remove it", "has no effect: the location keeps no order")
+				c.errorf(p.with(k), "set ordered: true, or remove it", "has no effect: the location is not ordered")
 			}
 		}
 		return
 	}
 	if n, ok := number64(c.lookup(p.with("max_in_flight"))); ok && n > 1 && !keyed {
-		c.errorf(p.with("max_in_flight"), "remove it, or write order_by", "is %d, but ordered items go one after the other", n)
+		c.errorf(p.with("max_in_flight"), "remove it, or set order_by", "is %d, but an ordered location delivers one item at a time", n)
 	}
 	if l["on_failure"] == FailureHolds && l["delivery"] == AtLeastOnce {
-		c.errorf(p.with("delivery"), "write exactly-once, or on_failure: suspend", "what holds the others has to be recorded")
+		c.errorf(p.with("delivery"), "use exactly-once, or set on_failure: suspend", "cannot be combined with on_failure: hold, which needs a record of each item")
 	}
 	for _, port := range c.reach(name) {
 		if backup := c.text("send_ports", port, "backup"); backup != "" {
-			c.errorf(p.with("ordered"), "remove one of the two", "the order breaks at %s: what that gives up goes another way", c.spot(keyPath{"send_ports", port, "backup"}))
+			c.errorf(p.with("ordered"), "remove one of the two", "cannot be combined with %s, because messages sent to a backup port lose their order", c.formatPosition(keyPath{"send_ports", port, "backup"}))
 		}
 	}
 }
 
-// number64 is a whole number of a file.
+// number64 returns a file's value as an integer, if it is one.
 func number64(v any) (int64, bool) {
 	text, ok := v.(interface{ Int64() (int64, error) })
 	if ok {
@@ -199,7 +198,7 @@ func (c *deploymentCheck) timezone(p keyPath, section map[string]any) string {
 	if err == nil || c.isSuspect(p.with("timezone")) {
 		return zone
 	}
-	const remedy = "write a name of the IANA database, such as Europe/Paris or UTC"
+	const remedy = "use an IANA time zone, such as Europe/Paris or UTC"
 	if errors.Is(err, schedule.ErrLocal) {
 		c.errorf(p.with("timezone"), remedy, "%s %s", quoted(zone), err)
 	} else {
@@ -208,8 +207,7 @@ func (c *deploymentCheck) timezone(p keyPath, section map[string]any) string {
 	return ""
 }
 
-// times checks a window, a cron expression and their time zone, which stand in the
-// same section.
+// times validates the window, cron expression and time zone of one section.
 func (c *deploymentCheck) times(p keyPath) {
 	section, _ := c.lookup(p).(map[string]any)
 	zone := c.timezone(p, section)
@@ -218,22 +216,22 @@ func (c *deploymentCheck) times(p keyPath) {
 	if hours && !c.isSuspect(p.with("window")) {
 		var err error
 		if open, err = schedule.ParseWindow(window, zone); err != nil {
-			c.errorf(p.with("window"), "write it as 06:00-22:00 or Mon-Fri 06:00-22:00, Sat 08:00-12:00", "%v", err)
+			c.errorf(p.with("window"), "use a form such as 06:00-22:00 or Mon-Fri 06:00-22:00, Sat 08:00-12:00", "%v", err)
 		}
 	}
 	cron, jobs := section["cron"].(string)
 	if jobs && !c.isSuspect(p.with("cron")) {
 		if polls, err := schedule.ParseCron(cron, zone); err != nil {
-			c.errorf(p.with("cron"), "write it as 30 6 * * 1-5: minute, hour, day, month, day of the week", "%s %v", quoted(cron), err)
+			c.errorf(p.with("cron"), "use five fields (minute, hour, day, month, weekday), such as 30 6 * * 1-5", "%s %v", quoted(cron), err)
 		} else if open != nil && !polls.EverWithin(open) {
 			c.errorf(p.with("cron"), "choose a time within the window, or remove the window", "%s is always outside the window %s, so the source would never be polled", quoted(cron), quoted(window))
 		}
 		if _, both := section["every"]; both {
-			c.errorf(p.with("every"), "remove one of them", "cron says when the source is polled")
+			c.errorf(p.with("every"), "remove one of them", "cannot be combined with cron")
 		}
 	}
 	if _, ok := section["timezone"]; ok && !hours && !jobs && !c.isSuspect(p.with("timezone")) {
-		c.warnf(p.with("timezone"), "remove it", "has no effect: there is no window and no cron that it belongs to")
+		c.warnf(p.with("timezone"), "remove it", "has no effect without window or cron")
 	}
 }
 
@@ -243,7 +241,7 @@ func (c *deploymentCheck) port(name string) {
 	c.times(p)
 	if rate, ok := c.section("send_ports", name)["rate"].(string); ok && !c.isSuspect(p.with("rate")) {
 		if _, err := parseRate(rate); err != nil {
-			c.errorf(p.with("rate"), "write it as 50/s, 600/m or 10/h", "%v", err)
+			c.errorf(p.with("rate"), "use a form such as 50/s, 600/m or 10/h", "%v", err)
 		}
 	}
 	if n, ok := number64(c.lookup(p.with("max_in_flight"))); ok && n > 1 && c.flag("send_ports", name, "ordered", false) {
@@ -255,7 +253,7 @@ func (c *deploymentCheck) port(name string) {
 	c.fedInOrder(p.with("ordered"), name)
 }
 
-// backup refuses one that is not there, or leads back.
+// backup rejects a backup port that does not exist or forms a cycle.
 func (c *deploymentCheck) backup(p keyPath, name string) {
 	backup := c.text("send_ports", name, "backup")
 	switch {
@@ -265,16 +263,16 @@ func (c *deploymentCheck) backup(p keyPath, name string) {
 		c.errorf(p, c.suggestion(backup, c.names("send_ports"), "send ports", "add it under send_ports"), "there is no send port %s", quoted(backup))
 		return
 	case c.flag("send_ports", name, "ordered", false):
-		c.errorf(p, "remove it, or ordered", "an ordered port has no backup: what that gets would have overtaken the rest")
+		c.errorf(p, "remove backup or ordered", "an ordered port cannot have a backup, because messages sent there would overtake the others")
 	}
 	seen := []string{name}
 	for at := backup; at != ""; at = c.text("send_ports", at, "backup") {
 		if at == name {
-			c.errorf(p, "remove one of them", "backups in a circle: %s", arrows(append(seen, name)))
+			c.errorf(p, "remove one of them", "backup ports form a cycle: %s", arrows(append(seen, name)))
 			return
 		}
 		if slices.Contains(seen, at) {
-			return // a circle that this port only leads into: it is told where it is
+			return // the cycle is reported at the ports that are part of it
 		}
 		seen = append(seen, at)
 	}
@@ -304,7 +302,7 @@ func arrows(names []string) (text string) {
 	return text
 }
 
-// fedInOrder refuses an ordered port that gets items without order.
+// fedInOrder rejects an ordered port that gets items from an unordered location.
 func (c *deploymentCheck) fedInOrder(p keyPath, name string) {
 	if !c.flag("send_ports", name, "ordered", false) {
 		return
@@ -312,7 +310,7 @@ func (c *deploymentCheck) fedInOrder(p keyPath, name string) {
 	for _, location := range c.names("receive_locations") {
 		at := keyPath{"receive_locations", location, "ordered"}
 		if c.reaches(location, name) && !c.flag("receive_locations", location, "ordered", false) && !c.isSuspect(at) {
-			c.errorf(p, "write ordered: true there, too", "items of %s come in no order", c.spot(keyPath{"receive_locations", location}))
+			c.errorf(p, "set ordered: true on that location", "the port gets items from %s, which is not ordered", c.formatPosition(keyPath{"receive_locations", location}))
 		}
 	}
 }

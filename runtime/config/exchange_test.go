@@ -84,7 +84,7 @@ func TestRoutesTimesAndOrderAreRead(t *testing.T) {
 	}
 }
 
-// What an earlier version wrote into the ledger has none of the newer keys.
+// Deployments stored by an earlier version lack the newer keys.
 func TestADeploymentOfAnEarlierVersionIsRead(t *testing.T) {
 	d, err := DecodeDeployment([]byte(`{"hosts":{"x":{"clustered":true}},"receive_locations":{"in":{"host":"x","adapter":"ftp","endpoint":{},` +
 		`"schedule":{"every":"30s"},"to":["out"],"max_in_flight":16,"enabled":true,"ordered":false}},` +
@@ -97,51 +97,51 @@ func TestADeploymentOfAnEarlierVersionIsRead(t *testing.T) {
 	}
 }
 
-func TestWrongRoutesTimesAndOrders(t *testing.T) {
+func TestInvalidRoutesSchedulesAndOrdering(t *testing.T) {
 	for _, c := range []struct {
 		name, location, ports, routes string
 		want                          []string
 	}{
 		{"condition", "", "", `- {when: 'locaton == "x"', to: [erp]}`, []string{
-			`app.yaml:11:12: routes[0].when: is not a right expression: column 1: there is no "locaton"; known are location, adapter, context; a property is written as context["ftp.name"]; see https://cel.dev for the language; fairlead route test shows what a route does`}},
+			`app.yaml:11:12: routes[0].when: is not a valid expression: column 1: there is no "locaton"; known are location, adapter, context; a property is written as context["ftp.name"]; see https://cel.dev for the syntax, and try routes with fairlead route test`}},
 		{"no condition", "", "", `- {when: 'size(location)', to: [erp]}`, []string{
-			`app.yaml:11:12: routes[0].when: gives int, want bool, such as location == "orders"; see https://cel.dev for the language; fairlead route test shows what a route does`}},
+			`app.yaml:11:12: routes[0].when: gives int, want bool, such as location == "orders"; see https://cel.dev for the syntax, and try routes with fairlead route test`}},
 		{"port of a route", "", "", `- {to: [erq]}`, []string{
 			`app.yaml:11:11: routes[0].to[0]: there is no send port "erq"; did you mean erp?`}},
 		{"key of a route", "", "", `- {if: 'true', to: [erp]}`, []string{
 			`app.yaml:11:6: routes[0].if: unknown key; known keys: name, to, when`}},
 		{"location of a route", "", "", `- {when: 'location == "ordrs"', to: [erp]}`, []string{
-			`app.yaml:8:3: warning: send_ports.two: nothing is sent to this port; name it in a location's to or in a route, or remove it`,
+			`app.yaml:8:3: warning: send_ports.two: nothing is sent to this port; add it to a location's to list or to a route, or remove it`,
 			`app.yaml:11:12: warning: routes[0].when: there is no receive location "ordrs": the route matches nothing; did you mean orders?`}},
 		{"key without order", `order_by: 'location'`, "", "", []string{
-			`app.yaml:5:92: receive_locations.orders.order_by: has no effect: the location keeps no order; write ordered: true, or remove it`}},
+			`app.yaml:5:92: receive_locations.orders.order_by: has no effect: the location is not ordered; set ordered: true, or remove it`}},
 		{"key that is no text", `ordered: true, order_by: 'size(location)'`, "", "", []string{
-			`app.yaml:5:107: receive_locations.orders.order_by: gives int, want string, such as context["ftp.directory"]; write an expression that gives a text, such as context["ftp.directory"]`}},
+			`app.yaml:5:107: receive_locations.orders.order_by: gives int, want string, such as context["ftp.directory"]; use an expression that returns a string, such as context["ftp.directory"]`}},
 		{"order in parallel", `ordered: true, max_in_flight: 4`, "", "", []string{
-			`app.yaml:5:112: receive_locations.orders.max_in_flight: is 4, but ordered items go one after the other; remove it, or write order_by`}},
+			`app.yaml:5:112: receive_locations.orders.max_in_flight: is 4, but an ordered location delivers one item at a time; remove it, or set order_by`}},
 		{"order and a backup", `ordered: true`, `  erp: {host: intake, adapter: file, endpoint: {}, backup: two}`, "", []string{
-			`app.yaml:5:91: receive_locations.orders.ordered: the order breaks at send_ports.erp.backup (app.yaml:7:52): what that gives up goes another way; remove one of the two`}},
+			`app.yaml:5:91: receive_locations.orders.ordered: cannot be combined with send_ports.erp.backup (app.yaml:7:52), because messages sent to a backup port lose their order; remove one of the two`}},
 		{"holding without a record", `ordered: true, on_failure: hold, delivery: at-least-once`, "", "", []string{
-			`app.yaml:5:125: receive_locations.orders.delivery: what holds the others has to be recorded; write exactly-once, or on_failure: suspend`}},
+			`app.yaml:5:125: receive_locations.orders.delivery: cannot be combined with on_failure: hold, which needs a record of each item; use exactly-once, or set on_failure: suspend`}},
 		{"cron", `schedule: {cron: "61 * * * *"}`, "", "", []string{
-			`app.yaml:5:99: receive_locations.orders.schedule.cron: "61 * * * *" is not a cron expression, such as 30 6 * * 1-5: end of range (61) above maximum (59): 61; write it as 30 6 * * 1-5: minute, hour, day, month, day of the week`}},
+			`app.yaml:5:99: receive_locations.orders.schedule.cron: "61 * * * *" is not a cron expression, such as 30 6 * * 1-5: end of range (61) above maximum (59): 61; use five fields (minute, hour, day, month, weekday), such as 30 6 * * 1-5`}},
 		{"cron and interval", `schedule: {cron: "@daily", every: 5s}`, "", "", []string{
-			`app.yaml:5:116: receive_locations.orders.schedule.every: cron says when the source is polled; remove one of them`}},
+			`app.yaml:5:116: receive_locations.orders.schedule.every: cannot be combined with cron; remove one of them`}},
 		{"window", `schedule: {window: "six-22"}`, "", "", []string{
-			`app.yaml:5:101: receive_locations.orders.schedule.window: "six" is not a time, such as 06:00; write it as 06:00-22:00 or Mon-Fri 06:00-22:00, Sat 08:00-12:00`}},
+			`app.yaml:5:101: receive_locations.orders.schedule.window: "six" is not a time, such as 06:00; use a form such as 06:00-22:00 or Mon-Fri 06:00-22:00, Sat 08:00-12:00`}},
 		{"time zone", `schedule: {window: "06:00-22:00", timezone: Europe/Pari}`, "", "", []string{
-			`app.yaml:5:126: receive_locations.orders.schedule.timezone: unknown time zone "Europe/Pari"; write a name of the IANA database, such as Europe/Paris or UTC`}},
+			`app.yaml:5:126: receive_locations.orders.schedule.timezone: unknown time zone "Europe/Pari"; use an IANA time zone, such as Europe/Paris or UTC`}},
 		{"rate", "", `  erp: {host: intake, adapter: file, endpoint: {}, rate: 50}`, "", []string{
-			`app.yaml:7:58: send_ports.erp.rate: is 50, and does not say in what time; write 50/s, 50/m or 50/h, whichever is meant`}},
+			`app.yaml:7:58: send_ports.erp.rate: 50 has no time unit; use 50/s, 50/m or 50/h`}},
 		{"unit of a rate", "", `  erp: {host: intake, adapter: file, endpoint: {}, rate: 50/d}`, "", []string{
-			`app.yaml:7:58: send_ports.erp.rate: "50/d" is not a rate; write it as 50/s, 600/m or 10/h`}},
+			`app.yaml:7:58: send_ports.erp.rate: "50/d" is not a rate; use a form such as 50/s, 600/m or 10/h`}},
 		{"backup", "", `  erp: {host: intake, adapter: file, endpoint: {}, backup: tow}`, "", []string{
 			`app.yaml:7:60: send_ports.erp.backup: there is no send port "tow"; did you mean two?`}},
 		{"circle", "", "  erp: {host: intake, adapter: file, endpoint: {}, backup: back}\n  back: {host: intake, adapter: file, endpoint: {}, backup: erp}", "", []string{
-			`app.yaml:7:60: send_ports.erp.backup: backups in a circle: erp -> back -> erp; remove one of them`,
-			`app.yaml:8:61: send_ports.back.backup: backups in a circle: back -> erp -> back; remove one of them`}},
+			`app.yaml:7:60: send_ports.erp.backup: backup ports form a cycle: erp -> back -> erp; remove one of them`,
+			`app.yaml:8:61: send_ports.back.backup: backup ports form a cycle: back -> erp -> back; remove one of them`}},
 		{"ordered port of items without order", "", `  erp: {host: intake, adapter: file, endpoint: {}, ordered: true}`, "", []string{
-			`app.yaml:7:61: send_ports.erp.ordered: items of receive_locations.orders (app.yaml:5:3) come in no order; write ordered: true there, too`}},
+			`app.yaml:7:61: send_ports.erp.ordered: the port gets items from receive_locations.orders (app.yaml:5:3), which is not ordered; set ordered: true on that location`}},
 		{"ordered port in parallel", "ordered: true", `  erp: {host: intake, adapter: file, endpoint: {}, ordered: true, max_in_flight: 2}`, "", []string{
 			`app.yaml:7:82: send_ports.erp.max_in_flight: is 2, but an ordered port sends one message at a time; remove it`}},
 	} {

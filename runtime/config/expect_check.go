@@ -9,12 +9,12 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/expect"
 )
 
-// expectations checks what a location expects, and after which time it calls for attention.
+// expectations validates a location's attention_after and expect settings.
 func (c *deploymentCheck) expectations(p keyPath) {
 	at := p.with("attention_after")
 	if text, ok := c.lookup(at).(string); ok && !c.isSuspect(at) {
 		if d, err := time.ParseDuration(text); err == nil && d < 0 {
-			c.errorf(at, "write 1h, or 0s for never", "%s lies in the past", quoted(text))
+			c.errorf(at, "use a duration such as 1h, or 0s to disable the alert", "%s is negative", quoted(text))
 		}
 	}
 	items, _ := c.lookup(p.with("expect")).([]any)
@@ -51,6 +51,6 @@ func (c *deploymentCheck) expectation(p keyPath, section map[string]any) {
 	case errors.As(err, &problem):
 		c.errorf(p, problem.Remedy, "%s %s", problem.Key, problem.Text)
 	case err != nil:
-		c.errorf(p, "see fairlead help deploy", "cannot be read: %v", err)
+		c.errorf(p, "see fairlead help deploy", "is invalid: %v", err)
 	}
 }

@@ -7,22 +7,21 @@ import (
 	"strings"
 )
 
-// Severity says whether a finding keeps a file from being used.
+// Severity determines whether a finding makes a file unusable.
 type Severity string
 
 const (
-	// Error: the file is refused.
+	// Error means that the file is rejected.
 	Error Severity = "error"
-	// Warning: the file is used; somebody should look at it.
+	// Warning means that the file is accepted but should be reviewed.
 	Warning Severity = "warning"
 )
 
-// Finding is one thing that is wrong, or doubtful, in a file.
+// Finding is an error or warning about a file.
 type Finding struct {
 	Severity Severity `json:"severity"`
-	// File is the file's name. For a value that did not come from the file it is
-	// where it came from ("environment FAIRLEAD_NODE__ROLE", "flag --node.role"),
-	// and Line and Column are 0.
+	// File is the file's name. For a value from outside the file, it is the value's origin
+	// ("environment FAIRLEAD_NODE__ROLE", "flag --node.role"), and Line and Column are 0.
 	File string `json:"file"`
 	// Line and Column count from 1, columns in characters.
 	Line   int `json:"line,omitempty"`
@@ -30,11 +29,11 @@ type Finding struct {
 	// Path is the key's path, such as receive_locations.orders.to[1]; empty for
 	// the file as a whole.
 	Path string `json:"path,omitempty"`
-	// Problem says what is wrong, Remedy what to do about it.
+	// Problem describes the mistake, and Remedy how to fix it.
 	Problem string `json:"problem"`
 	Remedy  string `json:"remedy,omitempty"`
-	// Unlisted is how many further findings this one stands for, which ends a long list;
-	// 0 for all others.
+	// Unlisted is the number of omitted findings. It is set only on the last finding of a
+	// truncated list.
 	Unlisted int `json:"unlisted,omitempty"`
 }
 
@@ -59,14 +58,13 @@ func (f Finding) String() string {
 	return b.String()
 }
 
-// Findings are the findings of one file in the order of their positions. As an
-// error they hold at least one of severity [Error], and the warnings as well. Of more
-// than a hundred they are the first, errors before warnings, and one that has the number
-// of the rest.
+// Findings lists a file's findings by position. As an error, it contains at least one finding of
+// severity [Error], plus any warnings. A list of more than 100 is truncated, keeping errors
+// before warnings, and ends with a count of the omitted findings.
 type Findings []Finding
 
-// mostListed is how many findings somebody is told at once.
-const mostListed = 100
+// maxListed is the maximum number of findings reported for one file.
+const maxListed = 100
 
 // Error returns one line per finding.
 func (fs Findings) Error() string {
@@ -92,10 +90,10 @@ func (fs Findings) Errors() (n int) {
 	return n
 }
 
-// listed returns what is told of the findings.
+// listed returns the findings to report: sorted, and truncated to maxListed.
 func (fs Findings) listed() Findings {
 	fs = fs.sorted()
-	if len(fs) <= mostListed {
+	if len(fs) <= maxListed {
 		return fs
 	}
 	errors, warnings := Findings{}, Findings{}
@@ -106,18 +104,18 @@ func (fs Findings) listed() Findings {
 			warnings = append(warnings, f)
 		}
 	}
-	first := errors[:min(len(errors), mostListed)]
-	first = append(slices.Clip(first), warnings[:min(len(warnings), mostListed-len(first))]...).sorted()
+	first := errors[:min(len(errors), maxListed)]
+	first = append(slices.Clip(first), warnings[:min(len(warnings), maxListed-len(first))]...).sorted()
 	rest := Finding{Severity: Warning, File: fs[0].File, Unlisted: len(fs) - len(first)}
-	if more := len(errors) - mostListed; more > 0 {
+	if more := len(errors) - maxListed; more > 0 {
 		rest.Severity, rest.Unlisted = Error, more
 	}
 	rest.Problem = "has " + strconv.Itoa(rest.Unlisted) + " more " + map[Severity]string{Error: "problems", Warning: "warnings"}[rest.Severity]
-	rest.Remedy = "these are the first"
+	rest.Remedy = "fix the ones above first"
 	return append(first, rest)
 }
 
-// sorted returns the findings in order, each once.
+// sorted returns the findings by position, without duplicates.
 func (fs Findings) sorted() Findings {
 	slices.SortStableFunc(fs, func(a, b Finding) int {
 		return cmp.Or(

@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 )
 
-// formats are what a fuzzed file may be called.
+// formats has one file name per supported format.
 var formats = []string{"f.yaml", "f.json", "f.toml"}
 
 // checkPlaces fails if a finding points outside of the file.

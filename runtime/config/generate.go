@@ -8,8 +8,8 @@ import (
 	"github.com/invopop/jsonschema"
 )
 
-// generate makes the JSON Schema of a file from the Go type it is read into. The
-// same schema checks the files, holds the defaults and serves editors.
+// generate builds a file's JSON Schema from its Go type. The same schema validates files,
+// supplies defaults and serves editors.
 func generate[T any](title, about string) ([]byte, error) {
 	r := &jsonschema.Reflector{
 		Anonymous:                  true,
@@ -20,14 +20,14 @@ func generate[T any](title, about string) ([]byte, error) {
 	s := r.ReflectFromType(reflect.TypeFor[T]())
 	s.Title, s.Description = title, about
 	for at := s.Properties.Oldest(); at != nil; at = at.Next() {
-		// Maps of the top level have names as keys.
+		// The keys of top-level maps must be valid names.
 		if at.Value.AdditionalProperties != nil && at.Value.Properties.Len() == 0 {
 			at.Value.PropertyNames = &jsonschema.Schema{Pattern: namePattern}
 		}
 	}
 	data, err := json.MarshalIndent(s, "", "  ")
 	if err != nil {
-		return nil, fmt.Errorf("write the schema of %s: %w", reflect.TypeFor[T](), err)
+		return nil, fmt.Errorf("encode the schema of %s: %w", reflect.TypeFor[T](), err)
 	}
 	return append(data, '\n'), nil
 }

@@ -44,7 +44,7 @@ func testFacts() Facts {
 	}
 }
 
-// withCheck lets the adapter ftp check its properties itself.
+// withCheck gives the ftp adapter its own validation function.
 func withCheck(f Facts, check func(ctx context.Context, receive bool, properties []byte) ([]Problem, error)) Facts {
 	ftp := f.Adapters["ftp"]
 	ftp.Check = check
@@ -52,10 +52,10 @@ func withCheck(f Facts, check func(ctx context.Context, receive bool, properties
 	return f
 }
 
-// file makes a file of an indented raw string.
+// file converts a raw string to file content, without the leading newline.
 func file(text string) []byte { return []byte(strings.TrimPrefix(text, "\n")) }
 
-// wantFindings compares the findings of an error with the lines that are wanted.
+// wantFindings compares an error's findings with the expected lines.
 func wantFindings(t *testing.T, err error, want ...string) {
 	t.Helper()
 	var got Findings

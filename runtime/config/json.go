@@ -11,35 +11,35 @@ import (
 
 // parseJSON reads one JSON value.
 func (d *document) parseJSON(data []byte) *tree {
-	const remedy = "look for a missing or superfluous comma, quote or brace, here or just before"
+	const remedy = "check for a missing or extra comma, quote or brace at or just before this position"
 	var all json.RawMessage
 	if err := json.Unmarshal(data, &all); err != nil {
 		at := 0
 		var wrong *json.SyntaxError
 		if errors.As(err, &wrong) {
-			at = int(wrong.Offset) - 1 // of the first byte that does not fit
+			at = int(wrong.Offset) - 1 // the first invalid byte
 		}
 		text := err.Error()
 		if strings.Contains(text, "unexpected end") {
-			at, text = len(data), "it ends too early"
+			at, text = len(data), "unexpected end of file"
 		}
 		if strings.Contains(text, "max depth") {
 			text = "it is nested too deeply"
 		}
-		d.syntax(positionOf(data, at), "is not JSON: "+text, remedy)
+		d.syntax(positionOf(data, at), "invalid JSON: "+text, remedy)
 		return nil
 	}
 	r := jsonReader{d: d, data: data, dec: json.NewDecoder(bytes.NewReader(data))}
 	r.dec.UseNumber()
 	t, err := r.read(0)
 	if err != nil {
-		d.syntax(positionOf(data, int(r.dec.InputOffset())), "is not usable JSON: "+err.Error(), remedy)
+		d.syntax(positionOf(data, int(r.dec.InputOffset())), "invalid JSON: "+err.Error(), remedy)
 		return nil
 	}
 	return t
 }
 
-// jsonReader makes a tree of JSON tokens.
+// jsonReader builds a tree from JSON tokens.
 type jsonReader struct {
 	d     *document
 	data  []byte
@@ -47,8 +47,7 @@ type jsonReader struct {
 	nodes int
 }
 
-// next returns where the next token begins: the decoder only tells where the last
-// one ended.
+// next returns the position of the next token. The decoder only reports where the last one ended.
 func (r *jsonReader) next() position {
 	at := int(r.dec.InputOffset())
 	for at < len(r.data) && strings.IndexByte(" \t\r\n,:", r.data[at]) >= 0 {
@@ -59,7 +58,7 @@ func (r *jsonReader) next() position {
 
 func (r *jsonReader) read(depth int) (*tree, error) {
 	if r.nodes++; depth > maxDepth || r.nodes > maxNodes {
-		return nil, errors.New("it is nested too deeply or holds too much")
+		return nil, errors.New("it is nested too deeply or has too many values")
 	}
 	at := r.next()
 	token, err := r.dec.Token()
@@ -99,14 +98,14 @@ func (r *jsonReader) object(at position, depth int) (*tree, error) {
 		}
 		key, ok := token.(string)
 		if !ok {
-			return nil, errors.New("a key must be text in quotes")
+			return nil, errors.New("a key must be a quoted string")
 		}
 		v, err := r.read(depth + 1)
 		if err != nil {
 			return nil, err
 		}
 		if first, ok := t.fields[key]; ok {
-			r.d.syntax(at, fmt.Sprintf("key %s stands twice; the first is at line %d", quoted(key), first.key.line), "remove one of them")
+			r.d.syntax(at, fmt.Sprintf("duplicate key %s, first defined on line %d", quoted(key), first.key.line), "remove one of them")
 			continue
 		}
 		v.key = at
@@ -125,7 +124,7 @@ func jsonNumber(n json.Number) (any, error) {
 	}
 	f, err := n.Float64()
 	if err != nil {
-		return nil, fmt.Errorf("%s is not a number that can be used here", n)
+		return nil, fmt.Errorf("number %s is out of range", n)
 	}
 	return f, nil
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestLocationsThatReadOneMailboxAreToldOf(t *testing.T) {
+func TestLocationsSharingAMailboxAreReported(t *testing.T) {
 	facts := testFacts()
 	reader := facts.Adapters["ftp"]
 	reader.ReceiveSchema = []byte(`{"type": "object", "properties": {"session_lock": {}}, "x-fairlead-context": ["mail.uid"]}`)

@@ -13,34 +13,34 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Part is one file of a deployment that is written in several.
+// Part is one file of a multi-file deployment.
 type Part struct {
 	Name string
 	Data []byte
-	// Overlay: its values replace those of the files before. Otherwise a value that another file
-	// has, too, is a mistake.
+	// Overlay lets this file override values from earlier files. Without it, a duplicate value
+	// is an error.
 	Overlay bool
 }
 
-// Merged is a deployment made of parts, as one file.
+// Merged is a multi-file deployment combined into one file.
 type Merged struct {
-	// Name names all parts, and Data is what they make together, in YAML.
+	// Name lists the names of all parts. Data is the combined YAML.
 	Name string
 	Data []byte
-	// origins say where each value stands, by its path as findings have it.
+	// origins maps the path of each value, as it appears in findings, to its position.
 	origins map[string]Finding
 	parts   []string
 }
 
-// Merge makes one deployment file of several. Sections are put together; of lists and single values
-// an overlay's stands for the whole. set are further overlays, as KEY=VALUE: the path of a key,
-// and its value as YAML.
+// Merge combines several deployment files. Mappings are merged, while an overlay replaces lists
+// and scalars whole. set holds further overrides as KEY=VALUE, where KEY is a dotted path and
+// VALUE is YAML.
 func Merge(parts []Part, set []string) (*Merged, error) {
 	m := &merger{origins: map[string]Finding{}}
 	var names []string
 	root := newMap(position{1, 1})
 	for _, p := range parts {
-		d := &document{file: p.Name, least: "at least hosts: {intake: {clustered: true}}"}
+		d := &document{file: p.Name, minimal: "at least hosts: {intake: {clustered: true}}"}
 		d.parse(p.Data)
 		if d.failed() {
 			return nil, d.findings.listed()
@@ -61,22 +61,22 @@ func Merge(parts []Part, set []string) (*Merged, error) {
 	enc := yaml.NewEncoder(&out)
 	enc.SetIndent(2)
 	if err := enc.Encode(root.node()); err != nil {
-		return nil, fmt.Errorf("put the files together: %w", err)
+		return nil, fmt.Errorf("merge deployment files: %w", err)
 	}
 	name := strings.Join(slices.Compact(names), " + ")
 	if ext := strings.ToLower(filepath.Ext(name)); ext == ".json" || ext == ".toml" {
-		name += " (in YAML)" // the name tells the format
+		name += " (in YAML)" // the extension selects the format
 	}
 	return &Merged{Name: name, Data: out.Bytes(), origins: m.origins, parts: names}, enc.Close()
 }
 
-// merger notes what is wrong between files, and where values are from.
+// merger tracks the origin of each value and conflicts between files.
 type merger struct {
 	origins  map[string]Finding
 	findings Findings
 }
 
-// add puts the values of one section of a part into another section.
+// add merges a mapping from a part into the result.
 func (m *merger) add(into, from *tree, path string, p Part) {
 	for _, key := range from.keys {
 		v, at := from.fields[key], pathTo(path, key)
@@ -93,8 +93,8 @@ func (m *merger) add(into, from *tree, path string, p Part) {
 		case was != nil && !p.Overlay && !isEmpty(v):
 			first := m.origins[at]
 			here.Severity, here.Path = Error, at
-			here.Problem = fmt.Sprintf("stands in %s, too, at line %d", first.File, first.Line)
-			here.Remedy = "remove one of them, or give the file whose values count with --values"
+			here.Problem = fmt.Sprintf("is also defined in %s on line %d", first.File, first.Line)
+			here.Remedy = "remove one of them, or pass the overriding file with --values"
 			m.findings = append(m.findings, here)
 			continue
 		case was != nil && isEmpty(v) && !p.Overlay:
@@ -109,7 +109,7 @@ func (m *merger) add(into, from *tree, path string, p Part) {
 // isEmpty reports whether a key has no value, as a section whose lines are all commented out.
 func isEmpty(t *tree) bool { return t.kind == scalarKind && t.value == nil }
 
-// note remembers where a value and all in it stand.
+// note records the position of a value and of its descendants.
 func (m *merger) note(t *tree, path, file string) {
 	at := t.where()
 	m.origins[path] = Finding{File: file, Line: at.line, Column: at.column}
@@ -128,7 +128,7 @@ func (m *merger) forget(path string) {
 	})
 }
 
-// set lays one value over the others.
+// set applies one KEY=VALUE override.
 func (m *merger) set(root *tree, text string) *Finding {
 	key, value, ok := strings.Cut(text, "=")
 	wrong := func(problem, remedy string) *Finding {
@@ -136,9 +136,9 @@ func (m *merger) set(root *tree, text string) *Finding {
 	}
 	path := strings.Split(key, ".")
 	if !ok || slices.Contains(path, "") {
-		return wrong("is not KEY=VALUE", "write it like --set send_ports.erp.endpoint.address=test.example:21")
+		return wrong("is not KEY=VALUE", "for example: --set send_ports.erp.endpoint.address=test.example:21")
 	}
-	d := &document{file: "--set " + key, least: "a value"}
+	d := &document{file: "--set " + key, minimal: "a value"}
 	v := &tree{value: value, written: value}
 	if value != "" {
 		var doc yaml.Node
@@ -148,7 +148,7 @@ func (m *merger) set(root *tree, text string) *Finding {
 		}
 	}
 	if d.failed() {
-		return wrong("has a value that is not YAML", "put it into quotes")
+		return wrong("the value is not valid YAML", "put it in quotes")
 	}
 	at := root
 	for i, segment := range path[:len(path)-1] {
@@ -158,7 +158,7 @@ func (m *merger) set(root *tree, text string) *Finding {
 			at.set(segment, next)
 		}
 		if next.kind != mapKind {
-			return wrong(strings.Join(path[:i+1], ".")+" is no section", "name a key that has a value")
+			return wrong(strings.Join(path[:i+1], ".")+" is not a mapping", "check the key's path")
 		}
 		at = next
 	}
@@ -175,7 +175,7 @@ func pathTo(path, key string) string {
 	return strings.TrimPrefix(path+"."+key, ".")
 }
 
-// node makes YAML of a tree, with its keys in the order of the files.
+// node converts a tree to YAML, preserving key order.
 func (t *tree) node() *yaml.Node {
 	switch t.kind {
 	case mapKind:
@@ -198,16 +198,16 @@ func (t *tree) node() *yaml.Node {
 		n.SetString(text)
 		return n
 	}
-	if err := n.Encode(t.value); err != nil { // a number, a truth value or nothing
+	if err := n.Encode(t.value); err != nil { // a number, boolean or null
 		n.SetString(fmt.Sprint(t.value))
 	}
 	if t.written != "" && t.value != nil {
-		n.Value = t.written // 0640 stays so
+		n.Value = t.written // preserves spellings such as 0640
 	}
 	return n
 }
 
-// Place gives findings about the merged file their places in the parts.
+// Place maps findings about the merged file to their positions in the parts.
 func (m *Merged) Place(found Findings) Findings {
 	placed := slices.Clone(found)
 	for i := range placed {
@@ -229,7 +229,7 @@ func (m *Merged) Place(found Findings) Findings {
 	return placed
 }
 
-// PlaceTexts is Place for findings that a node has written out.
+// PlaceTexts is Place for findings that a node has already formatted.
 func (m *Merged) PlaceTexts(lines []string) []string {
 	placed := make([]string, len(lines))
 	for i, line := range lines {
@@ -251,10 +251,10 @@ func (m *Merged) PlaceTexts(lines []string) []string {
 	return placed
 }
 
-// lineAndColumn is the beginning of a written finding behind the file's name.
+// lineAndColumn matches a formatted finding after its file name.
 var lineAndColumn = regexp.MustCompile(`^(?:\d+:\d+:)? (warning: )?(.*)$`)
 
-// known reports whether a text is the path of a value, or of one that is missing in a section.
+// known reports whether path names a value, or a missing key in an existing mapping.
 func (m *Merged) known(path string) bool {
 	_, is := m.origins[path]
 	_, in := m.origins[parentOf(path)]
@@ -263,7 +263,7 @@ func (m *Merged) known(path string) bool {
 
 // parentOf is the path of the section or list around a value.
 func parentOf(path string) string {
-	if strings.HasSuffix(path, `"`) { // a key in quotes may have dots
+	if strings.HasSuffix(path, `"`) { // a quoted key may contain dots
 		if i := strings.LastIndex(path[:len(path)-1], `"`); i >= 0 {
 			return strings.TrimSuffix(path[:i], ".")
 		}

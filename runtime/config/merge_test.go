@@ -32,7 +32,7 @@ func merge(t *testing.T, set []string, parts ...Part) *Merged {
 	return m
 }
 
-func TestPartsMakeOneDeployment(t *testing.T) {
+func TestMergeCombinesParts(t *testing.T) {
 	m := merge(t, []string{"send_ports.out.endpoint.directory=/test out", "hosts.files.group=edi", "receive_locations.in.to=[out]"},
 		Part{Name: "base.yaml", Data: []byte(mergeBase)}, Part{Name: "ports.yaml", Data: []byte(mergePorts)},
 		Part{Name: "test.yaml", Data: []byte("receive_locations: {in: {endpoint: {directory: /test}}}"), Overlay: true})
@@ -49,7 +49,7 @@ func TestPartsMakeOneDeployment(t *testing.T) {
 	}
 }
 
-// Whoever reads a finding has to find the file and the line that it is about.
+// A finding must point to the original file and line.
 func TestFindingsNameThePart(t *testing.T) {
 	m := merge(t, []string{"receive_locations.in.max_in_flight=many"},
 		Part{Name: "base.yaml", Data: []byte(mergeBase)}, Part{Name: "ports.yaml", Data: []byte(mergePorts)},
@@ -76,16 +76,16 @@ func TestFindingsNameThePart(t *testing.T) {
 	}
 }
 
-func TestPartsThatContradictEachOther(t *testing.T) {
+func TestMergeRejectsConflicts(t *testing.T) {
 	for name, tt := range map[string]struct {
 		second string
 		set    []string
 		want   string
 	}{
-		"twice":      {"hosts: {files: {clustered: false}}", nil, "b.yaml:1:17: hosts.files.clustered: stands in a.yaml, too, at line 2"},
+		"twice":      {"hosts: {files: {clustered: false}}", nil, "b.yaml:1:17: hosts.files.clustered: is also defined in a.yaml on line 2"},
 		"no YAML":    {"hosts: [", nil, "b.yaml:1:"},
 		"no value":   {mergePorts, []string{"hosts"}, "--set hosts: is not KEY=VALUE"},
-		"no section": {mergePorts, []string{"hosts.files.clustered.x=1"}, "hosts.files.clustered is no section"},
+		"no section": {mergePorts, []string{"hosts.files.clustered.x=1"}, "hosts.files.clustered is not a mapping"},
 	} {
 		_, err := Merge([]Part{{Name: "a.yaml", Data: []byte(mergeBase)}, {Name: "b.yaml", Data: []byte(tt.second)}}, tt.set)
 		if err == nil || !strings.Contains(err.Error(), tt.want) {

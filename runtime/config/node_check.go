@@ -13,10 +13,10 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// maxSocketPath is what a unix socket's address holds on Linux.
+// maxSocketPath is the maximum length of a Unix socket path on Linux.
 const maxSocketPath = 107
 
-// nodeCheck applies the rules that the schema cannot say, and completes the node.
+// nodeCheck applies the rules that the schema cannot express, and fills in derived values.
 type nodeCheck struct {
 	*document
 	node    *Node
@@ -36,10 +36,10 @@ func (c *nodeCheck) run() {
 	c.queueServer()
 }
 
-// followed are the keys whose references are followed.
+// followed lists the keys in which references are resolved.
 var followed = []keyPath{{"cluster", "gossip_key"}, {"secrets", "passphrase"}, {"notify", "password"}, {"notify", "url"}, {"notify", "authorization"}, {"sign_in", "client_secret"}}
 
-// noReferences refuses references everywhere but where they are followed.
+// noReferences rejects references in all other keys.
 func (c *nodeCheck) noReferences() {
 	for section, v := range c.value {
 		keys, _ := v.(map[string]any)
@@ -54,7 +54,7 @@ func (c *nodeCheck) noReferences() {
 			if slices.ContainsFunc(followed, func(f keyPath) bool { return slices.Equal(f, p) }) {
 				continue
 			}
-			c.refuseReferences(item, p, "write the value itself, or set it by a variable such as FAIRLEAD_NODE__DATA_DIR", "references are followed in cluster.gossip_key, secrets.passphrase, sign_in.client_secret, and password, url and authorization of notify only")
+			c.refuseReferences(item, p, "use a literal value, or an environment variable such as FAIRLEAD_NODE__DATA_DIR", "references are only allowed in cluster.gossip_key, secrets.passphrase, sign_in.client_secret, notify.password, notify.url and notify.authorization")
 		}
 	}
 }
@@ -64,12 +64,12 @@ func (c *nodeCheck) names() {
 	if n.Name == "" && !c.isSuspect(keyPath{"node", "name"}) {
 		name, err := c.options.hostname()
 		if err != nil {
-			c.errorf(keyPath{"node", "name"}, "write node.name", "is missing, and the host name cannot be read: %v", err)
+			c.errorf(keyPath{"node", "name"}, "set node.name", "is missing, and the host name cannot be read: %v", err)
 			return
 		}
 		n.Name, _, _ = strings.Cut(strings.ToLower(name), ".")
 		if !validName.MatchString(n.Name) {
-			c.errorf(keyPath{"node", "name"}, "write node.name; "+nameRemedy(n.Name), "is missing, and the host name %s cannot be a node's name", quoted(name))
+			c.errorf(keyPath{"node", "name"}, "set node.name; "+nameRemedy(n.Name), "is missing, and the host name %s is not a valid node name", quoted(name))
 			return
 		}
 	}
@@ -79,7 +79,7 @@ func (c *nodeCheck) names() {
 
 func (c *nodeCheck) name(p keyPath, name string) {
 	if !validName.MatchString(name) && !c.isSuspect(p) {
-		c.errorf(p, nameRemedy(name), "%s cannot be a name here", quoted(name))
+		c.errorf(p, nameRemedy(name), "%s is not a valid name", quoted(name))
 	}
 }
 
@@ -97,17 +97,17 @@ func (c *nodeCheck) paths() {
 	c.absolute(keyPath{"secrets", "command_dir"}, &n.Secrets.CommandDir)
 	c.absolute(keyPath{"deploy"}, &n.Deploy)
 	if size := len(n.Listen.Socket); size > maxSocketPath {
-		c.errorf(keyPath{"listen", "socket"}, "choose a shorter path, such as /run/fairlead/fairlead.sock", "the path has %d bytes, a socket's may have %d: %s", size, maxSocketPath, quoted(n.Listen.Socket))
+		c.errorf(keyPath{"listen", "socket"}, "choose a shorter path, such as /run/fairlead/fairlead.sock", "the path is %d bytes long, but a socket path is limited to %d: %s", size, maxSocketPath, quoted(n.Listen.Socket))
 	}
 	if n.Node.DataDir == string(filepath.Separator) {
-		c.errorf(keyPath{"node", "data_dir"}, "write a directory of its own, such as /var/lib/fairlead", "is the root directory")
+		c.errorf(keyPath{"node", "data_dir"}, "use a dedicated directory, such as /var/lib/fairlead", "is the root directory")
 	}
 }
 
 func (c *nodeCheck) absolute(p keyPath, path *string) {
 	if *path == "" {
 		if slices.Equal(p[:1], keyPath{"node"}) {
-			c.errorf(p, "write a path", "is empty")
+			c.errorf(p, "specify a path", "is empty")
 		}
 		return
 	}
@@ -121,7 +121,7 @@ func (c *nodeCheck) absolute(p keyPath, path *string) {
 	}
 	abs, err := filepath.Abs(filepath.Join(base, *path))
 	if err != nil {
-		c.errorf(p, "write an absolute path", "cannot be made absolute: %v", err)
+		c.errorf(p, "use an absolute path", "cannot be made absolute: %v", err)
 		return
 	}
 	*path = abs
@@ -141,17 +141,17 @@ func (c *nodeCheck) addresses() {
 			continue
 		}
 		if ip, err := netip.ParseAddr(host); a.peers && (host == "" || err == nil && ip.IsUnspecified()) {
-			c.errorf(p, "write the address of this machine that the other nodes reach, such as 10.0.0.11:"+port, "%s is every address of this machine, and peers must be told one", quoted(a.address))
+			c.errorf(p, "use an address of this machine that the other nodes can reach, such as 10.0.0.11:"+port, "%s is a wildcard address, which cannot be advertised to other nodes", quoted(a.address))
 			c.suspect(p)
 			continue
 		}
 		if first, ok := used[a.address]; ok && port != "0" {
-			c.errorf(p, "choose another port", "%s is the address of listen.%s, too", quoted(a.address), first)
+			c.errorf(p, "choose another port", "%s is already used by listen.%s", quoted(a.address), first)
 		}
 		used[a.address] = a.key
 	}
 	if loopback(l.Cluster) && !loopback(l.Gossip) && !c.isSuspect(keyPath{"listen", "cluster"}) && !c.isSuspect(keyPath{"listen", "gossip"}) {
-		c.errorf(keyPath{"listen", "cluster"}, "write an address of this machine that the other nodes reach", "%s is a loopback address while listen.gossip (%s) is not: peers would see this node and not reach it", quoted(l.Cluster), l.Gossip)
+		c.errorf(keyPath{"listen", "cluster"}, "use an address of this machine that the other nodes can reach", "%s is a loopback address while listen.gossip (%s) is not: other nodes would discover this node but could not connect to it", quoted(l.Cluster), l.Gossip)
 	}
 	c.join()
 }
@@ -165,11 +165,11 @@ func (c *nodeCheck) join() {
 		switch {
 		case !ok:
 		case host == "" || port == "0":
-			c.errorf(p, "write host:port of a node's listen.gossip", "%s is no address that can be reached", quoted(a))
+			c.errorf(p, "use the host:port of a node's listen.gossip", "%s is not a reachable address", quoted(a))
 		case seen[a]:
-			c.errorf(p, "remove one of them", "%s stands twice", quoted(a))
+			c.errorf(p, "remove one of them", "%s is listed twice", quoted(a))
 		case !loopback(a) && loopback(gossip) && !c.isSuspect(keyPath{"listen", "gossip"}):
-			c.errorf(p, "write listen.gossip and listen.cluster with an address of this machine that it reaches", "%s is another machine, which cannot reach this node at its listen.gossip %s", quoted(a), gossip)
+			c.errorf(p, "set listen.gossip and listen.cluster to an address that it can reach", "%s is another machine, which cannot reach this node at its listen.gossip %s", quoted(a), gossip)
 		}
 		seen[a] = true
 	}
@@ -185,7 +185,7 @@ func (c *nodeCheck) address(p keyPath, address string) (host, port string, ok bo
 	}
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
-		remedy := "write host:port, such as 10.0.0.11:" + defaultPort
+		remedy := "use host:port, such as 10.0.0.11:" + defaultPort
 		if ip, err := netip.ParseAddr(address); err == nil {
 			remedy = "add the port: " + net.JoinHostPort(ip.String(), defaultPort)
 		} else if validHost.MatchString(address) {
@@ -195,44 +195,44 @@ func (c *nodeCheck) address(p keyPath, address string) (host, port string, ok bo
 		return "", "", false
 	}
 	if n, err := strconv.ParseUint(port, 10, 16); err != nil || strconv.FormatUint(n, 10) != port {
-		c.errorf(p, "write a port from 1 to 65535", "%s has no valid port", quoted(address))
+		c.errorf(p, "use a port from 1 to 65535", "%s has no valid port", quoted(address))
 		return "", "", false
 	}
 	if _, err := netip.ParseAddr(host); err != nil && host != "" && !validHost.MatchString(host) {
-		c.errorf(p, "write an IP address or a host name", "%s has no valid host", quoted(address))
+		c.errorf(p, "use an IP address or a host name", "%s has no valid host", quoted(address))
 		return "", "", false
 	}
 	return host, port, true
 }
 
 func (c *nodeCheck) cluster() {
-	c.founders()
+	c.bootstrap()
 	c.standalone()
 	c.gossipKey()
 }
 
-// founders applies the rules of bootstrap_expect and join.
-func (c *nodeCheck) founders() {
+// bootstrap applies the rules of bootstrap_expect and join.
+func (c *nodeCheck) bootstrap() {
 	n := c.node.Cluster
 	if c.isSuspect(keyPath{"cluster", "bootstrap_expect"}) || c.isSuspect(keyPath{"cluster", "join"}) {
 		return
 	}
 	others := slices.ContainsFunc(n.Join, func(a string) bool { return a != c.node.Listen.Gossip })
 	if n.BootstrapExpect == 1 && others {
-		c.errorf(keyPath{"cluster", "bootstrap_expect"}, "write how many nodes found the cluster, the same number on each, such as 3",
-			"is 1 while cluster.join names other nodes: every node would found a cluster of its own")
+		c.errorf(keyPath{"cluster", "bootstrap_expect"}, "set it to the number of initial nodes, such as 3, on each of them",
+			"is 1, but cluster.join lists other nodes: each node would form a separate cluster")
 	}
 	if n.BootstrapExpect > 1 && len(n.Join) == 0 {
-		c.errorf(keyPath{"cluster", "join"}, "write the gossip addresses of the nodes",
-			"is missing: %d nodes found the cluster, and this one knows none of them", n.BootstrapExpect)
+		c.errorf(keyPath{"cluster", "join"}, "list the gossip addresses of the nodes",
+			"is missing, but bootstrap_expect is %d: this node cannot find the others", n.BootstrapExpect)
 	}
 	if n.BootstrapExpect > 1 && n.BootstrapExpect%2 == 0 {
 		c.warnf(keyPath{"cluster", "bootstrap_expect"}, "add a node, which may be a witness (role: witness)",
-			"with %d nodes the cluster survives no more losses than with %d", n.BootstrapExpect, n.BootstrapExpect-1)
+			"a cluster of %d nodes tolerates no more failures than one of %d", n.BootstrapExpect, n.BootstrapExpect-1)
 	}
 }
 
-// gossipKey follows the reference and decodes the key.
+// gossipKey resolves the reference and decodes the key.
 func (c *nodeCheck) gossipKey() {
 	p := keyPath{"cluster", "gossip_key"}
 	raw, ok := c.secret(p, c.node.Cluster.GossipKey, false)
@@ -241,7 +241,7 @@ func (c *nodeCheck) gossipKey() {
 	}
 	key, ok := decodeKey(raw)
 	if !ok {
-		c.errorf(p, "make one with: head -c 32 /dev/urandom | base64", "is no key: want 16, 24 or 32 bytes, raw or in base64, and it is neither (%d characters)", len(raw))
+		c.errorf(p, "generate one with: head -c 32 /dev/urandom | base64", "is not a valid key: want 16, 24 or 32 bytes, raw or in base64, got %d characters", len(raw))
 		return
 	}
 	c.node.Cluster.GossipKey = sdk.Secret(key)
@@ -253,8 +253,8 @@ func (c *nodeCheck) passphrase() {
 	}
 }
 
-// secret returns what the references in a secret lead to, unless there is none, or none is
-// to be looked up.
+// secret returns a secret with its references resolved. It returns false if the secret is empty
+// or invalid, or if references are not resolved because the check is offline.
 func (c *nodeCheck) secret(p keyPath, value sdk.Secret, trim bool) (string, bool) {
 	text := value.Reveal()
 	if text == "" {
@@ -267,40 +267,40 @@ func (c *nodeCheck) secret(p keyPath, value sdk.Secret, trim bool) (string, bool
 	}
 	if len(refs) == 0 {
 		if _, outside := c.origin(p); !outside {
-			c.warnf(p, "put it into a file of its own and write ${file:/path}", "stands in the file, where everybody can read it who reads the file")
+			c.warnf(p, "move it to a separate file and use ${file:/path}", "is a secret stored in plain text")
 		}
 	} else if c.options.offline {
 		return "", false
 	}
 	raw, failure := Resolver{CommandDir: c.node.Secrets.CommandDir}.expand(context.Background(), text, trim)
 	if failure != nil {
-		c.errorf(p, "look at the reference, and whether this user may read it", "%v", failure)
+		c.errorf(p, "check the reference and this user's permissions", "%v", failure)
 		return "", false
 	}
 	return raw, true
 }
 
-// security applies the rule that only loopback does without TLS, and warns of what
-// is open.
+// security requires TLS on addresses other than loopback, and warns about unauthenticated
+// listeners.
 func (c *nodeCheck) security() {
 	l := c.node.Listen
 	if !c.isSuspect(keyPath{"tls"}) {
 		c.tls()
 	}
 	if !loopback(l.Gossip) && c.node.Cluster.GossipKey == "" && !c.isSuspect(keyPath{"cluster", "gossip_key"}) {
-		c.warnf(keyPath{"cluster", "gossip_key"}, "write gossip_key: ${file:/etc/fairlead/gossip.key}, the same key on every node", "is missing: everybody who reaches %s can pretend to be a node", l.Gossip)
+		c.warnf(keyPath{"cluster", "gossip_key"}, "set gossip_key: ${file:/etc/fairlead/gossip.key}, with the same key on every node", "is missing: any client that can reach %s can impersonate a node", l.Gossip)
 	}
 	if l.HTTPTLS && !c.node.TLS.Enabled() && !c.isSuspect(keyPath{"tls"}) {
-		c.errorf(keyPath{"listen", "http_tls"}, "write tls: {ca: ..., cert: ..., key: ...}, or remove http_tls", "there is no certificate to serve https with")
+		c.errorf(keyPath{"listen", "http_tls"}, "add tls: {ca: ..., cert: ..., key: ...}, or remove http_tls", "requires a certificate")
 	}
 	if !loopback(l.HTTP) && c.node.RequiresAuthentication() && !l.HTTPTLS {
-		c.warnf(keyPath{"listen", "http_tls"}, "write http_tls: true", "is not set: tokens from other machines would travel in plain text, and are refused")
+		c.warnf(keyPath{"listen", "http_tls"}, "set http_tls: true", "is not set: tokens from other machines are rejected, because they would be sent in plain text")
 	}
 	if l.HTTPAccess == "open" && c.node.RequiresAuthentication() {
-		c.warnf(keyPath{"listen", "http_access"}, "write http_access: token, or remove sign_in", "open has no effect: sign_in requires authentication")
+		c.warnf(keyPath{"listen", "http_access"}, "set http_access: token, or remove sign_in", "open has no effect: sign_in requires authentication")
 	}
 	if !loopback(l.HTTP) && !c.node.RequiresAuthentication() {
-		c.warnf(keyPath{"listen", "http"}, "use 127.0.0.1, or write http_access: token", "everybody who reaches %s can read the state of the cluster", l.HTTP)
+		c.warnf(keyPath{"listen", "http"}, "use 127.0.0.1, or set http_access: token", "any client that can reach %s can read the cluster's state", l.HTTP)
 	}
 }
 
@@ -315,11 +315,11 @@ func (c *nodeCheck) tls() {
 	}
 	for _, name := range sortedKeys(files) {
 		if files[name] == "" && given > 0 && !c.isSuspect(keyPath{"tls", name}) {
-			c.errorf(keyPath{"tls", name}, "write all of ca, cert and key, or none", "is missing")
+			c.errorf(keyPath{"tls", name}, "set all of ca, cert and key, or none", "is missing")
 		}
 	}
 	if t.Insecure && given > 0 {
-		c.errorf(keyPath{"tls", "insecure"}, "remove it, or remove ca, cert and key", "contradicts the certificates beside it")
+		c.errorf(keyPath{"tls", "insecure"}, "remove it, or remove ca, cert and key", "cannot be combined with certificates")
 	}
 	if given == len(files) && t.Enabled() && c.options.examine != nil {
 		c.certificates()
@@ -332,15 +332,15 @@ func (c *nodeCheck) tls() {
 		switch {
 		case loopback(a.address), c.isSuspect(p):
 		case !t.Insecure:
-			c.errorf(p, "write tls: {ca: ..., cert: ..., key: ...}, or use a loopback address", "%s can be reached from other machines, and there is no tls section", quoted(a.address))
+			c.errorf(p, "add tls: {ca: ..., cert: ..., key: ...}, or use a loopback address", "%s can be reached from other machines, and there is no tls section", quoted(a.address))
 		case a.key == "cluster":
-			c.warnf(p, "use it on a closed test network only", "tls.insecure: everybody who reaches %s can command the cluster", a.address)
+			c.warnf(p, "use this only on an isolated test network", "tls.insecure: any client that can reach %s can control the cluster", a.address)
 		}
 	}
 }
 
-// certificates reports what would keep other nodes from talking to this one. A node that is a
-// cluster of its own runs with any certificate.
+// certificates reports problems that would prevent connections from other nodes. For a
+// single-node cluster they are only warnings.
 func (c *nodeCheck) certificates() {
 	problem, remedy, certain := c.options.examine(c.node)
 	alone := c.node.Cluster.BootstrapExpect == 1
@@ -353,8 +353,8 @@ func (c *nodeCheck) certificates() {
 	}
 }
 
-// loopback reports whether only this machine reaches the address. An address that
-// is none has been reported before and counts as one.
+// loopback reports whether the address is reachable only from this machine. A malformed address
+// has already been reported, and counts as loopback.
 func loopback(address string) bool {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {

@@ -34,7 +34,7 @@ func (v ClusterValues) Edit(e ClusterEdit) (ClusterValues, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &document{file: cmp.Or(e.FileName, editOrigin), least: "a section such as notify: {url: ...}", origins: map[string]string{}}
+	d := &document{file: cmp.Or(e.FileName, editOrigin), minimal: "a section such as notify: {url: ...}", origins: map[string]string{}}
 	if d.value, err = v.editLayers(d, s, e); err != nil {
 		return nil, err
 	}

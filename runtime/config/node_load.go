@@ -44,15 +44,15 @@ type nodeOptions struct {
 // problem means that there is none. certain is false if the files cannot be read here.
 type CertificateCheck func(n *Node) (problem, remedy string, certain bool)
 
-// WithCertificates has the files of the tls section examined.
+// WithCertificates enables validation of the files in the tls section.
 func WithCertificates(check CertificateCheck) Option {
 	return func(o *nodeOptions) { o.examine = check }
 }
 
-// WithEnvironment lets variables such as FAIRLEAD_NODE__DATA_DIR override the
-// file; environ is os.Environ except in tests. Lists are written with commas,
-// labels as a=b,c=d. Empty variables count as not set, and variables without a
-// double underscore belong to others, except FAIRLEAD_DEPLOY.
+// WithEnvironment lets variables such as FAIRLEAD_NODE__DATA_DIR override the file. environ is
+// os.Environ except in tests. Lists are separated by commas, and labels are written as a=b,c=d.
+// Empty variables are ignored, as are variables without a double underscore, except
+// FAIRLEAD_DEPLOY.
 func WithEnvironment(environ func() []string) Option {
 	return func(o *nodeOptions) { o.environ = environ }
 }
@@ -63,8 +63,8 @@ func WithFlags(fs *pflag.FlagSet) Option {
 	return func(o *nodeOptions) { o.flags = fs }
 }
 
-// WithOverrides lays values over everything else, by key path: {"node.name":
-// "node-a", "cluster.join": []string{...}}. It is for programs that embed a node.
+// WithOverrides overrides all other layers, by key path: {"node.name": "node-a", "cluster.join":
+// []string{...}}. It is for programs that embed a node.
 func WithOverrides(values map[string]any) Option {
 	return func(o *nodeOptions) { o.overrides = values }
 }
@@ -77,9 +77,9 @@ func WithAdapterDirs(dirs []string) Option { return func(o *nodeOptions) { o.ada
 // for checking the file of another machine.
 func Offline() Option { return func(o *nodeOptions) { o.offline = true } }
 
-// LoadNode reads a node file. The layers are, the strongest last: defaults, the
-// file, the environment, flags, overrides. With an empty path there is no file.
-// The error is of type [Findings] if the file, or what was laid over it, is wrong.
+// LoadNode loads a node file. In increasing precedence, the layers are defaults, the file, the
+// environment, flags and overrides. An empty path means no file. If the merged configuration is
+// invalid, the error is of type [Findings].
 func LoadNode(path string, opts ...Option) (*Node, error) {
 	if path == "" {
 		return parseNode("", nil, opts)
@@ -91,8 +91,8 @@ func LoadNode(path string, opts ...Option) (*Node, error) {
 	return ParseNode(path, data, opts...)
 }
 
-// ParseNode is LoadNode for a file that has been read; its name gives the format
-// and the directory that relative paths start from.
+// ParseNode is LoadNode for data in memory. name determines the format and the base directory of
+// relative paths.
 func ParseNode(name string, data []byte, opts ...Option) (*Node, error) {
 	if data == nil {
 		data = []byte{}
@@ -109,7 +109,7 @@ func parseNode(name string, data []byte, opts []Option) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &document{file: name, least: "at least node: {name: node-a}", origins: map[string]string{}}
+	d := &document{file: name, minimal: "at least node: {name: node-a}", origins: map[string]string{}}
 	if data != nil {
 		d.parse(data)
 	}
@@ -154,7 +154,7 @@ func typedNode(s *schema, values map[string]any, wrong []keyPath) (*Node, error)
 	return &n, decode(k, &n)
 }
 
-// remove deletes the value at the path; of a list, the whole list.
+// remove deletes the value at the path. If the path leads into a list, it deletes the whole list.
 func remove(values map[string]any, p keyPath) {
 	for len(p) > 1 {
 		section, ok := values[p[0]].(map[string]any)
@@ -168,12 +168,12 @@ func remove(values map[string]any, p keyPath) {
 	}
 }
 
-// layers puts defaults, file, environment, flags and overrides over each other.
+// layers merges defaults, file, environment, flags and overrides.
 func (d *document) layers(s *schema, o nodeOptions) (*koanf.Koanf, error) {
 	k := koanf.New(".")
 	var errs []error
 	load := func(p koanf.Provider) { errs = append(errs, k.Load(p, nil)) }
-	// Without a delimiter the keys of the map are taken as they are, dots and all.
+	// With no delimiter, koanf does not split keys at dots.
 	load(confmap.Provider(withDefaults(s.raw, s.raw, map[string]any{}), ""))
 	for _, dir := range o.adapters {
 		if dirs, _ := k.Get("node.adapter_dirs").([]any); !slices.Contains(dirs, any(dir)) {
@@ -223,7 +223,7 @@ func (d *document) outside(s *schema, origin string, p []string, text string) (s
 	d.origins[joined(p)] = origin
 	key := strings.Join(p, ".")
 	if slices.Contains(p, "") {
-		d.found(Finding{Severity: Error, File: origin, Problem: "does not name a key", Remedy: "write it like FAIRLEAD_NODE__DATA_DIR, with two underscores between the levels"})
+		d.found(Finding{Severity: Error, File: origin, Problem: "does not name a key", Remedy: "separate the levels with two underscores, as in FAIRLEAD_NODE__DATA_DIR"})
 		return "", nil
 	}
 	switch sub := subschema(s.raw, p...); sub["type"] {
@@ -260,7 +260,7 @@ func (d *document) outside(s *schema, origin string, p []string, text string) (s
 	return key, text
 }
 
-// plainOverrides gives Go values the types of a file's.
+// plainOverrides converts Go values to the types that a parsed file has.
 func plainOverrides(values map[string]any) (map[string]any, error) {
 	data, err := json.Marshal(values)
 	if err != nil {
@@ -326,10 +326,10 @@ func addFlags(fs *pflag.FlagSet, section map[string]any, p keyPath) {
 func readFile(path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err == nil && !info.Mode().IsRegular() {
-		return nil, Findings{{Severity: Error, File: path, Problem: "is not a regular file", Remedy: "name the file itself"}}
+		return nil, Findings{{Severity: Error, File: path, Problem: "is not a regular file", Remedy: "specify a file"}}
 	}
 	if err == nil && info.Size() > maxFileBytes {
-		return nil, Findings{{Severity: Error, File: path, Problem: "is larger than 1 MiB", Remedy: "look whether it is the right file"}}
+		return nil, Findings{{Severity: Error, File: path, Problem: "is larger than 1 MiB", Remedy: "check that this is the right file"}}
 	}
 	var data []byte
 	if err == nil {
@@ -341,12 +341,12 @@ func readFile(path string) ([]byte, error) {
 	f := Finding{Severity: Error, File: path, Problem: "cannot be read: " + plainError(err)}
 	switch {
 	case errors.Is(err, os.ErrNotExist):
-		f.Problem, f.Remedy = "there is no such file", "look at the path"
+		f.Problem, f.Remedy = "no such file", "check the path"
 		if abs, err := filepath.Abs(path); err == nil && abs != path {
-			f.Remedy = "it was looked for at " + abs
+			f.Remedy = "it resolves to " + abs
 		}
 	case errors.Is(err, os.ErrPermission):
-		f.Problem, f.Remedy = "this user may not read it", "change its owner or mode"
+		f.Problem, f.Remedy = "permission denied", "change its owner or mode"
 	}
 	return nil, Findings{f}
 }
@@ -360,7 +360,8 @@ func plainError(err error) string {
 	return err.Error()
 }
 
-// UTF8 converts a file that an editor of Windows has saved as UTF-16. Others stay as they are.
+// UTF8 converts UTF-16 data with a byte order mark, as some Windows editors save it, to UTF-8.
+// It returns other data unchanged.
 func UTF8(data []byte) []byte {
 	if !bytes.HasPrefix(data, []byte("\xff\xfe")) && !bytes.HasPrefix(data, []byte("\xfe\xff")) {
 		return data

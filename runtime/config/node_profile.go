@@ -6,12 +6,11 @@ import (
 	"strings"
 )
 
-// ProfileFile returns the file in the data directory that keeps the cluster's profile from one start
-// of the node to the next.
+// ProfileFile returns the path of the file that persists the cluster's profile across restarts.
 func (n *Node) ProfileFile() string { return filepath.Join(n.Node.DataDir, "profile") }
 
-// KnownProfile returns the cluster's profile as the node has last known it; before the node has
-// taken part in a cluster, cluster.profile.
+// KnownProfile returns the last known profile of the cluster, or cluster.profile if the node has
+// not joined one.
 func (n *Node) KnownProfile() string {
 	data, _ := os.ReadFile(n.ProfileFile()) // an unreadable file counts as missing
 	if name := strings.TrimSpace(string(data)); name != "" {

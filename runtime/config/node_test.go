@@ -46,7 +46,7 @@ func TestNodeDefaults(t *testing.T) {
 	}
 }
 
-func TestALayerOverridesThoseBelow(t *testing.T) {
+func TestLayerPrecedence(t *testing.T) {
 	text := `
 node: {name: from-file, labels: {site: paris}}
 cluster: {name: from-file, join: [127.0.0.1:7946]}
@@ -83,7 +83,7 @@ func TestSecretsHaveNoFlag(t *testing.T) {
 	}
 }
 
-func TestFindingsNameTheLayerThatIsWrong(t *testing.T) {
+func TestFindingsNameTheirLayer(t *testing.T) {
 	fs := pflag.NewFlagSet("run", pflag.ContinueOnError)
 	if err := AddFlags(fs); err != nil {
 		t.Fatal(err)
@@ -95,17 +95,17 @@ func TestFindingsNameTheLayerThatIsWrong(t *testing.T) {
 		environment("FAIRLEAD_CLUSTER__BOOTSTRAP_EXPECT=many", "FAIRLEAD_LISTN__HTTP=x", "FAIRLEAD_NODE____NAME=x", "FAIRLEAD_NODE__DATADIR=/x"),
 		WithFlags(fs), WithOverrides(map[string]any{"listen.gossip": "nowhere"}))
 	wantFindings(t, err,
-		`environment FAIRLEAD_CLUSTER__BOOTSTRAP_EXPECT: cluster.bootstrap_expect: is the text "many", want a whole number`,
+		`environment FAIRLEAD_CLUSTER__BOOTSTRAP_EXPECT: cluster.bootstrap_expect: is the string "many", want a whole number`,
 		`environment FAIRLEAD_LISTN__HTTP: listn: unknown key; did you mean listen?`,
 		`environment FAIRLEAD_NODE__DATADIR: node.datadir: unknown key; did you mean data_dir?`,
-		`environment FAIRLEAD_NODE____NAME: does not name a key; write it like FAIRLEAD_NODE__DATA_DIR, with two underscores between the levels`,
+		`environment FAIRLEAD_NODE____NAME: does not name a key; separate the levels with two underscores, as in FAIRLEAD_NODE__DATA_DIR`,
 		`flag --log.format: log.format: is "xml", want one of text, json`,
 		`override listen.gossip: listen.gossip: "nowhere" is not host:port; add the port: nowhere:7946`,
 		`node.yaml:1:28: node.role: is "boss", want one of member, witness`,
 	)
 }
 
-func TestRelativePathsStartWhereTheyAreWritten(t *testing.T) {
+func TestRelativePathBase(t *testing.T) {
 	wd, err := os.Getwd()
 	if err != nil {
 		t.Fatal(err)
@@ -158,17 +158,17 @@ func TestGossipKeys(t *testing.T) {
 node: {name: node-a}
 cluster: {gossip_key: "${file:`+short+`}"}
 `))
-	wantFindings(t, err, `node.yaml:2:23: cluster.gossip_key: is no key: want 16, 24 or 32 bytes, raw or in base64, and it is neither (8 characters); make one with: head -c 32 /dev/urandom | base64`)
+	wantFindings(t, err, `node.yaml:2:23: cluster.gossip_key: is not a valid key: want 16, 24 or 32 bytes, raw or in base64, got 8 characters; generate one with: head -c 32 /dev/urandom | base64`)
 	missing := "node: {name: node-a}\ncluster: {gossip_key: \"${file:/does/not/exist}\"}\n"
 	_, err = ParseNode("node.yaml", []byte(missing))
-	wantFindings(t, err, `node.yaml:2:23: cluster.gossip_key: file /does/not/exist does not exist on this node; look at the reference, and whether this user may read it`)
+	wantFindings(t, err, `node.yaml:2:23: cluster.gossip_key: file /does/not/exist does not exist on this node; check the reference and this user's permissions`)
 	n := mustParseNode(t, missing, Offline())
 	if got := n.Cluster.GossipKey.Reveal(); got != "${file:/does/not/exist}" {
 		t.Errorf("offline: got %q, want the reference as it stands", got)
 	}
 }
 
-func TestWrongNodeFiles(t *testing.T) {
+func TestInvalidNodeFiles(t *testing.T) {
 	for _, c := range []struct {
 		name, text string
 		want       []string
@@ -189,97 +189,97 @@ log: {level: warning}
 deploy: [a]
 labels: {}
 `, []string{
-			`node.yaml:2:9: node.name: "Node_A" cannot be a name here; names have up to 63 small letters, digits and dashes and begin with a letter or digit, such as node-a`,
+			`node.yaml:2:9: node.name: "Node_A" is not a valid name; names have up to 63 lowercase letters, digits and dashes, and start with a letter or digit, such as node-a`,
 			`node.yaml:3:3: node.rol: unknown key; did you mean role?`,
-			`node.yaml:4:13: node.data_dir: is the number 5, want text; write it in quotes: "5"`,
+			`node.yaml:4:13: node.data_dir: is the number 5, want a string; put it in quotes: "5"`,
 			`node.yaml:6:11: listen.gossip: "10.0.0.11" is not host:port; add the port: 10.0.0.11:7946`,
-			`node.yaml:7:9: listen.http: "127.0.0.1:99999" has no valid port; write a port from 1 to 65535`,
-			`node.yaml:9:21: cluster.bootstrap_expect: is the text "3", want a whole number; write 3 without quotes`,
+			`node.yaml:7:9: listen.http: "127.0.0.1:99999" has no valid port; use a port from 1 to 65535`,
+			`node.yaml:9:21: cluster.bootstrap_expect: is the string "3", want a whole number; use 3 without quotes`,
 			`node.yaml:10:3: cluster.profil: unknown key; did you mean profile?`,
-			`node.yaml:11:1: tls.cert: is missing; write all of ca, cert and key, or none`,
-			`node.yaml:11:1: tls.key: is missing; write all of ca, cert and key, or none`,
+			`node.yaml:11:1: tls.cert: is missing; set all of ca, cert and key, or none`,
+			`node.yaml:11:1: tls.key: is missing; set all of ca, cert and key, or none`,
 			`node.yaml:12:14: log.level: is "warning", want one of debug, info, warn, error; did you mean warn?`,
-			`node.yaml:13:1: deploy: is a list, want text; write one value, without brackets`,
+			`node.yaml:13:1: deploy: is a list, want a string; use a single value, without brackets`,
 			`node.yaml:14:1: labels: unknown key; it belongs under node`}},
 		{"reachable without TLS", `
 node: {name: node-a}
 listen: {gossip: "10.0.0.11:7946", cluster: "10.0.0.11:7947"}
 cluster: {gossip_key: "${env:PATH}"}
 `, []string{
-			`node.yaml:2:18: listen.gossip: "10.0.0.11:7946" can be reached from other machines, and there is no tls section; write tls: {ca: ..., cert: ..., key: ...}, or use a loopback address`,
-			`node.yaml:2:45: listen.cluster: "10.0.0.11:7947" can be reached from other machines, and there is no tls section; write tls: {ca: ..., cert: ..., key: ...}, or use a loopback address`}},
+			`node.yaml:2:18: listen.gossip: "10.0.0.11:7946" can be reached from other machines, and there is no tls section; add tls: {ca: ..., cert: ..., key: ...}, or use a loopback address`,
+			`node.yaml:2:45: listen.cluster: "10.0.0.11:7947" can be reached from other machines, and there is no tls section; add tls: {ca: ..., cert: ..., key: ...}, or use a loopback address`}},
 		{"insecure beside certificates", `
 node: {name: node-a}
 tls: {ca: a, cert: b, key: c, insecure: true}
-`, []string{`node.yaml:2:41: tls.insecure: contradicts the certificates beside it; remove it, or remove ca, cert and key`}},
+`, []string{`node.yaml:2:41: tls.insecure: cannot be combined with certificates; remove it, or remove ca, cert and key`}},
 		{"addresses that peers cannot use", `
 node: {name: node-a}
 listen: {gossip: "0.0.0.0:7946", cluster: ":7947", http: "::1:1"}
 tls: {insecure: true}
 cluster: {gossip_key: "${env:PATH}"}
 `, []string{
-			`node.yaml:2:18: listen.gossip: "0.0.0.0:7946" is every address of this machine, and peers must be told one; write the address of this machine that the other nodes reach, such as 10.0.0.11:7946`,
-			`node.yaml:2:43: listen.cluster: ":7947" is every address of this machine, and peers must be told one; write the address of this machine that the other nodes reach, such as 10.0.0.11:7947`,
+			`node.yaml:2:18: listen.gossip: "0.0.0.0:7946" is a wildcard address, which cannot be advertised to other nodes; use an address of this machine that the other nodes can reach, such as 10.0.0.11:7946`,
+			`node.yaml:2:43: listen.cluster: ":7947" is a wildcard address, which cannot be advertised to other nodes; use an address of this machine that the other nodes can reach, such as 10.0.0.11:7947`,
 			`node.yaml:2:58: listen.http: "::1:1" is not host:port; add the port: [::1:1]:7948`}},
 		{"one address twice", `
 node: {name: node-a}
 listen: {cluster: "127.0.0.1:7948"}
-`, []string{`node.yaml:2:1: listen.http: "127.0.0.1:7948" is the address of listen.cluster, too; choose another port`}},
+`, []string{`node.yaml:2:1: listen.http: "127.0.0.1:7948" is already used by listen.cluster; choose another port`}},
 		{"cluster port on loopback only", `
 node: {name: node-a}
 listen: {gossip: "10.0.0.11:7946"}
 tls: {ca: a, cert: b, key: c}
 cluster: {gossip_key: 0123456789abcdef}
 `, []string{
-			`node.yaml:2:1: listen.cluster: "127.0.0.1:7947" is a loopback address while listen.gossip (10.0.0.11:7946) is not: peers would see this node and not reach it; write an address of this machine that the other nodes reach`,
-			`node.yaml:4:23: warning: cluster.gossip_key: stands in the file, where everybody can read it who reads the file; put it into a file of its own and write ${file:/path}`}},
+			`node.yaml:2:1: listen.cluster: "127.0.0.1:7947" is a loopback address while listen.gossip (10.0.0.11:7946) is not: other nodes would discover this node but could not connect to it; use an address of this machine that the other nodes can reach`,
+			`node.yaml:4:23: warning: cluster.gossip_key: is a secret stored in plain text; move it to a separate file and use ${file:/path}`}},
 		{"every node its own cluster", `
 node: {name: node-a}
 cluster: {join: ["127.0.0.1:7956"]}
-`, []string{`node.yaml:2:1: cluster.bootstrap_expect: is 1 while cluster.join names other nodes: every node would found a cluster of its own; write how many nodes found the cluster, the same number on each, such as 3`}},
+`, []string{`node.yaml:2:1: cluster.bootstrap_expect: is 1, but cluster.join lists other nodes: each node would form a separate cluster; set it to the number of initial nodes, such as 3, on each of them`}},
 		{"founders that never meet", `
 node: {name: node-a}
 cluster: {bootstrap_expect: 3}
-`, []string{`node.yaml:2:1: cluster.join: is missing: 3 nodes found the cluster, and this one knows none of them; write the gossip addresses of the nodes`}},
+`, []string{`node.yaml:2:1: cluster.join: is missing, but bootstrap_expect is 3: this node cannot find the others; list the gossip addresses of the nodes`}},
 		{"addresses to join", `
 node: {name: node-a}
 cluster: {bootstrap_expect: 3, join: ["127.0.0.1:7956", "10.0.0.1:7946", "127.0.0.1:7956", "127.0.0.1:0", ":7946", "a b:1", node-b]}
 `, []string{
-			`node.yaml:2:57: cluster.join[1]: "10.0.0.1:7946" is another machine, which cannot reach this node at its listen.gossip 127.0.0.1:7946; write listen.gossip and listen.cluster with an address of this machine that it reaches`,
-			`node.yaml:2:74: cluster.join[2]: "127.0.0.1:7956" stands twice; remove one of them`,
-			`node.yaml:2:92: cluster.join[3]: "127.0.0.1:0" is no address that can be reached; write host:port of a node's listen.gossip`,
-			`node.yaml:2:107: cluster.join[4]: ":7946" is no address that can be reached; write host:port of a node's listen.gossip`,
-			`node.yaml:2:116: cluster.join[5]: "a b:1" has no valid host; write an IP address or a host name`,
+			`node.yaml:2:57: cluster.join[1]: "10.0.0.1:7946" is another machine, which cannot reach this node at its listen.gossip 127.0.0.1:7946; set listen.gossip and listen.cluster to an address that it can reach`,
+			`node.yaml:2:74: cluster.join[2]: "127.0.0.1:7956" is listed twice; remove one of them`,
+			`node.yaml:2:92: cluster.join[3]: "127.0.0.1:0" is not a reachable address; use the host:port of a node's listen.gossip`,
+			`node.yaml:2:107: cluster.join[4]: ":7946" is not a reachable address; use the host:port of a node's listen.gossip`,
+			`node.yaml:2:116: cluster.join[5]: "a b:1" has no valid host; use an IP address or a host name`,
 			`node.yaml:2:125: cluster.join[6]: "node-b" is not host:port; add the port: node-b:7946`}},
 		{"reference where none is followed", `
 node: {name: "${env:HOSTNAME}", labels: {a: "${file:/x}"}}
 `, []string{
-			`node.yaml:1:14: node.name: references are followed in cluster.gossip_key, secrets.passphrase, sign_in.client_secret, and password, url and authorization of notify only; write the value itself, or set it by a variable such as FAIRLEAD_NODE__DATA_DIR`,
-			`node.yaml:1:45: node.labels.a: references are followed in cluster.gossip_key, secrets.passphrase, sign_in.client_secret, and password, url and authorization of notify only; write the value itself, or set it by a variable such as FAIRLEAD_NODE__DATA_DIR`}},
+			`node.yaml:1:14: node.name: references are only allowed in cluster.gossip_key, secrets.passphrase, sign_in.client_secret, notify.password, notify.url and notify.authorization; use a literal value, or an environment variable such as FAIRLEAD_NODE__DATA_DIR`,
+			`node.yaml:1:45: node.labels.a: references are only allowed in cluster.gossip_key, secrets.passphrase, sign_in.client_secret, notify.password, notify.url and notify.authorization; use a literal value, or an environment variable such as FAIRLEAD_NODE__DATA_DIR`}},
 		{"who signs in", `
 node: {name: node-a}
 sign_in: {issuer: "http://login.example", roles: {staff: boss}, groups: {staff: intake}, client_secret: plain}
 `, []string{
-			`node.yaml:2:1: sign_in: says not under which name the issuer knows Fairlead; write client_id, as the issuer has it`,
-			`node.yaml:2:19: sign_in.issuer: is not encrypted; write https://login.example`,
-			`node.yaml:2:58: sign_in.roles.staff: "boss" is no role; write viewer, operator or admin`,
-			`node.yaml:2:81: sign_in.groups.staff: limits "staff", which makes no operators; write staff: operator under roles`,
-			`node.yaml:2:105: warning: sign_in.client_secret: stands in the file, where everybody can read it who reads the file; run ` + "`fairlead secret set oidc`" + ` and write ${secret:oidc}`}},
+			`node.yaml:2:1: sign_in: has no client ID; set client_id to the ID registered at the issuer`,
+			`node.yaml:2:19: sign_in.issuer: is not encrypted; use https://login.example`,
+			`node.yaml:2:58: sign_in.roles.staff: "boss" is not a role; use viewer, operator or admin`,
+			`node.yaml:2:81: sign_in.groups.staff: restricts "staff", which does not have the operator role; add staff: operator under roles`,
+			`node.yaml:2:105: warning: sign_in.client_secret: is a secret stored in plain text; run ` + "`fairlead secret set oidc`" + ` and use ${secret:oidc}`}},
 		{"operators of nothing in particular", `
 node: {name: node-a}
 sign_in: {issuer: "https://login.example", client_id: fairlead, roles: {night: operator, day: operator, all: operator}, groups: {night: "", day: "intake, mail"}}
 `, []string{
-			`node.yaml:2:137: sign_in.groups.night: names no group, and would be for all; write the groups with spaces between them, or remove the line`,
-			`node.yaml:2:146: sign_in.groups.day: "intake, mail" has a comma; write the groups with spaces between them, or remove the line`}},
+			`node.yaml:2:137: sign_in.groups.night: is empty, which would allow all groups; list the groups separated by spaces, or remove the line`,
+			`node.yaml:2:146: sign_in.groups.day: "intake, mail" contains a comma; list the groups separated by spaces, or remove the line`}},
 		{"host name that is no name", `
 cluster: {name: edi}
-`, []string{`node.yaml:1:1: node.name: is missing, and the host name "my_box" cannot be a node's name; write node.name; names have up to 63 small letters, digits and dashes and begin with a letter or digit, such as my-box`}},
+`, []string{`node.yaml:1:1: node.name: is missing, and the host name "my_box" is not a valid node name; set node.name; names have up to 63 lowercase letters, digits and dashes, and start with a letter or digit, such as my-box`}},
 		{"long socket path", `
 node: {name: node-a, data_dir: /}
 listen: {socket: /` + strings.Repeat("x", 107) + `}
 `, []string{
-			`node.yaml:1:32: node.data_dir: is the root directory; write a directory of its own, such as /var/lib/fairlead`,
-			`node.yaml:2:18: listen.socket: the path has 108 bytes, a socket's may have 107: "/` + strings.Repeat("x", 59) + `..."; choose a shorter path, such as /run/fairlead/fairlead.sock`}},
+			`node.yaml:1:32: node.data_dir: is the root directory; use a dedicated directory, such as /var/lib/fairlead`,
+			`node.yaml:2:18: listen.socket: the path is 108 bytes long, but a socket path is limited to 107: "/` + strings.Repeat("x", 59) + `..."; choose a shorter path, such as /run/fairlead/fairlead.sock`}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Setenv("PATH", "0123456789abcdef")
@@ -289,7 +289,7 @@ listen: {socket: /` + strings.Repeat("x", 107) + `}
 	}
 }
 
-func TestDoubtfulNodeFilesAreAcceptedWithWarnings(t *testing.T) {
+func TestQuestionableNodeFilesGetWarnings(t *testing.T) {
 	n, err := ParseNode("node.yaml", file(`
 node: {name: node-a, role: witness}
 listen: {gossip: "10.0.0.11:7946", cluster: "10.0.0.11:7947", http: "0.0.0.0:7948"}
@@ -300,14 +300,14 @@ tls: {insecure: true}
 		t.Fatal(err)
 	}
 	wantLines(t, n.Warnings,
-		`node.yaml:2:45: warning: listen.cluster: tls.insecure: everybody who reaches 10.0.0.11:7947 can command the cluster; use it on a closed test network only`,
-		`node.yaml:2:69: warning: listen.http: everybody who reaches 0.0.0.0:7948 can read the state of the cluster; use 127.0.0.1, or write http_access: token`,
-		`node.yaml:3:1: warning: cluster.gossip_key: is missing: everybody who reaches 10.0.0.11:7946 can pretend to be a node; write gossip_key: ${file:/etc/fairlead/gossip.key}, the same key on every node`,
-		`node.yaml:3:29: warning: cluster.bootstrap_expect: with 2 nodes the cluster survives no more losses than with 1; add a node, which may be a witness (role: witness)`,
+		`node.yaml:2:45: warning: listen.cluster: tls.insecure: any client that can reach 10.0.0.11:7947 can control the cluster; use this only on an isolated test network`,
+		`node.yaml:2:69: warning: listen.http: any client that can reach 0.0.0.0:7948 can read the cluster's state; use 127.0.0.1, or set http_access: token`,
+		`node.yaml:3:1: warning: cluster.gossip_key: is missing: any client that can reach 10.0.0.11:7946 can impersonate a node; set gossip_key: ${file:/etc/fairlead/gossip.key}, with the same key on every node`,
+		`node.yaml:3:29: warning: cluster.bootstrap_expect: a cluster of 2 nodes tolerates no more failures than one of 1; add a node, which may be a witness (role: witness)`,
 	)
 }
 
-func TestASectionWithItsLinesCommentedOutCountsAsLeftOut(t *testing.T) {
+func TestCommentedOutSectionCountsAsOmitted(t *testing.T) {
 	n := mustParseNode(t, "node:\n  name: node-a\ncluster:\n#  name: x\ntls:\n")
 	if n.Cluster.Name != "fairlead" || n.TLS.Enabled() {
 		t.Errorf("got %+v %+v, want the defaults", n.Cluster, n.TLS)
@@ -321,9 +321,9 @@ func TestFilesThatCannotBeRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	for path, want := range map[string]string{
-		filepath.Join(dir, "none.yaml"): "there is no such file; look at the path",
-		dir:                             "is not a regular file; name the file itself",
-		big:                             "is larger than 1 MiB; look whether it is the right file",
+		filepath.Join(dir, "none.yaml"): "no such file; check the path",
+		dir:                             "is not a regular file; specify a file",
+		big:                             "is larger than 1 MiB; check that this is the right file",
 	} {
 		_, err := LoadNode(path)
 		wantFindings(t, err, path+": "+want)
@@ -331,7 +331,7 @@ func TestFilesThatCannotBeRead(t *testing.T) {
 		wantFindings(t, err, path+": "+want)
 	}
 	var findings Findings
-	if _, err := LoadNode("does-not-exist.yaml"); !errors.As(err, &findings) || !strings.HasPrefix(findings[0].Remedy, "it was looked for at /") {
+	if _, err := LoadNode("does-not-exist.yaml"); !errors.As(err, &findings) || !strings.HasPrefix(findings[0].Remedy, "it resolves to /") {
 		t.Errorf("got %v, want the absolute path", err)
 	}
 }
@@ -355,7 +355,7 @@ func TestSignInImpliesAuthentication(t *testing.T) {
 
 func TestStandaloneContradictsPeers(t *testing.T) {
 	const joins = "node: {name: a}\ncluster: {standalone: true, bootstrap_expect: 0, join: [127.0.0.1:7950]}\n"
-	if _, err := ParseNode("node.yaml", []byte(joins), Offline()); err == nil || !strings.Contains(err.Error(), "keeps other nodes out") {
+	if _, err := ParseNode("node.yaml", []byte(joins), Offline()); err == nil || !strings.Contains(err.Error(), "blocks other nodes") {
 		t.Errorf("got %v", err)
 	}
 	if n, err := ParseNode("node.yaml", []byte(joins+"tls: {insecure: true}"), Offline()); err != nil || n.IsStandalone() {

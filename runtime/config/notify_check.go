@@ -10,7 +10,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// notify completes the section about who is told what needs attention.
+// notify validates the notify section and resolves its secrets.
 func (c *nodeCheck) notify() {
 	n, at := &c.node.Notify, keyPath{"notify"}
 	if text, ok := c.secret(at.with("password"), n.Password, true); ok {
@@ -21,19 +21,19 @@ func (c *nodeCheck) notify() {
 	}
 	c.webhook(at)
 	if err := notify.CheckTemplate(n.Template); err != nil {
-		c.errorf(at.with("template"), "see https://pkg.go.dev/text/template", "cannot be used: %v", err)
+		c.errorf(at.with("template"), "see https://pkg.go.dev/text/template", "is invalid: %v", err)
 	}
 	if n.SMTP == "" {
 		if len(n.To) > 0 || n.From != "" {
-			c.errorf(at, "write smtp: host:port", "names addresses and no mail server")
+			c.errorf(at, "set smtp: host:port", "has email addresses but no mail server")
 		}
 		return
 	}
 	if _, port, err := net.SplitHostPort(n.SMTP); err != nil || port == "" {
-		c.errorf(at.with("smtp"), "write it as smtp.example:587", "%s is not host:port", quoted(n.SMTP))
+		c.errorf(at.with("smtp"), "use a form such as smtp.example:587", "%s is not host:port", quoted(n.SMTP))
 	}
 	if len(n.To) == 0 {
-		c.errorf(at, "write to: [address]", "says nobody who gets the mail")
+		c.errorf(at, "set to: [address]", "has no recipients")
 	}
 	for i, address := range n.To {
 		c.mailAddress(at.with("to", strconv.Itoa(i)), address)
@@ -43,11 +43,11 @@ func (c *nodeCheck) notify() {
 
 func (c *nodeCheck) mailAddress(p keyPath, address string) {
 	if a, err := mail.ParseAddress(address); err != nil || a.Address != address {
-		c.errorf(p, "write it as edi@example.com", "%s is not a mail address", quoted(address))
+		c.errorf(p, "use a form such as edi@example.com", "%s is not an email address", quoted(address))
 	}
 }
 
-// webhook resolves the URL, which is as good as a password where it has a token.
+// webhook resolves the URL, which is a secret because it may contain a token.
 func (c *nodeCheck) webhook(at keyPath) {
 	n := &c.node.Notify
 	refs, _ := references(n.URL.Reveal())
@@ -62,6 +62,6 @@ func (c *nodeCheck) webhook(at keyPath) {
 		return
 	}
 	if u, err := url.Parse(n.URL.Reveal()); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-		c.errorf(at.with("url"), "write it as https://host/path", "is not an address of HTTP")
+		c.errorf(at.with("url"), "use a form such as https://host/path", "is not an HTTP or HTTPS URL")
 	}
 }

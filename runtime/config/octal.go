@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// octals refuses numbers such as 010: the YAML that the file is read by takes them for
-// octal, eight, and most people for ten. Where both are the same there is no question.
+// octals rejects numbers such as 010, which the YAML parser reads as octal 8 and most users as
+// 10. Numbers with the same value in both bases are accepted.
 func (d *document) octals() {
 	if d.root != nil {
 		d.octalsIn(d.root, nil)
@@ -30,5 +30,5 @@ func (d *document) octalsIn(t *tree, p keyPath) {
 	if !isNumber || err != nil || decimal == value {
 		return
 	}
-	d.errorf(p, fmt.Sprintf("write %d or %d, whichever is meant; text needs quotes", decimal, value), "is %s, which some read as %d and others, as octal, as %d", t.written, decimal, value)
+	d.errorf(p, fmt.Sprintf("use %d or %d, or quote it if it is a string", decimal, value), "%s is ambiguous: it can mean %d or, in octal, %d", t.written, decimal, value)
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestLocationsThatCanTakeTheSameFileAreToldOf(t *testing.T) {
+func TestOverlappingFileLocationsAreReported(t *testing.T) {
 	facts := testFacts()
 	reader := facts.Adapters["ftp"]
 	reader.ReceiveSchema = []byte(`{"type": "object", "properties": {"directory": {}, "pattern": {}}}`)

@@ -10,12 +10,12 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
-// placeholders refuses file names that are equal for several messages by mistake. Adapters cannot
-// refuse them: their check also applies to deployments that already run, which must go on.
+// placeholders rejects file names that would collide between messages. Adapters cannot reject
+// them, because their validation also applies to running deployments, which must keep working.
 func (e *endpointCheck) placeholders(section, name string, s *schema, values map[string]any) {
 	p := keyPath{section, name, "endpoint"}
 	e.macros(section, name, s.raw, values, p)
-	e.foreign(s.raw, values, p)
+	e.undeclaredPlaceholders(s.raw, values, p)
 	for _, property := range properties(s.raw) {
 		rule, ok := subschema(s.raw, property)[protocol.LatestOnlyKeyword].(string)
 		if !ok {
@@ -52,19 +52,19 @@ func valueOr(s *schema, values map[string]any, property string) any {
 func (e *endpointCheck) sameName(s *schema, values map[string]any, p keyPath, named, confirm string) {
 	text, _ := valueOr(s, values, named).(string)
 	if refs, _ := references(text); len(refs) > 0 {
-		return // what it will be is not known here
+		return // the name is not known until run time
 	}
 	for _, property := range properties(s.raw) {
 		other, _ := valueOr(s, values, property).(string)
-		if takesPlaceholders(subschema(s.raw, property)) && tellsMessagesApart(other) {
+		if takesPlaceholders(subschema(s.raw, property)) && variesPerMessage(other) {
 			return
 		}
 	}
-	remedy := "add {{fairlead.id}} or another placeholder; if only the latest message is wanted there, write " + confirm + ": true"
+	remedy := "add {{fairlead.id}} or another placeholder; to keep only the latest message, set " + confirm + ": true"
 	if t, err := sdk.ParseTemplate(text); err == nil && !t.Varies() {
-		e.errorf(p.with(named), remedy, "%s is the same for all messages: each would replace the one before", quoted(text))
+		e.errorf(p.with(named), remedy, "%s is the same for all messages: each would overwrite the previous one", quoted(text))
 	} else if err == nil {
-		e.warnf(p.with(named), remedy, "%s is the same for messages of the same time: each would replace the one before", quoted(text))
+		e.warnf(p.with(named), remedy, "%s is the same for messages sent at the same time: each would overwrite the previous one", quoted(text))
 	}
 }
 
@@ -86,8 +86,8 @@ func (e *endpointCheck) repeatedName(s *schema, values map[string]any, p keyPath
 		"%s is not unique per message, and %s defaults to %v: a message can overwrite an earlier one that no consumer has fetched", quoted(name), policy, overwrites)
 }
 
-// tellsMessagesApart reports whether a template contains a value of the message itself.
-func tellsMessagesApart(text string) bool {
+// variesPerMessage reports whether a template contains a value of the message itself.
+func variesPerMessage(text string) bool {
 	t, err := sdk.ParseTemplate(text)
 	return err == nil && slices.ContainsFunc(t.Properties(), func(property string) bool {
 		return property != "fairlead.location" && property != "fairlead.redelivered"
@@ -111,12 +111,12 @@ func exampleOf(s map[string]any) string {
 // macro matches the placeholders of other products.
 var macro = regexp.MustCompile(`%[A-Za-z][A-Za-z0-9_.]*%`)
 
-// encoded finds a character in percent-encoding, which a name may have.
+// encoded matches percent-encoding, which is allowed in names.
 var encoded = regexp.MustCompile(`^%[0-9A-F]{2}`)
 
-// todaysPlaceholder are the macros of BizTalk Server, in small letters, and what to write
-// instead. That of the source's file name depends on the adapter.
-var todaysPlaceholder = map[string]string{
+// biztalkMacros maps lowercase BizTalk Server macros to their replacements. The source file name
+// is handled separately.
+var biztalkMacros = map[string]string{
 	"%messageid%":          "{{fairlead.id}}",
 	"%datetime%":           "{{now:2006-01-02T150405}}",
 	"%datetime.tz%":        "{{now:2006-01-02T150405Z}}",
@@ -125,13 +125,13 @@ var todaysPlaceholder = map[string]string{
 	"%time.tz%":            "{{now:150405Z}}",
 	"%sourceparty%":        "{{fairlead.location}}",
 	"%sourcepartyid%":      "{{fairlead.location}}",
-	"%destinationparty%":   "the name itself: a port has one destination",
-	"%destinationpartyid%": "the name itself: a port has one destination",
+	"%destinationparty%":   "the literal name, since a port has one destination",
+	"%destinationpartyid%": "the literal name, since a port has one destination",
 }
 
 const sourceFileName = "%sourcefilename%"
 
-// macros refuses placeholders of other products, which would become part of the name.
+// macros rejects placeholders of other products, which would end up in the name literally.
 func (e *endpointCheck) macros(section, name string, root map[string]any, values map[string]any, p keyPath) {
 	eachText(root, root, values, p, func(s map[string]any, text string, at keyPath) {
 		example := exampleOf(s)
@@ -139,27 +139,27 @@ func (e *endpointCheck) macros(section, name string, root map[string]any, values
 			return
 		}
 		for _, found := range macro.FindAllString(text, -1) {
-			if _, known := todaysPlaceholder[strings.ToLower(found)]; !known && encoded.MatchString(found) {
+			if _, known := biztalkMacros[strings.ToLower(found)]; !known && encoded.MatchString(found) {
 				continue
 			}
-			e.errorf(at, e.instead(section, name, found, example), "%s is no placeholder here: it would stand in the name as it is", found)
+			e.errorf(at, e.macroRemedy(section, name, found, example), "%s is not a Fairlead placeholder and would be used literally", found)
 			e.suspect(at)
 		}
 	})
 }
 
-// instead says what to write for a macro.
-func (e *endpointCheck) instead(section, name, found, example string) string {
+// macroRemedy suggests a replacement for a macro.
+func (e *endpointCheck) macroRemedy(section, name, found, example string) string {
 	if _, err := sdk.ParseTemplate(example); err != nil {
-		return "write it as in " + example // a property with placeholders of its own
+		return "use a form such as " + example // the property has its own placeholders
 	}
 	if strings.EqualFold(found, sourceFileName) {
-		return "write " + strings.Join(e.fileNames(section, name), " or ")
+		return "use " + strings.Join(e.fileNames(section, name), " or ")
 	}
-	if today, ok := todaysPlaceholder[strings.ToLower(found)]; ok {
-		return "write " + today
+	if today, ok := biztalkMacros[strings.ToLower(found)]; ok {
+		return "use " + today
 	}
-	return "write a placeholder such as " + example + ", or for a variable of the node ${env:NAME}"
+	return "use a placeholder such as " + example + ", or ${env:NAME} for an environment variable"
 }
 
 // fileNames are the placeholders for the name that a file had at its source, by the
@@ -186,9 +186,9 @@ func (e *endpointCheck) fileNames(section, name string) (placeholders []string) 
 	return placeholders
 }
 
-// Placeholder is what to write for a macro of BizTalk Server, such as %MessageID%. That of the
-// source's file name depends on the adapter.
+// Placeholder returns the replacement for a BizTalk Server macro such as %MessageID%. It does
+// not handle %SourceFileName%.
 func Placeholder(macro string) (today string, ok bool) {
-	today, ok = todaysPlaceholder[strings.ToLower(macro)]
+	today, ok = biztalkMacros[strings.ToLower(macro)]
 	return today, ok && strings.HasPrefix(today, "{{")
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// testPlacing has the properties by which an adapter says where a file goes.
+// testPlacing has the properties that determine a file's destination.
 const testPlacing = `{
   "type": "object", "additionalProperties": false, "required": ["directory"],
   "properties": {
@@ -34,27 +34,27 @@ send_ports:
     adapter: disk
     endpoint: {directory: /out, `
 
-func TestNamesThatTellNoMessagesApart(t *testing.T) {
+func TestCollidingNamesAreRejected(t *testing.T) {
 	const at = `app.yaml:13:39: send_ports.archive.endpoint.`
-	const remedy = `; add {{fairlead.id}} or another placeholder; if only the latest message is wanted there, write latest_only: true`
+	const remedy = `; add {{fairlead.id}} or another placeholder; to keep only the latest message, set latest_only: true`
 	for _, c := range []struct {
 		name, endpoint string
 		want           string // the one finding, if any
 	}{
-		{"macro of the source's name", `name: "%SourceFileName%"`, at + `name: %SourceFileName% is no placeholder here: it would stand in the name as it is; write {{ftp.name}}`},
-		{"macro in other letters", `name: "x-%messageid%.xml"`, at + `name: %messageid% is no placeholder here: it would stand in the name as it is; write {{fairlead.id}}`},
-		{"macro beside a placeholder", `name: "{{fairlead.id}}-%time%"`, at + `name: %time% is no placeholder here: it would stand in the name as it is; write {{now:150405}}`},
-		{"unknown macro", `name: "%TEMP%"`, at + `name: %TEMP% is no placeholder here: it would stand in the name as it is; write a placeholder such as {{fairlead.id}}.xml, or for a variable of the node ${env:NAME}`},
-		{"macro in a list", `subjects: ["%MessageID%"]`, `app.yaml:13:44: send_ports.archive.endpoint.subjects[0]: %MessageID% is no placeholder here: it would stand in the name as it is; write {{fairlead.id}}`},
-		{"macro where other placeholders are known", `done_file: "%SourceFileName%.ok"`, `app.yaml:13:44: send_ports.archive.endpoint.done_file: %SourceFileName% is no placeholder here: it would stand in the name as it is; write it as in {{name}}.done`},
+		{"macro of the source's name", `name: "%SourceFileName%"`, at + `name: %SourceFileName% is not a Fairlead placeholder and would be used literally; use {{ftp.name}}`},
+		{"macro in other letters", `name: "x-%messageid%.xml"`, at + `name: %messageid% is not a Fairlead placeholder and would be used literally; use {{fairlead.id}}`},
+		{"macro beside a placeholder", `name: "{{fairlead.id}}-%time%"`, at + `name: %time% is not a Fairlead placeholder and would be used literally; use {{now:150405}}`},
+		{"unknown macro", `name: "%TEMP%"`, at + `name: %TEMP% is not a Fairlead placeholder and would be used literally; use a placeholder such as {{fairlead.id}}.xml, or ${env:NAME} for an environment variable`},
+		{"macro in a list", `subjects: ["%MessageID%"]`, `app.yaml:13:44: send_ports.archive.endpoint.subjects[0]: %MessageID% is not a Fairlead placeholder and would be used literally; use {{fairlead.id}}`},
+		{"macro where other placeholders are known", `done_file: "%SourceFileName%.ok"`, `app.yaml:13:44: send_ports.archive.endpoint.done_file: %SourceFileName% is not a Fairlead placeholder and would be used literally; use a form such as {{name}}.done`},
 		{"macro in a text that is no template", `comment: "%SourceFileName%"`, ""},
 		{"percent-encoded characters", `name: "{{ftp.name}}%C3%A4%FCber%20x%"`, ""},
-		{"one name for all", `name: payments.xml`, at + `name: "payments.xml" is the same for all messages: each would replace the one before` + remedy},
-		{"one name for all, in words", `name: payments.xml, if_exists: replace`, at + `name: "payments.xml" is the same for all messages: each would replace the one before` + remedy},
+		{"one name for all", `name: payments.xml`, at + `name: "payments.xml" is the same for all messages: each would overwrite the previous one` + remedy},
+		{"one name for all, in words", `name: payments.xml, if_exists: replace`, at + `name: "payments.xml" is the same for all messages: each would overwrite the previous one` + remedy},
 		{"one name for all, wanted", `name: payments.xml, latest_only: true`, ""},
 		{"one name that is not replaced", `name: payments.xml, if_exists: fail`, ""},
 		{"one name of the environment", `name: "${env:TARGET}"`, ""},
-		{"one name for a time", `name: "{{now:20060102}}.xml"`, `warning: ` + `send_ports.archive.endpoint.name: "{{now:20060102}}.xml" is the same for messages of the same time: each would replace the one before` + remedy},
+		{"one name for a time", `name: "{{now:20060102}}.xml"`, `warning: ` + `send_ports.archive.endpoint.name: "{{now:20060102}}.xml" is the same for messages sent at the same time: each would overwrite the previous one` + remedy},
 		{"confirmed without need", `latest_only: true, if_exists: fail`, `warning: send_ports.archive.endpoint.latest_only: has no effect with if_exists: fail; remove it`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -76,8 +76,8 @@ func TestNamesThatTellNoMessagesApart(t *testing.T) {
 	}
 }
 
-// A directory may tell messages apart as well as the name.
-func TestSameNameInADirectoryOfEachMessage(t *testing.T) {
+// A unique directory prevents collisions just as a unique name does.
+func TestFixedNameInPerMessageDirectory(t *testing.T) {
 	facts := testFacts()
 	facts.Adapters["disk"] = AdapterFacts{SendSchema: []byte(testPlacing)}
 	text := strings.Replace(placing, "/out", `"/out/{{ftp.name}}"`, 1) + "name: payments.xml}\n"
@@ -89,12 +89,12 @@ func TestSameNameInADirectoryOfEachMessage(t *testing.T) {
 	}
 }
 
-// What runs since before the rule is told of it, and of nothing else.
-func TestReconsiderFindsInARunningDeploymentWhatIsRefusedToday(t *testing.T) {
+// A deployment that predates a rule gets that rule's finding and no others.
+func TestReconsiderAppliesNewRules(t *testing.T) {
 	facts := testFacts()
 	facts.Nodes = nil
 	facts.Adapters["disk"] = AdapterFacts{SendSchema: []byte(testPlacing)}
-	delete(facts.Adapters, "ftp") // this node has it not
+	delete(facts.Adapters, "ftp") // not installed on this node
 	found, err := Reconsider("app.yaml", file(placing+"name: payments.xml}\n"), facts)
 	if err != nil {
 		t.Fatal(err)

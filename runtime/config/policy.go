@@ -18,17 +18,16 @@ const (
 	FailbackWindow    = "window"
 )
 
-// Failback defines whether a group moves from a working owner to a better one by itself: to a
-// preferred owner that is back, or to a node with less load.
+// Failback defines whether a group automatically moves from a healthy owner to a better one: a
+// preferred owner that has returned, or a node with less load.
 type Failback struct {
 	Mode string `json:"mode"`
-	// Window and Timezone are as the file has them, and empty in other modes. The
-	// time zone's default is UTC.
+	// Window and Timezone are set only in window mode. Timezone defaults to UTC.
 	Window   string `json:"window"`
 	Timezone string `json:"timezone"`
 
-	// From, To and Location are Window and Timezone, understood: times on the clock
-	// since midnight, To at most 24 h. With From after To it goes over midnight.
+	// From, To and Location are the parsed Window and Timezone. From and To are wall clock times
+	// since midnight, with To at most 24 h. If From is after To, the window spans midnight.
 	From     time.Duration  `json:"-"`
 	To       time.Duration  `json:"-"`
 	Location *time.Location `json:"-"`
@@ -37,32 +36,33 @@ type Failback struct {
 // Restart bounds how often a host is restarted on the same node. After that, its group moves to
 // another node.
 type Restart struct {
-	Max    int          `json:"max" jsonschema:"minimum=0,maximum=1000,default=1" jsonschema_description:"Most restarts on the same node. 0: it goes to another node at once."`
-	Within sdk.Duration `json:"within" jsonschema:"default=15m" jsonschema_description:"Time in which they are counted."`
+	Max    int          `json:"max" jsonschema:"minimum=0,maximum=1000,default=1" jsonschema_description:"Maximum number of restarts on the same node. With 0, the group fails over immediately."`
+	Within sdk.Duration `json:"within" jsonschema:"default=15m" jsonschema_description:"Period in which restarts are counted."`
 }
 
 // Failover bounds how often a group moves to another node because of failures. After that, the
 // group has failed and stays without an owner for some time.
 type Failover struct {
-	// Max is -1 where it is not written: one less than there are members.
-	Max        int          `json:"max" jsonschema:"minimum=0,maximum=60" jsonschema_description:"Most failovers because the group failed. Default: one less than the cluster has members."`
-	Within     sdk.Duration `json:"within" jsonschema:"default=6h" jsonschema_description:"Time in which they are counted."`
-	RetryAfter sdk.Duration `json:"retry_after" jsonschema:"default=1h" jsonschema_description:"How long the group stays failed before it is tried again. At once by fairlead host reset."`
+	// Max is [MembersLessOne] if it is not set.
+	Max        int          `json:"max" jsonschema:"minimum=0,maximum=60" jsonschema_description:"Maximum number of failovers caused by the group's own failures. Default: the number of members minus one."`
+	Within     sdk.Duration `json:"within" jsonschema:"default=6h" jsonschema_description:"Period in which failovers are counted."`
+	RetryAfter sdk.Duration `json:"retry_after" jsonschema:"default=1h" jsonschema_description:"How long a failed group waits before it is started again. To retry immediately, run fairlead host reset."`
 }
 
-// MembersLessOne as Failover.Max stands for one less than there are members.
+// MembersLessOne is the value of Failover.Max that means the number of members minus one.
 const MembersLessOne = -1
 
-// Affinity names a group to be apart from. In files a name alone is a soft one.
+// Affinity names a group that should run on a different node. In a file, a bare name is a soft
+// rule.
 type Affinity struct {
 	Group string `json:"group"`
-	// Hard: never on the same node, even if one of them has no owner then.
+	// Hard forbids sharing a node, even if that leaves a group without an owner.
 	Hard bool `json:"hard,omitempty"`
 }
 
-// AdapterPin says which binaries of an adapter may be used.
+// AdapterPin lists the allowed binaries of an adapter.
 type AdapterPin struct {
-	SHA256 []string `json:"sha256" jsonschema:"required,minItems=1" jsonschema_description:"SHA-256 checksums of the binaries that may be used, as 64 hexadecimal digits. More than one while nodes are being updated."`
+	SHA256 []string `json:"sha256" jsonschema:"required,minItems=1" jsonschema_description:"SHA-256 checksums of the allowed binaries, as 64 hexadecimal digits. List several during a rolling upgrade."`
 }
 
 // Values of Host.Standby.
@@ -87,7 +87,7 @@ func (f *Failback) UnmarshalJSON(data []byte) error {
 	var mode string
 	if json.Unmarshal(data, &mode) == nil {
 		if mode != FailbackNever && mode != FailbackImmediate {
-			return fmt.Errorf("failback %q is not known", mode)
+			return fmt.Errorf("unknown failback mode %q", mode)
 		}
 		*f = Failback{Mode: mode}
 		return nil
@@ -100,11 +100,11 @@ func (f *Failback) UnmarshalJSON(data []byte) error {
 		return err
 	}
 	*f = Failback{Mode: FailbackWindow, Window: v.Window, Timezone: v.Timezone}
-	return f.understand()
+	return f.parse()
 }
 
-// understand fills From, To and Location.
-func (f *Failback) understand() (err error) {
+// parse sets From, To and Location.
+func (f *Failback) parse() (err error) {
 	if f.Mode != FailbackWindow {
 		return nil
 	}
@@ -115,10 +115,10 @@ func (f *Failback) understand() (err error) {
 	return err
 }
 
-// windowPattern is how a window of the day is written.
+// windowPattern matches a daily time window.
 const windowPattern = `^([01][0-9]|2[0-3]):[0-5][0-9]-(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$`
 
-// parseWindow reads what satisfies windowPattern.
+// parseWindow parses text that matches windowPattern.
 func parseWindow(text string) (from, to time.Duration, err error) {
 	var h1, m1, h2, m2 int
 	if n, err := fmt.Sscanf(text, "%02d:%02d-%02d:%02d", &h1, &m1, &h2, &m2); err != nil || n != 4 {
@@ -128,7 +128,7 @@ func parseWindow(text string) (from, to time.Duration, err error) {
 	return at(h1, m1), at(h2, m2), nil
 }
 
-var errLocalZone = errors.New("means another time zone on every node")
+var errLocalZone = errors.New("can be a different time zone on each node")
 
 // loadZone returns a time zone of the IANA database; UTC for none.
 func loadZone(name string) (*time.Location, error) {
@@ -142,17 +142,16 @@ func loadZone(name string) (*time.Location, error) {
 	return location, nil
 }
 
-// JSONSchema says how a failback is written. The keywords for text hold for the
-// word only, and those for objects for the window only.
+// JSONSchema returns the schema of a failback, which is either a mode string or a window object.
 func (Failback) JSONSchema() *jsonschema.Schema {
 	window := jsonschema.NewProperties()
 	window.Set("window", &jsonschema.Schema{
 		Type: "string", Pattern: windowPattern, Examples: []any{"22:00-04:00"},
-		Description: "Time of the day in which the group may move, by the clock of the time zone. It may go over midnight.",
+		Description: "Time of day during which the group may move. It may span midnight.",
 	})
 	window.Set("timezone", &jsonschema.Schema{
 		Type: "string", Default: "UTC", Examples: []any{"Europe/Paris"},
-		Description: "Time zone of the window, by its name in the IANA database.",
+		Description: "IANA time zone of the window.",
 	})
 	return &jsonschema.Schema{
 		Extras: map[string]any{"type": []string{"string", "object"}},
@@ -162,13 +161,13 @@ func (Failback) JSONSchema() *jsonschema.Schema {
 	}
 }
 
-// JSONSchema says how an anti-affinity is written.
+// JSONSchema returns the schema of an anti-affinity, which is either a group name or an object.
 func (Affinity) JSONSchema() *jsonschema.Schema {
 	keys := jsonschema.NewProperties()
-	keys.Set("group", &jsonschema.Schema{Type: "string", Description: "Group to be apart from."})
+	keys.Set("group", &jsonschema.Schema{Type: "string", Description: "Group that should run on a different node."})
 	keys.Set("hard", &jsonschema.Schema{
 		Type: "boolean", Default: false,
-		Description: "true: never on the same node, even if one of the two cannot run then. false: only if there is no other node.",
+		Description: "If true, the groups never share a node, even if one of them then cannot run. If false, they share one only when no other node is available.",
 	})
 	return &jsonschema.Schema{
 		Extras:     map[string]any{"type": []string{"string", "object"}},

@@ -11,25 +11,25 @@ import (
 	"time"
 )
 
-// leastPolicyTime is the shortest time of restart and failover. Below it policy
-// would run in a loop.
-const leastPolicyTime = time.Second
+// minPolicyTime is the minimum for restart and failover periods. Shorter ones would allow a
+// tight loop.
+const minPolicyTime = time.Second
 
-// policy checks what a host says about owners, restarts and failovers.
+// policy validates a host's failback, drill, restart, failover and anti-affinity settings.
 func (c *deploymentCheck) policy(host string) {
 	p := keyPath{"hosts", host}
 	c.failback(p.with("failback"))
 	c.drill(p.with("drill"))
 	for _, key := range []keyPath{p.with("restart", "within"), p.with("failover", "within"), p.with("failover", "retry_after")} {
 		text, _ := c.lookup(key).(string)
-		if d, err := time.ParseDuration(text); err == nil && d < leastPolicyTime && !c.isSuspect(key) {
-			c.errorf(key, "write 1s or more", "%s is too short", quoted(text))
+		if d, err := time.ParseDuration(text); err == nil && d < minPolicyTime && !c.isSuspect(key) {
+			c.errorf(key, "use at least 1s", "%s is too short", quoted(text))
 		}
 	}
 	c.antiAffinity(p.with("anti_affinity"), host)
 }
 
-// failback checks the window of one.
+// failback validates a failback window.
 func (c *deploymentCheck) failback(p keyPath) {
 	v, ok := c.lookup(p).(map[string]any)
 	if !ok {
@@ -37,14 +37,14 @@ func (c *deploymentCheck) failback(p keyPath) {
 	}
 	if window, ok := v["window"].(string); ok && !c.isSuspect(p.with("window")) {
 		if from, to, err := parseWindow(window); err == nil && from == to {
-			c.errorf(p.with("window"), "write 00:00-24:00 for the whole day", "%s is never open: it ends when it begins", quoted(window))
+			c.errorf(p.with("window"), "use 00:00-24:00 for the whole day", "%s is empty: it starts and ends at the same time", quoted(window))
 		}
 	}
 	zone, ok := v["timezone"].(string)
 	if !ok || c.isSuspect(p.with("timezone")) {
 		return
 	}
-	const remedy = "write a name of the IANA database, such as Europe/Paris or UTC"
+	const remedy = "use an IANA time zone, such as Europe/Paris or UTC"
 	switch _, err := loadZone(zone); {
 	case zone == "":
 		c.errorf(p.with("timezone"), remedy, "is empty")
@@ -100,10 +100,10 @@ func (c *deploymentCheck) antiAffinity(p keyPath, host string) {
 		_, there := slices.BinarySearch(known, group)
 		switch {
 		case group == c.groupOf(host):
-			c.errorf(at, "remove it, or put hosts that must be apart into groups of their own",
-				"group %s is this host's own: hosts of a group are always together", quoted(group))
+			c.errorf(at, "remove it, or put the hosts in different groups",
+				"group %s is this host's own group, whose hosts always run together", quoted(group))
 		case seen[group]:
-			c.errorf(at, "remove one of them", "group %s stands twice", quoted(group))
+			c.errorf(at, "remove one of them", "group %s is listed twice", quoted(group))
 		case !there:
 			c.errorf(at, c.groupRemedy(group, known), "there is no group %s", quoted(group))
 		}
@@ -111,18 +111,18 @@ func (c *deploymentCheck) antiAffinity(p keyPath, host string) {
 	}
 }
 
-// groupRemedy says which group was meant.
+// groupRemedy suggests the intended group.
 func (c *deploymentCheck) groupRemedy(name string, known []string) string {
 	if c.has("hosts", name) {
 		if group := c.groupOf(name); group != "" {
-			return fmt.Sprintf("host %s is in group %s; write %s", name, group, group)
+			return fmt.Sprintf("host %s is in group %s; use %s", name, group, group)
 		}
 		return fmt.Sprintf("host %s is not clustered and runs on every node", name)
 	}
-	return c.suggestion(name, known, "groups", "groups are those of clustered hosts")
+	return c.suggestion(name, known, "groups", "only clustered hosts have groups")
 }
 
-// groupWide are the settings that hold for a group as a whole.
+// groupWide lists the settings that apply to a whole group.
 var groupWide = []string{"failback", "failover", "standby"}
 
 // contradictions refuses hosts of one group with different settings for the group. A host without a
@@ -143,8 +143,8 @@ func (c *deploymentCheck) contradictions() {
 				continue
 			}
 			if q := (keyPath{"hosts", other, key}); c.setting(key, v) != c.setting(key, c.lookup(q)) {
-				c.add(Error, p, true, fmt.Sprintf("is not the same as %s, and both hosts are in group %s", c.spot(q), group),
-					"write it in one of them, or the same in both")
+				c.add(Error, p, true, fmt.Sprintf("differs from %s, and both hosts are in group %s", c.formatPosition(q), group),
+					"set it on only one host, or use the same value on both")
 			}
 		}
 	}
@@ -159,8 +159,8 @@ func (c *deploymentCheck) written(host, key string) (any, bool) {
 	return v, ok
 }
 
-// setting writes a value so that equal ones are equal: with defaults, and without
-// the ways to write a duration.
+// setting returns a canonical form of a value for comparison, with defaults applied and
+// durations normalized.
 func (c *deploymentCheck) setting(key string, v any) string {
 	written, ok := v.(map[string]any)
 	if !ok {
@@ -201,17 +201,17 @@ func (c *deploymentCheck) pins() {
 			switch {
 			case c.isSuspect(at):
 			case !checksum.MatchString(sum):
-				c.errorf(at, "write what sha256sum says of the adapter's binary: 64 hexadecimal digits", "%s is not a SHA-256 checksum", quoted(sum))
+				c.errorf(at, "use the 64 hexadecimal digits that sha256sum prints for the adapter binary", "%s is not a SHA-256 checksum", quoted(sum))
 			case slices.IndexFunc(sums, func(s string) bool { return strings.EqualFold(s, sum) }) < i:
-				c.errorf(at, "remove one of them", "the checksum stands twice")
+				c.errorf(at, "remove one of them", "the checksum is listed twice")
 			}
 		}
 	}
 }
 
-// normalise converts settings with two spellings to the form of the Go type, and copies the
-// settings of a group to all its hosts.
-func (c *deploymentCheck) normalise() {
+// expandShorthands converts settings with two forms to the form of the Go type, and copies
+// group-wide settings to all hosts of the group.
+func (c *deploymentCheck) expandShorthands() {
 	said := map[string]any{}
 	for _, host := range c.names("hosts") {
 		for _, key := range groupWide {

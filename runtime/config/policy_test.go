@@ -61,7 +61,7 @@ func TestAGroupHasThePolicyOfItsHosts(t *testing.T) {
 	if got != want {
 		t.Errorf("got:\n%s\nwant:\n%s", got, want)
 	}
-	// What one host says for the group the other one has as well; restart is its own.
+	// Group-wide settings of one host apply to the other; restart is per host.
 	if h := d.Hosts["second"]; h.Failback.Mode != FailbackWindow || h.Restart.Max != 0 || d.Hosts["intake"].Standby != StandbyWarm || d.Hosts["intake"].Restart.Max != 2 {
 		t.Errorf("got hosts %+v and %+v", d.Hosts["intake"], h)
 	}
@@ -70,7 +70,7 @@ func TestAGroupHasThePolicyOfItsHosts(t *testing.T) {
 	}
 }
 
-func TestTheWindowOfAFailbackIsUnderstood(t *testing.T) {
+func TestFailbackWindowIsParsed(t *testing.T) {
 	for _, c := range []struct {
 		text, zone string
 		from, to   time.Duration
@@ -97,7 +97,7 @@ func TestTheWindowOfAFailbackIsUnderstood(t *testing.T) {
 	}
 }
 
-func TestPolicySurvivesTheLedger(t *testing.T) {
+func TestPolicyEncodingRoundTrips(t *testing.T) {
 	first, err := mustParse(t, policyDeployment).Encode()
 	if err != nil {
 		t.Fatal(err)
@@ -140,8 +140,8 @@ func TestADeploymentOfAnEarlierVersionHasTheDefaults(t *testing.T) {
 	}
 }
 
-// The defaults stand in the schema and in Go.
-func TestTheDefaultsOfTheSchemaAreThoseOfTheLedger(t *testing.T) {
+// Defaults are defined both in the schema and in Go.
+func TestSchemaDefaultsMatchStoredDefaults(t *testing.T) {
 	parsed := mustParse(t, strings.Replace(goodDeployment, "{clustered: true}", "{clustered: true, group: g}", 1)).Hosts["intake"]
 	decoded, err := DecodeDeployment([]byte(`{"hosts":{"intake":{"clustered":true,"group":"g"}}}`))
 	if err != nil {
@@ -185,7 +185,7 @@ clustered = true
 }
 
 // Each row changes the first host of goodDeployment, on line 2.
-func TestWrongPolicies(t *testing.T) {
+func TestInvalidPolicies(t *testing.T) {
 	for _, c := range []struct {
 		name, add string
 		want      []string
@@ -193,29 +193,29 @@ func TestWrongPolicies(t *testing.T) {
 		{"misspelt failback", "failback: imediate", []string{
 			`app.yaml:2:39: hosts.intake.failback: is "imediate", want one of never, immediate; did you mean immediate?`}},
 		{"failback of another type", "failback: true", []string{
-			`app.yaml:2:39: hosts.intake.failback: is the truth value true, want text or a section of keys; write its keys below it, indented`}},
+			`app.yaml:2:39: hosts.intake.failback: is the boolean true, want a string or a mapping; put its keys on indented lines below it`}},
 		{"failback without a window", "failback: {timezone: UTC}", []string{
-			`app.yaml:2:29: hosts.intake.failback.window: is missing; write it here (Time of the day in which the group may move, by the clock of the time zone)`}},
+			`app.yaml:2:29: hosts.intake.failback.window: is missing; add it (Time of day during which the group may move)`}},
 		{"misspelt key of a failback", `failback: {windw: "22:00-04:00"}`, []string{
 			`app.yaml:2:40: hosts.intake.failback.windw: unknown key; did you mean window?`}},
 		{"not a window", "failback: {window: 22 to 4}", []string{
-			`app.yaml:2:48: hosts.intake.failback.window: is "22 to 4", want a window of the day; write it as 22:00-04:00`}},
+			`app.yaml:2:48: hosts.intake.failback.window: is "22 to 4", want a daily time window; for example, 22:00-04:00`}},
 		{"hour that does not exist", `failback: {window: "24:00-04:00"}`, []string{
-			`app.yaml:2:48: hosts.intake.failback.window: is "24:00-04:00", want a window of the day; write it as 22:00-04:00`}},
+			`app.yaml:2:48: hosts.intake.failback.window: is "24:00-04:00", want a daily time window; for example, 22:00-04:00`}},
 		{"window that never opens", `failback: {window: "04:00-04:00"}`, []string{
-			`app.yaml:2:48: hosts.intake.failback.window: "04:00-04:00" is never open: it ends when it begins; write 00:00-24:00 for the whole day`}},
+			`app.yaml:2:48: hosts.intake.failback.window: "04:00-04:00" is empty: it starts and ends at the same time; use 00:00-24:00 for the whole day`}},
 		{"unknown time zone", `failback: {window: "22:00-04:00", timezone: Europe/Pari}`, []string{
-			`app.yaml:2:73: hosts.intake.failback.timezone: unknown time zone "Europe/Pari"; write a name of the IANA database, such as Europe/Paris or UTC`}},
+			`app.yaml:2:73: hosts.intake.failback.timezone: unknown time zone "Europe/Pari"; use an IANA time zone, such as Europe/Paris or UTC`}},
 		{"each node's own time zone", `failback: {window: "22:00-04:00", timezone: Local}`, []string{
-			`app.yaml:2:73: hosts.intake.failback.timezone: "Local" means another time zone on every node; write a name of the IANA database, such as Europe/Paris or UTC`}},
+			`app.yaml:2:73: hosts.intake.failback.timezone: "Local" can be a different time zone on each node; use an IANA time zone, such as Europe/Paris or UTC`}},
 		{"empty time zone", `failback: {window: "22:00-04:00", timezone: ""}`, []string{
-			`app.yaml:2:73: hosts.intake.failback.timezone: is empty; write a name of the IANA database, such as Europe/Paris or UTC`}},
+			`app.yaml:2:73: hosts.intake.failback.timezone: is empty; use an IANA time zone, such as Europe/Paris or UTC`}},
 		{"numbers out of range", "restart: {max: -1, within: 15}, failover: {max: -1, within: 0, retry_after: 0s}", []string{
 			`app.yaml:2:44: hosts.intake.restart.max: is -1, want 0 or more`,
 			`app.yaml:2:56: hosts.intake.restart.within: is the number 15, want a duration such as 30s or 5m; add the unit, as in 15s`,
 			`app.yaml:2:77: hosts.intake.failover.max: is -1, want 0 or more`,
 			`app.yaml:2:89: hosts.intake.failover.within: is the number 0, want a duration such as 30s or 5m; add the unit, as in 0s`,
-			`app.yaml:2:105: hosts.intake.failover.retry_after: "0s" is too short; write 1s or more`}},
+			`app.yaml:2:105: hosts.intake.failover.retry_after: "0s" is too short; use at least 1s`}},
 		{"more failovers than are remembered", "failover: {max: 61}", []string{
 			`app.yaml:2:45: hosts.intake.failover.max: is 61, want 60 or less`}},
 		{"key of failover at restart", "restart: {retry_after: 1h}", []string{
@@ -223,28 +223,28 @@ func TestWrongPolicies(t *testing.T) {
 		{"standby", "standby: hot", []string{
 			`app.yaml:2:38: hosts.intake.standby: is "hot", want one of cold, warm`}},
 		{"apart from itself", "anti_affinity: [intake]", []string{
-			`app.yaml:2:45: hosts.intake.anti_affinity[0]: group "intake" is this host's own: hosts of a group are always together; remove it, or put hosts that must be apart into groups of their own`}},
+			`app.yaml:2:45: hosts.intake.anti_affinity[0]: group "intake" is this host's own group, whose hosts always run together; remove it, or put the hosts in different groups`}},
 		{"apart from nobody", "anti_affinity: [eid, {group: outbound}, {group: nowhere, hard: true}]}\n  y: {clustered: true, group: edi", []string{
 			`app.yaml:2:45: hosts.intake.anti_affinity[0]: there is no group "eid"; did you mean edi?`,
 			`app.yaml:2:58: hosts.intake.anti_affinity[1].group: there is no group "outbound"; host outbound is not clustered and runs on every node`,
 			`app.yaml:2:77: hosts.intake.anti_affinity[2].group: there is no group "nowhere"; groups: edi, intake`}},
 		{"apart from a host", "anti_affinity: [y]}\n  y: {clustered: true, group: edi", []string{
-			`app.yaml:2:45: hosts.intake.anti_affinity[0]: there is no group "y"; host y is in group edi; write edi`}},
+			`app.yaml:2:45: hosts.intake.anti_affinity[0]: there is no group "y"; host y is in group edi; use edi`}},
 		{"apart twice", "anti_affinity: [y, {group: y, hard: true}]}\n  y: {clustered: true", []string{
-			`app.yaml:2:56: hosts.intake.anti_affinity[1].group: group "y" stands twice; remove one of them`}},
+			`app.yaml:2:56: hosts.intake.anti_affinity[1].group: group "y" is listed twice; remove one of them`}},
 		{"wrong forms of an anti-affinity", "anti_affinity: [7, {hard: true}, {group: y, soft: true}]}\n  y: {clustered: true", []string{
-			`app.yaml:2:45: hosts.intake.anti_affinity[0]: is the number 7, want text or a section of keys; write its keys below it, indented`,
-			`app.yaml:2:48: hosts.intake.anti_affinity[1].group: is missing; write it here (Group to be apart from)`,
+			`app.yaml:2:45: hosts.intake.anti_affinity[0]: is the number 7, want a string or a mapping; put its keys on indented lines below it`,
+			`app.yaml:2:48: hosts.intake.anti_affinity[1].group: is missing; add it (Group that should run on a different node)`,
 			`app.yaml:2:73: hosts.intake.anti_affinity[2].soft: unknown key; known keys: group, hard`}},
 		{"hosts of a group that contradict each other", "failback: immediate, failover: {within: 6h}, standby: warm}\n" +
 			"  b: {clustered: true, group: intake, failback: {window: \"22:00-04:00\"}, failover: {within: 360m}, standby: cold}\n" +
 			"  c: {clustered: true, group: intake, failover: {max: 3}", []string{
-			`app.yaml:3:39: hosts.b.failback: is not the same as hosts.intake.failback (app.yaml:2:29), and both hosts are in group intake; write it in one of them, or the same in both`,
-			`app.yaml:3:100: hosts.b.standby: is not the same as hosts.intake.standby (app.yaml:2:74), and both hosts are in group intake; write it in one of them, or the same in both`,
-			`app.yaml:4:39: hosts.c.failover: is not the same as hosts.intake.failover (app.yaml:2:50), and both hosts are in group intake; write it in one of them, or the same in both`}},
+			`app.yaml:3:39: hosts.b.failback: differs from hosts.intake.failback (app.yaml:2:29), and both hosts are in group intake; set it on only one host, or use the same value on both`,
+			`app.yaml:3:100: hosts.b.standby: differs from hosts.intake.standby (app.yaml:2:74), and both hosts are in group intake; set it on only one host, or use the same value on both`,
+			`app.yaml:4:39: hosts.c.failover: differs from hosts.intake.failover (app.yaml:2:50), and both hosts are in group intake; set it on only one host, or use the same value on both`}},
 		{"reference", "standby: '${env:X}'", []string{
 			`app.yaml:2:38: hosts.intake.standby: is "${env:X}", want one of cold, warm`,
-			`app.yaml:2:38: hosts.intake.standby: references are followed in the properties of endpoints only; write the value itself`}},
+			`app.yaml:2:38: hosts.intake.standby: references are only allowed in endpoint properties; use a literal value`}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			_, err := ParseDeployment("app.yaml", file(strings.Replace(goodDeployment, "clustered: true", "clustered: true, "+c.add, 1)), testFacts())
@@ -253,7 +253,7 @@ func TestWrongPolicies(t *testing.T) {
 	}
 }
 
-func TestWrongPinsOfAdapters(t *testing.T) {
+func TestInvalidAdapterPins(t *testing.T) {
 	_, err := ParseDeployment("app.yaml", file(goodDeployment+`
 adapters:
   fpt: {sha256: [`+sumA+`]}
@@ -264,12 +264,12 @@ adapters:
 `), testFacts())
 	wantFindings(t, err,
 		`app.yaml:17:3: adapters.fpt: there is no adapter "fpt"; did you mean ftp?`,
-		`app.yaml:18:18: adapters.ftp.sha256[0]: "abc" is not a SHA-256 checksum; write what sha256sum says of the adapter's binary: 64 hexadecimal digits`,
-		`app.yaml:18:89: adapters.ftp.sha256[2]: the checksum stands twice; remove one of them`,
-		`app.yaml:18:157: adapters.ftp.sha256[3]: is the number 7, want text; write it in quotes: "7"`,
-		`app.yaml:19:11: adapters.queue.sha256: is empty; write at least 1 (SHA-256 checksums of the binaries that may be used, as 64 hexadecimal digits)`,
-		`app.yaml:20:3: adapters.file.sha256: is missing; write it here (SHA-256 checksums of the binaries that may be used, as 64 hexadecimal digits)`,
-		`app.yaml:21:3: adapters.Queue: "Queue" cannot be a name here; names have up to 63 small letters, digits and dashes and begin with a letter or digit, such as queue`,
+		`app.yaml:18:18: adapters.ftp.sha256[0]: "abc" is not a SHA-256 checksum; use the 64 hexadecimal digits that sha256sum prints for the adapter binary`,
+		`app.yaml:18:89: adapters.ftp.sha256[2]: the checksum is listed twice; remove one of them`,
+		`app.yaml:18:157: adapters.ftp.sha256[3]: is the number 7, want a string; put it in quotes: "7"`,
+		`app.yaml:19:11: adapters.queue.sha256: is empty; list at least 1 (SHA-256 checksums of the allowed binaries, as 64 hexadecimal digits)`,
+		`app.yaml:20:3: adapters.file.sha256: is missing; add it (SHA-256 checksums of the allowed binaries, as 64 hexadecimal digits)`,
+		`app.yaml:21:3: adapters.Queue: "Queue" is not a valid name; names have up to 63 lowercase letters, digits and dashes, and start with a letter or digit, such as queue`,
 		`app.yaml:21:87: adapters.Queue.version: unknown key; known keys: sha256`,
 	)
 }

@@ -5,17 +5,17 @@ import (
 	"slices"
 )
 
-// queuePort is that of queue_server.listen unless it is set.
+// queuePort is the default port of queue_server.listen.
 const queuePort = "7949"
 
-// queueServer completes the section of the queue server.
+// queueServer validates the queue_server section and applies its defaults.
 func (c *nodeCheck) queueServer() {
 	q := &c.node.QueueServer
 	at := func(key string) keyPath { return keyPath{"queue_server", key} }
 	if !q.Enabled {
 		// The addresses belong here even if the cluster's settings enable the server.
 		if (q.Servers != 0 || q.MaxBytes != 0) && !c.isSuspect(at("enabled")) {
-			c.warnf(keyPath{"queue_server"}, "write enabled: true in it, or remove it", "does nothing without enabled: true, here or in the cluster's settings")
+			c.warnf(keyPath{"queue_server"}, "set enabled: true, or remove the section", "has no effect without enabled: true, here or in the cluster settings")
 		}
 		return
 	}
@@ -26,7 +26,7 @@ func (c *nodeCheck) queueServer() {
 		q.MaxBytes = DefaultQueueBytes
 	}
 	if q.Servers == 2 {
-		c.errorf(at("servers"), "write servers: 3, with a queue server on a third node, which may be a witness; or servers: 1 on one node alone", "are 2: without one of them the other could take nothing")
+		c.errorf(at("servers"), "set servers: 3 and run a queue server on a third node, which may be a witness, or set servers: 1 and run only one", "cannot be 2: losing either server would stop all queues")
 	}
 	c.queueListen(at("listen"))
 	if l := c.node.Listen; q.ClientListen != "" {
@@ -42,20 +42,20 @@ func (c *nodeCheck) queueListen(p keyPath) {
 		if c.isSuspect(keyPath{"listen", "cluster"}) {
 			return
 		}
-		host, _, _ := net.SplitHostPort(l.Cluster) // was checked
+		host, _, _ := net.SplitHostPort(l.Cluster) // already validated
 		q.Listen = net.JoinHostPort(host, queuePort)
 	}
 	host, port, ok := c.address(p, q.Listen)
 	switch {
 	case !ok || q.Servers == 1:
 	case host == "" || port == "0":
-		c.errorf(p, "write the address of this machine that the other nodes reach, such as 10.0.0.11:"+queuePort, "%s is no address that others can be told", quoted(q.Listen))
+		c.errorf(p, "use an address of this machine that the other nodes can reach, such as 10.0.0.11:"+queuePort, "%s cannot be advertised to other nodes", quoted(q.Listen))
 	case q.Listen == l.Gossip || q.Listen == l.Cluster || q.Listen == l.HTTP:
-		c.errorf(p, "choose another port", "%s is an address of listen, too", quoted(q.Listen))
+		c.errorf(p, "choose another port", "%s is already used in the listen section", quoted(q.Listen))
 	case loopback(q.Listen) && !loopback(l.Cluster):
-		c.errorf(p, "write an address of this machine that the other nodes reach", "%s is a loopback address while listen.cluster (%s) is not", quoted(q.Listen), l.Cluster)
+		c.errorf(p, "use an address of this machine that the other nodes can reach", "%s is a loopback address while listen.cluster (%s) is not", quoted(q.Listen), l.Cluster)
 	case !loopback(q.Listen) && !c.node.TLS.Enabled() && !c.node.TLS.Insecure && !c.isSuspect(keyPath{"tls"}):
-		c.errorf(p, "write tls: {ca: ..., cert: ..., key: ...}, or use a loopback address", "%s can be reached from other machines, and there is no tls section", quoted(q.Listen))
+		c.errorf(p, "add tls: {ca: ..., cert: ..., key: ...}, or use a loopback address", "%s can be reached from other machines, and there is no tls section", quoted(q.Listen))
 	case !c.node.TLS.Enabled() && c.node.Cluster.GossipKey == "":
 		c.warnf(p, "set cluster.gossip_key or a tls section on every node", "%s is not authenticated: any program that can connect to it can read and change all queues", quoted(q.Listen))
 	}

@@ -6,7 +6,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/overlap"
 )
 
-// reader is a receive location whose adapter can tell its source.
+// reader is a receive location whose source identity is known.
 type reader struct {
 	name, adapter, source string
 	endpoint              overlap.Endpoint
@@ -47,9 +47,10 @@ func (c *deploymentCheck) reads(adapter string) overlap.Rules {
 	return rules
 }
 
-// overlaps reports locations that take the same items: both would deliver an item, or one would
-// find it gone. That is only an error if the adapter says so, because other settings, such as
-// service windows, may keep the two apart. reported has the locations with a more serious finding.
+// overlaps reports locations that select the same items, so that both would deliver an item or
+// one would find it missing. This is an error only if the adapter declares it one, because other
+// settings, such as time windows, may keep the locations apart. Locations in reported already
+// have a more serious finding.
 func (c *deploymentCheck) overlaps(reported map[string]bool) {
 	bySource := map[string][]reader{}
 	for _, r := range c.readers() {
@@ -69,7 +70,7 @@ func (c *deploymentCheck) overlaps(reported map[string]bool) {
 			if rules.Requires != "" {
 				at = at.with(rules.Requires)
 			}
-			problem := strings.NewReplacer("{{other}}", c.spot(keyPath{"receive_locations", other.name, "endpoint"}), "{{shared}}", shared)
+			problem := strings.NewReplacer("{{other}}", c.formatPosition(keyPath{"receive_locations", other.name, "endpoint"}), "{{shared}}", shared)
 			c.add(severity, at, true, problem.Replace(rules.Problem), rules.Remedy)
 			break
 		}

@@ -6,14 +6,14 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// hidden stands for a value that may be secret.
+// hidden replaces a value that may be secret.
 const hidden = "***"
 
-// Redacted returns a deployment file without comments and without what may be secret: values that
-// an adapter's schema calls so, logins in addresses, and all texts of endpoints whose adapter is not
-// known here. References stay, because they have no value.
+// Redacted returns a deployment file without comments or possible secrets. It hides values that
+// an adapter's schema marks as secret, credentials in URLs, and all strings in endpoints of
+// unknown adapters. References are kept, because they contain no values.
 func Redacted(name string, data []byte, adapters map[string]AdapterFacts) ([]byte, error) {
-	d := &document{file: name, least: "a deployment"}
+	d := &document{file: name, minimal: "a deployment"}
 	d.parse(data)
 	if d.failed() {
 		return nil, d.findings.listed()
@@ -34,12 +34,12 @@ func Redacted(name string, data []byte, adapters map[string]AdapterFacts) ([]byt
 	}
 	out, err := yaml.Marshal(redact(plain, map[string]any{"properties": map[string]any{}}))
 	if err != nil {
-		return nil, fmt.Errorf("write %s without secrets: %w", name, err)
+		return nil, fmt.Errorf("redact %s: %w", name, err)
 	}
 	return out, nil
 }
 
-// redact hides what may be secret in a value that a schema is about; nil: nothing is known of it.
+// redact hides possible secrets in v. about is v's schema, or nil if it is unknown.
 func redact(v any, about map[string]any) any {
 	switch v := v.(type) {
 	case map[string]any:

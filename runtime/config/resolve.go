@@ -18,7 +18,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/secrets"
 )
 
-// maxReferenced bounds the file behind a ${file:...}.
+// maxReferenced is the maximum size of a file read by ${file:...}.
 const maxReferenced = 64 << 10
 
 // reference is one ${kind:argument} in a text, from start to end.
@@ -34,10 +34,9 @@ var (
 	variableName   = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 )
 
-// references returns the references of a text in order. "$${" is no reference
-// but stands for "${".
+// references returns the references in a string, in order. "$${" is an escape for "${".
 func references(text string) ([]reference, *referenceError) {
-	const forms = "write ${secret:NAME}, ${env:NAME}, ${file:/path} or ${command:NAME}, or $${ for the two characters themselves"
+	const forms = "use ${secret:NAME}, ${env:NAME}, ${file:/path} or ${command:NAME}, or $${ for a literal ${"
 	var out []reference
 	for at := 0; ; {
 		i := strings.Index(text[at:], "${")
@@ -51,7 +50,7 @@ func references(text string) ([]reference, *referenceError) {
 		}
 		n := strings.IndexByte(text[start:], '}')
 		if n < 0 {
-			return nil, &referenceError{"holds ${ without }", forms}
+			return nil, &referenceError{"contains ${ without a closing }", forms}
 		}
 		r := reference{start: start, end: start + n + 1}
 		r.kind, r.argument, _ = strings.Cut(text[start+2:start+n], ":")
@@ -66,24 +65,24 @@ func (r reference) check(forms string) *referenceError {
 	switch {
 	case !slices.Contains(referenceKinds, r.kind):
 		// Do not repeat the text: it may contain a secret.
-		return &referenceError{"holds a reference of an unknown kind", forms}
+		return &referenceError{"contains an unknown kind of reference", forms}
 	case r.kind == "secret" && !secrets.ValidName(r.argument):
-		return &referenceError{"holds a reference to a secret that cannot exist", secrets.NameRemedy}
+		return &referenceError{"contains a reference with an invalid secret name", secrets.NameRemedy}
 	case r.kind == "command" && !commandLine.MatchString(r.argument):
-		return &referenceError{"holds a reference to a command that cannot exist", "write ${command:NAME}, the name of a program in the node file's secrets.command_dir, and what it is given behind a space"}
+		return &referenceError{"contains a reference with an invalid command name", "use ${command:NAME ARGS}, where NAME is a program in the node's secrets.command_dir"}
 	case r.kind == "env" && !variableName.MatchString(r.argument):
-		return &referenceError{"holds a reference to a variable that cannot exist", "write ${env:NAME} with letters, digits and underscores"}
+		return &referenceError{"contains a reference with an invalid variable name", "use ${env:NAME} with only letters, digits and underscores"}
 	case r.kind == "file" && !filepath.IsAbs(r.argument):
-		return &referenceError{"holds a reference to a file without its whole path", "write ${file:/path}, beginning with a slash"}
+		return &referenceError{"contains a file reference with a relative path", "use ${file:/path} with an absolute path"}
 	}
 	return nil
 }
 
-// Resolver resolves references. The zero value knows variables and files.
+// Resolver resolves references. The zero value resolves only environment variables and files.
 type Resolver struct {
-	// Secret returns a secret of the cluster; nil: none can be opened here.
+	// Secret returns a cluster secret. It is nil if secrets are unavailable.
 	Secret func(name string) (string, error)
-	// CommandDir has the programs of ${command:NAME}; empty: none may be run.
+	// CommandDir contains the programs for ${command:NAME}. If it is empty, commands are disabled.
 	CommandDir string
 }
 
@@ -92,13 +91,15 @@ func Resolve(ctx context.Context, properties map[string]any) ([]byte, error) {
 	return Resolver{}.Resolve(ctx, properties)
 }
 
-// Resolve replaces the references in an endpoint's properties by what this node
-// holds, and returns the properties as JSON for the adapter. ${secret:NAME} is a secret of the
-// cluster, ${env:NAME} the variable of the running process, ${file:/path} the content of a file
-// of at most 64 KiB, and ${command:NAME} what a program prints, both without one line break at
-// the end; $${ becomes ${. What does not exist,
-// or is empty, is an error; all of them are returned at once, and none contains a
-// value. It reads files anew at every call and is safe for concurrent use.
+// Resolve replaces the references in an endpoint's properties with their values on this node,
+// and returns the properties as JSON for the adapter.
+//
+// ${secret:NAME} is a cluster secret, ${env:NAME} an environment variable, ${file:/path} the
+// content of a file of at most 64 KiB, and ${command:NAME} a program's output. The last two lose
+// one trailing line break. $${ becomes ${.
+//
+// A missing or empty value is an error. All errors are returned together, and none contains a
+// value. Resolve rereads files on every call and is safe for concurrent use.
 func (o Resolver) Resolve(ctx context.Context, properties map[string]any) ([]byte, error) {
 	var errs []error
 	resolved := o.resolveValue(ctx, properties, "", &errs)
@@ -107,7 +108,7 @@ func (o Resolver) Resolve(ctx context.Context, properties map[string]any) ([]byt
 	}
 	data, err := json.Marshal(resolved)
 	if err != nil {
-		return nil, errors.New("properties: a value cannot be written as JSON")
+		return nil, errors.New("properties: a value cannot be encoded as JSON")
 	}
 	return data, nil
 }
@@ -134,7 +135,7 @@ func (o Resolver) resolveValue(ctx context.Context, v any, path string, errs *[]
 	case string:
 		text, err := o.expand(ctx, v, true)
 		if err == nil && !utf8.ValidString(text) {
-			err = errors.New("what the reference leads to is not text in UTF-8")
+			err = errors.New("the referenced value is not valid UTF-8")
 		}
 		if err != nil {
 			*errs = append(*errs, fmt.Errorf("%s: %w", path, err))
@@ -173,7 +174,7 @@ func (o Resolver) expand(ctx context.Context, text string, trim bool) (string, e
 	return b.String(), nil
 }
 
-// register has the value masked in everything that this process emits from now on.
+// register masks the value in all later output of this process.
 func (r reference) register(value string) {
 	text := "${" + r.kind + ":" + r.argument + "}"
 	if r.kind == "secret" || r.kind == "command" {
@@ -190,7 +191,7 @@ func (o Resolver) read(ctx context.Context, r reference) (string, error) {
 	switch r.kind {
 	case "secret":
 		if o.Secret == nil {
-			return "", fmt.Errorf("${secret:%s} can be opened by a running node only", r.argument)
+			return "", fmt.Errorf("${secret:%s} can only be resolved by a running node", r.argument)
 		}
 		return o.Secret(r.argument)
 	case "command":
@@ -207,7 +208,7 @@ func (o Resolver) read(ctx context.Context, r reference) (string, error) {
 }
 
 func readReferenced(path string) (string, error) {
-	// A pipe would block, and a device never end.
+	// A pipe could block, and a device might never reach EOF.
 	info, err := os.Stat(path)
 	switch {
 	case errors.Is(err, os.ErrNotExist):
@@ -248,15 +249,14 @@ func eachReference(v any, do func(reference)) {
 			eachReference(item, do)
 		}
 	case string:
-		refs, _ := references(v) // a wrong one was refused when it was deployed
+		refs, _ := references(v) // invalid references were rejected at deployment
 		for _, r := range refs {
 			do(r)
 		}
 	}
 }
 
-// refuseReferences adds an error for every text that holds a reference where none
-// is followed.
+// refuseReferences adds an error for every string in v that contains a reference.
 func (d *document) refuseReferences(v any, p keyPath, remedy, problem string) {
 	switch v := v.(type) {
 	case map[string]any:

@@ -28,7 +28,7 @@ func TestReferencesAreResolved(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// One line break at the end is the editor's; the others belong to the secret.
+	// One trailing line break comes from the editor; any others belong to the secret.
 	want := `{"broker":"nats://queue.example:4222/queue.example","list":["queue.example",true,null],"literal":"${env:TEST_HOST} costs 5$",` +
 		`"password":"pass \"word\"\n","section":{"a":"queue.example"},"size":9007199254740993}`
 	if string(got) != want {
@@ -36,7 +36,7 @@ func TestReferencesAreResolved(t *testing.T) {
 	}
 }
 
-func TestAllThatCannotBeResolvedIsSaidWithoutValues(t *testing.T) {
+func TestResolveReportsAllErrorsWithoutValues(t *testing.T) {
 	dir := t.TempDir()
 	binary, empty, big := filepath.Join(dir, "binary"), filepath.Join(dir, "empty"), filepath.Join(dir, "big")
 	for path, content := range map[string]string{binary: "hunter2\xff", empty: "\n", big: strings.Repeat("x", maxReferenced+1)} {
@@ -63,12 +63,12 @@ func TestAllThatCannotBeResolvedIsSaidWithoutValues(t *testing.T) {
 	want := `a: environment variable TEST_NOT_SET is not set on this node; set it for the service
 b[0]: file /does/not/exist does not exist on this node
 c: file DIR is not a regular file
-d: what the reference leads to is not text in UTF-8
+d: the referenced value is not valid UTF-8
 e: ${file:DIR/empty} is empty on this node
 f: file DIR/big is larger than 64 KiB
 g: ${env:TEST_EMPTY} is empty on this node
-h: ${secret:hunter2} can be opened by a running node only
-i: holds ${ without }; write ${secret:NAME}, ${env:NAME}, ${file:/path} or ${command:NAME}, or $${ for the two characters themselves`
+h: ${secret:hunter2} can only be resolved by a running node
+i: contains ${ without a closing }; use ${secret:NAME}, ${env:NAME}, ${file:/path} or ${command:NAME}, or $${ for a literal ${`
 	if got != want {
 		t.Errorf("got:\n%s\nwant:\n%s", got, want)
 	}
@@ -87,7 +87,7 @@ func TestSecretsOfTheCluster(t *testing.T) {
 		if name != "bank" {
 			return "", errors.New("the cluster has no secret " + name)
 		}
-		return "two\nlines\n", nil // a secret is taken as it was given
+		return "two\nlines\n", nil // secrets are not trimmed
 	}}
 	properties := map[string]any{"password": "${secret:bank}", "list": []any{map[string]any{"a": "x-${secret:bank}${env:HOME}"}}}
 	data, err := r.Resolve(t.Context(), map[string]any{"password": "${secret:bank}"})
@@ -102,8 +102,8 @@ func TestSecretsOfTheCluster(t *testing.T) {
 	}
 }
 
-// A program tells a secret; neither its words nor what it prints stand in an error.
-func TestCommandsThatTellSecrets(t *testing.T) {
+// Errors contain neither the command's arguments nor its output.
+func TestCommandReferences(t *testing.T) {
 	dir := t.TempDir()
 	for name, script := range map[string]string{
 		"tell": `printf '%s\n' "$@"`, "fail": "echo hunter2; echo hunter2 >&2; exit 3", "flood": "yes hunter2", "none": "exit 0",
@@ -118,7 +118,7 @@ func TestCommandsThatTellSecrets(t *testing.T) {
 		t.Errorf("got %s, %v; want %s: no shell reads the words", data, err, want)
 	}
 	for command, want := range map[string]string{
-		"fail hunter2": "exit status 3", "flood": "more than 64 KiB", "none": "is empty", "missing": "no such file", "../tell x": "cannot exist", "": "cannot exist",
+		"fail hunter2": "exit status 3", "flood": "more than 64 KiB", "none": "is empty", "missing": "no such file", "../tell x": "invalid command name", "": "invalid command name",
 	} {
 		_, err := r.Resolve(t.Context(), map[string]any{"a": "${command:" + command + "}"})
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {

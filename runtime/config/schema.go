@@ -15,14 +15,14 @@ import (
 	"golang.org/x/text/message"
 )
 
-// schema is a JSON Schema, to validate with and to read.
+// schema is a JSON Schema in compiled and raw form.
 type schema struct {
 	compiled *jsonschema.Schema
 	raw      map[string]any
 }
 
-// compileSchema takes a JSON Schema (2020-12 unless it says otherwise). It may
-// refer to nothing outside of itself.
+// compileSchema compiles a JSON Schema (draft 2020-12 by default). External references are not
+// allowed.
 func compileSchema(data []byte) (*schema, error) {
 	const url = "urn:fairlead:schema" // a relative one would need the working directory
 	doc, err := jsonschema.UnmarshalJSON(bytes.NewReader(data))
@@ -52,7 +52,7 @@ func object(s map[string]any, key string) map[string]any {
 	return o
 }
 
-// subschema returns what a schema says of a key or an index, nil if nothing.
+// subschema returns the schema at a path of keys and indexes, or nil.
 func subschema(root map[string]any, segments ...string) map[string]any {
 	s := resolveRef(root, root)
 	for _, segment := range segments {
@@ -70,7 +70,7 @@ func subschema(root map[string]any, segments ...string) map[string]any {
 
 // resolveRef follows a reference within the schema.
 func resolveRef(root, s map[string]any) map[string]any {
-	for range 8 { // against references in a circle
+	for range 8 { // guards against reference cycles
 		ref, ok := s["$ref"].(string)
 		if !ok || !strings.HasPrefix(ref, "#/") {
 			return s
@@ -85,13 +85,13 @@ func resolveRef(root, s map[string]any) map[string]any {
 	return s
 }
 
-// properties returns the names a schema knows.
+// properties returns a schema's sorted property names.
 func properties(s map[string]any) []string {
 	return sortedKeys(object(s, "properties"))
 }
 
-// withDefaults sets in v, and below it, what the schema has defaults for and v
-// lacks. Sections are made where they may hold a default.
+// withDefaults recursively sets the schema's defaults for keys that v lacks, creating nested
+// mappings as needed.
 func withDefaults(root, s, v map[string]any) map[string]any {
 	s = resolveRef(root, s)
 	for name := range object(s, "properties") {
@@ -119,7 +119,7 @@ func withDefaults(root, s, v map[string]any) map[string]any {
 	return v
 }
 
-// violation is one leaf of a schema's verdict.
+// violation is one leaf of a validation error tree.
 type violation struct {
 	at   keyPath // relative to the validated value
 	kind jsonschema.ErrorKind
@@ -140,7 +140,7 @@ func (s *schema) violations(v any) ([]violation, error) {
 	walk = func(e *jsonschema.ValidationError) {
 		switch e.ErrorKind.(type) {
 		case *kind.AnyOf, *kind.OneOf, *kind.Not, *kind.PropertyNames, *kind.Contains:
-			// What is below speaks of alternatives, of which none need be meant.
+			// The causes describe alternatives, and the user may have intended none of them.
 		default:
 			if len(e.Causes) > 0 {
 				for _, c := range e.Causes {
@@ -157,15 +157,14 @@ func (s *schema) violations(v any) ([]violation, error) {
 
 var english = message.NewPrinter(language.English)
 
-// check validates the value that stands at base, adds what is wrong, except where
-// a finding has been made already, and returns the paths of wrong values and
-// unknown keys.
+// check validates the value at base and adds findings for paths that have none yet. It returns
+// the paths of invalid values and unknown keys.
 func (d *document) check(s *schema, base keyPath, v any) ([]keyPath, error) {
 	found, err := s.violations(v)
 	if err != nil {
 		return nil, err
 	}
-	// Unknown keys come first: one may be the misspelt name of a missing one.
+	// Unknown keys come first, because one may be a misspelling of a missing key.
 	slices.SortStableFunc(found, func(a, b violation) int { return cmp.Compare(a.rank(), b.rank()) })
 	var wrong []keyPath
 	for _, f := range found {
@@ -175,11 +174,11 @@ func (d *document) check(s *schema, base keyPath, v any) ([]keyPath, error) {
 		}
 		wrong = append(wrong, d.explain(s, base, f)...)
 	}
-	return append(wrong, d.endless(s, base, v)...), nil
+	return append(wrong, d.overflows(s, base, v)...), nil
 }
 
-// endless refuses durations that are too long for Go's type.
-func (d *document) endless(s *schema, base keyPath, v any) (wrong []keyPath) {
+// overflows rejects durations that overflow time.Duration.
+func (d *document) overflows(s *schema, base keyPath, v any) (wrong []keyPath) {
 	eachText(s.raw, s.raw, v, base, func(sub map[string]any, text string, at keyPath) {
 		if !isDuration(sub) || d.isHandled(at) || d.isSuspect(at) {
 			return
@@ -188,7 +187,7 @@ func (d *document) endless(s *schema, base keyPath, v any) (wrong []keyPath) {
 			return
 		}
 		if _, err := time.ParseDuration(text); err != nil {
-			d.errorf(at, "write "+longest+" or less", "is %s, which is longer than a duration can be", quoted(text))
+			d.errorf(at, "use "+longest+" or less", "is %s, which exceeds the maximum duration", quoted(text))
 			d.suspect(at)
 			wrong = append(wrong, at)
 		}
@@ -206,8 +205,7 @@ func (v violation) rank() int {
 	return 1
 }
 
-// suspect marks a value that is wrong or has a misspelt key, so that rules which depend on the value
-// are not checked.
+// suspect marks a value as invalid or misspelled, so that rules that depend on it are skipped.
 func (d *document) suspect(p keyPath) {
 	if d.suspects == nil {
 		d.suspects = map[string]bool{}
@@ -225,7 +223,7 @@ func (d *document) isSuspect(p keyPath) bool {
 	return false
 }
 
-// handle marks a value: neither the value nor its parts get a further finding.
+// handle suppresses further findings for a value and its descendants.
 func (d *document) handle(p keyPath) {
 	if d.handled == nil {
 		d.handled = map[string]bool{}
@@ -265,16 +263,16 @@ func (d *document) explain(s *schema, base keyPath, v violation) []keyPath {
 	case *kind.Required:
 		for _, name := range k.Missing {
 			if !d.isSuspect(p.with(name)) {
-				d.add(Error, p.with(name), true, "is missing", "write it here"+aboutOf(subschema(s.raw, v.at.with(name)...)))
+				d.add(Error, p.with(name), true, "is missing", "add it"+descriptionOf(subschema(s.raw, v.at.with(name)...)))
 			}
 			d.suspect(p.with(name))
 		}
 		return nil
 	case *kind.PropertyNames:
-		// The library does not say reliably where. Names of our own files are
-		// checked by a rule.
+		// The library does not report a reliable position. Names outside endpoints have their
+		// own check.
 		if len(base) > 0 {
-			d.errorf(base, "rename it", "holds the key %s, which the adapter does not allow", quoted(k.Property))
+			d.errorf(base, "rename it", "contains the key %s, which the adapter does not allow", quoted(k.Property))
 		}
 		return nil
 	default:

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// A service's user may not be allowed to look at the directory that the node was started in.
+// The service user may lack access to the node's working directory.
 func TestSchemasAreReadWithoutAWorkingDirectory(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "gone")
 	if err := os.Mkdir(dir, 0o700); err != nil {

@@ -7,15 +7,15 @@ import (
 	"strings"
 )
 
-// accessRoles are the roles at the API, as runtime/api has them.
+// accessRoles must match the roles in runtime/api.
 var accessRoles = []string{"viewer", "operator", "admin"}
 
-// signIn checks the section about people who sign in elsewhere.
+// signIn validates the sign_in section.
 func (c *nodeCheck) signIn() {
 	s, at := &c.node.SignIn, keyPath{"sign_in"}
 	if s.Issuer == "" {
 		if s.ClientID != "" || len(s.Roles) > 0 {
-			c.errorf(at, "write issuer: https://...", "names no issuer")
+			c.errorf(at, "set issuer: https://...", "has no issuer")
 		}
 		return
 	}
@@ -24,33 +24,33 @@ func (c *nodeCheck) signIn() {
 		c.webAddress(at.with("address"), s.Address)
 	}
 	if s.ClientID == "" {
-		c.errorf(at, "write client_id, as the issuer has it", "says not under which name the issuer knows Fairlead")
+		c.errorf(at, "set client_id to the ID registered at the issuer", "has no client ID")
 	}
 	if len(s.Roles) == 0 {
-		c.errorf(at, "write roles: {edi-admins: admin}, with values of the claim", "gives nobody a role")
+		c.errorf(at, "map claim values to roles, as in roles: {edi-admins: admin}", "has no roles")
 	}
 	for _, value := range sortedKeys(s.Roles) {
 		if role := s.Roles[value]; !slices.Contains(accessRoles, role) {
-			c.errorf(at.with("roles", value), "write viewer, operator or admin", "%s is no role", quoted(role))
+			c.errorf(at.with("roles", value), "use viewer, operator or admin", "%s is not a role", quoted(role))
 		}
 	}
 	for _, value := range sortedKeys(s.Groups) {
 		if s.Roles[value] != "operator" {
-			c.errorf(at.with("groups", value), "write "+value+": operator under roles", "limits %s, which makes no operators", quoted(value))
+			c.errorf(at.with("groups", value), "add "+value+": operator under roles", "restricts %s, which does not have the operator role", quoted(value))
 		}
-		const remedy = "write the groups with spaces between them, or remove the line"
+		const remedy = "list the groups separated by spaces, or remove the line"
 		switch groups := s.Groups[value]; {
 		case strings.TrimSpace(groups) == "":
-			c.errorf(at.with("groups", value), remedy, "names no group, and would be for all")
+			c.errorf(at.with("groups", value), remedy, "is empty, which would allow all groups")
 		case strings.Contains(groups, ","):
-			c.errorf(at.with("groups", value), remedy, "%s has a comma", quoted(groups))
+			c.errorf(at.with("groups", value), remedy, "%s contains a comma", quoted(groups))
 		}
 	}
 	refs, err := references(s.ClientSecret.Reveal())
 	if err != nil {
 		c.errorf(at.with("client_secret"), err.remedy, "%s", err.problem)
 	} else if s.ClientSecret != "" && len(refs) == 0 {
-		c.warnf(at.with("client_secret"), "run `fairlead secret set oidc` and write ${secret:oidc}", "stands in the file, where everybody can read it who reads the file")
+		c.warnf(at.with("client_secret"), "run `fairlead secret set oidc` and use ${secret:oidc}", "is a secret stored in plain text")
 	}
 }
 
@@ -60,16 +60,15 @@ func (n *Node) RequiresAuthentication() bool {
 	return n.Listen.HTTPAccess == HTTPToken || n.SignIn.Issuer != ""
 }
 
-// webAddress refuses addresses without TLS, over which anybody on the way could sign in: except on
-// this machine.
+// webAddress requires HTTPS, except on loopback, because an eavesdropper could otherwise sign in.
 func (c *nodeCheck) webAddress(p keyPath, address string) {
 	u, err := url.Parse(address)
 	switch {
 	case err != nil || u.Host == "" || u.RawQuery != "" || u.Fragment != "" || u.User != nil:
-		c.errorf(p, "write it as https://host/path", "%s is not an address of HTTPS", quoted(address))
+		c.errorf(p, "use a form such as https://host/path", "%s is not an HTTPS URL", quoted(address))
 	case u.Scheme == "https":
 	case u.Scheme != "http" || !localName(u.Hostname()):
-		c.errorf(p, "write https://"+strings.TrimPrefix(address, u.Scheme+"://"), "is not encrypted")
+		c.errorf(p, "use https://"+strings.TrimPrefix(address, u.Scheme+"://"), "is not encrypted")
 	}
 }
 

@@ -9,6 +9,6 @@ func (n *Node) IsStandalone() bool {
 func (c *nodeCheck) standalone() {
 	if cluster := c.node.Cluster; c.node.IsStandalone() && (cluster.BootstrapExpect != 1 || len(cluster.Join) > 0) {
 		c.errorf(keyPath{"cluster", "standalone"}, "remove it, or use `fairlead cluster init` and `fairlead cluster join`",
-			"keeps other nodes out, but join or bootstrap_expect expects some")
+			"blocks other nodes, but join or bootstrap_expect requires them")
 	}
 }

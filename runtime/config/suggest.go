@@ -8,12 +8,12 @@ import (
 	"github.com/fairlead-io/fairlead/internal/spelling"
 )
 
-// mostMeant bounds the findings with a suggestion. Suggestions take time, and few of the later
-// findings are listed.
-const mostMeant = 10 * mostListed
+// maxSuggestions limits the number of findings that get a spelling suggestion. Suggestions are
+// slow, and few of the later findings are listed.
+const maxSuggestions = 10 * maxListed
 
 func (d *document) didYouMean(word string, known []string) string {
-	if len(d.findings) > mostMeant {
+	if len(d.findings) > maxSuggestions {
 		return ""
 	}
 	return didYouMean(word, known)
@@ -46,8 +46,8 @@ func didYouMean(word string, known []string) string {
 	return ""
 }
 
-// suggestion is the remedy for an unknown word: what was probably meant, or what
-// there is; otherwise is used when there is nothing.
+// suggestion returns the remedy for an unknown word: a likely spelling, else the known words,
+// else otherwise.
 func (d *document) suggestion(word string, known []string, what, otherwise string) string {
 	if k := d.didYouMean(word, known); k != "" {
 		return "did you mean " + k + "?"
@@ -58,7 +58,7 @@ func (d *document) suggestion(word string, known []string, what, otherwise strin
 	return what + ": " + list(known)
 }
 
-// list writes the words in order, up to a bound.
+// list joins words with commas, truncating long lists.
 func list(words []string) string {
 	const most = 24
 	words = slices.Clone(words)

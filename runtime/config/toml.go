@@ -13,13 +13,12 @@ import (
 	"github.com/pelletier/go-toml/v2/unstable"
 )
 
-// parseTOML reads a TOML file: the values by koanf's parser, then the places of
-// the keys from the syntax tree. Values have no places of their own; messages
-// point to their keys.
+// parseTOML reads a TOML file: values with koanf's parser, and key positions from the syntax
+// tree. Values have no positions, so findings point to their keys.
 func (d *document) parseTOML(data []byte) *tree {
-	// The library recurses for every bracket, without a bound of its own.
+	// The library recurses at every bracket and has no depth limit.
 	if deepest(data) > maxDepth {
-		d.syntax(position{1, 1}, "is nested too deeply", "nest less deeply")
+		d.syntax(position{1, 1}, "is nested too deeply", "reduce the nesting")
 		return nil
 	}
 	values, err := toml.Parser().Unmarshal(data)
@@ -29,12 +28,12 @@ func (d *document) parseTOML(data []byte) *tree {
 		if errors.As(err, &wrong) {
 			at.line, at.column = wrong.Position()
 		} else if key, first, second, ok := tomlTwice(data); ok {
-			// The library does not say where.
-			d.syntax(second, fmt.Sprintf("key %s stands twice; the first is at line %d", quoted(key), first.line), "remove one of them")
+			// The library does not report the position.
+			d.syntax(second, fmt.Sprintf("duplicate key %s, first defined on line %d", quoted(key), first.line), "remove one of them")
 			return nil
 		}
 		text := strings.TrimPrefix(err.Error(), "toml: ")
-		d.syntax(at, "is not TOML: "+text, "look for a missing quote, a missing bracket or a key that stands twice")
+		d.syntax(at, "invalid TOML: "+text, "check for a missing quote, a missing bracket or a duplicate key")
 		return nil
 	}
 	places, written := tomlPlaces(data)
@@ -47,8 +46,8 @@ func (d *document) parseTOML(data []byte) *tree {
 	return root
 }
 
-// deepest returns how many brackets are open at most. Brackets in texts and
-// comments count too, which is good enough for a bound.
+// deepest returns the maximum bracket depth. It also counts brackets in strings and comments,
+// which is accurate enough for a limit.
 func deepest(data []byte) int {
 	depth, most := 0, 0
 	for _, c := range data {
@@ -87,7 +86,7 @@ func (d *document) tomlTree(v any, path []string, places map[string]position, pa
 		return t
 	case float64:
 		if math.IsNaN(v) || math.IsInf(v, 0) {
-			d.syntax(at, "is not a finite number", "write a number such as 1.5")
+			d.syntax(at, "is not a finite number", "use a number such as 1.5")
 			return &tree{key: at, at: at}
 		}
 		return &tree{key: at, at: at, value: v}
@@ -98,8 +97,7 @@ func (d *document) tomlTree(v any, path []string, places map[string]position, pa
 	}
 }
 
-// tomlPlaces returns where the keys stand, and how their numbers are written, by their
-// joined paths.
+// tomlPlaces returns the position of each key and the spelling of each number, by joined path.
 func tomlPlaces(data []byte) (places map[string]position, written map[string]string) {
 	r := tomlReader{data: data, places: map[string]position{}, written: map[string]string{}, tables: map[string]int{}}
 	p := unstable.Parser{}
@@ -132,7 +130,7 @@ func tomlTwice(data []byte) (key string, first, second position, found bool) {
 		e := p.Expression()
 		if e.Kind != unstable.Table && e.Kind != unstable.KeyValue {
 			if e.Kind == unstable.ArrayTable {
-				seen = map[string]position{} // its tables begin anew
+				seen = map[string]position{} // each entry has its own keys
 				r.prefix = r.note(nil, e.Key())
 			}
 			continue

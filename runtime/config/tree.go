@@ -8,9 +8,9 @@ import (
 )
 
 const (
-	// maxFileBytes bounds a file: a deployment is one entry of the ledger.
+	// maxFileBytes limits the file size, because a deployment is a single ledger entry.
 	maxFileBytes = 1 << 20
-	// maxDepth and maxNodes bound what a small file can unfold to.
+	// maxDepth and maxNodes limit how far a small file can expand.
 	maxDepth = 64
 	maxNodes = 200_000
 )
@@ -26,16 +26,16 @@ const (
 // position counts from 1; the zero position is none.
 type position struct{ line, column int }
 
-// tree is one value of a file, with the place where it stands.
+// tree is a parsed value with its position.
 type tree struct {
 	kind treeKind
-	// key is where the value's key stands, if it has one; at the value itself.
+	// key is the position of the value's key, if it has one; at is the position of the value.
 	key, at position
 	keys    []string // of a map, in the file's order
 	fields  map[string]*tree
 	items   []*tree
 	value   any // of a scalar: string, bool, int64, uint64, float64 or nil
-	// written is the file's spelling of a value that is no text: 0640 has the value 416.
+	// written is the original spelling of a value that is not a string, such as 0640 for 416.
 	written string
 }
 
@@ -82,7 +82,7 @@ func (t *tree) where() position {
 	return t.at
 }
 
-// plain returns the value as JSON knows it: map[string]any, []any and scalars.
+// plain converts the tree to map[string]any, []any and scalars.
 func (t *tree) plain() any {
 	switch t.kind {
 	case mapKind:
@@ -102,8 +102,8 @@ func (t *tree) plain() any {
 	}
 }
 
-// fill makes an empty section of a key without a value where a section belongs:
-// one whose lines are all commented out counts as left out.
+// fill replaces a null with an empty mapping where the schema expects one, so that a section
+// whose lines are all commented out counts as omitted.
 func (t *tree) fill(schema map[string]any) {
 	for _, k := range t.keys {
 		v, sub := t.fields[k], subschema(schema, k)
@@ -121,17 +121,17 @@ func (t *tree) fill(schema map[string]any) {
 // means that the file could not be parsed.
 func (d *document) parse(data []byte) {
 	if len(data) > maxFileBytes {
-		d.syntax(position{1, 1}, "is larger than 1 MiB", "split it, or look whether it is the right file")
+		d.syntax(position{1, 1}, "is larger than 1 MiB", "split it, or check that this is the right file")
 		return
 	}
 	data = bytes.TrimPrefix(data, []byte("\xef\xbb\xbf"))
 	d.lines = bytes.Split(data, []byte("\n"))
 	if at, bad := firstUnreadable(data); bad {
-		d.syntax(at, "holds a byte that is not readable text", "save the file as UTF-8 without control characters")
+		d.syntax(at, "contains invalid UTF-8 or a control character", "save the file as UTF-8 without control characters")
 		return
 	}
 	if len(bytes.TrimSpace(data)) == 0 {
-		d.syntax(position{1, 1}, "the file is empty", "write "+d.least)
+		d.syntax(position{1, 1}, "the file is empty", "add "+d.minimal)
 		return
 	}
 	switch strings.ToLower(filepath.Ext(d.file)) {
@@ -143,12 +143,12 @@ func (d *document) parse(data []byte) {
 		d.root = d.parseYAML(data)
 	}
 	if d.root != nil && d.root.kind != mapKind {
-		d.syntax(d.root.at, "holds "+describe(d.root.plain(), d.root.written)+", want keys and values", "write "+d.least)
+		d.syntax(d.root.at, "contains "+describe(d.root.plain(), d.root.written)+", want keys and values", "add "+d.minimal)
 		d.root = nil
 	}
 }
 
-// firstUnreadable finds the first byte that no editor shows.
+// firstUnreadable finds the first control character or invalid UTF-8 byte.
 func firstUnreadable(data []byte) (position, bool) {
 	for i := 0; i < len(data); {
 		r, n := utf8.DecodeRune(data[i:])
@@ -161,7 +161,7 @@ func firstUnreadable(data []byte) (position, bool) {
 	return position{}, false
 }
 
-// positionOf returns the place of a byte.
+// positionOf converts a byte offset to a position.
 func positionOf(data []byte, offset int) position {
 	offset = max(0, min(offset, len(data)))
 	before := data[:offset]

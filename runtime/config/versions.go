@@ -9,14 +9,13 @@ import (
 	"strings"
 )
 
-// words are the keys of a deployment, section by section, and the values of those keys
-// that take one of a few, with the version of the ledger's state machine that
-// brought them. Nodes of the first version refuse a deployment with other keys and run
-// nothing, so none is written while a cluster may have such nodes. The default of a new
-// key has to be what nodes did before there was one.
+// keyVersions lists the deployment keys and enum values of each section, with the ledger version that
+// introduced them. Version 2 nodes reject a deployment with unknown keys and then run nothing,
+// so newer keys are not stored while such nodes may exist. A new key's default must match the
+// behavior before the key existed.
 //
-// A * stands for any name or index. What is below endpoint belongs to the adapters.
-var words = []newWords{
+// A * matches any name or index. Keys under endpoint belong to the adapters.
+var keyVersions = []keyVersion{
 	{2, "", "hosts receive_locations send_ports routes adapters"},
 	{2, "hosts.*", "clustered group possible_owners preferred_owners failback restart failover anti_affinity standby drain_timeout"},
 	{3, "hosts.*", "limits"},
@@ -46,15 +45,15 @@ var words = []newWords{
 	{2, "adapters.*", "sha256"},
 }
 
-type newWords struct {
+type keyVersion struct {
 	since          uint32
 	section, names string
 }
 
-// wordsOf returns the words of a section with their versions; none if it has no words.
-func wordsOf(section keyPath) map[string]uint32 {
+// keyVersionsOf returns a section's keys and enum values with their versions.
+func keyVersionsOf(section keyPath) map[string]uint32 {
 	found, name := map[string]uint32{}, strings.Join(section, ".")
-	for _, w := range words {
+	for _, w := range keyVersions {
 		if w.section == name {
 			for _, word := range strings.Fields(w.names) {
 				found[word] = w.since
@@ -64,7 +63,7 @@ func wordsOf(section keyPath) map[string]uint32 {
 	return found
 }
 
-// NeedsVersionError says that nodes of an earlier version would not carry out a deployment.
+// NeedsVersionError reports a deployment that nodes of an earlier version could not run.
 type NeedsVersionError struct {
 	// Key is the path of a key in the deployment, such as receive_locations.orders.source.
 	Key string
@@ -73,12 +72,12 @@ type NeedsVersionError struct {
 }
 
 func (e *NeedsVersionError) Error() string {
-	return fmt.Sprintf("%s needs version %d of the ledger", e.Key, e.Version)
+	return fmt.Sprintf("%s requires ledger version %d", e.Key, e.Version)
 }
 
-// EncodeFor writes the deployment for nodes that may know no later version of the ledger's
-// state machine than the given one. A newer key is left out if it has its default; else
-// the error is of type [*NeedsVersionError].
+// EncodeFor encodes the deployment for nodes that support at most the given ledger version. A
+// newer key is omitted if it has its default value; otherwise the error is a
+// [*NeedsVersionError].
 func (d *Deployment) EncodeFor(version uint32) ([]byte, error) {
 	whole, err := d.Encode()
 	if err != nil {
@@ -88,7 +87,7 @@ func (d *Deployment) EncodeFor(version uint32) ([]byte, error) {
 	if err := decodeExactly(whole, &tree); err != nil {
 		return nil, fmt.Errorf("encode deployment: %w", err)
 	}
-	newer := takeNewer(max(version, words[0].since), nil, nil, tree)
+	newer := takeNewer(max(version, keyVersions[0].since), nil, nil, tree)
 	if len(newer) == 0 {
 		return whole, nil
 	}
@@ -119,7 +118,7 @@ func (d *Deployment) Is(encoded []byte) bool {
 	return err1 == nil && err2 == nil && bytes.Equal(is, want)
 }
 
-// readAgain returns what nodes make of an encoded deployment, defaults included.
+// readAgain decodes an encoded deployment as a node would, including defaults.
 func readAgain(data []byte) (tree map[string]any, err error) {
 	d, err := DecodeDeployment(data)
 	if err != nil {
@@ -131,18 +130,18 @@ func readAgain(data []byte) (tree map[string]any, err error) {
 	return tree, decodeExactly(data, &tree)
 }
 
-// newerWord is a key, or the value of one, that a version does not know.
-type newerWord struct {
+// newerKey is a key or enum value that a version does not support.
+type newerKey struct {
 	path  keyPath
 	since uint32
 	value any
 }
 
-// takeNewer takes the words that a version does not know out of an encoded deployment.
-// The section is the path with * for names and indexes.
-func takeNewer(version uint32, path, section keyPath, v any) (newer []newerWord) {
-	known := wordsOf(section)
-	named := len(known) == 0 && len(wordsOf(section.with("*"))) > 0
+// takeNewer removes and returns the keys that a version does not support. section is the path
+// with * in place of names and indexes.
+func takeNewer(version uint32, path, section keyPath, v any) (newer []newerKey) {
+	known := keyVersionsOf(section)
+	named := len(known) == 0 && len(keyVersionsOf(section.with("*"))) > 0
 	switch v := v.(type) {
 	case map[string]any:
 		for _, key := range sortedKeys(v) {
@@ -152,10 +151,10 @@ func takeNewer(version uint32, path, section keyPath, v any) (newer []newerWord)
 			}
 			since := known[key]
 			if text, ok := v[key].(string); ok {
-				since = max(since, wordsOf(below)[text])
+				since = max(since, keyVersionsOf(below)[text])
 			}
 			if since > version {
-				newer = append(newer, newerWord{at, since, v[key]})
+				newer = append(newer, newerKey{at, since, v[key]})
 				delete(v, key)
 			} else if since > 0 || named {
 				newer = append(newer, takeNewer(version, at, below, v[key])...)

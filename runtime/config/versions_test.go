@@ -8,8 +8,7 @@ import (
 	"testing"
 )
 
-// wordsOfSchema collects the keys of a schema's sections, and the values of its keys that
-// take one of a few.
+// wordsOfSchema collects a schema's keys and enum values by section.
 func wordsOfSchema(section string, s map[string]any, into map[string][]string) {
 	for _, word := range properties(s) {
 		into[section] = append(into[section], word)
@@ -31,7 +30,7 @@ func wordsOfSchema(section string, s map[string]any, into map[string][]string) {
 	}
 }
 
-func TestEveryKeyOfADeploymentSaysWhichVersionBroughtIt(t *testing.T) {
+func TestEveryDeploymentKeyHasAVersion(t *testing.T) {
 	s, err := deploymentSchema()
 	if err != nil {
 		t.Fatal(err)
@@ -42,9 +41,9 @@ func TestEveryKeyOfADeploymentSaysWhichVersionBroughtIt(t *testing.T) {
 		t.Fatalf("the schema is not read: got %v", all)
 	}
 	for _, section := range sortedKeys(all) {
-		listed := wordsOf(strings.Split(section, "."))
+		listed := keyVersionsOf(strings.Split(section, "."))
 		if section == "" {
-			listed = wordsOf(nil)
+			listed = keyVersionsOf(nil)
 		}
 		for _, word := range all[section] {
 			if listed[word] == 0 {
@@ -58,21 +57,21 @@ func TestEveryKeyOfADeploymentSaysWhichVersionBroughtIt(t *testing.T) {
 	}
 }
 
-// withWords has some words count as those of version 9.
+// withWords marks some keys as introduced in version 9.
 func withWords(t *testing.T, section, names string) {
 	t.Helper()
-	before := words
-	t.Cleanup(func() { words = before })
-	words = slices.Clone(words)
-	for i, w := range words {
+	before := keyVersions
+	t.Cleanup(func() { keyVersions = before })
+	keyVersions = slices.Clone(keyVersions)
+	for i, w := range keyVersions {
 		if w.section == section {
-			words[i].names = strings.Join(slices.DeleteFunc(strings.Fields(w.names), func(n string) bool { return slices.Contains(strings.Fields(names), n) }), " ")
+			keyVersions[i].names = strings.Join(slices.DeleteFunc(strings.Fields(w.names), func(n string) bool { return slices.Contains(strings.Fields(names), n) }), " ")
 		}
 	}
-	words = append(words, newWords{9, section, names})
+	keyVersions = append(keyVersions, keyVersion{9, section, names})
 }
 
-func TestADeploymentForAnEarlierVersionHasNoneOfTheNewerKeys(t *testing.T) {
+func TestEncodeForOmitsNewerKeys(t *testing.T) {
 	text := strings.NewReplacer("{clustered: true}", "{clustered: true, standby: warm}",
 		"adapter: ftp", "adapter: ftp\n    track: content\n    schedule: {cron: '@daily'}").Replace(goodDeployment)
 	for _, c := range []struct{ name, section, names, needs string }{
@@ -114,7 +113,7 @@ func TestADeploymentForAnEarlierVersionHasNoneOfTheNewerKeys(t *testing.T) {
 	}
 }
 
-func TestTheFirstVersionKnowsNoSources(t *testing.T) {
+func TestSourceKeyRequiresVersion3(t *testing.T) {
 	for _, key := range []string{"source: 'ftp://x'", "was: other"} {
 		d := mustParse(t, strings.Replace(goodDeployment, "adapter: ftp", "adapter: ftp\n    "+key, 1))
 		var needs *NeedsVersionError
@@ -127,7 +126,7 @@ func TestTheFirstVersionKnowsNoSources(t *testing.T) {
 	}
 }
 
-func TestKeysOfALaterVersionAreLeftAlone(t *testing.T) {
+func TestDecodeIgnoresUnknownKeys(t *testing.T) {
 	d, err := DecodeDeployment([]byte(`{"maps":[1],"hosts":{"x":{"clustered":true,"quorum":1,"failover":{"min":1},"failback":{"window":"22:00-04:00","timezone":"UTC","days":"mo"},
 "anti_affinity":[{"group":"y","soft":true}]}},"adapters":{"ftp":{"sha256":["aa"],"md5":"1"}},"routes":[{"to":["out"],"else":{}}],
 "receive_locations":{"in":{"host":"x","adapter":"ftp","endpoint":{"size":9007199254740993},"labels":{"a":[{}]},"schedule":{"every":"7s","jitter":0.5}}},

@@ -11,25 +11,23 @@ import (
 )
 
 const (
-	// watchInterval is the time between two looks at a watched file.
+	// watchInterval is the polling interval.
 	watchInterval = time.Second
-	// watchDebounce is how long a changed file must stay as it is before it is
-	// read, so that half a file is not taken for the whole.
+	// watchDebounce is how long a changed file must be stable before it is read, to avoid
+	// reading a partial write.
 	watchDebounce = 250 * time.Millisecond
 )
 
-// Watch calls changed with the content of the file: first with what it holds now,
-// then whenever it holds something else. It returns when ctx ends, with nil, or at
-// once if the file cannot be read at the beginning.
+// Watch calls changed with the file's content, first immediately and then after each change. It
+// returns nil when ctx ends, or an error if the first read fails.
 //
-// It looks at time and size every second and reads the file only when they differ
-// and have been the same for 250 ms; what has the same content as before is not
-// reported. It polls, because that works on every file system and survives editors
-// that replace the file and volumes that swap links. While the file is missing or
-// unreadable nothing is reported to changed: what was read last stays in force.
-// failed, if given, is told why, once per cause.
+// Watch polls the modification time and size every second, and reads the file once they have
+// changed and then been stable for 250 ms. Unchanged content is not reported. Polling works on
+// every file system, with editors that replace the file and with volumes that swap symlinks.
+// While the file is missing or unreadable, changed is not called, and failed is called once per
+// distinct error.
 //
-// changed and failed are called one after the other, from the caller's goroutine.
+// Both callbacks run in the caller's goroutine.
 func Watch(ctx context.Context, path string, changed func(data []byte), failed ...func(error)) error {
 	w := watch{path: path}
 	data, err := w.read()
@@ -87,7 +85,7 @@ func (w *watch) next(ctx context.Context) ([]byte, error) {
 			break
 		}
 		if err != nil {
-			return nil, nil // gone again; the next look says so
+			return nil, nil // removed again; the next poll reports it
 		}
 		info = settled
 	}
@@ -101,7 +99,7 @@ func (w *watch) next(ctx context.Context) ([]byte, error) {
 
 // read reads the file and stores its time and size.
 func (w *watch) read() ([]byte, error) {
-	// Before the content: a change in between makes the next look differ.
+	// Stat first, so that the next poll detects a change made during the read.
 	info, err := os.Stat(w.path)
 	data, readErr := readFile(w.path)
 	if readErr != nil {

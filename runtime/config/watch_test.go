@@ -10,15 +10,14 @@ import (
 	"time"
 )
 
-// watched runs Watch on a file in a bubble of its own time.
+// watched runs Watch on a file in a synctest bubble.
 type watched struct {
 	path     string
 	contents []string
 	errors   []string
 }
 
-// watchFile runs the steps, each with the watcher's time well past a look at the
-// file, and returns what was reported.
+// watchFile runs the steps, letting the watcher poll after each, and returns its reports.
 func watchFile(t *testing.T, steps ...func(t *testing.T, w *watched)) *watched {
 	w := &watched{path: filepath.Join(t.TempDir(), "app.yaml")}
 	write(t, w.path, "one")
@@ -43,8 +42,8 @@ func watchFile(t *testing.T, steps ...func(t *testing.T, w *watched)) *watched {
 	return w
 }
 
-// writes counts what was written, so that every write has a time of its own: the
-// file system's clock is coarse.
+// writes counts the writes, to give each a distinct modification time despite the file system's
+// coarse clock.
 var writes int
 
 func write(t *testing.T, path, content string) {
@@ -70,7 +69,7 @@ func (w *watched) wantContents(t *testing.T, want ...string) {
 	}
 }
 
-func TestWatchReportsTheFirstContentAndEveryOther(t *testing.T) {
+func TestWatchReportsInitialContentAndChanges(t *testing.T) {
 	w := watchFile(t, writing("two"), func(*testing.T, *watched) {}, writing("three"))
 	w.wantContents(t, "one", "two", "three")
 	if len(w.errors) > 0 {
@@ -92,7 +91,7 @@ func TestWatchFollowsAFileThatIsReplaced(t *testing.T) {
 	w.wantContents(t, "one", "two")
 }
 
-func TestWatchWaitsUntilAFileIsWhole(t *testing.T) {
+func TestWatchDebouncesPartialWrites(t *testing.T) {
 	w := watchFile(t, func(t *testing.T, w *watched) {
 		for _, part := range []string{"t", "tw", "two", "two and", "two and a half"} {
 			write(t, w.path, part)
@@ -107,7 +106,7 @@ func TestWatchWaitsUntilAFileIsWhole(t *testing.T) {
 	w.wantContents(t, "one", "two and a half", "three")
 }
 
-func TestWatchSurvivesAFileThatIsGoneForAWhile(t *testing.T) {
+func TestWatchSurvivesAMissingFile(t *testing.T) {
 	remove := func(t *testing.T, w *watched) {
 		if err := os.Remove(w.path); err != nil {
 			t.Fatal(err)
@@ -115,13 +114,13 @@ func TestWatchSurvivesAFileThatIsGoneForAWhile(t *testing.T) {
 	}
 	w := watchFile(t, remove, writing("one"), remove, writing("two"))
 	w.wantContents(t, "one", "two")
-	want := w.path + ": there is no such file; look at the path"
+	want := w.path + ": no such file; check the path"
 	if !slices.Equal(w.errors, []string{want, want}) {
 		t.Errorf("got errors %q, want %q twice: once each time it went", w.errors, want)
 	}
 }
 
-func TestWatchRefusesAFileThatIsNotThereAtTheBeginning(t *testing.T) {
+func TestWatchFailsIfTheFileIsMissingAtStart(t *testing.T) {
 	err := Watch(t.Context(), filepath.Join(t.TempDir(), "none"), func([]byte) { t.Error("something was reported") })
 	if err == nil {
 		t.Error("got no error")

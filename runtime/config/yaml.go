@@ -20,7 +20,7 @@ func (d *document) parseYAML(data []byte) *tree {
 	var doc, second yaml.Node
 	if err := dec.Decode(&doc); err != nil {
 		if errors.Is(err, io.EOF) {
-			d.syntax(position{1, 1}, "the file holds only comments", "write "+d.least)
+			d.syntax(position{1, 1}, "the file contains only comments", "add "+d.minimal)
 			return nil
 		}
 		d.yamlError(data, err)
@@ -28,7 +28,7 @@ func (d *document) parseYAML(data []byte) *tree {
 	}
 	switch err := dec.Decode(&second); {
 	case err == nil:
-		d.syntax(position{second.Line, second.Column}, "a second document begins here (after ---)", "one file holds one document; put it into a file of its own")
+		d.syntax(position{second.Line, second.Column}, "a second YAML document starts here (after ---)", "move it to a separate file")
 		return nil
 	case !errors.Is(err, io.EOF):
 		d.yamlError(data, err)
@@ -40,20 +40,20 @@ func (d *document) parseYAML(data []byte) *tree {
 	r := yamlReader{d: d, open: map[*yaml.Node]bool{}}
 	t := r.read(doc.Content[0], 0)
 	if r.tooMuch {
-		d.syntax(position{doc.Content[0].Line, doc.Content[0].Column}, "unfolds to too much", "nest less deeply and use fewer aliases")
+		d.syntax(position{doc.Content[0].Line, doc.Content[0].Column}, "is too large or too deeply nested once aliases are expanded", "reduce the nesting and use fewer aliases")
 		return nil
 	}
 	if t.kind == scalarKind && t.value == nil {
-		d.syntax(position{1, 1}, "the file holds nothing", "write "+d.least)
+		d.syntax(position{1, 1}, "the file has no content", "add "+d.minimal)
 		return nil
 	}
 	return t
 }
 
-// yamlReader makes a tree of YAML nodes.
+// yamlReader builds a tree from YAML nodes.
 type yamlReader struct {
 	d       *document
-	open    map[*yaml.Node]bool // being read, against aliases to themselves
+	open    map[*yaml.Node]bool // nodes being read, to detect recursive aliases
 	nodes   int
 	tooMuch bool
 }
@@ -77,7 +77,7 @@ func (r *yamlReader) read(n *yaml.Node, depth int) *tree {
 		return t
 	case yaml.AliasNode:
 		if r.open[n.Alias] {
-			r.d.syntax(at, "alias *"+n.Value+" contains itself", "write the values out")
+			r.d.syntax(at, "alias *"+n.Value+" contains itself", "replace the alias with its values")
 			return &tree{at: at}
 		}
 		t := *r.read(n.Alias, depth+1)
@@ -94,8 +94,8 @@ func (r *yamlReader) mapping(n *yaml.Node, depth int) *tree {
 		if inner := n.Content[0].Content; len(inner) > 0 {
 			name = inner[0].Value
 		}
-		r.d.syntax(position{n.Line, n.Column}, "a text that begins with {{ needs quotes", fmt.Sprintf("write \"{{%s}}\"", name))
-		return &tree{at: position{n.Line, n.Column}, value: "{{fairlead.id}}"} // a text as was meant
+		r.d.syntax(position{n.Line, n.Column}, "a string that starts with {{ needs quotes", fmt.Sprintf("use \"{{%s}}\"", name))
+		return &tree{at: position{n.Line, n.Column}, value: "{{fairlead.id}}"} // a valid stand-in, to avoid follow-up findings
 	}
 	r.open[n] = true
 	defer delete(r.open, n)
@@ -112,11 +112,11 @@ func (r *yamlReader) mapping(n *yaml.Node, depth int) *tree {
 			k = k.Alias
 		}
 		if k.Kind != yaml.ScalarNode || k.ShortTag() == "!!null" {
-			r.d.syntax(at, "a key must be a word", "write it as name: value")
+			r.d.syntax(at, "a key must be a string", "use the form name: value")
 			continue
 		}
 		if first, ok := t.fields[k.Value]; ok {
-			r.d.syntax(at, fmt.Sprintf("key %s stands twice; the first is at line %d", quoted(k.Value), first.key.line), "remove one of them")
+			r.d.syntax(at, fmt.Sprintf("duplicate key %s, first defined on line %d", quoted(k.Value), first.key.line), "remove one of them")
 			continue
 		}
 		v2 := r.read(v, depth+1)
@@ -133,7 +133,7 @@ func (r *yamlReader) mapping(n *yaml.Node, depth int) *tree {
 	return t
 }
 
-// mergeSources returns the maps that a merge key names, the strongest first.
+// mergeSources returns the mappings that a merge key refers to, highest precedence first.
 func (r *yamlReader) mergeSources(v *yaml.Node, depth int) []*tree {
 	t := r.read(v, depth+1)
 	sources := []*tree{t}
@@ -142,7 +142,7 @@ func (r *yamlReader) mergeSources(v *yaml.Node, depth int) []*tree {
 	}
 	for _, s := range sources {
 		if s.kind != mapKind {
-			r.d.syntax(position{v.Line, v.Column}, "<< wants a map, or a list of maps", "name an anchor that stands on a map, as <<: *name")
+			r.d.syntax(position{v.Line, v.Column}, "<< requires a mapping or a list of mappings", "refer to a mapping's anchor, as in <<: *name")
 			return nil
 		}
 	}
@@ -159,24 +159,24 @@ func (r *yamlReader) scalar(n *yaml.Node) any {
 	case "!!bool", "!!int", "!!float":
 		var v any
 		if err := n.Decode(&v); err != nil {
-			r.d.syntax(at, quoted(n.Value)+" is not a value", "write text in quotes")
+			r.d.syntax(at, quoted(n.Value)+" is not a valid value", "put strings in quotes")
 			return nil
 		}
 		return r.number(at, v)
 	default:
-		r.d.syntax(at, "the tag "+quoted(n.Tag)+" is not known here", "write the value without a tag")
+		r.d.syntax(at, "the tag "+quoted(n.Tag)+" is not supported", "remove the tag")
 		return nil
 	}
 }
 
-// number leaves the types of a tree's scalars.
+// number converts a decoded value to one of the tree's scalar types.
 func (r *yamlReader) number(at position, v any) any {
 	switch v := v.(type) {
 	case int:
 		return int64(v)
 	case float64:
 		if math.IsNaN(v) || math.IsInf(v, 0) {
-			r.d.syntax(at, "is not a finite number", "write a number such as 1.5")
+			r.d.syntax(at, "is not a finite number", "use a number such as 1.5")
 			return nil
 		}
 	}
@@ -196,7 +196,7 @@ func (d *document) yamlError(data []byte, err error) {
 		}
 	}
 	lines := bytes.Split(data, []byte("\n"))
-	// A tab is the one mistake that cannot be seen: look for it first.
+	// Check for tabs first, because they are invisible in editors.
 	for i, l := range lines {
 		rest := bytes.TrimLeft(l, " ")
 		if len(rest) > 0 && rest[0] == '\t' && len(bytes.TrimSpace(rest)) > 0 && strings.Contains(text, "cannot start any token") {
@@ -205,24 +205,24 @@ func (d *document) yamlError(data []byte, err error) {
 		}
 	}
 	line = max(1, min(line, len(lines)))
-	// The library has named where the construct began: look a little further.
+	// The library reports where the construct began, so check the nearby lines too.
 	for i := max(0, line-2); i < min(len(lines), line+2); i++ {
 		if column, ok := bareReference(lines[i]); ok {
-			d.syntax(position{i + 1, column}, "is not YAML: a reference between brackets without quotes", `inside { } and [ ] write it as "${...}"`)
+			d.syntax(position{i + 1, column}, "invalid YAML: unquoted reference inside brackets", `inside { } and [ ], quote it as "${...}"`)
 			return
 		}
 	}
 	if i, width := misindented(lines, line-1); i > 0 {
-		d.syntax(position{i + 1, width + 1}, fmt.Sprintf("is indented by %d, and no line above that it could belong to is", width), "indent it as the keys beside it")
+		d.syntax(position{i + 1, width + 1}, fmt.Sprintf("is indented by %d spaces, which matches no enclosing level", width), "align it with its sibling keys")
 		return
 	}
 	own := lines[line-1]
 	column := len(own) - len(bytes.TrimLeft(own, " \t\r")) + 1
-	d.syntax(position{line, column}, "is not YAML: "+text, yamlRemedy(text))
+	d.syntax(position{line, column}, "invalid YAML: "+text, yamlRemedy(text))
 }
 
-// misindented finds the first line, from the one where the construct began, that stands less far
-// to the right than the line before it and not below any key above; 0 if there is none.
+// misindented returns the first line at or after from that dedents to a level that no enclosing
+// key has, or 0.
 func misindented(lines [][]byte, from int) (line, width int) {
 	var open []int // the indentations above
 	for i, l := range lines {
@@ -256,11 +256,11 @@ func bareReference(line []byte) (column int, found bool) {
 func yamlRemedy(text string) string {
 	switch {
 	case strings.Contains(text, "mapping values are not allowed"):
-		return "look for a missing line break or wrong indentation near here; text that contains \": \" needs quotes"
+		return "check for a missing line break or wrong indentation near here; a string that contains \": \" needs quotes"
 	case strings.Contains(text, "cannot start any token"):
-		return "text that begins with @, `, %, * or & needs quotes"
+		return "a string that starts with @, `, %, * or & needs quotes"
 	case strings.Contains(text, "unknown anchor"), strings.Contains(text, "alphabetic or numeric character"):
-		return "text that begins with * needs quotes, as in pattern: \"*.edi\""
+		return "a string that starts with * needs quotes, as in pattern: \"*.edi\""
 	}
-	return "look for wrong indentation, an unclosed bracket or an unclosed quote, here or just below"
+	return "check for wrong indentation, an unclosed bracket or an unclosed quote on this line or just below"
 }

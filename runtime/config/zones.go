@@ -1,7 +1,6 @@
 package config
 
-// windowsZones are the time zones of Windows, in small letters, and those of the IANA database
-// that have the same clocks, by the Unicode CLDR.
+// windowsZones maps lowercase Windows time zone names to IANA names, following the Unicode CLDR.
 var windowsZones = map[string]string{
 	"dateline standard time": "Etc/GMT+12", "hawaiian standard time": "Pacific/Honolulu", "alaskan standard time": "America/Anchorage",
 	"pacific standard time": "America/Los_Angeles", "us mountain standard time": "America/Phoenix", "mountain standard time": "America/Denver",

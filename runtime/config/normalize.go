@@ -12,44 +12,44 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// What people write in other ways than nodes keep is taken where one thing only can be meant.
-// It is replaced before the file is checked, so that nodes of every version get what they know.
+// Unambiguous alternative spellings are rewritten to their canonical form before validation, so
+// that nodes of every version can read the stored deployment.
 
-// meant are the keys of a deployment whose values may be written in several ways.
-var meant = map[string]func(string) (string, bool){
-	"drain_timeout": durationMeant, "within": durationMeant, "retry_after": durationMeant, "every": durationMeant,
-	"attention_after": durationMeant, "interval": durationMeant,
-	"window": windowMeant, "between": windowMeant, "cron": cronMeant, "rate": rateMeant, "timezone": zoneMeant,
+// normalizers maps the deployment keys that accept alternative spellings to their converters.
+var normalizers = map[string]func(string) (string, bool){
+	"drain_timeout": normalizeDuration, "within": normalizeDuration, "retry_after": normalizeDuration, "every": normalizeDuration,
+	"attention_after": normalizeDuration, "interval": normalizeDuration,
+	"window": normalizeWindow, "between": normalizeWindow, "cron": normalizeCron, "rate": normalizeRate, "timezone": normalizeZone,
 }
 
-// asMeant replaces values below a tree, but for those of endpoints.
-func (d *document) asMeant(t *tree, p keyPath) {
+// normalize rewrites the values in a tree, except endpoint properties.
+func (d *document) normalize(t *tree, p keyPath) {
 	for i, item := range t.items {
-		d.asMeant(item, p.with(strconv.Itoa(i)))
+		d.normalize(item, p.with(strconv.Itoa(i)))
 	}
 	for _, key := range t.keys {
 		value, at := t.fields[key], p.with(key)
 		switch text, isText := value.value.(string); {
 		case key == "endpoint":
 		case value.kind != scalarKind:
-			d.asMeant(value, at)
+			d.normalize(value, at)
 		case key == "rate" && !isText && value.value != nil:
-			d.errorf(at, fmt.Sprintf("write %[1]v/s, %[1]v/m or %[1]v/h, whichever is meant", value.value), "is %v, and does not say in what time", value.value)
+			d.errorf(at, fmt.Sprintf("use %[1]v/s, %[1]v/m or %[1]v/h", value.value), "%v has no time unit", value.value)
 			d.handle(at)
 		case isText && (key == "memory" || key == "max_bytes"):
-			if size := d.sizeMeant(at, strings.TrimSpace(text)); size != nil {
+			if size := d.normalizeSize(at, strings.TrimSpace(text)); size != nil {
 				value.value = size
 			}
-		case isText && meant[key] != nil:
-			if better, ok := meant[key](strings.TrimSpace(text)); ok {
+		case isText && normalizers[key] != nil:
+			if better, ok := normalizers[key](strings.TrimSpace(text)); ok {
 				value.value = better
 			}
 		}
 	}
 }
 
-// endpointAsMeant does the same for an endpoint's durations and sizes.
-func (e *endpointCheck) endpointAsMeant(s *schema, p keyPath, values map[string]any) {
+// normalizeEndpoint rewrites an endpoint's durations and sizes.
+func (e *endpointCheck) normalizeEndpoint(s *schema, p keyPath, values map[string]any) {
 	t := e.root.descend(p)
 	for _, key := range sortedKeys(values) {
 		text, isText := values[key].(string)
@@ -60,11 +60,11 @@ func (e *endpointCheck) endpointAsMeant(s *schema, p keyPath, values map[string]
 		var better any
 		switch {
 		case about["pattern"] == durationPattern:
-			if d, ok := durationMeant(strings.TrimSpace(text)); ok {
+			if d, ok := normalizeDuration(strings.TrimSpace(text)); ok {
 				better = d
 			}
 		case about["type"] == "integer":
-			better = e.sizeMeant(p.with(key), strings.TrimSpace(text))
+			better = e.normalizeSize(p.with(key), strings.TrimSpace(text))
 		}
 		if better != nil {
 			values[key], t.child(key).value = better, better
@@ -81,7 +81,7 @@ var (
 	}
 )
 
-func unitMeant(word string) (time.Duration, bool) {
+func parseUnit(word string) (time.Duration, bool) {
 	word = strings.ToLower(word)
 	if unit, ok := timeUnits[word]; ok {
 		return unit, true
@@ -90,8 +90,8 @@ func unitMeant(word string) (time.Duration, bool) {
 	return unit, ok && len(word) > 2
 }
 
-// durationMeant takes 1d, 30 s and 5 minutes.
-func durationMeant(text string) (string, bool) {
+// normalizeDuration accepts forms such as 1d, 30 s and 5 minutes.
+func normalizeDuration(text string) (string, bool) {
 	if _, err := time.ParseDuration(text); err == nil || text == "" {
 		return "", false
 	}
@@ -102,7 +102,7 @@ func durationMeant(text string) (string, bool) {
 			return "", false
 		}
 		n, err := strconv.ParseFloat(found[1], 64)
-		unit, ok := unitMeant(found[2])
+		unit, ok := parseUnit(found[2])
 		if err != nil || !ok || n*float64(unit) > float64(1<<62) {
 			return "", false
 		}
@@ -121,8 +121,8 @@ var (
 	plainUnits  = map[string]int64{"k": 1e3, "m": 1e6, "g": 1e9}
 )
 
-// sizeMeant takes 10MiB. What 10MB means is asked: it has two sizes.
-func (d *document) sizeMeant(p keyPath, text string) any {
+// normalizeSize accepts forms such as 10MiB. It rejects 10MB, which is ambiguous.
+func (d *document) normalizeSize(p keyPath, text string) any {
 	found := sizeWords.FindStringSubmatch(text)
 	if found == nil {
 		return nil
@@ -135,7 +135,7 @@ func (d *document) sizeMeant(p keyPath, text string) any {
 	if found[3] != "" {
 		return n * binaryUnits[unit]
 	}
-	d.errorf(p, fmt.Sprintf("write %d or %d, whichever is meant", n*plainUnits[unit], n*binaryUnits[unit]), "is %s, which some take for %d and others for %d bytes", quoted(text), n*plainUnits[unit], n*binaryUnits[unit])
+	d.errorf(p, fmt.Sprintf("use %d or %d", n*plainUnits[unit], n*binaryUnits[unit]), "%s is ambiguous: it can mean %d or %d bytes", quoted(text), n*plainUnits[unit], n*binaryUnits[unit])
 	d.handle(p)
 	return nil
 }
@@ -146,8 +146,8 @@ var (
 	dash      = regexp.MustCompile(`\s*[-–]\s*`)
 )
 
-// windowMeant takes Monday-Friday 6:00 - 22:00, and 6-22.
-func windowMeant(text string) (string, bool) {
+// normalizeWindow accepts forms such as Monday-Friday 6:00 - 22:00 and 6-22.
+func normalizeWindow(text string) (string, bool) {
 	better := dash.ReplaceAllString(text, "-")
 	better = fullDay.ReplaceAllStringFunc(better, func(day string) string { return strings.ToUpper(day[:1]) + strings.ToLower(day[1:3]) })
 	better = clockWord.ReplaceAllStringFunc(better, func(clock string) string {
@@ -162,8 +162,8 @@ func windowMeant(text string) (string, bool) {
 	return better, better != text && err == nil
 }
 
-// cronMeant takes 7 for Sunday, as crontab does.
-func cronMeant(text string) (string, bool) {
+// normalizeCron accepts 7 for Sunday, as crontab does.
+func normalizeCron(text string) (string, bool) {
 	fields := strings.Fields(text)
 	if len(fields) != 5 || !strings.Contains(fields[4], "7") {
 		return "", false
@@ -186,13 +186,13 @@ func cronMeant(text string) (string, bool) {
 
 var rateWords = regexp.MustCompile(`(?i)^([0-9]+(?:\.[0-9]+)?)\s*(?:/|per)\s*([a-z]+)$`)
 
-// rateMeant takes 50/min and 50 per second.
-func rateMeant(text string) (string, bool) {
+// normalizeRate accepts forms such as 50/min and 50 per second.
+func normalizeRate(text string) (string, bool) {
 	found := rateWords.FindStringSubmatch(text)
 	if found == nil {
 		return "", false
 	}
-	unit, ok := unitMeant(found[2])
+	unit, ok := parseUnit(found[2])
 	if !ok {
 		return "", false
 	}
@@ -204,8 +204,8 @@ func rateMeant(text string) (string, bool) {
 	return "", false
 }
 
-// zoneMeant takes the names that Windows has for time zones.
-func zoneMeant(text string) (string, bool) {
+// normalizeZone accepts Windows time zone names.
+func normalizeZone(text string) (string, bool) {
 	zone, ok := windowsZones[strings.ToLower(text)]
 	return zone, ok
 }

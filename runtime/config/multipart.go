@@ -9,10 +9,10 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
-// several reports ports that accept one part, but get messages with several parts, such as mails with
-// attachments. For settings from before this check the finding is a warning, because running
-// deployments have them and other mails arrive; for later settings it is an error.
-func (e *endpointCheck) several(location string, s *schema, values map[string]any) {
+// multipart reports single-part ports that get multipart messages, such as email with
+// attachments. For settings that predate this check it is a warning, because running deployments
+// use them and single-part messages still arrive. For newer settings it is an error.
+func (e *endpointCheck) multipart(location string, s *schema, values map[string]any) {
 	for _, property := range properties(s.raw) {
 		those, _ := subschema(s.raw, property)[protocol.SeveralPartsKeyword].([]any)
 		value, _ := valueOr(s, values, property).(string)
@@ -31,12 +31,12 @@ func (e *endpointCheck) several(location string, s *schema, values map[string]an
 			}
 		}
 		e.add(severity, keyPath{"receive_locations", location, "endpoint", property}, false,
-			fmt.Sprintf("%s gives messages of several parts, and %s takes one: mails with attachments will be suspended", value, strings.Join(ports, ", ")),
-			"make messages of the attachments with split: attachments, or leave "+property+" out")
+			fmt.Sprintf("%s produces multipart messages, but %s accepts only one part: emails with attachments will be suspended", value, strings.Join(ports, ", ")),
+			"set split: attachments to get one message per attachment, or remove "+property)
 	}
 }
 
-// takesOnePart reports whether a port refuses messages of several parts.
+// takesOnePart reports whether a port rejects multipart messages.
 func (e *endpointCheck) takesOnePart(port string) bool {
 	var says map[string]json.RawMessage
 	err := json.Unmarshal(e.facts.Adapters[e.text("send_ports", port, "adapter")].SendSchema, &says)

@@ -26,7 +26,7 @@ func wrongValue(k jsonschema.ErrorKind, v any, written string, sub map[string]an
 	switch k := k.(type) {
 	case *kind.Type:
 		if v == nil {
-			return "has no value", "write " + wanted(k.Want, sub) + ", or remove the key"
+			return "has no value", "specify " + wanted(k.Want, sub) + ", or remove the key"
 		}
 		if !secret {
 			is = "is " + describe(v, written)
@@ -35,29 +35,29 @@ func wrongValue(k jsonschema.ErrorKind, v any, written string, sub map[string]an
 	case *kind.Enum:
 		return enumProblem(k, v, is)
 	case *kind.Const:
-		return is, fmt.Sprintf("write %v", k.Want)
+		return is, fmt.Sprintf("use %v", k.Want)
 	case *kind.Pattern:
 		if isDuration(sub) {
-			return is + ", want a duration", "write it as " + examples(sub, "30s")
+			return is + ", want a duration", "for example, " + examples(sub, "30s")
 		}
 		if k.Want == windowPattern {
-			return is + ", want a window of the day", "write it as " + examples(sub, "22:00-04:00")
+			return is + ", want a daily time window", "for example, " + examples(sub, "22:00-04:00")
 		}
 		return is + ", which does not match " + k.Want, exampleRemedy(sub)
 	case *kind.MinLength:
 		if v == "" {
-			return "is empty", "write a value" + ofExample(sub)
+			return "is empty", "specify a value" + ofExample(sub)
 		}
 		return fmt.Sprintf("has %d characters, want %d or more", k.Got, k.Want), ""
 	case *kind.MaxLength:
-		return fmt.Sprintf("has %d characters, want %d or less", k.Got, k.Want), ""
+		return fmt.Sprintf("has %d characters, want %d or fewer", k.Got, k.Want), ""
 	case *kind.MinItems:
 		if k.Got == 0 {
-			return "is empty", "write at least " + strconv.Itoa(k.Want) + aboutOf(sub)
+			return "is empty", "list at least " + strconv.Itoa(k.Want) + descriptionOf(sub)
 		}
 		return fmt.Sprintf("has %d entries, want %d or more", k.Got, k.Want), ""
 	case *kind.MaxItems:
-		return fmt.Sprintf("has %d entries, want %d or less", k.Got, k.Want), ""
+		return fmt.Sprintf("has %d entries, want %d or fewer", k.Got, k.Want), ""
 	case *kind.UniqueItems:
 		return fmt.Sprintf("entries %d and %d are the same", k.Duplicates[0]+1, k.Duplicates[1]+1), "remove one of them"
 	case *kind.Minimum:
@@ -70,7 +70,7 @@ func wrongValue(k jsonschema.ErrorKind, v any, written string, sub map[string]an
 		return measured(written, secret) + ", want less than " + number(k.Want), ""
 	}
 	if secret {
-		return "is not what the schema allows", ""
+		return "does not match the schema", ""
 	}
 	return strings.ReplaceAll(k.LocalizedString(english), "'", `"`), ""
 }
@@ -113,8 +113,8 @@ func isDuration(sub map[string]any) bool {
 // wanted names the types that a schema wants.
 func wanted(types []string, sub map[string]any) string {
 	names := map[string]string{
-		"string": "text", "integer": "a whole number", "number": "a number", "boolean": "true or false",
-		"array": "a list", "object": "a section of keys", "null": "nothing",
+		"string": "a string", "integer": "a whole number", "number": "a number", "boolean": "true or false",
+		"array": "a list", "object": "a mapping", "null": "nothing",
 	}
 	var out []string
 	for _, t := range types {
@@ -127,7 +127,7 @@ func wanted(types []string, sub map[string]any) string {
 	return strings.Join(out, " or ")
 }
 
-// typeRemedy returns the right spelling of the intended value.
+// typeRemedy suggests how to write the intended value with the right type.
 func typeRemedy(want []string, v any, written string, sub map[string]any, secret bool) string {
 	s, isText := v.(string)
 	_, isList := v.([]any)
@@ -137,28 +137,28 @@ func typeRemedy(want []string, v any, written string, sub map[string]any, secret
 	case isText && has("boolean"):
 		switch strings.ToLower(s) {
 		case "yes", "on", "true", "y":
-			return "write true without quotes"
+			return "use true without quotes"
 		case "no", "off", "false", "n":
-			return "write false without quotes"
+			return "use false without quotes"
 		}
 	case isText && (has("integer") || has("number")):
 		if _, err := strconv.ParseFloat(s, 64); err == nil && !secret {
-			return "write " + s + " without quotes"
+			return "use " + s + " without quotes"
 		}
 	case isText && has("array") && !secret:
-		return "write [" + s + "]"
+		return "use [" + s + "]"
 	case has("object"):
-		return "write its keys below it, indented"
+		return "put its keys on indented lines below it"
 	case has("string") && isDuration(sub) && !isList && !isMap && v != nil:
 		if !secret && fmt.Sprint(v) != "true" && fmt.Sprint(v) != "false" {
 			return "add the unit, as in " + written + "s"
 		}
 	case has("string") && !isList && !isMap && !secret:
-		return `write it in quotes: "` + written + `"`
+		return `put it in quotes: "` + written + `"`
 	case has("string") && !isList && !isMap:
-		return "write it in quotes"
+		return "put it in quotes"
 	case has("string") && isList:
-		return "write one value, without brackets"
+		return "use a single value, without brackets"
 	}
 	return ""
 }
@@ -177,21 +177,21 @@ func examples(sub map[string]any, otherwise string) string {
 
 func exampleRemedy(sub map[string]any) string {
 	if e := examples(sub, ""); e != "" {
-		return "write it as " + e
+		return "for example, " + e
 	}
-	return strings.Trim(aboutOf(sub), " ()")
+	return strings.Trim(descriptionOf(sub), " ()")
 }
 
 func ofExample(sub map[string]any) string {
 	if e := examples(sub, ""); e != "" {
 		return " such as " + e
 	}
-	return aboutOf(sub)
+	return descriptionOf(sub)
 }
 
-// aboutOf is what the schema says of the value, for the end of a message: its
-// first sentence, in brackets.
-func aboutOf(sub map[string]any) string {
+// descriptionOf returns the first sentence of the schema's description in parentheses, to append to a
+// message.
+func descriptionOf(sub map[string]any) string {
 	about, _ := sub["description"].(string)
 	if about == "" {
 		return ""
@@ -200,8 +200,7 @@ func aboutOf(sub map[string]any) string {
 	return " (" + strings.TrimSuffix(about, ".") + ")"
 }
 
-// namePattern is what nodes, hosts, groups, locations, ports and clusters are
-// called.
+// namePattern matches valid names of nodes, hosts, groups, locations, ports and clusters.
 const namePattern = `^[a-z0-9][a-z0-9-]{0,62}$`
 
 var (
@@ -213,7 +212,7 @@ var (
 func nameRemedy(name string) string {
 	near := notOfName.ReplaceAllString(strings.ToLower(name), "-")
 	near = strings.Trim(near[:min(len(near), 63)], "-")
-	rule := "names have up to 63 small letters, digits and dashes and begin with a letter or digit"
+	rule := "names have up to 63 lowercase letters, digits and dashes, and start with a letter or digit"
 	if validName.MatchString(near) {
 		return rule + ", such as " + near
 	}

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// Regression: every mail with an attachment was suspended, and nobody was told before.
-func TestPortsThatTakeOnePartAreToldOf(t *testing.T) {
+// Without this check, every email with an attachment would be suspended without warning.
+func TestSinglePartPortsAreReported(t *testing.T) {
 	const text = `
 hosts:
   intake: {clustered: true}
@@ -28,8 +28,8 @@ send_ports:
 	facts.Adapters["smtp"] = AdapterFacts{SendSchema: []byte(`{"type": "object"}`)}
 	for content, want := range map[string][]string{
 		"raw": nil,
-		"parts": {"app.yaml:7:25: warning: receive_locations.orders.endpoint.content: parts gives messages of several parts, and archive takes one: " +
-			"mails with attachments will be suspended; make messages of the attachments with split: attachments, or leave content out"},
+		"parts": {"app.yaml:7:25: warning: receive_locations.orders.endpoint.content: parts produces multipart messages, but archive accepts only one part: " +
+			"emails with attachments will be suspended; set split: attachments to get one message per attachment, or remove content"},
 	} {
 		d, err := ParseDeployment("app.yaml", file(strings.Replace(text, "CONTENT", content, 1)), facts)
 		if err != nil {
@@ -37,9 +37,9 @@ send_ports:
 		}
 		wantLines(t, d.Warnings, want...)
 	}
-	// A setting that no released deployment has: nothing that works today is refused.
+	// No released deployment has this setting, so rejecting it breaks nothing.
 	_, err := ParseDeployment("app.yaml", file(strings.Replace(text, "CONTENT", "parts, body_type: text/xml", 1)), facts)
-	if err == nil || !strings.Contains(err.Error(), "archive takes one") {
+	if err == nil || !strings.Contains(err.Error(), "archive accepts only one part") {
 		t.Errorf("with body_type: %v, want the port refused", err)
 	}
 }
