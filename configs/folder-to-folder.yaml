@@ -1,10 +1,10 @@
 # yaml-language-server: $schema=schema/deployment.json
 #
-# The smallest deployment: files go from one folder to another. It is for the three nodes of
-# configs/cluster, which run on one machine, so that each of them reaches both folders.
+# The smallest deployment: it moves files from one folder to another. Use it with the three
+# nodes in configs/cluster, which run on one machine and can all reach both folders.
 hosts:
   mover:
-    clustered: true                # one node at a time runs it; if that node dies, another does
+    clustered: true                # one node at a time runs it; another takes over if that node fails
     preferred_owners: [node-a]
 
 receive_locations:

@@ -1,171 +1,160 @@
 # yaml-language-server: $schema=schema/node.json
 #
-# A node file with every key, its default and when to change it. It describes one
-# node that is a cluster of its own. The files in cluster/ describe three nodes.
+# A single-node cluster. This sample shows every node file key; docs/reference/configuration.md
+# describes them in full. The files in cluster/ configure three nodes.
 #
-# Every key can be overridden by an environment variable (node.data_dir by
-# FAIRLEAD_NODE__DATA_DIR) and by a flag of `fairlead run` (--node.data-dir).
-# A relative path is relative to this file's directory.
+# Any key can be overridden by an environment variable or a flag of `fairlead run`: for
+# node.data_dir, these are FAIRLEAD_NODE__DATA_DIR and --node.data-dir.
+# Relative paths are relative to this file's directory.
 
 node:
-  # Unique in the cluster and kept for life: small letters, digits and dashes.
+  # Permanent, and unique in the cluster: lowercase letters, digits and dashes.
   # Default: the host name up to its first dot.
   name: node-a
 
-  # member (default): may own hosts.
-  # witness: only votes. Give two members a witness, so that one of the three may
-  # be lost.
+  # A member (default) can own hosts. A witness only votes: add one to two members, so that the
+  # cluster survives the loss of any one node.
   role: member
 
-  # Ledger, spool and lock of this node alone. On a local disk that answers
-  # quickly, not on a network share. Default: /var/lib/fairlead
+  # This node's ledger, spool and lock. Use a fast local disk, not a network share.
+  # Default: /var/lib/fairlead
   data_dir: /var/lib/fairlead
 
-  # Where the fairlead-adapter-NAME binaries are; the first match wins.
-  # Default: [/usr/lib/fairlead/adapters]
+  # Directories with the fairlead-adapter-NAME binaries; the first match is used.
+  # Default: /usr/lib/fairlead/adapters, and the adapters directory next to the fairlead binary.
   adapter_dirs: [/usr/lib/fairlead/adapters]
 
-  # Take binaries in adapter_dirs that change while the node runs: their hosts finish
-  # what is under way and start anew. For machines where adapters are written; elsewhere
-  # a binary is trusted as it was at the node's start. Default: false
+  # Restart hosts when their adapter binaries change. For adapter development only. Default: false
   take_rebuilt: false
 
-  # Free labels, shown by `fairlead node list`. Default: none.
+  # Arbitrary labels, shown by `fairlead node list`. Default: none.
   labels: {site: paris}
 
 listen:
-  # Membership, tcp and udp. Peers are told this address, so with several machines
-  # it is one that they reach, not 0.0.0.0. Default: 127.0.0.1:7946
+  # Membership gossip, TCP and UDP. This address is advertised to the other nodes, so it
+  # cannot be 0.0.0.0. Default: 127.0.0.1:7946
   gossip: 127.0.0.1:7946
 
-  # Ledger, leases and delivery between the nodes. As above.
-  # Default: 127.0.0.1:7947
+  # Ledger, leases and delivery between nodes. Also advertised. Default: 127.0.0.1:7947
   cluster: 127.0.0.1:7947
 
-  # API, dashboard and metrics. Default: 127.0.0.1:7948
+  # API, web console and metrics. Default: 127.0.0.1:7948
   http: 127.0.0.1:7948
 
-  # token: requests need a token (`fairlead token make`); sign_in implies this. open (default):
-  # anyone who reaches the port may read, and users of this machine may do everything.
+  # token: requests need a token (`fairlead token create`); sign_in implies this.
+  # open (default): any client can read, and local users have full access.
   http_access: token
 
-  # Serve it as https, with the certificate of the tls section below. Needed for
-  # tokens from other machines. Default: false
+  # Serve HTTPS with the certificate in the tls section. Required to use tokens from other
+  # machines. Default: false
   http_tls: false
 
-  # Where the commands (`fairlead status`, ...) find this node. At most 107 bytes.
+  # Socket for local commands such as `fairlead status`. At most 107 bytes.
   # Default: /run/fairlead/fairlead.sock
   socket: /run/fairlead/fairlead.sock
 
 cluster:
-  # Nodes of another cluster are refused. Default: fairlead
+  # Nodes with a different cluster name are rejected. Default: fairlead
   name: edi
 
-  # How many nodes found the cluster; the same number on each, odd, best 3.
-  # Default: 1, this node alone. 0: it is added to a cluster, and never makes one.
+  # Number of nodes that bootstrap the cluster: the same odd number on each, usually 3.
+  # With 0, the node only joins an existing cluster. Default: 1
   bootstrap_expect: 1
 
-  # Gossip addresses of the nodes to look for; this node's own may stand among
-  # them, so that the list can be the same everywhere. Default: none.
+  # Gossip addresses of nodes to contact. The list may include this node, so it can be the same
+  # everywhere. Default: none.
   join: []
 
-  # Times of gossip, ledger and leases of a new cluster. Later they are a setting of the cluster as a
-  # whole, `fairlead cluster set profile=wan` changes them, and this has no effect.
-  # local: all nodes on one machine. lan (default): one site. wan: several sites;
-  # slower to take over, and patient with the network.
+  # Timeouts of a new cluster: local for one machine, lan (default) for one site, wan for several
+  # sites. wan tolerates a slower network and fails over more slowly. To change them later, run
+  # `fairlead cluster set profile=wan`.
   profile: lan
 
   # Closes the gossip and cluster ports of a single node, also to users of this
   # machine. Has no effect with a tls section. Default: false
   standalone: false
 
-  # Encrypts gossip: 16, 24 or 32 bytes, raw or in base64, the same on every node.
-  # Make one with: head -c 32 /dev/urandom | base64 > /etc/fairlead/gossip.key
-  # Default: none; needed as soon as gossip leaves this machine.
+  # Gossip encryption key, the same on every node. Set it whenever gossip leaves this machine.
+  # Generate one with: head -c 32 /dev/urandom | base64 > /etc/fairlead/gossip.key
   # gossip_key: ${file:/etc/fairlead/gossip.key}
 
-# Mutual TLS between the nodes: all three files, or none. Without it
-# listen.gossip and listen.cluster must be loopback addresses.
+# Mutual TLS between nodes. Set all three files or none. Without it, listen.gossip and
+# listen.cluster must be loopback addresses.
 # tls:
 #   ca: ca.pem
 #   cert: node-a.pem
 #   key: node-a.key
-#   # Instead of the files, on closed test networks only: everybody who reaches
-#   # listen.cluster can then command the cluster. Default: false
+#   # Run without TLS instead, on isolated test networks only: any client that can reach
+#   # listen.cluster can then control the cluster. Default: false
 #   insecure: false
 
-# How this node keeps the cluster's secrets (`fairlead secret`) and finds others.
 secrets:
-  # Encrypts the node's identity in data_dir, without which the cluster's secrets
-  # cannot be opened. Default: none, only the service's user can read the file.
+  # Encrypts the node's identity file, which is needed to decrypt the cluster's secrets.
+  # Default: only file permissions protect it.
   # passphrase: ${command:unseal identity}
 
-  # Programs that ${command:NAME} may run, here and in deployments: they ask a
-  # vault, a TPM or a key service. Also the place for token_command. Default: none
+  # Programs that ${command:NAME} and token_command may run, for example to query a vault.
+  # Default: none.
   command_dir: /etc/fairlead/commands
 
-  # Refuse endpoints that run a program outside command_dir, such as by token_command.
+  # Reject endpoints that run a program outside command_dir.
   # Default: false, such programs run with a warning.
   confine_commands: true
 
-# People who sign in at your organisation, by OpenID Connect, and what they may do
-# here. Better set once for all nodes: see docs/settings.md. Default: nobody; `fairlead token` makes tokens and certificates.
+# Single sign-on with OpenID Connect. Default: off.
+# Prefer to set this once for all nodes: see docs/how-to/settings.md.
 # sign_in:
-#   # As the issuer calls itself. It has to know Fairlead as client_id, and let it send
-#   # browsers back to https://ADDRESS/sign-in/done.
+#   # Register https://ADDRESS/sign-in/done as a redirect URI at the issuer.
 #   issuer: https://login.example/realms/staff
 #   client_id: fairlead
 #   client_secret: ${secret:login}
-#   # How browsers reach this node, if that is not what they ask for. Default: as they ask.
+#   # External URL of this node. Default: the URL that the browser requested.
 #   address: https://fairlead.example
-#   # Asked for besides openid. Default: profile and email.
+#   # Requested in addition to openid. Default: profile and email.
 #   scopes: [profile, email, groups]
-#   # The claim that says what somebody may do. Default: groups
+#   # The claim that determines a user's role. Default: groups
 #   claim: groups
-#   # viewer, operator or admin for each value; the highest counts, and without one nobody gets in.
+#   # A user gets the highest matching role, and is rejected if none matches.
 #   roles: {edi-admins: admin, edi-night: operator, staff: viewer}
-#   # Which groups of hosts operators answer for. Default: all.
+#   # The host groups that operators may manage. Default: all.
 #   groups: {edi-night: intake mail}
 
-# Who is told what needs attention, and when that is over: by mail, by an HTTP request,
-# or both. Better set once for all nodes: see docs/settings.md. Default: nobody.
+# Notifications when an alert starts or ends, by email, webhook or both. Default: none.
+# Prefer to set this once for all nodes: see docs/how-to/settings.md.
 # notify:
-#   # Mail server; encrypted with STARTTLS, or from the beginning on port 465.
-#   # smtp_tls: implicit, or none for a server on this machine.
 #   smtp: smtp.example:587
+#   # starttls, implicit (the default on port 465), or none for a server on this machine.
 #   smtp_tls: starttls
 #   from: edi@example.com
 #   to: [oncall@example.com]
 #   user: edi
 #   # password: ${file:/etc/fairlead/smtp-password}
 #
-#   # A chat's webhook, or any address that takes a POST.
+#   # A webhook that accepts a POST.
 #   # url: ${file:/etc/fairlead/webhook}
 #   # authorization: Bearer ${file:/etc/fairlead/webhook-token}
-#   # The body, as a Go template. Default: a JSON object with all of it.
+#   # Go template for the body. Default: a JSON object with all fields.
 #   template: '{"text": {{json .Text}}}'
 
-# Queues on the disks of the nodes themselves, for endpoints with broker: "embedded:".
-# Default: none.
+# Replicated queues on the nodes' own disks, for endpoints with broker: "embedded:". Default: off.
 # queue_server:
 #   enabled: true
-#   # For the queue servers of other nodes. Default: port 7949 beside listen.cluster.
+#   # For other nodes' queue servers. Default: port 7949 on the host of listen.cluster.
 #   listen: 10.0.0.11:7949
-#   # How many nodes have one: 1, or 3 and more. Default: bootstrap_expect, or as many as join if that is 0.
+#   # Number of queue servers: 1, or at least 3. Default: bootstrap_expect, or as many as join if that is 0.
 #   servers: 3
-#   # Most bytes on this disk; send ports wait when they are used up. Default: 10 GiB.
+#   # Disk space limit. Send ports wait when it is reached. Default: 10 GiB.
 #   max_bytes: 10737418240
 #   # For applications with a NATS client; open only while a token with queues exists.
 #   # Default: the port after listen.
 #   client_listen: 10.0.0.11:7950
 
-# Deploy this file at start and whenever it changes: for one node and for
-# development. A cluster is given its deployment by `fairlead deploy`.
-# Default: none.
+# Deploy this file at startup and whenever it changes. For single nodes and development; on a
+# cluster, use `fairlead deploy`. Default: none.
 # deploy: ftp-to-queue.yaml
 
 log:
   # debug, info (default), warn or error.
   level: info
-  # text (default) for people, json for machines.
+  # text (default) or json.
   format: text

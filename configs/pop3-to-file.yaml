@@ -1,14 +1,13 @@
 # yaml-language-server: $schema=schema/deployment.json
 #
-# Mails from a POP3 mailbox become files in a directory: each once, whichever node
-# owns the host at the time. What the keys mean that are not explained here stands
-# in ftp-to-queue.yaml.
+# Saves each email in a POP3 mailbox as a file, exactly once.
+# ftp-to-queue.yaml explains the other keys.
 hosts:
   mail:
     # Both ends run in one host, so that they move together. The directory must
-    # mean the same on every node that may own it.
+    # be shared by all nodes that may own the host.
     clustered: true
-    drain_timeout: 1m            # a mail under way may be large
+    drain_timeout: 1m            # allow time for large emails
 
 receive_locations:
   invoices:
@@ -19,10 +18,10 @@ receive_locations:
       address: mail.example.com:995
       tls: implicit
       user: invoices@example.com
-      # A file on every node that may own the host, readable by the service alone;
-      # one line break at its end does not count.
+      # A file on every node that may own the host, readable only by the service.
+      # A trailing line break is ignored.
       password: ${file:/etc/fairlead/secrets/invoices-mailbox}
-    schedule: {every: 1m}        # many servers refuse to be asked more often
+    schedule: {every: 1m}        # many servers reject more frequent logins
     to: [inbox]
     max_in_flight: 4
 
@@ -33,7 +32,7 @@ send_ports:
     # fairlead adapter describe file
     endpoint:
       directory: /var/spool/invoices
-      # With the message's own ID in the name the port can tell what has arrived.
+      # The message ID makes each name unique.
       name: "{{fairlead.id}}.eml"
     retry: {attempts: 10, interval: 1m, backoff: 2}
     in_doubt: resend

@@ -1,5 +1,5 @@
-# The node of the container image: a cluster of its own. Environment variables override these keys,
-# for example FAIRLEAD_LISTEN__HTTP_ACCESS=token. See "Containers" in docs/running.md.
+# The container image's single-node cluster. Environment variables override these keys,
+# for example FAIRLEAD_LISTEN__HTTP_ACCESS=token. See "Containers" in docs/install.md.
 node:
   data_dir: /var/lib/fairlead
 cluster:

@@ -1,9 +1,9 @@
-# A node that is a cluster of its own, on Windows. Its adapters are beside the program.
+# A single-node cluster on Windows.
 node:
   data_dir: C:\ProgramData\fairlead
   adapter_dirs: ['C:\Program Files\fairlead\adapters']
 listen:
-  # The web console, the API and /metrics need a token: `fairlead token make NAME`.
+  # The web console, the API and /metrics need a token: `fairlead token create NAME`.
   http_access: token
   socket: C:\ProgramData\fairlead\fairlead.sock
 cluster:

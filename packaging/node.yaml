@@ -1,9 +1,9 @@
-# A node that is a cluster of its own. /usr/share/doc/fairlead/examples/node-a.yaml explains
+# A single-node cluster. /usr/share/doc/fairlead/examples/node-a.yaml explains
 # every key; `fairlead validate /etc/fairlead/node.yaml` checks this file.
 node:
   data_dir: /var/lib/fairlead
 listen:
-  # The web console, the API and /metrics need a token: `sudo fairlead token make NAME`.
+  # The web console, the API and /metrics need a token: `sudo fairlead token create NAME`.
   http_access: token
 cluster:
   name: fairlead

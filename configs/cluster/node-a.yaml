@@ -4,11 +4,11 @@
 #
 #   for n in a b c; do fairlead run -c configs/cluster/node-$n.yaml & done
 #
-# What the keys mean stands in ../node-a.yaml.
+# ../node-a.yaml explains the keys.
 node:
   name: node-a
   data_dir: run/node-a                  # each node has its own
-  adapter_dirs: [../../bin/adapters]     # what make builds
+  adapter_dirs: [../../bin/adapters]     # built by make
 listen:
   gossip: 127.0.0.1:7946
   cluster: 127.0.0.1:7947
@@ -16,6 +16,6 @@ listen:
   socket: run/node-a.sock
 cluster:
   name: try
-  bootstrap_expect: 3                    # they found the cluster together
+  bootstrap_expect: 3                    # the three nodes bootstrap the cluster together
   join: [127.0.0.1:7946, 127.0.0.1:7956, 127.0.0.1:7966]
   profile: local                         # all nodes on one machine

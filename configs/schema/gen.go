@@ -1,5 +1,5 @@
-// Command schema writes the JSON Schemas of node files and deployment files beside
-// itself, for editors, and the reference of both for people:
+// Command schema generates the JSON Schemas of node and deployment files, for editors, and the
+// reference pages for configuration and adapters:
 //
 //	cd configs/schema && go generate
 package main
@@ -7,6 +7,7 @@ package main
 //go:generate go run .
 
 import (
+	"context"
 	"fmt"
 	"os"
 
@@ -14,31 +15,38 @@ import (
 )
 
 func main() {
-	if err := run(); err != nil {
+	if err := run(context.Background()); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
 }
 
-func run() error {
-	for name, schema := range schemas() {
-		data, err := schema()
-		if err != nil {
+func run(ctx context.Context) error {
+	if err := buildAdapters(ctx); err != nil {
+		return err
+	}
+	files, err := adapterReferences(ctx)
+	if err != nil {
+		return err
+	}
+	for name, generate := range schemas() {
+		if files[name], err = generate(); err != nil {
 			return err
 		}
+	}
+	for name, data := range files {
 		if err := os.WriteFile(name, data, 0o644); err != nil {
-			return fmt.Errorf("write schema: %w", err)
+			return err
 		}
 	}
 	return nil
 }
 
-// schemas are the files and what makes their content.
+// schemas maps the files that are generated from the configuration types to their generators.
 func schemas() map[string]func() ([]byte, error) {
 	return map[string]func() ([]byte, error){
 		"node.json":       config.NodeSchema,
 		"deployment.json": config.DeploymentSchema,
-		// for people
-		"../../docs/configuration.md": reference,
+		repository + "/docs/reference/configuration.md": reference,
 	}
 }

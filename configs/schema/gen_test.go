@@ -3,10 +3,11 @@ package main
 import (
 	"bytes"
 	"os"
+	"path/filepath"
 	"testing"
 )
 
-func TestTheSchemasAreThoseOfTheGoTypes(t *testing.T) {
+func TestSchemasAreCurrent(t *testing.T) {
 	for name, schema := range schemas() {
 		want, err := schema()
 		if err != nil {
@@ -17,6 +18,26 @@ func TestTheSchemasAreThoseOfTheGoTypes(t *testing.T) {
 			t.Fatalf("read %s: %v", name, err)
 		}
 		if !bytes.Equal(got, want) {
+			t.Errorf("%s is out of date; run: cd configs/schema && go generate", name)
+		}
+	}
+}
+
+func TestAdapterReferencesAreCurrent(t *testing.T) {
+	if _, err := os.Stat(binaries); err != nil {
+		t.Skip("needs the adapters: run make")
+	}
+	pages, err := adapterReferences(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	sources, _ := filepath.Glob(repository + "/plugins/*/main.go")
+	committed, _ := filepath.Glob(adapterPages + "/*.md")
+	if len(pages) != len(sources) || len(pages) != len(committed) {
+		t.Errorf("%d adapters are built, but plugins/ has %d and there are %d pages", len(pages), len(sources), len(committed))
+	}
+	for name, want := range pages {
+		if got, _ := os.ReadFile(name); !bytes.Equal(got, want) {
 			t.Errorf("%s is out of date; run: cd configs/schema && go generate", name)
 		}
 	}

@@ -162,8 +162,7 @@ func (e *endpointCheck) macroRemedy(section, name, found, example string) string
 	return "use a placeholder such as " + example + ", or ${env:NAME} for an environment variable"
 }
 
-// fileNames are the placeholders for the name that a file had at its source, by the
-// adapters that the endpoint gets messages from.
+// fileNames returns the file name placeholders of the adapters that the endpoint gets messages from.
 func (e *endpointCheck) fileNames(section, name string) (placeholders []string) {
 	add := func(location string) {
 		adapter := e.text("receive_locations", location, "adapter")
@@ -181,7 +180,7 @@ func (e *endpointCheck) fileNames(section, name string) (placeholders []string) 
 		}
 	}
 	if len(placeholders) == 0 {
-		return []string{"{{file.name}}", "{{ftp.name}}", "{{sftp.name}}"}
+		return []string{"{{filename}}"}
 	}
 	return placeholders
 }
