@@ -10,14 +10,14 @@ import (
 	"time"
 )
 
-// The README's first example works as typed. It runs in a network of its own, since its nodes
-// have fixed ports; all its processes end with it.
-func TestTheReadmesFirstExampleWorksAsTyped(t *testing.T) {
+// TestReadmeFailoverExample runs the README's failover example as written. Its nodes have fixed
+// ports, so it runs in its own network namespace. A PID namespace cleans up its processes.
+func TestReadmeFailoverExample(t *testing.T) {
 	if os.Getuid() != 0 || exec.Command("unshare", "--net", "--pid", "--fork", "--mount-proc", "true").Run() != nil {
 		if os.Getenv("FAIRLEAD_REQUIRE_NETNS") != "" {
-			t.Fatal("this machine permits no network namespace")
+			t.Fatal("this machine does not permit network namespaces")
 		}
-		t.Skip("needs root, and a machine that permits network namespaces")
+		t.Skip("needs root and network namespaces")
 	}
 	dir, folders := t.TempDir(), t.TempDir()
 	if err := os.CopyFS(filepath.Join(dir, "configs"), os.DirFS(filepath.Join(repo(t), "configs"))); err != nil {
@@ -29,7 +29,7 @@ func TestTheReadmesFirstExampleWorksAsTyped(t *testing.T) {
 	deployment := filepath.Join(dir, "configs", "folder-to-folder.yaml")
 	replaceIn(t, deployment, "/tmp/fairlead", folders)
 
-	typed, last, _ := strings.Cut(firstExample(t), "bin/fairlead events")
+	typed, last, _ := strings.Cut(failoverExample(t), "bin/fairlead events")
 	typed = strings.ReplaceAll(strings.TrimPrefix(typed, "make\n"), "/tmp/fairlead", folders)
 	script := "set -m; ip link set lo up\n" + typed +
 		"for i in $(seq 600); do [ -e " + folders + "/out/order-2.txt ] && break; sleep 0.1; done\n" +
@@ -45,7 +45,7 @@ func TestTheReadmesFirstExampleWorksAsTyped(t *testing.T) {
 	}
 	for name, want := range map[string]string{"order-1.txt": "10 pencils\n", "order-2.txt": "20 pencils\n"} {
 		if have, err := os.ReadFile(filepath.Join(folders, "out", name)); err != nil || string(have) != want {
-			t.Errorf("%s holds %q (%v), want %q", name, have, err, want)
+			t.Errorf("%s contains %q (%v), want %q", name, have, err, want)
 		}
 	}
 	for _, want := range []string{"deployment 1 accepted", "group mover, node-a → node-"} {
@@ -55,17 +55,18 @@ func TestTheReadmesFirstExampleWorksAsTyped(t *testing.T) {
 	}
 }
 
-// firstExample is the README's first block of commands.
-func firstExample(t *testing.T) string {
+// failoverExample returns the commands in the README's section "Try a failover".
+func failoverExample(t *testing.T) string {
 	t.Helper()
 	readme, err := os.ReadFile(filepath.Join(repo(t), "README.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, rest, found := strings.Cut(string(readme), "```sh\n")
+	_, section, _ := strings.Cut(string(readme), "## Try a failover")
+	_, rest, found := strings.Cut(section, "```sh\n")
 	example, _, ends := strings.Cut(rest, "```")
 	if !found || !ends {
-		t.Fatal("the README has no block of commands")
+		t.Fatal("the README has no failover example")
 	}
 	return example
 }

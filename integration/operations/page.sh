@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# The steps of docs/operations.md as they are typed, on three machines: each has a network address, a
-# host name, and /etc, /run and /var/lib of its own. The test runs this in namespaces that end with it.
-# BIN has the programs, DIR is an empty directory.
+# Runs the commands of the how-to pages, as written, on three simulated machines. Each has its own
+# network address, host name, /etc, /run and /var/lib. TestHowToCommands starts this script in
+# throwaway namespaces. BIN is the directory of the programs, and DIR is an empty directory.
 set -euo pipefail
 export PATH="$DIR/tools:$BIN:$PATH" FAIRLEAD_NODE__ADAPTER_DIRS="$BIN/adapters"
 declare -A pid
 
-# A service manager that knows one service, and returns when it serves.
+# A fake systemctl that can only restart fairlead. It returns when the node's socket exists.
 mkdir "$DIR/tools"
 cat >"$DIR/tools/systemctl" <<'END'
 #!/bin/sh
@@ -36,20 +36,20 @@ machine() { # NAME ADDRESS
 
 on() { nsenter -t "${pid[$1]}" -m -n -u bash -c "set -e; cd /etc/fairlead 2>/dev/null || cd /; $2"; }
 
-# typed runs a line of the page. The token in it stands for the one that was printed last.
+# typed runs a line from a page, with the last join token in place of the placeholder.
 typed() { # MACHINE LINE
   echo "$1 \$ $2"
-  out=$(on "$1" "${2/fairlead_join_JPWQ.../$token}" 2>&1) || { echo "$out"; echo "exit status $?"; return 1; }
+  out=$(on "$1" "${2/fairlead_join_.../$token}" 2>&1) || { echo "$out"; echo "exit status $?"; return 1; }
   echo "$out"
 }
 
-says() { # MACHINE TEXT COMMAND: waits until the command's output has the text
+wait_for() { # MACHINE TEXT COMMAND: repeats the command until its output contains the text
   for _ in $(seq 600); do
     out=$(on "$1" "$3" 2>&1) || true
     case $out in *"$2"*) return 0 ;; esac
     sleep 0.1
   done
-  echo "$1: $3 never says '$2' but"; echo "$out"; on "$1" "tail -20 /var/lib/log"; return 1
+  echo "$1: $3 never printed '$2'; last output:"; echo "$out"; on "$1" "tail -20 /var/lib/log"; return 1
 }
 
 ip link add br0 type bridge
@@ -59,18 +59,18 @@ machine node-a 10.0.0.11
 machine node-b 10.0.0.12
 machine node-c 10.0.0.13
 
-# Set up three nodes
+# cluster.md
 typed node-a 'fairlead cluster init edi -c /etc/fairlead/node.yaml'
 typed node-a 'systemctl restart fairlead'
 for other in node-b node-c; do
   typed node-a 'fairlead cluster token'
   token=${out##* }
-  typed $other 'fairlead cluster join 10.0.0.11:7947 fairlead_join_JPWQ... -c /etc/fairlead/node.yaml'
+  typed $other 'fairlead cluster join 10.0.0.11:7947 fairlead_join_... -c /etc/fairlead/node.yaml'
   typed $other 'systemctl restart fairlead'
 done
-for node in node-a node-b node-c; do says $node 'nothing needs attention' 'fairlead status'; done
+for node in node-a node-b node-c; do wait_for $node 'nothing needs attention' 'fairlead status'; done
 
-# Change what runs
+# deploy.md
 mkdir "$DIR/in" "$DIR/out"
 for node in node-a node-b node-c; do
   on $node "cat >app.yaml" <<END
@@ -81,6 +81,7 @@ send_ports:
   archive: {host: intake, adapter: file, endpoint: {directory: $DIR/out, name: "{{file.name}}"}}
 END
 done
+typed node-b 'fairlead validate app.yaml'
 typed node-b 'fairlead deploy --dry-run app.yaml'
 typed node-b 'fairlead deploy app.yaml'
 echo content >"$DIR/in/order"
@@ -91,24 +92,25 @@ on node-a 'cat >test.yaml' <<<'send_ports: {erp: {endpoint: {user: tester}}}'
 typed node-a 'fairlead validate --together hosts.yaml suppliers.yaml --values test.yaml'
 typed node-a 'fairlead deployment diff hosts.yaml suppliers.yaml --values test.yaml'
 typed node-a 'fairlead deploy hosts.yaml suppliers.yaml --values test.yaml --set send_ports.erp.endpoint.address=test.example:21'
+typed node-a 'fairlead deployment list'
 typed node-a 'fairlead deployment rollback'
-
-# Before the first message, and look
 typed node-a 'fairlead validate --live app.yaml'
+
+# monitoring.md, and readiness and drills from maintenance.md
 typed node-a 'fairlead status'
-says node-a 'running' 'fairlead host show intake'
+wait_for node-a 'running' 'fairlead host show intake'
 typed node-a 'fairlead host show intake'
 typed node-a 'fairlead node show node-a'
 typed node-a 'fairlead host drill intake'
 typed node-a 'fairlead message list --state suspended'
 typed node-a 'timeout 2 fairlead events --follow || [ $? = 124 ]'
-typed node-a 'fairlead doctor -c node.yaml || [ $? = 1 ]' # a busy machine's disk is slow
+typed node-a 'fairlead doctor -c /etc/fairlead/node.yaml || [ $? = 1 ]' # fsync can be slow on a busy machine
 
-# Who may do what
-typed node-a 'fairlead token make night-shift --role operator --hosts intake,mail --valid-for 720h'
-says node-c "night-shift" "FAIRLEAD_TOKEN=$out fairlead --address http://127.0.0.1:7948 token list"
+# access.md
+typed node-a 'fairlead token create night-shift --role operator --hosts intake,mail --valid-for 720h'
+wait_for node-c "night-shift" "FAIRLEAD_TOKEN=$out fairlead --address http://127.0.0.1:7948 token list"
 
-# Orders
+# maintenance.md
 typed node-a 'fairlead host move intake node-b'
 typed node-a 'fairlead host resume intake'
 typed node-a 'fairlead node drain node-c'
@@ -116,13 +118,22 @@ typed node-a 'fairlead node resume node-c'
 typed node-a 'fairlead events --group edi --since 24h'
 typed node-a 'timeout 2 fairlead events --follow --node node-a -o json || [ $? = 124 ]'
 
-# Backup and restore
+# backup.md, with paths inside the machine's own /etc
 on node-a 'echo secret >/etc/backup.pass'
 typed node-a 'fairlead backup /etc/edi.age --passphrase-file /etc/backup.pass'
-says node-a 'nothing needs attention' 'fairlead status'
+wait_for node-a 'nothing needs attention' 'fairlead status'
 
-# The certificate from another machine
+# access.md: a client certificate, used from another machine
 on node-a 'sed -i "s/http: .127.0.0.1:7948./http: 10.0.0.11:7948\n  http_tls: true/" node.yaml; systemctl restart fairlead'
-typed node-a 'fairlead token make anna --role admin --certificate anna.pem'
-says node-b 'night-shift' "fairlead --address https://10.0.0.11:7948 --cert $DIR/node-a/etc/fairlead/anna.pem token list"
-echo "each step has worked"
+typed node-a 'fairlead token create anna --role admin --certificate anna.pem'
+cp "$DIR/node-a/etc/fairlead/anna.pem" "$DIR/node-b/etc/fairlead/"
+wait_for node-b 'night-shift' 'fairlead --address https://10.0.0.11:7948 --cert anna.pem token list'
+typed node-b 'fairlead --address https://10.0.0.11:7948 --cert anna.pem status'
+typed node-a 'fairlead token list'
+typed node-a 'fairlead token revoke night-shift'
+
+# monitoring.md: notifications. The machines have no route to any other network.
+on node-a 'echo http://127.0.0.1:9/hook >webhook'
+typed node-a 'fairlead cluster set notify.smtp=smtp.example:587 notify.from=fairlead@example.com notify.to=oncall@example.com'
+typed node-a "fairlead cluster set 'notify.url=\${file:/etc/fairlead/webhook}'"
+echo "all steps passed"

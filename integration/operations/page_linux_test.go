@@ -10,30 +10,35 @@ import (
 	"time"
 )
 
-// Each command of docs/operations.md stands in page.sh as it stands there, and works.
-func TestEachStepOfThePageAsTyped(t *testing.T) {
-	page, err := os.ReadFile("../../docs/operations.md")
+// TestHowToCommands checks that page.sh contains every command in the code blocks of the how-to
+// pages for daily operation, and then runs the script.
+func TestHowToCommands(t *testing.T) {
+	data, err := os.ReadFile("page.sh")
 	if err != nil {
 		t.Fatal(err)
 	}
-	script, err := os.ReadFile("page.sh")
-	if err != nil {
-		t.Fatal(err)
-	}
-	lines := regexp.MustCompile(`(?m)^    (?:\$ )?((?:fairlead|systemctl) .*?)(?: +#.*)?$`).FindAllSubmatch(page, -1)
-	if len(lines) < 10 {
-		t.Fatalf("the page has %d commands: is it written in another way?", len(lines))
-	}
-	for _, line := range lines {
-		if !strings.Contains(string(script), string(line[1])) {
-			t.Errorf("page.sh does not type what the page does: %s", line[1])
+	script := strings.ReplaceAll(string(data), `\$`, "$")
+	command := regexp.MustCompile(`(?m)^ *(?:\$ )?((?:fairlead|systemctl) .*?)(?: +#.*)?$`)
+	for _, name := range []string{"cluster.md", "access.md", "deploy.md", "maintenance.md", "monitoring.md"} {
+		page, err := os.ReadFile("../../docs/how-to/" + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		lines := command.FindAllSubmatch(page, -1)
+		if len(lines) < 3 {
+			t.Fatalf("found only %d commands in %s; has its format changed?", len(lines), name)
+		}
+		for _, line := range lines {
+			if !strings.Contains(script, string(line[1])) {
+				t.Errorf("page.sh does not run this command from %s: %s", name, line[1])
+			}
 		}
 	}
 	if os.Getuid() != 0 || testing.Short() {
 		t.Skip("needs root, namespaces and half a minute")
 	}
 	if out, err := exec.Command("unshare", "--mount", "--net", "--uts", "--pid", "--fork", "--mount-proc", "ip", "link", "add", "br0", "type", "bridge").CombinedOutput(); err != nil {
-		t.Skipf("namespaces or bridges cannot be made here: %v %s", err, out)
+		t.Skipf("cannot create namespaces or bridges: %v %s", err, out)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
 	defer cancel()
@@ -41,7 +46,7 @@ func TestEachStepOfThePageAsTyped(t *testing.T) {
 	cmd.Env = append(os.Environ(), "BIN="+programs(t), "DIR="+t.TempDir())
 	out, err := cmd.CombinedOutput()
 	t.Logf("%s", out)
-	if err != nil || !strings.Contains(string(out), "each step has worked") {
-		t.Errorf("a step fails: %v", err)
+	if err != nil || !strings.Contains(string(out), "all steps passed") {
+		t.Errorf("page.sh failed: %v", err)
 	}
 }
