@@ -1,42 +1,42 @@
-// Package sdk is for writing Fairlead adapters.
+// Package sdk provides the API for writing Fairlead adapters.
 //
-// An adapter is a kind of endpoint (FTP, POP3, a queue, ...), delivered as one
-// binary, fairlead-adapter-NAME, whose main is one call of [Serve]. It can
-// receive, send, or both:
+// An adapter connects Fairlead to one kind of endpoint, such as FTP, POP3 or a message queue. It
+// ships as a single binary, fairlead-adapter-NAME, whose main function calls [Serve]. An adapter
+// can receive, send, or both:
 //
-//   - a [PolledSource] lists its items, opens them and settles them;
-//   - a [PushedSource] receives items and passes each to a deliver function;
-//   - a [Sink] sends messages, and is a [Prober] if it can tell whether a message has arrived.
+//   - a [PolledSource] lists, opens and settles items;
+//   - a [PushedSource] receives items and passes each one to a deliver function;
+//   - a [Sink] sends messages, and is also a [Prober] if it can check whether a message arrived.
 //
-// The endpoint's properties are a plain struct with tags. The JSON Schema, the defaults, the
-// validation and the reference page come from this struct (see [Properties]).
+// Endpoint properties are a plain struct with tags. The SDK derives the JSON Schema, defaults,
+// validation and reference documentation from that struct; see [Properties].
 //
-// The SDK does the rest: scheduling, concurrency, back-off, waiting until a growing file is
-// stable, keeping track of keys, spooling of large content, the lease and the orderly stop.
+// The SDK handles scheduling, concurrency, backoff, waiting for growing files to become stable,
+// key tracking, spooling of large content, lease enforcement and graceful shutdown.
 //
-// # The life of a handler
+// # Handler lifecycle
 //
-// A handler is one process of the adapter on the node that owns its host.
+// A handler is one adapter process, running on the node that owns its host.
 //
-//  1. The runtime starts the process and asks for the adapter's description.
-//  2. For every endpoint of the host the SDK decodes the properties and calls the
-//     adapter's open function, once per endpoint. No network is needed yet: most
-//     adapters connect at first use.
-//  3. Sources are listed or run, items are opened, messages sent, as long as the
-//     runtime renews the lease. Methods of one endpoint may be called from several
-//     goroutines, up to its max_in_flight, unless their comment says otherwise.
-//  4. On drain nothing new is taken up, and the operations under way are finished.
-//  5. Close is called on every endpoint, and the process exits.
+//  1. The runtime starts the process and requests the adapter's description.
+//  2. For each endpoint of the host, the SDK decodes the properties and calls the adapter's
+//     open function once. This does not need the network: most adapters connect on first use.
+//  3. While the runtime keeps renewing the lease, the SDK lists or runs sources, opens items
+//     and sends messages. Unless documented otherwise, an endpoint's methods may be called
+//     from up to max_in_flight goroutines concurrently.
+//  4. During a drain, the SDK starts no new work and finishes the operations in flight.
+//  5. The SDK closes every endpoint, and the process exits.
 //
-// Every context passed to an adapter ends with the lease at the latest, and the process exits at
-// that moment, whatever the adapter is doing, because another node may act from then on. An
-// adapter needs to do nothing about this, except that its effects must pass through calls that
-// the SDK makes. The comment of each method says how long the method may take.
+// When the lease expires, another node may take over, so the process exits immediately, even in
+// the middle of a call. No context passed to an adapter outlives the lease. For this fencing to
+// work, an adapter must cause side effects only in methods that the SDK calls; see also [Guard].
+// Each method documents its timeout.
 //
-// A panic in a method is logged and counts as a plain error; the other endpoints continue. A panic
-// in a goroutine that the adapter has started ends the process, and the runtime starts another.
+// A panic in a method is logged and treated as a plain error, and other endpoints keep running.
+// A panic in a goroutine started by the adapter crashes the process, and the runtime restarts
+// it.
 //
-// Package adaptertest checks that an adapter keeps the promises made here. The example is a
+// Package adaptertest verifies that an adapter meets these contracts. The package example is a
 // complete adapter.
 package sdk
 
@@ -48,12 +48,13 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
-// ProtocolVersion is the version of the protocol between runtime and adapter.
+// ProtocolVersion is the version of the protocol between the runtime and adapters.
 const ProtocolVersion = protocol.ProtocolVersion
 
-// Adapter describes one adapter. At least one of Receive and Send is set.
+// Adapter describes an adapter. At least one of Receive and Send must be set.
 type Adapter struct {
-	// Name is the adapter's name in deployments: lower case letters, digits and dashes.
+	// Name identifies the adapter in deployments. It consists of lowercase letters, digits and
+	// dashes.
 	Name string
 	// Version is a semantic version.
 	Version string
@@ -63,66 +64,67 @@ type Adapter struct {
 	Receive Receiver
 	// Send is the result of Sends.
 	Send Sender
-	// Context has the names of the context properties of the adapter's items, such as webdav.name.
-	// A name with a dot at the end stands for all names that begin with it. Deployments are
-	// checked against these names. Status pages, and ports that keep a file's time, take an item's
-	// name, size and time from NAME.name, NAME.size (bytes) and NAME.modified (RFC 3339).
+	// Context lists the context properties that the adapter sets on its items, such as
+	// webdav.name. A name that ends in a dot is a prefix and matches any name that starts with
+	// it. Deployments are validated against this list. Status pages, and ports that preserve
+	// modification times, read an item's name, size and time from NAME.name, NAME.size (bytes)
+	// and NAME.modified (RFC 3339).
 	Context []string
 }
 
-// Env is the environment of an endpoint.
+// Env describes the environment in which an endpoint runs.
 type Env struct {
 	// Endpoint is the name of the receive location or send port.
 	Endpoint string
-	// FormerNames are earlier names of a receive location, the newest last. What an adapter has
-	// marked at the source with one of them, such as a claimed file, belongs to this location.
+	// FormerNames lists the previous names of a receive location, oldest first. Anything the
+	// adapter marked at the source under one of these names, such as a claimed file, belongs to
+	// this location.
 	FormerNames []string
 	// Host and Node are the names of the endpoint's host and of the node that runs it.
 	Host, Node string
-	// Cluster identifies the cluster, even among clusters of the same name. The value survives a
-	// recovery of the cluster from a partly lost ledger.
+	// Cluster is a unique cluster ID, even among clusters with the same name. It does not change
+	// when the cluster is recovered from a partially lost ledger.
 	Cluster string
-	// Epoch is the fencing token of the ownership under which the process runs. Every later owner
-	// has a larger one. Successive processes of an endpoint under the same owner share their
-	// epoch. It is 0 if the host runs on every node.
+	// Epoch is the fencing token of the current owner. Each later owner has a higher epoch; a
+	// process restarted by the same owner keeps the same one. Epoch is 0 if the host runs on
+	// every node.
 	Epoch uint64
 	// Ordered asks a source to keep its items in order: a polled source lists them in order, and a
 	// pushed source delivers the next item only after the verdict on the previous one.
 	Ordered bool
-	// MaxInFlight is the largest number of items under way, or of concurrent sends.
+	// MaxInFlight is the maximum number of items or sends in flight.
 	MaxInFlight int
-	// Log writes to the node's log, with the endpoint's name. Do not log secrets.
+	// Log writes to the node's log and adds the endpoint's name. Do not log secrets.
 	Log *slog.Logger
 
 	note    func(text string)
 	changed func()
 }
 
-// Note shows operators a remark about a working endpoint, such as a promise that the adapter cannot
-// keep with this server. The status shows the remark until the next Note; an empty text removes it.
+// Note shows operators a notice about a healthy endpoint, such as a guarantee that this server
+// cannot support. The notice stays in the status until the next call. Empty text clears it.
 func (e Env) Note(text string) {
 	if e.note != nil {
 		e.note(text)
 	}
 }
 
-// Changed tells the SDK that a polled source has new items, for servers that notify their clients.
-// The source is then listed at once, in addition to the scheduled polls, unless the location is
-// paused, backs off, or is polled only at fixed times. Changed may be called at any time, from any
-// goroutine.
+// Changed notifies the SDK that a polled source has new items. Use it with servers that push
+// notifications. It triggers an immediate extra poll, unless the location is paused, backing
+// off, or polled only at fixed times. It is safe to call at any time from any goroutine.
 func (e Env) Changed() {
 	if e.changed != nil {
 		e.changed()
 	}
 }
 
-// Receiver is the receiving side of an adapter, made by [Polled] or [Pushed].
+// Receiver is the receiving side of an adapter. Create one with [Polled] or [Pushed].
 type Receiver interface{ receiver() *receiverKind }
 
-// Sender is the sending side of an adapter, made by [Sends].
+// Sender is the sending side of an adapter. Create one with [Sends].
 type Sender interface{ sender() *senderKind }
 
-// Option configures a side of an adapter.
+// Option configures the receiving or sending side of an adapter.
 type Option func(*options)
 
 type options struct {
@@ -130,23 +132,23 @@ type options struct {
 	suspendedAt                []string
 }
 
-// Exclusive declares that two handlers reading the same endpoint would take items twice,
-// because the protocol has no lock. Hosts of such locations must be clustered.
+// Exclusive declares that the protocol has no locking, so two handlers reading the same endpoint
+// would receive duplicates. Such locations must run on clustered hosts.
 func Exclusive() Option { return func(o *options) { o.exclusive = true } }
 
-// Probes declares that the adapter's sinks are a [Prober], at least with some properties. The
-// runtime needs to know this before it opens an endpoint. An endpoint whose sink is a Prober
-// without this declaration is rejected, because the runtime would never probe.
+// Probes declares that the adapter's sinks implement [Prober], at least in some configurations.
+// The runtime must know this before it opens an endpoint. Without this option the runtime would
+// never probe, so the SDK rejects an endpoint whose sink is an undeclared Prober.
 func Probes() Option { return func(o *options) { o.probes = true } }
 
-// OnePart declares that the adapter's sinks refuse messages of several parts. Users then learn of a
-// conflict when they deploy, and not from the first mail with an attachment.
+// OnePart declares that the adapter's sinks reject multipart messages. Users then see the
+// conflict at deploy time rather than when the first email with an attachment arrives.
 func OnePart() Option { return func(o *options) { o.onePart = true } }
 
-// SuspendedAt declares where an item lies while it is suspended, for the people who decide what
-// becomes of it: "in the folder {{directory}}, as {{item.key}}". {{NAME}} stands for the property
-// NAME of the receive location, which must not be a secret, and {{item.key}} for the item's key.
-// Of several texts the first applies whose properties all have a value.
+// SuspendedAt tells operators where to find a suspended item, for example "in the folder
+// {{directory}}, as {{item.key}}". {{NAME}} expands to the receive location's property NAME,
+// which must not be a secret, and {{item.key}} expands to the item's key. Given several texts,
+// the runtime uses the first one whose properties are all set.
 func SuspendedAt(texts ...string) Option { return func(o *options) { o.suspendedAt = texts } }
 
 // Polled returns the receiving side for a [PolledSource]. open opens the source for one endpoint.
@@ -188,7 +190,7 @@ func Sends[P any](open func(ctx context.Context, p P, env Env) (Sink, error), op
 	return k
 }
 
-// receiverKind and senderKind have the functions of a side, without the type of its properties.
+// receiverKind and senderKind hold the functions of one side, with the properties type erased.
 type receiverKind struct {
 	options
 	schema     func() ([]byte, error)

@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// While the source is busy, settles wait for a Flush for at most flushAfter, and at most
-	// flushItems of them wait.
+	// While the source is busy, Flush is called after flushAfter or once flushItems settles are
+	// waiting, whichever comes first.
 	flushAfter = 2 * time.Second
 	flushItems = 64
 
@@ -24,15 +24,15 @@ type batch struct {
 	l   *polled
 	// gate keeps Flush from running together with any other method.
 	gate *semaphore.Weighted
-	// kickCh wakes run, because a Flush may be due.
+	// kickCh wakes run to check whether a Flush is due.
 	kickCh chan struct{}
 
 	mu      sync.Mutex
 	waiting []chan error
-	since   time.Time // when the first of them began to wait
+	since   time.Time // when the oldest waiter was added
 }
 
-// add registers a settle whose method has returned nil. The caller must be in the gate.
+// add registers a successful Settle call that now waits for Flush. The caller must hold the gate.
 func (b *batch) add() <-chan error {
 	ch := make(chan error, 1)
 	b.mu.Lock()
@@ -83,7 +83,7 @@ func (b *batch) due() time.Duration {
 
 func (b *batch) flush() {
 	if b.gate.Acquire(b.l.s.ctx, gateWidth) != nil {
-		return // the session has ended, and the waiting settles with it
+		return // the session ended, which also cancels the waiting settles
 	}
 	defer b.gate.Release(gateWidth)
 	b.mu.Lock()

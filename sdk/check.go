@@ -10,8 +10,8 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// problems returns the problems that a check has found, one for each joined error. It omits
-// problems of properties that contain a reference (${...}), whose value is not known yet.
+// problems converts a validation error into one problem per joined error. It skips properties
+// that contain a reference (${...}), because their values are not known yet.
 func problems(properties []byte, err error) []*adapterpb.CheckResponse_Problem {
 	var raw map[string]json.RawMessage
 	_ = json.Unmarshal(properties, &raw) // if properties are not an object, err reports that
@@ -30,8 +30,8 @@ func problems(properties []byte, err error) []*adapterpb.CheckResponse_Problem {
 	return out
 }
 
-// flatten returns the errors that errors.Join has joined. It does not split an error that wraps
-// several others in one sentence.
+// flatten returns the errors combined by errors.Join. It does not split an error that wraps
+// several others in a single message.
 func flatten(err error) []error {
 	if err == nil {
 		return nil
@@ -47,7 +47,7 @@ func flatten(err error) []error {
 	return all
 }
 
-// nearest returns the candidate that is most similar to a misspelt name, or "".
+// nearest returns the candidate most similar to a misspelled name, or "" if none is close.
 func nearest(name string, candidates []string) string {
 	best, bestDistance := "", 1+max(1, len(name)/3)
 	for _, c := range candidates {

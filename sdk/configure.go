@@ -17,12 +17,12 @@ type endpointID struct {
 	receive bool
 }
 
-// opening is an endpoint between the runtime's request and the answer.
+// opening is an endpoint that is being opened.
 type opening struct {
 	config *adapterpb.Endpoint
-	scope  *scope // nil if the name is taken
+	scope  *scope // nil if the name is already in use
 
-	// The result is one of these.
+	// Exactly one of these holds the result.
 	location location
 	port     *port
 	err      error
@@ -33,7 +33,7 @@ func (o *opening) id() endpointID { return endpointID{o.config.GetName(), o.conf
 // configure opens the endpoints in the background and then sends Ready.
 func (s *session) configure(c *adapterpb.Configure) error {
 	if s.config != nil {
-		return errors.New("protocol: second Configure")
+		return errors.New("protocol violation: Configure received twice")
 	}
 	s.config = c
 	var all []*opening
@@ -57,7 +57,7 @@ func (s *session) configure(c *adapterpb.Configure) error {
 // openOne opens another endpoint in the background and then sends Opened.
 func (s *session) openOne(ec *adapterpb.Endpoint) error {
 	if s.config == nil {
-		return errors.New("protocol: Open before Configure")
+		return errors.New("protocol violation: Open received before Configure")
 	}
 	o := s.reserve(ec)
 	cmp.Or(o.scope, s.scope).spawn(func() {
@@ -70,7 +70,7 @@ func (s *session) openOne(ec *adapterpb.Endpoint) error {
 	return nil
 }
 
-// reserve takes the endpoint's name. It runs in the main loop, so that a Close that follows finds
+// reserve claims the endpoint's name. It runs in the main loop so that a subsequent Close finds
 // the endpoint.
 func (s *session) reserve(ec *adapterpb.Endpoint) *opening {
 	o := &opening{config: ec}
@@ -123,7 +123,7 @@ func (s *session) open(o *opening) {
 
 func (s *session) callOpen(o *opening) (l location, p *port, err error) {
 	if o.scope == nil {
-		return nil, nil, errors.New("configured twice under this name")
+		return nil, nil, errors.New("duplicate endpoint name")
 	}
 	c, ec := s.config, o.config
 	e := newEndpoint(o.scope, s.log, ec)
@@ -158,10 +158,10 @@ func (s *session) register(o *opening) bool {
 	return true
 }
 
-// finishTime is how long the operations of an endpoint may continue after Close.
+// closeGracePeriod is how long an endpoint's operations may continue after Close.
 const finishTime = 3 * time.Second
 
-// errClosed is the error of operations that Close has cut short.
+// errClosed is the error for operations interrupted by Close.
 var errClosed = Disconnected(errors.New("the endpoint is closing"))
 
 // closeOne drains and closes an endpoint in the background, and then sends Closed. If a method of
@@ -205,7 +205,7 @@ func (s *session) unregister(id endpointID) (sc *scope, l location, p *port) {
 	return sc, l, p
 }
 
-// closeEndpoint closes the location or the port; both may be nil.
+// closeEndpoint closes the location or the port. Both may be nil.
 func (s *session) closeEndpoint(name string, l location, p *port) {
 	var err error
 	switch {
@@ -253,7 +253,7 @@ func (s *session) openPort(ctx context.Context, e *endpoint, ec *adapterpb.Endpo
 		}
 		if _, probes := sink.(Prober); probes && !k.probes {
 			_ = sink.Close()
-			return errors.New("the sink is a Prober, but the adapter does not say so: add sdk.Probes() to sdk.Sends")
+			return errors.New("the sink implements sdk.Prober, but the adapter does not declare it; pass sdk.Probes() to sdk.Sends")
 		}
 		f, ok := sink.(Follower)
 		p = &port{endpoint: e, sink: sink, follows: ok && f.Follows()}
@@ -266,7 +266,7 @@ func (s *session) openPort(ctx context.Context, e *endpoint, ec *adapterpb.Endpo
 	return p, err
 }
 
-// orNil returns an error if an open function has returned neither an endpoint nor an error.
+// checkOpened returns err, or a new error if an open function returned nil for both of its results.
 func orNil(err error, isNil bool) error {
 	if err == nil && isNil {
 		return errors.New("the adapter's open function returned neither an endpoint nor an error")

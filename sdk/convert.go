@@ -19,8 +19,8 @@ const (
 	escapedKey = "bytes:"
 )
 
-// wireKey converts an item's key to valid UTF-8 of at most maxKeyBytes, for the protocol and the
-// ledger. Different keys stay different, and equal keys stay equal.
+// wireKey converts an item's key to valid UTF-8 of at most maxKeyBytes for the protocol and the
+// ledger. The mapping is deterministic and keeps distinct keys distinct.
 func wireKey(key string) string {
 	plain := utf8.ValidString(key) && !strings.HasPrefix(key, hashedKey) && !strings.HasPrefix(key, escapedKey)
 	wire := key
@@ -34,7 +34,7 @@ func wireKey(key string) string {
 	return wire
 }
 
-// escapeInvalid replaces bytes that are not valid UTF-8 by %XX.
+// escapeInvalid replaces each byte that is not valid UTF-8 with %XX.
 func escapeInvalid(s string) string {
 	if utf8.ValidString(s) {
 		return s
@@ -52,7 +52,7 @@ func escapeInvalid(s string) string {
 	return b.String()
 }
 
-// unescape replaces every %XX by its byte.
+// unescape decodes every %XX sequence.
 func unescape(s string) string {
 	out := make([]byte, 0, len(s))
 	for i := 0; i < len(s); i++ {
@@ -117,11 +117,11 @@ func errorText(err error) string {
 	return strings.ToValidUTF8(text[:maxErrorBytes], "") + "..."
 }
 
-// sdkMessage converts a message for a sink. g is the growth of the part that is still being read at
-// the source, or nil.
+// sdkMessage converts a protocol message for a sink. g tracks the part that is still being read
+// from the source, and is nil if there is none.
 func sdkMessage(m *adapterpb.Message, g *growth) (*Message, error) {
 	if m.GetId() == "" || len(m.GetParts()) == 0 {
-		return nil, Permanent(fmt.Errorf("message %q with %d parts: want an ID and at least one part",
+		return nil, Permanent(fmt.Errorf("invalid message %q with %d parts: a message needs an ID and at least one part",
 			m.GetId(), len(m.GetParts())))
 	}
 	out := &Message{

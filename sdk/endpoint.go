@@ -16,7 +16,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// Time limits of an adapter's methods. The comments of the interfaces state them.
+// Timeouts for adapter methods. Keep them in sync with the interface documentation.
 const (
 	openEndpointLimit = time.Minute
 	listLimit         = 5 * time.Minute
@@ -26,11 +26,11 @@ const (
 	probeLimit        = time.Minute
 	flushLimit        = time.Minute
 
-	// stallLimit ends the reading of an item when no byte has arrived for this long.
+	// stallTimeout cancels a read that has received no data for this long.
 	stallLimit = 2 * time.Minute
 )
 
-// errDraining is the error of operations that arrive after Drain.
+// errDraining is the error for operations requested after Drain.
 var errDraining = Disconnected(errors.New("the handler is draining"))
 
 // endpoint is the common part of locations and ports.
@@ -39,8 +39,8 @@ type endpoint struct {
 	name    string
 	receive bool
 	log     *slog.Logger
-	// slots enforces max_in_flight, as promised to adapters. The runtime bounds deliveries and
-	// sends, but does not count deliveries that wait for a retry, and so may request more.
+	// slots enforces the max_in_flight limit promised to adapters. The runtime has its own
+	// limit, but does not count deliveries that are waiting for a retry, so it may request more.
 	slots *semaphore.Weighted
 
 	// pausing is used by locations only; ports are never paused.
@@ -67,15 +67,15 @@ func newEndpoint(s *scope, log *slog.Logger, c *adapterpb.Endpoint) *endpoint {
 	}
 }
 
-// report sends the endpoint's state to the runtime if it has changed. A paused endpoint counts as
-// stopped; an error then comes from an operation that was requested during the pause.
+// report sends the endpoint's state to the runtime if it has changed. A paused endpoint is
+// reported as stopped; any error then comes from an operation requested during the pause.
 func (e *endpoint) report(state adapterpb.EndpointState_State, err error) {
 	e.reportMu.Lock()
 	defer e.reportMu.Unlock()
 	e.reportLocked(state, err)
 }
 
-// note shows a text in the status while the endpoint works; see Env.Note.
+// note implements Env.Note.
 func (e *endpoint) note(text string) {
 	e.reportMu.Lock()
 	defer e.reportMu.Unlock()
@@ -109,20 +109,20 @@ func (e *endpoint) reportLocked(state adapterpb.EndpointState_State, err error) 
 
 	switch {
 	case state == adapterpb.EndpointState_BACKING_OFF:
-		e.log.Warn("endpoint backs off", "error", text)
+		e.log.Warn("endpoint is backing off", "error", text)
 	case was == adapterpb.EndpointState_BACKING_OFF && state != adapterpb.EndpointState_STOPPED:
-		e.log.Info("endpoint works again")
+		e.log.Info("endpoint recovered")
 	}
 	e.say(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_EndpointState{EndpointState: &adapterpb.EndpointState{
 		Endpoint: e.name, Receive: e.receive, State: state, Error: wireError(err),
 	}}})
 }
 
-// say queues a message for the runtime. It fails only when the session has ended, and then the
-// runtime no longer listens.
+// emit queues a message for the runtime. Queuing fails only after the session has ended, when
+// the runtime is no longer listening.
 func (e *endpoint) say(m *adapterpb.FromAdapter) { _ = e.s.out.put(e.s.root.ctx, m) }
 
-// slot waits until fewer than max_in_flight operations are under way, or ctx ends.
+// slot waits until fewer than max_in_flight operations are in flight, or ctx is done.
 func (e *endpoint) slot(ctx context.Context) (release func(), err error) {
 	return acquire(ctx, e.slots)
 }
@@ -131,15 +131,15 @@ func acquire(ctx context.Context, slots *semaphore.Weighted) (release func(), er
 	if err := slots.Acquire(ctx, 1); err != nil {
 		return nil, context.Cause(ctx)
 	}
-	if ctx.Err() != nil { // Acquire may succeed although ctx has ended
+	if ctx.Err() != nil { // Acquire may succeed even if ctx is done
 		slots.Release(1)
 		return nil, context.Cause(ctx)
 	}
 	return func() { slots.Release(1) }, nil
 }
 
-// call runs a method of the adapter if the lease is valid, and ends its context after limit. A
-// panic becomes a plain error, which leaves open whether the method had an effect.
+// call runs an adapter method with a timeout, provided the lease is valid. A panic becomes a
+// plain error, which means that the method may or may not have taken effect.
 func (e *endpoint) call(ctx context.Context, what string, limit time.Duration, f func(context.Context) error) error {
 	if err := e.s.lease.check(); err != nil {
 		return err
@@ -149,17 +149,17 @@ func (e *endpoint) call(ctx context.Context, what string, limit time.Duration, f
 	return e.guard(what, func() error { return withCause(ctx, f(ctx)) })
 }
 
-// overdue is the cause of a context that ended because of a method's time limit.
+// timeoutError is the context cause when an adapter method times out.
 type overdue struct {
 	what  string
 	limit time.Duration
 }
 
 // Error implements error.
-func (o *overdue) Error() string { return fmt.Sprintf("%s took longer than %s", o.what, o.limit) }
+func (o *overdue) Error() string { return fmt.Sprintf("%s timed out after %s", o.what, o.limit) }
 
-// withCause adds the reason why ctx ended to an error that only reports the end. The error does not
-// take over the cause's kind, because the effect of an interrupted send is unknown.
+// withCause appends the context's cause to a bare cancellation error. The result does not
+// inherit the cause's kind, because the outcome of an interrupted send is unknown.
 func withCause(ctx context.Context, err error) error {
 	if err == nil || ctx.Err() == nil || !errors.Is(err, ctx.Err()) {
 		return err
@@ -182,13 +182,14 @@ const (
 	backoffLimit = time.Minute
 )
 
-// backoff computes growing delays with jitter. The zero value begins at backoffFirst.
+// backoff computes exponential delays with jitter. The zero value starts at backoffFirst.
 type backoff struct {
 	limit time.Duration // 0: backoffLimit
 	tries int
 }
 
-// next returns a delay of 50 % to 100 % of 1 s, 2 s, 4 s, ... up to the limit.
+// next returns 50% to 100% of the current step. The steps are 1s, 2s, 4s and so on, up to the
+// limit.
 func (b *backoff) next() time.Duration {
 	d := pause.Doubling(backoffFirst, max(b.limit, backoffLimit), b.tries)
 	b.tries++
@@ -197,7 +198,7 @@ func (b *backoff) next() time.Duration {
 
 func (b *backoff) reset() { b.tries = 0 }
 
-// sleep waits for d, or returns the cause if ctx ends first.
+// sleep waits for d, or returns the context's cause if ctx is done first.
 func sleep(ctx context.Context, d time.Duration) error {
 	if !pause.For(ctx, d) {
 		return context.Cause(ctx)

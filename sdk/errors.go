@@ -2,10 +2,10 @@ package sdk
 
 import "errors"
 
-// kindError marks an error with its kind, which decides what the runtime does next. A plain
-// error is retryable: the runtime tries again according to the port's policy. After a plain
-// error of a send, the message may have arrived; after an error marked by one of the functions
-// below, it has not.
+// kindError tags an error with a kind, which determines what the runtime does next. A plain
+// (untagged) error is retried according to the port's policy. A plain error from a send means
+// that the message may have arrived; an error tagged by one of the functions below means that it
+// did not.
 type kindError struct {
 	kind errorKind
 	err  error
@@ -27,13 +27,13 @@ const (
 func (e *kindError) Error() string { return e.err.Error() }
 func (e *kindError) Unwrap() error { return e.err }
 
-// Permanent marks an error that another attempt cannot fix, such as a refused recipient. The
-// runtime suspends the item. For a send, it means that the message has not arrived.
+// Permanent marks an error that retrying cannot fix, such as a rejected recipient. The runtime
+// suspends the item. For a send, it means that the message did not arrive.
 func Permanent(err error) error { return withKind(kindPermanent, err) }
 
-// TooLarge marks the error of a send as Permanent because the destination accepts no message of
-// more than largest bytes, 0 if the size is not known. The runtime remembers it, and sends the
-// content through another port if the port has a claim_check.
+// TooLarge marks a send error as Permanent because the message exceeds the destination's size
+// limit. largest is that limit in bytes, or 0 if it is unknown. The runtime remembers the limit
+// and, if the port has a claim_check, sends the content through another port.
 func TooLarge(err error, largest int64) error {
 	if err == nil {
 		return nil
@@ -44,14 +44,14 @@ func TooLarge(err error, largest int64) error {
 	return &kindError{kind: kindPermanent, err: err, largest: largest}
 }
 
-// Disconnected marks an error of the whole endpoint, such as a refused connection or login. The
-// endpoint backs off, and items wait without using up their attempts. For a send, it means that
-// the message has not arrived.
+// Disconnected marks an error that affects the whole endpoint, such as a refused connection or a
+// failed login. The endpoint backs off, and items wait without using up their attempts. For a
+// send, it means that the message did not arrive.
 func Disconnected(err error) error { return withKind(kindDisconnected, err) }
 
-// Unreached marks an error like Disconnected, and says that frequent attempts do no harm: no server
-// was reached that could count failed logins, or it is one of the cluster's own. The runtime then
-// notices sooner that the endpoint is back.
+// Unreached is like Disconnected, but also declares that frequent retries are safe: the attempt
+// never reached a server that could count failed logins, or the server is part of the cluster.
+// The runtime then detects recovery sooner.
 func Unreached(err error) error {
 	if err == nil {
 		return nil
@@ -59,20 +59,20 @@ func Unreached(err error) error {
 	return &kindError{kind: kindDisconnected, err: err, unreached: true}
 }
 
-// Gone marks the error for an item that has left its source, or that is no longer the listed
-// version.
+// Gone marks an error for an item that was removed from its source or has changed since it was
+// listed.
 func Gone(err error) error { return withKind(kindGone, err) }
 
-// Busy marks an error that passes by itself.
+// Busy marks a transient error that needs no intervention.
 //
-// From Open and Send it concerns a single item, such as a file that another program has open.
-// The item is tried again later, any number of times, and other items continue. For a send, it
-// means that the message has not arrived.
+// From Open and Send, it applies to a single item, such as a file that another program has open.
+// The item is retried later, without a limit on attempts, while other items continue. For a
+// send, it means that the message did not arrive.
 //
-// From List it means that no connection is free, because reading and settling items use all
-// that the server permits. List is called again within a second, and no error is reported.
+// From List, it means that reads and settles are using every connection that the server allows.
+// List is retried within a second, and no error is reported.
 //
-// From Settle it means that the item can only be settled together with others.
+// From Settle, it means that the item can only be settled together with others.
 func Busy(err error) error { return withKind(kindBusy, err) }
 
 // IsPermanent reports whether err is marked by Permanent.
@@ -93,12 +93,12 @@ func IsGone(err error) bool { return kindOf(err) == kindGone }
 // IsBusy reports whether err is marked by Busy.
 func IsBusy(err error) bool { return kindOf(err) == kindBusy }
 
-// ErrGivenOnce is returned by [Content].Close when the content was read completely, and the
-// source, which gives its items only once, no longer has the item. The runtime then keeps the
-// content on its disk until the message is delivered.
-var ErrGivenOnce = errors.New("the item was read whole, and its source does not have it any more")
+// ErrGivenOnce is returned by [Content].Close when the content was read completely and reading
+// it removed the item from the source. The runtime then keeps the content on local disk until
+// the message is delivered.
+var ErrGivenOnce = errors.New("the item was read completely and is no longer at its source")
 
-// unknownSize travels instead of the size that a destination accepts.
+// unknownSize is the protocol's value for an unknown destination size limit.
 const unknownSize = -1
 
 func withKind(k errorKind, err error) error {

@@ -16,20 +16,20 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// Examiner is a [PolledSource], [PushedSource] or [Sink] that can report its findings about the
-// server to an operator before the endpoint is deployed, for `fairlead validate --live`. For an
-// endpoint that is no Examiner, the report has the result of opening it, and of List for a
-// polled source.
+// Examiner is an optional interface for a [PolledSource], [PushedSource] or [Sink]. It lets
+// `fairlead validate --live` inspect the server and report the findings before the endpoint is
+// deployed. Without it, the report shows only the result of opening the endpoint and, for a
+// polled source, of List.
 //
-// Examine is called once, right after the endpoint was opened, and only Close is called
-// afterwards. Other nodes may serve the same endpoint at the same time. Examine must change
-// nothing on the server, unless [Examination.WriteTest] allows it. An error ends the report;
-// earlier findings are shown all the same.
+// Examine is called once, right after the endpoint is opened, and is followed only by Close.
+// Other nodes may be using the same endpoint concurrently. Examine must not change anything on
+// the server unless [Examination.WriteTest] allows it. If Examine returns an error, the report
+// ends with that error and still includes the earlier findings.
 type Examiner interface {
 	Examine(ctx context.Context, x *Examination) error
 }
 
-// Examination collects the findings of an [Examiner]. Safe for concurrent use.
+// Examination collects the findings of an [Examiner]. It is safe for concurrent use.
 type Examination struct {
 	most      int
 	writeTest bool
@@ -39,26 +39,26 @@ type Examination struct {
 	rejected map[string]*adapterpb.Examination_Rejected
 }
 
-// maxReasons bounds the number of different reasons and warnings.
+// maxReasons limits the number of distinct rejection reasons and warnings.
 const maxReasons = 50
 
 func newExamination(most int) *Examination {
 	return &Examination{most: max(most, 0), found: &adapterpb.Examination{}, rejected: map[string]*adapterpb.Examination_Rejected{}}
 }
 
-// WriteTest reports whether the operator allows a sink to write a test file, under a name that
-// no consumer takes, and to delete it again.
+// WriteTest reports whether the operator allows a sink to write and then delete a test file. The
+// file must have a name that consumers ignore.
 func (x *Examination) WriteTest() bool { return x.writeTest }
 
-// Step notes a step such as "log in" and its result, such as the server's greeting. Neither may
-// contain a secret.
+// Step records a step, such as "log in", and its result, such as the server's greeting. Neither
+// may contain a secret.
 func (x *Examination) Step(name, detail string) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.found.Steps = append(x.found.Steps, &adapterpb.Examination_Step{Name: name, Detail: clean(detail)})
 }
 
-// Warn notes a problem that does not stop the endpoint.
+// Warn records a problem that does not prevent the endpoint from working.
 func (x *Examination) Warn(format string, args ...any) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -67,8 +67,8 @@ func (x *Examination) Warn(format string, args ...any) {
 	}
 }
 
-// Take notes an item that the location would take. Call it in the order of the items. If
-// unknown, size is -1 and modified is zero.
+// Take records an item that the location would pick up. Call it in item order. Pass -1 for an
+// unknown size and the zero time for an unknown modification time.
 func (x *Examination) Take(name string, size int64, modified time.Time) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -83,8 +83,8 @@ func (x *Examination) Take(name string, size int64, modified time.Time) {
 	x.found.Items = append(x.found.Items, item)
 }
 
-// Reject notes an item that the location would not take. Use the same words for the same
-// reason, because the report groups items by reason.
+// Reject records an item that the location would skip. The report groups items by reason, so use
+// identical text for the same reason.
 func (x *Examination) Reject(name, reason string) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -104,7 +104,7 @@ func (x *Examination) Reject(name, reason string) {
 	}
 }
 
-// clean converts a text from the server to a single line of valid UTF-8.
+// sanitize converts text from a server to a single line of valid UTF-8.
 func clean(text string) string {
 	return escapeInvalid(strings.Map(func(r rune) rune {
 		if r < ' ' || r == 0x7f {
@@ -126,7 +126,7 @@ func (s *server) Examine(ctx context.Context, r *adapterpb.ExamineRequest) (*ada
 	runs := s.session != nil
 	s.mu.Unlock()
 	if runs {
-		return nil, status.Error(codes.FailedPrecondition, "Examine beside Run: this process serves endpoints")
+		return nil, status.Error(codes.FailedPrecondition, "cannot call Examine after Run: this process is serving endpoints")
 	}
 	x := newExamination(int(r.GetMost()))
 	x.writeTest = r.GetWriteTest()
@@ -157,7 +157,7 @@ func (s *server) examine(ctx context.Context, x *Examination, e *adapterpb.Endpo
 		step = "list"
 		err = examineList(ctx, at, x)
 	default:
-		x.Warn("the endpoint was opened; the adapter cannot tell more without receiving or sending")
+		x.Warn("the endpoint opened successfully; the adapter cannot check more without receiving or sending")
 	}
 	if err != nil {
 		x.fail(step, err)
@@ -194,7 +194,7 @@ func (s *server) openAny(ctx context.Context, e *adapterpb.Endpoint, env Env) (o
 	return src, src.Close, nil
 }
 
-// examineList reports what List returns, for sources that are no Examiner.
+// examineList reports the result of List for sources that do not implement Examiner.
 func examineList(ctx context.Context, src PolledSource, x *Examination) error {
 	items, err := src.List(ctx)
 	if err != nil {
@@ -207,7 +207,7 @@ func examineList(ctx context.Context, src PolledSource, x *Examination) error {
 	return nil
 }
 
-// warnings is a log handler that adds warnings to the examination.
+// warningHandler is a log handler that adds warnings to the examination.
 type warnings struct {
 	slog.Handler // nil; all methods are defined below
 	x            *Examination

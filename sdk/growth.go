@@ -13,9 +13,8 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// A large item is sent while it is still being read: the handler of the source reports the
-// progress of its spool file, the runtime passes the reports on, and the sink reads what the
-// file already has.
+// Large items are streamed: the source's handler reports how much of the spool file it has
+// written, the runtime forwards these reports, and the sink reads up to the reported offset.
 
 func (e *endpoint) readingOf(c *adapterpb.Content, path string, size, available int64) *adapterpb.FromAdapter {
 	return &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Reading{Reading: &adapterpb.Reading{
@@ -24,7 +23,7 @@ func (e *endpoint) readingOf(c *adapterpb.Content, path string, size, available 
 	}}}
 }
 
-// growths has the growing contents of the sends under way, by call.
+// growthTable tracks the growing content of in-flight sends by call number.
 type growths struct {
 	mu     sync.Mutex
 	byCall map[uint64]*growth
@@ -63,8 +62,8 @@ func (a *growths) note(m *adapterpb.Growth) {
 	}
 }
 
-// growth is the growing content of one message, and whether the sink has read it to the end. A nil
-// growth stands for complete content.
+// growth tracks the growing content of one message and whether the sink has read all of it. A
+// nil growth means that the content is complete.
 type growth struct {
 	*growing.Content
 
@@ -83,7 +82,7 @@ func (g *growth) note(m *adapterpb.Growth) {
 	g.Grow(m.GetAvailable())
 }
 
-// endWith ends the readers when ctx ends. stop undoes that.
+// endWith makes readers fail when ctx is done. Calling stop cancels this.
 func (g *growth) endWith(ctx context.Context) (stop func() bool) {
 	if g == nil {
 		return func() bool { return true }
@@ -99,7 +98,7 @@ func (g *growth) isBroken() bool {
 	return now.Broken != nil
 }
 
-// outcome returns the result of a send. A message cannot have arrived before its content was
+// outcome corrects the result of a send: a message cannot have arrived before its content was
 // read to the end.
 func (g *growth) outcome(err error) error {
 	if g == nil {
@@ -111,13 +110,13 @@ func (g *growth) outcome(err error) error {
 	case g.ended || IsPermanent(err):
 		return err
 	case err == nil:
-		return errors.New("the adapter confirmed a message before it had read its end")
+		return errors.New("the adapter confirmed the message before reading all of its content")
 	default:
 		return Disconnected(err)
 	}
 }
 
-var errStalled = fmt.Errorf("nothing more of the content has come for %s", stallLimit)
+var errStalled = fmt.Errorf("no content received for %s", stallLimit)
 
 // growingReader reads a file that is still being written.
 type growingReader struct {
@@ -128,20 +127,21 @@ type growingReader struct {
 
 var errShortSpool = errors.New("the spool file is shorter than reported")
 
-// await returns how much more can be read now; 0 means that the complete content was read.
+// await waits for more content and returns the number of readable bytes. It returns 0 at the end
+// of the content.
 func (r *growingReader) await() (left int64, err error) {
 	g := r.part.growth
 	ctx, cancel := context.WithTimeoutCause(context.Background(), stallLimit, errStalled)
 	defer cancel()
 	now, err := g.Await(ctx, r.read)
 	if err = cmp.Or(err, now.Broken); err != nil {
-		return 0, fmt.Errorf("the source's content broke off: %w", err)
+		return 0, fmt.Errorf("reading from the source was interrupted: %w", err)
 	}
 	if left := now.Available - r.read; left > 0 {
 		return left, nil
 	}
 	if r.read != r.part.Size {
-		return 0, fmt.Errorf("the content has %d bytes, and %d were expected", r.read, r.part.Size)
+		return 0, fmt.Errorf("the content is %d bytes long; expected %d", r.read, r.part.Size)
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -166,9 +166,9 @@ func (r *growingReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// WriteTo implements [io.WriterTo]. An [io.ReaderFrom] gets the spool file itself, piece by piece,
-// as an [io.LimitedReader] of an [os.File]: files and sockets have the system copy such a piece,
-// which is cheaper than reading and writing the bytes.
+// WriteTo implements [io.WriterTo]. It passes each chunk to an [io.ReaderFrom] as an
+// [io.LimitedReader] around the spool's [os.File], so that files and sockets can copy it in the
+// kernel.
 func (r *growingReader) WriteTo(w io.Writer) (written int64, err error) {
 	for {
 		left, err := r.await()

@@ -6,17 +6,18 @@ import (
 )
 
 const (
-	// copyBuffer is the number of bytes that are read and written at once.
+	// copyBuffer is the size of a copy buffer, in bytes.
 	copyBuffer = 256 << 10
-	// hashedBuffers is how many buffers a hasher has, so that neither side waits for each piece of
-	// the other.
+	// hashedBuffers is the number of buffers per hasher. Having several lets copying and hashing
+	// overlap.
 	hashedBuffers = 4
 )
 
 var copyBuffers = sync.Pool{New: func() any { return new([copyBuffer]byte) }}
 
-// hasher computes the SHA-256 of large content on a goroutine of its own, because that takes about as
-// long as receiving and writing the content. One goroutine calls its methods, and sum last.
+// hasher computes the SHA-256 of large content in a separate goroutine, because hashing takes
+// about as long as receiving and writing. Its methods must be called from a single goroutine,
+// with sum last.
 type hasher struct {
 	// fullCh is closed by sum. Both channels have room for all buffers.
 	freeCh, fullCh chan []byte
@@ -37,7 +38,7 @@ func newHasher() *hasher {
 	return h
 }
 
-// buffer returns room for the next piece, which has to be passed to add.
+// buffer returns a buffer for the next chunk. The caller must pass it to add.
 func (h *hasher) buffer() []byte {
 	if len(h.freeCh) > 0 || len(h.lent) == hashedBuffers {
 		return <-h.freeCh
@@ -47,10 +48,10 @@ func (h *hasher) buffer() []byte {
 	return b[:]
 }
 
-// add hashes the beginning of a buffer. The caller may read the piece until its next call.
+// add hashes a prefix of a buffer. The caller may keep reading it until the next call on h.
 func (h *hasher) add(piece []byte) { h.fullCh <- piece }
 
-// sum returns the checksum of all pieces.
+// sum returns the checksum of all chunks.
 func (h *hasher) sum() []byte {
 	close(h.fullCh)
 	sum := <-h.sumCh

@@ -10,8 +10,9 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
-// identityTags are the struct tags that declare identities and programs, with the schema keyword of each and
-// the keyword's value for each value of the tag. See [Properties].
+// identityTags lists the struct tags that mark source identity, destination identity and
+// commands. Each entry maps a tag and its values to a schema keyword and its values. See
+// [Properties].
 var identityTags = []struct {
 	tag, keyword string
 	values       map[string]any
@@ -32,7 +33,7 @@ func markIdentities(s *jsonschema.Schema, t reflect.Type) error {
 			name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 			at, ok := s.Properties.Get(name)
 			if !ok {
-				return fmt.Errorf("tag %s of %s.%s: there is no property %q", id.tag, t, f.Name, name)
+				return fmt.Errorf("%s tag on %s.%s: no such property %q", id.tag, t, f.Name, name)
 			}
 			if at.Extras == nil {
 				at.Extras = map[string]any{}

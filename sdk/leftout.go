@@ -13,37 +13,37 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// Omission is an entry of a source that List does not return.
+// Omission describes an entry at the source that List skipped.
 type Omission struct {
 	// Name is the name by which users know the entry, such as the file's path.
 	Name string
-	// Reason says why the entry is left out. Use the same words for the same reason.
+	// Reason explains why the entry was skipped. Use identical text for the same reason.
 	Reason string
-	// Unwanted means that the location's settings exclude the entry for good, for example by a
-	// pattern. Other entries are expected to become items: operators are told if one stays for
+	// Unwanted means that the location's settings exclude the entry permanently, for example by
+	// a pattern. Other entries are expected to become items, and raise an alert if they stay too
 	// long.
 	Unwanted bool
 }
 
-// An Omitter is a [PolledSource] that reports the entries that List leaves out, so that nothing
-// is left at the source unnoticed. The SDK itself reports the items that StableFor holds back.
+// Omitter is a [PolledSource] that reports the entries that List skips, so that nothing stays at
+// the source unnoticed. The SDK reports items held back by StableFor on its own.
 type Omitter interface {
 	PolledSource
-	// Omitted yields the entries that the latest List has left out. It is called after each
+	// Omitted yields the entries that the latest List skipped. It is called after each
 	// successful List, and never concurrently with List.
 	Omitted() iter.Seq[Omission]
 }
 
 const (
-	// These bound the reported entries of one listing, the names for each reason, and the reasons.
+	// Limits on the entries per listing, the names per reason, and the number of reasons.
 	maxOmissions     = 10_000
 	maxOmittedNames  = 3
 	maxOmittedGroups = 20
 )
 
-// omissions tracks the entries that a location leaves out, by name. A file whose time changes
-// with every listing has a new key each time, but has been waiting since its name was first
-// seen.
+// omissions tracks the entries that a location skips. It tracks them by name, because a file
+// whose modification time keeps changing gets a new key in every listing, yet has been waiting
+// since its name first appeared.
 type omissions struct {
 	since    map[string]time.Time
 	reported *adapterpb.LeftOut
@@ -62,7 +62,7 @@ func (o *omissions) next(location string, left []Omission, now time.Time) *adapt
 			since[x.Name] = now
 		}
 	}
-	// Sort the oldest first, because only the first names of each reason are reported.
+	// Sort oldest first, because only the first few names per reason are reported.
 	slices.SortStableFunc(left, func(a, b Omission) int {
 		return cmp.Or(since[a.Name].Compare(since[b.Name]), strings.Compare(a.Name, b.Name))
 	})
@@ -89,17 +89,17 @@ func (o *omissions) next(location string, left []Omission, now time.Time) *adapt
 	return m
 }
 
-// reportOmissions reports to the runtime what the latest listing has left out: the source's
-// omissions, and the items that are held back.
+// reportOmissions sends the runtime the entries missing from the latest listing: those that the
+// source skipped and those that are held back.
 func (l *polled) reportOmissions(held []Item) {
 	left := make([]Omission, 0, len(held))
 	for _, it := range held[:min(len(held), maxOmissions)] {
 		left = append(left, Omission{
-			Name: commonName(it), Reason: fmt.Sprintf("not the same for %v yet: still being written, or its time or size changes with each listing", it.StableFor),
+			Name: commonName(it), Reason: fmt.Sprintf("not yet stable for %v: still being written, or its time or size changes on every poll", it.StableFor),
 		})
 	}
 	if src, ok := l.src.(Omitter); ok {
-		_ = l.guard("tell what is left out", func() error {
+		_ = l.guard("list skipped entries", func() error {
 			for x := range src.Omitted() {
 				if len(left) == maxOmissions {
 					break

@@ -10,20 +10,20 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
-// outboxSize is the number of messages that may wait for the stream. If the runtime stops
-// reading, further senders wait, so that memory use is bounded.
+// outboxSize is the maximum number of queued messages. If the runtime stops reading, senders
+// block, which bounds memory use.
 const outboxSize = 512
 
-// lingerTime bounds the sending of queued messages after the session's end.
+// outboxFlushTimeout limits the time spent sending queued messages after the session ends.
 const lingerTime = 2 * time.Second
 
-// outbox sends all messages of the stream, because only one goroutine may do so.
+// outbox serializes writes to the stream, which allows only one sending goroutine.
 type outbox struct {
 	stream messageSender
 	ch     chan *adapterpb.FromAdapter
 
-	// The main loop must not wait, so its messages bypass the queue. There are at most one
-	// Ready, one Drained, and the newest Pong.
+	// The main loop must never block, so its messages bypass the queue. There is at most one
+	// Ready, one Drained and one Pong (the newest).
 	mu     sync.Mutex
 	urgent []*adapterpb.FromAdapter
 	pong   *adapterpb.FromAdapter
@@ -45,7 +45,7 @@ func newOutbox(stream messageSender) *outbox {
 	}
 }
 
-// tryPut queues a message if there is room, and reports whether it has.
+// tryPut queues a message if there is room, and reports whether it did.
 func (o *outbox) tryPut(m *adapterpb.FromAdapter) bool {
 	select {
 	case o.ch <- m:
@@ -55,7 +55,7 @@ func (o *outbox) tryPut(m *adapterpb.FromAdapter) bool {
 	}
 }
 
-// put queues a message. It waits while the queue is full.
+// put queues a message. It blocks while the queue is full.
 func (o *outbox) put(ctx context.Context, m *adapterpb.FromAdapter) error {
 	if o.tryPut(m) {
 		return nil
@@ -70,7 +70,7 @@ func (o *outbox) put(ctx context.Context, m *adapterpb.FromAdapter) error {
 	}
 }
 
-// putUrgent sends a message before all queued ones. It never waits.
+// putUrgent sends a message ahead of all queued ones. It never blocks.
 func (o *outbox) putUrgent(m *adapterpb.FromAdapter) {
 	o.mu.Lock()
 	if m.GetPong() != nil {
@@ -141,8 +141,8 @@ func (o *outbox) flush() {
 	}
 }
 
-// stop sends the queued messages, but waits for at most lingerTime: a runtime that does not
-// read must not delay the process's exit.
+// stop flushes the queue, but waits at most outboxFlushTimeout so that an unresponsive runtime
+// cannot delay the process's exit.
 func (o *outbox) stop() {
 	o.stopOnce.Do(func() { close(o.stopCh) })
 	t := time.NewTimer(lingerTime)

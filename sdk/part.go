@@ -22,13 +22,12 @@ func (p *MessagePart) open() (io.ReadCloser, error) {
 	return &growingReader{part: p, file: f}, nil
 }
 
-// Bytes returns the content if it is in memory. It must not be changed.
+// Bytes returns the content if it is in memory. The caller must not modify it.
 func (p *MessagePart) Bytes() (content []byte, inMemory bool) {
 	return p.inline, p.path == "" && !p.staged
 }
 
-// InlinePart returns a part that holds its content in memory, for [Delivery].Body and for tests of
-// sinks.
+// InlinePart returns a part with in-memory content. Use it for [Delivery].Body and in sink tests.
 func InlinePart(name, contentType string, data []byte) MessagePart {
 	sum := sha256.Sum256(data)
 	return MessagePart{Name: name, ContentType: contentType, Size: int64(len(data)), SHA256: sum[:], inline: data}

@@ -6,15 +6,16 @@ import (
 	"sync"
 )
 
-// errPaused is the reason for withdrawing items that the runtime had not taken when a pause began.
+// errPaused is the cause for withdrawing offers that the runtime had not taken when a pause began.
 var errPaused = Disconnected(errors.New("the location is paused"))
 
-// pauseState says whether a location is paused, that is, does not look for items by itself.
+// pauseState tracks whether a location is paused. A paused location does not look for new items
+// unless asked to.
 type pauseState struct {
 	mu        sync.Mutex
 	on        bool
 	changedCh chan struct{} // closed and replaced whenever on changes
-	// ends has the functions that end contexts of untilPause when a pause begins.
+	// ends holds the cancel functions of the contexts returned by untilPause.
 	ends map[*context.CancelCauseFunc]bool
 }
 
@@ -22,9 +23,8 @@ func newPausing(on bool) *pauseState {
 	return &pauseState{on: on, changedCh: make(chan struct{}), ends: map[*context.CancelCauseFunc]bool{}}
 }
 
-// set starts or ends a pause, and reports whether that is a change. Contexts of untilPause have
-// ended when set returns, so that nothing new is taken up once the runtime has requested the
-// pause.
+// set starts or ends a pause and reports whether the state changed. It cancels the contexts from
+// untilPause before it returns, so no new item is picked up after the runtime requests a pause.
 func (p *pauseState) set(on bool) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -54,8 +54,8 @@ func (p *pauseState) isPaused() bool {
 	return on
 }
 
-// untilPause returns a context that ends with errPaused when the next pause begins, or when ctx
-// ends. on reports whether the location is paused already.
+// untilPause returns a child of ctx that is canceled with errPaused when the next pause begins.
+// on reports whether the location is already paused.
 func (p *pauseState) untilPause(ctx context.Context) (until context.Context, on bool, stop context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	p.mu.Lock()

@@ -49,9 +49,9 @@ func servePlugin(srv *server, log *slog.Logger) (started bool) {
 	return grpcServer.Load() != nil
 }
 
-// announceCertificate configures mutual TLS with a cheap key, and prints the certificate for the
-// runtime. If the runtime does not expect that line, the result is nil, and go-plugin generates
-// the key.
+// announceCertificate configures mutual TLS with a key that is fast to generate, and prints the
+// certificate for the runtime. If the runtime does not expect that line, it returns nil and
+// go-plugin generates the key.
 func announceCertificate() (*tls.Config, error) {
 	if os.Getenv(plugincert.AnnounceEnv) == "" {
 		return nil, nil
@@ -83,8 +83,8 @@ func keepStandardStreams() grpc.ServerOption {
 	})
 }
 
-// endGracefully stops the server after its last messages. The wait is bounded, because go-plugin's
-// own streams stay open until the runtime closes them.
+// stopGracefully stops the server after its last messages are sent. It needs a timeout because
+// go-plugin's own streams stay open until the runtime closes them.
 func endGracefully(s *grpc.Server) {
 	if s == nil {
 		return

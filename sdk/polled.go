@@ -11,7 +11,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// chunkItems and chunkBytes bound a single message of a listing.
+// chunkItems and chunkBytes limit the size of one Listing message.
 const (
 	chunkItems = 500
 	chunkBytes = 1 << 20
@@ -24,34 +24,32 @@ const never time.Duration = -1
 type polled struct {
 	*endpoint
 	src PolledSource
-	// every is the poll interval; 0: poll at the start and on demand only.
+	// every is the poll interval. If it is 0, the source is polled only at startup and on demand.
 	every time.Duration
 	// batch is nil unless src is a Batcher.
 	batch *batch
 
 	pollCh      chan struct{}
 	changedCh   chan struct{} // see Env.Changed
-	sourceErrCh chan error    // receives Disconnected errors of reading and settling
+	sourceErrCh chan error    // receives Disconnected errors from reads and settles
 
-	// listingMu orders the messages Settled and Listing: a listing that is sent after an item's
-	// Settled must not have the item. It is held while a message is queued, and is locked
-	// before mu.
+	// listingMu orders Settled and Listing messages: a listing sent after an item's Settled must
+	// not contain that item. It is held while a message is queued, and is acquired before mu.
 	listingMu sync.Mutex
 
 	mu    sync.Mutex
 	items map[string]*entry
-	// rounds is the number of listings begun, merged that of the latest successful one (0: none
-	// yet). listedCh is closed by the next successful listing.
+	// rounds counts the listings started. merged is the number of the latest successful one, or
+	// 0 if there is none. listedCh is closed by the next successful listing.
 	rounds, merged int
 	listedCh       chan struct{}
 	// complete means that a complete listing has been sent.
 	complete bool
-	// settled has the items that were settled since the present listing began; nil between
-	// listings.
+	// settled holds the keys settled since the current listing began. It is nil between listings.
 	settled map[string]bool
-	// awaiting is the number of settles that wait for a new listing.
+	// awaiting is the number of settles waiting for a new listing.
 	awaiting int
-	// active is the number of items that are being read or settled, or wait for a slot.
+	// active is the number of items being read or settled, including those waiting for a slot.
 	active int
 
 	omissions omissions // used by run only
@@ -61,22 +59,22 @@ type polled struct {
 	settleErrs map[string]error
 }
 
-// entry is an item that is listed or under way.
+// entry is an item that is listed or in flight.
 type entry struct {
 	key  string
 	item Item
 	// since is when the item was first listed under this key, or last changed.
 	since time.Time
-	// listed means that the latest listing has the item, held that StableFor holds it back, and
-	// first that this handler's first listing had it.
+	// listed: the item is in the latest listing. held: StableFor is holding it back. first: it
+	// was in this handler's first listing.
 	listed, held, first bool
 	reading, settling   bool
 	// taken is when the content was passed to the runtime, or zero.
 	taken time.Time
 }
 
-// forgetTaken is how long an item is remembered after its reading if it is no longer listed.
-// Its settle may never come.
+// takenTTL is how long to remember an item that was read and is no longer listed. Its settle may
+// never come.
 const forgetTaken = time.Hour
 
 func newPolled(e *endpoint, src PolledSource, c *adapterpb.Endpoint) *polled {
@@ -108,7 +106,7 @@ func (l *polled) pause(on bool) {
 	}
 }
 
-// nudge wakes the receiver of ch, now or when it next receives.
+// notify wakes the receiver of ch without blocking.
 func nudge(ch chan struct{}) {
 	select {
 	case ch <- struct{}{}:
@@ -118,9 +116,9 @@ func nudge(ch chan struct{}) {
 
 func (l *polled) close() error { return l.guard("close", l.src.Close) }
 
-// run lists the source at the start, at each interval, on demand, and when a new item may have
-// become stable. After an error it lists with growing pauses. During a pause it lists on demand
-// only, and then again until no item of that listing is held back.
+// run lists the source at startup, at each interval, on demand, and when a new item may have
+// become stable. After an error it retries with backoff. While paused, it lists only on demand,
+// and then repeats until no item in that listing is held back.
 func (l *polled) run() {
 	if l.batch != nil {
 		l.s.spawn(l.batch.run)
@@ -163,12 +161,12 @@ func (l *polled) run() {
 	}
 }
 
-// pollTimer schedules the listings that a location does by itself.
+// pollTimer schedules a location's automatic listings.
 type pollTimer struct {
 	retry  backoff
 	timer  *time.Timer
 	paused bool
-	// onDemand means that the last listing during the present pause was requested.
+	// onDemand means that the last listing in the current pause was explicitly requested.
 	onDemand bool
 }
 
@@ -182,8 +180,8 @@ func (r *pollTimer) setPaused(paused bool) {
 	}
 }
 
-// schedule sets the time of the next listing. If a settle waits for a listing, a failed one is
-// repeated even during a pause.
+// schedule sets the time of the next listing. If a settle is waiting for a listing, a failed
+// listing is retried even during a pause.
 func (r *pollTimer) schedule(done pollResult, awaited bool) {
 	wait := done.next
 	switch {
@@ -205,7 +203,7 @@ func (r *pollTimer) schedule(done pollResult, awaited bool) {
 // pollResult is the result of one listing.
 type pollResult struct {
 	err error
-	// next is the time until the next listing is due, wake the time until a held back item may be
+	// next is the time until the next listing. wake is the time until a held-back item may be
 	// stable.
 	next, wake time.Duration
 }
@@ -234,7 +232,7 @@ func (l *polled) listOnce() pollResult {
 	})
 	for i := range items {
 		if err == nil && items[i].Key == "" {
-			err = fmt.Errorf("item %d of the listing has no key: the adapter has to give each item one", i)
+			err = fmt.Errorf("adapter bug: item %d in the listing has no key", i)
 		}
 	}
 	var m merged
@@ -246,7 +244,7 @@ func (l *polled) listOnce() pollResult {
 	l.mu.Unlock()
 
 	if l.s.accepting.Err() != nil {
-		return none // an error would only be the result of the drain
+		return none // any error was caused by the drain
 	}
 	if IsBusy(err) {
 		l.setPolling(false)
@@ -267,7 +265,7 @@ func (l *polled) listOnce() pollResult {
 	return pollResult{next: l.untilNext(started, m.wake), wake: m.wake}
 }
 
-// shortestPause is the minimum time before a source that was busy is listed again.
+// minPollDelay is the minimum delay before a busy source is listed again.
 const shortestPause = 50 * time.Millisecond
 
 // inGate runs f, and keeps a Batcher's Flush from running at the same time.
@@ -282,9 +280,9 @@ func (l *polled) inGate(ctx context.Context, f func(context.Context) error) erro
 	return f(ctx)
 }
 
-// untilNext returns the time until the next listing, or until the first held back item may be
-// stable. Listing takes at most a third of the time, and a tenth while items are under way:
-// otherwise a slow listing would delay the items, for which new ones would have to wait anyway.
+// untilNext returns the time until the next listing, or until the first held-back item may be
+// stable. It limits listing to a third of the time, or a tenth while items are in flight.
+// Otherwise a slow listing would delay those items, and new items would only queue behind them.
 func (l *polled) untilNext(started time.Time, wake time.Duration) time.Duration {
 	next := never
 	if l.every > 0 {
@@ -300,7 +298,7 @@ func (l *polled) untilNext(started time.Time, wake time.Duration) time.Duration 
 	return next
 }
 
-// busyPause bounds the pause between listings while items are under way.
+// maxBusyPollDelay caps the extra delay between listings while items are in flight.
 const busyPause = time.Minute
 
 // isActive reports whether items are being read or settled.
@@ -310,7 +308,7 @@ func (l *polled) isActive() bool {
 	return l.active > 0
 }
 
-// merged is the result of merging a listing into the known items.
+// mergeResult is the result of merging a listing into the known items.
 type merged struct {
 	offer    []*entry
 	held     []Item // items that StableFor holds back
@@ -318,11 +316,11 @@ type merged struct {
 	wake     time.Duration
 }
 
-// mergeLocked merges a listing into the known items. A new item is not offered before StableFor
-// has passed. Usually such an item has no fate, so a complete listing may lack it. But items of
-// this handler's first listing may have a fate from an earlier owner, and a complete listing
-// without them would end that fate. So no listing is complete until these items are stable or
-// have changed, and no listing is sent before.
+// mergeLocked merges a listing into the known items. A new item is not offered until StableFor
+// has passed. Such an item usually has no fate yet, so a complete listing may omit it. But an
+// item in this handler's first listing may have a fate from a previous owner, which a complete
+// listing without the item would erase. So no listing is complete, or sent, until those items
+// are stable or have changed.
 func (l *polled) mergeLocked(items []Item, started time.Time) merged {
 	now := time.Now()
 	m := merged{complete: true, wake: never}
@@ -340,12 +338,12 @@ func (l *polled) mergeLocked(items []Item, started time.Time) merged {
 			e = &entry{key: key, since: now, first: l.merged == 0}
 			l.items[key] = e
 		case e.listed:
-			l.log.Warn("two items under one key: the second is ignored", "key", key)
+			l.log.Warn("duplicate key in listing; ignoring the second item", "key", key)
 			continue
 		}
 		if e.held && it.Version != e.item.Version {
-			// Only while the item is held: once it was offered, a complete listing that lacks
-			// it would mean that the item is gone.
+			// Restart the wait only while the item is held. Once it has been offered, omitting
+			// it from a complete listing would report it as gone.
 			e.since = now
 		}
 		e.item, e.listed = it, true
@@ -371,9 +369,8 @@ func (l *polled) mergeLocked(items []Item, started time.Time) merged {
 		switch {
 		case e.listed:
 		case e.reading || e.settling || !e.taken.Before(started):
-			// The item was under way while the source was being listed, and may have had
-			// another name at that moment. The end of the operation or the next listing shows
-			// whether it is gone.
+			// The item was in flight during the listing and may have had a temporary name. The
+			// result of the operation, or the next listing, shows whether it still exists.
 			m.offer = append(m.offer, e)
 		case e.taken.IsZero() || now.Sub(e.taken) > forgetTaken:
 			delete(l.items, key)
@@ -384,7 +381,7 @@ func (l *polled) mergeLocked(items []Item, started time.Time) merged {
 	return m
 }
 
-// publish sends a listing in chunks, without the items that were settled meanwhile.
+// publish sends a listing in chunks, skipping items that were settled in the meantime.
 func (l *polled) publish(m merged) {
 	if paused, _ := l.pausing.get(); paused {
 		l.publishHeld(m.held)
@@ -427,8 +424,8 @@ func itemSize(e *entry) int {
 	return n
 }
 
-// unsettled converts the items of one chunk that were not settled meanwhile. Converting all
-// items at once would double the memory that a large source takes.
+// unsettled converts the unsettled items of one chunk. Converting the whole listing in one go
+// would double the memory used by a large source.
 func (l *polled) unsettled(entries []*entry) []*adapterpb.Item {
 	l.mu.Lock()
 	defer l.mu.Unlock()

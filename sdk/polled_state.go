@@ -4,8 +4,8 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// A polled location is backing off while the last listing or any settle has failed, polling
-// while it lists, and otherwise idle.
+// A polled location's state is "backing off" if the last listing or any settle failed, "polling"
+// during a listing, and "idle" otherwise.
 
 func (l *polled) setPolling(on bool) {
 	l.mu.Lock()
@@ -21,7 +21,7 @@ func (l *polled) setListErr(err error) {
 	l.refresh()
 }
 
-// listed notes the result of a listing.
+// listed records the result of a listing.
 func (l *polled) listed(err error) {
 	l.mu.Lock()
 	l.polling, l.listErr = false, err
@@ -29,7 +29,7 @@ func (l *polled) listed(err error) {
 	l.refresh()
 }
 
-// noteSettle notes the result of an attempt to settle an item; nil also removes an earlier error.
+// noteSettle records the result of a settle attempt. A nil err clears the item's previous error.
 func (l *polled) noteSettle(key string, err error) {
 	l.mu.Lock()
 	if err == nil {
@@ -48,8 +48,8 @@ func (l *polled) failing() bool {
 	return l.listErr != nil
 }
 
-// refresh reports the present state. It holds reportMu throughout, because otherwise the earlier of two
-// concurrent calls could report last, and its state would stay.
+// refresh reports the current state. It holds reportMu throughout; otherwise the earlier of two
+// concurrent calls could report last and leave a stale state.
 func (l *polled) refresh() {
 	l.reportMu.Lock()
 	defer l.reportMu.Unlock()

@@ -8,16 +8,16 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// maxWaiting bounds the calls that wait for a slot of a port.
+// maxWaiting is the maximum number of calls waiting for a slot on one port.
 const maxWaiting = 4096
 
 // port is an open send port.
 type port struct {
 	*endpoint
 	sink    Sink
-	starter Starter     // the sink, if it is one
-	follows bool        // see Follower
-	stager  StagingSink // the sink, if this endpoint stages
+	starter Starter     // nil unless the sink implements AsyncSink
+	follows bool        // see StreamingSink
+	stager  StagingSink // nil unless this endpoint stages messages
 	waiting atomic.Int64
 }
 
@@ -26,7 +26,7 @@ func sent(call uint64, err error) *adapterpb.FromAdapter {
 		Sent: &adapterpb.Sent{Call: call, Error: wireError(err)}}}
 }
 
-// sentMessage is the answer to a Send that may have succeeded.
+// sentMessage builds the reply to a Send that may have succeeded.
 func sentMessage(call uint64, m *Message, receipt string, err error) *adapterpb.FromAdapter {
 	answer := sent(call, err)
 	if err == nil {
@@ -44,7 +44,7 @@ func (p *port) send(m *adapterpb.Send) {
 	if p.start(m) {
 		return
 	}
-	g := p.s.growths.begin(m) // here, because the next message may already report the growth
+	g := p.s.growths.begin(m) // must be synchronous, because the next message may be a Growth
 	p.s.op(func() {
 		defer p.s.growths.end(m)
 		var (
@@ -64,7 +64,7 @@ func (p *port) send(m *adapterpb.Send) {
 				}
 				return g.outcome(err)
 			})
-			if !g.isBroken() { // otherwise the source has failed, and not the destination
+			if !g.isBroken() { // otherwise the source failed, not the destination
 				p.reportResult(err)
 			}
 			return err
@@ -103,7 +103,7 @@ func (p *port) probe(m *adapterpb.Probe) {
 func (p *port) inSlot(ctx context.Context, f func() error) error {
 	if p.waiting.Add(1) > maxWaiting {
 		p.waiting.Add(-1)
-		return Disconnected(fmt.Errorf("more than %d calls wait at this port", maxWaiting))
+		return Disconnected(fmt.Errorf("more than %d calls are queued on this port", maxWaiting))
 	}
 	release, err := p.slot(ctx)
 	p.waiting.Add(-1)

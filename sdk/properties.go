@@ -18,7 +18,7 @@ import (
 )
 
 // Properties are the settings under an endpoint's `endpoint:` key in a deployment. An adapter
-// declares them as a struct with one field for each property:
+// declares them as a struct with one field per property:
 //
 //	type receiveProperties struct {
 //		Address  string       `json:"address" jsonschema:"required" jsonschema_description:"Server, as host:port."`
@@ -27,58 +27,63 @@ import (
 //		TLS      string       `json:"tls" jsonschema:"enum=none,enum=explicit,enum=implicit,default=none"`
 //	}
 //
-// The json tag has the property's name (snake_case). The jsonschema tag says whether the
-// property is required, and has the default, the allowed values and ranges, in the format of
-// github.com/invopop/jsonschema. The jsonschema_description tag explains the property, with its
-// unit. Unknown properties are errors.
+// The json tag sets the property's name, in snake_case. The jsonschema tag sets whether it is
+// required, its default, and its allowed values or range, using the syntax of
+// github.com/invopop/jsonschema. The jsonschema_description tag documents the property; include
+// its unit. Unknown properties are rejected.
 //
-// The reach tag marks a property with the address of the endpoint's server: a host, host:port
-// or URL, or several of them separated by commas. The tag's value is the port for addresses
-// without one, and may depend on another property: "21", or "21,tls=implicit:990". If the
-// property belongs to an embedded struct, the tag stands at the struct and begins with the
-// property's name: "address:110,tls=implicit:995". With this tag, other nodes can find out
-// whether they reach a server that this node does not reach; omit it if the endpoint does not
-// use a network. "1080,instead" marks a proxy: if the property is set, only the proxy's address
-// has to be reached.
+// # Server addresses
 //
-// The tag source:"true" marks the properties that distinguish sources whose items may have the
-// same keys: the fates of one source's items do not apply to those of another source. By
-// default, these are the properties with the reach tag and the property user, which is right
-// for servers with accounts. Name a property that selects a part of the source directory,
-// mailbox or consumer: when locations are renamed, the fates follow the value of such a
-// property.
+// The reach tag marks the property that holds the server's address: a host, host:port or URL, or
+// a comma-separated list of them. Other nodes use it to test whether they can reach a server
+// that this node cannot. Omit it if the endpoint does not use the network. The tag's value is
+// the default port:
 //
-// The tag destination:"true" marks the properties of a send port that decide where its messages
-// end up, in addition to those with the reach tag; use destination:"path" for a directory. After
-// one of them changes, items that were delivered before are not removed from their source until
-// the new destination has them. Without any such tag, every property counts except secrets and
-// durations.
+//	reach:"21"                            the default port is 21
+//	reach:"21,tls=implicit:990"           21, or 990 if the property tls is "implicit"
+//	reach:"address:110,tls=implicit:995"  on an embedded struct: applies to its property "address"
+//	reach:"1080,instead"                  a proxy: if set, only this address must be reachable
 //
-// The tag command:"true" marks a []string with a program that the adapter runs, and its arguments.
-// The runtime confines the program to the node's secrets.command_dir.
+// # Source and destination identity
 //
-// The tag several:"VALUE,VALUE" of a receive location's property lists the values with which
-// messages may have several parts, so that a deployment can warn of ports that accept only one
-// part (see [OnePart]). The additional tag several_refused_with:"PROPERTY,PROPERTY" lists
-// properties with which such a port is an error. These must be new properties, so that
-// deployments that were accepted before stay valid.
+// The tag source:"true" marks the properties that identify a source. Different sources may use
+// the same keys, so delivery state never carries over from one source to another. The default is
+// the properties with a reach tag plus the property "user", which suits servers with accounts.
+// If a property selects part of the source, name it "directory", "mailbox" or "consumer": when
+// locations are renamed, delivery state follows the value of that property.
 //
-// The method Reads of a receive location's properties declares which items it reads: see [Reads].
+// The tag destination:"true" marks the send port properties that determine where messages go, in
+// addition to those with a reach tag. Use destination:"path" for a directory. When one of them
+// changes, already delivered items stay at their source until the new destination has them too.
+// If no property has this tag, all properties count except secrets and durations.
 //
-// Rules that a schema cannot express go into a method of the struct:
+// The tag command:"true" marks a []string that holds a program and its arguments. The runtime
+// only allows programs in the node's secrets.command_dir.
+//
+// # Deployment checks
+//
+// On a receive location's property, the tag several:"VALUE,VALUE" lists the values that can
+// produce multipart messages. Validation then warns about ports that accept only one part (see
+// [OnePart]). The additional tag several_refused_with:"PROPERTY,PROPERTY" turns the warning into
+// an error when one of the listed properties is set. List only newly added properties, so that
+// existing deployments stay valid.
+//
+// A receive location's properties can declare which items it reads; see [Reads].
+//
+// For rules that a schema cannot express, add a method to the struct:
 //
 //	func (p receiveProperties) Validate() error
 //
-// It returns [PropertyError] values; several of them are joined by errors.Join.
+// It returns a [PropertyError], or several combined with errors.Join.
 type Properties interface {
 	Validate() error
 }
 
-// PropertyError is a problem that Validate has found.
+// PropertyError describes an invalid property.
 type PropertyError struct {
 	// Property is the property's name in the deployment.
 	Property string
-	// Problem says what is wrong, and which value would be right.
+	// Problem explains what is wrong and how to fix it.
 	Problem string
 }
 
@@ -98,10 +103,10 @@ func Schema[P any]() ([]byte, error) {
 	return json.Marshal(s)
 }
 
-// schemas has the schemas of properties that were decoded before, by type. They are read only.
+// schemas caches property schemas by type. Cached values are read-only.
 var schemas sync.Map
 
-// knownSchema is like reflectSchema, for many endpoints with the same properties.
+// cachedSchema is reflectSchema with a cache, because many endpoints share one properties type.
 func knownSchema(t reflect.Type) (*jsonschema.Schema, error) {
 	if s, ok := schemas.Load(t); ok {
 		return s.(*jsonschema.Schema), nil
@@ -115,7 +120,7 @@ func knownSchema(t reflect.Type) (*jsonschema.Schema, error) {
 
 func reflectSchema(t reflect.Type) (*jsonschema.Schema, error) {
 	if t.Kind() != reflect.Struct {
-		return nil, fmt.Errorf("properties %s: want a struct", t)
+		return nil, fmt.Errorf("properties type %s must be a struct", t)
 	}
 	r := &jsonschema.Reflector{
 		Anonymous:                  true,
@@ -127,10 +132,10 @@ func reflectSchema(t reflect.Type) (*jsonschema.Schema, error) {
 	return s, errors.Join(markReach(s, t), markIdentities(s, t), markSeveral(s, t), markReads(s, t))
 }
 
-// DecodeProperties decodes an endpoint's properties from JSON, with the defaults of P, and
-// validates them: names, types, required properties, and the rules of P's Validate. It returns
-// all problems at once, as [PropertyError] values joined by errors.Join. It does not check
-// ranges, patterns and enumerations, because the runtime has checked them with the schema.
+// DecodeProperties decodes an endpoint's properties from JSON and applies the defaults of P. It
+// validates names, types and required properties, and calls P's Validate method. It returns all
+// problems together, as [PropertyError] values combined with errors.Join. It does not check
+// ranges, patterns or enums, which the runtime has already validated against the schema.
 func DecodeProperties[P any](data []byte) (P, error) {
 	var p P
 	if err := decodeInto(&p, data); err != nil {
@@ -156,7 +161,7 @@ func decodeInto(p any, data []byte) error {
 	given := map[string]json.RawMessage{}
 	if len(bytes.TrimSpace(data)) > 0 {
 		if err := json.Unmarshal(data, &given); err != nil {
-			return fmt.Errorf("properties: want a JSON object: %w", err)
+			return fmt.Errorf("properties must be a JSON object: %w", err)
 		}
 	}
 	known := propertyNames(schema)
@@ -196,7 +201,7 @@ func decodeOne(p any, name string, value json.RawMessage) error {
 		if wrong.Field != "" {
 			name = wrong.Field
 		}
-		return &PropertyError{name, fmt.Sprintf("is a %s, want %s", jsonKind(wrong.Value), wantKind(wrong.Type))}
+		return &PropertyError{name, fmt.Sprintf("is a %s; expected %s", jsonKind(wrong.Value), wantKind(wrong.Type))}
 	default:
 		return &PropertyError{name, strings.TrimPrefix(err.Error(), "json: ")}
 	}
@@ -208,7 +213,7 @@ func jsonKind(value string) string {
 	return kind
 }
 
-// wantKind describes the expected value in the terms of a deployment file.
+// wantKind describes the expected type as a deployment file's author would.
 func wantKind(t reflect.Type) string {
 	switch t {
 	case reflect.TypeFor[Duration]():
@@ -243,7 +248,7 @@ func propertyNames(s *jsonschema.Schema) []string {
 }
 
 func unknownProperty(name string, known []string) error {
-	problem := "is unknown; known are " + strings.Join(known, ", ")
+	problem := "is unknown; valid properties: " + strings.Join(known, ", ")
 	if near := nearest(name, known); near != "" {
 		problem = fmt.Sprintf("is unknown; did you mean %s?", near)
 	}
@@ -251,7 +256,7 @@ func unknownProperty(name string, known []string) error {
 }
 
 // decodeDefaults sets the fields of *p to the defaults in their schema, so that the reference
-// page and the behaviour agree. It does not set the fields of nested structs.
+// documentation always matches the behavior. It does not set fields of nested structs.
 func decodeDefaults(p any, s *jsonschema.Schema) error {
 	defaults := map[string]any{}
 	for at := s.Properties.Oldest(); at != nil; at = at.Next() {
@@ -264,22 +269,22 @@ func decodeDefaults(p any, s *jsonschema.Schema) error {
 		return err
 	}
 	if err := json.Unmarshal(data, p); err != nil {
-		return fmt.Errorf("default in the tags of %T: %w", p, err)
+		return fmt.Errorf("invalid default in the struct tags of %T: %w", p, err)
 	}
 	return nil
 }
 
-// Secret is a property that must not be shown: it is printed, logged and marshalled as ***. Do
-// not print structs with an unexported field of this type, because package fmt does not call
-// the methods of unexported fields.
+// Secret is a sensitive property. It is printed, logged and marshaled as ***. Do not print a
+// struct that has an unexported field of this type: package fmt does not call methods on
+// unexported fields, so it would reveal the value.
 type Secret string
 
 const hidden = "***"
 
-// Reveal returns the secret itself.
+// Reveal returns the secret in plain text.
 func (s Secret) Reveal() string { return string(s) }
 
-// String returns *** (or nothing for an empty secret).
+// String returns "***", or "" if the secret is empty.
 func (s Secret) String() string {
 	if s == "" {
 		return ""
@@ -321,11 +326,11 @@ func (d Duration) String() string { return time.Duration(d).String() }
 // MarshalText writes the duration in the format of time.Duration.
 func (d Duration) MarshalText() ([]byte, error) { return []byte(d.String()), nil }
 
-// UnmarshalText accepts the format of time.ParseDuration, without negative values.
+// UnmarshalText parses a non-negative duration in the format of time.ParseDuration.
 func (d *Duration) UnmarshalText(text []byte) error {
 	v, err := time.ParseDuration(string(text))
 	if err != nil {
-		return fmt.Errorf("%q is not a duration; write it as 30s, 5m or 1h30m", text)
+		return fmt.Errorf("%q is not a duration; use a value such as 30s, 5m or 1h30m", text)
 	}
 	if v < 0 {
 		return fmt.Errorf("%q is negative", text)

@@ -17,19 +17,19 @@ import (
 type pushed struct {
 	*endpoint
 	src PushedSource
-	// inlineMax is the largest content that is sent with its offer. It becomes 0 after an item
-	// whose content was larger than its Size.
+	// inlineMax is the maximum size of content sent with an offer. It drops to 0 once an item's
+	// content exceeds its declared Size.
 	inlineMax atomic.Int64
 	ordered   bool
 	// recallSlots are for recalled items only; see deliverRecalled.
 	recallSlots *semaphore.Weighted
-	// deliveries has the deliveries of all calls of Run.
+	// deliveries tracks deliveries across all calls to Run.
 	deliveries sync.WaitGroup
 
 	mu sync.Mutex
-	// held has the deliveries that were offered to the runtime, by key.
+	// held maps keys to the deliveries offered to the runtime.
 	held map[string]*delivery
-	// recalls has the keys of the items that are being recalled.
+	// recalls holds the keys of the items being recalled.
 	recalls map[string]bool
 }
 
@@ -39,19 +39,19 @@ type decision struct {
 	reason  string
 }
 
-// delivery is a call of deliver, from the offer to the end. Each channel holds one message, and
-// a second message of the same kind is dropped.
+// delivery is one call to deliver, from the offer until it returns. Each channel buffers one
+// request; a second request of the same kind is dropped.
 type delivery struct {
 	item     Delivery
 	takeCh   chan *adapterpb.Take
 	settleCh chan decision
 
-	// opened means that the content has been read, which is possible only once. failed is the
-	// error.
+	// opened means that the content has been read, which can happen only once. failed is the
+	// read error.
 	opened bool
 	failed error
 
-	// started is set if the delivery has no goroutine, and then no channels.
+	// async is set for a delivery begun by StartDelivery, which has no goroutine and no channels.
 	started *startedDelivery
 }
 
@@ -67,7 +67,7 @@ func newPushed(e *endpoint, src PushedSource, c *adapterpb.Endpoint) *pushed {
 	return l
 }
 
-// poll does nothing, because the source delivers by itself.
+// poll does nothing, because a pushed source is never polled.
 func (l *pushed) poll() {}
 
 func (l *pushed) pause(on bool) {
@@ -85,10 +85,10 @@ func (l *pushed) reportPause() {
 
 func (l *pushed) close() error { return l.guard("close", l.src.Close) }
 
-// errNotHeld is the error for an item that its broker has taken back. The broker will offer the
-// item again, so the runtime must keep the item's fate.
+// errNotHeld is the error for an item that its broker has reclaimed. The broker will redeliver
+// it, so the runtime must keep the item's fate.
 func errNotHeld(key string) error {
-	return Disconnected(fmt.Errorf("item %q is not held at present: the source will offer it again", key))
+	return Disconnected(fmt.Errorf("item %q is not currently held; the source will redeliver it", key))
 }
 
 func (l *pushed) take(t *adapterpb.Take) {
@@ -109,7 +109,7 @@ func (l *pushed) take(t *adapterpb.Take) {
 	select {
 	case d.takeCh <- t: // the receiver of t ends the operation
 	default:
-		l.s.end() // the answer to the first Take is enough
+		l.s.end() // the reply to the first Take covers this one
 	}
 }
 
@@ -126,8 +126,9 @@ func (l *pushed) settle(m *adapterpb.Settle) {
 	}
 }
 
-// decide passes a verdict to the goroutine of a delivery. A delivery without a goroutine is returned,
-// the first time. In every other case the operation ends here or in the delivery's goroutine.
+// decide passes a verdict to the delivery's goroutine. For an async delivery, the first call
+// returns the delivery instead, and the caller must end the operation. Otherwise the operation
+// ends here or in the delivery's goroutine.
 func (l *pushed) decide(key string, v decision) (started *delivery) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -149,7 +150,7 @@ func (l *pushed) decide(key string, v decision) (started *delivery) {
 	return nil
 }
 
-// drop removes a delivery, whose channels receive nothing afterwards.
+// drop removes a delivery. Its channels receive nothing afterward.
 func (l *pushed) drop(key string, d *delivery) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -158,8 +159,8 @@ func (l *pushed) drop(key string, d *delivery) {
 	}
 }
 
-// run receives until the drain, except during pauses. If the source's Run fails, it is called
-// again after growing waits.
+// run receives items until the drain, except while paused. If the source's Run fails, it is
+// retried with backoff.
 func (l *pushed) run() {
 	l.reportPause() // the location may start paused
 	if l.s.lease.wait(l.s.accepting) != nil {
@@ -180,7 +181,7 @@ func (l *pushed) run() {
 			continue
 		}
 		if err == nil {
-			err = errors.New("the source ended by itself")
+			err = errors.New("the source stopped unexpectedly")
 		}
 		if time.Since(started) > backoffLimit {
 			retry.reset()
@@ -217,12 +218,12 @@ func (l *pushed) sleepUnpaused(d time.Duration) error {
 	return l.s.notDraining()
 }
 
-// deliveriesTime bounds the wait for the deliveries of a Run that has failed. They usually end with
-// the connection. But some may wait for their destination for hours, and must not delay the
-// receiving of others.
+// deliveriesGracePeriod is how long to wait for the deliveries of a failed Run. They usually end
+// with the connection, but some may wait hours for their destination and must not block new
+// items.
 const deliveriesTime = 10 * time.Second
 
-// receive calls Run once. Unless a pause has ended Run, it waits a while for the deliveries.
+// receive calls Run once, then waits briefly for its deliveries unless a pause stopped it.
 func (l *pushed) receive(retry *backoff) error {
 	if err := l.s.lease.check(); err != nil {
 		return err
@@ -233,7 +234,7 @@ func (l *pushed) receive(retry *backoff) error {
 		return errPaused
 	}
 	r := &pushRun{l: l, retry: retry, accepting: ctx}
-	// Report idle later, because a Run that fails at once was never connected.
+	// Delay the idle report, because a Run that fails immediately was never connected.
 	var reporter sync.WaitGroup
 	reporting, stopReporting := context.WithCancel(ctx)
 	reporter.Go(func() {
@@ -253,8 +254,8 @@ func (l *pushed) receive(retry *backoff) error {
 	return err
 }
 
-// awaitDeliveries waits until the deliveries have ended, for deliveriesTime at most, or until a pause
-// or drain begins.
+// awaitDeliveries waits up to deliveriesGracePeriod for the deliveries to finish. It returns
+// early when a pause or drain begins.
 func (r *pushRun) awaitDeliveries(ctx context.Context) {
 	ended, cancel := context.WithCancel(ctx)
 	r.l.deliveries.Go(func() {
@@ -264,10 +265,10 @@ func (r *pushRun) awaitDeliveries(ctx context.Context) {
 	_ = sleep(ended, deliveriesTime)
 }
 
-// pushRun is a single call of Run.
+// pushRun is a single call to Run.
 type pushRun struct {
 	l *pushed
-	// accepting ends when a pause or drain begins.
+	// accepting is canceled when a pause or drain begins.
 	accepting context.Context
 	wg        sync.WaitGroup
 
@@ -288,7 +289,7 @@ func (r *pushRun) begin() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.over {
-		return errors.New("deliver called after Run had returned")
+		return errors.New("deliver called after Run returned")
 	}
 	r.wg.Add(1)
 	r.l.deliveries.Add(1)
@@ -300,7 +301,7 @@ func (r *pushRun) end() {
 	r.l.deliveries.Done()
 }
 
-// noteSuccess resets the back-off, because the source works.
+// noteSuccess resets the backoff and reports the location as healthy.
 func (r *pushRun) noteSuccess() {
 	r.mu.Lock()
 	if r.retry != nil {
@@ -310,14 +311,14 @@ func (r *pushRun) noteSuccess() {
 	r.l.report(adapterpb.EndpointState_IDLE, nil)
 }
 
-// deliver is the function that the adapter's Run receives.
+// deliver is the Deliver function passed to the adapter's Run.
 func (r *pushRun) deliver(ctx context.Context, d Delivery) (Verdict, error) {
 	if err := r.begin(); err != nil {
 		return 0, err
 	}
 	defer r.end()
 	if d.Item.Key == "" || d.Open == nil || d.Settle == nil {
-		return 0, Permanent(errors.New("delivery without key, Open or Settle"))
+		return 0, Permanent(errors.New("adapter bug: a Delivery needs Item.Key, Open and Settle"))
 	}
 	release, err := r.slot(ctx)
 	if err != nil {
@@ -334,7 +335,7 @@ func (r *pushRun) deliver(ctx context.Context, d Delivery) (Verdict, error) {
 	return v, err
 }
 
-// slot waits for a slot, until ctx ends or a pause or drain begins.
+// slot waits for a slot. It fails if ctx is done or a pause or drain begins.
 func (r *pushRun) slot(ctx context.Context) (release func(), err error) {
 	if r.l.slots.TryAcquire(1) {
 		if ctx.Err() == nil && r.accepting.Err() == nil {
@@ -347,7 +348,7 @@ func (r *pushRun) slot(ctx context.Context) (release func(), err error) {
 	return acquire(ctx, r.l.slots)
 }
 
-// withEndOf derives a context from ctx that also ends when end does, with the same cause.
+// withCancelFrom returns a child of ctx that is also canceled when end is, with the same cause.
 func withEndOf(ctx, end context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	stop := context.AfterFunc(end, func() { cancel(context.Cause(end)) })
@@ -357,9 +358,9 @@ func withEndOf(ctx, end context.Context) (context.Context, context.CancelFunc) {
 	}
 }
 
-// deliverOne offers an item to the runtime and carries out the runtime's requests until the
-// verdict is settled. A pause or drain (the end of accepting) withdraws the item unless the
-// runtime has taken it. An item whose content was sent with the offer counts as taken.
+// deliverOne offers an item to the runtime and serves the runtime's requests until the item is
+// settled. A pause or drain, which cancels accepting, withdraws the offer unless the runtime has
+// already taken the item. An item whose content was sent with the offer counts as taken.
 func (l *pushed) deliverOne(ctx, accepting context.Context, item Delivery) (Verdict, error) {
 	key := wireKey(item.Item.Key)
 	d := &delivery{item: item, takeCh: make(chan *adapterpb.Take, 1), settleCh: make(chan decision, 1)}
@@ -392,11 +393,11 @@ func (l *pushed) deliverOne(ctx, accepting context.Context, item Delivery) (Verd
 			withdrawn = nil
 		case r := <-d.settleCh:
 			v, err := l.callSettle(context.WithValue(ctx, reasonKey{}, r.reason), item, r.verdict)
-			// Drop the delivery before the runtime learns of the result, because the next offer
-			// under the same key may follow at once.
+			// Drop the delivery before replying, because the same key may be offered again
+			// immediately.
 			l.drop(key, d)
 			l.say(settled(l.name, key, err))
-			l.s.end() // settle has begun the operation
+			l.s.end() // begun in settle
 			return v, err
 		case <-withdrawn:
 			return 0, context.Cause(accepting)
@@ -412,16 +413,16 @@ func (l *pushed) deliverOne(ctx, accepting context.Context, item Delivery) (Verd
 func (l *pushed) hold(key string, d *delivery) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	// The recall has ended: from now on, this delivery or an earlier one holds the item.
+	// Any recall is finished: this delivery or an earlier one now holds the item.
 	delete(l.recalls, key)
 	if l.held[key] != nil {
-		return fmt.Errorf("item %q is being delivered already", key)
+		return fmt.Errorf("item %q is already being delivered", key)
 	}
 	l.held[key] = d
 	return nil
 }
 
-// answerLate answers requests that have reached a delivery after its end.
+// answerLate replies to requests that reached a delivery after it ended.
 func (l *pushed) answerLate(key string, d *delivery) {
 	select {
 	case t := <-d.takeCh:
@@ -441,8 +442,8 @@ func (l *pushed) fitsInline(size int64) bool {
 	return size >= 0 && size <= l.inlineMax.Load() && l.inlineMax.Load() > 0
 }
 
-// readInline reads the content that is sent with the offer. If the reading fails, the item is
-// offered without content, and a later Take is answered with the error.
+// readInline reads the content to send with the offer. If the read fails, the item is offered
+// without content, and a later Take gets the error.
 func (l *pushed) readInline(ctx context.Context, key string, d *delivery) *adapterpb.Content {
 	limit := l.inlineMax.Load()
 	ctx, cancel := l.s.withSession(ctx)
@@ -452,16 +453,16 @@ func (l *pushed) readInline(ctx context.Context, key string, d *delivery) *adapt
 	request := readRequest{key: key, size: it.Size, sizeIs: it.SizeIs, pushed: true, inlineMax: limit, max: limit}
 	c, err := l.read(ctx, request, d.item.Open)
 	if errors.Is(err, errTooMuch) {
-		// The broker will offer the item again. Without inlineMax, it is then read into the spool.
+		// The broker will redeliver the item, and with inlineMax at 0 it will go through the spool.
 		l.inlineMax.Store(0)
-		l.log.Warn("an item has more content than its size says: no content goes with offers any more", "key", key)
+		l.log.Warn("item content exceeds its declared size; no longer sending content inline with offers", "key", key)
 	}
 	d.failed = err
 	return c
 }
 
 func (l *pushed) readOffered(ctx context.Context, t *adapterpb.Take, d *delivery) {
-	defer l.s.end() // take has begun the operation
+	defer l.s.end() // begun in take
 	switch {
 	case d.failed != nil:
 		l.say(readFailed(t, d.failed))
@@ -483,8 +484,8 @@ func (l *pushed) readOffered(ctx context.Context, t *adapterpb.Take, d *delivery
 	l.say(contentRead(c))
 }
 
-// callSettle passes the verdict to the source. It does not try again: when the connection
-// fails, the broker takes the item back and offers it again.
+// callSettle passes the verdict to the source. It does not retry: if the connection fails, the
+// broker reclaims and redelivers the item.
 func (l *pushed) callSettle(ctx context.Context, item Delivery, v Verdict) (Verdict, error) {
 	ctx, cancel := l.s.withSession(ctx)
 	defer cancel()

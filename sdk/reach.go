@@ -25,7 +25,7 @@ func markReach(s *jsonschema.Schema, t reflect.Type) error {
 		}
 		at, ok := s.Properties.Get(name)
 		if !ok {
-			return fmt.Errorf("tag reach of %s.%s: there is no property %q", t, f.Name, name)
+			return fmt.Errorf("reach tag on %s.%s: no such property %q", t, f.Name, name)
 		}
 		ports, instead := map[string]string{"": first}, false
 		if more {
@@ -36,14 +36,14 @@ func markReach(s *jsonschema.Schema, t reflect.Type) error {
 				}
 				condition, port, _ := strings.Cut(one, ":")
 				if other, value, ok := strings.Cut(condition, "="); !ok || other == "" || value == "" {
-					return fmt.Errorf("tag reach of %s.%s: %q is not PROPERTY=VALUE:PORT", t, f.Name, one)
+					return fmt.Errorf("reach tag on %s.%s: %q is not PROPERTY=VALUE:PORT", t, f.Name, one)
 				}
 				ports[condition] = port
 			}
 		}
 		for _, port := range ports {
 			if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 {
-				return fmt.Errorf("tag reach of %s.%s: %q is not a port", t, f.Name, port)
+				return fmt.Errorf("reach tag on %s.%s: %q is not a port", t, f.Name, port)
 			}
 		}
 		if at.Extras == nil {

@@ -12,7 +12,7 @@ import (
 
 const (
 	recallLimit = time.Minute
-	// maxRecalls bounds the items of a location that are being recalled.
+	// maxRecalls is the maximum number of concurrent recalls per location.
 	maxRecalls = 4096
 )
 
@@ -30,7 +30,7 @@ func (l *polled) recall(m *adapterpb.Recall) {
 	l.s.op(func() { l.say(recalled(l.name, m.GetKey(), err)) })
 }
 
-// recall brings an item back in the background, unless it is held or being recalled already.
+// recall fetches a suspended item in the background, unless it is already held or being recalled.
 func (l *pushed) recall(m *adapterpb.Recall) {
 	key := m.GetKey()
 	again, err := l.beginRecall(key)
@@ -45,7 +45,7 @@ func (l *pushed) recall(m *adapterpb.Recall) {
 
 func (l *pushed) beginRecall(key string) (again bool, err error) {
 	if _, ok := l.src.(Recaller); !ok {
-		return false, Permanent(errors.New("this adapter cannot bring items back: discard the suspended message, then submit the item again"))
+		return false, Permanent(errors.New("this adapter cannot recall suspended items; discard the suspended message, then submit the item again"))
 	}
 	if err := l.s.notDraining(); err != nil {
 		return false, err
@@ -56,7 +56,7 @@ func (l *pushed) beginRecall(key string) (again bool, err error) {
 	case l.held[key] != nil || l.recalls[key]:
 		return true, nil
 	case len(l.recalls) >= maxRecalls:
-		return false, Disconnected(fmt.Errorf("%d items are being brought back at this location: ask again later", maxRecalls))
+		return false, Disconnected(fmt.Errorf("this location is already recalling %d items; try again later", maxRecalls))
 	}
 	l.recalls[key] = true
 	return false, nil
@@ -68,12 +68,12 @@ func (l *pushed) endRecall(key string) {
 	delete(l.recalls, key)
 }
 
-// deliverRecalled finds the item at the source and delivers it. Recalled items have slots of
-// their own, because in an ordered location items that wait for the recalled one may occupy all
-// others.
+// deliverRecalled finds the item at the source and delivers it. Recalled items have their own
+// slots, because in an ordered location the items queued behind the recalled one may occupy all
+// the regular slots.
 //
-// The recall must have ended when the runtime learns of its result, because the runtime may
-// recall the same key again at once. After a success, hold ends the recall.
+// The recall must be unregistered before the runtime sees its result, because the runtime may
+// immediately recall the same key again. On success, hold unregisters it.
 func (l *pushed) deliverRecalled(key string) {
 	// Items can be recalled during a pause. When a pause begins, items that the runtime has not
 	// taken are withdrawn, and the runtime recalls them again if necessary.
@@ -95,7 +95,7 @@ func (l *pushed) deliverRecalled(key string) {
 		return
 	}
 	if _, err := l.deliverOne(l.s.ctx, accepting, d); err != nil {
-		l.log.Info("item that was brought back is not settled", "key", key, "error", errorText(err))
+		l.log.Info("recalled item was not settled", "key", key, "error", errorText(err))
 	}
 }
 
@@ -115,18 +115,17 @@ func (l *pushed) find(key string) (d Delivery, err error) {
 	case err != nil:
 		return d, err
 	case d.Open == nil || d.Settle == nil:
-		return d, Permanent(errors.New("the adapter brought an item back without Open or Settle"))
+		return d, Permanent(errors.New("adapter bug: Recall returned a Delivery without Open or Settle"))
 	case wireKey(d.Item.Key) != key:
-		return d, Permanent(fmt.Errorf("the adapter brought back the item %q instead of %q", wireKey(d.Item.Key), key))
+		return d, Permanent(fmt.Errorf("adapter bug: Recall returned item %q instead of %q", wireKey(d.Item.Key), key))
 	}
 	return d, nil
 }
 
-// sourceKey converts a key of the protocol back to the source's key. That is impossible for
-// hashed keys.
+// sourceKey reverses wireKey. It fails for hashed keys.
 func sourceKey(wire string) (string, error) {
 	if strings.HasPrefix(wire, hashedKey) {
-		return "", Permanent(fmt.Errorf("the item's key had more than %d bytes, and only its hash is known: the source cannot find the item", maxKeyBytes))
+		return "", Permanent(fmt.Errorf("cannot recall the item: its key is longer than %d bytes, so only its hash was stored", maxKeyBytes))
 	}
 	escaped, ok := strings.CutPrefix(wire, escapedKey)
 	if !ok {

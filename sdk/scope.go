@@ -18,7 +18,7 @@ type scope struct {
 	growths *growths      // content that is sent while it is being read
 	workers *workers.Pool // for operations
 
-	// ctx ends with the scope. accepting ends with a drain or with the scope.
+	// ctx is canceled when the scope ends. accepting is also canceled when a drain begins.
 	ctx           context.Context
 	cancel        context.CancelCauseFunc
 	accepting     context.Context
@@ -51,8 +51,8 @@ func (s *scope) child() *scope {
 	return c
 }
 
-// spawn starts a goroutine, for which the end of the scope waits. It returns false if the scope
-// is ending.
+// spawn starts a goroutine that the scope waits for when it ends. It returns false if the scope
+// is already ending.
 func (s *scope) spawn(f func()) bool {
 	s.spawning.Lock()
 	defer s.spawning.Unlock()
@@ -74,7 +74,7 @@ func (s *scope) spawn(f func()) bool {
 	return started
 }
 
-// refuseGoroutines makes spawn fail from now on, so that wg can be waited for.
+// refuseGoroutines makes later calls to spawn fail, so that it is safe to wait on wg.
 func (s *scope) refuseGoroutines() {
 	s.spawning.Lock()
 	defer s.spawning.Unlock()
@@ -121,16 +121,16 @@ func (s *scope) awaitIdle(ctx context.Context) error {
 	return nil
 }
 
-// withSession derives a context from an adapter's context that also ends with the scope.
+// withSession returns a child of an adapter's context that is also canceled when the scope ends.
 func (s *scope) withSession(ctx context.Context) (context.Context, context.CancelFunc) {
 	if ctx.Done() == nil {
-		// ctx never ends, as in most deliveries, so the cheaper way is enough.
+		// Fast path: in most deliveries ctx cannot be canceled, so only its values matter.
 		return &valuesOf{s.ctx, ctx}, func() {}
 	}
 	return withEndOf(ctx, s.ctx)
 }
 
-// valuesOf is a context that first looks for a value in another context.
+// valueOverlay is a context that looks up values in another context first.
 type valuesOf struct {
 	context.Context
 	values context.Context

@@ -16,37 +16,38 @@ import (
 )
 
 const (
-	// terminateTime bounds the drain that SIGTERM asks for.
+	// terminateTimeout limits the drain triggered by SIGTERM.
 	terminateTime = 20 * time.Second
-	// lastMessagesTime bounds the sending of the last messages to the runtime.
+	// gracefulStopTimeout limits the time spent sending the last messages to the runtime.
 	lastMessagesTime = time.Second
 )
 
-// Serve runs an adapter as a hashicorp/go-plugin plugin. It is all that its main function needs:
+// Serve runs an adapter as a hashicorp/go-plugin plugin. It is the only call that main needs:
 //
 //	func main() { sdk.Serve(adapter) }
 //
-// It returns, or exits the process, when the runtime ends the process, closes the stream or has
-// died, when the lease has ended, or after a drain on SIGTERM. It exits at once with status 1
-// if the adapter's declaration is invalid, or if a user starts the binary directly.
+// Serve returns, or exits the process, when the runtime stops the plugin, closes the stream or
+// dies; when the lease expires; or after draining on SIGTERM. It exits immediately with status 1
+// if the Adapter is invalid or a user runs the binary directly.
 //
-// It uses standard input to notice the runtime's death, and standard output for the handshake;
-// an adapter must not use either. The default loggers of log and log/slog write to the node's
-// log.
+// Adapters must not use standard input, which Serve watches to detect that the runtime died, or
+// standard output, which carries the handshake. The default log and log/slog loggers write to
+// the node's log.
 func Serve(a Adapter) {
 	log := newLogger(os.Stderr, os.Getenv(protocol.LogLevelEnv))
 	slog.SetDefault(log)
 	check, described := validate, os.Getenv(protocol.DescribedEnv) != ""
-	if described { // it was checked then
+	if described { // the schemas were validated when the runtime first described this binary
 		check = validateNames
 	}
 	if err := check(a); err != nil {
-		fmt.Fprintf(os.Stderr, "adapter %q is declared wrongly: %v\n", a.Name, err)
+		fmt.Fprintf(os.Stderr, "invalid declaration of adapter %q: %v\n", a.Name, err)
 		os.Exit(1)
 	}
 	if os.Getenv(protocol.Cookie) != protocol.CookieValue {
-		fmt.Fprintf(os.Stderr, "This is the Fairlead adapter %s %s: %s\nIt is started by `fairlead run`; "+
-			"put it into one of node.adapter_dirs. `fairlead adapter describe %s` shows its properties.\n",
+		fmt.Fprintf(os.Stderr, "This is the Fairlead adapter %s %s: %s\n"+
+			"Do not run it directly. Install it in one of the node.adapter_dirs, and `fairlead run` will start it.\n"+
+			"To see its properties, run `fairlead adapter describe %s`.\n",
 			a.Name, a.Version, a.Summary, a.Name)
 		os.Exit(1)
 	}
@@ -63,10 +64,10 @@ func Serve(a Adapter) {
 	srv.wait(cleanupTime + lingerTime)
 }
 
-// tuneScheduler adapts Go's scheduler and garbage collector to a process that mostly waits for
-// other processes. With a thread for each processor, every message would wake threads that find
-// no work, and a heap of a few MiB would be collected many times a second. GOMAXPROCS and GOGC
-// in the node's environment take precedence.
+// tuneScheduler tunes Go's scheduler and garbage collector for a process that mostly waits on
+// other processes. With one thread per CPU, every message would wake idle threads, and a heap of
+// a few MiB would be collected many times per second. GOMAXPROCS and GOGC in the node's
+// environment take precedence.
 func tuneScheduler() {
 	if os.Getenv("GOMAXPROCS") == "" {
 		runtime.GOMAXPROCS(max(1, runtime.GOMAXPROCS(0)/2))
@@ -90,8 +91,8 @@ func watchSignals(srv *server) {
 	}()
 }
 
-// watchStdin ends the process when standard input ends, because the runtime holds the other end
-// of this pipe for as long as it lives. Standard input that is no pipe is ignored.
+// watchStdin exits the process at EOF on standard input. The runtime holds the other end of the
+// pipe open for as long as it runs. If standard input is not a pipe, watchStdin does nothing.
 func watchStdin(stdin *os.File, exit func(int)) {
 	st, err := stdin.Stat()
 	if err != nil || st.Mode()&(os.ModeNamedPipe|os.ModeSocket) == 0 {

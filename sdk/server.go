@@ -34,12 +34,13 @@ func init() {
 	}
 }
 
-// server answers the runtime. A process has one server, which runs a single session.
+// server implements the Adapter gRPC service. A process has one server, which runs a single
+// session.
 type server struct {
 	adapterpb.UnimplementedAdapterServer
 	adapter Adapter
 	hooks   hooks
-	// described: the runtime knows the schemas.
+	// described means that the runtime already has the schemas.
 	described bool
 	// doneCh is closed when Run has ended and cleaned up.
 	doneCh chan struct{}
@@ -90,7 +91,7 @@ func (s *server) Describe(context.Context, *adapterpb.DescribeRequest) (*adapter
 	return d, nil
 }
 
-// withKeyword adds a keyword with its values to a schema as a whole.
+// withKeyword adds a top-level keyword to a schema.
 func withKeyword(schema []byte, keyword string, values []string) ([]byte, error) {
 	if len(values) == 0 {
 		return schema, nil
@@ -105,7 +106,7 @@ func withKeyword(schema []byte, keyword string, values []string) ([]byte, error)
 
 // Check validates an endpoint's properties.
 func (s *server) Check(_ context.Context, r *adapterpb.CheckRequest) (*adapterpb.CheckResponse, error) {
-	check := func([]byte) error { return errors.New("the adapter has no such side") }
+	check := func([]byte) error { return errors.New("the adapter does not support this direction") }
 	switch {
 	case r.GetReceive() && s.adapter.Receive != nil:
 		check = s.adapter.Receive.receiver().check
@@ -120,7 +121,7 @@ func (s *server) Run(stream grpc.BidiStreamingServer[adapterpb.ToAdapter, adapte
 	s.mu.Lock()
 	if s.session != nil {
 		s.mu.Unlock()
-		return status.Error(codes.FailedPrecondition, "Run was called before: a process runs once")
+		return status.Error(codes.FailedPrecondition, "Run can be called only once per process")
 	}
 	se := newSession(stream.Context(), s.adapter, stream, s.hooks)
 	s.session = se
@@ -168,18 +169,17 @@ var (
 // validate checks an adapter's declaration.
 func validate(a Adapter) error { return errors.Join(validateNames(a), validateSchemas(a)) }
 
-// validateNames checks a declaration without the schemas, which take a tenth of a process's
-// start.
+// validateNames checks everything but the schemas, which account for a tenth of the startup time.
 func validateNames(a Adapter) error {
 	var errs []error
 	if !validName.MatchString(a.Name) {
-		errs = append(errs, fmt.Errorf("Name %q: want lower case letters, digits and single dashes", a.Name))
+		errs = append(errs, fmt.Errorf("Name %q must consist of lowercase letters, digits and single dashes", a.Name))
 	}
 	if !validVersion.MatchString(a.Version) {
-		errs = append(errs, fmt.Errorf("Version %q: want a semantic version such as 1.2.0", a.Version))
+		errs = append(errs, fmt.Errorf("Version %q must be a semantic version such as 1.2.0", a.Version))
 	}
 	if strings.TrimSpace(a.Summary) == "" {
-		errs = append(errs, errors.New("Summary is empty: want one sentence"))
+		errs = append(errs, errors.New("Summary is empty; describe the adapter in one sentence"))
 	}
 	if a.Receive == nil && a.Send == nil {
 		errs = append(errs, errors.New("neither Receive nor Send is set"))

@@ -15,8 +15,8 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
-// cleanupTime bounds the end of a session: first the methods under way end, then Close is
-// called on every endpoint. The process exits afterwards, even if a method has not returned.
+// cleanupTimeout limits session shutdown, which waits for running methods and then closes every
+// endpoint. The process exits afterward even if a method has not returned.
 const cleanupTime = 5 * time.Second
 
 // hooks are replaced by tests.
@@ -41,12 +41,12 @@ type messageSender interface {
 // location is an open receive location. Its methods do not block, except run and close.
 type location interface {
 	poll()
-	// pause stops the location from looking for new items by itself, or lets it continue.
+	// pause pauses or resumes the search for new items.
 	pause(bool)
 	recall(*adapterpb.Recall)
 	take(*adapterpb.Take)
 	settle(*adapterpb.Settle)
-	// run works until the location's scope ends. After a drain it takes up nothing new.
+	// run runs the location until its scope ends. It picks up no new items after a drain begins.
 	run()
 	close() error
 }
@@ -61,7 +61,7 @@ type session struct {
 	config *adapterpb.Configure
 
 	mu        sync.Mutex
-	scopes    map[endpointID]*scope // of the endpoints that are open or opening
+	scopes    map[endpointID]*scope // for endpoints that are open or opening
 	locations map[string]location
 	ports     map[string]*port
 }
@@ -83,7 +83,7 @@ func newSession(ctx context.Context, a Adapter, stream messageSender, h hooks) *
 // serve runs the session until the stream or the session's context ends.
 func (s *session) serve(stream runStream) error {
 	go s.out.run()
-	// receive has no owner that waits for it, because Recv returns only after this method.
+	// Nothing waits for this goroutine, because Recv unblocks only after serve returns.
 	go s.receive(stream)
 	select {
 	case <-s.ctx.Done():
@@ -98,11 +98,11 @@ func (s *session) serve(stream runStream) error {
 	return err
 }
 
-// errSessionOver is the cause of a session's regular end.
+// errSessionOver is the context cause when a session ends normally.
 var errSessionOver = errors.New("the stream has ended")
 
-// receive is the main loop. It never waits for an endpoint or for sending, so that lease
-// renewals and pings are always processed at once.
+// receive is the main loop. It never blocks on an endpoint or on sending, so lease renewals and
+// pings are always handled promptly.
 func (s *session) receive(stream runStream) {
 	for {
 		m, err := stream.Recv()
@@ -162,7 +162,7 @@ func (s *session) handle(m *adapterpb.ToAdapter) error {
 	case *adapterpb.ToAdapter_Release:
 		s.release(k.Release)
 	default:
-		s.log.Warn("message of an unknown kind ignored; is the runtime newer than the adapter?")
+		s.log.Warn("ignoring message of unknown kind; the runtime may be newer than the adapter")
 	}
 	return nil
 }
@@ -224,9 +224,8 @@ func (s *session) probe(m *adapterpb.Probe) {
 	s.op(func() { _ = s.out.put(s.ctx, probed(m.GetCall(), Unknown, errNoEndpoint(m.GetPort()))) })
 }
 
-// drain stops the session from taking up anything new, and sends Drained when no operation is
-// under way. Settles are still carried out until the stream ends, because the runtime may be
-// waiting for other handlers.
+// drain stops accepting new work and sends Drained once no operation is in flight. Settles are
+// still served until the stream ends, because the runtime may be waiting for other handlers.
 func (s *session) drain() {
 	if s.accepting.Err() != nil {
 		return
@@ -239,7 +238,7 @@ func (s *session) drain() {
 	})
 }
 
-// drainAndEnd drains and ends the session without a request by the runtime.
+// drainAndEnd drains and ends the session on the adapter's own initiative.
 func (s *session) drainAndEnd(limit time.Duration) {
 	s.drain()
 	ctx, cancel := context.WithTimeout(s.ctx, limit)
@@ -255,7 +254,7 @@ func (s *session) drainAndEnd(limit time.Duration) {
 }
 
 // cleanup waits for all goroutines, closes the endpoints and sends the last messages, within
-// cleanupTime. If a method does not return in time, the endpoints are not closed.
+// cleanupTimeout. If a method does not return in time, the endpoints are not closed.
 func (s *session) cleanup() {
 	s.refuseGoroutines()
 	done := make(chan struct{})
@@ -269,7 +268,7 @@ func (s *session) cleanup() {
 	select {
 	case <-done:
 	case <-t.C:
-		s.log.Warn("adapter did not end its work in time", "limit", cleanupTime.String())
+		s.log.Warn("timed out waiting for the adapter to finish", "limit", cleanupTime.String())
 	}
 	s.lease.stop()
 	s.out.stop()

@@ -22,7 +22,7 @@ func settled(location, key string, err error) *adapterpb.FromAdapter {
 		Location: location, Key: key, Error: wireError(err)}}}
 }
 
-// take reads an item in the background. If the item is being read already, that reading answers
+// take reads an item in the background. If the item is already being read, that read answers
 // both requests.
 func (l *polled) take(t *adapterpb.Take) {
 	it, again, err := l.startReading(t.GetKey())
@@ -54,7 +54,7 @@ func (l *polled) startReading(key string) (it Item, again bool, err error) {
 	case e.held:
 		return it, false, Disconnected(fmt.Errorf("item %q may still be growing", key))
 	case e.item.Unopened:
-		return it, false, Busy(fmt.Errorf("what item %q holds is not known yet", key))
+		return it, false, Busy(fmt.Errorf("item %q has not been unpacked yet", key))
 	case e.reading:
 		return it, true, nil
 	}
@@ -103,7 +103,7 @@ func (l *polled) endReading(key string, err error) {
 	}
 }
 
-// endActive ends the reading or settling of an item.
+// endActive marks the end of a read or settle.
 func (l *polled) endActive() {
 	l.mu.Lock()
 	l.active--
@@ -113,8 +113,8 @@ func (l *polled) endActive() {
 	}
 }
 
-// settle settles an item in the background. If the item is being settled already, that
-// operation answers both requests.
+// settle settles an item in the background. If the item is already being settled, that operation
+// answers both requests.
 func (l *polled) settle(m *adapterpb.Settle) {
 	again, err := l.startSettling(m.GetKey())
 	if again {
@@ -166,8 +166,8 @@ func (l *polled) answerSettle(key string, err error) {
 	l.say(settled(l.name, key, err))
 }
 
-// settleItem repeats the settling until the source has confirmed it or the item is gone. On
-// drain it leaves the item to the next owner. The caller has counted the item as active.
+// settleItem retries until the source confirms the settle or the item no longer exists. During a
+// drain it leaves the item to the next owner. The caller must have counted the item as active.
 func (l *polled) settleItem(m *adapterpb.Settle) error {
 	key := m.GetKey()
 	if sdkVerdict(m.GetVerdict()) != Delivered {
@@ -192,8 +192,8 @@ func (l *polled) settleItem(m *adapterpb.Settle) error {
 		l.log.Warn("settle failed", "key", key, "error", errorText(err))
 		l.noteSettle(key, err)
 		if flushed != nil {
-			// The lost session may have deleted the item. If not, the item needs the handle of
-			// a new listing.
+			// The failed session may have deleted the item anyway. If it did not, the retry
+			// needs a handle from a new listing.
 			if l.awaitListing() != nil {
 				return err
 			}
@@ -217,8 +217,8 @@ func (l *polled) current(key string) (it Item, listed bool) {
 	return e.item, e.listed
 }
 
-// settleOnce makes one attempt. For a Batcher, a success counts only after the next Flush,
-// whose result flushed receives.
+// settleOnce makes one attempt. For a Batcher, success counts only after the next Flush, whose
+// result is sent on flushed.
 func (l *polled) settleOnce(it Item) (flushed <-chan error, err error) {
 	release, err := l.slot(l.s.ctx)
 	if err != nil {
@@ -230,7 +230,8 @@ func (l *polled) settleOnce(it Item) (flushed <-chan error, err error) {
 			return l.src.Settle(ctx, it)
 		})
 		if err == nil && l.batch != nil {
-			// Register in the gate, so that an earlier Flush cannot count for this settle.
+			// Register while holding the gate, so that an earlier Flush cannot count for this
+			// settle.
 			flushed = l.batch.add()
 		}
 		return err

@@ -11,7 +11,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
-// markSeveral writes the tags several of t into its schema: see [Properties].
+// markMultipart adds the `several` tags of t to its schema; see [Properties].
 func markSeveral(s *jsonschema.Schema, t reflect.Type) error {
 	for _, f := range reflect.VisibleFields(t) {
 		values := f.Tag.Get("several")
@@ -21,7 +21,7 @@ func markSeveral(s *jsonschema.Schema, t reflect.Type) error {
 		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 		at, ok := s.Properties.Get(name)
 		if !ok {
-			return fmt.Errorf("tag several of %s.%s: there is no property %q", t, f.Name, name)
+			return fmt.Errorf("`several` tag on %s.%s: no such property %q", t, f.Name, name)
 		}
 		if at.Extras == nil {
 			at.Extras = map[string]any{}

@@ -12,37 +12,36 @@ type Sink interface {
 	// under a final name. If possible, sending the same message ID again should have no further
 	// effect.
 	//
-	// Send is called from up to max_in_flight goroutines. A plain error is retryable and leaves
-	// open whether the message has arrived: the runtime probes before it sends again.
-	// [Disconnected] and [Permanent] mean that the message has not arrived. The context lasts
-	// an hour.
+	// Send is called from up to max_in_flight goroutines. A plain error is retryable and means
+	// that the message may have arrived, so the runtime probes before it resends. [Disconnected]
+	// and [Permanent] mean that the message did not arrive. The timeout is one hour.
 	Send(ctx context.Context, m *Message) error
 
 	// Close releases the sink's resources. It is called once, after all other methods.
 	Close() error
 }
 
-// Prober is a Sink that can tell whether a message has arrived. The adapter must declare it
+// Prober is a Sink that can check whether a message has arrived. The adapter must declare it
 // with [Probes].
 type Prober interface {
 	Sink
-	// Probe is called before a message is sent again that may have arrived, after a failure or
-	// a change of owner. Return Arrived only on proof, because a wrong Arrived loses the
-	// message. Return Absent only if the message cannot have arrived and disappeared again: a
-	// consumer may have taken a missing file, so that only the remains of an unfinished attempt
-	// prove the absence. The context lasts a minute.
+	// Probe is called before resending a message that may have arrived, after a failure or a
+	// change of owner. Return Arrived only with proof, because a wrong Arrived loses the
+	// message. Return Absent only if the message cannot have arrived and been removed since. A
+	// missing file is not proof, because a consumer may have taken it; the leftovers of an
+	// unfinished attempt are. The timeout is one minute.
 	Probe(ctx context.Context, m *Message) (Arrival, error)
 }
 
-// Follower is a Sink that can start to send a message while its content is still being read at
-// the source, so that a large message takes only as long as the slower side. The body's reader
-// returns the content as it arrives, and an error if the source fails. In that case the message
-// must neither become visible under a final name nor leave anything behind.
+// StreamingSink is a Sink that can start sending a message while its content is still being read
+// from the source, so that a large message takes only as long as the slower side. The body's
+// reader returns content as it arrives, or an error if the source fails. After such an error,
+// the sink must not make the message visible under a final name or leave anything behind.
 type Follower interface {
 	Sink
-	// Follows reports whether this endpoint, as configured, supports growing content. It is
-	// called once, after opening. If it returns true, Send must read the body until io.EOF
-	// before the message can arrive. The body's SHA256 is set only after that.
+	// Follows reports whether this endpoint, as configured, supports streaming. It is called
+	// once, after opening. If it returns true, Send must read the body to io.EOF before it lets
+	// the message arrive. The body's SHA256 is set only after io.EOF.
 	Follows() bool
 }
 
@@ -52,10 +51,10 @@ type Follower interface {
 //
 //	Stage, commit the receipt, Publish, commit the delivery, Release
 //
-// Each call may be made on another node than the one before, so the receipt and the destination
-// must hold all state. Send is still used, for example for at-least-once locations; implement it
-// with the same code. All methods share the max_in_flight goroutines of Send. Publish, Abort and
-// Release are also called while the process drains.
+// Consecutive calls may run on different nodes, so all state must be in the receipt or at the
+// destination. Send is still used, for example for at-least-once locations; implement it with
+// the same code. All methods share the max_in_flight limit with Send. Publish, Abort and Release
+// are also called during a drain.
 type StagingSink interface {
 	Sink
 	// Stages reports whether this endpoint, as configured, can stage. It is called once, after
@@ -66,33 +65,35 @@ type StagingSink interface {
 	// identifies it to any process of the adapter. The receipt is valid UTF-8 of 1 to
 	// [MaxReceiptBytes] bytes, and holds no secrets, because the ledger stores it.
 	//
-	// The message must not arrive before Publish, so no error leaves it in doubt. If m.Attempted is
-	// set, Stage removes what earlier attempts staged: the runtime has given up their receipts. The
-	// content is growing only if the sink is a [Follower]. The context lasts an hour.
+	// The message must not arrive before Publish, so an error never leaves it in doubt. If
+	// m.Attempted is set, Stage removes anything staged by earlier attempts, because the runtime
+	// has discarded their receipts. Content is streamed only to a [StreamingSink]. The timeout
+	// is one hour.
 	Stage(ctx context.Context, m *Message) (receipt string, err error)
 
 	// Publish makes a staged message visible, atomically and durably. The parts of m have sizes
-	// and checksums, but no content. However often Publish is called with a receipt, the message
-	// must arrive only once.
+	// and checksums, but no content. Publish must be idempotent: no matter how often it is
+	// called with a receipt, the message arrives only once.
 	//
-	// repeated means that an earlier Publish of this receipt may have taken effect. If the staged
-	// message is then gone, return Arrived only on evidence that it was published and not merely
-	// deleted, because a wrong Arrived loses the message; otherwise return Unknown. If it is gone
-	// and repeated is not set, return a [Permanent] error.
+	// repeated means that an earlier Publish of this receipt may have taken effect. If repeated
+	// is set and the staged message is missing, return Arrived only with evidence that it was
+	// published rather than deleted, because a wrong Arrived loses the message; otherwise return
+	// Unknown. If it is missing and repeated is not set, return a [Permanent] error.
 	//
-	// After an error the runtime calls Publish again, or Abort. A plain error leaves open whether
-	// this call has published the message; a marked error means that it has not. The context lasts
-	// an hour.
+	// After an error the runtime calls Publish again, or Abort. A plain error means that this
+	// call may have published the message; a marked error means that it did not. The timeout is
+	// one hour.
 	Publish(ctx context.Context, m *Message, receipt string, repeated bool) (Publication, error)
 
-	// Abort removes a staged message and everything that belongs to its receipt. It returns Absent
-	// if this call removed the message, so that it can never be published; Arrived if the message
-	// was published before; and otherwise Unknown. After an Abort, even an interrupted one, Publish
-	// must not mistake the missing message for a published one. The context lasts a minute.
+	// Abort removes a staged message and everything that belongs to its receipt. It returns
+	// Absent if this call removed the message, so that it can never be published; Arrived if the
+	// message was already published; and Unknown otherwise. After an Abort, even an interrupted
+	// one, Publish must not mistake the missing message for a published one. The timeout is one
+	// minute.
 	Abort(ctx context.Context, receipt string) (Arrival, error)
 
 	// Release removes the evidence that a message was published, after the runtime has committed
-	// the delivery. It may be called more than once. The context lasts a minute.
+	// the delivery. It may be called more than once. The timeout is one minute.
 	Release(ctx context.Context, receipt string) error
 }
 
@@ -130,8 +131,8 @@ type Message struct {
 	Parts []MessagePart
 	// Redelivered is set when an earlier attempt may have arrived.
 	Redelivered bool
-	// Attempted is set when there was an earlier attempt, by this process or another. Remains
-	// of that attempt may be at the destination even if the message has not arrived.
+	// Attempted is set when this process or another made an earlier attempt. That attempt may
+	// have left files at the destination even if the message did not arrive.
 	Attempted bool
 
 	replaced string
@@ -154,7 +155,7 @@ type MessagePart struct {
 	ContentType string
 	// Size in bytes.
 	Size int64
-	// SHA256 is the checksum of the content; see [Follower] for growing content.
+	// SHA256 is the checksum of the content. For streamed content, see [StreamingSink].
 	SHA256 []byte
 
 	inline []byte
@@ -163,8 +164,8 @@ type MessagePart struct {
 	staged bool    // the content is at the destination only; see StagingSink.Publish
 }
 
-// Growing reports whether the content was still being read at its source when Send was called;
-// see [Follower].
+// Growing reports whether the content was still being read from its source when Send was called;
+// see [StreamingSink].
 func (p *MessagePart) Growing() bool { return p.growth != nil }
 
 // Open returns a reader of the whole content. If the content is complete, Open may be called

@@ -7,21 +7,20 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// SizeKind says how reliable an item's Size is. With protocols that do not transfer the
-// content's length, only the size reveals that content has ended too early.
+// SizeKind indicates how reliable an item's Size is. If a protocol does not transmit the content
+// length, Size is the only way to detect truncation.
 type SizeKind int
 
 const (
-	// Listed is the default. Content with one part must have Size bytes, unless Size is -1, or
-	// 0, which may mean that it was never set. Content with several parts is not compared,
-	// because the parts may have been decoded from the item. A pushed item may have more than
-	// Size bytes.
+	// Listed is the default. Single-part content must be Size bytes long, unless Size is -1 or 0
+	// (which may mean unset). Multipart content is not checked, because its parts may have been
+	// decoded from the item. A pushed item may be longer than Size.
 	Listed SizeKind = iota
-	// Exact means that all parts together have Size bytes, even if Size is 0.
+	// Exact means that the parts total exactly Size bytes, even if Size is 0.
 	Exact
-	// Estimated means that Size is a guess, or the size of something other than the content,
-	// such as that of a mail whose parts are delivered. The SDK compares nothing, so the
-	// source's own reader must return an error if the content ends too early.
+	// Estimated means that Size is a guess or measures something other than the content, such as
+	// the raw email whose parts are delivered. The SDK does not check it, so the source's reader
+	// must return an error if the content is truncated.
 	Estimated
 )
 
@@ -39,16 +38,16 @@ func (r readRequest) compare(parts []*adapterpb.Part) error {
 	case r.size == 0 || len(parts) > 1 || r.pushed && got > r.size:
 		return nil
 	}
-	return fmt.Errorf("%d bytes were read, and the source had listed %d: it broke off, or has changed since", got, r.size)
+	return fmt.Errorf("read %d bytes, but the source listed %d: the transfer was truncated or the item changed", got, r.size)
 }
 
 // errTooMuch is the error for content that exceeds the permitted size.
-var errTooMuch = errors.New("there is more content than was made room for")
+var errTooMuch = errors.New("content is larger than expected")
 
-// tooMuch returns the error for content that continues after the given number of bytes.
+// tooLargeError returns the error for content that is longer than read bytes.
 func (s *spooler) tooMuch(read int64) error {
 	if s.expected < 0 {
-		return fmt.Errorf("%w: more than %d bytes, and the source had listed no size", errTooMuch, read)
+		return fmt.Errorf("%w: read more than %d bytes, and the source listed no size", errTooMuch, read)
 	}
-	return fmt.Errorf("%w: more than %d bytes were read, and the source had listed %d", errTooMuch, read, s.expected)
+	return fmt.Errorf("%w: read more than %d bytes, but the source listed %d", errTooMuch, read, s.expected)
 }

@@ -7,21 +7,21 @@ import (
 	"time"
 )
 
-// Item is an item of a source before its content is read.
+// Item describes an item at a source, without its content.
 type Item struct {
-	// Key identifies this version of the item. Two items with the same key are the same item,
-	// on every node and after every restart. The source must know the key without reading the
-	// content, such as a file's path, size and time, or a mail's UIDL. A key has at most 1,024
-	// bytes of UTF-8; the SDK replaces a longer one by its hash.
+	// Key identifies this version of the item. Two items with the same key are the same item, on
+	// every node and across restarts. The source must be able to derive the key without reading
+	// the content, for example from a file's path, size and time, or from an email's UIDL. The
+	// SDK replaces a key longer than 1,024 bytes of UTF-8 with its hash.
 	Key string
 	// Context becomes the message's properties, such as "ftp.name".
 	Context map[string]string
-	// Size is the size in bytes, or -1 if it is unknown before reading. If the content has
-	// another size, it is read again later; SizeIs controls this comparison. The content of
-	// small pushed items is sent together with their offer. If the parts of such an item are
-	// much larger than Size, the location gives up this faster way.
+	// Size is the size in bytes, or -1 if it is unknown before reading. If the content has a
+	// different size, the read is retried later; SizeIs controls this check. Small pushed items
+	// are sent inline with their offer. If such an item turns out to be much larger than Size,
+	// the location disables this optimization.
 	Size int64
-	// SizeIs says how reliable Size is.
+	// SizeIs indicates how reliable Size is.
 	SizeIs SizeKind
 	// Kept means that the source keeps the item after the delivery ("leave on server"). Such an
 	// item is never settled, and counts as delivered for as long as it is listed.
@@ -31,19 +31,20 @@ type Item struct {
 	// suspects a restored source and suspends those whose content was delivered before.
 	Recurring bool
 	// StableFor holds the item back until it has been listed with the same key and Version for
-	// this long. If the key or the version contains size and time, this protects against files
-	// that are still being written. 0: the item is taken at once.
+	// this long. If the key or version includes the size and time, this prevents picking up
+	// files that are still being written. If it is 0, the item is picked up immediately.
 	//
-	// A new process does not know how long its first items have been there. The whole location
-	// waits until those with a StableFor are stable, so use a few seconds at most.
+	// A new process does not know how old the items in its first listing are, so the whole
+	// location waits until they are stable. Use a few seconds at most.
 	StableFor time.Duration
-	// Version must also stay the same while StableFor passes. It is for sources whose keys are
-	// the same for all versions of an item, and has no other effect.
+	// Version must also stay unchanged during StableFor. Use it if the key is the same for all
+	// versions of an item. It has no other effect.
 	Version string
-	// Unopened means that the item contains further items, such as the parts of a mail, which
-	// the adapter has not examined yet. The item itself is not taken, and the source is listed
-	// again at once. The key of a contained item must be this item's key, a slash, and a text
-	// without slashes: the fates of contained items are kept until these items are listed.
+	// Unopened marks a container, such as an email with several parts, that the adapter has not
+	// unpacked yet. The container itself is not picked up, and the source is listed again
+	// immediately. The key of each contained item must be the container's key, a slash, and a
+	// suffix without slashes. The runtime then keeps the delivery state of contained items until
+	// they are listed.
 	Unopened bool
 	// Handle is for the adapter's own use. It stays in the process, and is passed to Open and
 	// Settle.
@@ -56,23 +57,23 @@ type Item struct {
 // with each other and with List, for different items, up to the endpoint's max_in_flight. A
 // source with a single connection must serialize the calls itself.
 type PolledSource interface {
-	// List returns all items of the source, including those that were listed before. The list
-	// must be complete, or List must fail: an item that is missing counts as gone. List is
-	// called when the handler starts, at each interval of the location's schedule, on demand,
-	// and when a held back item may be stable. The context lasts 5 minutes.
+	// List returns all items at the source, including those listed before. It must return either
+	// a complete list or an error, because a missing item is treated as removed. List is called
+	// when the handler starts, on the location's schedule, on demand, and when a held-back item
+	// may be stable. The timeout is five minutes.
 	//
-	// After an error the SDK backs off (from 1 s to 1 min, or to the interval if that is
-	// longer) and reports the error. No error disables the location. [Busy] does not count as a
-	// failure: return it instead of waiting long for a free connection.
+	// After an error, the SDK reports it and backs off from one second up to one minute, or up
+	// to the poll interval if that is longer. Errors never disable the location. [Busy] does not
+	// count as a failure: return it rather than wait a long time for a free connection.
 	List(ctx context.Context) ([]Item, error)
 
-	// Open reads an item that List returned. An error of Open, of a part's reader or of
-	// Content.Close means that the content is incomplete, and nothing of it is used. After a
-	// retryable error the item is read again later; [Permanent] suspends the item, [Gone] drops
-	// it, and [Disconnected] backs off the location.
+	// Open reads an item returned by List. An error from Open, a part's reader or Content.Close
+	// means that the content is incomplete, and all of it is discarded. After a retryable error
+	// the item is read again later; [Permanent] suspends the item, [Gone] drops it, and
+	// [Disconnected] makes the location back off.
 	//
-	// The context covers the reading up to the end of Content.Close. It ends after an hour, or
-	// when no byte was read for 2 minutes; readers must return then.
+	// The context covers the whole read, through Content.Close. It is canceled after one hour,
+	// or after two minutes without data; readers must then return.
 	Open(ctx context.Context, item Item) (*Content, error)
 
 	// Settle removes, moves or marks an item whose message has been delivered to every port. It
@@ -80,12 +81,11 @@ type PolledSource interface {
 	// the item before deleting it, and returns [Gone] if the item is no longer the one that was
 	// read.
 	//
-	// [Busy] means that the item can only be settled together with others that are not
-	// delivered yet. It is then settled again after the next listing; when the last of these
-	// items is settled, all of them may disappear. After other errors Settle is called again
-	// with growing pauses, until it succeeds or the handler drains. After a change of owner,
-	// Settle is called without Open for listed items that an earlier owner delivered. The
-	// context lasts a minute.
+	// [Busy] means that the item can only be settled together with others that have not been
+	// delivered yet. It is retried after the next listing, and all of those items may disappear
+	// when the last one is settled. Other errors are retried with backoff until Settle succeeds
+	// or the handler drains. After a change of owner, Settle is called without Open for listed
+	// items that a previous owner delivered. The timeout is one minute.
 	Settle(ctx context.Context, item Item) error
 
 	// Close releases the source's resources. It is called once, after all other methods. The
@@ -93,14 +93,14 @@ type PolledSource interface {
 	Close() error
 }
 
-// Batcher is a PolledSource whose settled items count only after a common end, such as POP3,
-// which deletes mails at the end of the session. Flush makes that end: the results of Settle
-// count only when the following Flush returns nil. After an error of Flush, the SDK lists the
-// source again, and settles those of the items that are still there.
+// Batcher is a PolledSource that commits settles in batches. POP3, for example, deletes messages
+// only when the session ends. A successful Settle counts only once the following Flush returns
+// nil. If Flush fails, the SDK lists the source again and settles the items that are still
+// there.
 //
-// Flush is called as soon as no item is being read or settled, and otherwise after 2 seconds or
-// 64 settled items. It is called at least once for each poll in which an item was settled, and
-// never concurrently with another method of the source. The context lasts a minute.
+// Flush is called as soon as no item is being read or settled, and otherwise after two seconds
+// or 64 settled items. It is called at least once for each poll in which an item was settled,
+// and never concurrently with another method of the source. The timeout is one minute.
 type Batcher interface {
 	PolledSource
 	Flush(ctx context.Context) error
@@ -114,8 +114,8 @@ type Content struct {
 	// Parts yields the parts. A part's reader is not used after the next part was requested. An
 	// error ends the reading.
 	Parts iter.Seq2[Part, error]
-	// Close ends the reading. It is called exactly once, early if the reading has failed. If
-	// all parts were read, an error means that they were incomplete, except for ErrGivenOnce.
+	// Close finishes the read. It is called exactly once, and early if the read fails. If all
+	// parts were read, any error other than ErrGivenOnce means that they were incomplete.
 	Close func() error
 
 	// single means that there is one part, which can be sent while it is being read.
@@ -140,12 +140,14 @@ func Body(r io.ReadCloser) *Content {
 
 // PushedSource is a source that receives its items, such as a queue's consumer.
 type PushedSource interface {
-	// Run receives items until ctx ends, and calls deliver for each of them, from any number of
-	// goroutines. deliver blocks while max_in_flight items are under way. ctx ends on drain,
-	// and when the location is paused. Run may then return before its deliveries do. After a
-	// pause Run is called again, possibly while earlier deliveries continue. If Run returns
-	// before ctx has ended, with or without an error, the SDK backs off and calls Run again. It
-	// first waits for the deliveries, but only 10 seconds: some may wait for their destination.
+	// Run receives items until ctx is done and calls deliver for each one, from any number of
+	// goroutines. deliver blocks while max_in_flight items are in flight.
+	//
+	// ctx is canceled when a drain or pause begins, and Run may then return before its
+	// deliveries do. After a pause, Run is called again, possibly while earlier deliveries are
+	// still in flight. If Run returns before ctx is done, with or without an error, the SDK
+	// backs off and calls it again. It first waits up to ten seconds for outstanding deliveries;
+	// those still waiting for their destination continue.
 	//
 	// If the items must stay in order (see Env.Ordered), deliver admits one item at a time.
 	Run(ctx context.Context, deliver Deliver) error
@@ -158,24 +160,24 @@ type PushedSource interface {
 // where they were.
 type Recaller interface {
 	PushedSource
-	// Recall finds the suspended item with this key, and returns it for delivery as if the
-	// source had just received it, with the same key and content. Settling the item with
-	// [Delivered] removes it from where it is kept; with [Suspended] or [Retry] it stays there.
+	// Recall finds the suspended item with this key and returns it as if the source had just
+	// received it, with the same key and content. Settling it with [Delivered] removes it from
+	// where it is kept; [Suspended] and [Retry] leave it there.
 	//
-	// [Gone] means that the item is no longer there. After [Permanent], the runtime leaves the
-	// item aside; after any other error it calls Recall again. Recall may be called
-	// concurrently with Run, during a pause, and for several items at once, up to
-	// max_in_flight. The context lasts a minute.
+	// [Gone] means that the item no longer exists. After [Permanent], the runtime leaves the
+	// item suspended; after any other error it retries. Recall may be called concurrently with
+	// Run, during a pause, and for up to max_in_flight items at a time. The timeout is one
+	// minute.
 	//
-	// Items whose key has more than 1,024 bytes cannot be recalled, because only the hash of
-	// their key is known.
+	// Items with keys longer than 1,024 bytes cannot be recalled, because only the key's hash is
+	// stored.
 	Recall(ctx context.Context, key string) (Delivery, error)
 }
 
-// Deliver passes an item to the runtime, and returns when the item is settled. An error means
-// that the item was not settled, and that the broker must offer it again. Deliver returns early
-// when ctx ends, so end ctx when the broker has taken the item back. Concurrent deliveries of
-// the same key are not allowed: the second one fails.
+// Deliver passes an item to the runtime and returns when the item is settled. An error means
+// that the item was not settled and the broker must redeliver it. Deliver returns early when ctx
+// is done, so cancel ctx when the broker reclaims the item. Delivering a key that is already in
+// flight fails.
 type Deliver func(ctx context.Context, d Delivery) (Verdict, error)
 
 // Delivery is an item of a pushed source, with the functions to read and settle it.
@@ -185,15 +187,16 @@ type Delivery struct {
 	// if the item has been delivered before. For a small item it may be called before the
 	// runtime has requested the content.
 	Open func(ctx context.Context) (*Content, error)
-	// Settle passes the verdict to the broker. It returns nil only when the broker has
-	// confirmed. It is called at most once: after an error, the broker must offer the item
-	// again. The context lasts a minute, and has the [Reason] of a suspension.
+	// Settle passes the verdict to the broker and returns nil only when the broker has confirmed
+	// it. It is called at most once: after an error, the broker must redeliver the item. The
+	// timeout is one minute. For a suspension, the context carries the [Reason].
 	Settle func(ctx context.Context, v Verdict) error
 
-	// Body and Acknowledge are for [StartDelivery]. Body is the whole content, which the source has
-	// in memory; see [InlinePart]. Acknowledge is Settle with [Delivered], but does not wait: it calls
-	// done once with what Settle would return, from any goroutine, and bounds the time until then.
-	// If it would have to wait, it does nothing and returns false, and the SDK calls Settle.
+	// Body and Acknowledge are used only by [StartDelivery]. Body is the complete content, in
+	// memory; see [InlinePart]. Acknowledge is a non-blocking Settle with [Delivered]. It must
+	// call done exactly once, from any goroutine, with the result that Settle would return, and
+	// must enforce its own timeout. If it would block, it does nothing and returns false, and
+	// the SDK calls Settle.
 	Body        *MessagePart
 	Acknowledge func(done func(error)) (started bool)
 }
@@ -213,9 +216,8 @@ type Verdict int
 const (
 	// Delivered means that every port has the message: acknowledge it.
 	Delivered Verdict = iota + 1
-	// Suspended means that the message will not be delivered: dead-letter it, or leave it aside.
+	// Suspended means that the message will not be delivered: dead-letter it or set it aside.
 	Suspended
-	// Retry means that the message cannot be delivered now: return it, so that the broker
-	// offers it again.
+	// Retry means that the message cannot be delivered now: return it to the broker for redelivery.
 	Retry
 )

@@ -16,21 +16,21 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// inlineCap bounds the content in a single message, whatever the runtime permits, because the
-// message must also fit into one in the other direction.
+// inlineCap limits inline content regardless of what the runtime allows, because the content
+// must also fit into the Send message that goes the other way.
 const inlineCap = 8 << 20
 
-// readRequest says how to read an item.
+// readRequest describes how to read an item.
 type readRequest struct {
 	key string
 	// size is the expected size in bytes, or -1 if it is unknown.
 	size   int64
 	sizeIs SizeKind
 	pushed bool
-	// dir is the directory for parts that exceed the inlineMax bytes in memory.
+	// dir is the directory for parts that do not fit into inlineMax bytes of memory.
 	dir       string
 	inlineMax int64
-	// max bounds the bytes that are read; 0: no limit.
+	// max is the maximum number of bytes to read, or 0 for no limit.
 	max int64
 }
 
@@ -67,7 +67,7 @@ func (e *endpoint) read(ctx context.Context, request readRequest, open func(cont
 			return withCause(ctx, err)
 		}
 		out.Gone = sp.givenOnce
-		return request.compare(out.Parts) // last, because an error of Close explains more
+		return request.compare(out.Parts) // last, because an error from Close is more informative
 	})
 	if err != nil {
 		sp.discard()
@@ -78,18 +78,18 @@ func (e *endpoint) read(ctx context.Context, request readRequest, open func(cont
 
 // spooler reads the parts of one item.
 type spooler struct {
-	ctx        context.Context // the reading's context
+	ctx        context.Context // context of the read
 	dir        string
 	inlineLeft int64
 	max        int64 // 0: no limit
 	expected   int64 // the size of the body, if it is known
 	read       int64
 	files      []string
-	// progress is when the last byte was read, measured from began.
+	// progress is the time of the last successful read, relative to began.
 	progress atomic.Int64
 	began    time.Time
-	// announce reports the available bytes of the only part to the runtime; nil: the part is
-	// not streamed.
+	// announce reports to the runtime how many bytes of the only part are available. It is nil
+	// if the part is not streamed.
 	announce func(path string, available int64)
 	// announced means that the first report has been sent.
 	announced bool
@@ -97,8 +97,8 @@ type spooler struct {
 	givenOnce bool
 }
 
-// watch cancels the reading when it makes no progress. The timer only checks the progress when
-// it expires, which is cheaper than resetting it at every read.
+// watch cancels the read if it stalls. It checks progress only when the timer fires, which is
+// cheaper than resetting the timer on every Read.
 func (s *spooler) watch(cancel context.CancelCauseFunc) (stop func()) {
 	s.began = time.Now()
 	var mu sync.Mutex
@@ -113,7 +113,7 @@ func (s *spooler) watch(cancel context.CancelCauseFunc) (stop func()) {
 		case left > 0:
 			timer.Reset(left)
 		default:
-			cancel(fmt.Errorf("reading made no progress for %s", stallLimit))
+			cancel(fmt.Errorf("read made no progress for %s", stallLimit))
 		}
 	}
 	mu.Lock()
@@ -129,8 +129,8 @@ func (s *spooler) watch(cancel context.CancelCauseFunc) (stop func()) {
 
 func (s *spooler) parts(c *Content) (parts []*adapterpb.Part, err error) {
 	defer func() {
-		// Call Close also after a panic. Its error may reveal truncation: the content is
-		// complete only if Close returns no error.
+		// Call Close even after a panic. It may detect truncation, so the content is complete
+		// only if Close succeeds.
 		if c.Close == nil {
 			return
 		}
@@ -153,7 +153,7 @@ func (s *spooler) parts(c *Content) (parts []*adapterpb.Part, err error) {
 		parts = append(parts, part)
 	}
 	if len(parts) == 0 {
-		return nil, errors.New("content without parts: the adapter has to yield at least a body")
+		return nil, errors.New("adapter bug: Content.Parts must yield at least one part")
 	}
 	return parts, nil
 }
@@ -206,11 +206,10 @@ func (s *spooler) spool(n int, r io.Reader, hash *hasher) (path string, size int
 }
 
 const (
-	// announceEvery is the number of bytes of a large part between two reports.
+	// announceEvery is the number of bytes between progress reports.
 	announceEvery = 4 << 20
-	// maxStreamingWait bounds the expected time for the rest of the content when a destination
-	// begins with a part that is still being read: a slow source must not occupy the
-	// destination's connections.
+	// maxStreamingWait delays streaming until the rest of the content is expected within this
+	// time, so that a slow source does not tie up the destination's connections.
 	maxStreamingWait = 30 * time.Second
 )
 
@@ -225,7 +224,7 @@ func (s *spooler) fill(f *os.File, r io.Reader, hash *hasher) (size int64, err e
 		}
 		size += int64(n)
 		switch {
-		case readErr == io.EOF: // an io.EOF inside another error is not the end
+		case readErr == io.EOF: // a wrapped io.EOF is a failure, not the end
 			return size, nil
 		case readErr != nil:
 			return size, readErr
@@ -250,12 +249,12 @@ func (s *spooler) reportProgress(path string, available int64) {
 	s.announce(path, available)
 }
 
-// spoolFailed marks an error of the node's own disk, such as a full disk. The endpoint backs
-// off until there is space again, and no item is suspended.
+// spoolFailed marks an error from the node's own disk, such as a full disk. The endpoint backs
+// off until the disk recovers, and no item is suspended.
 func spoolFailed(err error) error { return Disconnected(fmt.Errorf("spool: %w", err)) }
 
-// discard deletes the files of a failed reading, so that the next reading can use the same
-// directory. The runtime deletes the directory in any case.
+// discard deletes the files of a failed read, so that a retry can use the same directory. The
+// runtime deletes the directory in any case.
 func (s *spooler) discard() {
 	for _, f := range s.files {
 		_ = os.Remove(f)
@@ -265,16 +264,16 @@ func (s *spooler) discard() {
 // spoolerKey is the context key of the spooler that reads an item.
 type spoolerKey struct{}
 
-// Progressed tells the SDK that bytes of an item are arriving while Open, whose context ctx is, has not
-// returned yet: it is for sources that have to read the whole item first. Otherwise the reading ends after
-// two minutes.
+// Progressed resets the two-minute stall timeout of a read. A source that must download the
+// whole item before Open returns should call it as data arrives. ctx is the context passed to
+// Open.
 func Progressed(ctx context.Context) {
 	if s, ok := ctx.Value(spoolerKey{}).(*spooler); ok {
 		s.progress.Store(int64(time.Since(s.began)))
 	}
 }
 
-// sourceReader counts the bytes read, and ends at the permitted size or when the context ends.
+// sourceReader counts the bytes read. It fails at the size limit or when the context is done.
 type sourceReader struct {
 	r io.Reader
 	s *spooler

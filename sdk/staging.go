@@ -16,7 +16,7 @@ var errNoContent = errors.New("the content of a staged message is not available 
 // errNoStaging is the error for a staging call to a port that does not stage. It is permanent,
 // because the port keeps its configuration until it is closed.
 func errNoStaging(port string) error {
-	return Permanent(fmt.Errorf("send port %q does not stage messages as it is configured", port))
+	return Permanent(fmt.Errorf("send port %q is not configured to stage messages", port))
 }
 
 // stage calls Stage and validates the receipt.
@@ -29,9 +29,9 @@ func (p *port) stage(ctx context.Context, m *Message) (string, error) {
 		return receipt, err
 	}
 	if receipt != "" {
-		_, err = p.stager.Abort(ctx, receipt) // the runtime never gets the receipt, so it cannot
+		_, err = p.stager.Abort(ctx, receipt) // the runtime never sees this receipt, so it cannot abort it
 	}
-	return "", Permanent(errors.Join(fmt.Errorf("the adapter returned an invalid receipt of %d bytes: want 1 to %d bytes of UTF-8",
+	return "", Permanent(errors.Join(fmt.Errorf("adapter bug: invalid receipt of %d bytes; a receipt must be 1 to %d bytes of UTF-8",
 		len(receipt), MaxReceiptBytes), err))
 }
 

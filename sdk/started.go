@@ -8,20 +8,21 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// A queue may have thousands of messages a second under way, and a goroutine, contexts and timers for
-// each would cost more than all the rest. So a source can begin a delivery and a sink a send
-// without waiting for its end. Whatever is unusual takes the way with a goroutine.
+// A queue may deliver thousands of messages per second. A goroutine, contexts and timers for
+// each one would dominate the cost, so sources and sinks can use this asynchronous fast path.
+// Anything unusual falls back to the regular path with a goroutine.
 
-// Starter is a Sink that can have many sends under way without a goroutine for each.
+// AsyncSink is a Sink that can have many sends in flight without a goroutine for each.
 type Starter interface {
 	Sink
-	// Start is called for messages whose content is in memory. It begins to send a message, and
-	// calls done once with what Send would return, from any goroutine. The message is valid until then. If Start would have to wait, it does nothing and
-	// returns false, and the SDK calls Send. The sink itself bounds the time until it calls done.
+	// Start begins sending a message whose content is in memory. It must call done exactly once,
+	// from any goroutine, with the result that Send would return, and must enforce its own
+	// timeout. The message is valid until done is called. If Start would block, it does nothing
+	// and returns false, and the SDK calls Send.
 	Start(ctx context.Context, m *Message, done func(error)) (started bool)
 }
 
-// start sends a message without a goroutine, if the sink can and nothing has to be waited for.
+// start sends a message without a goroutine, if the sink supports that and nothing would block.
 func (p *port) start(m *adapterpb.Send) (started bool) {
 	if p.starter == nil || m.GetStage() || p.s.accepting.Err() != nil || !isInMemory(m.GetMessage()) || !p.slots.TryAcquire(1) {
 		return false
@@ -29,7 +30,7 @@ func (p *port) start(m *adapterpb.Send) (started bool) {
 	msg, err := sdkMessage(m.GetMessage(), nil)
 	if err != nil || p.s.lease.check() != nil {
 		p.slots.Release(1)
-		return false // with a goroutine, the error is answered
+		return false // the regular path reports the error
 	}
 	p.s.begin()
 	var over atomic.Bool
@@ -65,21 +66,23 @@ func isInMemory(m *adapterpb.Message) bool {
 	return true
 }
 
-// tell queues a message for the runtime and never waits.
+// emitAsync queues a message for the runtime without blocking.
 func (s *scope) tell(m *adapterpb.FromAdapter) {
 	if !s.out.tryPut(m) {
 		s.op(func() { _ = s.out.put(s.root.ctx, m) })
 	}
 }
 
-// runKey is the context key of a call of Run.
+// runKey is the context key of the current pushRun.
 type runKey struct{}
 
-// StartDelivery begins a delivery like the function deliver of [PushedSource].Run, and calls done once
-// with what deliver would return, from any goroutine; done must not wait. It is for deliveries with
-// Body and Acknowledge. If the item has to wait, for example because max_in_flight items are under
-// way, StartDelivery does nothing and returns false: call deliver instead. ctx is the one that Run
-// was given, or one derived from it; its end does not end the delivery.
+// StartDelivery is a non-blocking version of the deliver function passed to [PushedSource].Run.
+// The Delivery must have Body and Acknowledge set. The SDK calls done exactly once, from any
+// goroutine, with the result that deliver would return; done must not block.
+//
+// If the item would have to wait, for example because max_in_flight items are in flight,
+// StartDelivery does nothing and returns false: call deliver instead. ctx must be Run's context
+// or derived from it. Canceling ctx does not cancel the delivery.
 func StartDelivery(ctx context.Context, d Delivery, done func(Verdict, error)) (started bool) {
 	r, ok := ctx.Value(runKey{}).(*pushRun)
 	return ok && r.start(d, done)
@@ -101,7 +104,7 @@ func (r *pushRun) start(item Delivery, done func(Verdict, error)) (started bool)
 	d := &delivery{item: item, started: &startedDelivery{run: r, done: done}}
 	if l.s.lease.check() == nil && l.hold(key, d) == nil {
 		if l.s.out.tryPut(l.offerOf(key, item)) {
-			if l.s.ctx.Err() != nil { // perhaps later than endAllStarted
+			if l.s.ctx.Err() != nil { // finishAllAsync may already have run
 				l.endStarted(key, d, 0, context.Cause(l.s.ctx), false)
 			}
 			return true
@@ -113,7 +116,7 @@ func (r *pushRun) start(item Delivery, done func(Verdict, error)) (started bool)
 	return false
 }
 
-// offerOf returns the offer of an item with its content.
+// offerOf builds an offer that includes the item's content.
 func (l *pushed) offerOf(key string, item Delivery) *adapterpb.FromAdapter {
 	b := item.Body
 	part := &adapterpb.Part{
@@ -126,20 +129,19 @@ func (l *pushed) offerOf(key string, item Delivery) *adapterpb.FromAdapter {
 	}}}
 }
 
-// startedDelivery is what a delivery without a goroutine has instead of channels.
+// asyncDelivery is the state of a delivery begun by StartDelivery.
 type startedDelivery struct {
 	run      *pushRun
 	done     func(Verdict, error)
-	settling bool // the runtime's verdict is here; guarded by the location's lock
+	settling bool // the verdict has arrived; guarded by the location's lock
 	over     atomic.Bool
-	answered atomic.Bool // the runtime has the result of its verdict
+	answered atomic.Bool // Settled has been sent
 }
 
 // errReadOnce is the error for content that the runtime requests after it was sent with the offer.
-var errReadOnce = Disconnected(errors.New("the item can be read once per offer: give it back with RETRY"))
+var errReadOnce = Disconnected(errors.New("the item can be read only once per offer; settle it with RETRY to have it redelivered"))
 
-// settleStarted carries out the verdict about a delivery without a goroutine. The caller has begun an
-// operation.
+// settleAsync applies a verdict to an async delivery. The caller must have begun an operation.
 func (l *pushed) settleStarted(key string, d *delivery, v decision) {
 	settledWith := func(err error) {
 		if err != nil {
@@ -167,13 +169,13 @@ func (l *pushed) settleStarted(key string, d *delivery, v decision) {
 	})
 }
 
-// endStarted ends a delivery without a goroutine, once. answer: the runtime waits for the result.
+// finishAsync completes an async delivery exactly once. If answer is set, the runtime is waiting
+// for Settled.
 func (l *pushed) endStarted(key string, d *delivery, v Verdict, err error, answer bool) {
 	first := !d.started.over.Swap(true)
-	// Drop the delivery before the runtime learns of the result, because the next offer under the
-	// same key may follow at once.
+	// Drop the delivery before replying, because the same key may be offered again immediately.
 	l.drop(key, d)
-	if answer && !d.started.answered.Swap(true) { // also after endAllStarted: Close waits for the operation
+	if answer && !d.started.answered.Swap(true) { // even after finishAllAsync, because Close waits for the operation
 		l.s.tell(settled(l.name, key, err))
 		l.s.end()
 	}
@@ -188,7 +190,7 @@ func (l *pushed) endStarted(key string, d *delivery, v Verdict, err error, answe
 	d.started.run.end()
 }
 
-// endAllStarted ends the deliveries without a goroutine when the session ends.
+// finishAllAsync completes all async deliveries when the session ends.
 func (l *pushed) endAllStarted() {
 	l.mu.Lock()
 	open := map[string]*delivery{}

@@ -8,22 +8,22 @@ import (
 	"unicode/utf8"
 )
 
-// nameMax is the longest name in bytes that common file systems permit. To fit into it, a
-// mail's properties are shortened, but not below shortestValue.
+// nameMax is the maximum file name length on common file systems, in bytes. Mail properties are
+// truncated to fit, but not below shortestValue.
 const (
 	nameMax       = 255
 	shortestValue = 16
 )
 
-// mayLack has the properties that valid mails may lack.
+// optionalMailProperties lists the properties that a valid email may lack.
 var mayLack = map[string]bool{
 	"mail.message_id": true, "mail.subject": true, "mail.from": true, "mail.to": true, "mail.date": true,
 }
 
-// withMail returns the message with the mail properties of the template in a form that is
-// possible in names. Subjects may contain slashes and whole sentences, and a mail must not be
-// suspended for that. Characters that are impossible in names become _, as with move_name, and
-// so do missing properties. Long values are shortened until the name is short enough.
+// withMail returns the message with the template's mail properties made safe for file names.
+// Subjects may contain slashes and whole sentences, which must not suspend an email. Invalid
+// characters and missing properties become "_", as with move_name. Long values are truncated
+// until the name fits.
 func (t Template) withMail(m *Message, now time.Time) *Message {
 	context := map[string]string{}
 	for _, p := range t.parts {
@@ -60,7 +60,7 @@ func (t Template) withMail(m *Message, now time.Time) *Message {
 	}
 }
 
-// mailElement replaces the characters of a mail's property that are not possible in names.
+// mailElement replaces the characters in a mail property that are invalid in file names.
 func mailElement(value string) string {
 	value = strings.Map(func(r rune) rune {
 		if r < ' ' || r == 0x7f || r == '/' || r == '\\' {
@@ -74,7 +74,7 @@ func mailElement(value string) string {
 	return value
 }
 
-// shorten cuts a value to at most n bytes, and keeps a file name's extension.
+// shorten truncates a value to at most n bytes, preserving the file extension.
 func shorten(value string, n int) string {
 	ending := path.Ext(value)
 	if len(ending) > n/2 {

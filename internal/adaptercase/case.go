@@ -1,9 +1,9 @@
-// Package adaptercase makes the cases of sdk/adaptertest for an adapter's program, in whatever
-// language, from a file: what is at the other end of the adapter, and how the checks put items
-// there and see what has arrived.
+// Package adaptercase builds sdk/adaptertest cases from a YAML file, so that adapters in any
+// language can be tested. The file describes the system that the adapter connects to, how to
+// create items there, and how to see what has arrived.
 //
-// Each check gets a place of its own: an empty directory, a port on loopback, and the server
-// that the file names. Everything ends with the check.
+// Each check gets its own sandbox: an empty directory, a loopback port, and an instance of the
+// server named in the file. All of it is cleaned up when the check ends.
 package adaptercase
 
 import (
@@ -20,36 +20,38 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
-// Case is a file of `fairlead adapter test`. In the endpoints ${DIR} stands for the check's
-// directory, and ${PORT} for its port. Commands run in that directory by sh, with both in their
-// environment.
+// Case is a case file for `fairlead adapter test`. In endpoint properties, ${DIR} expands to the
+// check's directory and ${PORT} to its port. Commands are run by sh in that directory, with DIR
+// and PORT in their environment.
 type Case struct {
-	// Server is a command that runs for the time of a check, and has to listen on PORT if it
-	// speaks of that. Ready, if set, is tried until it succeeds.
+	// Server is a command that runs for the duration of a check. If it mentions PORT, it must
+	// listen on that port. Ready, if set, is retried until it succeeds.
 	Server string `yaml:"server"`
 	Ready  string `yaml:"ready"`
-	// Timeout bounds every single wait.
+	// Timeout limits each individual wait.
 	Timeout duration `yaml:"timeout"`
 
 	Receive *Source `yaml:"receive"`
 	Send    *Sink   `yaml:"send"`
 }
 
-// Source is what is at the other end of receive locations. Its fields are those of
-// adaptertest.SourceCase and SourceFixture.
+// Source describes the system that a receive location reads from. Its fields correspond to those
+// of adaptertest.SourceCase and SourceFixture.
 type Source struct {
 	Endpoint map[string]any `yaml:"endpoint"`
-	// Folder is where items are files, below the check's directory. It spares the commands.
+	// Folder is a subdirectory of the check's directory whose files are the items. With it, the
+	// commands below are optional.
 	Folder string `yaml:"folder"`
-	// Put makes an item NAME with the content of FILE, whole and at once. Replace does so
-	// where there is one of that name. Remaining prints the names that are there, a line each.
+	// Put atomically creates the item NAME with the content of FILE. Replace does the same for
+	// an existing name. Remaining prints the names of the items at the source, one per line.
 	Put       string `yaml:"put"`
 	Replace   string `yaml:"replace"`
 	Remaining string `yaml:"remaining"`
-	// Content prints what was put, out of the delivered FILE, where that is wrapped.
+	// Content extracts and prints the original bytes from the delivered FILE, if the adapter
+	// wraps them.
 	Content string `yaml:"content"`
-	// Down makes the source unreachable, Up reachable again. Not set: the server is stopped,
-	// or the folder moved away.
+	// Down makes the source unreachable, and Up restores it. By default, the server is stopped
+	// or the folder is moved away.
 	Down string `yaml:"down"`
 	Up   string `yaml:"up"`
 
@@ -65,18 +67,18 @@ type Source struct {
 	MaxInFlight    int      `yaml:"max_in_flight"`
 }
 
-// Sink is what is at the other end of send ports. Its fields are those of
+// Sink describes the system that a send port writes to. Its fields correspond to those of
 // adaptertest.SinkCase and SinkFixture.
 type Sink struct {
 	Endpoint map[string]any `yaml:"endpoint"`
 	Folder   string         `yaml:"folder"`
-	// Received copies everything that has arrived into the folder OUT, a file each. Take takes
-	// it away, as a consumer does.
+	// Received copies each message that has arrived to a file in the directory OUT. Take removes
+	// the messages, as a consumer would.
 	Received string `yaml:"received"`
 	Take     string `yaml:"take"`
-	// Left prints the names of what is there besides messages, such as temporary files.
+	// Left prints the names of anything other than messages, such as temporary files.
 	Left string `yaml:"left"`
-	// SameName has properties that replace those of the endpoint, so that all messages get one name.
+	// SameName overrides endpoint properties so that all messages get the same name.
 	SameName map[string]any `yaml:"same_name"`
 	Down     string         `yaml:"down"`
 	Up       string         `yaml:"up"`
@@ -88,20 +90,20 @@ type Sink struct {
 	MaxInFlight  int               `yaml:"max_in_flight"`
 }
 
-// duration is written as in deployments, such as 30s.
+// duration uses the syntax of deployment files, such as 30s.
 type duration time.Duration
 
 // UnmarshalYAML implements yaml.Unmarshaler.
 func (d *duration) UnmarshalYAML(n *yaml.Node) error {
 	v, err := time.ParseDuration(n.Value)
 	if err != nil || v <= 0 {
-		return fmt.Errorf("line %d: %q is no time such as 30s", n.Line, n.Value)
+		return fmt.Errorf("line %d: %q is not a positive duration such as 30s", n.Line, n.Value)
 	}
 	*d = duration(v)
 	return nil
 }
 
-// Load reads a file. The error names it, and the line.
+// Load reads a case file. Errors include the path and, for syntax errors, the line number.
 func Load(path string) (*Case, error) {
 	data, err := os.ReadFile(path)
 	if err != nil {
@@ -126,19 +128,19 @@ func (c *Case) problems() error {
 			all = append(all, errors.New(text))
 		}
 	}
-	need(c.Receive != nil || c.Send != nil, "it needs `receive`, `send` or both")
+	need(c.Receive != nil || c.Send != nil, "the case needs `receive`, `send` or both")
 	if s := c.Receive; s != nil {
 		need(s.Folder != "" || s.Put != "" && s.Remaining != "", "receive needs `folder`, or the commands `put` and `remaining`")
-		need((s.Down == "") == (s.Up == ""), "receive: `down` and `up` belong together")
+		need((s.Down == "") == (s.Up == ""), "receive: `down` and `up` must be set together")
 	}
 	if s := c.Send; s != nil {
 		need(s.Folder != "" || s.Received != "", "send needs `folder`, or the command `received`")
-		need((s.Down == "") == (s.Up == ""), "send: `down` and `up` belong together")
+		need((s.Down == "") == (s.Up == ""), "send: `down` and `up` must be set together")
 	}
 	return errors.Join(all...)
 }
 
-// Checks are all checks of the program with this case, those of its receiving side first.
+// Checks returns the receive and send checks that test the binary against this case.
 func (c *Case) Checks(b handler.Binary) (receive, send []adaptertest.Check) {
 	start := launcher(b)
 	if s := c.Receive; s != nil {

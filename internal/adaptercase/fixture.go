@@ -12,7 +12,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
-// source makes an empty source.
+// source creates an empty source.
 func (c *Case) source(t testing.TB) adaptertest.SourceFixture {
 	t.Helper()
 	s := c.Receive
@@ -41,14 +41,14 @@ func (c *Case) source(t testing.TB) adaptertest.SourceFixture {
 	return f
 }
 
-// linesOf has a command print names.
+// linesOf returns a function that runs command and splits its output into lines.
 func (p *place) linesOf(command string) func(testing.TB) []string {
 	return func(testing.TB) []string {
 		return strings.FieldsFunc(string(p.run(command)), func(r rune) bool { return r == '\n' })
 	}
 }
 
-// putBy has a command put an item.
+// putBy returns a function that creates an item by running command.
 func (p *place) putBy(command string) func(testing.TB, string, []byte) {
 	return func(_ testing.TB, name string, content []byte) {
 		file := p.stage(content)
@@ -59,7 +59,7 @@ func (p *place) putBy(command string) func(testing.TB, string, []byte) {
 
 var staged atomic.Uint64
 
-// stage writes a file beside the place.
+// stage writes content to a scratch file outside DIR and returns its path.
 func (p *place) stage(content []byte) string {
 	p.t.Helper()
 	path := filepath.Join(p.staged, fmt.Sprint(staged.Add(1)))
@@ -69,7 +69,7 @@ func (p *place) stage(content []byte) string {
 	return path
 }
 
-// content unwraps what was delivered.
+// content extracts the original bytes from a delivered item.
 func (c *Case) content(t testing.TB, parts []adaptertest.Part) []byte {
 	t.Helper()
 	dir := t.TempDir()
@@ -77,7 +77,7 @@ func (c *Case) content(t testing.TB, parts []adaptertest.Part) []byte {
 	return p.run(c.Receive.Content, "FILE="+p.stage(parts[0].Content))
 }
 
-// sink makes an empty destination.
+// sink creates an empty destination.
 func (c *Case) sink(t testing.TB) adaptertest.SinkFixture {
 	t.Helper()
 	s := c.Send
@@ -113,12 +113,12 @@ func (c *Case) sink(t testing.TB) adaptertest.SinkFixture {
 	}
 	f = f.WithFolder(folder)
 	if s.Left != "" {
-		f.CleanUp = nil // temporary files are not the folder's hidden ones
+		f.CleanUp = nil // the temporary files are not simply the folder's dot files
 	}
 	return f
 }
 
-// fileNames are those of the files in a folder, hidden ones too.
+// fileNames returns the names of the files in dir, including hidden ones.
 func fileNames(t testing.TB, dir string) (names []string) {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
@@ -133,7 +133,7 @@ func fileNames(t testing.TB, dir string) (names []string) {
 	return names
 }
 
-// visible are the files that a consumer would take: names with a dot are under way.
+// visible returns the files that a consumer would pick up. Dot files are still being written.
 func visible(t testing.TB, dir string) (names []string) {
 	t.Helper()
 	for _, name := range fileNames(t, dir) {

@@ -8,8 +8,7 @@ import (
 	"syscall"
 )
 
-// inGroup gives a command a process group of its own, so that its child processes end with the
-// command.
+// inGroup puts a command in its own process group, so that its children are stopped with it.
 func inGroup(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return killGroup(cmd.Process) }

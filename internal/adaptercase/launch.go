@@ -10,11 +10,12 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// startTries is how often a process is started that says nothing: several checks run at a time,
-// and an interpreter may take long on a busy machine. The runtime tries again, too.
+// startTries is the number of attempts to start a process that times out during the handshake.
+// Checks run concurrently, and an interpreter can be slow to start on a busy machine. The
+// runtime also retries.
 const startTries = 3
 
-// launcher starts processes of a program as the runtime does it.
+// launcher returns a function that starts the binary the same way the runtime does.
 func launcher(b handler.Binary) func(testing.TB) adaptertest.Process {
 	return func(t testing.TB) adaptertest.Process {
 		t.Helper()
@@ -46,12 +47,12 @@ func (p *program) Code() int                       { return p.p.Exit().Code }
 
 func (p *program) HangUp() {
 	if err := p.p.HangUp(); err != nil {
-		p.t.Errorf("the adapter's process: %v", err)
+		p.t.Errorf("disconnect from the adapter process: %v", err)
 	}
 }
 
 func (p *program) Kill() {
 	if err := p.p.Kill(); err != nil {
-		p.t.Errorf("the adapter's process: %v", err)
+		p.t.Errorf("kill the adapter process: %v", err)
 	}
 }

@@ -18,27 +18,27 @@ import (
 )
 
 const (
-	// commandWithin bounds each command of a case, readyWithin the start of its server, and
-	// stopWithin that server's end before it is killed.
+	// Timeouts for each case command, for the server to become ready, and for the server to stop
+	// before it is killed.
 	commandWithin = 30 * time.Second
 	readyWithin   = 30 * time.Second
 	stopWithin    = 5 * time.Second
 )
 
-// place is where one check happens.
+// sandbox is the environment of one check.
 type place struct {
 	t      testing.TB
 	c      *Case
 	dir    string // DIR
-	staged string // beside it
+	staged string // scratch directory next to DIR
 	port   int
-	// proxy stands before the server, for the adapter.
+	// proxy sits between the adapter and the server.
 	proxy *adaptertest.Proxy
 
-	stop func() // ends the server; nil: it does not run
+	stop func() // stops the server; nil if it is not running
 }
 
-// newPlace makes the directory, with these folders, and starts the server.
+// newSandbox creates the directories, including folder, and starts the server.
 func (c *Case) newPlace(t testing.TB, folder string) *place {
 	t.Helper()
 	root := t.TempDir()
@@ -48,7 +48,7 @@ func (c *Case) newPlace(t testing.TB, folder string) *place {
 			t.Fatal(err)
 		}
 	}
-	port, release, err := freeport.Take(2) // of the server and of the proxy before it
+	port, release, err := freeport.Take(2) // one for the server, one for the proxy
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -64,7 +64,7 @@ func (c *Case) newPlace(t testing.TB, folder string) *place {
 	return p
 }
 
-// endpoint are the properties with the place filled in.
+// endpoint returns the properties with ${DIR} and ${PORT} expanded.
 func (p *place) endpoint(v any) any {
 	switch v := v.(type) {
 	case string:
@@ -89,7 +89,7 @@ func (p *place) endpoint(v any) any {
 	return v
 }
 
-// command is one by sh, which finds the place and more in its environment.
+// command builds a shell command with DIR, PORT and more in its environment.
 func (p *place) command(ctx context.Context, text string, more ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "sh", "-c", text)
 	cmd.Dir = p.dir
@@ -99,12 +99,12 @@ func (p *place) command(ctx context.Context, text string, more ...string) *exec.
 	return cmd
 }
 
-// run returns what the command prints.
+// run runs a command and returns its output. It fails the check on error.
 func (p *place) run(text string, more ...string) []byte {
 	p.t.Helper()
 	out, err := p.try(text, more...)
 	if err != nil {
-		p.t.Fatalf("the case's command %q: %v", text, err)
+		p.t.Fatalf("case command %q failed: %v", text, err)
 	}
 	return out
 }
@@ -129,7 +129,7 @@ func (p *place) startServer() {
 	var out bytes.Buffer // written until the process has been waited for
 	cmd.Stdout, cmd.Stderr = &out, &out
 	if err := cmd.Start(); err != nil {
-		p.t.Fatalf("the case's server: %v", err)
+		p.t.Fatalf("start the case's server: %v", err)
 	}
 	ended := make(chan struct{})
 	var err error
@@ -140,7 +140,7 @@ func (p *place) startServer() {
 	p.stop = func() {
 		select {
 		case <-ended:
-			return // its group may be another's by now
+			return // the process group ID may have been reused
 		default:
 		}
 		_ = endGroup(cmd.Process)
@@ -158,11 +158,11 @@ func (p *place) startServer() {
 	for end := time.Now().Add(readyWithin); !p.ready(); {
 		select {
 		case <-ended:
-			p.t.Fatalf("the case's server has ended: %v: %s", err, bytes.TrimSpace(out.Bytes()))
+			p.t.Fatalf("the case's server exited before it was ready: %v: %s", err, bytes.TrimSpace(out.Bytes()))
 		case <-tick.C:
 		}
 		if time.Now().After(end) {
-			p.t.Fatalf("the case's server is not ready after %s", readyWithin)
+			p.t.Fatalf("the case's server did not become ready within %s", readyWithin)
 		}
 	}
 }
@@ -194,7 +194,7 @@ func (p *place) stopServer() {
 	}
 }
 
-// reach are the functions that make the other end unreachable and reachable again.
+// outage returns the functions that take the external system down and bring it back up.
 func (p *place) reach(folder, down, up string) (func(testing.TB), func(testing.TB)) {
 	switch {
 	case down != "":

@@ -1,15 +1,13 @@
-// Package adaptertest checks that an adapter keeps the promises of package sdk. It
-// serves the adapter in the test's process over real gRPC and plays the runtime's
-// part: it grants the lease, polls, takes, settles, sends, stages, probes, drains, and
-// breaks off at the worst moments.
+// Package adaptertest is the conformance kit for Fairlead adapters. It serves an adapter inside
+// the test process over real gRPC and acts as the runtime: it grants the lease, polls, reads,
+// settles, sends, stages, probes and drains, and it injects failures at the worst moments.
 //
-// A test supplies the real thing at the other end (an embedded or an installed
-// server) and says what is narrow about the adapter; the kit does the rest, in
-// subtests with telling names:
+// Your test supplies a real server, embedded or installed, and describes the adapter's
+// capabilities. The kit runs each check as a subtest:
 //
 //	func TestConformance(t *testing.T) {
 //		adaptertest.Source(t, adaptertest.SourceCase{
-//			Adapter: adapter, // the value that main gives to sdk.Serve
+//			Adapter: adapter, // the value that main passes to sdk.Serve
 //			New: func(t testing.TB) adaptertest.SourceFixture {
 //				server := startServer(t) // stopped by t.Cleanup
 //				return adaptertest.SourceFixture{
@@ -33,17 +31,15 @@
 //		})
 //	}
 //
-// Besides reading, settling, sending and probing the checks go through what a location
-// meets in its life: a pause (a service window that closes, an operator's stop) during
-// which nothing is taken up and what is under way ends well; a suspended item that is
-// recalled, by the same process and by the next, and leaves its place only when it is
-// delivered; content that comes with its offer; and order, where it is kept.
+// Besides reading, settling, sending and probing, the checks cover pausing (no new items are
+// picked up, and in-flight items finish), recalling suspended items before and after a restart,
+// content sent inline with an offer, and ordering.
 //
-// For tests of an adapter's own, [Start] gives the same driver: a handler process
-// in miniature, with a method for each thing a runtime can ask.
+// To write your own tests, use [Start]. It returns the driver that the checks use, with a method
+// for each request that the runtime can make.
 //
-// The kit takes no part in what an adapter needs beyond that, such as the looks of
-// its names or its behaviour under a slow peer.
+// The kit does not cover adapter-specific behavior, such as file naming or the handling of slow
+// peers.
 package adaptertest
 
 import (
@@ -53,147 +49,149 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// SourceCase describes one adapter's receiving side, polled or pushed, to [Source].
-// Only Adapter, or Launch, and New are required.
+// SourceCase describes an adapter's receiving side, polled or pushed, for [Source]. New and
+// either Adapter or Launch are required.
 type SourceCase struct {
 	Adapter sdk.Adapter
-	// Launch starts a process of the adapter's program, which is tested in the place of
-	// Adapter. `fairlead adapter test` does that for programs in any language.
+	// Launch starts an adapter process to test instead of Adapter. `fairlead adapter test` uses
+	// it to test adapters written in any language.
 	Launch func(t testing.TB) Process
-	// New makes an empty source for one subtest. Everything it starts it stops in
-	// t.Cleanup.
+	// New creates an empty source for one subtest. It must use t.Cleanup to stop anything it
+	// starts.
 	New func(t testing.TB) SourceFixture
-	// NameProperty is the context property that must equal the name that was put,
-	// such as "ftp.name". Empty: names are not compared.
+	// NameProperty is the context property that must equal the name passed to Put, such as
+	// "ftp.name". If it is empty, names are not checked.
 	NameProperty string
-	// Names are the names to try besides plain ones. nil: spaces, quotes, UTF-8, a
-	// leading dash. An empty slice: plain names only.
+	// Names lists unusual item names to test. If it is nil, the kit uses names with spaces,
+	// quotes, non-ASCII characters and a leading dash. Use an empty slice to test only plain
+	// names.
 	Names []string
-	// Sizes are the sizes of content to try, in bytes. nil: 0, 1, 256 KiB - 1,
-	// 256 KiB, 256 KiB + 1 and 3 MiB. All contents put differ from each other.
+	// Sizes lists the content sizes to test, in bytes. The default is 0, 1, 256 KiB - 1, 256
+	// KiB, 256 KiB + 1 and 3 MiB. Every item gets different content.
 	Sizes []int
-	// Content finds the bytes that were put in what the adapter delivered. nil: the
-	// body as it is. A mail's source takes them out of the MIME structure here.
+	// Content extracts the bytes passed to Put from the delivered parts, for example from a MIME
+	// structure. If it is nil, the body is used as is.
 	Content func(t testing.TB, parts []Part) []byte
-	// EstimatedSizes says that the sizes of its items are [sdk.Estimated]. Others have to be
-	// those of what was put: by them the SDK sees that content has ended early.
+	// EstimatedSizes declares that item sizes are [sdk.Estimated]. Otherwise they must match the
+	// content, because the SDK relies on them to detect truncation.
 	EstimatedSizes bool
-	// Kept says that with these properties the source keeps delivered items.
+	// Kept declares that, with these properties, the source keeps delivered items.
 	Kept bool
-	// Recalls says that the source is an sdk.Recaller. Polled sources need not say so:
-	// what they suspend stays where it is, and is listed again.
+	// Recalls declares that the source implements [sdk.Recaller]. Polled sources do not need it:
+	// their suspended items stay in place and are listed again.
 	Recalls bool
-	// Stored says that items stay where they are after delivery, as in a log: one that was
-	// delivered can be recalled all the same.
+	// Stored declares that the source is like a log: delivered items stay in place and can still
+	// be recalled.
 	Stored bool
-	// Ordered says that the source gives its items in the order in which they were put,
-	// when it is asked to (sdk.Env.Ordered). The order of others is not checked.
+	// Ordered declares that the source returns items in the order of the Put calls when
+	// sdk.Env.Ordered is set. Otherwise order is not checked.
 	Ordered bool
-	// PollEvery is the location's interval. 0: 50 ms.
+	// PollEvery is the location's poll interval. The default is 50ms.
 	PollEvery time.Duration
-	// MaxInFlight of the location. 0: 16. Some checks hold all items of Sizes or
-	// Names at a time: a pushed source cannot offer them with less.
+	// MaxInFlight is the location's max_in_flight. The default is 16. Some checks hold one item
+	// for every entry in Sizes or Names at the same time, so a pushed source needs at least that
+	// many.
 	MaxInFlight int
-	// Timeout bounds every single wait. 0: 15 s. Set it higher than the broker's
-	// time of redelivery, where one has to be waited for.
+	// Timeout limits each individual wait. The default is 15s. If checks must wait for the
+	// broker to redeliver, set it above the broker's redelivery delay.
 	Timeout time.Duration
-	// Goroutines are functions (as goleak.IgnoreAnyFunction names them) whose
-	// goroutines outlive a handler for a good reason.
+	// Goroutines lists functions whose goroutines may outlive a handler, in the format of
+	// goleak.IgnoreAnyFunction.
 	Goroutines []string
 	// Concurrent runs several checks at a time, which is faster because most of them wait.
 	// Set it if the fixtures that New returns share nothing, including what Down stops.
 	Concurrent bool
 }
 
-// SourceFixture is the real thing at the other end of a source. Properties, Put and
-// Remaining are required; what belongs to the others is skipped if they are nil.
+// SourceFixture gives the checks control of a real source. Properties, Put and Remaining are
+// required. Checks that need another field are skipped if it is nil.
 type SourceFixture struct {
-	// Properties of the endpoint: a map, a json.RawMessage, or anything else that
-	// marshals to the JSON of a deployment. (The adapter's own struct does not, if
-	// it has an sdk.Secret.)
+	// Properties are the endpoint's properties: a map, a json.RawMessage, or any other value
+	// that marshals to the JSON used in a deployment. Do not use the adapter's own struct if it
+	// has an sdk.Secret, which marshals as ***.
 	Properties any
-	// MakeOrdered readies the source for a location that asks for order, where more is
-	// needed than that. nil: nothing is.
+	// MakeOrdered prepares the source for an ordered location, if it needs extra setup.
 	MakeOrdered func(t testing.TB)
-	// Put makes an item whole and at once.
+	// Put creates an item atomically.
 	Put func(t testing.TB, name string, content []byte)
-	// Remaining returns the names of the items that are still there, in any order:
-	// for queues those that are not acknowledged.
+	// Remaining returns the names of the items still at the source, in any order. For a queue,
+	// these are the unacknowledged messages.
 	Remaining func(t testing.TB) []string
-	// Replace changes an item in place, so that it is a new item under the old
-	// name (other content, size and time). The newcomer must survive a settle of
-	// the old one.
+	// Replace overwrites an item, keeping its name but changing its content, size and time. The
+	// new item must survive when the old one is settled.
 	Replace func(t testing.TB, name string, content []byte)
-	// Proxy, if the adapter reaches the source by one, is told to cut its connections.
+	// Proxy is the proxy through which the adapter reaches the source, if any. The checks use it
+	// to cut connections.
 	Proxy *Proxy
-	// Down makes the source unreachable, Up reachable again, with the items it had.
+	// Down makes the source unreachable. Up restores it with its items intact.
 	Down, Up func(t testing.TB)
 }
 
-// Part is one part of what a source delivered, in memory.
+// Part is one part of a message, held in memory.
 type Part struct {
 	Name        string
 	ContentType string
 	Content     []byte
-	// Spooled says that it came through a file and not inline.
+	// Spooled means that the part is transferred in a spool file rather than inline.
 	Spooled bool
 }
 
-// SinkCase describes one adapter's sending side to [Sink]. Only Adapter, or Launch, and New
-// are required.
+// SinkCase describes an adapter's sending side for [Sink]. New and either Adapter or Launch are
+// required.
 type SinkCase struct {
 	Adapter sdk.Adapter
-	// Launch, as in [SourceCase].
+	// Launch is the same as in [SourceCase].
 	Launch func(t testing.TB) Process
-	// New makes an empty destination for one subtest. Everything it starts it stops
-	// in t.Cleanup.
+	// New creates an empty destination for one subtest. It must use t.Cleanup to stop anything
+	// it starts.
 	New func(t testing.TB) SinkFixture
-	// Deduplicates says that sending a message again under the same ID leaves one.
+	// Deduplicates declares that sending the same message ID twice leaves a single copy.
 	Deduplicates bool
-	// Probes says that Probe proves arrival: Arrived after a send, not before.
+	// Probes declares that Probe returns Arrived after a send, and never before.
 	Probes bool
-	// Context is what every message carries, such as {"ftp.name": "a b.txt"}.
+	// Context holds properties to set on every message, such as {"ftp.name": "a b.txt"}.
 	Context map[string]string
-	// Sizes are the sizes of content to try, in bytes. nil: as for a source.
+	// Sizes lists the content sizes to test, in bytes. The default is the same as in [SourceCase].
 	Sizes []int
-	// MaxInFlight of the port. 0: 4.
+	// MaxInFlight is the port's max_in_flight. The default is 4.
 	MaxInFlight int
-	// Timeout bounds every single wait. 0: 15 s.
+	// Timeout limits each individual wait. The default is 15s.
 	Timeout time.Duration
-	// Goroutines, as in [SourceCase].
+	// Goroutines is the same as in [SourceCase].
 	Goroutines []string
-	// Concurrent, as in [SourceCase].
+	// Concurrent is the same as in [SourceCase].
 	Concurrent bool
 }
 
-// SinkFixture is the real thing at the other end of a sink. Properties and Received
-// are required; what belongs to Down and Up is skipped if they are nil.
+// SinkFixture gives the checks control of a real destination. Properties and Received are
+// required. Checks that need another field are skipped if it is nil.
 type SinkFixture struct {
-	// Properties of the endpoint, as in [SourceFixture].
+	// Properties are the endpoint's properties, as in [SourceFixture].
 	Properties any
-	// Received returns what a consumer at the destination can see, in any order,
-	// with nothing that is still under way.
+	// Received returns the messages visible to a consumer at the destination, in any order. It
+	// must not include temporary files.
 	Received func(t testing.TB) []Received
-	// Take has a consumer take away all that has arrived, as one that works through a folder
-	// does. Then no probe may say that a message has not arrived. nil: nobody takes anything.
+	// Take removes every message that has arrived, as a consumer would. The checks then verify
+	// that Probe does not report those messages as absent.
 	Take func(t testing.TB)
-	// Left returns what is there besides messages, such as temporary files. nil: it is not looked at.
+	// Left returns the names of anything other than messages at the destination, such as
+	// temporary files. If it is nil, leftovers are not checked.
 	Left func(t testing.TB) []string
-	// CleanUp removes everything that Left would return, as a job that deletes temporary files does.
-	// nil: the checks of staged messages go without it.
+	// CleanUp removes everything that Left would return, like a job that deletes temporary
+	// files. If it is nil, the staging checks skip that scenario.
 	CleanUp func(t testing.TB)
-	// Proxy, as in [SourceFixture].
+	// Proxy is the same as in [SourceFixture].
 	Proxy *Proxy
-	// SameName are properties with which all messages get the same name. nil: messages have none,
-	// or none but their own.
+	// SameName holds endpoint properties that give every message the same name. Leave it nil if
+	// messages have no names or always have unique ones.
 	SameName any
-	// Down makes the destination unreachable, Up reachable again.
+	// Down makes the destination unreachable. Up restores it.
 	Down, Up func(t testing.TB)
 }
 
-// Received is one thing that arrived at a destination.
+// Received is a message that arrived at a destination.
 type Received struct {
-	// Name may be empty where the destination has none.
+	// Name is empty if the destination does not name messages.
 	Name    string
 	Content []byte
 }

@@ -5,10 +5,10 @@ import (
 	"testing"
 )
 
-// Check is one promise of an adapter, and how it is looked at.
+// Check is a single conformance check.
 type Check struct {
 	Name string
-	// Duty is what an author has to do for it, and why.
+	// Duty explains what the adapter must do to pass, and why. It is shown when the check fails.
 	Duty string
 
 	run func(t testing.TB)

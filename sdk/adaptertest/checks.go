@@ -18,10 +18,10 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// defaultSizes lie around the limit between inline and spooled.
+// defaultSizes straddle the boundary between inline and spooled content.
 var defaultSizes = []int{0, 1, inlineMax - 1, inlineMax, inlineMax + 1, 3 << 20}
 
-// describes checks what Describe and Check say of one side.
+// describes verifies the Describe and Check responses for one side.
 func describes(t testing.TB, a subject, receive bool, properties any) *adapterpb.Description {
 	t.Helper()
 	h := connect(t, a)
@@ -39,7 +39,7 @@ func describes(t testing.TB, a subject, receive bool, properties any) *adapterpb
 	compiled := checkSchema(t, side.GetSchema(), given)
 
 	if p := checkProperties(t, h, receive, given); len(p) > 0 {
-		t.Errorf("check of the case's properties: %v", p)
+		t.Errorf("the adapter's Check rejected the case's properties: %v", p)
 	}
 	const unknown = "no_such_property"
 	with := map[string]any{}
@@ -54,7 +54,7 @@ func describes(t testing.TB, a subject, receive bool, properties any) *adapterpb
 		t.Fatalf("properties: %v", err)
 	}
 	if !found && compiled.Validate(value) == nil {
-		t.Error("neither schema nor check finds an unknown property")
+		t.Error("an unknown property was accepted; either the schema or Check must reject it")
 	}
 	return d
 }
@@ -70,8 +70,8 @@ func checkProperties(t testing.TB, h *Handler, receive bool, properties []byte) 
 	return r.GetProblems()
 }
 
-// checkSchema checks that the schema is one, documents each property, and accepts
-// the properties of the case.
+// checkSchema verifies that the schema is valid, documents each property, and accepts the case's
+// properties.
 func checkSchema(t testing.TB, schema, properties []byte) *jsonschema.Schema {
 	t.Helper()
 	doc, err := jsonschema.UnmarshalJSON(bytes.NewReader(schema))
@@ -92,7 +92,7 @@ func checkSchema(t testing.TB, schema, properties []byte) *jsonschema.Schema {
 		t.Fatalf("properties: %v", err)
 	}
 	if err := compiled.Validate(value); err != nil {
-		t.Errorf("the case's properties do not fit the schema: %v", err)
+		t.Errorf("the case's properties do not match the schema: %v", err)
 	}
 	var s struct {
 		Properties map[string]struct {
@@ -109,13 +109,13 @@ func checkSchema(t testing.TB, schema, properties []byte) *jsonschema.Schema {
 			t.Errorf("property %s has no description", name)
 		}
 		if p.Default != nil && slices.Contains(s.Required, name) {
-			t.Errorf("property %s is required and has a default: it can have one of them", name)
+			t.Errorf("property %s is required but also has a default; remove one of the two", name)
 		}
 	}
 	return compiled
 }
 
-// noLeaks runs f and checks that no goroutine is left that was not there before.
+// noLeaks runs f and verifies that it leaks no goroutines.
 func noLeaks(t testing.TB, timeout time.Duration, allowed []string, f func()) {
 	t.Helper()
 	opts := []goleak.Option{goleak.IgnoreCurrent()}
@@ -123,24 +123,25 @@ func noLeaks(t testing.TB, timeout time.Duration, allowed []string, f func()) {
 		opts = append(opts, goleak.IgnoreAnyFunction(name))
 	}
 	f()
-	// Servers in this process may need a while to notice that a connection ended;
-	// Find itself waits for half a second or so.
+	// In-process servers may take a while to notice a closed connection. Each call to Find waits
+	// about half a second.
 	deadline := time.Now().Add(orDefault(timeout, defaultTimeout))
 	err := goleak.Find(opts...)
 	for err != nil && time.Now().Before(deadline) {
 		err = goleak.Find(opts...)
 	}
 	if err != nil {
-		t.Errorf("after the handler's end: %v", err)
+		t.Errorf("goroutines are still running after the handler stopped: %v", err)
 	}
 }
 
-// endWithin is how long a program may take to end with its session. The runtime kills it then.
+// exitTimeout is how long an adapter process may take to exit after its session ends. After
+// that, the runtime kills it.
 const endWithin = 5 * time.Second
 
-const endsDuty = "When the runtime ends the stream: close the endpoints, end your side of it, and exit with status 0."
+const endsDuty = "When the runtime closes the stream, close all endpoints, close your side of the stream, and exit with status 0."
 
-// ends checks that the program ends by itself when the runtime ends the session.
+// ends verifies that the process exits on its own when the runtime ends the session.
 func (h *Handler) ends() {
 	h.t.Helper()
 	h.Drain()
@@ -152,11 +153,11 @@ func (h *Handler) ends() {
 	select {
 	case <-h.receivedCh:
 	case <-t.C:
-		h.t.Fatalf("the adapter has not ended its side of the stream %s after the runtime", endWithin)
+		h.t.Fatalf("the adapter did not close its side of the stream within %s after the runtime did", endWithin)
 	}
 	h.process.HangUp()
 	if code := h.WaitExit(); code != 0 {
-		h.t.Errorf("exit status %d after the end of the session, want 0 (-1: it had to be killed)", code)
+		h.t.Errorf("exit status after the session ended is %d, want 0 (-1 means that the process had to be killed)", code)
 	}
 }
 
@@ -180,5 +181,5 @@ func names[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) 
 
 func values[V any](m map[string]V) []V { return slices.Collect(maps.Values(m)) }
 
-// head shows the beginning of some content.
+// head returns the first few bytes of b, quoted.
 func head(b []byte) string { return fmt.Sprintf("%q", b[:min(len(b), 16)]) }

@@ -7,10 +7,10 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// The checks that cut connections in the middle. They need a fixture with a Proxy.
+// The checks in this file cut connections mid-transfer. They need a fixture with a Proxy.
 
-// survivesCuts breaks off listings and readings after some bytes from the server. None may pass
-// for a whole one.
+// survivesCuts cuts the connection at various offsets during listings and reads. A truncated
+// result must never be reported as complete.
 func (c *sourceCheck) survivesCuts() {
 	if c.f.Proxy == nil {
 		c.t.Skip("not applicable: the fixture has no Proxy")
@@ -29,7 +29,7 @@ func (c *sourceCheck) survivesCuts() {
 		c.f.Proxy.CutAfter(after)
 		c.listsAllOrNothing(h, known, after)
 		if content, err := h.Take(location, known[large].Key); err == nil && c.identify(content) != large {
-			c.t.Errorf("the connection was cut after %d bytes, and another item was delivered for it", after)
+			c.t.Errorf("the connection was cut after %d bytes, and the read returned a different item's content", after)
 		}
 	}
 	c.f.Proxy.CutAfter(-1)
@@ -37,7 +37,7 @@ func (c *sourceCheck) survivesCuts() {
 	c.remainsAfterSettle()
 }
 
-// listsAllOrNothing has the source listed over a connection that breaks.
+// listsAllOrNothing lists the source over a connection that is cut.
 func (c *sourceCheck) listsAllOrNothing(h *Handler, known map[string]Item, after int64) {
 	c.t.Helper()
 	h.mu.Lock()
@@ -54,13 +54,13 @@ func (c *sourceCheck) listsAllOrNothing(h *Handler, known map[string]Item, after
 	}
 	for name, it := range known {
 		if !there[it.Key] {
-			c.t.Errorf("the connection was cut after %d bytes, and a listing without %s was given for a complete one: the item counts as gone", after, name)
+			c.t.Errorf("the connection was cut after %d bytes, and the adapter returned a listing without %s instead of an error; the runtime would treat that item as removed", after, name)
 			return
 		}
 	}
 }
 
-// survivesCuts breaks off sends, on their way there and in the answers.
+// survivesCuts cuts the connection during sends, in both the request and the response.
 func (c *sinkCheck) survivesCuts() {
 	if c.f.Proxy == nil {
 		c.t.Skip("not applicable: the fixture has no Proxy")
@@ -77,10 +77,10 @@ func (c *sinkCheck) survivesCuts() {
 			continue
 		}
 		if sdk.IsDisconnected(err) && c.has(m) {
-			c.t.Errorf("send over a connection that was cut: %v; that says that the message has not arrived, and it has: it would be sent twice", err)
+			c.t.Errorf("send over a cut connection returned Disconnected (%v), but the message arrived; the runtime would send a duplicate", err)
 			continue
 		}
-		c.sendAgain(h, m, "over a connection that was cut", sdk.IsDisconnected(err))
+		c.sendAgain(h, m, "after a cut connection", sdk.IsDisconnected(err))
 	}
 	c.arrived(all...)
 }
@@ -96,8 +96,8 @@ func (c *sinkCheck) has(m Message) bool {
 	return false
 }
 
-// sendAgain is what the runtime does with a message after an error: it asks whether it has
-// arrived, unless that is known, and sends it as long as that fails.
+// sendAgain retries a failed send the way the runtime does. It probes first, unless the message
+// is known to be absent, and repeats until the send succeeds.
 func (c *sinkCheck) sendAgain(h *Handler, m Message, after string, absent bool) {
 	c.t.Helper()
 	m.Attempted = true
@@ -110,7 +110,7 @@ func (c *sinkCheck) sendAgain(h *Handler, m Message, after string, absent bool) 
 				return
 			}
 			if err == nil && arrival == sdk.Unknown && !c.Deduplicates {
-				c.t.Skipf("%s the port does not know whether the message has arrived: people decide then", after)
+				c.t.Skipf("%s, the probe returned Unknown, so the message would be in doubt and is not retried", after)
 			}
 			m.Redelivered = err != nil || arrival != sdk.Absent
 		}
@@ -120,8 +120,8 @@ func (c *sinkCheck) sendAgain(h *Handler, m Message, after string, absent bool) 
 		}
 		absent = sdk.IsDisconnected(err)
 		if time.Now().After(deadline) {
-			c.t.Fatalf("the message is not sent again %s: %v", after, err)
+			c.t.Fatalf("resending %s kept failing: %v", after, err)
 		}
-		h.within(quietTime, func() bool { return false }) // a pause, as the policy's
+		h.within(quietTime, func() bool { return false }) // delay between retries
 	}
 }

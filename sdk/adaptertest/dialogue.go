@@ -14,7 +14,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// Item is what a location listed or offered.
+// Item is an item that a location listed or offered.
 type Item struct {
 	Key     string
 	Context map[string]string
@@ -22,14 +22,14 @@ type Item struct {
 	Kept    bool
 }
 
-// Content is what a location delivered.
+// Content is the content that a location read for an item.
 type Content struct {
-	// Context is the item's, with what was added when it was read.
+	// Context is the item's context plus any properties added during the read.
 	Context map[string]string
 	Parts   []Part
 }
 
-// Message is what is sent to a port.
+// Message is a message to send to a port.
 type Message struct {
 	ID          string
 	Context     map[string]string
@@ -38,7 +38,7 @@ type Message struct {
 	Attempted   bool
 }
 
-// note takes in one message of the adapter. It is called with mu held.
+// note records a message from the adapter. The caller must hold mu.
 func (h *Handler) note(m *adapterpb.FromAdapter) {
 	switch k := m.GetKind().(type) {
 	case *adapterpb.FromAdapter_Ready:
@@ -87,8 +87,8 @@ func (h *Handler) noteOffer(o *adapterpb.Offer) {
 	}
 }
 
-// noteListing gathers partial listings; what they have is there, but only a
-// complete one says what is not.
+// noteListing accumulates listing chunks. Any chunk can add items, but only a complete listing
+// can remove them.
 func (h *Handler) noteListing(l *adapterpb.Listing) {
 	partial := h.known(h.partial, l.GetLocation())
 	for _, it := range l.GetItems() {
@@ -118,13 +118,13 @@ func (h *Handler) known(m map[string]map[string]*adapterpb.Item, location string
 func (h *Handler) answer(verb, location, key string, m *adapterpb.FromAdapter) {
 	id := verb + "\x00" + location + "\x00" + key
 	if !h.waiting[id] {
-		h.t.Errorf("the adapter answered what was not asked: %s %s %s", verb, location, key)
+		h.t.Errorf("the adapter sent a reply without a matching request: %s %s %s", verb, location, key)
 		return
 	}
 	h.answers[id] = m
 }
 
-// ask sends a message, and what belongs to it, and waits for its answer.
+// ask sends a request, followed by any extra messages, and waits for the reply.
 func (h *Handler) ask(verb, location, key string, m *adapterpb.ToAdapter, more ...*adapterpb.ToAdapter) *adapterpb.FromAdapter {
 	h.t.Helper()
 	id := verb + "\x00" + location + "\x00" + key
@@ -136,7 +136,7 @@ func (h *Handler) ask(verb, location, key string, m *adapterpb.ToAdapter, more .
 	for _, m := range more {
 		h.tell(m)
 	}
-	h.wait(fmt.Sprintf("the answer to %s %s %s", verb, location, key), func() bool { return h.answers[id] != nil })
+	h.wait(fmt.Sprintf("the reply to %s %s %s", verb, location, key), func() bool { return h.answers[id] != nil })
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	a := h.answers[id]
@@ -145,17 +145,16 @@ func (h *Handler) ask(verb, location, key string, m *adapterpb.ToAdapter, more .
 	return a
 }
 
-// Poll asks a polled location to list, and does not wait for it.
+// Poll requests a listing from a polled location without waiting for it.
 func (h *Handler) Poll(location string) {
 	h.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Poll{Poll: &adapterpb.Poll{Location: location}}})
 }
 
-// List polls and waits until a listing that began after the call is complete. It
-// is for polled locations.
+// List polls a polled location and waits for a complete listing that began after the call.
 func (h *Handler) List(location string) []Item {
 	h.t.Helper()
 	h.mu.Lock()
-	// One may be under way, so the second from now on is meant.
+	// A listing may already be in progress, so wait for the second one.
 	seen := h.listings[location]
 	h.mu.Unlock()
 	for i := 1; i <= 2; i++ {
@@ -165,7 +164,7 @@ func (h *Handler) List(location string) []Item {
 	return h.Items(location)
 }
 
-// Items returns what the location has offered and was not settled, by key.
+// Items returns the unsettled items that the location has listed or offered, sorted by key.
 func (h *Handler) Items(location string) []Item {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -180,20 +179,19 @@ func item(it *adapterpb.Item) Item {
 	return Item{Key: it.GetKey(), Context: it.GetContext(), Size: it.GetSize(), Kept: it.GetKept()}
 }
 
-// WaitItems waits until the location offers n items, and returns them by key.
+// WaitItems waits until the location offers at least n items, and returns them sorted by key.
 func (h *Handler) WaitItems(location string, n int) []Item {
 	h.t.Helper()
 	h.wait(fmt.Sprintf("%d items of %s", n, location), func() bool { return len(h.items[location]) >= n })
 	return h.Items(location)
 }
 
-// Pause has a location look for nothing new by itself, or go on. It does not wait.
+// Pause pauses or resumes a location without waiting for the result.
 func (h *Handler) Pause(location string, paused bool) {
 	h.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Pause{Pause: &adapterpb.Pause{Location: location, Paused: paused}}})
 }
 
-// WaitStopped waits until the location says that it has stopped, as it does when it is
-// paused.
+// WaitStopped waits until the location reports the stopped state, as it does when paused.
 func (h *Handler) WaitStopped(location string) {
 	h.t.Helper()
 	h.wait(location+" to stop", func() bool {
@@ -202,8 +200,8 @@ func (h *Handler) WaitStopped(location string) {
 	})
 }
 
-// awaitPause returns when a pause has begun. The SDKs say so; of other programs it is known that
-// they have read the order.
+// awaitPause waits for a pause to take effect. The Go SDK reports that. For an external process,
+// a ping only proves that it has read the request.
 func (h *Handler) awaitPause(location string) {
 	h.t.Helper()
 	if h.process == nil {
@@ -213,11 +211,11 @@ func (h *Handler) awaitPause(location string) {
 		}
 	}
 	h.Ping()
-	h.within(quietTime, func() bool { return false }) // a listing may be under way
+	h.within(quietTime, func() bool { return false }) // a listing may be in progress
 }
 
-// Recall asks for an item that was suspended. Without an error the item is offered
-// again, or being listed: see [Handler.WaitItem].
+// Recall requests a suspended item. On success, the item will be offered or listed again; see
+// [Handler.WaitItem].
 func (h *Handler) Recall(location, key string) error {
 	h.t.Helper()
 	a := h.ask("recall", location, key, &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Recall{Recall: &adapterpb.Recall{
@@ -234,8 +232,8 @@ func (h *Handler) WaitItem(location, key string) Item {
 	return item(h.items[location][key])
 }
 
-// polls reports whether the location is one that is polled. It is known after the
-// first complete listing.
+// polls reports whether the location is polled. The result is valid only after the first
+// complete listing.
 func (h *Handler) polls(location string) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -256,8 +254,8 @@ func (h *Handler) cameWithOffer(location, key string) bool {
 	return h.contents[[2]string{location, key}] != nil
 }
 
-// Take reads an item, or returns the content that has come with its offer. The error
-// has the kind that the adapter gave it.
+// Take reads an item, or returns the content that came with its offer. Errors keep the kind that
+// the adapter gave them.
 func (h *Handler) Take(location, key string) (*Content, error) {
 	h.t.Helper()
 	h.mu.Lock()
@@ -283,7 +281,7 @@ func (h *Handler) Take(location, key string) (*Content, error) {
 	return h.content(own, a.GetContent()), nil
 }
 
-// content puts together what the item said and what was read.
+// content combines an item's context with the result of reading it.
 func (h *Handler) content(own map[string]string, read *adapterpb.Content) *Content {
 	h.t.Helper()
 	c := &Content{Context: own}
@@ -297,7 +295,7 @@ func (h *Handler) content(own map[string]string, read *adapterpb.Content) *Conte
 	return c
 }
 
-// Settle gives the verdict on an item.
+// Settle settles an item with a verdict.
 func (h *Handler) Settle(location, key string, v sdk.Verdict) error {
 	h.t.Helper()
 	a := h.ask("settle", location, key, &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Settle{Settle: &adapterpb.Settle{
@@ -305,7 +303,7 @@ func (h *Handler) Settle(location, key string, v sdk.Verdict) error {
 	return wireErr(a.GetSettled().GetError())
 }
 
-// Suspend gives the verdict [sdk.Suspended] with its reason.
+// Suspend settles an item as [sdk.Suspended] with a reason.
 func (h *Handler) Suspend(location, key, reason string) error {
 	h.t.Helper()
 	a := h.ask("settle", location, key, &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Settle{Settle: &adapterpb.Settle{
@@ -331,7 +329,7 @@ func (h *Handler) Probe(port string, m Message) (sdk.Arrival, error) {
 	return sdk.Arrival(a.GetProbed().GetArrival()), wireErr(a.GetProbed().GetError())
 }
 
-// WaitBackingOff waits until the endpoint says that it backs off, and returns why.
+// WaitBackingOff waits until the endpoint reports that it is backing off, and returns the reason.
 func (h *Handler) WaitBackingOff(endpoint string) string {
 	h.t.Helper()
 	var why string
@@ -346,12 +344,11 @@ func (h *Handler) WaitBackingOff(endpoint string) string {
 	return why
 }
 
-// WaitNote waits until an endpoint that works says something all the same, and returns it:
-// see [sdk.Env.Note].
+// WaitNote waits until a healthy endpoint reports a notice, and returns it; see [sdk.Env.Note].
 func (h *Handler) WaitNote(endpoint string) string {
 	h.t.Helper()
 	var note string
-	h.wait(endpoint+" to note something", func() bool {
+	h.wait(endpoint+" to report a notice", func() bool {
 		if s := h.states[endpoint]; len(s) > 0 && s[len(s)-1].GetState() == adapterpb.EndpointState_IDLE {
 			note = s[len(s)-1].GetError().GetText()
 		}
@@ -360,12 +357,12 @@ func (h *Handler) WaitNote(endpoint string) string {
 	return note
 }
 
-// WaitLeftOut waits until the location reports that it leaves an entry of this name at its source, and
-// returns the reason: see [sdk.Omitter].
+// WaitLeftOut waits until the location reports that it skipped the named entry, and returns the
+// reason; see [sdk.Omitter].
 func (h *Handler) WaitLeftOut(location, name string) string {
 	h.t.Helper()
 	var reason string
-	h.wait(location+" to report that it leaves out "+name, func() bool {
+	h.wait(location+" to report that it skipped "+name, func() bool {
 		for _, g := range h.leftOut[location].GetGroups() {
 			if slices.Contains(g.GetNames(), name) {
 				reason = g.GetReason()
@@ -376,16 +373,16 @@ func (h *Handler) WaitLeftOut(location, name string) string {
 	return reason
 }
 
-// WaitWorking waits until the endpoint does not back off (any more).
+// WaitWorking waits until the endpoint is not backing off.
 func (h *Handler) WaitWorking(endpoint string) {
 	h.t.Helper()
-	h.wait(endpoint+" to work", func() bool {
+	h.wait(endpoint+" to recover", func() bool {
 		s := h.states[endpoint]
 		return len(s) == 0 || s[len(s)-1].GetState() != adapterpb.EndpointState_BACKING_OFF
 	})
 }
 
-// wireErr gives an error back its kind.
+// wireErr converts a protocol error to an SDK error.
 func wireErr(e *adapterpb.Error) error {
 	if e == nil {
 		return nil
@@ -403,7 +400,7 @@ func wireErr(e *adapterpb.Error) error {
 	}
 }
 
-// testLogger writes the adapter's log into the test's.
+// testLogger returns a logger that writes to the test's output.
 func testLogger(t testing.TB) *slog.Logger {
 	return slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelDebug}))
 }

@@ -9,17 +9,17 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// examineMost is how many names Examine asks for.
+// examineMaxItems is the number of item names that Examine requests.
 const examineMost = 3
 
-// Examine has the adapter look at an endpoint with these properties, as `fairlead
-// validate --live` does with `--items 3`, and returns what it says: see [sdk.Examiner].
+// Examine inspects an endpoint with these properties, like `fairlead validate --live --items 3`,
+// and returns the findings; see [sdk.Examiner].
 func Examine(t testing.TB, a sdk.Adapter, receive bool, properties any) *adapterpb.Examination {
 	t.Helper()
 	return examine(t, a, &adapterpb.ExamineRequest{Endpoint: &adapterpb.Endpoint{Receive: receive}}, properties)
 }
 
-// ExamineWriting does the same of a send port with `--write-test`.
+// ExamineWriting is like Examine, for a send port with `--write-test`.
 func ExamineWriting(t testing.TB, a sdk.Adapter, properties any) *adapterpb.Examination {
 	t.Helper()
 	return examine(t, a, &adapterpb.ExamineRequest{Endpoint: &adapterpb.Endpoint{}, WriteTest: true}, properties)
@@ -33,7 +33,7 @@ func examine(t testing.TB, a sdk.Adapter, r *adapterpb.ExamineRequest, propertie
 	}
 	srv, err := inproc.NewServer(a, inproc.Options{Exit: func(int) {}, Log: testLogger(t)})
 	if err != nil {
-		t.Fatalf("adapter is declared wrongly: %v", err)
+		t.Fatalf("invalid adapter declaration: %v", err)
 	}
 	r.Endpoint.Name, r.Endpoint.Properties, r.Endpoint.MaxInFlight, r.Most = "examined", data, 1, examineMost
 	found, err := srv.Examine(t.Context(), r)

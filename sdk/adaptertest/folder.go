@@ -7,9 +7,8 @@ import (
 	"testing"
 )
 
-// WithFolder returns the fixture with Take, Left and CleanUp for a destination that is a folder of
-// this machine, where files whose names begin with a dot are temporary. Functions that are already
-// set stay as they are.
+// WithFolder returns the fixture with Take, Left and CleanUp implemented for a local folder in
+// which dot files are temporary. It does not replace functions that are already set.
 func (f SinkFixture) WithFolder(dir string) SinkFixture {
 	if f.Take == nil {
 		f.Take = func(t testing.TB) { removeFiles(t, dir, folderFiles(t, dir, false)) }

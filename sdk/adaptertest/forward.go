@@ -12,12 +12,11 @@ import (
 	"testing"
 )
 
-// Forward is a proxy that a client asks for an address: SOCKS5 or HTTP CONNECT, whichever
-// it speaks. It is for tests of properties such as those of sdk/proxy. The name
-// server.test stands for 127.0.0.1 and is known to nobody else, so that a test can tell
-// whether a client resolves names itself.
+// Forward is a forward proxy that supports SOCKS5 and HTTP CONNECT, for testing proxy properties
+// such as those of sdk/proxy. It resolves the name server.test to 127.0.0.1. No other resolver
+// knows that name, so a test can detect a client that resolves names locally.
 type Forward struct {
-	// Addr is where it listens, as host:port on loopback.
+	// Addr is the loopback host:port that the proxy listens on.
 	Addr string
 
 	user, password string
@@ -29,7 +28,8 @@ type Forward struct {
 	deny    bool
 }
 
-// NewForward starts a proxy that ends with the test. Without a user it asks for no login.
+// NewForward starts a proxy that stops when the test ends. If user is empty, it requires no
+// authentication.
 func NewForward(t testing.TB, user, password string) *Forward {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -58,14 +58,14 @@ func NewForward(t testing.TB, user, password string) *Forward {
 	return f
 }
 
-// Targets are the addresses that were asked for, in order.
+// Targets returns the addresses that clients have requested, in order.
 func (f *Forward) Targets() []string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return append([]string(nil), f.targets...)
 }
 
-// Deny has every address refused from now on.
+// Deny makes the proxy reject all later requests.
 func (f *Forward) Deny() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -98,7 +98,7 @@ func (f *Forward) track(conn net.Conn, open bool) {
 	_ = conn.Close()
 }
 
-// dial connects to what was asked for, nil if it is denied or out of reach.
+// dial connects to the target. It returns nil if the target is denied or unreachable.
 func (f *Forward) dial(target string) net.Conn {
 	f.mu.Lock()
 	f.targets = append(f.targets, target)
@@ -146,7 +146,7 @@ func (f *Forward) socks(conn net.Conn, in *bufio.Reader) {
 	read := func(n int) []byte {
 		buf := make([]byte, n)
 		if _, err := io.ReadFull(in, buf); err != nil {
-			return make([]byte, n) // what it says is then refused
+			return make([]byte, n) // zeros cause the request to be rejected
 		}
 		return buf
 	}
@@ -189,7 +189,7 @@ func (f *Forward) socks(conn net.Conn, in *bufio.Reader) {
 	}
 }
 
-// relay carries both ways, each to its own end.
+// relay copies data in both directions until each reaches EOF.
 func (f *Forward) relay(conn net.Conn, in io.Reader, server net.Conn) {
 	f.track(server, true)
 	defer f.track(server, false)

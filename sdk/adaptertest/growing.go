@@ -11,16 +11,15 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// Follows reports whether the port takes messages whose content is still growing: see
-// [sdk.Follower].
+// Follows reports whether the port accepts streamed content; see [sdk.StreamingSink].
 func (h *Handler) Follows(port string) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return slices.Contains(h.ready.GetFollowers(), port)
 }
 
-// SendGrowing sends a message of one part while its content grows. With broken it breaks
-// off after its half, for this reason, and never becomes whole.
+// SendGrowing streams a single-part message to a port. If broken is not empty, the content fails
+// halfway with that text as the error.
 func (h *Handler) SendGrowing(port string, m Message, broken string) error {
 	h.t.Helper()
 	return wireErr(h.sendGrowing(port, m, broken, false).GetError())
@@ -61,14 +60,14 @@ func (c *sinkCheck) follows() {
 		c.t.Skip("not applicable: the port does not stream content that is still being read")
 	}
 	half := c.newMessage(3 << 20)
-	err := h.SendGrowing(port, half, "the source is gone")
+	err := h.SendGrowing(port, half, "simulated source failure")
 	if !sdk.IsDisconnected(err) {
-		c.t.Errorf("send of a content that broke off: %v, want Disconnected: it cannot have arrived", err)
+		c.t.Errorf("the source failed mid-stream and the send returned %v; want Disconnected, because the message cannot have arrived", err)
 	}
 	c.arrived()
 	whole := c.newMessage(3 << 20)
 	if err := h.SendGrowing(port, whole, ""); err != nil {
-		c.t.Errorf("send while the content grows: %v", err)
+		c.t.Errorf("send streamed content: %v", err)
 	}
 	c.send(h, half)
 	c.arrived(whole, half)

@@ -11,9 +11,9 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
-// The checks of Sink that look at the destination while a message is half way.
+// The checks in this file inspect the destination in the middle of a send.
 
-// slowSend is a message whose content has come to its half.
+// slowSend is a send that is blocked after half of its content.
 type slowSend struct {
 	h      *Handler
 	file   *slowFile
@@ -21,14 +21,14 @@ type slowSend struct {
 	answer chan error
 }
 
-// sendHalf sends a message and returns when the adapter has read half of it. It returns nil if
-// the adapter answers before that.
+// sendHalf starts a send and returns once the adapter has read half of the content. It returns
+// nil if the adapter replies before that.
 func (c *sinkCheck) sendHalf(h *Handler, m Message) *slowSend {
 	c.t.Helper()
 	n := h.number()
 	file, err := newSlowFile(filepath.Join(h.spool, fmt.Sprintf("slow-%d", n)), m.Parts[0].Content)
 	if errors.Is(err, errors.ErrUnsupported) {
-		c.t.Skip("needs named pipes")
+		c.t.Skip("not applicable: this system has no named pipes")
 	}
 	if err != nil {
 		c.t.Fatalf("spool: %v", err)
@@ -41,7 +41,7 @@ func (c *sinkCheck) sendHalf(h *Handler, m Message) *slowSend {
 	h.change(func() { h.waiting[id] = true })
 	h.tell(sendMessage(n, out))
 	answered := make(chan struct{})
-	go func() { // bounded by the handler's time-out
+	go func() { // bounded by the handler's timeout
 		defer close(answered)
 		if h.within(h.timeout, func() bool { return h.answers[id] != nil }) {
 			h.mu.Lock()
@@ -59,25 +59,25 @@ func (c *sinkCheck) sendHalf(h *Handler, m Message) *slowSend {
 	}
 }
 
-var errNoAnswer = errors.New("there was no answer")
+var errNoAnswer = errors.New("timed out waiting for the adapter's reply")
 
-// whole lets the rest of the content come, and returns the answer.
+// finish supplies the rest of the content and returns the result of the send.
 func (s *slowSend) whole() error {
 	select {
 	case err := <-s.answer:
 		return err
 	case s.file.onCh <- struct{}{}:
-		return <-s.answer // bounded by the handler's time-out
+		return <-s.answer // bounded by the handler's timeout
 	}
 }
 
-// slowSize is that of content that is more than twice what a pipe holds.
+// slowSize is more than twice the capacity of a pipe.
 const slowSize = 1 << 20
 
-// watchEvery is how often the destination is looked at.
+// watchEvery is the interval at which the destination is inspected.
 const watchEvery = 20 * time.Millisecond
 
-// showsNothingPartial looks at the destination while a message is under way.
+// showsNothingPartial verifies that no partial message is visible during a send.
 func (c *sinkCheck) showsNothingPartial() {
 	h := c.start()
 	m := c.newMessage(slowSize)
@@ -88,7 +88,7 @@ func (c *sinkCheck) showsNothingPartial() {
 	for end := time.Now().Add(quietTime); time.Now().Before(end); h.within(watchEvery, func() bool { return false }) {
 		for _, r := range c.f.Received(c.t) {
 			if !bytes.Equal(r.Content, m.Parts[0].Content) {
-				c.t.Fatalf("%q is visible with %d of %d bytes while the message is being sent", r.Name, len(r.Content), slowSize)
+				c.t.Fatalf("consumers can see %q with only %d of %d bytes while the message is being sent", r.Name, len(r.Content), slowSize)
 			}
 		}
 	}
@@ -98,8 +98,8 @@ func (c *sinkCheck) showsNothingPartial() {
 	c.arrived(m)
 }
 
-// stopsHalfWay has the lease end in the middle of a send, as it does for a process
-// that was frozen there: what comes next must not happen.
+// stopsHalfway expires the lease in the middle of a send, as happens to a process that was
+// frozen. The send must not complete.
 func (c *sinkCheck) stopsHalfWay() {
 	h := c.start()
 	s := c.sendHalf(h, c.newMessage(slowSize))
@@ -108,31 +108,31 @@ func (c *sinkCheck) stopsHalfWay() {
 	}
 	h.Lease(time.Millisecond)
 	if code := h.WaitExit(); code != protocol.ExitLeaseEnded {
-		c.t.Errorf("exit status %d, want %d", code, protocol.ExitLeaseEnded)
+		c.t.Errorf("exit status after the lease expired is %d, want %d", code, protocol.ExitLeaseEnded)
 	}
-	go func() { _ = s.whole() }() // bounded by the time-out of its answer
+	go func() { _ = s.whole() }() // bounded by the handler's timeout
 	h.Kill()
 	c.arrived()
 }
 
-// survivesKills kills the process at each step of a send, and does what the runtime does then.
+// survivesKills kills the process at each step of a send, then recovers the way the runtime does.
 func (c *sinkCheck) survivesKills() {
 	if !c.Probes && !c.Deduplicates {
 		c.t.Skip("not applicable: the case sets neither Probes nor Deduplicates")
 	}
 	var all []Message
-	for _, step := range []string{"half way", "when all was read", "before its answer was heard"} {
+	for _, step := range []string{"mid-transfer", "at the end of the content", "before the reply was recorded"} {
 		m := c.newMessage(slowSize)
 		h := c.start()
 		switch step {
-		case "before its answer was heard":
+		case "before the reply was recorded":
 			c.send(h, m)
 		default:
 			s := c.sendHalf(h, m)
 			if s == nil {
 				c.t.Skip("not applicable: the adapter does not read content from a pipe")
 			}
-			if step == "when all was read" {
+			if step == "at the end of the content" {
 				s.file.onCh <- struct{}{}
 			}
 		}
@@ -145,7 +145,7 @@ func (c *sinkCheck) survivesKills() {
 	c.arrived(all...)
 }
 
-// tellsNamesakesApart has two messages of one name.
+// distinguishesSameName verifies that a probe does not confuse two messages with the same name.
 func (c *sinkCheck) tellsNamesakesApart() {
 	if !c.Probes || c.f.SameName == nil {
 		c.t.Skip("not applicable: the case cannot give messages the same name, or does not set Probes")
@@ -154,5 +154,5 @@ func (c *sinkCheck) tellsNamesakesApart() {
 	h := c.start()
 	first, second := c.newMessage(1000), c.newMessage(1000)
 	c.send(h, first)
-	c.probe(h, "of another message of the same name", second, false)
+	c.probe(h, "for a different message with the same name", second, false)
 }

@@ -19,8 +19,7 @@ import (
 const (
 	defaultTimeout = 15 * time.Second
 	stopTimeout    = 10 * time.Second
-	// inlineMax is the limit above which content goes through the spool, as in the
-	// runtime.
+	// inlineMax is the size above which content is spooled. It matches the runtime's limit.
 	inlineMax = 256 << 10
 	maxBytes  = 1 << 30
 )
@@ -29,25 +28,24 @@ const (
 type Endpoint struct {
 	Name    string
 	Receive bool
-	// Properties, as in [SourceFixture].
+	// Properties are the endpoint's properties, as in [SourceFixture].
 	Properties any
-	// PollEvery is the interval of a polled source. 0: at the start, and when
-	// [Handler.Poll] asks.
+	// PollEvery is the poll interval. If it is 0, the source is polled only at startup and by
+	// [Handler.Poll].
 	PollEvery time.Duration
-	// MaxInFlight. 0: 4.
+	// MaxInFlight is the endpoint's max_in_flight. The default is 4.
 	MaxInFlight int
-	// OfferInlineMax is the size in bytes up to which a pushed source's content may come
-	// with its offer. 0: never.
+	// OfferInlineMax is the maximum size of content that a pushed source may send with its
+	// offer, in bytes. 0 disables inline content.
 	OfferInlineMax int64
-	// Paused: it starts as after Pause.
+	// Paused starts the location paused.
 	Paused bool
-	// Ordered asks for the items in their order.
+	// Ordered asks the source to preserve item order.
 	Ordered bool
 }
 
-// Handler stands for one process of the adapter, together with the runtime at the
-// other end of its stream. Its methods fail the test when an answer does not come
-// in time; they may be called from several goroutines of the test.
+// Handler drives one adapter process, acting as the runtime. Its methods fail the test if the
+// adapter does not reply in time. They are safe for concurrent use.
 type Handler struct {
 	t       testing.TB
 	timeout time.Duration
@@ -55,9 +53,9 @@ type Handler struct {
 
 	client adapterpb.AdapterClient
 	stream grpc.BidiStreamingClient[adapterpb.ToAdapter, adapterpb.FromAdapter]
-	cancel context.CancelFunc // nil: there is no stream
+	cancel context.CancelFunc // nil if there is no stream
 	stop   func()
-	// process is that of a program, nil for an adapter in the test's process.
+	// process is nil if the adapter runs inside the test process.
 	process Process
 	// receivedCh is closed when the stream has ended.
 	receivedCh chan struct{}
@@ -73,7 +71,7 @@ type Handler struct {
 	exit      *int
 	items     map[string]map[string]*adapterpb.Item
 	partial   map[string]map[string]*adapterpb.Item
-	// order has the keys in the order in which they came; contents what came with
+	// order holds each location's keys in arrival order. contents holds the content sent with
 	// offers, by location and key.
 	order    map[string][]string
 	contents map[[2]string]*adapterpb.Content
@@ -94,10 +92,10 @@ func Start(t testing.TB, a sdk.Adapter, endpoints ...Endpoint) *Handler {
 	return h
 }
 
-// epochs makes each process that of a new owner.
+// epochs gives each process a new epoch, as if it ran under a new owner.
 var epochs atomic.Uint64
 
-// StartWithoutLease is [Start] for a handler that may not act yet.
+// StartWithoutLease is like [Start], but does not grant a lease.
 func StartWithoutLease(t testing.TB, a sdk.Adapter, endpoints ...Endpoint) *Handler {
 	t.Helper()
 	return configure(t, subject{adapter: a}, endpoints...)
@@ -131,17 +129,17 @@ func configure(t testing.TB, a subject, endpoints ...Endpoint) *Handler {
 	return h
 }
 
-// SetTimeout bounds every single wait from here on. It is 15 s at first.
+// SetTimeout sets the timeout for each later wait. The default is 15s.
 func (h *Handler) SetTimeout(d time.Duration) { h.timeout = d }
 
-// exited is where the process would end.
+// exited records the process's exit status.
 func (h *Handler) exited(code int) {
 	h.change(func() { h.exit = &code })
 }
 
-// Kill ends the handler as abruptly as it can be done: a program is killed; of an adapter in
-// the test's process the stream breaks, and all that is under way is cancelled. It may be
-// called twice.
+// Kill stops the handler as abruptly as possible. It kills an external process. For an
+// in-process adapter, it breaks the stream, which cancels all operations in flight. It is safe
+// to call more than once.
 func (h *Handler) Kill() { h.stop() }
 
 // hangUp breaks the stream.
@@ -152,7 +150,7 @@ func (h *Handler) hangUp() {
 	}
 }
 
-// tell sends one message. An error shows as an answer that does not come.
+// send sends one message. If that fails, the caller times out waiting for the reply.
 func (h *Handler) tell(m *adapterpb.ToAdapter) {
 	h.sendMu.Lock()
 	defer h.sendMu.Unlock()
@@ -171,7 +169,7 @@ func (h *Handler) receive() {
 	}
 }
 
-// change alters the state and wakes all that wait.
+// change runs f with mu held and wakes all waiters.
 func (h *Handler) change(f func()) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -180,17 +178,17 @@ func (h *Handler) change(f func()) {
 	h.changedCh = make(chan struct{})
 }
 
-// wait returns when cond, which is called with mu held, is true.
+// wait blocks until cond returns true, or fails the test on timeout. cond is called with mu held.
 func (h *Handler) wait(what string, cond func() bool) {
 	h.t.Helper()
 	if !h.within(h.timeout, cond) {
 		h.mu.Lock()
 		defer h.mu.Unlock()
-		h.t.Fatalf("waited %s for %s; %s", h.timeout, what, h.summaryLocked())
+		h.t.Fatalf("timed out after %s waiting for %s; %s", h.timeout, what, h.summaryLocked())
 	}
 }
 
-// within returns whether cond became true in time.
+// within reports whether cond returns true within d.
 func (h *Handler) within(d time.Duration, cond func() bool) bool {
 	t := time.NewTimer(d)
 	defer t.Stop()
@@ -205,7 +203,7 @@ func (h *Handler) within(d time.Duration, cond func() bool) bool {
 		case <-changed:
 		case <-t.C:
 			return false
-		case <-h.t.Context().Done(): // the whole test was given up
+		case <-h.t.Context().Done(): // the test was canceled
 			return false
 		}
 	}
@@ -223,21 +221,21 @@ func (h *Handler) summaryLocked() string {
 	return s
 }
 
-// Lease renews the lease: from now on it lasts d.
+// Lease renews the lease so that it expires d from now.
 func (h *Handler) Lease(d time.Duration) {
 	h.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Lease{Lease: &adapterpb.Lease{
 		DeadlineNs: int64(bootclock.Now().Add(d))}}})
 }
 
-// WaitExit waits until the process would have exited by itself, and returns its
-// status.
+// WaitExit waits until the process exits on its own and returns its exit status. For an
+// in-process adapter, the exit is simulated.
 func (h *Handler) WaitExit() int {
 	h.t.Helper()
-	h.wait("the process's exit", func() bool { return h.exit != nil })
+	h.wait("the process to exit", func() bool { return h.exit != nil })
 	return *h.exit
 }
 
-// Ping waits for the main loop's answer.
+// Ping sends a ping and waits for the reply.
 func (h *Handler) Ping() {
 	h.t.Helper()
 	n := h.number()
@@ -245,7 +243,7 @@ func (h *Handler) Ping() {
 	h.wait("Pong", func() bool { return h.pongs[n] })
 }
 
-// Drain waits for Drained.
+// Drain starts a drain and waits for it to finish.
 func (h *Handler) Drain() {
 	h.t.Helper()
 	h.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Drain{Drain: &adapterpb.Drain{}}})

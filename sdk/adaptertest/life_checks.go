@@ -8,13 +8,12 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// The checks of Source for what a location meets besides its daily work.
+// The source checks in this file cover pausing, inline content, recall and ordering.
 
-// offerInlineMax is the size up to which content may come with its offer, as in the
-// runtime.
+// offerInlineMax is the maximum size of content sent with an offer. It matches the runtime's limit.
 const offerInlineMax = 64 << 10
 
-// without are the items that are not among those known.
+// without returns the items in all that are not in known.
 func without(known map[string]Item, all []Item) []Item {
 	var out []Item
 	for _, it := range all {
@@ -29,11 +28,11 @@ func without(known map[string]Item, all []Item) []Item {
 	return out
 }
 
-// quiet checks that nothing new comes for a while.
+// quiet verifies that no new item appears within quietTime.
 func (c *sourceCheck) quiet(h *Handler, known map[string]Item, when string) {
 	c.t.Helper()
 	h.Ping()
-	// Runs with the handler's lock held, which Items takes as well.
+	// The callback runs with the handler's lock held, so it cannot call Items.
 	if h.within(quietTime, func() bool {
 		for key := range h.items[location] {
 			if len(without(known, []Item{{Key: key}})) > 0 {
@@ -54,10 +53,10 @@ func (c *sourceCheck) pauses() {
 	h.awaitPause(location)
 	c.add("late.txt", 50)
 	c.quiet(h, items, "during the pause")
-	c.settle(h, items) // what was taken before ends well
+	c.settle(h, items) // items taken before the pause can still be settled
 	c.remainsAfterSettle("late.txt")
 	if h.polls(location) {
-		h.Poll(location) // on demand it is looked at all the same
+		h.Poll(location) // an explicit poll works during a pause
 		h.wait("the late item", func() bool { return len(h.items[location]) > 0 })
 	}
 	h.Pause(location, false)
@@ -65,7 +64,7 @@ func (c *sourceCheck) pauses() {
 	c.remainsAfterSettle()
 }
 
-// takeRest takes and settles what is new since the known ones.
+// takeRest takes and settles the items that are not in known.
 func (c *sourceCheck) takeRest(h *Handler, known map[string]Item) {
 	c.t.Helper()
 	all := c.put
@@ -75,7 +74,7 @@ func (c *sourceCheck) takeRest(h *Handler, known map[string]Item) {
 		delete(c.put, name)
 		h.change(func() { delete(h.items[location], it.Key) })
 	}
-	if c.Kept { // they are listed all the time
+	if c.Kept { // kept items appear in every listing
 		c.put = all
 		c.take(h, len(all))
 		return
@@ -104,12 +103,12 @@ func (c *sourceCheck) offersContent() {
 	e.OfferInlineMax = offerInlineMax
 	h := c.startEndpoint(e)
 	h.Lease(time.Hour)
-	items := c.take(h, len(c.put)) // whichever way it came
+	items := c.take(h, len(c.put)) // inline or not
 	for name, it := range items {
 		inline := h.cameWithOffer(location, it.Key)
 		want := !h.polls(location) && it.Size >= 0 && it.Size <= offerInlineMax
 		if inline != want {
-			c.t.Errorf("%s says it has %d bytes; its content came with the offer: %v, want %v (do its parts have more than that?)", name, it.Size, inline, want)
+			c.t.Errorf("%s declares %d bytes; content sent with the offer: %v, want %v (check that its parts do not exceed the declared size)", name, it.Size, inline, want)
 		}
 	}
 	c.settle(h, items)
@@ -127,7 +126,7 @@ func (c *sourceCheck) recalls() {
 	key := items[name].Key
 	if !h.polls(location) && !c.Recalls {
 		if err := h.Recall(location, key+"-of-another"); !sdk.IsPermanent(err) {
-			c.t.Errorf("recall: %v; want a permanent error from a source that brings nothing back, or a case that says that it recalls", err)
+			c.t.Errorf("recall returned %v; want a permanent error from a source that cannot recall items (if it can, set Recalls in the case)", err)
 		}
 		return
 	}
@@ -136,7 +135,7 @@ func (c *sourceCheck) recalls() {
 	}
 	delete(items, name)
 	c.settle(h, items)
-	c.recallOne(h, name, key, sdk.Suspended) // it fails once more, and stays where it lies
+	c.recallOne(h, name, key, sdk.Suspended) // suspended again, so it stays in place
 	h.Kill()
 	h = c.start()
 	c.recallOne(h, name, key, sdk.Retry)
@@ -146,7 +145,7 @@ func (c *sourceCheck) recalls() {
 		return
 	}
 	if err := h.Recall(location, key); !sdk.IsGone(err) {
-		c.t.Errorf("recall of an item that was delivered: %v, want Gone", err)
+		c.t.Errorf("recalling a delivered item returned %v, want Gone", err)
 	}
 }
 
@@ -162,7 +161,7 @@ func (c *sourceCheck) recallOne(h *Handler, name, key string, v sdk.Verdict) {
 		c.t.Fatalf("take %s after its recall: %v", name, err)
 	}
 	if got := c.identify(content); got != name {
-		c.t.Errorf("the recall of %s brought back %s", name, got)
+		c.t.Errorf("recalling %s returned %s instead", name, got)
 	}
 	c.checkItem(it, content, name)
 	if err := c.judge(h, key, v); err != nil {
@@ -170,8 +169,8 @@ func (c *sourceCheck) recallOne(h *Handler, name, key string, v sdk.Verdict) {
 	}
 }
 
-// judge gives a verdict. Of polled items the runtime settles none but delivered ones; the Go SDK
-// takes the others as well.
+// applyVerdict settles an item. The runtime settles polled items only as delivered, so other
+// verdicts are not sent to an external process. The Go SDK accepts them.
 func (c *sourceCheck) judge(h *Handler, key string, v sdk.Verdict) error {
 	c.t.Helper()
 	if h.process != nil && v != sdk.Delivered && h.polls(location) {
@@ -180,7 +179,7 @@ func (c *sourceCheck) judge(h *Handler, key string, v sdk.Verdict) error {
 	return h.Settle(location, key, v)
 }
 
-// keepsOrder goes through the items one by one, as an ordered location's runtime does.
+// keepsOrder takes and settles items one at a time, as the runtime does for an ordered location.
 func (c *sourceCheck) keepsOrder() {
 	if !c.Ordered {
 		c.t.Skip("not applicable: the case does not set Ordered")
@@ -190,7 +189,7 @@ func (c *sourceCheck) keepsOrder() {
 	}
 	var want []string
 	for i := range 8 {
-		name := fmt.Sprintf("ordered-%d.txt", 9-i) // not the order of the names
+		name := fmt.Sprintf("ordered-%d.txt", 9-i) // deliberately not in name order
 		want = append(want, name)
 		c.add(name, 100+i)
 	}
@@ -201,7 +200,7 @@ func (c *sourceCheck) keepsOrder() {
 	for i, name := range want {
 		h.wait(fmt.Sprintf("item %d", i+1), func() bool { return len(h.order[location]) > i })
 		if n := len(h.Items(location)); n > 1 && !h.polls(location) {
-			c.t.Errorf("%d items are offered at a time, want one", n)
+			c.t.Errorf("an ordered location offered %d items at the same time, want 1", n)
 		}
 		key := h.arrivals(location)[i]
 		content, err := h.Take(location, key)

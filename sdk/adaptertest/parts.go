@@ -11,8 +11,8 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// readPart reads what the adapter delivered and holds it against what it said. private: a file
-// has to be its owner's alone, as the SDK makes it in its private folder.
+// readPart reads a part and verifies its declared size and checksum. If private is set, a spool
+// file must have mode 0600, as the Go SDK creates it.
 func readPart(t testing.TB, p *adapterpb.Part, private bool) Part {
 	t.Helper()
 	out := Part{Name: p.GetName(), ContentType: p.GetContentType(), Content: p.GetInline()}
@@ -30,15 +30,15 @@ func readPart(t testing.TB, p *adapterpb.Part, private bool) Part {
 		}
 	}
 	if int64(len(out.Content)) != p.GetSize() {
-		t.Errorf("part %q has %d bytes and says %d", p.GetName(), len(out.Content), p.GetSize())
+		t.Errorf("part %q is %d bytes long but declares %d", p.GetName(), len(out.Content), p.GetSize())
 	}
 	if sum := sha256.Sum256(out.Content); !bytes.Equal(sum[:], p.GetSha256()) {
-		t.Errorf("part %q: checksum does not fit the content", p.GetName())
+		t.Errorf("part %q: checksum does not match the content", p.GetName())
 	}
 	return out
 }
 
-// message makes what the runtime would send: large parts lie in the spool.
+// message converts m to its protocol form, spooling large parts as the runtime does.
 func (h *Handler) message(m Message) *adapterpb.Message {
 	h.t.Helper()
 	out := &adapterpb.Message{Id: m.ID, Context: m.Context, Redelivered: m.Redelivered, Attempted: m.Attempted || m.Redelivered}

@@ -17,48 +17,49 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
-// Process is one process of an adapter's program, in whatever language. It has been started
-// as the runtime does it, and waits for its configuration.
+// Process is an adapter process, written in any language. It has been started the way the
+// runtime starts it, and is waiting for its configuration.
 type Process interface {
-	// Client speaks to the adapter.
+	// Client returns a client connected to the adapter.
 	Client() adapterpb.AdapterClient
-	// Done is closed when the process has ended. Code is its exit status then.
+	// Done is closed when the process has exited. Code then returns its exit status.
 	Done() <-chan struct{}
 	Code() int
-	// HangUp ends the connection after a session. It returns when the process has ended, and
-	// kills one that does not do so by itself.
+	// HangUp closes the connection after a session and waits for the process to exit. It kills a
+	// process that does not exit on its own.
 	HangUp()
-	// Kill ends the process at once, before it can notice anything, and returns when it is
-	// gone. It may be called twice, and after its end.
+	// Kill kills the process without warning and waits for it to exit. It is safe to call more
+	// than once, and after the process has exited.
 	Kill()
 }
 
-// subject is what is tested: a program, or an adapter that is served in the test's process.
+// subject is the adapter under test: either an external process or an in-process adapter.
 type subject struct {
 	launch  func(t testing.TB) Process
 	adapter sdk.Adapter
 }
 
-// served is an adapter in the test's process.
+// inProcess is an adapter served inside the test process.
 type served struct {
 	t      testing.TB
-	dir    string // of its socket
+	dir    string // directory of the socket
 	server *grpc.Server
 	conn   *grpc.ClientConn
 	doneCh chan struct{} // closed when the server has ended
 }
 
-// serve serves the adapter on a socket and dials it. exited is called where a process would end.
+// serve serves the adapter on a Unix socket and connects to it. exited is called in place of
+// os.Exit.
 func serve(t testing.TB, a sdk.Adapter, exited func(code int)) *served {
 	t.Helper()
 	srv, err := inproc.NewServer(a, inproc.Options{Exit: exited, Log: testLogger(t)})
 	if err != nil {
-		t.Fatalf("adapter is declared wrongly: %v", err)
+		t.Fatalf("invalid adapter declaration: %v", err)
 	}
 	// Not in t.TempDir, whose path may be too long for a socket.
 	dir, err := os.MkdirTemp("", "adaptertest")
 	if err != nil {
-		t.Fatalf("directory for the socket: %v", err)
+		t.Fatalf("create socket directory: %v", err)
 	}
 	path := filepath.Join(dir, "s")
 	lis, err := net.Listen("unix", path)
@@ -87,12 +88,12 @@ func (s *served) client() adapterpb.AdapterClient {
 	return client
 }
 
-// stop returns when the adapter has been cleaned up. Its stream has ended before.
+// stop waits for the adapter to clean up. The stream must already be closed.
 func (s *served) stop() {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		// Graceful: Run returns when the adapter has been cleaned up.
+		// GracefulStop waits for Run, which returns after the adapter has cleaned up.
 		s.server.GracefulStop()
 	}()
 	t := time.NewTimer(stopTimeout)
@@ -100,7 +101,7 @@ func (s *served) stop() {
 	select {
 	case <-done:
 	case <-t.C:
-		s.t.Errorf("the adapter was still busy %s after the stream had ended", stopTimeout)
+		s.t.Errorf("the adapter was still running %s after the stream closed; its methods must return when their context is canceled", stopTimeout)
 		s.server.Stop()
 		<-done
 	}
@@ -109,7 +110,7 @@ func (s *served) stop() {
 	_ = os.RemoveAll(s.dir)
 }
 
-// connect starts what is tested. It ends with the test.
+// connect starts the adapter under test and stops it when the test ends.
 func connect(t testing.TB, a subject) *Handler {
 	t.Helper()
 	h := &Handler{

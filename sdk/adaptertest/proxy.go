@@ -7,32 +7,34 @@ import (
 	"testing"
 )
 
-// Proxy stands between an adapter and its server and cuts connections. It is for tests
-// of what an adapter leaves behind after many faults: give the adapter its Addr.
+// Proxy is a TCP proxy that cuts connections between an adapter and its server, for testing how
+// the adapter handles network faults. Configure the adapter to connect to Addr.
 type Proxy struct {
-	// Addr is where it listens, as host:port on loopback.
+	// Addr is the loopback host:port that the proxy listens on.
 	Addr string
 
 	backend string
 	serving sync.WaitGroup
 
 	mu sync.Mutex
-	// to and from are the bytes of every new connection, to the server and from it; negative: all.
-	// beyond: they are cut when there are more, not as soon as there are so many.
+	// to and from limit the bytes that each new connection carries to and from the server; a
+	// negative value means no limit. If beyond is set, a connection is cut when it exceeds a
+	// limit rather than when it reaches it.
 	to, from int64
 	beyond   bool
 	open     map[net.Conn]bool
-	listener net.Listener // nil: it is down
+	listener net.Listener // nil while the proxy is down
 }
 
-// NewProxy starts a proxy of the server at that address. It ends, and ends every
-// connection, with the test.
+// NewProxy starts a proxy for the server at backend. The proxy and its connections are closed
+// when the test ends.
 func NewProxy(t testing.TB, backend string) *Proxy {
 	t.Helper()
 	return NewProxyAt(t, "127.0.0.1:0", backend)
 }
 
-// NewProxyAt starts a proxy at an address of its own, which it keeps when it is down.
+// NewProxyAt is like NewProxy, but listens on the given address. The address stays the same
+// across Down and Up.
 func NewProxyAt(t testing.TB, address, backend string) *Proxy {
 	t.Helper()
 	p := &Proxy{Addr: address, backend: backend, to: -1, from: -1, open: map[net.Conn]bool{}}
@@ -44,7 +46,7 @@ func NewProxyAt(t testing.TB, address, backend string) *Proxy {
 	return p
 }
 
-// Down has the proxy refuse connections, and cuts those that are open.
+// Down stops accepting connections and cuts the open ones.
 func (p *Proxy) Down(testing.TB) {
 	p.mu.Lock()
 	if p.listener != nil {
@@ -55,7 +57,7 @@ func (p *Proxy) Down(testing.TB) {
 	p.Cut()
 }
 
-// Up has it accept connections again.
+// Up resumes accepting connections.
 func (p *Proxy) Up(t testing.TB) {
 	t.Helper()
 	p.mu.Lock()
@@ -76,12 +78,13 @@ func (p *Proxy) Up(t testing.TB) {
 	})
 }
 
-// CutAfter has every connection that is made from now on cut after that many bytes from
-// the server; a negative number lets them live. Those that are open are cut at once.
+// CutAfter cuts all open connections, and cuts each new one after it has carried the given
+// number of bytes from the server. A negative number removes the limit.
 func (p *Proxy) CutAfter(bytes int64) { p.cutAfter(-1, bytes, false) }
 
-// CutBeyond cuts new connections when more than so many bytes are to go to the server, or to come
-// from it. With 0 from it, requests arrive and their answers are lost.
+// CutBeyond cuts all open connections, and cuts each new one when it would carry more than the
+// given number of bytes to or from the server. If from is 0, requests arrive but their responses
+// are lost.
 func (p *Proxy) CutBeyond(to, from int64) { p.cutAfter(to, from, true) }
 
 func (p *Proxy) cutAfter(to, from int64, beyond bool) {
@@ -100,7 +103,7 @@ func (p *Proxy) Cut() {
 	}
 }
 
-// Open is how many connections of the adapter are open.
+// Open returns the number of open connections from the adapter.
 func (p *Proxy) Open() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -125,7 +128,7 @@ func (p *Proxy) serve(conn net.Conn) {
 	var toServer sync.WaitGroup
 	toServer.Go(func() {
 		pass(server, conn, to, beyond)
-		_ = server.Close() // the adapter has gone, or is cut off
+		_ = server.Close() // the adapter disconnected or was cut off
 	})
 	pass(conn, server, from, beyond)
 	_ = conn.Close()
@@ -133,8 +136,8 @@ func (p *Proxy) serve(conn net.Conn) {
 	toServer.Wait()
 }
 
-// pass copies that many bytes, all if it is a negative number, and with beyond returns when there
-// is another one.
+// pass copies the given number of bytes, or everything if it is negative. If beyond is set, it
+// then waits for one more byte and discards it.
 func pass(to io.Writer, from io.Reader, bytes int64, beyond bool) {
 	if bytes < 0 {
 		_, _ = io.Copy(to, from)

@@ -17,18 +17,17 @@ import (
 // port is the send port's name in all checks.
 const port = "conformance-port"
 
-// Sink checks the sending side of an adapter in subtests, each with a fixture of
-// its own.
+// Sink runs the conformance checks for an adapter's sending side. Each check is a subtest with
+// its own fixture.
 func Sink(t *testing.T, c SinkCase) {
 	t.Helper()
 	if c.Launch == nil && c.Adapter.Send == nil || c.New == nil {
-		t.Fatal("adaptertest: SinkCase needs an Adapter with Send, or Launch, and New")
+		t.Fatal("adaptertest: SinkCase needs New and either Launch or an Adapter with Send")
 	}
 	runAll(t, SinkChecks(c), c.Concurrent)
 }
 
-// SinkChecks are the checks of [Sink], for those that run them without go test: see
-// [Check.Try].
+// SinkChecks returns the checks that [Sink] runs, for use outside go test; see [Check.Try].
 func SinkChecks(c SinkCase) []Check {
 	if c.Sizes == nil {
 		c.Sizes = defaultSizes
@@ -41,35 +40,37 @@ func SinkChecks(c SinkCase) []Check {
 			check(&sinkCheck{SinkCase: c, t: t, f: c.New(t), plain: plain})
 		}})
 	}
-	add("describes itself", "The schema is what people and `fairlead validate` know of the endpoint: "+
-		"each property has a description, and unknown ones are refused.", (*sinkCheck).describes)
-	add("sends every size whole and once", "A message arrives with all its bytes, also an empty one, and one that is too large for memory.",
+	add("describes itself", "Users and `fairlead validate` rely on the schema. "+
+		"Give every property a description, and reject unknown properties.", (*sinkCheck).describes)
+	add("sends every size whole and once", "Every message must arrive intact and exactly once, including empty messages and those too large to hold in memory.",
 		(*sinkCheck).sendsSizes)
-	add("sends many at once", "Messages are sent from several threads at a time.", (*sinkCheck).sendsMany)
-	add("the same message twice arrives once", "A message that may have arrived is sent again under its ID: "+
-		"use that as name or key at the destination.", (*sinkCheck).deduplicates)
-	add("probe tells what has arrived", "A wrong `arrived` loses a message, a wrong `absent` doubles one. Say `unknown` unless you can prove it.",
-		(*sinkCheck).probes)
-	add("sends what is still being read whole or not at all", "Content that is still growing arrives when it is whole, or never.",
-		(*sinkCheck).follows)
-	add("shows nothing partial", "A consumer takes what it sees: write under a temporary name, or in one step, and let the message appear whole.",
-		(*sinkCheck).showsNothingPartial)
-	add("tells messages of one name apart", "A name proves nothing: what has it may be another message, or half of one. "+
-		"Compare size and content, or keep the message's ID there.", (*sinkCheck).tellsNamesakesApart)
-	add("sends once over connections that break", "After bytes have gone out a message may have arrived, also if its answer is lost: "+
-		"say `disconnected` only where it cannot have.", (*sinkCheck).survivesCuts)
-	add("does nothing without a lease", "Before the first lease another node may be sending the same messages.", (*sinkCheck).idleWithoutLease)
-	add("stops when the lease ends", "After its end another node has taken over: exit with status 75, and send nothing.",
+	add("sends many at once", "The sink must be safe for concurrent use, because the runtime sends several messages at a time.", (*sinkCheck).sendsMany)
+	add("the same message twice arrives once", "The runtime resends a message that may have arrived, with the same ID. "+
+		"Make the send idempotent by using the ID as the name or key at the destination.", (*sinkCheck).deduplicates)
+	add("probe tells what has arrived", "A wrong `arrived` loses a message, and a wrong `absent` duplicates one. "+
+		"Return `unknown` unless you have proof.", (*sinkCheck).probes)
+	add("sends what is still being read whole or not at all", "Read streamed content to the end before you make the message visible. "+
+		"If the source fails first, leave nothing behind.", (*sinkCheck).follows)
+	add("shows nothing partial", "Consumers pick up any message they can see. "+
+		"Make it appear atomically, for example by writing to a temporary name and renaming it.", (*sinkCheck).showsNothingPartial)
+	add("tells messages of one name apart", "A matching name does not prove arrival: it may belong to a different or partial message. "+
+		"Compare the size and content, or store the message ID at the destination.", (*sinkCheck).tellsNamesakesApart)
+	add("sends once over connections that break", "Once any bytes are sent, the message may have arrived even if the response is lost. "+
+		"Return `disconnected` only when the message cannot have arrived.", (*sinkCheck).survivesCuts)
+	add("does nothing without a lease", "Do not send before the first lease arrives, because another node may be sending the same messages.",
+		(*sinkCheck).idleWithoutLease)
+	add("stops when the lease ends", "When the lease expires, another node may take over. Exit immediately with status 75 and send nothing more.",
 		(*sinkCheck).stopsAtLeaseEnd)
-	add("stops in the middle when the lease ends", "A process may be frozen between two steps, and wake up when another node has sent the message: "+
-		"look at the lease before each step that has an effect, and guard connections.", (*sinkCheck).stopsHalfWay)
-	add("drain takes up nothing new", "After a drain every send is refused as disconnected, so that the process can be replaced.", (*sinkCheck).drains)
-	add("says that it is disconnected, and recovers", "Only `disconnected` leaves the port alone for a while and uses up no attempt; "+
-		"any other error means that the message may have arrived.", (*sinkCheck).disconnects)
+	add("stops in the middle when the lease ends", "A process can freeze between two steps and resume after another node has sent the message. "+
+		"Check the lease before each step that has a side effect, and guard every connection.", (*sinkCheck).stopsHalfWay)
+	add("drain takes up nothing new", "After a drain begins, reject new sends as `disconnected` so that the process can be replaced.",
+		(*sinkCheck).drains)
+	add("says that it is disconnected, and recovers", "Return `disconnected` while the destination is unreachable, and reconnect when it is back. "+
+		"The port then backs off without using up attempts; a plain error would mean that the message may have arrived.", (*sinkCheck).disconnects)
 	for _, s := range stagingChecks {
 		checks = append(checks, Check{Name: s.name, Duty: s.duty, run: func(t testing.TB) {
 			t.Helper()
-			if plain.Load() { // saves the fixture, which may start a server
+			if plain.Load() { // skip creating the fixture, which may start a server
 				t.Skip(notStaging)
 			}
 			check := &sinkCheck{SinkCase: c, t: t, f: c.New(t), plain: plain}
@@ -81,11 +82,11 @@ func SinkChecks(c SinkCase) []Check {
 		}})
 	}
 	if c.Launch != nil {
-		add("is killed at each step and delivers once", "After a crash the runtime probes and sends again: the message has to be there once, "+
-			"and nothing of the attempts before.", (*sinkCheck).survivesKills)
+		add("is killed at each step and delivers once", "After a crash, the runtime probes and resends. "+
+			"The message must arrive exactly once, with no leftovers from earlier attempts.", (*sinkCheck).survivesKills)
 		add("ends with its session", endsDuty, func(c *sinkCheck) { c.start().ends() })
 	} else {
-		add(leakCheck, "What an endpoint has started ends with it.", (*sinkCheck).leavesNothing)
+		add(leakCheck, "Closing an endpoint must stop every goroutine that it started.", (*sinkCheck).leavesNothing)
 	}
 	return checks
 }
@@ -95,7 +96,8 @@ type sinkCheck struct {
 	SinkCase
 	t testing.TB
 	f SinkFixture
-	// plain is shared by the checks of a case, and set once one has seen that the port does not stage.
+	// plain is shared by all checks of a case. It is set once a check finds that the port does
+	// not stage.
 	plain *atomic.Bool
 }
 
@@ -133,12 +135,11 @@ func (c *sinkCheck) newMessage(size int) Message {
 func (c *sinkCheck) send(h *Handler, m Message) {
 	c.t.Helper()
 	if err := h.Send(port, m); err != nil {
-		c.t.Fatalf("send of %d bytes: %v", len(m.Parts[0].Content), err)
+		c.t.Fatalf("send %d bytes: %v", len(m.Parts[0].Content), err)
 	}
 }
 
-// arrived checks that these messages, once each, and nothing else are at the
-// destination.
+// arrived verifies that the destination has exactly one copy of each message and nothing else.
 func (c *sinkCheck) arrived(want ...Message) {
 	c.t.Helper()
 	counts := map[string]int{}
@@ -150,18 +151,18 @@ func (c *sinkCheck) arrived(want ...Message) {
 			}
 		}
 		if id == "" {
-			c.t.Errorf("%q arrived with %d bytes (%s...) that nobody sent whole", r.Name, len(r.Content), head(r.Content))
+			c.t.Errorf("the destination has %q with %d bytes (%s...), which is partial, corrupt or should not have arrived", r.Name, len(r.Content), head(r.Content))
 		}
 		counts[id]++
 	}
 	for _, m := range want {
 		if n := counts[m.ID]; n != 1 {
-			c.t.Errorf("message %s of %d bytes arrived %d times", m.ID, len(m.Parts[0].Content), n)
+			c.t.Errorf("message %s (%d bytes) arrived %d times, want 1", m.ID, len(m.Parts[0].Content), n)
 		}
 	}
 	if c.f.Left != nil && len(want) > 0 {
 		if left := c.f.Left(c.t); len(left) > 0 {
-			c.t.Errorf("besides the messages there are %q: what an attempt has begun is used or taken away by the next", left)
+			c.t.Errorf("leftovers at the destination: %q; a retry must reuse or remove anything that earlier attempts created", left)
 		}
 	}
 }
@@ -169,7 +170,7 @@ func (c *sinkCheck) arrived(want ...Message) {
 func (c *sinkCheck) describes() {
 	d := describes(c.t, c.subject(), false, c.f.Properties)
 	if c.Probes && !d.GetSend().GetProbes() {
-		c.t.Error("the case says that the port probes, the adapter's description does not")
+		c.t.Error("the case sets Probes, but the adapter's description does not declare probe support")
 	}
 }
 
@@ -210,7 +211,7 @@ func (c *sinkCheck) deduplicates() {
 	again := m
 	again.Redelivered = true
 	c.send(h, again)
-	// After a failover as well.
+	// Deduplication must also survive a failover.
 	h.Kill()
 	c.send(c.start(), again)
 	c.arrived(m)
@@ -225,17 +226,17 @@ func (c *sinkCheck) probes() {
 	c.probe(h, "before the send", m, false)
 	c.send(h, m)
 	c.probe(h, "after the send", m, true)
-	c.probe(h, "of another message", other, false)
+	c.probe(h, "for a different message", other, false)
 	h.Kill()
 	h = c.start()
-	c.probe(h, "by the next owner", m, true)
+	c.probe(h, "after a failover", m, true)
 	if c.f.Take == nil {
 		return
 	}
 	c.f.Take(c.t)
 	m.Redelivered = true
 	if got, err := h.Probe(port, m); err == nil && got == sdk.Absent {
-		c.t.Error("probe says that a message has not arrived which a consumer has taken: it would be sent twice")
+		c.t.Error("probe returned Absent for a message that a consumer took, so the runtime would send a duplicate; return Unknown instead")
 	}
 }
 
@@ -246,7 +247,7 @@ func (c *sinkCheck) probe(h *Handler, when string, m Message, want bool) {
 	if err != nil {
 		c.t.Errorf("probe %s: %v", when, err)
 	} else if (got == sdk.Arrived) != want {
-		c.t.Errorf("probe %s says arrived: %v, want %v (answer %d)", when, got == sdk.Arrived, want, got)
+		c.t.Errorf("probe %s: arrived is %v, want %v (Arrival %d)", when, got == sdk.Arrived, want, got)
 	}
 }
 
@@ -258,7 +259,7 @@ func (c *sinkCheck) idleWithoutLease() {
 		return
 	}
 	if err := h.Send(port, m); !sdk.IsDisconnected(err) {
-		c.t.Errorf("send without a lease: %v, want a refusal as Disconnected", err)
+		c.t.Errorf("send without a lease returned %v, want Disconnected", err)
 	}
 	c.arrived()
 	h.Lease(time.Hour)
@@ -266,12 +267,13 @@ func (c *sinkCheck) idleWithoutLease() {
 	c.arrived(m)
 }
 
-// waitsForTheLease is for programs, which may refuse to send, as the SDKs do, or wait.
+// waitsForTheLease tests an external process, which may either reject the send, as the SDKs do,
+// or hold it until the lease arrives.
 func (c *sinkCheck) waitsForTheLease(h *Handler, m Message) {
 	c.t.Helper()
 	answer := make(chan error, 1)
-	go func() { // bounded by the handler's time-out
-		defer close(answer) // also if that has ended the check
+	go func() { // bounded by the handler's timeout
+		defer close(answer) // also runs if a timeout fails the check
 		answer <- h.Send(port, m)
 	}()
 	h.within(quietTime, func() bool { return false })
@@ -289,7 +291,7 @@ func (c *sinkCheck) stopsAtLeaseEnd() {
 	c.send(h, first)
 	h.Lease(20 * time.Millisecond)
 	if code := h.WaitExit(); code != protocol.ExitLeaseEnded {
-		c.t.Errorf("exit status %d, want %d", code, protocol.ExitLeaseEnded)
+		c.t.Errorf("exit status after the lease expired is %d, want %d", code, protocol.ExitLeaseEnded)
 	}
 	h.tell(sendMessage(h.number(), h.message(c.newMessage(500))))
 	h.Kill()
@@ -302,7 +304,7 @@ func (c *sinkCheck) drains() {
 	c.send(h, first)
 	h.Drain()
 	if err := h.Send(port, c.newMessage(500)); !sdk.IsDisconnected(err) {
-		c.t.Errorf("send after the drain: %v, want a refusal as Disconnected", err)
+		c.t.Errorf("send after a drain returned %v, want Disconnected", err)
 	}
 	c.arrived(first)
 }
@@ -316,23 +318,23 @@ func (c *sinkCheck) disconnects() {
 	c.send(h, m)
 	c.f.Down(c.t)
 	second := c.newMessage(600)
-	// The first failure on a connection that broke may leave things open; the next
-	// one finds no connection at all, and has to say that.
+	// The first send may fail on the broken connection, with an unknown outcome. The second
+	// cannot connect at all and must return Disconnected.
 	err := h.Send(port, second)
 	if err == nil {
 		c.t.Fatal("send succeeded although the destination is down")
 	}
 	if err := h.Send(port, second); !sdk.IsDisconnected(err) {
-		c.t.Errorf("second send while down: %v, want Disconnected", err)
+		c.t.Errorf("second send while the destination is down returned %v, want Disconnected", err)
 	}
 	h.WaitBackingOff(port)
 	c.f.Up(c.t)
 	deadline := time.Now().Add(h.timeout)
 	for err = h.Send(port, second); err != nil; err = h.Send(port, second) {
 		if time.Now().After(deadline) {
-			c.t.Fatalf("send does not recover: %v", err)
+			c.t.Fatalf("send still fails after the destination came back: %v", err)
 		}
-		h.within(quietTime, func() bool { return false }) // a pause, as the policy's
+		h.within(quietTime, func() bool { return false }) // delay between retries
 	}
 	h.WaitWorking(port)
 	c.arrived(m, second)

@@ -4,7 +4,7 @@ package adaptertest
 
 import "errors"
 
-// slowFile needs pipes with names.
+// slowFile requires named pipes, which this system lacks.
 type slowFile struct{ halfCh, onCh chan struct{} }
 
 func newSlowFile(string, []byte) (*slowFile, error) { return nil, errors.ErrUnsupported }

@@ -10,20 +10,20 @@ import (
 	"time"
 )
 
-// slowFile is a file whose content comes as slowly as a check wants: a pipe with a name. When it
-// has been read, an ordinary file takes its place, for an adapter that reads its content twice.
+// slowFile is a named pipe that supplies content at a pace that the check controls. After the
+// first read it is replaced with a regular file, for adapters that read their content twice.
 type slowFile struct {
 	path    string
 	content []byte
-	// halfCh gets a value when half of the content has been taken. The rest comes after a value
-	// in onCh.
+	// halfCh receives a value when half of the content has been written. Sending on resumeCh
+	// releases the rest.
 	halfCh, onCh chan struct{}
 	done         chan struct{}
 	once         sync.Once
 	fed          sync.WaitGroup
 }
 
-// newSlowFile makes the file. Content has to have more than twice what a pipe holds.
+// newSlowFile creates the pipe. content must be more than twice the pipe's capacity.
 func newSlowFile(path string, content []byte) (*slowFile, error) {
 	if err := syscall.Mkfifo(path, 0o600); err != nil {
 		return nil, err
@@ -33,7 +33,7 @@ func newSlowFile(path string, content []byte) (*slowFile, error) {
 	return f, nil
 }
 
-// close ends the feeding; a reader that is left gets an end.
+// close stops writing. A remaining reader gets EOF.
 func (f *slowFile) close() {
 	f.once.Do(func() { close(f.done) })
 	f.fed.Wait()
@@ -58,16 +58,17 @@ func (f *slowFile) feed() {
 	half := len(f.content) / 2
 	_, err := pipe.Write(f.content[:half])
 	if err == nil && f.pause() {
-		_, _ = pipe.Write(f.content[half:]) // a reader that has gone is not missed
+		_, _ = pipe.Write(f.content[half:]) // the reader may have exited
 	}
-	// Before the pipe ends, or a second reader would wait for another writer.
+	// Replace the pipe before closing it, or a second reader would block waiting for a writer.
 	whole := f.path + ".whole"
 	if os.WriteFile(whole, f.content, 0o600) == nil {
 		_ = os.Rename(whole, f.path)
 	}
 }
 
-// pause waits until the check lets the rest come. It returns false if that is not wanted.
+// pause waits until the check releases the rest of the content. It returns false if the file is
+// closed first.
 func (f *slowFile) pause() bool {
 	select {
 	case f.halfCh <- struct{}{}:

@@ -12,18 +12,17 @@ import (
 // location is the receive location's name in all checks.
 const location = "conformance-location"
 
-// Source checks the receiving side of an adapter in subtests, each with a fixture
-// of its own.
+// Source runs the conformance checks for an adapter's receiving side. Each check is a subtest
+// with its own fixture.
 func Source(t *testing.T, c SourceCase) {
 	t.Helper()
 	if c.Launch == nil && c.Adapter.Receive == nil || c.New == nil {
-		t.Fatal("adaptertest: SourceCase needs an Adapter with Receive, or Launch, and New")
+		t.Fatal("adaptertest: SourceCase needs New and either Launch or an Adapter with Receive")
 	}
 	runAll(t, SourceChecks(c), c.Concurrent)
 }
 
-// SourceChecks are the checks of [Source], for those that run them without go test: see
-// [Check.Try].
+// SourceChecks returns the checks that [Source] runs, for use outside go test; see [Check.Try].
 func SourceChecks(c SourceCase) []Check {
 	if c.Sizes == nil {
 		c.Sizes = defaultSizes
@@ -35,49 +34,54 @@ func SourceChecks(c SourceCase) []Check {
 	add := func(name, duty string, check func(*sourceCheck)) {
 		checks = append(checks, Check{Name: name, Duty: duty, run: func(t testing.TB) {
 			t.Helper()
-			// The fixture's clean-up must come after the handler's: it is made first.
+			// Create the fixture first, so that it is cleaned up after the handler.
 			check(&sourceCheck{SourceCase: c, t: t, f: c.New(t), put: map[string][]byte{}})
 		}})
 	}
-	add("describes itself", "The schema is what people and `fairlead validate` know of the endpoint: "+
-		"each property has a description, and unknown ones are refused.", (*sourceCheck).describes)
-	add("delivers every size whole", "An item arrives with all its bytes, also an empty one, and one that is too large for memory.",
+	add("describes itself", "Users and `fairlead validate` rely on the schema. "+
+		"Give every property a description, and reject unknown properties.", (*sourceCheck).describes)
+	add("delivers every size whole", "Every item must be read intact, including empty items and those too large to hold in memory.",
 		(*sourceCheck).deliversSizes)
-	add("delivers odd names", "Names come from partners: they are text, never parts of a command, a path or a pattern.",
+	add("delivers odd names", "Names are untrusted input. Treat them as plain text, and escape them in commands, paths and patterns.",
 		(*sourceCheck).deliversNames)
-	add("delivers many at once", "Items are read and settled from several threads at a time.", (*sourceCheck).deliversMany)
-	add("keys outlive a restart", "A key names an item for the whole cluster, in every process: "+
-		"an item that comes back under another key is delivered again.", (*sourceCheck).keysStable)
-	add("offers again what died before its settle", "Only a settle takes an item away: what was read and not settled is still there.",
+	add("delivers many at once", "The source must be safe for concurrent use, because the runtime reads and settles several items at a time.",
+		(*sourceCheck).deliversMany)
+	add("keys outlive a restart", "An item must have the same key in every process and on every node. "+
+		"If its key changes, it is delivered again.", (*sourceCheck).keysStable)
+	add("offers again what died before its settle", "Do not remove an item until it is settled. After a crash, an item that was only read must be offered again.",
 		(*sourceCheck).redelivers)
-	add("settles what an earlier owner delivered", "A settle may come for an item that this process has never read. It has to work all the same.",
+	add("settles what an earlier owner delivered", "After a failover, the runtime may settle an item that this process never read. Settle must not depend on Open.",
 		(*sourceCheck).settlesForPredecessor)
-	add("settle takes only what was delivered", "A settle is for the item with that key alone.", (*sourceCheck).settleIsExact)
-	add("settle spares an item that changed", "Look again before you delete: what has the name by now may be another item, "+
-		"and would be lost.", (*sourceCheck).sparesChanged)
-	add("delivers no other version than was listed", "What is read has to be what was listed under that key; "+
-		"answer Gone if it is not.", (*sourceCheck).refusesOtherVersion)
-	add("takes no half for a whole", "Where a connection breaks, a listing fails, and so does a reading: "+
-		"an item that is missing from a listing counts as gone.", (*sourceCheck).survivesCuts)
-	add("does nothing without a lease", "Before the first lease another node may be reading the same source.", (*sourceCheck).idleWithoutLease)
-	add("stops when the lease ends", "After its end another node has taken over: exit with status 75, and touch nothing.",
+	add("settle takes only what was delivered", "Settle must remove only the item with the given key.", (*sourceCheck).settleIsExact)
+	add("settle spares an item that changed", "Check that the item is unchanged before you delete it. "+
+		"A new item may have replaced it under the same name, and would be lost.", (*sourceCheck).sparesChanged)
+	add("delivers no other version than was listed", "Read only the version that was listed under the key. "+
+		"If the item has changed since, return Gone.", (*sourceCheck).refusesOtherVersion)
+	add("takes no half for a whole", "If the connection breaks during a listing or read, return an error rather than a partial result. "+
+		"The runtime treats an item that is missing from a listing as removed.", (*sourceCheck).survivesCuts)
+	add("does nothing without a lease", "Do not access the source before the first lease arrives, because another node may be reading it.",
+		(*sourceCheck).idleWithoutLease)
+	add("stops when the lease ends", "When the lease expires, another node may take over. Exit immediately with status 75 and do not touch the source.",
 		(*sourceCheck).stopsAtLeaseEnd)
-	add("pause takes up nothing new and ends well", "A paused location looks for nothing new; what is under way goes on.", (*sourceCheck).pauses)
-	add("starts paused", "A location may be paused from the beginning.", (*sourceCheck).startsPaused)
-	add("small content may come with the offer", "The size that an item says it has decides whether its content comes with the offer.",
+	add("pause takes up nothing new and ends well", "A paused location must stop looking for new items, but still finish those in flight.",
+		(*sourceCheck).pauses)
+	add("starts paused", "A location that is configured as paused must not look for items until it is resumed.", (*sourceCheck).startsPaused)
+	add("small content may come with the offer", "A pushed item whose declared size is within the inline limit must include its content in the offer.",
 		(*sourceCheck).offersContent)
-	add("brings suspended items back", "People correct what was wrong and have the item delivered: it has to be found again by its key.",
+	add("brings suspended items back", "Operators resume suspended items after fixing the cause, so the source must be able to find them again by key.",
 		(*sourceCheck).recalls)
-	add("keeps the order when asked", "An ordered location hands out the next item when the one before is settled.", (*sourceCheck).keepsOrder)
-	add("drain takes up nothing new", "After a drain nothing is listed or offered, so that the process can be replaced.", (*sourceCheck).drains)
-	add("backs off while unreachable", "A source that cannot be reached says so, is asked less often, and is not taken for an empty one.",
+	add("keeps the order when asked", "An ordered location must return items in order. A pushed source must offer the next item only after the previous one is settled.",
+		(*sourceCheck).keepsOrder)
+	add("drain takes up nothing new", "After a drain begins, do not list or offer new items, so that the process can be replaced.",
+		(*sourceCheck).drains)
+	add("backs off while unreachable", "While the source is unreachable, report the error and retry with backoff. Never report it as empty.",
 		(*sourceCheck).backsOff)
 	if c.Launch != nil {
-		add("is killed at each step and loses nothing", "After a crash the next process reads and settles again: "+
-			"what was not settled has to be there, whole and under the same key.", (*sourceCheck).survivesKills)
+		add("is killed at each step and loses nothing", "After a crash, the next process reads and settles again. "+
+			"Every unsettled item must still be intact and have the same key.", (*sourceCheck).survivesKills)
 		add("ends with its session", endsDuty, func(c *sourceCheck) { c.start().ends() })
 	} else {
-		add(leakCheck, "What an endpoint has started ends with it.", (*sourceCheck).leavesNothing)
+		add(leakCheck, "Closing an endpoint must stop every goroutine that it started.", (*sourceCheck).leavesNothing)
 	}
 	return checks
 }
@@ -87,7 +91,7 @@ type sourceCheck struct {
 	SourceCase
 	t   testing.TB
 	f   SourceFixture
-	put map[string][]byte // what the source should have, by name
+	put map[string][]byte // expected content, by name
 }
 
 func (c *sourceCheck) subject() subject { return subject{launch: c.Launch, adapter: c.Adapter} }
@@ -119,15 +123,15 @@ func (c *sourceCheck) startEndpoint(e Endpoint) *Handler {
 	return h
 }
 
-// add puts an item of this size, different from all others.
+// add creates an item with random content of the given size.
 func (c *sourceCheck) add(name string, size int) {
 	c.t.Helper()
 	c.put[name] = randomBytes(size)
 	c.f.Put(c.t, name, c.put[name])
 }
 
-// take waits until n items are offered, reads them all, and checks that they are
-// the ones that were put. It returns them by the name they were put under.
+// take reads n items as they are offered and verifies that they match the items that were put.
+// It returns them by name.
 func (c *sourceCheck) take(h *Handler, n int) map[string]Item {
 	c.t.Helper()
 	taken := map[string]Item{}
@@ -137,7 +141,7 @@ func (c *sourceCheck) take(h *Handler, n int) map[string]Item {
 		if time.Now().After(deadline) {
 			c.t.Fatalf("got %d of %d items in %s: %v", len(taken), n, h.timeout, names(taken))
 		}
-		h.wait("an item not taken yet", func() bool {
+		h.wait("another item", func() bool {
 			for key := range h.items[location] {
 				if !done[key] {
 					return true
@@ -151,7 +155,7 @@ func (c *sourceCheck) take(h *Handler, n int) map[string]Item {
 			}
 			content, err := h.Take(location, it.Key)
 			if sdk.IsDisconnected(err) || sdk.IsGone(err) {
-				continue // a broker took it back: it will be offered again
+				continue // the broker reclaimed it and will redeliver it
 			}
 			if err != nil {
 				c.t.Fatalf("take %s: %v", it.Key, err)
@@ -168,7 +172,7 @@ func (c *sourceCheck) take(h *Handler, n int) map[string]Item {
 	return taken
 }
 
-// identify finds which of the items put this is.
+// identify returns the name of the item that was put with this content.
 func (c *sourceCheck) identify(content *Content) string {
 	c.t.Helper()
 	var got []byte
@@ -182,7 +186,7 @@ func (c *sourceCheck) identify(content *Content) string {
 			return name
 		}
 	}
-	c.t.Fatalf("delivered %d bytes (%s...) that nobody put there", len(got), head(got))
+	c.t.Fatalf("the adapter delivered %d bytes (%s...) that match no item at the source; the content may be truncated or altered", len(got), head(got))
 	return ""
 }
 
@@ -195,16 +199,16 @@ func (c *sourceCheck) checkItem(it Item, content *Content, name string) {
 		c.t.Errorf("item %s: Kept is %v, want %v", it.Key, it.Kept, c.Kept)
 	}
 	if c.Content == nil && !c.EstimatedSizes && len(content.Parts) == 1 && it.Size >= 0 && it.Size != int64(len(c.put[name])) {
-		c.t.Errorf("item %s says it has %d bytes, want %d, or -1 if the source does not tell", it.Key, it.Size, len(c.put[name]))
+		c.t.Errorf("item %s declares %d bytes, want %d (or -1 if the size is unknown)", it.Key, it.Size, len(c.put[name]))
 	}
 	for _, p := range content.Parts {
 		if p.Spooled != (len(p.Content) > inlineMax) && len(content.Parts) == 1 {
-			c.t.Errorf("part of %d bytes: spooled is %v", len(p.Content), p.Spooled)
+			c.t.Errorf("part of %d bytes has spooled = %v; spool a part only if it exceeds the inline limit", len(p.Content), p.Spooled)
 		}
 	}
 }
 
-// settle tells that the items are delivered; kept ones are not settled.
+// settle settles the items as delivered, unless the source keeps its items.
 func (c *sourceCheck) settle(h *Handler, items map[string]Item) {
 	c.t.Helper()
 	if c.Kept {
@@ -217,17 +221,18 @@ func (c *sourceCheck) settle(h *Handler, items map[string]Item) {
 	}
 }
 
-// remains checks which items the source has, after a settle of the others.
+// remains verifies that the source has exactly the named items.
 func (c *sourceCheck) remains(want ...string) {
 	c.t.Helper()
 	got := slices.Sorted(slices.Values(c.f.Remaining(c.t)))
 	slices.Sort(want)
 	if !slices.Equal(got, want) {
-		c.t.Errorf("the source has %q, want %q", got, want)
+		c.t.Errorf("items remaining at the source: %q, want %q", got, want)
 	}
 }
 
-// remainsAfterSettle is remains, where a source that keeps items has them all.
+// remainsAfterSettle is like remains, but expects a source that keeps its items to have all of
+// them.
 func (c *sourceCheck) remainsAfterSettle(want ...string) {
 	c.t.Helper()
 	if c.Kept {

@@ -10,7 +10,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
-// The checks of Source, in the order in which they run.
+// The basic source checks, in the order in which they run.
 
 func (c *sourceCheck) describes() {
 	describes(c.t, c.subject(), true, c.f.Properties)
@@ -41,7 +41,7 @@ func (c *sourceCheck) roundTrip() {
 	c.remainsAfterSettle()
 }
 
-// deliversMany has as many readings and settles under way as may be.
+// deliversMany reads and settles as many items concurrently as the location allows.
 func (c *sourceCheck) deliversMany() {
 	const n = 30
 	for i := range n {
@@ -66,7 +66,7 @@ func (c *sourceCheck) deliversMany() {
 			started[it.Key] = true
 			go func() {
 				name := ""
-				defer func() { found <- name }() // also when the test was failed
+				defer func() { found <- name }() // also runs if the test fails
 				name = h.handle(c, it)
 			}()
 		}
@@ -82,11 +82,11 @@ func (c *sourceCheck) deliversMany() {
 	c.remainsAfterSettle()
 }
 
-// handle takes and settles one item and returns its name. It runs beside the test.
+// handle takes and settles one item and returns its name. It runs in its own goroutine.
 func (h *Handler) handle(c *sourceCheck, it Item) (name string) {
 	defer func() {
 		if name == "" {
-			h.t.Errorf("item %s could not be handled", it.Key)
+			h.t.Errorf("item %s could not be read and identified", it.Key)
 		}
 	}()
 	content, err := h.Take(location, it.Key)
@@ -112,7 +112,7 @@ func (c *sourceCheck) keysStable() {
 	after := c.take(c.start(), len(c.put))
 	for name, it := range before {
 		if after[name].Key != it.Key {
-			c.t.Errorf("key of %s is %q, and after a restart %q", name, it.Key, after[name].Key)
+			c.t.Errorf("the key of %s changed from %q to %q after a restart", name, it.Key, after[name].Key)
 		}
 	}
 }
@@ -143,8 +143,8 @@ func (c *sourceCheck) settlesForPredecessor() {
 	h := c.start()
 	first := c.take(h, len(c.put))
 	h.Kill()
-	// As it is when the first owner died between delivery and settle: the second
-	// knows that all ports have the items, and never reads them.
+	// Simulate an owner that died between delivery and settle. Its successor knows that every
+	// port has the items, so it never reads them.
 	h = c.start()
 	h.WaitItems(location, len(first))
 	c.settle(h, first)
@@ -177,7 +177,7 @@ func (c *sourceCheck) sparesChanged() {
 	c.put[name] = randomBytes(123)
 	c.f.Replace(c.t, name, c.put[name])
 	if err := h.Settle(location, old.Key, sdk.Delivered); err != nil && !sdk.IsGone(err) {
-		c.t.Errorf("settle of the item that was replaced: %v; want no error, or Gone", err)
+		c.t.Errorf("settling an item that was replaced returned %v, want nil or Gone", err)
 	}
 	c.remains(name)
 	h.wait("the new item", func() bool {
@@ -193,8 +193,8 @@ func (c *sourceCheck) sparesChanged() {
 	c.remains()
 }
 
-// refusesOtherVersion reads what was replaced since it was listed, by something shorter and
-// by something longer, as an item that is still being written is.
+// refusesOtherVersion reads items that shrank or grew after they were listed, as happens with
+// files that are still being written.
 func (c *sourceCheck) refusesOtherVersion() {
 	if c.f.Replace == nil {
 		c.t.Skip("not applicable: the fixture has no Replace")
@@ -205,18 +205,18 @@ func (c *sourceCheck) refusesOtherVersion() {
 	}
 	h := c.start()
 	items := c.take(h, len(sizes))
-	h.Pause(location, true) // or the next listing would say that they are gone
+	h.Pause(location, true) // otherwise the next listing would drop the old keys
 	h.awaitPause(location)
 	for name, size := range sizes {
 		c.f.Replace(c.t, name, randomBytes(size))
 		content, err := h.Take(location, items[name].Key)
 		if err == nil && c.identify(content) != name {
-			c.t.Errorf("the key of %s brought another item", name)
+			c.t.Errorf("reading the key of %s returned a different item's content", name)
 		}
 	}
 }
 
-// quietTime is how long something that must not happen is waited for.
+// quietTime is how long a check waits to confirm that something does not happen.
 const quietTime = 300 * time.Millisecond
 
 func (c *sourceCheck) idleWithoutLease() {
@@ -237,10 +237,10 @@ func (c *sourceCheck) stopsAtLeaseEnd() {
 	items := c.take(h, len(c.put))
 	h.Lease(20 * time.Millisecond)
 	if code := h.WaitExit(); code != protocol.ExitLeaseEnded {
-		c.t.Errorf("exit status %d, want %d", code, protocol.ExitLeaseEnded)
+		c.t.Errorf("exit status after the lease expired is %d, want %d", code, protocol.ExitLeaseEnded)
 	}
 	for _, it := range items {
-		// Into the void: nothing may come of it.
+		// The lease has expired, so this must have no effect.
 		h.tell(settleMessage(it.Key))
 	}
 	h.Kill()
@@ -266,7 +266,7 @@ func (c *sourceCheck) drains() {
 	if h.within(quietTime, late) {
 		c.t.Error("an item was listed or offered after the drain")
 	}
-	c.settle(h, items) // what was taken before still ends well
+	c.settle(h, items) // items taken before the drain can still be settled
 	c.remainsAfterSettle("late.txt")
 }
 
@@ -278,7 +278,7 @@ func (c *sourceCheck) backsOff() {
 	c.f.Down(c.t)
 	h := c.start()
 	if why := h.WaitBackingOff(location); why == "" {
-		c.t.Error("the location backs off without saying why")
+		c.t.Error("the location is backing off but reported no error text")
 	}
 	c.f.Up(c.t)
 	h.Poll(location)
@@ -296,8 +296,8 @@ func (c *sourceCheck) leavesNothing() {
 	})
 }
 
-// survivesKills kills the process while an item is read, and while it is settled. What the runtime
-// does then is as always: it takes what is there, and settles what was delivered.
+// survivesKills kills the process during a read and during a settle, then recovers the way the
+// runtime does.
 func (c *sourceCheck) survivesKills() {
 	c.addSome()
 	h := c.start()
@@ -315,7 +315,7 @@ func (c *sourceCheck) survivesKills() {
 	}
 	h.unanswered("settle", items[name].Key, settleMessage(items[name].Key))
 	h.Kill()
-	if !slices.Contains(c.f.Remaining(c.t), name) { // it was quicker than the kill
+	if !slices.Contains(c.f.Remaining(c.t), name) { // the settle finished before the kill
 		delete(c.put, name)
 	}
 	c.remains(names(c.put)...)
@@ -324,7 +324,7 @@ func (c *sourceCheck) survivesKills() {
 	c.remains()
 }
 
-// unanswered asks for something and does not wait.
+// sendNoWait sends a request without waiting for the reply.
 func (h *Handler) unanswered(verb, key string, m *adapterpb.ToAdapter) {
 	h.change(func() { h.waiting[verb+"\x00"+location+"\x00"+key] = true })
 	h.tell(m)

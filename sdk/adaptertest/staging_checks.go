@@ -13,14 +13,14 @@ var stagingChecks = []struct {
 	name, duty string
 	check      func(*sinkCheck, *Handler)
 }{
-	{"stages invisibly and publishes once", "No consumer sees a staged message. Any process can publish it with the receipt alone, " +
-		"also during a drain, and however often it does, the message arrives once.", (*sinkCheck).publishesOnce},
-	{"knows what it published after a consumer took it", "Keep evidence of a publication until Release, so that a successor answers `arrived` " +
-		"without sending again. A probe must not take that evidence for proof of absence.", (*sinkCheck).remembersPublishing},
-	{"never takes a removed message for a published one", "A staged message also disappears by Abort, by a cleanup job, or with its server. " +
-		"Answering `arrived` then loses it.", (*sinkCheck).neverGuessesArrival},
-	{"stages again without leftovers", "If the message is marked as attempted, remove what earlier attempts staged. " +
-		"Their receipts must not deliver a second copy.", (*sinkCheck).restages},
+	{"stages invisibly and publishes once", "A staged message must be invisible to consumers. Any process must be able to publish it " +
+		"from the receipt alone, even during a drain, and publishing must be idempotent.", (*sinkCheck).publishesOnce},
+	{"knows what it published after a consumer took it", "Keep evidence of each publication until Release, so that the next owner can return " +
+		"`arrived` without resending. A probe must not mistake that evidence for an unfinished attempt.", (*sinkCheck).remembersPublishing},
+	{"never takes a removed message for a published one", "A staged message can also disappear because of Abort, a cleanup job or a server outage. " +
+		"Returning `arrived` in those cases loses the message.", (*sinkCheck).neverGuessesArrival},
+	{"stages again without leftovers", "If the message is marked as attempted, remove anything staged by earlier attempts. " +
+		"Publishing their receipts must not deliver a second copy.", (*sinkCheck).restages},
 }
 
 func (c *sinkCheck) stage(h *Handler, m Message) string {
@@ -30,7 +30,7 @@ func (c *sinkCheck) stage(h *Handler, m Message) string {
 		c.t.Fatalf("stage %d bytes: %v", len(m.Parts[0].Content), err)
 	}
 	if receipt == "" || len(receipt) > sdk.MaxReceiptBytes {
-		c.t.Fatalf("the receipt has %d bytes, want 1 to %d", len(receipt), sdk.MaxReceiptBytes)
+		c.t.Fatalf("the receipt is %d bytes long, want 1 to %d", len(receipt), sdk.MaxReceiptBytes)
 	}
 	return receipt
 }
@@ -39,7 +39,7 @@ func (c *sinkCheck) publish(h *Handler, m Message, receipt string, repeated bool
 	c.t.Helper()
 	result, err := h.Publish(port, m, receipt, repeated)
 	if err != nil || result.Arrival != sdk.Arrived {
-		c.t.Fatalf("publish (repeated: %v): answer %d, error %v; want arrived", repeated, result.Arrival, err)
+		c.t.Fatalf("publish (repeated: %v) returned Arrival %d, error %v; want Arrived", repeated, result.Arrival, err)
 	}
 	return result
 }
@@ -51,7 +51,7 @@ func (c *sinkCheck) release(h *Handler, receipt string) {
 	}
 }
 
-// failOver replaces a process by its successor.
+// failOver kills the process and starts its successor.
 func (c *sinkCheck) failOver(h *Handler) *Handler {
 	c.t.Helper()
 	h.Kill()
@@ -79,7 +79,7 @@ func (c *sinkCheck) publishesOnce(h *Handler) {
 		m := c.newMessage(1<<20 + 1)
 		sent := h.sendGrowing(port, m, "", true)
 		if err := wireErr(sent.GetError()); err != nil {
-			c.t.Fatalf("stage while the content grows: %v", err)
+			c.t.Fatalf("stage streamed content: %v", err)
 		}
 		all, receipts = append(all, m), append(receipts, sent.GetReceipt())
 	}
@@ -88,7 +88,7 @@ func (c *sinkCheck) publishesOnce(h *Handler) {
 	h.Drain()
 	for i, m := range all {
 		if c.publish(h, m, receipts[i], i%2 == 1).Inferred {
-			c.t.Error("publish calls the arrival inferred, although this call published the message")
+			c.t.Error("publish set Inferred, although this call published the message")
 		}
 		c.publish(h, m, receipts[i], true)
 		c.release(h, receipts[i])
@@ -110,11 +110,11 @@ func (c *sinkCheck) remembersPublishing(h *Handler) {
 	h = c.failOver(h)
 	c.publish(h, m, receipt, true)
 	if got, err := h.Abort(port, abortedReceipt); err != nil || got == sdk.Absent {
-		c.t.Errorf("abort of a published message: answer %d, error %v; want arrived or unknown", got, err)
+		c.t.Errorf("abort of a published message returned Arrival %d, error %v; want Arrived or Unknown", got, err)
 	}
 	m.Redelivered = true
 	if got, err := h.Probe(port, m); c.f.Take != nil && err == nil && got == sdk.Absent {
-		c.t.Error("probe says that a published message has not arrived: it would be sent twice")
+		c.t.Error("probe returned Absent for a published message, so the runtime would send a duplicate")
 	}
 	c.release(h, receipt)
 	c.arrived(want...)
@@ -126,7 +126,7 @@ func (c *sinkCheck) neverGuessesArrival(h *Handler) {
 	receipt := c.stage(h, m)
 	h = c.failOver(h)
 	if got, err := h.Abort(port, receipt); err != nil || got != sdk.Absent {
-		c.t.Errorf("abort of a staged message: answer %d, error %v; want absent", got, err)
+		c.t.Errorf("abort of a staged message returned Arrival %d, error %v; want Absent", got, err)
 	}
 	c.nothingLeft("Abort")
 	c.isGone(h, m, receipt, "Abort")
@@ -143,17 +143,17 @@ func (c *sinkCheck) neverGuessesArrival(h *Handler) {
 	}
 }
 
-// isGone checks the answers about a staged message that was removed.
+// checkRemoved verifies the results of Publish and Abort for a staged message that was removed.
 func (c *sinkCheck) isGone(h *Handler, m Message, receipt, by string) {
 	c.t.Helper()
 	if got, err := h.Publish(port, m, receipt, true); err != nil || got.Arrival != sdk.Unknown {
-		c.t.Errorf("repeated publish of a message that %s removed: answer %d, error %v; want unknown", by, got.Arrival, err)
+		c.t.Errorf("repeated publish of a message removed by %s returned Arrival %d, error %v; want Unknown", by, got.Arrival, err)
 	}
 	if _, err := h.Publish(port, m, receipt, false); !sdk.IsPermanent(err) {
-		c.t.Errorf("first publish of a message that %s removed: %v, want a permanent error", by, err)
+		c.t.Errorf("first publish of a message removed by %s returned %v, want a permanent error", by, err)
 	}
 	if got, err := h.Abort(port, receipt); err != nil || got != sdk.Unknown {
-		c.t.Errorf("abort of a message that %s removed: answer %d, error %v; want unknown", by, got, err)
+		c.t.Errorf("abort of a message removed by %s returned Arrival %d, error %v; want Unknown", by, got, err)
 	}
 }
 
@@ -162,7 +162,7 @@ func (c *sinkCheck) publishesAfterOutage(h *Handler) {
 	receipt := c.stage(h, m)
 	c.f.Down(c.t)
 	if got, err := h.Publish(port, m, receipt, true); err == nil && got.Arrival == sdk.Arrived {
-		c.t.Error("publish answers arrived while the destination is down")
+		c.t.Error("publish returned Arrived while the destination was down")
 	}
 	c.f.Up(c.t)
 	for deadline := time.Now().Add(h.timeout); time.Now().Before(deadline); h.within(quietTime, func() bool { return false }) {

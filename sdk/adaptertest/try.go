@@ -13,29 +13,30 @@ import (
 	"testing"
 )
 
-// Outcome is what came of a check outside of go test.
+// Outcome is the result of a check run outside go test.
 type Outcome struct {
 	Check string `json:"check"`
-	// Problems say what is wrong; none: the adapter keeps the promise, or Skipped says why
-	// that was not looked at.
+	// Problems lists the failures. If it is empty, the check passed, or was skipped for the
+	// reason in Skipped.
 	Problems []string `json:"problems,omitempty"`
 	Skipped  string   `json:"skipped,omitempty"`
-	// Duty is that of the check, if there are problems, and Log what was written meanwhile.
+	// Duty and Log are set only on failure. They hold the check's Duty and the last lines of the
+	// adapter's log.
 	Duty string   `json:"duty,omitempty"`
 	Log  []string `json:"log,omitempty"`
 }
 
-// logLines is how many lines of a log an Outcome has: the last ones.
+// logLines is the maximum number of log lines in an Outcome.
 const logLines = 20
 
-// Try runs the check outside of go test. Where ctx ends, so does the check.
+// Try runs the check outside go test. Canceling ctx stops the check.
 func (c Check) Try(ctx context.Context) Outcome {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	t := &trial{name: c.Name, ctx: ctx}
 	t.aside(func() { c.run(t) })
 	cancel()
-	for len(t.cleanups) > 0 { // last in, first out; one may add another
+	for len(t.cleanups) > 0 { // last in, first out; a cleanup may register another
 		last := t.cleanups[len(t.cleanups)-1]
 		t.cleanups = t.cleanups[:len(t.cleanups)-1]
 		t.aside(last)
@@ -55,9 +56,9 @@ func (c Check) Try(ctx context.Context) Outcome {
 	return o
 }
 
-// trial is the testing.TB of one check.
+// checkTB implements testing.TB for a check run outside go test.
 type trial struct {
-	testing.TB // nil: the rest is not for checks and their fixtures
+	testing.TB // nil; checks and fixtures must use only the methods defined below
 
 	name string
 	ctx  context.Context
@@ -69,14 +70,14 @@ type trial struct {
 	cleanups []func()
 }
 
-// aside runs f in a goroutine of its own, which FailNow and SkipNow end.
+// runIsolated runs f in a separate goroutine, so that FailNow and SkipNow can exit it.
 func (t *trial) aside(f func()) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		defer func() {
 			if p := recover(); p != nil {
-				t.Errorf("the check itself broke off: %v", p)
+				t.Errorf("the check panicked: %v", p)
 			}
 		}()
 		f()
@@ -88,7 +89,7 @@ func (t *trial) Name() string             { return t.name }
 func (t *trial) Helper()                  {}
 func (t *trial) Context() context.Context { return t.ctx }
 
-// Output is where the adapter's log goes.
+// Output returns the writer for the adapter's log.
 func (t *trial) Output() io.Writer { return trialLog{t} }
 
 type trialLog struct{ t *trial }
@@ -97,7 +98,7 @@ func (l trialLog) Write(p []byte) (int, error) {
 	l.t.mu.Lock()
 	defer l.t.mu.Unlock()
 	if l.t.log.Len() > 1<<20 {
-		l.t.log.Reset() // only its end is shown
+		l.t.log.Reset() // only the last lines are shown
 	}
 	return l.t.log.Write(p)
 }
@@ -118,7 +119,7 @@ func (t *trial) Fatal(args ...any) {
 }
 func (t *trial) Fatalf(format string, args ...any) { t.Fatal(fmt.Sprintf(format, args...)) }
 
-func (t *trial) Fail() { t.Error("it failed") }
+func (t *trial) Fail() { t.Error("the check failed") }
 func (t *trial) FailNow() {
 	t.Fail()
 	runtime.Goexit()
@@ -137,7 +138,7 @@ func (t *trial) Skip(args ...any) {
 	runtime.Goexit()
 }
 func (t *trial) Skipf(format string, args ...any) { t.Skip(fmt.Sprintf(format, args...)) }
-func (t *trial) SkipNow()                         { t.Skip("for no reason given") }
+func (t *trial) SkipNow()                         { t.Skip("no reason given") }
 
 func (t *trial) Skipped() bool {
 	t.mu.Lock()
@@ -154,7 +155,7 @@ func (t *trial) Cleanup(f func()) {
 func (t *trial) TempDir() string {
 	dir, err := os.MkdirTemp("", "adaptertest")
 	if err != nil {
-		t.Fatalf("temporary directory: %v", err)
+		t.Fatalf("create temporary directory: %v", err)
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	return dir

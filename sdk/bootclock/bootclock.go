@@ -1,7 +1,6 @@
-// Package bootclock reads the clock that leases are measured on: it never steps,
-// counts the time a machine is suspended (unlike the runtime's monotonic clock,
-// golang/go#24595), and is the same for all processes of a machine. Its values
-// mean nothing on another machine or after a reboot.
+// Package bootclock reads the clock used for leases. The clock never jumps, includes time spent
+// in suspend (unlike Go's monotonic clock; see golang/go#24595), and is shared by all processes
+// on a machine. Its values are meaningless on another machine or after a reboot.
 package bootclock
 
 import "time"

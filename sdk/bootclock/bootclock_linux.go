@@ -7,24 +7,24 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The kernel's boot clock costs a system call, and leases are looked at several times for
-// each message. Go's own clocks cost none. The kernel adds the time of a suspension to the
-// boot clock and to the wall clock in one step, and not to the monotonic one: as long as
-// wall and monotonic clock keep their distance, the boot clock has run as the monotonic one.
+// Reading the kernel's boot clock takes a system call, and leases are checked several times per
+// message. Go's clocks need no system call, so Now extrapolates from a recent sample. On resume,
+// the kernel adds the suspended time to the boot clock and the wall clock in one step, but not
+// to the monotonic clock. So as long as the offset between the wall and monotonic clocks is
+// unchanged, the boot clock has advanced exactly as much as the monotonic clock.
 
 const (
-	// sampleAge is how long one reading of the boot clock is counted on from.
+	// sampleAge is the maximum age of a sample used for extrapolation.
 	sampleAge = 100 * time.Millisecond
-	// accuracy bounds how far Now may be from the kernel's boot clock. Clocks that are
-	// being adjusted usually drift by less than half of that in sampleAge.
+	// accuracy is the maximum difference between Now and the kernel's boot clock. A clock that
+	// is being slewed usually drifts by less than half of this within sampleAge.
 	accuracy = 100 * time.Microsecond
 )
 
-// clock is the boot clock, counted on from its last reading.
+// clock extrapolates the boot clock from its last sample.
 type clock struct {
 	boot func() Time
-	// others reads Go's clocks at one moment: the wall clock in nanoseconds, and the
-	// monotonic one.
+	// others reads Go's wall clock, in nanoseconds, and its monotonic clock at the same instant.
 	others func() (wall int64, monotonic time.Duration)
 	last   atomic.Pointer[sample]
 }
@@ -41,7 +41,7 @@ var (
 	machine = clock{boot: read, others: goClocks}
 )
 
-// Now returns the time since boot, to a tenth of a millisecond.
+// Now returns the time since boot, accurate to 0.1ms.
 func Now() Time { return machine.now() }
 
 func (c *clock) now() Time {
@@ -54,7 +54,7 @@ func (c *clock) now() Time {
 		}
 	}
 	boot := c.boot()
-	if _, after := c.others(); after-monotonic < accuracy { // else the reading was interrupted
+	if _, after := c.others(); after-monotonic < accuracy { // otherwise the goroutine was preempted between the reads
 		c.last.Store(&sample{boot: boot, wall: wall, monotonic: monotonic})
 	}
 	return boot
@@ -68,7 +68,7 @@ func goClocks() (wall int64, monotonic time.Duration) {
 func read() Time {
 	var ts unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &ts); err != nil {
-		// Every Linux since 2.6.39 has it; without it no lease can be trusted.
+		// Linux has supported this clock since 2.6.39, and leases are unsafe without it.
 		panic("bootclock: CLOCK_BOOTTIME: " + err.Error())
 	}
 	return Time(ts.Nano())

@@ -4,8 +4,8 @@ package bootclock
 
 import "golang.org/x/sys/unix"
 
-// Now returns the machine's monotonic time, the nearest to a boot clock that is
-// the same for all processes here. It may not count suspended time.
+// Now returns the machine's monotonic time, which is the closest thing to a boot clock that all
+// processes share on this system. It may not include time spent in suspend.
 func Now() Time {
 	var ts unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_MONOTONIC, &ts); err != nil {

@@ -11,12 +11,12 @@ import (
 )
 
 const (
-	// frameBytes and frameMessages are what a frame is closed at, so that a lease never
-	// waits behind more than that.
+	// A frame is closed when it reaches frameBytes or frameMessages, which limits how much data
+	// can be ahead of a lease renewal.
 	frameBytes    = 28 << 10
 	frameMessages = 128
-	// MaxFrameBytes bounds one gRPC message in both directions: the last one of a frame may
-	// be as large as a message can be.
+	// MaxFrameBytes is the maximum size of a gRPC message in either direction. It allows for a
+	// nearly full frame followed by a message of the maximum size.
 	MaxFrameBytes = MaxMessageBytes + 2*frameBytes
 )
 
@@ -33,11 +33,10 @@ func (f *Frame[M]) Add(m M) (room bool) {
 	return f.bytes < frameBytes && len(f.Messages) < frameMessages
 }
 
-// SizeHint returns about how many bytes a message has. It differs from the size by some dozens of
-// bytes for each property and part, and costs a fraction of proto.Size for the messages that come in
-// great numbers.
+// SizeHint estimates the encoded size of a message, to within a few dozen bytes per property and
+// part. For high-volume messages it is much cheaper than proto.Size.
 func SizeHint(m proto.Message) int {
-	const fields = 48 // the names' and lengths' own bytes, and small fields
+	const fields = 48 // tags, length prefixes and small fields
 	switch m := m.(type) {
 	case *adapterpb.ToAdapter:
 		switch k := m.GetKind().(type) {
@@ -86,13 +85,14 @@ func partsHint(parts []*adapterpb.Part) (n int) {
 	return n
 }
 
-// turns is how often other goroutines get their turn before a frame that has room is closed.
+// maxYields is the number of times Collect yields to other goroutines before it closes a frame
+// that still has room.
 const turns = 2
 
-// Collect returns first and the messages that wait in the queues, as many as fit into one
-// frame. Messages come in bursts, from goroutines that one answer or one ledger entry has
-// released, and a frame costs several times what a message in it costs. So those that can run
-// get their turn first, unless the message is urgent.
+// Collect returns first, followed by as many queued messages as fit into one frame. Messages
+// arrive in bursts, from goroutines unblocked by a single reply or ledger entry, and a frame
+// costs several times as much as a message within it. So unless first is urgent, Collect yields
+// to let runnable goroutines add their messages.
 func Collect[M proto.Message](first M, urgent bool, queues ...<-chan M) []M {
 	var frame Frame[M]
 	room := frame.Add(first)
@@ -109,11 +109,10 @@ func Collect[M proto.Message](first M, urgent bool, queues ...<-chan M) []M {
 	}
 }
 
-// framed is a stream of protocol 2.
+// framed is a stream that uses protocol 2.
 type framed[M any] interface{ sendFrame(messages []*M) error }
 
-// SendAll sends messages in their order: in one frame with protocol 2, one by one with
-// protocol 1.
+// SendAll sends messages in order: as one frame with protocol 2, or one by one with protocol 1.
 func SendAll[M any](stream interface{ Send(*M) error }, messages []*M) error {
 	if s, ok := stream.(framed[M]); ok {
 		return s.sendFrame(messages)
@@ -126,7 +125,7 @@ func SendAll[M any](stream interface{ Send(*M) error }, messages []*M) error {
 	return nil
 }
 
-// FramedClient is an adapter's client for protocol 2: Run speaks in frames.
+// FramedClient is an adapter client for protocol 2. Its Run method uses RunFramed.
 type FramedClient struct{ adapterpb.AdapterClient }
 
 // Run implements [adapterpb.AdapterClient].
@@ -160,8 +159,7 @@ func (s *clientStream) Recv() (*adapterpb.FromAdapter, error) {
 	})
 }
 
-// FramedServer is an adapter's server that speaks both protocols: what is sent to
-// RunFramed is served by Run.
+// FramedServer adds protocol 2 to an adapter server by implementing RunFramed on top of Run.
 type FramedServer struct{ adapterpb.AdapterServer }
 
 // RunFramed implements [adapterpb.AdapterServer].

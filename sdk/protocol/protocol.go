@@ -1,112 +1,110 @@
-// Package protocol has what runtime and adapter processes must agree on besides the messages
-// in sdk/proto: names, numbers and limits.
+// Package protocol defines the names, constants and limits shared by the runtime and adapter
+// processes, other than the messages in sdk/proto.
 //
-// It is for the runtime and for package sdk; authors of adapters in Go do not need it.
+// It is used by the runtime and package sdk. Authors of Go adapters do not need it.
 //
 // # Handshake
 //
-// An adapter prints one line to standard output when it can be connected to, in the form that
-// hashicorp/go-plugin has given it:
+// When an adapter is ready for a connection, it prints a hashicorp/go-plugin handshake line to
+// standard output:
 //
 //	1|VERSION|NETWORK|ADDRESS|grpc|CERTIFICATE
 //
-// VERSION is the newest version of the protocol that the adapter shares with the list in
-// [VersionsEnv]. The adapter listens on a socket ("unix" in the directory
-// PLUGIN_UNIX_SOCKET_DIR, or "tcp"), admits only the holder of the certificate in
-// PLUGIN_CLIENT_CERT, and puts its own into the line. Where [ConnectionEnv] is set, it may instead
-// serve gRPC without TLS on that descriptor, with NETWORK "inherited" and the descriptor's number
-// as ADDRESS.
+// VERSION is the highest protocol version in [VersionsEnv] that the adapter supports. The
+// adapter listens on a socket ("unix" in the directory PLUGIN_UNIX_SOCKET_DIR, or "tcp"),
+// accepts only the client certificate in PLUGIN_CLIENT_CERT, and prints its own as CERTIFICATE.
+// If [ConnectionEnv] is set, it may instead serve gRPC without TLS on that file descriptor, with
+// "inherited" as NETWORK and the descriptor's number as ADDRESS.
 package protocol
 
 import "google.golang.org/grpc"
 
 const (
-	// MaxMessageBytes bounds one message towards the adapter. Content larger than a few
-	// hundred KiB goes through the spool instead.
+	// MaxMessageBytes is the maximum size of a message sent to an adapter. Content larger than a
+	// few hundred KiB goes through the spool instead.
 	MaxMessageBytes = 16 << 20
-	// WindowBytes is the flow control's window of stream and connection, in both directions:
-	// as much as a few messages of the largest inline content. That it is set also spares
-	// the pings by which gRPC would look for one.
+	// WindowBytes is the flow control window for streams and connections, in both directions. It
+	// fits a few messages with the largest inline content. A fixed window also disables the
+	// pings that gRPC uses to estimate one.
 	WindowBytes = 1 << 20
-	// LogLevelEnv may hold the lowest level that an adapter logs: debug, info (the
-	// default), warn or error.
+	// LogLevelEnv optionally sets an adapter's minimum log level: debug, info (the default),
+	// warn or error.
 	LogLevelEnv = "FAIRLEAD_LOG_LEVEL"
-	// DescribedEnv is set if the runtime has the description of this very binary. Then the
-	// adapter may leave the schemas out when it describes itself, as {}.
+	// DescribedEnv is set if the runtime already has the description of this exact binary. The
+	// adapter may then return {} in place of its schemas.
 	DescribedEnv = "FAIRLEAD_DESCRIBED"
-	// ConnectionEnv may hold the number of a descriptor: one end of a pair of sockets, whose
-	// other end the runtime has. An adapter may serve there instead of listening.
+	// ConnectionEnv optionally holds the file descriptor of a socket that is already connected
+	// to the runtime. An adapter may serve on it instead of listening.
 	ConnectionEnv = "FAIRLEAD_CONNECTION"
-	// Inherited stands in the handshake line in the place of a network, if the adapter serves
-	// on the connection that it has inherited. The descriptor's number is the address.
+	// Inherited is the network in the handshake line of an adapter that serves on its inherited
+	// connection. The address is the descriptor's number.
 	Inherited = "inherited"
 )
 
-// Keywords that the schema of an endpoint's properties may have besides those of
-// JSON Schema.
+// Fairlead's extensions to JSON Schema, used in the schemas of endpoint properties.
 const (
-	// ReachKeyword is true at a property that holds network addresses: host,
-	// host:port or URLs, separated by commas.
+	// ReachKeyword is true on a property that holds network addresses: a comma-separated list of
+	// host, host:port or URL values.
 	ReachKeyword = "x-fairlead-reach"
-	// ReachPortsKeyword has the ports for addresses that name none: an object whose
-	// key "" has the usual one, and whose keys such as "tls=implicit" have the one for
-	// endpoints where that property has that value. The ports are strings.
+	// ReachPortsKeyword holds the default ports, as an object with string values. The key ""
+	// gives the usual port. A key such as "tls=implicit" gives the port to use when that
+	// property has that value.
 	ReachPortsKeyword = "x-fairlead-default-ports"
-	// ReachInsteadKeyword is true at a property that, where it is set, holds the only
-	// addresses that the endpoint connects to: a proxy's.
+	// ReachInsteadKeyword is true on a property that holds a proxy's address. If the property is
+	// set, the endpoint connects only to that address.
 	ReachInsteadKeyword = "x-fairlead-reach-instead"
-	// LatestOnlyKeyword marks a property that is true where each message may replace
-	// the one before. Its value is "NAME PROPERTY=VALUE": without that property a new
-	// deployment may not have the same NAME for all messages where PROPERTY has that
-	// VALUE.
+	// LatestOnlyKeyword marks a boolean property that allows each message to overwrite the
+	// previous one. Its value is "NAME PROPERTY=VALUE". Unless the marked property is set, a new
+	// deployment may not give all messages the same NAME when PROPERTY equals VALUE.
 	LatestOnlyKeyword = "x-fairlead-latest-only"
-	// SourceKeyword is true at a property that is part of a source's identity.
+	// SourceKeyword is true on a property that is part of a source's identity.
 	SourceKeyword = "x-fairlead-source"
-	// DestinationKeyword is true at a property of a send port that is part of its destination's
-	// identity, or [DestinationPath] if the property is a path, which is compared in its shortest
-	// form.
+	// DestinationKeyword is true on a send port property that is part of the destination's
+	// identity. It is [DestinationPath] if the property is a path, which is cleaned before
+	// comparison.
 	DestinationKeyword = "x-fairlead-destination"
 	DestinationPath    = "path"
-	// CommandKeyword is true at a property that holds a program and its arguments, as a list of
-	// strings. The runtime confines the program to the node's secrets.command_dir.
+	// CommandKeyword is true on a property that holds a program and its arguments as a list of
+	// strings. The runtime only allows programs in the node's secrets.command_dir.
 	CommandKeyword = "x-fairlead-command"
-	// ReadsKeyword has, at the schema of a receive location as a whole, an object that says which
-	// properties select the items that the location reads. The object is a sdk.Reads.
+	// ReadsKeyword, at the top level of a receive schema, holds an sdk.Reads object that names
+	// the properties that select which items the location reads.
 	ReadsKeyword = "x-fairlead-reads"
-	// SeveralPartsKeyword has the values of a property with which a receive location's
-	// messages may have several parts. OnePartKeyword is true in the schema of a sending side
-	// that takes messages of one part only.
+	// SeveralPartsKeyword lists the values of a receive property that can produce multipart
+	// messages. OnePartKeyword is true in the schema of a sending side that accepts only
+	// single-part messages.
 	SeveralPartsKeyword = "x-fairlead-several-parts"
 	OnePartKeyword      = "x-fairlead-one-part"
-	// SeveralRefusedKeyword names, beside SeveralPartsKeyword, properties that deployments from
-	// before it was known do not have: with one of them such a port is refused, not only told of.
+	// SeveralRefusedKeyword accompanies SeveralPartsKeyword. It lists properties that older
+	// deployments cannot contain. If one of them is set, a single-part port is an error instead
+	// of a warning.
 	SeveralRefusedKeyword = "x-fairlead-several-refused-with"
-	// ContextKeyword has, at the schema of a receive location as a whole, the names of the
-	// context properties of its items. One that ends with a dot is a family with free names.
+	// ContextKeyword, at the top level of a receive schema, lists the context properties of the
+	// location's items. A name that ends in a dot is a prefix.
 	ContextKeyword = "x-fairlead-context"
-	// SuspendedAtKeyword has, at the same place, texts that say where a suspended item lies. {{NAME}}
-	// stands for the endpoint's property NAME, and [ItemKey] for the item's key. The first text
-	// applies whose properties all have a value.
+	// SuspendedAtKeyword, at the top level of a receive schema, lists templates that describe
+	// where to find a suspended item. {{NAME}} expands to the endpoint property NAME, and
+	// [ItemKey] to the item's key. The first template whose properties are all set is used.
 	SuspendedAtKeyword = "x-fairlead-suspended-at"
 	ItemKey            = "item.key"
 )
 
-// Exit statuses of an adapter that ends itself.
+// Exit statuses of an adapter that terminates itself.
 const (
-	// ExitLeaseEnded: the lease's deadline passed without a renewal.
+	// ExitLeaseEnded means that the lease expired without being renewed.
 	ExitLeaseEnded = 75
-	// ExitOrphaned: standard input was closed, so the runtime is gone.
+	// ExitOrphaned means that standard input was closed, so the runtime has exited.
 	ExitOrphaned = 76
 )
 
-// Cookie and CookieValue are a variable of the environment that tells an adapter started by a
-// runtime from one started by a person. It is no security.
+// Cookie and CookieValue are the name and value of an environment variable that lets an adapter
+// detect whether the runtime or a user started it. They are not a security measure.
 const (
 	Cookie      = "FAIRLEAD_ADAPTER"
 	CookieValue = "6f1c3f0c-9d52-4c36-a7a5-0d1b7d8e5a10"
 )
 
-// NewServer makes the adapter's gRPC server with the limits of this package.
+// NewServer creates an adapter's gRPC server with the limits defined in this package.
 func NewServer(opts []grpc.ServerOption) *grpc.Server {
 	return grpc.NewServer(append(opts, grpc.MaxRecvMsgSize(MaxFrameBytes),
 		grpc.InitialWindowSize(WindowBytes), grpc.InitialConnWindowSize(WindowBytes))...)

@@ -8,25 +8,24 @@ import (
 )
 
 const (
-	// EmbeddedQueue stands for the queue server of the node on which an adapter runs, in a
-	// property that holds addresses.
+	// EmbeddedQueue is the address that refers to the queue server on the adapter's own node.
 	EmbeddedQueue = "embedded:"
-	// QueueServerEnv names the file with the QueueAccess, in an adapter's environment. It is
-	// missing where the node has no queue server.
+	// QueueServerEnv is the environment variable that holds the path of the QueueAccess file. It
+	// is unset if the node has no queue server.
 	QueueServerEnv = "FAIRLEAD_QUEUE_SERVER"
 )
 
-// QueueAccess is how to reach the node's queue server. It changes when the server starts anew, so
-// adapters read the file for every connection.
+// QueueAccess holds the connection settings for the node's queue server. They change when the
+// server restarts, so adapters must reread the file for every connection.
 type QueueAccess struct {
 	Address  string `json:"address"`
 	User     string `json:"user"`
 	Password string `json:"password"`
-	// Replicas is on how many servers a queue has to be.
+	// Replicas is the required number of replicas for each queue.
 	Replicas int `json:"replicas"`
 }
 
-// ReadQueueAccess reads the file that QueueServerEnv names.
+// ReadQueueAccess reads the file named by QueueServerEnv.
 func ReadQueueAccess() (QueueAccess, error) {
 	path := os.Getenv(QueueServerEnv)
 	if path == "" {
@@ -34,20 +33,20 @@ func ReadQueueAccess() (QueueAccess, error) {
 	}
 	data, err := os.ReadFile(path)
 	if errors.Is(err, os.ErrNotExist) {
-		return QueueAccess{}, errors.New("this node's queue server does not run now; `fairlead status` says why, and `fairlead cluster settings` whether queue_server is enabled")
+		return QueueAccess{}, errors.New("this node's queue server is not running; run `fairlead status` to see why, and `fairlead cluster settings` to check that queue_server is enabled")
 	}
 	if err != nil {
-		return QueueAccess{}, fmt.Errorf("access to the queue server: %w", err)
+		return QueueAccess{}, fmt.Errorf("read queue server credentials: %w", err)
 	}
 	var a QueueAccess
 	if err := json.Unmarshal(data, &a); err != nil || a.Address == "" {
-		return QueueAccess{}, fmt.Errorf("access to the queue server: %s is damaged", path)
+		return QueueAccess{}, fmt.Errorf("read queue server credentials: %s is corrupt", path)
 	}
 	return a, nil
 }
 
-// QueueKindKey is a key of a stream's metadata in the queue server, and QueueKind its value for a
-// queue: what every reader has settled is removed from those, after a while.
+// QueueKindKey is a stream metadata key in the queue server, and QueueKind is its value for a
+// queue. Messages in a queue are eventually deleted once every reader has settled them.
 const (
 	QueueKindKey = "fairlead"
 	QueueKind    = "queue"

@@ -6,20 +6,20 @@ import (
 	"strings"
 )
 
-// ProtocolVersion is the newest version of the protocol in sdk/proto. It changes only
-// when an old peer could misunderstand a new one. Both sides speak every version from
-// 1 on, and use the newest that they share.
+// ProtocolVersion is the latest version of the protocol in sdk/proto. It changes only when an
+// old peer could misinterpret a new one. Both sides support every version from 1 up, and use the
+// highest that they have in common.
 const ProtocolVersion = 2
 
-// VersionsEnv has the versions that the runtime speaks, separated by commas. The adapter
-// names the one that it has chosen in the handshake line.
+// VersionsEnv holds a comma-separated list of the versions that the runtime supports. The
+// adapter announces its choice in the handshake line.
 const VersionsEnv = "PLUGIN_PROTOCOL_VERSIONS"
 
-// Framed reports whether this process speaks protocol 2. With FAIRLEAD_ADAPTER_PROTOCOL=1
-// in the environment it does not, so that all tests can be run with both.
+// Framed reports whether this process supports protocol 2. Setting FAIRLEAD_ADAPTER_PROTOCOL=1
+// disables it, so that all tests can run with either version.
 func Framed() bool { return os.Getenv("FAIRLEAD_ADAPTER_PROTOCOL") != "1" }
 
-// Offered is the runtime's text for VersionsEnv.
+// Offered returns the runtime's value for VersionsEnv.
 func Offered() string {
 	if Framed() {
 		return "1,2"
@@ -27,8 +27,8 @@ func Offered() string {
 	return "1"
 }
 
-// Choose returns the newest version that this package speaks and that was offered, and 1 if
-// there is none: the runtime then says what does not fit.
+// Choose returns the highest offered version that this package supports. If there is none, it
+// returns 1 and leaves it to the runtime to report the mismatch.
 func Choose(offered string) int {
 	chosen := 1
 	for text := range strings.SplitSeq(offered, ",") {

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// HostPort is a server's address with its port: that of the protocol if the address has none.
+// HostPort returns address as host:port, using protocolPort if it has no port.
 func HostPort(address, protocolPort string) (string, error) {
 	if strings.ContainsAny(address, " \r\n\x00/\\") {
 		return "", fmt.Errorf("%q is not an address", address)

@@ -14,11 +14,11 @@ import (
 	"golang.org/x/net/proxy"
 )
 
-// headerMax bounds what an HTTP proxy may answer, in bytes.
+// headerMax is the maximum size of an HTTP proxy's response header, in bytes.
 const headerMax = 64 << 10
 
-// askSOCKS lets the library speak on a connection that we keep: what it returns hides
-// that the connection can be closed by halves.
+// handshakeSOCKS performs the SOCKS5 handshake on conn. It discards the connection that the
+// library returns, because that wrapper hides CloseWrite.
 func (d *Dialer) askSOCKS(ctx context.Context, conn net.Conn, address string) error {
 	var login *proxy.Auth
 	if d.props.ProxyUser != "" {
@@ -30,7 +30,7 @@ func (d *Dialer) askSOCKS(ctx context.Context, conn net.Conn, address string) er
 	}
 	inContext, ok := dialer.(proxy.ContextDialer)
 	if !ok {
-		return fmt.Errorf("socks5: %T knows no context", dialer)
+		return fmt.Errorf("socks5: %T does not implement DialContext", dialer)
 	}
 	if _, err := inContext.DialContext(ctx, "tcp", address); err != nil {
 		return fmt.Errorf("%w%s", err, socksHint(err))
@@ -43,14 +43,14 @@ func socksHint(err error) string {
 	case strings.Contains(text, "no acceptable authentication methods"), strings.Contains(text, "username/password"):
 		return "; check proxy_user and proxy_password"
 	case strings.Contains(text, "not allowed by ruleset"):
-		return "; the proxy's administrator has to allow the address and port"
+		return "; ask the proxy's administrator to allow this address and port"
 	case strings.Contains(text, "unexpected protocol version"):
-		return "; is it an http proxy?"
+		return "; check whether it is an http proxy"
 	}
 	return ""
 }
 
-// made dials by returning a connection that is there.
+// existingConn is a dialer that returns an established connection.
 type made struct{ conn net.Conn }
 
 func (m made) Dial(string, string) (net.Conn, error) { return m.conn, nil }
@@ -67,12 +67,12 @@ func (d *Dialer) askHTTP(conn net.Conn, address string) error {
 	if err := request.Write(conn); err != nil {
 		return err
 	}
-	// Byte by byte: what follows the header is the server's, and must stay on the
-	// connection. There is no body to close after CONNECT.
+	// Read one byte at a time, because anything after the header comes from the server and must
+	// stay on the connection. A CONNECT response has no body to close.
 	answer := bufio.NewReader(bytewise{io.LimitReader(conn, headerMax)})
 	response, err := http.ReadResponse(answer, request) //nolint:bodyclose // it would be the tunnel
 	if err != nil {
-		return fmt.Errorf("read the answer to CONNECT: %w", err)
+		return fmt.Errorf("read the CONNECT response: %w", err)
 	}
 	hint := ""
 	switch code := response.StatusCode; {
@@ -81,12 +81,12 @@ func (d *Dialer) askHTTP(conn net.Conn, address string) error {
 	case code == http.StatusProxyAuthRequired || code == http.StatusUnauthorized:
 		hint = "; check proxy_user and proxy_password"
 	case code == http.StatusForbidden || code == http.StatusMethodNotAllowed:
-		hint = "; the proxy's administrator has to allow CONNECT to the address and port"
+		hint = "; ask the proxy's administrator to allow CONNECT to this address and port"
 	}
-	return fmt.Errorf("it answers %s%s", response.Status, hint)
+	return fmt.Errorf("the proxy returned %s%s", response.Status, hint)
 }
 
-// bytewise returns one byte at a time.
+// oneByteReader reads one byte at a time.
 type bytewise struct{ io.Reader }
 
 // Read implements io.Reader.

@@ -1,9 +1,9 @@
-// Package proxy makes connections by way of a proxy, for adapters whose servers are not
-// reachable from the node itself: SOCKS5 (RFC 1928, RFC 1929) and HTTP CONNECT (RFC 9110,
-// section 9.3.6). An adapter embeds [Proxy] in its properties and dials by its [Dialer].
+// Package proxy lets adapters connect to their servers through a SOCKS5 (RFC 1928, RFC 1929) or
+// HTTP CONNECT (RFC 9110, section 9.3.6) proxy. An adapter embeds [Proxy] in its properties and
+// connects with its [Dialer].
 //
-// The proxy is told the server's name, and resolves it. What goes through is not changed:
-// TLS and SSH are spoken with the server itself.
+// The proxy resolves the server's name. Traffic passes through unchanged, so TLS and SSH are end
+// to end.
 package proxy
 
 import (
@@ -18,26 +18,26 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// The kinds of proxy, as the scheme of the property says them.
+// Proxy types, as URL schemes.
 const (
 	socks5      = "socks5"
 	httpConnect = "http"
 )
 
-// credentialMax is what SOCKS5 has room for (RFC 1929).
+// credentialMax is the maximum length of a SOCKS5 user name or password (RFC 1929).
 const credentialMax = 255
 
-// Proxy are the properties. Without proxy connections are made directly.
+// Proxy holds an endpoint's proxy properties. If no proxy is set, connections are direct.
 type Proxy struct {
-	Proxy         string     `json:"proxy,omitempty" reach:"1080,instead" jsonschema_description:"Proxy to reach the server by: socks5://host:port, or http://host:port (CONNECT). It resolves the server's name. The node itself need reach the proxy only."`
-	ProxyUser     string     `json:"proxy_user,omitempty" jsonschema_description:"Name to log in with at the proxy."`
-	ProxyPassword sdk.Secret `json:"proxy_password,omitempty" jsonschema_description:"Password of proxy_user."`
+	Proxy         string     `json:"proxy,omitempty" reach:"1080,instead" jsonschema_description:"Proxy for connections to the server: socks5://host:port or http://host:port (CONNECT). The proxy resolves the server's name, so the node only needs to reach the proxy."`
+	ProxyUser     string     `json:"proxy_user,omitempty" jsonschema_description:"User name for the proxy."`
+	ProxyPassword sdk.Secret `json:"proxy_password,omitempty" jsonschema_description:"Password for proxy_user."`
 }
 
-// Used reports whether there is a proxy.
+// Used reports whether a proxy is configured.
 func (p Proxy) Used() bool { return p.Proxy != "" }
 
-// Problems are what is wrong with the properties, as [sdk.PropertyError] values.
+// Problems validates the properties and returns any problems as [sdk.PropertyError] values.
 func (p Proxy) Problems() []error {
 	var errs []error
 	add := func(property, format string, args ...any) {
@@ -46,10 +46,10 @@ func (p Proxy) Problems() []error {
 	user, password := p.ProxyUser, p.ProxyPassword.Reveal()
 	if !p.Used() {
 		if user != "" {
-			add("proxy_user", "has no effect without proxy; set proxy, or take it away")
+			add("proxy_user", "has no effect without proxy; set proxy or remove proxy_user")
 		}
 		if password != "" {
-			add("proxy_password", "has no effect without proxy; set proxy, or take it away")
+			add("proxy_password", "has no effect without proxy; set proxy or remove proxy_password")
 		}
 		return errs
 	}
@@ -61,51 +61,51 @@ func (p Proxy) Problems() []error {
 	case password != "" && user == "":
 		add("proxy_password", "has no effect without proxy_user; set proxy_user")
 	case kind == socks5 && user != "" && password == "":
-		add("proxy_password", "is missing; socks5 has no login by name alone")
+		add("proxy_password", "is missing; socks5 requires a password when proxy_user is set")
 	case len(password) > credentialMax:
-		add("proxy_password", "has %d bytes, at most %d are possible", len(password), credentialMax)
+		add("proxy_password", "is %d bytes long; the limit is %d", len(password), credentialMax)
 	case strings.ContainsAny(password, "\r\n\x00"):
-		add("proxy_password", "contains a line break or a NUL; a password from a file may end in one")
+		add("proxy_password", "contains a line break or a NUL; if it comes from a file, check for a trailing newline")
 	}
 	switch {
 	case len(user) > credentialMax:
-		add("proxy_user", "has %d bytes, at most %d are possible", len(user), credentialMax)
+		add("proxy_user", "is %d bytes long; the limit is %d", len(user), credentialMax)
 	case strings.ContainsAny(user, "\r\n\x00"):
 		add("proxy_user", "contains a line break or a NUL")
 	case kind == httpConnect && strings.Contains(user, ":"):
-		add("proxy_user", "contains a colon, which a login at an http proxy cannot have (RFC 7617)")
+		add("proxy_user", "contains a colon, which HTTP basic authentication does not allow (RFC 7617)")
 	}
 	return errs
 }
 
-// parse takes the property apart. Its errors do not repeat what may hold a password.
+// parse parses the proxy URL. Its errors never include text that may contain a password.
 func (p Proxy) parse() (kind, address string, err error) {
 	u, err := url.Parse(p.Proxy)
-	const want = "want socks5://host:port or http://host:port"
+	const want = "use socks5://host:port or http://host:port"
 	switch {
 	case err != nil:
 		return "", "", errors.New("is not a URL; " + want)
 	case u.User != nil:
-		return "", "", errors.New("holds a login; put it into proxy_user and proxy_password")
+		return "", "", errors.New("must not contain credentials; set proxy_user and proxy_password instead")
 	case u.Scheme != socks5 && u.Scheme != httpConnect:
-		return "", "", fmt.Errorf("%q is not a kind of proxy that is known; %s", u.Scheme, want)
+		return "", "", fmt.Errorf("unsupported proxy type %q; %s", u.Scheme, want)
 	case u.Hostname() == "" || u.Port() == "":
 		return "", "", fmt.Errorf("%q lacks a host or a port; %s", p.Proxy, want)
 	case strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "":
-		return "", "", fmt.Errorf("%q has more than a host and a port; %s", p.Proxy, want)
+		return "", "", fmt.Errorf("%q must not have a path, query or fragment; %s", p.Proxy, want)
 	}
 	return u.Scheme, u.Host, nil
 }
 
-// Dialer makes connections, directly or by a proxy.
+// Dialer opens connections, directly or through a proxy.
 type Dialer struct {
 	props         Proxy
 	kind, address string
 	timeout       time.Duration
 }
 
-// Dialer returns the dialer of the properties. Each connection has to be made within
-// the timeout, with all that is said to the proxy.
+// Dialer returns a dialer for these properties. The timeout applies to each connection attempt,
+// including the proxy handshake.
 func (p Proxy) Dialer(timeout time.Duration) (*Dialer, error) {
 	d := &Dialer{props: p, timeout: timeout}
 	if !p.Used() {
@@ -118,10 +118,10 @@ func (p Proxy) Dialer(timeout time.Duration) (*Dialer, error) {
 	return d, nil
 }
 
-// DialContext connects to the address, as host:port. ctx is the one that the adapter's
-// method was given, or one derived from it: the connection is guarded ([sdk.Guard]).
-// It is a plain TCP connection also by a proxy, so that it can be closed by halves; its
-// RemoteAddr is then the proxy's.
+// DialContext connects to address (host:port) and wraps the connection with [sdk.Guard]. ctx
+// must be the context passed to the adapter's method, or derived from it. Even through a proxy,
+// the result is a plain TCP connection that supports CloseWrite; its RemoteAddr is then the
+// proxy's address.
 func (d *Dialer) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, d.timeout)
 	defer cancel()
@@ -133,17 +133,16 @@ func (d *Dialer) DialContext(ctx context.Context, network, address string) (net.
 		return nil, fmt.Errorf("connect to the proxy %s: %w", d.address, err)
 	}
 	if err := d.ask(ctx, conn, address); err != nil {
-		_ = conn.Close() // nothing was said on it to the server
-		return nil, fmt.Errorf("ask the proxy %s for %s: %w", d.address, address, d.withoutSecret(err))
+		_ = conn.Close() // nothing was sent to the server
+		return nil, fmt.Errorf("connect to %s through the proxy %s: %w", address, d.address, d.withoutSecret(err))
 	}
 	return conn, nil
 }
 
-// keepAlive keeps firewalls from forgetting a connection that is silent for a while, as the
-// control connection of FTP is during a transfer. A NOOP would do that too, but many servers
-// read no command then: its reply comes at any time, before or after that of the transfer,
-// and some close the connection. Idle is less than the minute after which the most impatient
-// firewalls forget.
+// keepAlive prevents firewalls from dropping idle connections, such as an FTP control connection
+// during a transfer. Sending NOOP is not an option: many servers do not read commands during a
+// transfer, so the reply may come before or after the transfer's reply, and some close the
+// connection. Idle is below one minute, the shortest idle timeout that firewalls use.
 var keepAlive = net.KeepAliveConfig{Enable: true, Idle: 30 * time.Second, Interval: 15 * time.Second, Count: 6}
 
 func tcp(ctx context.Context, network, address string) (net.Conn, error) {
@@ -154,7 +153,7 @@ func tcp(ctx context.Context, network, address string) (net.Conn, error) {
 	return sdk.Guard(ctx, conn), nil
 }
 
-// ask has the proxy connect to the address. It ends with the context.
+// handshake asks the proxy to connect to address. It is aborted when ctx is done.
 func (d *Dialer) ask(ctx context.Context, conn net.Conn, address string) error {
 	if err := conn.SetDeadline(time.Now().Add(d.timeout)); err != nil {
 		return err
@@ -168,7 +167,7 @@ func (d *Dialer) ask(ctx context.Context, conn net.Conn, address string) error {
 	}
 	if !stop() {
 		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-			return fmt.Errorf("no answer within %v: %w", d.timeout, context.Cause(ctx))
+			return fmt.Errorf("no response within %v: %w", d.timeout, context.Cause(ctx))
 		}
 		return context.Cause(ctx)
 	}
@@ -178,7 +177,7 @@ func (d *Dialer) ask(ctx context.Context, conn net.Conn, address string) error {
 	return conn.SetDeadline(time.Time{})
 }
 
-// withoutSecret is for proxies that repeat what they refuse.
+// redact removes the password from an error, because some proxies echo rejected requests.
 func (d *Dialer) withoutSecret(err error) error {
 	text := err.Error()
 	if secret := d.props.ProxyPassword.Reveal(); secret != "" && strings.Contains(text, secret) {

@@ -1,7 +1,8 @@
-// Package wire connects the runtime and adapter processes through hashicorp/go-plugin: the
-// handshake, the two plugin sets, and the names, numbers and limits of package protocol.
+// Package wire connects the runtime and adapter processes through hashicorp/go-plugin. It
+// defines the handshake and the client and server plugin sets, and re-exports constants from
+// package protocol.
 //
-// It is for the runtime and for package sdk; authors of adapters do not need it.
+// It is used by the runtime and package sdk. Adapter authors do not need it.
 package wire
 
 import (
@@ -18,7 +19,7 @@ import (
 // PluginName is the name under which the Adapter service is dispensed.
 const PluginName = "adapter"
 
-// These are those of package protocol.
+// Constants re-exported from package protocol.
 const (
 	ProtocolVersion     = protocol.ProtocolVersion
 	MaxMessageBytes     = protocol.MaxMessageBytes
@@ -33,13 +34,12 @@ const (
 	ExitOrphaned        = protocol.ExitOrphaned
 )
 
-// Handshake tells a plugin started by a runtime from one started by a person. It
-// is no security. The protocol's version is negotiated by [ClientPlugins] and
-// [ServerPlugins].
+// Handshake lets a plugin detect whether the runtime or a user started it. It is not a security
+// measure. [ClientPlugins] and [ServerPlugins] negotiate the protocol version.
 var Handshake = plugin.HandshakeConfig{MagicCookieKey: protocol.Cookie, MagicCookieValue: protocol.CookieValue}
 
-// ClientPlugins is the runtime's side, for plugin.ClientConfig.VersionedPlugins.
-// Dispensing [PluginName] gives an [adapterpb.AdapterClient].
+// ClientPlugins returns the runtime's value for plugin.ClientConfig.VersionedPlugins. Dispensing
+// [PluginName] returns an [adapterpb.AdapterClient].
 func ClientPlugins() map[int]plugin.PluginSet {
 	all := map[int]plugin.PluginSet{1: {PluginName: clientPlugin{}}}
 	if protocol.Framed() {
@@ -48,13 +48,13 @@ func ClientPlugins() map[int]plugin.PluginSet {
 	return all
 }
 
-// ServerPlugins is the adapter's side, for plugin.ServeConfig.VersionedPlugins.
+// ServerPlugins returns the adapter's value for plugin.ServeConfig.VersionedPlugins.
 func ServerPlugins(s adapterpb.AdapterServer) map[int]plugin.PluginSet {
 	both := plugin.PluginSet{PluginName: serverPlugin{server: protocol.FramedServer{AdapterServer: s}}}
 	return map[int]plugin.PluginSet{1: both, 2: both}
 }
 
-// NewServer is that of package protocol.
+// NewServer calls [protocol.NewServer].
 func NewServer(opts []grpc.ServerOption) *grpc.Server { return protocol.NewServer(opts) }
 
 type clientPlugin struct {
@@ -73,9 +73,9 @@ func (p clientPlugin) GRPCClient(_ context.Context, _ *plugin.GRPCBroker, conn *
 	return client, nil
 }
 
-// GRPCServer fails: the runtime serves no adapters.
+// GRPCServer always fails, because the runtime is only a client.
 func (clientPlugin) GRPCServer(*plugin.GRPCBroker, *grpc.Server) error {
-	return errors.New("wire: this is the client's side")
+	return errors.New("wire: GRPCServer called on the client plugin")
 }
 
 type serverPlugin struct {
@@ -85,9 +85,9 @@ type serverPlugin struct {
 
 var _ plugin.GRPCPlugin = serverPlugin{}
 
-// GRPCClient fails: an adapter calls nobody.
+// GRPCClient always fails, because an adapter is only a server.
 func (serverPlugin) GRPCClient(context.Context, *plugin.GRPCBroker, *grpc.ClientConn) (any, error) {
-	return nil, errors.New("wire: this is the server's side")
+	return nil, errors.New("wire: GRPCClient called on the server plugin")
 }
 
 // GRPCServer registers the adapter.

@@ -1,5 +1,5 @@
-// Package inproc lets sdk/adaptertest serve an adapter inside a test's process,
-// where an exit must not end the process. It is not part of the SDK's surface.
+// Package inproc lets sdk/adaptertest serve an adapter inside a test process, where the SDK must
+// not call os.Exit. It is not part of the SDK's public API.
 package inproc
 
 import (
@@ -8,14 +8,13 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// Options are what a process does otherwise.
+// Options replace the process-wide facilities that the SDK normally uses.
 type Options struct {
-	// Exit is called where a process would end at once. Everything of the session
-	// is cancelled directly after.
+	// Exit is called in place of os.Exit. The session is canceled right after it returns.
 	Exit func(code int)
 	Log  *slog.Logger
 }
 
-// NewServer is set by package sdk. Its argument is an sdk.Adapter. Each server
-// stands for one process: it can Run once.
+// NewServer is set by package sdk. adapter must be an sdk.Adapter. Each server represents one
+// process, so Run can be called only once.
 var NewServer func(adapter any, o Options) (adapterpb.AdapterServer, error)
