@@ -36,7 +36,7 @@ func TestBatcherSettlesCountOnlyAfterFlush(t *testing.T) {
 		time.Sleep(flushAfter + time.Second)
 		synctest.Wait()
 		if flushes != 0 || r.settledText() != "" {
-			t.Errorf("%d flushes, settled %q while a reading was under way", flushes, r.settledText())
+			t.Errorf("%d flushes, settled %q while a read was in flight", flushes, r.settledText())
 		}
 		close(release)
 		synctest.Wait()
@@ -47,7 +47,7 @@ func TestBatcherSettlesCountOnlyAfterFlush(t *testing.T) {
 	})
 }
 
-func TestFailedFlushSettlesAgainFromAFreshListing(t *testing.T) {
+func TestFailedFlushRetriesAfterRelisting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &batcher{}
 		b.fake = listing()
@@ -68,7 +68,7 @@ func TestFailedFlushSettlesAgainFromAFreshListing(t *testing.T) {
 		}
 		b.flush = func(context.Context) error {
 			if session++; session == 2 {
-				left = []string{"stayed"} // the connection broke in the middle
+				left = []string{"stayed"} // the connection broke midway
 				return errTest
 			}
 			left = nil

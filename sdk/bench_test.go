@@ -19,7 +19,7 @@ const (
 	benchSize   = 1 << 10
 )
 
-// benchStream is a stream without a wire: what the SDK itself costs.
+// benchStream is an in-memory stream, so that benchmarks measure only the SDK.
 type benchStream struct {
 	ctx  context.Context
 	toCh chan *adapterpb.ToAdapter
@@ -59,8 +59,8 @@ func startBench(b *testing.B, a Adapter, e *adapterpb.Endpoint, got func(*adapte
 	return st
 }
 
-// BenchmarkOffer is the way of a pushed item of 1 KiB: deliver, the offer with its
-// content or a take, the verdict, Settled.
+// BenchmarkOffer measures the full path of a 1 KiB pushed item: deliver, an offer with inline
+// content or a take, the verdict, and Settled.
 func BenchmarkOffer(b *testing.B) {
 	for _, way := range []struct {
 		name   string
@@ -100,7 +100,7 @@ func BenchmarkOffer(b *testing.B) {
 	}
 }
 
-// delivering delivers n items, as many at once as it may.
+// delivering returns a source that delivers n items with maximum concurrency.
 func delivering(n int) *fakePushed {
 	data := bytes.Repeat([]byte{'x'}, benchSize)
 	return &fakePushed{run: func(ctx context.Context, deliver Deliver) error {
@@ -124,7 +124,7 @@ func delivering(n int) *fakePushed {
 	}}
 }
 
-// BenchmarkPort is the way of a message of 1 KiB to a sink.
+// BenchmarkPort measures sending a 1 KiB message to a sink.
 func BenchmarkPort(b *testing.B) {
 	f := &fakeSink{send: func(_ context.Context, m *Message) error {
 		r, err := m.Body().Open()
@@ -150,7 +150,7 @@ func BenchmarkPort(b *testing.B) {
 		call++
 		st.toCh <- &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Send{Send: &adapterpb.Send{Call: call, Port: "out", Message: m}}}
 	}
-	for range benchWindow { // until the last is answered
+	for range benchWindow { // wait for the last reply
 		slots <- struct{}{}
 	}
 }

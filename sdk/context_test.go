@@ -9,7 +9,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
-func TestAnAdapterDeclaresWhatItKnowsOfItsItems(t *testing.T) {
+func TestDescribeIncludesContextAndSuspendedAt(t *testing.T) {
 	type none struct{}
 	a := Adapter{Name: "webdav", Version: "1.0.0", Context: FileContext("webdav"), Receive: Polled(func(context.Context, none, Env) (PolledSource, error) { return nil, nil }, SuspendedAt("on {{server}}: {{item.key}}", "elsewhere"))}
 	d, err := newServer(a, hooks{}).Describe(t.Context(), nil)
@@ -30,12 +30,12 @@ func TestAnAdapterDeclaresWhatItKnowsOfItsItems(t *testing.T) {
 	}
 }
 
-func TestTemplatesTakePropertiesOfOtherAdapters(t *testing.T) {
+func TestTemplatesAcceptThirdPartyProperties(t *testing.T) {
 	tpl, err := ParseTemplate("{{webdav.name}}-{{ftp.name}}")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if got := tpl.Foreign(); !slices.Equal(got, []string{"webdav.name"}) {
-		t.Errorf("foreign are %q", got)
+		t.Errorf("Foreign() = %q", got)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 )
 
-func TestKeysTravelUnchangedOrStayDifferent(t *testing.T) {
+func TestWireKeyPreservesPlainKeysAndAvoidsCollisions(t *testing.T) {
 	for _, key := range []string{"a", "grün|12|x", "100%", strings.Repeat("k", 1024)} {
 		if got := wireKey(key); got != key {
 			t.Errorf("%q became %q", key, got)
@@ -41,7 +41,7 @@ func FuzzWireKey(f *testing.F) {
 	})
 }
 
-func TestErrorsKeepTheirKindAndAreCut(t *testing.T) {
+func TestWireErrorKeepsKindAndTruncates(t *testing.T) {
 	wrapped := fmt.Errorf("read: %w", Gone(errTest))
 	if e := wireError(wrapped); e.GetKind().String() != "GONE" || e.GetText() != "read: test error" {
 		t.Errorf("got %v", e)

@@ -139,7 +139,7 @@ func (s *server) Examine(ctx context.Context, r *adapterpb.ExamineRequest) (*ada
 func (s *server) examine(ctx context.Context, x *Examination, e *adapterpb.Endpoint) {
 	defer func() {
 		if p := recover(); p != nil {
-			x.fail("look", fmt.Errorf("the adapter panicked: %v", p))
+			x.fail("examine", fmt.Errorf("the adapter panicked: %v", p))
 		}
 	}()
 	env := Env{Endpoint: e.GetName(), MaxInFlight: max(int(e.GetMaxInFlight()), 1), Ordered: e.GetOrdered(), Log: slog.New(&warnings{x: x})}
@@ -149,7 +149,7 @@ func (s *server) examine(ctx context.Context, x *Examination, e *adapterpb.Endpo
 		return
 	}
 	defer func() { _ = closing() }() // nothing was changed, so an error does not matter
-	step := "look"
+	step := "examine"
 	switch at := opened.(type) {
 	case Examiner:
 		err = at.Examine(ctx, x)

@@ -15,7 +15,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-func TestASourceThatIsNoExaminerIsListed(t *testing.T) {
+func TestExamineFallsBackToList(t *testing.T) {
 	c := startChild(t)
 	found, err := c.client.Examine(t.Context(), &adapterpb.ExamineRequest{
 		Endpoint: &adapterpb.Endpoint{Name: "in", Receive: true, Properties: []byte("{}")}, Most: 5,
@@ -28,16 +28,16 @@ func TestASourceThatIsNoExaminerIsListed(t *testing.T) {
 	}
 }
 
-func TestAProcessThatServesExaminesNothing(t *testing.T) {
+func TestExamineAfterRunFails(t *testing.T) {
 	c := startChild(t)
 	c.run()
 	_, err := c.client.Examine(t.Context(), &adapterpb.ExamineRequest{Endpoint: &adapterpb.Endpoint{Receive: true, Properties: []byte("{}")}})
 	if status.Code(err) != codes.FailedPrecondition {
-		t.Errorf("%v, want that it runs", err)
+		t.Errorf("%v, want FailedPrecondition", err)
 	}
 }
 
-// curious is a source whose Examine does as told.
+// fakeExaminer is a source whose Examine calls do.
 type curious struct {
 	*fake
 	do     func(ctx context.Context, x *Examination) error
@@ -71,7 +71,7 @@ func examineWith(t *testing.T, most int, do func(env Env) func(context.Context, 
 	return found
 }
 
-func TestWhatAnExaminerNotesIsBoundedAndCounted(t *testing.T) {
+func TestExaminationLimitsAndCountsFindings(t *testing.T) {
 	found := examineWith(t, 2, func(env Env) func(context.Context, *Examination) error {
 		return func(_ context.Context, x *Examination) error {
 			env.Log.Info("not shown")
@@ -102,7 +102,7 @@ func TestWhatAnExaminerNotesIsBoundedAndCounted(t *testing.T) {
 	}
 }
 
-func TestAnExaminerThatPanicsIsAProblem(t *testing.T) {
+func TestExaminerPanicIsReported(t *testing.T) {
 	found := examineWith(t, 1, func(Env) func(context.Context, *Examination) error {
 		return func(_ context.Context, x *Examination) error {
 			x.Step("connect", "done")

@@ -14,13 +14,13 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// outboxProperties stand in a deployment under `endpoint:`.
+// outboxProperties are the settings under `endpoint:` in a deployment.
 type outboxProperties struct {
 	Directory string       `json:"directory" jsonschema:"required" jsonschema_description:"Absolute path of the folder."`
-	StableFor sdk.Duration `json:"stable_for" jsonschema:"default=2s" jsonschema_description:"How long a file must stay as it is before it is taken."`
+	StableFor sdk.Duration `json:"stable_for" jsonschema:"default=2s" jsonschema_description:"How long a file must stay unchanged before it is picked up."`
 }
 
-// Validate finds what the tags cannot say.
+// Validate checks the rules that struct tags cannot express.
 func (p outboxProperties) Validate() error {
 	if !filepath.IsAbs(p.Directory) {
 		return &sdk.PropertyError{Property: "directory", Problem: "is not an absolute path"}
@@ -28,11 +28,11 @@ func (p outboxProperties) Validate() error {
 	return nil
 }
 
-// outbox takes the files of a folder, and puts files into one.
+// outbox receives files from a folder and sends files to a folder.
 var outbox = sdk.Adapter{
 	Name:    "outbox",
 	Version: "1.0.0",
-	Summary: "Takes the files of a folder, and puts files into one.",
+	Summary: "Receives files from a folder and sends files to a folder.",
 	Receive: sdk.Polled(func(_ context.Context, p outboxProperties, _ sdk.Env) (sdk.PolledSource, error) {
 		return outboxFolder{p}, nil
 	}, sdk.Exclusive()),
@@ -68,7 +68,7 @@ func (f outboxFolder) List(context.Context) ([]sdk.Item, error) {
 	return items, nil
 }
 
-// outboxKey changes with the file.
+// outboxKey returns a key that changes whenever the file does.
 func outboxKey(info fs.FileInfo) string {
 	return fmt.Sprintf("%s|%d|%s", info.Name(), info.Size(), info.ModTime().UTC().Format(time.RFC3339Nano))
 }
@@ -85,7 +85,7 @@ func (f outboxFolder) Open(_ context.Context, item sdk.Item) (*sdk.Content, erro
 	return sdk.Body(file), nil
 }
 
-// Settle implements sdk.PolledSource: it looks at the file again and deletes it.
+// Settle implements sdk.PolledSource. It deletes the file unless it has changed.
 func (f outboxFolder) Settle(_ context.Context, item sdk.Item) error {
 	path := f.path(item.Handle.(string))
 	info, err := os.Stat(path)
@@ -95,8 +95,7 @@ func (f outboxFolder) Settle(_ context.Context, item sdk.Item) error {
 	return cmp.Or(err, os.Remove(path))
 }
 
-// Send implements sdk.Sink: the file appears whole or not at all, and under a name
-// that is the same at every attempt.
+// Send implements sdk.Sink. The file appears atomically, and every attempt uses the same name.
 func (f outboxFolder) Send(ctx context.Context, m *sdk.Message) error {
 	body, err := m.Body().Open()
 	if err != nil {
@@ -114,10 +113,10 @@ func (f outboxFolder) Send(ctx context.Context, m *sdk.Message) error {
 	return os.Rename(temporary.Name(), f.path(m.ID))
 }
 
-// Probe implements sdk.Prober: what has its final name has arrived, and what has the temporary
-// one alone has not. Where there is neither, a consumer may have taken the file.
+// Probe implements sdk.Prober. A file with the final name has arrived. If only the temporary
+// file exists, it has not. If neither exists, a consumer may have taken it.
 func (f outboxFolder) Probe(_ context.Context, m *sdk.Message) (sdk.Arrival, error) {
-	_, temporary := os.Stat(f.path("." + m.ID)) // first: it may be renamed between the two looks
+	_, temporary := os.Stat(f.path("." + m.ID)) // check this first: it may be renamed between the two calls
 	_, final := os.Stat(f.path(m.ID))
 	switch {
 	case final == nil:
@@ -133,7 +132,7 @@ func (f outboxFolder) Probe(_ context.Context, m *sdk.Message) (sdk.Arrival, err
 // Close implements sdk.PolledSource and sdk.Sink.
 func (f outboxFolder) Close() error { return nil }
 
-// A whole adapter. Its binary, fairlead-adapter-outbox, has one more line:
+// This example is a complete adapter. Its binary, fairlead-adapter-outbox, needs one more line:
 //
 //	func main() { sdk.Serve(outbox) }
 func Example() {

@@ -15,7 +15,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// slowReader gives so many bytes, a MiB at a time, each after a pause.
+// slowReader returns left bytes, pausing before each MiB.
 type slowReader struct {
 	left  int
 	pause time.Duration
@@ -35,19 +35,19 @@ func (r *slowReader) Read(p []byte) (int, error) {
 
 func (r *slowReader) Close() error { return nil }
 
-func TestHowFarALargeItemHasComeIsTold(t *testing.T) {
+func TestLargeItemReportsProgress(t *testing.T) {
 	const size = 32 << 20
 	for _, c := range []struct {
 		name    string
 		size    int64 // as listed
 		pause   time.Duration
 		content func(io.ReadCloser) *Content
-		want    string // MiB that are told
+		want    string // reported offsets, in MiB
 	}{
-		{"as it comes", size, 100 * time.Millisecond, Body, "4 8 12 16 20 24 28 32"},
-		{"a slow one only when the rest is near", size, 2 * time.Second, Body, "20 24 28 32"},
-		{"not without a size", -1, 0, Body, ""},
-		{"not if more parts may follow", size, 0, func(r io.ReadCloser) *Content {
+		{"fast source", size, 100 * time.Millisecond, Body, "4 8 12 16 20 24 28 32"},
+		{"slow source reports only near the end", size, 2 * time.Second, Body, "20 24 28 32"},
+		{"unknown size is not streamed", -1, 0, Body, ""},
+		{"multipart content is not streamed", size, 0, func(r io.ReadCloser) *Content {
 			return &Content{Parts: Body(r).Parts, Close: r.Close}
 		}, ""},
 	} {
@@ -72,7 +72,7 @@ func TestHowFarALargeItemHasComeIsTold(t *testing.T) {
 					}
 				}
 				if got := strings.Join(told, " "); got != c.want {
-					t.Errorf("told %q, want %q", got, c.want)
+					t.Errorf("reported %q, want %q", got, c.want)
 				}
 				if n := len(all(r, (*adapterpb.FromAdapter).GetContent)); n != 1 {
 					t.Errorf("%d contents, want one", n)
@@ -83,12 +83,12 @@ func TestHowFarALargeItemHasComeIsTold(t *testing.T) {
 	}
 }
 
-// follower is a sink that reads what it is sent.
+// fakeStreamingSink is a fakeSink that accepts streamed content.
 type follower struct{ fakeSink }
 
 func (follower) Follows() bool { return true }
 
-func TestASinkFollowsWhatGrows(t *testing.T) {
+func TestStreamingSinkReadsGrowingContent(t *testing.T) {
 	grown := func(available int) *adapterpb.Growth { return &adapterpb.Growth{Available: int64(available)} }
 	whole := func(size int) *adapterpb.Growth {
 		return &adapterpb.Growth{Available: int64(size), Sha256: []byte("sum")}
@@ -105,7 +105,7 @@ func TestASinkFollowsWhatGrows(t *testing.T) {
 		}
 		return err
 	}
-	copies := func(_ context.Context, m *Message) error { // as the system does it
+	copies := func(_ context.Context, m *Message) error { // uses the kernel's file copy
 		r, err := m.Body().Open()
 		if err != nil {
 			return err
@@ -131,13 +131,13 @@ func TestASinkFollowsWhatGrows(t *testing.T) {
 		want    string
 	}{
 		{"to the end", reads, []*adapterpb.Growth{grown(3), grown(8), whole(10)}, "ok"},
-		{"breaks off", reads, []*adapterpb.Growth{grown(3), {Broken: "reset"}}, "DISCONNECTED the source's content broke off: reset"},
-		{"shorter than listed", reads, []*adapterpb.Growth{whole(7)}, "DISCONNECTED the content has 7 bytes, and 10 were expected"},
+		{"source fails", reads, []*adapterpb.Growth{grown(3), {Broken: "reset"}}, "DISCONNECTED reading from the source was interrupted: reset"},
+		{"shorter than listed", reads, []*adapterpb.Growth{whole(7)}, "DISCONNECTED the content is 7 bytes long; expected 10"},
 		{"to the end, into a file", copies, []*adapterpb.Growth{grown(3), grown(8), whole(10)}, "ok"},
-		{"breaks off, into a file", copies, []*adapterpb.Growth{grown(3), {Broken: "reset"}}, "DISCONNECTED the source's content broke off: reset"},
+		{"source fails, into a file", copies, []*adapterpb.Growth{grown(3), {Broken: "reset"}}, "DISCONNECTED reading from the source was interrupted: reset"},
 		{"shorter than reported, into a file", copies, []*adapterpb.Growth{whole(12)}, "DISCONNECTED the spool file is shorter than reported"},
-		{"nothing more comes", reads, []*adapterpb.Growth{grown(3)}, "DISCONNECTED the source's content broke off: nothing more of the content has come for 2m0s"},
-		{"confirmed too early", func(context.Context, *Message) error { return nil }, nil, "RETRYABLE the adapter confirmed a message before it had read its end"},
+		{"source stalls", reads, []*adapterpb.Growth{grown(3)}, "DISCONNECTED reading from the source was interrupted: no content received for 2m0s"},
+		{"confirmed too early", func(context.Context, *Message) error { return nil }, nil, "RETRYABLE the adapter confirmed the message before reading all of its content"},
 		{"fails after the end", func(ctx context.Context, m *Message) error {
 			return errors.Join(reads(ctx, m), errTest)
 		}, []*adapterpb.Growth{whole(10)}, "RETRYABLE " + errTest.Error()},
@@ -173,7 +173,7 @@ func TestASinkFollowsWhatGrows(t *testing.T) {
 					t.Errorf("answer %q, want %q", got, c.want)
 				}
 				if len(r.s.growths.byCall) != 0 {
-					t.Error("the growth is still known after the send")
+					t.Error("the growth is still registered after the send")
 				}
 				r.end()
 			})

@@ -13,21 +13,20 @@ import (
 // leaseKey is the context key of the process's lease.
 type leaseKey struct{}
 
-// Guard returns the connection with every Write checked against the lease: after its
-// end nothing is written any more, and the process exits. The SDK checks the lease
-// before each call of an adapter, but a call may take many steps: a process that was
-// frozen in the middle of one, and wakes up when another node has taken over, must
-// not go on to the next step. Wrap every connection that an adapter dials, below TLS.
+// Guard fences a connection with the lease. Every Write checks the lease first; once it has
+// expired, nothing more is written and the process exits. Wrap every connection that an adapter
+// dials, below any TLS layer. The SDK checks the lease before it calls an adapter method, but a
+// process can freeze in the middle of a method and resume after another node has taken over.
 //
-// What was written and has not reached the peer dies with the process: the kernel
-// would go on to send it, also when a node that was cut off comes back long after
-// another has taken over. Close, while the lease is valid, still sends everything.
+// If the process dies, unsent data is discarded. Otherwise the kernel would still deliver it,
+// possibly when a partitioned node reconnects long after a failover. Close flushes all data as
+// long as the lease is valid.
 //
-// A peer that takes nothing of what is written for two minutes is given up, unless the
-// connection has a deadline for writing. How long an answer may take only its reader knows.
+// Unless the adapter sets its own write deadline, a write fails if the peer accepts no data for
+// two minutes. Guard sets no read deadline; that is up to the adapter.
 //
-// ctx is the one that the adapter's method was given, or one derived from it. With
-// any other, such as in tests of the adapter alone, c itself is returned.
+// ctx must be the context passed to the adapter's method, or derived from it. With any other
+// context, such as in a unit test, Guard returns c unchanged.
 func Guard(ctx context.Context, c net.Conn) net.Conn {
 	l, ok := ctx.Value(leaseKey{}).(*lease)
 	if !ok {
@@ -38,9 +37,9 @@ func Guard(ctx context.Context, c net.Conn) net.Conn {
 	return g
 }
 
-// CheckLease returns an error when the lease has ended; the process then exits. Call it between
-// the steps of a method, before each that has an effect and uses no guarded connection, such as
-// the rename of a local file. ctx is as for [Guard].
+// CheckLease returns an error if the lease has expired, in which case the process also exits.
+// Call it before each side effect that does not go through a guarded connection, such as
+// renaming a local file. ctx must meet the same condition as for [Guard].
 func CheckLease(ctx context.Context) error {
 	if l, ok := ctx.Value(leaseKey{}).(*lease); ok {
 		return l.check()
@@ -49,37 +48,38 @@ func CheckLease(ctx context.Context) error {
 }
 
 const (
-	// stalledAfter is how long a peer may take nothing of a piece.
+	// writeStallTimeout is how long a write may block on one chunk.
 	stalledAfter = 2 * time.Minute
-	// pieceBytes is what is written under one deadline.
+	// writeChunkBytes is the maximum number of bytes written under one deadline.
 	pieceBytes = 256 << 10
-	// renewEvery spares most writes the setting of a deadline.
+	// renewEvery limits how often the write deadline is extended, so that most writes skip that
+	// call.
 	renewEvery = 10 * time.Second
 )
 
 type guarded struct {
 	net.Conn
 	lease *lease
-	// deadline: the adapter has set one for writing. renewed is when this type did, in
-	// nanoseconds since processStart.
+	// deadline means that the adapter has set its own write deadline. renewed is when this type
+	// last extended the default one, in nanoseconds since processStart.
 	deadline atomic.Bool
 	renewed  atomic.Int64
 }
 
-// processStart is the zero of guarded.renewed.
+// processStart is the origin for guarded.renewed.
 var processStart = time.Now()
 
-// linger sets what becomes of unsent data when the socket is closed, by us or by the
-// end of the process: with 0 seconds it is thrown away and the connection is reset,
-// with a negative number the kernel sends it in the background. Only TCP has this, and
-// where it fails the lease is checked before every write all the same.
+// linger sets SO_LINGER, which controls what happens to unsent data when the socket is closed or
+// the process exits. With 0, the data is discarded and the connection is reset. With a negative
+// value, the kernel sends it in the background. This is best effort and applies only to TCP;
+// every write still checks the lease.
 func (g *guarded) linger(seconds int) {
 	if tcp, ok := g.Conn.(interface{ SetLinger(seconds int) error }); ok {
 		_ = tcp.SetLinger(seconds)
 	}
 }
 
-// Close implements net.Conn. An orderly close is an effect as any other.
+// Close implements net.Conn. Flushing unsent data is a side effect, so it requires a valid lease.
 func (g *guarded) Close() error {
 	if g.lease.check() == nil {
 		g.linger(-1)
@@ -105,8 +105,8 @@ func (g *guarded) Write(b []byte) (written int, err error) {
 	}
 }
 
-// ReadFrom implements [io.ReaderFrom]. Of a part of a file the system sends the bytes by itself, in
-// the same pieces as Write.
+// ReadFrom implements [io.ReaderFrom]. For a section of a file, the kernel copies the data
+// directly, in the same chunks as Write.
 func (g *guarded) ReadFrom(r io.Reader) (sent int64, err error) {
 	part, limited := r.(*io.LimitedReader)
 	to, can := g.Conn.(io.ReaderFrom)
@@ -129,7 +129,7 @@ func (g *guarded) ReadFrom(r io.Reader) (sent int64, err error) {
 	return sent, nil
 }
 
-// renew gives the next write its time, where the adapter has not.
+// renew extends the default write deadline, unless the adapter has set its own.
 func (g *guarded) renew() error {
 	now := int64(time.Since(processStart))
 	last := g.renewed.Load()
@@ -157,8 +157,9 @@ func (g *guarded) own(t time.Time) {
 	g.renewed.Store(0)
 }
 
-// CloseWrite ends the writing side where the connection can: TCP does. Who wraps a
-// connection hides it, and a peer that waits for the end of a file waits for ever.
+// CloseWrite half-closes the connection if it supports that, and closes it otherwise. Without
+// this method the wrapper would hide TCP's half-close, and a peer waiting for EOF would wait
+// forever.
 func (g *guarded) CloseWrite() error {
 	if err := g.lease.check(); err != nil {
 		return err

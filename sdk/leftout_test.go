@@ -13,7 +13,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// sifting is a source that leaves something out.
+// fakeOmitter is a source that skips entries.
 type sifting struct {
 	*fake
 	mu   sync.Mutex
@@ -39,7 +39,7 @@ func (s *sifting) Omitted() iter.Seq[Omission] {
 	}
 }
 
-// leftText is what the runtime was told last: reason, count, age and names.
+// leftText summarizes the last LeftOut report: reason, count, age and names.
 func (r *runtimeSide) leftText(now time.Time) string {
 	all := all(r, (*adapterpb.FromAdapter).GetLeftOut)
 	if len(all) == 0 {
@@ -53,9 +53,9 @@ func (r *runtimeSide) leftText(now time.Time) string {
 	return strings.Join(out, "; ")
 }
 
-// A server that shows the present time as each file's: every listing has another item, and
-// none is ever stable.
-func TestAFileThatChangesWithEachListingIsTold(t *testing.T) {
+// Some servers report the current time for every file, so each listing has a new key and the
+// file never becomes stable.
+func TestNeverStableFileIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := listing()
 		f.list = func(context.Context) ([]Item, error) {
@@ -67,13 +67,13 @@ func TestAFileThatChangesWithEachListingIsTold(t *testing.T) {
 		time.Sleep(time.Hour)
 		synctest.Wait()
 		if got := r.leftText(time.Now()); got != "not 1 1h0m0s [in/a.edi]" {
-			t.Errorf("told is %q", got)
+			t.Errorf("reported %q", got)
 		}
 		r.end()
 	})
 }
 
-func TestWhatASourceLeavesOutIsToldOnce(t *testing.T) {
+func TestOmissionsAreReportedOnlyOnChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &sifting{fake: listing("a")}
 		a := Adapter{Receive: Polled(func(context.Context, struct{}, Env) (PolledSource, error) { return f, nil })}
@@ -86,13 +86,13 @@ func TestWhatASourceLeavesOutIsToldOnce(t *testing.T) {
 		time.Sleep(5 * time.Minute)
 		synctest.Wait()
 		if got := r.leftText(time.Now()); got != "unfinished 2 10m5s [x.part b.part]; pattern 1 4m55s [readme]" {
-			t.Errorf("told is %q", got)
+			t.Errorf("reported %q", got)
 		}
 		f.leave()
 		time.Sleep(time.Minute)
 		synctest.Wait()
 		if got, n := r.leftText(time.Now()), len(all(r, (*adapterpb.FromAdapter).GetLeftOut)); got != "" || n != 3 {
-			t.Errorf("told %d times, at last %q; want 3 times, at last nothing", n, got)
+			t.Errorf("%d reports, the last one %q; want 3, the last one empty", n, got)
 		}
 		r.end()
 	})

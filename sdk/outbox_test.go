@@ -11,7 +11,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
-// The adapter of the package's example does what an adapter has to.
+// The package's example adapter must pass the conformance checks.
 func TestExampleSource(t *testing.T) {
 	adaptertest.Source(t, adaptertest.SourceCase{
 		Adapter:      outbox,
@@ -45,7 +45,7 @@ func TestExampleSink(t *testing.T) {
 				Received: func(t testing.TB) (all []adaptertest.Received) {
 					for _, name := range fileNames(t, dir) {
 						if strings.HasPrefix(name, ".") {
-							continue // under way
+							continue // temporary file
 						}
 						content, err := os.ReadFile(filepath.Join(dir, name))
 						must(t, err)
@@ -60,7 +60,7 @@ func TestExampleSink(t *testing.T) {
 	})
 }
 
-// A file that grows is left alone until it does not any more.
+// A growing file is not picked up until it stops changing.
 func TestGrowingFileIsNotTaken(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "growing")
@@ -68,7 +68,7 @@ func TestGrowingFileIsNotTaken(t *testing.T) {
 		Name: "in", Receive: true, PollEvery: 10 * time.Millisecond,
 		Properties: map[string]any{"directory": dir, "stable_for": "300ms"},
 	})
-	h.List("in") // what was there at the start is another story
+	h.List("in") // files in the first listing are handled differently
 	f, err := os.Create(path)
 	must(t, err)
 	defer f.Close()

@@ -12,7 +12,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// counted has f's listings counted.
+// counted returns a counter of f's List calls.
 func counted(f *fake) *atomic.Int64 {
 	var polls atomic.Int64
 	list := f.list
@@ -20,7 +20,7 @@ func counted(f *fake) *atomic.Int64 {
 	return &polls
 }
 
-func TestPausedSourceIsListedOnlyWhenAsked(t *testing.T) {
+func TestPausedSourceIsListedOnlyOnDemand(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := listing("a")
 		polls := counted(f)
@@ -37,11 +37,11 @@ func TestPausedSourceIsListedOnlyWhenAsked(t *testing.T) {
 		r.take("a")
 		r.settle("a")
 		if n := len(all(r, (*adapterpb.FromAdapter).GetContent)); n != 1 || r.settledText() != "a" {
-			t.Errorf("%d contents, settled %q: what is known goes on during a pause", n, r.settledText())
+			t.Errorf("%d contents, settled %q: known items must still be processed during a pause", n, r.settledText())
 		}
 		r.pause(false)
 		if n := polls.Load(); n != 2 {
-			t.Errorf("%d polls after the pause, want one more at once", n)
+			t.Errorf("%d polls after the pause, want one more immediately", n)
 		}
 		time.Sleep(25 * time.Second)
 		r.pause(true)
@@ -59,7 +59,7 @@ func TestPausedSourceIsListedOnlyWhenAsked(t *testing.T) {
 	})
 }
 
-func TestPauseEndsTheTriesAfterAnErrorAndTellsOfThoseOnDemand(t *testing.T) {
+func TestPauseStopsRetriesButReportsOnDemandErrors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := listing()
 		f.list = func(context.Context) ([]Item, error) { return nil, errTest }
@@ -87,7 +87,7 @@ func TestPauseEndsTheTriesAfterAnErrorAndTellsOfThoseOnDemand(t *testing.T) {
 	})
 }
 
-func TestWhatIsListedOnDemandInAPauseIsLookedAtUntilItIsStable(t *testing.T) {
+func TestOnDemandPollDuringPauseRepeatsUntilStable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var items shared[[]Item]
 		f := listing()
@@ -96,24 +96,24 @@ func TestWhatIsListedOnDemandInAPauseIsLookedAtUntilItIsStable(t *testing.T) {
 		r := newLocation(t, f.adapter(), &adapterpb.Endpoint{PollEveryMs: 10_000})
 		r.lease(24 * time.Hour)
 		items.set([]Item{{Key: "own", StableFor: 3 * time.Second}})
-		time.Sleep(11 * time.Second) // it has listed own, and would look again
+		time.Sleep(11 * time.Second) // "own" is listed and a follow-up poll is scheduled
 		r.pause(true)
 		time.Sleep(time.Hour)
 		if n := polls.Load(); n != 2 {
-			t.Errorf("%d polls, want 2: no look again by itself during the pause", n)
+			t.Errorf("%d polls, want 2: no automatic poll during the pause", n)
 		}
 		items.set([]Item{{Key: "asked", StableFor: 3 * time.Second}})
 		r.poll()
 		time.Sleep(time.Hour)
 		synctest.Wait()
 		if n := polls.Load(); n != 4 || r.lastKeys() != "asked" {
-			t.Errorf("%d polls, listed %q; want two for what was asked for, and it listed", n, r.lastKeys())
+			t.Errorf("%d polls, listed %q; want two more polls and the requested item", n, r.lastKeys())
 		}
 		r.end()
 	})
 }
 
-func TestSourceWithoutAnIntervalIsListedAtTheStartAndWhenAsked(t *testing.T) {
+func TestSourceWithoutIntervalIsListedAtStartAndOnDemand(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := listing("a")
 		polls := counted(f)
@@ -131,8 +131,8 @@ func TestSourceWithoutAnIntervalIsListedAtTheStartAndWhenAsked(t *testing.T) {
 	})
 }
 
-// A batcher whose session was lost has to list again before it can settle.
-func TestSettleThatNeedsAListingGetsItDuringAPause(t *testing.T) {
+// A Batcher that lost its session must list again before it can settle.
+func TestSettleTriggersListingDuringPause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := listing("a")
 		var lost shared[int] // listings to fail
@@ -159,7 +159,7 @@ func TestSettleThatNeedsAListingGetsItDuringAPause(t *testing.T) {
 	})
 }
 
-// batcherOf is a Batcher whose flushes have these errors, and then none.
+// batcherOf is a Batcher whose flushes return the given errors, then succeed.
 type batcherOf struct {
 	*fake
 	flush []error
@@ -178,7 +178,7 @@ func (b *batcherOf) adapter() Adapter {
 	return Adapter{Receive: Polled(func(context.Context, struct{}, Env) (PolledSource, error) { return b, nil })}
 }
 
-// endless delivers these keys at each run, and counts runs.
+// endless returns a source that delivers these keys on its first run, and counts its runs.
 func endless(runs *atomic.Int64, outcomes chan<- delivered, keys ...string) *fakePushed {
 	f := pushing(outcomes, keys...)
 	run := f.run
@@ -192,7 +192,7 @@ func endless(runs *atomic.Int64, outcomes chan<- delivered, keys ...string) *fak
 	return f
 }
 
-func TestPauseEndsReceivingAndLeavesWhatIsUnderWayAlone(t *testing.T) {
+func TestPauseStopsReceivingButKeepsTakenItems(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		outcomes := make(chan delivered, 10)
 		var runs atomic.Int64
@@ -204,7 +204,7 @@ func TestPauseEndsReceivingAndLeavesWhatIsUnderWayAlone(t *testing.T) {
 		r.pause(true)
 		for range 2 {
 			if got := <-outcomes; got.key == taken || !IsDisconnected(got.err) {
-				t.Errorf("outcome %+v, want what was not taken to be withdrawn", got)
+				t.Errorf("outcome %+v, want untaken items to be withdrawn", got)
 			}
 		}
 		time.Sleep(10 * time.Minute)
@@ -213,7 +213,7 @@ func TestPauseEndsReceivingAndLeavesWhatIsUnderWayAlone(t *testing.T) {
 		}
 		r.pause(false)
 		if n := runs.Load(); n != 2 {
-			t.Errorf("%d runs after the pause, want 2 although a delivery of the first goes on", n)
+			t.Errorf("%d runs after the pause, want 2 even though a delivery from the first is in flight", n)
 		}
 		r.settle(taken)
 		if got := <-outcomes; got.key != taken || got.verdict != Delivered || got.err != nil {
@@ -226,7 +226,7 @@ func TestPauseEndsReceivingAndLeavesWhatIsUnderWayAlone(t *testing.T) {
 	})
 }
 
-func TestPausedReceivingBeginsWhenThePauseEnds(t *testing.T) {
+func TestPushedSourceStartsWhenPauseEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var runs atomic.Int64
 		r := newLocation(t, endless(&runs, nil).adapter(), &adapterpb.Endpoint{Paused: true})
@@ -247,20 +247,20 @@ func TestPausedReceivingBeginsWhenThePauseEnds(t *testing.T) {
 	})
 }
 
-// The runtime is told of the pause right after it was set: what came later was still
-// offered, now and then.
-func TestAPauseHasEndedTheReceivingWhenItBegins(t *testing.T) {
+// Regression: the pause was reported to the runtime before receiving had stopped, so later items
+// were occasionally still offered.
+func TestPauseCancelsContextsSynchronously(t *testing.T) {
 	p := newPausing(false)
 	for range 100 {
 		ctx, on, stop := p.untilPause(t.Context())
 		p.set(true)
 		if on || !errors.Is(context.Cause(ctx), errPaused) {
-			t.Fatalf("paused before: %v; the receiving goes on in the pause: %v", on, context.Cause(ctx))
+			t.Fatalf("already paused: %v; context cause after the pause: %v", on, context.Cause(ctx))
 		}
 		stop()
 		p.set(false)
 	}
 	if len(p.ends) > 0 {
-		t.Errorf("%d contexts are kept", len(p.ends))
+		t.Errorf("%d contexts leaked", len(p.ends))
 	}
 }

@@ -12,7 +12,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-func TestSourceIsPolledAtItsIntervalAndWhenAsked(t *testing.T) {
+func TestSourceIsPolledAtIntervalAndOnDemand(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := listing("a")
 		var polls atomic.Int64
@@ -23,7 +23,7 @@ func TestSourceIsPolledAtItsIntervalAndWhenAsked(t *testing.T) {
 		time.Sleep(25 * time.Second)
 		synctest.Wait()
 		if n := polls.Load(); n != 3 {
-			t.Errorf("%d polls in 25 s, want 3: at once, at 10 s, at 20 s", n)
+			t.Errorf("%d polls in 25s, want 3: at 0s, 10s and 20s", n)
 		}
 		r.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Poll{Poll: &adapterpb.Poll{Location: "in"}}})
 		synctest.Wait()
@@ -37,7 +37,7 @@ func TestSourceIsPolledAtItsIntervalAndWhenAsked(t *testing.T) {
 	})
 }
 
-func TestListErrorsBackOffAndHeal(t *testing.T) {
+func TestListErrorsBackOffAndRecover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := listing("a")
 		var mended shared[bool]
@@ -72,7 +72,7 @@ func TestListErrorsBackOffAndHeal(t *testing.T) {
 	})
 }
 
-func TestLongListingsComeInChunks(t *testing.T) {
+func TestLongListingsAreChunked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var keys []string
 		for i := range 1200 {
@@ -108,16 +108,16 @@ func TestItemsAreHeldBackUntilStable(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		synctest.Wait()
 		if got := r.lastKeys(); got != "quick" {
-			t.Errorf("listed %q at first sight, want only what needs no waiting", got)
+			t.Errorf("first listing is %q, want only the item without StableFor", got)
 		}
-		// It grows: a new key, and the time starts anew.
+		// The item grows: it gets a new key, and the wait restarts.
 		items.set([]Item{{Key: "x2", StableFor: 3 * time.Second}, {Key: "quick"}})
 		time.Sleep(3100 * time.Millisecond)
 		synctest.Wait()
 		if got := r.lastKeys(); got != "quick" {
 			t.Errorf("listed %q after the item had changed, want only quick", got)
 		}
-		// An extra poll comes as soon as it can be stable, not only at the interval.
+		// An extra poll runs as soon as the item can be stable, ahead of the interval.
 		time.Sleep(3100 * time.Millisecond)
 		synctest.Wait()
 		if got := r.lastKeys(); got != "x2 quick" {
@@ -127,9 +127,9 @@ func TestItemsAreHeldBackUntilStable(t *testing.T) {
 	})
 }
 
-// Where one key stands for all versions of an item, the version has to stay the same,
-// until the item is let through: then it is listed whatever happens to it.
-func TestItemsOfOneKeyAreHeldBackUntilTheirVersionIsStable(t *testing.T) {
+// If all versions of an item share one key, the version must be stable. Once the item has been
+// offered, it stays listed even if it changes.
+func TestItemIsHeldBackUntilVersionIsStable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var items shared[[]Item]
 		f := listing()
@@ -155,15 +155,14 @@ func TestItemsOfOneKeyAreHeldBackUntilTheirVersionIsStable(t *testing.T) {
 		time.Sleep(100 * time.Millisecond)
 		synctest.Wait()
 		if got := r.lastKeys(); got != "x" {
-			t.Errorf("listed %q when an item that was let through has changed, want it still", got)
+			t.Errorf("listed %q after an offered item changed, want it to stay listed", got)
 		}
 		r.end()
 	})
 }
 
-// A source may rename an item when it is read. A directory that is listed meanwhile can
-// show neither of the names.
-func TestAnItemThatIsReadWhileTheSourceIsListedIsNotTakenForGone(t *testing.T) {
+// A source may rename an item when it is read, and a concurrent listing may show neither name.
+func TestItemReadDuringListingStaysListed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		listing, rounds := listing("a"), 0
 		goOn := make(chan struct{})
@@ -182,15 +181,15 @@ func TestAnItemThatIsReadWhileTheSourceIsListedIsNotTakenForGone(t *testing.T) {
 		close(goOn)
 		synctest.Wait()
 		if got := r.lastKeys(); got != "a" {
-			t.Errorf("listed %q, want a: it was there before, and is read", got)
+			t.Errorf("listed %q, want a, which is being read", got)
 		}
 		r.end()
 	})
 }
 
-// An earlier owner may have left a fate for whatever is there at the start. A
-// listing without it would have the fate forgotten, and the item be delivered again.
-func TestNothingIsListedWhileWhatWasThereAtTheStartIsHeldBack(t *testing.T) {
+// A previous owner may have left a fate for any item present at startup. A listing without that
+// item would erase the fate, and the item would be delivered again.
+func TestFirstListingWaitsForHeldBackItems(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := listing()
 		f.list = func(context.Context) ([]Item, error) {
@@ -210,13 +209,13 @@ func TestNothingIsListedWhileWhatWasThereAtTheStartIsHeldBack(t *testing.T) {
 	})
 }
 
-func TestWhatWasSettledDuringAListingIsNotListed(t *testing.T) {
+func TestItemSettledDuringListingIsOmitted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := listing("a", "b")
 		var slow shared[bool]
 		list := f.list
 		f.list = func(ctx context.Context) ([]Item, error) {
-			items, err := list(ctx) // as the server had it before the settle
+			items, err := list(ctx) // the server's state before the settle
 			if slow.get() {
 				time.Sleep(5 * time.Second)
 			}
@@ -233,13 +232,13 @@ func TestWhatWasSettledDuringAListingIsNotListed(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		synctest.Wait()
 		if got := r.lastKeys(); got != "b" {
-			t.Errorf("listed %q, want b: a was settled while the listing was under way", got)
+			t.Errorf("listed %q, want b: a was settled during the listing", got)
 		}
 		r.end()
 	})
 }
 
-func TestWhatIsUnderWayIsListedAlthoughTheSourceHidesIt(t *testing.T) {
+func TestInFlightItemStaysListed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := listing("a")
 		release := make(chan struct{})
@@ -284,7 +283,7 @@ func TestItemWithoutKeyFailsTheListing(t *testing.T) {
 	})
 }
 
-func TestPanicOfOneEndpointLeavesTheOthersAlone(t *testing.T) {
+func TestPanicIsIsolatedToOneEndpoint(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		good, bad := listing("a"), listing()
 		bad.list = func(context.Context) ([]Item, error) { panic("oh no") }
@@ -303,7 +302,7 @@ func TestPanicOfOneEndpointLeavesTheOthersAlone(t *testing.T) {
 		synctest.Wait()
 		rejected := all(r, (*adapterpb.FromAdapter).GetReady)[0].GetRejected()
 		if len(rejected) != 1 || rejected[0].GetEndpoint() != "panics" {
-			t.Errorf("rejected %v, want the endpoint that panics at once", rejected)
+			t.Errorf("rejected %v, want the endpoint that panics on open", rejected)
 		}
 		if n := len(all(r, (*adapterpb.FromAdapter).GetListing)); n != 4 {
 			t.Errorf("%d listings of the good endpoint in 30 s, want 4", n)
@@ -312,12 +311,12 @@ func TestPanicOfOneEndpointLeavesTheOthersAlone(t *testing.T) {
 	})
 }
 
-// Each listing of a large directory keeps its only connection from the items.
-func TestListingGivesWayToItemsUnderWay(t *testing.T) {
+// Listing a large directory ties up the only connection and delays items.
+func TestListingYieldsToInFlightItems(t *testing.T) {
 	for _, c := range []struct {
 		name     string
 		reads    bool
-		listings int // that take 1 s each, in a minute
+		listings int // per minute, at 1s each
 	}{
 		{"idle", false, 20},
 		{"reading", true, 6},
@@ -353,7 +352,7 @@ func TestListingGivesWayToItemsUnderWay(t *testing.T) {
 	}
 }
 
-func TestASourceThatIsBusyIsAskedAgainSoon(t *testing.T) {
+func TestBusyListIsRetriedSoon(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, busy := listing("a"), 3
 		list := f.list
@@ -371,13 +370,13 @@ func TestASourceThatIsBusyIsAskedAgainSoon(t *testing.T) {
 			t.Errorf("listed %q after 5 s, want a", got)
 		}
 		if got := r.states(); strings.Contains(got, "BACKING_OFF") {
-			t.Errorf("states %s: being busy is no trouble", got)
+			t.Errorf("states %s: Busy must not cause a backoff", got)
 		}
 		r.end()
 	})
 }
 
-func TestWhatHoldsOthersIsNotTakenAndLookedIntoSoon(t *testing.T) {
+func TestUnopenedItemIsNotTakenAndTriggersRelisting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := listing("a")
 		var polls atomic.Int64
@@ -398,7 +397,7 @@ func TestWhatHoldsOthersIsNotTakenAndLookedIntoSoon(t *testing.T) {
 		r.take("mail")
 		synctest.Wait()
 		if got := r.readFailures(); !strings.Contains(got, "mail=BUSY") {
-			t.Errorf("taking what is not opened: %q, want BUSY", got)
+			t.Errorf("take of an unopened item: %q, want BUSY", got)
 		}
 		time.Sleep(time.Second)
 		if n := polls.Load(); n != 3 {
@@ -406,16 +405,16 @@ func TestWhatHoldsOthersIsNotTakenAndLookedIntoSoon(t *testing.T) {
 		}
 		r.settle("mail/1", "mail/2")
 		if got := r.settledText(); !strings.Contains(got, "mail/1=BUSY") || !strings.Contains(got, "mail/2") {
-			t.Errorf("settled %q, want the first to be told to wait, at once", got)
+			t.Errorf("settled %q, want an immediate BUSY for the first", got)
 		}
 		if got := r.states(); strings.Contains(got, "BACKING_OFF") {
-			t.Errorf("states %s: waiting for the other part is no trouble", got)
+			t.Errorf("states %s: waiting for the other part must not cause a backoff", got)
 		}
 		r.end()
 	})
 }
 
-func TestASourceThatSaysThatItHasChangedIsListedAtOnce(t *testing.T) {
+func TestChangedTriggersImmediatePoll(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := listing("a")
 		var polls atomic.Int64
@@ -436,9 +435,9 @@ func TestASourceThatSaysThatItHasChangedIsListedAtOnce(t *testing.T) {
 		env.Changed()
 		synctest.Wait()
 		if n := polls.Load(); n != 2 {
-			t.Errorf("%d polls: a paused source is left alone", n)
+			t.Errorf("%d polls: a paused source must not be polled", n)
 		}
 		r.end()
-		Env{}.Changed() // of a test of an adapter
+		Env{}.Changed() // adapters' unit tests use a zero Env
 	})
 }

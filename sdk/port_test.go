@@ -9,7 +9,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-func TestSendsKeepToMaxInFlightAndAnswerEachCall(t *testing.T) {
+func TestSendsRespectMaxInFlightAndReplyToEachCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var sending gauge
 		sink := &fakeSink{send: func(_ context.Context, m *Message) error {
@@ -43,7 +43,7 @@ func TestSendsKeepToMaxInFlightAndAnswerEachCall(t *testing.T) {
 		if len(kinds) != 10 || sending.most != 3 {
 			t.Errorf("%d answers with at most %d at once, want 10 and 3", len(kinds), sending.most)
 		}
-		// A panic leaves open whether the message has arrived.
+		// After a panic, the message may or may not have arrived.
 		if kinds[0] != "ok" || kinds[1] != "PERMANENT" || kinds[2] != "DISCONNECTED" || kinds[3] != "RETRYABLE" {
 			t.Errorf("answers %v", kinds)
 		}
@@ -51,7 +51,7 @@ func TestSendsKeepToMaxInFlightAndAnswerEachCall(t *testing.T) {
 	})
 }
 
-func TestProbeOfASinkThatCannotTell(t *testing.T) {
+func TestProbeWithoutProberReturnsUnknown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newSide(t, (&fakeSink{}).adapter(), 1, "out")
 		r.lease(time.Hour)

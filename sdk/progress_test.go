@@ -9,9 +9,9 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// Regression: mails whose parts are wanted are read whole before Open returns, and were suspended if that
-// took more than two minutes.
-func TestASourceMayReadForLongInOpen(t *testing.T) {
+// Regression: an email that is split into parts is downloaded before Open returns, and was
+// suspended if that took more than two minutes.
+func TestProgressedPreventsStallTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := listing("a")
 		open := f.open
@@ -31,7 +31,7 @@ func TestASourceMayReadForLongInOpen(t *testing.T) {
 		time.Sleep(10 * time.Minute)
 		synctest.Wait()
 		if got := r.readFailures(); got != "" || len(all(r, (*adapterpb.FromAdapter).GetContent)) != 1 {
-			t.Errorf("the item is not read: %q", got)
+			t.Errorf("the item was not read: %q", got)
 		}
 		r.end()
 	})

@@ -35,7 +35,7 @@ func (p testProperties) Validate() error {
 	return errors.Join(errs...)
 }
 
-func TestDefaultsAreWhatTheSchemaSays(t *testing.T) {
+func TestDefaultsComeFromSchema(t *testing.T) {
 	p, err := DecodeProperties[testProperties]([]byte(`{"address": "a:21"}`))
 	if err != nil {
 		t.Fatal(err)
@@ -49,22 +49,22 @@ func TestDefaultsAreWhatTheSchemaSays(t *testing.T) {
 	}
 }
 
-func TestAllFindingsComeAtOnce(t *testing.T) {
+func TestDecodePropertiesReportsAllProblems(t *testing.T) {
 	for _, c := range []struct{ name, properties, want string }{
 		{"missing", `{}`, "address: is required"},
 		{"nothing at all", ``, "address: is required"},
-		{"no object", `[1]`, "properties: want a JSON object"},
+		{"no object", `[1]`, "properties must be a JSON object"},
 		{"near miss", `{"address": "a", "patern": "x"}`, "patern: is unknown; did you mean pattern?"},
-		{"far miss", `{"address": "a", "colour": "x"}`, "colour: is unknown; known are address, password, timeout"},
+		{"far miss", `{"address": "a", "colour": "x"}`, "colour: is unknown; valid properties: address, password, timeout"},
 		{"other case", `{"Address": "a"}`, "Address: is unknown; did you mean address?"},
-		{"wrong type", `{"address": "a", "port": "x"}`, "port: is a string, want a whole number in range"},
-		{"wrong type of secret", `{"address": "a", "password": 987654}`, "password: is a number, want a string"},
-		{"bad duration", `{"address": "a", "timeout": "30"}`, `timeout: "30" is not a duration; write it as 30s, 5m or 1h30m`},
+		{"wrong type", `{"address": "a", "port": "x"}`, "port: is a string; expected a whole number in range"},
+		{"wrong type of secret", `{"address": "a", "password": 987654}`, "password: is a number; expected a string"},
+		{"bad duration", `{"address": "a", "timeout": "30"}`, `timeout: "30" is not a duration; use a value such as 30s, 5m or 1h30m`},
 		{"negative duration", `{"address": "a", "timeout": "-1s"}`, `timeout: "-1s" is negative`},
 		{"bad template", `{"address": "a", "name": "{{ftp.nam}}"}`, "did you mean {{ftp.name}}?"},
 		{"validate", `{"address": "a", "port": 23, "pattern": ""}`, "port: is telnet's; write 21\npattern: is empty; write *"},
-		{"several", `{"port": true, "x": 1, "timeout": 5}`, "port: is a bool, want a whole number in range\n" +
-			"timeout: is a number, want a duration such as 30s\nx: is unknown; known are " +
+		{"several", `{"port": true, "x": 1, "timeout": 5}`, "port: is a bool; expected a whole number in range\n" +
+			"timeout: is a number; expected a duration such as 30s\nx: is unknown; valid properties: " +
 			"address, password, timeout, port, passive, pattern, name, list\naddress: is required"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -79,7 +79,7 @@ func TestAllFindingsComeAtOnce(t *testing.T) {
 	}
 }
 
-func TestCheckNamesPropertiesAndSparesReferences(t *testing.T) {
+func TestCheckNamesPropertiesAndSkipsReferences(t *testing.T) {
 	properties := []byte(`{"port": "${env:PORT}", "x": 1, "timeout": "5"}`)
 	_, err := DecodeProperties[testProperties](properties)
 	var got []string
@@ -90,7 +90,7 @@ func TestCheckNamesPropertiesAndSparesReferences(t *testing.T) {
 		t.Errorf("problems of %v, want timeout, x and address", got)
 	}
 	if got := problems(nil, nil); got != nil {
-		t.Errorf("problems %v of nothing", got)
+		t.Errorf("problems %v for a nil error", got)
 	}
 }
 
@@ -116,14 +116,14 @@ func TestSecretsAreNeverShown(t *testing.T) {
 		}
 	}
 	if p.Password.Reveal() != secret {
-		t.Error("Reveal does not give it back")
+		t.Error("Reveal does not return the secret")
 	}
 	if got := fmt.Sprintf("%v|%s", Secret(""), Secret("")); got != "|" {
 		t.Errorf("an empty secret prints as %q, want nothing", got)
 	}
 }
 
-func TestSchemaSaysWhatIsSecretRequiredAndDefault(t *testing.T) {
+func TestSchemaMarksSecretsRequiredAndDefaults(t *testing.T) {
 	data, err := Schema[testProperties]()
 	if err != nil {
 		t.Fatal(err)
@@ -152,16 +152,16 @@ func TestSchemaSaysWhatIsSecretRequiredAndDefault(t *testing.T) {
 		}
 	}
 	if _, err := Schema[string](); err == nil {
-		t.Error("a string has a schema of properties, want an error")
+		t.Error("Schema accepted a string type, want an error")
 	}
 }
 
-func TestWrongDeclarationsAreFound(t *testing.T) {
+func TestInvalidDeclarationsAreRejected(t *testing.T) {
 	type wrongDefault struct {
 		Timeout Duration `json:"timeout" jsonschema:"default=soon"`
 	}
-	if _, err := DecodeProperties[wrongDefault](nil); err == nil || !strings.Contains(err.Error(), "default in the tags") {
-		t.Errorf("a default that is no duration: %v", err)
+	if _, err := DecodeProperties[wrongDefault](nil); err == nil || !strings.Contains(err.Error(), "invalid default in the struct tags") {
+		t.Errorf("invalid default duration: %v", err)
 	}
 	for _, a := range []Adapter{
 		{Name: "x", Version: "1.0.0", Summary: "s"},
@@ -178,8 +178,8 @@ func TestWrongDeclarationsAreFound(t *testing.T) {
 	}
 }
 
-// The runtime has the schemas since it found the binary.
-func TestAKnownBinaryDescribesItselfWithoutSchemas(t *testing.T) {
+// The runtime cached the schemas when it discovered the binary.
+func TestDescribeOmitsCachedSchemas(t *testing.T) {
 	a := processAdapter()
 	srv := newServer(a, hooks{})
 	srv.described = true

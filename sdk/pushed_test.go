@@ -42,7 +42,7 @@ func deliveryOf(key string) Delivery {
 	}
 }
 
-// pushing delivers these keys, each from a goroutine, and then waits for the end.
+// pushing returns a source that delivers these keys concurrently, then waits for ctx to be done.
 func pushing(outcomes chan<- delivered, keys ...string) *fakePushed {
 	return &fakePushed{run: func(ctx context.Context, deliver Deliver) error {
 		for _, key := range keys {
@@ -56,7 +56,7 @@ func pushing(outcomes chan<- delivered, keys ...string) *fakePushed {
 	}}
 }
 
-func TestDeliveriesKeepToMaxInFlight(t *testing.T) {
+func TestDeliveriesRespectMaxInFlight(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		outcomes := make(chan delivered, 10)
 		r := newSide(t, pushing(outcomes, "a", "b", "c").adapter(), 2, "in")
@@ -84,7 +84,7 @@ func TestDeliveriesKeepToMaxInFlight(t *testing.T) {
 	})
 }
 
-func TestDrainWithdrawsWhatWasNotTakenAndFinishesTheRest(t *testing.T) {
+func TestDrainWithdrawsUntakenOffersAndFinishesTheRest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		outcomes := make(chan delivered, 10)
 		r := newSide(t, pushing(outcomes, "taken", "offered").adapter(), 2, "in")
@@ -99,7 +99,7 @@ func TestDrainWithdrawsWhatWasNotTakenAndFinishesTheRest(t *testing.T) {
 			t.Errorf("take of the withdrawn item: %q", got)
 		}
 		if n := len(all(r, (*adapterpb.FromAdapter).GetDrained)); n != 1 {
-			t.Errorf("%d Drained, want 1: the taken item waits for the runtime, not for us", n)
+			t.Errorf("%d Drained, want 1: an item that waits for the runtime must not block the drain", n)
 		}
 		r.settle("taken")
 		if got := <-outcomes; got.verdict != Delivered || got.err != nil {
@@ -109,7 +109,7 @@ func TestDrainWithdrawsWhatWasNotTakenAndFinishesTheRest(t *testing.T) {
 	})
 }
 
-func TestReceivingIsResumedWithGrowingPauses(t *testing.T) {
+func TestRunIsRetriedWithBackoff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var runs []time.Time
 		f := &fakePushed{run: func(ctx context.Context, deliver Deliver) error {
@@ -139,9 +139,9 @@ func TestReceivingIsResumedWithGrowingPauses(t *testing.T) {
 	})
 }
 
-// A message may wait for a partner that is down all night. When the broker restarts meanwhile, the
-// location has to go on with the messages for others.
-func TestReceivingIsResumedWhileADeliveryWaits(t *testing.T) {
+// A message may wait all night for a partner that is down. If the broker restarts meanwhile, the
+// location must resume receiving other messages.
+func TestRunIsRetriedWhileDeliveryWaits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		outcomes := make(chan delivered, 10)
 		runs := 0
@@ -187,7 +187,7 @@ func TestDeliveryErrorsReachTheAdapter(t *testing.T) {
 					v, err := deliver(lost, d)
 					outcomes <- delivered{fmt.Sprint(i), v, err}
 				}()
-				time.Sleep(time.Millisecond) // one after the other
+				time.Sleep(time.Millisecond) // start them in order
 			}
 			<-ctx.Done()
 			return ctx.Err()
@@ -195,7 +195,7 @@ func TestDeliveryErrorsReachTheAdapter(t *testing.T) {
 		r := newSide(t, f.adapter(), 4, "in")
 		r.lease(time.Hour)
 		if got := <-outcomes; got.key != "0" || !IsPermanent(got.err) {
-			t.Errorf("delivery without anything: %+v", got)
+			t.Errorf("empty delivery: %+v", got)
 		}
 		if got := <-outcomes; got.key != "2" || got.err == nil {
 			t.Errorf("second delivery of a key: %+v, want an error", got)
@@ -218,7 +218,7 @@ func TestDeliveryErrorsReachTheAdapter(t *testing.T) {
 	})
 }
 
-func TestSourceHearsWhyItsItemIsSuspendedAndNotesWhatOperatorsShouldKnow(t *testing.T) {
+func TestSuspendReasonAndNoteArePassedThrough(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reasons := make(chan string, 1)
 		source := &fakePushed{}

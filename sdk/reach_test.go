@@ -24,7 +24,7 @@ type reachEmbedded struct {
 	Auth        string `json:"auth"`
 }
 
-func TestTheReachTagGoesIntoTheSchema(t *testing.T) {
+func TestReachTagInSchema(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		t     reflect.Type
@@ -59,7 +59,7 @@ func TestTheReachTagGoesIntoTheSchema(t *testing.T) {
 	}
 }
 
-func TestTheReachTagMarksWhatIsReachedInstead(t *testing.T) {
+func TestReachInsteadTagInSchema(t *testing.T) {
 	type byProxy struct {
 		reachDirect
 		Proxy string `json:"proxy" reach:"1080,instead"`
@@ -76,7 +76,7 @@ func TestTheReachTagMarksWhatIsReachedInstead(t *testing.T) {
 	}
 }
 
-func TestWrongReachTagsAreFound(t *testing.T) {
+func TestInvalidReachTagsAreRejected(t *testing.T) {
 	type noPort struct {
 		Address string `json:"address" reach:"ftp"`
 	}
@@ -92,7 +92,7 @@ func TestWrongReachTagsAreFound(t *testing.T) {
 	}{
 		{reflect.TypeFor[noPort](), `"ftp" is not a port`},
 		{reflect.TypeFor[noCondition](), `"990" is not PROPERTY=VALUE:PORT`},
-		{reflect.TypeFor[noProperty](), `there is no property "server"`},
+		{reflect.TypeFor[noProperty](), `no such property "server"`},
 	} {
 		if _, err := reflectSchema(c.t); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v, want %s", c.t, err, c.want)

@@ -22,7 +22,7 @@ func TestSchemaDeclaresReadsAndDestinations(t *testing.T) {
 			t.Errorf("got %s, %v, want %s", schema, err, want)
 		}
 	}
-	if _, err := Schema[misspelledProperties](); err == nil || !strings.Contains(err.Error(), `no property "after"`) {
+	if _, err := Schema[misspelledProperties](); err == nil || !strings.Contains(err.Error(), `no such property "after"`) {
 		t.Errorf("got %v, want an error that names the property", err)
 	}
 }

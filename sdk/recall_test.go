@@ -13,7 +13,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// fakeRecaller is a pushed source that brings items back.
+// fakeRecaller is a pushed source that implements Recaller.
 type fakeRecaller struct {
 	*fakePushed
 	recall func(ctx context.Context, key string) (Delivery, error)
@@ -27,8 +27,8 @@ func (f *fakeRecaller) adapter() Adapter {
 	return Adapter{Receive: Pushed(func(context.Context, struct{}, Env) (PushedSource, error) { return f, nil })}
 }
 
-// recalling delivers a key at its start, and brings any item back but those that
-// are gone. It notes the verdicts on what it brought back.
+// recalling returns a source that delivers keys at startup and recalls any key that does not
+// start with "gone". It sends the verdicts on recalled items to verdicts.
 func recalling(verdicts chan<- string, keys ...string) *fakeRecaller {
 	return &fakeRecaller{
 		fakePushed: pushing(make(chan delivered, 10), keys...),
@@ -46,10 +46,10 @@ func recalling(verdicts chan<- string, keys ...string) *fakeRecaller {
 	}
 }
 
-func TestRecalledItemIsOfferedReadAndSettledWhereItLies(t *testing.T) {
+func TestRecalledItemIsOfferedReadAndSettled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		verdicts := make(chan string, 10)
-		// Its only slot is taken by an item that may wait for the recalled one.
+		// The only slot is held by an item that may be waiting for the recalled one.
 		r := newLocation(t, recalling(verdicts, "waiting").adapter(), &adapterpb.Endpoint{MaxInFlight: 1, Ordered: true})
 		r.lease(time.Hour)
 		r.recall("a")
@@ -69,13 +69,13 @@ func TestRecalledItemIsOfferedReadAndSettledWhereItLies(t *testing.T) {
 		}
 		synctest.Wait()
 		if got := r.recalledText(); got != "a a waiting gone=GONE" {
-			t.Errorf("recalled %q, want the one that is gone to be found out after the first", got)
+			t.Errorf("recalled %q, want GONE for the missing item after the first is settled", got)
 		}
 		r.end()
 	})
 }
 
-func TestRecallWorksInAPauseWhichWithdrawsOnlyAtItsBeginning(t *testing.T) {
+func TestRecallWorksDuringPause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newLocation(t, recalling(make(chan string, 10)).adapter(), &adapterpb.Endpoint{Paused: true})
 		r.lease(time.Hour)
@@ -88,7 +88,7 @@ func TestRecallWorksInAPauseWhichWithdrawsOnlyAtItsBeginning(t *testing.T) {
 		if got := r.offered(); got != "a" {
 			t.Errorf("offered %q, want a once: the pause's end withdraws nothing", got)
 		}
-		r.pause(true) // the runtime lets go of what it has not begun with
+		r.pause(true) // the runtime drops offers that it has not taken
 		r.recall("a")
 		if got := r.offered(); got != "a a" {
 			t.Errorf("offered %q, want a again", got)
@@ -97,7 +97,7 @@ func TestRecallWorksInAPauseWhichWithdrawsOnlyAtItsBeginning(t *testing.T) {
 	})
 }
 
-func TestRecallsThatCannotBeFulfilled(t *testing.T) {
+func TestRecallErrors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := recalling(make(chan string, 10))
 		good := f.recall
@@ -133,7 +133,7 @@ func TestRecallsThatCannotBeFulfilled(t *testing.T) {
 	})
 }
 
-func TestRecallOfOtherSources(t *testing.T) {
+func TestRecallWithoutRecaller(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := listing("a")
 		polls := counted(f)
@@ -149,7 +149,7 @@ func TestRecallOfOtherSources(t *testing.T) {
 		r.lease(time.Hour)
 		r.recall("a")
 		if got := r.recalledText(); got != "a=PERMANENT" {
-			t.Errorf("recalled %q from a source that is no Recaller", got)
+			t.Errorf("recalled %q from a source that is not a Recaller", got)
 		}
 		r.end()
 	})
@@ -180,7 +180,7 @@ func TestOrderedSourceDeliversOneByOne(t *testing.T) {
 	})
 }
 
-// sized delivers one item that says it has this many bytes, and has the content.
+// sized returns a source that delivers one item with the given declared size and parts.
 func sized(size int64, parts ...string) *fakePushed {
 	return &fakePushed{run: func(ctx context.Context, deliver Deliver) error {
 		d := deliveryOf("a")
@@ -204,7 +204,7 @@ func sized(size int64, parts ...string) *fakePushed {
 	}}
 }
 
-func TestSmallContentGoesWithItsOffer(t *testing.T) {
+func TestSmallContentIsSentWithOffer(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		source *fakePushed
@@ -253,12 +253,12 @@ func inlineOf(c *adapterpb.Content) string {
 	return strings.Join(parts, "+")
 }
 
-func TestItemsOfASourceWhoseSizesAreWrongAreReadWhenTaken(t *testing.T) {
+func TestWrongSizeDisablesInlineOffers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newLocation(t, sized(7, "0123456", "7890").adapter(), &adapterpb.Endpoint{MaxInFlight: 1, OfferInlineMax: 10})
 		r.lease(time.Hour)
 		r.take("a")
-		r.settle("a") // as after RETRY: it comes again
+		r.settle("a") // the item is offered again, as after RETRY
 		r.take("a")
 		if n := len(all(r, (*adapterpb.FromAdapter).GetContent)); n != 1 {
 			t.Errorf("%d contents, want one: it is read when it is taken", n)
@@ -267,7 +267,7 @@ func TestItemsOfASourceWhoseSizesAreWrongAreReadWhenTaken(t *testing.T) {
 	})
 }
 
-func TestOfferWithContentIsUnderWayAndAPauseLeavesItAlone(t *testing.T) {
+func TestPauseKeepsInlineOffers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newLocation(t, sized(7, "content").adapter(), &adapterpb.Endpoint{MaxInFlight: 1, OfferInlineMax: 10})
 		r.lease(time.Hour)
@@ -280,7 +280,7 @@ func TestOfferWithContentIsUnderWayAndAPauseLeavesItAlone(t *testing.T) {
 	})
 }
 
-func TestReadingForAnOfferIsBoundedLikeAnyOther(t *testing.T) {
+func TestInlineReadHasStallTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &fakePushed{run: func(ctx context.Context, deliver Deliver) error {
 			d := deliveryOf("a")
@@ -310,10 +310,10 @@ func TestReadingForAnOfferIsBoundedLikeAnyOther(t *testing.T) {
 	})
 }
 
-// The runtime may ask for an item again as soon as it hears that it is settled. While
-// the recall before that was still winding up, this was taken for the same wish twice,
-// and the item never came.
-func TestAHeldItemIsNotBeingBroughtBackAnyMore(t *testing.T) {
+// Regression: the runtime may recall an item again as soon as it is settled. If the previous
+// recall was still registered, the new one was dropped as a duplicate and the item never
+// arrived.
+func TestRecallEndsWhenItemIsHeld(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var r *runtimeSide
 		winding := 0

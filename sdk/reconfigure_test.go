@@ -11,7 +11,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// switchboard is an adapter with a send side that logs the calls of all its sinks.
+// callRecorder is a send-only adapter that records the calls to all of its sinks.
 type switchboard struct {
 	opening func(ctx context.Context, port string)
 	sending func(ctx context.Context, port string) error
@@ -83,7 +83,7 @@ func startSwitchboard(t *testing.T, b *switchboard) *runtimeSide {
 	return r
 }
 
-func TestAPortIsReplacedWhileItsNeighborSends(t *testing.T) {
+func TestReplacingPortDoesNotDisturbOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &switchboard{sending: func(ctx context.Context, _ string) error { return sleep(ctx, time.Minute) }}
 		r := startSwitchboard(t, b)
@@ -108,7 +108,7 @@ func TestAPortIsReplacedWhileItsNeighborSends(t *testing.T) {
 	})
 }
 
-func TestClosedComesOnlyWhenThePortNoLongerActs(t *testing.T) {
+func TestClosedWaitsForRunningSends(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		unblock := make(chan struct{})
 		b := &switchboard{sending: func(ctx context.Context, _ string) error { <-ctx.Done(); <-unblock; return ctx.Err() }}
@@ -129,7 +129,7 @@ func TestClosedComesOnlyWhenThePortNoLongerActs(t *testing.T) {
 	})
 }
 
-func TestAnEndpointIsClosedWhileItOpens(t *testing.T) {
+func TestCloseWhileOpening(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &switchboard{opening: func(ctx context.Context, port string) {
 			if port == "slow" {
@@ -152,7 +152,7 @@ type emptySource struct{ PolledSource }
 func (emptySource) List(context.Context) ([]Item, error) { return nil, nil }
 func (emptySource) Close() error                         { return nil }
 
-func TestAClosedLocationStopsListing(t *testing.T) {
+func TestClosedLocationStopsListing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := Adapter{Receive: Polled(func(context.Context, struct{}, Env) (PolledSource, error) { return emptySource{}, nil })}
 		r := newSide(t, a, 1, "stays")

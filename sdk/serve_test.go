@@ -23,7 +23,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
-// roleEnv makes the test's binary an adapter's.
+// roleEnv makes the test binary act as an adapter.
 const roleEnv = "FAIRLEAD_TEST_ROLE"
 
 func TestMain(m *testing.M) {
@@ -37,7 +37,7 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// processAdapter receives one item over and over, and logs.
+// processAdapter returns an adapter that always lists one item and logs when it is opened.
 func processAdapter() Adapter {
 	return Adapter{
 		Name: "process", Version: "1.0.0", Summary: "An adapter for tests.",
@@ -48,7 +48,7 @@ func processAdapter() Adapter {
 	}
 }
 
-// child is an adapter process, started as a runtime does it, without TLS.
+// child is an adapter process, started the way the runtime does but without TLS.
 type child struct {
 	t      *testing.T
 	cmd    *exec.Cmd
@@ -83,7 +83,7 @@ func startChild(t *testing.T) *child {
 	line, err := bufio.NewReader(stdout).ReadString('\n')
 	go func() {
 		defer close(c.exitedCh)
-		_ = c.cmd.Wait() // its status is in ProcessState
+		_ = c.cmd.Wait() // the exit status is in ProcessState
 	}()
 	t.Cleanup(func() {
 		_ = c.cmd.Process.Kill()
@@ -154,7 +154,7 @@ func (c *child) wantExit(status int) {
 	}
 }
 
-func TestProcessEndsWithItsStream(t *testing.T) {
+func TestProcessExitsWhenStreamCloses(t *testing.T) {
 	c := startChild(t)
 	c.run()
 	c.lease(time.Hour)
@@ -168,13 +168,13 @@ func TestProcessEndsWithItsStream(t *testing.T) {
 			break
 		}
 		if err != nil {
-			t.Fatalf("the stream ended with %v, want an orderly end", err)
+			t.Fatalf("the stream ended with %v, want io.EOF", err)
 		}
 	}
 	c.wantExit(0)
 }
 
-func TestProcessEndsAtTheLeaseDeadline(t *testing.T) {
+func TestProcessExitsAtLeaseDeadline(t *testing.T) {
 	c := startChild(t)
 	c.run()
 	started := time.Now()
@@ -185,7 +185,7 @@ func TestProcessEndsAtTheLeaseDeadline(t *testing.T) {
 	}
 }
 
-func TestProcessEndsWhenItsParentIsGone(t *testing.T) {
+func TestProcessExitsWhenOrphaned(t *testing.T) {
 	c := startChild(t)
 	c.run()
 	if err := c.stdin.Close(); err != nil {
@@ -198,7 +198,7 @@ func TestSIGTERMDrains(t *testing.T) {
 	c := startChild(t)
 	c.run()
 	c.lease(time.Hour)
-	if err := c.cmd.Process.Signal(os.Interrupt); err != nil { // means nothing to it
+	if err := c.cmd.Process.Signal(os.Interrupt); err != nil { // must be ignored
 		t.Fatal(err)
 	}
 	if err := c.cmd.Process.Signal(syscall.SIGTERM); err != nil {
@@ -242,22 +242,22 @@ func TestLogsAreJSONLines(t *testing.T) {
 	}
 }
 
-func TestBinaryExplainsItself(t *testing.T) {
+func TestDirectInvocationPrintsExplanation(t *testing.T) {
 	for role, want := range map[string]string{
 		"adapter": "adapter process 1.0.0",
-		"wrong":   "lower case letters",
+		"wrong":   "lowercase letters",
 	} {
 		cmd := exec.CommandContext(t.Context(), os.Args[0])
 		cmd.Env = append(os.Environ(), roleEnv+"="+role)
 		out, err := cmd.CombinedOutput()
 		var exit *exec.ExitError
 		if !errors.As(err, &exit) || exit.ExitCode() != 1 || !strings.Contains(string(out), want) {
-			t.Errorf("started by a person (%s): %v, output %q, want %q", role, err, out, want)
+			t.Errorf("run directly (%s): %v, output %q, want %q", role, err, out, want)
 		}
 	}
 }
 
-func TestMessagesOfMoreThanFourMegabytesArrive(t *testing.T) {
+func TestAcceptsMessagesOverFourMegabytes(t *testing.T) {
 	c := startChild(t)
 	big := fmt.Sprintf(`{"x": %q}`, strings.Repeat("x", 6<<20))
 	_, err := c.client.Check(t.Context(), &adapterpb.CheckRequest{Receive: true, Properties: []byte(big)})

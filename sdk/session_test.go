@@ -16,15 +16,15 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// runtimeSide is the other end of a session's stream, in memory, so that sessions
-// can run in a synctest bubble.
+// runtimeSide is the runtime's end of a session's stream. It is in memory so that sessions can
+// run in a synctest bubble.
 type runtimeSide struct {
 	t     *testing.T
 	toCh  chan *adapterpb.ToAdapter
 	s     *session
 	ended chan error
 	born  time.Time
-	// ahead is what the boot clock has run ahead of Go's while the machine slept.
+	// ahead is the simulated time spent in suspend, which only the boot clock counts.
 	ahead time.Duration
 
 	mu    sync.Mutex
@@ -67,8 +67,8 @@ func (r *runtimeSide) now() bootclock.Time {
 	return bootclock.Time(0).Add(time.Since(r.born) + r.ahead + time.Hour)
 }
 
-// newSide starts a session in the bubble with endpoints of these names: locations
-// if the adapter receives, ports else.
+// newSide starts a session with the named endpoints. They are locations if the adapter receives,
+// and ports otherwise.
 func newSide(t *testing.T, a Adapter, inFlight int32, names ...string) *runtimeSide {
 	t.Helper()
 	c := &adapterpb.Configure{}
@@ -80,7 +80,7 @@ func newSide(t *testing.T, a Adapter, inFlight int32, names ...string) *runtimeS
 	return newSideOf(t, a, c)
 }
 
-// newLocation starts a session with one location, in.
+// newLocation starts a session with one location named "in".
 func newLocation(t *testing.T, a Adapter, e *adapterpb.Endpoint) *runtimeSide {
 	t.Helper()
 	e.Name, e.Receive, e.Properties = "in", true, []byte("{}")
@@ -142,7 +142,7 @@ func (r *runtimeSide) recall(key string) {
 	synctest.Wait()
 }
 
-// recalledText says what was answered to recalls: key, or key=error kind.
+// recalledText summarizes the replies to recalls as key or key=KIND.
 func (r *runtimeSide) recalledText() string {
 	var out []string
 	for _, m := range all(r, (*adapterpb.FromAdapter).GetRecalled) {
@@ -155,7 +155,7 @@ func (r *runtimeSide) recalledText() string {
 	return strings.Join(out, " ")
 }
 
-// offered are the keys of all offers.
+// offered returns the keys of all offers.
 func (r *runtimeSide) offered() string {
 	var out []string
 	for _, o := range all(r, (*adapterpb.FromAdapter).GetOffer) {
@@ -175,7 +175,7 @@ func (r *runtimeSide) drain() {
 	synctest.Wait()
 }
 
-// end closes the stream and checks that the session ends well.
+// end closes the stream and checks that the session ends without an error.
 func (r *runtimeSide) end() {
 	r.t.Helper()
 	close(r.toCh)
@@ -184,7 +184,7 @@ func (r *runtimeSide) end() {
 	}
 }
 
-// all returns what has come of one kind.
+// all returns the received messages of one kind.
 func all[M any](r *runtimeSide, get func(*adapterpb.FromAdapter) *M) (out []*M) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -196,8 +196,7 @@ func all[M any](r *runtimeSide, get func(*adapterpb.FromAdapter) *M) (out []*M) 
 	return out
 }
 
-// lastKeys are the keys of the latest complete listing, with ! where it is not
-// complete.
+// lastKeys returns the keys of the last listing chunk, followed by "!" if it is not final.
 func (r *runtimeSide) lastKeys() string {
 	listings := all(r, (*adapterpb.FromAdapter).GetListing)
 	if len(listings) == 0 {
@@ -214,7 +213,7 @@ func (r *runtimeSide) lastKeys() string {
 	return strings.Join(keys, " ")
 }
 
-// settledText says what was answered to settles: key, or key=error kind.
+// settledText summarizes the replies to settles as key or key=KIND.
 func (r *runtimeSide) settledText() string {
 	var out []string
 	for _, s := range all(r, (*adapterpb.FromAdapter).GetSettled) {
@@ -252,7 +251,7 @@ func (f *fake) adapter() Adapter {
 	return Adapter{Receive: Polled(func(context.Context, struct{}, Env) (PolledSource, error) { return f, nil })}
 }
 
-// listing is a source that has these keys.
+// listing returns a source that lists these keys.
 func listing(keys ...string) *fake {
 	f := &fake{}
 	f.list = func(context.Context) (out []Item, err error) {
@@ -279,7 +278,7 @@ func (f *fakeSink) adapter() Adapter {
 	return Adapter{Send: Sends(func(context.Context, struct{}, Env) (Sink, error) { return f, nil })}
 }
 
-// gauge counts how many are inside at once.
+// gauge tracks the current and peak number of concurrent calls.
 type gauge struct {
 	mu        sync.Mutex
 	now, most int
@@ -298,7 +297,7 @@ func (g *gauge) leave() {
 	g.now--
 }
 
-// shared is a variable that the test and the adapter both use.
+// shared is a variable that the test and the adapter can access concurrently.
 type shared[T any] struct {
 	mu sync.Mutex
 	v  T

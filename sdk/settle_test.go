@@ -15,7 +15,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// readFailures says what was answered to takes that failed, as key=KIND.
+// readFailures summarizes the failed takes as key=KIND.
 func (r *runtimeSide) readFailures() string {
 	var out []string
 	for _, f := range all(r, (*adapterpb.FromAdapter).GetReadFailed) {
@@ -39,7 +39,7 @@ func TestTakeOfUnknownItems(t *testing.T) {
 	})
 }
 
-// closer is content whose Close gives err, once.
+// closer is content whose Close returns err and counts its calls.
 type closer struct {
 	io.Reader
 	err    error
@@ -48,7 +48,7 @@ type closer struct {
 
 func (c *closer) Close() error { c.closed++; return c.err }
 
-func TestReadingThatIsNotWholeFails(t *testing.T) {
+func TestIncompleteReadFails(t *testing.T) {
 	big := func() io.Reader { return bytes.NewReader(make([]byte, 2<<20)) }
 	for _, c := range []struct {
 		name    string
@@ -61,7 +61,7 @@ func TestReadingThatIsNotWholeFails(t *testing.T) {
 		{"permanent", nil, Permanent(errTest), "PERMANENT"},
 		{"reader breaks", &closer{Reader: io.MultiReader(strings.NewReader("half"), iotest.ErrReader(errTest))}, nil, "RETRYABLE"},
 		{"reader breaks in the spool", &closer{Reader: io.MultiReader(bytes.NewReader(make([]byte, 5000)), iotest.ErrReader(errTest))}, nil, "RETRYABLE"},
-		{"close says truncated", &closer{Reader: strings.NewReader("all"), err: errTest}, nil, "RETRYABLE"},
+		{"close reports truncation", &closer{Reader: strings.NewReader("all"), err: errTest}, nil, "RETRYABLE"},
 		{"more than max_bytes", &closer{Reader: big()}, nil, "RETRYABLE"},
 		{"panic", &closer{Reader: panicReader{}}, nil, "RETRYABLE"},
 	} {
@@ -141,7 +141,7 @@ func TestPartsShareTheInlineLimit(t *testing.T) {
 	})
 }
 
-func TestReadingWithoutProgressIsCancelled(t *testing.T) {
+func TestStalledReadIsCanceled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := listing("a")
 		f.open = func(ctx context.Context, _ Item) (*Content, error) {
@@ -157,7 +157,7 @@ func TestReadingWithoutProgressIsCancelled(t *testing.T) {
 		synctest.Wait()
 		failed := all(r, (*adapterpb.FromAdapter).GetReadFailed)
 		if len(failed) != 1 || !strings.Contains(failed[0].GetError().GetText(), "no progress") {
-			t.Errorf("answers %v, want one that says that there was no progress", failed)
+			t.Errorf("replies %v, want one that reports no progress", failed)
 		}
 		r.end()
 	})
@@ -167,7 +167,7 @@ type readerFunc func([]byte) (int, error)
 
 func (f readerFunc) Read(b []byte) (int, error) { return f(b) }
 
-func TestReadingsKeepToMaxInFlight(t *testing.T) {
+func TestReadsRespectMaxInFlight(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := listing("a", "b", "c", "d", "e")
 		var reading gauge
@@ -182,7 +182,7 @@ func TestReadingsKeepToMaxInFlight(t *testing.T) {
 		r.lease(time.Hour)
 		for _, key := range []string{"a", "b", "c", "d", "e"} {
 			r.take(key)
-			r.take(key) // the runtime may repeat itself: one answer each
+			r.take(key) // a duplicate request gets no second reply
 		}
 		for range 5 {
 			release <- struct{}{}
@@ -195,7 +195,7 @@ func TestReadingsKeepToMaxInFlight(t *testing.T) {
 	})
 }
 
-func TestDisconnectedReadingBacksOffTheLocation(t *testing.T) {
+func TestDisconnectedReadBacksOffLocation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := listing("a")
 		f.open = func(context.Context, Item) (*Content, error) { return nil, Disconnected(errTest) }
@@ -214,7 +214,7 @@ func TestDisconnectedReadingBacksOffTheLocation(t *testing.T) {
 	})
 }
 
-func TestSettleIsTriedUntilItIsConfirmed(t *testing.T) {
+func TestSettleIsRetriedUntilConfirmed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := listing("a", "b")
 		tries := map[string]int{}
@@ -252,7 +252,7 @@ func TestSettleIsTriedUntilItIsConfirmed(t *testing.T) {
 	})
 }
 
-func TestDrainFinishesWhatIsUnderWayAndGivesUpRetries(t *testing.T) {
+func TestDrainFinishesInFlightWorkAndStopsRetries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := listing("reading", "failing", "queued", "later")
 		release := make(chan struct{})
@@ -276,10 +276,10 @@ func TestDrainFinishesWhatIsUnderWayAndGivesUpRetries(t *testing.T) {
 		r.drain()
 		drained := func() int { return len(all(r, (*adapterpb.FromAdapter).GetDrained)) }
 		if drained() != 0 {
-			t.Error("drained with two readings under way")
+			t.Error("drained with two reads in flight")
 		}
 		if got := r.settledText(); got != "failing=RETRYABLE" {
-			t.Errorf("settled %q, want failing to be given up", got)
+			t.Errorf("settled %q, want retries of failing to stop", got)
 		}
 		if got := r.readFailures(); got != "queued=DISCONNECTED" {
 			t.Errorf("refused %q, want the queued reading", got)
@@ -298,7 +298,7 @@ func TestDrainFinishesWhatIsUnderWayAndGivesUpRetries(t *testing.T) {
 }
 
 // An adapter that ignores its context must not keep the process alive.
-func TestEndIsBoundedWhateverTheAdapterDoes(t *testing.T) {
+func TestShutdownTimesOutOnStuckAdapter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := listing("a")
 		release := make(chan struct{})
@@ -309,7 +309,7 @@ func TestEndIsBoundedWhateverTheAdapterDoes(t *testing.T) {
 		started := time.Now()
 		r.end()
 		if took := time.Since(started); took != cleanupTime {
-			t.Errorf("the end took %s, want %s", took, cleanupTime)
+			t.Errorf("shutdown took %s, want %s", took, cleanupTime)
 		}
 		if f.closed != 0 {
 			t.Error("closed while a method was running")

@@ -13,7 +13,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// inParts returns content of parts with these sizes, which end without an error.
+// inParts returns content with parts of these sizes.
 func inParts(sizes ...int) *Content {
 	if len(sizes) == 1 {
 		return Body(io.NopCloser(bytes.NewReader(make([]byte, sizes[0]))))
@@ -27,24 +27,24 @@ func inParts(sizes ...int) *Content {
 	}}
 }
 
-// Content that ends early looks like any other, and so does that of an item which is still
-// growing. Delivered in part, the rest would be deleted at its source.
-func TestContentOfAnotherSizeThanListedIsNotDelivered(t *testing.T) {
+// Truncated or still-growing content looks like complete content. If it were delivered, the rest
+// would be deleted from the source.
+func TestSizeMismatchFailsRead(t *testing.T) {
 	const spooled = 5000
 	for _, c := range []struct {
 		name   string
 		size   int64
 		sizeIs SizeKind
 		parts  []int
-		polled string // how the reading ends, and what its error names
+		polled string // "ok", or the numbers in the error
 		pushed string
 	}{
 		{"as listed", 7, Listed, []int{7}, "ok", "ok"},
 		{"ends early", 1_000_000, Listed, []int{1000}, "1000 1000000", "1000 1000000"},
 		{"ends early, in the spool", 1_000_000, Listed, []int{spooled}, "5000 1000000", "5000 1000000"},
-		{"ends at once", 7, Listed, []int{0}, "0 7", "0 7"},
+		{"no content", 7, Listed, []int{0}, "0 7", "0 7"},
 		{"has grown", 7, Listed, []int{8}, "8 7", "ok"},
-		{"has grown beyond all bounds", 7, Listed, []int{3 << 20}, "1048576 7", "1048576 7"},
+		{"exceeds max_bytes", 7, Listed, []int{3 << 20}, "1048576 7", "1048576 7"},
 		{"size not known", -1, Listed, []int{7}, "ok", "ok"},
 		{"size not known, and exact", -1, Exact, []int{7}, "ok", "ok"},
 		{"size never set", 0, Listed, []int{7}, "ok", "ok"},
@@ -52,7 +52,7 @@ func TestContentOfAnotherSizeThanListedIsNotDelivered(t *testing.T) {
 		{"exact, has more", 7, Exact, []int{8}, "8 7", "8 7"},
 		{"estimated, has less", 10, Estimated, []int{7}, "ok", "ok"},
 		{"estimated, has more", 5, Estimated, []int{7}, "ok", "ok"},
-		{"a mail taken apart", 100, Listed, []int{20, 30}, "ok", "ok"},
+		{"email split into parts", 100, Listed, []int{20, 30}, "ok", "ok"},
 		{"parts of exact size", 50, Exact, []int{20, 30}, "ok", "ok"},
 		{"the last part ends early", 50, Exact, []int{20, 29}, "49 50", "49 50"},
 	} {
@@ -76,8 +76,8 @@ func TestContentOfAnotherSizeThanListedIsNotDelivered(t *testing.T) {
 	}
 }
 
-// reads returns "ok" if item a can be read, else the numbers in the error, which has to be
-// one that leads to another attempt.
+// reads returns "ok" if item a can be read. Otherwise it returns the numbers in the error, which
+// must be retryable.
 func reads(t *testing.T, a Adapter) (got string) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -104,8 +104,8 @@ func numbers(text string) string {
 	return strings.Join(strings.FieldsFunc(text, func(r rune) bool { return r < '0' || r > '9' }), " ")
 }
 
-// What is sent while it is read has to come out as large as was said at its beginning.
-func TestAnItemOfEstimatedSizeIsNotSentAhead(t *testing.T) {
+// Streamed content must match the size announced at the start.
+func TestEstimatedSizeIsNotStreamed(t *testing.T) {
 	for sizeIs, want := range map[SizeKind]bool{Listed: true, Exact: true, Estimated: false} {
 		synctest.Test(t, func(t *testing.T) {
 			const size = 32 << 20
@@ -118,7 +118,7 @@ func TestAnItemOfEstimatedSizeIsNotSentAhead(t *testing.T) {
 				Location: "in", Key: "a", SpoolDir: t.TempDir(), InlineMax: 1024}}})
 			synctest.Wait()
 			if got := len(all(r, (*adapterpb.FromAdapter).GetReading)) > 0; got != want {
-				t.Errorf("size kind %d: sent ahead %v, want %v", sizeIs, got, want)
+				t.Errorf("size kind %d: streamed %v, want %v", sizeIs, got, want)
 			}
 			r.end()
 		})

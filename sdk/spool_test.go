@@ -15,9 +15,9 @@ import (
 	"time"
 )
 
-// A full disk suspended the items that happened to be read: an error of the spool is
-// the node's, an error of the source is the item's.
-func TestAnErrorOfTheSpoolIsNotTheItems(t *testing.T) {
+// Regression: a full disk suspended the items being read. Spool errors belong to the node; only
+// source errors belong to the item.
+func TestSpoolErrorBacksOffEndpoint(t *testing.T) {
 	hash := newHasher()
 	defer hash.sum()
 	away := &spooler{dir: filepath.Join(t.TempDir(), "missing")}
@@ -38,8 +38,8 @@ func TestAnErrorOfTheSpoolIsNotTheItems(t *testing.T) {
 	}
 }
 
-// The checksum is computed while the next pieces are read, in buffers that are used again.
-func TestSpooledContentHasItsChecksum(t *testing.T) {
+// The checksum is computed concurrently with reading, from buffers that are reused.
+func TestSpooledContentChecksum(t *testing.T) {
 	content := make([]byte, 2*announceEvery+12345)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(content)
 	want := sha256.Sum256(content)

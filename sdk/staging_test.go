@@ -108,7 +108,7 @@ func TestStageReturnsOnlyValidReceipts(t *testing.T) {
 	})
 }
 
-func TestReceiptsAreResolvedDuringADrain(t *testing.T) {
+func TestReceiptsAreResolvedDuringDrain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, sink := newStagingSide(t)
 		r.lease(3 * time.Hour)
@@ -156,7 +156,7 @@ func TestReceiptsAreResolvedDuringADrain(t *testing.T) {
 	})
 }
 
-func TestPublishNeedsTheLease(t *testing.T) {
+func TestPublishRequiresLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, sink := newStagingSide(t)
 		r.publish(1, "out", "r", false)

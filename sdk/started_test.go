@@ -11,7 +11,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// startedKey is a delivery whose acknowledgement ends when acknowledge lets it.
+// asyncDeliveryOf returns a delivery for StartDelivery that uses acknowledge.
 func startedKey(key string, acknowledge func(done func(error)) bool) Delivery {
 	d := deliveryOf(key)
 	body := InlinePart("", "", []byte("content"))
@@ -21,8 +21,8 @@ func startedKey(key string, acknowledge func(done func(error)) bool) Delivery {
 
 func atOnce(done func(error)) bool { done(nil); return true }
 
-// starting starts a delivery of each key, and then waits for the end. Outcomes are sent, and refused has
-// the keys that were not started.
+// starting returns a source that calls StartDelivery for each key, then waits for ctx to be
+// done. It sends results to outcomes and appends the keys that were not started to refused.
 func starting(outcomes chan<- delivered, refused *[]string, acknowledge func(func(error)) bool, keys ...string) *fakePushed {
 	return &fakePushed{run: func(ctx context.Context, deliver Deliver) error {
 		for _, key := range keys {
@@ -46,7 +46,7 @@ func newStartedSide(t *testing.T, f *fakePushed, inFlight int32, change ...func(
 	return r
 }
 
-func TestAStartedDeliveryEndsWithItsAcknowledgement(t *testing.T) {
+func TestAsyncDeliveryEndsWithAcknowledgment(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var refused []string
 		var acknowledged func(error)
@@ -65,7 +65,7 @@ func TestAStartedDeliveryEndsWithItsAcknowledgement(t *testing.T) {
 			t.Fatalf("settled %q before the broker has confirmed", r.settledText())
 		}
 		acknowledged(nil)
-		acknowledged(errTest) // once is enough
+		acknowledged(errTest) // a second call is ignored
 		synctest.Wait()
 		if got := <-outcomes; got != (delivered{"a", Delivered, nil}) || r.settledText() != "a" {
 			t.Errorf("outcome %+v, settled %q", got, r.settledText())
@@ -73,13 +73,13 @@ func TestAStartedDeliveryEndsWithItsAcknowledgement(t *testing.T) {
 		r.settle("b")
 		acknowledged(errTest)
 		if got := <-outcomes; got.err == nil {
-			t.Errorf("outcome %+v of an acknowledgement that has failed", got)
+			t.Errorf("outcome %+v after a failed acknowledgment", got)
 		}
 		r.end()
 	})
 }
 
-func TestWhatCannotBeStartedIsDelivered(t *testing.T) {
+func TestStartDeliveryFallsBack(t *testing.T) {
 	for name, c := range map[string]func(*adapterpb.Endpoint){
 		"in an ordered location":   func(e *adapterpb.Endpoint) { e.Ordered = true },
 		"without room in an offer": func(e *adapterpb.Endpoint) { e.OfferInlineMax = 3 },
@@ -97,8 +97,8 @@ func TestWhatCannotBeStartedIsDelivered(t *testing.T) {
 	}
 }
 
-// A verdict other than delivered, and an acknowledgement that has to wait, go through Settle.
-func TestAStartedDeliveryIsSettledLikeAnyOther(t *testing.T) {
+// Other verdicts than Delivered, and acknowledgments that would block, go through Settle.
+func TestAsyncDeliveryFallsBackToSettle(t *testing.T) {
 	for _, verdict := range []Verdict{Delivered, Suspended, Retry} {
 		synctest.Test(t, func(t *testing.T) {
 			outcomes := make(chan delivered, 1)
@@ -127,12 +127,12 @@ func TestAStartedDeliveryIsSettledLikeAnyOther(t *testing.T) {
 	}
 }
 
-func TestStartedDeliveriesEndWithTheSession(t *testing.T) {
+func TestAsyncDeliveriesEndWithSession(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var refused []string
 		outcomes := make(chan delivered, 2)
 		r := newStartedSide(t, starting(outcomes, &refused, func(func(error)) bool { return true }, "settling", "offered"), 2)
-		r.settle("settling") // and the broker never answers
+		r.settle("settling") // the broker never replies
 		began := time.Now()
 		r.end()
 		for range 2 {
@@ -146,12 +146,12 @@ func TestStartedDeliveriesEndWithTheSession(t *testing.T) {
 	})
 }
 
-// startingSink has sends that end when the test lets them.
+// fakeAsyncSink is an AsyncSink whose sends the test completes manually.
 type startingSink struct {
 	fakeSink
 	mu     sync.Mutex
 	open   map[string]func(error)
-	waits  bool // a send would have to wait
+	waits  bool // simulates a send that would block
 	panics bool
 }
 
@@ -179,7 +179,7 @@ func (s *startingSink) adapter() Adapter {
 	return Adapter{Send: Sends(func(context.Context, struct{}, Env) (Sink, error) { return s, nil })}
 }
 
-func TestStartedSendsAnswerEachCall(t *testing.T) {
+func TestAsyncSendsReplyToEachCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		sent := make(chan string, 10)
 		sink := &startingSink{open: map[string]func(error){}}
@@ -204,7 +204,7 @@ func TestStartedSendsAnswerEachCall(t *testing.T) {
 			t.Fatalf("answered %v and %v, %d started, %d sent; want max_in_flight started", ok, failed, len(sink.open), len(sent))
 		}
 		sink.finish("1", errTest)
-		sink.finish("1", nil) // once is enough
+		sink.finish("1", nil) // a second call is ignored
 		if ok, failed := answers(); !slices.Equal(ok, []uint64{2}) || !slices.Equal(failed, []uint64{1}) || <-sent != "2" {
 			t.Errorf("answered %v and %v; want the third message to be sent in the second one's place", ok, failed)
 		}

@@ -11,13 +11,13 @@ import (
 	"github.com/invopop/jsonschema"
 )
 
-// Template is a property that defines a name with placeholders for a message's context
-// properties, such as
+// Template is a property that builds a name from a message's context properties, using
+// placeholders such as
 //
 //	{{ftp.name}}   {{fairlead.id}}   {{now:20060102T150405Z}}
 //
-// `now` takes a layout of Go's time package and uses UTC. A property that no adapter sets is
-// reported when the deployment is validated, and never becomes part of a name.
+// `now` takes a layout from Go's time package and uses UTC. A property that no adapter sets is
+// reported when the deployment is validated, so it never ends up in a name.
 //
 // {{filename}} is the item's file name, whichever adapter received it: mail.attachment, or else
 // ADAPTER.name (such as sftp.name), or else the name of the first part. For an item without a
@@ -34,9 +34,9 @@ type templatePart struct {
 	layout   string // the layout of `now`, or ""
 }
 
-// knownProperties has the context properties that the runtime and Fairlead's own adapters set.
-// A dot at the end stands for all names that begin with it. The runtime knows the properties of
-// other adapters (see [Adapter]).
+// knownProperties lists the context properties set by the runtime and the built-in adapters. A
+// name that ends in a dot is a prefix. Third-party adapters declare theirs to the runtime; see
+// [Adapter].
 var knownProperties = slices.Concat(
 	[]string{"fairlead.id", "fairlead.location", "fairlead.received_at", "fairlead.redelivered"},
 	FileContext("ftp"), FileContext("sftp"), FileContext("file"), FileContext("smb"),
@@ -49,16 +49,16 @@ var knownProperties = slices.Concat(
 	},
 )
 
-// FileContext returns the names of the context properties of files, for the field Context of an
-// [Adapter] with this name.
+// FileContext returns the standard context properties for files, prefixed with the adapter's
+// name. Use it as the Context of an [Adapter].
 func FileContext(adapter string) []string {
 	return []string{adapter + ".name", adapter + ".path", adapter + ".directory", adapter + ".size", adapter + ".modified"}
 }
 
-// foreignProperty matches the names of other adapters' context properties.
+// foreignProperty matches the names of third-party adapters' context properties.
 var foreignProperty = regexp.MustCompile(`^[a-z][a-z0-9-]*\.[A-Za-z0-9][A-Za-z0-9_.-]*$`)
 
-// isForeign reports whether a name may be a property of an adapter that is not Fairlead's own.
+// isForeign reports whether name could be a property of a third-party adapter.
 func isForeign(name string) bool {
 	adapter, _, _ := strings.Cut(name, ".")
 	return foreignProperty.MatchString(name) && !slices.ContainsFunc(knownProperties, func(known string) bool {
@@ -110,26 +110,25 @@ func parsePlaceholder(name string) (templatePart, error) {
 	if near := nearest(name, append([]string{fileNamePlaceholder}, knownProperties...)); near != "" {
 		return templatePart{}, fmt.Errorf("unknown property {{%s}}; did you mean {{%s}}?", name, near)
 	}
-	return templatePart{}, fmt.Errorf("unknown property {{%s}}; known are {{filename}}, {{now:LAYOUT}} and the context properties: %s",
+	return templatePart{}, fmt.Errorf("unknown property {{%s}}; use {{filename}}, {{now:LAYOUT}} or one of these context properties: %s",
 		name, strings.Join(knownProperties, ", "))
 }
 
-// Expand returns the name for a message. It fails with a permanent error if the message lacks a
-// property. Characters that are not possible in names are replaced in the properties of mails;
-// see mailElement.
+// Expand returns the name for a message. It returns a permanent error if the message lacks a
+// property. In mail properties, characters that are invalid in file names become underscores.
 func (t Template) Expand(m *Message, now time.Time) (string, error) {
 	return t.expand(t.withMail(m, now), now, func(string, string) error { return nil })
 }
 
-// ExpandText is like Expand, but for texts such as the subject of a mail, in which all
-// characters are possible.
+// ExpandText is like Expand, but for free text such as an email subject, which may contain any
+// character.
 func (t Template) ExpandText(m *Message, now time.Time) (string, error) {
 	return t.expand(m, now, func(string, string) error { return nil })
 }
 
-// ExpandPath is like Expand, but for a path. The path may have slashes from the template's text
-// and from {{now:...}} only. The value of a property cannot add elements or lead out of the
-// path, because a stranger may have chosen the value. Errors are permanent.
+// ExpandPath is like Expand, but for a path. Slashes may come only from the template's literal
+// text and from {{now:...}}. Property values are untrusted, so they cannot add path elements or
+// escape the directory. Errors are permanent.
 func (t Template) ExpandPath(m *Message, now time.Time) (string, error) {
 	path, err := t.expand(t.withMail(m, now), now, checkElement)
 	if err != nil || !t.Varies() {
@@ -137,7 +136,7 @@ func (t Template) ExpandPath(m *Message, now time.Time) (string, error) {
 	}
 	for element := range strings.SplitSeq(path, "/") {
 		if element == "." || element == ".." {
-			return "", Permanent(fmt.Errorf("path %q, from %q, has the element %q, which would lead elsewhere", path, t.text, element))
+			return "", Permanent(fmt.Errorf("path %q, expanded from %q, must not contain the element %q", path, t.text, element))
 		}
 	}
 	return path, nil
@@ -148,7 +147,7 @@ func checkElement(property, value string) error {
 	case value == "":
 		return fmt.Errorf("property %s is empty", property)
 	case strings.ContainsAny(value, "/\\"):
-		return fmt.Errorf("property %s is %q, and what has a slash or backslash is no name of a directory", property, value)
+		return fmt.Errorf("property %s is %q, but a directory name must not contain a slash or backslash", property, value)
 	case strings.ContainsFunc(value, func(r rune) bool { return r < ' ' || r == 0x7f }):
 		return fmt.Errorf("property %s is %q, which contains a control character", property, value)
 	}
@@ -207,8 +206,8 @@ func (t Template) Properties() (names []string) {
 	return names
 }
 
-// Foreign returns the properties that none of Fairlead's own adapters sets. The runtime knows
-// whether another adapter does.
+// Foreign returns the template's properties that no built-in adapter sets. The runtime checks
+// whether a third-party adapter does.
 func (t Template) Foreign() []string {
 	return slices.DeleteFunc(t.Properties(), func(name string) bool { return !isForeign(name) })
 }
@@ -222,7 +221,7 @@ func (t Template) MarshalText() ([]byte, error) { return []byte(t.text), nil }
 // UnmarshalText parses a template, which must not be empty.
 func (t *Template) UnmarshalText(text []byte) error {
 	if len(text) == 0 {
-		return errors.New("is empty; write a name such as {{fairlead.id}}.xml")
+		return errors.New("is empty; use a name such as {{fairlead.id}}.xml")
 	}
 	parsed, err := ParseTemplate(string(text))
 	*t = parsed

@@ -32,14 +32,14 @@ func TestTemplatesExpand(t *testing.T) {
 	}
 }
 
-func TestTemplatesWithMistakesAreErrors(t *testing.T) {
+func TestInvalidTemplatesAreRejected(t *testing.T) {
 	for text, want := range map[string]string{
 		"{{ftp.nmae}}":     "did you mean {{ftp.name}}?",
 		"{{}}":             "unknown property",
 		"{{now:}}":         "unknown property",
 		"a{{ftp.name":      "{{ without }}",
 		"{{mail.header.}}": "unknown property",
-		"{{weather}}":      "known are",
+		"{{weather}}":      "one of these context properties",
 	} {
 		if _, err := ParseTemplate(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", text, err, want)
@@ -47,7 +47,7 @@ func TestTemplatesWithMistakesAreErrors(t *testing.T) {
 	}
 	var empty Template
 	if empty.UnmarshalText(nil) == nil {
-		t.Error("an empty template is no error")
+		t.Error("an empty template was accepted")
 	}
 	tpl, err := ParseTemplate("{{ftp.size}}")
 	if err != nil {
@@ -84,7 +84,7 @@ func FuzzParseTemplate(f *testing.F) {
 	})
 }
 
-func TestWhatAMailSaysIsMadeFitForNames(t *testing.T) {
+func TestMailPropertiesAreSanitizedInNames(t *testing.T) {
 	long := strings.Repeat("ä", 200)
 	m := &Message{ID: "0190", Context: map[string]string{
 		"mail.subject": "Re: order 4711/2026", "mail.header.X-Long": long, "mail.attachment": strings.Repeat("x", 250) + ".pdf",

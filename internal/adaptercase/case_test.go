@@ -16,15 +16,15 @@ func load(t *testing.T, text string) (*Case, error) {
 	return Load(path)
 }
 
-func TestAWrongCaseIsRefusedWithItsPlace(t *testing.T) {
+func TestLoadRejectsInvalidCases(t *testing.T) {
 	for text, want := range map[string]string{
-		"":                              "it needs `receive`, `send` or both",
-		"timeout: 3s":                   "it needs `receive`, `send` or both",
+		"":                              "the case needs `receive`, `send` or both",
+		"timeout: 3s":                   "the case needs `receive`, `send` or both",
 		"receive:\n  foldr: in":         "line 2: field foldr not found",
 		"receive: {put: x}":             "receive needs `folder`, or the commands `put` and `remaining`",
 		"send: {}":                      "send needs `folder`, or the command `received`",
-		"send: {folder: out, down: x}":  "`down` and `up` belong together",
-		"timeout: soon\nsend: {folder}": `line 1: "soon" is no time`,
+		"send: {folder: out, down: x}":  "`down` and `up` must be set together",
+		"timeout: soon\nsend: {folder}": `line 1: "soon" is not a positive duration`,
 	} {
 		_, err := load(t, text)
 		if err == nil || !strings.Contains(err.Error(), want) {
@@ -33,9 +33,9 @@ func TestAWrongCaseIsRefusedWithItsPlace(t *testing.T) {
 	}
 }
 
-// A server that the case starts is there when items are put by commands, gone when it is down,
-// and has the place in its environment.
-func TestCommandsAndAServerMakeTheOtherEnd(t *testing.T) {
+// The case's server runs while commands create items, stops on Down, and restarts on Up.
+// Commands and endpoint properties see DIR and PORT.
+func TestFixturesUseCaseCommandsAndServer(t *testing.T) {
 	c, err := load(t, `
 server: touch running; trap 'rm running; exit' TERM; while :; do sleep 0.01; done
 ready: test -e running
@@ -67,15 +67,15 @@ send:
 		return err == nil
 	}
 	if !running() {
-		t.Error("the server does not run")
+		t.Error("the server is not running")
 	}
 	f.Down(t)
 	if running() {
-		t.Error("the server runs although it is down")
+		t.Error("the server is still running after Down")
 	}
 	f.Up(t)
 	if !running() {
-		t.Error("the server does not run again")
+		t.Error("the server is not running after Up")
 	}
 
 	to := c.sink(t)
@@ -88,6 +88,6 @@ send:
 	}
 	to.Take(t)
 	if names := visible(t, out); strings.Join(names, " ") != "running" {
-		t.Errorf("after the consumer there are %q", names)
+		t.Errorf("files remaining after Take: %q", names)
 	}
 }

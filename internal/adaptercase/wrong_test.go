@@ -15,7 +15,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
-// TestMain also plays the adapters under test: what one does wrong is its name.
+// TestMain also acts as the adapters under test. The binary's name selects the defect.
 func TestMain(m *testing.M) {
 	if os.Getenv(protocol.Cookie) != "" {
 		name := strings.TrimPrefix(filepath.Base(os.Args[0]), handler.Prefix)
@@ -97,8 +97,8 @@ func (f folder) Send(ctx context.Context, m *sdk.Message) error {
 
 func (f folder) Close() error { return nil }
 
-// What is wrong with these shows only in another process.
-func TestAProgramsFaultsAreFound(t *testing.T) {
+// These defects show only when a second process takes over.
+func TestChecksFindCrossProcessDefects(t *testing.T) {
 	c, err := load(t, `
 receive: {endpoint: {directory: "${DIR}/in"}, folder: in}
 send: {endpoint: {directory: "${DIR}/out"}, folder: out, deduplicates: true}
@@ -115,7 +115,7 @@ send: {endpoint: {directory: "${DIR}/out"}, folder: out, deduplicates: true}
 		"nothing":                      {"", ""},
 		"keys-of-a-process":            {"keys outlive a restart", "after a restart"},
 		"names-of-a-process":           {killed, "arrived 2 times"},
-		"temporary-names-of-a-process": {killed, "besides the messages there are"},
+		"temporary-names-of-a-process": {killed, "leftovers at the destination"},
 	} {
 		t.Run(wrong, func(t *testing.T) {
 			t.Parallel()

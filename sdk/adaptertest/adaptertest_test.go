@@ -17,24 +17,24 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
-// store is a source and a destination in memory, by name and version.
+// store is an in-memory source and destination with versioned items.
 type store struct {
 	mu      sync.Mutex
 	down    bool
 	version int
 	items   map[string]stored
-	left    []string // what attempts have left behind
+	left    []string // leftovers from attempts
 }
 
 type stored struct {
 	version int
 	content []byte
-	id      string // of the message that a sink put there
+	id      string // ID of the message that a sink stored
 }
 
 var errDown = sdk.Disconnected(errors.New("the store is down"))
 
-// stores are found by the address property, as a real server would be.
+// stores maps the address property to a store, standing in for a real server.
 var stores sync.Map
 
 type properties struct {
@@ -78,7 +78,7 @@ var memory = sdk.Adapter{
 type source struct {
 	s      *store
 	keep   bool
-	broken string // what it does wrong, see TestKitFindsBrokenAdapters
+	broken string // the defect to simulate; see TestKitFindsBrokenAdapters
 	born   int64
 }
 
@@ -104,7 +104,7 @@ func (src *source) List(context.Context) ([]sdk.Item, error) {
 		case "no sizes":
 			size = 0
 		case "blind open":
-			size = -1 // with a size the SDK would see it
+			size = -1 // otherwise the SDK would detect the size mismatch
 		}
 		out = append(out, sdk.Item{
 			Key: src.key(name, it), Size: size, Kept: src.keep, Handle: name,
@@ -191,14 +191,14 @@ func (k *sink) Send(ctx context.Context, m *sdk.Message) error {
 		return err
 	}
 	defer r.Close()
-	if k.broken == "shows what it has" {
+	if k.broken == "visible while sending" {
 		r = &shown{ReadCloser: r, k: k, name: k.nameOf(m)}
 	}
 	content, err := io.ReadAll(r)
 	if err != nil {
 		return err
 	}
-	if err := sdk.CheckLease(ctx); err != nil && k.broken != "no look at the lease" {
+	if err := sdk.CheckLease(ctx); err != nil && k.broken != "ignores the lease" {
 		return err
 	}
 	k.s.mu.Lock()
@@ -209,7 +209,7 @@ func (k *sink) Send(ctx context.Context, m *sdk.Message) error {
 		return errors.New("the store is down")
 	case k.s.down:
 		return errDown
-	case k.broken == "doubles":
+	case k.broken == "duplicates":
 		name = fmt.Sprintf("%s-%d", m.ID, len(k.s.items))
 	case k.broken == "truncated" && len(content) > 0:
 		content = content[:len(content)-1]
@@ -220,7 +220,7 @@ func (k *sink) Send(ctx context.Context, m *sdk.Message) error {
 	return nil
 }
 
-// shown lets a consumer see what has been read so far.
+// partialPublisher makes the content read so far visible to consumers.
 type shown struct {
 	io.ReadCloser
 	k    *sink
@@ -244,7 +244,7 @@ func (k *sink) Probe(_ context.Context, m *sdk.Message) (sdk.Arrival, error) {
 		return sdk.Unknown, errDown
 	}
 	it, ok := k.s.items[k.nameOf(m)]
-	if ok && (it.id == m.ID || k.broken == "looks at the name alone") || k.broken == "always arrived" {
+	if ok && (it.id == m.ID || k.broken == "compares only the name") || k.broken == "always arrived" {
 		return sdk.Arrived, nil
 	}
 	if k.broken == "absent when taken" {

@@ -10,7 +10,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
-// brokenEnv makes TestBroken run with an adapter that does something wrong.
+// brokenEnv selects the defect that TestBroken's adapter simulates.
 const brokenEnv = "FAIRLEAD_TEST_BROKEN"
 
 func TestBroken(t *testing.T) {
@@ -43,7 +43,7 @@ func TestBroken(t *testing.T) {
 	})
 }
 
-// A kit that cannot fail proves nothing.
+// Each check must fail for an adapter that has the corresponding defect.
 func TestKitFindsBrokenAdapters(t *testing.T) {
 	for _, c := range []struct{ broken, check string }{
 		{"source:truncated", "delivers_every_size_whole"},
@@ -56,21 +56,21 @@ func TestKitFindsBrokenAdapters(t *testing.T) {
 		{"queue:backwards", "keeps_the_order_when_asked"},
 		{"queue:recalls another", "brings_suspended_items_back"},
 		{"queue:recalls once", "brings_suspended_items_back"},
-		{"queue:recalls for ever", "brings_suspended_items_back"},
+		{"queue:recalls forever", "brings_suspended_items_back"},
 		{"queue:silent recaller", "brings_suspended_items_back"},
 		{"queue:no recaller", "brings_suspended_items_back"},
-		{"queue:deaf", "pause_takes_up_nothing_new_and_ends_well"},
+		{"queue:ignores pause", "pause_takes_up_nothing_new_and_ends_well"},
 		{"sink:truncated", "sends_every_size_whole_and_once"},
-		{"sink:doubles", "the_same_message_twice_arrives_once"},
+		{"sink:duplicates", "the_same_message_twice_arrives_once"},
 		{"sink:always arrived", "probe_tells_what_has_arrived"},
 		{"sink:absent when taken", "probe_tells_what_has_arrived"},
 		{"network:half a listing", "takes_no_half_for_a_whole"},
 		{"network:short reads", "takes_no_half_for_a_whole"},
 		{"network:unguarded", "stops_in_the_middle_when_the_lease_ends"},
 		{"network:always disconnected", "sends_once_over_connections_that_break"},
-		{"sink:shows what it has", "shows_nothing_partial"},
-		{"sink:no look at the lease", "stops_in_the_middle_when_the_lease_ends"},
-		{"sink:looks at the name alone", "tells_messages_of_one_name_apart"},
+		{"sink:visible while sending", "shows_nothing_partial"},
+		{"sink:ignores the lease", "stops_in_the_middle_when_the_lease_ends"},
+		{"sink:compares only the name", "tells_messages_of_one_name_apart"},
 		{"sink:leaves something", "sends_every_size_whole_and_once"},
 		{"sink:plain error", "says_that_it_is_disconnected,_and_recovers"},
 	} {
@@ -80,7 +80,7 @@ func TestKitFindsBrokenAdapters(t *testing.T) {
 			cmd.Env = append(os.Environ(), brokenEnv+"="+c.broken)
 			out, err := cmd.CombinedOutput()
 			if err == nil || !strings.Contains(string(out), "--- FAIL: TestBroken/"+c.check) {
-				t.Errorf("the check %s does not find it (%v):\n%s", c.check, err, out)
+				t.Errorf("check %s did not detect the defect (%v):\n%s", c.check, err, out)
 			}
 		})
 	}

@@ -15,21 +15,20 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
-// broker is a queue in memory. A message that is neither acknowledged nor given
-// back is offered again when its consumer is gone.
+// broker is an in-memory queue. It redelivers unsettled messages when their consumer disconnects.
 type broker struct {
 	mu        sync.Mutex
 	down      bool
 	changedCh chan struct{}
 	sequence  int
 	messages  map[int]queued
-	dead      map[int]queued // put aside
+	dead      map[int]queued // dead letters
 }
 
 type queued struct {
 	name    string
 	content []byte
-	out     bool // with a consumer
+	out     bool // delivered to a consumer
 }
 
 func newBroker(t testing.TB) *broker {
@@ -69,7 +68,7 @@ var memoryQueue = sdk.Adapter{
 
 type consumer struct {
 	b       *broker
-	broken  string // what it does wrong, see TestKitFindsBrokenAdapters
+	broken  string // the defect to simulate; see TestKitFindsBrokenAdapters
 	ordered bool
 }
 
@@ -77,8 +76,8 @@ var _ sdk.Recaller = (*consumer)(nil)
 
 func (c *consumer) Close() error { return nil }
 
-// Run hands out everything that is there, each message from a goroutine, or if they
-// are ordered one after the other.
+// Run delivers all available messages, each in its own goroutine. An ordered consumer delivers
+// one at a time.
 func (c *consumer) Run(ctx context.Context, deliver sdk.Deliver) error {
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -103,8 +102,8 @@ func (c *consumer) Run(ctx context.Context, deliver sdk.Deliver) error {
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			if c.broken == "deaf" && !errors.Is(context.Cause(ctx), context.Canceled) {
-				ctx = context.WithoutCancel(ctx) // it goes on, with a context that ended
+			if c.broken == "ignores pause" && !errors.Is(context.Cause(ctx), context.Canceled) {
+				ctx = context.WithoutCancel(ctx) // keep running despite the cancellation
 				continue
 			}
 			return ctx.Err()
@@ -112,7 +111,7 @@ func (c *consumer) Run(ctx context.Context, deliver sdk.Deliver) error {
 	}
 }
 
-// due are the messages to hand out now. It is called with the broker's lock held.
+// due returns the messages to deliver now. The caller must hold the broker's lock.
 func (c *consumer) due() []int {
 	var out []int
 	for n, m := range c.b.messages {
@@ -132,7 +131,7 @@ func (c *consumer) due() []int {
 	return out
 }
 
-// Recall brings back what was put aside.
+// Recall returns a dead letter.
 func (c *consumer) Recall(_ context.Context, key string) (sdk.Delivery, error) {
 	var n int
 	if _, err := fmt.Sscanf(key, "memory:%d", &n); err != nil {
@@ -149,7 +148,7 @@ func (c *consumer) Recall(_ context.Context, key string) (sdk.Delivery, error) {
 	}
 	d := c.delivery(n, m)
 	d.Settle = func(_ context.Context, v sdk.Verdict) error {
-		if v == sdk.Delivered && c.broken != "recalls for ever" || v != sdk.Delivered && c.broken == "recalls once" {
+		if v == sdk.Delivered && c.broken != "recalls forever" || v != sdk.Delivered && c.broken == "recalls once" {
 			c.b.change(func() { delete(c.b.dead, n) })
 		}
 		return nil
@@ -193,7 +192,7 @@ func (c *consumer) back(n int) {
 
 func queueFixture(t testing.TB) adaptertest.SourceFixture { return brokenQueue("")(t) }
 
-// brokenQueue makes fixtures of a queue whose adapter does something wrong.
+// brokenQueue returns a fixture constructor for a queue adapter with the given defect.
 func brokenQueue(what string) func(testing.TB) adaptertest.SourceFixture {
 	return func(t testing.TB) adaptertest.SourceFixture { return newQueueFixture(t, what) }
 }
@@ -229,14 +228,14 @@ func TestPushedSource(t *testing.T) {
 	})
 }
 
-func TestPushedSourceThatBringsNothingBack(t *testing.T) {
+func TestPushedSourceWithoutRecall(t *testing.T) {
 	adaptertest.Source(t, adaptertest.SourceCase{
 		Concurrent: true,
 		Adapter:    memoryQueue, New: brokenQueue("no recaller"), NameProperty: "custom.name", Ordered: true,
 	})
 }
 
-func TestRetryGivesThePushedItemBack(t *testing.T) {
+func TestRetryRedeliversPushedItem(t *testing.T) {
 	f := queueFixture(t)
 	f.Put(t, "one", []byte("content"))
 	h := adaptertest.Start(t, memoryQueue, adaptertest.Endpoint{Name: "in", Receive: true, Properties: f.Properties})
@@ -253,7 +252,7 @@ func TestRetryGivesThePushedItemBack(t *testing.T) {
 		t.Fatalf("take: %v, %v", c, err)
 	}
 	if _, err := h.Take("in", it.Key); !sdk.IsDisconnected(err) {
-		t.Errorf("second take of one offer: %v, want a refusal as Disconnected", err)
+		t.Errorf("second take of one offer: %v, want Disconnected", err)
 	}
 	if err := h.Settle("in", it.Key, sdk.Suspended); err != nil {
 		t.Fatalf("settle as suspended: %v", err)

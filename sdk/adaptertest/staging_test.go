@@ -16,7 +16,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
-// depot is a destination that stages, with a defect if one is named.
+// stagingSink is an in-memory staging destination with an optional defect.
 type depot struct {
 	defect string
 
@@ -133,7 +133,7 @@ func (d *depot) locked(f func()) func(testing.TB) {
 	}
 }
 
-// depotCase is for one check at a time.
+// stagingCase returns a case whose checks must run one at a time.
 func depotCase(defect string) adaptertest.SinkCase {
 	var d *depot
 	return adaptertest.SinkCase{

@@ -17,9 +17,9 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
-// shelf is a server with items that speaks over TCP, one request a connection: LIST, GET NAME,
-// DEL NAME, and PUT NAME SIZE with the content behind it. A listing ends with a dot, and content
-// has its size before it.
+// tcpServer is an item store that serves one request per TCP connection: LIST, GET NAME, DEL
+// NAME, or PUT NAME SIZE followed by the content. A listing ends with a dot, and content is
+// preceded by its size.
 type shelf struct {
 	mu    sync.Mutex
 	items map[string][]byte
@@ -99,7 +99,7 @@ var wired = sdk.Adapter{
 
 type client struct{ properties }
 
-// ask sends one request, with its content.
+// request sends one request with its content.
 func (c client) ask(ctx context.Context, content io.Reader, request string, args ...any) (net.Conn, *bufio.Reader, error) {
 	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", c.Address)
 	if err != nil {
@@ -158,7 +158,7 @@ func (c client) Open(ctx context.Context, it sdk.Item) (*sdk.Content, error) {
 	}{body, conn}), nil
 }
 
-// whole fails where its content ends early.
+// exactReader fails if the content is truncated.
 type whole struct {
 	r    io.Reader
 	left int64
@@ -248,6 +248,6 @@ func wiredSink(broken string) adaptertest.SinkCase {
 	}
 }
 
-func TestSourceOverANetwork(t *testing.T) { adaptertest.Source(t, wiredSource("")) }
+func TestSourceOverTCP(t *testing.T) { adaptertest.Source(t, wiredSource("")) }
 
-func TestSinkOverANetwork(t *testing.T) { adaptertest.Sink(t, wiredSink("")) }
+func TestSinkOverTCP(t *testing.T) { adaptertest.Sink(t, wiredSink("")) }

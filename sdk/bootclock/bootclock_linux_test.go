@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestNowIsTheKernelsBootClock(t *testing.T) {
+func TestNowMatchesKernelBootClock(t *testing.T) {
 	for range 10_000 {
 		before, now, after := read(), Now(), read()
 		if now < before.Add(-accuracy) || now > after.Add(accuracy) {
@@ -14,12 +14,12 @@ func TestNowIsTheKernelsBootClock(t *testing.T) {
 	}
 }
 
-// fakeMachine has clocks that a test moves.
+// fakeMachine has clocks that the test advances manually.
 type fakeMachine struct {
 	boot      Time
 	wall      int64
 	monotonic time.Duration
-	reads     int // of the boot clock
+	reads     int // reads of the boot clock
 }
 
 func (m *fakeMachine) clock() *clock {
@@ -44,7 +44,7 @@ func (m *fakeMachine) check(t *testing.T, c *clock, after string) {
 	}
 }
 
-func TestASuspensionCountsAtOnce(t *testing.T) {
+func TestSuspendIsDetectedImmediately(t *testing.T) {
 	m := &fakeMachine{boot: 5_000_000, wall: 1_000_000}
 	c := m.clock()
 	m.check(t, c, "the start")
@@ -63,12 +63,12 @@ func TestASuspensionCountsAtOnce(t *testing.T) {
 	m.check(t, c, "a minute without a reading")
 }
 
-func TestAReadingThatWasInterruptedIsNotCountedOnFrom(t *testing.T) {
+func TestInterruptedSampleIsDiscarded(t *testing.T) {
 	m := &fakeMachine{}
 	c := m.clock()
 	c.boot = func() Time {
 		m.reads++
-		m.run(time.Second) // the thread stood still
+		m.run(time.Second) // the thread was preempted
 		return m.boot
 	}
 	m.check(t, c, "an interruption")

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestClockRunsForwardAsFastAsTheOtherOne(t *testing.T) {
+func TestClockAdvancesWithMonotonicClock(t *testing.T) {
 	before, started := Now(), time.Now()
 	timer := time.NewTimer(50 * time.Millisecond)
 	<-timer.C

@@ -11,12 +11,12 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-var update = flag.Bool("update", false, "add what is new in the protocol to the frozen one")
+var update = flag.Bool("update", false, "add new protocol elements to the frozen snapshot")
 
 const frozenFile = "testdata/protocol-2.txt"
 
-// Adapters that were built for protocol 2 run for years, also those of authors whom nobody knows.
-// Fields and kinds of messages may be added; what is there keeps its name, number and type.
+// Adapters built for protocol 2, including third-party ones, stay in use for years. Fields and
+// message kinds may be added, but existing ones must keep their name, number and type.
 func TestProtocol2IsFrozen(t *testing.T) {
 	now := described(File_sdk_proto_adapter_proto)
 	data, err := os.ReadFile(frozenFile)
@@ -26,7 +26,7 @@ func TestProtocol2IsFrozen(t *testing.T) {
 	frozen := strings.FieldsFunc(string(data), func(r rune) bool { return r == '\n' })
 	for _, line := range frozen {
 		if !slices.Contains(now, line) {
-			t.Errorf("protocol 2 is frozen, and %q is not in it any more: put it back, and add something new instead", line)
+			t.Errorf("protocol 2 is frozen, but %q was changed or removed; restore it and add a new element instead", line)
 		}
 	}
 	added := slices.DeleteFunc(slices.Clone(now), func(line string) bool { return slices.Contains(frozen, line) })
@@ -34,7 +34,7 @@ func TestProtocol2IsFrozen(t *testing.T) {
 		return
 	}
 	if !*update {
-		t.Logf("new since %s was written; go test ./sdk/proto -update freezes it, too:\n%s", frozenFile, strings.Join(added, "\n"))
+		t.Logf("not yet in %s; run go test ./sdk/proto -update to freeze:\n%s", frozenFile, strings.Join(added, "\n"))
 		return
 	}
 	if err := os.WriteFile(frozenFile, []byte(strings.Join(now, "\n")+"\n"), 0o644); err != nil {
@@ -42,7 +42,7 @@ func TestProtocol2IsFrozen(t *testing.T) {
 	}
 }
 
-// described has a line for each thing that travels, or by which it is found.
+// described returns one line for each field, enum value and method in the file.
 func described(f protoreflect.FileDescriptor) (lines []string) {
 	say := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
 	enums := func(all protoreflect.EnumDescriptors) {

@@ -216,7 +216,7 @@ func TestInvalidUTF8IsRejectedInEveryString(t *testing.T) {
 	}
 }
 
-func TestRecvSkipsEmptyFramesAndReturnsNothingFromAnInvalidOne(t *testing.T) {
+func TestRecvSkipsEmptyFramesAndRejectsInvalidOnes(t *testing.T) {
 	settled := func(key string) vtFrame {
 		return fromFrame(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Settled{Settled: &adapterpb.Settled{Key: key}}})
 	}

@@ -17,7 +17,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// echo answers each message with a pong, and with a message of no kind.
+// echo replies to each message with a pong and an empty message.
 type echo struct {
 	adapterpb.UnimplementedAdapterServer
 }
@@ -61,7 +61,7 @@ func serveEcho(t *testing.T) adapterpb.AdapterClient {
 	return adapterpb.NewAdapterClient(conn)
 }
 
-func TestMessagesKeepTheirOrderInBothProtocols(t *testing.T) {
+func TestMessageOrderIsPreservedInBothProtocols(t *testing.T) {
 	client := serveEcho(t)
 	for protocol, client := range map[int]adapterpb.AdapterClient{1: client, 2: FramedClient{client}} {
 		t.Run(fmt.Sprint(protocol), func(t *testing.T) {
@@ -101,7 +101,7 @@ func TestMessagesKeepTheirOrderInBothProtocols(t *testing.T) {
 	}
 }
 
-func TestAFrameIsClosedAtItsLimits(t *testing.T) {
+func TestFrameClosesAtLimits(t *testing.T) {
 	large := &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Send{Send: &adapterpb.Send{Port: string(make([]byte, frameBytes))}}}
 	for name, tt := range map[string]struct {
 		message *adapterpb.ToAdapter
@@ -119,8 +119,8 @@ func TestAFrameIsClosedAtItsLimits(t *testing.T) {
 	}
 }
 
-// The largest message that may be sent travels behind others in one frame.
-func TestAFrameWithTheLargestMessageArrives(t *testing.T) {
+// A message of the maximum size must fit behind other messages in one frame.
+func TestFrameFitsLargestMessage(t *testing.T) {
 	largest := &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Send{Send: &adapterpb.Send{}}}
 	largest.GetSend().Port = string(make([]byte, MaxMessageBytes-proto.Size(largest)-10))
 	var frame Frame[*adapterpb.ToAdapter]
@@ -140,10 +140,10 @@ func TestAFrameWithTheLargestMessageArrives(t *testing.T) {
 	}
 }
 
-// One ledger entry releases many deliveries, each of which says one thing: they share a frame.
-// An urgent message, such as a lease, does not wait for them.
-func TestABurstOfMessagesSharesAFrame(t *testing.T) {
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // the burst begins to run when Collect lets it
+// One ledger entry unblocks many deliveries, whose messages should share a frame. An urgent
+// message, such as a lease, does not wait for them.
+func TestBurstSharesOneFrame(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // the burst runs only when Collect yields
 	for urgent, want := range map[bool]int{false: 21, true: 1} {
 		queue := make(chan *adapterpb.ToAdapter, 20)
 		for range cap(queue) {

@@ -25,11 +25,12 @@ const (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// greeter greets at once, as FTP servers do, and answers with what it got up to the end.
+// greeter starts a server that sends a greeting immediately, as FTP servers do, and echoes its
+// input after EOF.
 func greeter(t *testing.T) (port string) {
 	t.Helper()
 	listener := listen(t)
-	go func() { // ends with the listener, and each connection with its client
+	go func() { // exits when the listener closes
 		for {
 			conn, err := listener.Accept()
 			if err != nil {
@@ -71,9 +72,9 @@ func dial(t *testing.T, p proxy.Proxy, timeout time.Duration, address string) (n
 	return conn, err
 }
 
-// The proxy knows the name, and this node does not. The greeting comes in one piece with
-// the proxy's answer, and the end of what is sent reaches the server.
-func TestConnectionsThroughAProxy(t *testing.T) {
+// Only the proxy can resolve the name. The server's greeting may share a segment with the
+// proxy's response, and a half-close must reach the server.
+func TestDialThroughProxy(t *testing.T) {
 	port := greeter(t)
 	for _, kind := range []string{"socks5", "http"} {
 		for _, login := range []string{"", user} {
@@ -96,7 +97,7 @@ func TestConnectionsThroughAProxy(t *testing.T) {
 				fmt.Fprint(conn, "all")
 				half, ok := conn.(interface{ CloseWrite() error })
 				if !ok {
-					t.Fatalf("%T cannot be closed by halves", conn)
+					t.Fatalf("%T does not support CloseWrite", conn)
 				}
 				if err := half.CloseWrite(); err != nil {
 					t.Fatal(err)
@@ -112,7 +113,7 @@ func TestConnectionsThroughAProxy(t *testing.T) {
 	}
 }
 
-func TestWithoutAProxyTheConnectionIsDirect(t *testing.T) {
+func TestDialWithoutProxy(t *testing.T) {
 	conn, err := dial(t, proxy.Proxy{}, wait, "127.0.0.1:"+greeter(t))
 	if err != nil {
 		t.Fatal(err)
@@ -122,20 +123,20 @@ func TestWithoutAProxyTheConnectionIsDirect(t *testing.T) {
 	}
 }
 
-func TestRefusalsOfAProxySayWhatToDo(t *testing.T) {
+func TestProxyErrorsIncludeHints(t *testing.T) {
 	for _, kind := range []string{"socks5", "http"} {
 		t.Run(kind, func(t *testing.T) {
 			f := adaptertest.NewForward(t, user, password)
 			p := proxy.Proxy{Proxy: kind + "://" + f.Addr, ProxyUser: user, ProxyPassword: "wrong, and secret"}
 			_, err := dial(t, p, wait, "server.test:21")
-			contains(t, err, "ask the proxy "+f.Addr+" for server.test:21", "check proxy_user and proxy_password")
+			contains(t, err, "connect to server.test:21 through the proxy "+f.Addr, "check proxy_user and proxy_password")
 			p.ProxyUser, p.ProxyPassword = "", ""
 			_, err = dial(t, p, wait, "server.test:21")
 			contains(t, err, "check proxy_user and proxy_password")
 			f.Deny()
 			p.ProxyUser, p.ProxyPassword = user, password
 			_, err = dial(t, p, wait, "server.test:21")
-			contains(t, err, "administrator has to allow")
+			contains(t, err, "administrator to allow")
 			p.Proxy = kind + "://127.0.0.1:1"
 			_, err = dial(t, p, wait, "server.test:21")
 			contains(t, err, "connect to the proxy 127.0.0.1:1")
@@ -158,12 +159,12 @@ func contains(t *testing.T, err error, parts ...string) {
 	}
 }
 
-func TestASilentProxyIsGivenUp(t *testing.T) {
-	silent := listen(t) // the kernel accepts for it
+func TestSilentProxyTimesOut(t *testing.T) {
+	silent := listen(t) // the kernel completes the TCP handshake
 	for _, kind := range []string{"socks5", "http"} {
 		p := proxy.Proxy{Proxy: kind + "://" + silent.Addr().String()}
 		_, err := dial(t, p, 50*time.Millisecond, "server.test:21")
-		contains(t, err, "ask the proxy")
+		contains(t, err, "through the proxy")
 
 		d, _ := p.Dialer(time.Hour)
 		ctx, cancel := context.WithCancelCause(t.Context())
@@ -176,7 +177,7 @@ func TestASilentProxyIsGivenUp(t *testing.T) {
 	}
 }
 
-func TestAProxyThatTalksForEverOrRepeatsThePassword(t *testing.T) {
+func TestEndlessResponseFailsAndPasswordIsRedacted(t *testing.T) {
 	for name, answer := range map[string]string{
 		"endless": "HTTP/1.1 200 OK\r\nX: " + strings.Repeat("x", 1<<20),
 		"echo":    "HTTP/1.1 400 Not " + password + "\r\n\r\n",
@@ -195,13 +196,13 @@ func TestAProxyThatTalksForEverOrRepeatsThePassword(t *testing.T) {
 				conn.Close()
 			}()
 			_, err := dial(t, proxy.Proxy{Proxy: "http://" + listener.Addr().String(), ProxyUser: user, ProxyPassword: password}, wait, "server.test:21")
-			contains(t, err, "ask the proxy")
+			contains(t, err, "through the proxy")
 			<-done
 		})
 	}
 }
 
-func TestWrongPropertiesAreNamed(t *testing.T) {
+func TestProblemsNameInvalidProperty(t *testing.T) {
 	long := strings.Repeat("x", 256)
 	for name, c := range map[string]struct {
 		p        proxy.Proxy
@@ -213,7 +214,7 @@ func TestWrongPropertiesAreNamed(t *testing.T) {
 		"no kind":           {proxy.Proxy{Proxy: "h:1080"}, "proxy", "socks5://host:port"},
 		"other kind":        {proxy.Proxy{Proxy: "socks4://h:1080"}, "proxy", "socks4"},
 		"no port":           {proxy.Proxy{Proxy: "socks5://h"}, "proxy", "port"},
-		"a path":            {proxy.Proxy{Proxy: "http://h:1/x"}, "proxy", "more than"},
+		"a path":            {proxy.Proxy{Proxy: "http://h:1/x"}, "proxy", "must not have a path"},
 		"login in the URL":  {proxy.Proxy{Proxy: "http://u:secret@h:1"}, "proxy", "proxy_password"},
 		"no URL":            {proxy.Proxy{Proxy: "http://u:secret@h:x y"}, "proxy", "not a URL"},
 		"password, no user": {proxy.Proxy{Proxy: "http://h:1", ProxyPassword: "secret"}, "proxy_password", "proxy_user"},
