@@ -139,7 +139,7 @@ type startedDelivery struct {
 }
 
 // errReadOnce is the error for content that the runtime requests after it was sent with the offer.
-var errReadOnce = Disconnected(errors.New("the item can be read only once per offer; settle it with RETRY to have it redelivered"))
+var errReadOnce = Disconnected(errors.New("the item can be read only once per offer; settle it with RETRY for redelivery"))
 
 // settleAsync applies a verdict to an async delivery. The caller must have begun an operation.
 func (l *pushed) settleStarted(key string, d *delivery, v decision) {

@@ -1,4 +1,4 @@
-# What is at the other end of folder.py, for `fairlead adapter test`.
+# Test case for folder.py. Run it with `fairlead adapter test`.
 receive:
   endpoint: {directory: "${DIR}/in", stable_for: 0s}
   folder: in

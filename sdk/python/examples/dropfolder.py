@@ -74,7 +74,7 @@ class DropFolder:
         staged, marker = self._files(receipt)
         self._check_reachable()
         published = not staged.exists() and marker.exists()
-        marker.unlink(missing_ok=True)  # first: on its own, it would say that the message was published
+        marker.unlink(missing_ok=True)  # remove this first: a marker alone means "published"
         try:
             staged.unlink()
         except FileNotFoundError:

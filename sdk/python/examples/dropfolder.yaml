@@ -1,4 +1,4 @@
-# The destination of dropfolder.py, for `fairlead adapter test`.
+# Test case for dropfolder.py. Run it with `fairlead adapter test`.
 send:
   endpoint: {directory: "${DIR}/out"}
   folder: out

@@ -1,4 +1,4 @@
-"""Takes the files of a folder, and puts files into one."""
+"""Receives files from a folder and sends files to a folder."""
 
 import contextlib
 import os
@@ -13,7 +13,7 @@ import fairlead_sdk as sdk
 @dataclass(frozen=True)
 class Folder:
     directory: Annotated[str, "Absolute path of the folder."]
-    stable_for: Annotated[sdk.Duration, "How long a file must stay as it is before it is taken."] = sdk.Duration("2s")
+    stable_for: Annotated[sdk.Duration, "How long a file must stay unchanged before pickup."] = sdk.Duration("2s")
 
     def validate(self) -> Iterator[sdk.PropertyError]:
         if not os.path.isabs(self.directory):
@@ -21,12 +21,12 @@ class Folder:
 
     def items(self) -> Iterator[sdk.Item]:
         for path in pathlib.Path(self.directory).iterdir():
-            with contextlib.suppress(FileNotFoundError):  # it was settled since
+            with contextlib.suppress(FileNotFoundError):  # settled in the meantime
                 if path.is_file() and not path.name.startswith("."):
                     yield self.item(path)
 
     def item(self, path: pathlib.Path) -> sdk.Item:
-        """Its key changes with the file."""
+        """Builds an item whose key changes whenever the file does."""
         at = path.stat()
         return sdk.Item(
             f"{path.name}|{at.st_size}|{at.st_mtime_ns}", at.st_size, {"folder.name": path.name},
@@ -59,13 +59,13 @@ class Endpoint:
                 shutil.copyfileobj(body, file)
                 file.flush()
                 os.fsync(file.fileno())
-        except OSError as err:  # nothing has its final name yet
+        except OSError as err:  # the message has not arrived: the file is still hidden
             raise sdk.Disconnected(str(err)) from err
         sdk.check_lease()
-        temporary.rename(self.root / message.id)  # it appears whole, under the same name at every attempt
+        temporary.rename(self.root / message.id)  # atomic, and every attempt uses the same name
 
     def probe(self, message: sdk.Message) -> sdk.Arrival:
-        unfinished = (self.root / f".{message.id}").exists()  # first: it may be renamed between the looks
+        unfinished = (self.root / f".{message.id}").exists()  # check first: it may be renamed in between
         if (self.root / message.id).exists():
             return sdk.Arrival.ARRIVED
         return sdk.Arrival.ABSENT if unfinished else sdk.Arrival.UNKNOWN  # a consumer may have taken it
@@ -76,7 +76,7 @@ class Endpoint:
 
 if __name__ == "__main__":
     sdk.serve(sdk.Adapter(
-        name="folder", version="1.0.0", summary="Takes the files of a folder, and puts files into one.",
+        name="folder", version="1.0.0", summary="Receives files from a folder and sends files to a folder.",
         receive=sdk.polled(Folder, Endpoint, exclusive=True), send=sdk.sends(Folder, Endpoint, probes=True),
         context=["folder.name"],
     ))  # fmt: skip

@@ -1,17 +1,17 @@
-"""What the author of a Fairlead adapter in Python imports.
+"""The Python SDK for writing Fairlead adapters.
 
-An adapter is a kind of endpoint (FTP, a queue, ...), delivered as one executable,
-fairlead-adapter-NAME, whose main is one call of serve. It can receive, send, or both:
+An adapter connects Fairlead to one kind of endpoint, such as FTP or a message queue. It ships as a
+single executable, fairlead-adapter-NAME, that calls serve. An adapter can receive, send, or both:
 
-- a PolledSource lists what is there, opens items and settles them;
-- a PushedSource is handed a deliver function and calls it;
-- a Sink sends messages; it is a Prober if it can tell what has arrived, and a StagingSink if it can
-  store a message invisibly and publish it later.
+- a PolledSource lists, opens and settles items;
+- a PushedSource receives items and passes each one to a deliver function;
+- a Sink sends messages. It is also a Prober if it can check whether a message arrived, and a
+  StagingSink if it can store a message invisibly and publish it later.
 
-An endpoint's properties are an annotated dataclass, see the module properties. Scheduling,
-concurrency, back-off, waiting until a growing file is stable, spooling of large content, the lease
-and the orderly stop are done here. A method of an adapter that raises leaves the other endpoints
-alone; which exceptions say what stands in the module errors.
+Endpoint properties are an annotated dataclass; see the properties module. The SDK handles
+scheduling, concurrency, backoff, waiting for growing files to become stable, spooling of large
+content, lease enforcement and graceful shutdown. An exception in one endpoint does not affect the
+others; see the errors module for what each exception means.
 """
 
 from .adapter import Adapter, Env, polled, pushed, sends

@@ -1,9 +1,9 @@
-"""Makes one executable file of an adapter and this package:
+"""Packs an adapter and this SDK into a single executable file:
 
     python3 -m fairlead_sdk folder.py -o adapters/fairlead-adapter-folder
 
-The runtime pins the checksum of the file that it starts. With the SDK and the adapter's own modules
-in that file, nothing else decides what runs.
+The runtime pins the checksum of the file that it starts. Packing the SDK and the adapter's modules
+into that file makes the checksum cover them too.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ import zipapp
 
 
 def pack(main: pathlib.Path, output: pathlib.Path, python: str, modules: list[pathlib.Path]) -> None:
-    """Writes the executable. It appears whole: a node may be looking at its folder."""
+    """Writes the executable atomically, because a node may be scanning the directory."""
     with tempfile.TemporaryDirectory() as staged:
         root = pathlib.Path(staged, "root")
         package = pathlib.Path(__file__).parent
@@ -34,14 +34,14 @@ def pack(main: pathlib.Path, output: pathlib.Path, python: str, modules: list[pa
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(prog="python3 -m fairlead_sdk", description="Make an adapter's executable.")
-    parser.add_argument("main", type=pathlib.Path, help="the adapter's file, which calls fairlead_sdk.serve")
-    parser.add_argument("modules", type=pathlib.Path, nargs="*", help="further modules and packages of the adapter")
-    parser.add_argument("-o", "--output", type=pathlib.Path, required=True, help="fairlead-adapter-NAME")
-    parser.add_argument("--python", default="/usr/bin/python3", help="the interpreter, which has grpcio and protobuf")
+    parser = argparse.ArgumentParser(prog="python3 -m fairlead_sdk", description="Pack an adapter into an executable.")
+    parser.add_argument("main", type=pathlib.Path, help="the adapter's main file, which calls fairlead_sdk.serve")
+    parser.add_argument("modules", type=pathlib.Path, nargs="*", help="other modules and packages to include")
+    parser.add_argument("-o", "--output", type=pathlib.Path, required=True, help="output file: fairlead-adapter-NAME")
+    parser.add_argument("--python", default="/usr/bin/python3", help="interpreter with grpcio and protobuf installed")
     args = parser.parse_args()
     if not args.output.name.startswith("fairlead-adapter-"):
-        parser.error("the output has to be called fairlead-adapter-NAME, with the adapter's name")
+        parser.error("the output file must be named fairlead-adapter-NAME, where NAME is the adapter's name")
     pack(args.main, args.output, args.python, args.modules)
 
 

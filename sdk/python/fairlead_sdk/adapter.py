@@ -1,4 +1,4 @@
-"""The declaration of an adapter."""
+"""Adapter declarations."""
 
 from __future__ import annotations
 
@@ -17,27 +17,27 @@ P = TypeVar("P")
 
 @dataclass(frozen=True)
 class Env:
-    """What an endpoint gets from the SDK besides its properties."""
+    """The environment in which an endpoint runs."""
 
     endpoint: str
     """The name of the receive location or send port."""
     log: "logging.LoggerAdapter[logging.Logger]"
-    """Goes into the node's log, with the endpoint's name. It must not be given secrets."""
+    """Writes to the node's log and adds the endpoint's name. Do not log secrets."""
     host: str = ""
     node: str = ""
     cluster: str = ""
-    """Identifies the cluster among all others, also among those of its name."""
+    """A unique cluster ID, even among clusters with the same name."""
     epoch: int = 0
-    """The fencing token of the ownership: larger at every owner after this one."""
+    """The fencing token of the current owner. Each later owner has a higher epoch."""
     ordered: bool = False
-    """The source is to give its items in their order."""
+    """The source must preserve the order of its items."""
     max_in_flight: int = 1
     note: Callable[[str], None] = lambda text: None
-    """Tells operators what they should know about an endpoint that works."""
+    """Shows operators a notice about a healthy endpoint. Empty text clears it."""
     changed: Callable[[], None] = lambda: None
-    """Says that a polled source has something new: it is listed at once."""
+    """Notifies the SDK that a polled source has new items, which triggers an immediate poll."""
     former_names: Sequence[str] = ()
-    """Earlier names of a receive location. What was marked at the source with one of them is this location's."""
+    """Previous names of a receive location. Anything marked at the source under one of them belongs to it."""
 
 
 @dataclass(frozen=True)
@@ -68,10 +68,14 @@ def polled(
     exclusive: bool = False,
     suspended_at: Sequence[str] = (),
 ) -> Receiver:
-    """Makes the receiving side from a function that opens a source for one endpoint. exclusive:
-    two processes reading the same endpoint would take items twice, so its host must be clustered.
-    suspended_at: where a suspended item lies, for people. {{PROPERTY}} stands for a property of the
-    endpoint, {{item.key}} for the item's key; the first text applies whose properties have values."""
+    """Returns the receiving side for a PolledSource. open opens the source for one endpoint.
+
+    Set exclusive if two processes reading the same endpoint would receive duplicates. Its host must
+    then be clustered.
+
+    suspended_at tells operators where to find a suspended item. {{PROPERTY}} expands to an endpoint
+    property, and {{item.key}} to the item's key. The first text whose properties are all set is used.
+    """
     return Receiver(properties, open, True, exclusive, suspended_at)
 
 
@@ -82,21 +86,23 @@ def pushed(
     exclusive: bool = False,
     suspended_at: Sequence[str] = (),
 ) -> Receiver:
-    """As polled, for sources that are handed their items."""
+    """Returns the receiving side for a PushedSource. The arguments are the same as for polled."""
     return Receiver(properties, open, False, exclusive, suspended_at)
 
 
 def sends(
     properties: type[P], open: Callable[[P, Env], Sink], *, probes: bool = False, one_part: bool = False
 ) -> Sender:
-    """Makes the sending side from a function that opens a sink for one endpoint. probes: its sinks
-    can tell what has arrived. one_part: they refuse messages of several parts."""
+    """Returns the sending side. open opens the sink for one endpoint.
+
+    Set probes if the sinks implement Prober, and one_part if they reject multipart messages.
+    """
     return Sender(properties, open, probes, one_part)
 
 
 @dataclass(frozen=True)
 class Adapter:
-    """One kind of endpoint, delivered as one executable, fairlead-adapter-NAME."""
+    """Describes an adapter. At least one of receive and send must be set."""
 
     name: str
     version: str
@@ -104,18 +110,18 @@ class Adapter:
     receive: Optional[Receiver] = None
     send: Optional[Sender] = None
     context: Sequence[str] = field(default_factory=tuple)
-    """The names of its items' context properties, such as webdav.name. NAME.name, NAME.size (bytes)
-    and NAME.modified (RFC 3339) are what an item is known by everywhere."""
+    """The context properties that the adapter sets on its items, such as webdav.name. Fairlead reads an
+    item's name, size and time from NAME.name, NAME.size (bytes) and NAME.modified (RFC 3339)."""
 
     def problems(self) -> list[str]:
-        """The mistakes of the adapter's author."""
+        """Validates the declaration and returns any problems."""
         found = []
         if not re.fullmatch(r"[a-z][a-z0-9]*(-[a-z0-9]+)*", self.name):
-            found.append(f"name {self.name!r}: want lower case letters, digits and single dashes")
+            found.append(f"name {self.name!r} must consist of lowercase letters, digits and single dashes")
         if not re.fullmatch(r"\d+\.\d+\.\d+(-[0-9A-Za-z.-]+)?(\+[0-9A-Za-z.-]+)?", self.version):
-            found.append(f"version {self.version!r}: want a semantic version such as 1.2.0")
+            found.append(f"version {self.version!r} must be a semantic version such as 1.2.0")
         if not self.summary.strip():
-            found.append("summary is empty: want one sentence")
+            found.append("summary is empty; describe the adapter in one sentence")
         if self.receive is None and self.send is None:
             found.append("neither receive nor send is set")
         for side in (self.receive, self.send):

@@ -1,4 +1,4 @@
-"""What receive locations and send ports have in common."""
+"""Base classes for receive locations and send ports."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ STOPPED = pb.EndpointState.STOPPED
 
 
 class Backoff:
-    """Growing pauses with jitter: between half and the whole of 1 s, 2 s, 4 s and so on."""
+    """Exponential backoff with jitter: 50% to 100% of 1s, 2s, 4s and so on."""
 
     def __init__(self, limit: float = 60.0) -> None:
         self._limit = max(limit, 60.0)
@@ -54,7 +54,7 @@ class Endpoint:
         self._noted = ""
 
     def call(self, what: str, of: Callable[[], T]) -> T:
-        """Runs a method of the adapter, under a valid lease only."""
+        """Runs an adapter method, provided the lease is valid."""
         self.session.lease.check()
         try:
             return of()
@@ -65,12 +65,12 @@ class Endpoint:
             raise
 
     def report(self, state: "pb.EndpointState.State", err: Optional[BaseException] = None) -> None:
-        """Tells the runtime how the endpoint fares, if that is news."""
+        """Sends the endpoint's state to the runtime if it has changed."""
         with self._report_lock:
             self._report(state, err)
 
     def note(self, text: str) -> None:
-        """Has the status show a text while all is well."""
+        """Implements Env.note."""
         with self._report_lock:
             if text != self._noted:
                 self._noted = text
@@ -84,27 +84,27 @@ class Endpoint:
             err = AdapterError(self._noted)
         text = error_text(err) if err else ""
         if self.paused:
-            state = STOPPED  # an error is then one of what it was asked for all the same
+            state = STOPPED  # any error comes from an operation requested during the pause
         was = self._state
         if (was, self._text) == (state, text):
             return
         self._state, self._text = state, text
         if state == BACKING_OFF:
-            self.log.warning("endpoint backs off", extra={"error": text})
+            self.log.warning("endpoint is backing off", extra={"error": text})
         elif was == BACKING_OFF and state != STOPPED:
-            self.log.info("endpoint works again")
-        said = pb.EndpointState(endpoint=self.name, receive=self.receive, state=state, error=wire_error(err))
-        self.session.out.answer(pb.FromAdapter(endpoint_state=said))
+            self.log.info("endpoint recovered")
+        update = pb.EndpointState(endpoint=self.name, receive=self.receive, state=state, error=wire_error(err))
+        self.session.out.answer(pb.FromAdapter(endpoint_state=update))
 
     def drain(self) -> None:
-        """Takes up nothing new; called once, after the session's draining was set."""
-        self.workers.hurry()
+        """Stops accepting new work. Called after session.draining is set."""
+        self.workers.expedite()
 
     def end(self, until: float) -> None:
-        """Ends the endpoint when the session is over."""
+        """Shuts down the endpoint when the session ends."""
         if not self.workers.close(until):
-            self.log.warning("adapter did not end its work in time")
-            return  # what still works must not lose what it works with
+            self.log.warning("timed out waiting for the adapter to finish")
+            return  # do not close resources that running jobs still use
         try:
             self.close()
         except Exception as err:
@@ -115,7 +115,7 @@ class Endpoint:
 
 
 class Location(Endpoint):
-    """A receiving endpoint. Its methods are called by the main loop and do not wait."""
+    """A receive location. The request methods run in the main loop and must not block."""
 
     def start(self) -> None:
         thread = threading.Thread(target=self._run, name=f"run {self.name}", daemon=True)
@@ -126,14 +126,14 @@ class Location(Endpoint):
         try:
             self.run()
         except Exception:
-            self.log.exception("a location of the SDK failed")
+            self.log.exception("internal SDK error in a receive location")
 
     def end(self, until: float) -> None:
         self._thread.join(max(0.0, until - time.monotonic()))
         super().end(until)
 
     def run(self) -> None:
-        """Works until the drain."""
+        """Runs the location until a drain begins."""
         raise NotImplementedError
 
     def poll(self) -> None:
@@ -151,20 +151,20 @@ class Location(Endpoint):
     def settle(self, settle: pb.Settle) -> None:
         raise NotImplementedError
 
-    # What is answered.
+    # Replies.
 
-    def say_content(self, key: str, content: pb.Content) -> None:
+    def reply_content(self, key: str, content: pb.Content) -> None:
         content.location, content.key = self.name, key
         self.session.out.answer(pb.FromAdapter(content=content))
 
-    def say_read_failed(self, key: str, err: BaseException) -> None:
+    def reply_read_failed(self, key: str, err: BaseException) -> None:
         failed = pb.ReadFailed(location=self.name, key=key, error=wire_error(err))
         self.session.out.answer(pb.FromAdapter(read_failed=failed))
 
-    def say_settled(self, key: str, err: Optional[BaseException]) -> None:
+    def reply_settled(self, key: str, err: Optional[BaseException]) -> None:
         settled = pb.Settled(location=self.name, key=key, error=wire_error(err))
         self.session.out.answer(pb.FromAdapter(settled=settled))
 
-    def say_recalled(self, key: str, err: Optional[BaseException]) -> None:
+    def reply_recalled(self, key: str, err: Optional[BaseException]) -> None:
         recalled = pb.Recalled(location=self.name, key=key, error=wire_error(err))
         self.session.out.answer(pb.FromAdapter(recalled=recalled))

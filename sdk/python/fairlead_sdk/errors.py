@@ -1,42 +1,41 @@
-"""The errors of an adapter say what the runtime does next.
+"""Exceptions that determine what the runtime does next.
 
-Any other exception is retryable: it is tried again by the port's or location's policy. For a
-send that means "it may have arrived"; the errors here say that it has not.
+Any other exception is retried according to the port's or location's policy. From a send, it means
+that the message may have arrived; the exceptions defined here mean that it did not.
 """
 
 from __future__ import annotations
 
 
 class AdapterError(Exception):
-    """The base of the errors that say more than "try again"."""
+    """The base class of the SDK's exceptions."""
 
 
 class Permanent(AdapterError):
-    """Trying again cannot help, such as a refused recipient: the item is suspended."""
+    """Retrying cannot help, as with a rejected recipient. The runtime suspends the item."""
 
 
 class Disconnected(AdapterError):
-    """The endpoint as a whole is out of reach: it is backed off, and items wait without using
-    up their attempts."""
+    """The whole endpoint is unreachable. It backs off, and items wait without using up their attempts."""
 
 
 class Gone(AdapterError):
-    """The item is not at the source any more, or is not the one that was listed."""
+    """The item was removed from the source or has changed since it was listed."""
 
 
 class Busy(AdapterError):
-    """Not now, such as for a file that another program has open: tried again later, as often as
-    it takes, while other items go on. From ``list`` it is no failure: the source is asked again
-    within a second."""
+    """A transient condition, such as a file that another program has open. The item is retried later,
+    without a limit on attempts, while other items continue. From ``list`` it does not count as a
+    failure, and the listing is retried within a second."""
 
 
 class GivenOnce(AdapterError):
-    """Raised by a content's ``close`` when all was read and the source, which gives its items
-    once, does not have this one any more. The runtime then keeps the content on its disk."""
+    """Raised by Content.close when the content was read completely and reading it removed the item from
+    the source. The runtime then keeps the content on local disk until it is delivered."""
 
 
 class PropertyError(Exception):
-    """One finding of a properties class's ``validate``; an empty name means the whole endpoint."""
+    """An invalid property, as reported by ``validate``. An empty name refers to the whole endpoint."""
 
     def __init__(self, name: str, problem: str) -> None:
         super().__init__(f"{name}: {problem}" if name else problem)
@@ -45,7 +44,7 @@ class PropertyError(Exception):
 
 
 class PropertyErrors(Exception):
-    """All that is wrong with an endpoint's properties."""
+    """All the problems found in an endpoint's properties."""
 
     def __init__(self, problems: list[PropertyError]) -> None:
         super().__init__("\n".join(str(p) for p in problems))

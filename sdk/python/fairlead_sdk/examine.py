@@ -1,4 +1,4 @@
-"""What an operator is told of an endpoint before it is deployed: fairlead validate --live."""
+"""Inspects an endpoint before it is deployed, for fairlead validate --live."""
 
 from __future__ import annotations
 
@@ -12,50 +12,50 @@ from .logs import Log
 from .properties import decode
 from .wire import clean, error_text
 
-_MOST_REASONS = 50
+_MAX_REASONS = 50
 
 
 class Examination:
-    """Gathers what an examiner finds. Several threads may use it."""
+    """Collects the findings of an Examiner. It is thread-safe."""
 
     def __init__(self, most: int = 10, write_test: bool = False) -> None:
         self.write_test = write_test
-        """A sink may write something that is no message, and take it away again."""
+        """Whether a sink may write and then delete a test file that consumers ignore."""
         self.found = pb.Examination()
-        self._most = most
+        self._max_items = most
         self._lock = threading.Lock()
         self._rejected: dict[str, pb.Examination.Rejected] = {}
 
     def step(self, name: str, detail: str) -> None:
-        """Notes that something was done, such as "log in", and what was found. Never a secret."""
+        """Records a step, such as "log in", and its result. Neither may contain a secret."""
         with self._lock:
             self.found.steps.add(name=name, detail=clean(detail))
 
     def warn(self, text: str) -> None:
-        """Notes what will not stop the endpoint and should be looked at."""
+        """Records a problem that does not prevent the endpoint from working."""
         text = clean(text)
         with self._lock:
-            if text not in self.found.warnings and len(self.found.warnings) < _MOST_REASONS:
+            if text not in self.found.warnings and len(self.found.warnings) < _MAX_REASONS:
                 self.found.warnings.append(text)
 
     def take(self, name: str, size: int = -1, modified: float = 0.0) -> None:
-        """Notes an item that would be taken, in their order; modified is in seconds since 1970."""
+        """Records an item that would be picked up. Call it in item order. modified is a Unix timestamp."""
         with self._lock:
             self.found.count += 1
-            if len(self.found.items) < self._most:
+            if len(self.found.items) < self._max_items:
                 self.found.items.add(name=clean(name), size=size, modified_ms=int(modified * 1000))
 
     def reject(self, name: str, reason: str) -> None:
-        """Notes an item that would not be taken, and why, with the same words for the same reason."""
+        """Records an item that would be skipped. Use identical text for the same reason."""
         reason = clean(reason)
         with self._lock:
             if reason not in self._rejected:
-                if len(self._rejected) == _MOST_REASONS:
+                if len(self._rejected) == _MAX_REASONS:
                     return
                 self._rejected[reason] = self.found.rejected.add(reason=reason)
             rejected = self._rejected[reason]
             rejected.count += 1
-            if len(rejected.names) < self._most:
+            if len(rejected.names) < self._max_items:
                 rejected.names.append(clean(name))
 
     def fail(self, name: str, err: Exception) -> None:
@@ -65,15 +65,15 @@ class Examination:
 
 @runtime_checkable
 class Examiner(Protocol):
-    """A source or sink that can tell what it meets at the other side, without changing it."""
+    """A source or sink that can inspect its server without changing anything."""
 
     def examine(self, x: Examination) -> None:
-        """Called once after the endpoint was opened, and nothing but close after it. What it raises
-        ended it; what it has noted until then is shown, too."""
+        """Called once after the endpoint is opened, and followed only by close. If it raises, the report
+        ends with that error and still includes the earlier findings."""
 
 
 class _Warnings(logging.Handler):
-    """Shows the warnings of an endpoint's log."""
+    """Adds the warnings from an endpoint's log to the examination."""
 
     def __init__(self, x: Examination) -> None:
         super().__init__(logging.WARNING)
@@ -97,7 +97,7 @@ def examine(adapter: Adapter, request: pb.ExamineRequest) -> pb.Examination:
     except Exception as err:
         x.fail("open", err)
         return x.found
-    step = "look"
+    step = "examine"
     try:
         if isinstance(endpoint, Examiner):
             endpoint.examine(x)
@@ -108,7 +108,7 @@ def examine(adapter: Adapter, request: pb.ExamineRequest) -> pb.Examination:
             for item in items:
                 x.take(item.key, item.size)
         else:
-            x.warn("the endpoint was opened; the adapter cannot tell more without receiving or sending")
+            x.warn("the endpoint opened successfully; the adapter cannot check more without receiving or sending")
     except Exception as err:
         x.fail(step, err)
     finally:

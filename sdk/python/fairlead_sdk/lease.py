@@ -1,4 +1,4 @@
-"""The right to act: a deadline that the runtime renews, after which another node may act."""
+"""The lease: a deadline that the runtime keeps renewing. Once it passes, another node may take over."""
 
 from __future__ import annotations
 
@@ -12,20 +12,20 @@ from typing import Any, Callable, Optional, TypeVar
 
 from .errors import Disconnected
 
-# How late the end is noticed after the machine was suspended: waits do not count that time.
+# The maximum delay in detecting expiry after a system suspend, which timed waits do not count.
 _TICK = 0.25
-# How long after the deadline the kernel ends the process, if a C library keeps Python's other
-# threads from running, the one that watches the lease among them.
-_KERNEL_AFTER = 0.1
+# How long after the deadline the kernel kills the process. This is the fallback for when a C
+# extension holds the GIL and blocks the thread that watches the lease.
+_KILL_DELAY = 0.1
 
 
 def boot_time() -> int:
-    """Nanoseconds since the machine started, suspension included."""
+    """Returns the nanoseconds since boot, including time spent in suspend."""
     return time.clock_gettime_ns(time.CLOCK_BOOTTIME)
 
 
 class Lease:
-    """Is valid from the first renewal to the latest deadline, and never again after its end."""
+    """A lease is valid from the first renewal until the latest deadline. Expiry is permanent."""
 
     def __init__(self, on_end: Callable[[], None], now: Callable[[], int] = boot_time) -> None:
         self._on_end = on_end
@@ -37,7 +37,7 @@ class Lease:
     def renew(self, deadline: int) -> None:
         with self._cond:
             if self._over or self._ended():
-                return  # a renewal does not undo the end of the deadline before
+                return  # a late renewal does not revive an expired lease
             first, self._deadline = self._deadline is None, deadline
             self._cond.notify_all()
         if first:
@@ -62,7 +62,7 @@ class Lease:
         self._on_end()
 
     def check(self) -> None:
-        """Raises Disconnected without a valid lease. Called before each outward effect."""
+        """Raises Disconnected unless the lease is valid. Call it before each external side effect."""
         with self._cond:
             valid = not self._over and self._deadline is not None
             ended = valid and self._ended()
@@ -72,21 +72,21 @@ class Lease:
             raise Disconnected("no valid lease: another node may act now")
 
     def wait(self, cancelled: Callable[[], bool]) -> bool:
-        """Returns True when the lease has been granted for the first time."""
+        """Waits for the first renewal. Returns False if the wait is canceled or the lease is over."""
         with self._cond:
             while self._deadline is None and not self._over and not cancelled():
                 self._cond.wait(_TICK)
             return self._deadline is not None and not self._over
 
     def stop(self) -> None:
-        """Ends the watching. The lease counts as over; nobody is told."""
+        """Ends the lease without calling on_end."""
         with self._cond:
             self._over = True
             self._cond.notify_all()
 
 
 class ProcessLease(Lease):
-    """The lease of a real process, which the kernel ends if Python cannot."""
+    """The lease of a real process. On expiry the process exits, or is killed by SIGALRM if it is stuck."""
 
     def __init__(self, exit_status: int) -> None:
         super().__init__(lambda: os._exit(exit_status))
@@ -94,14 +94,14 @@ class ProcessLease(Lease):
     def renew(self, deadline: int) -> None:
         super().renew(deadline)
         left = (deadline - boot_time()) / 1e9
-        signal.setitimer(signal.ITIMER_REAL, max(left, 0.0) + _KERNEL_AFTER)
+        signal.setitimer(signal.ITIMER_REAL, max(left, 0.0) + _KILL_DELAY)
 
     def stop(self) -> None:
         super().stop()
         signal.setitimer(signal.ITIMER_REAL, 0)
 
 
-# One process has one lease. None: the adapter runs in a test of its own.
+# The process's lease. It is None in an adapter's unit tests.
 _current: Optional[Lease] = None
 
 
@@ -111,18 +111,18 @@ def use(lease: Optional[Lease]) -> None:
 
 
 def check_lease() -> None:
-    """Raises Disconnected if another node may act now.
+    """Raises Disconnected unless the lease is valid.
 
-    The SDK checks before each call of an adapter. Call it before each further step with an
-    effect, such as the renaming of a file: a process that was frozen in between, and wakes up
-    when another node has taken over, must not go on.
+    The SDK checks the lease before it calls an adapter method, but a process can freeze in the middle
+    of a method and resume after another node has taken over. Call this before each further side
+    effect, such as renaming a file.
     """
     if _current is not None:
         _current.check()
 
 
 class _Guarded:
-    """Checks the lease before everything that goes out. Mixed into classes of sockets."""
+    """A socket mixin that checks the lease before every write."""
 
     __slots__ = ()
 
@@ -151,13 +151,13 @@ class _Guarded:
             check_lease()
             _linger(self, False)
         except (Disconnected, OSError):
-            pass  # unsent data is thrown away
+            pass  # unsent data is discarded
         return super().close()  # type: ignore[misc]
 
 
 def _linger(sock: Any, drop: bool) -> None:
-    """With drop, what was written and not sent dies with the process, instead of being sent by
-    the kernel long after another node has taken over."""
+    """With drop, unsent data is discarded when the process dies. Otherwise the kernel could still send
+    it long after another node has taken over."""
     sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", int(drop), 0))
 
 
@@ -167,9 +167,9 @@ S = TypeVar("S", bound=socket.socket)
 
 
 def guard(sock: S) -> S:
-    """Has the lease checked before every write to a connection, and returns the connection.
+    """Makes a socket check the lease before every write, and returns it.
 
-    Guard each one that the adapter opens, after TLS was begun on it: ``guard(ftp.sock)``.
+    Guard every connection that the adapter opens, after wrapping it in TLS: ``guard(ftp.sock)``.
     """
     of = type(sock)
     if _current is None or issubclass(of, _Guarded):

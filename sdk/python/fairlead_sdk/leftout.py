@@ -1,4 +1,4 @@
-"""What a polled source has and does not offer, for operators to hear of."""
+"""Reports the entries that a polled source skips."""
 
 from __future__ import annotations
 
@@ -9,30 +9,30 @@ from . import adapter_pb2 as pb
 from .source import Item, Omission, Omitter
 from .wire import clean
 
-_MOST = 10_000  # entries of one listing that are told of
-_MOST_NAMES = 3  # of one reason
-_MOST_GROUPS = 20
+_MAX_ENTRIES = 10_000  # entries per listing
+_MAX_NAMES = 3  # per reason
+_MAX_GROUPS = 20
 
 
 class Omissions:
-    """Follows what a location leaves out, by name: a file whose time changes from listing to
-    listing is another item each time, and has waited since it was first seen."""
+    """Tracks the entries that a location skips. It tracks them by name, because a file whose time keeps
+    changing gets a new key in every listing, yet has been waiting since its name first appeared."""
 
     def __init__(self, location: str) -> None:
         self._location = location
         self._since: dict[str, float] = {}
-        self._told = pb.LeftOut(location=location)
+        self._reported = pb.LeftOut(location=location)
 
     def next(self, held: list[Item], source: object) -> Optional[pb.LeftOut]:
-        """Takes in one listing. Returns what the runtime is to be told, None if it knows that."""
+        """Processes one listing. Returns the report for the runtime, or None if nothing has changed."""
         left = [
-            Omission(common_name(i), f"not the same for {i.stable_for:g} s yet: still being written, "
-                     "or its time or size changes with each listing")
-            for i in held[:_MOST]
+            Omission(common_name(i), f"not yet stable for {i.stable_for:g}s: still being written, "
+                     "or its time or size changes on every poll")
+            for i in held[:_MAX_ENTRIES]
         ]  # fmt: skip
         if isinstance(source, Omitter):
             for omission in source.omitted():
-                if len(left) == _MOST:
+                if len(left) == _MAX_ENTRIES:
                     break
                 left.append(omission)
         now = time.time()
@@ -42,23 +42,23 @@ class Omissions:
         groups: dict[str, pb.LeftOut.Group] = {}
         for one in left:
             if one.reason not in groups:
-                if len(groups) == _MOST_GROUPS:
+                if len(groups) == _MAX_GROUPS:
                     continue
                 groups[one.reason] = message.groups.add(
                     reason=clean(one.reason), since_ms=int(self._since[one.name] * 1000), unwanted=one.unwanted
                 )
             group = groups[one.reason]
             group.count += 1
-            if len(group.names) < _MOST_NAMES:
+            if len(group.names) < _MAX_NAMES:
                 group.names.append(clean(one.name))
-        if message == self._told:
+        if message == self._reported:
             return None
-        self._told = message
+        self._reported = message
         return message
 
 
 def common_name(item: Item) -> str:
-    """What all versions of an item have in common: its path or name, or else its key."""
+    """Returns the name that all versions of an item share: its path or name, or else its key."""
     for ending in (".path", ".name"):
         for name, value in item.context.items():
             if name.endswith(ending) and value:

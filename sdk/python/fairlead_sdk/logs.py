@@ -1,4 +1,4 @@
-"""The adapter's log: one JSON object per line on standard error, as the runtime reads them."""
+"""Logging in the format that the runtime reads: one JSON object per line on standard error."""
 
 from __future__ import annotations
 
@@ -9,10 +9,10 @@ import sys
 from typing import Any, Mapping, MutableMapping, Optional
 
 _LEVELS = {logging.DEBUG: "DEBUG", logging.INFO: "INFO", logging.WARNING: "WARN", logging.ERROR: "ERROR"}
-_OWN = frozenset(vars(logging.makeLogRecord({}))) | {"message", "asctime"}
+_STANDARD_FIELDS = frozenset(vars(logging.makeLogRecord({}))) | {"message", "asctime"}
 
 
-class _Lines(logging.Formatter):
+class _JSONFormatter(logging.Formatter):
     def format(self, record: logging.LogRecord) -> str:
         at = datetime.datetime.fromtimestamp(record.created, datetime.timezone.utc)
         line: dict[str, Any] = {
@@ -20,14 +20,14 @@ class _Lines(logging.Formatter):
             "level": _LEVELS.get(min(record.levelno // 10 * 10, logging.ERROR), "DEBUG"),
             "msg": record.getMessage(),
         }
-        line.update((k, v) for k, v in vars(record).items() if k not in _OWN)
+        line.update((k, v) for k, v in vars(record).items() if k not in _STANDARD_FIELDS)
         if record.exc_info:
             line["stack"] = self.formatException(record.exc_info)
         return json.dumps(line, default=str)
 
 
 class Log(logging.LoggerAdapter):  # type: ignore[type-arg]
-    """A logger with attributes of its own, beside those that a call gives with extra."""
+    """A logger that merges its own attributes with each call's extra."""
 
     def process(self, msg: Any, kwargs: MutableMapping[str, Any]) -> tuple[Any, MutableMapping[str, Any]]:
         given: Optional[Mapping[str, object]] = kwargs.get("extra")
@@ -36,9 +36,9 @@ class Log(logging.LoggerAdapter):  # type: ignore[type-arg]
 
 
 def start(level: str) -> None:
-    """Sends everything that is logged in this process to the runtime."""
+    """Sends all logging in this process to the runtime."""
     handler = logging.StreamHandler(sys.stderr)
-    handler.setFormatter(_Lines())
+    handler.setFormatter(_JSONFormatter())
     root = logging.getLogger()
     root.handlers = [handler]
     names = {text: number for number, text in _LEVELS.items()}

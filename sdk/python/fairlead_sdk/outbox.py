@@ -1,4 +1,4 @@
-"""What is said to the runtime, in its order."""
+"""The ordered queue of messages to the runtime."""
 
 from __future__ import annotations
 
@@ -8,10 +8,10 @@ from typing import Iterator, Optional
 
 from . import adapter_pb2 as pb
 
-# How many messages may wait before whoever has news waits, too: a runtime that does not read
-# stops the adapter, and does not fill its memory.
-_MOST_WAITING = 256
-# A frame is closed at this size, so that nothing urgent waits behind more than that.
+# The queue length at which put blocks. This backpressure bounds memory use if the runtime stops
+# reading.
+_MAX_QUEUED = 256
+# A frame is closed at this size, which limits how much data can be ahead of an urgent message.
 _FRAME_BYTES = 28 << 10
 _FRAME_MESSAGES = 128
 
@@ -23,24 +23,24 @@ class Outbox:
         self._urgent: deque[pb.FromAdapter] = deque()
         self._pong: Optional[pb.FromAdapter] = None
         self._closed = False
-        self.sent = threading.Event()  # all, after close
+        self.sent = threading.Event()  # set when everything has been sent after close
 
     def put(self, message: pb.FromAdapter) -> None:
-        """Queues news, such as a listing. It waits while the queue is full."""
+        """Queues an unsolicited message, such as a listing. It blocks while the queue is full."""
         with self._cond:
-            while len(self._queue) >= _MOST_WAITING and not self._closed:
+            while len(self._queue) >= _MAX_QUEUED and not self._closed:
                 self._cond.wait()
             self._queue.append(message)
             self._cond.notify_all()
 
     def answer(self, message: pb.FromAdapter) -> None:
-        """Queues an answer. It never waits: the runtime bounds its questions."""
+        """Queues a reply. It never blocks, because the runtime limits its outstanding requests."""
         with self._cond:
             self._queue.append(message)
             self._cond.notify_all()
 
     def urgent(self, message: pb.FromAdapter) -> None:
-        """Sends a message before all that wait. Of several Pongs the newest is sent."""
+        """Sends a message ahead of all queued ones. Only the newest Pong is kept."""
         with self._cond:
             if message.HasField("pong"):
                 self._pong = message
@@ -49,13 +49,13 @@ class Outbox:
             self._cond.notify_all()
 
     def close(self) -> None:
-        """Ends the frames, after what is queued."""
+        """Makes frames stop once the queue is empty."""
         with self._cond:
             self._closed = True
             self._cond.notify_all()
 
     def frames(self) -> Iterator[list[pb.FromAdapter]]:
-        """Yields messages as they are to be sent together, until close."""
+        """Yields batches of messages to send, until close."""
         while True:
             with self._cond:
                 while not (self._queue or self._urgent or self._pong or self._closed):

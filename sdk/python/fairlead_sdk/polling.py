@@ -1,4 +1,4 @@
-"""A receive location that asks its source what it has."""
+"""A receive location with a polled source."""
 
 from __future__ import annotations
 
@@ -19,50 +19,50 @@ from .wire import error_text, wire_context, wire_key
 if TYPE_CHECKING:
     from .session import Session
 
-# What one message of a listing holds.
+# Limits on the size of one Listing message.
 _CHUNK_ITEMS = 500
 _CHUNK_BYTES = 1 << 20
-# The least time before a source that was busy is asked again.
-_SOONEST = 0.05
-# The longest pause between listings that is due to items under way.
-_BUSY_PAUSE = 60.0
-# How long an item that was read and is not listed any more is remembered for its settling.
-_FORGET_TAKEN = 3600.0
+# The minimum delay before a busy source is listed again.
+_MIN_POLL_DELAY = 0.05
+# The maximum extra delay between listings while items are in flight.
+_MAX_BUSY_POLL_DELAY = 60.0
+# How long to remember an item that was read and is no longer listed, in case it is settled.
+_TAKEN_TTL = 3600.0
 
 
 @dataclass
 class _Entry:
-    """An item that is listed or under way."""
+    """An item that is listed or in flight."""
 
     key: str
     item: Item
-    since: float  # when it was first listed as it is
-    first: bool  # by this handler's first listing
+    since: float  # when this version was first listed
+    first: bool  # it was in this handler's first listing
     listed: bool = False
-    held: bool = False  # back, until it is stable
+    held: bool = False  # held back until it is stable
     reading: bool = False
     settling: bool = False
-    taken: float = 0.0  # when its content was handed over
+    taken: float = 0.0  # when its content was passed to the runtime
 
 
 @dataclass
-class _Merged:
-    """What a listing comes to."""
+class _MergeResult:
+    """The result of merging a listing into the known items."""
 
     offer: list[_Entry] = field(default_factory=list)
     held: list[Item] = field(default_factory=list)
     complete: bool = True
-    wake: Optional[float] = None  # seconds until an item that is held back may be stable
+    wake: Optional[float] = None  # seconds until a held-back item may be stable
 
 
-class _Turn(enum.Enum):
-    """Why the location looks up from its waiting."""
+class _Wakeup(enum.Enum):
+    """The reason that the polling loop woke up."""
 
     DRAIN = enum.auto()
     PAUSE = enum.auto()
-    ASKED = enum.auto()
-    TROUBLE = enum.auto()
-    NEWS = enum.auto()
+    REQUESTED = enum.auto()
+    SOURCE_ERROR = enum.auto()
+    CHANGED = enum.auto()
     DUE = enum.auto()
 
 
@@ -70,39 +70,39 @@ class PolledLocation(Location):
     def __init__(self, session: "Session", config: pb.Endpoint, source: PolledSource) -> None:
         super().__init__(session, config)
         self._source = source
-        self._every = max(0, config.poll_every_ms) / 1000  # 0: at the start, and when asked to
+        self._every = max(0, config.poll_every_ms) / 1000  # 0: only at startup and on demand
         self._retry = Backoff(self._every)
         self._omissions = Omissions(self.name)
 
-        # Guards what follows, and wakes run.
+        # Guards the fields below, and wakes run.
         self._cond = threading.Condition()
-        self._pause_changed = self._asked = self._news = False
-        self._trouble: Optional[Exception] = None
+        self._pause_changed = self._requested = self._changed = False
+        self._source_error: Optional[Exception] = None
         self._items: dict[str, _Entry] = {}
         self._merged_once = False
-        self._complete = False  # a complete listing was offered
-        # What was settled while a listing is under way; None: none is.
+        self._complete = False  # a complete listing has been sent
+        # The keys settled since the current listing began. None between listings.
         self._settled: Optional[set[str]] = None
-        self._active = 0  # readings and settles
+        self._active = 0  # reads and settles in flight
         self._polling = False
         self._list_error: Optional[Exception] = None
         self._settle_errors: dict[str, Exception] = {}
 
-        # Orders Settled before any listing that lacks the item, and after any that has it. It is
-        # taken before _cond, never after.
-        self._say_lock = threading.Lock()
+        # Orders Settled after any listing that contains the item and before any that does not.
+        # Always acquire it before _cond.
+        self._order_lock = threading.Lock()
 
-    # What the main loop calls.
+    # Called by the main loop.
 
     def poll(self) -> None:
         with self._cond:
-            self._asked = True
+            self._requested = True
             self._cond.notify_all()
 
     def changed(self) -> None:
         """See Env.changed."""
         with self._cond:
-            self._news = True
+            self._changed = True
             self._cond.notify_all()
 
     def pause(self, on: bool) -> None:
@@ -115,8 +115,8 @@ class PolledLocation(Location):
     def recall(self, key: str) -> None:
         draining = self.session.draining.is_set()
         if not draining:
-            self.poll()  # what was put aside lies where it was
-        self.say_recalled(key, Disconnected("the handler is draining") if draining else None)
+            self.poll()  # a polled source keeps suspended items in place
+        self.reply_recalled(key, Disconnected("the handler is draining") if draining else None)
 
     def drain(self) -> None:
         with self._cond:
@@ -133,68 +133,68 @@ class PolledLocation(Location):
         if not self.session.await_lease():
             return
         due = None if self.paused else time.monotonic()
-        on_demand = False  # the listings since the pause began are not the location's own doing
-        while (turn := self._await_turn(due)) is not _Turn.DRAIN:
-            if turn is _Turn.PAUSE:
+        on_demand = False  # a listing was explicitly requested since the pause began
+        while (wakeup := self._await_wakeup(due)) is not _Wakeup.DRAIN:
+            if wakeup is _Wakeup.PAUSE:
                 self._retry.reset()
-                self._set_list_error(None)  # of before; it shows anew
+                self._set_list_error(None)  # the next listing shows whether the error persists
                 due, on_demand = None if self.paused else time.monotonic(), False
                 continue
-            if turn is _Turn.TROUBLE:
-                due = self._next_after_trouble(due)
+            if wakeup is _Wakeup.SOURCE_ERROR:
+                due = self._next_after_error(due)
                 continue
-            if turn is _Turn.NEWS and (self.paused or not self._every or self._list_error):
+            if wakeup is _Wakeup.CHANGED and (self.paused or not self._every or self._list_error):
                 continue
-            on_demand = on_demand or turn is _Turn.ASKED
-            wait = self._round(on_demand)
+            on_demand = on_demand or wakeup is _Wakeup.REQUESTED
+            wait = self._list_once(on_demand)
             due = None if wait is None else time.monotonic() + wait
         self.report(STOPPED)
 
-    def _await_turn(self, due: Optional[float]) -> _Turn:
+    def _await_wakeup(self, due: Optional[float]) -> _Wakeup:
         with self._cond:
             while True:
                 left = None if due is None else due - time.monotonic()
                 if self.session.draining.is_set():
-                    return _Turn.DRAIN
+                    return _Wakeup.DRAIN
                 if self._pause_changed:
                     self._pause_changed = False
-                    return _Turn.PAUSE
-                if self._asked:
-                    self._asked = False
-                    return _Turn.ASKED
-                if self._trouble:
-                    return _Turn.TROUBLE
-                if self._news:
-                    self._news = False
-                    return _Turn.NEWS
+                    return _Wakeup.PAUSE
+                if self._requested:
+                    self._requested = False
+                    return _Wakeup.REQUESTED
+                if self._source_error:
+                    return _Wakeup.SOURCE_ERROR
+                if self._changed:
+                    self._changed = False
+                    return _Wakeup.CHANGED
                 if left is not None and left <= 0:
-                    return _Turn.DUE
+                    return _Wakeup.DUE
                 self._cond.wait(left)
 
-    def _next_after_trouble(self, due: Optional[float]) -> Optional[float]:
-        """Who reads or settles says that the source is out of reach: the next listing shows whether
-        it is back. Many items fail together, and count once."""
+    def _next_after_error(self, due: Optional[float]) -> Optional[float]:
+        """Backs off after a read reported Disconnected. Many items failing together count as one failure,
+        and the next listing shows whether the source is back."""
         with self._cond:
-            err, self._trouble = self._trouble, None
+            err, self._source_error = self._source_error, None
             if self.paused or self._list_error:
                 return due
         self._set_list_error(err)
         return time.monotonic() + self._retry.next()
 
-    def _round(self, on_demand: bool) -> Optional[float]:
-        """Lists once and returns the time until the next listing; None: when something happens."""
-        with self.session.under_way():
+    def _list_once(self, on_demand: bool) -> Optional[float]:
+        """Lists once and returns the time until the next listing, or None if none is scheduled."""
+        with self.session.in_flight():
             started = time.monotonic()
             with self._cond:
                 self._settled = set()
                 self._polling = True
             self._refresh()
             err: Optional[Exception] = None
-            merged = _Merged()
+            merged = _MergeResult()
             try:
                 items = self.call("list", lambda: list(self._source.list()))
                 if any(not item.key for item in items):
-                    raise ValueError("an item of the listing has no key: the adapter has to give each one")
+                    raise ValueError("adapter bug: an item in the listing has no key")
                 merged = self._merge(items, started)
             except Exception as e:
                 err = e
@@ -204,16 +204,16 @@ class PolledLocation(Location):
                 return None
             if isinstance(err, Busy):
                 self._refresh()
-                return min(max(self._every, _SOONEST), 1.0)
+                return min(max(self._every, _MIN_POLL_DELAY), 1.0)
             if err is None:
                 if merged.complete:
                     self._publish(merged)
-                self._tell_left_out(merged.held)
+                self._report_omissions(merged.held)
             self._set_list_error(err)
             return self._wait_after(started, merged, err, on_demand)
 
     def _wait_after(
-        self, started: float, merged: _Merged, err: Optional[Exception], on_demand: bool
+        self, started: float, merged: _MergeResult, err: Optional[Exception], on_demand: bool
     ) -> Optional[float]:
         if self.paused:
             return merged.wake if on_demand and err is None else None
@@ -222,24 +222,23 @@ class PolledLocation(Location):
         self._retry.reset()
         if not self._every:
             return merged.wake
-        # Listing takes at most a third of the time, and a tenth while items are under way: a source
-        # that is slow to list is not kept from its items by it.
+        # Limit listing to a third of the time, or a tenth while items are in flight, so that a slow
+        # listing does not delay those items.
         took = time.monotonic() - started
         wait = max(2 * took, self._every - took)
         if self._active:
-            wait = max(wait, min(9 * took, _BUSY_PAUSE))
+            wait = max(wait, min(9 * took, _MAX_BUSY_POLL_DELAY))
         return wait if merged.wake is None else min(wait, merged.wake)
 
-    def _merge(self, items: list[Item], started: float) -> _Merged:
-        """Takes a listing into the items.
+    def _merge(self, items: list[Item], started: float) -> _MergeResult:
+        """Merges a listing into the known items.
 
-        A new item that is not stable yet is not offered. It has no fate, so leaving it out of a
-        complete listing says nothing about it: except at this handler's first listing, where an
-        earlier owner may have left the fate of any item. Until those have become stable no listing
-        is complete, and none is sent.
+        A new item is not offered until it is stable. It usually has no fate yet, so a complete listing
+        may omit it. But an item in this handler's first listing may have a fate from a previous owner,
+        so no listing is complete, or sent, until those items are stable.
         """
         now = time.monotonic()
-        merged = _Merged()
+        merged = _MergeResult()
         with self._cond:
             for entry in self._items.values():
                 entry.listed = False
@@ -249,31 +248,31 @@ class PolledLocation(Location):
                 if entry.listed:
                     continue
                 if entry.reading or entry.settling or entry.taken >= started:
-                    # Under way, or it was while the source was being listed, which may have given it
-                    # another name: whether it is gone shows at the end, or next time.
+                    # The item was in flight during the listing and may have had a temporary name. The
+                    # result of the operation, or the next listing, shows whether it still exists.
                     merged.offer.append(entry)
-                elif not entry.taken or now - entry.taken > _FORGET_TAKEN:
+                elif not entry.taken or now - entry.taken > _TAKEN_TTL:
                     del self._items[key]
             self._merged_once = True
             self._complete = self._complete or merged.complete
         return merged
 
-    def _merge_item(self, item: Item, started: float, now: float, merged: _Merged) -> None:
+    def _merge_item(self, item: Item, started: float, now: float, merged: _MergeResult) -> None:
         key = wire_key(item.key)
         if self._settled is not None and key in self._settled:
-            return  # confirmed after this listing had begun
+            return  # settled after this listing began
         entry = self._items.get(key)
         if entry is None:
             entry = self._items[key] = _Entry(key, item, since=now, first=not self._merged_once)
         elif entry.listed:
-            self.log.warning("two items under one key: the second is ignored", extra={"key": key})
+            self.log.warning("duplicate key in listing; ignoring the second item", extra={"key": key})
             return
         if entry.held and item.version != entry.item.version:
             entry.since = now
         entry.item, entry.listed = item, True
         entry.held = item.stable_for > 0 and started - entry.since < item.stable_for
         if item.unopened:
-            merged.wake = _SOONEST
+            merged.wake = _MIN_POLL_DELAY
         if not entry.held:
             merged.offer.append(entry)
             return
@@ -283,8 +282,8 @@ class PolledLocation(Location):
         if entry.first and not self._complete:
             merged.complete = False
 
-    def _publish(self, merged: _Merged) -> None:
-        """Sends a listing in chunks, without what was settled since."""
+    def _publish(self, merged: _MergeResult) -> None:
+        """Sends a listing in chunks, skipping items that were settled in the meantime."""
         if self.paused:
             self._publish_held(merged.held)
         offer, at = merged.offer, 0
@@ -294,7 +293,7 @@ class PolledLocation(Location):
                 context = offer[at].item.context
                 size += len(offer[at].key) + 16 + sum(len(k) + len(v) + 8 for k, v in context.items())
                 at += 1
-            with self._say_lock:
+            with self._order_lock:
                 with self._cond:
                     still = [wire_item(e.key, e.item) for e in offer[begin:at] if e.key in self._items]
                 listing = pb.Listing(location=self.name, items=still, final=at == len(offer))
@@ -313,16 +312,16 @@ class PolledLocation(Location):
                 self.session.out.put(pb.FromAdapter(listing=pb.Listing(location=self.name, held_back=chunk)))
                 chunk, size = [], 0
 
-    def _tell_left_out(self, held: list[Item]) -> None:
+    def _report_omissions(self, held: list[Item]) -> None:
         try:
-            news = self._omissions.next(held, self._source)
+            report = self._omissions.next(held, self._source)
         except Exception:
-            self.log.exception("the adapter cannot tell what it leaves out")
+            self.log.exception("cannot list the entries that the adapter skipped")
             return
-        if news is not None:
-            self.session.out.put(pb.FromAdapter(left_out=news))
+        if report is not None:
+            self.session.out.put(pb.FromAdapter(left_out=report))
 
-    # How it fares: backing off as long as listing or any settle fails, polling while it lists.
+    # State: backing off if the last listing or any settle failed, polling during a listing, else idle.
 
     def _set_list_error(self, err: Optional[Exception]) -> None:
         with self._cond:
@@ -339,7 +338,7 @@ class PolledLocation(Location):
     # Reading.
 
     def _unknown(self, key: str) -> Exception:
-        """Tells an item that is gone from one that was not seen yet."""
+        """Returns the error for an unknown key: the item is gone, or the source has not been listed yet."""
         if not self._merged_once:
             return Disconnected(f"item {key!r}: the source has not been listed yet")
         return Gone(f"item {key!r} is not in the latest listing")
@@ -348,20 +347,20 @@ class PolledLocation(Location):
         with self._cond:
             entry = self._items.get(take.key)
             if entry is not None and entry.reading:
-                return  # the first answer is for both
+                return  # one reply covers both requests
             refused: Optional[Exception] = None
             if entry is None:
                 refused = self._unknown(take.key)
             elif entry.held:
                 refused = Disconnected(f"item {take.key!r} may still be growing")
             elif entry.item.unopened:
-                refused = Busy(f"what item {take.key!r} holds is not known yet")
+                refused = Busy(f"item {take.key!r} has not been unpacked yet")
             else:
                 entry.reading = True
                 self._active += 1
                 item = entry.item
         if refused is not None:
-            self.say_read_failed(take.key, refused)
+            self.reply_read_failed(take.key, refused)
         else:
             self.session.submit(self.workers, lambda: self._read(take, item))
 
@@ -382,12 +381,12 @@ class PolledLocation(Location):
                 entry.reading = False
                 entry.taken = entry.taken if err else time.monotonic()
             if isinstance(err, Disconnected) and not self.session.draining.is_set():
-                self._trouble = err
+                self._source_error = err
                 self._cond.notify_all()
         if err is not None:
-            self.say_read_failed(take.key, err)
+            self.reply_read_failed(take.key, err)
         else:
-            self.say_content(take.key, content)
+            self.reply_content(take.key, content)
 
     # Settling.
 
@@ -395,24 +394,24 @@ class PolledLocation(Location):
         with self._cond:
             entry = self._items.get(settle.key)
             if entry is not None and entry.settling:
-                return  # the first answer is for both
+                return  # one reply covers both requests
             refused = self._unknown(settle.key) if entry is None else None
             if entry is not None:
                 entry.settling = True
                 self._active += 1
         if refused is not None:
-            self.say_settled(settle.key, refused)
-        elif settle.verdict != pb.VERDICT_DELIVERED:  # a polled source keeps that as it is
+            self.reply_settled(settle.key, refused)
+        elif settle.verdict != pb.VERDICT_DELIVERED:  # a polled source leaves such items in place
             self.session.submit(self.workers, lambda: self._settled_as(settle.key, None))
         else:
             retry = Backoff()
             self.session.submit(self.workers, lambda: self._settle(settle.key, retry))
 
     def _settle(self, key: str, retry: Backoff) -> None:
-        """Makes one attempt, and has another follow until the source has confirmed, or the item is
-        gone, or a drain leaves it to the next owner."""
+        """Makes one attempt and schedules a retry on failure. Retries stop when the source confirms, the
+        item no longer exists, or a drain leaves it to the next owner."""
         with self._cond:
-            item = self._items[key].item  # it stays while it is settling
+            item = self._items[key].item  # an entry is never removed while it is settling
         err: Optional[Exception] = None
         try:
             if not item.kept:
@@ -429,7 +428,7 @@ class PolledLocation(Location):
         self.session.submit(self.workers, lambda: self._settle(key, retry), retry.next())
 
     def _settled_as(self, key: str, err: Optional[Exception]) -> None:
-        with self._say_lock:
+        with self._order_lock:
             with self._cond:
                 self._active -= 1
                 self._settle_errors.pop(key, None)
@@ -439,7 +438,7 @@ class PolledLocation(Location):
                     del self._items[key]
                     if self._settled is not None:
                         self._settled.add(key)
-            self.say_settled(key, err)
+            self.reply_settled(key, err)
         self._refresh()
 
 

@@ -13,8 +13,8 @@ from .wire import escape_invalid, wire_error
 if TYPE_CHECKING:
     from .session import Session
 
-# How many calls may wait beyond max_in_flight.
-_MOST_WAITING = 4096
+# The maximum number of calls queued beyond max_in_flight.
+_MAX_QUEUED = 4096
 
 _ARRIVALS = {
     Arrival.ARRIVED: pb.ARRIVAL_ARRIVED,
@@ -24,9 +24,11 @@ _ARRIVALS = {
 
 
 def sdk_message(m: pb.Message, staged: bool = False) -> Message:
-    """The message as sinks see it. A staged message has no content."""
+    """Converts a protocol message for a sink. A staged message has no content."""
     if not m.id or not m.parts:
-        raise Permanent(f"message {m.id!r} with {len(m.parts)} parts: want an ID and at least one part")
+        raise Permanent(
+            f"invalid message {m.id!r} with {len(m.parts)} parts: a message needs an ID and at least one part"
+        )
     parts = [
         MessagePart(p.name, p.content_type, p.size, p.sha256, inline=p.inline, path=p.spooled, staged=staged)
         for p in m.parts
@@ -41,10 +43,10 @@ class Port(Endpoint):
         self.stager = sink if isinstance(sink, StagingSink) and sink.stages() else None
 
     def send(self, m: pb.Send) -> None:
-        self._do(lambda: self._send(m), lambda err: self._say_sent(m.call, err))
+        self._do(lambda: self._send(m), lambda err: self._reply_sent(m.call, err))
 
     def probe(self, m: pb.Probe) -> None:
-        self._do(lambda: self._probe(m), lambda err: self._say_probed(m.call, Arrival.UNKNOWN, err))
+        self._do(lambda: self._probe(m), lambda err: self._reply_probed(m.call, Arrival.UNKNOWN, err))
 
     def publish(self, m: pb.Publish) -> None:
         def call(sink: StagingSink) -> pb.Resolved:
@@ -81,23 +83,23 @@ class Port(Endpoint):
             try:
                 resolved = self.call(what, lambda: call(self._staging_sink()))
             except Exception as err:
-                self._fares(err)
+                self._report_result(err)
                 fail(err)
             else:
-                self._fares(None)
+                self._report_result(None)
                 answer(resolved)
 
         self._do(job, fail, while_draining=True)
 
     def _staging_sink(self) -> StagingSink:
         if self.stager is None:
-            raise Permanent(f"send port {self.name!r} does not stage messages as it is configured")
+            raise Permanent(f"send port {self.name!r} is not configured to stage messages")
         return self.stager
 
     def _do(self, job: Callable[[], None], refuse: Callable[[Exception], None], while_draining: bool = False) -> None:
-        """Has a worker do the job, or refuses: on drain, and when too much waits."""
-        if self.workers.waiting >= _MOST_WAITING:
-            refuse(Disconnected(f"more than {_MOST_WAITING} calls wait at this port"))
+        """Runs the job on a worker. Calls refuse instead during a drain or if the queue is full."""
+        if self.workers.waiting >= _MAX_QUEUED:
+            refuse(Disconnected(f"more than {_MAX_QUEUED} calls are queued on this port"))
             return
 
         def work() -> None:
@@ -120,8 +122,8 @@ class Port(Endpoint):
             replaced = escape_invalid(message.replaced)
         except Exception as e:
             err = e
-        self._fares(err)
-        self._say_sent(m.call, err, receipt, replaced)
+        self._report_result(err)
+        self._reply_sent(m.call, err, receipt, replaced)
 
     def _stage(self, message: Message) -> str:
         sink = self._staging_sink()
@@ -129,8 +131,8 @@ class Port(Endpoint):
         if receipt and receipt == escape_invalid(receipt) and len(receipt.encode()) <= MAX_RECEIPT_BYTES:
             return receipt
         if receipt:
-            sink.abort(receipt)  # the runtime never gets the receipt, so it cannot
-        raise Permanent(f"the adapter returned an invalid receipt: want 1 to {MAX_RECEIPT_BYTES} bytes of UTF-8")
+            sink.abort(receipt)  # the runtime never sees this receipt, so it cannot abort it
+        raise Permanent(f"adapter bug: invalid receipt; a receipt must be 1 to {MAX_RECEIPT_BYTES} bytes of UTF-8")
 
     def _probe(self, m: pb.Probe) -> None:
         answer = Arrival.UNKNOWN
@@ -142,20 +144,20 @@ class Port(Endpoint):
                 answer = self.call("probe", lambda: sink.probe(message))
             except Exception as e:
                 err = e
-            self._fares(err)
-        self._say_probed(m.call, answer, err)
+            self._report_result(err)
+        self._reply_probed(m.call, answer, err)
 
-    def _fares(self, err: Optional[Exception]) -> None:
+    def _report_result(self, err: Optional[Exception]) -> None:
         if err is None:
             self.report(IDLE)
         elif isinstance(err, Disconnected) and not self.session.over.is_set():
             self.report(BACKING_OFF, err)
 
-    def _say_sent(self, call: int, err: Optional[Exception], receipt: str = "", replaced: str = "") -> None:
+    def _reply_sent(self, call: int, err: Optional[Exception], receipt: str = "", replaced: str = "") -> None:
         sent = pb.Sent(call=call, error=wire_error(err), receipt=receipt, replaced=replaced)
         self.session.out.answer(pb.FromAdapter(sent=sent))
 
-    def _say_probed(self, call: int, answer: Arrival, err: Optional[Exception]) -> None:
+    def _reply_probed(self, call: int, answer: Arrival, err: Optional[Exception]) -> None:
         probed = pb.Probed(call=call, arrival=_ARRIVALS[answer], error=wire_error(err))
         self.session.out.answer(pb.FromAdapter(probed=probed))
 

@@ -1,4 +1,4 @@
-"""The process of an adapter: how it is started, connected and ended."""
+"""Adapter process startup, connection and shutdown."""
 
 from __future__ import annotations
 
@@ -20,47 +20,47 @@ _CONNECTION = "FAIRLEAD_CONNECTION"
 _EXIT_LEASE_ENDED = 75
 _EXIT_ORPHANED = 76
 
-# The drain that SIGTERM asks for.
-_TERMINATE = 20.0
-# The end of a session whose connection is closed: its clean-up, and the last messages.
-_CLEANUP = 7.0
-# How long the last messages may take to the runtime.
-_PARTING = 1.0
-# A network call of the adapter without a time-out of its own would otherwise wait for ever.
+# Timeout for the drain triggered by SIGTERM.
+_TERMINATE_TIMEOUT = 20.0
+# Timeout for session cleanup after the connection closes.
+_CLEANUP_TIMEOUT = 7.0
+# Timeout for sending the last messages to the runtime.
+_FLUSH_TIMEOUT = 1.0
+# Default socket timeout, so that the adapter's network calls cannot block forever.
 _SOCKET_TIMEOUT = 120.0
 
 
 def serve(adapter: Adapter) -> None:
-    """The whole main of an adapter's executable. It does not return.
+    """Runs the adapter. It is the only call that main needs, and it does not return.
 
-    It exits when the runtime wants the process to end, has closed its connection or is gone, when
-    the lease has ended, and, after a drain, on SIGTERM. Standard input and output belong to it;
-    what the adapter prints goes to the node's log.
+    The process exits when the runtime stops it, closes the connection or dies; when the lease expires;
+    or after draining on SIGTERM. Standard input and output are reserved for the SDK. Anything that the
+    adapter prints goes to the node's log.
     """
     logs.start(os.environ.get("FAIRLEAD_LOG_LEVEL", "info"))
     if problems := adapter.problems():
-        sys.exit(f"adapter {adapter.name!r} is declared wrongly: " + "; ".join(problems))
+        sys.exit(f"invalid declaration of adapter {adapter.name!r}: " + "; ".join(problems))
     if os.environ.get(_COOKIE[0]) != _COOKIE[1]:
         sys.exit(
             f"This is the Fairlead adapter {adapter.name} {adapter.version}: {adapter.summary}\n"
-            "It is started by `fairlead run`; put it into one of node.adapter_dirs. "
-            f"`fairlead adapter describe {adapter.name}` shows its properties."
+            "Do not run it directly. Install it in one of the node.adapter_dirs, and `fairlead run` will start it.\n"
+            f"To see its properties, run `fairlead adapter describe {adapter.name}`."
         )
     if _CONNECTION not in os.environ:
-        sys.exit("this adapter needs a runtime that gives it a connection: Fairlead on Linux")
+        sys.exit("the runtime did not pass a connection (FAIRLEAD_CONNECTION); Python adapters need Fairlead on Linux")
     threading.Thread(target=_watch_stdin, name="stdin", daemon=True).start()
     own = ProcessLease(_EXIT_LEASE_ENDED)
     lease.use(own)
     server = Server(adapter, own)
     ended = threading.Event()
-    signal.signal(signal.SIGINT, signal.SIG_IGN)  # meant for the runtime, whose terminal we may share
+    signal.signal(signal.SIGINT, signal.SIG_IGN)  # meant for the runtime, which may share our terminal
     signal.signal(signal.SIGTERM, lambda *_: threading.Thread(target=_terminate, args=(server, ended)).start())
 
     descriptor = int(os.environ[_CONNECTION])
     connection = socket.socket(fileno=descriptor)
     connection.set_inheritable(False)
     grpc_server = server.grpc_server()
-    closed = _join(connection, grpc_server, ended)
+    closed = _bridge(connection, grpc_server, ended)
     threading.Thread(target=_await_session, args=(server, ended), name="end", daemon=True).start()
     version = 2 if "2" in os.environ.get("PLUGIN_PROTOCOL_VERSIONS", "").split(",") else 1
     print(f"1|{version}|inherited|{descriptor}|grpc|", flush=True)
@@ -69,15 +69,15 @@ def serve(adapter: Adapter) -> None:
 
     ended.wait()
     if server.session is not None:
-        server.session.done.wait(_CLEANUP)
-        server.session.out.sent.wait(_PARTING)
-        closed.wait(_PARTING)
+        server.session.done.wait(_CLEANUP_TIMEOUT)
+        server.session.out.sent.wait(_FLUSH_TIMEOUT)
+        closed.wait(_FLUSH_TIMEOUT)
     os._exit(0)
 
 
 def _watch_stdin() -> None:
-    """The runtime holds the other end of this pipe for as long as it lives. What is no pipe tells
-    nothing."""
+    """Exits at EOF on standard input. The runtime holds the other end of the pipe open for as long as it
+    runs. If standard input is not a pipe, this does nothing."""
     mode = os.fstat(0).st_mode
     if not stat.S_ISFIFO(mode) and not stat.S_ISSOCK(mode):
         return
@@ -96,17 +96,17 @@ def _await_session(server: Server, ended: threading.Event) -> None:
 def _terminate(server: Server, ended: threading.Event) -> None:
     if session := server.session:
         session.drain()
-        session.await_idle(_TERMINATE)
+        session.await_idle(_TERMINATE_TIMEOUT)
         session.end()
     ended.set()
 
 
-def _join(connection: socket.socket, grpc_server: object, ended: threading.Event) -> threading.Event:
-    """Connects the server with the inherited connection, and returns what is set when that closes.
+def _bridge(connection: socket.socket, grpc_server: object, ended: threading.Event) -> threading.Event:
+    """Bridges the inherited connection to the server. Returns an event that is set when it closes.
 
-    grpcio cannot serve on an open connection. So the server listens in a directory that nobody else
-    may enter, for this one connection, after which the address is removed; what comes on one side
-    goes out on the other.
+    grpcio cannot serve on an existing connection. So the server listens on a socket in a private
+    directory, which is removed after one connection is made, and two threads copy data between that
+    connection and the inherited one.
     """
     with tempfile.TemporaryDirectory(prefix="s", dir=os.environ.get("PLUGIN_UNIX_SOCKET_DIR")) as directory:
         address = os.path.join(directory, "s")
@@ -122,7 +122,7 @@ def _join(connection: socket.socket, grpc_server: object, ended: threading.Event
             while n := source.recv_into(buffer):
                 target.sendall(buffer[:n])
         except OSError:
-            pass  # the other side is gone, which is an end as any other
+            pass  # the peer disconnected; treat it as EOF
         over.set()
         try:
             target.shutdown(socket.SHUT_WR)

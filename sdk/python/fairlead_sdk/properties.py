@@ -1,18 +1,18 @@
-"""Properties are what a deployment says under an endpoint's ``endpoint:`` key.
+"""Properties are the settings under an endpoint's ``endpoint:`` key in a deployment.
 
-An adapter declares them as a dataclass, one field per property. Schema, defaults, checks and
-the reference page come from it::
+An adapter declares them as a dataclass with one field per property. The SDK derives the schema,
+defaults, validation and reference documentation from it::
 
     @dataclass(frozen=True)
     class Mailbox:
         address: Annotated[str, "Server, as host:port.", reach("110", "tls=implicit:995")]
         password: Annotated[Secret, "Password of the account."]
-        timeout: Annotated[Duration, "Longest wait for an answer."] = Duration("30s")
+        timeout: Annotated[Duration, "Maximum time to wait for a response."] = Duration("30s")
         tls: Annotated[Literal["none", "implicit"], "How the connection is encrypted."] = "none"
 
         def validate(self) -> Iterator[PropertyError]: ...
 
-A field without a default is required. Unknown properties are errors.
+A field without a default is required. Unknown properties are rejected.
 """
 
 from __future__ import annotations
@@ -31,13 +31,13 @@ P = TypeVar("P")
 
 @runtime_checkable
 class Properties(Protocol):
-    """A properties class that finds what types cannot say."""
+    """A properties class that validates rules that types cannot express."""
 
     def validate(self) -> Iterable[PropertyError]: ...
 
 
 class Secret:
-    """A property that must not be seen: however it is printed or logged, *** comes out."""
+    """A sensitive property. It is printed and logged as ***."""
 
     __slots__ = ("_value",)
 
@@ -45,7 +45,7 @@ class Secret:
         self._value = value
 
     def reveal(self) -> str:
-        """The secret itself."""
+        """Returns the secret in plain text."""
         return self._value
 
     def __str__(self) -> str:
@@ -63,7 +63,7 @@ class Secret:
         return hash(self._value)
 
     def __reduce__(self) -> Any:
-        raise TypeError("a secret is not to be stored")
+        raise TypeError("a Secret cannot be pickled")
 
 
 _UNITS = {"ns": 1e-9, "us": 1e-6, "µs": 1e-6, "ms": 1e-3, "s": 1.0, "m": 60.0, "h": 3600.0}
@@ -71,13 +71,13 @@ _DURATION = r"^([0-9]+(\.[0-9]+)?(ns|us|µs|ms|s|m|h))+$|^0$"
 
 
 class Duration(float):
-    """A property such as "30s" or "1h30m": a number of seconds that keeps its text."""
+    """A property such as "30s" or "1h30m". Its value is in seconds, and str returns the original text."""
 
     text: str
 
     def __new__(cls, text: str) -> "Duration":
         if not re.match(_DURATION, text):
-            raise ValueError(f"{text!r} is not a duration; write it as 30s, 5m or 1h30m")
+            raise ValueError(f"{text!r} is not a duration; use a value such as 30s, 5m or 1h30m")
         parts = re.findall(r"([0-9.]+)([a-zµ]+)", text)
         self = super().__new__(cls, sum(float(n) * _UNITS[unit] for n, unit in parts))
         self.text = text
@@ -89,18 +89,17 @@ class Duration(float):
 
 @dataclasses.dataclass(frozen=True)
 class Keywords:
-    """Keywords of JSON Schema for a property, such as Keywords({"minimum": 1})."""
+    """Extra JSON Schema keywords for a property, such as Keywords({"minimum": 1})."""
 
     of: dict[str, Any]
 
 
 def reach(port: str, *ports: str, instead: bool = False) -> Keywords:
-    """Marks the property that says where the endpoint's server is: host, host:port or a URL, or
-    several of them separated by commas.
+    """Marks the property that holds the server's address: a host, host:port or URL, or a comma-separated
+    list of them. Other nodes use it to test whether they can reach a server that this node cannot.
 
-    port is for addresses that have none; "tls=implicit:995" among the others is the one where
-    that property has that value. With it, other nodes can tell whether they would reach a server
-    that this node does not. instead marks a proxy: where it is set, the others need not be reached.
+    port is the default port. A further argument such as "tls=implicit:995" sets the default for when
+    that property has that value. instead marks a proxy: if it is set, only it must be reachable.
     """
     table = {"": port}
     for one in ports:
@@ -116,26 +115,26 @@ def reach(port: str, *ports: str, instead: bool = False) -> Keywords:
 
 
 SOURCE = Keywords({"x-fairlead-source": True})
-"""Marks the properties that tell one source from another, where the item keys do not. Without
-any, these are the addresses that reach marks and the property user."""
+"""Marks the properties that identify a source, because different sources may use the same item keys.
+The default is the properties marked with reach plus the property "user"."""
 
 DESTINATION = Keywords({"x-fairlead-destination": True})
-"""Marks the properties of a send port that decide where its messages end up, in addition to the
-addresses that reach marks. Without any, every property counts except secrets and durations."""
+"""Marks the send port properties that determine where messages go, in addition to those marked with
+reach. If none is marked, all properties count except secrets and durations."""
 
 DESTINATION_PATH = Keywords({"x-fairlead-destination": "path"})
 """Like DESTINATION, for a directory: /out and /out/ are the same destination."""
 
 
 def several(*values: str) -> Keywords:
-    """Names the values with which messages of a receive location may have several parts."""
+    """Lists the values of a receive property that can produce multipart messages."""
     return Keywords({"x-fairlead-several-parts": list(values)})
 
 
 def schema(properties: type[Any]) -> dict[str, Any]:
-    """The JSON Schema of a properties class."""
+    """Returns the JSON Schema of a properties class."""
     if not dataclasses.is_dataclass(properties):
-        raise TypeError(f"properties {properties.__name__}: want a dataclass")
+        raise TypeError(f"properties type {properties.__name__} must be a dataclass")
     hints = get_type_hints(properties, include_extras=True)
     fields: dict[str, Any] = {}
     required = []
@@ -160,7 +159,7 @@ def _default(field: dataclasses.Field[Any]) -> Any:
 
 
 def _plain(hint: Any) -> tuple[Any, tuple[Any, ...]]:
-    """The type without Annotated and Optional, and what Annotated says of it."""
+    """Returns the type without Annotated and Optional, and the Annotated metadata."""
     notes: tuple[Any, ...] = ()
     if get_origin(hint) is Annotated:
         hint, *more = get_args(hint)
@@ -168,7 +167,7 @@ def _plain(hint: Any) -> tuple[Any, tuple[Any, ...]]:
     of = [arg for arg in get_args(hint) if arg is not type(None)]
     if get_origin(hint) is Union or type(hint).__name__ == "UnionType":
         if len(of) != 1:
-            raise TypeError(f"{hint}: of several types only Optional is possible")
+            raise TypeError(f"{hint}: unions other than Optional are not supported")
         hint = of[0]
     return hint, notes
 
@@ -197,7 +196,7 @@ def _schema_of(hint: Any) -> dict[str, Any]:
     elif isinstance(hint, type) and dataclasses.is_dataclass(hint):
         at = schema(hint)
     else:
-        raise TypeError(f"{hint}: a property cannot have this type")
+        raise TypeError(f"{hint}: unsupported property type")
     for note in notes:
         if isinstance(note, str):
             at["description"] = note
@@ -207,13 +206,16 @@ def _schema_of(hint: Any) -> dict[str, Any]:
 
 
 def decode(properties: type[P], data: bytes) -> P:
-    """Makes the properties of an endpoint's JSON, over the defaults, and validates them: names,
-    types, what is required, and what validate says. All findings come at once, as PropertyErrors.
-    Ranges and patterns are left to the schema, which the runtime has applied before."""
+    """Decodes an endpoint's properties from JSON and applies the defaults.
+
+    It validates names, types and required properties, calls validate, and raises all problems together
+    as PropertyErrors. It does not check ranges or patterns, which the runtime has already validated
+    against the schema.
+    """
     try:
         given = json.loads(data or b"{}")
     except ValueError as err:
-        raise PropertyErrors([PropertyError("", f"want a JSON object: {err}")]) from err
+        raise PropertyErrors([PropertyError("", f"properties must be a JSON object: {err}")]) from err
     problems: list[PropertyError] = []
     decoded: P = _object(properties, given, "", problems)
     if not problems and isinstance(decoded, Properties):
@@ -225,7 +227,7 @@ def decode(properties: type[P], data: bytes) -> P:
 
 def _object(of: Any, given: Any, at: str, problems: list[PropertyError]) -> Any:
     if not isinstance(given, dict):
-        problems.append(PropertyError(at.rstrip("."), f"is {_kind(given)}, want an object"))
+        problems.append(PropertyError(at.rstrip("."), f"is {_kind(given)}; expected an object"))
         return None
     hints = get_type_hints(of, include_extras=True)
     known = {field.name: field for field in dataclasses.fields(of)}
@@ -234,7 +236,7 @@ def _object(of: Any, given: Any, at: str, problems: list[PropertyError]) -> Any:
     for name, value in sorted(given.items()):
         if name not in known:
             near = difflib.get_close_matches(name, known, 1)
-            hint = f"did you mean {near[0]}?" if near else "known are " + ", ".join(known)
+            hint = f"did you mean {near[0]}?" if near else "valid properties: " + ", ".join(known)
             problems.append(PropertyError(at + name, f"is unknown; {hint}"))
             continue
         values[name] = _value(hints[name], value, at + name, problems)
@@ -270,11 +272,11 @@ def _value(hint: Any, given: Any, at: str, problems: list[PropertyError]) -> Any
         return {name: _value(args[1], one, f"{at}.{name}", problems) for name, one in given.items()}
     if origin is Literal:
         if given not in args:
-            problems.append(PropertyError(at, "want one of " + ", ".join(map(str, args))))
+            problems.append(PropertyError(at, "must be one of " + ", ".join(map(str, args))))
         return given
     types, want = _WANTED.get(hint, ((), "a list" if origin is list else "an object"))
     if not isinstance(given, types) or isinstance(given, bool) and hint is not bool:
-        problems.append(PropertyError(at, f"is {_kind(given)}, want {want}"))
+        problems.append(PropertyError(at, f"is {_kind(given)}; expected {want}"))
         return None
     if hint not in (Secret, Duration):
         return given

@@ -1,4 +1,4 @@
-"""A receive location whose source is handed its items."""
+"""A receive location with a pushed source."""
 
 from __future__ import annotations
 
@@ -12,17 +12,17 @@ from .endpoint import BACKING_OFF, IDLE, STOPPED, Backoff, Location
 from .errors import Disconnected, Permanent
 from .polling import wire_item
 from .source import Delivery, PushedSource, Recaller, Verdict
-from .spool import INLINE_CAP, Reading, TooMuch
+from .spool import INLINE_CAP, Reading, ContentTooLarge
 from .wire import error_text, source_key, wire_key
 from .workers import Workers
 
 if TYPE_CHECKING:
     from .session import Session
 
-_MOST_RECALLS = 4096
+_MAX_RECALLS = 4096
 
-# How long the end of a failed run's deliveries is waited for. They usually end with the connection, but
-# some may wait for their destination for hours, and must not delay the receiving of others.
+# How long to wait for the deliveries of a failed run. They usually end with the connection, but some
+# may wait hours for their destination and must not block new items.
 DELIVERIES_SECONDS = 10.0
 
 _VERDICTS = {
@@ -33,7 +33,7 @@ _VERDICTS = {
 
 
 class _Withdrawn:
-    """The item is not to be taken any more; always: also if its content has been."""
+    """Withdraws an offer. If always is set, this applies even after the content was taken."""
 
     def __init__(self, always: bool, why: str) -> None:
         self.always = always
@@ -44,41 +44,41 @@ _Event = Union[pb.Take, pb.Settle, _Withdrawn]
 
 
 class _Held:
-    """A delivery that the runtime knows of, and what happens to it."""
+    """A delivery that has been offered to the runtime, with its event queue."""
 
     def __init__(self, delivery: Delivery) -> None:
         self.delivery = delivery
         self.events: "queue.SimpleQueue[_Event]" = queue.SimpleQueue()
-        self.opened = False  # the content was read, once and for all
-        self.failed: Optional[Exception] = None  # in vain
+        self.opened = False  # the content has been read, which can happen only once
+        self.failed: Optional[Exception] = None  # the read error
 
 
 def _not_held(key: str) -> Exception:
-    return Disconnected(f"item {key!r} is not held at present: the source will offer it again")
+    return Disconnected(f"item {key!r} is not currently held; the source will redeliver it")
 
 
 class PushedLocation(Location):
     def __init__(self, session: "Session", config: pb.Endpoint, source: PushedSource) -> None:
         super().__init__(session, config)
         self._source = source
-        # The size up to which content goes with its offer; 0 when an item had more than it said.
+        # The maximum size of content sent with an offer. It drops to 0 once an item exceeds its declared size.
         self._inline_max = min(config.offer_inline_max, INLINE_CAP)
-        # Items that are brought back have slots of their own: all others may be taken by items that
-        # wait for one of these, where order is kept.
+        # Recalled items have their own slots, because in an ordered location the items queued behind
+        # a recalled one may occupy all the regular slots.
         self._recallers = Workers(f"recall {self.name}", config.max_in_flight, self.log)
 
-        # Guards what follows, and wakes whoever waits for a slot, a pause or its end.
+        # Guards the fields below, and signals free slots and pause changes.
         self._cond = threading.Condition()
         self._free = 1 if config.ordered else max(1, config.max_in_flight)
         self._held: dict[str, _Held] = {}
         self._recalls: set[str] = set()
-        self._stop = threading.Event()  # of the present call of run
-        self._under_way: dict[threading.Event, int] = {}  # deliveries, by their call of run
+        self._stop = threading.Event()  # for the current call to run
+        self._in_flight: dict[threading.Event, int] = {}  # number of deliveries per call to run
 
-    # What the main loop calls.
+    # Called by the main loop.
 
     def poll(self) -> None:
-        """Does nothing: the source says by itself what it has."""
+        """Does nothing, because a pushed source is never polled."""
 
     def pause(self, on: bool) -> None:
         with self._cond:
@@ -88,13 +88,13 @@ class PushedLocation(Location):
             if on:
                 self._stop_taking("the location is paused")
             self._cond.notify_all()
-        self.report(IDLE)  # stopped while it is paused
+        self.report(IDLE)  # reported as STOPPED while paused
 
     def drain(self) -> None:
         with self._cond:
             self._stop_taking("the handler is draining")
             self._cond.notify_all()
-        self._recallers.hurry()
+        self._recallers.expedite()
         super().drain()
 
     def _stop_taking(self, why: str) -> None:
@@ -104,24 +104,24 @@ class PushedLocation(Location):
             held.events.put(_Withdrawn(always, why))
 
     def take(self, take: pb.Take) -> None:
-        self._tell(take.key, take)
+        self._dispatch(take.key, take)
 
     def settle(self, settle: pb.Settle) -> None:
-        self._tell(settle.key, settle)
+        self._dispatch(settle.key, settle)
 
-    def _tell(self, key: str, event: Union[pb.Take, pb.Settle]) -> None:
+    def _dispatch(self, key: str, event: Union[pb.Take, pb.Settle]) -> None:
         with self._cond:
             if held := self._held.get(key):
-                self.session.begin_one()  # whoever gets the event ends it
+                self.session.begin_one()  # the consumer of the event calls end_one
                 held.events.put(event)
                 return
         self._refuse(key, event)
 
     def _refuse(self, key: str, event: Union[pb.Take, pb.Settle]) -> None:
         if isinstance(event, pb.Take):
-            self.say_read_failed(key, _not_held(key))
+            self.reply_read_failed(key, _not_held(key))
         else:
-            self.say_settled(key, _not_held(key))
+            self.reply_settled(key, _not_held(key))
 
     def close(self) -> None:
         self._source.close()
@@ -138,7 +138,7 @@ class PushedLocation(Location):
         if not self.session.await_lease():
             return
         retry = Backoff()
-        while self._await_turn():
+        while self._await_unpaused():
             started = time.monotonic()
             err = self._receive(retry)
             if self.session.draining.is_set():
@@ -153,15 +153,15 @@ class PushedLocation(Location):
                 self._cond.wait_for(lambda: self.paused or self.session.draining.is_set(), retry.next())
         self.report(STOPPED)
 
-    def _await_turn(self) -> bool:
-        """Returns True as soon as the location is not paused, False at a drain."""
+    def _await_unpaused(self) -> bool:
+        """Waits while the location is paused. Returns False if a drain has begun."""
         with self._cond:
             self._cond.wait_for(lambda: not self.paused or self.session.draining.is_set())
             self._stop = threading.Event()
             return not self.session.draining.is_set()
 
     def _receive(self, retry: Backoff) -> Optional[Exception]:
-        """Calls run once. Returns why it ended, None for a pause or a drain."""
+        """Calls run once. Returns the error that ended it, or None for a pause or drain."""
         stop = self._stop
 
         def deliver(delivery: Delivery) -> Verdict:
@@ -171,70 +171,70 @@ class PushedLocation(Location):
                 self.report(IDLE)
             return verdict
 
-        # A run that fails at once was never connected: idle is reported later.
-        works = threading.Timer(1.0, lambda: None if stop.is_set() else self.report(IDLE))
-        works.daemon = True
-        works.start()
-        err: Exception = Exception("the source ended by itself")
+        # Delay the idle report, because a run that fails immediately was never connected.
+        idle_timer = threading.Timer(1.0, lambda: None if stop.is_set() else self.report(IDLE))
+        idle_timer.daemon = True
+        idle_timer.start()
+        err: Exception = Exception("the source stopped unexpectedly")
         try:
             self.call("run", lambda: self._source.run(deliver, stop))
         except Exception as e:
             err = e
-        works.cancel()
+        idle_timer.cancel()
         if stop.is_set():
-            return None  # deliveries under way go on by themselves
+            return None  # deliveries in flight continue in their own threads
         with self._cond:
             self._cond.wait_for(
-                lambda: not self._under_way.get(stop) or self.session.over.is_set(), DELIVERIES_SECONDS
+                lambda: not self._in_flight.get(stop) or self.session.over.is_set(), DELIVERIES_SECONDS
             )
-            stop.set()  # for a delivery that comes too late
+            stop.set()  # reject late deliveries
         return err
 
     def _deliver(self, delivery: Delivery, stop: threading.Event) -> Verdict:
-        """The deliver that the adapter gets."""
+        """Implements the deliver function passed to the adapter."""
         if not delivery.item.key:
-            raise Permanent("delivery without a key")
+            raise Permanent("adapter bug: a Delivery needs an item key")
         with self._cond:
             self._cond.wait_for(lambda: self._free > 0 or stop.is_set())
             if stop.is_set():
-                raise Disconnected("the location takes up nothing now")
+                raise Disconnected("the location is not accepting new items")
             self._free -= 1
-            self._under_way[stop] = self._under_way.get(stop, 0) + 1
+            self._in_flight[stop] = self._in_flight.get(stop, 0) + 1
         try:
             self.session.lease.check()
             return self._offer(delivery, stop)
         finally:
             with self._cond:
                 self._free += 1
-                self._under_way[stop] -= 1
-                if not self._under_way[stop]:
-                    del self._under_way[stop]
+                self._in_flight[stop] -= 1
+                if not self._in_flight[stop]:
+                    del self._in_flight[stop]
                 self._cond.notify_all()
 
     def _offer(self, delivery: Delivery, stop: threading.Event) -> Verdict:
-        """Makes the item known, and follows the runtime's wishes until its verdict is settled. Until
-        the runtime takes up the item a pause or a drain withdraws it."""
+        """Offers an item and serves the runtime's requests until it is settled. A pause or drain withdraws
+        the offer unless the runtime has already taken the item."""
         key = wire_key(delivery.item.key)
         held = _Held(delivery)
-        delivery.withdraw = lambda: held.events.put(_Withdrawn(True, "its broker has taken it back"))
+        delivery.withdraw = lambda: held.events.put(_Withdrawn(True, "the broker reclaimed the item"))
         with self._cond:
             self._recalls.discard(key)
             if key in self._held:
-                raise ValueError(f"item {key!r} is being delivered already")
+                raise ValueError(f"item {key!r} is already being delivered")
             self._held[key] = held
         try:
             offer = pb.Offer(location=self.name, item=wire_item(key, delivery.item))
             if 0 <= delivery.item.size <= self._inline_max and self._inline_max:
                 self._read_inline(key, held, offer)
             if stop.is_set() or self.session.draining.is_set():
-                raise Disconnected("the location takes up nothing now")
+                raise Disconnected("the location is not accepting new items")
             self.session.out.put(pb.FromAdapter(offer=offer))
-            return self._follow(key, held, taken=offer.HasField("content"))
+            return self._serve_requests(key, held, taken=offer.HasField("content"))
         finally:
             self._drop(key, held)
 
-    def _follow(self, key: str, held: _Held, taken: bool) -> Verdict:
-        """A drain waits for what the runtime has asked for, and not for what it will ask."""
+    def _serve_requests(self, key: str, held: _Held, taken: bool) -> Verdict:
+        """Serves requests for one item. A drain waits only for requests that have already arrived."""
         while True:
             event = held.events.get()
             if isinstance(event, _Withdrawn):
@@ -250,7 +250,7 @@ class PushedLocation(Location):
                 self.session.end_one()
 
     def _drop(self, key: str, held: _Held) -> None:
-        """Forgets a delivery, and answers what reached it after its end."""
+        """Removes a delivery and rejects any requests that reached it too late."""
         with self._cond:
             if self._held.get(key) is held:
                 del self._held[key]
@@ -261,36 +261,36 @@ class PushedLocation(Location):
                 self.session.end_one()
 
     def _read_inline(self, key: str, held: _Held, offer: pb.Offer) -> None:
-        """Reads the content for the offer. If that fails, the item is offered all the same, and who
-        takes it hears of the error."""
+        """Reads the content for the offer. If that fails, the item is offered without content, and a later
+        Take gets the error."""
         held.opened = True
         how = Reading(held.delivery.item, self._inline_max, self._inline_max, pushed=True)
         try:
             content = self.call("read", lambda: how.content(held.delivery.open))
             content.location, content.key = self.name, key
             offer.content.CopyFrom(content)
-        except TooMuch as err:
-            # It comes again, and is then read in the way that has room for it.
+        except ContentTooLarge as err:
+            # The broker will redeliver the item, and it will then go through the spool.
             held.failed, self._inline_max = err, 0
-            self.log.warning("an item has more content than its size says: no content goes with offers any more")
+            self.log.warning("item content exceeds its declared size; no longer sending content inline with offers")
         except Exception as err:
             held.failed = err
 
     def _read(self, take: pb.Take, held: _Held) -> None:
         if held.opened:
-            again = Disconnected("the item can be read once per offer: give it back with RETRY")
-            self.say_read_failed(take.key, held.failed or again)
+            again = Disconnected("the item can be read only once per offer; settle it with RETRY for redelivery")
+            self.reply_read_failed(take.key, held.failed or again)
             return
         held.opened = True
         until = time.monotonic() + 3600
         how = Reading(held.delivery.item, take.inline_max, take.max_bytes, take.spool_dir, pushed=True, until=until)
         try:
-            self.say_content(take.key, self.call("read", lambda: how.content(held.delivery.open)))
+            self.reply_content(take.key, self.call("read", lambda: how.content(held.delivery.open)))
         except Exception as err:
-            self.say_read_failed(take.key, err)
+            self.reply_read_failed(take.key, err)
 
     def _settle(self, key: str, held: _Held, settle: pb.Settle) -> Verdict:
-        """Tells the source once: with its connection it loses the item, and offers it anew."""
+        """Passes the verdict to the source without retrying: after a failure, the broker redelivers the item."""
         err: Optional[Exception] = None
         verdict = _VERDICTS.get(settle.verdict)
         try:
@@ -300,56 +300,56 @@ class PushedLocation(Location):
             self.call("settle", lambda: held.delivery.settle(of, settle.reason))
         except Exception as e:
             err = e
-        # Not held any more when the runtime hears of it: the next offer has to find room.
+        # Drop the delivery before replying, because the same key may be offered again immediately.
         self._drop(key, held)
-        self.say_settled(key, err)
+        self.reply_settled(key, err)
         if err is not None or verdict is None:
             raise err or AssertionError
         return verdict
 
-    # Bringing items back.
+    # Recalling.
 
     def recall(self, key: str) -> None:
         if not isinstance(self._source, Recaller):
             refused: Optional[Exception] = Permanent(
-                "this adapter cannot bring items back: "
+                "this adapter cannot recall suspended items; "
                 "discard the suspended message, then submit the item again"
             )
         elif self.session.draining.is_set():
             refused = Disconnected("the handler is draining")
         else:
             with self._cond:
-                if key not in self._held and key not in self._recalls and len(self._recalls) < _MOST_RECALLS:
+                if key not in self._held and key not in self._recalls and len(self._recalls) < _MAX_RECALLS:
                     self._recalls.add(key)
                     source = self._source
-                    self._recallers.submit(lambda: self._bring_back(key, source))
+                    self._recallers.submit(lambda: self._deliver_recalled(key, source))
                     return
-                refused = None  # it is on its way already
-                if len(self._recalls) >= _MOST_RECALLS:
-                    refused = Disconnected(f"{_MOST_RECALLS} items are being brought back: ask again later")
-        self.say_recalled(key, refused)
+                refused = None  # already held or being recalled
+                if len(self._recalls) >= _MAX_RECALLS:
+                    refused = Disconnected(f"this location is already recalling {_MAX_RECALLS} items; try again later")
+        self.reply_recalled(key, refused)
 
-    def _bring_back(self, key: str, source: Recaller) -> None:
-        """Has the source find the item, and delivers it: also during a pause."""
+    def _deliver_recalled(self, key: str, source: Recaller) -> None:
+        """Finds the item at the source and delivers it, even during a pause."""
         err: Optional[Exception] = None
         try:
-            with self.session.under_way():
+            with self.session.in_flight():
                 if self.session.draining.is_set():
                     raise Disconnected("the handler is draining")
                 own = source_key(key)
                 delivery = self.call("recall", lambda: source.recall(own))
                 if wire_key(delivery.item.key) != key:
-                    raise Permanent(f"the adapter brought back the item {delivery.item.key!r} instead of {key!r}")
+                    raise Permanent(f"adapter bug: recall returned item {delivery.item.key!r} instead of {key!r}")
         except Exception as e:
             err = e
-        # The recall is over before the runtime hears of its outcome: the next may come at once.
+        # Unregister the recall before replying, because the runtime may immediately recall the key again.
         if err is not None:
             with self._cond:
                 self._recalls.discard(key)
-        self.say_recalled(key, err)
+        self.reply_recalled(key, err)
         if err is not None:
             return
         try:
             self._offer(delivery, threading.Event())
         except Exception as e:
-            self.log.info("item that was brought back is not settled", extra={"key": key, "error": error_text(e)})
+            self.log.info("recalled item was not settled", extra={"key": key, "error": error_text(e)})

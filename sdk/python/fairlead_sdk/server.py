@@ -18,12 +18,12 @@ from .properties import decode
 from .session import Session
 from .wire import error_text
 
-# One message, and what else may be in its frame.
+# One message of the maximum size, plus the rest of its frame.
 _MAX_FRAME_BYTES = (16 << 20) + 2 * (28 << 10)
 
 
 class Server:
-    """Answers the runtime. It stands for one process and runs once."""
+    """Implements the Adapter service. A process has one server, which runs a single session."""
 
     def __init__(self, adapter: Adapter, lease: Lease) -> None:
         self.adapter = adapter
@@ -45,7 +45,7 @@ class Server:
         side = self.adapter.receive if request.receive else self.adapter.send
         response = pb.CheckResponse()
         if side is None:
-            response.problems.add(problem="the adapter has no such side")
+            response.problems.add(problem="the adapter does not support this direction")
             return response
         try:
             decode(side.properties, request.properties)
@@ -59,29 +59,31 @@ class Server:
 
     def examine(self, request: pb.ExamineRequest, context: Any) -> pb.Examination:
         if self.session is not None:
-            context.abort(grpc.StatusCode.FAILED_PRECONDITION, "Examine beside Run: this process serves endpoints")
+            context.abort(
+                grpc.StatusCode.FAILED_PRECONDITION, "cannot call Examine after Run: this process is serving endpoints"
+            )
         return examine(self.adapter, request)
 
     def run(self, messages: Iterator[pb.ToAdapter], context: Any) -> Iterator[pb.FromAdapter]:
-        """Protocol 1: one message in each."""
+        """Serves protocol 1, which has no frames."""
         for frame in self._serve(messages, context):
             yield from frame
 
     def run_framed(self, frames: Iterator[pb.ToAdapterFrame], context: Any) -> Iterator[pb.FromAdapterFrame]:
-        """Protocol 2."""
+        """Serves protocol 2."""
         for frame in self._serve((m for received in frames for m in received.messages), context):
             yield pb.FromAdapterFrame(messages=frame)
 
     def _serve(self, messages: Iterable[pb.ToAdapter], context: Any) -> Iterator[list[pb.FromAdapter]]:
         with self._lock:
             if self.session is not None:
-                context.abort(grpc.StatusCode.FAILED_PRECONDITION, "Run was called before: a process runs once")
+                context.abort(grpc.StatusCode.FAILED_PRECONDITION, "Run can be called only once per process")
             session = self.session = Session(self.adapter, self._lease)
         self.began.set()
         return session.serve(messages)
 
     def grpc_server(self) -> Any:
-        """A server for this one, without an address yet."""
+        """Returns a gRPC server for this service that is not yet bound to an address."""
         server = grpc.server(
             futures.ThreadPoolExecutor(max_workers=4, thread_name_prefix="grpc"),
             options=[("grpc.max_receive_message_length", _MAX_FRAME_BYTES), ("grpc.max_send_message_length", -1)],
@@ -100,7 +102,7 @@ class Server:
 
 
 def _is_reference(properties: bytes, name: str) -> bool:
-    """What stands as a reference (${...}) cannot be judged before it is resolved."""
+    """Returns whether the property contains a reference (${...}), which cannot be validated yet."""
     try:
         value = json.loads(properties).get(name.split(".")[0])
     except (ValueError, AttributeError):

@@ -1,4 +1,4 @@
-"""One Run stream of the process, from Configure to its end."""
+"""The process's Run stream, from Configure to shutdown."""
 
 from __future__ import annotations
 
@@ -22,15 +22,15 @@ from .sink import Prober
 from .wire import error_text, wire_error
 from .workers import Job, Workers
 
-# How long the endpoints may take to end their work and to close.
-_CLEANUP = 5.0
+# Timeout for the endpoints to finish their work and close.
+_CLEANUP_TIMEOUT = 5.0
 
 
 class Session:
     def __init__(self, adapter: Adapter, lease: Lease) -> None:
         self.lease = lease
         self.out = Outbox()
-        self.draining = threading.Event()  # nothing new is taken up
+        self.draining = threading.Event()  # no new work is accepted
         self.over = threading.Event()
         self.done = threading.Event()  # the endpoints are closed
         self._adapter = adapter
@@ -39,16 +39,16 @@ class Session:
         self._locations: dict[str, Location] = {}
         self._ports: dict[str, Port] = {}
         self._idle = threading.Condition()
-        self._under_way = 0
+        self._in_flight = 0
 
     def serve(self, messages: Iterable[pb.ToAdapter]) -> Iterator[list[pb.FromAdapter]]:
-        """Yields what is to be sent, until the session's end."""
+        """Yields batches of messages to send, until the session ends."""
         threading.Thread(target=self._receive, args=(messages,), name="main loop", daemon=True).start()
         return self.out.frames()
 
     def _receive(self, messages: Iterable[pb.ToAdapter]) -> None:
-        """The main loop. It never waits for an endpoint or for the stream's other direction, so that
-        lease and ping are heard at any time."""
+        """The main loop. It never blocks on an endpoint or on sending, so lease renewals and pings are
+        always handled promptly."""
         try:
             for message in messages:
                 self._handle(message)
@@ -65,52 +65,52 @@ class Session:
             self.lease.renew(m.lease.deadline_ns)
         elif kind == "configure":
             if self._configured:
-                raise ValueError("protocol: second Configure")
+                raise ValueError("protocol violation: Configure received twice")
             self._configured = True
             threading.Thread(target=self._open_all, args=(m.configure,), name="open", daemon=True).start()
         elif kind == "drain":
             self.drain()
         elif kind in ("send", "probe", "publish", "abort", "release"):
-            self._at_port(kind, m)
+            self._handle_port_request(kind, m)
         elif kind in ("poll", "pause", "recall", "take", "settle"):
-            self._at_location(kind, m)
-        elif kind != "growth":  # which is for ports that follow, and here are none
-            self._log.warning("message of an unknown kind ignored; is the runtime newer than the adapter?")
+            self._handle_location_request(kind, m)
+        elif kind != "growth":  # only for streaming ports, which this SDK does not support
+            self._log.warning("ignoring message of unknown kind; the runtime may be newer than the adapter")
 
-    def _at_port(self, kind: str, m: pb.ToAdapter) -> None:
-        asked = getattr(m, kind)
-        port = self._ports.get(asked.port)
+    def _handle_port_request(self, kind: str, m: pb.ToAdapter) -> None:
+        request = getattr(m, kind)
+        port = self._ports.get(request.port)
         if port is not None:
-            getattr(port, kind)(asked)
+            getattr(port, kind)(request)
             return
-        err = wire_error(_no_endpoint(asked.port))
+        err = wire_error(_no_endpoint(request.port))
         if kind == "send":
-            self.out.answer(pb.FromAdapter(sent=pb.Sent(call=asked.call, error=err)))
+            self.out.answer(pb.FromAdapter(sent=pb.Sent(call=request.call, error=err)))
         elif kind != "probe":
-            self.out.answer(pb.FromAdapter(resolved=pb.Resolved(call=asked.call, error=err)))
+            self.out.answer(pb.FromAdapter(resolved=pb.Resolved(call=request.call, error=err)))
         else:
-            probed = pb.Probed(call=asked.call, arrival=pb.ARRIVAL_UNKNOWN, error=err)
+            probed = pb.Probed(call=request.call, arrival=pb.ARRIVAL_UNKNOWN, error=err)
             self.out.answer(pb.FromAdapter(probed=probed))
 
-    def _at_location(self, kind: str, m: pb.ToAdapter) -> None:
-        asked = getattr(m, kind)
-        location = self._locations.get(asked.location)
+    def _handle_location_request(self, kind: str, m: pb.ToAdapter) -> None:
+        request = getattr(m, kind)
+        location = self._locations.get(request.location)
         if location is None:
             answers = {"take": ("read_failed", pb.ReadFailed), "settle": ("settled", pb.Settled),
                        "recall": ("recalled", pb.Recalled)}  # fmt: skip
             if kind in answers:
                 name, of = answers[kind]
-                err = wire_error(_no_endpoint(asked.location))
-                said: Any = of(location=asked.location, key=asked.key, error=err)
-                self.out.answer(pb.FromAdapter(**{name: said}))
+                err = wire_error(_no_endpoint(request.location))
+                reply: Any = of(location=request.location, key=request.key, error=err)
+                self.out.answer(pb.FromAdapter(**{name: reply}))
         elif kind == "poll":
             location.poll()
         elif kind == "pause":
-            location.pause(asked.paused)
+            location.pause(request.paused)
         elif kind == "recall":
-            location.recall(asked.key)
+            location.recall(request.key)
         else:
-            getattr(location, kind)(asked)
+            getattr(location, kind)(request)
 
     # Opening.
 
@@ -122,7 +122,7 @@ class Session:
         def open_one(e: pb.Endpoint, twice: bool) -> None:
             try:
                 if twice:
-                    raise ValueError("configured twice under this name")
+                    raise ValueError("duplicate endpoint name")
                 self._open(c, e)
             except Exception as err:
                 self._log.error("endpoint rejected", extra={"endpoint": e.name, "error": error_text(err)})
@@ -158,22 +158,23 @@ class Session:
         )  # fmt: skip
         endpoint: Any = side.open(decode(side.properties, e.properties), env)
         if endpoint is None:
-            raise TypeError("the adapter's open function returned nothing")
+            raise TypeError("the adapter's open function returned None")
         if self._adapter.receive is side:
             kind = PolledLocation if self._adapter.receive.is_polled else PushedLocation
             opened = self._locations[e.name] = kind(self, e, endpoint)
         elif self._adapter.send is side:
             if isinstance(endpoint, Prober) and not self._adapter.send.probes:
-                raise TypeError("the sink has probe, but the adapter does not say so: add probes=True to sends")
+                raise TypeError("the sink implements probe, but the adapter does not declare it; "
+                                "pass probes=True to sends")  # fmt: skip
             opened = self._ports[e.name] = Port(self, e, endpoint)
 
-    # What is under way, and the end.
+    # In-flight tracking and shutdown.
 
     def await_lease(self) -> bool:
         return self.lease.wait(lambda: self.draining.is_set() or self.over.is_set())
 
     def submit(self, workers: Workers, job: Job, after: float = 0.0) -> None:
-        """Has workers do a job that a drain waits for."""
+        """Runs a job on workers and counts it as in flight, so that a drain waits for it."""
 
         def work() -> None:
             try:
@@ -185,8 +186,8 @@ class Session:
         workers.submit(work, after)
 
     @contextlib.contextmanager
-    def under_way(self) -> Iterator[None]:
-        """Something that a drain waits for."""
+    def in_flight(self) -> Iterator[None]:
+        """Counts the block as in flight, so that a drain waits for it."""
         self.begin_one()
         try:
             yield
@@ -194,22 +195,22 @@ class Session:
             self.end_one()
 
     def begin_one(self) -> None:
-        """A drain waits until end_one has been called as often."""
+        """Counts an operation as in flight until the matching end_one."""
         with self._idle:
-            self._under_way += 1
+            self._in_flight += 1
 
     def end_one(self) -> None:
         with self._idle:
-            self._under_way -= 1
+            self._in_flight -= 1
             self._idle.notify_all()
 
     def await_idle(self, within: Optional[float] = None) -> None:
         with self._idle:
-            self._idle.wait_for(lambda: not self._under_way or self.over.is_set(), within)
+            self._idle.wait_for(lambda: not self._in_flight or self.over.is_set(), within)
 
     def drain(self) -> None:
-        """Takes up nothing new and answers Drained as soon as nothing is under way. Items are still
-        settled after that: the runtime may be waiting for other handlers."""
+        """Stops accepting new work and sends Drained once nothing is in flight. Settles are still served
+        afterward, because the runtime may be waiting for other handlers."""
         if self.draining.is_set():
             return
         self.draining.set()
@@ -225,14 +226,14 @@ class Session:
         self.out.urgent(pb.FromAdapter(drained=pb.Drained()))
 
     def end(self) -> None:
-        """Ends the session: closes the endpoints when their work has ended, then the stream."""
+        """Ends the session: waits for running jobs, closes the endpoints, then closes the stream."""
         with self._idle:
             if self.over.is_set():
                 return
             self.over.set()
             self.draining.set()
             self._idle.notify_all()
-        until = time.monotonic() + _CLEANUP
+        until = time.monotonic() + _CLEANUP_TIMEOUT
         endpoints = self._endpoints()
         for endpoint in endpoints:
             endpoint.drain()

@@ -1,4 +1,4 @@
-"""What a send port is made of: sinks, and the messages that they send."""
+"""Sinks and the messages that they send."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ class MessagePart:
     """The content is at the destination only, as in publish."""
 
     def open(self) -> BinaryIO:
-        """A reader of the whole content; it may be called several times."""
+        """Returns a reader of the whole content. It may be called more than once."""
         if self.staged:
             raise ValueError("the content of a staged message is not available in publish")
         return open(self.path, "rb") if self.path else io.BytesIO(self.inline)
@@ -30,7 +30,7 @@ class MessagePart:
 
 @dataclass(frozen=True)
 class Message:
-    """What a sink sends. Its parts may be read until the call returns."""
+    """A message to send. Its parts are valid until the call returns."""
 
     id: str
     """A UUIDv7, the same at every attempt and on every node."""
@@ -40,7 +40,7 @@ class Message:
     redelivered: bool = False
     """An earlier attempt may have arrived."""
     attempted: bool = False
-    """There was an earlier attempt, by this process or another: what it has left may lie there."""
+    """This process or another made an earlier attempt, which may have left files at the destination."""
     _replaced: list[str] = field(default_factory=list, init=False, repr=False, compare=False)
 
     def report_replaced(self, name: str) -> None:
@@ -59,36 +59,41 @@ class Message:
 
 
 class Sink(Protocol):
-    """One endpoint that messages are sent to."""
+    """Sends messages to the destination of one endpoint."""
 
     def send(self, message: Message) -> None:
-        """Delivers the message and returns only when the destination has confirmed it whole.
-        Nothing partial may ever be visible under a final name. Called from up to max_in_flight
-        threads. An exception other than Disconnected, Busy and Permanent means that the message may
-        have arrived all the same."""
+        """Delivers the message and returns only when the destination has confirmed all of it.
+
+        A partial message must never be visible under a final name. Called from up to max_in_flight
+        threads. Any exception other than Disconnected, Busy or Permanent means that the message may
+        have arrived.
+        """
 
     def close(self) -> None:
-        """Frees what the sink holds. Called once, after everything else."""
+        """Releases the sink's resources. Called once, after all other methods."""
 
 
 class Arrival(enum.Enum):
     """The answer of a prober or a staging sink."""
 
     ARRIVED = 1
-    """It is there, whole."""
+    """The complete message is at the destination."""
     ABSENT = 2
-    """It is not there, or sending it again cannot double it."""
+    """The message is not there, or resending it cannot create a duplicate."""
     UNKNOWN = 3
-    """Nobody can tell. The port's in_doubt setting decides."""
+    """The sink cannot tell. The port's in_doubt setting decides what happens."""
 
 
 @runtime_checkable
 class Prober(Protocol):
-    """A sink that can tell whether a message has arrived."""
+    """A sink that can check whether a message has arrived."""
 
     def probe(self, message: Message) -> Arrival:
-        """Asked before a message is sent again that may have arrived. Answer ARRIVED only on proof:
-        a wrong one loses the message. Answer ABSENT only if nothing that arrived can be gone again."""
+        """Called before resending a message that may have arrived.
+
+        Return ARRIVED only with proof, because a wrong ARRIVED loses the message. Return ABSENT only if
+        the message cannot have arrived and been removed since, for example by a consumer.
+        """
 
 
 MAX_RECEIPT_BYTES = 2048

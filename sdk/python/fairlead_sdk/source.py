@@ -1,4 +1,4 @@
-"""What a receive location is made of: sources, their items and the items' content."""
+"""Sources, their items and item content."""
 
 from __future__ import annotations
 
@@ -9,45 +9,45 @@ from typing import Any, Callable, Iterable, Mapping, Protocol, Union, runtime_ch
 
 
 class Reader(Protocol):
-    """Anything with read, such as an open file."""
+    """Any object with a read method, such as an open file."""
 
     def read(self, size: int, /) -> bytes: ...
 
 
 class SizeKind(enum.Enum):
-    """How far an item's size can be relied on."""
+    """Indicates how reliable an item's size is."""
 
     LISTED = "listed"
-    """Content of one part has to have size bytes, unless that is 0 or -1."""
+    """Single-part content must be size bytes long, unless size is 0 or -1."""
     EXACT = "exact"
-    """All parts together have size bytes, also if that is 0."""
+    """The parts total exactly size bytes, even if size is 0."""
     ESTIMATED = "estimated"
-    """Nothing is compared: the source's own reader has to fail if the content ends early."""
+    """The size is not checked, so the source's reader must raise if the content is truncated."""
 
 
 @dataclass(frozen=True)
 class Item:
-    """What a source offers before it is read."""
+    """An item at a source, without its content."""
 
     key: str
-    """The stable identity of this very version of the item, the same on every node and after
-    every restart, without reading the content: path, size and time of a file, the UIDL of a mail."""
+    """Identifies this version of the item, on every node and across restarts. Derive it without reading
+    the content, for example from a file's path, size and time, or from an email's UIDL."""
     size: int = -1
-    """Bytes, -1 if not known before reading."""
+    """The size in bytes, or -1 if it is unknown before reading."""
     context: Mapping[str, str] = field(default_factory=dict)
     """Becomes the message's properties, such as "ftp.name"."""
     size_is: SizeKind = SizeKind.LISTED
     kept: bool = False
-    """The source keeps the item after delivery: it is never settled."""
+    """The source keeps the item after delivery, so it is never settled."""
     stable_for: float = 0.0
-    """Seconds for which the item has to be listed unchanged before it is taken. All items of a new
-    process's first listing wait so long: keep it to seconds."""
+    """How long the item must be listed unchanged before it is picked up, in seconds. A new process delays
+    its whole first listing by this long, so use a few seconds at most."""
     version: str = ""
-    """What else must not change meanwhile, where the key is that of all versions."""
+    """Must also stay unchanged during stable_for. Use it if the key is the same for all versions."""
     unopened: bool = False
-    """It holds others that are not known yet, whose keys will be this one's, a slash and more."""
+    """A container that has not been unpacked yet. Its items' keys are this key, a slash and a suffix."""
     handle: Any = None
-    """The adapter's own: it stays in the process and comes back in open and settle."""
+    """For the adapter's own use. It stays in the process and is passed to open and settle."""
     recurring: bool = False
     """The kept item gets a new key from time to time so that it is delivered again. Otherwise new keys
     for the same content count as a restored source."""
@@ -64,13 +64,13 @@ class Part:
 
 @dataclass
 class Content:
-    """What open returns: parts to be read in order, the body first."""
+    """An item's content, as returned by open. Its parts are read in order, the body first."""
 
     parts: Iterable[Part]
     close: Callable[[], None] = lambda: None
-    """Called once. Its error means that the parts were not complete, unless it is GivenOnce."""
+    """Called once. Any exception other than GivenOnce means that the parts were incomplete."""
     context: Mapping[str, str] = field(default_factory=dict)
-    """Added to the item's, for what is known only after opening."""
+    """Added to the item's context. Use it for properties that are known only after opening."""
 
 
 class _Closable(Reader, Protocol):
@@ -78,99 +78,103 @@ class _Closable(Reader, Protocol):
 
 
 def body(reader: _Closable) -> Content:
-    """The content of an item that has one part."""
+    """Returns content with a single part."""
     return Content([Part(reader)], reader.close)
 
 
 class PolledSource(Protocol):
-    """One endpoint that is asked what it has.
+    """A source that lists its items.
 
-    list is never called twice at the same time; open and settle may run at the same time as each
-    other and as list, for different items, in up to max_in_flight threads.
+    list is never called concurrently with itself. open and settle may run concurrently with each other
+    and with list, for different items, in up to max_in_flight threads.
     """
 
     def list(self) -> Iterable[Item]:
-        """Everything that the source now holds, whether listed before or not. It must be complete
-        or fail: an item that is missing counts as gone."""
+        """Returns all items at the source, including those listed before. It must either be complete or
+        raise, because a missing item is treated as removed."""
 
     def open(self, item: Item) -> Content:
-        """Reads one item. Gone: it is not there any more, or is another version."""
+        """Reads an item. Raise Gone if it was removed or has changed."""
 
     def settle(self, item: Item) -> None:
-        """Removes, moves or marks a delivered item, after a look that it is the one that was read.
-        It returns only when the source has confirmed, and is tried again until it does. After a
-        change of owner it is called for an item that an earlier owner has read."""
+        """Removes, moves or marks a delivered item, after checking that it has not changed.
+
+        Return only when the source has confirmed; failures are retried. After a change of owner, settle
+        is called without open for items that a previous owner delivered.
+        """
 
     def close(self) -> None:
-        """Frees what the source holds. Called once, after everything else."""
+        """Releases the source's resources. Called once, after all other methods."""
 
 
 @dataclass(frozen=True)
 class Omission:
-    """One entry that a source has and that is not offered."""
+    """An entry at the source that list skipped."""
 
     name: str
     reason: str
-    """The same words for all entries that have the same reason."""
+    """Why the entry was skipped. Use identical text for the same reason."""
     unwanted: bool = False
-    """The location's settings leave it out for good, such as by a pattern."""
+    """The location's settings exclude the entry permanently, for example by a pattern."""
 
 
 @runtime_checkable
 class Omitter(Protocol):
-    """A polled source that can tell what its latest list has left out."""
+    """A polled source that reports the entries that its latest list skipped."""
 
     def omitted(self) -> Iterable[Omission]: ...
 
 
 class Verdict(enum.Enum):
-    """What became of a pushed item."""
+    """The runtime's decision about a pushed item."""
 
     DELIVERED = 1
-    """Every port has it: acknowledge it."""
+    """Every port has the message: acknowledge it."""
     SUSPENDED = 2
-    """It will not be delivered: dead-letter it, or leave it aside."""
+    """The message will not be delivered: dead-letter it or set it aside."""
     RETRY = 3
-    """Not now: give it back so that it is offered again."""
+    """The message cannot be delivered now: return it to the broker for redelivery."""
 
 
 @dataclass
 class Delivery:
-    """One item of a pushed source."""
+    """An item from a pushed source, with the functions to read and settle it."""
 
     item: Item
     open: Callable[[], Content]
     """Reads the content. Called at most once."""
     settle: Callable[[Verdict, str], None]
-    """Tells the broker, with the reason of a suspension. Called at most once."""
+    """Passes the verdict, and the reason for a suspension, to the broker. Called at most once."""
     withdraw: Callable[[], None] = field(default=lambda: None, init=False)
-    """Call it when the broker has taken the item back: deliver then ends with an error."""
+    """Call this when the broker reclaims the item. The pending deliver call then raises."""
 
 
 Deliver = Callable[[Delivery], Verdict]
-"""Hands one item to the runtime and returns when its fate is settled. An exception means that it
-was not settled, and the broker has to offer it again. It waits while max_in_flight is used up."""
+"""Passes an item to the runtime and returns when it is settled. An exception means that it was not
+settled and the broker must redeliver it. The call blocks while max_in_flight items are in flight."""
 
 
 class PushedSource(Protocol):
-    """One endpoint that is handed items, such as a queue's consumer."""
+    """A source that receives its items, such as a queue consumer."""
 
     def run(self, deliver: Deliver, stop: threading.Event) -> None:
-        """Receives until stop is set, and calls deliver for every item, from as many threads as it
-        likes. stop is set by a drain and by a pause, after which run is called again; deliveries
-        under way go on meanwhile."""
+        """Receives items until stop is set, and calls deliver for each one, from any number of threads.
+
+        stop is set when a drain or pause begins; deliveries in flight continue. After a pause, run is
+        called again.
+        """
 
     def close(self) -> None:
-        """Frees what the source holds. Called once, after run has returned."""
+        """Releases the source's resources. Called once, after run has returned."""
 
 
 @runtime_checkable
 class Recaller(Protocol):
-    """A pushed source whose suspended items can be brought back."""
+    """A pushed source that can find its suspended items again."""
 
     def recall(self, key: str) -> Delivery:
-        """Finds the item that was put aside under this key. DELIVERED then removes it from where
-        it lies, the other verdicts leave it there. Gone: it is not there any more."""
+        """Finds the suspended item with this key. Settling it with DELIVERED removes it from where it is
+        kept; other verdicts leave it there. Raise Gone if it no longer exists."""
 
 
 Source = Union[PolledSource, PushedSource]

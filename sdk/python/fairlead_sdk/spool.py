@@ -1,4 +1,4 @@
-"""Reading an item whole: small content into memory, large content into the runtime's spool."""
+"""Reads an item's content: into memory if it is small, otherwise into the runtime's spool."""
 
 from __future__ import annotations
 
@@ -14,30 +14,30 @@ from .errors import AdapterError, Disconnected, GivenOnce
 from .source import Content, Item, Part, Reader, SizeKind
 from .wire import escape_invalid, wire_context
 
-# What one message carries in itself, whatever the runtime asks for.
+# The maximum size of inline content, regardless of what the runtime allows.
 INLINE_CAP = 8 << 20
 _CHUNK = 256 << 10
 
 
-class TooMuch(AdapterError):
-    """There is more content than may be read."""
+class ContentTooLarge(AdapterError):
+    """The content exceeds the size limit."""
 
 
 @dataclass
 class Reading:
-    """How one item is to be read."""
+    """The parameters and state of one read."""
 
     item: Item
     inline_max: int
     max_bytes: int  # 0: no limit
     spool_dir: str = ""
     pushed: bool = False
-    until: float = float("inf")  # of the monotonic clock
+    until: float = float("inf")  # deadline on the monotonic clock
     read: int = field(default=0, init=False)
     files: list[str] = field(default_factory=list, init=False)
 
     def content(self, open_item: Callable[[], Content]) -> pb.Content:
-        """Opens the item and reads it to its end. Nothing is left of a reading that fails."""
+        """Opens the item and reads all of it. A failed read leaves no spool files behind."""
         self.inline_max = min(self.inline_max, INLINE_CAP)
         try:
             content = open_item()
@@ -54,17 +54,17 @@ class Reading:
             raise
 
     def _parts(self, content: Content, out: pb.Content) -> bool:
-        """Returns whether the source does not have the item any more."""
+        """Reads all parts. Returns True if reading removed the item from the source."""
         try:
             for part in content.parts:
                 out.parts.append(self._part(part, len(out.parts)))
             if not out.parts:
-                raise ValueError("content without parts: the adapter has to give at least a body")
+                raise ValueError("adapter bug: Content.parts must have at least one part")
         except BaseException:
             try:
                 content.close()
             except Exception:
-                pass  # the first error says more
+                pass  # the first error is more informative
             raise
         try:
             content.close()
@@ -92,7 +92,7 @@ class Reading:
         self, reader: Reader, number: int, head: bytearray, update: Callable[[bytes], None]
     ) -> tuple[str, int]:
         if not self.spool_dir:
-            raise self._too_much(self.read - 1)
+            raise self._too_large(self.read - 1)
         path = os.path.join(self.spool_dir, f"part-{number}")
         size = 0
         chunk: bytes | bytearray | None = head
@@ -107,7 +107,7 @@ class Reading:
                 while left:
                     try:
                         left = left[file.write(left) :]
-                    except OSError as err:  # of the node's own disk: no item is to blame
+                    except OSError as err:  # a problem with the node's disk, not with the item
                         raise Disconnected(f"spool: {err}") from err
                 size += len(chunk)
                 chunk = self._next(reader, _CHUNK)
@@ -116,25 +116,25 @@ class Reading:
 
     def _next(self, reader: Reader, size: int) -> bytes:
         if time.monotonic() > self.until:
-            raise TimeoutError("reading took longer than it may")
+            raise TimeoutError("read timed out")
         chunk = reader.read(size)
         self.read += len(chunk)
         if self.max_bytes and self.read > self.max_bytes:
-            raise self._too_much(self.max_bytes)
+            raise self._too_large(self.max_bytes)
         return chunk
 
-    def _too_much(self, read: int) -> TooMuch:
-        listed = f"had listed {self.item.size}" if self.item.size >= 0 else "had listed no size"
-        return TooMuch(f"more than {read} bytes were read, and the source {listed}")
+    def _too_large(self, read: int) -> ContentTooLarge:
+        listed = f"listed {self.item.size}" if self.item.size >= 0 else "listed no size"
+        return ContentTooLarge(f"read more than {read} bytes, and the source {listed}")
 
     def _compare(self, out: pb.Content) -> None:
-        """Content that ends early gives no error where a protocol does not tell its length: only the
-        size shows it. The item may still be growing, so it is read again later."""
+        """Compares the content's size with the item's. If a protocol does not transmit the length, this is
+        the only way to detect truncation. The error is retryable, because the item may still be growing."""
         want, got, how = self.item.size, sum(part.size for part in out.parts), self.item.size_is
         if want < 0 or got == want or how is SizeKind.ESTIMATED:
             return
         if how is SizeKind.LISTED and (want == 0 or len(out.parts) > 1 or self.pushed and got > want):
             return
         raise AdapterError(
-            f"{got} bytes were read, and the source had listed {want}: it broke off, or has changed since"
+            f"read {got} bytes, but the source listed {want}: the transfer was truncated or the item changed"
         )

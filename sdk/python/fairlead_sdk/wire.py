@@ -1,4 +1,4 @@
-"""What travels to the runtime: keys, texts and errors, in valid UTF-8 and of bounded length."""
+"""Converts keys, text and errors to length-limited, valid UTF-8 for the protocol."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ _ESCAPED = "bytes:"
 
 
 def escape_invalid(text: str) -> str:
-    """Writes the bytes of a name that are not UTF-8, which Python has as surrogates, as %XX."""
+    """Replaces bytes that are not valid UTF-8, which Python represents as surrogates, with %XX."""
     if text.isascii():
         return text
     escaped = "".join(f"%{ord(c) - 0xDC00:02X}" if "\udc80" <= c <= "\udcff" else c for c in text)
@@ -26,12 +26,12 @@ def escape_invalid(text: str) -> str:
 
 
 def clean(text: str) -> str:
-    """Makes a text of the other side fit for one line."""
+    """Converts text from a server to a single line of valid UTF-8."""
     return escape_invalid(re.sub(r"[\x00-\x1f\x7f]", " ", text.strip()))
 
 
 def wire_key(key: str) -> str:
-    """The key as it is stored. Different keys stay different, and the same stay the same."""
+    """Returns the key as the ledger stores it. The mapping is deterministic and keeps distinct keys distinct."""
     wire = key
     if escape_invalid(key) != key or key.startswith((_HASHED, _ESCAPED)):
         wire = _ESCAPED + escape_invalid(key.replace("%", "%25"))
@@ -41,11 +41,10 @@ def wire_key(key: str) -> str:
 
 
 def source_key(wire: str) -> str:
-    """Undoes wire_key, where that is possible."""
+    """Reverses wire_key. It fails for hashed keys."""
     if wire.startswith(_HASHED):
         raise Permanent(
-            f"the item's key had more than {MAX_KEY_BYTES} bytes, and only its hash is known: "
-            "the source cannot find the item"
+            f"cannot recall the item: its key is longer than {MAX_KEY_BYTES} bytes, so only its hash was stored"
         )
     if not wire.startswith(_ESCAPED):
         return wire

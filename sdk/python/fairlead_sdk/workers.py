@@ -1,4 +1,4 @@
-"""Threads that do an endpoint's work, as many at once as its max_in_flight."""
+"""An endpoint's thread pool, with up to max_in_flight threads."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ Job = Callable[[], None]
 
 
 class Workers:
-    """Does jobs in the order in which they are due. Threads start when they are needed."""
+    """Runs jobs in the order in which they are due. Threads are started on demand."""
 
     def __init__(self, name: str, size: int, log: "logging.LoggerAdapter[logging.Logger]") -> None:
         self._name = name
@@ -27,7 +27,7 @@ class Workers:
         self._closed = False
 
     def submit(self, job: Job, after: float = 0.0) -> None:
-        """Has the job done, not before so many seconds have passed."""
+        """Schedules a job to run after a delay in seconds."""
         with self._cond:
             heapq.heappush(self._jobs, (time.monotonic() + after, next(self._order), job))
             if len(self._jobs) > self._idle and len(self._threads) < self._size and not self._closed:
@@ -41,7 +41,7 @@ class Workers:
         with self._cond:
             return len(self._jobs)
 
-    def hurry(self) -> None:
+    def expedite(self) -> None:
         """Makes all jobs due now."""
         with self._cond:
             self._jobs = [(0.0, order, job) for _, order, job in self._jobs]
@@ -49,7 +49,7 @@ class Workers:
             self._cond.notify_all()
 
     def close(self, until: float) -> bool:
-        """Drops what has not begun and waits for the rest; False: something is still under way."""
+        """Drops queued jobs and waits for running ones. Returns False if any is still running at until."""
         with self._cond:
             self._closed = True
             self._jobs.clear()
@@ -76,4 +76,4 @@ class Workers:
             try:
                 job()
             except Exception:
-                self._log.exception("a job of the SDK failed")
+                self._log.exception("internal SDK error in a worker job")

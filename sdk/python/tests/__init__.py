@@ -1,4 +1,4 @@
-"""What adapters log of the errors that tests provoke is no news."""
+"""Silences the logging of errors that the tests cause on purpose."""
 
 import logging
 

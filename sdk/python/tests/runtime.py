@@ -1,4 +1,4 @@
-"""The runtime's side of a session, for tests: no process, no connection."""
+"""An in-memory fake of the runtime's side of a session."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ from fairlead_sdk import adapter_pb2 as pb
 from fairlead_sdk.lease import Lease, boot_time
 from fairlead_sdk.session import Session
 
-WITHIN = 20.0
+TIMEOUT = 20.0
 
 
 class Runtime:
-    """Speaks with an adapter that has one endpoint of each side, called "in" and "out"."""
+    """Drives an adapter with a location named "in" and a port named "out"."""
 
     def __init__(self, adapter: sdk.Adapter, lease: bool = True, **endpoint: Any) -> None:
         self.lease_ended = threading.Event()
@@ -30,7 +30,7 @@ class Runtime:
             configure.endpoints.add(name="in", receive=True, **options)
         if adapter.send is not None:
             configure.endpoints.add(name="out", **options)
-        self.say(configure=configure)
+        self.send(configure=configure)
         self.ready = self.expect("ready")
         if lease:
             self.renew()
@@ -44,33 +44,33 @@ class Runtime:
             for message in frame:
                 self._from.put(message)
 
-    def say(self, **kind: Any) -> None:
+    def send(self, **kind: Any) -> None:
         self._to.put(pb.ToAdapter(**kind))
 
     def renew(self, seconds: float = 60.0) -> None:
-        self.say(lease=pb.Lease(deadline_ns=boot_time() + int(seconds * 1e9)))
+        self.send(lease=pb.Lease(deadline_ns=boot_time() + int(seconds * 1e9)))
 
-    def expect(self, kind: str, such: Callable[[Any], Any] = lambda m: True) -> Any:
-        """Waits for a message of a kind, and keeps the others for later."""
+    def expect(self, kind: str, matches: Callable[[Any], Any] = lambda m: True) -> Any:
+        """Waits for a matching message of this kind, and keeps other messages for later calls."""
         for i, message in enumerate(self._kept):
-            if message.WhichOneof("kind") == kind and such(getattr(message, kind)):
+            if message.WhichOneof("kind") == kind and matches(getattr(message, kind)):
                 return getattr(self._kept.pop(i), kind)
         while True:
             try:
-                message = self._from.get(timeout=WITHIN)
+                message = self._from.get(timeout=TIMEOUT)
             except queue.Empty:
-                raise AssertionError(f"no {kind} came, but {self._kept}") from None
-            if message.WhichOneof("kind") == kind and such(getattr(message, kind)):
+                raise AssertionError(f"timed out waiting for {kind}; got {self._kept}") from None
+            if message.WhichOneof("kind") == kind and matches(getattr(message, kind)):
                 return getattr(message, kind)
             self._kept.append(message)
 
     def take(self, key: str, **how: Any) -> Any:
         options: dict[str, Any] = {"inline_max": 1 << 10, "max_bytes": 1 << 20, **how}
-        self.say(take=pb.Take(location="in", key=key, **options))
+        self.send(take=pb.Take(location="in", key=key, **options))
         return self.expect("content", lambda c: c.key == key)
 
     def hang_up(self) -> None:
-        """Ends the stream, and waits until the adapter has closed its endpoints."""
+        """Closes the stream and waits until the adapter has closed its endpoints."""
         self._to.put(None)
-        if not self.session.done.wait(WITHIN):
-            raise AssertionError("the session does not end")
+        if not self.session.done.wait(TIMEOUT):
+            raise AssertionError("the session did not end")

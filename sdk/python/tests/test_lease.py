@@ -10,7 +10,7 @@ from fairlead_sdk.wire import source_key, wire_key
 
 
 class Leases(unittest.TestCase):
-    def test_a_guarded_connection_is_silent_after_the_end(self) -> None:
+    def test_guarded_socket_rejects_writes_after_expiry(self) -> None:
         now = [0]
         ended = threading.Event()
         own = lease.Lease(ended.set, lambda: now[0])
@@ -25,14 +25,14 @@ class Leases(unittest.TestCase):
             with self.assertRaises(sdk.Disconnected):
                 here.sendall(b"too late")
             self.assertTrue(ended.is_set())
-            own.renew(20)  # does not undo the end
+            own.renew(20)  # does not revive the lease
             with self.assertRaises(sdk.Disconnected):
                 sdk.check_lease()
         own.stop()
 
 
 class Keys(unittest.TestCase):
-    def test_keys_travel_and_come_back(self) -> None:
+    def test_keys_round_trip(self) -> None:
         for key in ("plain", "Übergröße 100%", "bytes:x%41", "sha256:x", "not utf-8 \udcff%"):
             self.assertEqual(source_key(wire_key(key)), key)
             wire_key(key).encode()

@@ -54,14 +54,14 @@ class Properties(unittest.TestCase):
         self.assertEqual((p.timeout, p.folders, p.most, p.password.reveal()), (90.0, ["x"], 5, "geheim"))
         self.assertNotIn("geheim", repr(p) + str(p.password) + f"{p.password}")
 
-    def test_all_mistakes_come_at_once(self) -> None:
+    def test_all_problems_are_reported_together(self) -> None:
         found = problems('{"adress": "a", "timeout": "soon", "most": true, "folders": [1], "tls": "some"}')
         self.assertEqual(sorted(found), ["address", "adress", "folders.0", "most", "timeout", "tls"])
         self.assertIn("did you mean address?", found["adress"])
         self.assertEqual(problems('{"address": "a", "password": "x"}'), {"password": "needs tls"})
         self.assertIn("", problems("no JSON"))
 
-    def test_references_are_not_judged(self) -> None:
+    def test_references_are_not_validated(self) -> None:
         adapter = sdk.Adapter("mailbox", "1.0.0", "For tests.", sdk.polled(Mailbox, lambda p, env: None))  # type: ignore[arg-type,return-value]
         self.assertEqual(adapter.problems(), [])
         given = b'{"address": "a", "timeout": "${env:TIMEOUT}", "most": "x"}'

@@ -11,16 +11,16 @@ import fairlead_sdk as sdk
 from fairlead_sdk import adapter_pb2 as pb
 from fairlead_sdk import pushing
 
-from .runtime import WITHIN, Runtime
-from .test_polled import Nothing
+from .runtime import TIMEOUT, Runtime
+from .test_polled import NoProperties
 
 
 class Broker:
-    """A queue in memory: what is given back is offered again."""
+    """An in-memory queue that redelivers returned messages."""
 
     def __init__(self, *keys: str) -> None:
         self.waiting: "queue.Queue[str]" = queue.Queue()
-        self.aside: dict[str, str] = {}  # with the reason
+        self.aside: dict[str, str] = {}  # suspended keys and their reasons
         self.runs = 0
         for key in keys:
             self.waiting.put(key)
@@ -57,11 +57,11 @@ class Broker:
         pass
 
     def adapter(self) -> sdk.Adapter:
-        return sdk.Adapter("broker", "1.0.0", "For tests.", sdk.pushed(Nothing, lambda p, env: self))
+        return sdk.Adapter("broker", "1.0.0", "For tests.", sdk.pushed(NoProperties, lambda p, env: self))
 
 
 def settle(r: Runtime, key: str, verdict: "pb.Verdict", reason: str = "") -> Optional[pb.Error]:
-    r.say(settle=pb.Settle(location="in", key=key, verdict=verdict, reason=reason))
+    r.send(settle=pb.Settle(location="in", key=key, verdict=verdict, reason=reason))
     settled = r.expect("settled", lambda s: s.key == key)
     return settled.error if settled.HasField("error") else None
 
@@ -78,24 +78,24 @@ class Pushed(unittest.TestCase):
         r = Runtime(Broker("a").adapter(), offer_inline_max=100)
         self.assertEqual(r.expect("offer").content.parts[0].inline, b"a")
 
-    def test_what_is_given_back_is_offered_again(self) -> None:
+    def test_retry_redelivers(self) -> None:
         r = Runtime(Broker("a").adapter())
         r.expect("offer")
         self.assertIsNone(settle(r, "a", pb.VERDICT_RETRY))
         r.expect("offer")
 
-    def test_a_suspended_item_is_brought_back(self) -> None:
+    def test_suspended_item_is_recalled(self) -> None:
         broker = Broker("a")
         r = Runtime(broker.adapter())
         r.expect("offer")
         settle(r, "a", pb.VERDICT_SUSPENDED, "no port takes it")
         self.assertEqual(broker.aside, {"a": "no port takes it"})
-        r.say(recall=pb.Recall(location="in", key="a"))
+        r.send(recall=pb.Recall(location="in", key="a"))
         self.assertFalse(r.expect("recalled").HasField("error"))
         r.expect("offer")
         settle(r, "a", pb.VERDICT_DELIVERED)
         self.assertEqual(broker.aside, {})
-        r.say(recall=pb.Recall(location="in", key="a"))
+        r.send(recall=pb.Recall(location="in", key="a"))
         self.assertEqual(r.expect("recalled").error.kind, pb.Error.GONE)
 
     def test_an_ordered_location_offers_one_at_a_time(self) -> None:
@@ -105,18 +105,18 @@ class Pushed(unittest.TestCase):
             threads = [threading.Thread(target=deliver, args=(broker.delivery(k),), daemon=True) for k in "ab"]
             for thread in threads:
                 thread.start()
-            stop.wait(WITHIN)
+            stop.wait(TIMEOUT)
 
         broker.run = run  # type: ignore[assignment]
         r = Runtime(broker.adapter(), ordered=True)
         first = r.expect("offer").item.key
-        r.say(ping=pb.Ping(number=1))
+        r.send(ping=pb.Ping(number=1))
         r.expect("pong")
         self.assertEqual([m for m in r._kept if m.HasField("offer")], [])
         settle(r, first, pb.VERDICT_DELIVERED)
         self.assertNotEqual(r.expect("offer").item.key, first)
 
-    def test_a_pause_withdraws_offers_and_leaves_what_was_taken(self) -> None:
+    def test_pause_withdraws_offers_but_keeps_taken_items(self) -> None:
         broker = Broker("a", "b")
 
         def run(deliver: sdk.Deliver, stop: threading.Event) -> None:
@@ -138,18 +138,18 @@ class Pushed(unittest.TestCase):
         r.expect("offer", lambda o: o.item.key == "a")
         r.expect("offer", lambda o: o.item.key == "b")
         r.take("a")
-        r.say(pause=pb.Pause(location="in", paused=True))
+        r.send(pause=pb.Pause(location="in", paused=True))
         r.expect("endpoint_state", lambda s: s.state == pb.EndpointState.STOPPED)
         self.assertIsNone(settle(r, "a", pb.VERDICT_DELIVERED))
-        r.say(pause=pb.Pause(location="in", paused=False))
+        r.send(pause=pb.Pause(location="in", paused=False))
         r.expect("offer", lambda o: o.item.key == "b")
         self.assertEqual(broker.runs, 2)
 
-    def test_a_drain_leaves_what_was_taken_to_its_verdict(self) -> None:
+    def test_taken_item_is_settled_after_drain(self) -> None:
         r = Runtime(Broker("a").adapter())
         r.expect("offer")
         r.take("a")
-        r.say(drain=pb.Drain())
+        r.send(drain=pb.Drain())
         r.expect("drained")
         self.assertIsNone(settle(r, "a", pb.VERDICT_DELIVERED))
 
@@ -162,9 +162,9 @@ class Pushed(unittest.TestCase):
             delivery = broker.delivery(str(broker.runs))
             threading.Thread(target=deliver, args=(delivery,), daemon=True).start()
             if broker.runs == 1:
-                taken.wait(WITHIN)
+                taken.wait(TIMEOUT)
                 raise sdk.Disconnected("the broker restarts")
-            stop.wait(WITHIN)
+            stop.wait(TIMEOUT)
 
         taken = threading.Event()
         broker.run = run  # type: ignore[assignment]

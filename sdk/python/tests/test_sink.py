@@ -7,10 +7,10 @@ import fairlead_sdk as sdk
 from fairlead_sdk import adapter_pb2 as pb
 
 from .runtime import Runtime
-from .test_polled import Nothing
+from .test_polled import NoProperties
 
 
-class Drawer:
+class MemorySink:
     def __init__(self) -> None:
         self.arrived: dict[str, bytes] = {}
         self.error: Exception | None = None
@@ -36,53 +36,53 @@ def message(number: int, content: bytes = b"x") -> Any:
 
 
 class Sinks(unittest.TestCase):
-    def start(self, drawer: Drawer, probes: bool = True) -> Runtime:
+    def start(self, sink: MemorySink, probes: bool = True) -> Runtime:
         return Runtime(
-            sdk.Adapter("drawer", "1.0.0", "For tests.", send=sdk.sends(Nothing, lambda p, env: drawer, probes=probes))
+            sdk.Adapter("memory", "1.0.0", "For tests.", send=sdk.sends(NoProperties, lambda p, env: sink, probes=probes))
         )
 
     def test_messages_are_sent_and_probed(self) -> None:
-        drawer = Drawer()
-        r = self.start(drawer)
-        r.say(probe=pb.Probe(**message(1)))
+        sink = MemorySink()
+        r = self.start(sink)
+        r.send(probe=pb.Probe(**message(1)))
         self.assertEqual(r.expect("probed").arrival, pb.ARRIVAL_ABSENT)
-        r.say(send=pb.Send(**message(1, b"hello")))
+        r.send(send=pb.Send(**message(1, b"hello")))
         self.assertFalse(r.expect("sent").HasField("error"))
-        self.assertEqual(drawer.arrived, {"id-1": b"hello"})
-        r.say(probe=pb.Probe(**message(1)))
+        self.assertEqual(sink.arrived, {"id-1": b"hello"})
+        r.send(probe=pb.Probe(**message(1)))
         self.assertEqual(r.expect("probed").arrival, pb.ARRIVAL_ARRIVED)
 
-    def test_an_earlier_attempt_is_told(self) -> None:
-        drawer = Drawer()
-        r = self.start(drawer)
+    def test_attempted_flag_reaches_sink(self) -> None:
+        sink = MemorySink()
+        r = self.start(sink)
         again = message(1)
         again["message"].attempted = True
-        r.say(send=pb.Send(**again))
+        r.send(send=pb.Send(**again))
         r.expect("sent")
-        self.assertTrue(drawer.attempted)
+        self.assertTrue(sink.attempted)
 
-    def test_exceptions_say_what_happens_next(self) -> None:
-        drawer = Drawer()
-        r = self.start(drawer)
+    def test_exceptions_map_to_error_kinds(self) -> None:
+        sink = MemorySink()
+        r = self.start(sink)
         for number, (err, kind) in enumerate((
             (ValueError("x"), pb.Error.RETRYABLE), (OSError("x"), pb.Error.RETRYABLE),
             (sdk.Permanent("x"), pb.Error.PERMANENT), (sdk.Disconnected("x"), pb.Error.DISCONNECTED),
             (sdk.Busy("x"), pb.Error.BUSY),
         )):  # fmt: skip
-            drawer.error = err
-            r.say(send=pb.Send(**message(number)))
+            sink.error = err
+            r.send(send=pb.Send(**message(number)))
             sent = r.expect("sent")
             self.assertEqual((sent.call, sent.error.kind), (number, kind))
 
-    def test_a_prober_that_is_not_declared_is_rejected(self) -> None:
-        r = self.start(Drawer(), probes=False)
+    def test_undeclared_prober_is_rejected(self) -> None:
+        r = self.start(MemorySink(), probes=False)
         self.assertIn("probes=True", r.ready.rejected[0].error.text)
 
     def test_after_a_drain_nothing_is_sent(self) -> None:
-        drawer = Drawer()
-        r = self.start(drawer)
-        r.say(drain=pb.Drain())
+        sink = MemorySink()
+        r = self.start(sink)
+        r.send(drain=pb.Drain())
         r.expect("drained")
-        r.say(send=pb.Send(**message(1)))
+        r.send(send=pb.Send(**message(1)))
         self.assertEqual(r.expect("sent").error.kind, pb.Error.DISCONNECTED)
-        self.assertEqual(drawer.arrived, {})
+        self.assertEqual(sink.arrived, {})

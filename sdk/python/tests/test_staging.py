@@ -7,11 +7,11 @@ import fairlead_sdk as sdk
 from fairlead_sdk import adapter_pb2 as pb
 
 from .runtime import Runtime
-from .test_polled import Nothing
-from .test_sink import Drawer, message
+from .test_polled import NoProperties
+from .test_sink import MemorySink, message
 
 
-class Depot(Drawer):
+class MemoryStagingSink(MemorySink):
     def __init__(self, stages: bool = True) -> None:
         super().__init__()
         self._stages = stages
@@ -42,57 +42,57 @@ class Depot(Drawer):
         self.calls.append("release")
 
 
-def start(depot: Depot, lease: bool = True) -> Runtime:
-    send = sdk.sends(Nothing, lambda p, env: depot, probes=True)
+def start(sink: MemoryStagingSink, lease: bool = True) -> Runtime:
+    send = sdk.sends(NoProperties, lambda p, env: sink, probes=True)
     return Runtime(sdk.Adapter("depot", "1.0.0", "For tests.", send=send), lease)
 
 
 def publish(r: Runtime, receipt: str, **more: Any) -> Any:
-    r.say(publish=pb.Publish(**{**message(1), "receipt": receipt, **more}))
+    r.send(publish=pb.Publish(**{**message(1), "receipt": receipt, **more}))
     return r.expect("resolved")
 
 
 class Staging(unittest.TestCase):
     def test_only_valid_receipts_are_returned(self) -> None:
-        depot = Depot()
-        r = start(depot)
+        sink = MemoryStagingSink()
+        r = start(sink)
         self.assertEqual(list(r.ready.stagers), ["out"])
-        r.say(send=pb.Send(**message(1), stage=True))
+        r.send(send=pb.Send(**message(1), stage=True))
         self.assertEqual(r.expect("sent"), pb.Sent(call=1, receipt="r"))
-        depot.receipt = "ü" * 1025
-        r.say(send=pb.Send(**message(2), stage=True))
+        sink.receipt = "ü" * 1025
+        r.send(send=pb.Send(**message(2), stage=True))
         sent = r.expect("sent")
-        self.assertEqual((sent.receipt, sent.error.kind, depot.calls), ("", pb.Error.PERMANENT, ["abort"]))
+        self.assertEqual((sent.receipt, sent.error.kind, sink.calls), ("", pb.Error.PERMANENT, ["abort"]))
 
     def test_a_plain_send_reports_what_it_replaced(self) -> None:
-        r = start(Depot())
-        r.say(send=pb.Send(**message(1)))
+        r = start(MemoryStagingSink())
+        r.send(send=pb.Send(**message(1)))
         self.assertEqual(r.expect("sent"), pb.Sent(call=1, replaced="sent.csv"))
 
     def test_receipts_are_resolved_during_a_drain(self) -> None:
-        r = start(Depot())
-        r.say(drain=pb.Drain())
+        r = start(MemoryStagingSink())
+        r.send(drain=pb.Drain())
         r.expect("drained")
-        r.say(send=pb.Send(**message(1), stage=True))
+        r.send(send=pb.Send(**message(1), stage=True))
         self.assertEqual(r.expect("sent").error.kind, pb.Error.DISCONNECTED)
         arrived = pb.Resolved(call=1, arrival=pb.ARRIVAL_ARRIVED, inferred=True, replaced="published.csv")
         self.assertEqual(publish(r, "r", repeated=True), arrived)
         self.assertEqual(publish(r, "absent", repeated=True), pb.Resolved(call=1, arrival=pb.ARRIVAL_UNKNOWN))
         self.assertIn("not available", publish(r, "read").error.text)
         self.assertEqual(publish(r, "r", port="other").error.kind, pb.Error.DISCONNECTED)
-        r.say(abort=pb.Abort(call=2, port="out", receipt="r"))
+        r.send(abort=pb.Abort(call=2, port="out", receipt="r"))
         self.assertEqual(r.expect("resolved"), pb.Resolved(call=2, arrival=pb.ARRIVAL_ABSENT))
-        r.say(release=pb.Release(call=3, port="out", receipt="r"))
+        r.send(release=pb.Release(call=3, port="out", receipt="r"))
         self.assertEqual(r.expect("resolved"), pb.Resolved(call=3))
 
     def test_a_port_that_does_not_stage_refuses(self) -> None:
-        r = start(Depot(stages=False))
+        r = start(MemoryStagingSink(stages=False))
         self.assertEqual(list(r.ready.stagers), [])
-        r.say(send=pb.Send(**message(1), stage=True))
+        r.send(send=pb.Send(**message(1), stage=True))
         self.assertEqual(r.expect("sent").error.kind, pb.Error.PERMANENT)
         self.assertEqual(publish(r, "r").error.kind, pb.Error.PERMANENT)
 
     def test_publish_needs_the_lease(self) -> None:
-        depot = Depot()
-        self.assertEqual(publish(start(depot, lease=False), "r").error.kind, pb.Error.DISCONNECTED)
-        self.assertEqual(depot.calls, [])
+        sink = MemoryStagingSink()
+        self.assertEqual(publish(start(sink, lease=False), "r").error.kind, pb.Error.DISCONNECTED)
+        self.assertEqual(sink.calls, [])
