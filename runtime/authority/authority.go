@@ -17,10 +17,11 @@ import (
 )
 
 const (
-	// caValidity is how long an authority's certificate is valid, nodeLasts a node's.
+	// caValidity is the lifetime of a CA certificate, and nodeCertValidity that of a node
+	// certificate.
 	caValidity       = 10 * 365 * 24 * time.Hour
 	nodeCertValidity = 90 * 24 * time.Hour
-	// clockSkewAllowance lets nodes whose clocks are behind accept a new certificate.
+	// clockSkewAllowance backdates new certificates, so that nodes with slow clocks accept them.
 	clockSkewAllowance = 10 * time.Minute
 
 	certificateBlock = "CERTIFICATE"
@@ -28,17 +29,18 @@ const (
 	requestBlock     = "CERTIFICATE REQUEST"
 )
 
-// Authority signs the certificates of a cluster's nodes. Safe for concurrent use.
+// Authority is the CA that signs the certificates of a cluster's nodes. It is safe for
+// concurrent use.
 type Authority struct {
 	cert *x509.Certificate
 	key  crypto.Signer
 }
 
-// New makes an authority for the cluster.
+// New creates a CA for the cluster.
 func New(cluster string, now time.Time) (*Authority, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return nil, fmt.Errorf("make the authority's key: %w", err)
+		return nil, fmt.Errorf("generate CA key: %w", err)
 	}
 	template := &x509.Certificate{
 		SerialNumber: serial(), Subject: pkix.Name{CommonName: "Fairlead cluster " + cluster},
@@ -47,34 +49,34 @@ func New(cluster string, now time.Time) (*Authority, error) {
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
 	if err != nil {
-		return nil, fmt.Errorf("make the authority's certificate: %w", err)
+		return nil, fmt.Errorf("create CA certificate: %w", err)
 	}
 	cert, err := x509.ParseCertificate(der)
 	if err != nil {
-		return nil, fmt.Errorf("make the authority's certificate: %w", err)
+		return nil, fmt.Errorf("parse CA certificate: %w", err)
 	}
 	return &Authority{cert: cert, key: key}, nil
 }
 
-// Parse reads what Encode has written.
+// Parse decodes the output of Encode.
 func Parse(data []byte) (*Authority, error) {
 	certs, key := Certificates(data), privateKey(data)
 	if len(certs) == 0 || key == nil {
-		return nil, errors.New("the cluster's authority is damaged: it lacks the certificate or the key")
+		return nil, errors.New("the cluster's CA is damaged: its certificate or key is missing")
 	}
 	if public, ok := certs[0].PublicKey.(*ecdsa.PublicKey); !ok || !public.Equal(key.Public()) {
-		return nil, errors.New("the cluster's authority is damaged: key and certificate do not belong together")
+		return nil, errors.New("the cluster's CA is damaged: its key does not match its certificate")
 	}
 	return &Authority{cert: certs[0], key: key}, nil
 }
 
-// Encode returns the authority with its private key, in PEM.
+// Encode returns the CA's certificate and private key in PEM format.
 func (a *Authority) Encode() ([]byte, error) {
 	key, err := encodeKey(a.key)
 	return append(a.PEM(), key...), err
 }
 
-// PEM returns the authority's certificate, which is no secret.
+// PEM returns the CA's certificate, which is public.
 func (a *Authority) PEM() []byte {
 	return EncodeCertificate(a.cert)
 }
@@ -84,7 +86,7 @@ func EncodeCertificate(cert *x509.Certificate) []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: certificateBlock, Bytes: cert.Raw})
 }
 
-// Pin is the hash by which a token names the authority.
+// Pin returns the hash that identifies the CA in a join token.
 func (a *Authority) Pin() Pin { return pinOf(a.cert) }
 
 // Pin is the SHA-256 of an authority's certificate.
@@ -92,13 +94,14 @@ type Pin [sha256.Size]byte
 
 func pinOf(cert *x509.Certificate) Pin { return sha256.Sum256(cert.Raw) }
 
-// Issued reports whether the authority has signed the certificate.
+// Issued reports whether the CA signed the certificate.
 func (a *Authority) Issued(cert *x509.Certificate) bool {
 	return cert.CheckSignatureFrom(a.cert) == nil
 }
 
-// Sign returns a certificate in PEM for the node that has made the request, and the authority's
-// behind it, by which a node that joins knows the authority. It counts as issued at the time given.
+// Sign issues a certificate for the requesting node, with at as its issue time. It returns the
+// certificate in PEM format, followed by the CA's certificate, which a joining node uses to
+// verify the CA.
 func (a *Authority) Sign(r *Request, at time.Time) ([]byte, error) {
 	template := &x509.Certificate{
 		SerialNumber: serial(), Subject: pkix.Name{CommonName: r.Node},
@@ -114,15 +117,16 @@ func (a *Authority) Sign(r *Request, at time.Time) ([]byte, error) {
 	return append(EncodeCertificate(&x509.Certificate{Raw: der}), a.PEM()...), nil
 }
 
-// IssuedAt is the time that Sign was given for a certificate.
+// IssuedAt returns the issue time that was passed to Sign.
 func IssuedAt(cert *x509.Certificate) time.Time { return cert.NotBefore.Add(clockSkewAllowance) }
 
-// Due reports whether a certificate should be renewed: a third of its time is left.
+// Due reports whether a certificate should be renewed, which is when less than a third of its
+// lifetime remains.
 func Due(cert *x509.Certificate, now time.Time) bool {
 	return cert.NotAfter.Sub(now) < cert.NotAfter.Sub(cert.NotBefore)/3
 }
 
-// Certificates returns the certificates in PEM data, in their order.
+// Certificates returns the certificates in PEM data, in order.
 func Certificates(data []byte) (certs []*x509.Certificate) {
 	for block, rest := pem.Decode(data); block != nil; block, rest = pem.Decode(rest) {
 		if block.Type != certificateBlock {
@@ -166,8 +170,8 @@ func earlier(a, b time.Time) time.Time {
 	return b
 }
 
-// subjectAltNames are the subjectAltNames and addresses in a certificate for a node at host. Programs on the same
-// machine reach listen.http by the loopback's.
+// subjectAltNames returns the DNS names and IP addresses for the certificate of a node at host.
+// They include loopback, which local programs use to reach listen.http.
 func subjectAltNames(host string) (dns []string, ips []net.IP) {
 	dns, ips = []string{"localhost"}, []net.IP{net.IPv4(127, 0, 0, 1).To4(), net.IPv6loopback}
 	if ip := net.ParseIP(host); ip == nil {

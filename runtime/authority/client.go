@@ -12,14 +12,15 @@ import (
 	"time"
 )
 
-// People and programs get certificates that no node's authority has signed. Whatever trusts that
-// authority takes its certificates for those of nodes: the cluster port, and the queue servers.
-// Each certificate has an issuer of its own, whose key is thrown away, because no signature says
-// what the holder may do: the ledger does, which has the certificate's hash. So a certificate can be
-// revoked, also after the nodes have got another authority, and a stolen disk issues none.
+// Client certificates for users and programs are not signed by the nodes' CA, because the
+// cluster port and the queue servers treat every certificate from that CA as a node. Instead,
+// each client certificate has its own issuer, whose key is discarded. Permissions do not come
+// from the signature but from the ledger, which stores the certificate's hash. As a result, a
+// certificate can be revoked, even after the nodes' CA was replaced, and a stolen disk cannot be
+// used to issue one.
 
-// clientIssuer is the name of all issuers. Nodes send the name to browsers, which then do not offer
-// certificates from elsewhere.
+// clientIssuer returns the name shared by all issuers. Nodes send it to browsers, so that they
+// do not offer unrelated certificates.
 func clientIssuer(cluster string) pkix.Name {
 	return pkix.Name{CommonName: "Fairlead users of " + cluster}
 }
@@ -38,7 +39,7 @@ func ClientIssuers(cluster string) (*x509.CertPool, error) {
 func newIssuer(cluster string, now time.Time) (*x509.Certificate, *ecdsa.PrivateKey, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return nil, nil, fmt.Errorf("make an issuer's key: %w", err)
+		return nil, nil, fmt.Errorf("generate issuer key: %w", err)
 	}
 	template := &x509.Certificate{
 		SerialNumber: serial(), Subject: clientIssuer(cluster), NotBefore: now.Add(-clockSkewAllowance), NotAfter: now.Add(caValidity),
@@ -46,24 +47,24 @@ func newIssuer(cluster string, now time.Time) (*x509.Certificate, *ecdsa.Private
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
 	if err != nil {
-		return nil, nil, fmt.Errorf("make an issuer: %w", err)
+		return nil, nil, fmt.Errorf("create issuer certificate: %w", err)
 	}
 	issuer, err := x509.ParseCertificate(der)
 	return issuer, key, err
 }
 
-// Client is a certificate by which somebody uses the API of a cluster.
+// Client describes a client certificate for a cluster's API.
 type Client struct {
 	Cluster, Name string
 	From, Until   time.Time
 }
 
-// Issue returns the certificate for the key of a request, which is in PEM. Everything else in the
-// request is left aside.
+// Issue returns a certificate for the public key in a PEM-encoded request. The rest of the
+// request is ignored.
 func (c Client) Issue(request []byte) (*x509.Certificate, error) {
 	block, _ := pem.Decode(request)
 	if block == nil || block.Type != requestBlock {
-		return nil, errors.New("want a certificate request in PEM form")
+		return nil, errors.New("expected a certificate request in PEM format")
 	}
 	csr, err := x509.ParseCertificateRequest(block.Bytes)
 	if err == nil {
@@ -87,15 +88,15 @@ func (c Client) Issue(request []byte) (*x509.Certificate, error) {
 	return x509.ParseCertificate(der)
 }
 
-// NewClientRequest makes a key and the request for a certificate. Both are in PEM.
+// NewClientRequest generates a key and a certificate request, both in PEM format.
 func NewClientRequest(name string) (key, request []byte, err error) {
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return nil, nil, fmt.Errorf("make a key: %w", err)
+		return nil, nil, fmt.Errorf("generate key: %w", err)
 	}
 	der, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{Subject: pkix.Name{CommonName: name}}, private)
 	if err != nil {
-		return nil, nil, fmt.Errorf("request a certificate: %w", err)
+		return nil, nil, fmt.Errorf("create certificate request: %w", err)
 	}
 	key, err = encodeKey(private)
 	return key, pem.EncodeToMemory(&pem.Block{Type: requestBlock, Bytes: der}), err

@@ -1,6 +1,7 @@
-// Package authority issues the certificates of a cluster's nodes, and admits nodes by token.
+// Package authority issues the certificates of a cluster's nodes and admits nodes that present a
+// join token.
 //
-// A cluster made by `fairlead cluster init` has an authority of its own. Its key is one of the
-// cluster's secrets, so every member can renew its own certificate and admit a node. Clusters
-// with certificates from elsewhere do not need this package.
+// A cluster created with `fairlead cluster init` has a built-in certificate authority (CA). The
+// CA's key is one of the cluster's secrets, so every member can renew its own certificate and
+// admit new nodes. Clusters that use an external CA do not need this package.
 package authority

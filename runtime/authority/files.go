@@ -9,32 +9,34 @@ import (
 	"github.com/fairlead-io/fairlead/internal/durable"
 )
 
-// Files are the credentials of a node in a cluster with an authority of its own. They lie in the
-// data directory, because the node renews them by itself.
+// Files locates a node's credentials in a cluster with a built-in CA. They are stored in the
+// data directory, because the node renews them automatically.
 type Files struct{ dir string }
 
 // FilesIn returns the files in a data directory.
 func FilesIn(dataDir string) Files { return Files{filepath.Join(dataDir, "tls")} }
 
-// CA has the certificates that peers must be signed by.
+// CA returns the path of the CA certificates that are trusted for peers.
 func (f Files) CA() string { return filepath.Join(f.dir, "ca.pem") }
 
-// Node has the node's certificate and its key.
+// Node returns the path of the node's certificate and key.
 func (f Files) Node() string { return filepath.Join(f.dir, "node.pem") }
 
-// GossipKey has the key that encrypts gossip.
+// GossipKey returns the path of the gossip encryption key.
 func (f Files) GossipKey() string { return filepath.Join(f.dir, "gossip.key") }
 
-// founding has the authority with its key until the new cluster keeps it.
+// founding returns the path of the file that holds the CA and its key until the new cluster has
+// stored them.
 func (f Files) founding() string { return filepath.Join(f.dir, "founding.pem") }
 
-// Exist reports whether there are any.
+// Exist reports whether the credentials directory exists.
 func (f Files) Exist() bool {
 	_, err := os.Stat(f.dir)
 	return err == nil
 }
 
-// Founding returns the authority of a cluster that this node is to found; nil: it founds none.
+// Founding returns the CA of the cluster that this node is about to create, or nil if it is not
+// creating one.
 func (f Files) Founding() ([]byte, error) {
 	data, err := os.ReadFile(f.founding())
 	if errors.Is(err, fs.ErrNotExist) {
@@ -43,17 +45,17 @@ func (f Files) Founding() ([]byte, error) {
 	return data, err
 }
 
-// Founded removes the authority's key from the disk: the cluster keeps it now.
+// Founded removes the CA's key from the disk. Call it once the cluster has stored the key.
 func (f Files) Founded() error { return os.Remove(f.founding()) }
 
 // Credentials are the contents of Files.
 type Credentials struct {
 	CA, Node, GossipKey []byte
-	// Founding is the authority with its key, for the first node alone.
+	// Founding is the CA and its key. Only the first node has it.
 	Founding []byte
 }
 
-// Write stores the credentials, readable for their owner alone.
+// Write stores the credentials so that only their owner can read them.
 func (f Files) Write(c Credentials) error {
 	if err := os.MkdirAll(f.dir, 0o700); err != nil {
 		return err

@@ -14,53 +14,54 @@ import (
 	"time"
 )
 
-// JoinPath is where a member takes a JoinRequest, as a POST in JSON.
+// JoinPath is the URL path at which a member accepts a JoinRequest, as a POST with a JSON body.
 const JoinPath = "/join"
 
-// MaxJoin bounds a request and its answer, in bytes.
+// MaxJoin is the maximum size of a join request or response, in bytes.
 const MaxJoin = 64 << 10
 
-// JoinRequest asks for a node's admission.
+// JoinRequest asks a member to admit a node to the cluster.
 type JoinRequest struct {
 	Token string `json:"token"`
 	// Certificate is the request for the node's certificate, in PEM.
 	Certificate string `json:"certificate"`
 }
 
-// Admission is what a node needs to be a member.
+// Admission is the response to a JoinRequest. It contains everything that a node needs to join.
 type Admission struct {
 	Cluster string `json:"cluster"`
 	Profile string `json:"profile"`
-	// Certificate is the node's, with the authority's behind it; CA has all authorities.
+	// Certificate is the node's certificate, followed by its CA's. CA contains all trusted CAs.
 	Certificate string `json:"certificate"`
 	CA          string `json:"ca"`
 	GossipKey   string `json:"gossip_key"`
-	// Join has the gossip addresses of the members.
+	// Join lists the gossip addresses of the members.
 	Join []string `json:"join"`
 	// ConfineCommands is secrets.confine_commands of the admitting node.
 	ConfineCommands bool `json:"confine_commands,omitempty"`
-	// Error says why the node is not admitted.
+	// Error explains why the node was not admitted.
 	Error string `json:"error,omitempty"`
 }
 
 // Applicant is a node that asks to be admitted.
 type Applicant struct {
 	Node string
-	// Host is the node's address for other nodes. Empty: the address from which the request comes.
+	// Host is the address at which other nodes reach this one. It defaults to the request's
+	// source address.
 	Host string
-	// Protocol is the ALPN name by which members know an applicant.
+	// Protocol is the ALPN protocol that identifies a join request.
 	Protocol string
 }
 
-// ErrForeign says that a server does not belong to the cluster that made the token.
-var ErrForeign = errors.New("the node there does not belong to the cluster that made the token")
+// ErrForeign means that a server does not belong to the cluster that issued the token.
+var ErrForeign = errors.New("the node at this address does not belong to the cluster that issued the token")
 
-// joinTimeout bounds the connection.
+// joinTimeout is the timeout for connecting to the member.
 const joinTimeout = 10 * time.Second
 
-// Join asks the member at the address to admit the applicant. The secret of the token is sent to
-// a member of the cluster that made the token, and to nobody else. It also returns the host of
-// the applicant and the certificate's key, in PEM.
+// Join asks the member at address to admit the applicant. The token's secret is only sent to a
+// member of the cluster that issued the token. Join also returns the applicant's host and the
+// certificate's PEM-encoded key.
 func (a Applicant) Join(ctx context.Context, address string, token Token) (admitted *Admission, host string, key []byte, err error) {
 	conn, err := (&tls.Dialer{
 		NetDialer: &net.Dialer{Timeout: joinTimeout},
@@ -87,7 +88,8 @@ func (a Applicant) Join(ctx context.Context, address string, token Token) (admit
 	return admitted, host, key, err
 }
 
-// verify fails unless one of the certificates is the pinned authority's, and has signed the first.
+// verify checks that the chain contains the pinned CA, and that this CA signed the leaf
+// certificate.
 func (p Pin) verify(chain []*x509.Certificate) error {
 	for _, ca := range chain[1:] {
 		if pinOf(ca) != p {
@@ -101,7 +103,7 @@ func (p Pin) verify(chain []*x509.Certificate) error {
 	return ErrForeign
 }
 
-// sendJoinRequest sends the request over the connection, which serves nothing else.
+// sendJoinRequest sends the request over conn, which is not used for anything else.
 func sendJoinRequest(ctx context.Context, conn net.Conn, r JoinRequest) (*Admission, error) {
 	body, err := json.Marshal(r)
 	if err != nil {
@@ -119,12 +121,12 @@ func sendJoinRequest(ctx context.Context, conn net.Conn, r JoinRequest) (*Admiss
 	q.Header.Set("Content-Type", "application/json")
 	answer, err := client.Do(q)
 	if err != nil {
-		return nil, fmt.Errorf("ask to be admitted: %w", err)
+		return nil, fmt.Errorf("send join request: %w", err)
 	}
 	defer answer.Body.Close()
 	var admitted Admission
 	if err := json.NewDecoder(io.LimitReader(answer.Body, MaxJoin)).Decode(&admitted); err != nil {
-		return nil, fmt.Errorf("answer of the member: %w", err)
+		return nil, fmt.Errorf("read join response: %w", err)
 	}
 	if admitted.Error != "" {
 		return nil, errors.New(admitted.Error)

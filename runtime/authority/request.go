@@ -20,31 +20,31 @@ type Request struct {
 	csr  *x509.CertificateRequest
 }
 
-// maxNames bounds the names and addresses in a certificate.
+// maxNames is the maximum number of names and addresses in a certificate.
 const maxNames = 20
 
-// NewRequest makes a key for a node that others reach at host, and the request for its
-// certificate. Both are in PEM.
+// NewRequest generates a key and a certificate request, both in PEM format, for a node that is
+// reachable at host.
 func NewRequest(node, host string) (key, request []byte, err error) {
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return nil, nil, fmt.Errorf("make the node's key: %w", err)
+		return nil, nil, fmt.Errorf("generate node key: %w", err)
 	}
 	template := &x509.CertificateRequest{Subject: pkix.Name{CommonName: node}}
 	template.DNSNames, template.IPAddresses = subjectAltNames(host)
 	der, err := x509.CreateCertificateRequest(rand.Reader, template, private)
 	if err != nil {
-		return nil, nil, fmt.Errorf("request a certificate for %s at %s: %w", node, host, err)
+		return nil, nil, fmt.Errorf("create certificate request for %s at %s: %w", node, host, err)
 	}
 	key, err = encodeKey(private)
 	return key, pem.EncodeToMemory(&pem.Block{Type: requestBlock, Bytes: der}), err
 }
 
-// ParseRequest reads a request and checks that its sender has the key.
+// ParseRequest decodes a request and verifies that its sender has the private key.
 func ParseRequest(data []byte) (*Request, error) {
 	block, _ := pem.Decode(data)
 	if block == nil || block.Type != requestBlock {
-		return nil, errors.New("want a certificate request in PEM form")
+		return nil, errors.New("expected a certificate request in PEM format")
 	}
 	csr, err := x509.ParseCertificateRequest(block.Bytes)
 	if err != nil {
@@ -54,16 +54,16 @@ func ParseRequest(data []byte) (*Request, error) {
 		return nil, fmt.Errorf("certificate request: %w", err)
 	}
 	if _, ok := csr.PublicKey.(*ecdsa.PublicKey); !ok {
-		return nil, errors.New("certificate request: want an ECDSA key")
+		return nil, errors.New("certificate request: expected an ECDSA key")
 	}
 	if n := len(csr.DNSNames) + len(csr.IPAddresses); n > maxNames {
-		return nil, fmt.Errorf("certificate request: %d names, more than %d", n, maxNames)
+		return nil, fmt.Errorf("certificate request has %d names; the limit is %d", n, maxNames)
 	}
 	return &Request{Node: csr.Subject.CommonName, csr: csr}, nil
 }
 
-// Issue makes a key and a certificate for a node, together in PEM: as one file they are
-// replaced at once.
+// Issue generates a key and a certificate for a node. They are returned as one PEM bundle, so
+// that both can be replaced atomically.
 func (a *Authority) Issue(node, host string, at time.Time) ([]byte, error) {
 	key, request, err := NewRequest(node, host)
 	if err != nil {
@@ -77,7 +77,7 @@ func (a *Authority) Issue(node, host string, at time.Time) ([]byte, error) {
 	return append(cert, key...), err
 }
 
-// serial is a random number of 127 bits.
+// serial returns a random 127-bit serial number.
 func serial() *big.Int {
 	n, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127))
 	if err != nil {

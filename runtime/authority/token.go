@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// joinPrefix lets scanners for secrets find tokens that got into a repository.
+// joinPrefix lets secret scanners detect tokens that were committed to a repository.
 const joinPrefix = "fairlead_join_"
 
 var base = base32.StdEncoding.WithPadding(base32.NoPadding)
@@ -19,22 +19,22 @@ type Token struct {
 	Pin    Pin
 }
 
-// NewToken makes a token with a secret of 128 random bits or more.
+// NewToken creates a token whose secret has at least 128 random bits.
 func NewToken(pin Pin) Token { return Token{Secret: joinPrefix + rand.Text(), Pin: pin} }
 
-// String is the token as people pass it on.
+// String returns the token in the form that users copy.
 func (t Token) String() string { return t.Secret + "_" + base.EncodeToString(t.Pin[:]) }
 
-// ParseToken reads a token. The error does not repeat the text.
+// ParseToken parses a token. Its errors never include the input.
 func ParseToken(text string) (Token, error) {
 	text = strings.TrimSpace(text)
 	at := strings.LastIndexByte(text, '_')
 	if !strings.HasPrefix(text, joinPrefix) || at <= len(joinPrefix) {
-		return Token{}, errors.New("this is no token for a node: `fairlead cluster token` on a member prints one")
+		return Token{}, errors.New("not a join token; run `fairlead cluster token` on a member to create one")
 	}
 	pin, err := base.DecodeString(text[at+1:])
 	if err != nil || len(pin) != len(Pin{}) {
-		return Token{}, errors.New("the token is not complete: copy the whole of it")
+		return Token{}, errors.New("the join token is incomplete; make sure to copy all of it")
 	}
 	return Token{Secret: text[:at], Pin: Pin(pin)}, nil
 }

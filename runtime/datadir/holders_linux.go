@@ -10,14 +10,15 @@ import (
 )
 
 const (
-	// maxHolders bounds the named processes: a few are enough to recognize them.
+	// maxHolders is the maximum number of processes to report. A few are enough to identify the
+	// owner.
 	maxHolders = 8
-	// searchTimeout bounds the search through all processes.
+	// searchTimeout limits the time spent scanning processes.
 	searchTimeout = 500 * time.Millisecond
 )
 
-// holders returns the processes that have the file at path open, as far as they are visible.
-// Errors are ignored, because processes end during the search.
+// holders returns the visible processes that have the file at path open. It ignores errors,
+// because processes can exit during the scan.
 func holders(path string) []Holder {
 	wanted, err := os.Stat(path)
 	if err != nil {
@@ -58,7 +59,7 @@ func describe(pid int) Holder {
 		h.Name = strings.TrimSpace(string(short))
 	}
 	stat, _ := os.ReadFile(filepath.Join(dir, "stat"))
-	// The state follows the name, which is in parentheses and may have some itself.
+	// The state follows the name, which is in parentheses and may itself contain parentheses.
 	_, state, _ := strings.Cut(string(stat[bytes.LastIndexByte(stat, ')')+1:]), " ")
 	h.Stuck = strings.HasPrefix(state, "D")
 	return h
@@ -73,8 +74,8 @@ func holds(pid int, wanted os.FileInfo) bool {
 	}
 	for _, fd := range fds {
 		link := filepath.Join(dir, fd.Name())
-		// Compare the name first: examining every open file could block on one of a network
-		// file system whose server is down.
+		// Compare the name first: calling stat on every open file could block on a network file
+		// system whose server is down.
 		target, err := os.Readlink(link)
 		if err != nil || filepath.Base(target) != fileName {
 			continue

@@ -7,9 +7,9 @@ import (
 	"os"
 )
 
-// identify fails: only Linux has a boot ID and keeps the numbers of open files unique.
+// identify always fails: only Linux has a boot ID and keeps the inode numbers of open files unique.
 func identify(*os.File) (string, error) {
-	return "", errors.New("this platform cannot name the lock")
+	return "", errors.New("lock IDs are not supported on this platform")
 }
 
 // holders returns nil: the platform does not report which processes have a file open.

@@ -12,33 +12,34 @@ import (
 	"time"
 )
 
-// fileName is the name of the locked file in the data directory. The file stays after the
-// lock has ended, because deleting it would make the next lock another one.
+// fileName is the name of the lock file in the data directory. The file is never deleted,
+// because a new file would have a different lock ID.
 const fileName = "lock"
 
 const (
-	// firstPause and longestPause bound the time between two attempts. The first attempts
-	// follow quickly: the kernel needs some milliseconds to close the files of a killed
-	// process.
+	// firstPause and longestPause are the minimum and maximum retry delays. The first retries
+	// are quick, because the kernel needs only a few milliseconds to close a killed process's
+	// files.
 	firstPause   = 2 * time.Millisecond
 	longestPause = 250 * time.Millisecond
-	// warnAfter is how long Open waits before it logs which processes hold the lock: longer than
-	// a killed process takes to end. warnEvery is how often it repeats the warning.
+	// warnAfter is how long Open waits before it logs which processes hold the lock. It is
+	// longer than a killed process takes to exit. warnEvery is how often the warning is
+	// repeated.
 	warnAfter = 500 * time.Millisecond
 	warnEvery = 30 * time.Second
 )
 
-// ErrUnusable: the directory cannot be used as it is set. Another attempt would not help.
-var ErrUnusable = errors.New("it cannot be used")
+// ErrUnusable means that the configured directory cannot be used, and retrying will not help.
+var ErrUnusable = errors.New("the directory is unusable")
 
-// errHeld: another open file has the lock.
+// errHeld means that another open file holds the lock.
 var errHeld = errors.New("locked by another process")
 
-// HeldError is returned when ctx ended while other processes still held the lock.
+// HeldError is returned if ctx is done while other processes still hold the lock.
 type HeldError struct {
 	// Path is the locked file.
 	Path string
-	// Holders has a few of the processes that hold the lock. Further ones may belong to
+	// Holders lists some of the processes that hold the lock. There may be more that belong to
 	// other users or run in other containers.
 	Holders []Holder
 	// Err is the error of the context that ended the wait.
@@ -50,7 +51,7 @@ type Holder struct {
 	PID int
 	// Name is the name of the process's program.
 	Name string
-	// Stuck means that the process waits for the kernel, which does not let it end.
+	// Stuck means that the process is in uninterruptible sleep and cannot exit.
 	Stuck bool
 }
 
@@ -60,12 +61,12 @@ func (e *HeldError) Error() string {
 
 func (e *HeldError) Unwrap() error { return e.Err }
 
-// advice names the processes that hold the lock, and the remedy.
+// advice describes which processes hold the lock and what to do about it.
 func advice(holders []Holder) string {
 	if len(holders) == 0 {
-		return "it is held by a process that cannot be seen from here, of another user or in another container: stop the node that uses this node.data_dir, or give this one its own"
+		return "held by a process that is not visible from here (another user or container): stop the node that uses this node.data_dir, or give this node its own"
 	}
-	text := "it is held by"
+	text := "held by"
 	for i, h := range holders {
 		if i > 0 {
 			text += ","
@@ -73,9 +74,9 @@ func advice(holders []Holder) string {
 		text += fmt.Sprintf(" process %d (%s)", h.PID, h.Name)
 	}
 	if slices.ContainsFunc(holders, func(h Holder) bool { return h.Stuck }) {
-		return text + ", which cannot end, because it waits for a disk or a network share: bring that back, or unmount it by force (umount -f); then this node starts by itself"
+		return text + ", which is blocked on a disk or network share and cannot exit: restore the storage or force an unmount (umount -f), and this node will start automatically"
 	}
-	return text + ": if that is another node, give this one its own node.data_dir; if it was left by an earlier run of this one, kill it, and this node starts by itself"
+	return text + ": if that is another node, give this node its own node.data_dir; if it is left over from an earlier run, kill it, and this node will start automatically"
 }
 
 // Option configures Open.
@@ -83,8 +84,8 @@ type Option func(*options)
 
 type options struct{ log *slog.Logger }
 
-// WithLog makes Open log the processes it waits for, and why the lock proves nothing. By
-// default, Open logs nothing.
+// WithLog makes Open log which processes it is waiting for, and warn if the lock cannot be
+// trusted. By default, Open logs nothing.
 func WithLog(log *slog.Logger) Option { return func(o *options) { o.log = log } }
 
 // Lock is the lock on a data directory. Every process that inherits [Lock.File] holds the
@@ -92,16 +93,16 @@ func WithLog(log *slog.Logger) Option { return func(o *options) { o.log = log } 
 type Lock struct {
 	file     *os.File
 	id       string
-	presence *presence // nil on a disk of this machine
+	presence *presence // nil on a local disk
 }
 
-// errShared says that other machines may have the same file system, and locks of their own.
+// errShared means that other machines may mount the same file system and hold their own locks.
 var errShared = errors.New("other machines may use it")
 
-// Open creates the directory if necessary, and locks it. It tries until ctx ends; if the
-// lock was held until then, the error is a [*HeldError] with the holders. On a file system that
-// other machines share it also looks for a node there, for some seconds, and returns a
-// [*UsedError]. The caller closes the lock.
+// Open creates the directory if necessary and locks it. It retries until ctx is done, and then
+// returns a [*HeldError]. On a shared file system it also spends a few seconds checking for a
+// node on another machine, and returns a [*UsedError] if it finds one. The caller must close the
+// lock.
 func Open(ctx context.Context, dir string, opts ...Option) (*Lock, error) {
 	o := options{log: slog.New(slog.DiscardHandler)}
 	for _, set := range opts {
@@ -119,7 +120,7 @@ func Open(ctx context.Context, dir string, opts ...Option) (*Lock, error) {
 	if err == nil {
 		return &Lock{file: file, id: id}, nil
 	}
-	o.log.Warn("the data directory's lock cannot prove that an earlier run has ended; its lease has to run out",
+	o.log.Warn("the data directory lock cannot prove that an earlier run has exited; after a restart, its lease must expire first",
 		"file", path, "reason", err)
 	if !errors.Is(err, errShared) {
 		return &Lock{file: file}, nil
@@ -135,13 +136,13 @@ func Open(ctx context.Context, dir string, opts ...Option) (*Lock, error) {
 // this file, which is otherwise closed on exec. The file belongs to the lock.
 func (l *Lock) File() *os.File { return l.file }
 
-// ID identifies the lock among those of all machines, in hex digits. If two locks have equal
-// IDs, holding one proves that the other's processes are gone. The ID is empty if the lock
-// proves nothing; see the package comment.
+// ID returns a hex string that identifies the lock across all machines. If two locks have the
+// same ID, holding one proves that the other's processes have exited. The ID is empty if the
+// lock proves nothing; see the package comment.
 func (l *Lock) ID() string { return l.id }
 
-// Close closes this process's file. The lock ends when all processes that inherited the file
-// have closed it. Close may be called repeatedly.
+// Close closes this process's file. The lock is released once all processes that inherited the
+// file have closed it. Close may be called repeatedly.
 func (l *Lock) Close() error {
 	err := l.presence.close()
 	if closeErr := l.file.Close(); !errors.Is(closeErr, os.ErrClosed) {
@@ -150,7 +151,7 @@ func (l *Lock) Close() error {
 	return err
 }
 
-// waitForLock tries to lock the file until ctx ends.
+// waitForLock tries to lock the file until ctx is done.
 func waitForLock(ctx context.Context, path string, log *slog.Logger) (*os.File, error) {
 	begun := time.Now()
 	pause, nextWarning := firstPause, warnAfter
@@ -182,7 +183,7 @@ func tryLock(path string) (*os.File, error) {
 	}
 	if err := lockFile(file); err != nil {
 		if !errors.Is(err, errHeld) {
-			err = fmt.Errorf("lock %s: %w: node.data_dir has to be on a file system with locks", path, err)
+			err = fmt.Errorf("lock %s: %w: node.data_dir must be on a file system that supports locks", path, err)
 		}
 		return nil, errors.Join(err, file.Close())
 	}
@@ -198,18 +199,18 @@ func tryLock(path string) (*os.File, error) {
 	return file, nil
 }
 
-// openError explains why a directory cannot be made, or its lock not be opened.
+// openError adds advice to an error from creating the directory or opening its lock file.
 func openError(err error) error {
 	switch {
 	case errors.Is(err, syscall.ENOTDIR):
-		return fmt.Errorf("node.data_dir: %w: %w: name a directory, not a file", ErrUnusable, err)
+		return fmt.Errorf("node.data_dir: %w: %w: specify a directory, not a file", ErrUnusable, err)
 	case errors.Is(err, os.ErrPermission):
-		return fmt.Errorf("node.data_dir: %w: %w: give it to the user that runs the node", ErrUnusable, err)
+		return fmt.Errorf("node.data_dir: %w: %w: make it writable by the user that runs the node", ErrUnusable, err)
 	}
 	return fmt.Errorf("node.data_dir: %w", err)
 }
 
-// pathRefersTo reports whether the path still leads to the file.
+// pathRefersTo reports whether the path still refers to the open file.
 func pathRefersTo(path string, file *os.File) (bool, error) {
 	opened, err := file.Stat()
 	if err != nil {

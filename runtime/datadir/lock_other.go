@@ -7,5 +7,6 @@ import (
 	"os"
 )
 
-// lockFile fails, because this platform has no locks that end with their process.
+// lockFile always fails, because this platform has no locks that are released when their process
+// exits.
 func lockFile(*os.File) error { return errors.ErrUnsupported }

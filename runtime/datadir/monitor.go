@@ -55,7 +55,7 @@ func (m *Monitor) Close(ctx context.Context) error {
 	case <-m.done:
 		return nil
 	case <-ctx.Done():
-		return fmt.Errorf("wait for the disk of %s: %w", m.dir, ctx.Err())
+		return fmt.Errorf("wait for disk I/O in %s: %w", m.dir, ctx.Err())
 	}
 }
 

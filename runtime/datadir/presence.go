@@ -12,40 +12,41 @@ import (
 	"time"
 )
 
-// On file systems that other machines share, their nodes may have the same data directory and a
-// lock of their own on it: both would then use one ledger. Therefore a node regularly writes to a
-// file in such a directory, and a node that sees the file change does not start.
+// On a shared file system, nodes on two machines can each lock the same data directory and end
+// up using the same ledger. To prevent that, a node writes a heartbeat to a file in such a
+// directory, and a node that sees the file change refuses to start.
 
 const (
-	// presenceName is the name of this file in the data directory.
+	// presenceName is the name of the heartbeat file in the data directory.
 	presenceName = "in-use"
-	// heartbeatInterval is the interval at which the file is written. A file that has not changed for patience
-	// was left by a dead node.
+	// heartbeatInterval is how often the file is written. A file that has not changed for
+	// staleAfter was left by a dead node.
 	heartbeatInterval = 2 * time.Second
 	staleAfter        = 4 * heartbeatInterval
 )
 
 // UsedError is returned when a node on another machine uses the data directory.
 type UsedError struct {
-	// Path is the file that the other node writes, and By the node's name in the file.
+	// Path is the heartbeat file, and By is how the other node identifies itself in it.
 	Path, By string
 }
 
 func (e *UsedError) Error() string {
-	return fmt.Sprintf("node.data_dir is on a file system that machines share, and a node uses it already (%s, by %s): give each node a data_dir of its own, on a local disk", e.By, e.Path)
+	return fmt.Sprintf("node.data_dir is on a shared file system and is already in use (%s, according to %s): give each node its own data_dir on a local disk", e.By, e.Path)
 }
 
-// presence regularly writes the file.
+// presence writes the heartbeat file.
 type presence struct {
 	path string
-	own  string // begins what this node writes
+	own  string // prefix of this node's heartbeats
 	log  *slog.Logger
 
 	stop context.CancelFunc
 	done sync.WaitGroup
 }
 
-// startPresence starts to write the file. It returns a *UsedError if another node writes the file already.
+// startPresence starts writing heartbeats. It returns a *UsedError if another node is already
+// doing so.
 func startPresence(ctx context.Context, path string, log *slog.Logger) (*presence, error) {
 	before, err := os.ReadFile(path)
 	for waited := time.Duration(0); err == nil && waited < staleAfter; waited += heartbeatInterval {
@@ -57,7 +58,7 @@ func startPresence(ctx context.Context, path string, log *slog.Logger) (*presenc
 			return nil, &UsedError{Path: path, By: string(bytes.TrimSpace(now))}
 		}
 	}
-	host, _ := os.Hostname() // for people
+	host, _ := os.Hostname() // for display only
 	p := &presence{path: path, own: fmt.Sprintf("a node on %s, %s", host, rand.Text()), log: log}
 	// If two nodes start at the same time, the one that writes last continues.
 	if err := p.write(); err != nil {
@@ -75,7 +76,7 @@ func startPresence(ctx context.Context, path string, log *slog.Logger) (*presenc
 	return p, nil
 }
 
-// wait waits for d, and reports whether ctx lasted as long.
+// wait sleeps for d. It returns false if ctx is done first.
 func wait(ctx context.Context, d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
@@ -95,7 +96,7 @@ func (p *presence) write() error {
 	return nil
 }
 
-// other returns the name of another node if that has written the file since.
+// other returns the file's content if another node has overwritten it, and "" otherwise.
 func (p *presence) other() string {
 	now, err := os.ReadFile(p.path)
 	if err != nil || len(now) == 0 || bytes.HasPrefix(now, []byte(p.own)) {
@@ -104,16 +105,16 @@ func (p *presence) other() string {
 	return string(bytes.TrimSpace(now))
 }
 
-// heartbeat writes the file until ctx ends. After a long freeze, another node may have taken over the
-// directory.
+// heartbeat writes the file until ctx is done. It also checks for another node, which may have
+// taken over the directory while this one was frozen.
 func (p *presence) heartbeat(ctx context.Context) {
 	for logged := false; wait(ctx, heartbeatInterval); {
 		if other := p.other(); other != "" && !logged {
 			logged = true
-			p.log.Error("another node uses this node's data directory: stop one of them", "other", other, "file", p.path)
+			p.log.Error("another node is using this node's data directory; stop one of them", "other", other, "file", p.path)
 		}
 		if err := p.write(); err != nil {
-			p.log.Warn("other machines cannot be shown that this node uses its data directory", "error", err)
+			p.log.Warn("cannot mark the data directory as in use", "error", err)
 		}
 	}
 }

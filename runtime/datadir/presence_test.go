@@ -21,7 +21,7 @@ func TestASecondMachineDoesNotStartInADirectoryThatIsInUse(t *testing.T) {
 			t.Fatal(err)
 		}
 		var used *UsedError
-		if _, err := startPresence(t.Context(), path, log); !errors.As(err, &used) || !strings.Contains(err.Error(), "data_dir of its own") {
+		if _, err := startPresence(t.Context(), path, log); !errors.As(err, &used) || !strings.Contains(err.Error(), "its own data_dir") {
 			t.Errorf("a second one: %v, want that the directory is in use", err)
 		}
 		if err := errors.Join(first.close(), first.close()); err != nil {

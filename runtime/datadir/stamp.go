@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// A node cannot tell from its ledger that an older copy has replaced it. So it keeps a stamp next
-// to the ledger: a file that contains its own identity in the file system, and is regularly
-// replaced by a new file. Copying preserves the content but not the identity. A block-level
-// snapshot preserves both, and goes unnoticed.
+// A node cannot tell from the ledger itself that it was replaced by an older copy. It therefore
+// keeps a stamp next to the ledger: a file that contains its own inode identity and is regularly
+// replaced. Copying preserves the content but not the identity. A block-level snapshot preserves
+// both, so it is not detected.
 
 const stampName = "last-used"
 

@@ -17,13 +17,13 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// header is an item's description on disk.
+// header is an item's stored metadata.
 type header struct {
 	Record, Key, Message string
-	Item, Content        []byte // as protocol buffers, the content without its parts' bytes
+	Item, Content        []byte // protobuf-encoded; Content omits the parts' data
 	Parts                []part
 	At                   time.Time
-	// Known and Pieces are used on queue servers only: see [Item], and pieces.
+	// Known and Pieces are used only on queue servers. See [Item] and the pieces type.
 	Known  bool   `json:",omitempty"`
 	Pieces string `json:",omitempty"`
 }
@@ -65,7 +65,7 @@ func write(path string, c Copy, at time.Time) error {
 	return errors.Join(err, durable.Directory(path))
 }
 
-// withoutData returns content without the bytes of its parts.
+// withoutData returns a copy of the content without the data of its parts.
 func withoutData(c *adapterpb.Content) *adapterpb.Content {
 	bare := &adapterpb.Content{Context: c.GetContext(), Gone: c.GetGone()}
 	for _, p := range c.GetParts() {
@@ -74,8 +74,7 @@ func withoutData(c *adapterpb.Content) *adapterpb.Content {
 	return bare
 }
 
-// encodeHeader returns a header as text that begins with its checksum. The rest of the header comes from c,
-// and from its content as it is to be described.
+// encodeHeader fills in the rest of h from c and content, and encodes it with a leading checksum.
 func encodeHeader(h header, c Copy, content *adapterpb.Content) ([]byte, error) {
 	h.Record, h.Key, h.Message = c.Record, c.Item.GetKey(), c.Message
 	var errs [3]error
@@ -100,7 +99,7 @@ func writePart(path string, p *adapterpb.Part) (written part, err error) {
 	return written, err
 }
 
-// copyPart writes a part's content, and compares its size.
+// copyPart writes a part's content and verifies its size.
 func copyPart(to io.Writer, p *adapterpb.Part) (written part, err error) {
 	sum := sha256.New()
 	both := io.MultiWriter(to, sum)
@@ -122,7 +121,7 @@ func copyPart(to io.Writer, p *adapterpb.Part) (written part, err error) {
 	}
 	written.SHA256 = hex.EncodeToString(sum.Sum(nil))
 	if written.Size != p.GetSize() {
-		return written, fmt.Errorf("%d bytes instead of %d", written.Size, p.GetSize())
+		return written, fmt.Errorf("copied %d bytes, expected %d", written.Size, p.GetSize())
 	}
 	return written, nil
 }
@@ -140,7 +139,7 @@ func writeFile(path string, write func(*os.File) error) error {
 	return errors.Join(err, f.Close())
 }
 
-// readHeader reads an item's description. The error is os.ErrNotExist if the item has none.
+// readHeader reads an item's header. The error is os.ErrNotExist if the item has none.
 func readHeader(path string) (*header, error) {
 	path = filepath.Join(path, headFile)
 	b, err := os.ReadFile(path)
@@ -150,15 +149,15 @@ func readHeader(path string) (*header, error) {
 	return decodeHeader(path, b)
 }
 
-// decodeHeader reads a header that seal has written to a place with this name.
+// decodeHeader decodes the output of encodeHeader. path is only used in errors.
 func decodeHeader(path string, b []byte) (*header, error) {
 	const digits = 2 * sha256.Size
 	if len(b) <= digits {
-		return nil, fmt.Errorf("%s is cut off", path)
+		return nil, fmt.Errorf("%s is truncated", path)
 	}
 	text := b[digits+1:]
 	if sum := sha256.Sum256(text); hex.EncodeToString(sum[:]) != string(b[:digits]) {
-		return nil, fmt.Errorf("%s is not as it was written: its SHA-256 differs", path)
+		return nil, fmt.Errorf("%s is corrupt: SHA-256 mismatch", path)
 	}
 	h := &header{}
 	if err := json.Unmarshal(text, h); err != nil {
@@ -188,7 +187,7 @@ func readPart(path string, want part, p *adapterpb.Part) error {
 		return err
 	}
 	if hex.EncodeToString(sum.Sum(nil)) != want.SHA256 {
-		return fmt.Errorf("%s is not as it was written: its SHA-256 differs", path)
+		return fmt.Errorf("%s is corrupt: SHA-256 mismatch", path)
 	}
 	return nil
 }

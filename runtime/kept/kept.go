@@ -1,8 +1,9 @@
 // Package kept stores the content of items that their source delivers only once, until every port
 // has acknowledged the item or an operator discards it.
 //
-// [Store] stores content on the disk of the node that has read it. [Shared] stores it on the queue
-// servers of several nodes, so that another owner finds it there; its comment has what it promises.
+// [Store] stores content on the disk of the node that read it. [Shared] stores it on the queue
+// servers of several nodes, so that the next owner can find it; see its comment for the
+// guarantees.
 //
 // On disk, an item is a directory with its parts and a header, which is written last and
 // describes them. The directory gets its final name after everything in it is synced, so a
@@ -31,7 +32,7 @@ import (
 
 const (
 	headFile = "head"
-	// knownFile marks an item that the ledger knows.
+	// knownFile marks an item that has been recorded in the ledger.
 	knownFile = "known"
 	// tempSuffix is the suffix of a directory that is still being written.
 	tempSuffix = ".new"
@@ -39,15 +40,15 @@ const (
 	inlineMax = 256 << 10
 )
 
-// ErrFull: the item does not fit into the store's budget.
-var ErrFull = errors.New("no room is left for content that its source gives once")
+// ErrFull means that the item would exceed the store's budget.
+var ErrFull = errors.New("no space left for kept content")
 
 // Item describes a stored item without its content.
 type Item struct {
 	Message string // the message's ID
 	Item    *adapterpb.Item
 	At      time.Time
-	// Known: the ledger has had a fate for the item.
+	// Known is set if the ledger has had a fate for the item.
 	Known bool
 }
 
@@ -56,7 +57,7 @@ type Copy struct {
 	Record, Message string
 	Item            *adapterpb.Item
 	Content         *adapterpb.Content
-	// Only means that the source does not have the item any more.
+	// Only is set if this is the only copy, because the source no longer has the item.
 	Only bool
 }
 
@@ -88,8 +89,8 @@ type entry struct {
 	size int64
 }
 
-// Open creates the directory if necessary, and finds the stored items. budget bounds the
-// total size of all items in bytes.
+// Open creates the directory if necessary and indexes the stored items. budget is the maximum
+// total size of all items, in bytes.
 func Open(dir string, budget int64, log *slog.Logger) (*Store, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("kept content: %w", err)
@@ -112,7 +113,7 @@ func Open(dir string, budget int64, log *slog.Logger) (*Store, error) {
 			continue // not an item: lost+found, or an item that was partly removed
 		}
 		if err != nil {
-			log.Error("kept content is damaged: the item is in doubt until somebody looks at the file", "error", err)
+			log.Error("kept content is damaged; the item stays in doubt until an operator inspects the file", "error", err)
 			continue
 		}
 		item := &adapterpb.Item{}
@@ -141,10 +142,10 @@ func (s *Store) path(i id) string {
 	return filepath.Join(s.dir, hex.EncodeToString(sum[:16]))
 }
 
-// Ready returns "": the disk always takes content, unless it is full.
+// Ready always returns "", because the disk accepts content unless it is full.
 func (s *Store) Ready(string) string { return "" }
 
-// IsShared reports false: only this node finds the content.
+// IsShared always returns false, because only this node can read the content.
 func (s *Store) IsShared(_, _ string) bool { return false }
 
 // Put stores an item's content. When it returns nil, the content is synced to disk.
@@ -157,7 +158,7 @@ func (s *Store) Put(_ context.Context, c Copy) error {
 	path := s.path(i)
 	at := time.Now()
 	if err := write(path+tempSuffix, c, at); err != nil {
-		return errors.Join(fmt.Errorf("kept content: %w: make room on the disk of %s", err, s.dir), os.RemoveAll(path+tempSuffix))
+		return errors.Join(fmt.Errorf("kept content: %w: free up disk space in %s", err, s.dir), os.RemoveAll(path+tempSuffix))
 	}
 	if err := errors.Join(os.RemoveAll(path), os.Rename(path+tempSuffix, path), durable.Directory(s.dir)); err != nil {
 		return fmt.Errorf("kept content: %w", err)
@@ -170,7 +171,7 @@ func (s *Store) reserve(size int64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.used+size > s.budget {
-		return fmt.Errorf("%w: %d of %d bytes in %s are taken: deliver or discard what is suspended", ErrFull, s.used, s.budget, s.dir)
+		return fmt.Errorf("%w: %d of %d bytes are in use in %s: resume or discard suspended messages", ErrFull, s.used, s.budget, s.dir)
 	}
 	s.used += size
 	return nil

@@ -17,10 +17,11 @@ import (
 )
 
 const (
-	// maxSingleMessage is the largest content that is stored together with its header, in one message.
+	// maxSingleMessage is the maximum size of content that is stored in the same message as its
+	// header.
 	maxSingleMessage = 64 << 10
-	// pieceSize is the size of the messages with larger content, and piecesAhead how many are on
-	// the way at once.
+	// Larger content is split into messages of pieceSize bytes, of which at most
+	// maxPiecesInFlight are sent concurrently.
 	pieceSize         = 512 << 10
 	maxPiecesInFlight = 8
 )
@@ -40,7 +41,7 @@ func inMemory(c *adapterpb.Content) (whole *adapterpb.Content, parts []part, err
 	return whole, parts, nil
 }
 
-// pieces is the part of the subjects that the pieces of one copy have in common.
+// pieces is the subject prefix shared by the pieces of one copy.
 type pieces string
 
 func (p pieces) all() string                  { return string(p) + ".>" }
@@ -73,7 +74,7 @@ func (p pieces) upload(ctx context.Context, s *session, c *adapterpb.Content) (p
 	return parts, nil
 }
 
-// pieceWriter divides what is written to it.
+// pieceWriter splits its input into pieces.
 type pieceWriter struct {
 	send func(n int, data []byte) error
 	n    int
@@ -83,7 +84,7 @@ type pieceWriter struct {
 func (w *pieceWriter) Write(b []byte) (written int, err error) {
 	for len(b) > 0 {
 		if w.data == nil {
-			w.data = make([]byte, 0, pieceSize) // the one before is being sent
+			w.data = make([]byte, 0, pieceSize) // the previous buffer is still being sent
 		}
 		n := min(len(b), pieceSize-len(w.data))
 		w.data, b, written = append(w.data, b[:n]...), b[n:], written+n
@@ -141,7 +142,7 @@ func lastOf(ctx context.Context, s *session, subject string) (m *jetstream.RawSt
 	return m, err
 }
 
-// The subjects of the stream with content.
+// subjects is the prefix of all subjects in the content stream.
 const subjects = "kept."
 
 func token(name string, bytes int) string {

@@ -19,23 +19,23 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// record has the items of a ledger record on the queue servers. The list of items is complete,
-// because no other node can store any.
+// record tracks the items of one ledger record on the queue servers. Its list of items is
+// complete, because no other node can store any.
 type record struct {
 	cfg  *SharedConfig
 	name string
 	// opening is locked by open, and read-locked by all other operations.
 	opening sync.RWMutex
-	// publishLock serializes the storing of headers. The queue servers refuse a header while they
-	// compare another one with the same message.
+	// publishLock serializes header writes. The queue servers reject a header while they are
+	// checking another one against the same owner message.
 	publishLock chan struct{}
 
 	mu    sync.Mutex
-	why   string // why the record is not open; "": it is
-	owner uint64 // sequence of this owner's message; 0: the queue servers were too full for it
+	why   string // why the record is not open, or "" if it is
+	owner uint64 // sequence of this owner's message, or 0 if the queue servers were too full to store it
 	items map[string]*sharedItem
-	// indeterminate has the items that the queue servers may have stored without confirming it. Unless
-	// they are removed, the next owner would send them again as new items.
+	// indeterminate holds the items that the queue servers may have stored without acknowledging
+	// them. Unless they are removed, the next owner would send them again as new items.
 	indeterminate map[string]bool
 }
 
@@ -43,9 +43,10 @@ type record struct {
 type sharedItem struct {
 	Item
 	sequence uint64
-	pieces   string // "": the header has the content
+	pieces   string // empty if the content is in the header
 	size     int64
-	// fetched is the directory with the pieces' content on this node's disk; "": not needed yet.
+	// fetched is the local directory that the pieces were downloaded to, or "" if they have not
+	// been needed yet.
 	fetched string
 }
 
@@ -67,7 +68,7 @@ func (r *record) find(key string) *sharedItem {
 	return r.items[key]
 }
 
-// mayHave reports whether the queue servers have an item, or may have it.
+// mayHave reports whether the queue servers have, or may have, an item.
 func (r *record) mayHave(key string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -83,7 +84,7 @@ func (r *record) list() (items []Item) {
 	return items
 }
 
-// open excludes earlier owners, and then finds all items.
+// open fences earlier owners and then loads all items.
 func (r *record) open(ctx context.Context) error {
 	s, err := r.cfg.Servers.current()
 	if err != nil {
@@ -113,11 +114,12 @@ func (r *record) open(ctx context.Context) error {
 	return nil
 }
 
-// claim writes this owner's message. The lease is checked between reading the sequence of the message
-// before and writing: if another node has become the owner since, the queue servers refuse this one.
+// claim writes this owner's message with a compare-and-set. The lease is checked between reading
+// the previous message's sequence and writing, so if another node has become the owner since,
+// the queue servers reject the write.
 //
-// Full servers accept no message, but their items must still be delivered. In that case claim deletes
-// the previous owner's message, which excludes that owner as well, and returns 0.
+// Full servers accept no messages, but their items must still be delivered. In that case claim
+// deletes the previous owner's message, which also fences that owner, and returns 0.
 func (r *record) claim(ctx context.Context, s *session) (owner uint64, err error) {
 	var before uint64
 	switch m, err := lastOf(ctx, s, ownerSubject(r.name)); {
@@ -183,8 +185,8 @@ func (r *record) stored(ctx context.Context, s *session, owner uint64) (map[stri
 	return found, nil
 }
 
-// subjectsBelow lists the subjects that begin with prefix. The server that answers has at least the
-// message with the given sequence.
+// subjectsBelow lists the subjects that start with prefix. It only accepts a response from a
+// server that has reached the given sequence.
 func subjectsBelow(ctx context.Context, s *session, prefix string, sequence uint64) (all []string, err error) {
 	err = retry(ctx, func(ctx context.Context) error {
 		info, err := s.stream.Info(ctx, jetstream.WithSubjectFilter(prefix+".>"))
@@ -192,7 +194,7 @@ func subjectsBelow(ctx context.Context, s *session, prefix string, sequence uint
 			return err
 		}
 		if info.State.LastSeq < sequence {
-			return errors.New("the leading queue server is behind")
+			return errors.New("the queue server leader is behind")
 		}
 		all = slices.Sorted(maps.Keys(info.State.Subjects))
 		return nil
@@ -227,14 +229,15 @@ func purge(ctx context.Context, s *session, p pieces) error {
 	return retry(ctx, func(ctx context.Context) error { return s.stream.Purge(ctx, jetstream.WithPurgeSubject(p.all())) })
 }
 
-// begin returns the connection and this owner's sequence. The caller unlocks opening.
+// begin returns the connection and this owner's sequence. On success, the caller must
+// read-unlock r.opening.
 func (r *record) begin() (*session, uint64, error) {
 	s, err := r.cfg.Servers.current()
 	if err != nil {
 		return nil, 0, err
 	}
 	if !r.opening.TryRLock() {
-		return nil, 0, fmt.Errorf("%w: its items are being looked for", ErrUnavailable)
+		return nil, 0, fmt.Errorf("%w: still loading the stored items", ErrUnavailable)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -245,7 +248,7 @@ func (r *record) begin() (*session, uint64, error) {
 	return s, r.owner, nil
 }
 
-// store stores an item. known: the ledger has had a fate for it.
+// store stores an item. known is true if the ledger has had a fate for it.
 func (r *record) store(ctx context.Context, c Copy, known bool) error {
 	s, owner, err := r.begin()
 	if err != nil {
@@ -276,7 +279,7 @@ func (r *record) store(ctx context.Context, c Copy, known bool) error {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.indeterminate[c.Item.GetKey()] = true
-		r.why = "they have not said whether they have stored an item"
+		r.why = "the queue servers did not confirm whether an item was stored"
 		return err
 	}
 	if err != nil {
@@ -293,7 +296,8 @@ func (r *record) store(ctx context.Context, c Copy, known bool) error {
 	return nil
 }
 
-// abandon deletes pieces that no header names, and returns err. The next owner tries again.
+// abandon deletes pieces that no header refers to, and returns err. If the deletion fails, the
+// next owner retries it.
 func (r *record) abandon(ctx context.Context, s *session, name string, err error) error {
 	if name == "" {
 		return err
@@ -301,7 +305,7 @@ func (r *record) abandon(ctx context.Context, s *session, name string, err error
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	if purgeErr := purge(ctx, s, piecesOf(r.name, name)); purgeErr != nil {
-		r.cfg.Log.Debug("pieces of content stay on the queue servers until the next owner comes", "error", purgeErr)
+		r.cfg.Log.Debug("cannot delete orphaned content from the queue servers; the next owner will retry", "error", purgeErr)
 	}
 	return err
 }
@@ -367,7 +371,7 @@ func (r *record) fetch(ctx context.Context, s *session, item *sharedItem, h *hea
 	if err := disk.reserve(h.size()); err != nil {
 		return err
 	}
-	dir, err := os.MkdirTemp(disk.dir, "*"+tempSuffix) // left over, it is deleted at the next start
+	dir, err := os.MkdirTemp(disk.dir, "*"+tempSuffix) // if left over, it is deleted at the next start
 	if err == nil {
 		err = piecesOf(r.name, h.Pieces).download(ctx, s, h, c, dir)
 	}
@@ -388,7 +392,8 @@ func (r *record) fetch(ctx context.Context, s *session, item *sharedItem, h *hea
 	return readParts(first, h, c) // another reader was quicker
 }
 
-// fetchedTo returns the directory with an item's files, which is dir if there is none yet.
+// fetchedTo returns the directory that holds an item's files, setting it to dir if there is none
+// yet.
 func (r *record) fetchedTo(item *sharedItem, dir string) string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -406,7 +411,7 @@ func readParts(dir string, h *header, c *adapterpb.Content) error {
 	return nil
 }
 
-// discard deletes what fetch has written.
+// discard deletes the files that fetch downloaded.
 func (r *record) discard(h *sharedItem) {
 	r.mu.Lock()
 	dir := h.fetched
@@ -417,7 +422,7 @@ func (r *record) discard(h *sharedItem) {
 	}
 	r.cfg.Disk.release(h.size)
 	if err := os.RemoveAll(dir); err != nil {
-		r.cfg.Log.Warn("content that is no longer needed cannot be deleted", "error", err)
+		r.cfg.Log.Warn("cannot delete content that is no longer needed", "error", err)
 	}
 }
 

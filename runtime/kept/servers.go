@@ -16,15 +16,15 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
-// ErrUnavailable: the queue servers do not answer, or have no majority.
-var ErrUnavailable = errors.New("the queue servers do not answer")
+// ErrUnavailable means that the queue servers are not responding or have no quorum.
+var ErrUnavailable = errors.New("the queue servers are unavailable")
 
 const (
 	// connectEvery is how often the connection is checked.
 	connectEvery = 250 * time.Millisecond
-	// requestTimeout bounds the wait for an answer of the queue servers, and insistFor that for an
-	// operation, which is repeated: after a death the servers need some seconds to agree on a
-	// leader, and forget what they are asked meanwhile.
+	// requestTimeout is the timeout for one request to the queue servers, and retryTimeout is
+	// the limit for an operation including retries. After a failure, the servers need a few
+	// seconds to elect a leader, and they drop requests in the meantime.
 	requestTimeout = 3 * time.Second
 	retryTimeout   = 20 * time.Second
 	retryInterval  = 100 * time.Millisecond
@@ -40,8 +40,8 @@ type ServersConfig struct {
 	Log     *slog.Logger
 }
 
-// Servers is a node's connection to the queue servers for [Shared] stores. It connects when the first
-// of them is opened, and again whenever the queue server has started anew.
+// Servers is a node's connection to the queue servers, used by [Shared] stores. It connects when
+// the first store is opened, and reconnects whenever the queue server restarts.
 type Servers struct {
 	cfg    ServersConfig
 	ctx    context.Context
@@ -50,7 +50,7 @@ type Servers struct {
 	task   sync.WaitGroup
 
 	mu      sync.Mutex
-	session *session // nil: not connected
+	session *session // nil if not connected
 	why     string
 }
 
@@ -62,13 +62,13 @@ type session struct {
 	stream jetstream.Stream
 }
 
-// NewServers returns a connection that Close ends.
+// NewServers returns a lazy connection. The caller must close it.
 func NewServers(cfg ServersConfig) *Servers {
 	ctx, cancel := context.WithCancel(context.Background())
-	return &Servers{cfg: cfg, ctx: ctx, cancel: cancel, why: "is not connected yet"}
+	return &Servers{cfg: cfg, ctx: ctx, cancel: cancel, why: "not connected yet"}
 }
 
-// Close ends the connection. It may be called repeatedly.
+// Close closes the connection. It may be called repeatedly.
 func (s *Servers) Close() {
 	s.cancel()
 	s.task.Wait()
@@ -88,7 +88,7 @@ func (s *Servers) keepConnected() {
 	}
 }
 
-// refresh connects if there is no connection to the queue server of now.
+// refresh connects unless it is already connected to the current queue server instance.
 func (s *Servers) refresh() {
 	access, err := s.cfg.Access()
 	now, _ := s.current()
@@ -116,7 +116,7 @@ func (s *Servers) replace(next *session, why string) {
 	}
 }
 
-// current returns the connection, or an error of type [ErrUnavailable].
+// current returns the connection, or an error that wraps [ErrUnavailable].
 func (s *Servers) current() (*session, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -156,10 +156,11 @@ func connect(ctx context.Context, access protocol.QueueAccess) (_ *session, err 
 	return &session{access: access, conn: conn, js: js, stream: stream}, err
 }
 
-// errRefused: the queue servers have refused a message because of what is stored already.
-var errRefused = errors.New("another owner has stored something since")
+// errRefused means that the queue servers rejected a message because its compare-and-set failed.
+var errRefused = errors.New("another owner has written in the meantime")
 
-// retry repeats an operation until the queue servers answer. The error is ErrAway if they do not.
+// retry retries an operation until the queue servers respond. If they do not, it returns
+// ErrUnavailable.
 func retry(ctx context.Context, try func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, retryTimeout)
 	defer cancel()
@@ -182,12 +183,12 @@ func retry(ctx context.Context, try func(context.Context) error) error {
 	}
 }
 
-const fullRemedy = "the queue servers are full: raise queue_server.max_bytes, or check that all queues are read"
+const fullRemedy = "the queue servers are full: raise queue_server.max_bytes, or check that all queues have consumers"
 
 // isFull reports whether a queue server has used up its disk space.
 func isFull(err *jetstream.APIError) bool {
 	switch err.ErrorCode {
-	case 10002, 10023, 10047: // resources of the account, of the server, its disk
+	case 10002, 10023, 10047: // insufficient account resources, server resources or storage
 		return true
 	}
 	return false

@@ -12,19 +12,19 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// Shared stores the content of a node's locations on the queue servers, for one exchange. What it
-// promises:
+// Shared stores the content of one exchange's locations on the queue servers. It provides these
+// guarantees:
 //
-//   - When Put returns nil, a majority of the queue servers has the content on disk. If they do not
-//     answer and the source does not have the item any more, the content is on this node's disk, and
-//     goes to the queue servers when they answer again.
-//   - Content leaves the queue servers only by Remove: after every port has acknowledged the item, or
-//     an operator has discarded it.
-//   - The next owner finds every item by its record and key before it takes anything from the source
-//     (Ready).
-//   - An earlier owner that does not know yet that it is one stores nothing any more: each owner
-//     writes a message of its own, which the queue servers compare with every item that is stored.
-//   - queue_server.max_bytes bounds all content, together with the queues.
+//   - When Put returns nil, a majority of the queue servers has the content on disk. As an
+//     exception, if they do not accept it and the source no longer has the item, the content is
+//     stored on this node's disk and uploaded when they are available again.
+//   - Content is deleted from the queue servers only by Remove, after every port has acknowledged
+//     the item or an operator has discarded it.
+//   - The next owner finds every item by its record and key before it picks up anything from the
+//     source (see Ready).
+//   - A former owner cannot store anything, even if it does not know yet that it was replaced.
+//     Each owner writes an owner message, which the queue servers check on every item write.
+//   - queue_server.max_bytes limits the combined size of the content and the queues.
 //   - Large content is stored in pieces, before the item's header. Headers and parts have checksums.
 type Shared struct {
 	cfg     SharedConfig
@@ -36,7 +36,7 @@ type Shared struct {
 // SharedConfig configures OpenShared.
 type SharedConfig struct {
 	Servers *Servers
-	// Disk has items from before the queue servers were used, and items that the queue servers
+	// Disk holds items from before the queue servers were used, and items that the queue servers
 	// did not accept.
 	Disk *Store
 	// Owns reports whether this node still owns the records.
@@ -45,14 +45,15 @@ type SharedConfig struct {
 	Log     *slog.Logger
 }
 
-// OpenShared returns a store that is ready as soon as the queue servers have answered. Close ends it.
+// OpenShared returns a store that becomes ready once the queue servers have responded. The
+// caller must close it.
 func OpenShared(cfg SharedConfig) *Shared {
 	cfg.Servers.start()
 	ctx, cancel := context.WithCancel(context.Background())
 	s := &Shared{cfg: cfg, cancel: cancel, records: map[string]*record{}}
 	for _, name := range cfg.Records {
 		if s.records[name] == nil {
-			r := &record{cfg: &s.cfg, name: name, publishLock: make(chan struct{}, 1), why: "the items there are not known yet", indeterminate: map[string]bool{}}
+			r := &record{cfg: &s.cfg, name: name, publishLock: make(chan struct{}, 1), why: "the stored items have not been loaded yet", indeterminate: map[string]bool{}}
 			s.records[name] = r
 			s.tasks.Go(func() { r.maintain(ctx) })
 		}
@@ -60,7 +61,7 @@ func OpenShared(cfg SharedConfig) *Shared {
 	return s
 }
 
-// Close ends the store. Content that Find has returned is valid until then.
+// Close closes the store, which invalidates the content that Find has returned.
 func (s *Shared) Close() {
 	s.cancel()
 	s.tasks.Wait()
@@ -71,7 +72,7 @@ func (s *Shared) Close() {
 	}
 }
 
-// Ready returns why nothing may be taken from a record's source at the moment, or "".
+// Ready returns why items cannot currently be picked up from a record's source, or "" if they can.
 func (s *Shared) Ready(record string) string {
 	r := s.records[record]
 	if r == nil {
@@ -84,7 +85,7 @@ func (s *Shared) Ready(record string) string {
 	if why == "" {
 		return ""
 	}
-	return "nothing is taken, because its content is to be kept on the queue servers (keep: cluster): " + why
+	return "not picking up items, because their content must be stored on the queue servers (keep: cluster): " + why
 }
 
 // Put stores an item's content.
@@ -97,7 +98,7 @@ func (s *Shared) Put(ctx context.Context, c Copy) error {
 	if err == nil || !c.Only {
 		return err
 	}
-	s.cfg.Log.Warn("the only copy of an item goes to this node's disk, because the queue servers did not take it", "item", c.Item.GetKey(), "message", c.Message, "error", err)
+	s.cfg.Log.Warn("the queue servers did not accept an item; storing its only copy on this node's disk", "item", c.Item.GetKey(), "message", c.Message, "error", err)
 	if diskErr := s.cfg.Disk.Put(ctx, c); diskErr != nil {
 		return errors.Join(err, diskErr)
 	}
@@ -109,8 +110,8 @@ func (s *Shared) Has(record, key string) bool {
 	return s.IsShared(record, key) || s.cfg.Disk.Has(record, key)
 }
 
-// IsShared reports whether the item is on the queue servers. One that may be there counts, unless this
-// node's disk has it for certain.
+// IsShared reports whether the item is on the queue servers. An item whose write was
+// indeterminate counts as shared, unless it is also on this node's disk.
 func (s *Shared) IsShared(record, key string) bool {
 	r := s.records[record]
 	return r != nil && (r.find(key) != nil || r.mayHave(key) && !s.cfg.Disk.Has(record, key))
@@ -147,7 +148,7 @@ func (s *Shared) Find(ctx context.Context, record, key string) (message string, 
 
 // Remove deletes an item.
 func (s *Shared) Remove(ctx context.Context, record, key string) error {
-	// The disk first: see lift.
+	// Remove it from the disk first; see uploadLocal.
 	if err := s.cfg.Disk.Remove(ctx, record, key); err != nil {
 		return err
 	}
@@ -158,14 +159,14 @@ func (s *Shared) Remove(ctx context.Context, record, key string) error {
 }
 
 const (
-	// openEvery is how often a record is tried to be opened, and liftEvery how often its items on
-	// this node's disk are looked for.
+	// openEvery is the retry interval for opening a record. uploadEvery is how often this node's
+	// disk is checked for items to upload.
 	openEvery   = 250 * time.Millisecond
 	uploadEvery = 5 * time.Second
 )
 
-// maintain opens the record, again if necessary, and stores its items from this node's disk on the
-// queue servers.
+// maintain opens the record, reopens it when necessary, and uploads its items from this node's
+// disk to the queue servers.
 func (r *record) maintain(ctx context.Context) {
 	for uploaded := (time.Time{}); ; {
 		if r.problem() != "" || r.canClaim(ctx) {
@@ -184,8 +185,8 @@ func (r *record) maintain(ctx context.Context) {
 	}
 }
 
-// uploadLocal stores the items of this node's disk on the queue servers. Their files stay until Remove,
-// because a delivery may be reading them.
+// uploadLocal copies the items on this node's disk to the queue servers. Their files remain
+// until Remove, because a delivery may be reading them.
 func (r *record) uploadLocal(ctx context.Context) {
 	disk := r.cfg.Disk
 	for _, item := range disk.Items(r.name) {
@@ -195,24 +196,24 @@ func (r *record) uploadLocal(ctx context.Context) {
 		}
 		message, content, err := disk.Find(ctx, r.name, key)
 		if err != nil || content == nil {
-			continue // a delivery says what is wrong
+			continue // the delivery will report the problem
 		}
 		c := Copy{Record: r.name, Message: message, Item: item.Item, Content: content, Only: true}
 		if err := r.store(ctx, c, item.Known); err != nil {
-			r.cfg.Log.Warn("the only copy of an item stays on this node's disk alone", "item", key, "message", message, "error", err)
+			r.cfg.Log.Warn("cannot upload an item to the queue servers; its only copy is still on this node's disk", "item", key, "message", message, "error", err)
 			return
 		}
-		// From now on other nodes can finish the item: without a fate the files here mean nothing.
+		// Other nodes can now finish the item, so the local files are obsolete once it has no fate.
 		if err := disk.Confirm(r.name, key); err != nil {
-			r.cfg.Log.Warn("an item on this node's disk is not marked as stored on the queue servers", "item", key, "error", err)
+			r.cfg.Log.Warn("cannot mark a local item as uploaded to the queue servers", "item", key, "error", err)
 		}
 		if disk.Has(r.name, key) {
 			continue
 		}
-		if err := r.remove(ctx, key); err != nil { // it was removed meanwhile
-			r.cfg.Log.Warn("content that is no longer needed cannot be deleted", "item", key, "error", err)
+		if err := r.remove(ctx, key); err != nil { // it was removed during the upload
+			r.cfg.Log.Warn("cannot delete content that is no longer needed", "item", key, "error", err)
 		}
 	}
 }
 
-var errNotOwner = fmt.Errorf("this node's lease has run out: %w", ErrUnavailable)
+var errNotOwner = fmt.Errorf("this node's lease has expired: %w", ErrUnavailable)

@@ -10,7 +10,7 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// indexEntry is an Item as the indexes have it, in less memory.
+// indexEntry is the compact form of an Item that the indexes store.
 type indexEntry struct {
 	record unique.Handle[string]
 	key    string
@@ -23,13 +23,12 @@ func byAge(a, b indexEntry) int {
 	return cmp.Or(cmp.Compare(sinceMs(a.fate), sinceMs(b.fate)), cmp.Compare(a.record.Value(), b.record.Value()), cmp.Compare(a.key, b.key))
 }
 
-// ageIndex has items in order of age, in chunks. Nearly all items are added as the newest, which
-// leaves full chunks behind, where a balanced tree would leave half of each node empty. Copies
-// share the chunks until one of them changes a chunk. Not safe for concurrent use, but copies
-// are independent.
+// ageIndex stores items in chunks, sorted by age. Nearly every new item is the newest, so chunks
+// end up full, whereas a balanced tree would leave each node half empty. Clones share chunks
+// copy-on-write. An ageIndex is not safe for concurrent use, but its clones are independent.
 type ageIndex struct {
-	chunks []*chunk // none is empty
-	// self marks the chunks that no copy shares.
+	chunks []*chunk // never contains an empty chunk
+	// self marks the chunks that are not shared with a clone.
 	self *cowToken
 }
 
@@ -38,7 +37,8 @@ type chunk struct {
 	items []indexEntry
 }
 
-// cowToken has a size, because Go may give values without size the same address.
+// cowToken identifies the index that owns a chunk. It has a nonzero size because Go may give
+// zero-size values the same address.
 type cowToken struct{ _ byte }
 
 const chunkItems = 128
@@ -51,7 +51,7 @@ func (x *ageIndex) clone() *ageIndex {
 	return &ageIndex{chunks: slices.Clone(x.chunks), self: &cowToken{}}
 }
 
-// find returns the place of an item: its chunk, and the position there.
+// find returns an item's chunk and its position in that chunk.
 func (x *ageIndex) find(i indexEntry) (c, at int, found bool) {
 	c = sort.Search(len(x.chunks), func(n int) bool { return byAge(x.chunks[n].items[0], i) > 0 })
 	c = max(c-1, 0)
@@ -63,7 +63,7 @@ func (x *ageIndex) newChunk(items ...indexEntry) *chunk {
 	return &chunk{owner: x.self, items: append(make([]indexEntry, 0, chunkItems), items...)}
 }
 
-// own returns a chunk that may be changed.
+// own returns chunk c for writing, copying it first if it is shared.
 func (x *ageIndex) own(c int) *chunk {
 	if x.chunks[c].owner != x.self {
 		x.chunks[c] = x.newChunk(x.chunks[c].items...)
@@ -113,7 +113,7 @@ func (x *ageIndex) remove(i indexEntry) {
 		x.chunks = slices.Delete(x.chunks, c, c+1)
 		return
 	}
-	for _, c := range []int{c, c - 1} { // so that no row of nearly empty chunks remains
+	for _, c := range []int{c, c - 1} { // merge neighbors, so that nearly empty chunks do not accumulate
 		if c >= 0 && c+1 < len(x.chunks) && len(x.chunks[c].items)+len(x.chunks[c+1].items) <= chunkItems/2 {
 			k := x.own(c)
 			k.items = append(k.items, x.chunks[c+1].items...)
@@ -122,7 +122,7 @@ func (x *ageIndex) remove(i indexEntry) {
 	}
 }
 
-// oldestFirst iterates over the items; the index must not change meanwhile.
+// oldestFirst iterates over the items. The index must not change during the iteration.
 func (x *ageIndex) oldestFirst() iter.Seq[Item] {
 	return func(yield func(Item) bool) {
 		for _, c := range x.chunks {
@@ -135,7 +135,7 @@ func (x *ageIndex) oldestFirst() iter.Seq[Item] {
 	}
 }
 
-// newestFirst is oldestFirst the other way round.
+// newestFirst is oldestFirst in reverse order.
 func (x *ageIndex) newestFirst() iter.Seq[Item] {
 	return func(yield func(Item) bool) {
 		for _, c := range slices.Backward(x.chunks) {

@@ -8,15 +8,16 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// Followers learn of a commit from the leader's next request. While there are no further entries,
-// raft sends an empty request every one to two Timing.Commit, and a takeover by a follower would
-// wait for it. So the leader announces the commits that followers may wait for.
+// Followers learn about a commit from the leader's next request. When there are no new entries,
+// raft sends an empty request only every one to two Timing.Commit intervals, which would delay a
+// takeover by a follower. The leader therefore announces the commits that followers may be
+// waiting for.
 
-// committedEntry is a committed entry, with the term of the leader that appended the entry.
+// committedEntry identifies a committed entry by its index and the term in which it was appended.
 type committedEntry struct{ index, term uint64 }
 
-// followersAwait reports whether a follower may wait for the command. Only the proposer waits for the
-// frequent commands.
+// followersAwait reports whether a follower may be waiting for the command. Only the proposer
+// waits for the high-frequency commands.
 func followersAwait(c *pb.Command) bool {
 	switch c.GetKind().(type) {
 	case *pb.Command_Fates, *pb.Command_Grant, *pb.Command_Piece, *pb.Command_Arrived, *pb.Command_Attend:
@@ -46,19 +47,19 @@ func (ps *pipelines) remove(p *pipeline) {
 	delete(ps.open, p)
 }
 
-// announce has all followers learn of a committed entry. It does not block.
+// announce notifies all followers of a committed entry. It does not block.
 func (ps *pipelines) announce(c committedEntry) {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
 	for p := range ps.open {
 		select {
 		case p.committed <- c:
-		default: // an announcement is about to be sent; raft itself sends this one a little later
+		default: // an announcement is already queued; raft will report this commit shortly
 		}
 	}
 }
 
-// sentRequest is what a follower has got by the newest request of a pipeline.
+// sentRequest describes what a pipeline has sent to a follower, as of its latest request.
 type sentRequest struct {
 	raft.AppendEntriesRequest // without entries; PrevLogEntry is the last entry that was sent
 }
@@ -72,8 +73,8 @@ func sentBy(r *raft.AppendEntriesRequest) *sentRequest {
 	return sent
 }
 
-// announcement returns the request that announces a commitment, or nil if the follower knows already, lacks
-// the entry, or may have another leader's entry at the same index.
+// announcement returns the request that announces c. It returns nil if the follower already
+// knows about the commit, lacks the entry, or may have another leader's entry at the same index.
 func (s *sentRequest) announcement(c committedEntry) *raft.AppendEntriesRequest {
 	if s == nil || s.Term != c.term || c.index > s.PrevLogEntry || c.index <= s.LeaderCommitIndex {
 		return nil

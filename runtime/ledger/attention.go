@@ -9,19 +9,20 @@ import (
 )
 
 const (
-	// maxAlerts bounds the conditions that need attention at a time.
+	// maxAlerts is the maximum number of alerts that the ledger stores.
 	maxAlerts = 1000
-	// resolvedAlertRetention is how long a concern that is over waits for its notification.
+	// resolvedAlertRetention is how long a resolved alert is kept while its notification is
+	// pending.
 	resolvedAlertRetention = 24 * time.Hour
-	// maxWaiting bounds the items of a record whose waiting time is known.
+	// maxWaiting is the maximum number of items per record whose waiting time is stored.
 	maxWaiting = 100
-	// notifyClaimTTL is how long a node may take to notify people before another node may do so.
+	// notifyClaimTTL is how long a node has to send a notification before another node may send it.
 	notifyClaimTTL = 2 * time.Minute
 )
 
-// setExpectations notes the expectations of a new deployment's locations. An unchanged expectation
-// keeps its count of arrivals, even if the location was renamed; inherited maps locations to
-// their records.
+// setExpectations stores the expectations of a new deployment's locations. An unchanged
+// expectation keeps its arrival count, even if the location was renamed. inherited maps
+// locations to their records.
 func (m *Machine) setExpectations(d *pb.Deploy, inherited map[string]string) {
 	if m.s.Version < VersionOfAttention {
 		return
@@ -43,8 +44,9 @@ func (m *Machine) setExpectations(d *pb.Deploy, inherited map[string]string) {
 	}
 }
 
-// arrived counts expected items that have arrived, and notes which items wait. The command needs no epoch: an arrival is
-// a fact whoever reports it, and a repeated report does not count again.
+// arrived counts the expected items that have arrived and records which items are waiting. The
+// command needs no epoch: an arrival is a fact no matter which node reports it, and reports are
+// idempotent.
 func (m *Machine) arrived(a *pb.Arrived) error {
 	for _, x := range a.GetArrivals() {
 		if r := m.s.Records[x.GetRecord()]; r != nil && r.TakenMs == 0 {
@@ -52,7 +54,7 @@ func (m *Machine) arrived(a *pb.Arrived) error {
 		}
 		e := m.s.Expecting[x.GetLocation()].GetByText()[x.GetExpectation()]
 		switch {
-		case e == nil || x.GetPeriodMs() < e.PeriodMs: // no longer expected, or of an earlier period
+		case e == nil || x.GetPeriodMs() < e.PeriodMs: // no longer expected, or from an earlier period
 		case x.GetPeriodMs() > e.PeriodMs:
 			e.EarlierMs, e.EarlierCount = e.PeriodMs, e.Count
 			e.PeriodMs, e.Count = x.GetPeriodMs(), x.GetCount()
@@ -68,12 +70,11 @@ func (m *Machine) arrived(a *pb.Arrived) error {
 	return nil
 }
 
-// updateAlerts updates the conditions that need attention, with an event for each that begins or
-// ends.
+// updateAlerts raises and resolves alerts, and adds an event for each.
 func (m *Machine) updateAlerts(a *pb.Attend) error {
 	for _, c := range a.GetBegin() {
 		if c.GetKey() == "" {
-			return fmt.Errorf("%w: what needs attention has no key", ErrIllegal)
+			return fmt.Errorf("%w: alert has no key", ErrIllegal)
 		}
 	}
 	if t := a.GetTelling(); t != nil {
@@ -93,7 +94,7 @@ func (m *Machine) updateAlerts(a *pb.Attend) error {
 		c.EndedMs = m.at
 		m.pruneAlert(c)
 	}
-	for _, key := range sortedKeys(m.s.Concerns) { // whose notification has failed for too long
+	for _, key := range sortedKeys(m.s.Concerns) { // drop resolved alerts whose notification has failed for too long
 		if c := m.s.Concerns[key]; c.EndedMs != 0 && m.at-c.EndedMs > resolvedAlertRetention.Milliseconds() {
 			delete(m.s.Concerns, key)
 		}
@@ -115,20 +116,20 @@ func (m *Machine) raiseAlert(c *pb.Concern) {
 	}
 }
 
-// pruneAlert removes a concern that is over, unless a notification of its end is due.
+// pruneAlert removes a resolved alert, unless its resolution has yet to be notified.
 func (m *Machine) pruneAlert(c *pb.Concern) {
 	if c.EndedMs != 0 && len(c.Told) == 0 {
 		delete(m.s.Concerns, c.Key)
 	}
 }
 
-// recordNotification notes which node notifies people of concerns, and which notifications were sent.
+// recordNotification records that a node has claimed or sent the notifications for some alerts.
 func (m *Machine) recordNotification(t *pb.Telling) error {
 	keys := slices.Concat(t.GetBegun(), t.GetOver())
 	for _, key := range keys {
 		told := m.s.Concerns[key].GetTold()[t.GetWay()]
 		if teller := told.GetTeller(); !t.GetDone() && teller != "" && teller != t.GetNode() && m.at-told.GetTellerMs() < notifyClaimTTL.Milliseconds() {
-			return fmt.Errorf("tell of %s by %s: %s does: %w", key, t.GetWay(), teller, ErrStale)
+			return fmt.Errorf("notification for %s via %s is already claimed by %s: %w", key, t.GetWay(), teller, ErrStale)
 		}
 	}
 	for _, key := range keys {

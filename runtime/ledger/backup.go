@@ -19,32 +19,32 @@ import (
 func (l *Ledger) Snapshot(ctx context.Context) ([]byte, error) {
 	future := l.raft.Snapshot()
 	taken := make(chan error, 1)
-	go func() { taken <- future.Error() }() // raft always answers, also when it ends
+	go func() { taken <- future.Error() }() // raft always responds, even during shutdown
 	select {
 	case err := <-taken:
 		if err != nil {
-			return nil, fmt.Errorf("snapshot of the ledger: %w", err)
+			return nil, fmt.Errorf("snapshot the ledger: %w", err)
 		}
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
 	_, r, err := future.Open()
 	if err != nil {
-		return nil, fmt.Errorf("snapshot of the ledger: %w", err)
+		return nil, fmt.Errorf("open ledger snapshot: %w", err)
 	}
 	defer r.Close()
 	return io.ReadAll(r)
 }
 
-// Restored says how a backup becomes the ledger of a new disk.
+// Restored holds the parameters of Restore.
 type Restored struct {
 	Node, DataDir string
 	// Address is the node's cluster address.
 	Address string
-	// Snapshot is what Ledger.Snapshot has returned, At when.
+	// Snapshot is the result of Ledger.Snapshot, and At is when it was taken.
 	Snapshot []byte
 	At       time.Time
-	// Shares are the key of the cluster's secrets for the node.
+	// Shares holds the cluster's secrets key, encrypted for the node.
 	Shares map[string]*pb.Share
 	// Settings, if not nil, replace the cluster-wide values of the backup.
 	Settings map[string]string
@@ -52,12 +52,12 @@ type Restored struct {
 	RevokedTokens []string
 }
 
-// ErrNotEmpty: the data directory holds a ledger already.
-var ErrNotEmpty = errors.New("the node's data directory holds a ledger: a backup is restored to an empty one")
+// ErrNotEmpty is returned by Restore if the data directory already contains a ledger.
+var ErrNotEmpty = errors.New("the node's data directory already contains a ledger; restore the backup into an empty one")
 
-// Restore makes a stopped node with an empty disk a cluster of its own, with the ledger of a
-// backup. All its locations are held: see held.go. The new cluster's ID succeeds the old one, as
-// after Recover.
+// Restore turns a stopped node with an empty disk into a single-node cluster with the ledger
+// from a backup. All locations are put on hold (see held.go). As with Recover, the new cluster's
+// ID succeeds the old one.
 func Restore(r Restored) (state OfflineState, err error) {
 	m, err := readSnapshot(bytes.NewReader(r.Snapshot))
 	switch {
@@ -66,7 +66,7 @@ func Restore(r Restored) (state OfflineState, err error) {
 	case m.s.Version > MachineVersion:
 		return state, fmt.Errorf("backup: %w", ErrTooOld)
 	case m.s.Version < VersionOfRecords:
-		return state, errors.New("the backup is from before the ledger knew its sources")
+		return state, errors.New("the backup is too old to restore: its ledger does not record the sources of receive locations")
 	}
 	if _, err := DiskID(r.DataDir); err != nil {
 		return state, err
@@ -86,7 +86,7 @@ func Restore(r Restored) (state OfflineState, err error) {
 	return d.inspect()
 }
 
-// restore changes the state of the backup to that of a new cluster.
+// restore turns the backup's state into the state of a new cluster.
 func (m *Machine) restore(r Restored) {
 	m.s.ClusterId = successorID(m.s.ClusterId)
 	m.index, m.at = m.s.Index, time.Now().UnixMilli() // wall time, for display only
@@ -105,7 +105,8 @@ func (m *Machine) restore(r Restored) {
 	m.event(&pb.Event{Kind: "cluster-restored", Node: r.Node, Text: "from the backup of " + r.At.UTC().Format(time.RFC3339) + ", as cluster " + m.s.ClusterId})
 }
 
-// writeFirstSnapshot writes the first snapshot of an empty disk, with this node as the only server.
+// writeFirstSnapshot initializes an empty disk with a snapshot in which this node is the only
+// server.
 func (d *offline) writeFirstSnapshot(m *Machine, address string) error {
 	servers := raft.Configuration{Servers: []raft.Server{{ID: serverID(d.node, d.disk), Address: raft.ServerAddress(address), Suffrage: raft.Voter}}}
 	const term = 1
@@ -131,7 +132,8 @@ func StateIn(snapshot []byte) (*pb.State, error) {
 	return m.s, nil
 }
 
-// SecretIn returns a secret of a snapshot as it is encrypted; nil: there is none of the name.
+// SecretIn returns the encrypted value of a secret in a snapshot, or nil if there is no such
+// secret.
 func SecretIn(snapshot []byte, name string) ([]byte, error) {
 	s, err := StateIn(snapshot)
 	return s.GetVault().GetSecrets()[name].GetSealed(), err

@@ -8,13 +8,13 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// maxInterned bounds the lists that common remembers.
+// maxInterned is the maximum number of lists that an interner caches.
 const maxInterned = 1000
 
-// interner remembers lists of ports, so that a million fates with the same ports share one list.
-type interner map[string][]string // by the ports' names, which cannot contain the separator
+// interner deduplicates port lists, so that a million fates with the same ports share one slice.
+type interner map[string][]string // keyed by the joined port names, which cannot contain the separator
 
-// intern replaces values of a new fate by equal values of earlier fates.
+// intern makes a new fate share memory with equal values in earlier fates.
 func (c interner) intern(f *pb.Fate) {
 	f.Pending, f.Delivered = c.list(f.Pending), c.list(f.Delivered)
 	if f.Reason != "" {

@@ -7,9 +7,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// contacts wraps raft's transport and notes the followers' answers, because raft does not
-// tell how far its followers are. Every answer to a heartbeat has the index of the last
-// entry in the follower's log.
+// contacts wraps raft's transport to track followers' responses, because raft does not expose
+// their replication progress. Every heartbeat response includes the index of the last entry in
+// the follower's log.
 type contacts struct {
 	raft.Transport
 	raft.WithPreVote
@@ -20,11 +20,11 @@ type contacts struct {
 	seen map[raft.ServerID]contact
 }
 
-// contact is what a follower's answers tell.
+// contact summarizes a follower's responses.
 type contact struct {
 	last  uint64    // index of the last entry in the follower's log
-	at    time.Time // of the last answer
-	since time.Time // start of the current period without a gap
+	at    time.Time // time of the last response
+	since time.Time // start of the current uninterrupted period of contact
 }
 
 var (
@@ -33,8 +33,8 @@ var (
 	_ raft.WithClose   = (*contacts)(nil)
 )
 
-// contactGap is the silence after which a follower counts as unreachable. Several heartbeats
-// are sent in Timing.Heartbeat.
+// contactGap returns how long a follower may be silent before it is considered unreachable. Raft
+// sends several heartbeats per Timing.Heartbeat.
 func contactGap(t Timing) time.Duration { return max(4*t.Heartbeat, time.Second) }
 
 func newContacts(t raft.Transport, votes raft.WithPreVote, gap time.Duration) *contacts {
@@ -71,8 +71,8 @@ func (c *contacts) known(id raft.ServerID) (f contact, ok bool) {
 	return f, ok && now.Sub(f.at) <= c.gap
 }
 
-// steady returns how long the follower has answered without a gap, and the index of the last
-// entry in its log; both 0 if the follower is unreachable.
+// steady returns how long the follower has been continuously reachable, and the index of the
+// last entry in its log. Both are 0 if the follower is unreachable.
 func (c *contacts) steady(id raft.ServerID) (steady time.Duration, last uint64) {
 	f, ok := c.known(id)
 	if !ok {
@@ -87,7 +87,7 @@ func (c *contacts) answers(id raft.ServerID) bool {
 	return ok
 }
 
-// within reports whether the follower's last answer is at most d old.
+// within reports whether the follower has responded within the last d.
 func (c *contacts) within(id raft.ServerID, d time.Duration) bool {
 	now := c.now()
 	c.mu.Lock()
@@ -96,8 +96,8 @@ func (c *contacts) within(id raft.ServerID, d time.Duration) bool {
 	return ok && now.Sub(f.at) <= d
 }
 
-// Heard reports whether the node has answered this leader within the given time. The leader
-// itself always counts as heard.
+// Heard reports whether the node has responded to this leader within the given duration. It is
+// always true for the leader itself.
 func (l *Ledger) Heard(node string, within time.Duration) bool {
 	if node == l.cfg.Node {
 		return true

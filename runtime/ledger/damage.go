@@ -14,22 +14,23 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// ErrDamaged: the ledger's files on this disk are corrupt. The error's text has the remedy.
+// ErrDamaged means that the ledger's files on this disk are corrupt. The wrapping error explains
+// how to recover.
 var ErrDamaged = errors.New("the ledger on this disk is damaged")
 
-// damaged returns an ErrDamaged about a file in the ledger's own directory.
+// damaged returns an ErrDamaged for a file in the ledger's directory.
 func damaged(file string, cause error) error {
 	if errors.Is(cause, ErrDamaged) {
 		return cause
 	}
 	dir := filepath.Dir(file)
-	return fmt.Errorf("%w: %s: %w. Give this node an empty one (mv %s %s.damaged) and start it: it gets a new copy from the other nodes, if there are any",
+	return fmt.Errorf("%w: %s: %w; move the ledger aside (mv %s %s.damaged) and start the node to fetch a new copy from the other nodes, if there are any",
 		ErrDamaged, file, cause, dir, dir)
 }
 
-// catchCorruption calls do, which uses the file through bbolt, and returns damage as an error. bbolt
-// itself panics on a damaged page, or faults when it reads mapped memory behind the end of
-// the file.
+// catchCorruption calls do, which accesses the file through bbolt, and reports corruption as an
+// error. bbolt itself panics on a corrupt page, and faults when it reads mapped memory past the
+// end of the file.
 func catchCorruption(file string, do func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
@@ -40,14 +41,13 @@ func catchCorruption(file string, do func() error) (err error) {
 	return do()
 }
 
-// startRaft calls start and turns damage into an ErrDamaged. Raft panics if entries are
-// missing between the snapshot and the log, and has a fixed error text if no snapshot is
-// readable.
+// startRaft calls start and reports corruption as ErrDamaged. Raft panics if entries are missing
+// between the snapshot and the log, and returns a fixed error string if no snapshot is readable.
 func (l *Ledger) startRaft(start func() error) error {
 	dir := filepath.Join(l.cfg.DataDir, "raft")
 	err := catchCorruption(filepath.Join(dir, logFile), start)
 	if err != nil && err.Error() == "failed to load any existing snapshots" {
-		return damaged(filepath.Join(dir, "snapshots"), errors.New("none of them can be read"))
+		return damaged(filepath.Join(dir, "snapshots"), errors.New("no snapshot is readable"))
 	}
 	return err
 }
@@ -102,8 +102,8 @@ func checkEntry(bucket string, key, value []byte) error {
 	return decodeEntry(binary.BigEndian.Uint64(key), value, &raft.Log{})
 }
 
-// An entry ends with the CRC-32C of all bytes before: a protobuf tag, whose field earlier
-// versions ignore, and four bytes. Entries of earlier versions have no checksum.
+// An entry ends with the CRC-32C of all preceding bytes, encoded as a protobuf tag and four
+// bytes. Older versions ignore the field, and their entries have no checksum.
 const (
 	sumTag  = 7<<3 | 5 // field 7, 32 bits
 	sumSize = 5
@@ -121,9 +121,9 @@ func decodeEntry(index uint64, b []byte, l *raft.Log) error {
 	case err != nil:
 		return fmt.Errorf("entry %d: %w", index, err)
 	case sum != nil && *sum != crc32.Checksum(b[:len(b)-sumSize], castagnoli):
-		return fmt.Errorf("entry %d: its checksum differs", index)
+		return fmt.Errorf("entry %d: checksum mismatch", index)
 	case l.Index != index:
-		return fmt.Errorf("entry %d: it says that it is %d", index, l.Index)
+		return fmt.Errorf("entry %d: contains index %d", index, l.Index)
 	}
 	return nil
 }

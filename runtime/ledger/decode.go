@@ -16,8 +16,8 @@ import (
 
 var errWire = errors.New("not a protobuf message")
 
-// fieldReader reads the fields of an encoded message one after the other. Memory grows with the
-// bytes read of a field, not with the length that a damaged message may claim.
+// fieldReader streams the fields of an encoded message. Its memory use grows with the bytes
+// actually read, not with the length that a corrupt message may claim.
 type fieldReader struct {
 	in *bufio.Reader
 	at uint64       // number of bytes read
@@ -58,7 +58,7 @@ func (r *fieldReader) length() (end uint64, err error) {
 	return r.at + n, nil
 }
 
-// bytes reads a field with its length. The result is valid until the next call.
+// bytes reads a length-delimited field. The result is valid until the next call.
 func (r *fieldReader) bytes() ([]byte, error) {
 	end, err := r.length()
 	if err != nil {
@@ -70,7 +70,7 @@ func (r *fieldReader) bytes() ([]byte, error) {
 	return r.b.Bytes(), noEOF(err)
 }
 
-// appendField appends a whole field to b, which begins after the field's tag.
+// appendField reads a field whose tag was already consumed, and appends the tag and the field to b.
 func (r *fieldReader) appendField(b []byte, number protowire.Number, kind protowire.Type) ([]byte, error) {
 	b = protowire.AppendTag(b, number, kind)
 	fixed := 0
@@ -98,7 +98,7 @@ func (r *fieldReader) appendField(b []byte, number protowire.Number, kind protow
 	return b, nil
 }
 
-// noEOF marks an end of the input within a field.
+// noEOF converts io.EOF in the middle of a field to io.ErrUnexpectedEOF.
 func noEOF(err error) error {
 	if errors.Is(err, io.EOF) {
 		return io.ErrUnexpectedEOF

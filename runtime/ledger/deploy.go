@@ -6,8 +6,8 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// keptDeployments is how many versions `deployments list` shows and a rollback can choose
-// from.
+// keptDeployments is the number of versions that `deployments list` shows and that are available
+// for rollback.
 const keptDeployments = 20
 
 func (m *Machine) deploy(d *pb.Deploy) error {
@@ -17,7 +17,7 @@ func (m *Machine) deploy(d *pb.Deploy) error {
 	if m.s.Version >= VersionOfRecords && len(d.GetLocations()) > 0 && len(d.GetSources()) == 0 {
 		// The command was encoded before the upgrade. Without sources, every known item
 		// would be forgotten.
-		return fmt.Errorf("deploy version %d, which names no sources: %w", d.GetVersion(), ErrStale)
+		return fmt.Errorf("deploy version %d: command has no sources: %w", d.GetVersion(), ErrStale)
 	}
 	inherited := RecordsFor(m.s, d.GetSources(), d.GetRenamed()) // before the new deployment is appended
 	successions := Successions(m.s, d, inherited)
@@ -30,9 +30,9 @@ func (m *Machine) deploy(d *pb.Deploy) error {
 		m.current().Sources = nil // nodes of earlier versions do not store sources
 	}
 	m.event(&pb.Event{Kind: "deployed", Text: fmt.Sprintf("deployment %d from %s", d.GetVersion(), d.GetName())})
-	// An earlier group may have had the same name, and its late commands may still arrive.
-	// An epoch grows at most once per entry, so the entry's index is above every epoch of
-	// the earlier group.
+	// A removed group may have had the same name, and its delayed commands may still arrive. An
+	// epoch increases at most once per entry, so this entry's index is higher than any epoch of
+	// that group.
 	firstEpoch := m.index
 	if d.GetVersion() == 1 {
 		firstEpoch = 0
@@ -52,8 +52,8 @@ func (m *Machine) deploy(d *pb.Deploy) error {
 			m.s.Holders[location] = group
 		}
 	}
-	// An owned group that the deployment no longer has stays until its owner has stopped
-	// acting and released the group.
+	// An owned group that was removed from the deployment remains until its owner has stopped
+	// acting and released it.
 	for _, name := range sortedKeys(m.s.Groups) {
 		if m.s.Groups[name].Owner == "" {
 			m.forgetRetired(name)
@@ -62,22 +62,22 @@ func (m *Machine) deploy(d *pb.Deploy) error {
 	return nil
 }
 
-// yield notes that a group's owner acts by the newest deployment, so other groups may take
+// yield records that a group's owner has applied the latest deployment, so other groups may take
 // over the locations that the group has lost.
 func (m *Machine) yield(y *pb.Yield) error {
 	g := m.s.Groups[y.GetGroup()]
 	if g == nil || g.Owner == "" || g.Incarnation != y.GetIncarnation() || g.Epoch != y.GetEpoch() {
-		return fmt.Errorf("yield of group %q under epoch %d: %w", y.GetGroup(), y.GetEpoch(), ErrFenced)
+		return fmt.Errorf("yield group %q at epoch %d: %w", y.GetGroup(), y.GetEpoch(), ErrFenced)
 	}
 	if y.GetVersion() != m.version() {
-		return fmt.Errorf("yield of group %q at deployment %d: it is %d: %w", g.Name, y.GetVersion(), m.version(), ErrStale)
+		return fmt.Errorf("yield group %q at deployment %d: current deployment is %d: %w", g.Name, y.GetVersion(), m.version(), ErrStale)
 	}
 	m.transferLocations(g.Name)
 	return nil
 }
 
-// transferLocations gives the locations that the group holds, but no longer has in the
-// deployment, to their new groups.
+// transferLocations hands over the locations that the group still holds but that the deployment
+// assigns to other groups.
 func (m *Machine) transferLocations(group string) {
 	belongs := m.current().GetLocations()
 	for _, location := range sortedKeys(m.s.Holders) {

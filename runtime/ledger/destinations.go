@@ -10,21 +10,21 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// A message is delivered to a destination, and a send port is only the name under which a
-// deployment reaches it. State.ports remembers the first destination of every port name, and a
-// fate records a destination only if it differs from that one. So most fates record none, and
-// fates from before VersionOfDestinations need no migration.
+// A message is delivered to a destination; a send port is only a deployment's name for it.
+// State.ports stores the first destination of every port name, and a fate records a destination
+// only if it is a different one. Most fates therefore record none, and fates from before
+// VersionOfDestinations need no migration.
 
 // Destination is where a deployed send port delivers, with the port names that are needed to
 // recognize earlier deliveries to it. With the zero value, deliveries are compared by port name.
 type Destination struct {
 	ID uint64
-	// FirstOf has the port names whose first destination this was.
+	// FirstOf lists the port names for which this was the first destination.
 	FirstOf []string
-	// Renamed has the names of removed ports whose last destination this was.
+	// Renamed lists the removed ports for which this was the last destination.
 	Renamed []string
-	// SharedWith has the deployed ports with this destination, if there are several. Each sends its
-	// own copy, so the deliveries of one do not count for another.
+	// SharedWith lists the deployed ports with this destination, if there are several. Each
+	// sends its own copy, so one port's deliveries do not count for another.
 	SharedWith []string
 }
 
@@ -67,7 +67,8 @@ func (d Destination) Delivered(port string) *pb.Delivered {
 	return &pb.Delivered{Ports: []string{port}, Destination: d.Recorded(port)}
 }
 
-// Recorded returns the destination that a delivery through a port records: 0 for the port's first.
+// Recorded returns the destination ID to record for a delivery through a port. It is 0 for the
+// port's first destination.
 func (d Destination) Recorded(port string) uint64 {
 	if slices.Contains(d.FirstOf, port) {
 		return 0
@@ -75,7 +76,7 @@ func (d Destination) Recorded(port string) uint64 {
 	return d.ID
 }
 
-// Ports is what a state knows of send ports. It stays valid while the state changes.
+// Ports is a snapshot of the send ports in a state. It remains valid when the state changes.
 type Ports struct {
 	byName     map[string]*pb.Port // a deployment replaces State.ports as a whole
 	secrets    map[string]uint64   // the index of each secret's last change
@@ -146,8 +147,8 @@ func (ports Ports) id(d *pb.Destination) uint64 {
 	return max(hash("destination", nil, numbers...), 1)
 }
 
-// maxRemovedPorts is how many names of removed ports are kept before the fates are searched for
-// the names that are still needed.
+// maxRemovedPorts is how many names of removed ports may accumulate before the fates are scanned
+// to find out which are still needed.
 const maxRemovedPorts = 1000
 
 // assignDestinations records the destinations of a new deployment.
@@ -234,8 +235,8 @@ func addDelivery(f *pb.Fate, port string, destination uint64) {
 	})
 }
 
-// keepDeliveries prepares delivered ports for becoming pending again: it records their deliveries,
-// and drops their progress, which belongs to the earlier destination.
+// keepDeliveries prepares delivered ports to become pending again. It records their deliveries
+// and drops their progress, which applied to the previous destination.
 func keepDeliveries(f *pb.Fate, ports []string) {
 	for _, port := range ports {
 		if !slices.Contains(f.Delivered, port) {

@@ -9,28 +9,28 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// Digest is a hash of a replica's state after the entry at Index. It is equal on all
-// replicas, whether a replica has applied every command or began with a snapshot. The zero
-// Digest has not been computed yet.
+// Digest is a hash of a replica's state after the entry at Index. It is the same on all
+// replicas, whether they applied every command or started from a snapshot. The zero value means
+// that no digest has been computed yet.
 type Digest struct {
 	Index, Sum uint64
 }
 
-// Digest returns the digest that the newest grant with the field count has ordered.
+// Digest returns the digest computed at the latest grant that had Count set.
 func (l *Ledger) Digest() Digest {
 	l.fsm.mu.RLock()
 	defer l.fsm.mu.RUnlock()
 	return l.fsm.machine.Digest()
 }
 
-// Digest returns the digest that the newest grant with the field count has ordered.
+// Digest returns the digest computed at the latest grant that had Count set.
 func (m *Machine) Digest() Digest { return m.digest }
 
-// computeDigest computes the digest: the XOR of the hashes of all parts of the state. The fates'
-// part is updated with every change, because there may be a million fates. Only fields that
-// influence decisions are hashed; texts may differ between versions of Fairlead. The set of
-// hashed fields must not change while a cluster may have nodes of two versions: new fields
-// need a new version of the state machine.
+// computeDigest returns the XOR of the hashes of all parts of the state. The fates' part is
+// maintained incrementally, because there may be a million fates. Only fields that influence
+// decisions are hashed; free-form text may differ between Fairlead versions. The set of hashed
+// fields must stay the same in a mixed-version cluster, so new fields require a new state
+// machine version.
 func (m *Machine) computeDigest() Digest {
 	sum := m.fatesDigest
 	for id, s := range m.s.Sessions {

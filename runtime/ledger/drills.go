@@ -14,7 +14,7 @@ const VersionOfDrills = 5
 const (
 	// MaxDrillSummary is the maximum size of a drill's summary, in bytes.
 	MaxDrillSummary = 1024
-	// maxDrills limits the hosts whose latest drill is kept.
+	// maxDrills is the maximum number of hosts whose latest drill is kept.
 	maxDrills = 10000
 )
 

@@ -10,10 +10,10 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Elect starts an election with this node as candidate, without waiting for the heartbeat
-// time-out. It is for a follower that knows for certain that the leader is dead. Raft's
-// safety is unaffected: a candidate that lacks committed entries is not elected. Elect does
-// nothing on a leader, a non-voter, or a node that must not lead.
+// Elect makes this node start an election without waiting for the heartbeat timeout. Call it on
+// a follower that knows for certain that the leader is dead. Raft's safety is unaffected,
+// because a candidate that lacks committed entries cannot win. Elect does nothing on a leader, a
+// non-voter, or a node that must not lead.
 func (l *Ledger) Elect() error {
 	if l.Leading() || l.fitness.mustNotLead() {
 		return nil
@@ -26,11 +26,11 @@ func (l *Ledger) Elect() error {
 	if i < 0 || !servers[i].Voter {
 		return nil
 	}
-	// The request that a leader sends to its successor (Ongaro, Consensus: Bridging Theory
-	// and Practice, section 3.10).
+	// This is the request that a leader sends to its successor (Ongaro, Consensus: Bridging
+	// Theory and Practice, section 3.10).
 	_, err = l.requestFilter.do(&raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}, raftRPCTimeout)
 	if err != nil {
-		return fmt.Errorf("stand for election: %w", err)
+		return fmt.Errorf("start election: %w", err)
 	}
 	return nil
 }
@@ -41,7 +41,7 @@ type requestFilter struct {
 	raft.Transport
 	raft       atomic.Pointer[raft.Raft] // nil until raft runs
 	unfit      func() bool               // whether this node must not lead
-	heartbeats chan raft.RPC             // heartbeats, at most one of them waiting
+	heartbeats chan raft.RPC             // buffers at most one heartbeat
 	merged     chan raft.RPC
 	done       chan struct{}
 	once       sync.Once
@@ -79,8 +79,8 @@ func (r *requestFilter) merge() {
 // Consumer implements raft.Transport.
 func (r *requestFilter) Consumer() <-chan raft.RPC { return r.merged }
 
-// do sends a request to this node's raft and returns the answer, waiting at most the given
-// time.
+// do sends a request to this node's own raft instance and waits up to the given duration for the
+// response.
 func (r *requestFilter) do(request any, within time.Duration) (any, error) {
 	answer := make(chan raft.RPCResponse, 1)
 	limit := time.NewTimer(within)
@@ -102,7 +102,7 @@ func (r *requestFilter) do(request any, within time.Duration) (any, error) {
 	}
 }
 
-// Close implements raft.WithClose. Raft must have ended or be shutting down.
+// Close implements raft.WithClose. Raft must be stopped or shutting down.
 func (r *requestFilter) Close() error {
 	var err error
 	r.once.Do(func() {

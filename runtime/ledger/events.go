@@ -6,12 +6,12 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// keptEvents bounds each of the two lists of events in the state. Items have a separate
-// list, so that their events never push out the history of ownership.
+// keptEvents is the maximum length of each of the state's two event lists. Item events have
+// their own list, so that they never evict the ownership history.
 const keptEvents = 1000
 
-// event adds an event about the current command. Events are part of the state, so every node
-// shows the same ones, with the same index.
+// event adds an event for the current command. Events are part of the state, so every node shows
+// the same events with the same indexes.
 func (m *Machine) event(e *pb.Event) {
 	e.Index, e.AtMs, e.By = m.index, m.at, m.by
 	m.s.Events = appendBounded(m.s.Events, e, keptEvents)
@@ -30,9 +30,8 @@ func appendBounded[T any](list []T, v T, limit int) []T {
 	return list
 }
 
-// LastEvent returns the index of the newest event about nodes, groups or deployments. While
-// the index stays the same, nothing about them has changed, and a reader can skip the whole
-// state after a commit that only changed fates.
+// LastEvent returns the index of the latest event about nodes, groups or deployments. As long as
+// the index is unchanged, so are they, which lets readers skip commits that only changed fates.
 func LastEvent(s *pb.State) uint64 {
 	if es := s.GetEvents(); len(es) > 0 {
 		return es[len(es)-1].GetIndex()

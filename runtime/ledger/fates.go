@@ -7,21 +7,21 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// fates changes the fates of a batch of items, all or none. It is the fence against former
-// owners: a batch changes nothing unless its epoch is the group's current one, no matter
-// which node sent the batch, or how late.
+// fates applies a batch of fate changes atomically. This is where former owners are fenced: a
+// batch has no effect unless it carries the group's current epoch, regardless of which node sent
+// it or how late it arrives.
 func (m *Machine) fates(b *pb.FateBatch) error {
 	g := m.s.Groups[b.GetGroup()]
 	if g == nil || g.Incarnation != b.GetIncarnation() || g.Epoch != b.GetEpoch() || m.live(b.GetIncarnation()) == nil {
-		return fmt.Errorf("fates of group %q under epoch %d: %w", b.GetGroup(), b.GetEpoch(), ErrFenced)
+		return fmt.Errorf("update fates of group %q at epoch %d: %w", b.GetGroup(), b.GetEpoch(), ErrFenced)
 	}
-	// Compute every change on copies first, so that a refused batch leaves no trace.
+	// Apply the changes to copies first, so that a rejected batch has no effect.
 	type id struct{ location, key string }
 	changed := map[id]*pb.Fate{}
 	var order []id
 	for _, c := range b.GetChanges() {
 		itemID := id{c.GetLocation(), c.GetKey()}
-		// Another group holds the location. This group's owner has not applied the newest
+		// If another group holds the location, this group's owner has not applied the latest
 		// deployment yet.
 		if holder := m.s.Holders[m.locationOf(itemID.location)]; holder != "" && holder != g.Name {
 			return fmt.Errorf("location %q belongs to group %q, not %q: %w", m.locationOf(itemID.location), holder, g.Name, ErrFenced)
@@ -70,8 +70,8 @@ func (m *Machine) fates(b *pb.FateBatch) error {
 	return nil
 }
 
-// withoutNewFields drops the fields that the cluster's version does not have. Replicas would
-// differ if only the nodes that know a field stored it.
+// withoutNewFields drops the fields that the cluster's ledger version does not support. Replicas
+// would diverge if only the nodes that know a field stored it.
 func (m *Machine) withoutNewFields(now *pb.Fate, c *pb.FateChange) *pb.FateChange {
 	c = m.withoutDestinations(c)
 	i, s := c.GetIntend(), c.GetSuspend()
@@ -97,7 +97,7 @@ func (m *Machine) withoutNewFields(now *pb.Fate, c *pb.FateChange) *pb.FateChang
 func (m *Machine) setFate(location, key string, f *pb.Fate) {
 	l := m.s.Locations[location]
 	was := l.GetFates()[key]
-	if f != nil && f != was { // others may read an old fate
+	if f != nil && f != was { // an existing fate may have concurrent readers
 		m.interner.intern(f)
 	}
 	m.fatesDigest ^= hashFate(location, key, was) ^ hashFate(location, key, f)
@@ -122,9 +122,9 @@ func (m *Machine) setFate(location, key string, f *pb.Fate) {
 	l.Fates[key] = f
 }
 
-// orderItems resumes or discards suspended items by an operator's order. The command carries
-// no epoch: it only changes suspended items, which no owner works on, and the owner learns
-// of the change from its replica.
+// orderItems resumes or discards suspended items on an operator's command. The command carries
+// no epoch: it only changes suspended items, which no owner is working on, and the owner sees
+// the change in its replica.
 func (m *Machine) orderItems(o *pb.OrderItems) error {
 	kind, text := "items-resumed", "tried again, by order"
 	switch o.GetOrder() {
@@ -135,7 +135,7 @@ func (m *Machine) orderItems(o *pb.OrderItems) error {
 	case pb.OrderItems_DISCARD:
 		kind, text = "items-discarded", "discarded, by order"
 	default:
-		return fmt.Errorf("%w: order %v about items", ErrUnknown, o.GetOrder())
+		return fmt.Errorf("%w: item command %v", ErrUnknown, o.GetOrder())
 	}
 	text = cmp.Or(o.GetReason(), text)
 	perLocation, destinations := map[string][]string{}, PortsOf(m.s).Destinations()
@@ -166,10 +166,10 @@ func (m *Machine) orderItems(o *pb.OrderItems) error {
 	return nil
 }
 
-// fateAfterCommand returns an item's fate after an order, and whether the order applies to the
-// item. Items of a location's former source can only be discarded, even if they were under
-// way, because no owner reads that source. The record remembers discarded items for as long
-// as a rollback can bring the source back.
+// fateAfterCommand returns an item's fate after an operator's command, and whether the command
+// applies to the item. Items from a location's former source, including those in flight, can
+// only be discarded, because no owner reads that source. The record remembers discarded items
+// for as long as a rollback can bring the source back.
 func (m *Machine) fateAfterCommand(now *pb.Fate, o *pb.OrderItems, former bool) (next *pb.Fate, ok bool) {
 	open := now.GetState() == pb.Fate_SUSPENDED || former && now.GetState() == pb.Fate_INTENDED
 	switch discard := o.GetOrder() == pb.OrderItems_DISCARD; {

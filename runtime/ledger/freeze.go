@@ -11,16 +11,16 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// frozen preserves the state at one moment while the machine goes on. Collecting a million
-// fates at once would delay the next command, which may renew a lease. So the fates are
-// collected in small parts, and the machine notes the old value of each fate that it changes
-// meanwhile.
+// frozen is a point-in-time view of the state, kept while the machine continues to apply
+// commands. Collecting a million fates in one pass would delay the next command, which may be a
+// lease renewal. The fates are therefore collected in small batches, and the machine saves the
+// old value of each fate that it changes in the meantime.
 type frozen struct {
 	// rest is a copy of everything but the fates.
 	rest *pb.State
-	// locations share the current fates; before has the old values of the changed ones, nil
-	// for an item that was unknown. Fates are never modified in place, so sharing them is
-	// safe.
+	// locations shares the live fates. before holds the old values of the fates that have
+	// changed, with nil for an item that was unknown. Sharing is safe because fates are never
+	// modified in place.
 	locations map[string]*pb.Location
 	before    map[item]*pb.Fate
 }
@@ -28,14 +28,14 @@ type frozen struct {
 // item identifies a fate by its record's key and its own key.
 type item struct{ record, key string }
 
-// stateCopy is an immutable copy of the state. The fates are in lists, because maps take more
-// memory.
+// stateCopy is an immutable copy of the state. It stores fates in slices, which use less memory
+// than maps.
 type stateCopy struct {
 	rest  *pb.State // without locations
 	fates []recordFates
 }
 
-// recordFates has the fates of one record.
+// recordFates holds the fates of one record.
 type recordFates struct {
 	record string
 	fates  []keyedFate
@@ -46,7 +46,7 @@ type keyedFate struct {
 	fate *pb.Fate
 }
 
-// withoutFates returns the state without its locations. The parts are shared.
+// withoutFates returns a shallow copy of the state without its locations.
 func withoutFates(s *pb.State) *pb.State {
 	rest := &pb.State{}
 	s.ProtoReflect().Range(func(field protoreflect.FieldDescriptor, v protoreflect.Value) bool {
@@ -58,7 +58,7 @@ func withoutFates(s *pb.State) *pb.State {
 	return rest
 }
 
-// freeze starts to preserve the current state. Only one frozen state exists at a time.
+// freeze returns a point-in-time view of the current state. Only one can exist at a time.
 func (m *Machine) freeze() *frozen {
 	rest := withoutFates(m.s)
 	deployments := slices.Clone(rest.Deployments) // never modified in place either
@@ -69,7 +69,7 @@ func (m *Machine) freeze() *frozen {
 	return m.frozen
 }
 
-// saveOld preserves a fate's old value. It is called before the fate changes.
+// saveOld saves a fate's old value. It must be called before the fate changes.
 func (f *frozen) saveOld(record, key string, was *pb.Fate) {
 	if f == nil {
 		return
@@ -79,12 +79,12 @@ func (f *frozen) saveOld(record, key string, was *pb.Fate) {
 	}
 }
 
-// fatesPerBatch is how many fates are collected without a pause, which takes a fraction of a
+// fatesPerBatch is the number of fates collected between pauses. A batch takes a fraction of a
 // millisecond.
 const fatesPerBatch = 1000
 
-// copyState returns the frozen state. It calls pause between parts, in which the machine may
-// apply commands; the machine must not change in between. The result needs finish.
+// copyState returns the frozen state. It calls pause between batches, and the machine may change
+// only during those calls. The caller must call finish before using the result.
 func (f *frozen) copyState(pause func()) (c *stateCopy, finish func()) {
 	c = &stateCopy{rest: f.rest}
 	collected := 0
@@ -104,8 +104,8 @@ func (f *frozen) copyState(pause func()) (c *stateCopy, finish func()) {
 	return c, func() { c.finish(before) }
 }
 
-// finish gives the fates that have changed since the freezing their old values, and sorts all,
-// so that equal states are equally encoded. The machine may apply commands meanwhile.
+// finish restores the old values of the fates that changed after the freeze, and sorts all fates
+// so that equal states have the same encoding. The machine may apply commands concurrently.
 func (c *stateCopy) finish(before map[item]*pb.Fate) {
 	changed := map[string][]keyedFate{}
 	for at, was := range before {
@@ -128,7 +128,7 @@ func (c *stateCopy) finish(before map[item]*pb.Fate) {
 	slices.SortFunc(c.fates, func(a, b recordFates) int { return strings.Compare(a.record, b.record) })
 }
 
-// copyOf returns a copy of a state that does not change during the call.
+// copyOf returns a copy of a state. The state must not change during the call.
 func copyOf(s *pb.State) *stateCopy {
 	f := &frozen{rest: withoutFates(s), locations: s.GetLocations()}
 	c, finish := f.copyState(func() {})

@@ -15,13 +15,13 @@ import (
 // state. Raft calls its methods from one goroutine.
 type fsm struct {
 	applied func(index uint64, c *pb.Command, err error)
-	// announce tells the followers of a commit; see announce.go. It may be nil.
+	// announce notifies the followers of a commit (see announce.go). It may be nil.
 	announce func(committedEntry)
 
 	mu      sync.RWMutex
 	machine *Machine
-	// batches grows when a batch of entries begins and when it has been applied: it is odd
-	// in between.
+	// batches is incremented before and after each batch of entries, so it is odd while a batch
+	// is being applied.
 	batches atomic.Uint64
 
 	subsMu sync.Mutex
@@ -60,7 +60,7 @@ func (f *fsm) ApplyBatch(logs []*raft.Log) []any {
 func (f *fsm) applyOne(l *raft.Log) error {
 	c, err := Decode(l.Data)
 	if err != nil {
-		// Every node refuses the entry alike, so the replicas stay equal.
+		// Every node rejects the entry in the same way, so the replicas stay identical.
 		return fmt.Errorf("entry %d: %w", l.Index, err)
 	}
 	f.mu.Lock()
@@ -85,7 +85,7 @@ func (f *fsm) notify() {
 	for sub := range f.subs {
 		select {
 		case sub <- struct{}{}:
-		default: // a signal is waiting already
+		default: // a signal is already pending
 		}
 	}
 }
@@ -102,8 +102,8 @@ func (f *fsm) changes() (<-chan struct{}, func()) {
 	}
 }
 
-// Snapshot implements raft.FSM. Raft encodes the state while further entries are applied,
-// because these may renew leases.
+// Snapshot implements raft.FSM. Raft encodes the state concurrently with applying new entries,
+// which may be lease renewals and must not wait.
 func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -10,17 +10,17 @@ import (
 // Causes of a change of owner.
 const (
 	causeDeath   = "death"   // certified by the node's guardian or lock
-	causeLease   = "lease"   // the lease ran out
+	causeLease   = "lease"   // the lease expired
 	causeFailure = "failure" // the group's hosts failed on their node
-	causeLeave   = "leave"   // the node stops
+	causeLeave   = "leave"   // the node is shutting down
 )
 
-// keptFailures bounds the failures that a group's failover policy can count.
+// keptFailures is the maximum number of failures that a group's failover policy can count.
 const keptFailures = 64
 
-// changeOwner gives the group to its next owner under a new epoch, or leaves it unowned if
-// the next owner's incarnation has ended meanwhile. until is the last time at which the
-// former owner may have acted, by the wall clock of the command's proposer.
+// changeOwner assigns the group to its next owner under a new epoch, or leaves it unowned if
+// that owner's incarnation has ended in the meantime. until is the latest time at which the
+// previous owner may have acted, according to the proposer's wall clock.
 func (m *Machine) changeOwner(g *pb.Group, next *pb.Placement, cause string, until int64) {
 	from := g.Owner
 	if from != "" {
@@ -48,8 +48,7 @@ func (m *Machine) changeOwner(g *pb.Group, next *pb.Placement, cause string, unt
 	m.event(e)
 }
 
-// assign gives owners to the groups that are still unowned under the epoch that the leader
-// saw.
+// assign assigns the groups that are still unowned and still at the epoch that the leader saw.
 func (m *Machine) assign(a *pb.Assign) error {
 	done := 0
 	for _, p := range a.GetPlacements() {
@@ -58,7 +57,7 @@ func (m *Machine) assign(a *pb.Assign) error {
 			continue
 		}
 		if m.live(p.GetIncarnation()).GetNode() != p.GetNode() || p.GetNode() == "" {
-			continue // changeOwner would leave the group unowned, under a needless new epoch
+			continue // changeOwner would leave the group unowned and waste an epoch
 		}
 		cause := g.LastCause // the cause of the loss is the cause of the takeover
 		if cause == "" {
@@ -68,7 +67,7 @@ func (m *Machine) assign(a *pb.Assign) error {
 		done++
 	}
 	if done == 0 {
-		return fmt.Errorf("assign: no group is as it was: %w", ErrStale)
+		return fmt.Errorf("assign: all groups have changed in the meantime: %w", ErrStale)
 	}
 	return nil
 }
@@ -90,7 +89,7 @@ func (m *Machine) release(r *pb.Release) error {
 	g := m.s.Groups[r.GetGroup()]
 	// An empty incarnation must not match that of an unowned group.
 	if g == nil || g.Owner == "" || g.Incarnation != r.GetIncarnation() || g.Epoch != r.GetEpoch() {
-		return fmt.Errorf("release group %q under epoch %d: %w", r.GetGroup(), r.GetEpoch(), ErrFenced)
+		return fmt.Errorf("release group %q at epoch %d: %w", r.GetGroup(), r.GetEpoch(), ErrFenced)
 	}
 	next := r.GetNext()
 	if next == nil {
@@ -116,7 +115,7 @@ func (m *Machine) release(r *pb.Release) error {
 	return nil
 }
 
-// forgetRetired removes an unowned group that the deployment no longer has. An unowned group
+// forgetRetired removes an unowned group that is no longer in the deployment. An unowned group
 // holds no locations.
 func (m *Machine) forgetRetired(group string) {
 	if m.s.Groups[group].GetOwner() == "" {
@@ -127,7 +126,7 @@ func (m *Machine) forgetRetired(group string) {
 	}
 }
 
-// retired reports whether the newest deployment lacks the group.
+// retired reports whether the group is missing from the latest deployment.
 func (m *Machine) retired(group string) bool {
 	return !slices.Contains(m.current().GetGroups(), group)
 }

@@ -14,23 +14,23 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Raft's requests name neither their receiver nor their cluster, and a follower accepts
-// entries from any sender with a later term. So each raft connection begins with a handshake
-// that names both, and a receiver that is not meant, or belongs to another cluster, closes
-// the connection. Without the handshake, a leader would take a node that returns with a new
-// disk for the former server, and nodes of a cluster that Recover has replaced could
-// overwrite the recovered ledger.
+// Raft's requests identify neither their recipient nor their cluster, and a follower accepts
+// entries from any sender with a higher term. Each raft connection therefore starts with a
+// handshake that identifies both. A node closes the connection if it is not the intended
+// recipient or belongs to another cluster. Without the handshake, a leader would mistake a node
+// that returns with a new disk for the old server, and nodes of a cluster that Recover has
+// replaced could overwrite the recovered ledger.
 
 // handshake is the caller's first message. An ID that the caller does not know is empty.
 type handshake struct{ cluster, from, to string }
 
-// maxHandshake bounds the handshake, in bytes.
+// maxHandshake is the maximum size of a handshake, in bytes.
 const maxHandshake = 1024
 
 func (h handshake) encode() ([]byte, error) {
 	text := strings.Join([]string{h.cluster, h.from, h.to}, "\n")
 	if len(text) > maxHandshake {
-		return nil, fmt.Errorf("handshake of %d bytes, of %d at most", len(text), maxHandshake)
+		return nil, fmt.Errorf("handshake is %d bytes long; the limit is %d", len(text), maxHandshake)
 	}
 	return append(binary.BigEndian.AppendUint16(nil, uint16(len(text))), text...), nil
 }
@@ -42,7 +42,7 @@ func readHandshake(r io.Reader) (handshake, error) {
 	}
 	n := int(binary.BigEndian.Uint16(size[:]))
 	if n > maxHandshake {
-		return handshake{}, fmt.Errorf("handshake of %d bytes, of %d at most", n, maxHandshake)
+		return handshake{}, fmt.Errorf("handshake is %d bytes long; the limit is %d", n, maxHandshake)
 	}
 	text := make([]byte, n)
 	if _, err := io.ReadFull(r, text); err != nil {
@@ -50,13 +50,13 @@ func readHandshake(r io.Reader) (handshake, error) {
 	}
 	part := strings.Split(string(text), "\n")
 	if len(part) != 3 {
-		return handshake{}, errors.New("handshake that cannot be read")
+		return handshake{}, errors.New("malformed handshake")
 	}
 	return handshake{part[0], part[1], part[2]}, nil
 }
 
-// networkTransport is raft's transport over the network. It addresses servers by address and
-// ID, as address#ID, so that the handshake can name the receiver.
+// networkTransport is raft's network transport. It addresses servers as address#ID, so that the
+// handshake can identify the recipient.
 type networkTransport struct {
 	*raft.NetworkTransport
 	// address returns a node's current address, or "".
@@ -128,7 +128,7 @@ func (n *networkTransport) TimeoutNow(id raft.ServerID, at raft.ServerAddress, a
 type handshakeLayer struct {
 	raft.StreamLayer
 	identity *identity
-	buffer   int // limit of the bytes in transit on one connection
+	buffer   int // maximum bytes in flight per connection
 }
 
 // Dial implements raft.StreamLayer.
@@ -155,8 +155,8 @@ func (g *handshakeLayer) Dial(target raft.ServerAddress, timeout time.Duration) 
 	return newProgressConn(conn, g.buffer), nil
 }
 
-// Accept implements raft.StreamLayer. It does not wait for the handshake: the first Read
-// does, in the connection's own goroutine.
+// Accept implements raft.StreamLayer. The handshake is deferred to the first Read, which runs in
+// the connection's own goroutine.
 func (g *handshakeLayer) Accept() (net.Conn, error) {
 	conn, err := g.StreamLayer.Accept()
 	if err != nil {
@@ -172,8 +172,8 @@ type acceptedConn struct {
 	once     sync.Once
 	caller   handshake
 	err      error
-	// midRequest: bytes were read since the last answer. Raft reads a request and answers
-	// before it reads the next one.
+	// midRequest is set if bytes were read since the last response. Raft responds to each
+	// request before it reads the next one.
 	midRequest bool
 }
 
@@ -190,13 +190,13 @@ func (c *acceptedConn) Read(b []byte) (int, error) {
 	if c.err != nil {
 		return 0, c.err
 	}
-	// Check every time: this node may have learnt its cluster's ID since the last Read.
+	// Check on every call: this node may have learned its cluster ID since the last Read.
 	if why := c.refusalReason(); why != "" {
 		c.identity.refuse(c.caller, why)
 		return 0, io.EOF
 	}
-	// Raft does nothing else while it reads a snapshot, so a leader that stops in the middle
-	// must not keep this node from electing another one.
+	// Raft blocks while it receives a snapshot. A leader that stalls midway must not prevent
+	// this node from electing a new one.
 	var until time.Time
 	if c.midRequest {
 		until = time.Now().Add(idleLimit)
@@ -213,9 +213,9 @@ func (c *acceptedConn) refusalReason() string {
 	mine := c.identity.get()
 	switch {
 	case c.caller.to != string(c.identity.self):
-		return "they are meant for a server that this node no longer is, or never was: its disk has been replaced, or two nodes have the same name"
+		return "the requests are addressed to a different disk ID: this node's disk was replaced, or two nodes have the same name"
 	case c.caller.cluster != "" && mine != "" && c.caller.cluster != mine:
-		return "it belongs to another cluster of the same name (" + c.caller.cluster + ", this one is " + mine + "): give one of them another cluster.name, or give that node an empty folder for the ledger (in its data directory, mv raft raft.lost), so that it joins this cluster"
+		return "it belongs to another cluster with the same name (" + c.caller.cluster + "; this cluster is " + mine + "): change cluster.name in one of the clusters, or reset that node's ledger (run `mv raft raft.lost` in its data directory) so that it joins this cluster"
 	}
 	return ""
 }

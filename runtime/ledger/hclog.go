@@ -10,8 +10,8 @@ import (
 	"github.com/fairlead-io/fairlead/internal/logs"
 )
 
-// peerErrorPrefixes begin raft's errors about peers: raft repeats several times a second that one is
-// unreachable, which membership reports once.
+// peerErrorPrefixes match raft's errors about peers. Raft logs an unreachable peer several times
+// per second, and package membership already reports it once.
 var peerErrorPrefixes = []string{"failed to appendEntries", "failed to heartbeat", "failed to pipeline", "failed to make request", "peer has newer term", "failed to transfer leadership"}
 
 // newHCLog returns a logger for raft that writes to the node's log. Most of raft's messages

@@ -7,13 +7,14 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// After a backup was restored nobody knows what was delivered since it was made. An item that the
-// restored ledger does not know may be new, or may have been delivered and is still at its source,
-// because the source keeps its items or had yet to remove this one. So every location is held,
-// and takes nothing until somebody says which it is. What is deployed while a location is
-// still held may have been deployed after the backup, too, and is held as well.
+// After a restore, the ledger does not know what was delivered since the backup. An unknown item
+// may be new, or it may have been delivered and still be at its source, because the source keeps
+// its items or had not yet removed this one. Every location is therefore put on hold and picks
+// up nothing until an operator decides which is the case. A location that is deployed while
+// another is still on hold is put on hold too, because it may also have been deployed after the
+// backup.
 
-// hold holds a record since a backup; 0: it does not.
+// hold puts a record on hold because of the backup taken at backupMs. It does nothing if that is 0.
 func (m *Machine) hold(record string, backupMs int64) {
 	if backupMs == 0 {
 		return
@@ -24,25 +25,26 @@ func (m *Machine) hold(record string, backupMs int64) {
 	m.s.Held[record] = &pb.Hold{BackupMs: backupMs}
 }
 
-// heldSince is the time of the backup for which a deployed location is held; 0: none is.
+// heldSince returns the time of the backup that put a deployed location on hold, or 0 if there
+// is no such location.
 func (m *Machine) heldSince() int64 {
 	for record, h := range m.s.Held {
 		if r := m.s.Records[record]; r != nil && h.GetBackupMs() != 0 && r.Deployment+1 >= newestVersion(m.s) {
-			return h.GetBackupMs() // the same for all of them
+			return h.GetBackupMs() // the same for all holds
 		}
 	}
 	return 0
 }
 
-// holdAll holds every location that the state knows.
+// holdAll puts every known location on hold.
 func (m *Machine) holdAll(backupMs int64) {
 	for record := range m.s.Records {
 		m.hold(record, backupMs)
 	}
 }
 
-// releaseLocation lets a held location go on. If what is at its source counts as delivered, its
-// owner notes that first.
+// releaseLocation ends a location's hold. If the items at its source are to be treated as
+// delivered, the hold lasts until the owner has recorded them.
 func (m *Machine) releaseLocation(o *pb.ReleaseLocation) error {
 	if o.GetRecord() != "" {
 		if h := m.s.Held[o.GetRecord()]; !h.GetDelivered() {
@@ -55,7 +57,7 @@ func (m *Machine) releaseLocation(o *pb.ReleaseLocation) error {
 	record := RecordOf(m.s, o.GetLocation())
 	h := m.s.Held[record]
 	if h == nil {
-		return fmt.Errorf("location %s is not held: %w", o.GetLocation(), ErrUnknown)
+		return fmt.Errorf("location %s is not on hold: %w", o.GetLocation(), ErrUnknown)
 	}
 	text := "what is not known at its source is new, by order"
 	if o.GetDelivered() {
@@ -68,18 +70,18 @@ func (m *Machine) releaseLocation(o *pb.ReleaseLocation) error {
 	return nil
 }
 
-// HeldText says why a location is held, and what ends that.
+// HeldText explains why a location is on hold and how to release it.
 func HeldText(location string, h *pb.Hold) string {
 	if h == nil {
 		return ""
 	}
 	at := time.UnixMilli(h.GetBackupMs()).UTC().Format(time.RFC3339)
 	if h.GetDelivered() {
-		return "what its source has is being noted as delivered; a source that lists nothing, such as a queue, needs `fairlead location release " + location + " --as new`"
+		return "the items at its source are being marked as delivered; if the source cannot be listed, such as a queue, run `fairlead location release " + location + " --as new`"
 	}
 	if h.GetBackupMs() == 0 {
 		return "a deployment changed how its items are identified, so delivered items look new: `fairlead location release " + location +
 			" --as delivered` treats everything at the source as delivered, `--as new` sends it, and a rollback ends the hold"
 	}
-	return "the ledger is from the backup of " + at + ", and what is at the source may have been delivered since: `fairlead location release " + location + " --as new` sends it, `--as delivered` does not"
+	return "the ledger was restored from the backup of " + at + ", so items at the source may already have been delivered: `fairlead location release " + location + " --as new` sends them, `--as delivered` skips them"
 }

@@ -22,26 +22,26 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// clusterKey stores the cluster's ID next to the votes. The state has the ID too, but after
-// a restart only once a leader is found.
+// clusterKey is the key of the cluster ID in raft's stable store. The state also contains the
+// ID, but after a restart it may be unavailable until there is a leader.
 var clusterKey = []byte("ClusterID")
 
-// successorKey stores the ID of the recovered cluster that has replaced this disk's cluster.
+// successorKey is the key of the ID of the recovered cluster that replaced this disk's cluster.
 var successorKey = []byte("Successor")
 
-// diskKey stores the disk's name in the log.
+// diskKey is the key of the disk ID in the log file.
 var diskKey = []byte("Disk")
 
-// diskFile stores the disk's name in the ledger's own directory, so that both are lost
-// together.
+// diskFile holds the disk ID. It is in the ledger's directory, so that the ID is lost together
+// with the ledger.
 const diskFile = "disk"
 
-// DiskID returns the name of the disk that holds the ledger in the data directory (see
-// Config.Disk), and names a new disk. The name is stored in a file and in the log, because
-// raft's votes are in the log: a log without entries, votes and name has forgotten its
-// votes, so it gets a new name even if the file still exists. A directory from before disk
-// names has none and keeps working without. The node's gossip metadata and Config.Disk must
-// have the same name.
+// DiskID returns the ID of the disk that holds the ledger in the data directory (see
+// Config.Disk), generating one for a new disk. The ID is stored both in its own file and in the
+// log, because the log holds raft's votes. A log with no entries, votes or ID has lost its
+// votes, so it gets a new ID even if the file still exists. A directory that predates disk IDs
+// has none and keeps working without one. The node's gossip metadata and Config.Disk must use
+// the same ID.
 func DiskID(dataDir string) (string, error) {
 	dir := filepath.Join(dataDir, "raft")
 	path, log := filepath.Join(dir, diskFile), filepath.Join(dir, logFile)
@@ -53,7 +53,7 @@ func DiskID(dataDir string) (string, error) {
 	case readErr != nil && inLog == "":
 		return "", readErr
 	case inLog != "" && id != "" && inLog != id:
-		return "", damaged(log, fmt.Errorf("it belongs to disk %s, %s names %s", inLog, path, id))
+		return "", damaged(log, fmt.Errorf("the log belongs to disk %s, but %s contains disk ID %s", inLog, path, id))
 	case inLog != "" && id != "":
 		return id, nil
 	case inLog != "":
@@ -65,31 +65,31 @@ func DiskID(dataDir string) (string, error) {
 	case id == "":
 		return "", nil
 	}
-	// Write the file first: a named log keeps its name.
+	// Write the file first: once the log has an ID, that ID is final.
 	if err := errors.Join(writeDiskID(dir, id), setLogDiskID(log, id)); err != nil {
-		return "", fmt.Errorf("name the ledger's disk: %w", err)
+		return "", fmt.Errorf("store the ledger's disk ID: %w", err)
 	}
 	return id, nil
 }
 
-// readDiskID returns the name in the file, or "" without a file.
+// readDiskID returns the ID in the file, or "" if the file does not exist.
 func readDiskID(path string) (string, error) {
 	data, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", nil
 	}
 	if err != nil {
-		return "", fmt.Errorf("name of the ledger's disk: %w", err)
+		return "", fmt.Errorf("read the ledger's disk ID: %w", err)
 	}
 	id := strings.TrimSpace(string(data))
 	if _, err := hex.DecodeString(id); err != nil || id == "" {
-		return "", damaged(path, errors.New("it holds no name"))
+		return "", damaged(path, errors.New("the file contains no valid disk ID"))
 	}
 	return id, nil
 }
 
-// logDisk returns the disk's name in the log, if any, and whether the log is blank: it has
-// neither entries nor settings.
+// logDisk returns the disk ID stored in the log, if any, and whether the log is blank, meaning
+// that it has neither entries nor settings.
 func logDisk(path string) (id string, blank bool, err error) {
 	blank = true
 	err = readLog(path, func(tx *bbolt.Tx) error {
@@ -118,7 +118,7 @@ func setLogDiskID(path, id string) error {
 	return errors.Join(s.Set(diskKey, []byte(id)), s.close())
 }
 
-// writeDiskID stores the name durably before raft votes under it.
+// writeDiskID stores the ID durably. That must happen before raft votes under the ID.
 func writeDiskID(dir, id string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
@@ -133,23 +133,23 @@ type identity struct {
 
 	mu      sync.Mutex
 	cluster string
-	refused map[string]bool // refusals that were logged already
+	refused map[string]bool // rejections that were already logged
 }
 
 func newIdentity(cfg Config) *identity {
 	return &identity{self: serverID(cfg.Node, cfg.Disk), log: cfg.Log, refused: map[string]bool{}}
 }
 
-// load reads the stored cluster ID. It fails if another cluster has replaced this disk's
-// one.
+// load reads the stored cluster ID. It fails if a recovered cluster has replaced this disk's
+// cluster.
 func (i *identity) load(store raft.StableStore) error {
 	id, err := stored(store, clusterKey)
 	if err != nil {
-		return fmt.Errorf("cluster's ID: %w", err)
+		return fmt.Errorf("read the cluster ID: %w", err)
 	}
 	successor, err := stored(store, successorKey)
 	if err != nil {
-		return fmt.Errorf("cluster's successor: %w", err)
+		return fmt.Errorf("read the successor cluster's ID: %w", err)
 	}
 	if successor != "" {
 		return clusterReplacedError(id, successor)
@@ -166,19 +166,20 @@ func stored(store raft.StableStore, key []byte) (string, error) {
 	return string(v), nil
 }
 
-// ErrClusterReplaced: this disk's cluster was given up and recovered from another disk. Entries that
-// only this disk has are lost. The node can join the recovered cluster with an empty folder for the
-// ledger.
-var ErrClusterReplaced = errors.New("this node's cluster was given up with `fairlead cluster recover`, and goes on elsewhere")
+// ErrClusterReplaced means that this disk's cluster was abandoned and recovered from another
+// disk. Entries that exist only on this disk are lost. The node can join the recovered cluster
+// after its ledger directory has been moved aside.
+var ErrClusterReplaced = errors.New("this node's cluster was replaced by `fairlead cluster recover` on another node")
 
 func clusterReplacedError(id, successor string) error {
-	return fmt.Errorf("%w (%s, this disk belongs to %s): stop this node, give it an empty folder for the ledger (in its data directory, mv raft raft.lost), and start it: it joins that one", ErrClusterReplaced, successor, id)
+	return fmt.Errorf("%w (new cluster %s; this disk belongs to %s): to join the new cluster, stop this node, run `mv raft raft.lost` in its data directory, and start it again", ErrClusterReplaced, successor, id)
 }
 
-// A cluster's ID is the UUID of its founding. A recovery appends its number and a random
-// tag, which distinguishes two recoveries of the same cluster: UUID.1-0a1b2c3d.
+// successorID returns a new ID for a recovered cluster.
 //
-// successorID returns a new ID for the recovered cluster.
+// A cluster's ID is the UUID generated when it was created. A recovery appends a generation
+// number and a random tag, which distinguishes two recoveries of the same cluster:
+// UUID.1-0a1b2c3d.
 
 func successorID(id string) string {
 	base, generation := lineage(id)
@@ -200,24 +201,24 @@ func lineage(id string) (base string, generation int) {
 	return base, generation
 }
 
-// Succeeds reports whether cluster was recovered from other, or from a recovery of it. The
-// other cluster must not continue then.
+// Succeeds reports whether cluster was recovered from other, directly or indirectly. If so,
+// other must shut down.
 func Succeeds(cluster, other string) bool {
 	base, generation := lineage(cluster)
 	former, before := lineage(other)
 	return base != "" && base == former && generation > before
 }
 
-// GiveUp notes that the successor has replaced this node's cluster, so that this disk is not
-// opened again. It returns the ErrGivenUp to end the node with, or nil if successor is no
-// successor.
+// GiveUp records that successor has replaced this node's cluster, so that this disk is never
+// opened again. It returns the ErrClusterReplaced with which the node should exit, or nil if
+// successor does not succeed this cluster.
 func (l *Ledger) GiveUp(successor string) error {
 	mine := l.ClusterID()
 	if !Succeeds(successor, mine) {
 		return nil
 	}
 	if err := l.cfg.Votes.Set(successorKey, []byte(successor)); err != nil {
-		return errors.Join(clusterReplacedError(mine, successor), fmt.Errorf("note it: %w", err))
+		return errors.Join(clusterReplacedError(mine, successor), fmt.Errorf("store the successor cluster's ID: %w", err))
 	}
 	return clusterReplacedError(mine, successor)
 }
@@ -234,8 +235,7 @@ func (i *identity) get() string {
 	return i.cluster
 }
 
-// refuse logs, once for each peer and reason, why this node rejects the peer's raft
-// connection.
+// refuse logs why this node rejects a peer's raft connection, once per peer and reason.
 func (i *identity) refuse(h handshake, why string) {
 	key := h.from + " " + why
 	i.mu.Lock()
@@ -244,7 +244,7 @@ func (i *identity) refuse(h handshake, why string) {
 	i.mu.Unlock()
 	if !logged {
 		from, _ := splitID(raft.ServerID(h.from))
-		i.log.Error("ledger: a node's messages are refused", "node", from, "reason", why)
+		i.log.Error("rejecting raft connections from a node", "node", from, "reason", why)
 	}
 }
 
@@ -254,8 +254,8 @@ func (l *Ledger) self() raft.ServerID { return l.identity.self }
 // first leader creates the ID, and Recover replaces it.
 func (l *Ledger) ClusterID() string { return l.identity.get() }
 
-// Founded waits until this replica knows the cluster's ID, and returns the part of the ID
-// that stays the same across recoveries.
+// Founded waits until this replica knows the cluster ID, and returns the part of the ID that
+// survives recoveries.
 func (l *Ledger) Founded(ctx context.Context) (string, error) {
 	changes, stop := l.Changes()
 	defer stop()
@@ -275,7 +275,7 @@ func (l *Ledger) Founded(ctx context.Context) (string, error) {
 	}
 }
 
-// persistClusterID stores the cluster's ID as soon as the state has it.
+// persistClusterID writes the cluster ID to the stable store once the state contains it.
 func (l *Ledger) persistClusterID() {
 	var id string
 	l.View(func(s *pb.State) { id = s.GetClusterId() })
@@ -283,7 +283,7 @@ func (l *Ledger) persistClusterID() {
 		return
 	}
 	if err := l.cfg.Votes.Set(clusterKey, []byte(id)); err != nil {
-		l.log.Warn("the cluster's ID is not stored yet; it is tried again", "error", err)
+		l.log.Warn("cannot store the cluster ID; retrying", "error", err)
 		return
 	}
 	l.identity.set(id)

@@ -20,15 +20,15 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// Timing holds raft's times, which the cluster's profile sets.
+// Timing holds raft's timeouts, which come from the cluster's profile.
 type Timing struct {
-	// Heartbeat is how long a follower waits for a sign of its leader before an election,
-	// Election how long a candidate waits for votes.
+	// Heartbeat is how long a follower waits to hear from its leader before starting an
+	// election. Election is how long a candidate waits for votes.
 	Heartbeat, Election time.Duration
-	// LeaderLease is how long a leader acts without answers from a majority; at most
-	// Heartbeat.
+	// LeaderLease is how long a leader stays in office without responses from a majority. It
+	// must not exceed Heartbeat.
 	LeaderLease time.Duration
-	// Commit is the longest time until followers learn which entries are committed.
+	// Commit is the maximum delay before followers learn which entries are committed.
 	Commit time.Duration
 }
 
@@ -36,12 +36,12 @@ type Timing struct {
 type Config struct {
 	// Node is this node's name.
 	Node string
-	// Disk distinguishes this node's disk from all others that the node has ever had (see
-	// DiskID). With Disk, a node that has lost its disk is a new server to raft, so it
-	// cannot break votes and acknowledgements that it has forgotten. Without Disk, a node
-	// must never lose its disk.
+	// Disk distinguishes this node's disk from every other disk that the node has had (see
+	// DiskID). With it, raft treats a node that has lost its disk as a new server, so the node
+	// cannot contradict votes and acknowledgments that it has forgotten. If Disk is empty, the
+	// node must never lose its disk.
 	Disk string
-	// DataDir holds raft's log and snapshots, in the folder raft.
+	// DataDir holds raft's log and snapshots, in the subdirectory "raft".
 	DataDir string
 	// Stream carries the connections between raft servers. The ledger closes it.
 	Stream raft.StreamLayer
@@ -50,27 +50,26 @@ type Config struct {
 	Address func(node string) string
 	Timing  Timing
 	Log     *slog.Logger
-	// OnApply is called after this replica has applied a command, in order, with the
-	// machine's refusal or nil. It must not block.
+	// OnApply is called in log order after this replica has applied a command. err is the state
+	// machine's rejection, if any. OnApply must not block.
 	OnApply func(index uint64, c *pb.Command, err error)
-	// OnStuck is called when a proposal on this leader has not ended within StuckAfter
-	// because the disk hangs. Raft keeps such a leader (hashicorp/raft#503), so the process
-	// must end.
+	// OnStuck is called when a proposal on this leader has not completed within StuckAfter
+	// because the disk is hung. Raft never replaces such a leader (hashicorp/raft#503), so the
+	// process must exit.
 	OnStuck func(silent time.Duration)
-	// OnDamaged is called, perhaps more than once, when raft reads or writes a damaged log.
-	// The calling goroutine then waits for the process to end. If OnDamaged is nil, raft
-	// panics.
+	// OnDamaged is called, possibly more than once, when raft accesses a corrupt log. The
+	// calling goroutine then blocks until the process exits. If OnDamaged is nil, raft panics.
 	OnDamaged func(err error)
-	// StuckAfter is also the longest that Apply and Barrier wait. Default 10 s.
+	// StuckAfter is also the timeout for Apply and Barrier. The default is 10 s.
 	StuckAfter time.Duration
-	// Voters holds the times of KeepVoters.
+	// Voters holds the delays that KeepVoters uses.
 	Voters VoterTimes
-	// Sources returns the sources that a parsed deployment's locations read, by location. It
-	// is called once, for the upgrade to [VersionOfRecords]; nil means no sources.
+	// Sources returns the source of each location in a parsed deployment. It is called only for
+	// the upgrade to [VersionOfRecords]. If it is nil, there are no sources.
 	Sources func(parsed []byte) (map[string]*pb.Source, error)
 
-	// Logs, Votes, Snapshots and Transport replace DataDir and Stream, all four or none, for
-	// a ledger in memory. Transport must support pre-votes.
+	// Logs, Votes, Snapshots and Transport replace DataDir and Stream for an in-memory ledger.
+	// Set all four or none. Transport must support pre-votes.
 	Logs      raft.LogStore
 	Votes     raft.StableStore
 	Snapshots raft.SnapshotStore
@@ -80,9 +79,9 @@ type Config struct {
 const (
 	defaultStuckAfter = 10 * time.Second
 	snapshotsKept     = 2
-	// logFile holds raft's log and votes, in the folder raft.
+	// logFile holds raft's log and votes, in the subdirectory "raft".
 	logFile = "log.db"
-	// raftRPCTimeout bounds one request to a raft peer, answer included.
+	// raftRPCTimeout is the timeout for a round trip to a raft peer.
 	raftRPCTimeout = time.Second
 )
 
@@ -96,10 +95,10 @@ type Ledger struct {
 	contacts        *contacts
 	requestFilter   *requestFilter
 	identity        *identity
-	closers         []func() error // undo Open after raft has ended, last in, first out
+	closers         []func() error // run in reverse order after raft has stopped
 	leader          chan bool
 	pending         *pending
-	large           chan struct{} // holds one element while a command is proposed in pieces
+	large           chan struct{} // semaphore, held while a command is proposed in pieces
 	progress        progress
 	replicatedIndex uint64 // see replicationAdvances
 	applying        uint64 // see reviewReplica
@@ -146,7 +145,7 @@ func (l *Ledger) open() error {
 	}
 	votes, ok := l.cfg.Transport.(raft.WithPreVote)
 	if !ok {
-		return fmt.Errorf("transport %T cannot ask for pre-votes", l.cfg.Transport)
+		return fmt.Errorf("transport %T does not support pre-votes", l.cfg.Transport)
 	}
 	if n, ok := l.cfg.Transport.(*networkTransport); ok {
 		l.fsm.announce = n.pipelines.announce
@@ -221,9 +220,9 @@ func raftConfig(cfg Config, notify chan<- bool) *raft.Config {
 	return c
 }
 
-// watchLeadership keeps only the latest state of leadership from raft's notices, so that a slow
-// reader neither blocks raft nor acts on an old state. It also checks at every heartbeat
-// whether this node should still lead.
+// watchLeadership forwards only the latest of raft's leadership notifications, so that a slow
+// reader neither blocks raft nor acts on stale information. At every heartbeat it also checks
+// whether this node should still be the leader.
 func (l *Ledger) watchLeadership(notify <-chan bool) {
 	tick := time.NewTicker(checkInterval(l.cfg))
 	defer tick.Stop()
@@ -246,19 +245,19 @@ func (l *Ledger) watchLeadership(notify <-chan bool) {
 	}
 }
 
-// LeaderCh receives whether this node leads, at every change; only the latest value waits.
-// It supports one reader.
+// LeaderCh returns a channel that receives true when this node becomes the leader and false when
+// it steps down. Only the latest value is buffered. The channel supports a single reader.
 func (l *Ledger) LeaderCh() <-chan bool { return l.leader }
 
-// View calls look with the replica's state. look must be quick, because it delays commands,
-// and must neither change nor keep the state.
+// View calls read with the replica's state. read must return quickly, because it blocks
+// commands, and must not modify or retain the state.
 func (l *Ledger) View(read func(*pb.State)) { l.fsm.view(read) }
 
-// Changes returns a channel that receives a signal after the state has changed; several
-// changes may share a signal. stop ends the signals.
+// Changes returns a channel that is signaled when the state changes. Signals may be coalesced.
+// Call stop to unsubscribe.
 func (l *Ledger) Changes() (changes <-chan struct{}, stop func()) { return l.fsm.changes() }
 
-// WaitApplied returns when this replica has applied the command at index.
+// WaitApplied waits until this replica has applied the command at index.
 func (l *Ledger) WaitApplied(ctx context.Context, index uint64) error {
 	changes, stop := l.Changes()
 	defer stop()
@@ -278,26 +277,26 @@ func (l *Ledger) WaitApplied(ctx context.Context, index uint64) error {
 	}
 }
 
-// Leader returns the name of the leading node, as far as this one knows, or "".
+// Leader returns the name of the current leader, or "" if this node does not know of one.
 func (l *Ledger) Leader() string {
 	_, id := l.raft.LeaderWithID()
 	node, _ := splitID(id)
 	return node
 }
 
-// LeaderAddress returns the address that the leader gives itself, or "". Prefer Leader: the
-// address of a node that listens on every interface is of no use elsewhere.
+// LeaderAddress returns the leader's self-reported address, or "". Prefer Leader: if a node
+// listens on all interfaces, other nodes cannot use that address.
 func (l *Ledger) LeaderAddress() string {
 	address, _ := l.raft.LeaderWithID()
 	return string(address)
 }
 
-// Leading reports whether this node believes that it leads. Only a committed command proves
-// its leadership.
+// Leading reports whether this node believes that it is the leader. Only a committed command
+// proves it.
 func (l *Ledger) Leading() bool { return l.raft.State() == raft.Leader }
 
-// LeaderChanges returns a channel that receives a signal after another node has become the
-// leader, as far as this one knows. stop ends the signals.
+// LeaderChanges returns a channel that is signaled when this node learns of a new leader. Call
+// stop to unsubscribe.
 func (l *Ledger) LeaderChanges() (changes <-chan struct{}, stop func()) {
 	seen := make(chan raft.Observation, 1)
 	o := raft.NewObserver(seen, false, func(o *raft.Observation) bool {
@@ -328,11 +327,11 @@ func (l *Ledger) LeaderChanges() (changes <-chan struct{}, stop func()) {
 	}
 }
 
-// closeGrace is how long Close waits for proposals under way.
+// closeGrace is how long Close waits for in-flight proposals.
 const closeGrace = time.Second
 
-// Close stops this node's replica within ctx. If the disk hangs, Close returns ctx's error
-// and the files stay open until the process ends. Further calls return the first result.
+// Close stops this node's replica. If the disk hangs, Close returns ctx's error and the files
+// stay open until the process exits. Later calls return the first result.
 func (l *Ledger) Close(ctx context.Context) error {
 	l.once.Do(func() { l.err = l.close(ctx) })
 	return l.err
@@ -350,7 +349,7 @@ func (l *Ledger) close(ctx context.Context) (err error) {
 	ended := make(chan error, 1)
 	go func() { // outlives Close only if the disk hangs
 		shutdown := l.raft.Shutdown()
-		// Raft's shutdown waits for requests to peers; closing the transport ends them.
+		// Raft's shutdown waits for requests to peers; closing the transport aborts them.
 		err := l.contacts.Close()
 		err = errors.Join(err, shutdown.Error())
 		ended <- errors.Join(err, l.undo())
@@ -358,7 +357,7 @@ func (l *Ledger) close(ctx context.Context) (err error) {
 	select {
 	case err = <-ended:
 	case <-ctx.Done():
-		err = fmt.Errorf("close ledger: raft has not ended: %w", ctx.Err())
+		err = fmt.Errorf("close ledger: raft did not shut down: %w", ctx.Err())
 	}
 	close(l.done)
 	l.watch.Wait()

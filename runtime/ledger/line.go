@@ -8,36 +8,37 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Raft gives each request the same time, whatever its size, and limits requests by their
-// number of entries, not bytes: on a slow link a large request never arrives. So requests
-// are limited to about maxRequest bytes, and raft's time-out applies to the time without
-// progress: a connection that still moves bytes is alive.
+// Raft applies the same timeout to every request regardless of size, and limits requests by
+// entry count rather than bytes. On a slow link, a large request would never arrive. Requests
+// are therefore limited to about maxRequest bytes, and raft's timeout is treated as an idle
+// timeout: a connection is alive as long as it makes progress.
 //
-// Written bytes wait in the buffers of the socket and of routers, and delay heartbeats on
-// other connections. So a connection only has as many bytes in transit as a link of
-// slowLinkRate carries in a fraction of the heartbeat time.
+// Written bytes queue up in socket and router buffers, where they delay heartbeats on other
+// connections. Each connection therefore limits its bytes in flight to what a link of
+// slowLinkRate can carry in a fraction of the heartbeat timeout.
 
 const (
-	// maxRequest bounds the entries of a request, in bytes; a single entry may be larger.
+	// maxRequest is the maximum total size of a request's entries, in bytes. A single entry may
+	// be larger.
 	maxRequest = 256 << 10
 	// slowLinkRate is the rate of a slow link, in bytes per second: 10 Mbit/s.
 	slowLinkRate = 10_000_000 / 8
 	// minRate is the lowest rate at which a write does not time out.
 	minRate = slowLinkRate / 16
-	// idleLimit is how long a connection may move no bytes in the middle of a request. Raft
-	// itself allows a snapshot minutes.
+	// idleLimit is how long a connection may be idle in the middle of a request. Raft's own
+	// timeout for a snapshot can be minutes.
 	idleLimit = 10 * time.Second
-	// writeChunkSize is how many bytes are written under one deadline.
+	// writeChunkSize is the number of bytes written under one deadline.
 	writeChunkSize = 16 << 10
 )
 
-// maxInTransit returns how many bytes one connection may have in transit.
+// maxInTransit returns the maximum number of bytes in flight per connection.
 func maxInTransit(t Timing) int {
 	return max(int(t.Heartbeat/6*slowLinkRate/time.Second), writeChunkSize)
 }
 
-// limitSize drops entries from the end of a request that is too large. Raft checks which
-// entries the request had, and sends the others with the next one.
+// limitSize drops entries from the end of an oversized request. Raft checks which entries the
+// request contained and sends the rest in the next one.
 func limitSize(r *raft.AppendEntriesRequest) {
 	size := 0
 	for i, e := range r.Entries {
@@ -48,16 +49,15 @@ func limitSize(r *raft.AppendEntriesRequest) {
 	}
 }
 
-// progressConn is a connection to a peer, on which raft's deadlines count from the last byte
-// that moved.
+// progressConn is a connection to a peer that turns raft's deadlines into idle timeouts.
 type progressConn struct {
 	net.Conn
-	buffer int // bytes that may wait in the socket
+	buffer int // maximum bytes queued in the socket
 
 	mu sync.Mutex
-	// writeTimeout and readTimeout are the times that raft allows, 0 for no limit.
+	// writeTimeout and readTimeout are the timeouts that raft has set, or 0 for none.
 	writeTimeout, readTimeout time.Duration
-	// arrival is when all written bytes have arrived at minRate.
+	// arrival is when all written bytes will have arrived, assuming minRate.
 	arrival time.Time
 }
 
@@ -124,7 +124,7 @@ func (l *progressConn) writeDeadline(n int) time.Time {
 	}
 	l.arrival = l.arrival.Add(transferTime(n))
 	if full := now.Add(transferTime(l.buffer + n)); l.arrival.After(full) {
-		l.arrival = full // more than the buffer holds has already left it
+		l.arrival = full // anything beyond the buffer's size has already been sent
 	}
 	if l.writeTimeout == 0 {
 		return time.Time{}
@@ -135,7 +135,8 @@ func (l *progressConn) writeDeadline(n int) time.Time {
 // transferTime returns how long n bytes take at minRate.
 func transferTime(n int) time.Duration { return time.Duration(n) * time.Second / minRate }
 
-// Read implements net.Conn. The time for an answer begins when the request has arrived.
+// Read implements net.Conn. The response timeout starts when the request is expected to have
+// arrived.
 func (l *progressConn) Read(b []byte) (int, error) {
 	l.mu.Lock()
 	var until time.Time

@@ -9,36 +9,36 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// The state machine's refusals. A refused command has changed nothing.
+// Errors with which the state machine rejects a command. A rejected command has no effect.
 var (
-	// ErrFenced: the command carries an epoch or incarnation that is no longer the current
-	// one. Its proposer must stop acting.
-	ErrFenced = errors.New("fenced: another epoch or incarnation is current")
-	// ErrStale: the state has changed since the proposer read it.
-	ErrStale = errors.New("stale: the ledger has changed since")
-	// ErrUnknown: the command names something the ledger does not know.
+	// ErrFenced means that the command carries an outdated epoch or incarnation. Its proposer
+	// must stop acting.
+	ErrFenced = errors.New("fenced: the epoch or incarnation is outdated")
+	// ErrStale means that the state has changed since the proposer read it.
+	ErrStale = errors.New("stale: the ledger changed in the meantime")
+	// ErrUnknown means that the command refers to something that is not in the ledger.
 	ErrUnknown = errors.New("not in the ledger")
-	// ErrIllegal: the change does not follow from the state so far.
+	// ErrIllegal means that the change is not valid in the current state.
 	ErrIllegal = errors.New("illegal change")
-	// ErrTooOld: the node's version cannot apply all commands of this cluster.
+	// ErrTooOld means that the node's version cannot apply all of this cluster's commands.
 	ErrTooOld = errors.New("this version of Fairlead is older than the cluster's ledger: install a newer one on this node")
 )
 
-// Machine is the ledger's state machine. Its state depends on the applied commands alone,
-// never on a clock, socket or goroutine. Not safe for concurrent use.
+// Machine is the ledger's state machine. It is deterministic: its state depends only on the
+// applied commands, never on a clock, socket or goroutine. It is not safe for concurrent use.
 type Machine struct {
 	s *pb.State
 	// index, at and by belong to the command that is being applied.
 	index uint64
 	at    int64
 	by    string
-	// fatesDigest is the digest's part for the fates, counted the newest complete digest.
+	// fatesDigest is the fates' part of the digest. digest is the latest complete digest.
 	fatesDigest uint64
 	digest      Digest
 	// undecided indexes the undelivered items by age.
 	undecided Undecided
 	interner  interner
-	// frozen is the state at an earlier moment while a snapshot copies it, else nil.
+	// frozen is the point-in-time view that a snapshot is copying, or nil.
 	frozen *frozen
 }
 
@@ -61,11 +61,10 @@ func emptyState() *pb.State {
 	}
 }
 
-// State returns the machine's own state. Callers must not change it.
+// State returns the machine's live state. Callers must not modify it.
 func (m *Machine) State() *pb.State { return m.s }
 
-// Apply carries out the command that was committed at index. On error the state is
-// unchanged.
+// Apply executes the command that was committed at index. On error, the state is unchanged.
 func (m *Machine) Apply(index uint64, c *pb.Command) error {
 	m.s.Index = index
 	m.index, m.at, m.by = index, c.GetAtMs(), c.GetBy()
@@ -131,38 +130,38 @@ func (m *Machine) Apply(index uint64, c *pb.Command) error {
 	case *pb.Command_Upgrade:
 		return m.upgrade(k.Upgrade)
 	}
-	// A leader proposes a new kind only after an Upgrade that every node can follow.
+	// A leader proposes a new kind of command only after an Upgrade that every node supports.
 	return fmt.Errorf("%w: command of kind %T; this node is older than the one that proposed it", ErrUnknown, c.GetKind())
 }
 
-// found gives the cluster its ID. A cluster's first ID stays.
+// found sets the cluster ID, unless it is already set.
 func (m *Machine) found(f *pb.Found) error {
 	switch {
 	case f.GetClusterId() == "":
 		return fmt.Errorf("%w: a cluster needs an ID", ErrIllegal)
 	case m.s.ClusterId != "":
-		return fmt.Errorf("found cluster %s: it is %s: %w", f.GetClusterId(), m.s.ClusterId, ErrStale)
+		return fmt.Errorf("create cluster %s: the cluster ID is already %s: %w", f.GetClusterId(), m.s.ClusterId, ErrStale)
 	}
 	m.s.ClusterId = f.GetClusterId()
 	m.event(&pb.Event{Kind: "cluster-founded", Text: "the cluster is " + m.s.ClusterId})
 	return nil
 }
 
-// upgrade raises the version of the state machine that every node must be able to apply.
+// upgrade raises the state machine version that every node must support.
 func (m *Machine) upgrade(u *pb.Upgrade) error {
 	if u.GetVersion() <= m.s.Version {
-		return fmt.Errorf("upgrade to version %d: it is %d: %w", u.GetVersion(), m.s.Version, ErrStale)
+		return fmt.Errorf("upgrade to version %d: the ledger is already at version %d: %w", u.GetVersion(), m.s.Version, ErrStale)
 	}
 	for _, s := range m.s.Sessions {
 		if !s.Expired && s.Machine < u.GetVersion() {
-			return fmt.Errorf("upgrade to version %d: %s can apply %d: %w", u.GetVersion(), s.Node, s.Machine, ErrStale)
+			return fmt.Errorf("upgrade to version %d: %s only supports version %d: %w", u.GetVersion(), s.Node, s.Machine, ErrStale)
 		}
 	}
 	if m.s.Version < VersionOfRecords && u.GetVersion() >= VersionOfRecords && len(m.s.Deployments) > 0 {
 		if err := m.migrateToRecords(u.GetDeployments()); err != nil {
 			return fmt.Errorf("upgrade to version %d: %w", u.GetVersion(), err)
 		}
-		for _, r := range m.s.Records { // the old version did not note when items were taken
+		for _, r := range m.s.Records { // the old version did not record when items were picked up
 			r.TakenMs = m.at
 		}
 	}

@@ -2,15 +2,17 @@ package ledger
 
 import "github.com/hashicorp/raft"
 
-// limitCommitIndex limits the leader's commit index in a request to the entries that this
-// recordMatcher then certainly has in common with the leader: the request's previous entry and
-// its new ones (Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm,
-// figure 2: "index of last new entry").
+// limitCommitIndex caps the leader's commit index in an AppendEntries request at the last entry
+// that this follower is certain to share with the leader once it accepts the request. That is
+// the request's last entry or, if the request has no entries, its PrevLogEntry (Ongaro and
+// Ousterhout, In Search of an Understandable Consensus Algorithm, figure 2: "index of last new
+// entry").
 //
-// Raft itself commits all entries of the follower's log up to the leader's commit index. But
-// a leader may choose the request's entries first and read its commit index later, so that
-// the index is beyond the entries. A follower that once led and has an entry of its own at
-// such an index would apply that entry, and its replica would differ from then on.
+// hashicorp/raft instead caps the commit index at the end of the follower's own log, which may
+// extend beyond what the request has verified. A leader may pick the request's entries first and
+// read its commit index later, so the commit index can be past those entries. If the follower is
+// a former leader with an uncommitted entry of its own in that range, it would apply that entry,
+// and its replica would diverge from then on.
 func limitCommitIndex(request any) any {
 	r, ok := request.(*raft.AppendEntriesRequest)
 	if !ok {
@@ -23,7 +25,7 @@ func limitCommitIndex(request any) any {
 	if r.LeaderCommitIndex <= last {
 		return request
 	}
-	limited := *r // the sender may still read the request
+	limited := *r // copy, because the sender may still read the request
 	limited.LeaderCommitIndex = last
 	return &limited
 }

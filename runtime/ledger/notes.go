@@ -6,7 +6,7 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// Kinds of notes: orders that leave no other trace in the ledger.
+// Kinds of notes. A note records an operator's command that leaves no other trace in the ledger.
 const (
 	NoteBackup = "backup-made"
 	NoteExport = "secrets-exported"
@@ -17,14 +17,14 @@ const (
 	NoteQueueDeleted = "queue-deleted"
 )
 
-// maxNote bounds the text of a note, in bytes.
+// maxNote is the maximum length of a note's text, in bytes.
 const maxNote = 1000
 
-// note records an order. Polls go to the events of items: a script that polls often leaves the
-// history of ownership alone.
+// note records an operator's command as an event. Polls and queue puts go to the item events, so
+// that a busy script does not evict the ownership history.
 func (m *Machine) note(o *pb.Note) error {
 	if len(o.GetText()) > maxNote {
-		return fmt.Errorf("%w: a note of %d bytes", ErrIllegal, len(o.GetText()))
+		return fmt.Errorf("%w: note is too long (%d bytes)", ErrIllegal, len(o.GetText()))
 	}
 	switch o.GetKind() {
 	case NoteQueuePurged, NoteQueueDeleted, NoteBackup, NoteExport:

@@ -41,7 +41,7 @@ func (m *Machine) recordNotice(c *pb.FateChange) {
 	m.s.Notices[key] = &pb.Notices{Recorded: appendBounded(m.s.Notices[key].GetRecorded(), recorded, maxNotices)}
 }
 
-// acknowledgeNotices marks the notices that a port has so far.
+// acknowledgeNotices marks all of a port's current notices as acknowledged.
 func (m *Machine) acknowledgeNotices(port string) error {
 	if m.s.Version < VersionOfProgress {
 		return fmt.Errorf("note of kind %q: %w", NoteAcknowledged, ErrUnknown)

@@ -7,19 +7,19 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/secrets"
 )
 
-// orderEvents maps an order about a node to the kind of its event.
+// orderEvents maps each node command to its event kind.
 var orderEvents = map[pb.SetNode_Order]string{
 	pb.SetNode_RESUME: "node-resumed", pb.SetNode_DRAIN: "node-drained",
 	pb.SetNode_PAUSE: "node-paused", pb.SetNode_REMOVE: "node-removed",
 }
 
-// setNode notes an operator's order about a node. The order outlives the node's
+// setNode records an operator's command for a node. The command outlives the node's
 // incarnations: a drained node stays drained after a restart.
 func (m *Machine) setNode(o *pb.SetNode) error {
 	kind, ok := orderEvents[o.GetOrder()]
 	switch {
 	case !ok:
-		return fmt.Errorf("node %q: order %v: %w", o.GetNode(), o.GetOrder(), ErrUnknown)
+		return fmt.Errorf("node %q: command %v: %w", o.GetNode(), o.GetOrder(), ErrUnknown)
 	case !m.hasNode(o.GetNode()):
 		return fmt.Errorf("node %q: %w", o.GetNode(), ErrUnknown)
 	}
@@ -40,7 +40,7 @@ func (m *Machine) setNode(o *pb.SetNode) error {
 	return nil
 }
 
-// revoke ends the certificates of a node that has one from the cluster's own authority.
+// revoke revokes the node's certificates if the cluster uses its built-in CA.
 func (m *Machine) revoke(node string) {
 	if m.s.GetVault().GetSecrets()[secrets.Authority] == nil {
 		return
@@ -69,7 +69,7 @@ func (m *Machine) hasNode(node string) bool {
 func (m *Machine) removable(node string) error {
 	for _, s := range m.s.Sessions {
 		if s.Node == node && !s.Expired {
-			return fmt.Errorf("remove node %q: its incarnation %s has not ended: %w", node, s.Incarnation, ErrIllegal)
+			return fmt.Errorf("remove node %q: incarnation %s is still live: %w", node, s.Incarnation, ErrIllegal)
 		}
 	}
 	return nil
@@ -78,7 +78,7 @@ func (m *Machine) removable(node string) error {
 // setHost stops or starts a host.
 func (m *Machine) setHost(o *pb.SetHost) error {
 	if o.GetHost() == "" {
-		return fmt.Errorf("%w: an order without a host", ErrUnknown)
+		return fmt.Errorf("%w: command has no host name", ErrUnknown)
 	}
 	kind := "host-started"
 	if o.GetStopped() {
@@ -91,7 +91,7 @@ func (m *Machine) setHost(o *pb.SetHost) error {
 	return nil
 }
 
-// setGroup resets a group's failures, or ends the pinning that a manual move has left.
+// setGroup resets a group's failures or removes the pin left by a manual move.
 func (m *Machine) setGroup(o *pb.SetGroup) error {
 	g := m.s.Groups[o.GetGroup()]
 	if g == nil {
@@ -111,7 +111,7 @@ func (m *Machine) setGroup(o *pb.SetGroup) error {
 // setEndpoint stops or starts a receive location or a send port.
 func (m *Machine) setEndpoint(o *pb.SetEndpoint) error {
 	if o.GetName() == "" {
-		return fmt.Errorf("%w: an order without an endpoint", ErrUnknown)
+		return fmt.Errorf("%w: command has no endpoint name", ErrUnknown)
 	}
 	of, kind := m.s.StoppedPorts, "port"
 	if o.GetReceive() {

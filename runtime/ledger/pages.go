@@ -8,13 +8,13 @@ import (
 	"io"
 )
 
-// pageChecker checks a bbolt file page by page. bbolt itself trusts its file: on a damaged page it
-// panics, sometimes in its own goroutines, where the panic cannot be recovered. So openStore
-// checks the whole log before bbolt may write to it.
+// pageChecker validates a bbolt file page by page. bbolt trusts its file and panics on a corrupt
+// page, sometimes in its own goroutines, where the panic cannot be recovered. openStore
+// therefore checks the whole log before bbolt may write to it.
 //
-// A page begins with its number (8 bytes), its kind (2), its number of elements (2) and the
-// number of overflow pageChecker (4). An element has 16 bytes and holds its key's offset, counted
-// from the element. Numbers have the machine's byte order.
+// A page starts with its number (8 bytes), kind (2), element count (2) and overflow page count
+// (4). An element is 16 bytes long and holds the offset of its key, relative to the element.
+// Integers use native byte order.
 type pageChecker struct {
 	file io.ReaderAt
 	// size is the size of a page, count the number of pages in use.
@@ -31,13 +31,13 @@ const (
 
 	pageHeader   = 16
 	elementSize  = 16
-	bucketHeader = 16 // in an element's value: the number of the bucket's first page, and a sequence
+	bucketHeader = 16 // in an element's value: the bucket's root page number and a sequence
 )
 
-var errPage = errors.New("is not as it was written")
+var errPage = errors.New("page is corrupt")
 
-// tree checks a bucket's pages, beginning with the root. All keys must be at least `from`
-// and less than `to`; nil is no bound.
+// tree checks a bucket's pages, starting at root. All keys must be in the range [from, to),
+// where nil means unbounded.
 func (p *pageChecker) tree(bucket string, root uint64, from, to []byte) error {
 	page, err := p.load(root)
 	if err == nil {
@@ -56,7 +56,7 @@ func (p *pageChecker) load(id uint64) ([]byte, error) {
 	p.read[id] = true
 	page := make([]byte, p.size)
 	if _, err := p.file.ReadAt(page, int64(id)*p.size); err != nil {
-		return nil, fmt.Errorf("the file ends too early: %w", err)
+		return nil, fmt.Errorf("file is truncated: %w", err)
 	}
 	more := int64(binary.NativeEndian.Uint32(page[12:]))
 	if binary.NativeEndian.Uint64(page) != id || int64(id)+more >= p.count {
@@ -67,7 +67,7 @@ func (p *pageChecker) load(id uint64) ([]byte, error) {
 	}
 	page = append(page, make([]byte, more*p.size)...)
 	if _, err := p.file.ReadAt(page[p.size:], (int64(id)+1)*p.size); err != nil {
-		return nil, fmt.Errorf("the file ends too early: %w", err)
+		return nil, fmt.Errorf("file is truncated: %w", err)
 	}
 	return page, nil
 }
@@ -121,7 +121,7 @@ func (p *pageChecker) elements(bucket string, page, from, to []byte) error {
 	return nil
 }
 
-// bucket checks a nested bucket. A small bucket is stored within its element.
+// bucket checks a nested bucket. A small bucket is stored inline in its element.
 func (p *pageChecker) bucket(name string, value []byte) error {
 	if len(value) < bucketHeader {
 		return errPage

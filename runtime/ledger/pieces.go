@@ -12,23 +12,24 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// Entries are committed in order, so a large command delays all later ones until a majority
-// has stored it: 4 MB take over 3 s on a link of 10 Mbit/s, longer than a lease. So a large
-// command is proposed in pieces, one after the other, with lease renewals in between.
+// Entries are committed in order, so a large command delays all later ones until a majority has
+// stored it. On a 10 Mbit/s link, 4 MB takes over 3 s, which is longer than a lease. A large
+// command is therefore split into pieces that are proposed one at a time, which lets lease
+// renewals through in between.
 
 const (
-	// pieceSize bounds a command's bytes in one entry.
+	// pieceSize is the maximum number of command bytes in one entry.
 	pieceSize = 256 << 10
-	// maxCommand bounds the bytes of a command in pieces. The state stores them until the
-	// command is complete.
+	// maxCommand is the maximum total size of a split command, in bytes. The state buffers the
+	// pieces until the command is complete.
 	maxCommand = 64 << 20
 )
 
-// applyLarge proposes an encoded command in pieces. Only one such command is possible at a
-// time, because the first piece of another command replaces the stored pieces.
+// applyLarge proposes an encoded command in pieces. Only one such command can be in flight at a
+// time, because the first piece of a new command discards the buffered pieces.
 func (l *Ledger) applyLarge(ctx context.Context, data []byte) (uint64, error) {
 	if len(data) > maxCommand {
-		return 0, fmt.Errorf("command of %d bytes, at most %d are possible: %w", len(data), maxCommand, ErrIllegal)
+		return 0, fmt.Errorf("command is %d bytes long; the limit is %d: %w", len(data), maxCommand, ErrIllegal)
 	}
 	select {
 	case l.large <- struct{}{}:
@@ -52,23 +53,23 @@ func (l *Ledger) applyLarge(ctx context.Context, data []byte) (uint64, error) {
 			if errors.Is(err, ErrIndeterminate) {
 				err = cmp.Or(ctx.Err(), ErrNotLeader)
 			}
-			return 0, fmt.Errorf("command of %d bytes not proposed, but for the first %d: %w", len(data), offset, err)
+			return 0, fmt.Errorf("command of %d bytes not proposed: interrupted after %d bytes: %w", len(data), offset, err)
 		}
 	}
 }
 
-// piece stores a piece of a large command, and applies the command with the last one.
+// piece buffers a piece of a large command, and applies the command when the last piece arrives.
 func (m *Machine) piece(p *pb.Piece) error {
 	if p.GetOffset() == 0 {
 		m.s.Draft = &pb.Draft{Command: p.GetCommand()}
 	}
 	draft := m.s.Draft
 	if draft.GetCommand() != p.GetCommand() || uint64(len(draft.GetData())) != p.GetOffset() {
-		return fmt.Errorf("piece at byte %d of a command: another one has come meanwhile: %w", p.GetOffset(), ErrStale)
+		return fmt.Errorf("piece at offset %d: interrupted by another large command: %w", p.GetOffset(), ErrStale)
 	}
 	if len(draft.GetData())+len(p.GetData()) > maxCommand {
 		m.s.Draft = nil
-		return fmt.Errorf("command of more than %d bytes: %w", maxCommand, ErrIllegal)
+		return fmt.Errorf("command is longer than %d bytes: %w", maxCommand, ErrIllegal)
 	}
 	draft.Data = append(draft.GetData(), p.GetData()...)
 	if !p.GetLast() {
@@ -77,10 +78,10 @@ func (m *Machine) piece(p *pb.Piece) error {
 	m.s.Draft = nil
 	whole := &pb.Command{}
 	if err := proto.Unmarshal(draft.Data, whole); err != nil {
-		return fmt.Errorf("%w: command in pieces cannot be read: %w", ErrUnknown, err)
+		return fmt.Errorf("%w: decode reassembled command: %w", ErrUnknown, err)
 	}
 	if whole.GetPiece() != nil {
-		return fmt.Errorf("pieces within pieces: %w", ErrIllegal)
+		return fmt.Errorf("reassembled command is itself a piece: %w", ErrIllegal)
 	}
 	return m.Apply(m.index, whole)
 }

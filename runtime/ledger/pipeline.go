@@ -8,11 +8,11 @@ import (
 
 // pipeline is a raft pipeline that closes itself when a request fails.
 //
-// Raft's own pipeline stops reading replies after a failure, while the next request may
-// already be waiting for a reply to be read, and so waits for ever. The follower looks
-// healthy, because heartbeats use another connection, but gets no entries until another node
-// leads. One entry that the follower could not write, such as to a full disk, is enough. See
-// hashicorp/raft#612.
+// Raft stops reading a pipeline's replies after a failure. If the next request is already
+// waiting for a reply to be read, it blocks forever. The follower appears healthy, because
+// heartbeats use another connection, but it receives no entries until the leader changes. A
+// single entry that the follower could not write, for example to a full disk, is enough to
+// trigger this. See hashicorp/raft#612.
 type pipeline struct {
 	raft.AppendPipeline
 	replies chan raft.AppendFuture
@@ -23,8 +23,8 @@ type pipeline struct {
 	// committed receives entries to announce; see announce.go.
 	committed chan committedEntry
 
-	// sending holds the newest request, except while the next request is being sent, which may
-	// take until the follower has answered.
+	// sending holds the latest request and acts as a lock. It is empty while the next request is
+	// being sent, which may block until the follower has responded.
 	sending chan *sentRequest
 }
 
@@ -33,19 +33,19 @@ var _ raft.AppendPipeline = (*pipeline)(nil)
 func newPipeline(inner raft.AppendPipeline) *pipeline {
 	p := &pipeline{AppendPipeline: inner, replies: make(chan raft.AppendFuture), closed: make(chan struct{}), committed: make(chan committedEntry, 1), sending: make(chan *sentRequest, 1)}
 	p.sending <- nil
-	p.tasks.Go(p.read) // these end with Close
+	p.tasks.Go(p.read) // both goroutines exit on Close
 	p.tasks.Go(p.announce)
 	return p
 }
 
-// announce sends the announcements.
+// announce sends commit announcements until the pipeline is closed.
 func (p *pipeline) announce() {
 	for {
 		select {
 		case c := <-p.committed:
 			sent := <-p.sending
 			if r := sent.announcement(c); r != nil {
-				// After a failure raft's own next request fails, too.
+				// Ignore the error: raft's next request will fail too.
 				_, _ = p.AppendPipeline.AppendEntries(r, &raft.AppendEntriesResponse{})
 				sent = sentBy(r)
 			}

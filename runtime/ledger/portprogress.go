@@ -23,7 +23,7 @@ func progressed(now *pb.Fate, p *pb.Progress) (*pb.Fate, error) {
 	case p.GetState() == pb.Progress_STAGED && p.GetReceipt() == "":
 		return nil, fmt.Errorf("%w: staged without a receipt", ErrIllegal)
 	case p.GetSerial() <= now.ProgressAt(p.GetPort()).GetSerial():
-		return now, nil // a late copy
+		return now, nil // a delayed duplicate
 	}
 	next := clone(now)
 	switch {

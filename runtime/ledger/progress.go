@@ -8,33 +8,32 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// stalledChecks is how many heartbeats a leader may commit none of the waiting proposals. By
-// then, nearly all leases have run out.
+// stalledChecks is how many heartbeats may pass without a leader committing any pending
+// proposal. By then, nearly all leases have expired.
 const stalledChecks = 10
 
-// checkInterval is one heartbeat, or less if stalledChecks heartbeats would take longer than
-// half of StuckAfter: an election costs less than the end of the process (see
-// Config.OnStuck).
+// checkInterval returns one heartbeat, or less if stalledChecks heartbeats would exceed half of
+// StuckAfter. An election is cheaper than exiting the process (see Config.OnStuck).
 func checkInterval(cfg Config) time.Duration {
 	return max(min(cfg.Timing.Heartbeat, cfg.StuckAfter/(2*stalledChecks)), time.Millisecond)
 }
 
-// progress tracks whether a leader commits anything. Raft itself only checks that a majority
-// answers heartbeats, and they do even if the leader's disk hangs, its replica applies
-// nothing, it refuses every command, or it delays entries to a follower that was
-// unreachable: up to 10 s, in which nothing is committed if the majority needs that
-// follower.
+// progress detects a leader that commits nothing. Raft only checks that a majority responds to
+// heartbeats. That check passes even if the leader's disk hangs, its replica stops applying
+// entries, or it rejects every command. It also passes while the leader backs off from a
+// follower that was unreachable, which blocks commits for up to 10 s if the majority depends on
+// that follower.
 //
-// Counting checks instead of time keeps the pause of a frozen process from looking like a
-// failure.
+// progress counts checks instead of measuring time, so that a suspended process does not mistake
+// its pause for a failure.
 type progress struct {
 	mu                 sync.Mutex
 	committed, refused bool // any proposal since the last check
 	stalled            int  // checks with waiting proposals and no commit
-	attempts           int  // attempts to have another node lead since the last commit
+	attempts           int  // attempts to hand off leadership since the last commit
 }
 
-// record records the result of a proposal.
+// record stores the result of a proposal.
 func (p *progress) record(err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -46,10 +45,10 @@ func (p *progress) record(err error) {
 	}
 }
 
-// check is called at regular intervals with whether this node leads and whether proposals
-// wait. It reports whether another node should lead, and the number of earlier attempts. The
-// time between attempts doubles: if all disks are slow, changing leaders faster than that
-// would keep every leader from committing.
+// check is called periodically with whether this node is the leader and whether proposals are
+// pending. It reports whether another node should take over, and the number of earlier attempts.
+// Attempts back off exponentially: if all disks are slow, changing leaders too quickly would
+// prevent any of them from committing.
 func (p *progress) check(leading, waiting bool) (giveUp bool, attempts int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -71,7 +70,7 @@ func (p *progress) check(leading, waiting bool) (giveUp bool, attempts int) {
 	return true, p.attempts - 1
 }
 
-// reviewProgress has another voter start an election if this leader commits nothing.
+// reviewProgress asks another voter to start an election if this leader commits nothing.
 func (l *Ledger) reviewProgress() {
 	if advances := l.replicationAdvances(); advances && !l.fitness.replicaStalled.Load() {
 		l.progress.record(nil)
@@ -81,12 +80,13 @@ func (l *Ledger) reviewProgress() {
 		return
 	}
 	if l.electSuccessor(attempts) {
-		l.log.Warn("this node leads the ledger and commits nothing: another one stands for election")
+		l.log.Warn("ledger leader is not committing entries; asked another node to start an election")
 	}
 }
 
-// candidacyPause is how many election time-outs a leader that gives up does not stand for
-// election. Its unsent entries make its log the longest, so it would often win at once.
+// candidacyPause is the number of election timeouts for which a resigning leader stays out of
+// elections. Its unsent entries make its log the longest, so it would often be reelected
+// immediately.
 const candidacyPause = 4
 
 // candidacy wraps raft's pre-votes, which every candidate needs first. While the candidacy
@@ -97,7 +97,7 @@ type candidacy struct {
 	pausedUntil time.Time
 }
 
-var errCandidacyPaused = errors.New("this node lets others lead")
+var errCandidacyPaused = errors.New("this node has temporarily withdrawn from elections")
 
 func (a *candidacy) pause(d time.Duration) {
 	a.mu.Lock()

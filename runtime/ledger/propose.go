@@ -13,20 +13,20 @@ import (
 )
 
 var (
-	// ErrNotLeader: this node does not lead, or cannot take the command now. Nothing was
-	// proposed.
-	ErrNotLeader = errors.New("this node does not lead the ledger")
-	// ErrIndeterminate: the command may or may not be committed, now or later.
-	ErrIndeterminate = errors.New("unclear whether it is committed")
+	// ErrNotLeader means that this node is not the leader or cannot accept the command right
+	// now. Nothing was proposed.
+	ErrNotLeader = errors.New("this node is not the ledger leader")
+	// ErrIndeterminate means that the command may or may not be committed, now or later.
+	ErrIndeterminate = errors.New("the command may or may not have been committed")
 
 	errClosed      = errors.New("the ledger is closed")
-	errRaftTimeout = errors.New("raft does not answer")
+	errRaftTimeout = errors.New("timed out waiting for raft")
 )
 
-// Apply proposes a command on the leader, waits until it is committed and applied here, and
-// returns its index. Commands of concurrent calls share a write to disk. An error is
-// ErrNotLeader, ErrUnclear, or a refusal of the state machine, which also comes with an
-// index. If ctx has already ended, nothing is proposed and Apply returns ctx's error.
+// Apply proposes a command on the leader, waits until it is committed and applied locally, and
+// returns its index. Concurrent calls share a disk write. The error is ErrNotLeader,
+// ErrIndeterminate, or a rejection by the state machine, in which case the index is also
+// returned. If ctx is already done, Apply proposes nothing and returns ctx's error.
 func (l *Ledger) Apply(ctx context.Context, c *pb.Command) (uint64, error) {
 	data, err := Encode(c)
 	if err != nil {
@@ -49,7 +49,7 @@ func (l *Ledger) Apply(ctx context.Context, c *pb.Command) (uint64, error) {
 func (l *Ledger) applyOne(ctx context.Context, data []byte) (uint64, error) {
 	limit := l.cfg.StuckAfter
 	if d, ok := ctx.Deadline(); ok {
-		// raft takes 0 for no limit.
+		// Raft treats 0 as no timeout.
 		limit = max(min(limit, time.Until(d)), time.Millisecond)
 	}
 	var future raft.ApplyFuture
@@ -71,8 +71,8 @@ func (l *Ledger) applyOne(ctx context.Context, data []byte) (uint64, error) {
 	return future.Index(), nil
 }
 
-// Barrier returns when this replica has applied every earlier committed command. It fails on
-// any node but the leader.
+// Barrier waits until this replica has applied all previously committed commands. It fails
+// unless this node is the leader.
 func (l *Ledger) Barrier(ctx context.Context) error {
 	err := l.propose(ctx, func() raft.Future { return l.raft.Barrier(l.cfg.StuckAfter) })
 	if err != nil {
@@ -81,7 +81,7 @@ func (l *Ledger) Barrier(ctx context.Context) error {
 	return nil
 }
 
-// propose starts a raft operation and waits until it ends, ctx ends, or StuckAfter has
+// propose starts a raft operation and waits until it completes, ctx is done, or StuckAfter has
 // passed. start runs in its own goroutine, because raft may block it.
 func (l *Ledger) propose(ctx context.Context, start func() raft.Future) error {
 	p, err := l.pending.begin()
@@ -89,7 +89,7 @@ func (l *Ledger) propose(ctx context.Context, start func() raft.Future) error {
 		return err
 	}
 	ended := make(chan error, 1)
-	go func() { // ends when raft answers; Close waits for it
+	go func() { // exits when raft responds; Close waits for it
 		err := start().Error()
 		l.progress.record(err)
 		l.pending.end(p)
@@ -109,25 +109,25 @@ func (l *Ledger) propose(ctx context.Context, start func() raft.Future) error {
 	}
 }
 
-// stuckTicks is how many checks a proposal must stay open, while the disk hangs, to count as
-// stuck.
+// stuckTicks is the number of consecutive checks with a hung disk after which a pending proposal
+// is considered stuck.
 const stuckTicks = 10
 
-// pending tracks the proposals that raft has not answered. They outlive their callers, whose
-// deadlines are shorter than the time after which a disk counts as stuck.
+// pending tracks the proposals that raft has not completed. They outlive their callers, whose
+// deadlines are shorter than the time it takes to detect a stuck disk.
 type pending struct {
 	mu      sync.Mutex
 	open    map[*proposal]bool
 	closed  bool
-	held    bool          // proposals are refused during a transfer of the leadership
+	held    bool          // set during a leadership transfer, when proposals are rejected
 	drained chan struct{} // closed when pending is closed and no proposal is open
 }
 
 type proposal struct {
 	began time.Time
-	// ticks counts the checks that found the proposal open while the disk hung. Counting
-	// checks instead of time keeps the pause of a frozen process from looking like a hanging
-	// disk.
+	// ticks counts the checks that found the proposal pending while the disk hung. Counting
+	// checks instead of measuring time prevents a suspended process from mistaking its pause for
+	// a hung disk.
 	ticks int
 }
 
@@ -158,7 +158,7 @@ func (ps *pending) end(p *proposal) {
 	}
 }
 
-// hold refuses further proposals until resume is called.
+// hold rejects new proposals until resume is called.
 func (ps *pending) hold() (resume func(), err error) {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
@@ -179,7 +179,7 @@ func (ps *pending) none() bool {
 	return len(ps.open) == 0
 }
 
-// close refuses further proposals. The returned channel is closed when no proposal is open.
+// close rejects new proposals. The returned channel is closed once none is pending.
 func (ps *pending) close() <-chan struct{} {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
@@ -192,13 +192,13 @@ func (ps *pending) close() <-chan struct{} {
 	return ps.drained
 }
 
-// stuck is called at regular intervals with the state of the disk. It returns how long the
-// oldest stuck proposal has been open, 0 if none is stuck.
+// stuck is called periodically with whether the disk hangs. It returns the age of the oldest
+// stuck proposal, or 0 if none is stuck.
 func (ps *pending) stuck(hangs bool) (silent time.Duration) {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
 	for p := range ps.open {
-		if !hangs { // the node does not lead, or only its network is slow
+		if !hangs { // the node is not the leader, or only its network is slow
 			p.ticks = 0
 			continue
 		}

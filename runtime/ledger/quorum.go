@@ -6,23 +6,23 @@ import (
 	"strings"
 )
 
-// Quorum describes whether the ledger can commit, in words for operators.
+// Quorum describes, for operators, whether the ledger can commit.
 type Quorum struct {
-	// OK: this node knows a leader.
+	// OK is set if this node knows of a leader.
 	OK bool
-	// Voters counts the voting nodes, Reachable the reachable ones among them.
+	// Voters is the number of voting nodes, and Reachable is how many of them are reachable.
 	Voters, Reachable int
-	// Missing has the names of the unreachable voters.
+	// Missing lists the unreachable voters.
 	Missing []string
-	// Refused: this node and the others refuse each other's certificates. Quorum leaves the field
-	// unset; its caller may set it.
+	// Refused is set if this node and the others reject each other's certificates. Ledger.Quorum
+	// never sets it; the caller may.
 	Refused bool
-	// Text says what is wrong and how to fix it; empty if OK.
+	// Text explains the problem and how to fix it. It is empty if OK is set.
 	Text string
 }
 
-// Quorum describes what this node knows now, without waiting. alive reports whether the
-// gossip sees a node alive.
+// Quorum returns this node's current view of the quorum without blocking. alive reports whether
+// gossip considers a node alive.
 func (l *Ledger) Quorum(alive func(node string) bool) (Quorum, error) {
 	servers, err := l.Servers()
 	if err != nil {
@@ -52,12 +52,11 @@ func quorum(voters []string, leader string, alive func(string) bool) Quorum {
 	switch {
 	case q.OK:
 	case q.Voters == 0:
-		q.Text = "this node is not part of a cluster yet: it waits for the others (cluster.bootstrap_expect, cluster.join)"
+		q.Text = "this node is not part of a cluster yet; waiting for the other nodes (check cluster.bootstrap_expect and cluster.join)"
 	case 2*q.Reachable > q.Voters:
-		q.Text = fmt.Sprintf("%d of %d voting nodes are there and elect a leader", q.Reachable, q.Voters)
+		q.Text = fmt.Sprintf("%d of %d voting nodes are reachable; electing a leader", q.Reachable, q.Voters)
 	default:
-		q.Text = fmt.Sprintf("%d of %d voting nodes cannot be reached: %s. Nothing runs and nothing is taken over until %s; "+
-			"if they are gone for good, see `fairlead cluster recover`",
+		q.Text = fmt.Sprintf("%d of %d voting nodes are unreachable: %s. All processing and failover is stopped until %s; if they are permanently lost, see `fairlead cluster recover`",
 			len(q.Missing), q.Voters, strings.Join(q.Missing, ", "), needed(q))
 	}
 	return q

@@ -14,10 +14,10 @@ func TestTheLossOfAQuorumIsToldInWords(t *testing.T) {
 	}{
 		{"all is well", "a", "abc", []string{"a", "b", "c"}, true, ""},
 		{"one is missing, a leader is there", "a", "ab", []string{"a", "b", "c"}, true, ""},
-		{"before the cluster is made", "", "a", nil, false, "waits for the others"},
-		{"an election", "", "ab", []string{"a", "b", "c"}, false, "2 of 3 voting nodes are there and elect a leader"},
+		{"before the cluster is made", "", "a", nil, false, "waiting for the other nodes"},
+		{"an election", "", "ab", []string{"a", "b", "c"}, false, "2 of 3 voting nodes are reachable; electing a leader"},
 		{"a majority is missing", "", "a", []string{"a", "c", "b"}, false,
-			"2 of 3 voting nodes cannot be reached: b, c. Nothing runs and nothing is taken over until one of them is back; if they are gone for good, see `fairlead cluster recover`"},
+			"2 of 3 voting nodes are unreachable: b, c. All processing and failover is stopped until one of them is back; if they are permanently lost, see `fairlead cluster recover`"},
 		{"one of two is missing", "", "a", []string{"a", "b"}, false, "until it is back"},
 		{"four of five are missing", "", "a", []string{"a", "b", "c", "d", "e"}, false, "until 2 of them are back"},
 	} {

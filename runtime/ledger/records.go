@@ -10,12 +10,12 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// RecordOf returns the key in State.locations of the fates that a receive location's current
-// source has; the location's name if no deployment lists the location.
+// RecordOf returns the key in State.locations that holds the fates for a receive location's
+// current source. It returns the location's name if the location is not deployed.
 func RecordOf(s *pb.State, location string) string {
 	newest := newestVersion(s)
 	if r := s.GetRecords()[location]; r != nil && r.Location == location && r.Deployment == newest {
-		return location // nearly always
+		return location // the common case
 	}
 	for key, r := range s.GetRecords() {
 		if r.Location == location && r.Deployment == newest {
@@ -25,8 +25,8 @@ func RecordOf(s *pb.State, location string) string {
 	return location
 }
 
-// LocationOf returns the receive location that a record belongs to, and whether the record
-// is a former one: the newest deployment lacks the location, or has it read another source.
+// LocationOf returns the receive location that a record belongs to. former is true if the latest
+// deployment has removed the location or pointed it at another source.
 func LocationOf(s *pb.State, key string) (location string, former bool) {
 	r := s.GetRecords()[key]
 	if r == nil {
@@ -93,24 +93,24 @@ func (m *Machine) newRecord(location, source string) string {
 	return key
 }
 
-// markDeployed notes that a deployment has the record's location and source.
+// markDeployed records that a deployment uses the record's location and source.
 func (m *Machine) markDeployed(key string, source *pb.Source, version uint64, atMs int64) {
 	r := m.s.Records[key]
 	if r.Deployment != 0 && r.Settings != source.GetSettings() {
 		r.SettingsDeployment, r.SettingsAtMs = version, atMs
-		r.TakenMs = 0 // nor has anything been taken with them
+		r.TakenMs = 0 // nothing has been picked up with the new settings yet
 	}
 	r.Settings, r.Folder = source.GetSettings(), source.GetFolder()
 	r.Deployment = version
 }
 
-// assignRecords gives every location of a new deployment the record that it inherits, or an
-// empty one. Records of former sources stay, for the commits that are still under way.
+// assignRecords gives each location of a new deployment its inherited record, or an empty one.
+// Records of former sources are kept, because commits to them may still be in flight.
 func (m *Machine) assignRecords(d *pb.Deploy, inherited map[string]string) {
 	if m.s.Version < VersionOfRecords {
 		return
 	}
-	held := m.heldSince() // by the deployment before
+	held := m.heldSince() // as of the previous deployment
 	m.rename(d, inherited)
 	for _, location := range sortedKeys(d.GetLocations()) {
 		source, key := d.GetSources()[location], inherited[location]
@@ -126,9 +126,9 @@ func (m *Machine) assignRecords(d *pb.Deploy, inherited map[string]string) {
 	m.pruneRecords()
 }
 
-// pruneRecords forgets the delivered and discarded items of sources that no kept deployment reads: a
-// rollback cannot bring these sources back. Intended and suspended items stay until an
-// operator decides.
+// pruneRecords drops the delivered and discarded items of sources that no retained deployment
+// reads, since a rollback cannot bring those sources back. Intended and suspended items remain
+// until an operator deals with them.
 func (m *Machine) pruneRecords() {
 	oldest := m.s.Deployments[0].GetVersion()
 	for _, key := range sortedKeys(m.s.Records) {
@@ -161,29 +161,28 @@ func countOf(n int, what string) string {
 	return fmt.Sprintf("%d %ss", n, what)
 }
 
-// confirmSource notes the hash of a source's identity once the owner has resolved its
-// references.
+// confirmSource records the hash of a source's identity once the owner has resolved its references.
 func (m *Machine) confirmSource(c *pb.ConfirmSource) error {
 	g := m.s.Groups[c.GetGroup()]
 	if g == nil || g.Incarnation != c.GetIncarnation() || g.Epoch != c.GetEpoch() || m.live(c.GetIncarnation()) == nil {
-		return fmt.Errorf("source of %q under epoch %d: %w", c.GetRecord(), c.GetEpoch(), ErrFenced)
+		return fmt.Errorf("confirm source of %q at epoch %d: %w", c.GetRecord(), c.GetEpoch(), ErrFenced)
 	}
 	r := m.s.Records[c.GetRecord()]
 	switch {
 	case r == nil:
-		return fmt.Errorf("source of %q: %w", c.GetRecord(), ErrUnknown)
+		return fmt.Errorf("confirm source of %q: %w", c.GetRecord(), ErrUnknown)
 	case len(r.Resolved) > 0 && !slices.Equal(r.Resolved, c.GetResolved()):
-		return fmt.Errorf("location %q: its source was another server or account before: %w", r.Location, ErrIllegal)
+		return fmt.Errorf("location %q: its source now resolves to a different server or account: %w", r.Location, ErrIllegal)
 	}
 	r.Resolved = c.GetResolved()
 	m.inheritResolved(c.GetRecord())
 	return nil
 }
 
-// inheritResolved gives a location the record of the same source under another identity,
-// such as the plain address instead of a reference. A record of the location itself comes
-// first, then the only one of a location that is gone. Called when a source has just been
-// resolved.
+// inheritResolved is called when a source has just been resolved. It gives the location an
+// existing record for the same source under another identity, such as a literal address instead
+// of a reference. It prefers one of the location's own records, and otherwise uses that of a
+// removed location if there is exactly one.
 func (m *Machine) inheritResolved(key string) {
 	r := m.s.Records[key]
 	if len(m.s.Locations[key].GetFates()) > 0 {
@@ -218,12 +217,12 @@ func (m *Machine) inheritResolved(key string) {
 	delete(m.s.Records, key)
 }
 
-// handoverMs is how long, in ms, the owner of a group may still act by the deployment before
-// the newest. Items that it intends within that time may be from either source.
+// handoverMs is how long, in ms, a group's owner may keep running the previous deployment. Items
+// that it intends during that time may come from either source.
 const handoverMs = 60_000
 
-// migrateToRecords gives every fate from before VersionOfRecords the source that its
-// location had when the item was intended, as far as the kept deployments tell.
+// migrateToRecords assigns each fate from before VersionOfRecords to the source that its
+// location had when the item was intended, as far as the retained deployments show.
 func (m *Machine) migrateToRecords(kept []*pb.DeploymentSources) error {
 	sources := map[uint64]map[string]*pb.Source{}
 	for _, d := range kept {
@@ -239,7 +238,7 @@ func (m *Machine) migrateToRecords(kept []*pb.DeploymentSources) error {
 		m.s.Deployments[i].Sources = sources[d.GetVersion()]
 	}
 	old := m.s.Locations
-	m.s.Locations, m.frozen = map[string]*pb.Location{}, nil // the old locations do not change any more, so the frozen state needs no notes
+	m.s.Locations, m.frozen = map[string]*pb.Location{}, nil // the old locations no longer change, so the frozen view needs no saved values
 	index := recordIndex{}
 	recordFor := func(location, source string) string {
 		key := index.find(location, "", source)
@@ -270,10 +269,10 @@ func (m *Machine) migrateToRecords(kept []*pb.DeploymentSources) error {
 	return nil
 }
 
-// sourceAt returns the source that a location had when an item was intended. It is clear if
-// the deployments around that time agree; for a time before the first kept deployment, all
-// must agree. If they do not, sourceAt returns the newest source, whose owner suspends the
-// item for an operator to decide.
+// sourceAt returns the source that a location had when an item was intended. clear is true if
+// the deployments around that time agree; for a time before the oldest retained deployment, all
+// of them must agree. Otherwise sourceAt returns the latest source, whose owner suspends the
+// item so that an operator can decide.
 func (m *Machine) sourceAt(location string, atMs int64) (source string, clear bool) {
 	var then, newest string
 	clear = true
@@ -299,8 +298,8 @@ func (m *Machine) sourceAt(location string, atMs int64) (source string, clear bo
 }
 
 // LookingSince returns the wall time, in ms, since which a record's location has been listed
-// with its current settings; 0 if no kept deployment has other settings. An older item that
-// is missing from a listing may only be excluded by the new settings.
+// with its current settings, or 0 if no retained deployment has different settings. An older
+// item that is missing from a listing may merely be filtered out by the new settings.
 func LookingSince(s *pb.State, key string) (ms int64) {
 	r := s.GetRecords()[key]
 	if r == nil || r.SettingsDeployment <= s.GetDeployments()[0].GetVersion() {

@@ -21,17 +21,17 @@ type OfflineState struct {
 	ClusterID string
 	// Servers is raft's configuration on this disk.
 	Servers []Server
-	// Index is that of the disk's last entry, At the time of the newest event.
+	// Index is the index of the last entry on the disk, and At is the time of the latest event.
 	Index uint64
 	At    time.Time
 	// Deployment is the newest deployment's version.
 	Deployment uint64
 }
 
-// ErrNoLedger: the data directory has never been part of a cluster.
-var ErrNoLedger = errors.New("this node's data directory holds no ledger")
+// ErrNoLedger means that the data directory has never been part of a cluster.
+var ErrNoLedger = errors.New("this node's data directory contains no ledger")
 
-// offline gives access to the ledger's files of a stopped node.
+// offline provides access to a stopped node's ledger files.
 type offline struct {
 	node, disk string
 	dir        string
@@ -71,8 +71,8 @@ func (d *offline) config() *raft.Config {
 
 func (d *offline) close() error { return errors.Join(d.transport.Close(), d.store.close()) }
 
-// Inspect describes the ledger on a stopped node's disk. It changes nothing, and fails if
-// the node runs.
+// Inspect describes the ledger on a stopped node's disk without changing it. It fails if the
+// node is running.
 func Inspect(node, dataDir string) (r OfflineState, err error) {
 	d, err := openDisk(node, dataDir)
 	if err != nil {
@@ -107,13 +107,13 @@ func (d *offline) inspect() (r OfflineState, err error) {
 	return r, nil
 }
 
-// replay returns the state after all entries on the disk, committed or not: in a recovery,
-// no other node can tell which of the last entries were committed.
+// replay returns the state after applying all entries on the disk, committed or not. During a
+// recovery, no other node can confirm which of the last entries were committed.
 func (d *offline) replay() (*Machine, error) {
 	f := newFSM(nil)
 	list, err := d.snapshots.List()
 	if err != nil {
-		return nil, fmt.Errorf("snapshots: %w", err)
+		return nil, fmt.Errorf("list snapshots: %w", err)
 	}
 	for _, meta := range list {
 		_, r, err := d.snapshots.Open(meta.ID)
@@ -126,27 +126,27 @@ func (d *offline) replay() (*Machine, error) {
 	}
 	last, err := d.store.LastIndex()
 	if err != nil {
-		return nil, fmt.Errorf("ledger's log: %w", err)
+		return nil, fmt.Errorf("read ledger log: %w", err)
 	}
 	for i := f.machine.State().GetIndex() + 1; i <= last; i++ {
 		var l raft.Log
 		if err := d.store.GetLog(i, &l); errors.Is(err, raft.ErrLogNotFound) {
 			continue // the entry is already in the snapshot
 		} else if err != nil {
-			return nil, fmt.Errorf("ledger's log, entry %d: %w", i, err)
+			return nil, fmt.Errorf("read ledger log entry %d: %w", i, err)
 		}
 		f.Apply(&l)
 	}
 	return f.machine, nil
 }
 
-// Recover turns a stopped node into a new cluster with all entries on its disk, when the
-// majority of the voters is lost for good. The new cluster's ID succeeds the old one: a disk
-// of the old cluster that reappears is refused, and its node ends when it learns of the new
-// ID (see GiveUp). Entries that only the other nodes had committed are lost. Call Inspect
-// first.
+// Recover turns a stopped node into a new cluster that contains all entries on its disk. Use it
+// when a majority of the voters is permanently lost, and call Inspect first. Entries that only
+// the other nodes had committed are lost. The new cluster's ID succeeds the old one: if a disk
+// of the old cluster reappears, it is rejected, and its node exits when it learns the new ID
+// (see GiveUp).
 //
-// The new leader waits until earlier leases have run out, as after any change of leader.
+// As after any leader change, the new leader waits for earlier leases to expire.
 func Recover(node, dataDir, address string) (r OfflineState, err error) {
 	d, err := openDisk(node, dataDir)
 	if err != nil {
@@ -164,14 +164,14 @@ func Recover(node, dataDir, address string) (r OfflineState, err error) {
 		return r, fmt.Errorf("recover: %w", err)
 	}
 	if err := d.store.Set(clusterKey, []byte(f.cluster)); err != nil {
-		return r, fmt.Errorf("recover: store the cluster's new identity: %w", err)
+		return r, fmt.Errorf("recover: store the new cluster ID: %w", err)
 	}
 	r.ClusterID = f.cluster
 	return r, nil
 }
 
-// recovering is the state machine during a recovery. It leaves a snapshot of the whole state
-// under the new cluster ID.
+// recovering is the state machine used during a recovery. It snapshots the whole state under the
+// new cluster ID.
 type recovering struct {
 	*fsm
 	cluster, node string

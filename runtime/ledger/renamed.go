@@ -9,13 +9,13 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// RecordsFor returns, by location, the keys of the records that the locations of a planned
-// deployment inherit. Locations without a known record are missing. was holds the earlier
-// location names that the deployment declares.
+// RecordsFor maps each location of a planned deployment to the key of the record that it
+// inherits. Locations without a known record are omitted. was holds the former location names
+// that the deployment declares.
 //
-// Items belong to their folder, so a location inherits the record of the folder that it
-// reads, even under a new location name. If several locations read one folder, their
-// settings decide first, then their names.
+// Items belong to their folder, so a location inherits the record of the folder that it reads,
+// even if the location was renamed. If several locations read the same folder, they are matched
+// by settings first, then by name.
 func RecordsFor(s *pb.State, sources map[string]*pb.Source, was map[string]string) map[string]string {
 	f := &recordMatcher{s: s, sources: sources, identities: map[string]string{}, inherited: map[string]string{}, taken: map[string]bool{}}
 	for _, source := range sources {
@@ -40,10 +40,10 @@ func RecordsFor(s *pb.State, sources map[string]*pb.Source, was map[string]strin
 	f.matchBySettings()
 	f.matchByName(func(name string, e endpoint) string { return now.find(was[name], e.folder, e.source) })
 	f.matchByName(func(name string, e endpoint) string { return now.find(name, e.folder, e.source) })
-	f.matchByName(func(name string, e endpoint) string { return before.find(name, e.folder, e.source) }) // back to an earlier deployment
+	f.matchByName(func(name string, e endpoint) string { return before.find(name, e.folder, e.source) }) // rollback to an earlier deployment
 	f.matchUnique(func(e endpoint) endpoint { return e }, func(*pb.Record) bool { return true })
 	f.matchUnique(folderOf, func(r *pb.Record) bool {
-		return r.Folder != "" || sources[r.Location] == nil // the only location that is gone from that folder
+		return r.Folder != "" || sources[r.Location] == nil // the only location that was removed from that folder
 	})
 	// A location whose folder has changed keeps its record: the new path may name the same
 	// folder, and undelivered items need a location that reads their source.
@@ -66,15 +66,15 @@ func endpointOf(is *pb.Source) endpoint {
 // folderOf returns the endpoint without its settings.
 func folderOf(e endpoint) endpoint { return endpoint{source: e.source, folder: e.folder} }
 
-// recordMatcher finds the record that each location of a planned deployment inherits. The
-// first match of a location counts.
+// recordMatcher finds the record that each location of a planned deployment inherits. For each
+// location, the first match wins.
 type recordMatcher struct {
 	s       *pb.State
-	sources map[string]*pb.Source // of the planned deployment's locations
+	sources map[string]*pb.Source // by location of the planned deployment
 	// identities maps these sources' identities, and the hashes of their resolved forms, to
 	// the identities.
 	identities map[string]string
-	keys       []string // of all records, the newest first
+	keys       []string // keys of all records, newest first
 	inherited  map[string]string
 	taken      map[string]bool
 }
@@ -125,8 +125,8 @@ func (f *recordMatcher) matchByName(keyOf func(location string, e endpoint) stri
 	}
 }
 
-// matchUnique pairs an unmatched location with a free record if both are the only ones with
-// the same mark. Records of the newest deployment take precedence over former ones.
+// matchUnique pairs an unmatched location with an unclaimed record if each is the only one with
+// that mark. Records of the latest deployment take precedence over former ones.
 func (f *recordMatcher) matchUnique(mark func(endpoint) endpoint, may func(*pb.Record) bool) {
 	unmatched, free := map[endpoint][]string{}, map[endpoint][]string{}
 	for _, location := range sortedKeys(f.sources) {
@@ -157,12 +157,12 @@ func (f *recordMatcher) take(location, key string) {
 	}
 }
 
-// rename moves inherited records to the locations' new names, together with the other
-// records of a name that is gone. The group that acts for the old name also holds the new
-// one until it has stopped acting.
+// rename moves inherited records to their locations' new names, along with any other records of
+// a name that no longer exists. The group that acts for the old name also holds the new name
+// until it has stopped acting.
 func (m *Machine) rename(d *pb.Deploy, inherited map[string]string) {
 	holders := maps.Clone(m.s.Holders)
-	to := map[string]string{} // new location by the name that is gone
+	to := map[string]string{} // removed name -> new name
 	for _, location := range sortedKeys(d.GetRenamed()) {
 		to[d.GetRenamed()[location]] = location
 	}

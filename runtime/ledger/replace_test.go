@@ -148,7 +148,7 @@ func TestAnEmptiedDiskDoesNotVoteWithAmnesia(t *testing.T) {
 			t.Fatalf("%s leads without a commit that was acknowledged", l)
 		}
 	})
-	if !strings.Contains(log.String(), "its disk has been replaced") {
+	if !strings.Contains(log.String(), "disk was replaced") {
 		t.Errorf("b said nothing of the votes that it refused:\n%s", &log)
 	}
 }
@@ -189,14 +189,14 @@ func TestTwoClustersThatFindEachOtherDoNotMix(t *testing.T) {
 	}
 	c.keep("a", "b") // each node sees the other in the gossip
 	waitFor(t, "both to complain", func() bool {
-		return strings.Count(log.String(), "belongs to another cluster of the same name") == 2
+		return strings.Count(log.String(), "belongs to another cluster with the same name") == 2
 	})
 	// If a leader connects to a node of the other cluster by mistake, that node closes the
 	// connection.
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 	defer cancel()
 	_ = c.nodes["a"].AddNonvoter(ctx, c.servers("b")[0])
-	log.waitFor(t, "a node's messages are refused")
+	log.waitFor(t, "rejecting raft connections from a node")
 	for name, n := range c.nodes {
 		if !n.Leading() || !slices.Equal(voting(n.Ledger), idsOf(c, name)) {
 			t.Errorf("%s: leads %v, voters %v", name, n.Leading(), voting(n.Ledger))

@@ -9,31 +9,31 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// A node that must not act by its replica must not lead by it either, as long as another
-// voter can lead:
+// A node whose replica cannot be trusted for acting must not lead either, as long as another
+// voter can:
 //
-//   - Only raft's own time-out makes the node a candidate, never a peer's request. The time-out must
-//     still do so, for a cluster in which no other voter has all entries needs this node.
-//   - If the node leads, it transfers the leadership within a heartbeat. If the transfer fails, it has
-//     another voter start an election, and pauses its own candidacy.
-//   - The time between attempts doubles, so that a cluster in which no other voter can lead still
-//     commits most of the time.
+//   - The node becomes a candidate only through raft's own timeout, never at a peer's
+//     request. The timeout must still work, because the cluster needs this node if no other
+//     voter has all entries.
+//   - If the node is the leader, it transfers leadership within a heartbeat. If that fails,
+//     it asks another voter to start an election and pauses its own candidacy.
+//   - Attempts back off exponentially, so that a cluster in which no other voter can lead
+//     still commits most of the time.
 
 // fitness tracks whether this node may lead, and its attempts to resign otherwise.
 type fitness struct {
 	unfit          atomic.Bool // see SetFit
-	replicaStalled atomic.Bool // the replica applies nothing; see progress for the consequence
-	busy           atomic.Bool // a transfer is under way
-	// attempts counts the attempts in this leadership, pause the checks until the next one. One
-	// goroutine uses them.
+	replicaStalled atomic.Bool // the replica is not applying entries; see progress
+	busy           atomic.Bool // a transfer is in progress
+	// attempts counts the attempts during this leadership, and pause the checks until the next
+	// one. Only one goroutine uses them.
 	attempts, pause int
 }
 
 func (f *fitness) mustNotLead() bool { return f.unfit.Load() || f.replicaStalled.Load() }
 
-// SetFit tells the ledger whether this node may lead by its replica; initially it may. A
-// replica that only lacks entries is fit, because a leader is only elected with all
-// committed entries in its log.
+// SetFit sets whether this node's replica is fit to lead. It is initially true. A replica that
+// is merely behind is fit, because raft only elects a node that has all committed entries.
 func (l *Ledger) SetFit(fit bool) { l.fitness.unfit.Store(!fit) }
 
 // reviewFitness is called at every heartbeat.
@@ -63,11 +63,11 @@ func (l *Ledger) resign(try int) {
 	if !hands && len(l.successors()) == 0 {
 		return
 	}
-	l.log.Warn("this node must not lead the ledger: it hands over")
+	l.log.Warn("this node is unfit to lead the ledger; transferring leadership")
 	ctx, cancel := context.WithTimeout(context.Background(), changeTimeout)
 	defer cancel()
 	if err := l.TransferLeadership(ctx); err != nil {
-		l.log.Warn("leadership not handed over: another node stands for election", "error", err)
+		l.log.Warn("leadership transfer failed; asking another node to start an election", "error", err)
 		l.electSuccessor(try)
 	}
 }
@@ -100,7 +100,7 @@ func (l *Ledger) electSuccessor(try int) bool {
 	return true
 }
 
-var errUnfit = errors.New("its copy of the ledger is not fit to lead")
+var errUnfit = errors.New("the node's ledger replica is unfit to lead")
 
 // declined returns why this node refuses a peer's request to start an election, or nil.
 func (r *requestFilter) declined(request any) error {

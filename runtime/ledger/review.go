@@ -13,18 +13,19 @@ import (
 )
 
 const (
-	// maxLag is how many entries a follower that keeps up may lack.
+	// maxLag is how many entries a follower may be behind and still count as caught up.
 	maxLag = 64
 	// reviewEvery is how often the leader reviews its voters.
 	reviewEvery = time.Second
-	// maxReviewGap is the time between two reviews after which this process must have been
-	// suspended, and has missed what its peers did meanwhile.
+	// maxReviewGap is the longest normal time between two reviews. After a longer gap, this
+	// process must have been suspended, and its observations of its peers are stale.
 	maxReviewGap = 10 * reviewEvery
 )
 
-// KeepVoters maintains the cluster on the leader until ctx ends: it adds, promotes and
-// removes servers, gives a new cluster its ID, and raises the state machine's version once
-// every node supports it. Every node runs KeepVoters. peers returns the nodes in the gossip.
+// KeepVoters manages cluster membership while this node is the leader, until ctx is done. It
+// adds, promotes and removes servers, assigns a new cluster its ID, and raises the state machine
+// version once every node supports it. Every node runs KeepVoters. peers returns the nodes known
+// through gossip.
 func (l *Ledger) KeepVoters(ctx context.Context, peers func() []Peer) {
 	changes, stop := l.LeaderChanges()
 	defer stop()
@@ -37,7 +38,7 @@ func (l *Ledger) KeepVoters(ctx context.Context, peers func() []Peer) {
 			return
 		case <-changes:
 			if l.Leading() {
-				r.found(ctx) // at once, because the handlers of a new cluster wait for the ID
+				r.found(ctx) // immediately, because a new cluster's handlers wait for the ID
 			}
 		case <-tick.C:
 			l.persistClusterID()
@@ -50,8 +51,8 @@ func (l *Ledger) KeepVoters(ctx context.Context, peers func() []Peer) {
 	}
 }
 
-// reviewer holds the leader's observations between reviews of its servers. They end with the
-// leadership, so that a new leader counts from its own election.
+// reviewer holds the leader's observations between reviews of its servers. They are reset when
+// leadership ends, so that a new leader measures durations from its own election.
 type reviewer struct {
 	*Ledger
 	now        func() time.Time
@@ -77,7 +78,7 @@ func (r *reviewer) review(ctx context.Context, peers []Peer) {
 	r.reportForeignNodes(peers)
 	servers, err := r.Servers()
 	if err != nil {
-		r.log.Debug("voters not reviewed", "error", err)
+		r.log.Debug("cannot review the ledger's voters", "error", err)
 		return
 	}
 	for _, c := range nextChanges(r.observe(servers, peers)) {
@@ -85,17 +86,17 @@ func (r *reviewer) review(ctx context.Context, peers []Peer) {
 		if err := r.change(ctx, c); err != nil {
 			if ctx.Err() == nil && r.logged[c.server.Node] != err.Error() {
 				r.logged[c.server.Node] = err.Error()
-				log.Warn("servers of the ledger not changed; it is tried again", "error", err)
+				log.Warn("cannot change ledger membership; retrying", "error", err)
 			}
 			continue
 		}
 		delete(r.logged, c.server.Node)
-		log.Info("servers of the ledger changed")
+		log.Info("ledger membership changed")
 	}
 	r.upgrade(ctx, servers)
 }
 
-// observe updates the observations and returns the facts for the next decision.
+// observe updates the observations and returns the input for the next decision.
 func (r *reviewer) observe(servers []Server, peers []Peer) voterView {
 	now := r.now()
 	if !r.last.IsZero() && now.Sub(r.last) > maxReviewGap {
@@ -142,7 +143,7 @@ func (r *reviewer) observe(servers []Server, peers []Peer) voterView {
 	return s
 }
 
-// since returns how long a condition has held without a break.
+// since returns how long a condition has held continuously.
 func since(memory map[string]time.Time, id string, now time.Time, holds bool) time.Duration {
 	if !holds {
 		delete(memory, id)
@@ -154,8 +155,8 @@ func since(memory map[string]time.Time, id string, now time.Time, holds bool) ti
 	return now.Sub(memory[id])
 }
 
-// live reports, by server ID, whether the server answers this leader. The leader itself is
-// live.
+// live reports, by server ID, whether each server responds to this leader. The leader itself is
+// always live.
 func (l *Ledger) live(servers []Server) map[string]bool {
 	live := map[string]bool{}
 	for _, s := range servers {
@@ -164,7 +165,7 @@ func (l *Ledger) live(servers []Server) map[string]bool {
 	return live
 }
 
-// ready reports, by server ID, whether the follower has kept up for long enough to vote.
+// ready reports, by server ID, whether each follower has been caught up for long enough to vote.
 func (l *Ledger) ready(servers []Server) map[string]bool {
 	committed, steadyFor := l.raft.CommitIndex(), l.cfg.Voters.withDefaults().Steady
 	ready := map[string]bool{}
@@ -196,12 +197,12 @@ func (r *reviewer) reportForeignNodes(peers []Peer) {
 			continue
 		}
 		r.logged[key] = p.ClusterID
-		r.log.Error("a node belongs to another cluster of the same name, and is not added: give one of the clusters another cluster.name, or give that node an empty folder for the ledger (in its data directory, mv raft raft.lost), so that it joins this cluster",
+		r.log.Error("not adding a node that belongs to another cluster with the same name: change cluster.name in one of the clusters, or reset that node's ledger (run `mv raft raft.lost` in its data directory) so that it joins this cluster",
 			"node", p.Node, "its_cluster", p.ClusterID, "this_cluster", s.cluster)
 	}
 }
 
-// found gives a new cluster its ID.
+// found assigns a new cluster its ID.
 func (r *reviewer) found(ctx context.Context) {
 	if r.ClusterID() != "" {
 		return
@@ -233,13 +234,13 @@ func (r *reviewer) upgrade(ctx context.Context, servers []Server) {
 		err = r.submit(ctx, &pb.Command{Kind: &pb.Command_Upgrade{Upgrade: &pb.Upgrade{Version: version, Deployments: sources}}})
 	}
 	if err != nil {
-		r.log.Debug("the ledger is not upgraded yet", "version", version, "error", err)
+		r.log.Debug("ledger not upgraded yet", "version", version, "error", err)
 		return
 	}
-	r.log.Info("the ledger is upgraded: nodes that cannot apply this version are refused from now on", "version", version)
+	r.log.Info("ledger upgraded; nodes that do not support this version can no longer join", "version", version)
 }
 
-// sourcesOf returns the sources of deployments from before the state stored them.
+// sourcesOf returns the sources of deployments that predate stored sources.
 func (r *reviewer) sourcesOf(deployments []*pb.Deployment) (all []*pb.DeploymentSources, err error) {
 	for _, d := range deployments {
 		of := &pb.DeploymentSources{Version: d.GetVersion()}
@@ -261,8 +262,9 @@ func (r *reviewer) submit(ctx context.Context, c *pb.Command) error {
 	return err
 }
 
-// nextVoter returns the server that gets the vote of a leader that is the only voter: the
-// reachable server that lacks the fewest entries. ok is false if there are other voters.
+// nextVoter returns the server that should take over the vote of a leader that is the only
+// voter: the most up-to-date reachable server. ok is false if there are other voters or no such
+// server.
 func (l *Ledger) nextVoter() (next Server, ok bool) {
 	servers, err := l.Servers()
 	if err != nil {

@@ -14,15 +14,14 @@ import (
 type Server struct {
 	Node, Address string
 	Voter         bool
-	// Disk is the name of the node's disk (see Config.Disk). The same node with another disk
-	// is a new server to raft, because it has forgotten the former server's votes and
-	// entries.
+	// Disk is the ID of the node's disk (see Config.Disk). Raft treats the same node with
+	// another disk as a new server, because it has lost the old server's votes and entries.
 	Disk string
 }
 
 func (s Server) id() raft.ServerID { return serverID(s.Node, s.Disk) }
 
-// serverID returns raft's ID of a node. Node names contain no slash.
+// serverID returns a node's raft ID. Node names cannot contain a slash.
 func serverID(node, disk string) raft.ServerID {
 	if disk == "" {
 		return raft.ServerID(node)
@@ -40,20 +39,20 @@ func serverOf(s raft.Server) Server {
 	return Server{Node: node, Address: string(s.Address), Voter: s.Suffrage == raft.Voter, Disk: disk}
 }
 
-// changeTimeout bounds one change of raft's configuration.
+// changeTimeout is the timeout for one raft configuration change.
 const changeTimeout = 5 * time.Second
 
 // HasState reports whether this node's directory has been part of a cluster.
 func (l *Ledger) HasState() (bool, error) {
 	last, err := l.logs.LastIndex()
 	if err != nil {
-		return false, fmt.Errorf("ledger's log: %w", err)
+		return false, fmt.Errorf("read ledger log: %w", err)
 	}
 	return last > 0 || l.raft.LastIndex() > 0, nil // raft also counts the snapshot
 }
 
-// Bootstrap makes the servers the first voters. Each of them may call it with the same list;
-// on a node that already has state it does nothing.
+// Bootstrap makes the servers the initial voters. Each of them may call it with the same list.
+// It does nothing on a node that already has state.
 func (l *Ledger) Bootstrap(servers []Server) error {
 	var c raft.Configuration
 	for _, s := range servers {
@@ -72,7 +71,7 @@ func (l *Ledger) Bootstrap(servers []Server) error {
 func (l *Ledger) Servers() ([]Server, error) {
 	f := l.raft.GetConfiguration() // does not wait
 	if err := f.Error(); err != nil {
-		return nil, fmt.Errorf("servers of the ledger: %w", err)
+		return nil, fmt.Errorf("read raft configuration: %w", err)
 	}
 	var servers []Server
 	for _, s := range f.Configuration().Servers {
@@ -93,25 +92,25 @@ func (l *Ledger) Voters() ([]string, error) {
 	return names, err
 }
 
-// AddNonvoter adds a replica on the node, or changes the server's address; a voter stays a
-// voter. It fails on any node but the leader.
+// AddNonvoter adds a replica on the node or updates the server's address. An existing voter
+// keeps its vote. AddNonvoter fails unless this node is the leader.
 func (l *Ledger) AddNonvoter(ctx context.Context, s Server) error {
 	return l.reconfigure(ctx, "add "+s.Node, func() raft.Future {
 		return l.raft.AddNonvoter(s.id(), raft.ServerAddress(s.Address), 0, changeTimeout)
 	})
 }
 
-// AddVoter makes the node a voter at once, even if its log is behind, or changes the
-// server's address. It fails on any node but the leader.
+// AddVoter makes the node a voter immediately, even if its log is behind, or updates the
+// server's address. It fails unless this node is the leader.
 func (l *Ledger) AddVoter(ctx context.Context, s Server) error {
-	return l.reconfigure(ctx, "give a vote to "+s.Node, func() raft.Future {
+	return l.reconfigure(ctx, "promote "+s.Node, func() raft.Future {
 		return l.raft.AddVoter(s.id(), raft.ServerAddress(s.Address), 0, changeTimeout)
 	})
 }
 
-// RemoveServer removes all of the node's servers, whatever their disk. A node that is still
-// alive in the gossip is added again. RemoveServer fails on any node but the leader; to
-// remove the leader, transfer the leadership first.
+// RemoveServer removes all of the node's servers, regardless of disk ID. A node that gossip
+// still reports as alive will be added again. RemoveServer fails unless this node is the leader.
+// To remove the leader, transfer leadership first.
 func (l *Ledger) RemoveServer(ctx context.Context, node string) error {
 	servers, err := l.Servers()
 	if err != nil {
@@ -136,7 +135,7 @@ func (l *Ledger) remove(ctx context.Context, s Server) error {
 
 // demote turns a voter into a non-voter, which keeps its replica.
 func (l *Ledger) demote(ctx context.Context, s Server) error {
-	return l.reconfigure(ctx, "take the vote of "+s.Node, func() raft.Future {
+	return l.reconfigure(ctx, "demote "+s.Node, func() raft.Future {
 		return l.raft.DemoteVoter(s.id(), 0, changeTimeout)
 	})
 }

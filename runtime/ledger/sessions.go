@@ -9,8 +9,8 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// keptExpiries bounds the remembered expiries of a node, by which placement recognizes an
-// unstable node.
+// keptExpiries is the number of expiries stored per node. Placement uses them to detect a
+// flapping node.
 const keptExpiries = 16
 
 func (m *Machine) register(r *pb.Register) error {
@@ -19,15 +19,15 @@ func (m *Machine) register(r *pb.Register) error {
 		return fmt.Errorf("%w: registration without node or incarnation", ErrUnknown)
 	}
 	if in.GetMachine() < m.s.Version {
-		return fmt.Errorf("register %s: it can apply version %d of the ledger, the cluster is at %d: %w",
+		return fmt.Errorf("register %s: the node supports ledger version %d, but the cluster is at version %d: %w",
 			in.Node, in.GetMachine(), m.s.Version, ErrTooOld)
 	}
 	if known := m.s.Sessions[in.Incarnation]; known != nil {
-		known.Adapters = in.Adapters // the same, if the proposer had an unclear answer
+		known.Adapters = in.Adapters // unchanged if this is a retry after an indeterminate result
 		return nil
 	}
 	if last := m.s.Nodes[in.Node].GetRegistered(); r.GetSeen() < last {
-		return fmt.Errorf("register %s as %s: it has registered again at %d: %w", in.Node, in.Incarnation, last, ErrStale)
+		return fmt.Errorf("register %s as %s: the node registered again at index %d: %w", in.Node, in.Incarnation, last, ErrStale)
 	}
 	m.s.Sessions[in.Incarnation] = &pb.Session{
 		Incarnation: in.Incarnation, Node: in.Node, Role: in.Role, Version: in.Version,
@@ -47,9 +47,9 @@ func (m *Machine) register(r *pb.Register) error {
 	return nil
 }
 
-// retry lets groups run again that have used up their failovers, because the reason may be
-// fixed. With a node, it only concerns groups that failed there, and for one attempt: their
-// failures still count.
+// retry re-enables groups that have exhausted their failovers, because the cause may have been
+// fixed. If node is set, it only affects groups that failed on that node, and only for one
+// attempt: their failures still count.
 func (m *Machine) retry(node, why string) {
 	if m.s.Version < VersionOfAttention {
 		return
@@ -66,8 +66,8 @@ func (m *Machine) retry(node, why string) {
 	}
 }
 
-// supersede ends the node's earlier incarnations that had the same lock. Every process of an
-// incarnation inherits the lock, so a new holder proves that none of them is left.
+// supersede expires the node's earlier incarnations that held the same lock. Every process of an
+// incarnation inherits the lock, so a new holder proves that they have all exited.
 func (m *Machine) supersede(in *pb.Session) {
 	if in.Lock == "" {
 		return
@@ -80,8 +80,9 @@ func (m *Machine) supersede(in *pb.Session) {
 	}
 }
 
-// forgetOldSessions removes the node's ended incarnations that own no group. Commands of an
-// unknown incarnation are refused like those of an expired one, so the fence holds.
+// forgetOldSessions removes the node's expired incarnations that own no group. Fencing still
+// works, because commands from unknown incarnations are rejected just like those from expired
+// ones.
 func (m *Machine) forgetOldSessions(node string) {
 	for id, s := range m.s.Sessions {
 		if s.Node == node && s.Expired && !m.owns(id) {
@@ -123,8 +124,8 @@ func (m *Machine) grant(g *pb.Grant) error {
 	return nil
 }
 
-// expire ends an incarnation: either its lease has run out since the grant that the leader
-// saw, or its guardian has proved its death.
+// expire ends an incarnation, either because its lease has expired since the grant that the
+// leader saw, or because its guardian has proved that it is dead.
 func (m *Machine) expire(e *pb.Expire) error {
 	s := m.live(e.GetIncarnation())
 	if s == nil {
@@ -134,31 +135,31 @@ func (m *Machine) expire(e *pb.Expire) error {
 	switch {
 	case len(e.GetProof()) > 0:
 		if !Certifies(s, e.GetProof()) {
-			return fmt.Errorf("expire %s: the proof of death is not its guardian's: %w", s.Node, ErrIllegal)
+			return fmt.Errorf("expire %s: the proof of death does not match its guardian: %w", s.Node, ErrIllegal)
 		}
 		cause = causeDeath
 	case s.Granted != e.GetGranted():
-		return fmt.Errorf("expire %s: granted again at %d: %w", s.Node, s.Granted, ErrStale)
+		return fmt.Errorf("expire %s: lease was renewed at index %d: %w", s.Node, s.Granted, ErrStale)
 	case m.mayHoldLease(s, e):
-		return fmt.Errorf("expire %s: its lease may still run after %d ms: %w", s.Node, e.GetWaitedMs(), ErrStale)
+		return fmt.Errorf("expire %s: lease may still be valid after %d ms: %w", s.Node, e.GetWaitedMs(), ErrStale)
 	}
 	m.endSession(s, cause, e.GetReason(), e.GetPlacements())
 	return nil
 }
 
-// Certifier returns the hash that a session stores of its guardian's proof of death.
+// Certifier returns the hash of a guardian's proof of death, as stored in the session.
 func Certifier(proof []byte) []byte {
 	sum := sha256.Sum256(proof)
 	return sum[:]
 }
 
-// Certifies reports whether the proof is that of the session's guardian.
+// Certifies reports whether the proof comes from the session's guardian.
 func Certifies(s *pb.Session, proof []byte) bool {
 	return len(s.GetCertifier()) > 0 && bytes.Equal(s.GetCertifier(), Certifier(proof))
 }
 
-// endSession expires the session and gives its groups to the next owners; groups without a
-// networkTransport next owner become unowned.
+// endSession expires the session and assigns its groups to their next owners. Groups without a
+// live next owner become unowned.
 func (m *Machine) endSession(s *pb.Session, cause, reason string, next []*pb.Placement) {
 	s.Expired, s.ExpiredReason = true, reason
 	m.event(&pb.Event{Kind: "node-expired", Node: s.Node, Cause: cause, Text: reason})
@@ -183,7 +184,7 @@ func (m *Machine) endSession(s *pb.Session, cause, reason string, next []*pb.Pla
 	}
 }
 
-// node returns the node's entry in the state, and adds a missing one.
+// node returns the node's entry in the state, creating it if necessary.
 func (m *Machine) node(name string) *pb.Node {
 	n := m.s.Nodes[name]
 	if n == nil {

@@ -9,8 +9,8 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// VersionOfSettings is the first version in which the ledger has the settings of the cluster as
-// a whole, so that the length of leases may change.
+// VersionOfSettings is the first version in which the ledger stores cluster-wide settings, which
+// allows the lease TTL to change.
 const VersionOfSettings = 4
 
 // VersionOfSettingValues is the first version in which the ledger has values that override the
@@ -45,21 +45,21 @@ func (m *Machine) setSettings(o *pb.SetSettings) error {
 	return nil
 }
 
-// setCluster changes the cluster's settings. Package ownership explains why the length of leases
-// may change while nodes hold some.
+// setCluster changes the cluster's profile. Package ownership explains why the TTL can safely
+// change while nodes hold leases.
 func (m *Machine) setCluster(o *pb.SetCluster) error {
 	was := m.s.GetSettings().GetProfile()
 	switch {
 	case o.GetProfile() == "" || m.s.Version < VersionOfSettings:
-		return fmt.Errorf("%w: the cluster's profile cannot be %q at version %d of the ledger", ErrIllegal, o.GetProfile(), m.s.Version)
+		return fmt.Errorf("%w: cannot set the cluster's profile to %q at ledger version %d", ErrIllegal, o.GetProfile(), m.s.Version)
 	case o.GetFirst() && was != "":
-		return fmt.Errorf("note the profile %s: it is %s: %w", o.GetProfile(), was, ErrStale)
+		return fmt.Errorf("record initial profile %s: the profile is already %s: %w", o.GetProfile(), was, ErrStale)
 	case o.GetProfile() == was:
-		return nil // the same order, proposed again after an unclear answer
+		return nil // a retry after an indeterminate result
 	}
 	for _, s := range m.s.Sessions {
 		if !s.Expired && s.Granted > 0 && s.LeaseMs == 0 {
-			return fmt.Errorf("set the profile: %s holds a lease from before version %d of the ledger: %w", s.Node, VersionOfLeases, ErrStale)
+			return fmt.Errorf("set the profile: %s holds a lease granted before ledger version %d: %w", s.Node, VersionOfLeases, ErrStale)
 		}
 	}
 	old := m.s.GetSettings()
@@ -72,8 +72,8 @@ func (m *Machine) setCluster(o *pb.SetCluster) error {
 	return nil
 }
 
-// forgetLeaseLengths makes replicas equal: those of nodes that ran an earlier version lack the lengths
-// of leases that have ended.
+// forgetLeaseLengths clears the TTLs of expired sessions so that all replicas match. Replicas
+// that ran an older version never stored them.
 func (m *Machine) forgetLeaseLengths() {
 	for _, s := range m.s.Sessions {
 		if s.Expired {
@@ -82,8 +82,8 @@ func (m *Machine) forgetLeaseLengths() {
 	}
 }
 
-// trackLongestLease keeps the longest lease of an incarnation that may still run. It is called before
-// the grant itself is noted.
+// trackLongestLease maintains the longest TTL among an incarnation's leases that may still be
+// valid. It must be called before the grant is stored in the session.
 func (m *Machine) trackLongestLease(s *pb.Session, g *pb.Grant) {
 	if m.s.Version < VersionOfSettings {
 		return
@@ -96,18 +96,18 @@ func (m *Machine) trackLongestLease(s *pb.Session, g *pb.Grant) {
 	}
 }
 
-// LongestLease returns the longest lease of an incarnation that may still run; 0: none was
-// granted, or the grant does not name its length.
+// LongestLease returns the longest TTL among an incarnation's leases that may still be valid. It
+// returns 0 if no lease was granted or the grant did not include a TTL.
 func LongestLease(s *pb.Session) time.Duration {
 	return time.Duration(max(s.GetLeaseMs(), s.GetLongerMs())) * time.Millisecond
 }
 
-// ExpiryWait returns when a lease has certainly ended, as the time since its grant was applied
-// on another node: two clocks differ by less than a tenth.
+// ExpiryWait returns how long another node must wait after applying a grant before the lease is
+// certain to have expired. It assumes that clock rates differ by less than 10%.
 func ExpiryWait(lease time.Duration) time.Duration { return lease + lease/10 }
 
-// mayHoldLease reports whether a lease of the incarnation may still run when the leader has waited
-// as long as it says.
+// mayHoldLease reports whether one of the incarnation's leases may still be valid after the wait
+// that the leader reports.
 func (m *Machine) mayHoldLease(s *pb.Session, e *pb.Expire) bool {
 	waited := time.Duration(e.GetWaitedMs()) * time.Millisecond
 	return m.s.Version >= VersionOfSettings && waited < ExpiryWait(LongestLease(s))

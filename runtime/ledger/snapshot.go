@@ -13,9 +13,9 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// A snapshot consists of a format byte, the CRC-32C of the state, and the encoded state, a
-// pb.State. Fates are encoded and decoded one by one: the encoding of a million fates takes as
-// much memory as the fates themselves.
+// A snapshot consists of a format byte, the CRC-32C of the state, and the encoded pb.State.
+// Fates are streamed one at a time, because encoding a million fates in one piece would double
+// their memory use.
 const (
 	snapshotFormat = 1
 	snapshotHeader = 5
@@ -84,12 +84,12 @@ func (c *stateCopy) encode(w io.Writer, rest []byte) error {
 	return nil
 }
 
-// entrySize is the size of a map's entry whose value has the given size.
+// entrySize returns the encoded size of a map entry whose value has the given size.
 func entrySize(key string, value int) int {
 	return protowire.SizeTag(keyNumber) + protowire.SizeBytes(len(key)) + protowire.SizeTag(valueNumber) + protowire.SizeBytes(value)
 }
 
-// appendEntry appends an entry of the map field up to the value, which has the given size.
+// appendEntry appends a map entry up to, but not including, its value, which has the given size.
 func appendEntry(b []byte, field protowire.Number, key string, value int) []byte {
 	b = protowire.AppendTag(b, field, protowire.BytesType)
 	b = protowire.AppendVarint(b, uint64(entrySize(key, value)))
@@ -99,7 +99,7 @@ func appendEntry(b []byte, field protowire.Number, key string, value int) []byte
 	return protowire.AppendVarint(b, uint64(value))
 }
 
-// readSnapshot returns a machine with the state of a snapshot.
+// readSnapshot returns a machine restored from a snapshot.
 func readSnapshot(r io.Reader) (*Machine, error) {
 	header := make([]byte, snapshotHeader)
 	switch _, err := io.ReadFull(r, header); {
@@ -108,7 +108,7 @@ func readSnapshot(r io.Reader) (*Machine, error) {
 	case err != nil:
 		return nil, fmt.Errorf("read snapshot: %w", err)
 	case header[0] != snapshotFormat:
-		return nil, fmt.Errorf("snapshot: format %d, this version reads %d; run the version that wrote it or a later one", header[0], snapshotFormat)
+		return nil, fmt.Errorf("snapshot: format %d is not supported (want %d); run the Fairlead version that wrote it, or a newer one", header[0], snapshotFormat)
 	}
 	sum := crc32.New(castagnoli)
 	all := io.TeeReader(r, sum)
@@ -118,7 +118,7 @@ func readSnapshot(r io.Reader) (*Machine, error) {
 		return nil, fmt.Errorf("read snapshot: %w", err)
 	}
 	if binary.BigEndian.Uint32(header[1:]) != sum.Sum32() {
-		return nil, errors.New("snapshot: damaged (checksum differs); remove this node's raft directory and let it join again")
+		return nil, errors.New("snapshot: damaged (checksum mismatch); remove this node's raft directory so that it rejoins the cluster")
 	}
 	if decodeErr != nil {
 		return nil, fmt.Errorf("snapshot: %w", decodeErr)

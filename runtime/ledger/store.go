@@ -12,13 +12,13 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// Buckets and keys are laid out as by raft-boltdb. Entries have our own encoding, because
-// raft-boltdb's needs a module that no longer builds with this raft.
+// Buckets and keys follow raft-boltdb's layout. Entries use a custom encoding, because
+// raft-boltdb's depends on a module that no longer builds with this version of raft.
 var (
 	logsBucket = []byte("logs")
 	confBucket = []byte("conf")
 
-	// errKeyNotFound has the text that raft compares with.
+	// errKeyNotFound must keep this exact text, because raft compares it.
 	errKeyNotFound = errors.New("not found")
 )
 
@@ -27,9 +27,8 @@ var (
 type store struct {
 	db   *bbolt.DB
 	path string
-	// onDamaged, if not nil, is called when the file turns out to be damaged. The read or
-	// write that found the damage then never returns, because raft would panic or skip the
-	// entry.
+	// onDamaged, if not nil, is called when the file turns out to be corrupt. The read or write
+	// that found the corruption never returns, because raft would panic or skip the entry.
 	onDamaged func(error)
 }
 
@@ -38,7 +37,7 @@ var (
 	_ raft.StableStore = (*store)(nil)
 )
 
-// openTimeout bounds the wait for the file's lock while another process has the file open.
+// openTimeout is how long to wait for the file lock while another process has the file open.
 const openTimeout = 2 * time.Second
 
 // openStore opens or creates the file. If the file is damaged, the error is ErrDamaged.
@@ -67,7 +66,7 @@ func openBolt(path string, o *bbolt.Options) (*bbolt.DB, error) {
 	db, err := bbolt.Open(path, 0o600, o)
 	switch {
 	case errors.Is(err, bbolterrors.ErrTimeout):
-		return nil, fmt.Errorf("open %s: another process uses this data directory; stop it, or give this node its own node.data_dir", path)
+		return nil, fmt.Errorf("open %s: the data directory is in use by another process; stop it, or give this node its own node.data_dir", path)
 	case errors.Is(err, bbolterrors.ErrInvalid), errors.Is(err, bbolterrors.ErrChecksum), errors.Is(err, bbolterrors.ErrVersionMismatch):
 		return nil, damaged(path, err)
 	case err != nil:
@@ -88,7 +87,7 @@ func (s *store) guard(do func() error) error {
 	err := catchCorruption(s.path, do)
 	if errors.Is(err, ErrDamaged) && s.onDamaged != nil {
 		s.onDamaged(err)
-		select {} // until the process ends, as on a disk that hangs
+		select {} // block until the process exits, as if the disk hung
 	}
 	return err
 }
@@ -146,7 +145,7 @@ func (s *store) StoreLogs(logs []*raft.Log) error {
 	})
 }
 
-// DeleteRange implements raft.LogStore. from and to are included.
+// DeleteRange implements raft.LogStore. The range is inclusive.
 func (s *store) DeleteRange(from, to uint64) error {
 	return s.update(func(tx *bbolt.Tx) error {
 		c := tx.Bucket(logsBucket).Cursor()

@@ -182,7 +182,7 @@ func TestSecondProcessOnADirectoryIsToldSo(t *testing.T) {
 	t.Parallel()
 	_, path := newStore(t)
 	_, err := openStore(path)
-	if err == nil || !strings.Contains(err.Error(), "another process uses this data directory") {
+	if err == nil || !strings.Contains(err.Error(), "the data directory is in use by another process") {
 		t.Errorf("openStore = %v", err)
 	}
 }

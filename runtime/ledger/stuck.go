@@ -7,8 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// watchDisk calls Config.OnStuck when proposals do not end because this leader's disk hangs.
-// A slow network or a missing majority also delays proposals, but then this node is healthy.
+// watchDisk calls Config.OnStuck when proposals stall because this leader's disk hangs. A slow
+// network or a lost quorum also delays proposals, but in those cases this node is healthy.
 func (l *Ledger) watchDisk() {
 	every := l.cfg.StuckAfter / stuckTicks
 	tick := time.NewTicker(every)
@@ -26,24 +26,26 @@ func (l *Ledger) watchDisk() {
 	}
 }
 
-// raftAnswers reports whether raft's main loop answers within the given time. The same loop
-// writes the log, so it stands still while the disk hangs.
+// raftAnswers reports whether raft's main loop responds within the given duration. That loop
+// also writes the log, so it blocks while the disk hangs.
 func (l *Ledger) raftAnswers(within time.Duration) bool {
-	// Raft rejects a request of a past term without changing anything.
+	// Raft rejects a request from a past term without side effects.
 	_, err := l.requestFilter.do(&raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}, within)
 	return !errors.Is(err, errRaftTimeout)
 }
 
-// reviewReplica notes whether the replica is still applying the same batch as at the last
-// call. Then committed entries have no effect on this node while the other nodes go on.
+// reviewReplica checks whether the replica is still applying the same batch as at the previous
+// call. If so, it is stalled: committed entries have no effect here while the other nodes move
+// on.
 func (l *Ledger) reviewReplica() {
 	was := l.applying
 	l.applying = l.fsm.batches.Load()
 	l.fitness.replicaStalled.Store(l.applying == was && was%2 == 1)
 }
 
-// replicationAdvances reports whether a majority has stored more of this leader's log since
-// the last call. On a slow link that can go on for long before an entry is committed.
+// replicationAdvances reports whether a majority has stored more of this leader's log since the
+// previous call. On a slow link, replication can advance for a long time before an entry is
+// committed.
 func (l *Ledger) replicationAdvances() bool {
 	voters, err := l.Voters()
 	next := l.successors()

@@ -8,14 +8,15 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// A location inherits at most one record (see RecordsFor), but a deployment that divides or merges
-// locations moves single items from one to another. The ledger cannot tell which, so it only notes
-// the records that may know them. The new owner looks each unknown item up there, and carries its
-// deliveries over. That needs equal keys: if the keys change, the location is held instead.
+// A location inherits at most one record (see RecordsFor), but a deployment that splits or
+// merges locations moves individual items between them. The ledger cannot tell which items move,
+// so it only lists the records that may contain them. The new owner looks up each unknown item
+// in those records and carries its deliveries over. That requires stable item keys; if the keys
+// change, the location is put on hold instead.
 
-// Succession says how a deployment affects a location that it adds or changes.
+// Succession describes how a deployment affects a location that it adds or changes.
 type Succession struct {
-	// Predecessors are the keys of the records that may know some of the location's items.
+	// Predecessors are the keys of the records that may contain some of the location's items.
 	Predecessors []string
 	// Held means that items were delivered and kept under keys that the location no longer uses.
 	// ItemKeys are the settings of that time.
@@ -23,8 +24,9 @@ type Succession struct {
 	ItemKeys string
 }
 
-// maxUnrelatedFolders is how many locations of other folders may change in one deployment and still
-// count as predecessors. With more, only those of folders above and below count.
+// maxUnrelatedFolders is how many locations with unrelated folders may change in one deployment
+// and still count as predecessors. Beyond that, only locations with the same, a parent or a
+// child folder count.
 const maxUnrelatedFolders = 16
 
 // Successions returns the successions of a planned deployment, by location. inherited is the result
@@ -40,7 +42,7 @@ func Successions(s *pb.State, d *pb.Deploy, inherited map[string]string) map[str
 	}
 	bySource := map[string][]string{}
 	for _, key := range sortedKeys(s.GetRecords()) {
-		// A location that still has its first settings has given up no item.
+		// A location whose settings have never changed cannot have lost items to another.
 		if r := s.Records[key]; len(s.Locations[key].GetFates()) > 0 && (!p.unchanged[key] || r.SettingsDeployment != 0) {
 			bySource[r.Source] = append(bySource[r.Source], key)
 		}
@@ -81,7 +83,7 @@ func (p successionPlan) succession(own string, source *pb.Source, candidates []s
 	if len(unrelated) <= maxUnrelatedFolders {
 		is.Predecessors = append(is.Predecessors, unrelated...)
 	}
-	if h := p.s.Held[own]; h != nil && h.BackupMs == 0 && !h.Delivered { // it has taken nothing under its present keys
+	if h := p.s.Held[own]; h != nil && h.BackupMs == 0 && !h.Delivered { // it has picked up nothing under its current keys
 		is.Held, is.ItemKeys = h.ItemKeys != source.GetItemKeys(), h.ItemKeys
 		return is
 	}
@@ -130,7 +132,8 @@ func (m *Machine) updateItemKeys(byLocation map[string]string) {
 	}
 }
 
-// applySuccessions records the successions of the newest deployment, whose locations have their records.
+// applySuccessions records the successions of the latest deployment. Its locations must already
+// have their records.
 func (m *Machine) applySuccessions(d *pb.Deploy, successions map[string]Succession) {
 	if m.s.Version < VersionOfDestinations {
 		return
@@ -158,7 +161,7 @@ func (m *Machine) holdForKeys(record string, is Succession) {
 	}
 }
 
-// Predecessor is a record that may know items which another location has taken over.
+// Predecessor is a record that may contain items that another location has taken over.
 type Predecessor struct {
 	Record, Location string
 	// SameFolder means that equal keys stand for the same item. An adapter's keys may be relative
@@ -166,8 +169,8 @@ type Predecessor struct {
 	SameFolder bool
 }
 
-// PredecessorsOf returns the predecessors of a record, and the wall time, in ms, until which they
-// may have taken up its items.
+// PredecessorsOf returns a record's predecessors, and the wall time, in ms, until which they may
+// have picked up its items.
 func PredecessorsOf(s *pb.State, key string) (all []Predecessor, untilMs int64) {
 	r := s.GetRecords()[key]
 	for _, other := range r.GetPredecessors() {

@@ -12,7 +12,7 @@ import (
 // VersionOfQueues is the first version with tokens for queues and notes about queues.
 const VersionOfQueues = 5
 
-// MaxTokens bounds the tokens of a cluster.
+// MaxTokens is the maximum number of tokens in a cluster.
 const MaxTokens = 1000
 
 // setToken creates or removes a token. It refuses a name that is in use: replacing a token
@@ -30,11 +30,11 @@ func (m *Machine) setToken(o *pb.SetToken) error {
 		m.event(&pb.Event{Kind: "token-removed", Text: o.GetName() + ", by order"})
 		return nil
 	case known != nil:
-		return fmt.Errorf("%w: there is a token %s already", ErrIllegal, o.GetName())
+		return fmt.Errorf("%w: token %s already exists", ErrIllegal, o.GetName())
 	case !secrets.ValidName(o.GetName()) || len(t.GetSha256()) != sha256.Size || t.GetRole() == "":
-		return fmt.Errorf("%w: token %q is not complete", ErrIllegal, o.GetName())
+		return fmt.Errorf("%w: token %q has an invalid name, hash or role", ErrIllegal, o.GetName())
 	case len(m.s.Tokens)-len(m.expiredJoinTokens()) >= MaxTokens:
-		return fmt.Errorf("%w: the cluster has %d tokens, and may not have more", ErrIllegal, len(m.s.Tokens))
+		return fmt.Errorf("%w: the cluster has reached its limit of %d tokens", ErrIllegal, len(m.s.Tokens))
 	}
 	if m.s.Tokens == nil {
 		m.s.Tokens = map[string]*pb.Token{}
@@ -47,7 +47,7 @@ func (m *Machine) setToken(o *pb.SetToken) error {
 	return nil
 }
 
-// rightsOf says what a token is good for.
+// rightsOf describes a token's permissions.
 func rightsOf(t *pb.Token) string {
 	text := t.GetRole()
 	for _, part := range []struct {
@@ -64,24 +64,22 @@ func rightsOf(t *pb.Token) string {
 	return text
 }
 
-// RoleNode is the role of tokens that admit one node to the cluster, and do nothing else.
+// RoleNode is the role of join tokens, which can only admit one node to the cluster.
 const RoleNode = "node"
 
-// admit removes the token that a node has used. Of two nodes with the same token, the second
-// finds none.
+// admit consumes a node's join token. If two nodes use the same token, the second is rejected.
 func (m *Machine) admit(name string, t *pb.Token, node string) error {
 	if t.GetRole() != RoleNode || t.GetExpiresAtMs() <= m.at {
-		return fmt.Errorf("%w: token %s admits no node, or not any more", ErrIllegal, name)
+		return fmt.Errorf("%w: token %s is not a join token, or has expired", ErrIllegal, name)
 	}
 	delete(m.s.Tokens, name)
 	if n := m.s.Nodes[node]; n.GetOrder() == pb.SetNode_REMOVE {
-		n.Order = pb.SetNode_RESUME // what was removed comes back, with a new certificate
+		n.Order = pb.SetNode_RESUME // a removed node is rejoining with a new certificate
 	}
 	m.event(&pb.Event{Kind: "node-admitted", Node: node, Text: "with " + name})
 	return nil
 }
 
-// expiredJoinTokens are the expired tokens for nodes.
 func (m *Machine) expiredJoinTokens() (names []string) {
 	for name, t := range m.s.Tokens {
 		if t.GetRole() == RoleNode && t.GetExpiresAtMs() <= m.at {

@@ -11,19 +11,19 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// A leader commits its proposals, or another node gets the chance to lead:
+// A leader either commits its proposals or gives another node the chance to lead:
 //
-//   - A transfer of the leadership ends within transferLimit. Then another node leads, or this one
-//     goes on and accepts proposals as before.
-//   - A leader that commits no proposal for stalledChecks heartbeats has another voter start an
-//     election, whatever the reason is (see progress).
+//   - A leadership transfer finishes within transferLimit. By then either another node is the
+//     leader, or this one resumes accepting proposals.
+//   - A leader that commits nothing for stalledChecks heartbeats, for any reason, asks another
+//     voter to start an election (see progress).
 //
-// Raft's own transfer is not used, because it may never end (hashicorp/raft#696): it waits
-// for a replication that ended with the leadership. The node then refuses every command,
-// even after it is elected again, and its heartbeats keep other nodes from leading.
+// Raft's own transfer is not used because it can hang forever (hashicorp/raft#696): it waits for
+// a replication that stopped when leadership was lost. The node then rejects every command, even
+// after it is reelected, while its heartbeats prevent other nodes from taking over.
 
-// transferLimit bounds a transfer: one election time-out for the successor to receive the
-// entries that it lacks, and one for its election.
+// transferLimit returns the timeout for a transfer: one election timeout for the successor to
+// catch up, and one for its election.
 func transferLimit(t Timing) time.Duration { return 2 * t.Election }
 
 // TransferLeadership transfers the leadership from this node to another voter. A leader that
@@ -41,9 +41,9 @@ func (l *Ledger) TransferLeadership(ctx context.Context) error {
 	return nil
 }
 
-// transfer refuses further proposals, waits until the open ones are committed and another
-// voter has all entries, and has that voter start an election (Ongaro, Consensus: Bridging
-// Theory and Practice, section 3.10).
+// transfer rejects new proposals, waits until the pending ones are committed and another voter
+// has all entries, and asks that voter to start an election (Ongaro, Consensus: Bridging Theory
+// and Practice, section 3.10).
 func (l *Ledger) transfer(ctx context.Context) error {
 	resume, err := l.pending.hold()
 	if err != nil {
@@ -54,7 +54,7 @@ func (l *Ledger) transfer(ctx context.Context) error {
 	defer cancel()
 	tick := time.NewTicker(max(l.cfg.Timing.Heartbeat/20, time.Millisecond))
 	defer tick.Stop()
-	reason := errors.New("no other voter has the whole ledger")
+	reason := errors.New("no other voter has caught up with the ledger")
 	var nominee *successor // the voter that was asked to start an election
 	declined := map[raft.ServerID]bool{}
 	var answer <-chan error
@@ -88,12 +88,12 @@ type successor struct {
 	contact
 }
 
-// successors returns the other reachable voters: first the one that lacks the fewest
-// entries, and among equals the one with the latest answer.
+// successors returns the other reachable voters, most up-to-date first. Ties go to the one that
+// responded most recently.
 func (l *Ledger) successors() (next []successor) {
 	servers, err := l.Servers()
 	if err != nil {
-		return nil // raft has ended
+		return nil // raft has shut down
 	}
 	mine := l.raft.LastIndex()
 	for _, s := range servers {
@@ -101,7 +101,7 @@ func (l *Ledger) successors() (next []successor) {
 		if !ok || !s.Voter || s.id() == l.self() {
 			continue
 		}
-		c.last = min(c.last, mine) // entries beyond this log are left from a former leader
+		c.last = min(c.last, mine) // entries beyond this log are left over from a former leader
 		next = append(next, successor{s, c})
 	}
 	slices.SortStableFunc(next, func(a, b successor) int {
@@ -124,13 +124,12 @@ func (l *Ledger) candidate(declined map[raft.ServerID]bool) *successor {
 	return &next[0]
 }
 
-// nominate asks another server to start an election at once, and returns a channel for the
-// answer. If the server is elected, this leader learns of the new term and becomes its
-// follower.
+// nominate asks another server to start an election immediately, and returns a channel for its
+// response. If the server wins, this leader learns of the new term and becomes a follower.
 func (l *Ledger) nominate(s Server) <-chan error {
 	at, request := raft.ServerAddress(s.Address), &raft.TimeoutNowRequest{RPCHeader: l.header()}
 	answer := make(chan error, 1)
-	go func() { // ends when the transport gives up or is closed
+	go func() { // exits when the transport times out or is closed
 		answer <- l.contacts.TimeoutNow(s.id(), at, request, &raft.TimeoutNowResponse{})
 	}()
 	return answer
@@ -144,7 +143,7 @@ func (l *Ledger) header() raft.RPCHeader {
 	}
 }
 
-var errNotMyLeader = errors.New("another node leads meanwhile")
+var errNotMyLeader = errors.New("the request is from a former leader")
 
 // outdated reports whether a request to start an election comes from a former leader. The
 // request carries no term, so raft itself cannot tell, and a late request would end the

@@ -9,29 +9,29 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// The leader that is the only voter transfers its vote in two steps: it makes another server
-// a voter, then demotes itself. Until the new voter has the second step in its log, it
-// cannot be elected, because it needs the vote of this server, whose log is longer. So this
-// server must still be able to lead (Ongaro, Consensus: Bridging Theory and Practice,
-// section 4.2.2). Raft never starts an election on a server that is a non-voter by its own
-// log; reviewVote does.
+// A leader that is the only voter transfers its vote in two steps: it promotes another server,
+// then demotes itself. Until the new voter has the second step in its log, it cannot be elected,
+// because it needs the vote of this server, whose log is longer. This server must therefore
+// remain able to lead (Ongaro, Consensus: Bridging Theory and Practice, section 4.2.2). Raft
+// never starts an election on a server whose own log says that it is a non-voter, so reviewVote
+// does it instead.
 
-// transferVote transfers the vote of this leader, the only voter, to another server that
-// then has all committed entries.
+// transferVote transfers the vote of this leader, the only voter, to another server. Afterward,
+// that server has all committed entries.
 func (l *Ledger) transferVote(ctx context.Context, next Server) error {
 	if err := l.AddVoter(ctx, next); err != nil {
-		return fmt.Errorf("hand over to %s: %w", next.Node, err)
+		return fmt.Errorf("transfer vote to %s: %w", next.Node, err)
 	}
 	// Raft counts the first step as committed once this server has stored it. Every later
 	// entry needs both voters.
 	if err := l.Barrier(ctx); err != nil {
-		return fmt.Errorf("hand over to %s: %w", next.Node, err)
+		return fmt.Errorf("transfer vote to %s: %w", next.Node, err)
 	}
-	err := l.reconfigure(ctx, "give away the own vote", func() raft.Future {
+	err := l.reconfigure(ctx, "demote this node", func() raft.Future {
 		return l.raft.DemoteVoter(l.self(), 0, changeTimeout)
 	})
 	if err != nil {
-		return fmt.Errorf("hand over to %s: %w", next.Node, err)
+		return fmt.Errorf("transfer vote to %s: %w", next.Node, err)
 	}
 	return nil
 }
@@ -46,9 +46,8 @@ type nonVoterState struct {
 // pre-votes. The number doubles with each attempt.
 const leaderlessChecks = 4
 
-// reviewVote is called at every heartbeat. It starts an election with this non-voter as
-// candidate if the voters would elect it, which they only do as long as they do not know of
-// its demotion.
+// reviewVote is called at every heartbeat. It makes this non-voter start an election if the
+// voters would elect it, which they do only while they are unaware of its demotion.
 func (l *Ledger) reviewVote() {
 	v := &l.nonVoter
 	v.checks++
@@ -79,21 +78,21 @@ func (l *Ledger) reviewVote() {
 		if !l.wouldWin(voters) {
 			return
 		}
-		l.log.Warn("this node stands for election once more: the node that has its vote does not know it yet")
-		_, _ = l.requestFilter.do(&raft.TimeoutNowRequest{RPCHeader: l.header()}, raftRPCTimeout) // the next attempt follows if this one fails
+		l.log.Warn("starting an election as a non-voter, because the new voter has not yet learned of this node's demotion")
+		_, _ = l.requestFilter.do(&raft.TimeoutNowRequest{RPCHeader: l.header()}, raftRPCTimeout) // a failure is retried later
 	})
 }
 
-// wouldWin requests pre-votes from the voters. A pre-vote binds no voter.
+// wouldWin reports whether a majority of the voters grants a pre-vote. Pre-votes are not binding.
 func (l *Ledger) wouldWin(voters []Server) bool {
 	var last raft.Log
 	if err := l.logs.GetLog(l.raft.LastIndex(), &last); err != nil {
-		return false // the last entry is in a snapshot, thus committed
+		return false // the last entry is in a snapshot, so it is committed
 	}
 	var votes atomic.Int32
 	var asked sync.WaitGroup
 	for _, s := range voters {
-		asked.Go(func() { // ends when the transport gives up or is closed
+		asked.Go(func() { // exits when the transport times out or is closed
 			request := &raft.RequestPreVoteRequest{
 				RPCHeader: l.header(), Term: l.raft.CurrentTerm() + 1, LastLogIndex: last.Index, LastLogTerm: last.Term,
 			}

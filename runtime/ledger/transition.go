@@ -9,21 +9,21 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// NextFate defines every legal change of an item's fate, and is the only place that does.
-// The state machine applies it, and so does the owner that proposed a change, once the
-// change is committed:
+// NextFate is the single definition of the legal changes to an item's fate. The state machine
+// uses it, and so does the owner that proposed a change, once the change is committed:
 //
 //	(unknown) ── Intend ──▶ INTENDED ── Delivered(last port) ──▶ DELIVERED ── Settled ──▶ SETTLED ── Forget ──▶
 //	                           │ ▲                                │        ▲
-//	                   Suspend ▼ │ order: resume                  │        │ Settled
+//	                   Suspend ▼ │ operator: resume               │        │ Settled
 //	                        SUSPENDED ◀── Suspend(missing ports) ─┘        │
-//	                           └── order: discard ──▶ DISCARDED ───────────┘
+//	                           └── operator: discard ──▶ DISCARDED ────────┘
 //
-// Adopt leads from unknown and INTENDED to DISCARDED. Progress and Notice keep the state.
+// Adopt moves an unknown or INTENDED item to DISCARDED. Progress and Notice do not change the
+// state.
 //
-// Repeating a change, as after an unclear answer, has no further effect. A nil fate is an
-// unknown item. NextFate never modifies now. epoch and atMs belong to the command that
-// carries the change.
+// Changes are idempotent, so they can be retried after an indeterminate result. A nil fate is an
+// unknown item. NextFate never modifies now. epoch and atMs come from the command that carries
+// the change.
 func NextFate(now *pb.Fate, c *pb.FateChange, epoch uint64, atMs int64) (*pb.Fate, error) {
 	switch k := c.GetChange().(type) {
 	case *pb.FateChange_Intend:
@@ -162,7 +162,7 @@ func suspend(now *pb.Fate, s *pb.Suspend) (*pb.Fate, error) {
 		next.Pending = slices.Clone(s.Missing)
 		next.Delivered = slices.DeleteFunc(next.Delivered, func(port string) bool { return slices.Contains(s.Missing, port) })
 	}
-	next.State, next.Reason = pb.Fate_SUSPENDED, unique.Make(s.GetReason()).Value() // a port that refuses may suspend a million items
+	next.State, next.Reason = pb.Fate_SUSPENDED, unique.Make(s.GetReason()).Value() // a failing port may suspend a million items for the same reason
 	next.Suspensions++
 	changeDetails(next, func(d *pb.FateDetails) {
 		d.Name, d.Context, d.Attempts = s.GetName(), s.GetContext(), s.GetAttempts()
@@ -171,8 +171,8 @@ func suspend(now *pb.Fate, s *pb.Suspend) (*pb.Fate, error) {
 	return next, nil
 }
 
-// unsuspend ends a suspension. Unclear is reset too: by ordering the change, the operator
-// has confirmed which source the item is from.
+// unsuspend ends a suspension. It also clears Unclear, because the operator's command confirms
+// which source the item came from.
 func unsuspend(next *pb.Fate, state pb.Fate_State) *pb.Fate {
 	next.State, next.Recall, next.Unclear = state, true, false
 	next.Reason, next.SuspendedAtMs = "", 0
@@ -180,8 +180,8 @@ func unsuspend(next *pb.Fate, state pb.Fate_State) *pb.Fate {
 	return next
 }
 
-// resumed returns the fate of a suspended item that is sent again, only to port if one is
-// named.
+// resumed returns the fate of a suspended item that is to be sent again. If port is set, the
+// item is sent only to that port.
 func resumed(now *pb.Fate, port string) *pb.Fate {
 	next := clone(now)
 	if port != "" {
@@ -202,8 +202,8 @@ func discarded(now *pb.Fate) *pb.Fate {
 	return next
 }
 
-// adopted returns the fate of an item that counts as delivered by order. What somebody has to
-// decide about stays so.
+// adopted returns the fate of an item that an operator has marked as delivered. A known item
+// changes only if it is INTENDED, so a suspended item still waits for a decision.
 func adopted(now *pb.Fate, a *pb.Adopt, epoch uint64, atMs int64) *pb.Fate {
 	switch {
 	case now == nil:

@@ -8,13 +8,13 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// Item is an item's fate at one moment.
+// Item is a snapshot of an item's fate.
 type Item struct {
 	// Record and Key identify the fate.
 	Record, Key string
-	// SinceMs is when the item was suspended or, for an item that is not, intended.
+	// SinceMs is when the item was suspended or, if it is not suspended, when it was intended.
 	SinceMs int64
-	// Fate belongs to the ledger: read only.
+	// Fate is owned by the ledger and must not be modified.
 	Fate *pb.Fate
 }
 
@@ -45,11 +45,11 @@ func (t Tally) plus(f *pb.Fate, by int) Tally {
 	return t
 }
 
-// Undecided is a copy of the items that are intended, suspended or discarded at one moment.
-// Delivered items are left out, because there are as many as the source keeps.
+// Undecided is a snapshot of the items that are intended, suspended or discarded. It omits
+// delivered items, because there can be as many of those as the source keeps.
 type Undecided struct {
 	byAge   *ageIndex
-	kept    *ageIndex        // those whose content is on a node's disk
+	kept    *ageIndex        // items whose content is on a node's disk
 	tallies map[string]Tally // by record
 }
 
@@ -113,8 +113,8 @@ func (u Undecided) Of(record string) Tally { return u.tallies[record] }
 // Kept iterates over the items whose content is on a node's disk, the oldest first.
 func (u Undecided) Kept() iter.Seq[Item] { return u.kept.oldestFirst() }
 
-// Undecided returns a copy of this replica's undecided items. Iterating over the copy does
-// not delay the ledger, and making it takes the same short time for any number of items.
+// Undecided returns a snapshot of this replica's undecided items. Taking it is cheap even for
+// very many items, and iterating over it does not block the ledger.
 func (l *Ledger) Undecided() Undecided { return l.fsm.undecided() }
 
 // Tally returns the counts of one record's undecided items.
@@ -133,8 +133,9 @@ func (f *fsm) undecided() Undecided {
 	return Undecided{byAge: u.byAge.clone(), kept: u.kept.clone(), tallies: maps.Clone(u.tallies)}
 }
 
-// Fates iterates over all fates of a record, in no order. The ledger applies commands
-// meanwhile: a fate that changes is returned in its old or new form. Fates are read only.
+// Fates iterates over all fates of a record in unspecified order. The ledger keeps applying
+// commands, so a fate that changes during the iteration is returned in either its old or its new
+// form. The fates must not be modified.
 func (l *Ledger) Fates(record string) iter.Seq2[string, *pb.Fate] { return l.fsm.fates(record) }
 
 func (f *fsm) fates(record string) iter.Seq2[string, *pb.Fate] {

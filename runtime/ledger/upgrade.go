@@ -4,9 +4,9 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// MachineVersion is the highest version of the state machine that this program can apply. A
-// release that adds a kind of command, or changes the meaning of one, increases it by one.
-// Such a command may only be proposed once State.version has reached that version.
+// MachineVersion is the highest state machine version that this program supports. A release that
+// adds a kind of command, or changes the meaning of one, increments it. Such a command may only
+// be proposed once State.version has reached that version.
 //
 //	1  the first
 //	2  OrderItems, SetEndpoint; intents without ports, Redirect
@@ -27,22 +27,22 @@ const VersionOfProgress = 5
 // earlier versions it refers to a port's name.
 const VersionOfDestinations = 5
 
-// VersionOfLeases is the first version in which a grant has the length of its leases, and
-// can order the replicas to compute their digests.
+// VersionOfLeases is the first version in which a grant includes its TTL and can request digests
+// from the replicas.
 const VersionOfLeases = 3
 
 // versionOfPieces is the first version in which large commands are proposed in pieces.
 const versionOfPieces = 3
 
-// VersionOfAttention is the first version in which the ledger tracks what needs attention.
+// VersionOfAttention is the first version in which the ledger tracks alerts.
 const VersionOfAttention = 3
 
 // VersionOfRecords is the first version in which fates belong to a location and its source.
 // In earlier versions each location has one record, with the location's name as key.
 const VersionOfRecords = 3
 
-// nextVersion returns the highest version that this program and all live sessions support,
-// or 0 if that is not above the current version, or if a server has no live session.
+// nextVersion returns the highest version that this program and all live sessions support. It
+// returns 0 if that is not higher than the current version, or if a server has no live session.
 func nextVersion(s *pb.State, servers []Server) uint32 {
 	lowest := map[string]uint32{} // by node, over its live sessions
 	for _, session := range s.GetSessions() {

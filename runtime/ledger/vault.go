@@ -16,10 +16,10 @@ const VersionOfSecrets = 3
 // of sharing the cluster's key with it.
 const VersionOfLending = 5
 
-// MaxSecrets bounds the secrets of a cluster.
+// MaxSecrets is the maximum number of secrets in a cluster.
 const MaxSecrets = 1000
 
-// maxSealedSecret is above the encrypted size of the longest possible secret.
+// maxSealedSecret is an upper bound on the encrypted size of a secret.
 const maxSealedSecret = 80 << 10
 
 // setSecret stores or removes a secret.
@@ -27,11 +27,11 @@ func (m *Machine) setSecret(o *pb.SetSecret) error {
 	v := m.s.GetVault()
 	switch {
 	case v.GetRecipient() == "" || o.GetRecipient() != v.GetRecipient():
-		return fmt.Errorf("secret %s: the cluster has another key: %w", o.GetName(), ErrStale)
+		return fmt.Errorf("secret %s: the cluster's key has changed: %w", o.GetName(), ErrStale)
 	case !secrets.ValidName(o.GetName()) && !secrets.Own(o.GetName()):
-		return fmt.Errorf("%w: no secret can have the name %q", ErrIllegal, o.GetName())
+		return fmt.Errorf("%w: invalid secret name %q", ErrIllegal, o.GetName())
 	case len(o.GetSealed()) > maxSealedSecret:
-		return fmt.Errorf("%w: secret %s has %d bytes", ErrIllegal, o.GetName(), len(o.GetSealed()))
+		return fmt.Errorf("%w: secret %s is too large (%d bytes)", ErrIllegal, o.GetName(), len(o.GetSealed()))
 	}
 	if len(o.GetSealed()) == 0 {
 		if v.Secrets[o.GetName()] == nil {
@@ -43,7 +43,7 @@ func (m *Machine) setSecret(o *pb.SetSecret) error {
 		return nil
 	}
 	if v.Secrets[o.GetName()] == nil && len(v.Secrets) >= MaxSecrets {
-		return fmt.Errorf("%w: the cluster has %d secrets, and may not have more", ErrIllegal, len(v.Secrets))
+		return fmt.Errorf("%w: the cluster has reached its limit of %d secrets", ErrIllegal, len(v.Secrets))
 	}
 	if v.Secrets == nil {
 		v.Secrets = map[string]*pb.Secret{}
@@ -54,17 +54,17 @@ func (m *Machine) setSecret(o *pb.SetSecret) error {
 	return nil
 }
 
-// setKey replaces the cluster's key and the encrypted secrets in one command, so that the
-// current key opens all secrets at any time.
+// setKey replaces the cluster's key and the encrypted secrets atomically, so that the current
+// key can always decrypt all secrets.
 func (m *Machine) setKey(o *pb.SetKey) error {
 	v := m.s.GetVault()
 	switch {
 	case o.GetSeen() != v.GetChanged():
-		return fmt.Errorf("change the cluster's key: a secret has changed meanwhile: %w", ErrStale)
+		return fmt.Errorf("change the cluster's key: a secret was changed concurrently: %w", ErrStale)
 	case o.GetRecipient() == "" || len(o.GetShares()) == 0:
-		return fmt.Errorf("%w: a key that no node has", ErrIllegal)
+		return fmt.Errorf("%w: the new key is not shared with any node", ErrIllegal)
 	case !slices.Equal(sortedKeys(o.GetSealed()), sortedKeys(v.GetSecrets())):
-		return fmt.Errorf("%w: a key without some of the secrets", ErrIllegal)
+		return fmt.Errorf("%w: the re-encrypted secrets do not match the stored ones", ErrIllegal)
 	}
 	next := &pb.Vault{Recipient: o.GetRecipient(), Shares: o.GetShares(), Secrets: map[string]*pb.Secret{}, Changed: m.index}
 	for name, sealed := range o.GetSealed() {
@@ -76,11 +76,11 @@ func (m *Machine) setKey(o *pb.SetKey) error {
 	return nil
 }
 
-// shareKey adds the key's shares for more nodes.
+// shareKey stores the cluster's key encrypted for additional nodes.
 func (m *Machine) shareKey(o *pb.ShareKey) error {
 	v := m.s.GetVault()
 	if v.GetRecipient() == "" || o.GetRecipient() != v.GetRecipient() {
-		return fmt.Errorf("share the cluster's key: it is another one now: %w", ErrStale)
+		return fmt.Errorf("share the cluster's key: the key has changed: %w", ErrStale)
 	}
 	if v.Shares == nil {
 		v.Shares = map[string]*pb.Share{}
@@ -93,14 +93,14 @@ func (m *Machine) shareKey(o *pb.ShareKey) error {
 		}
 	}
 	if len(given) == 0 {
-		return fmt.Errorf("share the cluster's key: another node has done so: %w", ErrStale)
+		return fmt.Errorf("share the cluster's key: another node has already shared it: %w", ErrStale)
 	}
 	m.event(&pb.Event{Kind: "key-shared", Text: strings.Join(given, ", ") + " can open the cluster's secrets"})
 	return nil
 }
 
-// WithoutShare returns the live members that cannot open the cluster's secrets yet, by node,
-// with the public key of each.
+// WithoutShare returns the public keys of the live members that cannot decrypt the cluster's
+// secrets yet, by node.
 func WithoutShare(s *pb.State) map[string]string {
 	if s.GetVault().GetRecipient() == "" {
 		return nil
@@ -133,7 +133,7 @@ func WitnessRecipient(s *pb.State, node string) string {
 	return ""
 }
 
-// identifiedSessions returns the newest live session with a public key of each node.
+// identifiedSessions returns each node's newest live session that has a public key.
 func identifiedSessions(s *pb.State) map[string]*pb.Session {
 	newest := map[string]*pb.Session{}
 	for _, session := range s.GetSessions() {

@@ -6,19 +6,19 @@ import (
 	"time"
 )
 
-// VoterTimes holds the times by which the leader changes its voters.
+// VoterTimes holds the delays that the leader observes before it changes the voters.
 type VoterTimes struct {
-	// Steady is how long a node must have followed without a gap before it becomes a voter.
-	// Default 5 s.
+	// Steady is how long a node must be continuously reachable before it becomes a voter. The
+	// default is 5 s.
 	Steady time.Duration
-	// Left is how long the leader waits for a node that has left before it removes the
-	// server: most nodes soon return with a new version. One of three voters is removed only
-	// if another node can replace it. Default 15 s.
+	// Left is how long the leader waits before it removes the server of a node that has left,
+	// since most nodes soon return with a new version. One of three voters is removed only if
+	// another node can replace it. The default is 15 s.
 	Left time.Duration
-	// Dead is how long neither raft nor gossip must have heard of a voter before it is
-	// replaced, provided that another node can replace it. Default 10 min.
+	// Dead is how long a voter must be unreachable through both raft and gossip before it is
+	// replaced, provided that a replacement is available. The default is 10 min.
 	Dead time.Duration
-	// Forgotten is the same time for a non-voter, which needs no replacement. Default 72 h.
+	// Forgotten is like Dead for a non-voter, which needs no replacement. The default is 72 h.
 	Forgotten time.Duration
 }
 
@@ -31,12 +31,12 @@ func (t VoterTimes) withDefaults() VoterTimes {
 }
 
 const (
-	// maxVoters bounds the voters. More voters make commits slower, not safer.
+	// maxVoters is the maximum number of voters. More would make commits slower, not safer.
 	maxVoters = 5
 	// minRedundant is the smallest number of voters that survives the loss of one.
 	minRedundant = 3
-	// evenVotersGrace is how long an even number of voters is kept in the hope of one more, before
-	// one of them is demoted.
+	// evenVotersGrace is how long the leader waits for another voter before it demotes one to
+	// get an odd number.
 	evenVotersGrace = 30 * time.Second
 )
 
@@ -49,7 +49,7 @@ const (
 	remove    = "remove"
 )
 
-// change is one step towards the wanted configuration.
+// change is one step toward the desired configuration.
 type change struct {
 	server Server
 	kind   string
@@ -61,31 +61,31 @@ func (c change) affectsVoters() bool {
 	return c.kind == promote || c.kind == demote || c.kind == remove && c.server.Voter
 }
 
-// voterView holds the facts for the leader's decision. Its maps have server IDs as keys,
-// unless noted.
+// voterView is the input to the leader's membership decisions. Its maps are keyed by server ID
+// unless noted otherwise.
 type voterView struct {
 	self    string
 	cluster string // the cluster's ID
 	servers []Server
 	peers   []Peer
-	// live servers answer raft now, including this one; ready servers have kept up for long
-	// enough to vote.
+	// live servers, including this one, are responding to raft. ready servers have been caught
+	// up for long enough to vote.
 	live, ready map[string]bool
-	// gone is how long neither raft nor gossip has heard of a server, left how long its node
-	// has been marked as left.
+	// gone is how long a server has been unreachable through both raft and gossip. left is how
+	// long its node has been marked as left.
 	gone, left map[string]time.Duration
-	// removed has the names of the nodes that an operator has removed.
+	// removed holds the names of the nodes that an operator has removed.
 	removed map[string]bool
 	even    time.Duration // how long the number of voters has been even
 	times   VoterTimes
 }
 
-// nextChanges returns the next steps. A node is added as soon as it is alive and becomes a
-// voter when it is ready. The number of voters is odd and at most maxVoters. A voter is
-// removed if its node has left (see keepsVote), if its disk was replaced, or if it has been
-// dead for long and another node can replace it, but never because of gossip alone. At most one
-// step changes the voters, and only if the live servers are a majority of the voters afterwards.
-// Every other step may fail without harm to the rest.
+// nextChanges returns the next steps. A node is added as soon as it is alive and becomes a voter
+// when it is ready. The number of voters is kept odd and at most maxVoters. A voter is removed
+// if its node has left (see keepsVote), if its disk was replaced, or if it has been dead for a
+// long time and another node can replace it, but never based on gossip alone. At most one step
+// changes the voters, and only if the live servers are a majority of the voters afterward. Any
+// other step may fail without affecting the rest.
 func nextChanges(s voterView) []change {
 	changes := s.replicas()
 	if c, ok := s.votes(); ok {
@@ -99,7 +99,7 @@ func (s voterView) foreign(p Peer) bool {
 	return p.ClusterID != "" && s.cluster != "" && p.ClusterID != s.cluster
 }
 
-// replicas returns the steps that change no vote.
+// replicas returns the steps that do not affect the voters.
 func (s voterView) replicas() (changes []change) {
 	for _, p := range s.peers {
 		if !p.Alive || p.Address == "" || s.foreign(p) {
@@ -108,11 +108,11 @@ func (s voterView) replicas() (changes []change) {
 		i := s.server(p.Node)
 		switch {
 		case s.joins(p):
-			changes = append(changes, change{Server{Node: p.Node, Address: p.Address, Disk: p.Disk}, add, "new"})
+			changes = append(changes, change{Server{Node: p.Node, Address: p.Address, Disk: p.Disk}, add, "new node"})
 		case i >= 0 && s.servers[i].Disk == p.Disk && s.servers[i].Address != p.Address:
 			srv := s.servers[i]
 			srv.Address = p.Address
-			changes = append(changes, change{srv, readdress, "it moved"})
+			changes = append(changes, change{srv, readdress, "address changed"})
 		}
 	}
 	for _, srv := range s.servers {
@@ -121,7 +121,7 @@ func (s voterView) replicas() (changes []change) {
 		}
 		why := s.obsolete(srv)
 		if why == "" && s.gone[string(srv.id())] >= s.times.Forgotten {
-			why = "dead for long"
+			why = "unreachable for too long"
 		}
 		if why != "" {
 			changes = append(changes, change{srv, remove, why})
@@ -147,11 +147,11 @@ func (s voterView) obsolete(srv Server) string {
 	switch p := s.peer(srv.Node); {
 	case id == s.self:
 	case s.removed[srv.Node] && !s.live[id]:
-		return "removed by order"
+		return "removed by an operator"
 	case s.left[id] >= s.times.Left && !s.keepsVote(srv):
 		return "left"
-	// Raft must also miss the server: otherwise two nodes with the same name would replace
-	// each other for ever.
+	// The server must also be unreachable through raft. Otherwise two nodes with the same name
+	// would replace each other forever.
 	case p.Alive && !s.foreign(p) && p.Disk != srv.Disk && !s.live[id]:
 		return "its disk was replaced"
 	}
@@ -210,8 +210,8 @@ func (s voterView) voters() (voters []Server) {
 	return voters
 }
 
-// waiting returns the non-voters that can become voters; unready includes those that are not
-// ready yet.
+// waiting returns the non-voters that can be promoted. If unready is true, it includes nodes
+// that are not ready yet.
 func (s voterView) waiting(unready bool) (waiting []Server) {
 	for _, srv := range s.servers {
 		p, id := s.peer(srv.Node), string(srv.id())
@@ -231,7 +231,7 @@ func (s voterView) removals() (changes []change) {
 		id := string(srv.id())
 		why := s.obsolete(srv)
 		if why == "" && id != s.self && !s.live[id] && s.gone[id] >= s.times.Dead && substitutes > 0 {
-			why = "dead for long, and another takes its place"
+			why = "unreachable for too long, and a replacement is ready"
 		}
 		if why != "" {
 			changes = append(changes, change{srv, remove, why})
@@ -240,8 +240,8 @@ func (s voterView) removals() (changes []change) {
 	return changes
 }
 
-// promotions returns the next promotion. With an odd number of voters, two nodes must be
-// waiting, so that the number soon is odd again.
+// promotions returns the next promotion. If the number of voters is odd, two nodes must be
+// waiting, so that it soon becomes odd again.
 func (s voterView) promotions() []change {
 	voters, waiting := len(s.voters()), s.waiting(false)
 	odd := voters%2 == 1
@@ -259,19 +259,19 @@ func (s voterView) promotions() []change {
 		}
 		return cmp.Compare(a.Node, b.Node)
 	})
-	return []change{{first, promote, "it has kept up"}}
+	return []change{{first, promote, "caught up"}}
 }
 
-// demotions returns the demotions that would end a surplus or an even number of voters, best
-// first.
+// demotions returns the candidates for demotion, best first, if there are too many voters or an
+// even number of them.
 func (s voterView) demotions() (changes []change) {
 	voters := s.voters()
-	why := "more voters than are of use"
+	why := "too many voters"
 	if len(voters) <= maxVoters {
 		if len(voters)%2 == 1 || s.even < evenVotersGrace && (len(s.waiting(true)) > 0 || slices.ContainsFunc(s.peers, s.joins)) {
 			return nil
 		}
-		why = "an even number of voters bears no more losses than one less"
+		why = "an even number of voters adds no fault tolerance"
 	}
 	slices.SortFunc(voters, func(a, b Server) int {
 		return cmp.Or(

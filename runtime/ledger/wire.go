@@ -19,17 +19,17 @@ func Encode(c *pb.Command) ([]byte, error) {
 	return data, nil
 }
 
-// Decode decodes a log entry. Its errors are ErrUnknown.
+// Decode decodes a log entry. Its errors wrap ErrUnknown.
 func Decode(data []byte) (*pb.Command, error) {
 	c := &pb.Command{}
 	if err := proto.Unmarshal(data, c); err != nil {
-		return nil, fmt.Errorf("%w: command cannot be read: %w", ErrUnknown, err)
+		return nil, fmt.Errorf("%w: decode command: %w", ErrUnknown, err)
 	}
 	return c, nil
 }
 
-// refusals maps the errors of Apply to their codes between nodes. Any other error leaves
-// open whether the command is committed.
+// refusals maps the errors of Apply to their wire codes. After any other error, the outcome of
+// the command is indeterminate.
 var refusals = []struct {
 	code peerpb.ProposeReply_Refusal
 	err  error

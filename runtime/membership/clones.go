@@ -17,7 +17,7 @@ const (
 	probeClonesEvery = time.Second
 	// maxCloneMisses is the number of consecutive failed probes that ends a conflict.
 	maxCloneMisses = 5
-	// maxConflicts limits the conflicts that are tracked.
+	// maxConflicts is the maximum number of conflicts that are tracked.
 	maxConflicts = 16
 )
 

@@ -7,11 +7,11 @@ import (
 	"slices"
 )
 
-// SetKeys replaces the keys of the gossip. The first encrypts; what is encrypted with any of them is
-// understood. Gossip that began without encryption stays so.
+// SetKeys replaces the gossip keys. The first key encrypts, and all of them can decrypt. It
+// fails if gossip was started without encryption.
 func (m *Membership) SetKeys(keys [][]byte) error {
 	if m.keyring == nil || len(keys) == 0 {
-		return errors.New("encryption of the gossip begins and ends with a restart of all nodes")
+		return errors.New("enabling or disabling gossip encryption requires restarting all nodes")
 	}
 	for _, key := range keys {
 		if err := m.keyring.AddKey(key); err != nil {
@@ -32,7 +32,7 @@ func (m *Membership) SetKeys(keys [][]byte) error {
 	return nil
 }
 
-// Keys returns the keys of the gossip, the one that encrypts first; none without encryption.
+// Keys returns the gossip keys, primary key first, or nil if gossip is not encrypted.
 func (m *Membership) Keys() [][]byte {
 	if m.keyring == nil {
 		return nil

@@ -10,13 +10,12 @@ import (
 	"github.com/fairlead-io/fairlead/internal/logs"
 )
 
-// newLogger returns a logger for memberlist, whose lines begin with their level, that writes
-// to the node's log.
+// newLogger returns a logger that forwards memberlist's level-prefixed lines to the node's log.
 func newLogger(to *slog.Logger) *log.Logger {
 	return log.New(&logWriter{log: to, now: time.Now}, "", 0)
 }
 
-// repeatEvery is how often the same message is logged.
+// repeatEvery is the minimum interval between two identical log messages.
 const repeatEvery = 30 * time.Second
 
 type logWriter struct {
@@ -25,12 +24,11 @@ type logWriter struct {
 	repeats logs.Repeats
 }
 
-// expectedErrors are parts of memberlist's error messages that only mean that nodes come and
-// go.
+// expectedErrors are substrings of memberlist errors that are normal when nodes join and leave.
 var expectedErrors = []string{"Failed to send", "Push/Pull with", "fallback TCP ping"}
 
-// Write implements io.Writer for one line. Errors become warnings, and repeated ones are
-// suppressed: a node with another key causes several a second.
+// Write implements io.Writer for one line. Errors are logged as warnings and rate-limited,
+// because a node with the wrong key causes several per second.
 func (l *logWriter) Write(p []byte) (int, error) {
 	line := strings.TrimSpace(string(p))
 	level := slog.LevelDebug

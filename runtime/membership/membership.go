@@ -1,6 +1,5 @@
-// Package membership knows the cluster's nodes and their metadata from the gossip of
-// hashicorp/memberlist. Its knowledge is a quick and cheap hint, which never decides about
-// ownership.
+// Package membership tracks the cluster's nodes and their metadata through hashicorp/memberlist
+// gossip. Gossip is a fast, cheap hint that never decides ownership.
 package membership
 
 import (
@@ -25,12 +24,11 @@ type Config struct {
 	// Cluster is the cluster's name. Clusters with different names ignore each other's
 	// gossip.
 	Cluster string
-	// Address is the gossip's TCP and UDP address, as host:port.
+	// Address is the TCP and UDP address to listen on, as host:port.
 	Address string
 	// Advertise is the address for other nodes, as host:port. Default: Address.
 	Advertise string
-	// Join has the addresses of the first nodes to contact, as host:port; it may contain
-	// this node's own address.
+	// Join lists the seed nodes to contact, as host:port. It may include this node's own address.
 	Join []string
 	// Key encrypts the gossip; 16, 24 or 32 bytes, or none.
 	Key []byte
@@ -40,30 +38,30 @@ type Config struct {
 	Meta Meta
 	Log  *slog.Logger
 
-	// For tests: transport replaces the sockets, gossipToDead the time for which memberlist
+	// For tests: transport replaces the sockets, and gossipToDead overrides how long memberlist
 	// keeps gossiping to dead nodes.
 	transport    memberlist.Transport
 	gossipToDead time.Duration
 }
 
 const (
-	// updateTimeout bounds the spreading of new metadata.
+	// updateTimeout is the timeout for broadcasting new metadata.
 	updateTimeout = 2 * time.Second
-	// leaveTimeout bounds the spreading of the node's leaving.
+	// leaveTimeout is the timeout for broadcasting that the node is leaving.
 	leaveTimeout = 2 * time.Second
 )
 
-// Membership is this node's member of the gossip. Safe for concurrent use.
+// Membership is this node's view of the gossip pool. It is safe for concurrent use.
 type Membership struct {
 	cfg   Config
 	log   *slog.Logger
 	list  *memberlist.Memberlist
 	table *table
-	// conflicts has the names that were seen at two addresses.
+	// conflicts tracks the names that were seen at two addresses.
 	conflicts conflicts
-	// keyring has the keys; nil: the gossip is not encrypted.
+	// keyring is nil if gossip is not encrypted.
 	keyring *memberlist.Keyring
-	ctx     context.Context // ends when Leave or Stop begins
+	ctx     context.Context // canceled when Leave or Stop is called
 	cancel  context.CancelFunc
 	tasks   sync.WaitGroup
 
@@ -78,7 +76,7 @@ type Membership struct {
 	meta Meta
 }
 
-// Start begins to gossip and searches for the other nodes in the background.
+// Start starts gossiping and looks for the other nodes in the background.
 func Start(cfg Config) (*Membership, error) {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
@@ -109,7 +107,7 @@ func Start(cfg Config) (*Membership, error) {
 func (m *Membership) config() (*memberlist.Config, error) {
 	t, ok := timings[m.cfg.Profile]
 	if !ok {
-		return nil, fmt.Errorf("profile %q: want local, lan or wan", m.cfg.Profile)
+		return nil, fmt.Errorf("unknown profile %q: must be local, lan or wan", m.cfg.Profile)
 	}
 	bind, err := net.ResolveTCPAddr("tcp", m.cfg.Address)
 	if err != nil {
@@ -138,15 +136,15 @@ func (m *Membership) config() (*memberlist.Config, error) {
 	return c, nil
 }
 
-// Address returns the address of this node's gossip for other nodes.
+// Address returns this node's advertised gossip address.
 func (m *Membership) Address() string {
-	// Do not use memberlist's LocalNode: memberlist goes on writing to the returned node.
+	// Do not use memberlist's LocalNode: memberlist keeps writing to the node that it returns.
 	self, _ := m.table.get(m.cfg.Node)
 	return self.Address
 }
 
-// Members returns all nodes that this one has seen, including itself, by name. Nodes that
-// are gone are kept for a day.
+// Members returns all nodes that this one has seen, including itself, sorted by name. Nodes that
+// died or left are kept for a day.
 func (m *Membership) Members() []Member {
 	list := m.table.all()
 	slices.SortFunc(list, func(a, b Member) int { return cmp.Compare(a.Name, b.Name) })
@@ -160,14 +158,13 @@ func (m *Membership) Member(name string) (Member, bool) { return m.table.get(nam
 // rejected.
 func (m *Membership) OtherClusters() []string { return slices.Compact(m.table.clusters()) }
 
-// Changes returns a channel that receives a signal after members or their metadata have
-// changed, or a node of another cluster was rejected; several changes may share a signal.
-// stop ends the signals.
+// Changes returns a channel that is signaled when members or their metadata change, or when a
+// node from another cluster is rejected. Signals may be coalesced. Call stop to unsubscribe.
 func (m *Membership) Changes() (changes <-chan struct{}, stop func()) { return m.table.changes() }
 
-// Update changes and spreads this node's metadata. An error means that the metadata is too
-// large and unchanged, or that it could not be spread in time; then the other nodes receive
-// it later.
+// Update changes this node's metadata and broadcasts it. If the metadata would be too large,
+// Update returns an error and changes nothing. If the broadcast times out, Update also returns
+// an error, but the other nodes receive the change later.
 func (m *Membership) Update(change func(*Meta)) error {
 	m.updateMu.Lock()
 	defer m.updateMu.Unlock()
@@ -180,7 +177,7 @@ func (m *Membership) Update(change func(*Meta)) error {
 	m.meta = next
 	m.mu.Unlock()
 	if err := m.list.UpdateNode(updateTimeout); err != nil {
-		return fmt.Errorf("spread node metadata: %w", err)
+		return fmt.Errorf("broadcast node metadata: %w", err)
 	}
 	return nil
 }
@@ -191,8 +188,8 @@ func (m *Membership) currentMeta() Meta {
 	return m.meta
 }
 
-// Leave announces within ctx that this node leaves, so that the other nodes do not suspect a
-// failure. It may be called repeatedly, and after Stop.
+// Leave announces that this node is leaving, so that the other nodes do not suspect a failure.
+// It may be called repeatedly, and after Stop.
 func (m *Membership) Leave(ctx context.Context) error {
 	m.leaveOnce.Do(func() {
 		m.cancel()
@@ -201,21 +198,20 @@ func (m *Membership) Leave(ctx context.Context) error {
 			limit = min(limit, time.Until(d))
 		}
 		if limit <= 0 || ctx.Err() != nil {
-			m.leaveErr = fmt.Errorf("left the gossip without a farewell: %w", cmp.Or(ctx.Err(), context.DeadlineExceeded))
+			m.leaveErr = fmt.Errorf("left the gossip pool without notifying the other nodes: %w", cmp.Or(ctx.Err(), context.DeadlineExceeded))
 			return
 		}
 		m.mu.Lock()
 		m.meta.leaving = true
 		m.mu.Unlock()
 		if err := errors.Join(m.list.UpdateNode(limit/2), m.list.Leave(limit/2)); err != nil {
-			m.leaveErr = fmt.Errorf("leave the gossip: %w", err)
+			m.leaveErr = fmt.Errorf("leave the gossip pool: %w", err)
 		}
 	})
 	return m.leaveErr
 }
 
-// Stop leaves, unless Leave was called before, and ends the gossip within ctx. It may be
-// called repeatedly.
+// Stop calls Leave if necessary and shuts down gossip. It may be called repeatedly.
 func (m *Membership) Stop(ctx context.Context) error {
 	m.stopOnce.Do(func() { m.stopErr = m.stop(ctx) })
 	return m.stopErr
@@ -223,20 +219,20 @@ func (m *Membership) Stop(ctx context.Context) error {
 
 func (m *Membership) stop(ctx context.Context) error {
 	err := errors.Join(m.Leave(ctx), m.list.Shutdown())
-	// Wait last: a join attempt under way cannot be cancelled, and the other nodes must hear
-	// of the leaving before it ends.
+	// Wait last: a join attempt in progress cannot be canceled, and the other nodes must not
+	// have to wait for it to learn that this node has left.
 	ended := make(chan struct{})
 	go func() { defer close(ended); m.tasks.Wait() }()
 	select {
 	case <-ended:
 		return err
 	case <-ctx.Done():
-		return errors.Join(err, fmt.Errorf("stop the gossip: %w", ctx.Err()))
+		return errors.Join(err, fmt.Errorf("stop gossip: %w", ctx.Err()))
 	}
 }
 
-// delegate receives memberlist's callbacks. memberlist holds its own lock during them, so
-// they only take notes.
+// delegate receives memberlist's callbacks. memberlist holds its own lock while calling them, so
+// they only record information.
 type delegate struct{ m *Membership }
 
 var (
@@ -284,7 +280,7 @@ func (d *delegate) NotifyAlive(n *memberlist.Node) error {
 		return nil
 	}
 	d.m.table.foreign(n.Name, gossipAddress(n), meta.ClusterID, mine)
-	return fmt.Errorf("it belongs to cluster %s, this node to %s", meta.ClusterID, mine)
+	return fmt.Errorf("it belongs to cluster %s, but this node belongs to %s", meta.ClusterID, mine)
 }
 
 func gossipAddress(n *memberlist.Node) string {

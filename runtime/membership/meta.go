@@ -9,8 +9,8 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// Meta is the metadata that a node spreads in the gossip. memberlist's limit is 512 bytes;
-// larger data belongs in the ledger.
+// Meta is the metadata that a node gossips. memberlist limits it to 512 bytes; larger data
+// belongs in the ledger.
 type Meta struct {
 	// Incarnation is new at every start. Without it, other nodes would not notice a quick
 	// restart.
@@ -21,19 +21,19 @@ type Meta struct {
 	Version        string
 	// Expect is the setting cluster.bootstrap_expect.
 	Expect int
-	// HasState: the node's data directory has been part of a cluster.
+	// HasState is set if the node's data directory has been part of a cluster.
 	HasState bool
 	Draining bool
 	// ClusterID is the ID of the node's cluster; empty if the node has never belonged to
 	// one.
 	ClusterID string
-	// Disk names the disk that holds the node's replica of the ledger.
+	// Disk is the ID of the disk that holds the node's ledger replica.
 	Disk string
-	// Burdened: the node cannot start everything that it owns.
+	// Burdened is set if the node is too overloaded to start everything that it owns.
 	Burdened bool
-	// QueueAddress is where the node's queue server listens for others; empty without one.
+	// QueueAddress is the peer address of the node's queue server, if it has one.
 	QueueAddress string
-	// QueueDisk names the disk that holds the node's queues; empty: Disk does.
+	// QueueDisk is the ID of the disk that holds the node's queues. It defaults to Disk.
 	QueueDisk string
 	// OS is the node's operating system, as in runtime.GOOS; empty for an older version.
 	OS string
@@ -43,10 +43,10 @@ type Meta struct {
 
 const metaFormat = 1
 
-// check rejects metadata that is too large, with which memberlist would panic.
+// check rejects oversized metadata, which would make memberlist panic.
 func (m Meta) check() error {
 	if n := len(m.encode(math.MaxInt)); n > memberlist.MetaMaxSize {
-		return fmt.Errorf("node metadata: %d bytes, of %d that gossip takes; shorten the cluster address (listen.cluster)", n, memberlist.MetaMaxSize)
+		return fmt.Errorf("node metadata is %d bytes long, but gossip allows only %d; shorten the cluster address (listen.cluster)", n, memberlist.MetaMaxSize)
 	}
 	return nil
 }
@@ -87,7 +87,7 @@ func (m Meta) encode(limit int) []byte {
 
 func decodeMeta(b []byte) (m Meta, err error) {
 	if len(b) == 0 || b[0] != metaFormat {
-		return m, errors.New("unknown format of node metadata")
+		return m, errors.New("unknown node metadata format")
 	}
 	for b = b[1:]; len(b) > 0; {
 		field, kind, n := protowire.ConsumeTag(b)
@@ -119,7 +119,7 @@ func decodeMeta(b []byte) (m Meta, err error) {
 		case 4:
 			m.Version = text
 		case 5:
-			m.Expect = int(min(v, math.MaxInt)) // never negative, whatever the sender wrote
+			m.Expect = int(min(v, math.MaxInt)) // clamp, so that no input can make it negative
 		case 6:
 			m.HasState = protowire.DecodeBool(v)
 		case 7:

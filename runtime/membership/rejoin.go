@@ -11,21 +11,21 @@ import (
 )
 
 const (
-	// rejoinEvery is the average interval of the search for missing nodes: memberlist itself
+	// rejoinEvery is the average interval between attempts to contact missing nodes. memberlist
 	// does not reconnect after a long partition (memberlist#222).
 	rejoinEvery = 3 * time.Second
-	// resolveTimeout bounds the resolution of one host name.
+	// resolveTimeout is the timeout for resolving one host name.
 	resolveTimeout = 2 * time.Second
-	// forceJoinPeriod is how long after its start a node contacts its seeds even if it sees them.
-	// A node with a new address is ignored until the seeds take its former incarnation for
-	// dead, and it is not told so.
+	// forceJoinPeriod is how long after startup a node keeps contacting its seeds even if they
+	// are already members. Seeds silently ignore a node with a new address until they have
+	// declared its previous incarnation dead.
 	forceJoinPeriod = 30 * time.Second
-	// maxConcurrentJoins bounds the concurrent attempts to join. An attempt without an answer takes
-	// some seconds.
+	// maxConcurrentJoins limits concurrent join attempts. An attempt that gets no response takes
+	// several seconds.
 	maxConcurrentJoins = 8
 )
 
-// rejoin searches for the configured seeds and for lost members.
+// rejoin periodically contacts the configured seeds and lost members.
 func (m *Membership) rejoin() {
 	began, found, logged := time.Now(), false, ""
 	for {
@@ -40,11 +40,11 @@ func (m *Membership) rejoin() {
 			case n == 0 && err != nil:
 				if tried := strings.Join(absent, " "); tried != logged {
 					logged = tried
-					m.log.Info("no answer from other nodes of the cluster: they are down or cut off, or have another cluster.name or gossip_key", "tried", absent, "error", err)
+					m.log.Info("no response from other nodes; they may be down, unreachable, or using a different cluster.name or gossip_key", "tried", absent, "error", err)
 				}
 			}
 		}
-		wait := rejoinEvery/2 + rand.N(rejoinEvery) //nolint:gosec // it spreads attempts, and guards nothing
+		wait := rejoinEvery/2 + rand.N(rejoinEvery) //nolint:gosec // jitter needs no secure randomness
 		if m.list.NumMembers() == 1 {
 			wait /= 6 // alone: retry soon
 		}
@@ -87,8 +87,8 @@ func (m *Membership) join(addresses []string) (n int, err error) {
 	return n, err
 }
 
-// joinTargets returns the addresses of seeds and lost members that are not alive; with insist,
-// also of living seeds.
+// joinTargets returns the addresses of the seeds and lost members that are not alive. If force
+// is true, it also includes live seeds.
 func (m *Membership) joinTargets(force bool) []string {
 	self := m.Address()
 	living := map[string]bool{self: true}
@@ -135,7 +135,7 @@ func (m *Membership) resolve(seed string) []string {
 	ips, err := net.DefaultResolver.LookupHost(ctx, host)
 	if err != nil && m.ctx.Err() == nil {
 		if _, due := m.table.repeats.Allow("resolve "+host, repeatEvery, time.Now()); due {
-			m.log.Warn("the host name of another node has no address (cluster.join)", "host", host, "error", err)
+			m.log.Warn("cannot resolve a host name in cluster.join", "host", host, "error", err)
 		}
 	}
 	var addresses []string

@@ -20,7 +20,7 @@ func TestStartSaysWhatIsWrong(t *testing.T) {
 		change func(*Config)
 		want   string
 	}{
-		"profile":    {func(c *Config) { c.Profile = "moon" }, "want local, lan or wan"},
+		"profile":    {func(c *Config) { c.Profile = "moon" }, "must be local, lan or wan"},
 		"no port":    {func(c *Config) { c.Address = "127.0.0.1" }, "gossip address"},
 		"odd port":   {func(c *Config) { c.Address = "127.0.0.1:no-such-service" }, "port"},
 		"taken port": {func(c *Config) { c.Address = taken.Addr().String() }, "listen.gossip"},

@@ -10,32 +10,32 @@ import (
 	"github.com/fairlead-io/fairlead/internal/logs"
 )
 
-// State is a node's state in the gossip.
+// State is a node's state according to gossip.
 type State string
 
 // States of a node.
 const (
 	Alive State = "alive"
-	// Dead: the node does not answer, and has not announced that it leaves.
+	// Dead means that the node stopped responding without announcing its departure.
 	Dead State = "dead"
-	// Left: the node has announced that it leaves.
+	// Left means that the node announced its departure.
 	Left State = "left"
 )
 
 // Member is a node as seen by this one.
 type Member struct {
 	Name    string
-	Address string // of the node's gossip port
+	Address string // gossip address
 	State   State
 	// Since is when this node first saw the state, by its own clock.
 	Since time.Time
 	Meta
 }
 
-// forgetAfter is how long nodes that are gone are kept.
+// forgetAfter is how long nodes are kept after they have died or left.
 const forgetAfter = 24 * time.Hour
 
-// maxForeign bounds the nodes of other clusters that are remembered.
+// maxForeign is the maximum number of tracked nodes from other clusters.
 const maxForeign = 1000
 
 // table holds the nodes that this one has seen. memberlist updates it while holding its own
@@ -48,7 +48,7 @@ type table struct {
 	mu      sync.Mutex
 	members map[string]Member
 	subs    map[chan struct{}]bool
-	// foreignNodes has the logged nodes of other clusters, with their cluster's ID.
+	// foreignNodes maps the already logged nodes of other clusters to their cluster IDs.
 	foreignNodes map[string]string
 }
 
@@ -56,8 +56,7 @@ func newTable(log *slog.Logger, now func() time.Time) *table {
 	return &table{log: log, now: now, members: map[string]Member{}, subs: map[chan struct{}]bool{}, foreignNodes: map[string]string{}}
 }
 
-// update stores a node's new state. unread is the error if the node's metadata could not be
-// decoded.
+// update stores a node's new state. decodeErr is set if the node's metadata could not be decoded.
 func (t *table) update(m Member, decodeErr error) {
 	if decodeErr != nil {
 		if _, due := t.repeats.Allow(m.Name, repeatEvery, t.now()); due {
@@ -79,7 +78,7 @@ func (t *table) update(m Member, decodeErr error) {
 
 func (t *table) conflict(name, one, other string) {
 	if _, due := t.repeats.Allow(name+other, repeatEvery, t.now()); due {
-		t.log.Error("two nodes have the same name: give each its own node.name; or the node came back under another address, and is taken in when the old one is seen dead",
+		t.log.Error("two nodes have the same name: give each a unique node.name; if the node only changed its address, it will be accepted once the old address is marked dead",
 			"node", name, "one", one, "other", other)
 	}
 }
@@ -97,7 +96,7 @@ func (t *table) foreign(name, address, its, mine string) {
 	}
 	t.mu.Unlock()
 	if !logged {
-		t.log.Error("a node belongs to another cluster of the same name, and is kept out: give one of the clusters another cluster.name, or give that node an empty folder for the ledger (in its data directory, mv raft raft.lost), so that it joins this cluster",
+		t.log.Error("rejecting a node that belongs to another cluster with the same name: change cluster.name in one of the clusters, or reset that node's ledger (run `mv raft raft.lost` in its data directory) so that it joins this cluster",
 			"node", name, "address", address, "its_cluster", its, "this_cluster", mine)
 	}
 }
@@ -113,7 +112,7 @@ func (t *table) signalLocked() {
 	for sub := range t.subs {
 		select {
 		case sub <- struct{}{}:
-		default: // a signal is waiting already
+		default: // a signal is already pending
 		}
 	}
 }
@@ -147,7 +146,7 @@ func (t *table) changes() (<-chan struct{}, func()) {
 	}
 }
 
-// forget removes nodes that have been gone for long.
+// forget removes nodes that died or left more than forgetAfter ago.
 func (t *table) forget() {
 	t.mu.Lock()
 	defer t.mu.Unlock()

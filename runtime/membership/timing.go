@@ -6,21 +6,22 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// timing holds the gossip's times for a profile.
+// timing holds the gossip timings for a profile.
 type timing struct {
-	// interval is the time between two probes of other nodes, timeout the wait for an answer
-	// before other nodes are asked to probe.
+	// interval is the time between probes. timeout is how long to wait for a response before
+	// asking other nodes to probe.
 	interval, timeout time.Duration
-	// suspicion × interval is the shortest time from suspicion to death in a small cluster,
-	// and maxSuspicion times that the longest.
+	// In a small cluster, a suspected node is declared dead after at least suspicion × interval,
+	// and at most maxSuspicion times that.
 	suspicion, maxSuspicion int
 	gossip                  time.Duration
 	// reclaim is how long after its death a node may return with another address.
 	reclaim time.Duration
 }
 
-// timings has the times by profile. Measured, a dead node is noticed after about 1, 3 and 15
-// s. That is later than the end of its lease, but only the status display depends on it.
+// timings holds the timings by profile. In measurements, a dead node is detected after about 1 s
+// (local), 3 s (lan) and 15 s (wan). That is after its lease expires, but only the status
+// display depends on it.
 var timings = map[string]timing{
 	"local": {interval: 250 * time.Millisecond, timeout: 150 * time.Millisecond, suspicion: 3, maxSuspicion: 2, gossip: 100 * time.Millisecond, reclaim: time.Second},
 	"lan":   {interval: 500 * time.Millisecond, timeout: 250 * time.Millisecond, suspicion: 4, maxSuspicion: 3, gossip: 100 * time.Millisecond, reclaim: 5 * time.Second},

@@ -6,7 +6,7 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// stamp sets the command's time of proposal, which the events display.
+// stamp sets the command's proposal time, which is shown in events.
 func stamp(c *pb.Command) *pb.Command {
 	c.AtMs = time.Now().UnixMilli()
 	return c

@@ -15,9 +15,9 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/bootclock"
 )
 
-// ErrNotLeading is returned by Renew on a node that does not lead: the caller should ask
-// another one.
-var ErrNotLeading = errors.New("this node does not lead the ledger")
+// ErrNotLeading is returned by Renew if this node is not the leader. The caller should try
+// another node.
+var ErrNotLeading = errors.New("this node is not the ledger leader")
 
 // Log is the part of the ledger that the coordinator needs.
 type Log interface {
@@ -26,30 +26,31 @@ type Log interface {
 	Apply(ctx context.Context, c *pb.Command) (uint64, error)
 	// Barrier waits until this replica has applied every earlier committed command.
 	Barrier(ctx context.Context) error
-	// LeaderCh receives true when this node begins to lead, false when its leadership ends.
+	// LeaderCh receives true when this node becomes the leader and false when it steps down.
 	LeaderCh() <-chan bool
 }
 
 // CoordinatorConfig configures a Coordinator.
 type CoordinatorConfig struct {
 	Log Log
-	// TTL is how long leases last while the ledger has no profile. It must then be equal on
-	// every node of the cluster: a request with another TTL is refused.
+	// TTL is the lease duration while the ledger has no profile. During that time it must be the
+	// same on every node: a request with a different TTL is rejected.
 	TTL time.Duration
-	// Profile is the configuration's name for these times. The first leader that can notes it
-	// in the ledger.
+	// Profile is the name of the configured timing profile. The first leader that is able to
+	// records it in the ledger.
 	Profile string
-	// Lease returns how long leases last by the ledger's profile; 0 or nil: TTL. A short lease
-	// has to outlast an election with the times that the nodes' raft has. It is called under the
-	// ledger's lock and must not keep the state.
+	// Lease returns the lease duration for the ledger's profile. If it is nil or returns 0, TTL
+	// is used. A short lease must outlast an election under the timeouts that the nodes' raft
+	// instances are running with. Lease is called under the ledger's lock and must not retain
+	// the state.
 	Lease func(*pb.State) time.Duration
-	// Plan converts the ledger's state to the input of placement. It is called under the
-	// ledger's lock and must not keep the state.
+	// Plan converts the ledger's state to placement's input. It is called under the ledger's
+	// lock and must not retain the state.
 	Plan func(*pb.State) placement.Cluster
-	// Heard reports whether the node has answered this leader within the given time. Nil:
-	// unknown. It must not block.
+	// Heard reports whether the node has responded to this leader within the given duration. It
+	// may be nil and must not block.
 	Heard func(node string, within time.Duration) bool
-	// Digest returns the newest digest of this node's replica. Nil: replicas are not
+	// Digest returns the latest digest of this node's replica. If it is nil, replicas are not
 	// compared.
 	Digest func() ledger.Digest
 	// Now reads the boot clock.
@@ -57,20 +58,20 @@ type CoordinatorConfig struct {
 	Logger *slog.Logger
 }
 
-// Coordinator grants leases, expires incarnations and assigns groups to nodes while this
-// node leads. One loop proposes all its commands, one after the other, so that no grant can
-// slip between the decision for an expiry and the expiry.
+// Coordinator grants leases, expires incarnations and assigns groups to nodes while this node is
+// the leader. A single loop proposes all its commands sequentially, so that no grant can slip in
+// between deciding on an expiry and committing it.
 type Coordinator struct {
 	cfg            CoordinatorConfig
 	renewals       chan renewal
 	certifications chan certification
 }
 
-// certification is a guardian's proof that a runtime and all its descendants are gone.
+// certification is a guardian's proof that a runtime and all its descendants have exited.
 type certification struct {
 	proof  []byte
 	reason string
-	answer chan certifyResult // of capacity 1
+	answer chan certifyResult // capacity 1
 }
 
 type certifyResult struct {
@@ -78,17 +79,17 @@ type certifyResult struct {
 	err     error
 }
 
-// maxGrant bounds the renewals in one entry.
+// maxGrant is the maximum number of renewals in one entry.
 const maxGrant = 256
 
-// NewCoordinator returns a coordinator, which Run starts.
+// NewCoordinator returns a coordinator. Call Run to start it.
 func NewCoordinator(cfg CoordinatorConfig) *Coordinator {
 	return &Coordinator{cfg: cfg, renewals: make(chan renewal, maxGrant), certifications: make(chan certification)}
 }
 
-// Certify expires the incarnations that the proof belongs to, and returns their number once
-// that is committed. No lease needs to run out, because the holder of the proof has seen the
-// processes end.
+// Certify expires the incarnations that match the proof, and returns their number once that is
+// committed. It does not wait for their leases, because the holder of the proof has seen the
+// processes exit.
 func (c *Coordinator) Certify(ctx context.Context, proof []byte, reason string) (int, error) {
 	d := certification{proof, reason, make(chan certifyResult, 1)}
 	select {
@@ -104,7 +105,7 @@ func (c *Coordinator) Certify(ctx context.Context, proof []byte, reason string) 
 	}
 }
 
-// Run coordinates whenever this node leads, until ctx ends.
+// Run coordinates the cluster whenever this node is the leader, until ctx is done.
 func (c *Coordinator) Run(ctx context.Context) {
 	for {
 		select {
@@ -122,12 +123,12 @@ func (c *Coordinator) Run(ctx context.Context) {
 	}
 }
 
-// lead coordinates from the node's election to the end of its leadership. It reports whether
-// the node has been elected again meanwhile.
+// lead coordinates for the duration of one leadership. It reports whether the node has already
+// been reelected.
 func (c *Coordinator) lead(ctx context.Context) (again bool) {
 	ctx, cancel := context.WithCancel(ctx)
 	watched := make(chan bool, 1)
-	go func() { // ends with ctx, or at the next change of leadership
+	go func() { // exits when ctx is done or leadership changes
 		defer cancel()
 		select {
 		case <-ctx.Done():
@@ -138,20 +139,20 @@ func (c *Coordinator) lead(ctx context.Context) (again bool) {
 	}()
 	defer func() { cancel(); again = <-watched }()
 
-	// Before the barrier, the replica may lack grants that an earlier leader committed. A
-	// failed transfer of the leadership refuses the barrier for a moment.
+	// Until the barrier completes, the replica may lack grants that an earlier leader committed.
+	// A failed leadership transfer makes the barrier fail briefly.
 	for {
 		err := c.cfg.Log.Barrier(ctx)
 		if err == nil {
 			break
 		}
-		c.cfg.Logger.Warn("this leader has not caught up yet", "error", err)
+		c.cfg.Logger.Warn("new leader has not caught up yet; retrying", "error", err)
 		if !pause.For(ctx, c.cfg.TTL/20) {
 			return
 		}
 	}
-	c.cfg.Logger.Info("this node coordinates the cluster")
-	defer c.cfg.Logger.Info("this node no longer coordinates the cluster")
+	c.cfg.Logger.Info("this node is now the cluster coordinator")
+	defer c.cfg.Logger.Info("this node is no longer the cluster coordinator")
 
 	changes, stop := c.cfg.Log.Changes()
 	defer stop()
@@ -180,43 +181,43 @@ func (c *Coordinator) lead(ctx context.Context) (again bool) {
 	}
 }
 
-// leadership holds what the leader has observed itself. It ends with the leadership: a new
-// leader counts from its own election.
+// leadership holds the leader's own observations. They are discarded when it steps down, so a
+// new leader measures time from its own election.
 type leadership struct {
 	*Coordinator
 	observed map[string]observedGrant // by incarnation
 	since    bootclock.Time
-	// unownedReview and moveReview are the last reviews of groups without an owner, and of
-	// groups that may have the wrong one.
+	// unownedReview and moveReview track the last placement of unowned groups and the last check
+	// for groups that should move.
 	unownedReview, moveReview review
 	replicas                  replicaCheck
-	// ttl is how long leases last now, as of the last look at the ledger.
+	// ttl is the current lease duration, as of the last read of the ledger.
 	ttl time.Duration
-	// grantsCarryTTL: grants name the length of their leases, and the state machine keeps the longest.
+	// grantsCarryTTL is set if grants include their TTL and the state machine tracks the longest.
 	grantsCarryTTL bool
 	longer         longerLeases
 }
 
-// observedGrant is an incarnation's last grant, and when this leader first saw it, by its
-// own clock: never before the grant was applied.
+// observedGrant is an incarnation's last grant, and the time on this leader's clock when it
+// first saw that grant. That time is never before the grant was applied.
 type observedGrant struct {
 	granted uint64
 	at      bootclock.Time
-	// renewed: this leader has seen the grant after an earlier one, so the node was alive
-	// after the election.
+	// renewed is set if this leader saw an earlier grant before this one, which proves that the
+	// node was alive after the election.
 	renewed bool
-	// ttl is the length of the lease. The next renewal comes in a quarter of that.
+	// ttl is the duration of the lease. The next renewal is due after a quarter of it.
 	ttl time.Duration
 }
 
-// grant commits all waiting renewals in one entry. Every request was received before the
-// entry, so the commit proves each of them.
+// grant commits all pending renewals in one entry. Every request was received before the entry
+// was proposed, so the commit covers all of them.
 func (l *leadership) grant(ctx context.Context, first renewal) {
 	batch := l.collect(first)
 	if len(batch) == 0 {
 		return
 	}
-	// A batch of rechecks alone is committed too: it may have to order the next digests.
+	// Commit even a batch of only rechecks, because the grant may need to request new digests.
 	g := &pb.Grant{Incarnations: make([]string, 0, len(batch))}
 	for _, r := range batch {
 		if r.Recheck == "" {
@@ -258,7 +259,7 @@ func (l *leadership) grant(ctx context.Context, first renewal) {
 	l.observe()
 }
 
-// collect takes the waiting renewals and refuses the unjustified ones.
+// collect drains the pending renewals and rejects those that must not be granted.
 func (l *leadership) collect(first renewal) (batch []renewal) {
 	for r, more := first, true; more; {
 		var err error
@@ -286,13 +287,13 @@ func (l *leadership) collect(first renewal) (batch []renewal) {
 	return batch
 }
 
-// milliseconds rounds up.
+// milliseconds converts d to milliseconds, rounding up.
 func milliseconds(d time.Duration) int64 { return int64((d + time.Millisecond - 1) / time.Millisecond) }
 
-// observe notes new grants. It is called after every step, and before any expiry.
+// observe records new grants. It is called after every step and before any expiry.
 func (l *leadership) observe() {
 	l.cfg.Log.View(func(s *pb.State) {
-		now := l.cfg.Now() // not before the state is read
+		now := l.cfg.Now() // must be read after the state
 		l.updateTTL(s)
 		for id, session := range s.GetSessions() {
 			if was, ok := l.observed[id]; !ok || was.granted != session.Granted {
@@ -310,22 +311,22 @@ func (l *leadership) observe() {
 func (l *leadership) propose(ctx context.Context, what string, c *pb.Command) error {
 	_, err := l.cfg.Log.Apply(ctx, stamp(c))
 	if err != nil && !errors.Is(err, ledger.ErrStale) && ctx.Err() == nil {
-		l.cfg.Logger.Warn("ledger refused the coordinator", "command", what, "error", err)
+		l.cfg.Logger.Warn("coordinator command failed", "command", what, "error", err)
 	}
 	return err
 }
 
-// expire expires the incarnations whose lease has certainly ended.
+// expire expires the incarnations whose leases are certain to have run out.
 func (l *leadership) expire(ctx context.Context) {
 	l.observe()
 	for _, e := range l.due() {
-		// propose logs the error; the next tick tries again.
+		// propose logs the error, and the next tick retries.
 		_ = l.propose(ctx, "expire", &pb.Command{Kind: &pb.Command_Expire{Expire: e}})
 	}
 }
 
-// due returns an expiry, with the groups' next owners, for every incarnation whose lease has
-// certainly ended.
+// due returns an Expire command, including the groups' next owners, for every incarnation whose
+// leases are certain to have run out.
 func (l *leadership) due() []*pb.Expire {
 	now := l.cfg.Now()
 	return l.ended(func(s *pb.Session) *pb.Expire {
@@ -358,8 +359,8 @@ func (l *leadership) certify(ctx context.Context, d certification) {
 	d.answer <- done
 }
 
-// ended returns an expiry with the groups' next owners for every live session for which
-// verdict returns one.
+// ended calls verdict for every live session and returns the resulting Expire commands, with the
+// groups' next owners filled in.
 func (l *leadership) ended(verdict func(*pb.Session) *pb.Expire) (es []*pb.Expire) {
 	l.cfg.Log.View(func(s *pb.State) {
 		for _, id := range slices.Sorted(maps.Keys(s.GetSessions())) {

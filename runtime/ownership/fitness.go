@@ -12,8 +12,8 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/bootclock"
 )
 
-// Unfit returns why this node must not act although it is alive and hears the leader, or
-// nil.
+// Unfit returns the reason why this node must not act even though it is alive and can reach the
+// leader, or nil.
 func (t *LeaseHolder) Unfit() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -30,29 +30,30 @@ func (t *LeaseHolder) setUnfit(err error) {
 	}
 	switch {
 	case err != nil && (was == nil || was.Error() != err.Error()):
-		t.cfg.Logger.Error("this node gives up its groups when its lease ends, and takes no others", "reason", err)
+		t.cfg.Logger.Error("this node will lose its groups when its lease expires and will not take new ones", "reason", err)
 	case err == nil && was != nil:
-		t.cfg.Logger.Info("this node may own groups again")
+		t.cfg.Logger.Info("this node can own groups again")
 	}
 }
 
-// maxBehind is how many TTLs the replica may lack a committed entry before the node gives up
-// its groups.
+// maxBehind is the number of TTLs for which the replica may lack a committed entry before the
+// node stops renewing its lease.
 const maxBehind = 4
 
-// missingEntry is a committed entry that the replica has not applied, and since when the
-// node knows of it. Zero: none is known.
+// missingEntry is a committed entry that the replica has not applied, and the time when the node
+// learned of it. The zero value means that there is none.
 type missingEntry struct {
 	index uint64
 	since bootclock.Time
 }
 
-// requestLease requests a lease from the leader once, and notes whether this node is fit for
-// one. A node whose replica is stalled does not ask: it would keep groups by an outdated
-// state, and would miss an order to hand them over.
+// requestLease makes one lease request to the leader and records whether this node is fit to
+// hold a lease. A node with a stalled replica does not ask, because it would keep groups based
+// on stale state and miss commands to hand them over.
 func (t *LeaseHolder) requestLease(ctx context.Context, id string) (grant LeaseGrant, err error) {
 	if err := t.Unfit(); errors.Is(err, ErrDiverged) {
-		// Another leader may not know of the difference, so only a confirmation ends the refusal.
+		// A new leader may be unaware of the divergence, so only an explicit confirmation clears
+		// it.
 		if !t.recheck(ctx, id) {
 			return grant, err
 		}
@@ -66,7 +67,7 @@ func (t *LeaseHolder) requestLease(ctx context.Context, id string) (grant LeaseG
 	if t.cfg.Digest != nil {
 		r.Digest = t.cfg.Digest()
 	}
-	ctx, cancel := context.WithTimeout(ctx, t.TTL()*3/4) // a later answer is hardly worth anything
+	ctx, cancel := context.WithTimeout(ctx, t.TTL()*3/4) // a later response would be nearly useless
 	defer cancel()
 	grant, err = t.cfg.lease(ctx, r)
 	switch {
@@ -88,8 +89,8 @@ func (t *LeaseHolder) requestLease(ctx context.Context, id string) (grant LeaseG
 	return grant, nil
 }
 
-// recheck sends the digest of a refused replica to the leader, and reports whether a majority
-// agrees with it. A leader of an earlier version never confirms.
+// recheck sends the digest of a rejected replica to the leader and reports whether a majority
+// agrees with it. A leader running an older version never confirms.
 func (t *LeaseHolder) recheck(ctx context.Context, id string) bool {
 	if t.cfg.Digest == nil {
 		return false
@@ -100,10 +101,10 @@ func (t *LeaseHolder) recheck(ctx context.Context, id string) bool {
 	return err == nil && answer.Confirmed
 }
 
-// errNoTTL: the leader is a node of an earlier version, which this cluster refuses.
-var errNoTTL = errors.New("the leader does not say how long the lease lasts")
+// errNoTTL means that the leader runs an older version that this cluster no longer accepts.
+var errNoTTL = errors.New("the leader granted a lease without a TTL")
 
-// grantsRequireTTL reports whether every leader has to say how long a lease lasts.
+// grantsRequireTTL reports whether every grant must include a TTL.
 func (t *LeaseHolder) grantsRequireTTL() (named bool) {
 	t.cfg.Replica.View(func(s *pb.State) { named = s.GetVersion() >= ledger.VersionOfSettings })
 	return named
@@ -114,7 +115,7 @@ func (t *LeaseHolder) applied() (index uint64) {
 	return index
 }
 
-// committed notes a committed entry, unless an earlier one is already missing.
+// committed records that an entry is committed, unless an earlier one is still missing.
 func (t *LeaseHolder) committed(index uint64) {
 	applied := t.applied()
 	t.mu.Lock()
@@ -133,23 +134,21 @@ func (t *LeaseHolder) behind() error {
 	if t.missing.index <= applied || late <= tolerated {
 		return nil
 	}
-	return fmt.Errorf("%w: its copy of the ledger is behind: it has entry %d, and has lacked entry %d for more than %v. "+
-		"Look at this node's disk, and at its connection with the leader; it takes part again when it has caught up",
+	return fmt.Errorf("%w: its ledger replica is behind (at entry %d, missing entry %d for more than %v); check this node's disk and its connection to the leader. The node recovers automatically once it has caught up",
 		ErrUnfit, applied, t.missing.index, tolerated)
 }
 
-// awaitRegistration waits until the replica has applied this incarnation's registration, and
-// reports whether it has: a node that is still catching up should not get groups. It ends
-// with ctx.
+// awaitRegistration waits until the replica has applied this incarnation's registration, because
+// a node that is still catching up should not get groups. It returns false if ctx is done first.
 func (t *LeaseHolder) awaitRegistration(ctx context.Context, id string, seen uint64) (shown bool) {
 	node := t.cfg.Session(id).GetNode()
 	changes, stop := t.cfg.Replica.Changes()
 	defer stop()
-	tick := time.NewTicker(t.TTL() / 16) // in case a signal is missing
+	tick := time.NewTicker(t.TTL() / 16) // in case a signal is missed
 	defer tick.Stop()
 	for {
 		t.cfg.Replica.View(func(s *pb.State) {
-			// The session itself may already be forgotten.
+			// The session itself may already have been removed.
 			shown = s.GetSessions()[id] != nil || s.GetNodes()[node].GetRegistered() > seen
 		})
 		if shown {
@@ -172,9 +171,9 @@ func (c *LeaseHolderConfig) lease(ctx context.Context, r LeaseRequest) (LeaseGra
 	return LeaseGrant{}, c.Renew(ctx, r.Incarnation)
 }
 
-// awaitFit waits until the leader would grant this node a lease, and reports whether ctx is
-// still alive. Until then, a new incarnation would only expire like the last one, id, whose
-// name the requests carry.
+// awaitFit waits until the leader would grant this node a lease, and returns false if ctx is
+// done. Any incarnation started earlier would just expire like the previous one. The requests
+// use id, the previous incarnation's name.
 func (t *LeaseHolder) awaitFit(ctx context.Context, id string) bool {
 	for t.Unfit() != nil {
 		if !pause.For(ctx, t.TTL()/4) {

@@ -7,13 +7,13 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/bootclock"
 )
 
-// Lease is a node's time-bounded right to act. It belongs to one incarnation and covers all
-// its groups. Safe for concurrent use.
+// Lease is a node's time-limited right to act. It belongs to one incarnation and covers all its
+// groups. It is safe for concurrent use.
 type Lease struct {
 	now func() bootclock.Time
 
 	mu       sync.Mutex
-	deadline bootclock.Time // zero: never granted
+	deadline bootclock.Time // zero if never granted
 	extended chan struct{}  // closed and replaced at every extension
 }
 
@@ -21,7 +21,7 @@ func newLease(now func() bootclock.Time) *Lease {
 	return &Lease{now: now, extended: make(chan struct{})}
 }
 
-// Deadline returns when the right to act ends; zero if it was never granted.
+// Deadline returns when the lease expires, or zero if it was never granted.
 func (l *Lease) Deadline() bootclock.Time {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -41,8 +41,8 @@ func (l *Lease) Extended() <-chan struct{} {
 	return l.extended
 }
 
-// extend moves the deadline forward, never back: a late answer may belong to an earlier
-// request.
+// extend moves the deadline forward but never back, because a delayed response may belong to an
+// earlier request.
 func (l *Lease) extend(to bootclock.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

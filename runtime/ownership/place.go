@@ -10,18 +10,17 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/bootclock"
 )
 
-// reviewEvery is how often owned groups are reviewed without an event, for changes that only
-// time brings, such as the window of a failback.
+// reviewEvery is how often placement is reviewed in the absence of events, to catch time-based
+// changes such as a failback window opening.
 const reviewEvery = time.Second
 
-// place assigns the groups without an owner, and asks owners to hand over groups that belong
-// on another node.
+// place assigns unowned groups and asks owners to hand over groups that belong on another node.
 func (l *leadership) place(ctx context.Context) {
 	if ps := l.unowned(); len(ps) > 0 {
 		_ = l.propose(ctx, "assign", &pb.Command{Kind: &pb.Command_Assign{Assign: &pb.Assign{Placements: ps}}})
 	}
 	for _, m := range l.misplaced() {
-		select { // a hundred moves take longer than a lease
+		select { // serve renewals in between: a hundred moves take longer than a lease
 		case r := <-l.renewals:
 			l.grant(ctx, r)
 		default:
@@ -53,8 +52,7 @@ func (l *leadership) reassign(s *pb.State, gone *pb.Session, why string) []*pb.P
 	return ps
 }
 
-// plan returns the input of placement with only those nodes for which available returns
-// true.
+// plan returns placement's input, restricted to the nodes for which available returns true.
 func (l *leadership) plan(s *pb.State, available func(incarnation, node string) bool) placement.Cluster {
 	plan := l.cfg.Plan(s)
 	fresh := plan.Nodes[:0]
@@ -73,10 +71,10 @@ func (l *leadership) fresh(incarnation, _ string) bool {
 	return seen.renewed && l.cfg.Now().Sub(seen.at) < seen.ttl*3/4
 }
 
-// available is fresh for takeovers that cannot wait. For a new leader, to which no node has
-// renewed yet, it is enough that raft hears the node. That proves only that the node's
-// process lives, and decides only where a group goes; whether the node may act there depends
-// on its lease.
+// available is a relaxed version of fresh for takeovers that cannot wait. A new leader has seen
+// no renewals yet, so it accepts any node that responds to raft. That only proves that the
+// node's process is alive, and it only decides where a group goes. Whether the node may act
+// still depends on its lease.
 func (l *leadership) available(incarnation, node string) bool {
 	led := l.cfg.Now().Sub(l.since)
 	young := !l.observed[incarnation].renewed && led < l.ttl/2
@@ -103,9 +101,9 @@ func (l *leadership) unowned() (ps []*pb.Placement) {
 	return ps
 }
 
-// review decides when to repeat a placement decision: after an event in the ledger, a change
-// in the number of nodes, or some time. Otherwise the leader would place ten thousand hosts
-// again for every commit of an item's fate.
+// review limits how often placement is recomputed: only after a ledger event, a change in the
+// number of nodes, or reviewEvery. Otherwise the leader would place ten thousand hosts again on
+// every fate commit.
 type review struct {
 	at    bootclock.Time
 	event uint64

@@ -10,25 +10,25 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/bootclock"
 )
 
-// replicaCheck compares the replicas. Once per TTL, a grant orders every replica to compute
-// its digest after that entry, and the next renewals bring the digests to the leader. The
-// state ends with the leadership.
+// replicaCheck detects diverged replicas. Once per TTL, a grant makes every replica compute its
+// digest at that entry, and the following renewals carry the digests to the leader. The results
+// are discarded when the leader steps down.
 type replicaCheck struct {
 	at bootclock.Time
-	// own is the digest of the leader's replica; sums has the digests of the incarnations
-	// that have renewed since.
+	// own is the digest of the leader's replica. sums holds the digests of the incarnations that
+	// have renewed since.
 	own  ledger.Digest
 	sums map[string]uint64
-	// rechecks has the digests of refused nodes, by node. They vote like all others, so that a
-	// leader with a damaged replica cannot refuse the intact ones one after the other.
+	// rechecks holds the digests of rejected nodes, by node. They vote like all others, so that
+	// a leader with a corrupt replica cannot reject the healthy nodes one by one.
 	rechecks map[string]uint64
-	// refused has the nodes whose replica differed from the leader's when no majority could
-	// tell which one is right. While they are silent, they still count against the leader's
-	// replica if a further node differs from it.
+	// refused holds the nodes whose replicas differed from the leader's when there was no
+	// majority to decide which was right. Even while they are silent, they count against the
+	// leader's replica if another node also differs from it.
 	refused map[string]bool
 }
 
-// due reports whether the next grant should order digests.
+// due reports whether the next grant should request digests.
 func (c *replicaCheck) due(now bootclock.Time, every time.Duration) bool {
 	return c.sums == nil || now.Sub(c.at) >= every
 }
@@ -41,24 +41,24 @@ func (c *replicaCheck) begin(now bootclock.Time, own ledger.Digest) {
 	}
 }
 
-// verdict notes a replica's digest and returns why the node must not act by this replica, or
-// nil. If more than half of the replicas agree, they are right. Without such a majority, the
-// leader's replica counts, because the leader decides who is refused. It no longer counts
-// once it has refused too many nodes.
+// verdict records a replica's digest and returns an error if the node must not act on this
+// replica. If more than half of the replicas agree, they are considered correct. Without such a
+// majority the leader's replica wins, because the leader decides which nodes are rejected. It
+// stops winning once it has rejected too many nodes.
 func (c *replicaCheck) verdict(s *pb.State, r LeaseRequest) error {
 	if c.sums == nil || r.Digest.Index == 0 || r.Digest.Index != c.own.Index {
 		return nil
 	}
 	c.sums[r.Incarnation] = r.Digest.Sum
 	err := c.compare(s, r)
-	if r.Digest.Sum == c.own.Sum { // a node that is accepted against an outvoted leader still differs
+	if r.Digest.Sum == c.own.Sum { // a node that is accepted over an outvoted leader still differs from it
 		delete(c.refused, s.GetSessions()[r.Incarnation].GetNode())
 	}
 	return err
 }
 
-// recheck notes the digest of a refused node, and reports whether a majority agrees with it. At
-// least two replicas must agree, because the other nodes may just be restarting.
+// recheck records the digest of a rejected node and reports whether a majority agrees with it.
+// At least two replicas must agree, because the other nodes may just be restarting.
 func (c *replicaCheck) recheck(s *pb.State, r LeaseRequest) bool {
 	if c.sums == nil || r.Digest.Index == 0 || r.Digest.Index != c.own.Index || s.GetNodes()[r.Recheck] == nil {
 		return false
@@ -76,8 +76,8 @@ func (c *replicaCheck) recheck(s *pb.State, r LeaseRequest) bool {
 // tally is the state of one comparison.
 type tally struct {
 	votes map[uint64]int // by digest
-	// voters counts the live incarnations and the refused nodes that have sent a digest; heard
-	// counts the digests; away counts the other refused nodes.
+	// voters counts the live incarnations plus the rejected nodes that have sent a digest. heard
+	// counts the digests received. away counts the remaining rejected nodes.
 	voters, heard, away int
 }
 
@@ -114,7 +114,7 @@ func (c *replicaCheck) compare(s *pb.State, r LeaseRequest) error {
 		if sum == r.Digest.Sum {
 			return nil
 		}
-		return divergedError(fmt.Sprintf("%d of %d nodes agree with each other at entry %d, and not with this one", n, t.voters, r.Digest.Index))
+		return divergedError(fmt.Sprintf("%d of %d nodes agree on a different state at entry %d", n, t.voters, r.Digest.Index))
 	}
 	if t.heard < t.voters {
 		return nil
@@ -123,16 +123,14 @@ func (c *replicaCheck) compare(s *pb.State, r LeaseRequest) error {
 	outvoted := t.away > 0 && 2*against > all
 	switch agrees := r.Digest.Sum == c.own.Sum; {
 	case agrees && outvoted:
-		return divergedError(fmt.Sprintf("%d of %d nodes had a different copy", against, all))
+		return divergedError(fmt.Sprintf("%d of %d nodes reported a different state", against, all))
 	case !agrees && !outvoted:
 		c.refused[s.GetSessions()[r.Incarnation].GetNode()] = true
-		return divergedError(fmt.Sprintf("it is not that of the leader at entry %d, and no majority shows which is right. "+
-			"If other nodes are down, start them first and check the status again", r.Digest.Index))
+		return divergedError(fmt.Sprintf("it does not match the leader's at entry %d, and there is no majority to decide which is correct. If other nodes are down, start them first and check the status again", r.Digest.Index))
 	}
 	return nil
 }
 
 func divergedError(how string) error {
-	return fmt.Errorf("%w: %s. Stop this node, give it an empty folder for the ledger (in its data directory, mv raft raft.differs), and start it: "+
-		"it gets a new copy from the other nodes", ErrDiverged, how)
+	return fmt.Errorf("%w: %s. To fetch a new copy from the other nodes, stop this node, run `mv raft raft.differs` in its data directory, and start it again", ErrDiverged, how)
 }

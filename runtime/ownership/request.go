@@ -9,15 +9,15 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 )
 
-// ErrUnfit: the leader grants this node no lease, whatever its incarnation, until the reason
-// is fixed.
-var ErrUnfit = errors.New("this node is granted no lease")
+// ErrUnfit means that no incarnation of this node gets a lease until the cause is fixed.
+var ErrUnfit = errors.New("this node cannot get a lease")
 
-// ErrDiverged is an ErrUnfit that lasts until the node is restarted with a new replica, or a
+// ErrDiverged is an ErrUnfit that lasts until the node restarts with a new replica, or until a
 // majority of the nodes turns out to agree with its replica.
-var ErrDiverged = fmt.Errorf("%w: its copy of the ledger differs from the other nodes'", ErrUnfit)
+var ErrDiverged = fmt.Errorf("%w: its ledger replica has diverged from the other nodes", ErrUnfit)
 
-// Unfit returns an ErrUnfit or ErrDiffers with the text of the node that answered.
+// Unfit returns an error that wraps kind, either ErrUnfit or ErrDiverged, and has the remote
+// node's text.
 func Unfit(kind error, text string) error { return &unfit{kind, text} }
 
 type unfit struct {
@@ -31,33 +31,35 @@ func (u *unfit) Unwrap() error { return u.kind }
 // LeaseRequest is a node's request for a lease.
 type LeaseRequest struct {
 	Incarnation string
-	// TTL is the node's setting for the lease's duration; 0 from nodes of earlier versions,
-	// which do not send it.
+	// TTL is the node's configured lease duration. It is 0 from older versions, which do not
+	// send it.
 	TTL time.Duration
-	// Profile is the name of the times in the node's configuration.
+	// Profile is the name of the node's configured timing profile.
 	Profile string
 	// Digest is the newest digest of the node's replica, or zero.
 	Digest ledger.Digest
-	// Recheck replaces Incarnation with the name of a node that was refused with ErrDiffers. Such
-	// a request gets no lease: it asks the leader to compare the node's replica again.
+	// Recheck is set instead of Incarnation to the name of a node that was rejected with
+	// ErrDiverged. Such a request is not granted a lease; it asks the leader to compare the
+	// node's replica again.
 	Recheck string
 }
 
-// LeaseGrant is the leader's answer to a granted request.
+// LeaseGrant is the leader's response to a successful request.
 type LeaseGrant struct {
-	// Index is that of the grant in the ledger; 0 from earlier versions, which do not send
-	// it.
+	// Index is the ledger index of the grant. It is 0 from older versions, which do not send it.
 	Index uint64
-	// TTL is how long the lease lasts from the time of the request; 0: as the request says.
+	// TTL is the lease duration, measured from when the request was sent. If it is 0, the
+	// requested TTL applies.
 	TTL time.Duration
-	// Confirmed answers a Recheck: a majority of the nodes agrees with the node's replica.
+	// Confirmed is the result of a Recheck. It is set if a majority of the nodes agrees with the
+	// node's replica.
 	Confirmed bool
 }
 
-// renewal is a request that waits for the leader's loop.
+// renewal is a request queued for the leader's loop.
 type renewal struct {
 	LeaseRequest
-	answer    chan renewalResult // of capacity 1
+	answer    chan renewalResult // capacity 1
 	confirmed bool               // the result of a recheck
 }
 
@@ -72,8 +74,8 @@ func (c *Coordinator) Renew(ctx context.Context, incarnation string) error {
 	return err
 }
 
-// Grant requests a lease and returns when the grant is committed. It serves requests of
-// other nodes and of this one.
+// Grant requests a lease and returns once the grant is committed. It serves both local and
+// remote requests.
 func (c *Coordinator) Grant(ctx context.Context, request LeaseRequest) (LeaseGrant, error) {
 	r := renewal{LeaseRequest: request, answer: make(chan renewalResult, 1)}
 	select {
@@ -94,7 +96,6 @@ func (c *Coordinator) refusal(r LeaseRequest) error {
 	if r.TTL == 0 || r.TTL == c.cfg.TTL {
 		return nil
 	}
-	return fmt.Errorf("%w: its cluster.profile is %s (a lease lasts %v), that of the leader is %s (%v), and all nodes of a cluster need the same. "+
-		"Set cluster.profile: %s in this node's file and restart it; to change the whole cluster, restart the other nodes with %s, the leader last",
+	return fmt.Errorf("%w: its cluster.profile is %s (lease TTL %v) but the leader's is %s (%v), and all nodes must use the same profile. Set cluster.profile: %s in this node's file and restart it, or change the whole cluster by restarting the other nodes with %s, the leader last",
 		ErrUnfit, r.Profile, r.TTL, c.cfg.Profile, c.cfg.TTL, c.cfg.Profile, r.Profile)
 }

@@ -18,29 +18,28 @@ type runningGroups struct {
 	id    string
 	lease *Lease
 	log   *slog.Logger
-	// ctx ends with the incarnation; group waits for the incarnation's goroutines.
+	// ctx is canceled when the incarnation ends. group waits for the incarnation's goroutines.
 	ctx   context.Context
 	group sync.WaitGroup
-	// running also has the groups that are being released, until the replica shows their
-	// next owner.
+	// running includes groups that are being released, until the replica shows their next owner.
 	running map[string]*runningGroup
 	// ended receives a signal after a release.
 	ended chan struct{}
 	// failed receives the groups whose work has failed here.
 	failed chan failure
-	// leaving: all groups must be released.
+	// leaving is set when all groups must be released.
 	leaving bool
-	// known: the replica has shown this incarnation, so if the incarnation is missing later,
-	// it was removed.
+	// known is set once the replica has shown this incarnation. If it is missing after that, it
+	// was removed.
 	known bool
 }
 
 type runningGroup struct {
 	tenure Tenure
-	work   Work // nil if the group was to be released before its work began
-	// unwatch ends the wait for the work's failure.
+	work   Work // nil if the group had to be released before its work started
+	// unwatch stops watching the work for failure.
 	unwatch context.CancelFunc
-	// cancelRelease ends the release; nil if none is under way.
+	// cancelRelease aborts the release. It is nil if none is in progress.
 	cancelRelease context.CancelFunc
 }
 
@@ -67,7 +66,7 @@ func (ts *runningGroups) reconcile() {
 	owned, handovers := ts.owned()
 	for group, run := range ts.running {
 		if owned[group] != run.tenure {
-			// The group was released, or taken away from this node: its work must end.
+			// The group was released or taken from this node, so its work must stop.
 			ts.end(group, run)
 		}
 	}
@@ -130,25 +129,25 @@ func (ts *runningGroups) owned() (map[string]Tenure, []Handover) {
 			owned[name] = Tenure{name, ts.id, g.GetEpoch()}
 			switch {
 			case !current[name]:
-				handovers = append(handovers, Handover{name, Nowhere, "deploy", "it is no longer deployed"})
+				handovers = append(handovers, Handover{name, Nowhere, "deploy", "no longer deployed"})
 			case g.GetMovingTo() != "":
 				handovers = append(handovers, Handover{name, g.GetMovingTo(), g.GetMovingCause(), g.GetMovingReason()})
 			case ts.leaving:
-				handovers = append(handovers, Handover{name, Anywhere, "leave", "its node stops"})
+				handovers = append(handovers, Handover{name, Anywhere, "leave", "its node is shutting down"})
 			}
 		}
 	})
-	// The hosts of every node end last, because other hosts send through them.
+	// Non-clustered hosts stop last, because other hosts send through them.
 	if !ts.leaving || len(owned) > 0 {
 		owned[Local] = Tenure{Local, ts.id, 0}
 	}
 	return owned, handovers
 }
 
-// handOver begins to drain and release the group.
+// handOver starts draining and releasing the group.
 func (ts *runningGroups) handOver(tenure Tenure, h Handover) {
 	run := ts.running[tenure.Group]
-	if run == nil { // to be released before its work began
+	if run == nil { // its work has not started yet
 		run = &runningGroup{tenure: tenure, unwatch: func() {}}
 		ts.running[tenure.Group] = run
 	}
@@ -171,14 +170,14 @@ func (ts *runningGroups) handOver(tenure Tenure, h Handover) {
 	})
 }
 
-// drain ends the work of a group. It returns false if ctx has ended while the work may still
-// act: then the group must not be released.
+// drain stops a group's work gracefully. It returns false if ctx is done while the work may
+// still act, in which case the group must not be released.
 func (ts *runningGroups) drain(ctx context.Context, group string, work Work) bool {
 	limited, end := context.WithTimeout(ctx, ts.t.cfg.DrainTimeout(group))
 	err := work.Drain(limited)
 	end()
 	if err != nil {
-		ts.log.Error("a part of the group's work does not end: this node keeps the group until then", "group", group, "error", err)
+		ts.log.Error("part of the group's work has not stopped; keeping the group on this node until it does", "group", group, "error", err)
 	}
 	for ; err != nil; err = work.Kill() {
 		if !pause.For(ctx, ts.t.TTL()/4) {
@@ -188,7 +187,7 @@ func (ts *runningGroups) drain(ctx context.Context, group string, work Work) boo
 	return true
 }
 
-// release proposes the group's release until the ledger has answered.
+// release proposes the group's release, retrying until the ledger responds.
 func (ts *runningGroups) release(ctx context.Context, tenure Tenure, h Handover) {
 	log, logged := ts.log.With("group", tenure.Group, "epoch", tenure.Epoch), false
 	for {
@@ -208,12 +207,12 @@ func (ts *runningGroups) release(ctx context.Context, tenure Tenure, h Handover)
 			log.Info("released group", "to", next.GetNode(), "cause", h.Cause, "reason", h.Reason)
 			return
 		case errors.Is(err, ledger.ErrFenced), errors.Is(err, ledger.ErrUnknown):
-			return // the group has another owner already
+			return // the group already has another owner
 		case !pause.For(ctx, ts.t.TTL()/8):
 			return
 		}
 		if !logged {
-			log.Warn("release not committed yet", "error", err)
+			log.Warn("group release not committed yet; retrying", "error", err)
 		}
 		logged = true
 	}
@@ -228,32 +227,32 @@ func (ts *runningGroups) end(group string, run *runningGroup) {
 	delete(ts.running, group)
 }
 
-// kill ends a group's work. What cannot be ended is no reason to give up the lease: the group
-// belongs to another owner already, or its lease is over.
+// kill stops a group's work immediately. Work that cannot be stopped is no reason to give up the
+// lease: either the group already has another owner, or the lease has expired.
 func (ts *runningGroups) kill(run *runningGroup) {
 	run.unwatch()
 	if run.work == nil {
 		return
 	}
 	if err := run.work.Kill(); err != nil {
-		ts.log.Error("a part of the group's work does not end", "group", run.tenure.Group, "error", err)
+		ts.log.Error("part of the group's work has not stopped", "group", run.tenure.Group, "error", err)
 	}
 }
 
-// killAll ends the work of all groups concurrently.
+// killAll stops the work of all groups concurrently.
 func (ts *runningGroups) killAll(why string) {
 	if len(ts.running) == 0 {
 		return
 	}
-	ts.log.Warn("stopping all groups at once", "reason", why, "groups", len(ts.running))
+	ts.log.Warn("stopping all groups immediately", "reason", why, "groups", len(ts.running))
 	var wg sync.WaitGroup
 	for _, run := range ts.running {
 		wg.Go(func() { ts.kill(run) })
 	}
 	wg.Wait()
 	for group, run := range ts.running {
-		// Keep a group that is being released: its work has ended, but the release continues
-		// until the ledger has answered.
+		// Keep a group that is being released. Its work has stopped, but the release continues
+		// until the ledger responds.
 		if run.cancelRelease == nil {
 			delete(ts.running, group)
 		}

@@ -18,12 +18,11 @@ import (
 // Replica is this node's copy of the ledger.
 type Replica interface {
 	View(func(*pb.State))
-	// Changes returns a channel that receives a signal after the state has changed; several
-	// changes may share a signal.
+	// Changes returns a channel that is signaled when the state changes. Signals may be coalesced.
 	Changes() (changes <-chan struct{}, stop func())
 }
 
-// Tenure is the time of one owner under one epoch, in which the owner may act for the group.
+// Tenure is the period in which one owner may act for a group under one epoch.
 type Tenure struct {
 	Group, Incarnation string
 	Epoch              uint64
@@ -35,12 +34,12 @@ const Local = ""
 
 // Work is the work of a group on this node: its hosts and their exchange.
 type Work interface {
-	// Drain accepts no new items, finishes current ones as far as ctx allows, and returns
-	// when the group no longer acts. An error names what could not be ended and may still
-	// act: then the group is not released before Kill returns nil.
+	// Drain stops accepting new items, finishes current ones until ctx is done, and returns once
+	// the group has stopped acting. An error identifies what could not be stopped and may still
+	// act. In that case the group is not released until Kill returns nil.
 	Drain(ctx context.Context) error
-	// Kill ends the work at once, and returns when the group no longer acts. It may be
-	// called during and after Drain, and repeatedly. An error is like that of Drain.
+	// Kill stops the work immediately and returns once the group has stopped acting. It may be
+	// called repeatedly, and during or after Drain. An error means the same as for Drain.
 	Kill() error
 	// Failed receives the reason when the group cannot work on this node and should move to
 	// another. It is never closed.
@@ -50,70 +49,69 @@ type Work interface {
 // Handover describes why a group is released, and to which node.
 type Handover struct {
 	Group string
-	// To is the wanted next owner: a node, Anywhere or Nowhere.
+	// To is the desired next owner: a node, Anywhere or Nowhere.
 	To string
-	// Cause is the kind of reason, as in the ledger's events; Reason is a sentence.
+	// Cause is the category used in ledger events. Reason is a human-readable explanation.
 	Cause, Reason string
 }
 
-// Values of Handover.To that are no node names.
+// Special values of Handover.To.
 const (
 	Nowhere  = "-"
 	Anywhere = "*"
 )
 
-// LeaseHolderConfig configures a Tenant.
+// LeaseHolderConfig configures a LeaseHolder.
 type LeaseHolderConfig struct {
 	Replica Replica
 	// Session returns the description of this node for the given incarnation.
 	Session func(incarnation string) *pb.Session
 	// NewIncarnation returns a new, unique name.
 	NewIncarnation func() string
-	// Lease requests a lease from the leader, on whichever node.
+	// Lease requests a lease from the leader, which may be local or remote.
 	Lease func(ctx context.Context, r LeaseRequest) (LeaseGrant, error)
-	// Renew does the same if Lease is nil. The leader then only learns the incarnation, and
-	// cannot refuse a node with a different TTL.
+	// Renew is used if Lease is nil. The leader then only learns the incarnation and cannot
+	// reject a node with a different TTL.
 	Renew func(ctx context.Context, incarnation string) error
-	// Renewed, if not nil, is called after each renewal with the time that was left of the
-	// lease before, while TTL returns how long that one was to last. Less than three quarters
-	// mean that the renewal was late. It
-	// must not block.
+	// Renewed, if not nil, is called after each renewal with the time that was left on the
+	// previous lease. During the call, LeaseHolder.TTL still returns that lease's TTL. If less
+	// than three quarters of it was left, the renewal was late. Renewed must not block.
 	Renewed func(left time.Duration)
-	// Hurry, if not nil, receives a signal when an immediate renewal is useful: a new leader
-	// has seen no renewals yet.
+	// Hurry, if not nil, triggers an immediate renewal. That helps a new leader, which has seen
+	// no renewals yet.
 	Hurry <-chan struct{}
-	// Propose sends a command to the leader, on whichever node.
+	// Propose sends a command to the leader, which may be local or remote.
 	Propose func(ctx context.Context, c *pb.Command) error
-	// Begin starts the work of a group. It is only called with a valid lease and returns at
-	// once; the work continues until Drain or Kill.
+	// Begin starts a group's work and returns immediately. It is only called with a valid lease.
+	// The work continues until Drain or Kill.
 	Begin func(t Tenure, lease *Lease) Work
-	// Successor returns a release's next owner, nil for none, and until when the group stays
-	// without an owner (see the ledger's Release).
+	// Successor returns the next owner for a release, or nil, and the time until which the group
+	// stays unowned (see the ledger's Release).
 	Successor func(h Handover) (next *pb.Placement, failedUntil int64)
 	// DrainTimeout returns how long a group may take to drain.
 	DrainTimeout func(group string) time.Duration
 	// Announce is called with every new incarnation, before it is registered.
 	Announce func(incarnation string)
-	// GiveUp is called when this node can take no part in the cluster. The process must then
-	// end. The lease is not renewed any more.
+	// GiveUp is called when this node cannot participate in the cluster. The lease is no longer
+	// renewed, and the process must exit.
 	GiveUp func(err error)
-	// Fit is called when this node's replica turns out to differ from the others, and when
-	// it no longer does: such a node must not lead the ledger either. May be nil.
+	// Fit, if not nil, is called when this node's replica is found to have diverged, and when it
+	// matches again. A diverged node must not lead the ledger either.
 	Fit func(fit bool)
-	// TTL is how long leases last until a grant says so: before the first one, and while nodes
-	// of earlier versions take part.
+	// TTL is the lease duration to assume when no grant specifies one: before the first grant,
+	// and while the cluster includes older versions.
 	TTL time.Duration
-	// Profile is the configuration's name for these times.
+	// Profile is the name of the configured timing profile.
 	Profile string
-	// Digest returns the newest digest of the replica. Nil: the replica is not compared with
+	// Digest returns the replica's latest digest. If it is nil, the replica is not compared with
 	// others.
 	Digest func() ledger.Digest
 	Now    func() bootclock.Time
 	Logger *slog.Logger
 }
 
-// LeaseHolder keeps this node's lease, and runs the groups that the ledger assigns to this node
-// for as long as the lease allows.
+// LeaseHolder renews this node's lease and, while the lease is valid, runs the groups that the
+// ledger assigns to this node.
 type LeaseHolder struct {
 	cfg LeaseHolderConfig
 
@@ -127,10 +125,10 @@ type LeaseHolder struct {
 	counts      Counts
 }
 
-// Counts counts what has happened to this node's lease since the start.
+// Counts holds this node's lease statistics since startup.
 type Counts struct {
 	Renewals, RenewalFailures uint64
-	// Lost is how often the lease ran out, or was about to, while groups were at work.
+	// Lost counts how often the lease expired, or was about to, while groups were running.
 	Lost uint64
 }
 
@@ -147,12 +145,12 @@ func (t *LeaseHolder) count(add func(*Counts)) {
 	add(&t.counts)
 }
 
-// NewLeaseHolder returns a tenant, which Run starts.
+// NewLeaseHolder returns a LeaseHolder. Call Run to start it.
 func NewLeaseHolder(cfg LeaseHolderConfig) *LeaseHolder {
 	return &LeaseHolder{cfg: cfg, lease: newLease(cfg.Now)}
 }
 
-// TTL returns how long this node's leases last: the newest grant says so.
+// TTL returns this node's lease duration, as set by the latest grant.
 func (t *LeaseHolder) TTL() time.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -161,7 +159,7 @@ func (t *LeaseHolder) TTL() time.Duration {
 
 func (t *LeaseHolder) ttlLocked() time.Duration { return cmp.Or(t.grantedTTL, t.cfg.TTL) }
 
-// setTTL reports whether leases are shorter than before.
+// setTTL stores the granted TTL and reports whether it is shorter than before.
 func (t *LeaseHolder) setTTL(ttl time.Duration) (shorter bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -184,14 +182,14 @@ func (t *LeaseHolder) Lease() *Lease {
 	return t.lease
 }
 
-// Surrendered returns why this node has given up its lease for good, or nil.
+// Surrendered returns why this node has permanently given up its lease, or nil.
 func (t *LeaseHolder) Surrendered() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.surrendered
 }
 
-// surrender gives up the lease for good.
+// surrender gives up the lease permanently.
 func (t *LeaseHolder) surrender(err error) {
 	t.mu.Lock()
 	first := t.surrendered == nil
@@ -200,13 +198,13 @@ func (t *LeaseHolder) surrender(err error) {
 	}
 	t.mu.Unlock()
 	if first {
-		t.cfg.Logger.Error("this node gives up its lease", "error", err)
+		t.cfg.Logger.Error("giving up this node's lease", "error", err)
 		t.cfg.GiveUp(err)
 	}
 }
 
-// Run runs one incarnation after the other until ctx ends; then it drains and releases the
-// node's groups and leaves, for at most the time leave.
+// Run runs successive incarnations until ctx is done. It then drains and releases the node's
+// groups and leaves the cluster, with leave as the timeout.
 func (t *LeaseHolder) Run(ctx context.Context, leave time.Duration) {
 	for id := ""; ctx.Err() == nil && t.Surrendered() == nil; {
 		if !t.awaitFit(ctx, id) {
@@ -222,8 +220,7 @@ func (t *LeaseHolder) Run(ctx context.Context, leave time.Duration) {
 	}
 }
 
-// runIncarnation runs one incarnation until it has expired, or has left because ctx has
-// ended.
+// runIncarnation runs one incarnation until it expires, or until it has left because ctx is done.
 func (t *LeaseHolder) runIncarnation(ctx context.Context, id string, lease *Lease, limit time.Duration) {
 	log := t.cfg.Logger.With("incarnation", id)
 	seen, ok := t.register(ctx, id, log)
@@ -231,15 +228,15 @@ func (t *LeaseHolder) runIncarnation(ctx context.Context, id string, lease *Leas
 		return
 	}
 	known := t.awaitRegistration(ctx, id, seen)
-	// Renewals and releases continue while the node leaves: they end with this function, not
-	// with ctx.
+	// Renewals and releases must continue while the node is leaving, so they stop when this
+	// function returns, not when ctx is done.
 	living, end := context.WithCancel(context.WithoutCancel(ctx))
 	ts := &runningGroups{
 		t: t, id: id, lease: lease, log: log, ctx: living, running: map[string]*runningGroup{},
 		ended: make(chan struct{}, 1), failed: make(chan failure), known: known,
 	}
 	ts.group.Go(func() { t.renew(living, id, lease, log) })
-	defer func() { end(); ts.killAll("this incarnation ends"); ts.group.Wait() }()
+	defer func() { end(); ts.killAll("the incarnation is ending"); ts.group.Wait() }()
 
 	changes, stop := t.cfg.Replica.Changes()
 	defer stop()
@@ -253,8 +250,8 @@ func (t *LeaseHolder) runIncarnation(ctx context.Context, id string, lease *Leas
 			leave, ts.leaving = nil, true
 			overdue = time.After(limit)
 		case <-overdue:
-			ts.killAll("leaving took longer than " + limit.String())
-			log.Warn("left without telling the ledger; the lease has to run out")
+			ts.killAll("shutdown took longer than " + limit.String())
+			log.Warn("shutting down without updating the ledger; other nodes must wait for the lease to expire")
 			return
 		case <-changes:
 		case <-ts.ended:
@@ -269,11 +266,11 @@ func (t *LeaseHolder) runIncarnation(ctx context.Context, id string, lease *Leas
 				t.count(func(c *Counts) { c.Lost++ })
 			}
 			ts.killAll("the lease could not be renewed")
-			if ts.leaving { // other nodes only wait for the end of the lease
-				log.Warn("left without telling the ledger: the lease has run out")
+			if ts.leaving { // other nodes are only waiting for the lease to expire
+				log.Warn("shutting down without updating the ledger, because the lease has expired")
 				return
 			}
-			// No group works now. Wait for a new lease, or until the ledger shows that the
+			// No group is running now. Wait for a new lease, or for the ledger to show that the
 			// incarnation has expired.
 			select {
 			case <-leave:
@@ -290,7 +287,7 @@ func (t *LeaseHolder) runIncarnation(ctx context.Context, id string, lease *Leas
 			return
 		}
 		if ts.expired() {
-			log.Warn("this incarnation has expired: its groups belong to others; the node comes back as a new one")
+			log.Warn("this incarnation has expired and lost its groups; registering as a new incarnation")
 			ts.killAll("the incarnation has expired")
 			return
 		}
@@ -301,12 +298,12 @@ func (t *LeaseHolder) runIncarnation(ctx context.Context, id string, lease *Leas
 	}
 }
 
-// margin is how long before the end of the lease all work is killed. It gives the kernel
-// time to end the processes on a busy machine.
+// margin returns how long before the lease expires all work is killed. It gives the kernel time
+// to terminate the processes on a busy machine.
 func (t *LeaseHolder) margin() time.Duration { return max(t.TTL()/8, 20*time.Millisecond) }
 
-// register registers the incarnation. It returns the index of the last entry that the
-// replica had applied before.
+// register registers the incarnation. It returns the last index that the replica had applied
+// beforehand.
 func (t *LeaseHolder) register(ctx context.Context, id string, log *slog.Logger) (seen uint64, ok bool) {
 	for {
 		t.cfg.Replica.View(func(s *pb.State) { seen = s.GetIndex() })
@@ -330,12 +327,12 @@ func (t *LeaseHolder) register(ctx context.Context, id string, log *slog.Logger)
 	}
 }
 
-// renew keeps the lease until ctx ends. If an answer is late, it sends another request and
-// still waits for the first: on a busy machine, a late answer may be the only one.
+// renew renews the lease until ctx is done. If a response is late, it sends another request
+// without canceling the first, because on a busy machine the late response may be the only one.
 func (t *LeaseHolder) renew(ctx context.Context, id string, lease *Lease, log *slog.Logger) {
 	r := renewer{t: t, id: id, lease: lease, log: log, failed: make(chan struct{}, 1), shorter: make(chan struct{}, 1)}
 	var asked sync.WaitGroup
-	defer asked.Wait() // bounded by ask
+	defer asked.Wait() // bounded by the timeout in requestLease
 	due := time.NewTimer(0)
 	defer due.Stop()
 	for t.Surrendered() == nil {
@@ -343,9 +340,9 @@ func (t *LeaseHolder) renew(ctx context.Context, id string, lease *Lease, log *s
 		case <-ctx.Done():
 			return
 		case <-r.failed:
-			due.Reset(t.renewEvery() / 4) // the leader may just be changing
+			due.Reset(t.renewEvery() / 4) // the leader may be changing
 			continue
-		case <-r.shorter: // the next renewal was planned for longer leases
+		case <-r.shorter: // the next renewal was scheduled for a longer TTL
 			due.Reset(t.renewEvery())
 			continue
 		case <-due.C:
@@ -366,7 +363,7 @@ type renewer struct {
 	log     *slog.Logger
 	failing atomic.Bool
 	failed  chan struct{}
-	shorter chan struct{} // leases are shorter than before
+	shorter chan struct{} // signaled when the TTL has decreased
 }
 
 // renewOnce requests the lease once.
@@ -382,26 +379,26 @@ func (r *renewer) renewOnce(ctx context.Context) {
 		if t.cfg.Renewed != nil && !first {
 			t.cfg.Renewed(left)
 		}
-		if t.setTTL(grant.TTL) { // after the lease is extended, or the margin would be that of a longer one
+		if t.setTTL(grant.TTL) { // only after extending the lease, or the previous, longer lease would get the shorter margin
 			signal(r.shorter)
 		}
 		if r.failing.Swap(false) {
-			r.log.Info("lease renewed again")
+			r.log.Info("lease renewal recovered")
 		}
 		return
 	case ctx.Err() != nil:
 		return
 	case errors.Is(err, ledger.ErrFenced):
-		r.log.Warn("lease refused: the leader says that this incarnation is over")
+		r.log.Warn("lease denied: the leader has expired this incarnation")
 	case errors.Is(err, ErrUnfit): // setUnfit has logged the reason
 	case !r.failing.Swap(true):
-		r.log.Warn("lease not renewed", "error", err, "left", r.lease.Left().Round(time.Millisecond))
+		r.log.Warn("lease renewal failed", "error", err, "left", r.lease.Left().Round(time.Millisecond))
 	}
 	t.count(func(c *Counts) { c.RenewalFailures++ })
 	signal(r.failed)
 }
 
-// signal sends a signal unless one waits already.
+// signal sends a signal unless one is already pending.
 func signal(to chan<- struct{}) {
 	select {
 	case to <- struct{}{}:
@@ -409,9 +406,8 @@ func signal(to chan<- struct{}) {
 	}
 }
 
-// leave ends the incarnation after all its groups are released. It reports false if the
-// ledger has meanwhile assigned another group to the incarnation, which the replica will
-// show.
+// leave ends the incarnation once all its groups are released. It returns false if the ledger
+// has assigned it another group in the meantime, which the replica will soon show.
 func (t *LeaseHolder) leave(ctx context.Context, id string, log *slog.Logger) bool {
 	ctx, cancel := context.WithTimeout(ctx, t.TTL())
 	defer cancel()
@@ -420,7 +416,7 @@ func (t *LeaseHolder) leave(ctx context.Context, id string, log *slog.Logger) bo
 		return false
 	}
 	if err != nil {
-		log.Warn("left without telling the ledger; the lease has to run out", "error", err)
+		log.Warn("shutting down without updating the ledger; other nodes must wait for the lease to expire", "error", err)
 	}
 	return true
 }

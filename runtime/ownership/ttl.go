@@ -9,10 +9,10 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/bootclock"
 )
 
-// This file is the leader's part of a change of the leases' length. The package comment says why
-// it is safe.
+// This file implements the leader's side of changing the TTL. The package comment explains why
+// that is safe.
 
-// lease returns how long leases last by the ledger's state.
+// lease returns the lease duration for the given ledger state.
 func (c *Coordinator) lease(s *pb.State) time.Duration {
 	if c.cfg.Lease != nil && s.GetVersion() >= ledger.VersionOfSettings {
 		if ttl := c.cfg.Lease(s); ttl > 0 {
@@ -22,22 +22,22 @@ func (c *Coordinator) lease(s *pb.State) time.Duration {
 	return c.cfg.TTL
 }
 
-// leaderDecides reports whether leases last as long as the leader says, whatever a node's
-// configuration is. In a new cluster they do: nobody acts for a group before the first deployment,
-// and a node without a lease would keep the ledger from coming to its version.
+// leaderDecides reports whether the leader's TTL applies regardless of a node's configuration.
+// That includes a new cluster: no node acts for a group before the first deployment, and a node
+// without a lease would block the ledger's version upgrade.
 func leaderDecides(s *pb.State) bool {
 	return s.GetVersion() >= ledger.VersionOfSettings || len(s.GetDeployments()) == 0
 }
 
-// updateTTL notes how long leases last now.
+// updateTTL caches the current lease duration.
 func (l *leadership) updateTTL(s *pb.State) {
 	l.ttl, l.grantsCarryTTL = l.lease(s), s.GetVersion() >= ledger.VersionOfSettings
 }
 
-// checkInterval returns how often the leader looks for leases that have ended.
+// checkInterval returns how often the leader checks for expired leases.
 func (l *leadership) checkInterval() time.Duration { return max(l.ttl/20, time.Millisecond) }
 
-// lastTTL returns the length of an incarnation's last lease.
+// lastTTL returns the duration of an incarnation's last lease.
 func (l *leadership) lastTTL(s *pb.Session) time.Duration {
 	if ms := s.GetLeaseMs(); ms > 0 {
 		return time.Duration(ms) * time.Millisecond
@@ -45,8 +45,8 @@ func (l *leadership) lastTTL(s *pb.Session) time.Duration {
 	return l.ttl
 }
 
-// longest returns the longest lease of an incarnation that may still run. One without a lease gets
-// as much time to ask for its first.
+// longest returns the longest TTL among an incarnation's leases that may still be valid. An
+// incarnation without a lease gets one TTL to request its first.
 func (l *leadership) longest(s *pb.Session) time.Duration {
 	if l.grantsCarryTTL && s.GetLeaseMs() > 0 {
 		return ledger.LongestLease(s)
@@ -54,30 +54,31 @@ func (l *leadership) longest(s *pb.Session) time.Duration {
 	return max(l.ttl, l.lastTTL(s)) // an earlier leader may have had a longer TTL
 }
 
-// recordProfile writes the profile of a cluster that has none in its ledger yet: all its nodes have
-// had the leader's.
+// recordProfile stores the leader's profile in a ledger that has none yet. Until then, all nodes
+// have used the leader's profile.
 func (l *leadership) recordProfile(ctx context.Context) {
 	missing := false
 	l.cfg.Log.View(func(s *pb.State) {
 		missing = l.cfg.Profile != "" && s.GetVersion() >= ledger.VersionOfSettings && s.GetSettings().GetProfile() == ""
 	})
-	if missing { // propose logs the error; the next look tries again
+	if missing { // propose logs the error, and the next check retries
 		_ = l.propose(ctx, "profile", &pb.Command{Kind: &pb.Command_SetCluster{SetCluster: &pb.SetCluster{Profile: l.cfg.Profile, First: true}}})
 	}
 }
 
-// longerLeases finds out when the longer leases from before a change have ended.
+// longerLeases determines when the longer leases from before a TTL change have expired.
 type longerLeases struct {
-	// over is the newest entry up to which all leases have ended; 0: none is known.
+	// over is the latest entry up to which all leases have expired, or 0 if unknown.
 	over uint64
-	// Leases up to the entry index last until at + lasts at most; index 0: nothing to wait for.
+	// Leases granted up to index expire no later than at + wait. If index is 0, there is nothing
+	// to wait for.
 	index uint64
 	at    bootclock.Time
 	wait  time.Duration
 }
 
-// ended returns the newest entry up to which all leases have certainly ended, as far as any
-// incarnation's bound depends on it.
+// ended returns the latest entry up to which all leases are certain to have expired. It only
+// advances while some incarnation's bound depends on it.
 func (w *longerLeases) ended(s *pb.State, now bootclock.Time) uint64 {
 	var longest time.Duration
 	longer := false

@@ -10,27 +10,27 @@ import (
 // noNode is the index of a missing node.
 const noNode = -1
 
-// assignment is the state of the cluster while placement decides. Nodes and groups have
-// indexes in the order of their names.
+// assignment is the working state of a placement run. Nodes and groups are indexed in name order.
 type assignment struct {
 	c      Cluster
 	nodes  []*Node
 	groups []*Group
 	number map[string]int // node's index by name
 
-	// at is the node where each group counts: its owner, the node it is moving to, or the
-	// one just decided.
+	// at is the node that each group is counted on: its owner, the node it is moving to, or the
+	// node just chosen for it.
 	at []int
-	// was is each group's owner. The group acts there until it is handed over, whatever is
-	// decided, so a hard anti-affinity also keeps other groups off that node.
+	// was is each group's current owner. Regardless of any decision, the group keeps running
+	// there until it is handed over, so a hard anti-affinity also keeps other groups off that
+	// node.
 	was       []int
-	load      []int // number of groups that count at each node
+	load      []int // number of groups counted on each node
 	conflicts [][]conflict
 
-	// open has the nodes that may get groups, members those that may keep groups. flapping
-	// has the quarantined nodes, which only get a group if every other node is unable.
+	// open holds the nodes that may receive groups, and members the nodes that may keep groups.
+	// flapping holds the quarantined nodes, which receive a group only if no other node can.
 	open, members, flapping set
-	nodesByNeeds            map[string]set // nodes with the needed adapters, by the needs
+	nodesByNeeds            map[string]set // cache for nodesWith
 
 	// The following fields are computed for one group at a time.
 	able     set
@@ -163,7 +163,7 @@ func (b *assignment) conflictsOf(g int) []conflict {
 	return b.conflicts[g]
 }
 
-// put moves the group to another node, or to none, for the further decisions.
+// put counts the group on another node, or on none, for subsequent decisions.
 func (b *assignment) put(g, node int) {
 	if b.at[g] != noNode {
 		b.load[b.at[g]]--
@@ -173,8 +173,8 @@ func (b *assignment) put(g, node int) {
 	}
 }
 
-// candidates stores the nodes that may have the group, now or later, in able: those for
-// which ineligible returns no reason.
+// candidates stores in b.able the nodes that may own the group now or later, meaning that
+// ineligible returns "" for them.
 func (b *assignment) candidates(g *Group) set {
 	b.able = append(b.able[:0], b.members...)
 	if len(g.Possible) > 0 {

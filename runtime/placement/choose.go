@@ -8,12 +8,11 @@ import (
 	"strings"
 )
 
-// maxRefusals bounds the nodes that a decision without a node lists, because the sentence is
-// stored in the ledger. Explain lists all nodes.
+// maxRefusals is the maximum number of nodes listed in the reason for an unowned group, because
+// the reason is stored in the ledger. Explain lists all nodes.
 const maxRefusals = 10
 
-// weight rates a node for one group, apart from load; less is better. A node without a
-// reason for or against it has the zero weight.
+// weight rates a node for one group, ignoring load. Lower is better, and the zero value is neutral.
 type weight struct {
 	hard   int // 1 + the index of a group with a hard anti-affinity on the node; 0: none
 	avoid  int // 1: the group failed there recently
@@ -69,13 +68,13 @@ func (b *assignment) weigh(g int) {
 
 // choice is the best node for a group, with the facts that explain the choice.
 type choice struct {
-	node      int // noNode if no node is able
-	able      int // number of able nodes
+	node      int // noNode if no node is eligible
+	able      int // number of eligible nodes
 	penalized bool
 }
 
-// choose returns the best node in b.able for the group that was weighed, except nodes that a
-// hard anti-affinity forbids.
+// choose returns the best node in b.able for the group last passed to weigh, skipping nodes that
+// a hard anti-affinity rules out.
 func (b *assignment) choose() choice {
 	// Nearly all nodes have the zero weight, so only their load matters.
 	for _, n := range b.touched {
@@ -100,7 +99,7 @@ func (b *assignment) choose() choice {
 	return c
 }
 
-// leastLoaded returns the node with the fewest groups among those with the zero weight.
+// leastLoaded returns the zero-weight node with the fewest groups.
 func (b *assignment) leastLoaded() choice {
 	c := choice{node: noNode}
 	for i, word := range b.able {
@@ -115,7 +114,8 @@ func (b *assignment) leastLoaded() choice {
 	return c
 }
 
-// assign decides on a node for a group that counts at no node now. The node not is excluded.
+// assign chooses a node for a group that is not counted on any node. It excludes the node with
+// index not.
 func (b *assignment) assign(g, not int) Decision {
 	group := b.groups[g]
 	if why := b.idle(g); why != "" {
@@ -128,7 +128,7 @@ func (b *assignment) assign(g, not int) Decision {
 	// A quarantined node is better than none, because quarantine only exists to avoid
 	// outages.
 	if c := b.pick(g, not, b.flapping); c.node != noNode {
-		why := b.explainChoice(g, c) + ", although in quarantine: " + b.nodes[c.node].Quarantined
+		why := b.explainChoice(g, c) + ", although it is quarantined: " + b.nodes[c.node].Quarantined
 		return b.decision(g, c.node, why)
 	}
 	return Decision{Group: group.Name, Reason: b.noCandidates(g, not)}
@@ -154,7 +154,7 @@ func (b *assignment) idle(g int) string {
 	case group.Stopped != "":
 		return group.Stopped
 	case b.c.Now.Before(group.FailedUntil):
-		return "has failed, and is tried again at " + group.FailedUntil.UTC().Format("2006-01-02 15:04:05 MST")
+		return "failed; will be retried at " + group.FailedUntil.UTC().Format("2006-01-02 15:04:05 MST")
 	}
 	return ""
 }
@@ -177,7 +177,7 @@ func (b *assignment) noCandidates(g, not int) string {
 // obstacle returns why the node cannot get the group that was weighed, or "".
 func (b *assignment) obstacle(g, n, not int) string {
 	if n == not {
-		return "has it now"
+		return "is the current owner"
 	}
 	if why := Refusal(*b.nodes[n], *b.groups[g]); why != "" {
 		return why
@@ -189,7 +189,7 @@ func (b *assignment) obstacle(g, n, not int) string {
 }
 
 func (b *assignment) forbidden(other int) string {
-	return fmt.Sprintf("has group %s, which must not be on the same node", b.groups[other].Name)
+	return fmt.Sprintf("runs group %s, which has a hard anti-affinity with this group", b.groups[other].Name)
 }
 
 // explainChoice returns why the node was chosen for the group that was weighed.
@@ -199,17 +199,17 @@ func (b *assignment) explainChoice(g int, c choice) string {
 	var reason string
 	switch rank := w.rank + len(preferred); {
 	case w.avoid != 0 && c.able == 1:
-		return "the only node that can, although it failed there lately" + b.failure(g, c.node)
+		return "the only eligible node, although the group failed there recently" + b.failure(g, c.node)
 	case w.avoid != 0:
-		return "it failed lately on every node that can; here" + b.failure(g, c.node)
+		return "the group failed recently on every eligible node, including this one" + b.failure(g, c.node)
 	case w.pinned != 0:
-		return "moved there by a person"
+		return "moved there by an operator"
 	case w.rank < 0 && rank == 0:
 		return "preferred owner"
 	case w.rank < 0:
 		reason = fmt.Sprintf("preferred owner number %d", rank+1)
 	case c.able == 1:
-		return "the only node that can"
+		return "the only eligible node"
 	default:
 		reason = fmt.Sprintf("fewest groups (%d)", b.load[c.node])
 	}
@@ -217,7 +217,7 @@ func (b *assignment) explainChoice(g int, c choice) string {
 		return reason + ", " + passed
 	}
 	if w.rank < 0 {
-		return reason + ", the ones before cannot"
+		return reason + ", the higher-ranked owners are unavailable"
 	}
 	return reason
 }
@@ -251,9 +251,9 @@ func (b *assignment) passedOver(g int, c choice) string {
 	case best == c.node:
 		return ""
 	case w.avoid != 0:
-		return fmt.Sprintf("%s is passed over: it failed there lately%s", b.nodes[best].Name, b.failure(g, best))
+		return fmt.Sprintf("%s was skipped because the group failed there recently%s", b.nodes[best].Name, b.failure(g, best))
 	default:
-		return fmt.Sprintf("%s is passed over: group %s, to be apart from, is there", b.nodes[best].Name, b.softAt(g, best))
+		return fmt.Sprintf("%s was skipped because of a soft anti-affinity with group %s", b.nodes[best].Name, b.softAt(g, best))
 	}
 }
 

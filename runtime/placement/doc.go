@@ -1,52 +1,52 @@
-// Package placement decides which node should own a group. It defines the whole policy about
-// owners: which nodes may own a group, which node should, when an owned group moves, and the
-// reasons in words.
+// Package placement decides which node should own a group. It defines the entire ownership
+// policy: which nodes may own a group, which node should, when an owned group moves, and how each
+// decision is explained to operators.
 //
-// Placement is a pure function of the facts in [Cluster]: the same facts, in any order, give
-// the same answer on every node. Its only clock is Cluster.Now, and it keeps no state
-// between calls, so it is safe for concurrent use.
+// Placement is a pure function of [Cluster]: the same input, in any order, gives the same result
+// on every node. Its only clock is Cluster.Now, and it keeps no state between calls, so it is
+// safe for concurrent use.
 //
 // # Which nodes may own a group
 //
-// [Refusal] returns why a node cannot own a group. Furthermore, a node gets no group that
-// has a hard anti-affinity to a group that is on the node, or on its way there. A node in
-// quarantine only gets a group without an owner, and only if no other node can take it.
+// [Refusal] returns why a node cannot own a group. In addition, a node never receives a group
+// that has a hard anti-affinity with a group that is on the node or moving to it. A quarantined
+// node only receives unowned groups, and only if no other node can take them.
 //
 // # Which node should own a group
 //
-// Of the nodes that may own the group, the first in this order:
+// The eligible nodes are ranked by these criteria, in order:
 //
-//  1. a node where the group has not failed recently ([Group.Avoid])
-//  2. the node to which an operator moved the group ([Group.Pinned])
-//  3. the node with fewer groups that have a soft anti-affinity to the group. As on a Windows
-//     cluster, this comes before the preferred owners: otherwise two groups with the same
-//     preferred owners would never be apart
-//  4. the better preferred owner
-//  5. the node with fewer groups
-//  6. the first by name
+//  1. The group has not failed on the node recently ([Group.Avoid]).
+//  2. An operator moved the group to the node ([Group.Pinned]).
+//  3. The node has fewer groups with a soft anti-affinity to the group. As in a Windows
+//     cluster, this outranks the preferred owners. Otherwise two groups with the same preferred
+//     owners would never be separated.
+//  4. The node comes earlier in the preferred owners.
+//  5. The node has fewer groups.
+//  6. The node's name sorts first.
 //
 // # When an owned group moves
 //
-//   - It must move if its owner is draining, or is refused for a permanent reason (witness,
-//     possible owners, adapters), or has a group with a hard anti-affinity to it. Of two such
-//     groups the later by name moves, unless an operator moved only that one there; if it cannot
-//     move, the other one does. A paused or quarantined owner keeps its groups.
-//   - It may move if its failback is immediate, or its window is open, and no operator moved it by
-//     hand. Then it moves to the best node by the order above, but because of load only if the
-//     owner has at least two groups more than the other node, so that the move reduces the
-//     difference. It only moves to nodes that have been up for [Settled]. A group with failback
-//     never, the default, never moves for preference or load.
+//   - A group must move if its owner is draining, is permanently ineligible (it is a witness, is
+//     not a possible owner, or lacks an adapter), or runs a group with a hard anti-affinity to
+//     it. Of two conflicting groups, the one whose name sorts last moves, unless it alone was
+//     moved there by an operator. If it cannot move, the other one does. A paused or quarantined
+//     owner keeps its groups.
+//   - A group may move if its failback is immediate or its failback window is open, unless an
+//     operator has pinned it. It then moves to the best node by the ranking above. It moves for
+//     load only if its owner has at least two more groups than the other node, so that the move
+//     reduces the imbalance. It only moves to nodes that have been up for [Settled]. With
+//     failback "never", the default, a group never moves for preference or load.
 //
-// All optional moves reduce the same sum over all groups, so they end and never form a
-// cycle. A group that no other node can take stays; [Explain] says so.
+// Every optional move reduces the same sum over all groups, so the moves terminate and never form
+// a cycle. A group that no other node can take stays where it is, and [Explain] reports that.
 //
 // # Limits
 //
-// Groups are placed one after the other, those with the fewest possible nodes first. If only
-// a particular arrangement satisfies all hard anti-affinities, a group may remain without an
-// owner; its decision names the obstacles.
+// Groups are placed greedily, starting with the groups that have the fewest possible nodes. If
+// only one particular arrangement satisfies all hard anti-affinities, a group may remain unowned.
+// Its decision then lists the obstacles.
 //
-// The package does not decide whether a node is dead, carry out decisions, or hold leases.
-// Nodes without a lease are not in [Cluster.Nodes]; the groups of such an owner are not
-// moved.
+// The package does not detect dead nodes, execute decisions, or hold leases. Nodes without a
+// lease are not in [Cluster.Nodes], and their groups are not moved.
 package placement

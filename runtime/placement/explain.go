@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// Explain returns a sentence for every node, by name, on why it owns the group or not.
-// Sentences about the group as a whole come first: that it is stopped, has failed or is
-// moving.
+// Explain returns one line per node, sorted by name, that explains why the node does or does not
+// own the group. Lines about the group as a whole, such as that it is stopped, failed or moving,
+// come first.
 func Explain(c Cluster, group string) []string {
 	b := newAssignment(c)
 	g := b.group(group)
@@ -40,14 +40,14 @@ func (b *assignment) wanted(g int) Decision {
 	return Decision{}
 }
 
-// groupStatus returns the sentences that concern no single node.
+// groupStatus returns the lines that are not about a particular node.
 func (b *assignment) groupStatus(g int) (lines []string) {
 	group := b.groups[g]
 	if why := b.idle(g); why != "" {
-		lines = append(lines, "nobody is to own it: "+why)
+		lines = append(lines, "should have no owner: "+why)
 	}
 	if group.Owner != "" && b.was[g] == noNode {
-		lines = append(lines, group.Owner+": owns it, and is not heard of now")
+		lines = append(lines, group.Owner+": owns it, but is currently unreachable")
 	}
 	if group.Moving != "" && b.find(group.Moving) == noNode {
 		lines = append(lines, "its owner has been asked to hand it over")
@@ -73,7 +73,7 @@ func (b *assignment) explain(g, n int, wanted Decision) string {
 	if name == wanted.Node {
 		return "is chosen: " + wanted.Reason
 	}
-	return "can own it: " + b.merits(g, n)
+	return "is eligible: " + b.merits(g, n)
 }
 
 // ownerStatus returns why the owner keeps the group, or why it must hand it over.
@@ -81,24 +81,24 @@ func (b *assignment) ownerStatus(g, n int, wanted Decision) string {
 	group := b.groups[g]
 	switch {
 	case wanted.Node != "":
-		return fmt.Sprintf(", and is to hand it over to %s: %s", wanted.Node, wanted.Reason)
+		return fmt.Sprintf(", and will hand it over to %s: %s", wanted.Node, wanted.Reason)
 	case group.Stopped != "":
-		return ", and is to release it"
+		return ", and will release it"
 	case group.Moving != "":
 		return ", and has been asked to hand it over"
 	}
 	why := b.misplaced(g, n)
 	switch {
 	case why != "":
-		return ", as no other node can take it: " + why
+		return ", because no other node can take it: " + why
 	case group.Pinned == b.nodes[n].Name:
-		return ", moved there by a person"
+		return ", moved there by an operator"
 	case group.Failback.Mode == FailbackImmediate:
 		return ", and no other node is better"
 	case group.Failback.Mode == FailbackWindow && group.Failback.Open(b.c.Now):
 		return ", and no other node is better"
 	case group.Failback.Mode == FailbackWindow:
-		return fmt.Sprintf(", and moves to a better node in the window %s", group.Failback.window())
+		return fmt.Sprintf(", and fails back to a better node during the window %s", group.Failback.window())
 	}
 	return ", and keeps it: failback is never"
 }
@@ -131,19 +131,19 @@ func (b *assignment) merits(g, n int) string {
 	group := b.groups[g]
 	var merits []string
 	if name := b.nodes[n].Name; name == group.Pinned {
-		merits = append(merits, "a person moved the group there")
+		merits = append(merits, "an operator moved the group there")
 	} else if i := slices.Index(group.Preferred, name); i >= 0 {
 		merits = append(merits, fmt.Sprintf("preferred owner number %d", i+1))
 	}
 	merits = append(merits, "has "+count(b.load[n]))
 	if other := b.softAt(g, n); other != "" {
-		merits = append(merits, "among them "+other+", to be apart from")
+		merits = append(merits, "including "+other+" (soft anti-affinity)")
 	}
 	if b.weights[n].avoid != 0 {
-		merits = append(merits, "the group failed there lately"+b.failure(g, n))
+		merits = append(merits, "the group failed there recently"+b.failure(g, n))
 	}
 	if !b.settled(n) {
-		merits = append(merits, "has not been up for long")
+		merits = append(merits, "started only recently")
 	}
 	return strings.Join(merits, ", ")
 }

@@ -15,11 +15,10 @@ const (
 // Failback defines when a group may move from a healthy owner to a better one.
 type Failback struct {
 	Mode string
-	// From and To bound the window by the time of day, as the duration since midnight,
-	// including From and excluding To. If From is after To, the window spans midnight; if
-	// they are equal, it never opens. The window follows the local clock: an hour that is
-	// skipped in spring is not in the window, and an hour that is repeated in autumn is in
-	// it twice.
+	// From (inclusive) and To (exclusive) are the window's start and end, as durations since
+	// midnight. If From is after To, the window spans midnight. If they are equal, it never
+	// opens. The window follows the local clock: an hour that daylight saving time skips is not
+	// in the window, and an hour that it repeats is in it twice.
 	From, To time.Duration
 	// Location is the time zone. Nil means UTC.
 	Location *time.Location

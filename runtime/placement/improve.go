@@ -16,10 +16,10 @@ func (m *moves) prefer() (moved bool) {
 	return moved
 }
 
-// balance moves groups from the nodes with the most groups, beginning with the most loaded
-// one, because any other order would need more moves.
+// balance moves groups off the most loaded nodes, starting with the busiest, because any other
+// order would need more moves.
 func (m *moves) balance() (moved bool) {
-	on := make([][]int, len(m.nodes)) // the first by name last
+	on := make([][]int, len(m.nodes)) // in reverse name order
 	for _, g := range slices.Backward(m.free) {
 		on[m.at[g]] = append(on[m.at[g]], g)
 	}
@@ -40,7 +40,7 @@ func (m *moves) balance() (moved bool) {
 	}
 }
 
-// tooFull reports whether another settled node has at least two groups fewer.
+// tooFull reports whether another settled node has at least two fewer groups.
 func (m *moves) tooFull(n int) bool {
 	for other := range m.settled.among {
 		if m.load[other] < m.load[n]-1 {
@@ -70,12 +70,12 @@ func (m *moves) improve(g int) bool {
 	return true
 }
 
-// improvement returns the reason of an optional move.
+// improvement returns the reason for an optional move.
 func (m *moves) improvement(g int, now, then weight) departure {
 	from := m.nodes[m.at[g]].Name
 	switch {
 	case then.soft < now.soft:
-		return departure{CauseBalance, fmt.Sprintf("%s: has group %s, to be apart from", from, m.softAt(g, m.at[g])), ""}
+		return departure{CauseBalance, fmt.Sprintf("%s: runs group %s (soft anti-affinity)", from, m.softAt(g, m.at[g])), ""}
 	case then.rank < now.rank:
 		return departure{CauseFailback, m.groups[g].Failback.when(), ""}
 	default:

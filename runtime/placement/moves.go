@@ -4,21 +4,21 @@ import (
 	"slices"
 )
 
-// maxRounds bounds the repetitions after which Moves stops reviewing all groups again. The
-// next call makes the remaining moves.
+// maxRounds is the maximum number of passes that Moves makes over all groups. The next call
+// returns any remaining moves.
 const maxRounds = 50
 
 // Moves returns the owned groups that should move now, by name, each with its cause. A
 // decision without a node is for a stopped group, which should be released without a next
 // owner. Groups that should move but cannot are omitted.
 //
-// The moves can be carried out one by one in any order: they never bring groups with a hard
-// anti-affinity together on a node, even temporarily. So a group may have to wait until
-// another one has left; a later call of Moves then returns its move.
+// The moves can be executed one at a time in any order: they never put groups with a hard
+// anti-affinity on the same node, even temporarily. A group may therefore have to wait until
+// another one has left, in which case a later call returns its move.
 func Moves(c Cluster) []Decision {
 	m := newMoves(c)
 	ds := m.stop()
-	m.place() // groups without an owner are placed first, and count
+	m.place() // place unowned groups first, so that they count toward the load
 	for range maxRounds {
 		forced := m.force()
 		if better := m.prefer() || m.balance(); !better && !forced {
@@ -40,8 +40,8 @@ func Moves(c Cluster) []Decision {
 type moves struct {
 	*assignment
 	left []departure // by group
-	// free has the groups that may leave a healthy owner, settled the nodes that such groups
-	// may move to.
+	// free holds the groups that may leave a healthy owner, and settled the nodes that they may
+	// move to.
 	free    []int
 	settled set
 }
@@ -63,8 +63,8 @@ func newMoves(c Cluster) *moves {
 	return m
 }
 
-// departure is why a group moves: the cause and reason to leave its owner, and the reason
-// for its new node.
+// departure explains a move: the cause and reason for leaving the owner, and the reason for
+// choosing the new node.
 type departure struct{ cause, reason, destination string }
 
 // movable reports whether the group's owner can be asked to hand it over.
@@ -112,7 +112,7 @@ func (m *moves) force() (moved bool) {
 	return moved
 }
 
-// eviction returns why the group must leave its node, without a cause if it may stay.
+// eviction returns why the group must leave its node. The cause is empty if it may stay.
 func (b *assignment) eviction(g int) departure {
 	n := b.at[g]
 	node := b.nodes[n]
@@ -148,7 +148,7 @@ func (m *moves) moveAway(g int, why departure) bool {
 	return true
 }
 
-// move records a move. The group's first cause counts.
+// move records a move. If a group moves more than once, its first cause is kept.
 func (m *moves) move(g int, c choice, why departure) {
 	l := &m.left[g]
 	if m.at[g] == m.was[g] {

@@ -20,35 +20,35 @@ func TestMovesSayWhoGoesWhereAndWhy(t *testing.T) {
 		{"a draining owner gives away what it has", cluster(nodes(drainedA, b, c), append(owned("a", "g1", "g2"), owned("b", "o")...)...), []Decision{
 			to("g1", "c", CauseDrain, "a: is draining; fewest groups (0)"), to("g2", "b", CauseDrain, "a: is draining; fewest groups (1)")}},
 		{"a draining owner gives away what a person moved there", cluster(nodes(drainedA, b), Group{Name: "g", Owner: "a", Pinned: "a"}), []Decision{
-			to("g", "b", CauseDrain, "a: is draining; the only node that can")}},
+			to("g", "b", CauseDrain, "a: is draining; the only eligible node")}},
 		{"a draining owner with nobody to take it keeps it", cluster(nodes(drainedA, b.with(paused)), owned("a", "g")...), nil},
 		{"a paused or flapping owner keeps what it has", cluster(nodes(a.with(paused), b.with(flapping), c), append(owned("a", "g"), owned("b", "h")...)...), nil},
 		{"an owner that is not possible any more", cluster(nodes(a, b), Group{Name: "g", Owner: "a", Possible: []string{"b"}}), []Decision{
-			to("g", "b", CausePolicy, "a: is not a possible owner; the only node that can")}},
+			to("g", "b", CausePolicy, "a: is not a possible owner; the only eligible node")}},
 		{"an owner that has become a witness", cluster(nodes(a.with(witness), b), owned("a", "g")...), []Decision{
-			to("g", "b", CausePolicy, "a: is a witness; the only node that can")}},
+			to("g", "b", CausePolicy, "a: is a witness; the only eligible node")}},
 		{"an owner without the adapter, although paused", cluster(nodes(a.with(paused), node("b", "ftp")), Group{Name: "g", Owner: "a", Adapters: needs("ftp")}), []Decision{
-			to("g", "b", CausePolicy, "a: adapter ftp is missing; the only node that can")}},
+			to("g", "b", CausePolicy, "a: adapter ftp is missing; the only eligible node")}},
 		{"an owner with another binary", cluster(nodes(node("a", "ftp"), Node{Name: "b", Incarnation: "b1", Adapters: []Adapter{{"ftp", "2.0.0", "22"}}}), Group{Name: "g", Owner: "a", Adapters: []Need{{"ftp", []string{"22"}}}}), []Decision{
-			to("g", "b", CausePolicy, "a: adapter ftp 1.2.0 has checksum ftp00000, the deployment wants 22; the only node that can")}},
+			to("g", "b", CausePolicy, "a: adapter ftp 1.2.0 has checksum ftp00000, but the deployment requires 22; the only eligible node")}},
 		{"an owner that is not heard of is left alone", cluster(nodes(b), Group{Name: "g", Owner: "a", Possible: []string{"b"}}), nil},
 		{"what is moving already is not moved again", cluster(nodes(drainedA, b, c), Group{Name: "g", Owner: "a", Moving: "b"}, Group{Name: "h", Owner: "a", Moving: "*"}), nil},
 		{"hard anti-affinity: the later by name moves", cluster(nodes(a, b), Group{Name: "g1", Owner: "a", AntiAffinity: hard("g2")}, Group{Name: "g2", Owner: "a"}), []Decision{
-			to("g2", "b", CausePolicy, "a: has group g1, which must not be on the same node; the only node that can")}},
+			to("g2", "b", CausePolicy, "a: runs group g1, which has a hard anti-affinity with this group; the only eligible node")}},
 		{"hard anti-affinity: the later cannot", cluster(nodes(a, b), Group{Name: "g1", Owner: "a"}, Group{Name: "g2", Owner: "a", AntiAffinity: hard("g1"), Possible: []string{"a"}}), []Decision{
-			to("g1", "b", CausePolicy, "a: has group g2, which must not be on the same node; the only node that can")}},
+			to("g1", "b", CausePolicy, "a: runs group g2, which has a hard anti-affinity with this group; the only eligible node")}},
 		{"hard anti-affinity: a person moved the later there", cluster(nodes(a, b), Group{Name: "g1", Owner: "a"}, Group{Name: "g2", Owner: "a", AntiAffinity: hard("g1"), Pinned: "a"}), []Decision{
-			to("g1", "b", CausePolicy, "a: has group g2, which must not be on the same node; the only node that can")}},
+			to("g1", "b", CausePolicy, "a: runs group g2, which has a hard anti-affinity with this group; the only eligible node")}},
 		{"hard anti-affinity: neither can", cluster(nodes(a), Group{Name: "g1", Owner: "a", AntiAffinity: hard("g2")}, Group{Name: "g2", Owner: "a"}), nil},
 		{"hard anti-affinity of three on three nodes", cluster(nodes(a, b, c), Group{Name: "g1", Owner: "a", AntiAffinity: []Affinity{{"g2", true}, {"g3", true}}}, Group{Name: "g2", Owner: "a", AntiAffinity: hard("g3")}, Group{Name: "g3", Owner: "a"}), []Decision{
-			to("g2", "c", CausePolicy, "a: has group g1, which must not be on the same node; the only node that can"),
-			to("g3", "b", CausePolicy, "a: has group g1, which must not be on the same node; fewest groups (0)")}},
+			to("g2", "c", CausePolicy, "a: runs group g1, which has a hard anti-affinity with this group; the only eligible node"),
+			to("g3", "b", CausePolicy, "a: runs group g1, which has a hard anti-affinity with this group; fewest groups (0)")}},
 		{"hard anti-affinity to where the other still is", cluster(nodes(drainedA, b), Group{Name: "g", Owner: "a", AntiAffinity: hard("h")}, Group{Name: "h", Owner: "b", Possible: []string{"a", "b"}}), nil},
 		{"soft anti-affinity moves nothing without failback", cluster(nodes(a, b), Group{Name: "g1", Owner: "a", AntiAffinity: soft("g2")}, Group{Name: "g2", Owner: "a"}), nil},
 		{"failback immediate", cluster(nodes(a, b), Group{Name: "g", Owner: "a", Preferred: []string{"b", "a"}, Failback: immediately}), []Decision{
 			to("g", "b", CauseFailback, "failback is immediate; preferred owner")}},
 		{"failback to a better one, though not the best", cluster(nodes(a, b, c), Group{Name: "g", Owner: "a", Preferred: []string{"x", "c"}, Failback: immediately}), []Decision{
-			to("g", "c", CauseFailback, "failback is immediate; preferred owner number 2, the ones before cannot")}},
+			to("g", "c", CauseFailback, "failback is immediate; preferred owner number 2, the higher-ranked owners are unavailable")}},
 		{"failback in the window", cluster(nodes(a, b), Group{Name: "g", Owner: "a", Preferred: []string{"b"}, Failback: Failback{Mode: FailbackWindow, From: 12 * time.Hour, To: 13 * time.Hour}}), []Decision{
 			to("g", "b", CauseFailback, "the failback window 12:00-13:00 UTC is open; preferred owner")}},
 		{"failback outside of the window", cluster(nodes(a, b), Group{Name: "g", Owner: "a", Preferred: []string{"b"}, Failback: Failback{Mode: FailbackWindow, From: 13 * time.Hour, To: 12 * time.Hour}}), nil},
@@ -61,14 +61,14 @@ func TestMovesSayWhoGoesWhereAndWhy(t *testing.T) {
 		{"failback to a node that has settled", cluster(nodes(a, b.with(func(n *Node) { n.Up = noon.Add(-Settled) })), Group{Name: "g", Owner: "a", Preferred: []string{"b"}, Failback: immediately}), []Decision{
 			to("g", "b", CauseFailback, "failback is immediate; preferred owner")}},
 		{"a drain does not wait for a node to settle", cluster(nodes(drainedA, b.with(func(n *Node) { n.Up = noon })), owned("a", "g")...), []Decision{
-			to("g", "b", CauseDrain, "a: is draining; the only node that can")}},
+			to("g", "b", CauseDrain, "a: is draining; the only eligible node")}},
 		{"no failback to a node that takes nothing", cluster(nodes(a, b.with(flapping)), Group{Name: "g", Owner: "a", Preferred: []string{"b"}, Failback: immediately}), nil},
 		{"no failback beside a group to be apart from", cluster(nodes(a, b), Group{Name: "g", Owner: "a", Preferred: []string{"b"}, Failback: immediately, AntiAffinity: soft("h")}, Group{Name: "h", Owner: "b"}), nil},
 		{"load is balanced with failback only", cluster(nodes(a, b), append(owned("a", "g1", "g2", "g3"), Group{Name: "m1", Owner: "a", Failback: immediately}, Group{Name: "m2", Owner: "a", Failback: immediately}, Group{Name: "m3", Owner: "a", Failback: immediately})...), []Decision{
-			to("m1", "b", CauseBalance, "a: has 6 groups; the only node that can"), to("m2", "b", CauseBalance, "a: has 5 groups; the only node that can"), to("m3", "b", CauseBalance, "a: has 4 groups; the only node that can")}},
+			to("m1", "b", CauseBalance, "a: has 6 groups; the only eligible node"), to("m2", "b", CauseBalance, "a: has 5 groups; the only eligible node"), to("m3", "b", CauseBalance, "a: has 4 groups; the only eligible node")}},
 		{"a difference of one is no reason to move", cluster(nodes(a, b), Group{Name: "g", Owner: "a", Failback: immediately}), nil},
 		{"apart when there is a choice again", cluster(nodes(a, b, c), Group{Name: "g1", Owner: "a", Failback: immediately, AntiAffinity: soft("g2")}, Group{Name: "g2", Owner: "a"}), []Decision{
-			to("g1", "b", CauseBalance, "a: has group g2, to be apart from; fewest groups (0)")}},
+			to("g1", "b", CauseBalance, "a: runs group g2 (soft anti-affinity); fewest groups (0)")}},
 		{"preference before load", cluster(nodes(a, b), Group{Name: "g1", Owner: "a", Preferred: []string{"a"}, Failback: immediately}, Group{Name: "g2", Owner: "a", Preferred: []string{"a"}, Failback: immediately}), nil},
 		{"what has no owner is placed first and counts", cluster(nodes(a, b), Group{Name: "g1", Owner: "a", Failback: immediately}, Group{Name: "g2", Owner: "a", Failback: immediately}, Group{Name: "new"}), nil},
 		{"a stopped group is released", cluster(nodes(a, b), Group{Name: "g", Owner: "a", Stopped: "host g is stopped by order", Pinned: "a"}), []Decision{
@@ -88,8 +88,8 @@ func TestGroupsThatMustSwapNodesAreNeverTogether(t *testing.T) {
 	wantDecisions(t, Moves(c))
 	c.Groups[1].Possible = []string{"c"}
 	first := Moves(c)
-	wantDecisions(t, first, to("h", "c", CausePolicy, "b: is not a possible owner; the only node that can"))
-	wantDecisions(t, Moves(apply(c, first)), to("g", "b", CausePolicy, "a: is not a possible owner; the only node that can"))
+	wantDecisions(t, first, to("h", "c", CausePolicy, "b: is not a possible owner; the only eligible node"))
+	wantDecisions(t, Moves(apply(c, first)), to("g", "b", CausePolicy, "a: is not a possible owner; the only eligible node"))
 }
 
 func TestAMoveIsTheSameWhenOthersOfItsKindAreDone(t *testing.T) {

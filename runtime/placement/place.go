@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// Place returns a decision for every group without an owner, by name: the node that should
-// own the group, or no node and the reason. Each decision counts for the following ones.
+// Place returns a decision for every unowned group, sorted by name: either the node that should
+// own it, or the reason why there is none. Each decision takes the previous ones into account.
 func Place(c Cluster) []Decision {
 	b := newAssignment(c)
 	ds := b.place()
@@ -27,9 +27,9 @@ func (b *assignment) place() []Decision {
 	return ds
 }
 
-// mostConstrainedFirst returns the groups for which asked returns true. Those with the fewest
-// possible nodes come first, because the others can make room for them but not the reverse;
-// then those with other constraints; then by name.
+// mostConstrainedFirst returns the groups for which asked returns true. Groups with the fewest
+// possible nodes come first, because the others can make room for them but not the reverse. Ties
+// go to groups with other constraints, and then by name.
 func (b *assignment) mostConstrainedFirst(asked func(g int) bool) []int {
 	type bound struct{ group, nodes, free int }
 	var all []bound
@@ -57,7 +57,7 @@ func (b *assignment) mostConstrainedFirst(asked func(g int) bool) []int {
 	return groups
 }
 
-// Elsewhere chooses an owner for the group other than the node not.
+// Elsewhere chooses an owner for the group, excluding the node named not.
 func Elsewhere(c Cluster, group, not string) Decision {
 	b := newAssignment(c)
 	g := b.group(group)

@@ -4,17 +4,17 @@ import "time"
 
 // Causes of moves.
 const (
-	CauseDrain    = "drain"    // the owner is giving up its groups
+	CauseDrain    = "drain"    // the owner is draining
 	CausePolicy   = "policy"   // the owner must not have the group, or the group is stopped
 	CauseFailback = "failback" // a better preferred owner is available
 	CauseBalance  = "balance"  // load, or soft anti-affinity
 )
 
-// Settled is how long a node must have been up before groups move to it from a healthy
-// owner. Otherwise an unstable node would make them move back and forth.
+// Settled is how long a node must have been up before groups move to it from a healthy owner.
+// Otherwise a flapping node would make them move back and forth.
 const Settled = 30 * time.Second
 
-// Cluster has the facts for placement's decisions.
+// Cluster is the input to placement.
 type Cluster struct {
 	Nodes  []Node
 	Groups []Group
@@ -33,80 +33,82 @@ type Adapter struct {
 // Node is a node with a lease. Names are unique.
 type Node struct {
 	Name, Incarnation string
-	// Witness: the node votes and owns nothing.
+	// Witness is set if the node only votes and never owns groups.
 	Witness bool
-	// Draining: the node hands over its groups and gets no new ones.
+	// Draining is set if the node is handing over its groups and accepts no new ones.
 	Draining bool
-	// Paused: the node keeps its groups and gets no new ones.
+	// Paused is set if the node keeps its groups but accepts no new ones.
 	Paused bool
-	// Leaving: the node is stopping, hands over its groups and gets no new ones.
+	// Leaving is set if the node is shutting down. It is treated as unavailable for new groups
+	// while it hands over its own.
 	Leaving bool
-	// Quarantined says why the node gets no new groups although it keeps its own, such as
-	// "expired 4 times in an hour". Empty: not in quarantine.
+	// Quarantined is the reason why the node keeps its groups but accepts no new ones, such as
+	// repeated lease expiries. It is empty if the node is not quarantined.
 	Quarantined string
 	Adapters    []Adapter
-	// Up is when this incarnation started; see [Settled]. Zero: long ago.
+	// Up is when this incarnation started (see [Settled]). The zero value means long ago.
 	Up time.Time
 }
 
 // Need is an adapter that a group's hosts use.
 type Need struct {
 	Name string
-	// SHA256 has the checksums of the allowed binaries, in hex. Empty: any.
+	// SHA256 lists the checksums of the allowed binaries, in hex. If it is empty, any binary is
+	// allowed.
 	SHA256 []string
 }
 
 // Group describes a group and its requirements for an owner. Names are unique.
 type Group struct {
 	Name string
-	// Owner is the current owner. Empty: none.
+	// Owner is the current owner, if any.
 	Owner string
-	// Moving is the node to which Owner has been asked to hand the group over. The group
-	// counts as being there, and is not moved again. A name that no node has means that the
-	// next owner is not known yet. Empty: the group is not moving.
+	// Moving is the node to which Owner has been asked to hand the group over, if any. The group
+	// is counted on that node and is not moved again. A value that matches no node means that
+	// the next owner is not known yet.
 	Moving string
-	// Possible has the possible owners, in any order. Empty: every member.
+	// Possible lists the possible owners, in any order. If it is empty, every member is possible.
 	Possible []string
-	// Preferred has the preferred owners, the best first.
+	// Preferred lists the preferred owners, best first.
 	Preferred []string
 	Adapters  []Need
-	// AntiAffinity has the groups that should be on other nodes. It applies in both
-	// directions, whichever group lists the other.
+	// AntiAffinity lists the groups that should be on other nodes. It applies in both
+	// directions, regardless of which group lists the other.
 	AntiAffinity []Affinity
 	Failback     Failback
 	// Pinned is the node to which an operator moved the group, preferred before all others.
 	// Until the pin is removed, the group only moves if it must.
 	Pinned string
-	// Stopped says why the group should not run at all. Empty: it should run.
+	// Stopped is the reason why the group should not run. It is empty if the group should run.
 	Stopped string
-	// FailedUntil: no node should own the group before that time. Zero: the group has not
-	// failed.
+	// FailedUntil is the time before which no node should own the group. It is zero if the group
+	// has not failed.
 	FailedUntil time.Time
-	// Avoid has the nodes on which the group failed recently. They are only chosen if no
-	// other node can own the group. The current owner does not count as failed.
+	// Avoid lists the nodes on which the group failed recently. They are chosen only if no other
+	// node can own the group. The current owner is exempt.
 	Avoid []Avoid
 }
 
 // Affinity names a group that should be on another node.
 type Affinity struct {
 	Group string
-	// Hard: never on the same node. Otherwise, only if no other node can own the group.
+	// Hard forbids sharing a node. Otherwise the groups share a node only if there is no
+	// alternative.
 	Hard bool
 }
 
 // Avoid is a node on which a group failed.
 type Avoid struct {
 	Node string
-	// Reason says what failed there.
+	// Reason describes the failure.
 	Reason string
 }
 
-// Decision is the wanted owner of a group, or none if Node is empty.
+// Decision is the desired owner of a group, or none if Node is empty.
 type Decision struct {
 	Group, Node, Incarnation string
-	// Reason is a sentence for operators.
+	// Reason explains the decision to operators.
 	Reason string
-	// Cause is the kind of reason for a move, one of the constants; empty for other
-	// decisions.
+	// Cause is one of the Cause constants for a move, and empty for other decisions.
 	Cause string
 }

@@ -179,7 +179,7 @@ func (c Cluster) groupOf(name string) Group {
 func checkDestination(t *rapid.T, c Cluster, d Decision) {
 	t.Helper()
 	n, ok := c.nodeOf(d.Node)
-	if strings.Contains(d.Reason, "although in quarantine") {
+	if strings.Contains(d.Reason, "although it is quarantined") {
 		n.Quarantined = "" // allowed, because no other node was possible
 	}
 	if !ok || n.Incarnation != d.Incarnation || Refusal(n, c.groupOf(d.Group)) != "" {

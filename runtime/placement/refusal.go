@@ -16,7 +16,7 @@ func Refusal(n Node, g Group) string {
 	return ineligible(n, g)
 }
 
-// unavailable returns why the node gets no groups at all, or "".
+// unavailable returns why the node accepts no groups at all, or "".
 func unavailable(n Node) string {
 	switch {
 	case n.Witness:
@@ -28,7 +28,7 @@ func unavailable(n Node) string {
 	case n.Leaving:
 		return "is stopping"
 	case n.Quarantined != "":
-		return "is in quarantine: " + n.Quarantined
+		return "is quarantined: " + n.Quarantined
 	}
 	return ""
 }
@@ -81,9 +81,9 @@ func (need Need) lackedBy(n Node) string {
 	}
 	slices.Sort(sums)
 	if a.SHA256 == "" {
-		return fmt.Sprintf("adapter %s has no checksum, the deployment wants %s", name, strings.Join(sums, " or "))
+		return fmt.Sprintf("adapter %s has no checksum, but the deployment requires %s", name, strings.Join(sums, " or "))
 	}
-	return fmt.Sprintf("adapter %s has checksum %s, the deployment wants %s", name, short(a.SHA256), strings.Join(sums, " or "))
+	return fmt.Sprintf("adapter %s has checksum %s, but the deployment requires %s", name, short(a.SHA256), strings.Join(sums, " or "))
 }
 
 // short returns the first digits of a checksum, enough to distinguish two.

@@ -6,7 +6,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// addClaimChecks gives the ports their claim checks. The deployment was checked when it was made.
+// addClaimChecks adds claim checks to the port policies. The deployment has already been validated.
 func addClaimChecks(ports map[string]exchange.PortPolicy, d *config.Deployment) {
 	for name, p := range d.SendPorts {
 		to, ok := ports[p.ClaimCheck.Port]

@@ -10,8 +10,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/placement"
 )
 
-// Cluster is placement's view of the ledger's state, with the groups of the deployment.
-// burdened says of a node why it can bear nothing more; empty: it can.
+// Cluster builds placement's input from the ledger's state and the deployment's groups.
+// overloaded returns why a node cannot take more work, or "".
 func Cluster(s *pb.State, groups []config.Group, overloaded func(node string) string) placement.Cluster {
 	c := placement.Cluster{Now: time.Now()}
 	for _, session := range NewestSessions(s) {
@@ -68,7 +68,7 @@ func groupFacts(g config.Group, s *pb.State, now time.Time) placement.Group {
 	return facts
 }
 
-// stopped says why a group is not to run: all its hosts are stopped.
+// stopped returns why a group should not run if all its hosts are stopped, and "" otherwise.
 func stopped(g config.Group, s *pb.State) string {
 	for _, h := range g.Hosts {
 		if !HostStopped(s, h) {
@@ -81,7 +81,7 @@ func stopped(g config.Group, s *pb.State) string {
 	return fmt.Sprintf("its %d hosts are stopped by order", len(g.Hosts))
 }
 
-// NewestSessions are the live incarnations, the newest of each node.
+// NewestSessions returns each node's newest live incarnation.
 func NewestSessions(s *pb.State) map[string]*pb.Session {
 	newest := map[string]*pb.Session{}
 	for _, session := range s.GetSessions() {
@@ -93,15 +93,16 @@ func NewestSessions(s *pb.State) map[string]*pb.Session {
 	return newest
 }
 
-// A node that expires often is in quarantine: it is chosen when no other can. It
-// comes out when it has been quiet for quarantineFor, or by order.
+// A node whose lease expires repeatedly is quarantined: it is chosen only if no other node is
+// eligible. Quarantine ends after quarantineFor without an expiry, or when an operator resumes
+// the node.
 const (
 	flapCount     = 3
 	flapWithin    = 10 * time.Minute
 	quarantineFor = 10 * time.Minute
 )
 
-// Quarantined says why a node is in quarantine, and nothing if it is not.
+// Quarantined returns why a node is quarantined, or "" if it is not.
 func Quarantined(record *pb.Node, now time.Time) string {
 	at := record.GetExpiredAtMs()
 	if len(at) < flapCount {
@@ -112,7 +113,7 @@ func Quarantined(record *pb.Node, now time.Time) string {
 	if last.Sub(first) > flapWithin || now.After(until) {
 		return ""
 	}
-	return fmt.Sprintf("it expired %d times within %v; until %s, or `fairlead node resume`",
+	return fmt.Sprintf("its lease expired %d times within %v; wait until %s or run `fairlead node resume`",
 		flapCount, last.Sub(first).Round(time.Second), until.UTC().Format(time.RFC3339))
 }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/route"
 )
 
-// exchangeLocation is a receive location as the exchange needs it. The deployment was checked
-// when it was made.
+// exchangeLocation converts a receive location to the exchange's form. The deployment has
+// already been validated.
 func exchangeLocation(name string, l config.ReceiveLocation, routes *route.Table) exchange.Location {
 	out := exchange.Location{
 		Name: name, Adapter: l.Adapter, Ports: l.To, MaxInFlight: concurrencyLimit(l.MaxInFlight, l.Ordered && l.OrderBy == ""),
@@ -53,7 +53,7 @@ func locationEndpoint(name string, l config.ReceiveLocation, of *exchange.Locati
 		Ordered: l.Ordered, Paused: of.Paused,
 	}
 	if l.Schedule.Cron != "" {
-		e.PollEvery = 0 // the exchange tells the adapter when
+		e.PollEvery = 0 // the exchange triggers the polls
 	}
 	return e
 }
@@ -63,12 +63,13 @@ func portEndpoint(name string, p config.SendPort) host.Endpoint {
 	return host.Endpoint{Name: name, Properties: p.Endpoint, MaxInFlight: concurrencyLimit(p.MaxInFlight, p.Ordered), Rate: rate, Ordered: p.Ordered}
 }
 
-// concurrencyLimit is how many items or sends may be under way at an endpoint: max_in_flight, or one where
-// all have one order. Three places enforce the number, because none sees all: the exchange
-// bounds the items that it takes, however many an adapter offers; exchange.Ports bounds the
-// sends of all locations and nodes through a port, whatever its adapter is written with; the SDK
-// bounds the calls of the adapter's own code, because deliveries that wait for a retry do not
-// count in the exchange.
+// concurrencyLimit returns how many items or sends may be in flight at an endpoint:
+// max_in_flight, or 1 if they are all ordered together. The limit is enforced in three places,
+// because none of them sees everything. The exchange limits the items that it accepts, no matter
+// how many an adapter offers. exchange.Ports limits the sends through a port from all locations
+// and nodes, regardless of how the adapter is implemented. The SDK limits the calls into the
+// adapter's own code, because the exchange does not count deliveries that are waiting for a
+// retry.
 func concurrencyLimit(maxInFlight int, serial bool) int {
 	if serial {
 		return 1
@@ -76,7 +77,7 @@ func concurrencyLimit(maxInFlight int, serial bool) int {
 	return maxInFlight
 }
 
-// portPolicy is what the exchange does with a port's failures, and when it sends there.
+// portPolicy returns how the exchange handles a port's failures, and when it may send to the port.
 func portPolicy(name string, p config.SendPort, stopped func(name string, receive bool) bool) exchange.PortPolicy {
 	hours, _ := p.Hours()
 	return exchange.PortPolicy{
@@ -84,7 +85,7 @@ func portPolicy(name string, p config.SendPort, stopped func(name string, receiv
 		Backup: p.Backup, BackupAfter: time.Duration(p.BackupAfter), SuspendInDoubt: p.InDoubt == "suspend",
 		Shut: func(now time.Time) (string, time.Time) {
 			if stopped(name, false) {
-				return "stopped by order", time.Time{}
+				return "stopped by an operator", time.Time{}
 			}
 			if hours == nil {
 				return "", time.Time{}

@@ -13,8 +13,8 @@ import (
 // runs.
 func (h Host) Process(adapter string) string { return hash(h.binaries[adapter], h.Memory) }
 
-// fingerprint sets the fingerprints of the endpoints and of the group. secrets has the ledger
-// index at which each secret was last set. Routes and port policies are left out, because the
+// fingerprint sets the fingerprints of the endpoints and the group. secrets holds the ledger
+// index at which each secret was last set. Routes and port policies are excluded, because the
 // exchange applies them without a restart.
 func (g *Group) fingerprint(d *config.Deployment, secrets map[string]uint64) {
 	locations := map[string]*exchange.Location{}

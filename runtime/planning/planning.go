@@ -1,6 +1,6 @@
-// Package planning says what should run of a group on a node: a function of the ledger's
-// state, the deployment, and what the node has. The package starts nothing and asks no other
-// node.
+// Package planning computes what a node should run for a group. The plan is a function of the
+// ledger's state, the deployment, and the node's adapters. The package starts nothing and
+// contacts no other node.
 package planning
 
 import (
@@ -19,46 +19,47 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/route"
 )
 
-// Group is what should run of a group.
+// Group is the desired state of a group on a node.
 type Group struct {
 	Hosts        []Host
 	Locations    []exchange.Location
 	Ports        map[string]exchange.PortPolicy
 	DrainTimeout time.Duration
-	// Fingerprint is the same for plans between which no endpoint or process restarts.
+	// Fingerprint is equal for two plans if switching between them restarts no endpoint or process.
 	Fingerprint string
 	// PortFingerprints change with any setting or secret of a port that the locations can send to.
 	PortFingerprints map[string]string
-	// Version is the deployment's, Event the ledger's newest event when the plan was made.
+	// Version is the deployment's version. Event is the index of the latest ledger event at
+	// planning time.
 	Version, Event uint64
-	// Foreign are the locations that the group holds although the deployment gives them to
-	// another one.
+	// Foreign lists the locations that the group still holds although the deployment assigns
+	// them to another group.
 	Foreign []string
 }
 
-// Host is what should run of a host.
+// Host is the desired state of a host.
 type Host struct {
 	Name      string
 	Endpoints map[string][]host.Endpoint // by adapter
 	Restart   host.RestartPolicy
-	Memory    int64             // most bytes of memory for each adapter process; 0: no limit
+	Memory    int64             // memory limit per adapter process, in bytes; 0 means unlimited
 	binaries  map[string]string // checksums, by adapter
 }
 
-// Node is what a node has and knows.
+// Node describes the node for which a plan is made.
 type Node struct {
 	Witness bool
 	// Adapter returns the checksum of an adapter's binary, and whether the node has one.
 	Adapter func(name string) (sha256 string, ok bool)
-	// Stopped reports whether an endpoint is stopped by order now. Ports ask for as long as
-	// the plan is at work.
+	// Stopped reports whether an operator has stopped an endpoint. Ports keep calling it for as
+	// long as the plan is in use.
 	Stopped func(name string, receive bool) bool
 }
 
-// defaultDrain is how long a group may take to drain where no host says so.
+// defaultDrain is a group's drain timeout if none of its hosts sets one.
 const defaultDrain = 30 * time.Second
 
-// Facts are what the ledger says of a group.
+// Facts holds the ledger state that a group's plan depends on.
 type Facts struct {
 	event   uint64
 	stopped map[string]bool   // hosts
@@ -88,8 +89,8 @@ func FactsOf(s *pb.State, group string) Facts {
 	return f
 }
 
-// Of returns what should run of a group on the node. An error says that the deployment needs
-// a later version of Fairlead: then nothing of the deployment runs.
+// Of returns the plan for a group on the node. An error means that the deployment requires a
+// newer version of Fairlead, in which case the plan is empty.
 func Of(group string, f Facts, v *deployed.Version, n Node) (*Group, error) {
 	g := &Group{Ports: map[string]exchange.PortPolicy{}, DrainTimeout: defaultDrain, Event: f.event}
 	if v == nil {
@@ -132,8 +133,8 @@ func Of(group string, f Facts, v *deployed.Version, n Node) (*Group, error) {
 	return g, err
 }
 
-// runs reports whether a host that is not clustered runs on the node: on every member that
-// has the host's adapters.
+// runs reports whether a non-clustered host runs on the node. Such a host runs on every member
+// that has its adapters.
 func (n Node) runs(d *config.Deployment, name string) bool {
 	if n.Witness {
 		return false

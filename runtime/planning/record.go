@@ -8,13 +8,13 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// Record is where the ledger has the fates of a location's items.
+// Record identifies the ledger record that holds the fates of a location's items.
 type Record struct {
 	Key string
-	// Since is since when the location looks for items as today; see
+	// Since is when the location started listing items with its current settings. See
 	// exchange.Location.LookingSince.
 	Since time.Time
-	// waiting is what earlier owners have told of items that wait.
+	// waiting holds the waiting items that previous owners reported.
 	waiting    []exchange.Waiting
 	succession exchange.Succession
 }

@@ -18,7 +18,7 @@ func (t *Transport) accept() {
 			return
 		}
 		if err != nil { // probably out of file descriptors
-			t.log.Warn("cluster port: accept", "error", err)
+			t.log.Warn("cluster port: accept failed", "error", err)
 			select {
 			case <-time.After(50 * time.Millisecond):
 				continue
@@ -30,7 +30,7 @@ func (t *Transport) accept() {
 		case t.slots <- struct{}{}:
 		default:
 			_ = conn.Close()
-			t.logRefusal(conn, errors.New("too many connections are being opened"))
+			t.logRefusal(conn, errors.New("too many concurrent handshakes"))
 			continue
 		}
 		t.tasks.Go(func() {
@@ -43,10 +43,10 @@ func (t *Transport) accept() {
 	}
 }
 
-// refusalEvery is how often the same refusal is logged.
+// refusalEvery is the minimum interval between log messages about the same rejection.
 const refusalEvery = 10 * time.Second
 
-// logRefusal logs a refused connection, but not every repetition: most callers retry.
+// logRefusal logs a rejected connection. It is rate-limited, because most callers retry.
 func (t *Transport) logRefusal(conn net.Conn, err error) {
 	if t.ctx.Err() != nil {
 		return
@@ -58,11 +58,11 @@ func (t *Transport) logRefusal(conn net.Conn, err error) {
 		what = op.Op + op.Err.Error() // without the port, which differs each time
 	}
 	if others, due := t.refused.Allow(host+what, refusalEvery, time.Now()); due {
-		t.log.Warn("cluster port: connection refused", "from", conn.RemoteAddr(), "error", err, "alike_before", others)
+		t.log.Warn("cluster port: rejected a connection", "from", conn.RemoteAddr(), "error", err, "alike_before", others)
 	}
 }
 
-// dispatch finds out the connection's protocol, and passes the connection to its server.
+// dispatch detects the connection's protocol and passes the connection to the matching server.
 func (t *Transport) dispatch(conn net.Conn) error {
 	if err := conn.SetDeadline(time.Now().Add(handshakeTimeout)); err != nil {
 		return err
@@ -88,10 +88,10 @@ func (t *Transport) dispatch(conn net.Conn) error {
 		}
 		return t.peers.put(conn)
 	}
-	return errors.New("it is not a Fairlead node")
+	return errors.New("the peer is not a Fairlead node")
 }
 
-// handOff notes a connection and passes it on.
+// handOff tracks a connection and passes it to a listener.
 func (t *Transport) handOff(conn net.Conn, among *conns, to *connQueue) error {
 	conn, err := among.add(conn)
 	if err != nil {
@@ -116,7 +116,7 @@ func (t *Transport) identify(conn net.Conn) (string, net.Conn, error) {
 	defer stop()
 	first := make([]byte, 1)
 	if _, err := conn.Read(first); err != nil {
-		return "", nil, fmt.Errorf("it said nothing: %w", err)
+		return "", nil, fmt.Errorf("the peer sent no data: %w", err)
 	}
 	switch first[0] {
 	case raftByte:
@@ -124,19 +124,19 @@ func (t *Transport) identify(conn net.Conn) (string, net.Conn, error) {
 	case peerByte:
 		return peerProtocol, conn, nil
 	case 0x16: // a TLS record
-		return "", nil, errors.New("the other side speaks TLS, this node does not: give all nodes a tls section, or none")
+		return "", nil, errors.New("the peer uses TLS, but this node does not: configure the tls section on all nodes or on none")
 	}
 	return "", conn, nil
 }
 
-// handshakeHint returns the remedy for a failed handshake, if known.
+// handshakeHint returns advice to append to a handshake error, if there is any.
 func handshakeHint(err error) string {
 	var plain tls.RecordHeaderError
 	if errors.As(err, &plain) {
-		return ": the other side does not speak TLS: give all nodes a tls section, or none"
+		return ": the peer does not use TLS: configure the tls section on all nodes or on none"
 	}
 	if refusalIn(err) != nil {
-		return ": the other side refuses this node's certificate; " + ownCertificateRemedy
+		return ": the peer rejected this node's certificate; " + ownCertificateRemedy
 	}
 	return ""
 }
@@ -161,7 +161,8 @@ func (t *Transport) serverTLS(current *tls.Config) *tls.Config {
 	return c
 }
 
-// verify returns what applies refuse to the other side's certificate, which Go has checked.
+// verify returns a VerifyConnection callback that applies refuse to the peer's already verified
+// certificate.
 func verify(refuse func(*x509.Certificate) error) func(tls.ConnectionState) error {
 	if refuse == nil {
 		return nil

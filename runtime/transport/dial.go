@@ -16,12 +16,12 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 )
 
-// quickBackoff reconnects soon: nodes are few and near, and a restarted one is needed again
-// soon.
+// quickBackoff reconnects aggressively, because nodes are few and close, and a restarted node is
+// needed again soon.
 var quickBackoff = backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second}
 
-// Client returns a client for the node at the address. The transport connects when the
-// client is used, and keeps the connection until Close.
+// Client returns a client for the node at address. It connects on first use and stays connected
+// until Close.
 func (t *Transport) Client(address string) (peerpb.PeerClient, error) {
 	conn, err := t.Conn(address)
 	if err != nil {
@@ -54,9 +54,9 @@ func (t *Transport) Conn(address string) (grpc.ClientConnInterface, error) {
 	return conn, nil
 }
 
-// Dial returns a gRPC connection to the node at the address, for a process without a
-// Transport: the guardian. TLS is as in Config. The connection is established when it is
-// used, or by Connect; the caller closes it.
+// Dial returns a gRPC connection to the node at address. It is for the guardian, which has no
+// Transport. secured is like Config.TLS. The connection is established on first use or by
+// Connect, and the caller must close it.
 func Dial(address string, secured *tls.Config) (*grpc.ClientConn, error) {
 	return newClient(address, func(ctx context.Context, address string) (net.Conn, error) {
 		return dial(ctx, secured, address, peerProtocol, peerByte)
@@ -78,8 +78,8 @@ func newClient(address string, dialer func(context.Context, string) (net.Conn, e
 	return conn, nil
 }
 
-// closeClients closes the connections of Client. No new ones can follow, because the
-// transport's context has ended.
+// closeClients closes the connections opened by Client. No new ones can be opened, because the
+// transport's context is canceled.
 func (t *Transport) closeClients() {
 	t.mu.Lock()
 	clients, left := t.clients, t.retired
@@ -110,15 +110,15 @@ func (t *Transport) dial(ctx context.Context, address, protocol string, first by
 		t.recordVerification(address, failed)
 	}
 	if failed != nil {
-		// Only this side knows the cause, and its callers try again without a word.
+		// Log it here: only this side knows the cause, and callers retry silently.
 		if others, due := t.refused.Allow(address+err.Error(), refusalEvery, time.Now()); due {
-			t.log.Warn("cluster port: the certificate of another node is refused", "address", address, "error", failed.Err, "alike_before", others)
+			t.log.Warn("cluster port: rejected another node's certificate", "address", address, "error", failed.Err, "alike_before", others)
 		}
 	}
 	return conn, err
 }
 
-// recordVerification remembers whether a node's certificate is refused.
+// recordVerification records whether a node's certificate was rejected.
 func (t *Transport) recordVerification(address string, failed *tls.CertificateVerificationError) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -129,8 +129,8 @@ func (t *Transport) recordVerification(address string, failed *tls.CertificateVe
 	storeRefusal(&t.refusing, address, why)
 }
 
-// Refuses returns why this node refused the certificate at the address when it last connected
-// there; nil: it did not.
+// Refuses returns why this node rejected the certificate at address on the last connection
+// attempt, or nil if it did not.
 func (t *Transport) Refuses(address string) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -7,8 +7,8 @@ import (
 	"os"
 )
 
-// LoadTLS reads a node's certificate and key and its peers' certificate authority from PEM
-// files, for Config and Dial. Errors name the keys of the node file's tls section.
+// LoadTLS reads a node's certificate, its key and its peers' CA from PEM files, for use with
+// Config and Dial. Errors refer to the keys in the node file's tls section.
 func LoadTLS(ca, cert, key string) (*tls.Config, error) {
 	pair, err := tls.LoadX509KeyPair(cert, key)
 	if err != nil {
@@ -20,7 +20,7 @@ func LoadTLS(ca, cert, key string) (*tls.Config, error) {
 	}
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(data) {
-		return nil, fmt.Errorf("tls.ca: %s holds no certificate in PEM form", ca)
+		return nil, fmt.Errorf("tls.ca: %s contains no PEM certificate", ca)
 	}
 	return &tls.Config{Certificates: []tls.Certificate{pair}, RootCAs: pool, MinVersion: tls.VersionTLS13}, nil
 }

@@ -12,7 +12,7 @@ import (
 
 var errClosing = errors.New("the node is stopping")
 
-// connQueue is a listener for accepted connections whose protocol is known.
+// connQueue is a net.Listener for accepted connections whose protocol has been detected.
 type connQueue struct {
 	addr  net.Addr
 	conns chan net.Conn
@@ -36,7 +36,7 @@ func (q *connQueue) put(conn net.Conn) error {
 	case <-q.done:
 		return errClosing
 	case <-timer.C:
-		return errors.New("this node is too busy to take it")
+		return errors.New("this node is too busy to accept the connection")
 	}
 }
 
@@ -72,12 +72,12 @@ type conns struct {
 type tracked struct {
 	net.Conn
 	in     *conns
-	dialed string // the address, of a client's connection
+	dialed string // the dialed address; empty for an inbound connection
 	// answered, if not nil, gets the result of the first Read.
 	answered func(error)
 	first    sync.Once
-	// trusted is the configuration by which the other side's certificate was last checked, and
-	// distrusted since when the certificate does not count. Only followTrust uses them.
+	// trusted is the configuration that last verified the peer's certificate. distrusted is when
+	// the certificate was found to be invalid. Only watchTrust uses them.
 	trusted    *tls.Config
 	distrusted time.Time
 }
@@ -111,7 +111,7 @@ func (c *tracked) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// SetWriteBuffer bounds the bytes that wait in the socket.
+// SetWriteBuffer sets the size of the socket's send buffer.
 func (c *tracked) SetWriteBuffer(bytes int) error {
 	conn := c.Conn
 	if secured, ok := conn.(*tls.Conn); ok {
@@ -141,7 +141,8 @@ func (cs *conns) closeAll() {
 	}
 }
 
-// abort closes the connection without the TLS close message, which may block. Its user closes it, too.
+// abort closes the connection without sending a TLS close alert, which could block. The
+// connection's user must still call Close.
 func (c *tracked) abort() {
 	conn := c.Conn
 	if secured, ok := conn.(*tls.Conn); ok {

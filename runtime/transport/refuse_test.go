@@ -23,13 +23,13 @@ func TestNodeOfAnotherAuthorityIsRefused(t *testing.T) {
 	if _, err := call(t, stranger, a, nil); status.Code(err) != codes.Unavailable {
 		t.Errorf("Propose = %v", err)
 	}
-	a.log.waitFor(t, "connection refused", "signed by unknown authority")
+	a.log.waitFor(t, "rejected a connection", "signed by unknown authority")
 	// Connections in the other direction fail, too.
 	_, err := a.raft.Dial(raft.ServerAddress(stranger.address()), patience)
 	if err == nil || !strings.Contains(err.Error(), "TLS with "+stranger.address()) || !strings.Contains(err.Error(), "unknown authority") {
 		t.Errorf("Dial = %v", err)
 	}
-	a.log.waitFor(t, "the certificate of another node is refused", "unknown authority")
+	a.log.waitFor(t, "rejected another node's certificate", "unknown authority")
 	if a.Refuses(stranger.address()) == nil {
 		t.Error("nobody can ask why there is no connection")
 	}
@@ -86,11 +86,11 @@ func TestNodesWithAndWithoutTLSAreToldApart(t *testing.T) {
 	if _, err := call(t, plain, secured, nil); err == nil {
 		t.Error("a node with TLS answered one without")
 	}
-	secured.log.waitFor(t, "the other side does not speak TLS")
+	secured.log.waitFor(t, "the peer does not use TLS")
 	if _, err := secured.raft.Dial(raft.ServerAddress(plain.address()), patience); err == nil {
 		t.Error("a node without TLS answered one with it")
 	}
-	plain.log.waitFor(t, "the other side speaks TLS, this node does not")
+	plain.log.waitFor(t, "the peer uses TLS, but this node does not")
 }
 
 func TestTLSWithoutAnAuthorityIsNotServed(t *testing.T) {
@@ -127,7 +127,7 @@ func TestGarbageIsRefused(t *testing.T) {
 				}
 				conn.Close()
 			}
-			a.log.waitFor(t, "connection refused")
+			a.log.waitFor(t, "rejected a connection")
 			b := listen(t, secured)
 			wantRaft(t, b, a)
 			wantCall(t, b, a)
@@ -144,5 +144,5 @@ func TestTooManySilentConnectionsAreRefused(t *testing.T) {
 		}
 		defer conn.Close()
 	}
-	a.log.waitFor(t, "too many connections are being opened")
+	a.log.waitFor(t, "too many concurrent handshakes")
 }

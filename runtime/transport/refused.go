@@ -7,16 +7,17 @@ import (
 	"time"
 )
 
-// RefusedBy returns why the node at the address refused this node's certificate when this node
-// last connected there; nil: it did not.
+// RefusedBy returns why the node at address rejected this node's certificate on the last
+// connection attempt, or nil if it did not.
 func (t *Transport) RefusedBy(address string) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.refusedBy[address]
 }
 
-// onFirstRead returns what learns from the first answer on a connection to the address whether this
-// node's certificate is refused: in TLS 1.3 a client has connected before the server examines it.
+// onFirstRead returns a callback that uses the first read on a connection to detect whether the
+// peer rejected this node's certificate. In TLS 1.3, the client's handshake completes before the
+// server has verified the certificate.
 func (t *Transport) onFirstRead(address string) func(error) {
 	return func(err error) {
 		refusal := refusalIn(err)
@@ -30,15 +31,15 @@ func (t *Transport) onFirstRead(address string) func(error) {
 			return
 		}
 		if others, due := t.refused.Allow(address+refusal.Error(), refusalEvery, time.Now()); due {
-			t.log.Warn("cluster port: another node refuses this node's certificate",
+			t.log.Warn("cluster port: another node rejected this node's certificate",
 				"address", address, "error", refusal, "remedy", ownCertificateRemedy, "alike_before", others)
 		}
 	}
 }
 
-const ownCertificateRemedy = "if this node was removed from the cluster, `fairlead cluster token` on another node admits it again"
+const ownCertificateRemedy = "if this node was removed from the cluster, run `fairlead cluster token` on another node to readmit it"
 
-// refusalIn returns the other side's alert about this node's certificate, or nil.
+// refusalIn returns the peer's TLS alert about this node's certificate, or nil.
 func refusalIn(err error) error {
 	var op *net.OpError
 	if errors.As(err, &op) && op.Op == "remote error" && strings.Contains(op.Err.Error(), "certificate") {
@@ -47,10 +48,10 @@ func refusalIn(err error) error {
 	return nil
 }
 
-// maxRefusing bounds the nodes that are remembered for refused certificates.
+// maxRefusing is the maximum number of addresses for which a certificate rejection is stored.
 const maxRefusing = 1000
 
-// storeRefusal stores why a certificate is refused, by address; nil: it is not.
+// storeRefusal stores why a certificate was rejected, by address. A nil error clears the entry.
 func storeRefusal(refusals *map[string]error, address string, why error) {
 	if why == nil {
 		delete(*refusals, address)

@@ -1,7 +1,7 @@
-// Package transport provides the cluster port, the single port between nodes. Raft and the
-// nodes' gRPC calls share it. ALPN distinguishes them under mutual TLS 1.3; without TLS (on
-// loopback, or by an explicit choice in the node file), the connection's first byte does.
-// The package decides who may connect, not what the protocols do.
+// Package transport provides the cluster port, which carries both raft and the gRPC calls
+// between nodes. Under mutual TLS 1.3, the protocols are multiplexed by ALPN. Without TLS (on
+// loopback, or if the node file explicitly allows it), the connection's first byte selects the
+// protocol. The package decides who may connect, not what the protocols do.
 package transport
 
 import (
@@ -27,13 +27,13 @@ import (
 const (
 	raftProtocol, raftByte = "fairlead-raft/1", 'R'
 	peerProtocol, peerByte = "h2", 'G'
-	// JoinProtocol is the ALPN name for nodes without a certificate, which ask to be admitted.
+	// JoinProtocol is the ALPN protocol for join requests from nodes that have no certificate yet.
 	JoinProtocol = "fairlead-join/1"
 )
 
 const (
-	// handshakeTimeout bounds the time from accepting a connection to knowing its protocol,
-	// maxHandshakes the connections in that phase.
+	// handshakeTimeout limits the time from accepting a connection to knowing its protocol.
+	// maxHandshakes limits the number of connections in that phase.
 	handshakeTimeout = 5 * time.Second
 	maxHandshakes    = 128
 	dialTimeout      = 2 * time.Second
@@ -47,14 +47,14 @@ type Config struct {
 	// Advertise is the address for peers, as host:port. Default: the address of the
 	// listener.
 	Advertise string
-	// TLS has the node's own certificate in Certificates, and the certificate authority of
-	// its peers in RootCAs; the transport sets the other fields. Nil: every host that
-	// reaches the port may connect.
+	// TLS holds the node's certificate in Certificates and its peers' CA in RootCAs. The
+	// transport sets the other fields. If TLS is nil, any host that can reach the port may
+	// connect.
 	TLS *tls.Config
-	// Refuse, if not nil, returns why a certificate of the right authority is not accepted.
+	// Refuse, if not nil, can reject a certificate even though a trusted CA signed it.
 	Refuse func(*x509.Certificate) error
-	// Joins reports whether nodes without a certificate may connect with JoinProtocol; see
-	// Transport.Joins. Nil: they may not.
+	// Joins reports whether nodes without a certificate may connect with JoinProtocol (see
+	// Transport.Joins). If it is nil, they may not.
 	Joins func() bool
 	Log   *slog.Logger
 }
@@ -69,17 +69,17 @@ type Transport struct {
 	raft     *connQueue
 	peers    *connQueue
 	joins    *connQueue
-	conns    *conns        // raft's connections and those of Joins
-	calls    *conns        // the connections of calls with TLS; gRPC closes them
+	conns    *conns        // raft and join connections
+	calls    *conns        // gRPC connections that use TLS; gRPC closes them
 	newTLS   chan struct{} // receives a signal from Recheck
 	trust    trustTimes
 	server   *grpc.Server
 	slots    chan struct{}
-	ctx      context.Context // ends when Close begins
+	ctx      context.Context // canceled when Close is called
 	cancel   context.CancelFunc
 	tasks    sync.WaitGroup
 	once     sync.Once
-	done     chan struct{} // closed when all goroutines have ended
+	done     chan struct{} // closed when all goroutines have exited
 	refused  logs.Repeats
 
 	mu        sync.Mutex
@@ -127,16 +127,16 @@ func validateTLS(t *tls.Config) error {
 	if t != nil && (t.RootCAs == nil || len(t.Certificates) == 0) {
 		// Without RootCAs, Go would trust the system's authorities, and thus any host with a
 		// public certificate.
-		return errors.New("cluster port: TLS needs the node's certificate and the authority of its peers (tls.cert, tls.key, tls.ca)")
+		return errors.New("cluster port: TLS requires the node's certificate and its peers' CA (tls.cert, tls.key, tls.ca)")
 	}
 	return nil
 }
 
-// SetTLS replaces Config.TLS. Connections whose certificate does not count any more end in bounded
-// time. A port that began without TLS stays so.
+// SetTLS replaces Config.TLS. Connections whose certificates are no longer trusted are closed
+// within a bounded time. SetTLS cannot enable or disable TLS.
 func (t *Transport) SetTLS(secured *tls.Config) error {
 	if secured == nil || t.tls.Load() == nil {
-		return errors.New("cluster port: TLS begins and ends with a restart of the node")
+		return errors.New("cluster port: enabling or disabling TLS requires restarting the node")
 	}
 	if err := validateTLS(secured); err != nil {
 		return err
@@ -146,8 +146,8 @@ func (t *Transport) SetTLS(secured *tls.Config) error {
 	return nil
 }
 
-// Joins returns the connections of nodes that have no certificate yet. Whoever reaches the port
-// can open one, so what serves them trusts nothing but a token.
+// Joins returns a listener for connections from nodes that have no certificate yet. Anyone who
+// can reach the port can connect, so the server must trust nothing but a token.
 func (t *Transport) Joins() net.Listener { return t.joins }
 
 // Addr returns the address for peers.
@@ -164,13 +164,13 @@ func (t *Transport) Serve() {
 	}
 	t.tasks.Go(func() {
 		if err := t.server.Serve(t.peers); err != nil && t.ctx.Err() == nil {
-			t.log.Error("cluster port: calls between nodes have ended", "error", err)
+			t.log.Error("cluster port: gRPC server stopped", "error", err)
 		}
 	})
 }
 
-// Close closes the port and all its connections within ctx, also calls under way. It may be
-// called repeatedly.
+// Close closes the port and all its connections, aborting calls in flight. It may be called
+// repeatedly.
 func (t *Transport) Close(ctx context.Context) error {
 	var err error
 	t.once.Do(func() {
@@ -180,7 +180,7 @@ func (t *Transport) Close(ctx context.Context) error {
 		t.peers.close()
 		t.joins.close()
 		t.conns.closeAll()
-		go func() { // ends with the last handler, whose context has ended
+		go func() { // exits after the last handler, whose context is canceled
 			defer close(t.done)
 			t.closeClients()
 			t.server.Stop()

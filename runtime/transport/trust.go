@@ -13,10 +13,10 @@ import (
 // for raft, which reconnects, and after trustTimes.grace for calls, which may be in flight.
 // The calls of a removed node get no grace period.
 
-// trustTimes bound how long a connection outlives the trust in its certificate.
+// trustTimes limits how long a connection stays open after its certificate becomes untrusted.
 type trustTimes struct {
-	every time.Duration // between two looks at all connections; new credentials are looked at once
-	grace time.Duration // for calls under way
+	every time.Duration // interval between checks of all connections; new credentials trigger one immediately
+	grace time.Duration // grace period for calls in flight
 }
 
 var defaultTrustTimes = trustTimes{every: 5 * time.Second, grace: 10 * time.Second}
@@ -31,7 +31,8 @@ func (t *Transport) Recheck() {
 	}
 }
 
-// watchTrust ends connections whose certificate does not count any more, until the transport closes.
+// watchTrust closes connections whose certificates are no longer trusted, until the transport is
+// closed.
 func (t *Transport) watchTrust() {
 	tick := time.NewTicker(t.trust.every)
 	defer tick.Stop()
@@ -50,7 +51,7 @@ func (t *Transport) closeUntrusted(now time.Time) {
 	current := t.tls.Load()
 	for _, c := range t.conns.list() {
 		if err := t.checkTrust(c, current, now); err != nil {
-			t.log.Info("cluster port: connection ended", "with", c.RemoteAddr(), "reason", err)
+			t.log.Info("cluster port: closed an untrusted connection", "with", c.RemoteAddr(), "reason", err)
 			c.abort()
 		}
 	}
@@ -59,12 +60,12 @@ func (t *Transport) closeUntrusted(now time.Time) {
 		switch {
 		case err == nil:
 		case errors.Is(err, errRevoked):
-			t.log.Info("cluster port: connection ended", "with", c.RemoteAddr(), "reason", err)
+			t.log.Info("cluster port: closed an untrusted connection", "with", c.RemoteAddr(), "reason", err)
 			c.abort()
 		case c.distrusted.IsZero():
 			c.distrusted = now
 			t.retire(c.dialed)
-			t.log.Info("cluster port: connection ends after the calls under way", "with", c.RemoteAddr(), "reason", err)
+			t.log.Info("cluster port: closing an untrusted connection after its calls finish", "with", c.RemoteAddr(), "reason", err)
 		case now.Sub(c.distrusted) >= t.trust.grace:
 			c.abort()
 		}
@@ -72,7 +73,7 @@ func (t *Transport) closeUntrusted(now time.Time) {
 	t.closeRetired(now)
 }
 
-// checkTrust returns why the other side's certificate does not count any more, or nil.
+// checkTrust returns why the peer's certificate is no longer trusted, or nil.
 func (t *Transport) checkTrust(c *tracked, current *tls.Config, now time.Time) error {
 	secured, ok := c.Conn.(*tls.Conn)
 	if !ok {
@@ -80,7 +81,7 @@ func (t *Transport) checkTrust(c *tracked, current *tls.Config, now time.Time) e
 	}
 	chain := secured.ConnectionState().PeerCertificates
 	if len(chain) == 0 {
-		return nil // it asks to be admitted
+		return nil // a join request
 	}
 	if t.cfg.Refuse != nil {
 		if err := t.cfg.Refuse(chain[0]); err != nil {
@@ -103,13 +104,13 @@ func (t *Transport) checkTrust(c *tracked, current *tls.Config, now time.Time) e
 	return err
 }
 
-// retired is a client that gets no further calls.
+// retired is a client connection that is not used for new calls.
 type retired struct {
 	close func() error
 	at    time.Time
 }
 
-// retire has the next call to the address open another connection.
+// retire makes the next call to address open a new connection.
 func (t *Transport) retire(address string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -119,7 +120,7 @@ func (t *Transport) retire(address string) {
 	}
 }
 
-// closeRetired closes the clients whose time for calls under way is over.
+// closeRetired closes the retired clients whose grace period has ended.
 func (t *Transport) closeRetired(now time.Time) {
 	t.mu.Lock()
 	var left, over []retired

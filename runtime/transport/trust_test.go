@@ -105,7 +105,7 @@ func TestConnectionsEndWithTheirAuthority(t *testing.T) {
 	}
 	set(after, after.pool)
 	old.wantEnded(t)
-	a.log.waitFor(t, "connection ends after the calls under way", "unknown authority")
+	a.log.waitFor(t, "closing an untrusted connection after its calls finish", "unknown authority")
 	wantCall(t, a, b) // on another connection, while the call of before is under way
 	close(b.peer.hold)
 	if err := <-old.called; err != nil {
@@ -159,7 +159,7 @@ func TestARemovedNodeLearnsWhyItHasNoConnection(t *testing.T) {
 					t.Fatal("nobody can ask why there is no connection")
 				}
 			}
-			b.log.waitFor(t, "refuses this node's certificate", "bad certificate", "fairlead cluster token")
+			b.log.waitFor(t, "rejected this node's certificate", "bad certificate", "fairlead cluster token")
 			removed.Store(false)
 			for end := time.Now().Add(patience); b.RefusedBy(a.address()) != nil; {
 				if _, err := call(t, b, a, nil); err != nil && time.Now().After(end) {

@@ -7,8 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// maxUnsent bounds the unsent bytes in a socket's buffer. The system's default is megabytes,
-// and on a slow link, a call that renews a lease would have to wait behind them.
+// maxUnsent limits the unsent bytes in a socket's buffer. The system default is several
+// megabytes, and on a slow link a lease renewal would have to wait behind them.
 const maxUnsent = 64 << 10
 
 func limitUnsent(conn net.Conn) error {
