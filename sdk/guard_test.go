@@ -24,7 +24,7 @@ func (c *manualClock) now() bootclock.Time {
 
 func (c *manualClock) advance(d time.Duration) { c.elapsed.Add(int64(d)) }
 
-func TestAGuardedConnectionWritesNothingAfterTheLease(t *testing.T) {
+func TestGuardBlocksWritesAfterLeaseExpiry(t *testing.T) {
 	var clock manualClock
 	endedCh := make(chan struct{}) // closing it twice would panic
 	l := newLease(clock.now, func() { close(endedCh) })
@@ -33,7 +33,7 @@ func TestAGuardedConnectionWritesNothingAfterTheLease(t *testing.T) {
 	here, there := net.Pipe()
 	defer here.Close()
 	got := make(chan string, 1)
-	go func() { // ends when here is closed
+	go func() { // exits when here is closed
 		data, _ := io.ReadAll(there)
 		got <- string(data)
 	}()
@@ -55,19 +55,19 @@ func TestAGuardedConnectionWritesNothingAfterTheLease(t *testing.T) {
 		t.Error("the end of the lease was not reported")
 	}
 	if Guard(t.Context(), here) != here {
-		t.Error("guarded without a lease")
+		t.Error("Guard wrapped the connection without a lease in the context")
 	}
 }
 
-// The system sends the parts of files without the process seeing their bytes.
-func TestAGuardedConnectionSendsNoFileAfterTheLease(t *testing.T) {
+// File sections are copied by the kernel and bypass Write.
+func TestGuardBlocksFileCopyAfterLeaseExpiry(t *testing.T) {
 	var clock manualClock
 	l := newLease(clock.now, func() {})
 	defer l.stop()
 	l.renew(clock.now().Add(time.Hour))
 	dialed, accepted := tcpPair(t)
 	got := make(chan int64, 1)
-	go func() { // ends when the connection is closed
+	go func() { // exits when the connection is closed
 		n, _ := io.Copy(io.Discard, accepted)
 		got <- n
 	}()
@@ -88,7 +88,7 @@ func TestAGuardedConnectionSendsNoFileAfterTheLease(t *testing.T) {
 	if n, err := io.Copy(c, io.LimitReader(file, pieceBytes)); n != 0 || !errors.Is(err, errNoLease) {
 		t.Errorf("after the lease %d bytes were sent, %v", n, err)
 	}
-	if err := dialed.CloseWrite(); err != nil { // which sends what was written before
+	if err := dialed.CloseWrite(); err != nil { // flushes the earlier writes
 		t.Fatal(err)
 	}
 	if n := <-got; n != pieceBytes+1 {
@@ -96,8 +96,8 @@ func TestAGuardedConnectionSendsNoFileAfterTheLease(t *testing.T) {
 	}
 }
 
-// A peer that reads nothing any more does not hold a send for its whole hour.
-func TestAPeerThatTakesNothingIsGivenUp(t *testing.T) {
+// A peer that stops reading must not block a send for the full one-hour timeout.
+func TestGuardTimesOutStalledPeer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLease(func() bootclock.Time { return 1 }, func() {})
 		defer l.stop()
@@ -143,15 +143,15 @@ func tcpPair(t *testing.T) (dialed, accepted *net.TCPConn) {
 	return own.(*net.TCPConn), peer.(*net.TCPConn)
 }
 
-// deafPeer is a guarded connection to a peer that has not read anything yet, with more
-// written than the peer's kernel takes. The rest waits in our kernel.
+// stalledPeer returns a guarded connection whose peer has not read anything. The peer's receive
+// buffer is full, and the remaining data is queued in the local kernel.
 func deafPeer(t *testing.T) (c net.Conn, own, peer *net.TCPConn, written int) {
 	t.Helper()
 	l := newLease(bootclock.Now, func() {})
 	t.Cleanup(l.stop)
 	l.renew(bootclock.Now().Add(time.Hour))
 	own, peer = tcpPair(t)
-	// So that more waits on our side than the peer has room for.
+	// Queue more data locally than the peer can buffer.
 	if err := errors.Join(peer.SetReadBuffer(256<<10), own.SetWriteBuffer(2<<20)); err != nil {
 		t.Fatal(err)
 	}
@@ -163,22 +163,22 @@ func deafPeer(t *testing.T) (c net.Conn, own, peer *net.TCPConn, written int) {
 	for {
 		n, err := c.Write(block)
 		written += n
-		if err != nil { // everything is full
+		if err != nil { // both buffers are full
 			return c, own, peer, written
 		}
 	}
 }
 
-func TestWhatADeadProcessWroteIsNotSentLater(t *testing.T) {
+func TestGuardDiscardsUnsentDataOnExit(t *testing.T) {
 	_, own, peer, written := deafPeer(t)
-	own.Close() // as the kernel does for a process that is killed
+	own.Close() // as the kernel does when a process is killed
 	got, err := io.Copy(io.Discard, peer)
 	if err == nil || got >= int64(written) {
 		t.Errorf("the peer got %d of %d bytes, and %v; want less, and a reset", got, written, err)
 	}
 }
 
-func TestAnOrderlyCloseSendsEverything(t *testing.T) {
+func TestGuardFlushesOnClose(t *testing.T) {
 	c, _, peer, written := deafPeer(t)
 	if err := c.Close(); err != nil {
 		t.Fatal(err)

@@ -10,15 +10,15 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/bootclock"
 )
 
-// errNoLease is returned instead of acting without a valid lease.
-var errNoLease = Disconnected(errors.New("no valid lease: another node may act now"))
+// errNoLease is the error for operations attempted without a valid lease.
+var errNoLease = Disconnected(errors.New("no valid lease: another node may have taken over"))
 
-// leaseTick bounds how late the end of a lease is noticed after the machine was suspended: the
-// boot clock includes the time of the suspension, Go's timers do not.
+// leaseTick is the maximum delay in detecting expiry after a system suspend. The boot clock
+// counts time spent in suspend, but Go's timers do not.
 const leaseTick = 250 * time.Millisecond
 
 // lease is the node's right to act. It is valid from the first renewal until the latest
-// deadline. A lease that has ended never becomes valid again.
+// deadline. Once it has expired, it never becomes valid again.
 type lease struct {
 	now func() bootclock.Time
 	// onEnd is called once, without the lock, when the lease ends.
@@ -37,15 +37,15 @@ func newLease(now func() bootclock.Time, onEnd func()) *lease {
 	return &lease{now: now, onEnd: onEnd, granted: make(chan struct{})}
 }
 
-// renew sets a new deadline, which may be earlier than the last. It does nothing after the
-// lease has ended.
+// renew sets a new deadline, which may be earlier than the previous one. It does nothing after
+// the lease has ended.
 func (l *lease) renew(deadline bootclock.Time) {
 	l.mu.Lock()
 	if l.over {
 		l.mu.Unlock()
 		return
 	}
-	// If the old deadline has passed unnoticed, the lease has ended all the same.
+	// A late renewal must not revive a lease whose expiry has not been noticed yet.
 	if l.timer != nil && l.now() >= l.deadline {
 		l.endLocked()
 		return
@@ -86,7 +86,7 @@ func (l *lease) endLocked() {
 	l.onEnd()
 }
 
-// check returns an error if the lease is not valid. Call it before every effect on the outside.
+// check returns an error if the lease is not valid. Call it before every external side effect.
 func (l *lease) check() error {
 	l.mu.Lock()
 	if l.over || l.timer == nil {
@@ -101,7 +101,7 @@ func (l *lease) check() error {
 	return nil
 }
 
-// wait returns when the lease has been granted, or ctx has ended.
+// wait blocks until the lease is first granted or ctx is done.
 func (l *lease) wait(ctx context.Context) error {
 	select {
 	case <-l.granted:

@@ -21,7 +21,7 @@ func (r *runtimeSide) wantExit(want ...int) {
 	}
 }
 
-func TestNothingIsListedBeforeTheLease(t *testing.T) {
+func TestNoListingBeforeLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newSide(t, listing("a").adapter(), 1, "in")
 		time.Sleep(time.Hour)
@@ -37,7 +37,7 @@ func TestNothingIsListedBeforeTheLease(t *testing.T) {
 	})
 }
 
-func TestLeaseHoldsAsLongAsItIsRenewed(t *testing.T) {
+func TestLeaseHoldsWhileRenewed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newSide(t, listing().adapter(), 1, "in")
 		for range 20 {
@@ -67,7 +67,7 @@ func TestLeaseCanBeShortened(t *testing.T) {
 	})
 }
 
-// While a machine is suspended Go's timers stand still, and the lease does not.
+// Go's timers stop during a system suspend, but the lease still expires.
 func TestLeaseEndsDuringSuspend(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		sent := 0
@@ -77,17 +77,17 @@ func TestLeaseEndsDuringSuspend(t *testing.T) {
 		r.mu.Lock()
 		r.ahead = 5 * time.Minute
 		r.mu.Unlock()
-		// No timer has fired yet: the check before the effect must do it.
+		// No timer has fired yet, so the check before the send must detect the expiry.
 		r.send(1)
 		if sent != 0 {
-			t.Error("a message was sent after the lease had ended in a suspend")
+			t.Error("a message was sent after the lease expired during a suspend")
 		}
 		r.wantExit(protocol.ExitLeaseEnded)
 		<-r.ended
 	})
 }
 
-func TestRenewalAfterTheEndRevivesNothing(t *testing.T) {
+func TestLateRenewalDoesNotReviveLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newSide(t, listing().adapter(), 1, "in")
 		r.lease(time.Minute)
@@ -100,7 +100,7 @@ func TestRenewalAfterTheEndRevivesNothing(t *testing.T) {
 	})
 }
 
-func TestMethodsUnderWayAreCancelledWhenTheLeaseEnds(t *testing.T) {
+func TestLeaseExpiryCancelsRunningMethods(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var cause error
 		sink := &fakeSink{send: func(ctx context.Context, _ *Message) error {
@@ -124,8 +124,8 @@ func TestMethodsUnderWayAreCancelledWhenTheLeaseEnds(t *testing.T) {
 	})
 }
 
-// The runtime may be slow to read. Its lease must be heard all the same.
-func TestLeaseIsHeardWhileTheStreamIsBlocked(t *testing.T) {
+// Lease renewals must be processed even if the runtime is slow to read.
+func TestLeaseIsRenewedWhileStreamIsBlocked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		sink := &fakeSink{send: func(context.Context, *Message) error { return nil }}
 		r := newSide(t, sink.adapter(), 4, "out")
@@ -147,7 +147,7 @@ func TestLeaseIsHeardWhileTheStreamIsBlocked(t *testing.T) {
 		close(hold)
 		synctest.Wait()
 		if pongs := all(r, (*adapterpb.FromAdapter).GetPong); len(pongs) != 1 {
-			t.Errorf("%d pongs after a blockade, want the newest only", len(pongs))
+			t.Errorf("%d pongs after the stream was blocked, want only the newest", len(pongs))
 		}
 		if sent := all(r, (*adapterpb.FromAdapter).GetSent); len(sent) != outboxSize+50 {
 			t.Errorf("%d answers, want %d", len(sent), outboxSize+50)

@@ -69,7 +69,7 @@ class Lease:
         if ended:
             self._end()
         if ended or not valid:
-            raise Disconnected("no valid lease: another node may act now")
+            raise Disconnected("no valid lease: another node may have taken over")
 
     def wait(self, cancelled: Callable[[], bool]) -> bool:
         """Waits for the first renewal. Returns False if the wait is canceled or the lease is over."""
