@@ -41,7 +41,7 @@ func (b *batch) add() <-chan error {
 	}
 	b.waiting = append(b.waiting, ch)
 	b.mu.Unlock()
-	nudge(b.kickCh)
+	notify(b.kickCh)
 	return ch
 }
 
@@ -93,7 +93,7 @@ func (b *batch) flush() {
 	if len(waiting) == 0 {
 		return
 	}
-	err := b.l.call(b.l.s.ctx, "flush", flushLimit, func(ctx context.Context) error { return b.src.Flush(ctx) })
+	err := b.l.call(b.l.s.ctx, "flush", flushTimeout, func(ctx context.Context) error { return b.src.Flush(ctx) })
 	for _, ch := range waiting {
 		ch <- err
 	}

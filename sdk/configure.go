@@ -99,7 +99,7 @@ func readyOf(all ...*opening) *adapterpb.Ready {
 				Endpoint: name, Receive: o.config.GetReceive(), State: adapterpb.EndpointState_REJECTED, Error: wireError(o.err),
 			})
 		}
-		if o.port != nil && o.port.follows {
+		if o.port != nil && o.port.streams {
 			r.Followers = append(r.Followers, name)
 		}
 		if o.port != nil && o.port.stager != nil {
@@ -130,7 +130,7 @@ func (s *session) callOpen(o *opening) (l location, p *port, err error) {
 	env := Env{Endpoint: ec.GetName(), Host: c.GetHost(), Node: c.GetNode(), Log: e.log,
 		Cluster: c.GetCluster(), Epoch: c.GetEpoch(), FormerNames: ec.GetFormerNames(),
 		Ordered: ec.GetReceive() && ec.GetOrdered(), MaxInFlight: int(max(1, ec.GetMaxInFlight())), note: e.note}
-	ctx, cancel := context.WithTimeout(o.scope.ctx, openEndpointLimit)
+	ctx, cancel := context.WithTimeout(o.scope.ctx, openEndpointTimeout)
 	defer cancel()
 	if ec.GetReceive() {
 		l, err = s.openLocation(ctx, e, ec, env)
@@ -159,7 +159,7 @@ func (s *session) register(o *opening) bool {
 }
 
 // closeGracePeriod is how long an endpoint's operations may continue after Close.
-const finishTime = 3 * time.Second
+const closeGracePeriod = 3 * time.Second
 
 // errClosed is the error for operations interrupted by Close.
 var errClosed = Disconnected(errors.New("the endpoint is closing"))
@@ -170,7 +170,7 @@ func (s *session) closeOne(m *adapterpb.Close) {
 	sc, l, p := s.unregister(endpointID{m.GetEndpoint(), m.GetReceive()})
 	s.spawn(func() {
 		if sc != nil {
-			finishing, cancel := context.WithTimeout(s.ctx, finishTime)
+			finishing, cancel := context.WithTimeout(s.ctx, closeGracePeriod)
 			defer cancel()
 			_ = sc.awaitIdle(finishing)
 			sc.cancel(errClosed)
@@ -228,15 +228,15 @@ func (s *session) openLocation(ctx context.Context, e *endpoint, ec *adapterpb.E
 		if k.openPushed != nil {
 			src, err := k.openPushed(ctx, ec.GetProperties(), env)
 			l = newPushed(e, src, ec)
-			return orNil(err, src == nil)
+			return checkOpened(err, src == nil)
 		}
 		changedCh := make(chan struct{}, 1)
-		env.changed = func() { nudge(changedCh) }
+		env.changed = func() { notify(changedCh) }
 		src, err := k.openPolled(ctx, ec.GetProperties(), env)
 		polled := newPolled(e, src, ec)
 		polled.changedCh = changedCh
 		l = polled
-		return orNil(err, src == nil)
+		return checkOpened(err, src == nil)
 	})
 	return l, err
 }
@@ -248,16 +248,16 @@ func (s *session) openPort(ctx context.Context, e *endpoint, ec *adapterpb.Endpo
 	k := s.adapter.Send.sender()
 	err = e.guard("open", func() error {
 		sink, err := k.open(ctx, ec.GetProperties(), env)
-		if err := orNil(err, sink == nil); err != nil {
+		if err := checkOpened(err, sink == nil); err != nil {
 			return err
 		}
 		if _, probes := sink.(Prober); probes && !k.probes {
 			_ = sink.Close()
 			return errors.New("the sink implements sdk.Prober, but the adapter does not declare it; pass sdk.Probes() to sdk.Sends")
 		}
-		f, ok := sink.(Follower)
-		p = &port{endpoint: e, sink: sink, follows: ok && f.Follows()}
-		p.starter, _ = sink.(Starter)
+		f, ok := sink.(StreamingSink)
+		p = &port{endpoint: e, sink: sink, streams: ok && f.Follows()}
+		p.async, _ = sink.(AsyncSink)
 		if stager, ok := sink.(StagingSink); ok && stager.Stages() {
 			p.stager = stager
 		}
@@ -267,7 +267,7 @@ func (s *session) openPort(ctx context.Context, e *endpoint, ec *adapterpb.Endpo
 }
 
 // checkOpened returns err, or a new error if an open function returned nil for both of its results.
-func orNil(err error, isNil bool) error {
+func checkOpened(err error, isNil bool) error {
 	if err == nil && isNil {
 		return errors.New("the adapter's open function returned neither an endpoint nor an error")
 	}

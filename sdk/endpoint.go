@@ -18,16 +18,16 @@ import (
 
 // Timeouts for adapter methods. Keep them in sync with the interface documentation.
 const (
-	openEndpointLimit = time.Minute
-	listLimit         = 5 * time.Minute
-	readLimit         = time.Hour
-	sendLimit         = time.Hour
-	settleLimit       = time.Minute
-	probeLimit        = time.Minute
-	flushLimit        = time.Minute
+	openEndpointTimeout = time.Minute
+	listTimeout         = 5 * time.Minute
+	readTimeout         = time.Hour
+	sendTimeout         = time.Hour
+	settleTimeout       = time.Minute
+	probeTimeout        = time.Minute
+	flushTimeout        = time.Minute
 
 	// stallTimeout cancels a read that has received no data for this long.
-	stallLimit = 2 * time.Minute
+	stallTimeout = 2 * time.Minute
 )
 
 // errDraining is the error for operations requested after Drain.
@@ -113,14 +113,14 @@ func (e *endpoint) reportLocked(state adapterpb.EndpointState_State, err error) 
 	case was == adapterpb.EndpointState_BACKING_OFF && state != adapterpb.EndpointState_STOPPED:
 		e.log.Info("endpoint recovered")
 	}
-	e.say(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_EndpointState{EndpointState: &adapterpb.EndpointState{
+	e.emit(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_EndpointState{EndpointState: &adapterpb.EndpointState{
 		Endpoint: e.name, Receive: e.receive, State: state, Error: wireError(err),
 	}}})
 }
 
 // emit queues a message for the runtime. Queuing fails only after the session has ended, when
 // the runtime is no longer listening.
-func (e *endpoint) say(m *adapterpb.FromAdapter) { _ = e.s.out.put(e.s.root.ctx, m) }
+func (e *endpoint) emit(m *adapterpb.FromAdapter) { _ = e.s.out.put(e.s.root.ctx, m) }
 
 // slot waits until fewer than max_in_flight operations are in flight, or ctx is done.
 func (e *endpoint) slot(ctx context.Context) (release func(), err error) {
@@ -144,19 +144,19 @@ func (e *endpoint) call(ctx context.Context, what string, limit time.Duration, f
 	if err := e.s.lease.check(); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, &overdue{what, limit})
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, &timeoutError{what, limit})
 	defer cancel()
 	return e.guard(what, func() error { return withCause(ctx, f(ctx)) })
 }
 
 // timeoutError is the context cause when an adapter method times out.
-type overdue struct {
+type timeoutError struct {
 	what  string
 	limit time.Duration
 }
 
 // Error implements error.
-func (o *overdue) Error() string { return fmt.Sprintf("%s timed out after %s", o.what, o.limit) }
+func (o *timeoutError) Error() string { return fmt.Sprintf("%s timed out after %s", o.what, o.limit) }
 
 // withCause appends the context's cause to a bare cancellation error. The result does not
 // inherit the cause's kind, because the outcome of an interrupted send is unknown.

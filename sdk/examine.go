@@ -31,7 +31,7 @@ type Examiner interface {
 
 // Examination collects the findings of an [Examiner]. It is safe for concurrent use.
 type Examination struct {
-	most      int
+	maxItems  int
 	writeTest bool
 
 	mu       sync.Mutex
@@ -43,7 +43,7 @@ type Examination struct {
 const maxReasons = 50
 
 func newExamination(most int) *Examination {
-	return &Examination{most: max(most, 0), found: &adapterpb.Examination{}, rejected: map[string]*adapterpb.Examination_Rejected{}}
+	return &Examination{maxItems: max(most, 0), found: &adapterpb.Examination{}, rejected: map[string]*adapterpb.Examination_Rejected{}}
 }
 
 // WriteTest reports whether the operator allows a sink to write and then delete a test file. The
@@ -55,14 +55,14 @@ func (x *Examination) WriteTest() bool { return x.writeTest }
 func (x *Examination) Step(name, detail string) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	x.found.Steps = append(x.found.Steps, &adapterpb.Examination_Step{Name: name, Detail: clean(detail)})
+	x.found.Steps = append(x.found.Steps, &adapterpb.Examination_Step{Name: name, Detail: sanitize(detail)})
 }
 
 // Warn records a problem that does not prevent the endpoint from working.
 func (x *Examination) Warn(format string, args ...any) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if text := clean(fmt.Sprintf(format, args...)); !slices.Contains(x.found.Warnings, text) && len(x.found.Warnings) < maxReasons {
+	if text := sanitize(fmt.Sprintf(format, args...)); !slices.Contains(x.found.Warnings, text) && len(x.found.Warnings) < maxReasons {
 		x.found.Warnings = append(x.found.Warnings, text)
 	}
 }
@@ -73,10 +73,10 @@ func (x *Examination) Take(name string, size int64, modified time.Time) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.found.Count++
-	if len(x.found.Items) >= x.most {
+	if len(x.found.Items) >= x.maxItems {
 		return
 	}
-	item := &adapterpb.Examination_Item{Name: clean(name), Size: size}
+	item := &adapterpb.Examination_Item{Name: sanitize(name), Size: size}
 	if !modified.IsZero() {
 		item.ModifiedMs = modified.UnixMilli()
 	}
@@ -88,7 +88,7 @@ func (x *Examination) Take(name string, size int64, modified time.Time) {
 func (x *Examination) Reject(name, reason string) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	reason = clean(reason)
+	reason = sanitize(reason)
 	r := x.rejected[reason]
 	if r == nil {
 		if len(x.rejected) == maxReasons {
@@ -99,13 +99,13 @@ func (x *Examination) Reject(name, reason string) {
 		x.found.Rejected = append(x.found.Rejected, r)
 	}
 	r.Count++
-	if len(r.Names) < x.most {
-		r.Names = append(r.Names, clean(name))
+	if len(r.Names) < x.maxItems {
+		r.Names = append(r.Names, sanitize(name))
 	}
 }
 
 // sanitize converts text from a server to a single line of valid UTF-8.
-func clean(text string) string {
+func sanitize(text string) string {
 	return escapeInvalid(strings.Map(func(r rune) rune {
 		if r < ' ' || r == 0x7f {
 			return ' '
@@ -142,7 +142,7 @@ func (s *server) examine(ctx context.Context, x *Examination, e *adapterpb.Endpo
 			x.fail("examine", fmt.Errorf("the adapter panicked: %v", p))
 		}
 	}()
-	env := Env{Endpoint: e.GetName(), MaxInFlight: max(int(e.GetMaxInFlight()), 1), Ordered: e.GetOrdered(), Log: slog.New(&warnings{x: x})}
+	env := Env{Endpoint: e.GetName(), MaxInFlight: max(int(e.GetMaxInFlight()), 1), Ordered: e.GetOrdered(), Log: slog.New(&warningHandler{x: x})}
 	opened, closing, err := s.openAny(ctx, e, env)
 	if err != nil {
 		x.fail("open", err)
@@ -171,7 +171,7 @@ func (s *server) openAny(ctx context.Context, e *adapterpb.Endpoint, env Env) (o
 			return nil, nil, fmt.Errorf("adapter %s cannot send", s.adapter.Name)
 		}
 		sink, err := s.adapter.Send.sender().open(ctx, e.GetProperties(), env)
-		if err := orNil(err, sink == nil); err != nil {
+		if err := checkOpened(err, sink == nil); err != nil {
 			return nil, nil, err
 		}
 		return sink, sink.Close, nil
@@ -182,13 +182,13 @@ func (s *server) openAny(ctx context.Context, e *adapterpb.Endpoint, env Env) (o
 	k := s.adapter.Receive.receiver()
 	if k.openPushed != nil {
 		src, err := k.openPushed(ctx, e.GetProperties(), env)
-		if err := orNil(err, src == nil); err != nil {
+		if err := checkOpened(err, src == nil); err != nil {
 			return nil, nil, err
 		}
 		return src, src.Close, nil
 	}
 	src, err := k.openPolled(ctx, e.GetProperties(), env)
-	if err := orNil(err, src == nil); err != nil {
+	if err := checkOpened(err, src == nil); err != nil {
 		return nil, nil, err
 	}
 	return src, src.Close, nil
@@ -207,18 +207,20 @@ func examineList(ctx context.Context, src PolledSource, x *Examination) error {
 	return nil
 }
 
-// warningHandler is a log handler that adds warnings to the examination.
-type warnings struct {
+// warningHandler is a log handler that adds warningHandler to the examination.
+type warningHandler struct {
 	slog.Handler // nil; all methods are defined below
 	x            *Examination
 	attrs        []slog.Attr
 }
 
 // Enabled implements [slog.Handler].
-func (w *warnings) Enabled(_ context.Context, level slog.Level) bool { return level >= slog.LevelWarn }
+func (w *warningHandler) Enabled(_ context.Context, level slog.Level) bool {
+	return level >= slog.LevelWarn
+}
 
 // Handle implements [slog.Handler].
-func (w *warnings) Handle(_ context.Context, r slog.Record) error {
+func (w *warningHandler) Handle(_ context.Context, r slog.Record) error {
 	text := r.Message
 	add := func(a slog.Attr) bool {
 		text += fmt.Sprintf("; %s: %v", a.Key, a.Value)
@@ -233,9 +235,9 @@ func (w *warnings) Handle(_ context.Context, r slog.Record) error {
 }
 
 // WithAttrs implements [slog.Handler].
-func (w *warnings) WithAttrs(attrs []slog.Attr) slog.Handler {
-	return &warnings{x: w.x, attrs: append(slices.Clone(w.attrs), attrs...)}
+func (w *warningHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return &warningHandler{x: w.x, attrs: append(slices.Clone(w.attrs), attrs...)}
 }
 
 // WithGroup implements [slog.Handler].
-func (w *warnings) WithGroup(string) slog.Handler { return w }
+func (w *warningHandler) WithGroup(string) slog.Handler { return w }

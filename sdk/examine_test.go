@@ -38,15 +38,15 @@ func TestExamineAfterRunFails(t *testing.T) {
 }
 
 // fakeExaminer is a source whose Examine calls do.
-type curious struct {
+type fakeExaminer struct {
 	*fake
 	do     func(ctx context.Context, x *Examination) error
 	closed *bool
 }
 
-func (c curious) Examine(ctx context.Context, x *Examination) error { return c.do(ctx, x) }
+func (c fakeExaminer) Examine(ctx context.Context, x *Examination) error { return c.do(ctx, x) }
 
-func (c curious) Close() error {
+func (c fakeExaminer) Close() error {
 	*c.closed = true
 	return nil
 }
@@ -56,7 +56,7 @@ func examineWith(t *testing.T, most int, do func(env Env) func(context.Context, 
 	closed := false
 	s := newServer(Adapter{Name: "curious", Version: "1.0.0", Summary: "For tests.",
 		Receive: Polled(func(_ context.Context, _ struct{}, env Env) (PolledSource, error) {
-			return curious{fake: listing("a"), do: do(env), closed: &closed}, nil
+			return fakeExaminer{fake: listing("a"), do: do(env), closed: &closed}, nil
 		}),
 	}, hooks{})
 	found, err := s.Examine(t.Context(), &adapterpb.ExamineRequest{

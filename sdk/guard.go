@@ -49,9 +49,9 @@ func CheckLease(ctx context.Context) error {
 
 const (
 	// writeStallTimeout is how long a write may block on one chunk.
-	stalledAfter = 2 * time.Minute
+	writeStallTimeout = 2 * time.Minute
 	// writeChunkBytes is the maximum number of bytes written under one deadline.
-	pieceBytes = 256 << 10
+	writeChunkBytes = 256 << 10
 	// renewEvery limits how often the write deadline is extended, so that most writes skip that
 	// call.
 	renewEvery = 10 * time.Second
@@ -96,7 +96,7 @@ func (g *guarded) Write(b []byte) (written int, err error) {
 		if err := g.renew(); err != nil {
 			return written, err
 		}
-		piece := b[written:min(len(b), written+pieceBytes)]
+		piece := b[written:min(len(b), written+writeChunkBytes)]
 		n, err := g.Conn.Write(piece)
 		written += n
 		if err != nil || written == len(b) {
@@ -120,7 +120,7 @@ func (g *guarded) ReadFrom(r io.Reader) (sent int64, err error) {
 		if err := cmp.Or(g.lease.check(), g.renew()); err != nil {
 			return sent, err
 		}
-		n, err := to.ReadFrom(&io.LimitedReader{R: part.R, N: min(part.N, pieceBytes)})
+		n, err := to.ReadFrom(&io.LimitedReader{R: part.R, N: min(part.N, writeChunkBytes)})
 		sent, part.N = sent+n, part.N-n
 		if err != nil || n == 0 {
 			return sent, err
@@ -137,22 +137,22 @@ func (g *guarded) renew() error {
 		return nil
 	}
 	g.renewed.Store(now)
-	return g.Conn.SetWriteDeadline(time.Now().Add(stalledAfter + renewEvery))
+	return g.Conn.SetWriteDeadline(time.Now().Add(writeStallTimeout + renewEvery))
 }
 
 // SetDeadline implements net.Conn.
 func (g *guarded) SetDeadline(t time.Time) error {
-	g.own(t)
+	g.useAdapterDeadline(t)
 	return g.Conn.SetDeadline(t)
 }
 
 // SetWriteDeadline implements net.Conn.
 func (g *guarded) SetWriteDeadline(t time.Time) error {
-	g.own(t)
+	g.useAdapterDeadline(t)
 	return g.Conn.SetWriteDeadline(t)
 }
 
-func (g *guarded) own(t time.Time) {
+func (g *guarded) useAdapterDeadline(t time.Time) {
 	g.deadline.Store(!t.IsZero())
 	g.renewed.Store(0)
 }

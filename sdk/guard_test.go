@@ -72,7 +72,7 @@ func TestGuardBlocksFileCopyAfterLeaseExpiry(t *testing.T) {
 		got <- n
 	}()
 	path := filepath.Join(t.TempDir(), "content")
-	if err := os.WriteFile(path, make([]byte, 3*pieceBytes), 0o600); err != nil {
+	if err := os.WriteFile(path, make([]byte, 3*writeChunkBytes), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	file, err := os.Open(path)
@@ -81,18 +81,18 @@ func TestGuardBlocksFileCopyAfterLeaseExpiry(t *testing.T) {
 	}
 	defer file.Close()
 	c := Guard(context.WithValue(t.Context(), leaseKey{}, l), dialed)
-	if n, err := io.Copy(c, io.LimitReader(file, pieceBytes+1)); n != pieceBytes+1 || err != nil {
+	if n, err := io.Copy(c, io.LimitReader(file, writeChunkBytes+1)); n != writeChunkBytes+1 || err != nil {
 		t.Errorf("sent %d bytes, %v", n, err)
 	}
 	clock.advance(time.Hour)
-	if n, err := io.Copy(c, io.LimitReader(file, pieceBytes)); n != 0 || !errors.Is(err, errNoLease) {
+	if n, err := io.Copy(c, io.LimitReader(file, writeChunkBytes)); n != 0 || !errors.Is(err, errNoLease) {
 		t.Errorf("after the lease %d bytes were sent, %v", n, err)
 	}
 	if err := dialed.CloseWrite(); err != nil { // flushes the earlier writes
 		t.Fatal(err)
 	}
-	if n := <-got; n != pieceBytes+1 {
-		t.Errorf("the peer got %d bytes, want %d", n, pieceBytes+1)
+	if n := <-got; n != writeChunkBytes+1 {
+		t.Errorf("the peer got %d bytes, want %d", n, writeChunkBytes+1)
 	}
 }
 
@@ -145,7 +145,7 @@ func tcpPair(t *testing.T) (dialed, accepted *net.TCPConn) {
 
 // stalledPeer returns a guarded connection whose peer has not read anything. The peer's receive
 // buffer is full, and the remaining data is queued in the local kernel.
-func deafPeer(t *testing.T) (c net.Conn, own, peer *net.TCPConn, written int) {
+func stalledPeer(t *testing.T) (c net.Conn, own, peer *net.TCPConn, written int) {
 	t.Helper()
 	l := newLease(bootclock.Now, func() {})
 	t.Cleanup(l.stop)
@@ -170,7 +170,7 @@ func deafPeer(t *testing.T) (c net.Conn, own, peer *net.TCPConn, written int) {
 }
 
 func TestGuardDiscardsUnsentDataOnExit(t *testing.T) {
-	_, own, peer, written := deafPeer(t)
+	_, own, peer, written := stalledPeer(t)
 	own.Close() // as the kernel does when a process is killed
 	got, err := io.Copy(io.Discard, peer)
 	if err == nil || got >= int64(written) {
@@ -179,7 +179,7 @@ func TestGuardDiscardsUnsentDataOnExit(t *testing.T) {
 }
 
 func TestGuardFlushesOnClose(t *testing.T) {
-	c, _, peer, written := deafPeer(t)
+	c, _, peer, written := stalledPeer(t)
 	if err := c.Close(); err != nil {
 		t.Fatal(err)
 	}

@@ -140,7 +140,7 @@ func TestLeaseIsRenewedWhileStreamIsBlocked(t *testing.T) {
 		for range 5 {
 			time.Sleep(time.Second)
 			r.lease(2 * time.Second)
-			r.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Ping{Ping: &adapterpb.Ping{Number: 7}}})
+			r.push(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Ping{Ping: &adapterpb.Ping{Number: 7}}})
 		}
 		synctest.Wait()
 		r.wantExit()

@@ -15,7 +15,7 @@ import (
 const outboxSize = 512
 
 // outboxFlushTimeout limits the time spent sending queued messages after the session ends.
-const lingerTime = 2 * time.Second
+const outboxFlushTimeout = 2 * time.Second
 
 // outbox serializes writes to the stream, which allows only one sending goroutine.
 type outbox struct {
@@ -145,7 +145,7 @@ func (o *outbox) flush() {
 // cannot delay the process's exit.
 func (o *outbox) stop() {
 	o.stopOnce.Do(func() { close(o.stopCh) })
-	t := time.NewTimer(lingerTime)
+	t := time.NewTimer(outboxFlushTimeout)
 	defer t.Stop()
 	select {
 	case <-o.doneCh:

@@ -27,7 +27,7 @@ func servePlugin(srv *server, log *slog.Logger) (started bool) {
 	var grpcServer atomic.Pointer[grpc.Server]
 	go func() {
 		<-srv.doneCh
-		endGracefully(grpcServer.Load())
+		stopGracefully(grpcServer.Load())
 		os.Exit(0)
 	}()
 	plugin.Serve(&plugin.ServeConfig{
@@ -85,7 +85,7 @@ func keepStandardStreams() grpc.ServerOption {
 
 // stopGracefully stops the server after its last messages are sent. It needs a timeout because
 // go-plugin's own streams stay open until the runtime closes them.
-func endGracefully(s *grpc.Server) {
+func stopGracefully(s *grpc.Server) {
 	if s == nil {
 		return
 	}
@@ -94,7 +94,7 @@ func endGracefully(s *grpc.Server) {
 		defer close(done)
 		s.GracefulStop()
 	}()
-	t := time.NewTimer(lastMessagesTime)
+	t := time.NewTimer(gracefulStopTimeout)
 	defer t.Stop()
 	select {
 	case <-done:

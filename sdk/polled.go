@@ -75,7 +75,7 @@ type entry struct {
 
 // takenTTL is how long to remember an item that was read and is no longer listed. Its settle may
 // never come.
-const forgetTaken = time.Hour
+const takenTTL = time.Hour
 
 func newPolled(e *endpoint, src PolledSource, c *adapterpb.Endpoint) *polled {
 	l := &polled{
@@ -98,7 +98,7 @@ func newPolled(e *endpoint, src PolledSource, c *adapterpb.Endpoint) *polled {
 	return l
 }
 
-func (l *polled) poll() { nudge(l.pollCh) }
+func (l *polled) poll() { notify(l.pollCh) }
 
 func (l *polled) pause(on bool) {
 	if l.pausing.set(on) {
@@ -107,7 +107,7 @@ func (l *polled) pause(on bool) {
 }
 
 // notify wakes the receiver of ch without blocking.
-func nudge(ch chan struct{}) {
+func notify(ch chan struct{}) {
 	select {
 	case ch <- struct{}{}:
 	default:
@@ -225,7 +225,7 @@ func (l *polled) listOnce() pollResult {
 
 	var items []Item
 	err := l.inGate(l.s.accepting, func(ctx context.Context) error {
-		return l.call(ctx, "list", listLimit, func(ctx context.Context) (err error) {
+		return l.call(ctx, "list", listTimeout, func(ctx context.Context) (err error) {
 			items, err = l.src.List(ctx)
 			return err
 		})
@@ -235,7 +235,7 @@ func (l *polled) listOnce() pollResult {
 			err = fmt.Errorf("adapter bug: item %d in the listing has no key", i)
 		}
 	}
-	var m merged
+	var m mergeResult
 	l.mu.Lock()
 	if err == nil {
 		m = l.mergeLocked(items, started)
@@ -248,7 +248,7 @@ func (l *polled) listOnce() pollResult {
 	}
 	if IsBusy(err) {
 		l.setPolling(false)
-		again := min(max(l.every, shortestPause), time.Second)
+		again := min(max(l.every, minPollDelay), time.Second)
 		return pollResult{next: again, wake: again}
 	}
 	if err == nil {
@@ -266,7 +266,7 @@ func (l *polled) listOnce() pollResult {
 }
 
 // minPollDelay is the minimum delay before a busy source is listed again.
-const shortestPause = 50 * time.Millisecond
+const minPollDelay = 50 * time.Millisecond
 
 // inGate runs f, and keeps a Batcher's Flush from running at the same time.
 func (l *polled) inGate(ctx context.Context, f func(context.Context) error) error {
@@ -289,7 +289,7 @@ func (l *polled) untilNext(started time.Time, wake time.Duration) time.Duration 
 		took := time.Since(started)
 		next = max(2*took, l.every-took)
 		if l.isActive() {
-			next = max(next, min(9*took, busyPause))
+			next = max(next, min(9*took, maxBusyPollDelay))
 		}
 	}
 	if wake != never && (next == never || wake < next) {
@@ -299,7 +299,7 @@ func (l *polled) untilNext(started time.Time, wake time.Duration) time.Duration 
 }
 
 // maxBusyPollDelay caps the extra delay between listings while items are in flight.
-const busyPause = time.Minute
+const maxBusyPollDelay = time.Minute
 
 // isActive reports whether items are being read or settled.
 func (l *polled) isActive() bool {
@@ -309,7 +309,7 @@ func (l *polled) isActive() bool {
 }
 
 // mergeResult is the result of merging a listing into the known items.
-type merged struct {
+type mergeResult struct {
 	offer    []*entry
 	held     []Item // items that StableFor holds back
 	complete bool
@@ -321,9 +321,9 @@ type merged struct {
 // item in this handler's first listing may have a fate from a previous owner, which a complete
 // listing without the item would erase. So no listing is complete, or sent, until those items
 // are stable or have changed.
-func (l *polled) mergeLocked(items []Item, started time.Time) merged {
+func (l *polled) mergeLocked(items []Item, started time.Time) mergeResult {
 	now := time.Now()
-	m := merged{complete: true, wake: never}
+	m := mergeResult{complete: true, wake: never}
 	for _, e := range l.items {
 		e.listed = false
 	}
@@ -349,7 +349,7 @@ func (l *polled) mergeLocked(items []Item, started time.Time) merged {
 		e.item, e.listed = it, true
 		e.held = it.StableFor > 0 && started.Sub(e.since) < it.StableFor
 		if it.Unopened {
-			m.wake = shortestPause
+			m.wake = minPollDelay
 		}
 		if !e.held {
 			m.offer = append(m.offer, e)
@@ -372,7 +372,7 @@ func (l *polled) mergeLocked(items []Item, started time.Time) merged {
 			// The item was in flight during the listing and may have had a temporary name. The
 			// result of the operation, or the next listing, shows whether it still exists.
 			m.offer = append(m.offer, e)
-		case e.taken.IsZero() || now.Sub(e.taken) > forgetTaken:
+		case e.taken.IsZero() || now.Sub(e.taken) > takenTTL:
 			delete(l.items, key)
 		}
 	}
@@ -382,7 +382,7 @@ func (l *polled) mergeLocked(items []Item, started time.Time) merged {
 }
 
 // publish sends a listing in chunks, skipping items that were settled in the meantime.
-func (l *polled) publish(m merged) {
+func (l *polled) publish(m mergeResult) {
 	if paused, _ := l.pausing.get(); paused {
 		l.publishHeld(m.held)
 	}
@@ -395,7 +395,7 @@ func (l *polled) publish(m merged) {
 		chunk := m.offer[:n]
 		m.offer = m.offer[n:]
 		l.listingMu.Lock()
-		l.say(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Listing{Listing: &adapterpb.Listing{
+		l.emit(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Listing{Listing: &adapterpb.Listing{
 			Location: l.name,
 			Items:    l.unsettled(chunk),
 			Final:    m.complete && len(m.offer) == 0,
@@ -412,7 +412,7 @@ func (l *polled) publishHeld(held []Item) {
 			item := wireItem(wireKey(held[0].Key), held[0])
 			listing.HeldBack, size = append(listing.HeldBack, item), size+item.SizeVT()
 		}
-		l.say(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Listing{Listing: listing}})
+		l.emit(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Listing{Listing: listing}})
 	}
 }
 

@@ -25,7 +25,7 @@ func TestSourceIsPolledAtIntervalAndOnDemand(t *testing.T) {
 		if n := polls.Load(); n != 3 {
 			t.Errorf("%d polls in 25s, want 3: at 0s, 10s and 20s", n)
 		}
-		r.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Poll{Poll: &adapterpb.Poll{Location: "in"}}})
+		r.push(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Poll{Poll: &adapterpb.Poll{Location: "in"}}})
 		synctest.Wait()
 		if n := polls.Load(); n != 4 {
 			t.Errorf("%d polls after being asked, want 4", n)
@@ -40,11 +40,11 @@ func TestSourceIsPolledAtIntervalAndOnDemand(t *testing.T) {
 func TestListErrorsBackOffAndRecover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := listing("a")
-		var mended shared[bool]
+		var recovered shared[bool]
 		var polls atomic.Int64
 		list := f.list
 		f.list = func(ctx context.Context) ([]Item, error) {
-			if polls.Add(1); !mended.get() {
+			if polls.Add(1); !recovered.get() {
 				return nil, errTest
 			}
 			return list(ctx)
@@ -55,7 +55,7 @@ func TestListErrorsBackOffAndRecover(t *testing.T) {
 		if n := polls.Load(); n < 60 || n > 140 {
 			t.Errorf("%d polls in an hour of failures, want about one a minute", n)
 		}
-		mended.set(true)
+		recovered.set(true)
 		time.Sleep(time.Minute)
 		synctest.Wait()
 		last := all(r, (*adapterpb.FromAdapter).GetEndpointState)
@@ -138,7 +138,7 @@ func TestItemIsHeldBackUntilVersionIsStable(t *testing.T) {
 		r.lease(time.Hour)
 		for _, version := range []string{"1", "2", "3"} {
 			items.set([]Item{{Key: "x", Version: version, StableFor: 3 * time.Second}})
-			r.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Poll{Poll: &adapterpb.Poll{Location: "in"}}})
+			r.push(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Poll{Poll: &adapterpb.Poll{Location: "in"}}})
 			time.Sleep(2900 * time.Millisecond)
 			synctest.Wait()
 			if got := r.lastKeys(); got != "" {
@@ -151,7 +151,7 @@ func TestItemIsHeldBackUntilVersionIsStable(t *testing.T) {
 			t.Errorf("listed %q after 3 s without a change, want x", got)
 		}
 		items.set([]Item{{Key: "x", Version: "4", StableFor: 3 * time.Second}})
-		r.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Poll{Poll: &adapterpb.Poll{Location: "in"}}})
+		r.push(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Poll{Poll: &adapterpb.Poll{Location: "in"}}})
 		time.Sleep(100 * time.Millisecond)
 		synctest.Wait()
 		if got := r.lastKeys(); got != "x" {
@@ -165,11 +165,11 @@ func TestItemIsHeldBackUntilVersionIsStable(t *testing.T) {
 func TestItemReadDuringListingStaysListed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		listing, rounds := listing("a"), 0
-		goOn := make(chan struct{})
+		resume := make(chan struct{})
 		whole := listing.list
 		listing.list = func(ctx context.Context) ([]Item, error) {
 			if rounds++; rounds == 2 {
-				<-goOn
+				<-resume
 				return nil, nil
 			}
 			return whole(ctx)
@@ -178,7 +178,7 @@ func TestItemReadDuringListingStaysListed(t *testing.T) {
 		r.lease(time.Hour)
 		r.poll()
 		r.take("a")
-		close(goOn)
+		close(resume)
 		synctest.Wait()
 		if got := r.lastKeys(); got != "a" {
 			t.Errorf("listed %q, want a, which is being read", got)

@@ -15,8 +15,8 @@ const maxWaiting = 4096
 type port struct {
 	*endpoint
 	sink    Sink
-	starter Starter     // nil unless the sink implements AsyncSink
-	follows bool        // see StreamingSink
+	async   AsyncSink   // nil unless the sink implements AsyncSink
+	streams bool        // see StreamingSink
 	stager  StagingSink // nil unless this endpoint stages messages
 	waiting atomic.Int64
 }
@@ -55,7 +55,7 @@ func (p *port) send(m *adapterpb.Send) {
 			if msg, err = sdkMessage(m.GetMessage(), g); err != nil {
 				return err
 			}
-			err = p.call(p.s.ctx, "send", sendLimit, func(ctx context.Context) (err error) {
+			err = p.call(p.s.ctx, "send", sendTimeout, func(ctx context.Context) (err error) {
 				defer g.endWith(ctx)()
 				if m.GetStage() {
 					receipt, err = p.stage(ctx, msg)
@@ -69,7 +69,7 @@ func (p *port) send(m *adapterpb.Send) {
 			}
 			return err
 		})
-		p.say(sentMessage(m.GetCall(), msg, receipt, err))
+		p.emit(sentMessage(m.GetCall(), msg, receipt, err))
 	})
 }
 
@@ -85,7 +85,7 @@ func (p *port) probe(m *adapterpb.Probe) {
 			if err != nil {
 				return err
 			}
-			err = p.call(p.s.ctx, "probe", probeLimit, func(ctx context.Context) (err error) {
+			err = p.call(p.s.ctx, "probe", probeTimeout, func(ctx context.Context) (err error) {
 				answer, err = prober.Probe(ctx, msg)
 				return err
 			})
@@ -95,7 +95,7 @@ func (p *port) probe(m *adapterpb.Probe) {
 		if err != nil {
 			answer = Unknown
 		}
-		p.say(probed(m.GetCall(), answer, err))
+		p.emit(probed(m.GetCall(), answer, err))
 	})
 }
 

@@ -55,7 +55,7 @@ func TestProbeWithoutProberReturnsUnknown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newSide(t, (&fakeSink{}).adapter(), 1, "out")
 		r.lease(time.Hour)
-		r.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Probe{Probe: &adapterpb.Probe{Call: 5, Port: "out",
+		r.push(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Probe{Probe: &adapterpb.Probe{Call: 5, Port: "out",
 			Message: &adapterpb.Message{Id: "x", Parts: []*adapterpb.Part{{}}}}}})
 		synctest.Wait()
 		got := all(r, (*adapterpb.FromAdapter).GetProbed)

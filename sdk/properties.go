@@ -107,7 +107,7 @@ func Schema[P any]() ([]byte, error) {
 var schemas sync.Map
 
 // cachedSchema is reflectSchema with a cache, because many endpoints share one properties type.
-func knownSchema(t reflect.Type) (*jsonschema.Schema, error) {
+func cachedSchema(t reflect.Type) (*jsonschema.Schema, error) {
 	if s, ok := schemas.Load(t); ok {
 		return s.(*jsonschema.Schema), nil
 	}
@@ -129,7 +129,7 @@ func reflectSchema(t reflect.Type) (*jsonschema.Schema, error) {
 		RequiredFromJSONSchemaTags: true,
 	}
 	s := r.ReflectFromType(t)
-	return s, errors.Join(markReach(s, t), markIdentities(s, t), markSeveral(s, t), markReads(s, t))
+	return s, errors.Join(markReach(s, t), markIdentities(s, t), markMultipart(s, t), markReads(s, t))
 }
 
 // DecodeProperties decodes an endpoint's properties from JSON and applies the defaults of P. It
@@ -151,7 +151,7 @@ func DecodeProperties[P any](data []byte) (P, error) {
 }
 
 func decodeInto(p any, data []byte) error {
-	schema, err := knownSchema(reflect.TypeOf(p).Elem())
+	schema, err := cachedSchema(reflect.TypeOf(p).Elem())
 	if err != nil {
 		return err
 	}

@@ -52,7 +52,7 @@ type delivery struct {
 	failed error
 
 	// async is set for a delivery begun by StartDelivery, which has no goroutine and no channels.
-	started *startedDelivery
+	async *asyncDelivery
 }
 
 func newPushed(e *endpoint, src PushedSource, c *adapterpb.Endpoint) *pushed {
@@ -97,12 +97,12 @@ func (l *pushed) take(t *adapterpb.Take) {
 	defer l.mu.Unlock()
 	d := l.held[t.GetKey()]
 	if d == nil {
-		l.s.op(func() { l.say(readFailed(t, errNotHeld(t.GetKey()))) })
+		l.s.op(func() { l.emit(readFailed(t, errNotHeld(t.GetKey()))) })
 		l.s.end()
 		return
 	}
-	if d.started != nil {
-		l.s.tell(readFailed(t, errReadOnce))
+	if d.async != nil {
+		l.s.emitAsync(readFailed(t, errReadOnce))
 		l.s.end()
 		return
 	}
@@ -117,12 +117,12 @@ func (l *pushed) settle(m *adapterpb.Settle) {
 	v := sdkVerdict(m.GetVerdict())
 	if v == 0 {
 		err := Permanent(fmt.Errorf("unknown verdict %d; is the runtime newer than the adapter?", m.GetVerdict()))
-		l.s.op(func() { l.say(settled(l.name, m.GetKey(), err)) })
+		l.s.op(func() { l.emit(settled(l.name, m.GetKey(), err)) })
 		return
 	}
 	l.s.begin()
 	if d := l.decide(m.GetKey(), decision{v, m.GetReason()}); d != nil {
-		l.settleStarted(m.GetKey(), d, decision{v, m.GetReason()}) // ends the operation
+		l.settleAsync(m.GetKey(), d, decision{v, m.GetReason()}) // ends the operation
 	}
 }
 
@@ -135,15 +135,15 @@ func (l *pushed) decide(key string, v decision) (started *delivery) {
 	d := l.held[key]
 	switch {
 	case d == nil:
-		l.s.op(func() { l.say(settled(l.name, key, errNotHeld(key))) })
-	case d.started == nil:
+		l.s.op(func() { l.emit(settled(l.name, key, errNotHeld(key))) })
+	case d.async == nil:
 		select {
 		case d.settleCh <- v:
 			return nil
 		default:
 		}
-	case !d.started.settling:
-		d.started.settling = true
+	case !d.async.settling:
+		d.async.settling = true
 		return d
 	}
 	l.s.end()
@@ -166,7 +166,7 @@ func (l *pushed) run() {
 	if l.s.lease.wait(l.s.accepting) != nil {
 		return
 	}
-	defer context.AfterFunc(l.s.ctx, l.endAllStarted)()
+	defer context.AfterFunc(l.s.ctx, l.finishAllAsync)()
 	defer l.report(adapterpb.EndpointState_STOPPED, nil)
 	defer l.deliveries.Wait() // no further delivery can begin now
 	var retry backoff
@@ -221,7 +221,7 @@ func (l *pushed) sleepUnpaused(d time.Duration) error {
 // deliveriesGracePeriod is how long to wait for the deliveries of a failed Run. They usually end
 // with the connection, but some may wait hours for their destination and must not block new
 // items.
-const deliveriesTime = 10 * time.Second
+const deliveriesGracePeriod = 10 * time.Second
 
 // receive calls Run once, then waits briefly for its deliveries unless a pause stopped it.
 func (l *pushed) receive(retry *backoff) error {
@@ -262,7 +262,7 @@ func (r *pushRun) awaitDeliveries(ctx context.Context) {
 		defer cancel()
 		r.wg.Wait()
 	})
-	_ = sleep(ended, deliveriesTime)
+	_ = sleep(ended, deliveriesGracePeriod)
 }
 
 // pushRun is a single call to Run.
@@ -343,13 +343,13 @@ func (r *pushRun) slot(ctx context.Context) (release func(), err error) {
 		}
 		r.l.slots.Release(1)
 	}
-	ctx, cancel := withEndOf(ctx, r.accepting)
+	ctx, cancel := withCancelFrom(ctx, r.accepting)
 	defer cancel()
 	return acquire(ctx, r.l.slots)
 }
 
 // withCancelFrom returns a child of ctx that is also canceled when end is, with the same cause.
-func withEndOf(ctx, end context.Context) (context.Context, context.CancelFunc) {
+func withCancelFrom(ctx, end context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	stop := context.AfterFunc(end, func() { cancel(context.Cause(end)) })
 	return ctx, func() {
@@ -396,7 +396,7 @@ func (l *pushed) deliverOne(ctx, accepting context.Context, item Delivery) (Verd
 			// Drop the delivery before replying, because the same key may be offered again
 			// immediately.
 			l.drop(key, d)
-			l.say(settled(l.name, key, err))
+			l.emit(settled(l.name, key, err))
 			l.s.end() // begun in settle
 			return v, err
 		case <-withdrawn:
@@ -426,13 +426,13 @@ func (l *pushed) hold(key string, d *delivery) error {
 func (l *pushed) answerLate(key string, d *delivery) {
 	select {
 	case t := <-d.takeCh:
-		l.s.op(func() { l.say(readFailed(t, errNotHeld(key))) })
+		l.s.op(func() { l.emit(readFailed(t, errNotHeld(key))) })
 		l.s.end()
 	default:
 	}
 	select {
 	case <-d.settleCh:
-		l.s.op(func() { l.say(settled(l.name, key, errNotHeld(key))) })
+		l.s.op(func() { l.emit(settled(l.name, key, errNotHeld(key))) })
 		l.s.end()
 	default:
 	}
@@ -452,7 +452,7 @@ func (l *pushed) readInline(ctx context.Context, key string, d *delivery) *adapt
 	it := d.item.Item
 	request := readRequest{key: key, size: it.Size, sizeIs: it.SizeIs, pushed: true, inlineMax: limit, max: limit}
 	c, err := l.read(ctx, request, d.item.Open)
-	if errors.Is(err, errTooMuch) {
+	if errors.Is(err, errContentTooLarge) {
 		// The broker will redeliver the item, and with inlineMax at 0 it will go through the spool.
 		l.inlineMax.Store(0)
 		l.log.Warn("item content exceeds its declared size; no longer sending content inline with offers", "key", key)
@@ -465,10 +465,10 @@ func (l *pushed) readOffered(ctx context.Context, t *adapterpb.Take, d *delivery
 	defer l.s.end() // begun in take
 	switch {
 	case d.failed != nil:
-		l.say(readFailed(t, d.failed))
+		l.emit(readFailed(t, d.failed))
 		return
 	case d.opened:
-		l.say(readFailed(t, errReadOnce))
+		l.emit(readFailed(t, errReadOnce))
 		return
 	}
 	d.opened = true
@@ -478,10 +478,10 @@ func (l *pushed) readOffered(ctx context.Context, t *adapterpb.Take, d *delivery
 	request.pushed = true
 	c, err := l.read(ctx, request, d.item.Open)
 	if err != nil {
-		l.say(readFailed(t, err))
+		l.emit(readFailed(t, err))
 		return
 	}
-	l.say(contentRead(c))
+	l.emit(contentRead(c))
 }
 
 // callSettle passes the verdict to the source. It does not retry: if the connection fails, the
@@ -489,7 +489,7 @@ func (l *pushed) readOffered(ctx context.Context, t *adapterpb.Take, d *delivery
 func (l *pushed) callSettle(ctx context.Context, item Delivery, v Verdict) (Verdict, error) {
 	ctx, cancel := l.s.withSession(ctx)
 	defer cancel()
-	err := l.call(ctx, "settle", settleLimit, func(ctx context.Context) error { return item.Settle(ctx, v) })
+	err := l.call(ctx, "settle", settleTimeout, func(ctx context.Context) error { return item.Settle(ctx, v) })
 	if err != nil {
 		return 0, err
 	}

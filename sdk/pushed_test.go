@@ -239,7 +239,7 @@ func TestSuspendReasonAndNoteArePassedThrough(t *testing.T) {
 		r := newSide(t, adapter, 1, "in")
 		r.lease(time.Hour)
 		r.take("a")
-		r.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Settle{Settle: &adapterpb.Settle{
+		r.push(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Settle{Settle: &adapterpb.Settle{
 			Location: "in", Key: "a", Verdict: adapterpb.Verdict_VERDICT_SUSPENDED, Reason: "no route"}}})
 		if got := <-reasons; got != "no route" {
 			t.Errorf("the reason is %q", got)

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	recallLimit = time.Minute
+	recallTimeout = time.Minute
 	// maxRecalls is the maximum number of concurrent recalls per location.
 	maxRecalls = 4096
 )
@@ -27,7 +27,7 @@ func (l *polled) recall(m *adapterpb.Recall) {
 	if err == nil {
 		l.poll()
 	}
-	l.s.op(func() { l.say(recalled(l.name, m.GetKey(), err)) })
+	l.s.op(func() { l.emit(recalled(l.name, m.GetKey(), err)) })
 }
 
 // recall fetches a suspended item in the background, unless it is already held or being recalled.
@@ -35,7 +35,7 @@ func (l *pushed) recall(m *adapterpb.Recall) {
 	key := m.GetKey()
 	again, err := l.beginRecall(key)
 	if again || err != nil {
-		l.s.op(func() { l.say(recalled(l.name, key, err)) })
+		l.s.op(func() { l.emit(recalled(l.name, key, err)) })
 		return
 	}
 	if !l.s.spawn(func() { l.deliverRecalled(key) }) {
@@ -82,7 +82,7 @@ func (l *pushed) deliverRecalled(key string) {
 	release, err := acquire(accepting, l.recallSlots)
 	if err != nil {
 		l.endRecall(key)
-		l.say(recalled(l.name, key, err))
+		l.emit(recalled(l.name, key, err))
 		return
 	}
 	defer release()
@@ -90,7 +90,7 @@ func (l *pushed) deliverRecalled(key string) {
 	if err != nil {
 		l.endRecall(key)
 	}
-	l.say(recalled(l.name, key, err))
+	l.emit(recalled(l.name, key, err))
 	if err != nil {
 		return
 	}
@@ -107,7 +107,7 @@ func (l *pushed) find(key string) (d Delivery, err error) {
 	if err != nil {
 		return d, err
 	}
-	err = l.call(l.s.ctx, "recall", recallLimit, func(ctx context.Context) (err error) {
+	err = l.call(l.s.ctx, "recall", recallTimeout, func(ctx context.Context) (err error) {
 		d, err = l.src.(Recaller).Recall(ctx, own)
 		return err
 	})

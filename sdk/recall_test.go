@@ -121,7 +121,7 @@ func TestRecallErrors(t *testing.T) {
 		r.recall(wireKey(strings.Repeat("x", 2000)))
 		odd := "50%\xff"
 		r.recall(wireKey(odd))
-		r.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Recall{Recall: &adapterpb.Recall{Location: "nowhere", Key: "x"}}})
+		r.push(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Recall{Recall: &adapterpb.Recall{Location: "nowhere", Key: "x"}}})
 		r.drain()
 		r.recall("late")
 		want := "early=DISCONNECTED other=PERMANENT hollow=PERMANENT panics=RETRYABLE " +
@@ -296,10 +296,10 @@ func TestInlineReadHasStallTimeout(t *testing.T) {
 		}}
 		r := newLocation(t, f.adapter(), &adapterpb.Endpoint{OfferInlineMax: 10})
 		r.lease(time.Hour)
-		time.Sleep(stallLimit)
+		time.Sleep(stallTimeout)
 		synctest.Wait()
 		if got := r.offered(); got != "a" {
-			t.Errorf("offered %q, want a without its content after %s without a byte", got, stallLimit)
+			t.Errorf("offered %q, want a without its content after %s without a byte", got, stallTimeout)
 		}
 		r.take("a")
 		failed := all(r, (*adapterpb.FromAdapter).GetReadFailed)

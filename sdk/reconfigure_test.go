@@ -12,7 +12,7 @@ import (
 )
 
 // callRecorder is a send-only adapter that records the calls to all of its sinks.
-type switchboard struct {
+type callRecorder struct {
 	opening func(ctx context.Context, port string)
 	sending func(ctx context.Context, port string) error
 
@@ -20,13 +20,13 @@ type switchboard struct {
 	calls []string
 }
 
-func (b *switchboard) note(call string) {
+func (b *callRecorder) note(call string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.calls = append(b.calls, call)
 }
 
-func (b *switchboard) want(t *testing.T, calls ...string) {
+func (b *callRecorder) want(t *testing.T, calls ...string) {
 	t.Helper()
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -36,22 +36,22 @@ func (b *switchboard) want(t *testing.T, calls ...string) {
 	b.calls = nil
 }
 
-func (b *switchboard) adapter() Adapter {
+func (b *callRecorder) adapter() Adapter {
 	return Adapter{Send: Sends(func(ctx context.Context, _ struct{}, env Env) (Sink, error) {
 		if b.opening != nil {
 			b.opening(ctx, env.Endpoint)
 		}
 		b.note("open " + env.Endpoint)
-		return &switchboardSink{b, env.Endpoint}, nil
+		return &recordingSink{b, env.Endpoint}, nil
 	})}
 }
 
-type switchboardSink struct {
-	b    *switchboard
+type recordingSink struct {
+	b    *callRecorder
 	port string
 }
 
-func (s *switchboardSink) Send(ctx context.Context, _ *Message) (err error) {
+func (s *recordingSink) Send(ctx context.Context, _ *Message) (err error) {
 	if s.b.sending != nil {
 		err = s.b.sending(ctx, s.port)
 	}
@@ -59,23 +59,23 @@ func (s *switchboardSink) Send(ctx context.Context, _ *Message) (err error) {
 	return err
 }
 
-func (s *switchboardSink) Close() error { s.b.note("close " + s.port); return nil }
+func (s *recordingSink) Close() error { s.b.note("close " + s.port); return nil }
 
 func (r *runtimeSide) openEndpoint(name string, receive bool) {
-	r.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Open{Open: &adapterpb.Open{
+	r.push(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Open{Open: &adapterpb.Open{
 		Endpoint: &adapterpb.Endpoint{Name: name, Receive: receive, Properties: []byte("{}"), PollEveryMs: 1000},
 	}}})
 	synctest.Wait()
 }
 
 func (r *runtimeSide) closeEndpoint(name string, receive bool) {
-	r.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Close{Close: &adapterpb.Close{Endpoint: name, Receive: receive}}})
+	r.push(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Close{Close: &adapterpb.Close{Endpoint: name, Receive: receive}}})
 	synctest.Wait()
 }
 
 func (r *runtimeSide) closedCount() int { return len(all(r, (*adapterpb.FromAdapter).GetClosed)) }
 
-func startSwitchboard(t *testing.T, b *switchboard) *runtimeSide {
+func startRecorder(t *testing.T, b *callRecorder) *runtimeSide {
 	r := newSide(t, b.adapter(), 1, "out")
 	r.lease(time.Hour)
 	t.Cleanup(func() { close(r.toCh); <-r.ended })
@@ -85,8 +85,8 @@ func startSwitchboard(t *testing.T, b *switchboard) *runtimeSide {
 
 func TestReplacingPortDoesNotDisturbOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := &switchboard{sending: func(ctx context.Context, _ string) error { return sleep(ctx, time.Minute) }}
-		r := startSwitchboard(t, b)
+		b := &callRecorder{sending: func(ctx context.Context, _ string) error { return sleep(ctx, time.Minute) }}
+		r := startRecorder(t, b)
 		if !all(r, (*adapterpb.FromAdapter).GetReady)[0].GetReconfigurable() {
 			t.Error("Ready does not announce Open and Close")
 		}
@@ -111,8 +111,8 @@ func TestReplacingPortDoesNotDisturbOthers(t *testing.T) {
 func TestClosedWaitsForRunningSends(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		unblock := make(chan struct{})
-		b := &switchboard{sending: func(ctx context.Context, _ string) error { <-ctx.Done(); <-unblock; return ctx.Err() }}
-		r := startSwitchboard(t, b)
+		b := &callRecorder{sending: func(ctx context.Context, _ string) error { <-ctx.Done(); <-unblock; return ctx.Err() }}
+		r := startRecorder(t, b)
 		r.send(1)
 		r.closeEndpoint("out", false)
 		r.send(2)
@@ -131,12 +131,12 @@ func TestClosedWaitsForRunningSends(t *testing.T) {
 
 func TestCloseWhileOpening(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := &switchboard{opening: func(ctx context.Context, port string) {
+		b := &callRecorder{opening: func(ctx context.Context, port string) {
 			if port == "slow" {
 				<-ctx.Done()
 			}
 		}}
-		r := startSwitchboard(t, b)
+		r := startRecorder(t, b)
 		r.openEndpoint("slow", false)
 		r.closeEndpoint("slow", false)
 		r.closeEndpoint("unknown", false)

@@ -15,7 +15,7 @@ type scope struct {
 	root    *scope // the scope itself if it is the root
 	lease   *lease
 	out     *outbox
-	growths *growths      // content that is sent while it is being read
+	growths *growthTable  // content that is sent while it is being read
 	workers *workers.Pool // for operations
 
 	// ctx is canceled when the scope ends. accepting is also canceled when a drain begins.
@@ -33,7 +33,7 @@ type scope struct {
 }
 
 func newRootScope(ctx context.Context, cancel context.CancelCauseFunc, l *lease, out *outbox) *scope {
-	s := &scope{lease: l, out: out, growths: &growths{}, workers: workers.New(), ctx: ctx, cancel: cancel, idleCh: make(chan struct{}, 1)}
+	s := &scope{lease: l, out: out, growths: &growthTable{}, workers: workers.New(), ctx: ctx, cancel: cancel, idleCh: make(chan struct{}, 1)}
 	s.root = s
 	s.accepting, s.stopAccepting = context.WithCancelCause(ctx)
 	return s
@@ -102,7 +102,7 @@ func (s *scope) begin() {
 
 func (s *scope) end() {
 	if s.active.Add(-1) == 0 {
-		nudge(s.idleCh)
+		notify(s.idleCh)
 	}
 	if s.root != s {
 		s.root.end()
@@ -125,19 +125,19 @@ func (s *scope) awaitIdle(ctx context.Context) error {
 func (s *scope) withSession(ctx context.Context) (context.Context, context.CancelFunc) {
 	if ctx.Done() == nil {
 		// Fast path: in most deliveries ctx cannot be canceled, so only its values matter.
-		return &valuesOf{s.ctx, ctx}, func() {}
+		return &valueOverlay{s.ctx, ctx}, func() {}
 	}
-	return withEndOf(ctx, s.ctx)
+	return withCancelFrom(ctx, s.ctx)
 }
 
 // valueOverlay is a context that looks up values in another context first.
-type valuesOf struct {
+type valueOverlay struct {
 	context.Context
 	values context.Context
 }
 
 // Value implements context.Context.
-func (v *valuesOf) Value(key any) any {
+func (v *valueOverlay) Value(key any) any {
 	if value := v.values.Value(key); value != nil {
 		return value
 	}

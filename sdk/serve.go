@@ -17,9 +17,9 @@ import (
 
 const (
 	// terminateTimeout limits the drain triggered by SIGTERM.
-	terminateTime = 20 * time.Second
+	terminateTimeout = 20 * time.Second
 	// gracefulStopTimeout limits the time spent sending the last messages to the runtime.
-	lastMessagesTime = time.Second
+	gracefulStopTimeout = time.Second
 )
 
 // Serve runs an adapter as a hashicorp/go-plugin plugin. It is the only call that main needs:
@@ -61,7 +61,7 @@ func Serve(a Adapter) {
 		os.Exit(1) // go-plugin has logged the cause
 	}
 	// The session may still be cleaning up.
-	srv.wait(cleanupTime + lingerTime)
+	srv.wait(cleanupTimeout + outboxFlushTimeout)
 }
 
 // tuneScheduler tunes Go's scheduler and garbage collector for a process that mostly waits on
@@ -85,7 +85,7 @@ func watchSignals(srv *server) {
 	signal.Notify(ch, syscall.SIGTERM)
 	go func() {
 		<-ch
-		if !srv.terminate(terminateTime) {
+		if !srv.terminate(terminateTimeout) {
 			os.Exit(0)
 		}
 	}()

@@ -60,7 +60,7 @@ type child struct {
 	exitedCh chan struct{}
 }
 
-const patience = 20 * time.Second
+const exitWait = 20 * time.Second
 
 func startChild(t *testing.T) *child {
 	t.Helper()
@@ -109,12 +109,12 @@ func (c *child) run() {
 	if c.stream, err = c.client.Run(c.t.Context()); err != nil {
 		c.t.Fatal(err)
 	}
-	c.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Configure{Configure: &adapterpb.Configure{
+	c.send(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Configure{Configure: &adapterpb.Configure{
 		Endpoints: []*adapterpb.Endpoint{{Name: "in", Receive: true, MaxInFlight: 1}}}}})
 	c.await("Ready", func(m *adapterpb.FromAdapter) bool { return m.GetReady() != nil })
 }
 
-func (c *child) tell(m *adapterpb.ToAdapter) {
+func (c *child) send(m *adapterpb.ToAdapter) {
 	c.t.Helper()
 	if err := c.stream.Send(m); err != nil {
 		c.t.Fatal(err)
@@ -123,7 +123,7 @@ func (c *child) tell(m *adapterpb.ToAdapter) {
 
 func (c *child) lease(d time.Duration) {
 	c.t.Helper()
-	c.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Lease{Lease: &adapterpb.Lease{
+	c.send(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Lease{Lease: &adapterpb.Lease{
 		DeadlineNs: int64(bootclock.Now().Add(d))}}})
 }
 
@@ -142,12 +142,12 @@ func (c *child) await(what string, is func(*adapterpb.FromAdapter) bool) {
 
 func (c *child) wantExit(status int) {
 	c.t.Helper()
-	timer := time.NewTimer(patience)
+	timer := time.NewTimer(exitWait)
 	defer timer.Stop()
 	select {
 	case <-c.exitedCh:
 	case <-timer.C:
-		c.t.Fatalf("still running after %s", patience)
+		c.t.Fatalf("still running after %s", exitWait)
 	}
 	if got := c.cmd.ProcessState.ExitCode(); got != status {
 		c.t.Errorf("exit status %d, want %d; stderr:\n%s", got, status, &c.stderr)

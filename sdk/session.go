@@ -17,7 +17,7 @@ import (
 
 // cleanupTimeout limits session shutdown, which waits for running methods and then closes every
 // endpoint. The process exits afterward even if a method has not returned.
-const cleanupTime = 5 * time.Second
+const cleanupTimeout = 5 * time.Second
 
 // hooks are replaced by tests.
 type hooks struct {
@@ -263,12 +263,12 @@ func (s *session) cleanup() {
 		s.wg.Wait()
 		s.closeEndpoints()
 	}()
-	t := time.NewTimer(cleanupTime)
+	t := time.NewTimer(cleanupTimeout)
 	defer t.Stop()
 	select {
 	case <-done:
 	case <-t.C:
-		s.log.Warn("timed out waiting for the adapter to finish", "limit", cleanupTime.String())
+		s.log.Warn("timed out waiting for the adapter to finish", "limit", cleanupTimeout.String())
 	}
 	s.lease.stop()
 	s.out.stop()

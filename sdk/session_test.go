@@ -101,44 +101,44 @@ func newSideOf(t *testing.T, a Adapter, c *adapterpb.Configure) *runtimeSide {
 		log: testlog.New(t),
 	})
 	go func() { r.ended <- r.s.serve(r) }()
-	r.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Configure{Configure: c}})
+	r.push(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Configure{Configure: c}})
 	synctest.Wait()
 	return r
 }
 
-func (r *runtimeSide) tell(m *adapterpb.ToAdapter) { r.toCh <- m }
+func (r *runtimeSide) push(m *adapterpb.ToAdapter) { r.toCh <- m }
 
 func (r *runtimeSide) lease(d time.Duration) {
-	r.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Lease{Lease: &adapterpb.Lease{DeadlineNs: int64(r.now().Add(d))}}})
+	r.push(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Lease{Lease: &adapterpb.Lease{DeadlineNs: int64(r.now().Add(d))}}})
 	synctest.Wait()
 }
 
 func (r *runtimeSide) take(key string) {
-	r.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Take{Take: &adapterpb.Take{
+	r.push(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Take{Take: &adapterpb.Take{
 		Location: "in", Key: key, SpoolDir: r.t.TempDir(), InlineMax: 1024, MaxBytes: 1 << 20}}})
 	synctest.Wait()
 }
 
 func (r *runtimeSide) settle(keys ...string) {
 	for _, key := range keys {
-		r.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Settle{Settle: &adapterpb.Settle{
+		r.push(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Settle{Settle: &adapterpb.Settle{
 			Location: "in", Key: key, Verdict: adapterpb.Verdict_VERDICT_DELIVERED}}})
 	}
 	synctest.Wait()
 }
 
 func (r *runtimeSide) poll() {
-	r.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Poll{Poll: &adapterpb.Poll{Location: "in"}}})
+	r.push(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Poll{Poll: &adapterpb.Poll{Location: "in"}}})
 	synctest.Wait()
 }
 
 func (r *runtimeSide) pause(on bool) {
-	r.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Pause{Pause: &adapterpb.Pause{Location: "in", Paused: on}}})
+	r.push(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Pause{Pause: &adapterpb.Pause{Location: "in", Paused: on}}})
 	synctest.Wait()
 }
 
 func (r *runtimeSide) recall(key string) {
-	r.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Recall{Recall: &adapterpb.Recall{Location: "in", Key: key}}})
+	r.push(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Recall{Recall: &adapterpb.Recall{Location: "in", Key: key}}})
 	synctest.Wait()
 }
 
@@ -165,13 +165,13 @@ func (r *runtimeSide) offered() string {
 }
 
 func (r *runtimeSide) send(call uint64) {
-	r.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Send{Send: &adapterpb.Send{Call: call, Port: "out",
+	r.push(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Send{Send: &adapterpb.Send{Call: call, Port: "out",
 		Message: &adapterpb.Message{Id: fmt.Sprint(call), Parts: []*adapterpb.Part{{}}}}}})
 	synctest.Wait()
 }
 
 func (r *runtimeSide) drain() {
-	r.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Drain{Drain: &adapterpb.Drain{}}})
+	r.push(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Drain{Drain: &adapterpb.Drain{}}})
 	synctest.Wait()
 }
 

@@ -31,16 +31,16 @@ func (l *polled) take(t *adapterpb.Take) {
 	}
 	l.s.op(func() {
 		if err != nil {
-			l.say(readFailed(t, err))
+			l.emit(readFailed(t, err))
 			return
 		}
 		c, err := l.readItem(t, it)
 		l.endReading(t.GetKey(), err)
 		if err != nil {
-			l.say(readFailed(t, err))
+			l.emit(readFailed(t, err))
 			return
 		}
-		l.say(contentRead(c))
+		l.emit(contentRead(c))
 	})
 }
 
@@ -109,7 +109,7 @@ func (l *polled) endActive() {
 	l.active--
 	l.mu.Unlock()
 	if l.batch != nil {
-		nudge(l.batch.kickCh)
+		notify(l.batch.kickCh)
 	}
 }
 
@@ -163,7 +163,7 @@ func (l *polled) answerSettle(key string, err error) {
 		}
 	}
 	l.mu.Unlock()
-	l.say(settled(l.name, key, err))
+	l.emit(settled(l.name, key, err))
 }
 
 // settleItem retries until the source confirms the settle or the item no longer exists. During a
@@ -226,7 +226,7 @@ func (l *polled) settleOnce(it Item) (flushed <-chan error, err error) {
 	}
 	defer release()
 	err = l.inGate(l.s.ctx, func(ctx context.Context) error {
-		err := l.call(ctx, "settle", settleLimit, func(ctx context.Context) error {
+		err := l.call(ctx, "settle", settleTimeout, func(ctx context.Context) error {
 			return l.src.Settle(ctx, it)
 		})
 		if err == nil && l.batch != nil {

@@ -30,7 +30,7 @@ func TestTakeOfUnknownItems(t *testing.T) {
 		r.take("early")
 		r.lease(time.Hour)
 		r.take("missing")
-		r.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Take{Take: &adapterpb.Take{Location: "nowhere", Key: "x"}}})
+		r.push(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Take{Take: &adapterpb.Take{Location: "nowhere", Key: "x"}}})
 		synctest.Wait()
 		if got := r.readFailures(); got != "early=DISCONNECTED missing=GONE x=DISCONNECTED" {
 			t.Errorf("answers %q", got)
@@ -77,7 +77,7 @@ func TestIncompleteReadFails(t *testing.T) {
 				r := newSide(t, f.adapter(), 1, "in")
 				r.lease(time.Hour)
 				dir := t.TempDir()
-				r.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Take{Take: &adapterpb.Take{
+				r.push(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Take{Take: &adapterpb.Take{
 					Location: "in", Key: "a", SpoolDir: dir, InlineMax: 1024, MaxBytes: 1 << 20}}})
 				synctest.Wait()
 				if got := r.readFailures(); got != "a="+c.want {
@@ -153,7 +153,7 @@ func TestStalledReadIsCanceled(t *testing.T) {
 		r := newSide(t, f.adapter(), 1, "in")
 		r.lease(time.Hour)
 		r.take("a")
-		time.Sleep(stallLimit)
+		time.Sleep(stallTimeout)
 		synctest.Wait()
 		failed := all(r, (*adapterpb.FromAdapter).GetReadFailed)
 		if len(failed) != 1 || !strings.Contains(failed[0].GetError().GetText(), "no progress") {
@@ -308,8 +308,8 @@ func TestShutdownTimesOutOnStuckAdapter(t *testing.T) {
 		r.settle("a")
 		started := time.Now()
 		r.end()
-		if took := time.Since(started); took != cleanupTime {
-			t.Errorf("shutdown took %s, want %s", took, cleanupTime)
+		if took := time.Since(started); took != cleanupTimeout {
+			t.Errorf("shutdown took %s, want %s", took, cleanupTimeout)
 		}
 		if f.closed != 0 {
 			t.Error("closed while a method was running")

@@ -37,7 +37,7 @@ type Prober interface {
 // from the source, so that a large message takes only as long as the slower side. The body's
 // reader returns content as it arrives, or an error if the source fails. After such an error,
 // the sink must not make the message visible under a final name or leave anything behind.
-type Follower interface {
+type StreamingSink interface {
 	Sink
 	// Follows reports whether this endpoint, as configured, supports streaming. It is called
 	// once, after opening. If it returns true, Send must read the body to io.EOF before it lets

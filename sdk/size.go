@@ -41,13 +41,13 @@ func (r readRequest) compare(parts []*adapterpb.Part) error {
 	return fmt.Errorf("read %d bytes, but the source listed %d: the transfer was truncated or the item changed", got, r.size)
 }
 
-// errTooMuch is the error for content that exceeds the permitted size.
-var errTooMuch = errors.New("content is larger than expected")
+// errContentTooLarge is the error for content that exceeds the permitted size.
+var errContentTooLarge = errors.New("content is larger than expected")
 
 // tooLargeError returns the error for content that is longer than read bytes.
-func (s *spooler) tooMuch(read int64) error {
+func (s *spooler) tooLargeError(read int64) error {
 	if s.expected < 0 {
-		return fmt.Errorf("%w: read more than %d bytes, and the source listed no size", errTooMuch, read)
+		return fmt.Errorf("%w: read more than %d bytes, and the source listed no size", errContentTooLarge, read)
 	}
-	return fmt.Errorf("%w: read more than %d bytes, but the source listed %d", errTooMuch, read, s.expected)
+	return fmt.Errorf("%w: read more than %d bytes, but the source listed %d", errContentTooLarge, read, s.expected)
 }

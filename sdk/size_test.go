@@ -83,7 +83,7 @@ func reads(t *testing.T, a Adapter) (got string) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newSide(t, a, 1, "in")
 		r.lease(time.Hour)
-		r.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Take{Take: &adapterpb.Take{
+		r.push(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Take{Take: &adapterpb.Take{
 			Location: "in", Key: "a", SpoolDir: t.TempDir(), InlineMax: 1024, MaxBytes: 1 << 20}}})
 		synctest.Wait()
 		failed := all(r, (*adapterpb.FromAdapter).GetReadFailed)
@@ -114,7 +114,7 @@ func TestEstimatedSizeIsNotStreamed(t *testing.T) {
 			f.open = func(context.Context, Item) (*Content, error) { return inParts(size), nil }
 			r := newSide(t, f.adapter(), 1, "in")
 			r.lease(time.Hour)
-			r.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Take{Take: &adapterpb.Take{
+			r.push(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Take{Take: &adapterpb.Take{
 				Location: "in", Key: "a", SpoolDir: t.TempDir(), InlineMax: 1024}}})
 			synctest.Wait()
 			if got := len(all(r, (*adapterpb.FromAdapter).GetReading)) > 0; got != want {

@@ -45,7 +45,7 @@ func readingOf(t *adapterpb.Take, it Item) readRequest {
 func (e *endpoint) read(ctx context.Context, request readRequest, open func(context.Context) (*Content, error)) (*adapterpb.Content, error) {
 	sp := &spooler{dir: request.dir, inlineLeft: min(request.inlineMax, inlineCap), max: request.max, expected: request.size}
 	out := &adapterpb.Content{Location: e.name, Key: request.key}
-	err := e.call(ctx, "read", readLimit, func(ctx context.Context) error {
+	err := e.call(ctx, "read", readTimeout, func(ctx context.Context) error {
 		ctx, cancel := context.WithCancelCause(ctx)
 		defer cancel(nil)
 		ctx = context.WithValue(ctx, spoolerKey{}, sp)
@@ -61,7 +61,7 @@ func (e *endpoint) read(ctx context.Context, request readRequest, open func(cont
 		}
 		out.Context = wireContext(c.Context)
 		if c.single && request.size >= 0 && request.sizeIs != Estimated {
-			sp.announce = func(path string, available int64) { e.say(e.readingOf(out, path, request.size, available)) }
+			sp.announce = func(path string, available int64) { e.emit(e.readingOf(out, path, request.size, available)) }
 		}
 		if out.Parts, err = sp.parts(c); err != nil {
 			return withCause(ctx, err)
@@ -104,20 +104,20 @@ func (s *spooler) watch(cancel context.CancelCauseFunc) (stop func()) {
 	var mu sync.Mutex
 	var timer *time.Timer
 	stopped := false
-	look := func() {
+	checkStall := func() {
 		mu.Lock()
 		defer mu.Unlock()
-		left := stallLimit - (time.Since(s.began) - time.Duration(s.progress.Load()))
+		left := stallTimeout - (time.Since(s.began) - time.Duration(s.progress.Load()))
 		switch {
 		case stopped:
 		case left > 0:
 			timer.Reset(left)
 		default:
-			cancel(fmt.Errorf("read made no progress for %s", stallLimit))
+			cancel(fmt.Errorf("read made no progress for %s", stallTimeout))
 		}
 	}
 	mu.Lock()
-	timer = time.AfterFunc(stallLimit, look)
+	timer = time.AfterFunc(stallTimeout, checkStall)
 	mu.Unlock()
 	return func() {
 		mu.Lock()
@@ -190,7 +190,7 @@ func (s *spooler) part(p Part, n int) (*adapterpb.Part, error) {
 
 func (s *spooler) spool(n int, r io.Reader, hash *hasher) (path string, size int64, err error) {
 	if s.dir == "" {
-		return "", 0, s.tooMuch(s.read - 1)
+		return "", 0, s.tooLargeError(s.read - 1)
 	}
 	path = filepath.Join(s.dir, fmt.Sprintf("part-%d", n))
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
@@ -289,7 +289,7 @@ func (m *sourceReader) Read(b []byte) (int, error) {
 	}
 	m.s.read += int64(n)
 	if m.s.max > 0 && m.s.read > m.s.max {
-		return n, m.s.tooMuch(m.s.max)
+		return n, m.s.tooLargeError(m.s.max)
 	}
 	return n, err
 }

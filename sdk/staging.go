@@ -36,7 +36,7 @@ func (p *port) stage(ctx context.Context, m *Message) (string, error) {
 }
 
 func (s *session) publish(m *adapterpb.Publish) {
-	s.resolve(m, "publish", sendLimit, func(ctx context.Context, sink StagingSink, answer *adapterpb.Resolved) error {
+	s.resolve(m, "publish", sendTimeout, func(ctx context.Context, sink StagingSink, answer *adapterpb.Resolved) error {
 		msg, err := sdkMessage(m.GetMessage(), nil)
 		if err != nil {
 			return err
@@ -55,7 +55,7 @@ func (s *session) publish(m *adapterpb.Publish) {
 }
 
 func (s *session) abort(m *adapterpb.Abort) {
-	s.resolve(m, "abort", settleLimit, func(ctx context.Context, sink StagingSink, answer *adapterpb.Resolved) error {
+	s.resolve(m, "abort", settleTimeout, func(ctx context.Context, sink StagingSink, answer *adapterpb.Resolved) error {
 		arrival, err := sink.Abort(ctx, m.GetReceipt())
 		answer.Arrival = wireArrival(arrival)
 		return err
@@ -63,7 +63,7 @@ func (s *session) abort(m *adapterpb.Abort) {
 }
 
 func (s *session) release(m *adapterpb.Release) {
-	s.resolve(m, "release", settleLimit, func(ctx context.Context, sink StagingSink, _ *adapterpb.Resolved) error {
+	s.resolve(m, "release", settleTimeout, func(ctx context.Context, sink StagingSink, _ *adapterpb.Resolved) error {
 		return sink.Release(ctx, m.GetReceipt())
 	})
 }

@@ -69,7 +69,7 @@ func newStagingSide(t *testing.T) (*runtimeSide, *fakeStager) {
 }
 
 func (r *runtimeSide) stage(port, id string) *adapterpb.Sent {
-	r.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Send{Send: &adapterpb.Send{Port: port, Stage: true,
+	r.push(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Send{Send: &adapterpb.Send{Port: port, Stage: true,
 		Message: &adapterpb.Message{Id: id, Parts: []*adapterpb.Part{{}}}}}})
 	synctest.Wait()
 	answers := all(r, (*adapterpb.FromAdapter).GetSent)
@@ -77,7 +77,7 @@ func (r *runtimeSide) stage(port, id string) *adapterpb.Sent {
 }
 
 func (r *runtimeSide) publish(call uint64, port, receipt string, repeated bool) {
-	r.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Publish{Publish: &adapterpb.Publish{Call: call, Port: port,
+	r.push(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Publish{Publish: &adapterpb.Publish{Call: call, Port: port,
 		Receipt: receipt, Repeated: repeated, Message: &adapterpb.Message{Id: "x", Parts: []*adapterpb.Part{{}}}}}})
 }
 
@@ -134,9 +134,9 @@ func TestReceiptsAreResolvedDuringDrain(t *testing.T) {
 		r.publish(expect(failed(adapterpb.Error_RETRYABLE)), "out", "hang", false)
 		r.publish(expect(failed(adapterpb.Error_PERMANENT)), "plain", "r", false)
 		r.publish(expect(failed(adapterpb.Error_DISCONNECTED)), "missing", "r", false)
-		r.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Abort{Abort: &adapterpb.Abort{Port: "out", Receipt: "r",
+		r.push(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Abort{Abort: &adapterpb.Abort{Port: "out", Receipt: "r",
 			Call: expect(&adapterpb.Resolved{Arrival: adapterpb.Arrival_ARRIVAL_ABSENT})}}})
-		r.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Release{Release: &adapterpb.Release{Port: "out", Receipt: "r",
+		r.push(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Release{Release: &adapterpb.Release{Port: "out", Receipt: "r",
 			Call: expect(&adapterpb.Resolved{})}}})
 		time.Sleep(2 * time.Hour)
 		synctest.Wait()

@@ -16,7 +16,7 @@ const (
 )
 
 // optionalMailProperties lists the properties that a valid email may lack.
-var mayLack = map[string]bool{
+var optionalMailProperties = map[string]bool{
 	"mail.message_id": true, "mail.subject": true, "mail.from": true, "mail.to": true, "mail.date": true,
 }
 
@@ -31,7 +31,7 @@ func (t Template) withMail(m *Message, now time.Time) *Message {
 			continue
 		}
 		value, ok := m.Context[p.property]
-		if ok || mayLack[p.property] || strings.HasPrefix(p.property, "mail.header.") {
+		if ok || optionalMailProperties[p.property] || strings.HasPrefix(p.property, "mail.header.") {
 			context[p.property] = mailElement(value)
 		}
 	}

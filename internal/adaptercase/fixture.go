@@ -16,9 +16,9 @@ import (
 func (c *Case) source(t testing.TB) adaptertest.SourceFixture {
 	t.Helper()
 	s := c.Receive
-	p := c.newPlace(t, s.Folder)
+	p := c.newSandbox(t, s.Folder)
 	f := adaptertest.SourceFixture{Properties: p.endpoint(s.Endpoint), Proxy: p.proxy}
-	f.Down, f.Up = p.reach(s.Folder, s.Down, s.Up)
+	f.Down, f.Up = p.outage(s.Folder, s.Down, s.Up)
 	folder := filepath.Join(p.dir, s.Folder)
 	if s.Put == "" {
 		f.Put = func(t testing.TB, name string, content []byte) {
@@ -42,14 +42,14 @@ func (c *Case) source(t testing.TB) adaptertest.SourceFixture {
 }
 
 // linesOf returns a function that runs command and splits its output into lines.
-func (p *place) linesOf(command string) func(testing.TB) []string {
+func (p *sandbox) linesOf(command string) func(testing.TB) []string {
 	return func(testing.TB) []string {
 		return strings.FieldsFunc(string(p.run(command)), func(r rune) bool { return r == '\n' })
 	}
 }
 
 // putBy returns a function that creates an item by running command.
-func (p *place) putBy(command string) func(testing.TB, string, []byte) {
+func (p *sandbox) putBy(command string) func(testing.TB, string, []byte) {
 	return func(_ testing.TB, name string, content []byte) {
 		file := p.stage(content)
 		defer os.Remove(file)
@@ -60,7 +60,7 @@ func (p *place) putBy(command string) func(testing.TB, string, []byte) {
 var staged atomic.Uint64
 
 // stage writes content to a scratch file outside DIR and returns its path.
-func (p *place) stage(content []byte) string {
+func (p *sandbox) stage(content []byte) string {
 	p.t.Helper()
 	path := filepath.Join(p.staged, fmt.Sprint(staged.Add(1)))
 	if err := os.WriteFile(path, content, 0o600); err != nil {
@@ -73,7 +73,7 @@ func (p *place) stage(content []byte) string {
 func (c *Case) content(t testing.TB, parts []adaptertest.Part) []byte {
 	t.Helper()
 	dir := t.TempDir()
-	p := &place{t: t, c: c, dir: dir, staged: dir}
+	p := &sandbox{t: t, c: c, dir: dir, staged: dir}
 	return p.run(c.Receive.Content, "FILE="+p.stage(parts[0].Content))
 }
 
@@ -81,9 +81,9 @@ func (c *Case) content(t testing.TB, parts []adaptertest.Part) []byte {
 func (c *Case) sink(t testing.TB) adaptertest.SinkFixture {
 	t.Helper()
 	s := c.Send
-	p := c.newPlace(t, s.Folder)
+	p := c.newSandbox(t, s.Folder)
 	f := adaptertest.SinkFixture{Properties: p.endpoint(s.Endpoint), Proxy: p.proxy}
-	f.Down, f.Up = p.reach(s.Folder, s.Down, s.Up)
+	f.Down, f.Up = p.outage(s.Folder, s.Down, s.Up)
 	folder := filepath.Join(p.dir, s.Folder)
 	if s.SameName != nil {
 		same := maps.Clone(s.Endpoint)

@@ -95,8 +95,8 @@ type topicSink struct {
 }
 
 var (
-	_ sdk.Prober  = (*topicSink)(nil)
-	_ sdk.Starter = (*topicSink)(nil)
+	_ sdk.Prober    = (*topicSink)(nil)
+	_ sdk.AsyncSink = (*topicSink)(nil)
 )
 
 // Probe implements sdk.Prober. It connects first, which ends the transaction that an earlier process

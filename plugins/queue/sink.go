@@ -53,8 +53,8 @@ const (
 )
 
 var (
-	_ sdk.Prober  = (*sink)(nil)
-	_ sdk.Starter = (*sink)(nil)
+	_ sdk.Prober    = (*sink)(nil)
+	_ sdk.AsyncSink = (*sink)(nil)
 )
 
 // Close implements sdk.Sink.

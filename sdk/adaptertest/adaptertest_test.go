@@ -114,7 +114,7 @@ func (src *source) List(context.Context) ([]sdk.Item, error) {
 	return out, nil
 }
 
-func (src *source) look(it sdk.Item) (stored, error) {
+func (src *source) lookup(it sdk.Item) (stored, error) {
 	found, ok := src.s.items[it.Handle.(string)]
 	switch {
 	case src.s.down:
@@ -129,7 +129,7 @@ func (src *source) look(it sdk.Item) (stored, error) {
 func (src *source) Open(_ context.Context, it sdk.Item) (*sdk.Content, error) {
 	src.s.mu.Lock()
 	defer src.s.mu.Unlock()
-	found, err := src.look(it)
+	found, err := src.lookup(it)
 	if err != nil && src.broken != "blind open" {
 		return nil, err
 	}
@@ -143,7 +143,7 @@ func (src *source) Open(_ context.Context, it sdk.Item) (*sdk.Content, error) {
 func (src *source) Settle(_ context.Context, it sdk.Item) error {
 	src.s.mu.Lock()
 	defer src.s.mu.Unlock()
-	_, err := src.look(it)
+	_, err := src.lookup(it)
 	if err == nil && src.broken != "no settle" {
 		delete(src.s.items, it.Handle.(string))
 	}
@@ -192,7 +192,7 @@ func (k *sink) Send(ctx context.Context, m *sdk.Message) error {
 	}
 	defer r.Close()
 	if k.broken == "visible while sending" {
-		r = &shown{ReadCloser: r, k: k, name: k.nameOf(m)}
+		r = &partialPublisher{ReadCloser: r, k: k, name: k.nameOf(m)}
 	}
 	content, err := io.ReadAll(r)
 	if err != nil {
@@ -221,14 +221,14 @@ func (k *sink) Send(ctx context.Context, m *sdk.Message) error {
 }
 
 // partialPublisher makes the content read so far visible to consumers.
-type shown struct {
+type partialPublisher struct {
 	io.ReadCloser
 	k    *sink
 	name string
 	read []byte
 }
 
-func (s *shown) Read(p []byte) (int, error) {
+func (s *partialPublisher) Read(p []byte) (int, error) {
 	n, err := s.ReadCloser.Read(p)
 	s.read = append(s.read, p[:n]...)
 	s.k.s.mu.Lock()

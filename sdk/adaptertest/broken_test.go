@@ -25,7 +25,7 @@ func TestBroken(t *testing.T) {
 		return
 	}
 	if side == "network" {
-		source, sink := wiredSource(what), wiredSink(what)
+		source, sink := tcpSource(what), tcpSink(what)
 		source.Timeout, sink.Timeout = 2*time.Second, 2*time.Second
 		adaptertest.Source(t, source)
 		adaptertest.Sink(t, sink)

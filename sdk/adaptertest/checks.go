@@ -137,7 +137,7 @@ func noLeaks(t testing.TB, timeout time.Duration, allowed []string, f func()) {
 
 // exitTimeout is how long an adapter process may take to exit after its session ends. After
 // that, the runtime kills it.
-const endWithin = 5 * time.Second
+const exitTimeout = 5 * time.Second
 
 const endsDuty = "When the runtime closes the stream, close all endpoints, close your side of the stream, and exit with status 0."
 
@@ -148,12 +148,12 @@ func (h *Handler) ends() {
 	h.sendMu.Lock()
 	_ = h.stream.CloseSend() // never fails
 	h.sendMu.Unlock()
-	t := time.NewTimer(endWithin)
+	t := time.NewTimer(exitTimeout)
 	defer t.Stop()
 	select {
 	case <-h.receivedCh:
 	case <-t.C:
-		h.t.Fatalf("the adapter did not close its side of the stream within %s after the runtime did", endWithin)
+		h.t.Fatalf("the adapter did not close its side of the stream within %s after the runtime did", exitTimeout)
 	}
 	h.process.HangUp()
 	if code := h.WaitExit(); code != 0 {

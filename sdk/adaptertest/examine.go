@@ -10,7 +10,7 @@ import (
 )
 
 // examineMaxItems is the number of item names that Examine requests.
-const examineMost = 3
+const examineMaxItems = 3
 
 // Examine inspects an endpoint with these properties, like `fairlead validate --live --items 3`,
 // and returns the findings; see [sdk.Examiner].
@@ -35,7 +35,7 @@ func examine(t testing.TB, a sdk.Adapter, r *adapterpb.ExamineRequest, propertie
 	if err != nil {
 		t.Fatalf("invalid adapter declaration: %v", err)
 	}
-	r.Endpoint.Name, r.Endpoint.Properties, r.Endpoint.MaxInFlight, r.Most = "examined", data, 1, examineMost
+	r.Endpoint.Name, r.Endpoint.Properties, r.Endpoint.MaxInFlight, r.Most = "examined", data, 1, examineMaxItems
 	found, err := srv.Examine(t.Context(), r)
 	if err != nil {
 		t.Fatalf("examine: %v", err)

@@ -121,7 +121,7 @@ func configure(t testing.TB, a subject, endpoints ...Endpoint) *Handler {
 			OfferInlineMax: e.OfferInlineMax, Paused: e.Paused, Ordered: e.Ordered,
 		})
 	}
-	h.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Configure{Configure: c}})
+	h.send(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Configure{Configure: c}})
 	h.wait("Ready", func() bool { return h.ready != nil })
 	for _, r := range h.ready.GetRejected() {
 		t.Fatalf("endpoint %s was rejected: %s", r.GetEndpoint(), r.GetError().GetText())
@@ -151,7 +151,7 @@ func (h *Handler) hangUp() {
 }
 
 // send sends one message. If that fails, the caller times out waiting for the reply.
-func (h *Handler) tell(m *adapterpb.ToAdapter) {
+func (h *Handler) send(m *adapterpb.ToAdapter) {
 	h.sendMu.Lock()
 	defer h.sendMu.Unlock()
 	_ = h.stream.Send(m)
@@ -223,7 +223,7 @@ func (h *Handler) summaryLocked() string {
 
 // Lease renews the lease so that it expires d from now.
 func (h *Handler) Lease(d time.Duration) {
-	h.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Lease{Lease: &adapterpb.Lease{
+	h.send(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Lease{Lease: &adapterpb.Lease{
 		DeadlineNs: int64(bootclock.Now().Add(d))}}})
 }
 
@@ -239,14 +239,14 @@ func (h *Handler) WaitExit() int {
 func (h *Handler) Ping() {
 	h.t.Helper()
 	n := h.number()
-	h.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Ping{Ping: &adapterpb.Ping{Number: n}}})
+	h.send(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Ping{Ping: &adapterpb.Ping{Number: n}}})
 	h.wait("Pong", func() bool { return h.pongs[n] })
 }
 
 // Drain starts a drain and waits for it to finish.
 func (h *Handler) Drain() {
 	h.t.Helper()
-	h.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Drain{Drain: &adapterpb.Drain{}}})
+	h.send(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Drain{Drain: &adapterpb.Drain{}}})
 	h.wait("Drained", func() bool { return h.drained })
 }
 

@@ -39,8 +39,8 @@ type subject struct {
 	adapter sdk.Adapter
 }
 
-// inProcess is an adapter served inside the test process.
-type served struct {
+// inProcess is an adapter inProcess inside the test process.
+type inProcess struct {
 	t      testing.TB
 	dir    string // directory of the socket
 	server *grpc.Server
@@ -50,7 +50,7 @@ type served struct {
 
 // serve serves the adapter on a Unix socket and connects to it. exited is called in place of
 // os.Exit.
-func serve(t testing.TB, a sdk.Adapter, exited func(code int)) *served {
+func serve(t testing.TB, a sdk.Adapter, exited func(code int)) *inProcess {
 	t.Helper()
 	srv, err := inproc.NewServer(a, inproc.Options{Exit: exited, Log: testLogger(t)})
 	if err != nil {
@@ -66,7 +66,7 @@ func serve(t testing.TB, a sdk.Adapter, exited func(code int)) *served {
 	if err != nil {
 		t.Fatalf("listen: %v", err)
 	}
-	s := &served{t: t, dir: dir, server: protocol.NewServer(nil), doneCh: make(chan struct{})}
+	s := &inProcess{t: t, dir: dir, server: protocol.NewServer(nil), doneCh: make(chan struct{})}
 	adapterpb.RegisterAdapterServer(s.server, protocol.FramedServer{AdapterServer: srv})
 	go func() {
 		defer close(s.doneCh)
@@ -80,7 +80,7 @@ func serve(t testing.TB, a sdk.Adapter, exited func(code int)) *served {
 	return s
 }
 
-func (s *served) client() adapterpb.AdapterClient {
+func (s *inProcess) client() adapterpb.AdapterClient {
 	client := adapterpb.NewAdapterClient(s.conn)
 	if protocol.Framed() {
 		return protocol.FramedClient{AdapterClient: client}
@@ -89,7 +89,7 @@ func (s *served) client() adapterpb.AdapterClient {
 }
 
 // stop waits for the adapter to clean up. The stream must already be closed.
-func (s *served) stop() {
+func (s *inProcess) stop() {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)

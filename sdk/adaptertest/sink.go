@@ -54,7 +54,7 @@ func SinkChecks(c SinkCase) []Check {
 	add("shows nothing partial", "Consumers pick up any message they can see. "+
 		"Make it appear atomically, for example by writing to a temporary name and renaming it.", (*sinkCheck).showsNothingPartial)
 	add("tells messages of one name apart", "A matching name does not prove arrival: it may belong to a different or partial message. "+
-		"Compare the size and content, or store the message ID at the destination.", (*sinkCheck).tellsNamesakesApart)
+		"Compare the size and content, or store the message ID at the destination.", (*sinkCheck).distinguishesSameName)
 	add("sends once over connections that break", "Once any bytes are sent, the message may have arrived even if the response is lost. "+
 		"Return `disconnected` only when the message cannot have arrived.", (*sinkCheck).survivesCuts)
 	add("does nothing without a lease", "Do not send before the first lease arrives, because another node may be sending the same messages.",
@@ -62,7 +62,7 @@ func SinkChecks(c SinkCase) []Check {
 	add("stops when the lease ends", "When the lease expires, another node may take over. Exit immediately with status 75 and send nothing more.",
 		(*sinkCheck).stopsAtLeaseEnd)
 	add("stops in the middle when the lease ends", "A process can freeze between two steps and resume after another node has sent the message. "+
-		"Check the lease before each step that has a side effect, and guard every connection.", (*sinkCheck).stopsHalfWay)
+		"Check the lease before each step that has a side effect, and guard every connection.", (*sinkCheck).stopsHalfway)
 	add("drain takes up nothing new", "After a drain begins, reject new sends as `disconnected` so that the process can be replaced.",
 		(*sinkCheck).drains)
 	add("says that it is disconnected, and recovers", "Return `disconnected` while the destination is unreachable, and reconnect when it is back. "+
@@ -293,7 +293,7 @@ func (c *sinkCheck) stopsAtLeaseEnd() {
 	if code := h.WaitExit(); code != protocol.ExitLeaseEnded {
 		c.t.Errorf("exit status after the lease expired is %d, want %d", code, protocol.ExitLeaseEnded)
 	}
-	h.tell(sendMessage(h.number(), h.message(c.newMessage(500))))
+	h.send(sendMessage(h.number(), h.message(c.newMessage(500))))
 	h.Kill()
 	c.arrived(first)
 }

@@ -17,10 +17,10 @@ type slowFile struct {
 	content []byte
 	// halfCh receives a value when half of the content has been written. Sending on resumeCh
 	// releases the rest.
-	halfCh, onCh chan struct{}
-	done         chan struct{}
-	once         sync.Once
-	fed          sync.WaitGroup
+	halfCh, resumeCh chan struct{}
+	done             chan struct{}
+	once             sync.Once
+	fed              sync.WaitGroup
 }
 
 // newSlowFile creates the pipe. content must be more than twice the pipe's capacity.
@@ -28,7 +28,7 @@ func newSlowFile(path string, content []byte) (*slowFile, error) {
 	if err := syscall.Mkfifo(path, 0o600); err != nil {
 		return nil, err
 	}
-	f := &slowFile{path: path, content: content, halfCh: make(chan struct{}), onCh: make(chan struct{}), done: make(chan struct{})}
+	f := &slowFile{path: path, content: content, halfCh: make(chan struct{}), resumeCh: make(chan struct{}), done: make(chan struct{})}
 	f.fed.Go(f.feed)
 	return f, nil
 }
@@ -76,7 +76,7 @@ func (f *slowFile) pause() bool {
 		return false
 	}
 	select {
-	case <-f.onCh:
+	case <-f.resumeCh:
 		return true
 	case <-f.done:
 		return false

@@ -241,7 +241,7 @@ func (c *sourceCheck) stopsAtLeaseEnd() {
 	}
 	for _, it := range items {
 		// The lease has expired, so this must have no effect.
-		h.tell(settleMessage(it.Key))
+		h.send(settleMessage(it.Key))
 	}
 	h.Kill()
 	c.remains(names(c.put)...)
@@ -303,7 +303,7 @@ func (c *sourceCheck) survivesKills() {
 	h := c.start()
 	key := h.WaitItems(location, len(c.put))[0].Key
 	dir := h.t.TempDir()
-	h.unanswered("take", key, &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Take{Take: &adapterpb.Take{
+	h.sendNoWait("take", key, &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Take{Take: &adapterpb.Take{
 		Location: location, Key: key, SpoolDir: dir, InlineMax: inlineMax, MaxBytes: maxBytes}}})
 	h.Kill()
 	c.remains(names(c.put)...)
@@ -313,7 +313,7 @@ func (c *sourceCheck) survivesKills() {
 	if c.Kept {
 		return
 	}
-	h.unanswered("settle", items[name].Key, settleMessage(items[name].Key))
+	h.sendNoWait("settle", items[name].Key, settleMessage(items[name].Key))
 	h.Kill()
 	if !slices.Contains(c.f.Remaining(c.t), name) { // the settle finished before the kill
 		delete(c.put, name)
@@ -325,7 +325,7 @@ func (c *sourceCheck) survivesKills() {
 }
 
 // sendNoWait sends a request without waiting for the reply.
-func (h *Handler) unanswered(verb, key string, m *adapterpb.ToAdapter) {
+func (h *Handler) sendNoWait(verb, key string, m *adapterpb.ToAdapter) {
 	h.change(func() { h.waiting[verb+"\x00"+location+"\x00"+key] = true })
-	h.tell(m)
+	h.send(m)
 }

@@ -129,13 +129,13 @@ func (c *sinkCheck) neverGuessesArrival(h *Handler) {
 		c.t.Errorf("abort of a staged message returned Arrival %d, error %v; want Absent", got, err)
 	}
 	c.nothingLeft("Abort")
-	c.isGone(h, m, receipt, "Abort")
+	c.checkRemoved(h, m, receipt, "Abort")
 	if c.f.CleanUp != nil {
 		m = c.newMessage(1001)
 		receipt = c.stage(h, m)
 		c.f.CleanUp(c.t)
 		h = c.failOver(h)
-		c.isGone(h, m, receipt, "a cleanup job")
+		c.checkRemoved(h, m, receipt, "a cleanup job")
 	}
 	c.arrived()
 	if c.f.Down != nil && c.f.Up != nil {
@@ -144,7 +144,7 @@ func (c *sinkCheck) neverGuessesArrival(h *Handler) {
 }
 
 // checkRemoved verifies the results of Publish and Abort for a staged message that was removed.
-func (c *sinkCheck) isGone(h *Handler, m Message, receipt, by string) {
+func (c *sinkCheck) checkRemoved(h *Handler, m Message, receipt, by string) {
 	c.t.Helper()
 	if got, err := h.Publish(port, m, receipt, true); err != nil || got.Arrival != sdk.Unknown {
 		c.t.Errorf("repeated publish of a message removed by %s returned Arrival %d, error %v; want Unknown", by, got.Arrival, err)

@@ -17,7 +17,7 @@ import (
 )
 
 // stagingSink is an in-memory staging destination with an optional defect.
-type depot struct {
+type stagingSink struct {
 	defect string
 
 	mu      sync.Mutex
@@ -28,13 +28,13 @@ type depot struct {
 	visible []adaptertest.Received
 }
 
-var errDepotDown = sdk.Disconnected(errors.New("the depot is down"))
+var errStagingDown = sdk.Disconnected(errors.New("the depot is down"))
 
-func (d *depot) Close() error { return nil }
+func (d *stagingSink) Close() error { return nil }
 
-func (d *depot) Stages() bool { return true }
+func (d *stagingSink) Stages() bool { return true }
 
-func (d *depot) Send(ctx context.Context, m *sdk.Message) error {
+func (d *stagingSink) Send(ctx context.Context, m *sdk.Message) error {
 	receipt, err := d.Stage(ctx, m)
 	if err == nil {
 		_, err = d.Publish(ctx, m, receipt, false)
@@ -45,7 +45,7 @@ func (d *depot) Send(ctx context.Context, m *sdk.Message) error {
 	return err
 }
 
-func (d *depot) Stage(_ context.Context, m *sdk.Message) (string, error) {
+func (d *stagingSink) Stage(_ context.Context, m *sdk.Message) (string, error) {
 	body, err := m.Body().Open()
 	if err != nil {
 		return "", err
@@ -55,7 +55,7 @@ func (d *depot) Stage(_ context.Context, m *sdk.Message) (string, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.down || err != nil {
-		return "", errDepotDown
+		return "", errStagingDown
 	}
 	for receipt := range d.markers {
 		if m.Attempted && strings.HasPrefix(receipt, m.ID) && d.defect != "keeps earlier attempts" {
@@ -73,7 +73,7 @@ func (d *depot) Stage(_ context.Context, m *sdk.Message) (string, error) {
 	return receipt, nil
 }
 
-func (d *depot) Publish(_ context.Context, _ *sdk.Message, receipt string, repeated bool) (sdk.Publication, error) {
+func (d *stagingSink) Publish(_ context.Context, _ *sdk.Message, receipt string, repeated bool) (sdk.Publication, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	content, staged := d.staged[receipt]
@@ -81,7 +81,7 @@ func (d *depot) Publish(_ context.Context, _ *sdk.Message, receipt string, repea
 	case d.down && d.defect == "takes an outage for a publication":
 		return sdk.Publication{Arrival: sdk.Arrived, Inferred: true}, nil
 	case d.down:
-		return sdk.Publication{}, errDepotDown
+		return sdk.Publication{}, errStagingDown
 	case staged:
 		d.visible = append(d.visible, adaptertest.Received{Content: content})
 		if d.defect != "publishes by copying" {
@@ -98,7 +98,7 @@ func (d *depot) Publish(_ context.Context, _ *sdk.Message, receipt string, repea
 	return sdk.Publication{Arrival: sdk.Unknown}, nil
 }
 
-func (d *depot) Abort(_ context.Context, receipt string) (sdk.Arrival, error) {
+func (d *stagingSink) Abort(_ context.Context, receipt string) (sdk.Arrival, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	_, staged := d.staged[receipt]
@@ -116,7 +116,7 @@ func (d *depot) Abort(_ context.Context, receipt string) (sdk.Arrival, error) {
 	return sdk.Unknown, nil
 }
 
-func (d *depot) Release(_ context.Context, receipt string) error {
+func (d *stagingSink) Release(_ context.Context, receipt string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.defect != "never releases" {
@@ -125,7 +125,7 @@ func (d *depot) Release(_ context.Context, receipt string) error {
 	return nil
 }
 
-func (d *depot) locked(f func()) func(testing.TB) {
+func (d *stagingSink) locked(f func()) func(testing.TB) {
 	return func(testing.TB) {
 		d.mu.Lock()
 		defer d.mu.Unlock()
@@ -134,14 +134,14 @@ func (d *depot) locked(f func()) func(testing.TB) {
 }
 
 // stagingCase returns a case whose checks must run one at a time.
-func depotCase(defect string) adaptertest.SinkCase {
-	var d *depot
+func stagingCase(defect string) adaptertest.SinkCase {
+	var d *stagingSink
 	return adaptertest.SinkCase{
 		Adapter: sdk.Adapter{Name: "depot", Version: "1.0.0", Summary: "Stages in memory.",
 			Send: sdk.Sends(func(context.Context, struct{}, sdk.Env) (sdk.Sink, error) { return d, nil })},
 		Sizes: []int{0, 1000}, Timeout: 5 * time.Second,
 		New: func(testing.TB) adaptertest.SinkFixture {
-			d = &depot{defect: defect, staged: map[string][]byte{}, markers: map[string]bool{}}
+			d = &stagingSink{defect: defect, staged: map[string][]byte{}, markers: map[string]bool{}}
 			return adaptertest.SinkFixture{
 				Properties: map[string]any{},
 				Received: func(t testing.TB) (all []adaptertest.Received) {
@@ -180,7 +180,7 @@ func TestKitFindsBrokenStaging(t *testing.T) {
 	} {
 		t.Run(defect, func(t *testing.T) {
 			for _, defect := range []string{"", defect} {
-				checks := adaptertest.SinkChecks(depotCase(defect))
+				checks := adaptertest.SinkChecks(stagingCase(defect))
 				got := checks[slices.IndexFunc(checks, func(c adaptertest.Check) bool { return c.Name == name })].Try(t.Context())
 				if got.Skipped != "" || (len(got.Problems) > 0) != (defect != "") {
 					t.Errorf("check %q with defect %q: %+v", name, defect, got)

@@ -33,13 +33,13 @@ const logLines = 20
 func (c Check) Try(ctx context.Context) Outcome {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	t := &trial{name: c.Name, ctx: ctx}
-	t.aside(func() { c.run(t) })
+	t := &checkTB{name: c.Name, ctx: ctx}
+	t.runIsolated(func() { c.run(t) })
 	cancel()
 	for len(t.cleanups) > 0 { // last in, first out; a cleanup may register another
 		last := t.cleanups[len(t.cleanups)-1]
 		t.cleanups = t.cleanups[:len(t.cleanups)-1]
-		t.aside(last)
+		t.runIsolated(last)
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -57,7 +57,7 @@ func (c Check) Try(ctx context.Context) Outcome {
 }
 
 // checkTB implements testing.TB for a check run outside go test.
-type trial struct {
+type checkTB struct {
 	testing.TB // nil; checks and fixtures must use only the methods defined below
 
 	name string
@@ -71,7 +71,7 @@ type trial struct {
 }
 
 // runIsolated runs f in a separate goroutine, so that FailNow and SkipNow can exit it.
-func (t *trial) aside(f func()) {
+func (t *checkTB) runIsolated(f func()) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -85,16 +85,16 @@ func (t *trial) aside(f func()) {
 	<-done
 }
 
-func (t *trial) Name() string             { return t.name }
-func (t *trial) Helper()                  {}
-func (t *trial) Context() context.Context { return t.ctx }
+func (t *checkTB) Name() string             { return t.name }
+func (t *checkTB) Helper()                  {}
+func (t *checkTB) Context() context.Context { return t.ctx }
 
 // Output returns the writer for the adapter's log.
-func (t *trial) Output() io.Writer { return trialLog{t} }
+func (t *checkTB) Output() io.Writer { return checkLog{t} }
 
-type trialLog struct{ t *trial }
+type checkLog struct{ t *checkTB }
 
-func (l trialLog) Write(p []byte) (int, error) {
+func (l checkLog) Write(p []byte) (int, error) {
 	l.t.mu.Lock()
 	defer l.t.mu.Unlock()
 	if l.t.log.Len() > 1<<20 {
@@ -103,56 +103,56 @@ func (l trialLog) Write(p []byte) (int, error) {
 	return l.t.log.Write(p)
 }
 
-func (t *trial) Log(args ...any)                 { fmt.Fprintln(t.Output(), args...) }
-func (t *trial) Logf(format string, args ...any) { t.Log(fmt.Sprintf(format, args...)) }
+func (t *checkTB) Log(args ...any)                 { fmt.Fprintln(t.Output(), args...) }
+func (t *checkTB) Logf(format string, args ...any) { t.Log(fmt.Sprintf(format, args...)) }
 
-func (t *trial) Error(args ...any) {
+func (t *checkTB) Error(args ...any) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.problems = append(t.problems, strings.TrimSpace(fmt.Sprintln(args...)))
 }
-func (t *trial) Errorf(format string, args ...any) { t.Error(fmt.Sprintf(format, args...)) }
+func (t *checkTB) Errorf(format string, args ...any) { t.Error(fmt.Sprintf(format, args...)) }
 
-func (t *trial) Fatal(args ...any) {
+func (t *checkTB) Fatal(args ...any) {
 	t.Error(args...)
 	runtime.Goexit()
 }
-func (t *trial) Fatalf(format string, args ...any) { t.Fatal(fmt.Sprintf(format, args...)) }
+func (t *checkTB) Fatalf(format string, args ...any) { t.Fatal(fmt.Sprintf(format, args...)) }
 
-func (t *trial) Fail() { t.Error("the check failed") }
-func (t *trial) FailNow() {
+func (t *checkTB) Fail() { t.Error("the check failed") }
+func (t *checkTB) FailNow() {
 	t.Fail()
 	runtime.Goexit()
 }
 
-func (t *trial) Failed() bool {
+func (t *checkTB) Failed() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return len(t.problems) > 0
 }
 
-func (t *trial) Skip(args ...any) {
+func (t *checkTB) Skip(args ...any) {
 	t.mu.Lock()
 	t.skipped = strings.TrimSpace(fmt.Sprintln(args...))
 	t.mu.Unlock()
 	runtime.Goexit()
 }
-func (t *trial) Skipf(format string, args ...any) { t.Skip(fmt.Sprintf(format, args...)) }
-func (t *trial) SkipNow()                         { t.Skip("no reason given") }
+func (t *checkTB) Skipf(format string, args ...any) { t.Skip(fmt.Sprintf(format, args...)) }
+func (t *checkTB) SkipNow()                         { t.Skip("no reason given") }
 
-func (t *trial) Skipped() bool {
+func (t *checkTB) Skipped() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.skipped != ""
 }
 
-func (t *trial) Cleanup(f func()) {
+func (t *checkTB) Cleanup(f func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.cleanups = append(t.cleanups, f)
 }
 
-func (t *trial) TempDir() string {
+func (t *checkTB) TempDir() string {
 	dir, err := os.MkdirTemp("", "adaptertest")
 	if err != nil {
 		t.Fatalf("create temporary directory: %v", err)

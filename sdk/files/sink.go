@@ -79,10 +79,10 @@ type port struct {
 }
 
 var (
-	_ sdk.Prober      = (*sink)(nil)
-	_ sdk.Follower    = (*sink)(nil)
-	_ sdk.StagingSink = (*sink)(nil)
-	_ sdk.Examiner    = (*sink)(nil)
+	_ sdk.Prober        = (*sink)(nil)
+	_ sdk.StreamingSink = (*sink)(nil)
+	_ sdk.StagingSink   = (*sink)(nil)
+	_ sdk.Examiner      = (*sink)(nil)
 )
 
 // NewSink makes the port's sink. What it sends appears whole, under its final name, or not at
@@ -103,7 +103,7 @@ func (k *sink) on(server FileSystem) *sink { return &sink{k.port, server} }
 // Close implements [sdk.Sink].
 func (k *sink) Close() error { return k.server.Close() }
 
-// Follows implements [sdk.Follower]. What is appended cannot be taken back, and what is to be
+// Follows implements [sdk.StreamingSink]. What is appended cannot be taken back, and what is to be
 // resumed stays behind when the source breaks off.
 func (k *sink) Follows() bool { return k.Placement.IfExists != ExistsAppend && !k.Resume }
 

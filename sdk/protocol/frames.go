@@ -87,7 +87,7 @@ func partsHint(parts []*adapterpb.Part) (n int) {
 
 // maxYields is the number of times Collect yields to other goroutines before it closes a frame
 // that still has room.
-const turns = 2
+const maxYields = 2
 
 // Collect returns first, followed by as many queued messages as fit into one frame. Messages
 // arrive in bursts, from goroutines unblocked by a single reply or ledger entry, and a frame
@@ -102,7 +102,7 @@ func Collect[M proto.Message](first M, urgent bool, queues ...<-chan M) []M {
 				room = frame.Add(<-queue)
 			}
 		}
-		if !room || urgent || turn == turns {
+		if !room || urgent || turn == maxYields {
 			return frame.Messages
 		}
 		runtime.Gosched()

@@ -132,9 +132,9 @@ func (d *Dialer) DialContext(ctx context.Context, network, address string) (net.
 	if err != nil {
 		return nil, fmt.Errorf("connect to the proxy %s: %w", d.address, err)
 	}
-	if err := d.ask(ctx, conn, address); err != nil {
+	if err := d.handshake(ctx, conn, address); err != nil {
 		_ = conn.Close() // nothing was sent to the server
-		return nil, fmt.Errorf("connect to %s through the proxy %s: %w", address, d.address, d.withoutSecret(err))
+		return nil, fmt.Errorf("connect to %s through the proxy %s: %w", address, d.address, d.redact(err))
 	}
 	return conn, nil
 }
@@ -154,16 +154,16 @@ func tcp(ctx context.Context, network, address string) (net.Conn, error) {
 }
 
 // handshake asks the proxy to connect to address. It is aborted when ctx is done.
-func (d *Dialer) ask(ctx context.Context, conn net.Conn, address string) error {
+func (d *Dialer) handshake(ctx context.Context, conn net.Conn, address string) error {
 	if err := conn.SetDeadline(time.Now().Add(d.timeout)); err != nil {
 		return err
 	}
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
 	var err error
 	if d.kind == socks5 {
-		err = d.askSOCKS(ctx, conn, address)
+		err = d.handshakeSOCKS(ctx, conn, address)
 	} else {
-		err = d.askHTTP(conn, address)
+		err = d.handshakeHTTP(conn, address)
 	}
 	if !stop() {
 		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
@@ -178,7 +178,7 @@ func (d *Dialer) ask(ctx context.Context, conn net.Conn, address string) error {
 }
 
 // redact removes the password from an error, because some proxies echo rejected requests.
-func (d *Dialer) withoutSecret(err error) error {
+func (d *Dialer) redact(err error) error {
 	text := err.Error()
 	if secret := d.props.ProxyPassword.Reveal(); secret != "" && strings.Contains(text, secret) {
 		return errors.New(strings.ReplaceAll(text, secret, "***"))

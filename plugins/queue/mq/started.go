@@ -14,7 +14,7 @@ type Starter interface {
 	Start(m *Message, done func(error)) (started bool)
 }
 
-var _ sdk.Starter = (*Sink)(nil)
+var _ sdk.AsyncSink = (*Sink)(nil)
 
 // Start implements sdk.Starter.
 func (s *Sink) Start(_ context.Context, m *sdk.Message, done func(error)) (started bool) {

@@ -20,18 +20,18 @@ import (
 // tcpServer is an item store that serves one request per TCP connection: LIST, GET NAME, DEL
 // NAME, or PUT NAME SIZE followed by the content. A listing ends with a dot, and content is
 // preceded by its size.
-type shelf struct {
+type tcpServer struct {
 	mu    sync.Mutex
 	items map[string][]byte
 }
 
-func newShelf(t testing.TB) (*shelf, *adaptertest.Proxy) {
+func newTCPServer(t testing.TB) (*tcpServer, *adaptertest.Proxy) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &shelf{items: map[string][]byte{}}
+	s := &tcpServer{items: map[string][]byte{}}
 	var serving sync.WaitGroup
 	serving.Go(func() {
 		for {
@@ -49,7 +49,7 @@ func newShelf(t testing.TB) (*shelf, *adaptertest.Proxy) {
 	return s, adaptertest.NewProxy(t, l.Addr().String())
 }
 
-func (s *shelf) serve(in *bufio.Reader, out io.Writer) {
+func (s *tcpServer) serve(in *bufio.Reader, out io.Writer) {
 	line, err := in.ReadString('\n')
 	request := strings.Fields(line)
 	if err != nil || len(request) == 0 {
@@ -85,13 +85,13 @@ func (s *shelf) serve(in *bufio.Reader, out io.Writer) {
 	}
 }
 
-func (s *shelf) put(_ testing.TB, name string, content []byte) {
+func (s *tcpServer) put(_ testing.TB, name string, content []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.items[name] = content
 }
 
-var wired = sdk.Adapter{
+var tcpAdapter = sdk.Adapter{
 	Name: "shelf", Version: "1.0.0", Summary: "Items of a server, for tests.",
 	Receive: sdk.Polled(func(_ context.Context, p properties, _ sdk.Env) (sdk.PolledSource, error) { return client{p}, nil }, sdk.Exclusive()),
 	Send:    sdk.Sends(func(_ context.Context, p properties, _ sdk.Env) (sdk.Sink, error) { return client{p}, nil }),
@@ -100,7 +100,7 @@ var wired = sdk.Adapter{
 type client struct{ properties }
 
 // request sends one request with its content.
-func (c client) ask(ctx context.Context, content io.Reader, request string, args ...any) (net.Conn, *bufio.Reader, error) {
+func (c client) request(ctx context.Context, content io.Reader, request string, args ...any) (net.Conn, *bufio.Reader, error) {
 	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", c.Address)
 	if err != nil {
 		return nil, nil, sdk.Disconnected(err)
@@ -119,7 +119,7 @@ func (c client) ask(ctx context.Context, content io.Reader, request string, args
 }
 
 func (c client) List(ctx context.Context) ([]sdk.Item, error) {
-	conn, in, err := c.ask(ctx, bytes.NewReader(nil), "LIST")
+	conn, in, err := c.request(ctx, bytes.NewReader(nil), "LIST")
 	if err != nil {
 		return nil, err
 	}
@@ -139,7 +139,7 @@ func (c client) List(ctx context.Context) ([]sdk.Item, error) {
 }
 
 func (c client) Open(ctx context.Context, it sdk.Item) (*sdk.Content, error) {
-	conn, in, err := c.ask(ctx, bytes.NewReader(nil), "GET %s", it.Key)
+	conn, in, err := c.request(ctx, bytes.NewReader(nil), "GET %s", it.Key)
 	if err != nil {
 		return nil, err
 	}
@@ -150,7 +150,7 @@ func (c client) Open(ctx context.Context, it sdk.Item) (*sdk.Content, error) {
 	}
 	body := io.LimitReader(in, size)
 	if c.Broken != "short reads" {
-		body = &whole{in, size}
+		body = &exactReader{in, size}
 	}
 	return sdk.Body(struct {
 		io.Reader
@@ -159,12 +159,12 @@ func (c client) Open(ctx context.Context, it sdk.Item) (*sdk.Content, error) {
 }
 
 // exactReader fails if the content is truncated.
-type whole struct {
+type exactReader struct {
 	r    io.Reader
 	left int64
 }
 
-func (w *whole) Read(p []byte) (int, error) {
+func (w *exactReader) Read(p []byte) (int, error) {
 	if w.left == 0 {
 		return 0, io.EOF
 	}
@@ -183,7 +183,7 @@ func (c client) confirmed(conn net.Conn, in *bufio.Reader) error {
 }
 
 func (c client) Settle(ctx context.Context, it sdk.Item) error {
-	conn, in, err := c.ask(ctx, bytes.NewReader(nil), "DEL %s", it.Key)
+	conn, in, err := c.request(ctx, bytes.NewReader(nil), "DEL %s", it.Key)
 	if err != nil {
 		return err
 	}
@@ -196,7 +196,7 @@ func (c client) Send(ctx context.Context, m *sdk.Message) error {
 		return err
 	}
 	defer body.Close()
-	conn, in, err := c.ask(ctx, body, "PUT %s %d", m.ID, m.Body().Size)
+	conn, in, err := c.request(ctx, body, "PUT %s %d", m.ID, m.Body().Size)
 	if err == nil {
 		err = c.confirmed(conn, in)
 	}
@@ -208,11 +208,11 @@ func (c client) Send(ctx context.Context, m *sdk.Message) error {
 
 func (c client) Close() error { return nil }
 
-func wiredSource(broken string) adaptertest.SourceCase {
+func tcpSource(broken string) adaptertest.SourceCase {
 	return adaptertest.SourceCase{
-		Adapter: wired, Names: []string{},
+		Adapter: tcpAdapter, Names: []string{},
 		New: func(t testing.TB) adaptertest.SourceFixture {
-			s, proxy := newShelf(t)
+			s, proxy := newTCPServer(t)
 			return adaptertest.SourceFixture{
 				Properties: map[string]any{"address": proxy.Addr, "broken": broken}, Proxy: proxy, Put: s.put, Down: proxy.Down, Up: proxy.Up,
 				Remaining: func(testing.TB) (names []string) {
@@ -228,11 +228,11 @@ func wiredSource(broken string) adaptertest.SourceCase {
 	}
 }
 
-func wiredSink(broken string) adaptertest.SinkCase {
+func tcpSink(broken string) adaptertest.SinkCase {
 	return adaptertest.SinkCase{
-		Adapter: wired, Deduplicates: broken == "",
+		Adapter: tcpAdapter, Deduplicates: broken == "",
 		New: func(t testing.TB) adaptertest.SinkFixture {
-			s, proxy := newShelf(t)
+			s, proxy := newTCPServer(t)
 			return adaptertest.SinkFixture{
 				Properties: map[string]any{"address": proxy.Addr, "broken": broken}, Proxy: proxy, Down: proxy.Down, Up: proxy.Up,
 				Received: func(testing.TB) (all []adaptertest.Received) {
@@ -248,6 +248,6 @@ func wiredSink(broken string) adaptertest.SinkCase {
 	}
 }
 
-func TestSourceOverTCP(t *testing.T) { adaptertest.Source(t, wiredSource("")) }
+func TestSourceOverTCP(t *testing.T) { adaptertest.Source(t, tcpSource("")) }
 
-func TestSinkOverTCP(t *testing.T) { adaptertest.Sink(t, wiredSink("")) }
+func TestSinkOverTCP(t *testing.T) { adaptertest.Sink(t, tcpSink("")) }

@@ -72,13 +72,13 @@ func (o *omissions) next(location string, left []Omission, now time.Time) *adapt
 			if len(groups) == maxOmittedGroups {
 				continue
 			}
-			g = &adapterpb.LeftOut_Group{Reason: clean(x.Reason), SinceMs: since[x.Name].UnixMilli(), Unwanted: x.Unwanted}
+			g = &adapterpb.LeftOut_Group{Reason: sanitize(x.Reason), SinceMs: since[x.Name].UnixMilli(), Unwanted: x.Unwanted}
 			groups[x.Reason] = g
 			m.Groups = append(m.Groups, g)
 		}
 		g.Count++
 		if len(g.Names) < maxOmittedNames {
-			g.Names = append(g.Names, clean(x.Name))
+			g.Names = append(g.Names, sanitize(x.Name))
 		}
 	}
 	o.since = since
@@ -110,7 +110,7 @@ func (l *polled) reportOmissions(held []Item) {
 		})
 	}
 	if m := l.omissions.next(l.name, left, time.Now()); m != nil {
-		l.say(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_LeftOut{LeftOut: m}})
+		l.emit(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_LeftOut{LeftOut: m}})
 	}
 }
 

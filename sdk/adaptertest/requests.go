@@ -132,9 +132,9 @@ func (h *Handler) ask(verb, location, key string, m *adapterpb.ToAdapter, more .
 	h.waiting[id] = true
 	delete(h.answers, id)
 	h.mu.Unlock()
-	h.tell(m)
+	h.send(m)
 	for _, m := range more {
-		h.tell(m)
+		h.send(m)
 	}
 	h.wait(fmt.Sprintf("the reply to %s %s %s", verb, location, key), func() bool { return h.answers[id] != nil })
 	h.mu.Lock()
@@ -147,7 +147,7 @@ func (h *Handler) ask(verb, location, key string, m *adapterpb.ToAdapter, more .
 
 // Poll requests a listing from a polled location without waiting for it.
 func (h *Handler) Poll(location string) {
-	h.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Poll{Poll: &adapterpb.Poll{Location: location}}})
+	h.send(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Poll{Poll: &adapterpb.Poll{Location: location}}})
 }
 
 // List polls a polled location and waits for a complete listing that began after the call.
@@ -188,7 +188,7 @@ func (h *Handler) WaitItems(location string, n int) []Item {
 
 // Pause pauses or resumes a location without waiting for the result.
 func (h *Handler) Pause(location string, paused bool) {
-	h.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Pause{Pause: &adapterpb.Pause{Location: location, Paused: paused}}})
+	h.send(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Pause{Pause: &adapterpb.Pause{Location: location, Paused: paused}}})
 }
 
 // WaitStopped waits until the location reports the stopped state, as it does when paused.

@@ -12,7 +12,7 @@ import (
 )
 
 // markMultipart adds the `several` tags of t to its schema; see [Properties].
-func markSeveral(s *jsonschema.Schema, t reflect.Type) error {
+func markMultipart(s *jsonschema.Schema, t reflect.Type) error {
 	for _, f := range reflect.VisibleFields(t) {
 		values := f.Tag.Get("several")
 		if values == "" {

@@ -60,7 +60,7 @@ func TestLargeItemReportsProgress(t *testing.T) {
 				}
 				r := newSide(t, f.adapter(), 1, "in")
 				r.lease(time.Hour)
-				r.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Take{Take: &adapterpb.Take{
+				r.push(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Take{Take: &adapterpb.Take{
 					Location: "in", Key: "a", SpoolDir: t.TempDir(), InlineMax: 1024}}})
 				time.Sleep(5 * time.Minute)
 				synctest.Wait()
@@ -84,9 +84,9 @@ func TestLargeItemReportsProgress(t *testing.T) {
 }
 
 // fakeStreamingSink is a fakeSink that accepts streamed content.
-type follower struct{ fakeSink }
+type fakeStreamingSink struct{ fakeSink }
 
-func (follower) Follows() bool { return true }
+func (fakeStreamingSink) Follows() bool { return true }
 
 func TestStreamingSinkReadsGrowingContent(t *testing.T) {
 	grown := func(available int) *adapterpb.Growth { return &adapterpb.Growth{Available: int64(available)} }
@@ -148,17 +148,17 @@ func TestStreamingSinkReadsGrowingContent(t *testing.T) {
 				if err := os.WriteFile(path, []byte("0123456789"), 0o600); err != nil {
 					t.Fatal(err)
 				}
-				sink := &follower{fakeSink{send: c.send}}
+				sink := &fakeStreamingSink{fakeSink{send: c.send}}
 				r := newSide(t, Adapter{Send: Sends(func(context.Context, struct{}, Env) (Sink, error) { return sink, nil })}, 1, "out")
 				if got := all(r, (*adapterpb.FromAdapter).GetReady)[0].GetFollowers(); len(got) != 1 || got[0] != "out" {
 					t.Errorf("followers %v, want out", got)
 				}
 				r.lease(time.Hour)
-				r.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Send{Send: &adapterpb.Send{Call: 1, Port: "out",
+				r.push(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Send{Send: &adapterpb.Send{Call: 1, Port: "out",
 					Message: &adapterpb.Message{Id: "m", Parts: []*adapterpb.Part{{Size: 10, Growing: true, Content: &adapterpb.Part_Spooled{Spooled: path}}}}}}})
 				for _, g := range c.growths {
 					g.Call = 1
-					r.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Growth{Growth: g}})
+					r.push(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Growth{Growth: g}})
 					synctest.Wait()
 				}
 				time.Sleep(3 * time.Minute)

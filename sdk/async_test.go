@@ -12,21 +12,21 @@ import (
 )
 
 // asyncDeliveryOf returns a delivery for StartDelivery that uses acknowledge.
-func startedKey(key string, acknowledge func(done func(error)) bool) Delivery {
+func asyncDeliveryOf(key string, acknowledge func(done func(error)) bool) Delivery {
 	d := deliveryOf(key)
 	body := InlinePart("", "", []byte("content"))
 	d.Item.Size, d.Body, d.Acknowledge = body.Size, &body, acknowledge
 	return d
 }
 
-func atOnce(done func(error)) bool { done(nil); return true }
+func ackImmediately(done func(error)) bool { done(nil); return true }
 
 // starting returns a source that calls StartDelivery for each key, then waits for ctx to be
 // done. It sends results to outcomes and appends the keys that were not started to refused.
 func starting(outcomes chan<- delivered, refused *[]string, acknowledge func(func(error)) bool, keys ...string) *fakePushed {
 	return &fakePushed{run: func(ctx context.Context, deliver Deliver) error {
 		for _, key := range keys {
-			d := startedKey(key, acknowledge)
+			d := asyncDeliveryOf(key, acknowledge)
 			if !StartDelivery(ctx, d, func(v Verdict, err error) { outcomes <- delivered{key, v, err} }) {
 				*refused = append(*refused, key)
 			}
@@ -36,7 +36,7 @@ func starting(outcomes chan<- delivered, refused *[]string, acknowledge func(fun
 	}}
 }
 
-func newStartedSide(t *testing.T, f *fakePushed, inFlight int32, change ...func(*adapterpb.Endpoint)) *runtimeSide {
+func newAsyncSide(t *testing.T, f *fakePushed, inFlight int32, change ...func(*adapterpb.Endpoint)) *runtimeSide {
 	e := &adapterpb.Endpoint{MaxInFlight: inFlight, OfferInlineMax: 1 << 10}
 	for _, c := range change {
 		c(e)
@@ -51,7 +51,7 @@ func TestAsyncDeliveryEndsWithAcknowledgment(t *testing.T) {
 		var refused []string
 		var acknowledged func(error)
 		outcomes := make(chan delivered, 10)
-		r := newStartedSide(t, starting(outcomes, &refused, func(done func(error)) bool { acknowledged = done; return true }, "a", "b", "c"), 2)
+		r := newAsyncSide(t, starting(outcomes, &refused, func(done func(error)) bool { acknowledged = done; return true }, "a", "b", "c"), 2)
 		offers := all(r, (*adapterpb.FromAdapter).GetOffer)
 		if len(offers) != 2 || inlineOf(offers[0].GetContent()) != "content" || !slices.Equal(refused, []string{"c"}) {
 			t.Fatalf("offers %v, not started %v; want max_in_flight offers with their content", offers, refused)
@@ -87,7 +87,7 @@ func TestStartDeliveryFallsBack(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var refused []string
-				r := newStartedSide(t, starting(nil, &refused, atOnce, "a"), 2, c)
+				r := newAsyncSide(t, starting(nil, &refused, ackImmediately, "a"), 2, c)
 				if len(refused) != 1 || len(all(r, (*adapterpb.FromAdapter).GetOffer)) != 0 {
 					t.Errorf("not started: %v", refused)
 				}
@@ -105,7 +105,7 @@ func TestAsyncDeliveryFallsBackToSettle(t *testing.T) {
 			var settled []Verdict
 			var reason string
 			f := &fakePushed{run: func(ctx context.Context, _ Deliver) error {
-				d := startedKey("a", func(func(error)) bool { return false })
+				d := asyncDeliveryOf("a", func(func(error)) bool { return false })
 				d.Settle = func(ctx context.Context, v Verdict) error {
 					settled, reason = append(settled, v), Reason(ctx)
 					return nil
@@ -114,8 +114,8 @@ func TestAsyncDeliveryFallsBackToSettle(t *testing.T) {
 				<-ctx.Done()
 				return ctx.Err()
 			}}
-			r := newStartedSide(t, f, 1)
-			r.tell(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Settle{Settle: &adapterpb.Settle{
+			r := newAsyncSide(t, f, 1)
+			r.push(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Settle{Settle: &adapterpb.Settle{
 				Location: "in", Key: "a", Verdict: adapterpb.Verdict(verdict), Reason: "why",
 			}}})
 			synctest.Wait()
@@ -131,7 +131,7 @@ func TestAsyncDeliveriesEndWithSession(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var refused []string
 		outcomes := make(chan delivered, 2)
-		r := newStartedSide(t, starting(outcomes, &refused, func(func(error)) bool { return true }, "settling", "offered"), 2)
+		r := newAsyncSide(t, starting(outcomes, &refused, func(func(error)) bool { return true }, "settling", "offered"), 2)
 		r.settle("settling") // the broker never replies
 		began := time.Now()
 		r.end()
@@ -147,7 +147,7 @@ func TestAsyncDeliveriesEndWithSession(t *testing.T) {
 }
 
 // fakeAsyncSink is an AsyncSink whose sends the test completes manually.
-type startingSink struct {
+type fakeAsyncSink struct {
 	fakeSink
 	mu     sync.Mutex
 	open   map[string]func(error)
@@ -155,7 +155,7 @@ type startingSink struct {
 	panics bool
 }
 
-func (s *startingSink) Start(_ context.Context, m *Message, done func(error)) bool {
+func (s *fakeAsyncSink) Start(_ context.Context, m *Message, done func(error)) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.panics {
@@ -168,21 +168,21 @@ func (s *startingSink) Start(_ context.Context, m *Message, done func(error)) bo
 	return true
 }
 
-func (s *startingSink) finish(id string, err error) {
+func (s *fakeAsyncSink) finish(id string, err error) {
 	s.mu.Lock()
 	done := s.open[id]
 	s.mu.Unlock()
 	done(err)
 }
 
-func (s *startingSink) adapter() Adapter {
+func (s *fakeAsyncSink) adapter() Adapter {
 	return Adapter{Send: Sends(func(context.Context, struct{}, Env) (Sink, error) { return s, nil })}
 }
 
 func TestAsyncSendsReplyToEachCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		sent := make(chan string, 10)
-		sink := &startingSink{open: map[string]func(error){}}
+		sink := &fakeAsyncSink{open: map[string]func(error){}}
 		sink.send = func(_ context.Context, m *Message) error { sent <- m.ID; return nil }
 		r := newSide(t, sink.adapter(), 2, "out")
 		r.lease(time.Hour)

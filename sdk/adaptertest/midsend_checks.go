@@ -39,7 +39,7 @@ func (c *sinkCheck) sendHalf(h *Handler, m Message) *slowSend {
 	s := &slowSend{h: h, file: file, call: n, answer: make(chan error, 1)}
 	id := "send\x00\x00" + fmt.Sprint(n)
 	h.change(func() { h.waiting[id] = true })
-	h.tell(sendMessage(n, out))
+	h.send(sendMessage(n, out))
 	answered := make(chan struct{})
 	go func() { // bounded by the handler's timeout
 		defer close(answered)
@@ -62,11 +62,11 @@ func (c *sinkCheck) sendHalf(h *Handler, m Message) *slowSend {
 var errNoAnswer = errors.New("timed out waiting for the adapter's reply")
 
 // finish supplies the rest of the content and returns the result of the send.
-func (s *slowSend) whole() error {
+func (s *slowSend) finish() error {
 	select {
 	case err := <-s.answer:
 		return err
-	case s.file.onCh <- struct{}{}:
+	case s.file.resumeCh <- struct{}{}:
 		return <-s.answer // bounded by the handler's timeout
 	}
 }
@@ -92,7 +92,7 @@ func (c *sinkCheck) showsNothingPartial() {
 			}
 		}
 	}
-	if err := s.whole(); err != nil {
+	if err := s.finish(); err != nil {
 		c.t.Skipf("the adapter does not read content from a pipe: %v", err)
 	}
 	c.arrived(m)
@@ -100,7 +100,7 @@ func (c *sinkCheck) showsNothingPartial() {
 
 // stopsHalfway expires the lease in the middle of a send, as happens to a process that was
 // frozen. The send must not complete.
-func (c *sinkCheck) stopsHalfWay() {
+func (c *sinkCheck) stopsHalfway() {
 	h := c.start()
 	s := c.sendHalf(h, c.newMessage(slowSize))
 	if s == nil {
@@ -110,7 +110,7 @@ func (c *sinkCheck) stopsHalfWay() {
 	if code := h.WaitExit(); code != protocol.ExitLeaseEnded {
 		c.t.Errorf("exit status after the lease expired is %d, want %d", code, protocol.ExitLeaseEnded)
 	}
-	go func() { _ = s.whole() }() // bounded by the handler's timeout
+	go func() { _ = s.finish() }() // bounded by the handler's timeout
 	h.Kill()
 	c.arrived()
 }
@@ -133,7 +133,7 @@ func (c *sinkCheck) survivesKills() {
 				c.t.Skip("not applicable: the adapter does not read content from a pipe")
 			}
 			if step == "at the end of the content" {
-				s.file.onCh <- struct{}{}
+				s.file.resumeCh <- struct{}{}
 			}
 		}
 		h.Kill()
@@ -146,7 +146,7 @@ func (c *sinkCheck) survivesKills() {
 }
 
 // distinguishesSameName verifies that a probe does not confuse two messages with the same name.
-func (c *sinkCheck) tellsNamesakesApart() {
+func (c *sinkCheck) distinguishesSameName() {
 	if !c.Probes || c.f.SameName == nil {
 		c.t.Skip("not applicable: the case cannot give messages the same name, or does not set Probes")
 	}

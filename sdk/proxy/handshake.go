@@ -19,12 +19,12 @@ const headerMax = 64 << 10
 
 // handshakeSOCKS performs the SOCKS5 handshake on conn. It discards the connection that the
 // library returns, because that wrapper hides CloseWrite.
-func (d *Dialer) askSOCKS(ctx context.Context, conn net.Conn, address string) error {
+func (d *Dialer) handshakeSOCKS(ctx context.Context, conn net.Conn, address string) error {
 	var login *proxy.Auth
 	if d.props.ProxyUser != "" {
 		login = &proxy.Auth{User: d.props.ProxyUser, Password: d.props.ProxyPassword.Reveal()}
 	}
-	dialer, err := proxy.SOCKS5("tcp", d.address, login, made{conn})
+	dialer, err := proxy.SOCKS5("tcp", d.address, login, existingConn{conn})
 	if err != nil {
 		return err
 	}
@@ -51,13 +51,15 @@ func socksHint(err error) string {
 }
 
 // existingConn is a dialer that returns an established connection.
-type made struct{ conn net.Conn }
+type existingConn struct{ conn net.Conn }
 
-func (m made) Dial(string, string) (net.Conn, error) { return m.conn, nil }
+func (m existingConn) Dial(string, string) (net.Conn, error) { return m.conn, nil }
 
-func (m made) DialContext(context.Context, string, string) (net.Conn, error) { return m.conn, nil }
+func (m existingConn) DialContext(context.Context, string, string) (net.Conn, error) {
+	return m.conn, nil
+}
 
-func (d *Dialer) askHTTP(conn net.Conn, address string) error {
+func (d *Dialer) handshakeHTTP(conn net.Conn, address string) error {
 	request := &http.Request{Method: http.MethodConnect, URL: &url.URL{Opaque: address}, Host: address, Header: http.Header{}}
 	request.Header.Set("User-Agent", "Fairlead")
 	if d.props.ProxyUser != "" {
@@ -69,7 +71,7 @@ func (d *Dialer) askHTTP(conn net.Conn, address string) error {
 	}
 	// Read one byte at a time, because anything after the header comes from the server and must
 	// stay on the connection. A CONNECT response has no body to close.
-	answer := bufio.NewReader(bytewise{io.LimitReader(conn, headerMax)})
+	answer := bufio.NewReader(oneByteReader{io.LimitReader(conn, headerMax)})
 	response, err := http.ReadResponse(answer, request) //nolint:bodyclose // it would be the tunnel
 	if err != nil {
 		return fmt.Errorf("read the CONNECT response: %w", err)
@@ -87,7 +89,7 @@ func (d *Dialer) askHTTP(conn net.Conn, address string) error {
 }
 
 // oneByteReader reads one byte at a time.
-type bytewise struct{ io.Reader }
+type oneByteReader struct{ io.Reader }
 
 // Read implements io.Reader.
-func (b bytewise) Read(p []byte) (int, error) { return b.Reader.Read(p[:min(1, len(p))]) }
+func (b oneByteReader) Read(p []byte) (int, error) { return b.Reader.Read(p[:min(1, len(p))]) }

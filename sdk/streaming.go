@@ -24,13 +24,13 @@ func (e *endpoint) readingOf(c *adapterpb.Content, path string, size, available 
 }
 
 // growthTable tracks the growing content of in-flight sends by call number.
-type growths struct {
+type growthTable struct {
 	mu     sync.Mutex
 	byCall map[uint64]*growth
 }
 
 // begin registers the growing content of a send. It returns nil if the content is complete.
-func (a *growths) begin(m *adapterpb.Send) *growth {
+func (a *growthTable) begin(m *adapterpb.Send) *growth {
 	for _, p := range m.GetMessage().GetParts() {
 		if !p.GetGrowing() {
 			continue
@@ -47,13 +47,13 @@ func (a *growths) begin(m *adapterpb.Send) *growth {
 	return nil
 }
 
-func (a *growths) end(m *adapterpb.Send) {
+func (a *growthTable) end(m *adapterpb.Send) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	delete(a.byCall, m.GetCall())
 }
 
-func (a *growths) note(m *adapterpb.Growth) {
+func (a *growthTable) note(m *adapterpb.Growth) {
 	a.mu.Lock()
 	g := a.byCall[m.GetCall()]
 	a.mu.Unlock()
@@ -116,7 +116,7 @@ func (g *growth) outcome(err error) error {
 	}
 }
 
-var errStalled = fmt.Errorf("no content received for %s", stallLimit)
+var errStalled = fmt.Errorf("no content received for %s", stallTimeout)
 
 // growingReader reads a file that is still being written.
 type growingReader struct {
@@ -131,7 +131,7 @@ var errShortSpool = errors.New("the spool file is shorter than reported")
 // of the content.
 func (r *growingReader) await() (left int64, err error) {
 	g := r.part.growth
-	ctx, cancel := context.WithTimeoutCause(context.Background(), stallLimit, errStalled)
+	ctx, cancel := context.WithTimeoutCause(context.Background(), stallTimeout, errStalled)
 	defer cancel()
 	now, err := g.Await(ctx, r.read)
 	if err = cmp.Or(err, now.Broken); err != nil {

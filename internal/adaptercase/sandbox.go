@@ -20,13 +20,13 @@ import (
 const (
 	// Timeouts for each case command, for the server to become ready, and for the server to stop
 	// before it is killed.
-	commandWithin = 30 * time.Second
-	readyWithin   = 30 * time.Second
-	stopWithin    = 5 * time.Second
+	commandTimeout = 30 * time.Second
+	readyTimeout   = 30 * time.Second
+	stopTimeout    = 5 * time.Second
 )
 
 // sandbox is the environment of one check.
-type place struct {
+type sandbox struct {
 	t      testing.TB
 	c      *Case
 	dir    string // DIR
@@ -39,10 +39,10 @@ type place struct {
 }
 
 // newSandbox creates the directories, including folder, and starts the server.
-func (c *Case) newPlace(t testing.TB, folder string) *place {
+func (c *Case) newSandbox(t testing.TB, folder string) *sandbox {
 	t.Helper()
 	root := t.TempDir()
-	p := &place{t: t, c: c, dir: filepath.Join(root, "place"), staged: filepath.Join(root, "staged")}
+	p := &sandbox{t: t, c: c, dir: filepath.Join(root, "place"), staged: filepath.Join(root, "staged")}
 	for _, dir := range []string{p.dir, p.staged, filepath.Join(p.dir, folder)} {
 		if err := os.MkdirAll(dir, 0o755); err != nil {
 			t.Fatal(err)
@@ -65,7 +65,7 @@ func (c *Case) newPlace(t testing.TB, folder string) *place {
 }
 
 // endpoint returns the properties with ${DIR} and ${PORT} expanded.
-func (p *place) endpoint(v any) any {
+func (p *sandbox) endpoint(v any) any {
 	switch v := v.(type) {
 	case string:
 		port := p.port
@@ -90,7 +90,7 @@ func (p *place) endpoint(v any) any {
 }
 
 // command builds a shell command with DIR, PORT and more in its environment.
-func (p *place) command(ctx context.Context, text string, more ...string) *exec.Cmd {
+func (p *sandbox) command(ctx context.Context, text string, more ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "sh", "-c", text)
 	cmd.Dir = p.dir
 	cmd.Env = append(append(os.Environ(), "DIR="+p.dir, fmt.Sprintf("PORT=%d", p.port)), more...)
@@ -100,7 +100,7 @@ func (p *place) command(ctx context.Context, text string, more ...string) *exec.
 }
 
 // run runs a command and returns its output. It fails the check on error.
-func (p *place) run(text string, more ...string) []byte {
+func (p *sandbox) run(text string, more ...string) []byte {
 	p.t.Helper()
 	out, err := p.try(text, more...)
 	if err != nil {
@@ -109,8 +109,8 @@ func (p *place) run(text string, more ...string) []byte {
 	return out
 }
 
-func (p *place) try(text string, more ...string) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), commandWithin)
+func (p *sandbox) try(text string, more ...string) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), commandTimeout)
 	defer cancel()
 	cmd := p.command(ctx, text, more...)
 	var stderr bytes.Buffer
@@ -123,7 +123,7 @@ func (p *place) try(text string, more ...string) ([]byte, error) {
 }
 
 // startServer returns when the server is ready.
-func (p *place) startServer() {
+func (p *sandbox) startServer() {
 	p.t.Helper()
 	cmd := p.command(context.Background(), p.c.Server)
 	var out bytes.Buffer // written until the process has been waited for
@@ -144,7 +144,7 @@ func (p *place) startServer() {
 		default:
 		}
 		_ = endGroup(cmd.Process)
-		t := time.NewTimer(stopWithin)
+		t := time.NewTimer(stopTimeout)
 		defer t.Stop()
 		select {
 		case <-ended:
@@ -155,14 +155,14 @@ func (p *place) startServer() {
 	}
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
-	for end := time.Now().Add(readyWithin); !p.ready(); {
+	for end := time.Now().Add(readyTimeout); !p.ready(); {
 		select {
 		case <-ended:
 			p.t.Fatalf("the case's server exited before it was ready: %v: %s", err, bytes.TrimSpace(out.Bytes()))
 		case <-tick.C:
 		}
 		if time.Now().After(end) {
-			p.t.Fatalf("the case's server did not become ready within %s", readyWithin)
+			p.t.Fatalf("the case's server did not become ready within %s", readyTimeout)
 		}
 	}
 }
@@ -172,7 +172,7 @@ func (c *Case) listens() bool { return strings.Contains(c.Server, "PORT") }
 
 func address(port int) string { return fmt.Sprintf("127.0.0.1:%d", port) }
 
-func (p *place) ready() bool {
+func (p *sandbox) ready() bool {
 	if p.c.listens() {
 		conn, err := net.Dial("tcp", address(p.port))
 		if err != nil {
@@ -187,7 +187,7 @@ func (p *place) ready() bool {
 	return err == nil
 }
 
-func (p *place) stopServer() {
+func (p *sandbox) stopServer() {
 	if p.stop != nil {
 		p.stop()
 		p.stop = nil
@@ -195,7 +195,7 @@ func (p *place) stopServer() {
 }
 
 // outage returns the functions that take the external system down and bring it back up.
-func (p *place) reach(folder, down, up string) (func(testing.TB), func(testing.TB)) {
+func (p *sandbox) outage(folder, down, up string) (func(testing.TB), func(testing.TB)) {
 	switch {
 	case down != "":
 		return func(testing.TB) { p.run(down) }, func(testing.TB) { p.run(up) }

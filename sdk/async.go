@@ -13,7 +13,7 @@ import (
 // Anything unusual falls back to the regular path with a goroutine.
 
 // AsyncSink is a Sink that can have many sends in flight without a goroutine for each.
-type Starter interface {
+type AsyncSink interface {
 	Sink
 	// Start begins sending a message whose content is in memory. It must call done exactly once,
 	// from any goroutine, with the result that Send would return, and must enforce its own
@@ -24,7 +24,7 @@ type Starter interface {
 
 // start sends a message without a goroutine, if the sink supports that and nothing would block.
 func (p *port) start(m *adapterpb.Send) (started bool) {
-	if p.starter == nil || m.GetStage() || p.s.accepting.Err() != nil || !isInMemory(m.GetMessage()) || !p.slots.TryAcquire(1) {
+	if p.async == nil || m.GetStage() || p.s.accepting.Err() != nil || !isInMemory(m.GetMessage()) || !p.slots.TryAcquire(1) {
 		return false
 	}
 	msg, err := sdkMessage(m.GetMessage(), nil)
@@ -38,12 +38,12 @@ func (p *port) start(m *adapterpb.Send) (started bool) {
 		if !over.Swap(true) {
 			p.slots.Release(1)
 			p.reportResult(err)
-			p.s.tell(sentMessage(m.GetCall(), msg, "", err))
+			p.s.emitAsync(sentMessage(m.GetCall(), msg, "", err))
 			p.s.end()
 		}
 	}
 	err = p.guard("send", func() error {
-		started = p.starter.Start(p.s.ctx, msg, done)
+		started = p.async.Start(p.s.ctx, msg, done)
 		return nil
 	})
 	switch {
@@ -67,7 +67,7 @@ func isInMemory(m *adapterpb.Message) bool {
 }
 
 // emitAsync queues a message for the runtime without blocking.
-func (s *scope) tell(m *adapterpb.FromAdapter) {
+func (s *scope) emitAsync(m *adapterpb.FromAdapter) {
 	if !s.out.tryPut(m) {
 		s.op(func() { _ = s.out.put(s.root.ctx, m) })
 	}
@@ -101,11 +101,11 @@ func (r *pushRun) start(item Delivery, done func(Verdict, error)) (started bool)
 		return false
 	}
 	key := wireKey(item.Item.Key)
-	d := &delivery{item: item, started: &startedDelivery{run: r, done: done}}
+	d := &delivery{item: item, async: &asyncDelivery{run: r, done: done}}
 	if l.s.lease.check() == nil && l.hold(key, d) == nil {
 		if l.s.out.tryPut(l.offerOf(key, item)) {
 			if l.s.ctx.Err() != nil { // finishAllAsync may already have run
-				l.endStarted(key, d, 0, context.Cause(l.s.ctx), false)
+				l.finishAsync(key, d, 0, context.Cause(l.s.ctx), false)
 			}
 			return true
 		}
@@ -130,7 +130,7 @@ func (l *pushed) offerOf(key string, item Delivery) *adapterpb.FromAdapter {
 }
 
 // asyncDelivery is the state of a delivery begun by StartDelivery.
-type startedDelivery struct {
+type asyncDelivery struct {
 	run      *pushRun
 	done     func(Verdict, error)
 	settling bool // the verdict has arrived; guarded by the location's lock
@@ -142,13 +142,13 @@ type startedDelivery struct {
 var errReadOnce = Disconnected(errors.New("the item can be read only once per offer; settle it with RETRY for redelivery"))
 
 // settleAsync applies a verdict to an async delivery. The caller must have begun an operation.
-func (l *pushed) settleStarted(key string, d *delivery, v decision) {
+func (l *pushed) settleAsync(key string, d *delivery, v decision) {
 	settledWith := func(err error) {
 		if err != nil {
-			l.endStarted(key, d, 0, err, true)
+			l.finishAsync(key, d, 0, err, true)
 			return
 		}
-		l.endStarted(key, d, v.verdict, nil, true)
+		l.finishAsync(key, d, v.verdict, nil, true)
 	}
 	if v.verdict == Delivered && l.s.lease.check() == nil {
 		started := false
@@ -171,12 +171,12 @@ func (l *pushed) settleStarted(key string, d *delivery, v decision) {
 
 // finishAsync completes an async delivery exactly once. If answer is set, the runtime is waiting
 // for Settled.
-func (l *pushed) endStarted(key string, d *delivery, v Verdict, err error, answer bool) {
-	first := !d.started.over.Swap(true)
+func (l *pushed) finishAsync(key string, d *delivery, v Verdict, err error, answer bool) {
+	first := !d.async.over.Swap(true)
 	// Drop the delivery before replying, because the same key may be offered again immediately.
 	l.drop(key, d)
-	if answer && !d.started.answered.Swap(true) { // even after finishAllAsync, because Close waits for the operation
-		l.s.tell(settled(l.name, key, err))
+	if answer && !d.async.answered.Swap(true) { // even after finishAllAsync, because Close waits for the operation
+		l.s.emitAsync(settled(l.name, key, err))
 		l.s.end()
 	}
 	if !first {
@@ -184,23 +184,23 @@ func (l *pushed) endStarted(key string, d *delivery, v Verdict, err error, answe
 	}
 	l.slots.Release(1)
 	if err == nil {
-		d.started.run.noteSuccess()
+		d.async.run.noteSuccess()
 	}
-	d.started.done(v, err)
-	d.started.run.end()
+	d.async.done(v, err)
+	d.async.run.end()
 }
 
 // finishAllAsync completes all async deliveries when the session ends.
-func (l *pushed) endAllStarted() {
+func (l *pushed) finishAllAsync() {
 	l.mu.Lock()
 	open := map[string]*delivery{}
 	for key, d := range l.held {
-		if d.started != nil {
+		if d.async != nil {
 			open[key] = d
 		}
 	}
 	l.mu.Unlock()
 	for key, d := range open {
-		l.endStarted(key, d, 0, context.Cause(l.s.ctx), false)
+		l.finishAsync(key, d, 0, context.Cause(l.s.ctx), false)
 	}
 }

@@ -130,7 +130,7 @@ func (c *sourceCheck) recalls() {
 		}
 		return
 	}
-	if err := c.judge(h, key, sdk.Suspended); err != nil {
+	if err := c.applyVerdict(h, key, sdk.Suspended); err != nil {
 		c.t.Fatalf("settle %s as suspended: %v", name, err)
 	}
 	delete(items, name)
@@ -164,14 +164,14 @@ func (c *sourceCheck) recallOne(h *Handler, name, key string, v sdk.Verdict) {
 		c.t.Errorf("recalling %s returned %s instead", name, got)
 	}
 	c.checkItem(it, content, name)
-	if err := c.judge(h, key, v); err != nil {
+	if err := c.applyVerdict(h, key, v); err != nil {
 		c.t.Fatalf("settle %s after its recall: %v", name, err)
 	}
 }
 
 // applyVerdict settles an item. The runtime settles polled items only as delivered, so other
 // verdicts are not sent to an external process. The Go SDK accepts them.
-func (c *sourceCheck) judge(h *Handler, key string, v sdk.Verdict) error {
+func (c *sourceCheck) applyVerdict(h *Handler, key string, v sdk.Verdict) error {
 	c.t.Helper()
 	if h.process != nil && v != sdk.Delivered && h.polls(location) {
 		return nil

@@ -14,19 +14,19 @@ import (
 )
 
 // fakeOmitter is a source that skips entries.
-type sifting struct {
+type fakeOmitter struct {
 	*fake
 	mu   sync.Mutex
 	left []Omission
 }
 
-func (s *sifting) leave(left ...Omission) {
+func (s *fakeOmitter) leave(left ...Omission) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.left = left
 }
 
-func (s *sifting) Omitted() iter.Seq[Omission] {
+func (s *fakeOmitter) Omitted() iter.Seq[Omission] {
 	return func(yield func(Omission) bool) {
 		s.mu.Lock()
 		left := s.left
@@ -75,7 +75,7 @@ func TestNeverStableFileIsReported(t *testing.T) {
 
 func TestOmissionsAreReportedOnlyOnChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := &sifting{fake: listing("a")}
+		f := &fakeOmitter{fake: listing("a")}
 		a := Adapter{Receive: Polled(func(context.Context, struct{}, Env) (PolledSource, error) { return f, nil })}
 		r := newSide(t, a, 1, "in")
 		first := Omission{Name: "x.part", Reason: "unfinished"}
