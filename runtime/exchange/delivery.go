@@ -29,7 +29,7 @@ type delivery struct {
 	copy   keptCopy
 	sends  fanOut
 	halt   halt
-	done   chan struct{} // closed when run has returned
+	done   chan struct{} // closed once the delivery is no longer in flight
 
 	// m is the message once its content has been read, or while stream brings it.
 	m      *Message
@@ -64,7 +64,6 @@ func (d *delivery) run(ctx context.Context, a action) {
 	defer func() {
 		d.copy.saveIfOnly(ctx)
 		d.reader.room.free()
-		close(d.done)
 	}()
 	for tries := 0; ; tries++ {
 		err := d.perform(ctx, a)

@@ -161,6 +161,7 @@ func (p *dispatcher) finished(d *delivery) {
 	defer p.mu.Unlock()
 	key := d.item.GetKey()
 	delete(p.inFlight, key)
+	close(d.done) // after the delete, so that a resume right after Suspend is not skipped as in flight
 	if k := p.fates.byKey[key]; k != nil && k.unsent {
 		k.unsent = k.fate.IsUnsent()
 		p.fates.counts.update(key, k)
