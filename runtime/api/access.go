@@ -13,25 +13,25 @@ import (
 	"github.com/fairlead-io/fairlead/internal/sessions"
 )
 
-// admit decides whether a request may go on, and returns it with what is known of its sender.
+// admit authenticates and authorizes a request, and returns it with the caller's identity.
 //
-// Whoever may write to the node's unix socket may do everything. At the address, a token, a
-// certificate or a session says what its holder may do. Without one everybody may read, and users
-// of this machine may do everything, unless Options.TokensOnly ends that.
+// Anyone who can write to the node's unix socket has full access. On the TCP address, a token,
+// certificate or session determines the caller's rights. Without one, anyone can read and local
+// users have full access, unless Options.TokensOnly is set.
 func (s *Server) admit(r *http.Request) (*http.Request, *Problem) {
 	local, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
 	if local != nil && local.Network() == "unix" {
 		return r, refusesForm(r)
 	}
-	// A name that an attacker lets point to 127.0.0.1 makes his page and this API
-	// one origin to the browser (DNS rebinding). He cannot do that with an IP
-	// address or with localhost.
+	// Prevent DNS rebinding: if an attacker points a name at 127.0.0.1, the browser treats the
+	// attacker's page and this API as one origin. That is not possible with an IP address or
+	// localhost.
 	if isLoopback(local) && !isLocalName(r.Host) {
-		return r, refused("host %q is not a name of this loopback address; use 127.0.0.1 or localhost", r.Host)
+		return r, refused("host %q is not allowed on a loopback address; use 127.0.0.1 or localhost", r.Host)
 	}
 	here := fromLoopback(r)
 	if isOpen(r.URL.Path) {
-		return r, nil // without anything of the cluster; the only forms that are taken are there
+		return r, nil // these paths expose no cluster data, and are the only ones that accept forms
 	}
 	h, p := s.holderOf(r, here)
 	switch {
@@ -44,14 +44,14 @@ func (s *Server) admit(r *http.Request) (*http.Request, *Problem) {
 		}
 		return s.admitHolder(r.WithContext(WithHolder(WithCaller(r.Context(), who), h)), h)
 	case s.opts.CurrentTokensOnly(r.Context()):
-		return r, unauthorized("authentication required: create a token on the node with `fairlead token make NAME`, and pass it in FAIRLEAD_TOKEN")
+		return r, unauthorized("authentication required: create a token on the node with `fairlead token create NAME`, and pass it in FAIRLEAD_TOKEN")
 	case (r.Method == http.MethodPost || s.router.roleFor(r) != RoleViewer) && !here && !s.opts.RemoteChanges:
-		return r, refused("changes and the content of messages are only to be had on the unix socket, from this machine, or with a token or a certificate (`fairlead token make NAME` on the node)")
+		return r, refused("remote clients need a token or a certificate to make changes or read message content: run `fairlead token create NAME` on the node, or use its unix socket")
 	}
 	return r, refusesForm(r)
 }
 
-// remoteIP is the client's address; the zero value if it has none.
+// remoteIP returns the client's address, or the zero value if it has none.
 func remoteIP(r *http.Request) netip.Addr {
 	remote, _ := netip.ParseAddrPort(r.RemoteAddr)
 	return remote.Addr().Unmap()
@@ -59,8 +59,7 @@ func remoteIP(r *http.Request) netip.Addr {
 
 func fromLoopback(r *http.Request) bool { return remoteIP(r).IsLoopback() }
 
-// The page on which people sign in, with those below it, and the files of all pages. They need no
-// token.
+// Paths of the sign-in pages and the console's static files. They need no authentication.
 const (
 	SignInPath = "/sign-in"
 	AssetsPath = "/assets/"
@@ -69,13 +68,13 @@ const (
 // TokenCookie holds the ID of a web console session.
 const TokenCookie = "fairlead_token"
 
-// isOpen reports whether a path is for everybody: those for signing in, the files of the pages, and
-// those for load balancers, which learn nothing there.
+// isPublic reports whether a path needs no authentication: the sign-in pages, static files and
+// the health checks for load balancers, which reveal nothing about the cluster.
 func isOpen(path string) bool {
 	return path == SignInPath || strings.HasPrefix(path, SignInPath+"/") || strings.HasPrefix(path, AssetsPath) || path == "/healthz" || path == "/readyz"
 }
 
-// holderOf finds out who has sent a request; nil: the request has nothing that says it.
+// authenticate identifies the caller. It returns nil if the request has no credentials.
 func (s *Server) holderOf(r *http.Request, here bool) (*Holder, *Problem) {
 	switch given := authorization(r); {
 	case given != "":
@@ -99,10 +98,10 @@ func (s *Server) bearer(r *http.Request, given string, here bool) (*Holder, *Pro
 	secret, isBearer := strings.CutPrefix(given, "Bearer ")
 	keeper, ok := s.backend.(TokenKeeper)
 	if !isBearer || !ok {
-		return nil, unauthorized("want the header Authorization: Bearer TOKEN")
+		return nil, unauthorized("the Authorization header must have the form \"Bearer TOKEN\"")
 	}
 	if r.TLS == nil && !here {
-		return nil, refused("the token has come unencrypted, and others may have read it: remove it, set listen.http_tls, and use https")
+		return nil, refused("the token was sent unencrypted and may have been intercepted: revoke it, set listen.http_tls, and use https")
 	}
 	if token, ok := s.sessions.Lookup(secret, time.Now()); ok {
 		secret = token
@@ -122,13 +121,14 @@ func (s *Server) bearer(r *http.Request, given string, here bool) (*Holder, *Pro
 	if sessions.IsID(secret) {
 		return nil, unauthorized("%v", sessions.ErrEnded)
 	}
-	return nil, unauthorized("the token is not valid, or not any more; see `fairlead token list` on the node")
+	return nil, unauthorized("the token is not valid: it is unknown, expired or revoked; check `fairlead token list` on the node")
 }
 
-// People knows who has signed in elsewhere.
+// Authenticator identifies users who sign in through an external identity provider.
 type People interface {
-	// Holder returns who has shown the secret; nil: the secret is of another kind. The error says
-	// why the secret is not accepted, and does not repeat it.
+	// Holder returns the principal that the secret belongs to, or nil if it does not handle this
+	// kind of secret. An error explains why the secret was rejected, and must not include the
+	// secret.
 	Holder(ctx context.Context, secret string) (*Holder, error)
 }
 
@@ -138,16 +138,16 @@ func (s *Server) certified(cert *x509.Certificate) (*Holder, *Problem) {
 			return t.holder("certificate "), nil
 		}
 	}
-	return nil, unauthorized("the certificate of %q lets nobody in, or not any more; see `fairlead token list` on the node", cert.Subject.CommonName)
+	return nil, unauthorized("the certificate of %q is not valid: it is unknown, expired or revoked; check `fairlead token list` on the node", cert.Subject.CommonName)
 }
 
-// admitHolder decides by the rights of the request's sender.
+// authorize checks the request against the principal's role and scope.
 func (s *Server) admitHolder(r *http.Request, h *Holder) (*http.Request, *Problem) {
 	if need := s.router.roleFor(r); slices.Index(Roles, h.Role) < slices.Index(Roles, need) {
-		return r, refused("%s has the role %s, and this needs the role %s", h.Name, h.Role, need)
+		return r, refused("%s has the role %s, but this request needs the role %s", h.Name, h.Role, need)
 	}
 	if !h.All() && strings.HasPrefix(r.URL.Path, "/v1/nodes/") && r.Method == http.MethodPost {
-		return r, refused("%s is for %s, and not for nodes", h.Name, h.Scope)
+		return r, refused("%s is limited to %s and cannot manage nodes", h.Name, h.Scope)
 	}
 	if p := s.refusesSession(r); p != nil {
 		return r, p
@@ -155,12 +155,12 @@ func (s *Server) admitHolder(r *http.Request, h *Holder) (*http.Request, *Proble
 	return r, refusesForm(r)
 }
 
-// isAdmin reports whether the sender of a request has shown that he is one.
+// isAdmin reports whether the caller is authenticated as an admin.
 func isAdmin(ctx context.Context) bool {
 	h := HolderIn(ctx)
 	return h != nil && h.Role == RoleAdmin
 }
 
 func unauthorized(format string, args ...any) *Problem {
-	return problem(TypeRefused, "who are you?", http.StatusUnauthorized, format, args)
+	return problem(TypeRefused, "unauthorized", http.StatusUnauthorized, format, args)
 }

@@ -7,13 +7,13 @@ import (
 	"strings"
 )
 
-// BackupMaker is a [Backend] that makes backups of its cluster.
+// BackupMaker is a [Backend] that can back up its cluster.
 type BackupMaker interface {
 	// Backup returns the ledger with its secrets, encrypted with the passphrase.
 	Backup(ctx context.Context, passphrase string) ([]byte, error)
 }
 
-// BackupRequest is the body of POST /v1/backup, which answers with the backup itself.
+// BackupRequest is the body of POST /v1/backup. The response is the backup file.
 type BackupRequest struct {
 	Passphrase string `json:"passphrase"`
 }
@@ -35,7 +35,7 @@ func (s *Server) backupRoutes(mux *router) {
 	}
 }
 
-// sealed answers with a file that is encrypted with the passphrase of the request.
+// sealed serves a file that is encrypted with the request's passphrase.
 func (s *Server) sealed(file func(ctx context.Context, passphrase string) ([]byte, error)) http.Handler {
 	return s.timed(http.MethodPost, changeTimeout, func(w http.ResponseWriter, r *http.Request) {
 		var q BackupRequest
@@ -68,12 +68,12 @@ func (c *Client) ExportSecrets(ctx context.Context, passphrase string) ([]byte, 
 	return c.file(ctx, http.MethodPost, "/v1/secret-export", sealedType, BackupRequest{Passphrase: passphrase})
 }
 
-// Metrics returns the node's metrics as Prometheus reads them.
+// Metrics returns the node's metrics in the Prometheus text format.
 func (c *Client) Metrics(ctx context.Context) ([]byte, error) {
 	return c.file(ctx, http.MethodGet, "/metrics", "text/plain", nil)
 }
 
-// file returns an answer that is no JSON.
+// file returns the body of a response that is not JSON.
 func (c *Client) file(ctx context.Context, method, path, kind string, body any) ([]byte, error) {
 	resp, err := c.send(ctx, method, path, kind, body)
 	if err != nil {
@@ -83,7 +83,7 @@ func (c *Client) file(ctx context.Context, method, path, kind string, body any) 
 	if !strings.HasPrefix(resp.Header.Get("Content-Type"), kind) {
 		return nil, c.notANode(resp)
 	}
-	data, err := io.ReadAll(resp.Body) // which fails if the answer is cut off
+	data, err := io.ReadAll(resp.Body) // fails if the response is truncated
 	if err != nil {
 		return nil, c.unreachable(ctx, err)
 	}

@@ -24,13 +24,12 @@ func withCaller(ctx context.Context, conn net.Conn) context.Context {
 	return WithCaller(ctx, host)
 }
 
-// WithCaller returns a context for requests of somebody: a user of this machine, or an
-// address.
+// WithCaller returns a context that identifies the caller, such as a local user or an address.
 func WithCaller(ctx context.Context, who string) context.Context {
 	return context.WithValue(ctx, callerKey{}, who)
 }
 
-// Caller says whose request a context belongs to, empty for nobody's.
+// Caller returns the caller stored in ctx, or an empty string.
 func Caller(ctx context.Context) string {
 	who, _ := ctx.Value(callerKey{}).(string)
 	return who

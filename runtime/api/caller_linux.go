@@ -6,7 +6,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// peerUID is the user whose process is at the other end of a socket.
+// peerUID returns the user ID of the process at the other end of a socket.
 func peerUID(c *net.UnixConn) (uid uint32, ok bool) {
 	raw, err := c.SyscallConn()
 	if err != nil {

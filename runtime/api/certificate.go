@@ -10,12 +10,12 @@ import (
 	"strings"
 )
 
-// Identify has the client show the certificate in a PEM file to nodes; the key may lie in a file of
-// its own. Authorities behind the certificate are those that the client accepts, unless Trust names
-// others afterwards. Call it before the first request, for an address with https.
+// Identify loads a client certificate and its key from PEM files, which may be the same file.
+// The client trusts any CA certificates that follow the client certificate, unless Trust is
+// called afterward. The address must use https. Call Identify before the first request.
 func (c *Client) Identify(cert, key string) error {
 	if !strings.HasPrefix(c.base, "https://") {
-		return errors.New("a certificate needs an address that begins with https://")
+		return errors.New("a client certificate requires an https:// address")
 	}
 	pair, err := tls.LoadX509KeyPair(cert, key)
 	if err != nil {

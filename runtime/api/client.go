@@ -22,24 +22,23 @@ import (
 
 const (
 	dialTimeout = 5 * time.Second
-	// callTimeout is for callers whose context has no deadline: longer than the
-	// server allows itself, so that its own answer comes first.
+	// callTimeout applies if the caller's context has no deadline. It is longer than the
+	// server's own timeout, so that the server's more specific error arrives first.
 	callTimeout = changeTimeout + 2*writeSlack
 	maxAnswer   = 64 << 20
 	maxProblem  = 1 << 20
 )
 
-// ErrUnreachable is returned when no node answered: nothing listens, the
-// connection broke, or the time was up. A change may have happened all the same.
+// ErrUnreachable is returned when the node did not respond: nothing is listening, the connection
+// broke, or the request timed out. A requested change may still have been applied.
 var ErrUnreachable = errors.New("cannot reach the node")
 
-// Client talks to one node. It is a [Backend] whose errors are *Problem, or
-// ErrUnreachable wrapped. Make it with Dial. Methods may be called from several
-// goroutines; each waits until its context ends or, without a deadline there, a
-// little longer than a node takes for anything.
+// Client talks to one node. It is a [Backend] whose errors are *Problem or wrap ErrUnreachable.
+// Create it with Dial. It is safe for concurrent use. Each method waits until its context is
+// done or, if the context has no deadline, slightly longer than the server's own timeout.
 type Client struct {
-	// Token, if not empty, is sent with each request: see [TokenKeeper]. Set it before the
-	// first.
+	// Token, if not empty, is sent with each request; see [TokenStore]. Set it before the first
+	// request.
 	Token string
 
 	address string
@@ -51,8 +50,8 @@ type Client struct {
 
 var _ Backend = (*Client)(nil)
 
-// Dial returns a client of the node at address: a unix socket as unix:/path or as
-// a path, or http://host:port, or host:port. It does not connect yet.
+// Dial returns a client for the node at address, which is a unix socket (unix:/path or a plain
+// path), http://host:port or host:port. It does not connect yet.
 func Dial(address string) (*Client, error) {
 	transport := &http.Transport{
 		DialContext:         (&net.Dialer{Timeout: dialTimeout}).DialContext,
@@ -67,10 +66,10 @@ func Dial(address string) (*Client, error) {
 	path, isPath := socketPath(address)
 	switch {
 	case address == "":
-		return nil, errors.New("no address of a node given")
+		return nil, errors.New("no node address given")
 	case isPath:
 		if len(path) > maxSocketPath {
-			return nil, fmt.Errorf("socket path %s has %d bytes, at most %d are possible", path, len(path), maxSocketPath)
+			return nil, fmt.Errorf("socket path %s is %d bytes long; the limit is %d", path, len(path), maxSocketPath)
 		}
 		transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "unix", path)
@@ -82,7 +81,7 @@ func Dial(address string) (*Client, error) {
 	}
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
-		return nil, fmt.Errorf("address %q: want unix:/path/of/fairlead.sock or http://host:port", address)
+		return nil, fmt.Errorf("invalid address %q: use unix:/path/to/fairlead.sock or http://host:port", address)
 	}
 	c.base = strings.TrimSuffix(u.Scheme+"://"+u.Host+u.Path, "/")
 	c.address = c.base
@@ -94,12 +93,12 @@ func socketPath(address string) (string, bool) {
 		rest = strings.TrimPrefix(rest, "//")
 		return rest, rest != ""
 	}
-	// No host's name ends with .sock, and looking one up would tell others what was typed.
+	// No host name ends in .sock, and a DNS lookup would leak the path.
 	return address, strings.HasPrefix(address, "/") || strings.HasPrefix(address, ".") || strings.HasSuffix(address, ".sock") && !strings.Contains(address, "://")
 }
 
-// Trust has the client accept nodes whose certificates an authority in a PEM file has signed,
-// and no others. Call it before the first request.
+// Trust makes the client accept only nodes whose certificates are signed by a CA in the given
+// PEM file. Call it before the first request.
 func (c *Client) Trust(file string) error {
 	data, err := os.ReadFile(file)
 	if err != nil {
@@ -107,17 +106,17 @@ func (c *Client) Trust(file string) error {
 	}
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(data) {
-		return fmt.Errorf("%s holds no certificate in PEM form", file)
+		return fmt.Errorf("%s contains no PEM certificate", file)
 	}
 	c.tls.RootCAs = pool
 	return nil
 }
 
-// Address returns what the client talks to, for messages.
+// Address returns the node's address, for use in messages.
 func (c *Client) Address() string { return c.address }
 
-// NoQuorum reports whether the latest answer came from a node without a quorum: it is what
-// that node knew last.
+// NoQuorum reports whether the latest response came from a node without a quorum, in which case
+// it may be stale.
 func (c *Client) NoQuorum() bool { return c.stale.Load() }
 
 // Close frees idle connections.
@@ -173,7 +172,7 @@ func (c *Client) Ready(ctx context.Context) error {
 	return err
 }
 
-// Version returns the version of the node's program.
+// Version returns the node's build version.
 func (c *Client) Version(ctx context.Context) (*Version, error) {
 	return get[*Version](ctx, c, "/v1/version", nil)
 }
@@ -187,7 +186,7 @@ func get[T any](ctx context.Context, c *Client, path string, q url.Values) (T, e
 	return v, err
 }
 
-// call sends a request and decodes the answer.
+// call sends a request and decodes the response.
 func (c *Client) call(ctx context.Context, method, path string, body, into any) error {
 	if _, bounded := ctx.Deadline(); !bounded {
 		var cancel context.CancelFunc
@@ -207,16 +206,15 @@ func (c *Client) call(ctx context.Context, method, path string, body, into any) 
 		return c.unreachable(ctx, err)
 	}
 	if len(data) > maxAnswer {
-		return fmt.Errorf("the answer of %s has more than %d bytes", c.address, maxAnswer)
+		return fmt.Errorf("the response from %s is larger than %d bytes", c.address, maxAnswer)
 	}
 	if err := json.Unmarshal(data, into); err != nil {
-		return fmt.Errorf("read the answer of %s: %w; is it a fairlead node of this version?", c.address, err)
+		return fmt.Errorf("decode the response from %s: %w; check that it is a Fairlead node of a compatible version", c.address, err)
 	}
 	return nil
 }
 
-// send returns the response to a request that succeeded; its body is the caller's
-// to close.
+// send returns the response to a successful request. The caller must close its body.
 func (c *Client) send(ctx context.Context, method, path, accept string, body any) (*http.Response, error) {
 	var payload io.Reader
 	if body != nil {
@@ -249,16 +247,15 @@ func (c *Client) send(ctx context.Context, method, path, accept string, body any
 	return nil, c.problemOf(resp)
 }
 
-// unreachable says why there was no answer; that the caller gave up is no fault
-// of the node.
+// unreachable wraps err in ErrUnreachable, unless the caller canceled the request.
 func (c *Client) unreachable(ctx context.Context, err error) error {
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return ctx.Err()
 	}
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		return fmt.Errorf("%w at %s: no answer in time: %w", ErrUnreachable, c.address, context.DeadlineExceeded)
+		return fmt.Errorf("%w at %s: timed out: %w", ErrUnreachable, c.address, context.DeadlineExceeded)
 	}
-	// Without the made-up URL of a socket, and without the address a second time.
+	// Strip the socket's placeholder URL, and avoid repeating the address.
 	var op *url.Error
 	if errors.As(err, &op) {
 		err = op.Err
@@ -286,11 +283,11 @@ func (c *Client) problemOf(resp *http.Response) error {
 }
 
 func (c *Client) notANode(resp *http.Response) error {
-	remedy := "is it a fairlead node?"
+	remedy := "check that it is a Fairlead node"
 	if resp.StatusCode == http.StatusBadRequest && strings.HasPrefix(c.base, "http://") {
-		remedy = "if it is a node with listen.http_tls, write https:// before the address"
+		remedy = "if the node has listen.http_tls set, use an https:// address"
 	}
-	return fmt.Errorf("%s answered %s without JSON; %s", c.address, resp.Status, remedy)
+	return fmt.Errorf("%s returned %s with a body that is not JSON; %s", c.address, resp.Status, remedy)
 }
 
 func isJSON(resp *http.Response) bool {

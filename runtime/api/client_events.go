@@ -13,19 +13,19 @@ import (
 )
 
 const (
-	// silence is how long an event stream may show no sign of life.
+	// silence is how long an event stream may go without an event or a heartbeat.
 	silence  = 3 * heartbeat
 	maxEvent = 1 << 20
 )
 
-// FollowEvents implements Backend. It ends with ErrUnreachable when the node goes
-// away or shows no sign of life for 45 s; the caller may go on after the last
-// event's index, at any node.
+// FollowEvents implements Backend. It returns ErrUnreachable if the connection is lost or no
+// heartbeat arrives for 45 seconds. The caller can resume from the last event's index on any
+// node.
 func (c *Client) FollowEvents(ctx context.Context, after uint64, each func(Event) error) error {
 	caller := ctx
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	errSilent := errors.New("no sign of life")
+	errSilent := errors.New("no heartbeat received")
 	alive := time.AfterFunc(silence, func() { cancel(errSilent) })
 	defer alive.Stop()
 
@@ -57,12 +57,12 @@ func (c *Client) FollowEvents(ctx context.Context, after uint64, each func(Event
 	}
 	err = lines.Err()
 	if err == nil {
-		err = errors.New("the node ended the stream")
+		err = errors.New("the node closed the stream")
 	}
 	return c.streamError(caller, ctx, err)
 }
 
-// dispatch hands on one frame.
+// dispatch decodes one frame and passes it to each.
 func (c *Client) dispatch(kind, data string, each func(Event) error) error {
 	if kind == "problem" {
 		p := &Problem{}
@@ -78,7 +78,7 @@ func (c *Client) dispatch(kind, data string, each func(Event) error) error {
 	return each(e)
 }
 
-// streamError tells the caller's own end from silence and from a broken stream.
+// streamError distinguishes cancellation by the caller from a missed heartbeat and a broken stream.
 func (c *Client) streamError(caller, stream context.Context, err error) error {
 	var p *Problem
 	switch {

@@ -18,35 +18,35 @@ import (
 
 // Content is one part of a message's content. The caller closes Body.
 type Content struct {
-	// Name is the part's, or the file's; Type is what its sender calls its content.
+	// Name is the name of the part or file. Type is the content type declared by the sender.
 	Name, Type string
-	// Size is in bytes, Parts how many the message has.
+	// Size is in bytes. Parts is the number of parts in the message.
 	Size  int64
 	Parts int
-	// From says in words where the content was found.
+	// From describes where the content was found, for display.
 	From string
 	Body io.ReadCloser
 }
 
-// ContentKeeper is a [Backend] that finds the content of messages.
+// ContentStore is a [Backend] that can retrieve message content.
 type ContentKeeper interface {
-	// Content finds a part, counted from 0: among the copies, or at the source. The error of
-	// content that nobody has any more is NotFound.
+	// Content returns a part, numbered from 0, from a stored copy or from the source. It returns
+	// a NotFound problem if the content no longer exists.
 	Content(ctx context.Context, id string, part int) (*Content, error)
 }
 
 const (
 	contentSuffix = "/content"
-	// findContent bounds the search for content, and contentPause how long a client may take
-	// for each piece of it.
+	// findContent is the timeout for locating content. contentPause is the timeout for sending
+	// each chunk to the client.
 	findContent  = 2 * time.Minute
 	contentPause = 30 * time.Second
-	// shownContent is how much of it is shown as text.
+	// shownContent is the maximum number of bytes shown as text.
 	shownContent = 1 << 20
 )
 
-// content sends a part. What partners have sent is never shown as a page: it is a file to be
-// saved, or with ?show=text plain text in a page without any rights.
+// content serves one part. Content is untrusted and is never rendered as HTML: it is sent as a
+// download or, with ?show=text, as sandboxed plain text.
 func (s *Server) content(w http.ResponseWriter, r *http.Request) {
 	if !s.allow(w, r, http.MethodGet) {
 		return
@@ -81,8 +81,8 @@ func (s *Server) content(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if err := copySlowly(w, body); err != nil {
-		s.log.Warn("content of a message is not sent whole", "path", r.URL.Path, "error", err)
-		// The client must not take a part for the whole.
+		s.log.Warn("message content was only partially sent", "path", r.URL.Path, "error", err)
+		// Abort, so that the client does not mistake the truncated body for the whole.
 		panic(http.ErrAbortHandler)
 	}
 }
@@ -96,7 +96,7 @@ func (s *Server) findContent(w http.ResponseWriter, r *http.Request) (*Content, 
 	if text := r.URL.Query().Get("part"); text != "" {
 		var err error
 		if part, err = strconv.Atoi(text); err != nil || part < 0 {
-			return nil, BadRequest("part %q: want a number, counted from 0", text)
+			return nil, BadRequest("invalid part %q: must be a number, starting at 0", text)
 		}
 	}
 	rc := http.NewResponseController(w)
@@ -106,7 +106,7 @@ func (s *Server) findContent(w http.ResponseWriter, r *http.Request) (*Content, 
 	if err != nil {
 		return nil, err
 	}
-	// The search is bounded, and what was found is read for as long as the request lasts.
+	// Only the search has a timeout. The body can be read for as long as the request lasts.
 	ctx, cancel := context.WithCancel(r.Context())
 	limit := time.AfterFunc(findContent, cancel)
 	found, err := keeper.Content(ctx, id, part)
@@ -121,7 +121,7 @@ func (s *Server) findContent(w http.ResponseWriter, r *http.Request) (*Content, 
 	return found, nil
 }
 
-// ending calls something after the end of a body.
+// closeNotifier calls a function after the body is closed.
 type ending struct {
 	io.ReadCloser
 	end func()
@@ -132,7 +132,7 @@ func (e *ending) Close() error {
 	return e.ReadCloser.Close()
 }
 
-// copySlowly gives the client time for each piece, and not for the whole.
+// copyChunks copies body with a deadline per chunk instead of one for the whole transfer.
 func copySlowly(w http.ResponseWriter, body io.Reader) error {
 	rc := http.NewResponseController(w)
 	piece := make([]byte, 64<<10)
@@ -154,7 +154,8 @@ func copySlowly(w http.ResponseWriter, body io.Reader) error {
 	}
 }
 
-// disposition has a browser save the content under a harmless name.
+// disposition returns a Content-Disposition that makes a browser save the content under a safe
+// name.
 func disposition(name string) string {
 	text := mime.FormatMediaType("attachment", map[string]string{"filename": SafeName(name)})
 	if text == "" {
@@ -163,8 +164,8 @@ func disposition(name string) string {
 	return text
 }
 
-// SafeName is the last part of a name that came from somewhere else, without what a file system
-// or a terminal could take for more than a name.
+// SafeName returns the last element of an untrusted name, without characters that a file system
+// or terminal could interpret.
 func SafeName(name string) string {
 	name = path.Base(strings.ReplaceAll(strings.ToValidUTF8(name, "_"), `\`, "/"))
 	name = strings.Map(func(r rune) rune {
@@ -182,7 +183,7 @@ func SafeName(name string) string {
 	return name
 }
 
-// Content implements ContentKeeper. The ID may be shortened.
+// Content implements ContentStore. The ID may be a prefix.
 func (c *Client) Content(ctx context.Context, id string, part int) (*Content, error) {
 	resp, err := c.send(ctx, http.MethodGet, "/v1/messages/"+url.PathEscape(id)+contentSuffix+"?part="+strconv.Itoa(part), "*/*", nil)
 	if err != nil {
@@ -192,7 +193,7 @@ func (c *Client) Content(ctx context.Context, id string, part int) (*Content, er
 	parts, err := strconv.Atoi(h.Get("Fairlead-Content-Parts"))
 	if err != nil {
 		_ = resp.Body.Close()
-		return nil, fmt.Errorf("%s did not answer with content; is it a fairlead node of this version?", c.address)
+		return nil, fmt.Errorf("%s did not return message content; check that it is a Fairlead node of a compatible version", c.address)
 	}
 	found := &Content{Parts: parts, Size: resp.ContentLength, Body: resp.Body}
 	found.From, _ = url.PathUnescape(h.Get("Fairlead-Content-From"))

@@ -9,28 +9,28 @@ import (
 	"time"
 )
 
-// DeploymentKeeper is a [Backend] that keeps the latest deployments.
+// DeploymentStore is a [Backend] that stores recent deployments.
 type DeploymentKeeper interface {
-	// Deployments returns the latest deployments, the newest first.
+	// Deployments returns the stored deployments, newest first.
 	Deployments(ctx context.Context) ([]Deployment, error)
 	// DeploymentFile returns the file of a deployment; version 0 is the newest.
 	DeploymentFile(ctx context.Context, version uint64) (*DeploymentFile, error)
-	// Compare says in a line each what differs between two deployments; 0 is the newest.
+	// Compare returns the differences between two deployments, one per line. Version 0 is the
+	// newest.
 	Compare(ctx context.Context, before, after uint64) ([]string, error)
-	// Restore deploys the file of an earlier deployment again; version 0 is the one before
-	// the newest.
+	// Restore redeploys the file of an earlier deployment. Version 0 is the previous deployment.
 	Restore(ctx context.Context, version uint64, dryRun bool) (*DeployReply, error)
 }
 
-// Deployment is one version of what runs.
+// Deployment is one version of the deployed configuration.
 type Deployment struct {
 	Version uint64 `json:"version"`
-	// Name is the file's, as it was given.
+	// Name is the file name as submitted.
 	Name string    `json:"name"`
 	At   time.Time `json:"at"`
 }
 
-// DeploymentFile is a deployment as it was given.
+// DeploymentFile is a deployment with its original file content.
 type DeploymentFile struct {
 	Deployment
 
@@ -50,9 +50,10 @@ func (s *Server) deploymentRoutes(mux *router) {
 	get := func(path string, a answer) { mux.Handle("GET "+path, s.only(http.MethodGet, requestTimeout, a)) }
 	get("/v1/deployments", func(r *http.Request) (any, error) { return list(keeper.Deployments(r.Context())) })
 	get("/v1/deployments/{version}", func(r *http.Request) (any, error) {
-		// Reading is open to whoever reaches the address, and the file may hold passwords.
+		// Reads may be open to anyone who can reach the address, and the file may contain
+		// passwords.
 		if local, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr); !isAdmin(r.Context()) && (local == nil || local.Network() != "unix") {
-			return nil, refused("a deployment file may hold secrets, and is shown on the node's unix socket or with a token for an admin")
+			return nil, refused("a deployment file may contain secrets: use the node's unix socket or an admin token")
 		}
 		version, err := versionIn(r.PathValue("version"))
 		if err != nil {
@@ -90,19 +91,19 @@ func (s *Server) deploymentRoutes(mux *router) {
 	}))
 }
 
-// versionIn reads a deployment's number; "newest" and nothing are 0.
+// parseVersion parses a deployment version. "newest" and the empty string yield 0.
 func versionIn(text string) (uint64, error) {
 	if text == "" || text == newest {
 		return 0, nil
 	}
 	version, err := strconv.ParseUint(text, 10, 64)
 	if err != nil {
-		return 0, BadRequest("%q is not the number of a deployment", text)
+		return 0, BadRequest("%q is not a deployment version number", text)
 	}
 	return version, nil
 }
 
-// newest stands in paths for the newest deployment.
+// newest refers to the newest deployment in URL paths.
 const newest = "newest"
 
 func pathOf(version uint64) string {
@@ -114,17 +115,17 @@ func pathOf(version uint64) string {
 
 var _ DeploymentKeeper = (*Client)(nil)
 
-// Deployments implements DeploymentKeeper.
+// Deployments implements DeploymentStore.
 func (c *Client) Deployments(ctx context.Context) ([]Deployment, error) {
 	return get[[]Deployment](ctx, c, "/v1/deployments", nil)
 }
 
-// DeploymentFile implements DeploymentKeeper.
+// DeploymentFile implements DeploymentStore.
 func (c *Client) DeploymentFile(ctx context.Context, version uint64) (*DeploymentFile, error) {
 	return get[*DeploymentFile](ctx, c, pathOf(version), nil)
 }
 
-// Compare implements DeploymentKeeper.
+// Compare implements DeploymentStore.
 func (c *Client) Compare(ctx context.Context, before, after uint64) ([]string, error) {
 	q := url.Values{}
 	if before != 0 {
@@ -133,7 +134,7 @@ func (c *Client) Compare(ctx context.Context, before, after uint64) ([]string, e
 	return get[[]string](ctx, c, pathOf(after)+"/differences", q)
 }
 
-// Restore implements DeploymentKeeper.
+// Restore implements DeploymentStore.
 func (c *Client) Restore(ctx context.Context, version uint64, dryRun bool) (*DeployReply, error) {
 	var reply DeployReply
 	err := c.change(ctx, pathOf(version)+"/restore", RestoreRequest{DryRun: dryRun}, &reply)

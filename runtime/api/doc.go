@@ -1,16 +1,15 @@
-// Package api is a node's HTTP/JSON interface: the types that travel, the server
-// in front of a [Backend], and the client the command line is made of.
+// Package api is a node's HTTP/JSON interface: the wire types, the server in front of a
+// [Backend], and the client that the command line uses.
 //
-// It answers for the outside of a request: routes, sizes, time limits, who may
-// change something from where, and errors as RFC 9457 problem details. What a
-// request means is the Backend's business.
+// The server handles routing, size limits, timeouts, authentication and authorization, and
+// reports errors as RFC 9457 problem details. The Backend implements the operations.
 //
-// It promises that a slow or hostile peer holds a connection for a bounded time
-// and costs a bounded amount of memory, that a web page open in somebody's browser
-// cannot change the cluster, and that Stop returns.
+// The server guarantees that a slow or hostile peer can hold a connection only for a limited
+// time and consume only limited memory, that a third-party web page cannot change the cluster
+// through a user's browser, and that Stop returns.
 //
-// Whoever may write to the unix socket (mode 0660) or, unless [Options.TokensOnly] is set, reaches
-// the loopback address may do everything; from other machines only reading is allowed unless
-// [Options.RemoteChanges] is set. Who shows a token, a certificate or a session may do what its role
-// says: rights.go has the role for each route.
+// Anyone who can write to the unix socket (mode 0660) has full access. So do clients on the
+// loopback address, unless [Options.TokensOnly] is set. Remote clients without credentials can
+// only read, unless [Options.RemoteChanges] is set. A token, certificate or session grants the
+// rights of its role. rights.go lists the role required for each route.
 package api

@@ -51,13 +51,13 @@ func testRoute(r *http.Request, x Exchange) (any, error) {
 		return nil, err
 	}
 	if q.Location == "" {
-		return nil, BadRequest("location is empty: say which receive location the message would come from")
+		return nil, BadRequest("location is required: name the receive location that the message would come from")
 	}
 	if len(q.Source) > MaxDeployment {
 		return nil, tooLarge(MaxDeployment)
 	}
 	if q.Source != "" && strings.TrimSpace(q.Source) == "" {
-		return nil, BadRequest("source is empty: send the deployment file's text in it, or leave it out for the running deployment")
+		return nil, BadRequest("source is empty: set it to the text of a deployment file, or omit it to use the running deployment")
 	}
 	if q.Source != "" && q.Name == "" {
 		q.Name = "deployment.yaml"
@@ -88,7 +88,7 @@ func (c *Client) Location(ctx context.Context, name string) (*LocationStatus, er
 	return get[*LocationStatus](ctx, c, "/v1/locations/"+url.PathEscape(name), nil)
 }
 
-// SetLocation implements Exchange. The node is told how long ctx lasts, up to an hour.
+// SetLocation implements Exchange. It passes ctx's deadline to the node, capped at one hour.
 func (c *Client) SetLocation(ctx context.Context, name, order string) (*LocationStatus, error) {
 	var reply LocationStatus
 	err := c.order(ctx, "/v1/locations/"+url.PathEscape(name)+"/"+url.PathEscape(order), &reply)
@@ -100,7 +100,7 @@ func (c *Client) Port(ctx context.Context, name string) (*PortStatus, error) {
 	return get[*PortStatus](ctx, c, "/v1/ports/"+url.PathEscape(name), nil)
 }
 
-// SetPort implements Exchange. The node is told how long ctx lasts, up to an hour.
+// SetPort implements Exchange. It passes ctx's deadline to the node, capped at one hour.
 func (c *Client) SetPort(ctx context.Context, name, order string) (*PortStatus, error) {
 	var reply PortStatus
 	err := c.order(ctx, "/v1/ports/"+url.PathEscape(name)+"/"+url.PathEscape(order), &reply)

@@ -15,12 +15,12 @@ import (
 const (
 	// heartbeat is the default of Options.Heartbeat.
 	heartbeat = 15 * time.Second
-	// streamWrite bounds one write to a stream's reader.
+	// streamWrite is the timeout for one write to a stream.
 	streamWrite = 10 * time.Second
 )
 
-// events answers GET /v1/events: the list after an index, or a stream of
-// server-sent events that begins after it.
+// events serves GET /v1/events: the events after an index, as a list or as a stream of
+// server-sent events.
 func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 	follow, err := wantsStream(r)
 	if err != nil {
@@ -42,7 +42,7 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 	release := s.streamSlots.take(clientOf(r))
 	if release == nil {
 		s.fail(w, r, problem(typeUnspecified, "too many event streams", http.StatusTooManyRequests,
-			"this node serves %d event streams over the network and %d to one address; close one, or ask through the unix socket or another node",
+			"this node serves at most %d event streams over the network, and %d per client address; close one, or use the unix socket or another node",
 			[]any{maxStreams, maxStreamsEach}))
 		return
 	}
@@ -54,15 +54,15 @@ func wantsStream(r *http.Request) (bool, error) {
 	if v := r.URL.Query().Get("follow"); v != "" {
 		follow, err := strconv.ParseBool(v)
 		if err != nil {
-			return false, BadRequest("follow=%q: want 1 or 0", v)
+			return false, BadRequest("invalid follow=%q: must be 1 or 0", v)
 		}
 		return follow, nil
 	}
 	return strings.Contains(r.Header.Get("Accept"), "text/event-stream"), nil
 }
 
-// afterIndex takes the browser's Last-Event-ID first: on a reconnect it is newer
-// than what stands in the address.
+// afterIndex returns the index to resume from. Last-Event-ID takes precedence, because after a
+// browser reconnects it is newer than the query parameter.
 func afterIndex(r *http.Request) (uint64, error) {
 	for _, v := range []string{r.Header.Get("Last-Event-ID"), r.URL.Query().Get("after")} {
 		if v == "" {
@@ -70,7 +70,7 @@ func afterIndex(r *http.Request) (uint64, error) {
 		}
 		n, err := strconv.ParseUint(v, 10, 64)
 		if err != nil {
-			return 0, BadRequest("after %q: want the index of an event", v)
+			return 0, BadRequest("invalid after=%q: must be an event index", v)
 		}
 		return n, nil
 	}
@@ -85,8 +85,8 @@ func (s *Server) listEvents(r *http.Request) (any, error) {
 	return list(s.backend.Events(r.Context(), after))
 }
 
-// stream serves one event stream until the peer goes, the server stops or the
-// backend fails.
+// stream serves one event stream until the client disconnects, the server stops or the backend
+// fails.
 func (s *Server) stream(w http.ResponseWriter, r *http.Request, after uint64) {
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
@@ -104,7 +104,7 @@ func (s *Server) stream(w http.ResponseWriter, r *http.Request, after uint64) {
 
 	var beats sync.WaitGroup
 	beats.Go(func() {
-		// A peer that cannot be written to is gone, and the stream with it.
+		// A failed write means that the client has disconnected, so end the stream.
 		defer cancel()
 		t := time.NewTicker(s.opts.Heartbeat)
 		defer t.Stop()
@@ -136,11 +136,11 @@ func (s *Server) stream(w http.ResponseWriter, r *http.Request, after uint64) {
 	}
 }
 
-var errPeerGone = errors.New("the stream's reader is gone")
+var errPeerGone = errors.New("the stream's client disconnected")
 
-// eventWriter writes whole frames, each within a time limit.
+// eventWriter writes whole frames, each with a timeout.
 type eventWriter struct {
-	mu sync.Mutex // one frame at a time: events and heartbeats
+	mu sync.Mutex // serializes events and heartbeats
 	w  http.ResponseWriter
 	rc *http.ResponseController
 }

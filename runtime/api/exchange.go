@@ -6,197 +6,196 @@ import (
 	"time"
 )
 
-// Exchange is what people ask and order about messages, receive locations, send
-// ports and routes: a part of [Backend]. Methods may be called from
-// several goroutines, and end with their context.
+// Exchange is the part of [Backend] that handles messages, receive locations, send ports and
+// routes. Its methods are safe for concurrent use and return when their context is done.
 //
-// What arrives here was checked by the Server: filters compile, states and orders are
-// known ones, and the IDs of messages are whole.
+// The Server has already validated the input: filters compile, states and commands are known,
+// and message IDs are complete.
 type Exchange interface {
-	// Messages returns what the filter matches, oldest first, from every node, as
-	// MessageFilter.Matcher understands it. It may leave context and history in them,
-	// which a condition may ask for: the Server takes them out.
+	// Messages returns the matching messages from all nodes, oldest first, with the semantics of
+	// MessageFilter.Matcher. The result may include context and history, which a condition can
+	// refer to. The Server strips them.
 	Messages(ctx context.Context, f MessageFilter) (*MessageList, error)
-	// Message returns a message with its context and history, also after its delivery, as long
-	// as the history is kept. The error for an unknown message is NotFound.
+	// Message returns a message with its context and history. It works after delivery too, for
+	// as long as the history is retained. It returns a NotFound problem for an unknown message.
 	Message(ctx context.Context, id string) (*Message, error)
-	// ResumeMessages has suspended messages sent again, and returns when the order is
-	// committed. Messages that cannot be resumed, or are unknown, are no error: the reply names
-	// them. With a port, messages in flight or in doubt can be named by ID, too.
+	// ResumeMessages retries suspended messages and returns once the command is committed.
+	// Messages that are unknown or cannot be resumed are listed in the reply and are not an
+	// error. If a port is given, in-flight and in-doubt messages can also be selected by ID.
 	ResumeMessages(ctx context.Context, o MessageOrder) (*OrderReply, error)
-	// DiscardMessages gives messages up, as ResumeMessages resumes them: they go to no
-	// other port, and are settled at their source.
+	// DiscardMessages discards messages, selected as for ResumeMessages. They are sent to no
+	// further port and are settled at their source.
 	DiscardMessages(ctx context.Context, o MessageOrder) (*OrderReply, error)
 
 	Location(ctx context.Context, name string) (*LocationStatus, error)
-	// SetLocation carries out one of LocationOrders and returns the location's state after
-	// the order.
+	// SetLocation runs one of LocationCommands and returns the location's resulting state.
 	SetLocation(ctx context.Context, name, order string) (*LocationStatus, error)
 	Port(ctx context.Context, name string) (*PortStatus, error)
-	// SetPort carries out one of PortOrders and returns the port's state after the order.
+	// SetPort runs one of PortCommands and returns the port's resulting state.
 	SetPort(ctx context.Context, name, order string) (*PortStatus, error)
 
-	// TestRoute says where a message with these properties would go. Nothing is sent.
+	// TestRoute reports where a message with the given properties would be routed. Nothing is sent.
 	TestRoute(ctx context.Context, r RouteRequest) (*RouteReply, error)
 }
 
-// Kinds of [Step], in the order in which a message takes them.
+// Kinds of [Step], in the order in which they occur.
 const (
-	StepReceived = "received" // the item was taken from its source
-	// StepTakenAgain: it was taken up again after an earlier attempt or owner; Text says why.
+	StepReceived = "received" // the item was read from its source
+	// StepTakenAgain means that the item was picked up again after an earlier attempt or a
+	// change of owner. Text has the reason.
 	StepTakenAgain = "taken-again"
-	// StepAsked: Port was asked for the message; Text has the answer.
+	// StepAsked means that Port was probed for the message. Text has the result.
 	StepAsked     = "asked"
-	StepRouted    = "routed"    // it goes to Port; a step for each port
-	StepSent      = "sent"      // Port has confirmed it
-	StepFailed    = "failed"    // an attempt at Port ended with the error in Text
-	StepSuspended = "suspended" // kept for a person's decision; Text says why
-	StepResumed   = "resumed"   // it goes on: Text says by whose decision
-	StepDiscarded = "discarded" // a person gave it up
-	StepSettled   = "settled"   // the source has confirmed that the item is done with
+	StepRouted    = "routed"    // the message was routed to Port; one step per port
+	StepSent      = "sent"      // Port confirmed the message
+	StepFailed    = "failed"    // an attempt at Port failed with the error in Text
+	StepSuspended = "suspended" // waiting for an operator; Text has the reason
+	StepResumed   = "resumed"   // delivery was resumed; Text says by whom
+	StepDiscarded = "discarded" // an operator discarded the message
+	StepSettled   = "settled"   // the source confirmed that the item is settled
 )
 
-// Step is an event in the life of a message.
+// Step is an entry in a message's history.
 type Step struct {
 	At time.Time `json:"at"`
 	// Kind is one of the Step constants, or of NoticeKinds.
 	Kind string `json:"kind"`
-	// Node is the node that took the step.
+	// Node is the node that performed the step.
 	Node string `json:"node"`
-	// Port is the send port concerned. Empty: the message as a whole.
+	// Port is the send port involved. It is empty if the step applies to the whole message.
 	Port string `json:"port,omitempty"`
-	// Text is the error or the reason, for people.
+	// Text is the error or reason, for display.
 	Text string `json:"text,omitempty"`
-	// Size is the content's, in bytes; 0 where it is not known.
+	// Size is the content length in bytes; 0 if unknown.
 	Size int64 `json:"size,omitempty"`
-	// Attempt counts the attempts at Port from 1; 0 where there is none.
+	// Attempt is the attempt number at Port, starting at 1; 0 if not applicable.
 	Attempt int `json:"attempt,omitempty"`
 }
 
-// Attempt is an attempt at sending that failed.
+// Attempt is a failed send attempt.
 type Attempt struct {
 	At    time.Time `json:"at"`
 	Port  string    `json:"port"`
 	Error string    `json:"error"`
 }
 
-// MessageList is the answer of GET /v1/messages.
+// MessageList is the response of GET /v1/messages.
 type MessageList struct {
 	Messages []Message `json:"messages"`
-	// Truncated says that more messages match than the filter's limit let through.
+	// Truncated is true if more messages match than the filter's limit allows.
 	Truncated bool `json:"truncated"`
 }
 
-// MessageOrder is the body of POST /v1/messages/resume and of .../discard. It names
-// the messages by their IDs or by a filter, and not by both.
+// MessageCommand is the body of POST /v1/messages/resume and POST /v1/messages/discard. It
+// selects messages either by ID or by filter.
 type MessageOrder struct {
-	// IDs are at most MaxMessageIDs. Each may be shortened to its first characters, at
-	// least minShortID of them, if only one message begins so.
+	// IDs has at most MaxMessageIDs entries. Each may be a unique prefix of at least minShortID
+	// characters.
 	IDs []string `json:"ids,omitempty"`
-	// Filter chooses among the suspended messages, all that match: its Limit does not
-	// apply, and no other state or history can be asked for. An empty filter means all
-	// suspended messages.
+	// Filter selects all matching suspended messages. Its Limit is ignored, and it cannot select
+	// other states or history. An empty filter selects all suspended messages.
 	Filter *MessageFilter `json:"filter,omitempty"`
-	// Port is where resumed messages go instead of the ports that have not confirmed
-	// them. Empty: where they were to go, or where routes send them now if none did
-	// before. Discarding knows no port.
+	// Port redirects resumed messages: it replaces the ports that have not confirmed them. If it
+	// is empty, messages keep their ports, and those that matched no route are routed again. It
+	// is not allowed for discard.
 	Port string `json:"port,omitempty"`
 }
 
-// MaxMessageIDs is how many messages one order may name.
+// MaxMessageIDs is the maximum number of IDs in one command.
 const MaxMessageIDs = 1000
 
-// OrderReply says what became of an order about messages.
+// CommandReply is the result of a MessageCommand.
 type OrderReply struct {
-	// Done is how many messages it was carried out for.
+	// Done is the number of messages that the command was applied to.
 	Done int `json:"done"`
-	// Skipped are those it was not carried out for, and why.
+	// Skipped lists the messages that it was not applied to.
 	Skipped []SkippedMessage `json:"skipped"`
 }
 
-// SkippedMessage is a message that an order passed over.
+// SkippedMessage is a message that a command was not applied to.
 type SkippedMessage struct {
 	ID string `json:"id"`
-	// Reason is a sentence for people, such as "it is not suspended any more".
+	// Reason explains why, for display.
 	Reason string `json:"reason"`
 }
 
-// Orders about a receive location. Start and stop outlive nodes and deployments.
+// Commands for a receive location. Start and stop persist across restarts and deployments.
 const (
 	// LocationStart undoes LocationStop.
 	LocationStart = "start"
-	// LocationStop takes nothing new from its source; what is under way is finished.
+	// LocationStop stops receiving new items. Items in flight are finished.
 	LocationStop = "stop"
-	// LocationPoll looks at the source now, whatever its schedule says; outside its
-	// window and when it is stopped it is refused.
+	// LocationPoll polls the source now, regardless of the schedule. It is rejected if the
+	// location is stopped or outside its window.
 	LocationPoll = "poll"
-	// LocationAsNew and LocationAsDelivered let a location go on that is held since a backup was
-	// restored: what it does not know at its source is sent, or counts as delivered.
+	// LocationAsNew and LocationAsDelivered release a location that has been held since a backup
+	// was restored. Unknown items at its source are then sent or treated as delivered,
+	// respectively.
 	LocationAsNew       = "release-as-new"
 	LocationAsDelivered = "release-as-delivered"
 )
 
-// LocationOrders are the orders about a receive location that the API takes.
+// LocationCommands lists the commands that the API accepts for a receive location.
 var LocationOrders = []string{LocationStart, LocationStop, LocationPoll, LocationAsNew, LocationAsDelivered}
 
-// Orders about a send port. They outlive nodes and deployments.
+// Commands for a send port. They persist across restarts and deployments.
 const (
 	// PortStart undoes PortStop.
 	PortStart = "start"
-	// PortStop sends nothing through it: its messages wait, and use up no attempts.
+	// PortStop stops sending. The port's messages wait without using up attempts.
 	PortStop = "stop"
 	// PortAcknowledge clears the port's alerts about possible duplicates and replaced files.
 	PortAcknowledge = "acknowledge"
 )
 
-// PortOrders are the orders about a send port that the API takes.
+// PortCommands lists the commands that the API accepts for a send port.
 var PortOrders = []string{PortStart, PortStop, PortAcknowledge}
 
-// RouteRequest is the body of POST /v1/routes/test: a message that is not there.
+// RouteRequest is the body of POST /v1/routes/test. It describes a hypothetical message.
 type RouteRequest struct {
 	// Location is the receive location it would come from.
 	Location string `json:"location"`
-	// Adapter is the location's adapter. Empty: the one in the deployment.
+	// Adapter is the location's adapter. It defaults to the one in the deployment.
 	Adapter string `json:"adapter,omitempty"`
 	// Context has the message's properties, such as "ftp.name".
 	Context map[string]string `json:"context,omitempty"`
-	// Source is the text of a deployment file to test, and Name its file name: findings
-	// name it, and its extension tells the format (default deployment.yaml). Empty: the
-	// running deployment. It is checked but not deployed.
+	// Source is the text of a deployment file to test. It is validated but not deployed. If it
+	// is empty, the running deployment is used. Name is the file name (default deployment.yaml),
+	// which appears in findings and whose extension selects the format.
 	Source string `json:"source,omitempty"`
 	Name   string `json:"name,omitempty"`
 }
 
 // RouteReply says where a message would go.
 type RouteReply struct {
-	// To are the send ports, in the order of the rules that name them. None: it would
-	// be suspended.
+	// To lists the send ports, in the order of the rules that name them. If it is empty, the
+	// message would be suspended.
 	To []string `json:"to"`
-	// Reason says in words what decided, such as "the location's own `to`".
+	// Reason describes what decided the result, for display.
 	Reason string `json:"reason"`
-	// Rules are all routes in the order of the file, matching or not; none if the location
-	// itself says `to`.
+	// Rules lists all routes in file order, whether or not they match. It is empty if the
+	// location sets `to` itself.
 	Rules []RouteRule `json:"rules"`
 }
 
-// RouteRule is a route with its decision about the message.
+// RouteRule is a route and whether it matched the message.
 type RouteRule struct {
-	// Index counts the deployment's routes from 0.
+	// Index is the route's position in the deployment, starting at 0.
 	Index int `json:"index"`
-	// Name of the route; empty: the route has none.
+	// Name is the route's name, if it has one.
 	Name string `json:"name"`
-	// When is its condition in CEL. Empty: it matches everything.
+	// When is the route's CEL condition. An empty condition matches everything.
 	When    string   `json:"when"`
 	To      []string `json:"to"`
 	Matched bool     `json:"matched"`
-	// Error says why the condition could not be evaluated, such as a missing property. The
-	// route does not match then.
+	// Error explains why the condition could not be evaluated, such as a missing property. Such
+	// a route does not match.
 	Error string `json:"error,omitempty"`
 }
 
 var _ Exchange = (*Client)(nil)
 
-// asking makes an answer of what is asked of the exchange.
+// withExchange adapts a function that takes an Exchange to a jsonHandler.
 func (s *Server) asking(a func(*http.Request, Exchange) (any, error)) answer {
 	return func(r *http.Request) (any, error) { return a(r, s.backend) }
 }

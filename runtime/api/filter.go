@@ -14,24 +14,23 @@ import (
 	"cel.dev/cel-go/common/types"
 )
 
-// States of a message. Those in MessageStates can be asked for.
+// States of a message. MessageStates lists those that a filter can select.
 const (
-	// MessageSuspended is kept for a person's decision: its attempts are used up, its
-	// error was final, no route matched it, or its port said so.
+	// MessageSuspended is waiting for an operator: it ran out of attempts, failed permanently,
+	// matched no route, or was suspended by its port.
 	MessageSuspended = "suspended"
-	// MessageHeld waits, in a location with order, behind one that is suspended. It may
-	// not be read yet, and then has no ID.
+	// MessageHeld is waiting behind a suspended message in an ordered location. If it has not
+	// been read yet, it has no ID.
 	MessageHeld = "held"
-	// MessageInDoubt was begun by an owner that is gone; nobody can tell yet whether it
-	// has arrived.
+	// MessageInDoubt was being sent by a previous owner. It is not known yet whether it arrived.
 	MessageInDoubt = "in-doubt"
-	// MessageInFlight is being sent, or waits for its next attempt.
+	// MessageInFlight is being sent, or is waiting for its next attempt.
 	MessageInFlight = "in-flight"
-	// MessageDelivered has arrived everywhere; its source has yet to be told.
+	// MessageDelivered has reached every port, but is not settled at its source yet.
 	MessageDelivered = "delivered"
-	// MessageDiscarded was given up by order; its source has yet to be told.
+	// MessageDiscarded was discarded by an operator, but is not settled at its source yet.
 	MessageDiscarded = "discarded"
-	// MessageSettled is done with. It is found in the history only.
+	// MessageSettled is complete. It appears only in the history.
 	MessageSettled = "settled"
 )
 
@@ -40,73 +39,69 @@ var MessageStates = []string{MessageSuspended, MessageInDoubt, MessageHeld, Mess
 	MessageDiscarded, MessageSettled}
 
 const (
-	// defaultMessages is how many messages are listed unless the filter says otherwise.
+	// defaultMessages is the default of MessageFilter.Limit.
 	defaultMessages = 1000
-	// MaxMessages is how many messages can be listed at once.
+	// MaxMessages is the maximum number of messages in one list.
 	MaxMessages = 10_000
-	// maxWhere bounds an expression, in bytes.
+	// maxWhere is the maximum length of a condition, in bytes.
 	maxWhere = 4 << 10
-	// whereCost bounds the work for one message, in CEL's own unit, about one operation
-	// or ten characters looked at: less than a millisecond.
+	// whereCost limits the evaluation per message to less than a millisecond. CEL's cost unit is
+	// about one operation or ten characters scanned.
 	whereCost = 100_000
-	// minShortID is to how many characters an ID may be shortened.
+	// minShortID is the minimum length of an ID prefix.
 	minShortID = 8
-	// wholeID is the length of an ID that is not shortened.
+	// fullIDLength is the length of a complete ID.
 	wholeID = 36
 )
 
-// MessageFilter chooses messages. The zero value chooses all whose fate is not final.
-// What is set must match together.
+// MessageFilter selects messages. A message must match all fields that are set. The zero value
+// selects all messages that are not settled.
 type MessageFilter struct {
 	// State is one of MessageStates. MessageSettled implies History.
 	State string `json:"state,omitempty"`
 	// Location is the receive location's name.
 	Location string `json:"location,omitempty"`
-	// Port is a send port that the message goes to, has gone to, or was tried at.
+	// Port is a send port that the message is routed to, was delivered to, or was attempted at.
 	Port string `json:"port,omitempty"`
 	// Notice is one of NoticeKinds, and implies History. Together with Port, the notice must be
 	// about that port.
 	Notice string `json:"notice,omitempty"`
-	// ID is how the message's ID begins.
+	// ID is a prefix of the message's ID.
 	ID string `json:"id,omitempty"`
-	// Since and Until are between which times the message was received, Since included;
-	// where that is not known, Message.Since stands for it. Zero: no bound.
+	// Since (inclusive) and Until (exclusive) limit the time at which the message was received.
+	// If that time is unknown, Message.Since is used. A zero value means no limit.
 	Since time.Time `json:"since,omitzero"`
 	Until time.Time `json:"until,omitzero"`
-	// Where is a condition in CEL (https://cel.dev) over these variables: id, location,
-	// key, name, state, reason and node (strings), size and attempts (integers), since
-	// (a timestamp), pending and delivered (lists of strings) and context (a map of
-	// strings), as in Message. It is of at most 4096 bytes. A message for which it
-	// cannot be answered does not match, such as one without the property asked for, or
-	// whose size is not known.
+	// Where is a CEL condition (https://cel.dev) of at most 4096 bytes. Its variables mirror
+	// Message: id, location, key, name, state, reason and node (strings), size and attempts
+	// (integers), since (a timestamp), pending and delivered (lists of strings) and context (a
+	// map of strings). A message does not match if the condition cannot be evaluated for it, for
+	// example because a property is missing or its size is unknown.
 	Where string `json:"where,omitempty"`
-	// Limit is how many messages are returned at most; 0 stands for 1000, and 10000 is
-	// the most.
+	// Limit is the maximum number of messages to return: 1000 by default, and at most 10000.
 	Limit int `json:"limit,omitempty"`
-	// History looks for messages whose fate is final, too, as far as their history is
-	// kept.
+	// History includes settled messages, for as long as their history is retained.
 	History bool `json:"history,omitempty"`
 }
 
-// MessageMatcher is a MessageFilter that was found right. Make it with
-// MessageFilter.Matcher. Its methods may be called from several goroutines.
+// MessageMatcher is a validated MessageFilter. Create it with MessageFilter.Matcher. It is safe
+// for concurrent use.
 type MessageMatcher struct {
-	// Filter is the filter given, with defaults for empty fields.
+	// Filter is the original filter with defaults applied.
 	Filter MessageFilter
 	where  cel.Program
 }
 
-// Matcher checks the filter and makes it ready. Its errors are *Problem and say what
-// would be right.
+// Matcher validates and compiles the filter. Validation errors are of type *Problem.
 func (f MessageFilter) Matcher() (*MessageMatcher, error) {
 	if f.State != "" && !slices.Contains(MessageStates, f.State) {
-		return nil, BadRequest("unknown state %q; known are %s", f.State, strings.Join(MessageStates, ", "))
+		return nil, BadRequest("unknown state %q; use one of %s", f.State, strings.Join(MessageStates, ", "))
 	}
 	if f.Notice != "" && !slices.Contains(NoticeKinds, f.Notice) {
 		return nil, BadRequest("unknown notice %q; use one of %s", f.Notice, strings.Join(NoticeKinds, ", "))
 	}
 	if f.Limit < 0 || f.Limit > MaxMessages {
-		return nil, BadRequest("limit %d: want 1 to %d", f.Limit, MaxMessages)
+		return nil, BadRequest("invalid limit %d: must be between 1 and %d", f.Limit, MaxMessages)
 	}
 	if !f.Since.IsZero() && !f.Until.IsZero() && !f.Since.Before(f.Until) {
 		return nil, BadRequest("since %s is not before until %s: nothing can match",
@@ -126,9 +121,9 @@ func (f MessageFilter) Matcher() (*MessageMatcher, error) {
 	return m, err
 }
 
-// Matches reports whether the filter chooses the message, whose context must be there
-// if Where asks for it. Limit is the caller's business. The error is that of a
-// condition that takes too much work.
+// Matches reports whether the filter selects the message. The message must include its context
+// if Where refers to it. The caller applies Limit. An error means that the condition exceeded
+// its cost limit.
 func (m *MessageMatcher) Matches(msg *Message) (bool, error) {
 	f := &m.Filter
 	switch {
@@ -159,7 +154,7 @@ func (m *MessageMatcher) answers(msg *Message) (bool, error) {
 		"reason": msg.Reason, "node": msg.Node, "attempts": int64(len(msg.Attempts)),
 		"since": msg.Since, "pending": orEmpty(msg.Pending), "delivered": orEmpty(msg.Delivered), "context": msg.Context,
 	}
-	// Unknown values are left out: an unknown size is not 0.
+	// Omit an unknown size, so that it does not compare equal to 0.
 	if size, known := SizeIn(msg.Context); msg.Size > 0 {
 		facts["size"] = msg.Size
 	} else if known {
@@ -168,14 +163,14 @@ func (m *MessageMatcher) answers(msg *Message) (bool, error) {
 	v, _, err := m.where.Eval(facts)
 	switch {
 	case err != nil && strings.Contains(err.Error(), "cost limit exceeded"):
-		return false, BadRequest("where: the condition takes too much work for message %s; make it simpler", msg.ID)
+		return false, BadRequest("where: the condition is too expensive to evaluate for message %s; simplify it", msg.ID)
 	case err != nil:
-		return false, nil // such as a property that the message has not
+		return false, nil // for example, a missing property
 	}
 	return v == types.True, nil
 }
 
-// concerns reports whether the message has to do with the port.
+// involves reports whether the message has anything to do with the port.
 func (m *Message) concerns(port string) bool {
 	return slices.Contains(m.Pending, port) || slices.Contains(m.Delivered, port) ||
 		slices.ContainsFunc(m.Attempts, func(a Attempt) bool { return a.Port == port }) ||
@@ -188,7 +183,7 @@ func (m *Message) hasNotice(kind, port string) bool {
 	return slices.ContainsFunc(m.Notices, func(n Notice) bool { return n.Kind == kind && (port == "" || n.Port == port) })
 }
 
-// whereLanguage is made once: it takes some milliseconds.
+// whereEnv is built once, because that takes several milliseconds.
 var whereLanguage = sync.OnceValues(func() (*cel.Env, error) {
 	texts := cel.ListType(cel.StringType)
 	return cel.NewEnv(
@@ -204,18 +199,18 @@ var whereLanguage = sync.OnceValues(func() (*cel.Env, error) {
 
 func compileWhere(text string) (cel.Program, error) {
 	if len(text) > maxWhere {
-		return nil, BadRequest("where: the condition has %d bytes, at most %d are possible", len(text), maxWhere)
+		return nil, BadRequest("where: the condition is %d bytes long; the limit is %d", len(text), maxWhere)
 	}
 	env, err := whereLanguage()
 	if err != nil {
-		return nil, fmt.Errorf("make the language of where: %w", err)
+		return nil, fmt.Errorf("create the CEL environment: %w", err)
 	}
 	ast, issues := env.Compile(text)
 	if issues.Err() != nil {
 		return nil, BadRequest("where: %v", whereError(issues))
 	}
 	if !ast.OutputType().IsExactType(cel.BoolType) {
-		return nil, BadRequest("where: the condition gives %s, want true or false, such as location == \"orders\"", ast.OutputType())
+		return nil, BadRequest("where: the condition has type %s, but must be true or false, such as location == \"orders\"", ast.OutputType())
 	}
 	p, err := env.Program(ast, cel.CostLimit(whereCost))
 	if err != nil {
@@ -224,7 +219,7 @@ func compileWhere(text string) (cel.Program, error) {
 	return p, nil
 }
 
-// whereError says on one line what is wrong first, and where in the condition.
+// whereError returns the first error, with its column, on one line.
 func whereError(issues *cel.Issues) error {
 	all := issues.Errors()
 	if len(all) == 0 {
@@ -232,12 +227,12 @@ func whereError(issues *cel.Issues) error {
 	}
 	text := all[0].Message
 	if strings.HasPrefix(text, "undeclared reference to") {
-		text += "; known are id, location, key, name, state, reason, node, size, attempts, since, pending, delivered, context"
+		text += "; the variables are id, location, key, name, state, reason, node, size, attempts, since, pending, delivered, context"
 	}
 	return errors.New("column " + strconv.Itoa(all[0].Location.Column()+1) + ": " + text)
 }
 
-// query is the filter as part of an address.
+// query encodes the filter as URL query parameters.
 func (f MessageFilter) query() url.Values {
 	q := url.Values{}
 	for name, v := range map[string]string{"state": f.State, "location": f.Location, "port": f.Port, "notice": f.Notice, "id": f.ID, "where": f.Where} {
@@ -259,8 +254,8 @@ func (f MessageFilter) query() url.Values {
 	return q
 }
 
-// filterOf is the inverse of query. A parameter that it does not know is an error, so
-// that a misspelt one does not choose everything.
+// filterOf is the inverse of query. An unknown parameter is an error, so that a typo does not
+// select everything.
 func filterOf(q url.Values) (f MessageFilter, err error) {
 	for name, values := range q {
 		v := values[len(values)-1]
@@ -283,14 +278,14 @@ func filterOf(q url.Values) (f MessageFilter, err error) {
 			f.Until, err = timeOf(name, v)
 		case "limit":
 			if f.Limit, err = strconv.Atoi(v); err != nil || f.Limit < 1 {
-				err = BadRequest("limit=%q: want 1 to %d", v, MaxMessages)
+				err = BadRequest("invalid limit=%q: must be between 1 and %d", v, MaxMessages)
 			}
 		case "history":
 			if f.History, err = strconv.ParseBool(v); err != nil {
-				err = BadRequest("history=%q: want 1 or 0", v)
+				err = BadRequest("invalid history=%q: must be 1 or 0", v)
 			}
 		default:
-			err = BadRequest("unknown parameter %q; known are state, location, port, notice, id, where, since, until, limit, history", name)
+			err = BadRequest("unknown parameter %q; use one of state, location, port, notice, id, where, since, until, limit, history", name)
 		}
 		if err != nil {
 			return f, err
@@ -302,7 +297,7 @@ func filterOf(q url.Values) (f MessageFilter, err error) {
 func timeOf(name, v string) (time.Time, error) {
 	at, err := time.Parse(time.RFC3339, v)
 	if err != nil {
-		return at, BadRequest("%s=%q: want a time as in RFC 3339, such as 2026-03-29T01:30:00Z", name, v)
+		return at, BadRequest("invalid %s=%q: must be an RFC 3339 time, such as 2026-03-29T01:30:00Z", name, v)
 	}
 	return at, nil
 }

@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// guarded wraps every request: the time limit, who may ask, and the log.
+// guarded wraps every request with the cross-origin check, access control and logging.
 func (s *Server) guarded(next http.Handler) http.Handler {
-	// Browsers say where a request comes from; scripts do not and pass.
+	// Browsers send the request's origin. Scripts do not, and pass this check.
 	crossOrigin := http.NewCrossOriginProtection()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		began := time.Now()
@@ -22,7 +22,7 @@ func (s *Server) guarded(next http.Handler) http.Handler {
 		h.Set("X-Content-Type-Options", "nosniff")
 
 		if err := crossOrigin.Check(r); err != nil {
-			writeProblem(rec, refused("a web page of another origin may not use this API"))
+			writeProblem(rec, refused("cross-origin requests are not allowed"))
 		} else if admitted, p := s.admit(r); p != nil && p.Status == http.StatusUnauthorized && wantsPage(r) {
 			http.Redirect(rec, r, SignInPath, http.StatusSeeOther)
 		} else if p != nil {
@@ -35,21 +35,21 @@ func (s *Server) guarded(next http.Handler) http.Handler {
 	})
 }
 
-// wantsPage reports whether a person looks at a page, and no program.
+// wantsPage reports whether the request comes from a browser navigating to a page.
 func wantsPage(r *http.Request) bool {
 	return r.Method == http.MethodGet && !strings.HasPrefix(r.URL.Path, "/v1/") && strings.Contains(r.Header.Get("Accept"), "text/html")
 }
 
-// refusesForm refuses changes that a form of a web page could ask for.
+// requireJSON rejects POST requests that an HTML form could have sent.
 func refusesForm(r *http.Request) *Problem {
 	if r.Method != http.MethodPost {
 		return nil
 	}
-	// What a form of a web page can send without asking is not JSON.
+	// A form can be submitted cross-origin without a preflight request, but not with a JSON body.
 	if kind, _, err := mime.ParseMediaType(r.Header.Get("Content-Type")); err != nil || kind != "application/json" {
 		return &Problem{
 			Type: TypeInvalid, Title: "unsupported media type", Status: http.StatusUnsupportedMediaType,
-			Detail: "send the body as content-type application/json",
+			Detail: "send the body with Content-Type: application/json",
 		}
 	}
 	return nil
@@ -76,8 +76,8 @@ func isLocalName(hostport string) bool {
 	return err == nil
 }
 
-// logRequest keeps a record of who changed what. Reading is routine, and so are its
-// failures: probes ask a node that is not ready many times.
+// logRequest records who changed what. Reads are logged at debug level even if they fail,
+// because probes poll a node many times until it is ready.
 func (s *Server) logRequest(r *http.Request, rec *recorder, took time.Duration) {
 	level := slog.LevelDebug
 	if r.Method == http.MethodPost {
@@ -93,12 +93,12 @@ func (s *Server) logRequest(r *http.Request, rec *recorder, took time.Duration) 
 	s.log.Log(r.Context(), level, "api request", attrs...)
 }
 
-// recorder remembers for the log what was answered.
+// recorder captures the response status and problem for the log.
 type recorder struct {
 	http.ResponseWriter
 	status  int
 	problem string
-	// beforeWrite, if set, can refuse each write of the body.
+	// beforeWrite, if set, is called before each write of the body and can reject it.
 	beforeWrite func() error
 }
 

@@ -8,17 +8,16 @@ import (
 
 // Admitter is a [Backend] that admits nodes to its cluster by token.
 type Admitter interface {
-	// MakeJoinToken makes a token that admits one node within the time given.
+	// MakeJoinToken creates a token that admits one node and expires after validFor.
 	MakeJoinToken(ctx context.Context, validFor time.Duration) (*JoinToken, error)
-	// RotateCredentials gives all nodes a new authority, new certificates and a new key for
-	// their gossip.
+	// RotateCredentials replaces the CA, all node certificates and the gossip key.
 	RotateCredentials(ctx context.Context) error
 }
 
 // JoinToken admits one node, once.
 type JoinToken struct {
 	Token string `json:"token"`
-	// Address is that of the member's cluster port, where the node asks.
+	// Address is the cluster port of the member that the new node should contact.
 	Address string    `json:"address"`
 	Expires time.Time `json:"expires"`
 }
@@ -28,7 +27,7 @@ type JoinTokenRequest struct {
 	ValidForMS int64 `json:"valid_for_ms"`
 }
 
-// MaxJoinToken is how long a token for a node may be valid.
+// MaxJoinToken is the maximum lifetime of a join token.
 const MaxJoinToken = 7 * 24 * time.Hour
 
 func (s *Server) joinRoutes(mux *router) {
@@ -43,7 +42,7 @@ func (s *Server) joinRoutes(mux *router) {
 		}
 		validFor := time.Duration(q.ValidForMS) * time.Millisecond
 		if q.ValidForMS <= 0 || q.ValidForMS > MaxJoinToken.Milliseconds() {
-			return nil, BadRequest("valid_for_ms is %d, want from 1 to %d (a week)", q.ValidForMS, MaxJoinToken.Milliseconds())
+			return nil, BadRequest("valid_for_ms is %d, but must be between 1 and %d (one week)", q.ValidForMS, MaxJoinToken.Milliseconds())
 		}
 		return admitter.MakeJoinToken(r.Context(), validFor)
 	}))

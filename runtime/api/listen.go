@@ -12,20 +12,19 @@ import (
 )
 
 const (
-	// maxSocketPath is what fits into sockaddr_un with its closing zero.
+	// maxSocketPath is the longest path that fits in sockaddr_un with its terminating NUL.
 	maxSocketPath = 107
 	socketMode    = 0o660
 	staleProbe    = time.Second
 )
 
-// listenUnix listens on a unix socket of mode 0660. The file goes away when the
-// listener is closed.
+// listenUnix listens on a unix socket with mode 0660. Closing the listener removes the file.
 func listenUnix(path string) (net.Listener, error) {
 	if len(path) > maxSocketPath {
-		return nil, fmt.Errorf("socket path %s has %d bytes, at most %d are possible; set listen.socket to a shorter one", path, len(path), maxSocketPath)
+		return nil, fmt.Errorf("socket path %s is %d bytes long; the limit is %d; set listen.socket to a shorter path", path, len(path), maxSocketPath)
 	}
 	if err := os.MkdirAll(filepath.Dir(path), 0o750); err != nil {
-		return nil, fmt.Errorf("make the socket's directory: %w", err)
+		return nil, fmt.Errorf("create the socket's directory: %w", err)
 	}
 	if err := removeStale(path); err != nil {
 		return nil, err
@@ -41,15 +40,15 @@ func listenUnix(path string) (net.Listener, error) {
 	return l, nil
 }
 
-// removeStale removes a socket that nobody answers on. The kernel refuses a
-// connection only if no process has it open, so a refusal is proof.
+// removeStale removes a leftover socket file. The kernel refuses a connection only if no process
+// is listening, so a refusal proves that the socket is stale.
 func removeStale(path string) error {
 	info, err := os.Lstat(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("look at the socket: %w", err)
+		return fmt.Errorf("stat the socket: %w", err)
 	}
 	if info.Mode().Type() != fs.ModeSocket {
 		return fmt.Errorf("%s exists and is not a socket; remove it or set listen.socket to another path", path)
@@ -58,7 +57,7 @@ func removeStale(path string) error {
 	switch {
 	case err == nil:
 		_ = conn.Close()
-		return fmt.Errorf("another process serves %s; stop it or set listen.socket to another path", path)
+		return fmt.Errorf("another process is listening on %s; stop it or set listen.socket to another path", path)
 	case errors.Is(err, syscall.ECONNREFUSED):
 		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("remove the stale socket: %w", err)
@@ -67,6 +66,6 @@ func removeStale(path string) error {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil
 	default:
-		return fmt.Errorf("find out whether %s is in use: %w", path, err)
+		return fmt.Errorf("check whether %s is in use: %w", path, err)
 	}
 }

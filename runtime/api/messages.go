@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// maxOrderBody bounds an order about messages: MaxMessageIDs and a filter.
+	// maxCommandBody is the size limit of a MessageCommand. It fits MaxMessageIDs and a filter.
 	maxOrderBody = 256 << 10
-	// namedAlike is how many messages are named when a short ID fits several.
+	// maxAmbiguous is the number of IDs to list when a prefix matches several messages.
 	namedAlike = 5
 )
 
@@ -34,7 +34,7 @@ func listMessages(r *http.Request, x Exchange) (any, error) {
 	answer := MessageList{Messages: append([]Message{}, found.Messages...), Truncated: found.Truncated}
 	for i := range answer.Messages {
 		m := answer.Messages[i].withoutNulls()
-		// A list of thousands stays small; the context was for the filter.
+		// Keep long lists small. The context was needed only for filtering.
 		m.Context, m.History = nil, nil
 		answer.Messages[i] = m
 	}
@@ -63,29 +63,29 @@ func SizeIn(context map[string]string) (size int64, known bool) {
 	return size, true
 }
 
-// withoutNulls returns a copy whose lists are all there.
+// withoutNulls returns a copy with no nil lists.
 func (m *Message) withoutNulls() Message {
 	c := *m
 	c.Pending, c.Delivered, c.Attempts = orEmpty(m.Pending), orEmpty(m.Delivered), orEmpty(m.Attempts)
 	return c
 }
 
-// orderMessages reads and checks an order and has it carried out.
+// runMessageCommand decodes, validates and runs a MessageCommand.
 func orderMessages(r *http.Request, x Exchange, carryOut func(context.Context, MessageOrder) (*OrderReply, error), ports bool) (any, error) {
 	var o MessageOrder
 	if err := decode(r, maxOrderBody, &o); err != nil {
 		return nil, err
 	}
 	if o.Port != "" && !ports {
-		return nil, BadRequest("port: what is discarded goes nowhere; a port to choose by belongs into filter")
+		return nil, BadRequest("port is not allowed when discarding; to select messages by port, set it in filter")
 	}
 	switch {
 	case len(o.IDs) > 0 && o.Filter != nil:
-		return nil, BadRequest("ids and filter together: give the one or the other")
+		return nil, BadRequest("set either ids or filter, not both")
 	case len(o.IDs) > MaxMessageIDs:
-		return nil, BadRequest("%d ids: at most %d are possible in one order", len(o.IDs), MaxMessageIDs)
+		return nil, BadRequest("the request has %d ids; the limit is %d", len(o.IDs), MaxMessageIDs)
 	case len(o.IDs) == 0 && o.Filter == nil:
-		return nil, BadRequest("no message is chosen: give ids, or a filter (an empty one means all suspended messages)")
+		return nil, BadRequest("no messages selected: set ids or filter (an empty filter selects all suspended messages)")
 	}
 	var err error
 	if o.Filter != nil {
@@ -103,17 +103,16 @@ func orderMessages(r *http.Request, x Exchange, carryOut func(context.Context, M
 	return OrderReply{Done: reply.Done, Skipped: orEmpty(reply.Skipped)}, nil
 }
 
-// orderFilter is the filter of an order: many at once are dealt with only where they
-// wait for a person.
+// commandFilter validates the filter of a command. Bulk commands apply only to suspended messages.
 func orderFilter(f MessageFilter) (*MessageFilter, error) {
 	if f.State != "" && f.State != MessageSuspended {
-		return nil, BadRequest("state %q: by filter only suspended messages are resumed or discarded; name others by their ids", f.State)
+		return nil, BadRequest("state %q: a filter can only resume or discard suspended messages; select other messages by ID", f.State)
 	}
 	if f.Notice != "" {
-		return nil, BadRequest("notice: this filter only lists messages; give the ids of those to resume or discard")
+		return nil, BadRequest("notice: this filter is only for listing messages; to resume or discard them, pass their IDs")
 	}
 	if f.History {
-		return nil, BadRequest("history: what is in the history only cannot be resumed or discarded")
+		return nil, BadRequest("history: settled messages cannot be resumed or discarded")
 	}
 	f.State = MessageSuspended
 	m, err := f.Matcher()
@@ -124,7 +123,7 @@ func orderFilter(f MessageFilter) (*MessageFilter, error) {
 	return &m.Filter, nil
 }
 
-// wholeIDs makes shortened IDs whole, each once.
+// resolveIDs expands ID prefixes and removes duplicates.
 func wholeIDs(ctx context.Context, x Exchange, ids []string) ([]string, error) {
 	whole := make([]string, 0, len(ids))
 	seen := make(map[string]bool, len(ids))
@@ -141,12 +140,12 @@ func wholeIDs(ctx context.Context, x Exchange, ids []string) ([]string, error) {
 	return whole, nil
 }
 
-// wholeIDOf makes a shortened ID whole.
+// resolveID expands an ID prefix to the full ID.
 func wholeIDOf(ctx context.Context, x Exchange, id string, history bool) (string, error) {
 	id = strings.ToLower(id)
 	switch {
 	case !isID(id):
-		return "", BadRequest("message %q: want an ID as in the list of messages, or its first %d characters or more", id, minShortID)
+		return "", BadRequest("invalid message ID %q: use an ID from the message list, or a prefix of at least %d characters", id, minShortID)
 	case len(id) == wholeID:
 		return id, nil
 	}
@@ -154,7 +153,7 @@ func wholeIDOf(ctx context.Context, x Exchange, id string, history bool) (string
 	if err != nil {
 		return "", err
 	}
-	// A message of which both the ledger and the history know is still one.
+	// A message may appear in both the ledger and the history.
 	alike := make([]string, 0, len(found.Messages))
 	for _, m := range found.Messages {
 		alike = append(alike, m.ID)
@@ -162,15 +161,15 @@ func wholeIDOf(ctx context.Context, x Exchange, id string, history bool) (string
 	slices.Sort(alike)
 	switch alike = slices.Compact(alike); len(alike) {
 	case 0:
-		return "", NotFound("no message begins with %s", id)
+		return "", NotFound("no message ID starts with %s", id)
 	case 1:
 		return alike[0], nil
 	default:
-		return "", Conflict("several messages begin with %s: %s; give more of the ID", id, strings.Join(alike, ", "))
+		return "", Conflict("several message IDs start with %s: %s; use a longer prefix", id, strings.Join(alike, ", "))
 	}
 }
 
-// isID reports whether text is the beginning of an ID, or a whole one.
+// isID reports whether text is a full ID or a valid prefix.
 func isID(text string) bool {
 	return len(text) >= minShortID && len(text) <= wholeID &&
 		strings.Trim(text, "0123456789abcdef-") == ""
@@ -181,7 +180,7 @@ func (c *Client) Messages(ctx context.Context, f MessageFilter) (*MessageList, e
 	return get[*MessageList](ctx, c, "/v1/messages", f.query())
 }
 
-// Message implements Exchange. The ID may be shortened.
+// Message implements Exchange. The ID may be a prefix.
 func (c *Client) Message(ctx context.Context, id string) (*Message, error) {
 	return get[*Message](ctx, c, "/v1/messages/"+url.PathEscape(id), nil)
 }

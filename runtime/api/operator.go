@@ -7,68 +7,68 @@ import (
 	"time"
 )
 
-// Operator is what people order about nodes and hosts: a part of [Backend].
+// Operator is the part of [Backend] that handles commands for nodes and hosts.
 type Operator interface {
-	// SetNode carries out one of NodeOrders. drain returns when the node owns
-	// nothing any more, or ctx ends: then the error says what is still there.
+	// SetNode runs one of NodeCommands. A drain returns once the node owns nothing. If ctx is
+	// done first, the error lists what the node still owns.
 	SetNode(ctx context.Context, name, order string) (*NodeReply, error)
-	// SetHost carries out one of HostOrders.
+	// SetHost runs one of HostCommands.
 	SetHost(ctx context.Context, name, order string) (*HostStatus, error)
-	// Explain says for each node, in a sentence, why it may or may not own the host.
+	// Explain returns one sentence per node that explains why it can or cannot own the host.
 	Explain(ctx context.Context, host string) ([]string, error)
 }
 
-// NodeReply says what an order has made of a node.
+// NodeReply is the result of a node command.
 type NodeReply struct {
 	Node string `json:"node"`
-	// State is the node's state after the order, as in NodeStatus; "removed" if the
-	// cluster knows the node no more.
+	// State is the node's resulting state, as in NodeStatus, or "removed".
 	State string `json:"state"`
-	// Moved are the groups that the node has given away.
+	// Moved lists the groups that the node handed over.
 	Moved []string `json:"moved"`
 	// Readiness says, after a drain, what stops or is lost if the node is stopped now.
 	Readiness *Readiness `json:"readiness,omitempty"`
 }
 
-// Orders about a node. They stay in force when the node restarts.
+// Commands for a node. They persist across restarts.
 const (
-	// NodeDrain has the node hand over all its groups, and take no others.
+	// NodeDrain makes the node hand over all its groups and accept no new ones.
 	NodeDrain = "drain"
-	// NodePause has the node keep its groups, and take no others.
+	// NodePause makes the node keep its groups but accept no new ones.
 	NodePause = "pause"
 	// NodeResume ends drain, pause and quarantine.
 	NodeResume = "resume"
-	// NodeRemove forgets a node that has ended.
+	// NodeRemove removes a stopped node from the cluster.
 	NodeRemove = "remove"
 )
 
-// NodeOrders are the orders about a node that the API takes.
+// NodeCommands lists the commands that the API accepts for a node.
 var NodeOrders = []string{NodeDrain, NodePause, NodeResume, NodeRemove}
 
-// Orders about a host.
+// Commands for a host.
 const (
 	// HostStart undoes HostStop.
 	HostStart = "start"
-	// HostStop ends the host's handlers on all nodes, until HostStart.
+	// HostStop stops the host's handlers on all nodes until HostStart.
 	HostStop = "stop"
-	// HostReset forgets the failures of its group and tries a failed one at once.
+	// HostReset clears the failure count of the host's group and retries a failed group
+	// immediately.
 	HostReset = "reset"
-	// HostResume lets a host that was moved to a named node move by itself again.
+	// HostResume unpins a host that was moved to a specific node.
 	HostResume = "resume"
 )
 
-// HostOrders are the orders about a host that the API takes.
+// HostCommands lists the commands that the API accepts for a host.
 var HostOrders = []string{HostStart, HostStop, HostReset, HostResume}
 
 const (
-	// maxOrderTimeout bounds what a caller may ask an order to wait for.
+	// maxCommandTimeout is the longest timeout that a caller can request.
 	maxOrderTimeout = time.Hour
-	// orderAnswer is what the client leaves of its own time for the node's answer,
-	// which says more than that the time was up.
+	// replyMargin is the part of the client's timeout reserved for the node's response, which is
+	// more informative than a local timeout error.
 	orderAnswer = 2 * time.Second
 )
 
-// operatorRoutes registers the routes of orders.
+// operatorRoutes registers the routes for node and host commands.
 func (s *Server) operatorRoutes(mux *router) {
 	mux.Handle("/v1/hosts/{name}/explain", s.only(http.MethodGet, requestTimeout, func(r *http.Request) (any, error) {
 		return list(s.backend.Explain(r.Context(), r.PathValue("name")))
@@ -89,8 +89,7 @@ func (s *Server) operatorRoutes(mux *router) {
 	}
 }
 
-// order handles an order, which has no settings: a body, if there is one, is an empty
-// object.
+// command handles a command without parameters. The body must be absent or an empty object.
 func (s *Server) order(a answer) http.Handler {
 	return s.change(func(r *http.Request) (any, error) {
 		if r.ContentLength != 0 {
@@ -104,14 +103,14 @@ func (s *Server) order(a answer) http.Handler {
 
 // LeaderAwaiter is a [Backend] that can wait for a leader.
 type LeaderAwaiter interface {
-	// AwaitLeader returns when the cluster has a leader, when it cannot have one, or when
-	// ctx ends. It does not say which: whatever needs the leader will.
+	// AwaitLeader returns when the cluster has a leader, when it cannot elect one, or when ctx
+	// is done. It reports no error, because the operation that needs the leader will.
 	AwaitLeader(ctx context.Context)
 }
 
-// change handles what changes something. While a leader is being elected, as in a new
-// cluster or after the last one has died, the change waits for it. The caller may say how
-// long it waits, as ?timeout=10m: a drain takes as long as the work under way.
+// change handles a mutating request. During a leader election, the request waits for the result.
+// The caller can set the timeout with ?timeout=10m, since a drain takes as long as the work in
+// flight.
 func (s *Server) change(a answer) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		timeout, err := orderTimeout(r)
@@ -141,7 +140,7 @@ func orderTimeout(r *http.Request) (time.Duration, error) {
 	}
 	d, err := time.ParseDuration(v)
 	if err != nil || d <= 0 || d > maxOrderTimeout {
-		return 0, BadRequest("timeout=%q: want a duration such as 90s, of at most %s", v, maxOrderTimeout)
+		return 0, BadRequest("invalid timeout=%q: must be a duration such as 90s, at most %s", v, maxOrderTimeout)
 	}
 	return d, nil
 }
@@ -159,14 +158,14 @@ func (c *Client) Nodes(ctx context.Context) ([]NodeStatus, error) {
 	return get[[]NodeStatus](ctx, c, "/v1/nodes", nil)
 }
 
-// SetNode implements Operator. The node is told how long ctx lasts, up to an hour.
+// SetNode implements Operator. It passes ctx's deadline to the node, capped at one hour.
 func (c *Client) SetNode(ctx context.Context, name, order string) (*NodeReply, error) {
 	var reply NodeReply
 	err := c.order(ctx, "/v1/nodes/"+url.PathEscape(name)+"/"+url.PathEscape(order), &reply)
 	return &reply, err
 }
 
-// SetHost implements Operator. The node is told how long ctx lasts, up to an hour.
+// SetHost implements Operator. It passes ctx's deadline to the node, capped at one hour.
 func (c *Client) SetHost(ctx context.Context, name, order string) (*HostStatus, error) {
 	var reply HostStatus
 	err := c.order(ctx, "/v1/hosts/"+url.PathEscape(name)+"/"+url.PathEscape(order), &reply)
@@ -177,7 +176,7 @@ func (c *Client) order(ctx context.Context, path string, reply any) error {
 	return c.change(ctx, path, struct{}{}, reply)
 }
 
-// change asks for something to be changed, and tells the node how long ctx lasts.
+// change sends a mutating request and passes ctx's deadline to the node.
 func (c *Client) change(ctx context.Context, path string, body, reply any) error {
 	if end, bounded := ctx.Deadline(); bounded {
 		left := time.Until(end)

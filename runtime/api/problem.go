@@ -6,8 +6,7 @@ import (
 	"strings"
 )
 
-// Types of problems: what a script branches on. Everything else about a problem
-// is for people.
+// Problem types. Scripts should branch on these; a problem's other fields are for display.
 const (
 	TypeNotFound    = "urn:fairlead:problem:not-found"
 	TypeNoQuorum    = "urn:fairlead:problem:no-quorum"
@@ -19,23 +18,22 @@ const (
 	typeUnspecified = "about:blank"
 )
 
-// Problem is an error as it travels: the problem details of RFC 9457 with the
-// findings of a validation as an extension. A [Backend] returns one where the
-// caller is to learn what went wrong; it must hold no secrets.
+// Problem is an API error: RFC 9457 problem details, extended with validation findings. A
+// [Backend] returns one for errors that the caller should see. It must not contain secrets.
 type Problem struct {
-	// Type is one of the Type constants, or "about:blank" when Status says it all.
+	// Type is one of the Type constants, or "about:blank" if Status is sufficient.
 	Type  string `json:"type"`
 	Title string `json:"title"`
 	// Status is the HTTP status.
 	Status int `json:"status"`
-	// Detail is a sentence: what is wrong and what to do.
+	// Detail explains what is wrong and what to do.
 	Detail string `json:"detail,omitempty"`
-	// Findings are the lines of a validation, each with its place in the file.
+	// Findings are validation messages, each with its position in the file.
 	Findings []string `json:"findings,omitempty"`
 }
 
-// Error returns the detail, or the title where there is none, and the findings
-// on a line each.
+// Error returns the detail, or the title if there is no detail, followed by the findings, one
+// per line.
 func (p *Problem) Error() string {
 	text := p.Detail
 	if text == "" {
@@ -47,46 +45,46 @@ func (p *Problem) Error() string {
 	return text + ":\n" + strings.Join(p.Findings, "\n")
 }
 
-// NotFound says that there is no such host, adapter or the like.
+// NotFound reports that a host, adapter or other object does not exist.
 func NotFound(format string, args ...any) *Problem {
-	return problem(TypeNotFound, "no such thing", http.StatusNotFound, format, args)
+	return problem(TypeNotFound, "not found", http.StatusNotFound, format, args)
 }
 
-// Unavailable says that the cluster cannot decide now: no quorum, no leader. The
-// same request may succeed later or at another node.
+// Unavailable reports that the cluster has no quorum or no leader. The same request may succeed
+// later or on another node.
 func Unavailable(format string, args ...any) *Problem {
-	return problem(TypeNoQuorum, "the cluster cannot decide", http.StatusServiceUnavailable, format, args)
+	return problem(TypeNoQuorum, "cluster unavailable", http.StatusServiceUnavailable, format, args)
 }
 
-// Conflict says that the request is well formed but impossible in the present
-// state, such as moving a host to a node that may not own it.
+// Conflict reports that the request is well formed but impossible in the current state, such as
+// moving a host to a node that cannot own it.
 func Conflict(format string, args ...any) *Problem {
-	return problem(TypeConflict, "not possible now", http.StatusConflict, format, args)
+	return problem(TypeConflict, "conflict", http.StatusConflict, format, args)
 }
 
-// TimedOut says that the time was up before what was asked for was complete; the
-// detail says how far it got, and whether it goes on.
+// TimedOut reports that the operation did not finish in time. The detail should say how far it
+// got and whether it continues.
 func TimedOut(format string, args ...any) *Problem {
 	return problem(TypeTimeout, "timed out", http.StatusGatewayTimeout, format, args)
 }
 
-// Invalid says that the input is wrong; each finding is one line that says where
-// and what. Nothing was changed.
+// Invalid reports invalid input, and that nothing was changed. Each finding is one line with a
+// position and a problem.
 func Invalid(findings ...string) *Problem { return InvalidOf(len(findings), findings...) }
 
-// InvalidOf is Invalid for an input with more problems than there are findings, or fewer:
-// a finding may be a warning.
+// InvalidOf is like Invalid, with an explicit number of problems. That can differ from the
+// number of findings, because the list may be truncated or include warnings.
 func InvalidOf(problems int, findings ...string) *Problem {
 	noun := "problems"
 	if problems == 1 {
 		noun = "problem"
 	}
-	p := problem(TypeInvalid, "wrong input", http.StatusUnprocessableEntity, "the input has %d %s", []any{problems, noun})
+	p := problem(TypeInvalid, "invalid input", http.StatusUnprocessableEntity, "the input has %d %s", []any{problems, noun})
 	p.Findings = findings
 	return p
 }
 
-// BadRequest says that the request itself is malformed.
+// BadRequest reports that the request is malformed.
 func BadRequest(format string, args ...any) *Problem {
 	return problem(TypeInvalid, "bad request", http.StatusBadRequest, format, args)
 }

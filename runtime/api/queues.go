@@ -42,7 +42,7 @@ type QueueManager interface {
 // QueueDetail describes an embedded queue.
 type QueueDetail struct {
 	Name string `json:"name"`
-	// Problem, in a list, is why nothing else is known about the queue.
+	// Problem, in a list, explains why the queue's details are unavailable.
 	Problem string `json:"problem,omitempty"`
 	// Waiting is the backlog of the slowest reader; without readers, all messages.
 	Waiting uint64 `json:"waiting"`
@@ -66,7 +66,7 @@ type QueueReader struct {
 	Name string `json:"name"`
 	// Waiting includes the messages that the reader has received and not settled yet.
 	Waiting uint64 `json:"waiting"`
-	// Abandoned: no receive location and no token uses the reader.
+	// Abandoned is true if no receive location or token uses the reader.
 	Abandoned bool `json:"abandoned,omitempty"`
 }
 
@@ -76,13 +76,13 @@ type QueueMessage struct {
 	Stored   time.Time           `json:"stored"`
 	Size     int                 `json:"size"`
 	Headers  map[string][]string `json:"headers,omitempty"`
-	// Data is shorter than Size if it was cut.
+	// Data is shorter than Size if it was truncated.
 	Data []byte `json:"data"`
 }
 
 // QueuePut is the body of POST /v1/queues/{name}/put.
 type QueuePut struct {
-	// ID makes a repeated request harmless for two minutes. Optional.
+	// ID, if set, makes the request idempotent for two minutes.
 	ID      string            `json:"id,omitempty"`
 	Headers map[string]string `json:"headers,omitempty"`
 	Data    []byte            `json:"data"`
@@ -91,7 +91,7 @@ type QueuePut struct {
 // QueuePutReply confirms that a message is stored.
 type QueuePutReply struct {
 	Sequence uint64 `json:"sequence"`
-	// Duplicate: the queue already had a message with this ID.
+	// Duplicate is true if the queue already had a message with this ID.
 	Duplicate bool `json:"duplicate"`
 }
 
@@ -127,7 +127,7 @@ func (s *Server) queueRoutes(mux *router) {
 	get("/v1/queues/{name}/messages/{sequence}", unscoped(func(r *http.Request) (any, error) {
 		sequence, err := strconv.ParseUint(r.PathValue("sequence"), 10, 64)
 		if err != nil || sequence == 0 {
-			return nil, BadRequest("sequence %q: want a number, counted from 1", r.PathValue("sequence"))
+			return nil, BadRequest("invalid sequence %q: must be a number, starting at 1", r.PathValue("sequence"))
 		}
 		return queues.QueueMessage(r.Context(), r.PathValue("name"), sequence)
 	}))
@@ -150,7 +150,7 @@ func queueChange[Request, Reply any](limit int64, do func(context.Context, strin
 func unscoped(a answer) answer {
 	return func(r *http.Request) (any, error) {
 		if h := HolderIn(r.Context()); h != nil && !h.All() {
-			return nil, refused("%s is for %s, and not for queues; use an operator without limits", h.Name, h.Scope)
+			return nil, refused("%s is limited to %s and cannot access queues; use an operator without limits", h.Name, h.Scope)
 		}
 		return a(r)
 	}
@@ -160,12 +160,12 @@ func peekRange(q url.Values) (from uint64, limit int, err error) {
 	limit = defaultPeek
 	if q.Has("limit") {
 		if limit, err = strconv.Atoi(q.Get("limit")); err != nil || limit < 1 || limit > MaxPeek {
-			return 0, 0, BadRequest("limit %q: want 1 to %d", q.Get("limit"), MaxPeek)
+			return 0, 0, BadRequest("invalid limit %q: must be between 1 and %d", q.Get("limit"), MaxPeek)
 		}
 	}
 	if q.Has("from") {
 		if from, err = strconv.ParseUint(q.Get("from"), 10, 64); err != nil {
-			return 0, 0, BadRequest("from %q: want a sequence number", q.Get("from"))
+			return 0, 0, BadRequest("invalid from %q: must be a sequence number", q.Get("from"))
 		}
 	}
 	return from, limit, nil

@@ -43,8 +43,8 @@ func (s *Server) serveAdmitted(rec *recorder, r *http.Request, next http.Handler
 		}
 	}
 	if r.Method == http.MethodPost {
-		// A command that was received in full runs to its end and gets its reply: it may be the one
-		// that revokes the caller's own token.
+		// A fully received command runs to completion and gets its reply, because it may be the
+		// command that revokes the caller's own token.
 		r.Body = checkedBody{r.Body, recheck}
 		next.ServeHTTP(rec, r)
 		return

@@ -7,21 +7,21 @@ import (
 	"strings"
 )
 
-// The roles at the API. Each may do what the one before may.
+// API roles. Each includes the rights of the previous one.
 const (
-	// RoleViewer reads.
+	// RoleViewer has read-only access.
 	RoleViewer = "viewer"
-	// RoleOperator also moves, stops, starts, resumes and discards, and reads what messages hold.
+	// RoleOperator can also move, stop, start, resume and discard, and read message content.
 	RoleOperator = "operator"
-	// RoleAdmin also deploys, removes nodes, and keeps secrets and tokens.
+	// RoleAdmin can also deploy, remove nodes, and manage secrets and tokens.
 	RoleAdmin = "admin"
 )
 
-// Roles are all roles, the one with the least rights first.
+// Roles lists all roles, least privileged first.
 var Roles = []string{RoleViewer, RoleOperator, RoleAdmin}
 
-// rights are the routes by the least role that may use them, however its holder has shown who
-// he is. What is missing here is for admins.
+// rights lists the routes by the minimum role they require, regardless of how the caller
+// authenticated. Unlisted routes require RoleAdmin.
 var rights = map[string][]string{
 	RoleViewer: {
 		"GET /v1/status", "GET /v1/version", "GET /v1/events", "GET /metrics", "GET /healthz", "GET /readyz",
@@ -30,8 +30,8 @@ var rights = map[string][]string{
 		"GET /v1/messages", "GET /v1/messages/{id}", "POST /v1/routes/test",
 		"GET /v1/queues", "GET /v1/queues/{name}",
 		"GET /v1/adapters", "GET /v1/adapters/{name}", "GET /v1/deployments", "GET /v1/deployments/{version}/differences",
-		"GET /v1/cluster/settings", "GET /v1/secrets", "GET /v1/tokens", // neither has a value
-		"GET /", // there is no such path
+		"GET /v1/cluster/settings", "GET /v1/secrets", "GET /v1/tokens", // secret values are never returned
+		"GET /", // the 404 handler
 	},
 	RoleOperator: {
 		"POST /v1/hosts/{name}/move", "POST /v1/hosts/{name}/start", "POST /v1/hosts/{name}/stop", "POST /v1/hosts/{name}/reset", "POST /v1/hosts/{name}/resume",
@@ -52,7 +52,7 @@ var rights = map[string][]string{
 	},
 }
 
-// Rights returns the least role for each route, such as "POST /v1/hosts/{name}/move".
+// Rights returns the minimum role for each route, such as "POST /v1/hosts/{name}/move".
 func Rights() map[string]string {
 	all := map[string]string{}
 	for role, routes := range rights {
@@ -63,13 +63,14 @@ func Rights() map[string]string {
 	return all
 }
 
-// router notes the routes, so that each request is measured by the rights of its route.
+// router records its routes, so that each request can be checked against the role its route
+// requires.
 type router struct {
 	*http.ServeMux
 
-	// pages are the routes of pages, which viewers may read.
+	// pages is the set of web console routes, which viewers may use.
 	pages map[string]bool
-	// patterns are all routes.
+	// patterns lists all routes.
 	patterns []string
 }
 
@@ -84,7 +85,7 @@ func (m *router) HandleFunc(pattern string, h func(http.ResponseWriter, *http.Re
 	m.Handle(pattern, http.HandlerFunc(h))
 }
 
-// roleFor is the least role that may make the request.
+// roleFor returns the minimum role required for the request.
 func (m *router) roleFor(r *http.Request) string {
 	_, pattern := m.Handler(r)
 	if m.pages[pattern] {
@@ -92,7 +93,7 @@ func (m *router) roleFor(r *http.Request) string {
 	}
 	method := r.Method
 	if method != http.MethodPost {
-		method = http.MethodGet // as HEAD; others are refused by the route
+		method = http.MethodGet // covers HEAD; the route rejects other methods
 	}
 	if _, path, hasMethod := strings.Cut(pattern, " "); hasMethod {
 		pattern = path
@@ -105,16 +106,16 @@ func (m *router) roleFor(r *http.Request) string {
 	return RoleAdmin
 }
 
-// Holder is somebody who has shown who he is: by a token, by a certificate, or by signing in.
+// Principal is a caller authenticated by a token, a certificate or a sign-in.
 type Holder struct {
-	// Name is as it stands in events, such as "token night" or "anna@example.com".
+	// Name is how the principal appears in events, such as "token night" or "anna@example.com".
 	Name string
 	Role string
 	Scope
 }
 
-// Scope is what an operator answers for: the hosts, the hosts of the groups, and the locations.
-// Empty: everything.
+// Scope limits an operator to the listed hosts, the hosts in the listed groups, and the listed
+// locations. An empty scope allows everything.
 type Scope struct {
 	Hosts     []string `json:"hosts"`
 	Groups    []string `json:"groups,omitempty"`
@@ -124,7 +125,7 @@ type Scope struct {
 // All reports whether there are no limits.
 func (s Scope) All() bool { return len(s.Hosts)+len(s.Groups)+len(s.Locations) == 0 }
 
-// String names the parts, such as "the hosts intake, mail".
+// String describes the scope, such as "the hosts intake, mail".
 func (s Scope) String() string {
 	var parts []string
 	for _, p := range []struct {
@@ -138,8 +139,8 @@ func (s Scope) String() string {
 	return strings.Join(parts, " and ")
 }
 
-// Part is what an order is about. Group is that of the host; Location is empty if the order is
-// about more than one.
+// Target is the object of a command. Group is the host's group. Location is empty unless the
+// command applies to a single location.
 type Part struct{ Host, Group, Location string }
 
 func (s Scope) has(p Part) bool {
@@ -148,19 +149,19 @@ func (s Scope) has(p Part) bool {
 
 type holderKey struct{}
 
-// WithHolder returns a context for requests of the holder.
+// WithPrincipal returns a context that carries the authenticated caller.
 func WithHolder(ctx context.Context, h *Holder) context.Context {
 	return context.WithValue(ctx, holderKey{}, h)
 }
 
-// HolderIn is who has made a request; nil if he has not shown it, and is known by the socket or the
-// address alone.
+// PrincipalFrom returns the authenticated caller, or nil if the caller sent no credentials and
+// is known only by its socket or address.
 func HolderIn(ctx context.Context) *Holder {
 	h, _ := ctx.Value(holderKey{}).(*Holder)
 	return h
 }
 
-// AnswersFor is nil if the sender of a request may give orders about the part.
+// Authorize returns an error if the target is outside the caller's scope.
 func AnswersFor(ctx context.Context, p Part) error {
 	h := HolderIn(ctx)
 	if h == nil || h.has(p) {
@@ -170,5 +171,5 @@ func AnswersFor(ctx context.Context, p Part) error {
 	if p.Location != "" {
 		what = "the location " + p.Location
 	}
-	return refused("%s is for %s, and not for %s", h.Name, h.Scope, what)
+	return refused("%s is limited to %s and has no access to %s", h.Name, h.Scope, what)
 }

@@ -12,19 +12,17 @@ import (
 )
 
 const (
-	// maxDeployBody bounds a deployment with its JSON quoting; MaxDeployment is
-	// what a file may have.
+	// maxDeployBody allows for a file of MaxDeployment bytes plus JSON escaping.
 	maxDeployBody = 2*MaxDeployment + 64<<10
 	maxSmallBody  = 64 << 10
-	// writeSlack is added to a request's time for writing its answer.
+	// writeSlack is added to a request's timeout to allow for writing the response.
 	writeSlack = 5 * time.Second
 )
 
-// MaxDeployment is the size of the largest deployment file, in bytes.
+// MaxDeployment is the maximum size of a deployment file, in bytes.
 const MaxDeployment = 1 << 20
 
-// answer handles one request: its result is written as JSON, its error as a
-// problem.
+// jsonHandler handles one request. Its result is written as JSON and its error as a problem.
 type answer func(r *http.Request) (any, error)
 
 func (s *Server) routes() http.Handler {
@@ -89,8 +87,7 @@ func (s *Server) status(r *http.Request) (any, error) {
 	return st.withoutNulls(), nil
 }
 
-// withoutNulls returns a copy whose lists are all there: scripts loop over them
-// without asking.
+// withoutNulls returns a copy with no nil lists, so that scripts can iterate without null checks.
 func (s *Status) withoutNulls() *Status {
 	c := *s
 	c.Nodes = append([]NodeStatus{}, s.Nodes...)
@@ -138,7 +135,7 @@ func (s *Server) deploy(r *http.Request) (any, error) {
 		return nil, tooLarge(MaxDeployment)
 	}
 	if strings.TrimSpace(d.Source) == "" {
-		return nil, BadRequest("source is empty: send the deployment file's text in it")
+		return nil, BadRequest("source is empty: set it to the text of the deployment file")
 	}
 	if d.Name == "" {
 		d.Name = "deployment.yaml"
@@ -157,7 +154,7 @@ func (r *DeployReply) withoutNulls() DeployReply {
 	}
 }
 
-// ready is for load balancers and probes: it says why in the log of whoever asks.
+// ready serves load balancers and probes. The error includes the reason, for the caller's log.
 func (s *Server) ready(r *http.Request) (any, error) {
 	err := s.backend.Ready(r.Context())
 	var p *Problem
@@ -167,7 +164,7 @@ func (s *Server) ready(r *http.Request) (any, error) {
 	return health{"ready"}, err
 }
 
-// only makes a handler of an answer, for one method and within a time limit.
+// only turns a jsonHandler into an http.Handler for one method, with a timeout.
 func (s *Server) only(method string, timeout time.Duration, a answer) http.Handler {
 	return s.timed(method, timeout, func(w http.ResponseWriter, r *http.Request) {
 		v, err := a(r)
@@ -182,13 +179,13 @@ func (s *Server) only(method string, timeout time.Duration, a answer) http.Handl
 	})
 }
 
-// QuorumKnower is a [Backend] that knows whether its answers are those of a cluster that can
-// decide. Without a quorum they are what the node knew last, and clients are told so.
+// QuorumChecker is a [Backend] that knows whether the cluster has a quorum. Without one,
+// responses may be stale, and a response header tells the client so.
 type QuorumKnower interface{ HasQuorum() bool }
 
 const noQuorumHeader = "Fairlead-No-Quorum"
 
-// timed lets next handle one method, within a time limit.
+// timed restricts next to one method and applies a timeout.
 func (s *Server) timed(method string, timeout time.Duration, next http.HandlerFunc) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !s.allow(w, r, method) {
@@ -196,8 +193,8 @@ func (s *Server) timed(method string, timeout time.Duration, next http.HandlerFu
 		}
 		ctx, cancel := context.WithTimeout(r.Context(), timeout)
 		defer cancel()
-		// The deadlines are the connection's: a peer that sends or reads a byte a
-		// minute is cut off. An expired read deadline also ends r.Context.
+		// Connection deadlines cut off a peer that sends or reads very slowly. An expired read
+		// deadline also cancels r.Context.
 		limit := time.Now().Add(timeout + writeSlack)
 		rc := http.NewResponseController(w)
 		_ = rc.SetReadDeadline(limit)
@@ -212,17 +209,17 @@ func (s *Server) allow(w http.ResponseWriter, r *http.Request, method string) bo
 	}
 	w.Header().Set("Allow", method)
 	s.fail(w, r, problem(typeUnspecified, http.StatusText(http.StatusMethodNotAllowed), http.StatusMethodNotAllowed,
-		"%s takes %s", []any{r.URL.Path, method}))
+		"%s only supports %s", []any{r.URL.Path, method}))
 	return false
 }
 
-// list turns a nil list into an empty one: scripts get [] and never null.
+// list turns a nil slice into an empty one, so that it encodes as [] instead of null.
 func list[T any](v []T, err error) (any, error) {
 	return orEmpty(v), err
 }
 
-// decode reads a JSON body of at most limit bytes; unknown fields are errors, so
-// that a misspelt one is not silently ignored.
+// decode reads a JSON body of at most limit bytes. Unknown fields are errors, so that a typo is
+// not silently ignored.
 func decode(r *http.Request, limit int64, into any) error {
 	d := json.NewDecoder(http.MaxBytesReader(nil, r.Body, limit))
 	d.DisallowUnknownFields()
@@ -241,16 +238,15 @@ func decode(r *http.Request, limit int64, into any) error {
 	if errors.As(err, &large) {
 		return tooLarge(limit)
 	}
-	return BadRequest("the body is not the JSON expected: %v", err)
+	return BadRequest("invalid JSON body: %v", err)
 }
 
 func tooLarge(limit int64) *Problem {
 	return problem(TypeInvalid, "too large", http.StatusRequestEntityTooLarge,
-		"the body has more than %s bytes", []any{strconv.FormatInt(limit, 10)})
+		"the body is larger than %s bytes", []any{strconv.FormatInt(limit, 10)})
 }
 
-// fail writes err as a problem. What the backend did not mean for the caller goes
-// into the log only.
+// fail writes err as a problem. The details of errors other than *Problem go only to the log.
 func (s *Server) fail(w http.ResponseWriter, r *http.Request, err error) {
 	writeProblem(w, s.toProblem(r, err))
 }
@@ -261,11 +257,11 @@ func (s *Server) toProblem(r *http.Request, err error) *Problem {
 	case errors.As(err, &p):
 		return p
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
-		return TimedOut("the node did not finish in time; what was asked for may still happen: look at the status")
+		return TimedOut("the request timed out on the node, but may still take effect; check `fairlead status`")
 	default:
 		s.log.Error("api request failed", "method", r.Method, "path", r.URL.Path, "error", err)
 		return problem(TypeInternal, "internal error", http.StatusInternalServerError,
-			"the node could not do it; its log says why", nil)
+			"internal error; see the node's log for details", nil)
 	}
 }
 
@@ -279,7 +275,7 @@ func writeProblem(w http.ResponseWriter, p *Problem) {
 func writeJSON(w http.ResponseWriter, status int, contentType string, v any) {
 	data, err := json.Marshal(v)
 	if err != nil {
-		// Only a backend's schema that is no JSON comes here.
+		// This happens only if the backend returns a schema that is not valid JSON.
 		http.Error(w, "internal error", http.StatusInternalServerError)
 		return
 	}

@@ -9,20 +9,19 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/secrets"
 )
 
-// SecretKeeper is a [Backend] that keeps the secrets of a cluster. No answer has a value.
+// SecretStore is a [Backend] that stores the cluster's secrets. It never returns their values.
 type SecretKeeper interface {
 	// Secrets returns all secrets, sorted by name.
 	Secrets(ctx context.Context) ([]Secret, error)
-	// SetSecret stores a secret, or another value for one. Endpoints that use the secret
-	// are opened anew.
+	// SetSecret creates or updates a secret. Endpoints that use it are reopened.
 	SetSecret(ctx context.Context, name, value string) error
-	// RemoveSecret refuses for secrets that the deployment uses.
+	// RemoveSecret deletes a secret. It fails if the deployment uses the secret.
 	RemoveSecret(ctx context.Context, name string) error
-	// RotateKey encrypts all secrets with a new key.
+	// RotateKey re-encrypts all secrets with a new key.
 	RotateKey(ctx context.Context) error
 }
 
-// Secret is what is told of a secret.
+// Secret is a secret's metadata.
 type Secret struct {
 	Name string `json:"name"`
 	// Changed is when the value was last set.
@@ -55,7 +54,7 @@ func (s *Server) secretRoutes(mux *router) {
 		name := r.PathValue("name")
 		switch {
 		case !secrets.ValidName(name):
-			return nil, BadRequest("%q cannot be the name of a secret; %s", name, secrets.NameRemedy)
+			return nil, BadRequest("invalid secret name %q; %s", name, secrets.NameRemedy)
 		case v.Value == "":
 			return nil, BadRequest("the value of secret %s is empty", name)
 		case len(v.Value) > secrets.MaxValue:
@@ -73,22 +72,22 @@ func (s *Server) secretRoutes(mux *router) {
 
 var _ SecretKeeper = (*Client)(nil)
 
-// Secrets implements SecretKeeper.
+// Secrets implements SecretStore.
 func (c *Client) Secrets(ctx context.Context) ([]Secret, error) {
 	return get[[]Secret](ctx, c, "/v1/secrets", nil)
 }
 
-// SetSecret implements SecretKeeper.
+// SetSecret implements SecretStore.
 func (c *Client) SetSecret(ctx context.Context, name, value string) error {
 	return c.change(ctx, "/v1/secrets/"+url.PathEscape(name), SecretValue{Value: value}, &struct{}{})
 }
 
-// RemoveSecret implements SecretKeeper.
+// RemoveSecret implements SecretStore.
 func (c *Client) RemoveSecret(ctx context.Context, name string) error {
 	return c.order(ctx, "/v1/secrets/"+url.PathEscape(name)+"/remove", &struct{}{})
 }
 
-// RotateKey implements SecretKeeper.
+// RotateKey implements SecretStore.
 func (c *Client) RotateKey(ctx context.Context) error {
 	return c.order(ctx, "/v1/secret-key/rotate", &struct{}{})
 }

@@ -19,50 +19,48 @@ const (
 	readHeaderTimeout = 5 * time.Second
 	idleTimeout       = 2 * time.Minute
 	maxHeaderBytes    = 64 << 10
-	// requestTimeout bounds a request from its header to the last byte of the
-	// answer; moves and deployments wait for the cluster and get longer.
+	// requestTimeout covers a request from its header to the last byte of the response. Changes
+	// wait for the cluster and get changeTimeout instead.
 	requestTimeout = 30 * time.Second
 	changeTimeout  = 3 * time.Minute
 	readyTimeout   = 2 * time.Second
 )
 
-// Options refine a Server. The zero value is usable.
+// Options configure a Server. The zero value is usable.
 type Options struct {
-	// Version is what GET /v1/version says, besides what the build knows.
+	// Version is reported by GET /v1/version.
 	Version string
 	// Commit is the source revision.
 	Commit string
-	// Log gets requests that change something (info, or warn if the node could not),
-	// errors that are not shown to the caller (error) and all other requests (debug).
-	// Default: slog.Default.
+	// Log receives mutating requests (info, or warn for server errors), internal errors (error)
+	// and all other requests (debug). The default is slog.Default.
 	Log *slog.Logger
-	// RemoteChanges allows everybody to change something from other machines: for networks
-	// whose every user may do everything, or behind a proxy that decides.
+	// RemoteChanges allows unauthenticated changes from other machines. Use it on a fully
+	// trusted network or behind an authenticating proxy.
 	RemoteChanges bool
-	// Pages are for people, by method and path as http.ServeMux knows them.
+	// Pages are the web console's handlers, keyed by http.ServeMux pattern.
 	Pages map[string]http.HandlerFunc
-	// TokensOnly: at the TCP address nothing is answered without a token, but whether the
-	// node is healthy and ready.
+	// TokensOnly requires authentication on the TCP address, except for health checks and the
+	// sign-in pages.
 	TokensOnly bool
-	// People are those who sign in elsewhere. Nil: there are tokens and certificates only.
+	// People authenticates users of an external identity provider. If it is nil, only tokens and
+	// certificates are accepted.
 	People People
 	// CurrentTokensOnly and CurrentPeople, if not nil, replace TokensOnly and People. They are
 	// called for each request, so that access can change while the server runs.
 	CurrentTokensOnly func(context.Context) bool
 	CurrentPeople     func() People
-	// TLS encrypts the TCP address. Nil: it is served in plain text.
+	// TLS enables TLS on the TCP address. If it is nil, the address serves plain HTTP.
 	TLS *tls.Config
-	// Heartbeat is the time between two signs of life on an event stream without
-	// events. Default 15 s; clients give up after three of them are missing.
+	// Heartbeat is the interval between heartbeats on an event stream. The default is 15
+	// seconds. Clients disconnect after three missed heartbeats.
 	Heartbeat time.Duration
-	// Metrics answers GET /metrics, from anywhere as all reading. Nil: there is no
-	// such path.
+	// Metrics serves GET /metrics, with the same access rules as other reads. If it is nil, the
+	// route does not exist.
 	Metrics http.Handler
 }
 
-// Server serves a Backend over HTTP. Make it with NewServer.
-//
-// Its methods may be called from several goroutines.
+// Server serves a Backend over HTTP. Create it with NewServer. It is safe for concurrent use.
 type Server struct {
 	backend Backend
 	opts    Options
@@ -71,7 +69,7 @@ type Server struct {
 	handler http.Handler
 	http    *http.Server
 
-	// streams is the lifetime of event streams: they do not end by themselves.
+	// streams is canceled to end the event streams, which otherwise run forever.
 	streams     context.Context
 	endStreams  context.CancelFunc
 	streamSlots streamSlots
@@ -82,7 +80,7 @@ type Server struct {
 	serving sync.WaitGroup
 
 	mu      sync.Mutex
-	stopped chan struct{} // closed when a Stop is complete; nil before the first
+	stopped chan struct{} // closed when Stop completes; nil until Stop is called
 	addr    net.Addr
 }
 
@@ -121,10 +119,9 @@ func NewServer(b Backend, o Options) *Server {
 // Handler returns the handler of all routes, for embedding into another server.
 func (s *Server) Handler() http.Handler { return s.handler }
 
-// Start listens on the unix socket and on the TCP address, either of which may be
-// empty, and serves them in the background until Stop. The socket gets mode 0660;
-// a socket file that a dead process left is replaced, one that answers is an
-// error. On error nothing is left listening.
+// Start listens on the unix socket and the TCP address, either of which may be empty, and serves
+// them in the background until Stop. The socket gets mode 0660. A stale socket file is replaced;
+// one that is in use is an error. On error, nothing is left listening.
 func (s *Server) Start(socket, address string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -148,7 +145,7 @@ func (s *Server) Start(socket, address string) error {
 		l, err := net.Listen("tcp", address)
 		if err != nil {
 			undo()
-			return fmt.Errorf("api: listen on %s: %w; is listen.http of another node the same?", address, err)
+			return fmt.Errorf("api: listen on %s: %w; check whether another node uses the same listen.http", address, err)
 		}
 		s.addr = l.Addr()
 		if s.opts.TLS != nil {
@@ -169,18 +166,18 @@ func (s *Server) serve(l net.Listener) {
 	}
 }
 
-// Addr returns the TCP address that is listened on, nil without one. With port 0
-// it tells the port.
+// Addr returns the TCP address that the server listens on, or nil if there is none. Use it to
+// learn the port chosen for port 0.
 func (s *Server) Addr() net.Addr {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.addr
 }
 
-// Stop ends event streams, waits until ctx ends for requests under way, then
-// breaks what is left off. When it returns nothing is listening and the socket
-// file is gone. It may be called twice and on a server that was never started;
-// the error is ctx's if requests had to be broken off.
+// Stop ends event streams, waits for in-flight requests until ctx is done, and then aborts the
+// rest. When it returns, nothing is listening and the socket file has been removed. It is safe
+// to call twice, or on a server that was never started. It returns ctx's error if requests had
+// to be aborted.
 func (s *Server) Stop(ctx context.Context) error {
 	s.mu.Lock()
 	if done := s.stopped; done != nil {
@@ -205,7 +202,6 @@ func (s *Server) Stop(ctx context.Context) error {
 	return err
 }
 
-// version says what this build is.
 func (s *Server) version() Version {
 	return Version{
 		Version:  s.opts.Version,

@@ -37,9 +37,9 @@ func EndSession(r *http.Request, id string) {
 	}
 }
 
-// refusesSession limits sessions to the routes that the web console uses. Browsers send a cookie to
-// every port of a host, so a session must not be enough to create a token, deploy a new file or
-// download the secrets.
+// checkSession limits sessions to the routes that the web console uses. Browsers send a cookie
+// to every port of a host, so a session must not be enough to create a token, deploy a new file
+// or download the secrets.
 func (s *Server) refusesSession(r *http.Request) *Problem {
 	credential := strings.TrimPrefix(authorization(r), "Bearer ")
 	if !sessions.IsID(credential) || s.router.roleFor(r) != RoleAdmin {

@@ -6,19 +6,19 @@ import (
 	"net/http"
 )
 
-// ClusterSetter is a [Backend] that keeps the settings of the cluster as a whole.
+// ClusterSetter is a [Backend] that stores cluster-wide settings.
 type ClusterSetter interface {
 	ClusterSettings(ctx context.Context) (*ClusterSettings, error)
-	// SetCluster changes settings while everything runs, and returns all.
+	// SetCluster changes settings on the running cluster and returns the resulting settings.
 	SetCluster(ctx context.Context, c ClusterChange) (*ClusterSettings, error)
 }
 
-// ClusterSettings are the settings of the cluster as a whole, and how far its nodes go by them.
+// ClusterSettings holds the cluster-wide settings, and shows which nodes have applied them.
 type ClusterSettings struct {
-	// Profile names the times of leases, ledger and gossip: local, lan or wan.
+	// Profile selects the lease, ledger and gossip timeouts: local, lan or wan.
 	Profile string `json:"profile"`
-	// LeaseMS is how long leases last now, ProfileLeaseMS how long when all nodes go by the
-	// profile.
+	// LeaseMS is the current lease duration. ProfileLeaseMS is the duration once all nodes use
+	// the profile.
 	LeaseMS        int64          `json:"lease_ms"`
 	ProfileLeaseMS int64          `json:"profile_lease_ms"`
 	Nodes          []NodeSettings `json:"nodes"`
@@ -64,14 +64,16 @@ type SettingsEdit struct {
 // MaxSettingsFile is the maximum size of SettingsEdit.File, in bytes.
 const MaxSettingsFile = 24 << 10
 
-// NodeSettings is what one node goes by.
+// NodeSettings shows the profile that one node is using.
 type NodeSettings struct {
 	Node string `json:"node"`
-	// Profile has the times of the node's ledger and gossip, which are read when it starts.
+	// Profile determines the node's ledger and gossip timeouts. It is read at startup.
 	Profile string `json:"profile"`
-	// Restart: the cluster has another profile, which the node takes at its next start.
+	// Restart is true if the cluster has a different profile, which the node applies at its next
+	// start.
 	Restart bool `json:"restart"`
-	// FileProfile is in the node file, and counts only for the node that makes a cluster.
+	// FileProfile is the profile in the node file. It applies only when the node bootstraps a
+	// cluster.
 	FileProfile string `json:"file_profile"`
 }
 

@@ -7,9 +7,9 @@ import (
 	"sync"
 )
 
-// Event streams hold a goroutine of the backend each, so a node serves maxStreams over the
-// network, maxStreamsEach of them to one address. The unix socket, which only those may use
-// who may do everything, has maxStreams of its own: nobody from outside can take them.
+// Each event stream ties up a backend goroutine, so a node serves at most maxStreams over the
+// network and maxStreamsEach per client address. The unix socket, whose users have full access,
+// has its own maxStreams, which remote clients cannot exhaust.
 const (
 	maxStreams     = 64
 	maxStreamsEach = 16
@@ -18,11 +18,12 @@ const (
 // streamSlots counts the event streams.
 type streamSlots struct {
 	mu     sync.Mutex
-	remote int            // all but those of the unix socket
+	remote int            // excludes the unix socket
 	by     map[string]int // by client
 }
 
-// take returns what ends the client's stream, and nil if it has too many or the node has.
+// take reserves a slot and returns a function that releases it. It returns nil if the client or
+// the node is at its limit.
 func (s *streamSlots) take(client string) (release func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -51,7 +52,7 @@ func (s *streamSlots) take(client string) (release func()) {
 // unixPeer is the peer of requests that come through the unix socket.
 const unixPeer = "unix"
 
-// peerOf is where a request comes from.
+// peerOf returns the request's remote address, or unixPeer.
 func peerOf(r *http.Request) string {
 	if local, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr); local != nil && local.Network() == "unix" {
 		return unixPeer
@@ -59,8 +60,8 @@ func peerOf(r *http.Request) string {
 	return r.RemoteAddr
 }
 
-// clientOf is the machine that a request comes from: its address, of IPv6 the network, in
-// which one machine may have as many addresses as it likes.
+// clientOf identifies the client machine by its address. For IPv6 it uses the /64 network,
+// because one machine can have any number of addresses there.
 func clientOf(r *http.Request) string {
 	peer := peerOf(r)
 	at, err := netip.ParseAddrPort(peer)

@@ -12,38 +12,39 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/secrets"
 )
 
-// TokenKeeper is a [Backend] that knows who may use the API from elsewhere.
+// TokenStore is a [Backend] that manages API tokens and client certificates.
 type TokenKeeper interface {
 	// Tokens returns all tokens, sorted by name.
 	Tokens(ctx context.Context) ([]Token, error)
-	// MakeToken makes a token. Its secret is returned once and not kept.
+	// MakeToken creates a token. Its secret is returned once and is not stored.
 	MakeToken(ctx context.Context, name string, r TokenRequest) (*NewToken, error)
 	RemoveToken(ctx context.Context, name string) error
-	// TokenOf returns the token that has the secret, nil if none has, or it has expired.
+	// TokenOf returns the token with the given secret, or nil if it is unknown or expired.
 	TokenOf(secret string) *Token
-	// CertificateOf returns the token that is used by showing the certificate, nil if none is, or it
-	// has expired. That the sender has the certificate's key is proved already.
+	// CertificateOf returns the token for a client certificate, or nil if it is unknown or
+	// expired. The TLS handshake has already proved that the client has the private key.
 	CertificateOf(cert *x509.Certificate) *Token
 }
 
-// Token is the right to use the API, by a secret or by a certificate.
+// Token grants access to the API through a secret or a client certificate.
 type Token struct {
 	Name string `json:"name"`
 	Role string `json:"role"`
-	// Scope is what an operator answers for.
+	// Scope limits what an operator can manage.
 	Scope
 
-	// Queues are what an application may use: QUEUE, QUEUE:put or QUEUE:get.
+	// Queues lists the queues that an application may use: QUEUE, QUEUE:put or QUEUE:get.
 	Queues []string `json:"queues,omitempty"`
 
 	Made time.Time `json:"made"`
-	// Expires is nil if the token does not.
+	// Expires is nil if the token does not expire.
 	Expires *time.Time `json:"expires,omitempty"`
-	// Certificate: the holder shows a certificate, and no secret.
+	// Certificate is true if the client authenticates with a certificate instead of a secret.
 	Certificate bool `json:"certificate,omitempty"`
 }
 
-// holder is who uses the token; kind tells tokens and certificates apart.
+// principal returns the token's principal. kind is a name prefix that distinguishes tokens from
+// certificates.
 func (t *Token) holder(kind string) *Holder {
 	return &Holder{Name: kind + t.Name, Role: t.Role, Scope: t.Scope}
 }
@@ -56,15 +57,15 @@ type TokenRequest struct {
 	Locations []string `json:"locations,omitempty"`
 	// Queues is required with RoleApplication, and not allowed with other roles; see Token.
 	Queues []string `json:"queues,omitempty"`
-	// ValidForMS is the time until the token expires, in milliseconds; 0: it does not. A
-	// certificate needs one, of at most MaxCertificate.
+	// ValidForMS is the token's lifetime in milliseconds; 0 means that it does not expire. A
+	// certificate requires a lifetime of at most MaxCertificate.
 	ValidForMS int64 `json:"valid_for_ms,omitempty"`
-	// CertificateRequest asks for a certificate instead of a secret: PKCS #10 in PEM. Only its key
-	// counts.
+	// CertificateRequest requests a certificate instead of a secret. It is a PEM-encoded PKCS
+	// #10 request, of which only the public key is used.
 	CertificateRequest string `json:"certificate_request,omitempty"`
 }
 
-// MaxCertificate is how long a certificate may be valid.
+// MaxCertificate is the maximum lifetime of a client certificate.
 const MaxCertificate = 366 * 24 * time.Hour
 
 // NewToken is a token with its secret or certificate.
@@ -73,32 +74,31 @@ type NewToken struct {
 
 	// Secret goes into the header "Authorization: Bearer SECRET". Empty for a certificate.
 	Secret string `json:"secret"`
-	// PEM has the certificate, and behind it the authorities by which the holder knows the nodes.
+	// PEM holds the client certificate, followed by the CA certificates for verifying the nodes.
 	PEM string `json:"pem,omitempty"`
 }
 
-// wrong says what of a request cannot be; nil: nothing.
 func (q *TokenRequest) wrong(name string) error {
 	scope := Scope{q.Hosts, q.Groups, q.Locations}
 	switch {
 	case !secrets.ValidName(name):
-		return BadRequest("%q cannot be the name of a token; %s", name, secrets.NameRemedy)
+		return BadRequest("invalid token name %q; %s", name, secrets.NameRemedy)
 	case (q.Role == RoleApplication) != (len(q.Queues) > 0):
-		return BadRequest("the role application needs queues, and no other role can have any")
+		return BadRequest("queues are required for the role application, and not allowed for other roles")
 	case q.Role == RoleApplication && q.CertificateRequest != "":
 		return BadRequest("applications log in with a token, not with a certificate")
 	case !slices.Contains(Roles, q.Role) && q.Role != RoleApplication:
-		return BadRequest("role %q: want viewer, operator or admin", q.Role)
+		return BadRequest("unknown role %q; use viewer, operator, admin or application", q.Role)
 	case q.Role != RoleOperator && !scope.All():
-		return BadRequest("%s belong to operators: a %s has the same rights everywhere", scope, q.Role)
+		return BadRequest("only an operator can be limited to %s; the role %s always applies to the whole cluster", scope, q.Role)
 	case slices.Contains(slices.Concat(q.Hosts, q.Groups, q.Locations), ""):
-		return BadRequest("one of hosts, groups and locations is an empty name")
+		return BadRequest("hosts, groups and locations must not contain an empty name")
 	case q.ValidForMS < 0:
-		return BadRequest("valid_for_ms is %d, want 0 or more", q.ValidForMS)
+		return BadRequest("valid_for_ms is %d, but must not be negative", q.ValidForMS)
 	case q.ValidForMS > math.MaxInt64/int64(time.Millisecond):
 		return BadRequest("valid_for_ms is %d, which is too large; use 0 for a token that does not expire", q.ValidForMS)
 	case q.CertificateRequest != "" && (q.ValidForMS == 0 || q.ValidForMS > MaxCertificate.Milliseconds()):
-		return BadRequest("valid_for_ms is %d: a certificate is valid for at most %d (a year)", q.ValidForMS, MaxCertificate.Milliseconds())
+		return BadRequest("valid_for_ms is %d, but for a certificate it must be between 1 and %d (one year)", q.ValidForMS, MaxCertificate.Milliseconds())
 	}
 	return nil
 }
@@ -132,14 +132,14 @@ func (c *Client) Tokens(ctx context.Context) ([]Token, error) {
 	return get[[]Token](ctx, c, "/v1/tokens", nil)
 }
 
-// MakeToken makes a token.
+// MakeToken creates a token.
 func (c *Client) MakeToken(ctx context.Context, name string, r TokenRequest) (*NewToken, error) {
 	var made NewToken
 	err := c.change(ctx, "/v1/tokens/"+url.PathEscape(name), r, &made)
 	return &made, err
 }
 
-// RemoveToken ends the rights of a token's holder.
+// RemoveToken revokes a token.
 func (c *Client) RemoveToken(ctx context.Context, name string) error {
 	return c.order(ctx, "/v1/tokens/"+url.PathEscape(name)+"/remove", &struct{}{})
 }

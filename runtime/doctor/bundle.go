@@ -11,11 +11,11 @@ import (
 type Part struct {
 	Name string
 	Data []byte
-	// Err is why there is no data, which the bundle then says.
+	// Err explains why there is no data. The bundle includes it instead.
 	Err error
 }
 
-// Bundle puts the parts into a zip file, for somebody who helps from afar.
+// Bundle packs the parts into a zip file for support.
 func Bundle(parts []Part, at time.Time) ([]byte, error) {
 	var out bytes.Buffer
 	z := zip.NewWriter(&out)

@@ -12,17 +12,17 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/transport"
 )
 
-// expiresSoon is how long before its end a certificate is warned of.
+// expiresSoon is how long before its expiry a certificate causes a warning.
 const expiresSoon = 21 * 24 * time.Hour
 
-const newCertificate = "replace the files with a new certificate: a node that runs takes it by itself"
+const newCertificate = "replace the files with a new certificate; a running node reloads them automatically"
 
-// CertificateProblem is Certificates for the check of a node file.
+// CertificateProblem runs Certificates as part of validating a node file.
 func CertificateProblem(n *config.Node) (problem, remedy string, certain bool) {
 	for _, path := range []string{n.TLS.CA, n.TLS.Cert, n.TLS.Key} {
 		f, err := os.Open(path)
 		if err != nil {
-			return "the certificates cannot be examined here: " + err.Error(), "run this on the node's machine, as the user of its service", false
+			return "cannot read the certificates: " + err.Error(), "run this command on the node's machine, as the service user", false
 		}
 		_ = f.Close()
 	}
@@ -30,17 +30,17 @@ func CertificateProblem(n *config.Node) (problem, remedy string, certain bool) {
 	case Wrong:
 		return f.Text, f.Remedy, true
 	case Warning:
-		return "the certificate ends soon: " + f.Text, f.Remedy, false
+		return "the certificate expires soon: " + f.Text, f.Remedy, false
 	}
 	return "", "", true
 }
 
-// Certificates says whether other nodes will accept this node's certificate: the authority,
-// the dates, the purposes, and the address under which they connect.
+// Certificates checks that other nodes will accept this node's certificate: its CA, validity
+// period, key usages and subject alternative name.
 func Certificates(t config.TLSSection, clusterAddress string, now time.Time) []Finding {
 	loaded, err := transport.LoadTLS(t.CA, t.Cert, t.Key)
 	if err != nil {
-		return []Finding{{"certificate", Wrong, err.Error(), "check the paths in the node file's tls section, and that the service's user may read them"}}
+		return []Finding{{"certificate", Wrong, err.Error(), "check the paths in the node file's tls section, and that the service user can read them"}}
 	}
 	leaf := loaded.Certificates[0].Leaf
 	between := x509.NewCertPool()
@@ -58,10 +58,10 @@ func Certificates(t config.TLSSection, clusterAddress string, now time.Time) []F
 			Roots: loaded.RootCAs, Intermediates: between, CurrentTime: now, DNSName: purpose.name, KeyUsages: []x509.ExtKeyUsage{purpose.usage},
 		})
 		if err != nil {
-			return []Finding{{"certificate", Wrong, "other nodes refuse " + t.Cert + ": " + err.Error(), remedyFor(err, host)}}
+			return []Finding{{"certificate", Wrong, "other nodes will reject " + t.Cert + ": " + err.Error(), remedyFor(err, host)}}
 		}
 	}
-	f := Finding{About: "certificate", State: Fine, Text: fmt.Sprintf("of %s for %s, until %s", leaf.Subject.CommonName, host, leaf.NotAfter.UTC().Format(time.DateOnly))}
+	f := Finding{About: "certificate", State: Fine, Text: fmt.Sprintf("issued to %s for %s, valid until %s", leaf.Subject.CommonName, host, leaf.NotAfter.UTC().Format(time.DateOnly))}
 	if leaf.NotAfter.Sub(now) < expiresSoon {
 		f.State, f.Remedy = Warning, newCertificate
 	}
@@ -74,11 +74,11 @@ func remedyFor(err error, host string) string {
 	var invalid x509.CertificateInvalidError
 	switch {
 	case errors.As(err, &name):
-		return "make a certificate with the subject alternative name " + host + ", the address in listen.cluster"
+		return "issue a certificate with the subject alternative name " + host + ", the address in listen.cluster"
 	case errors.As(err, &authority):
-		return "sign the certificate with the authority in tls.ca, the same on every node"
+		return "sign the certificate with the CA in tls.ca, which must be the same on every node"
 	case errors.As(err, &invalid) && invalid.Reason == x509.IncompatibleUsage:
-		return "make a certificate for both purposes, serverAuth and clientAuth: nodes connect to each other"
+		return "issue a certificate for both serverAuth and clientAuth, because nodes act as both server and client"
 	}
 	return newCertificate
 }

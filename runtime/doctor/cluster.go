@@ -14,14 +14,14 @@ import (
 // those of `fairlead status`; Cluster adds only the comparison of versions.
 func Cluster(s *api.Status) []Finding {
 	if s.Cluster.Refused {
-		return []Finding{quorum(s)} // the node knows nothing of the others
+		return []Finding{quorum(s)} // the node knows nothing about the others
 	}
 	return slices.Concat([]Finding{quorum(s), versions(s)}, adapters(s), failover(s), alerts(s))
 }
 
 func orUnknown(reason string) string {
 	if reason == "" {
-		return "no reason is known"
+		return "reason unknown"
 	}
 	return reason
 }
@@ -29,9 +29,9 @@ func orUnknown(reason string) string {
 func quorum(s *api.Status) Finding {
 	switch {
 	case s.Cluster.Refused:
-		return Finding{"majority", Wrong, s.Cluster.QuorumText, "admit this node again; `fairlead cluster recover` is only for a cluster that is lost"}
+		return Finding{"majority", Wrong, s.Cluster.QuorumText, "join this node to the cluster again; use `fairlead cluster recover` only if the cluster is permanently lost"}
 	case !s.Cluster.Quorum:
-		return Finding{"majority", Wrong, "no quorum: " + orUnknown(s.Cluster.QuorumText), "start the missing nodes; if they are lost for good, run `fairlead cluster recover`"}
+		return Finding{"majority", Wrong, "no quorum: " + orUnknown(s.Cluster.QuorumText), "start the missing nodes; if they are permanently lost, run `fairlead cluster recover`"}
 	}
 	return Finding{About: "majority", State: Fine, Text: "the cluster has a quorum; voters: " + strings.Join(s.Cluster.Voters, ", ")}
 }
@@ -63,7 +63,7 @@ func alerts(s *api.Status) (findings []Finding) {
 		all = attention.Of(s)
 	}
 	for i, a := range all {
-		if a.Kind != "cluster" || !strings.HasSuffix(a.Key, "/quorum") { // see quorum
+		if a.Kind != "cluster" || !strings.HasSuffix(a.Key, "/quorum") { // quorum reports that one
 			findings = append(findings, Finding{"attention", Warning, attention.Line(&all[i]), "see `fairlead status`"})
 		}
 	}
@@ -81,7 +81,7 @@ func versions(s *api.Status) Finding {
 	if len(by) <= 1 {
 		return Finding{About: "versions", State: Fine, Text: "all nodes run " + strings.Join(slices.Collect(maps.Keys(by)), "")}
 	}
-	return Finding{"versions", Warning, "the nodes run " + listed(by), "end the upgrade: new functions wait for the last node"}
+	return Finding{"versions", Warning, "the nodes run " + listed(by), "finish the upgrade; new features are enabled once every node runs the new version"}
 }
 
 // adapters compares the versions of the members' adapters.
@@ -100,16 +100,16 @@ func adapters(s *api.Status) (findings []Finding) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(having)) {
 		if len(having[name]) > 1 {
-			findings = append(findings, Finding{"adapter " + name, Warning, "differs: " + listed(having[name]), "install the same version on every member"})
+			findings = append(findings, Finding{"adapter " + name, Warning, "versions differ: " + listed(having[name]), "install the same version on every member"})
 		}
 	}
 	if len(findings) == 0 && len(having) > 0 {
-		findings = append(findings, Finding{About: "adapters", State: Fine, Text: fmt.Sprintf("%d, with no differences in version", len(having))})
+		findings = append(findings, Finding{About: "adapters", State: Fine, Text: fmt.Sprintf("%d installed, versions match", len(having))})
 	}
 	return findings
 }
 
-// listed writes versions with their nodes.
+// listed formats versions with the nodes that run them.
 func listed(by map[string][]string) string {
 	var parts []string
 	for _, version := range slices.Sorted(maps.Keys(by)) {

@@ -12,35 +12,35 @@ import (
 )
 
 const (
-	// syncTrials are small writes, as the ledger makes them, each followed by a sync.
+	// syncTrials is the number of small writes with fsync to time, like the ledger's.
 	syncTrials = 20
-	// leastFree is what the ledger, the spool and the history should find.
+	// minFree is the free space that the ledger, spool and history need.
 	leastFree = 1 << 30
 )
 
-// Disk measures how quickly the data directory's disk keeps what is written, and looks at the
-// free space. A sync that takes longer than limit delays the renewal of leases.
+// Disk measures the fsync latency and free space of the data directory's disk. An fsync that
+// takes longer than limit delays lease renewals.
 func Disk(dir string, limit time.Duration) []Finding {
 	took, err := syncTimes(dir)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return []Finding{{"data directory", Warning, dir + " does not exist", "the node makes it at its first start, if its user may"}}
+		return []Finding{{"data directory", Warning, dir + " does not exist", "the node creates it on first start, if its user has permission"}}
 	case err != nil:
-		return []Finding{{"data directory", Wrong, err.Error(), "make " + dir + " writable for the user of the service; run this command as that user"}}
+		return []Finding{{"data directory", Wrong, err.Error(), "make " + dir + " writable by the service user, and run this command as that user"}}
 	}
 	median, most := took[len(took)/2], took[len(took)-1]
-	f := Finding{About: "disk", State: Fine, Text: fmt.Sprintf("keeps a small write after %v, at most %v", median.Round(10*time.Microsecond), most.Round(10*time.Microsecond))}
+	f := Finding{About: "disk", State: Fine, Text: fmt.Sprintf("fsync latency: median %v, maximum %v", median.Round(10*time.Microsecond), most.Round(10*time.Microsecond))}
 	switch {
 	case median > limit:
-		f.State, f.Remedy = Wrong, fmt.Sprintf("leases need less than %v: put node.data_dir on a local disk, or choose cluster.profile: wan on all nodes", limit)
+		f.State, f.Remedy = Wrong, fmt.Sprintf("leases need a latency below %v: put node.data_dir on a local disk, or run `fairlead cluster set profile=wan`", limit)
 	case most > limit:
-		f.State, f.Remedy = Warning, fmt.Sprintf("more than %v now and then may cost a lease: look what else writes to this disk", limit)
+		f.State, f.Remedy = Warning, fmt.Sprintf("latency spikes above %v can make the node lose its lease: check what else writes to this disk", limit)
 	}
 	findings := []Finding{f}
 	if free, _, ok := datadir.Space(dir); ok {
 		space := Finding{About: "free space", State: Fine, Text: fmt.Sprintf("%.1f GiB in %s", float64(free)/(1<<30), dir)}
 		if free < leastFree {
-			space.State, space.Remedy = Wrong, "make room: without it nothing is taken from any source"
+			space.State, space.Remedy = Wrong, "free up space; nothing can be received while the disk is full"
 		}
 		findings = append(findings, space)
 	}

@@ -1,6 +1,6 @@
-// Package doctor examines a node's machine, files and cluster, and says in words what would
-// fail, or has, and what to do. It changes nothing but a small file in the data directory, for
-// as long as it measures the disk.
+// Package doctor checks a node's machine, files and cluster, and reports problems with their
+// remedies. It changes nothing, apart from a small temporary file in the data directory while it
+// measures the disk.
 package doctor
 
 import (
@@ -14,10 +14,10 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
-// State is how bad a finding is.
+// State is the severity of a finding.
 type State string
 
-// The states, the best first.
+// The states, from best to worst.
 const (
 	Fine    State = "ok"
 	Warning State = "warning"
@@ -26,7 +26,7 @@ const (
 
 // Finding is the result of one check.
 type Finding struct {
-	// About names the thing in a word or two, such as disk.
+	// About names what was checked, such as "disk".
 	About string `json:"about"`
 	State State  `json:"state"`
 	Text  string `json:"text"`
@@ -34,7 +34,7 @@ type Finding struct {
 	Remedy string `json:"remedy,omitempty"`
 }
 
-// Machine checks the machine against the needs of the node file.
+// Machine checks the machine against the requirements of the node file.
 func Machine(ctx context.Context, n *config.Node, now time.Time) []Finding {
 	findings := Disk(n.Node.DataDir, cmp.Or(syncLimits[n.KnownProfile()], syncLimits[n.Cluster.Profile]))
 	if n.TLS.Enabled() {
@@ -44,11 +44,11 @@ func Machine(ctx context.Context, n *config.Node, now time.Time) []Finding {
 	return append(findings, Peers(ctx, n)...)
 }
 
-// syncLimits are how long a sync of the disk may take for leases to be renewed in time: a
-// tenth of the lease of each profile.
+// syncLimits is the maximum fsync latency at which leases are renewed in time, by profile: a
+// tenth of the lease.
 var syncLimits = map[string]time.Duration{"local": 100 * time.Millisecond, "lan": 150 * time.Millisecond, "wan": time.Second}
 
-// peerTimeout bounds the connection to one peer.
+// peerTimeout is the timeout for connecting to one peer.
 const peerTimeout = 3 * time.Second
 
 // Peers connects to the gossip address of each other node that the node file names.
@@ -64,16 +64,16 @@ func Peers(ctx context.Context, n *config.Node) []Finding {
 		cancel()
 		if err != nil {
 			findings = append(findings, Finding{"peer " + address, Warning, err.Error(),
-				"start the node there; if it runs, let its listen.gossip and listen.cluster ports through the firewall, tcp and udp"})
+				"start that node; if it is running, open its listen.gossip and listen.cluster ports in the firewall, for TCP and UDP"})
 			continue
 		}
 		_ = conn.Close()
-		findings = append(findings, Finding{About: "peer " + address, State: Fine, Text: fmt.Sprintf("answers after %v", time.Since(began).Round(10*time.Microsecond))})
+		findings = append(findings, Finding{About: "peer " + address, State: Fine, Text: fmt.Sprintf("connected in %v", time.Since(began).Round(10*time.Microsecond))})
 	}
 	return findings
 }
 
-// Worst is the state of the worst finding.
+// Worst returns the state of the worst finding.
 func Worst(findings []Finding) State {
 	has := func(s State) bool { return slices.ContainsFunc(findings, func(f Finding) bool { return f.State == s }) }
 	switch {

@@ -1,7 +1,7 @@
-// Package expect says when something that should have come has not: a file by half past
-// six on working days, ten messages an hour between eight and six.
+// Package expect detects overdue items, such as a file expected by 06:30 on weekdays, or ten
+// messages per hour between 08:00 and 18:00.
 //
-// A [Rule] divides time into periods, on the clock of a time zone. Each has a deadline, by
-// which so many items have to have come; an item belongs to the last period that had begun
-// when it came. What has come is counted elsewhere. The package has no clock of its own.
+// A [Rule] divides time into periods in a given time zone. Each period has a deadline by which a
+// minimum number of items must arrive. An item counts toward the latest period that had started
+// when it arrived. The caller counts the items and supplies the current time.
 package expect

@@ -7,24 +7,24 @@ import (
 	"time"
 )
 
-// Rule is what is expected. Make it with [Parse]. It does not change.
+// Rule is a parsed, immutable expectation. Create it with [Parse].
 type Rule struct {
 	spec     Spec
 	zone     *time.Location
 	atLeast  int
 	days     [7]bool // Sunday first
 	holidays map[string]bool
-	// from and to are times of the day, of which from may be before midnight, and to after
-	// the next. every: there are several periods between them, of this length.
+	// from and to are offsets from midnight. from may be negative, and to may exceed 24 hours.
+	// If every is set, the range is divided into periods of that length.
 	from, to, every time.Duration
 }
 
-// Period is a time in which items are counted. They are late after the deadline.
+// Period is an interval in which items are counted. They are overdue after the deadline.
 type Period struct {
 	Start, Deadline time.Time
 }
 
-// Counts reports whether an item of that name is one that is expected.
+// Counts reports whether an item with the given name counts toward the rule.
 func (r *Rule) Counts(name string) bool {
 	if r.spec.Name == "" {
 		return true
@@ -36,10 +36,10 @@ func (r *Rule) Counts(name string) bool {
 	return ok && err == nil
 }
 
-// AtLeast is how many are expected in each period.
+// AtLeast returns the number of items expected in each period.
 func (r *Rule) AtLeast() int { return r.atLeast }
 
-// String says what is expected, in words.
+// String describes the rule. The text is part of an alert's key, so it should not change.
 func (r *Rule) String() string {
 	what := r.spec.Name
 	if what == "" || what == "*" {
@@ -60,12 +60,12 @@ func (r *Rule) String() string {
 	return fmt.Sprintf("%s (%s)", text, r.zone)
 }
 
-// horizon is how many days back a period is looked for: a rule for one day of the week may
-// have some holidays there.
+// horizon is how many days to search back for a period. A weekly rule may skip several weeks
+// because of holidays.
 const horizon = 60
 
-// At returns the last period that has begun by t, and the one before it. A zero period: there
-// is none within two months.
+// At returns the latest period that started at or before t, and the period before it. A period
+// is zero if there is none within two months.
 func (r *Rule) At(t time.Time) (now, before Period) {
 	year, month, day := t.In(r.zone).Date()
 	for back := -1; back < horizon; back++ {
@@ -83,7 +83,7 @@ func (r *Rule) At(t time.Time) (now, before Period) {
 	return now, before
 }
 
-// periodsOf are the periods that belong to a day, none if nothing is expected then.
+// periodsOf returns a day's periods, or nil if nothing is expected on that day.
 func (r *Rule) periodsOf(year int, month time.Month, day int) []Period {
 	noon := time.Date(year, month, day, 12, 0, 0, 0, r.zone)
 	if !r.days[noon.Weekday()] || r.holidays[noon.Format("2006-01-02")] || r.holidays[noon.Format("01-02")] {
@@ -100,8 +100,9 @@ func (r *Rule) periodsOf(year int, month time.Month, day int) []Period {
 	return periods
 }
 
-// clockAt is when the clock shows that time of a day: the later one if it does so twice, and
-// the moment of the change if the clock jumps over it.
+// clockAt converts a wall-clock time on a day to an instant. If the time occurs twice because of
+// daylight saving, it returns the later one. If the time is skipped, it returns the moment of
+// the change.
 func (r *Rule) clockAt(year int, month time.Month, day int, clock time.Duration) time.Time {
 	wall := time.Date(year, month, day, 0, 0, 0, 0, time.UTC).Add(clock)
 	var latest time.Time
@@ -116,30 +117,31 @@ func (r *Rule) clockAt(year int, month time.Month, day int, clock time.Duration)
 		return latest
 	}
 	_, offset := wall.Add(-26 * time.Hour).In(r.zone).Zone()
-	after := wall.Add(-time.Duration(offset) * time.Second).In(r.zone) // on the new clock already
+	after := wall.Add(-time.Duration(offset) * time.Second).In(r.zone) // already past the change
 	jump, _ := after.ZoneBounds()
 	return jump
 }
 
-// Count is what has come in the newest period in which anything has.
+// Count holds the item counts of the two latest periods that had any items.
 type Count struct {
-	// Since is from when on the rule holds. No period that began before is looked at.
+	// Since is when the rule took effect. Periods that started earlier are ignored.
 	Since time.Time
-	// Start is the beginning of the newest period with items, Earlier that of the one before.
+	// Start is the start of the latest period with items, and Earlier the start of the one
+	// before it.
 	Start        time.Time
 	Items        int
 	Earlier      time.Time
 	EarlierItems int
 }
 
-// Missing says that too little has come in a period.
+// Missing describes a period in which too few items arrived.
 type Missing struct {
 	Period
 	Came int
 }
 
-// Judge returns what is missing at that time, nil for nothing. What has not come by its
-// deadline is missing until as many have come in that period or a later one.
+// Judge returns the overdue period at the given time, or nil if nothing is overdue. After a
+// missed deadline, items stay overdue until enough arrive in that period or a later one.
 func (r *Rule) Judge(c Count, now time.Time) *Missing {
 	period, before := r.At(now)
 	came := func(p Period) int {

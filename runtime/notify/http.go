@@ -13,20 +13,20 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// HTTP sends reports by POST requests.
+// HTTP sends reports as POST requests to a webhook.
 type HTTP struct {
 	URL, Authorization sdk.Secret
 	Template           string
 }
 
-// errAnswered: the server has refused the request.
-var errAnswered = errors.New("the server refuses it")
+// errRejected means that the server responded with a status other than 2xx.
+var errAnswered = errors.New("the server rejected the request")
 
 // Send returns nil when the server has accepted the report.
 func (h *HTTP) Send(ctx context.Context, r Report) error {
 	u, err := url.Parse(h.URL.Reveal())
 	if err != nil {
-		return errors.New("notify.url is not an address")
+		return errors.New("notify.url is not a valid URL")
 	}
 	body, err := render(h.Template, r)
 	if err != nil {
@@ -34,7 +34,7 @@ func (h *HTTP) Send(ctx context.Context, r Report) error {
 	}
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, u.String(), bytes.NewReader(body))
 	if err != nil {
-		return fmt.Errorf("notify %s: no request can be made", u.Host)
+		return fmt.Errorf("notify %s: cannot build the request", u.Host)
 	}
 	kind := "text/plain; charset=utf-8"
 	if json.Valid(body) {
@@ -52,7 +52,7 @@ func (h *HTTP) Send(ctx context.Context, r Report) error {
 	}
 	response, err := client.Do(request)
 	if err != nil {
-		var outer *url.Error // its text has the whole address
+		var outer *url.Error // its text includes the full URL, which is a secret
 		if errors.As(err, &outer) {
 			err = outer.Err
 		}

@@ -19,13 +19,14 @@ import (
 // Mail sends reports by SMTP.
 type Mail struct {
 	Server string // host:port
-	// TLS is starttls, implicit or none; empty: the port decides.
+	// TLS is starttls, implicit or none. If it is empty, the port determines the mode.
 	TLS      string
 	From     string
 	To       []string
 	User     string
 	Password sdk.Secret
-	// Roots are the trusted authorities for the server's certificate; nil: the system's.
+	// Roots holds the trusted CAs for the server's certificate. If it is nil, the system's are
+	// used.
 	Roots *tls.Config
 }
 
@@ -66,7 +67,7 @@ func (m *Mail) send(ctx context.Context, r Report) error {
 	}
 	if !implicit && m.TLS != "none" {
 		if ok, _ := c.Extension("STARTTLS"); !ok {
-			return errors.New("the server does not encrypt (STARTTLS); smtp_tls: none sends readable mail")
+			return errors.New("the server does not support STARTTLS; set smtp_tls: none to send mail unencrypted")
 		}
 		if err := c.StartTLS(secured); err != nil {
 			return err
@@ -80,7 +81,7 @@ func (m *Mail) send(ctx context.Context, r Report) error {
 	return m.hand(c, r)
 }
 
-// hand transmits the mail to the server.
+// transmit sends the mail over an established session.
 func (m *Mail) hand(c *smtp.Client, r Report) error {
 	if err := c.Mail(m.From); err != nil {
 		return err
@@ -100,11 +101,11 @@ func (m *Mail) hand(c *smtp.Client, r Report) error {
 	if err := w.Close(); err != nil {
 		return err
 	}
-	_ = c.Quit() // it has the mail
+	_ = c.Quit() // the server has already accepted the mail
 	return nil
 }
 
-// compose writes the mail. Names and partners' texts only appear in the body, not in headers.
+// compose builds the mail. Names and untrusted text appear only in the body, never in headers.
 func (m *Mail) compose(r Report, now time.Time) []byte {
 	var b bytes.Buffer
 	_, domain, _ := strings.Cut(m.From, "@")
@@ -118,7 +119,7 @@ func (m *Mail) compose(r Report, now time.Time) []byte {
 	}
 	b.WriteString("\r\n")
 	w := quotedprintable.NewWriter(&b)
-	_, _ = w.Write([]byte(strings.ReplaceAll(r.Text, "\n", "\r\n"))) // into memory
+	_, _ = w.Write([]byte(strings.ReplaceAll(r.Text, "\n", "\r\n"))) // writes to memory
 	_ = w.Close()
 	return b.Bytes()
 }

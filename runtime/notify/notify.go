@@ -1,7 +1,7 @@
-// Package notify tells people what needs attention, by mail and by HTTP.
+// Package notify sends alert notifications by email and webhook.
 //
-// It sends a report and returns whether the server has accepted the report. The node decides
-// which node sends, when, and how often. Errors name the server, and never contain a secret.
+// It sends one report and returns whether the server accepted it. The caller decides which node
+// sends, when, and how often. Errors name the server and never contain a secret.
 package notify
 
 import (
@@ -15,17 +15,17 @@ import (
 	"time"
 )
 
-// Report has what people are told in one mail or request.
+// Report is the content of one email or webhook request.
 type Report struct {
 	Cluster string `json:"cluster"`
-	Node    string `json:"node"` // that sends it
-	// Text has the whole report for people.
+	Node    string `json:"node"` // the sender
+	// Text is the whole report as plain text.
 	Text  string `json:"text"`
 	Begun []Line `json:"begun"`
 	Over  []Line `json:"over"`
 }
 
-// Line is a concern that needs attention, or has ended.
+// Line is an alert that was raised or resolved.
 type Line struct {
 	Kind  string    `json:"kind"`
 	Name  string    `json:"name"`
@@ -42,7 +42,7 @@ func NewReport(cluster, node string, begun, over []Line) Report {
 		fmt.Fprintf(&b, "\n%s\n  since %s\n", l.Text, l.Since.UTC().Format("2006-01-02 15:04 MST"))
 	}
 	if len(over) > 0 {
-		b.WriteString("\nOver:\n")
+		b.WriteString("\nResolved:\n")
 	}
 	for _, l := range over {
 		fmt.Fprintf(&b, "\n%s\n", l.Text)
@@ -66,7 +66,7 @@ func (r Report) Subject() string {
 	return fmt.Sprintf("fairlead %s: %s", r.Cluster, what)
 }
 
-// ID identifies the report's content: it is the same on every node and at every attempt.
+// ID identifies the report's content. It is the same on every node and for every attempt.
 func (r Report) ID() string {
 	h := sha256.New()
 	for _, part := range []struct {

@@ -15,30 +15,30 @@ import (
 )
 
 const (
-	// identityFile is in the data directory. With a passphrase it is an age file, and can be
-	// read with age as well.
+	// identityFile is in the data directory. With a passphrase it is an age file, which the age
+	// tool can also decrypt.
 	identityFile = "identity"
-	// sealedPrefix is how an age file begins.
+	// sealedPrefix is the start of every age file.
 	sealedPrefix = "age-encryption.org/"
-	// passphraseWork makes a guess at the passphrase cost some 0.1 s and 32 MiB.
+	// passphraseWork is the scrypt work factor. One guess costs about 0.1 seconds and 32 MiB.
 	passphraseWork = 15
 )
 
 // Identity is a node's own key pair. It is safe for concurrent use.
 type Identity struct{ x *age.X25519Identity }
 
-// ErrSealed says that the node's identity cannot be opened with the passphrase given.
-var ErrSealed = errors.New("the node's identity is encrypted with another passphrase")
+// ErrSealed is returned if the given passphrase cannot decrypt the node's identity.
+var ErrSealed = errors.New("the node's identity is encrypted with a different passphrase")
 
-// OpenIdentity reads the identity in a data directory, or makes one. With a passphrase the
-// file is encrypted, also if it was not before.
+// OpenIdentity loads the identity from a data directory, or creates one. If a passphrase is
+// given, the file is encrypted, even if it was stored unencrypted before.
 func OpenIdentity(dataDir, passphrase string) (*Identity, error) {
 	path := filepath.Join(dataDir, identityFile)
 	data, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		x, err := age.GenerateX25519Identity()
 		if err != nil {
-			return nil, fmt.Errorf("make the node's identity: %w", err)
+			return nil, fmt.Errorf("generate the node's identity: %w", err)
 		}
 		return &Identity{x}, write(path, x, passphrase)
 	}
@@ -52,8 +52,8 @@ func OpenIdentity(dataDir, passphrase string) (*Identity, error) {
 		}
 	}
 	x, err := age.ParseX25519Identity(strings.TrimSpace(string(data)))
-	if err != nil { // the error would repeat a part of the file
-		return nil, fmt.Errorf("%s is damaged; remove the file: the node makes another identity, and a member that holds the cluster's key shares the key with it", path)
+	if err != nil { // do not wrap err, which quotes part of the file
+		return nil, fmt.Errorf("%s is damaged; delete the file, and the node creates a new identity and gets the cluster's key from another member", path)
 	}
 	if sealed || passphrase == "" {
 		return &Identity{x}, nil
@@ -105,7 +105,7 @@ func write(path string, x *age.X25519Identity, passphrase string) error {
 	return nil
 }
 
-// Recipient is the public part, for [Key.ShareWith].
+// Recipient returns the public key, for [Key.ShareWith].
 func (i *Identity) Recipient() string { return i.x.Recipient().String() }
 
 // Open decrypts a secret that was sealed for this identity under the name.
@@ -121,7 +121,7 @@ func (i *Identity) OpenKey(share []byte) (*Key, error) {
 	}
 	x, err := age.ParseX25519Identity(string(text))
 	if err != nil {
-		return nil, errors.New("this node's share of the cluster's key is no key")
+		return nil, errors.New("this node's share of the cluster's key is not a valid key")
 	}
 	return &Key{x}, nil
 }

@@ -10,34 +10,35 @@ import (
 	"filippo.io/age"
 )
 
-// MaxValue bounds a secret, in bytes: private keys and certificates fit.
+// MaxValue is the maximum size of a secret, in bytes. It is enough for private keys and
+// certificates.
 const MaxValue = 64 << 10
 
-// maxSealed is more than a secret of MaxValue has with its name and age's header.
+// maxSealed is enough for a secret of MaxValue bytes, its name and the age header.
 const maxSealed = MaxValue + 8<<10
 
 // Key is the key of a cluster. It is safe for concurrent use.
 type Key struct{ identity *age.X25519Identity }
 
-// NewKey makes a key from the system's random numbers.
+// NewKey generates a random key.
 func NewKey() (*Key, error) {
 	identity, err := age.GenerateX25519Identity()
 	if err != nil {
-		return nil, fmt.Errorf("make the cluster's key: %w", err)
+		return nil, fmt.Errorf("generate the cluster's key: %w", err)
 	}
 	return &Key{identity}, nil
 }
 
-// Recipient is the public part, for [Seal]. It also names the key.
+// Recipient returns the public key, for [Seal]. It also identifies the key.
 func (k *Key) Recipient() string { return k.identity.Recipient().String() }
 
-// Encode returns the private part, for a backup that is encrypted as a whole.
+// Encode returns the private key, for a backup that is encrypted as a whole.
 func (k *Key) Encode() string { return k.identity.String() }
 
-// ParseKey reads what Encode has written.
+// ParseKey is the inverse of Encode.
 func ParseKey(text string) (*Key, error) {
 	identity, err := age.ParseX25519Identity(text)
-	if err != nil { // the error would repeat a part of the key
+	if err != nil { // do not wrap err, which quotes part of the key
 		return nil, errors.New("the cluster's key is damaged")
 	}
 	return &Key{identity}, nil
@@ -68,7 +69,7 @@ func Seal(recipient, name, value string) ([]byte, error) {
 	case value == "":
 		return nil, errors.New("the value is empty")
 	case len(value) > MaxValue:
-		return nil, fmt.Errorf("the value has %d bytes, more than %d", len(value), MaxValue)
+		return nil, fmt.Errorf("the value is %d bytes long; the limit is %d", len(value), MaxValue)
 	}
 	return encrypt(recipient, []byte(name+"\x00"+value))
 }
@@ -92,10 +93,10 @@ func encrypt(recipient string, text []byte) ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-// decrypt errors never hold what was encrypted.
+// decrypt returns the plaintext. Its errors never contain any of it.
 func decrypt(with age.Identity, sealed []byte) ([]byte, error) {
 	if len(sealed) > maxSealed {
-		return nil, fmt.Errorf("decrypt: %d bytes are more than a secret has", len(sealed))
+		return nil, fmt.Errorf("decrypt: %d bytes is too large for a secret", len(sealed))
 	}
 	r, err := age.Decrypt(bytes.NewReader(sealed), with)
 	if err != nil {

@@ -5,20 +5,20 @@ import (
 	"strings"
 )
 
-// Authority is the name of the secret with the authority that signs the nodes' certificates.
+// Authority is the name of the secret that holds the CA for node certificates.
 const Authority = ".authority"
 
-// Credentials is the name of the secret with the nodes' trusted authorities and gossip keys.
+// Credentials is the name of the secret that holds the trusted CAs and the gossip keys.
 const Credentials = ".credentials"
 
-// Own reports whether a secret is the cluster's own. People neither see nor set those, and no
-// deployment can refer to one.
+// Own reports whether a secret is internal to the cluster. Users cannot see or set such secrets,
+// and deployments cannot refer to them.
 func Own(name string) bool { return strings.HasPrefix(name, ".") }
 
 var name = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$`)
 
-// ValidName reports whether a secret may have the name.
+// ValidName reports whether s is a valid secret name.
 func ValidName(s string) bool { return name.MatchString(s) }
 
-// NameRemedy says what names are valid.
-const NameRemedy = "write a name of letters, digits, dots, dashes and underscores, at most 100"
+// NameRemedy describes valid names, for error messages.
+const NameRemedy = "use at most 100 letters, digits, dots, dashes and underscores"

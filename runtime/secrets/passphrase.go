@@ -9,14 +9,14 @@ import (
 	"filippo.io/age"
 )
 
-// fileWork makes a guess at the passphrase of a file that leaves the machine cost about a second
-// and 256 MiB.
+// fileWork is the scrypt work factor for exported files. One guess costs about a second and 256
+// MiB.
 const fileWork = 18
 
-// ErrPassphrase is returned for files that were encrypted with another passphrase.
-var ErrPassphrase = errors.New("the passphrase is another one")
+// ErrPassphrase is returned for a file that was encrypted with a different passphrase.
+var ErrPassphrase = errors.New("wrong passphrase")
 
-// SealFile encrypts what leaves the cluster. age can open the file, too.
+// SealFile encrypts data for export. The age tool can also decrypt the result.
 func SealFile(passphrase string, data []byte) ([]byte, error) {
 	to, err := age.NewScryptRecipient(passphrase)
 	if err != nil {
@@ -37,10 +37,10 @@ func SealFile(passphrase string, data []byte) ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-// OpenFile decrypts what SealFile has encrypted.
+// OpenFile is the inverse of SealFile.
 func OpenFile(passphrase string, sealed []byte) ([]byte, error) {
 	if !bytes.HasPrefix(sealed, []byte(sealedPrefix)) {
-		return nil, errors.New("this is no file that fairlead has encrypted")
+		return nil, errors.New("not a file encrypted by Fairlead")
 	}
 	with, err := age.NewScryptIdentity(passphrase)
 	if err != nil {

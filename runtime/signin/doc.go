@@ -1,9 +1,9 @@
-// Package signin lets people use a cluster who sign in elsewhere, by OpenID Connect.
+// Package signin authenticates users through OpenID Connect.
 //
-// A browser is sent to the issuer and comes back with a code (authorization code flow with PKCE);
-// then it has a session at this node. Programs show a token of the issuer, for which the node keeps
-// the issuer's keys. What somebody may do is read from a claim of the token.
+// Browsers use the authorization code flow with PKCE, and then get a session on this node.
+// Programs present an ID token, which the node verifies with the issuer's cached keys. A claim
+// in the token determines the user's role.
 //
-// Only who signs in by the issuer waits for it: tokens and certificates of the cluster, and sessions
-// that have begun, go on while the issuer is down.
+// Only new sign-ins depend on the issuer. The cluster's own tokens and certificates, and
+// existing sessions, keep working while it is down.
 package signin

@@ -16,28 +16,27 @@ import (
 )
 
 const (
-	// callTimeout bounds each request to the issuer.
+	// callTimeout is the timeout for each request to the issuer.
 	callTimeout = 10 * time.Second
-	// askAgain is the time for which a failure to reach the issuer holds: others do not wait for
-	// the same.
+	// retryAfter is how long a failure to reach the issuer is cached, so that other callers do
+	// not wait for the same timeout.
 	askAgain = 5 * time.Second
-	// maxAnswer bounds what is read of one answer, in bytes.
+	// maxResponse is the maximum number of bytes read from one response.
 	maxAnswer = 1 << 20
-	// Tokens of unknown keys have the issuer asked for its keys: keysEvery so often, and so many
-	// times at once.
+	// A token signed with an unknown key triggers a fetch of the issuer's keys. These fetches
+	// are limited to one per keysEvery, with bursts of keysBurst.
 	keysEvery = 5 * time.Second
 	keysAhead = 3
 )
 
-// issuer is the server that people sign in at. Its description and keys are fetched at the first
-// need, and kept.
+// issuer is the OpenID Connect provider. Its metadata and keys are fetched on first use and cached.
 type issuer struct {
 	url, clientID string
 
 	mu     sync.Mutex
 	known  *known
-	asking chan struct{} // closed when the request under way has ended; nil: there is none
-	err    error         // of the last request, which holds until retry
+	asking chan struct{} // closed when the in-flight request finishes; nil if there is none
+	err    error         // from the last request; cached until retry
 	retry  time.Time
 }
 
@@ -46,17 +45,17 @@ type known struct {
 	verifier *oidc.IDTokenVerifier
 }
 
-// limited bounds answers, and refuses requests beyond its rate.
+// limitedTransport limits the size of responses and the rate of requests.
 type limited struct {
 	http.RoundTripper
 
-	rate *rate.Limiter // nil: there is none
+	rate *rate.Limiter // nil means no rate limit
 }
 
 // RoundTrip implements [http.RoundTripper].
 func (l limited) RoundTrip(r *http.Request) (*http.Response, error) {
 	if l.rate != nil && !l.rate.Allow() {
-		return nil, errors.New("the issuer was asked a moment ago")
+		return nil, errors.New("too many requests to the issuer; try again in a few seconds")
 	}
 	resp, err := l.RoundTripper.RoundTrip(r)
 	if err == nil {
@@ -68,12 +67,12 @@ func (l limited) RoundTrip(r *http.Request) (*http.Response, error) {
 	return resp, err
 }
 
-// reaching returns a context for go-oidc and oauth2, which take their HTTP client from it.
+// withClient returns a context for go-oidc and oauth2, which take their HTTP client from it.
 func reaching(ctx context.Context, l *rate.Limiter) context.Context {
 	return oidc.ClientContext(ctx, &http.Client{Timeout: callTimeout, Transport: limited{http.DefaultTransport, l}})
 }
 
-// ask returns the issuer's endpoints and keys. Concurrent callers share one request.
+// metadata returns the issuer's endpoints and keys. Concurrent callers share one request.
 func (i *issuer) ask(ctx context.Context) (*known, error) {
 	for {
 		i.mu.Lock()
@@ -83,7 +82,7 @@ func (i *issuer) ask(ctx context.Context) (*known, error) {
 		}
 		if i.asking == nil {
 			i.asking = make(chan struct{})
-			go i.discover(i.asking) //nolint:gosec // its answer is for everybody who waits; it ends within callTimeout
+			go i.discover(i.asking) //nolint:gosec // all waiters share the result; it finishes within callTimeout
 		}
 		asking := i.asking
 		i.mu.Unlock()
@@ -115,7 +114,7 @@ func (i *issuer) discover(done chan struct{}) {
 		keys := reaching(context.Background(), rate.NewLimiter(rate.Every(keysEvery), keysAhead))
 		found = &known{endpoint, provider.VerifierContext(keys, &oidc.Config{ClientID: i.clientID})}
 	} else {
-		err = fmt.Errorf("the issuer %s cannot be asked: %.300s", i.url, err.Error()) // which may hold a whole page
+		err = fmt.Errorf("cannot reach the issuer %s: %.300s", i.url, err.Error()) // the error may contain a whole HTML page
 	}
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -123,7 +122,7 @@ func (i *issuer) discover(done chan struct{}) {
 	close(done)
 }
 
-// verify returns the claims of a token that the issuer has made for Fairlead.
+// verify checks that the issuer signed the token for this client, and returns it.
 func (i *issuer) verify(ctx context.Context, token string) (*oidc.IDToken, error) {
 	known, err := i.ask(ctx)
 	if err != nil {

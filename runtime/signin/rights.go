@@ -10,18 +10,19 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// rules say what the values of a claim are good for.
+// rules map the values of a claim to rights.
 type rules struct {
 	claim string
-	// roles and groups have the claim's values as keys; groups are those that operators answer for.
+	// roles and groups are keyed by claim value. groups holds the host groups that an operator
+	// is limited to.
 	roles  map[string]string
 	groups map[string]string
 }
 
-var errNoRole = errors.New("none of your groups has a role here: ask for one under sign_in.roles")
+var errNoRole = errors.New("none of your groups has a role in this cluster: ask an administrator to add one to sign_in.roles")
 
-// holder returns somebody with the highest role of all values. An operator answers for the groups of
-// all values that make operators.
+// principal returns a principal with the highest role that any claim value grants. An operator's
+// scope is the union of the groups of all values that grant the operator role.
 func (r rules) holder(claims map[string]any) (*api.Holder, error) {
 	h := &api.Holder{Name: nameIn(claims)}
 	limited := true
@@ -45,8 +46,8 @@ func (r rules) holder(claims map[string]any) (*api.Holder, error) {
 	return h, nil
 }
 
-// valuesAt returns the texts of a claim, which may lie in another one: a.b is b in a, unless there
-// is a claim a.b.
+// valuesAt returns the string values of a claim, which may be nested: a.b refers to b inside a,
+// unless a claim is literally named a.b.
 func valuesAt(claims map[string]any, path string) []string {
 	found, ok := claims[path]
 	for !ok {
@@ -74,11 +75,11 @@ func valuesAt(claims map[string]any, path string) []string {
 	return nil
 }
 
-// maxName bounds the names of people, in characters.
+// maxName is the maximum length of a user's name, in characters.
 const maxName = 100
 
-// nameIn is how events call somebody: by the mail address if the issuer has checked it, else by the
-// name that the issuer never gives to another person.
+// displayName returns the user's name for events: the email address if the issuer has verified
+// it, otherwise the subject, which the issuer never reassigns.
 func nameIn(claims map[string]any) string {
 	text := func(claim string) string { s, _ := claims[claim].(string); return s }
 	email := text("email")

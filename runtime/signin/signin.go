@@ -21,7 +21,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
-// Config says by which issuer people sign in.
+// Config configures a Provider.
 type Config struct {
 	Section config.SignInSection
 	// Secret resolves the references in the section's secret.
@@ -29,8 +29,8 @@ type Config struct {
 	Log    *slog.Logger
 }
 
-// People are those who sign in by an issuer. Make them with New. Their methods may be called from
-// several goroutines.
+// Provider signs users in through an OpenID Connect issuer. Create it with New. It is safe for
+// concurrent use.
 type People struct {
 	cfg      Config
 	issuer   issuer
@@ -40,7 +40,7 @@ type People struct {
 
 var _ api.People = (*People)(nil)
 
-// New does not ask the issuer for anything yet.
+// New returns a Provider. It does not contact the issuer yet.
 func New(c Config) *People {
 	s := &c.Section
 	if s.Claim == "" {
@@ -55,7 +55,7 @@ func New(c Config) *People {
 	}
 }
 
-// Holder implements api.People: for sessions of browsers, and tokens of the issuer.
+// Holder implements api.Authenticator for browser sessions and the issuer's ID tokens.
 func (p *People) Holder(ctx context.Context, secret string) (*api.Holder, error) {
 	if h, ok := p.sessions.Lookup(secret, time.Now()); ok {
 		return h, nil
@@ -63,7 +63,7 @@ func (p *People) Holder(ctx context.Context, secret string) (*api.Holder, error)
 		return nil, sessions.ErrEnded
 	}
 	if strings.Count(secret, ".") != 2 { // a JSON Web Token has three parts
-		return nil, nil //nolint:nilnil // as api.People says
+		return nil, nil //nolint:nilnil // required by api.Authenticator
 	}
 	token, err := p.issuer.verify(ctx, secret)
 	if err != nil {
@@ -86,26 +86,26 @@ const (
 	donePath  = api.SignInPath + "/done"
 )
 
-// Pages returns what browsers need to sign in, by method and path as [http.ServeMux] knows them.
+// Pages returns the handlers for browser sign-in, keyed by [http.ServeMux] pattern.
 func (p *People) Pages() map[string]http.HandlerFunc {
 	return map[string]http.HandlerFunc{"GET " + BeginPath: p.begin, "GET " + donePath: p.done}
 }
 
-// Why somebody comes back to the page for signing in, as ?why=.
+// Reasons for redirecting back to the sign-in page, passed as ?why=.
 const (
-	WhyIssuer   = "issuer"   // it does not answer, or refuses
-	WhyAgain    = "again"    // it took too long, or began in another browser
-	WhyNoRole   = "role"     // the issuer knows somebody who has no role here
-	WhyInsecure = "insecure" // others could read the session
+	WhyIssuer   = "issuer"   // the issuer is unreachable or rejected the request
+	WhyAgain    = "again"    // the attempt expired or was started in another browser
+	WhyNoRole   = "role"     // the user is authenticated but has no role
+	WhyInsecure = "insecure" // the connection is not encrypted
 )
 
 const (
-	// attemptCookie ties the way back from the issuer to the browser that was sent there.
+	// attemptCookie binds the issuer's callback to the browser that started the sign-in.
 	attemptCookie = "fairlead_attempt"
 	attemptLasts  = 10 * time.Minute
 )
 
-// attempt is one sign-in under way. Only the browser keeps it.
+// attempt is a sign-in in progress. It is stored only in the browser.
 type attempt struct{ state, nonce, verifier string }
 
 func (p *People) begin(w http.ResponseWriter, r *http.Request) {
@@ -115,12 +115,12 @@ func (p *People) begin(w http.ResponseWriter, r *http.Request) {
 	}
 	known, err := p.issuer.ask(r.Context())
 	if err != nil {
-		p.cfg.Log.Warn("nobody can sign in", "error", err)
+		p.cfg.Log.Warn("cannot start sign-in", "error", err)
 		back(w, r, WhyIssuer)
 		return
 	}
 	a := attempt{rand.Text(), rand.Text(), oauth2.GenerateVerifier()}
-	// Lax: the issuer's page leads back here, and the cookie has to come along.
+	// Use SameSite=Lax, so that the browser sends the cookie when the issuer redirects back.
 	p.setCookie(w, r, http.Cookie{ //nolint:gosec // setCookie adds HttpOnly and Secure
 		Name: attemptCookie, Value: a.state + "." + a.nonce + "." + a.verifier, Path: api.SignInPath,
 		MaxAge: int(attemptLasts.Seconds()), SameSite: http.SameSiteLaxMode,
@@ -138,7 +138,7 @@ func (p *People) done(w http.ResponseWriter, r *http.Request) {
 	}
 	h, err := p.redeem(r, a)
 	if err != nil {
-		p.cfg.Log.Warn("somebody has not signed in", "from", r.RemoteAddr, "error", err)
+		p.cfg.Log.Warn("sign-in failed", "from", r.RemoteAddr, "error", err)
 		why := WhyIssuer
 		if errors.Is(err, errNoRole) {
 			why = WhyNoRole
@@ -146,15 +146,15 @@ func (p *People) done(w http.ResponseWriter, r *http.Request) {
 		back(w, r, why)
 		return
 	}
-	p.cfg.Log.Info("somebody has signed in", "who", h.Name, "role", h.Role, "from", r.RemoteAddr)
+	p.cfg.Log.Info("user signed in", "who", h.Name, "role", h.Role, "from", r.RemoteAddr)
 	p.setCookie(w, r, http.Cookie{ //nolint:gosec // setCookie adds HttpOnly and Secure
 		Name: api.TokenCookie, Value: p.sessions.Begin(h, time.Now()), Path: "/",
 		MaxAge: int(sessions.Lifetime.Seconds()), SameSite: http.SameSiteStrictMode,
 	})
-	// A redirect would still belong to the issuer's page, and browsers would keep the cookie back.
+	// An HTTP redirect would still count as cross-site, and browsers would withhold the cookie.
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.Header().Set("Content-Security-Policy", "default-src 'none'")
-	_, _ = w.Write([]byte(`<!doctype html><meta http-equiv="refresh" content="0; url=/"><title>Signed in</title><a href="/">Go on</a>`))
+	_, _ = w.Write([]byte(`<!doctype html><meta http-equiv="refresh" content="0; url=/"><title>Signed in</title><a href="/">Continue</a>`))
 }
 
 func attemptOf(r *http.Request) (a attempt, ok bool) {
@@ -169,11 +169,11 @@ func attemptOf(r *http.Request) (a attempt, ok bool) {
 	return attempt{parts[0], parts[1], parts[2]}, true
 }
 
-// redeem changes the code that the browser has brought for a token, and returns whose it is.
+// redeem exchanges the authorization code for an ID token and returns its principal.
 func (p *People) redeem(r *http.Request, a attempt) (*api.Holder, error) {
 	q := r.URL.Query()
 	if refusal := q.Get("error"); refusal != "" {
-		return nil, fmt.Errorf("the issuer refuses: %.100s %.200s", refusal, q.Get("error_description"))
+		return nil, fmt.Errorf("the issuer rejected the sign-in: %.100s %.200s", refusal, q.Get("error_description"))
 	}
 	known, err := p.issuer.ask(r.Context())
 	if err != nil {
@@ -195,7 +195,7 @@ func (p *People) redeem(r *http.Request, a attempt) (*api.Holder, error) {
 		return nil, err
 	}
 	if subtle.ConstantTimeCompare([]byte(id.Nonce), []byte(a.nonce)) != 1 {
-		return nil, errors.New("the issuer's token is for another sign-in")
+		return nil, errors.New("the ID token's nonce does not match this sign-in")
 	}
 	return p.holder(id)
 }
@@ -203,7 +203,7 @@ func (p *People) redeem(r *http.Request, a attempt) (*api.Holder, error) {
 func (p *People) oauth(r *http.Request, k *known, secret string) *oauth2.Config {
 	endpoint := k.endpoint
 	if secret == "" {
-		endpoint.AuthStyle = oauth2.AuthStyleInParams // a public client says its name, and proves nothing
+		endpoint.AuthStyle = oauth2.AuthStyleInParams // a public client sends only its ID
 	}
 	return &oauth2.Config{
 		ClientID: p.cfg.Section.ClientID, ClientSecret: secret, Endpoint: endpoint,
@@ -211,7 +211,7 @@ func (p *People) oauth(r *http.Request, k *known, secret string) *oauth2.Config 
 	}
 }
 
-// address is how the browser reaches this node.
+// address returns the URL at which the browser reaches this node.
 func (p *People) address(r *http.Request) string {
 	if given := p.cfg.Section.Address; given != "" {
 		return strings.TrimSuffix(given, "/")
@@ -228,13 +228,13 @@ func (p *People) setCookie(w http.ResponseWriter, r *http.Request, c http.Cookie
 	http.SetCookie(w, &c)
 }
 
-// fromHere reports whether a request comes from this machine.
+// fromLoopback reports whether a request comes from this machine.
 func fromHere(r *http.Request) bool {
 	at, err := netip.ParseAddrPort(r.RemoteAddr)
 	return err == nil && at.Addr().Unmap().IsLoopback()
 }
 
-// Issuer is the host of the issuer, by which people know where they sign in.
+// Issuer returns the issuer's host name, for display on the sign-in page.
 func (p *People) Issuer() string {
 	u, err := url.Parse(p.cfg.Section.Issuer)
 	if err != nil {
@@ -243,7 +243,7 @@ func (p *People) Issuer() string {
 	return u.Host
 }
 
-// End ends the session with the secret, if there is one.
+// End ends the session with the given secret, if there is one.
 func (p *People) End(secret string) { p.sessions.End(secret) }
 
 func back(w http.ResponseWriter, r *http.Request, why string) {

@@ -9,8 +9,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// collector makes the samples of a scrape from one snapshot, so that they belong to the same
-// moment. It has no memory: a series ends when its subject leaves the snapshot.
+// collector builds all samples of a scrape from one snapshot, so that they are consistent. It is
+// stateless: a series disappears when its object is no longer in the snapshot.
 type collector struct {
 	snapshot func() Snapshot
 }
@@ -57,7 +57,7 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 	}
 }
 
-// page collects the samples of a scrape.
+// emitter sends the samples of a scrape.
 type page struct {
 	ch chan<- prometheus.Metric
 }
@@ -65,7 +65,7 @@ type page struct {
 func (p page) add(m metric, value float64, labels ...string) {
 	sample, err := prometheus.NewConstMetric(m.desc, m.kind, value, labels...)
 	if err != nil {
-		// A name is not valid UTF-8. Report an error of the scrape: a panic would end the node.
+		// A label is not valid UTF-8. Report a scrape error, because a panic would crash the node.
 		sample = prometheus.NewInvalidMetric(m.desc, err)
 	}
 	p.ch <- sample
@@ -92,7 +92,7 @@ func (p page) flag(m metric, on bool, labels ...string) {
 	p.add(m, value, labels...)
 }
 
-// state adds a series for each known state, and for the present one if that is unknown.
+// state adds a series for each known state, and for the current state if it is not a known one.
 func (p page) state(m metric, name, state string, known []string) {
 	for _, s := range known {
 		p.flag(m, s == state, name, s)

@@ -1,10 +1,10 @@
-// Package telemetry makes a node's logger and its metrics.
+// Package telemetry provides a node's logger and metrics.
 //
-// Of the log it promises one line per record, in a form that people or machines read, with the
-// node's name in each. Callers must not log secrets, whose types print as ***.
+// The log has one line per record, as text or JSON, and every record includes the node's name.
+// Callers must not log secrets. Secret types print as ***.
 //
-// Of the metrics it promises names and meanings that stay, and that every sample of one scrape is
-// of the same moment: they come from one [Snapshot], which the node provides.
+// Metric names and meanings are stable. All samples of a scrape come from one [Snapshot], which
+// the node provides.
 package telemetry
 
 import (
@@ -17,7 +17,7 @@ import (
 // Formats are the values of log.format.
 var Formats = []string{"text", "json"}
 
-// LogOptions say how a node logs. The zero value logs text from info upwards.
+// LogOptions configure a node's logger. The zero value logs text at level info.
 type LogOptions struct {
 	// Level is debug, info, warn or error; default info.
 	Level string
@@ -27,8 +27,8 @@ type LogOptions struct {
 	Node string
 }
 
-// NewLogger returns a logger that writes to w, and its level, which may be changed
-// while it is in use. Records written at the same time do not mix.
+// NewLogger returns a logger that writes to w, and its level, which can be changed at any time.
+// Concurrent records are not interleaved.
 func NewLogger(w io.Writer, o LogOptions) (*slog.Logger, *slog.LevelVar, error) {
 	level := new(slog.LevelVar)
 	if err := SetLevel(level, o.Level); err != nil {
@@ -41,7 +41,7 @@ func NewLogger(w io.Writer, o LogOptions) (*slog.Logger, *slog.LevelVar, error) 
 	case "json":
 		h = slog.NewJSONHandler(w, &slog.HandlerOptions{Level: level})
 	default:
-		return nil, nil, fmt.Errorf("log format %q: want %s", o.Format, strings.Join(Formats, " or "))
+		return nil, nil, fmt.Errorf("unknown log format %q: use %s", o.Format, strings.Join(Formats, " or "))
 	}
 	log := slog.New(h)
 	if o.Node != "" {
@@ -50,7 +50,7 @@ func NewLogger(w io.Writer, o LogOptions) (*slog.Logger, *slog.LevelVar, error) 
 	return log, level, nil
 }
 
-// SetLevel sets level to debug, info, warn or error; an empty name is info.
+// SetLevel sets level to debug, info, warn or error. An empty name means info.
 func SetLevel(level *slog.LevelVar, name string) error {
 	if name == "" {
 		name = "info"
@@ -59,6 +59,6 @@ func SetLevel(level *slog.LevelVar, name string) error {
 	case "debug", "info", "warn", "error":
 		return level.UnmarshalText([]byte(name))
 	default:
-		return fmt.Errorf("log level %q: want debug, info, warn or error", name)
+		return fmt.Errorf("unknown log level %q: use debug, info, warn or error", name)
 	}
 }

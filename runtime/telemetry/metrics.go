@@ -8,16 +8,16 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
 
-// maxScrapes bounds the scrapes under way: each takes a snapshot.
+// maxScrapes limits concurrent scrapes, since each takes a snapshot.
 const maxScrapes = 4
 
-// NewMetrics returns the handler of GET /metrics, in the formats of Prometheus and OpenMetrics:
-// the snapshot, the Go runtime and the process. snapshot is called once for each scrape, by
-// several goroutines at a time; it must be cheap, and must not wait for the network or the disk.
-// The result is not changed.
+// NewMetrics returns the handler for GET /metrics, in the Prometheus and OpenMetrics formats. It
+// exports the snapshot and Go runtime and process metrics. snapshot is called once per scrape,
+// possibly concurrently. It must be cheap and must not wait for the network or the disk. Its
+// result is not modified.
 //
-// The registry is the handler's own: metrics that libraries register globally do not appear, and
-// one process can have several nodes.
+// The handler has its own registry, so metrics that libraries register globally do not appear,
+// and one process can run several nodes.
 func NewMetrics(snapshot func() Snapshot) http.Handler {
 	return promhttp.HandlerFor(newRegistry(snapshot), promhttp.HandlerOpts{
 		// A sample that cannot be written must not suppress the others.
@@ -37,14 +37,14 @@ func newRegistry(snapshot func() Snapshot) *prometheus.Registry {
 	return r
 }
 
-// states has the states of nodes and locations, in the words of the API. Each state has a series,
-// so that a state that has ended reads 0 instead of vanishing.
+// The states of nodes and locations, as named in the API. Each state has its own series, so that
+// a previous state reads 0 instead of disappearing.
 var (
 	nodeStates     = []string{"alive", "suspect", "dead", "left", "draining", "paused", "quarantined"}
 	locationStates = []string{"idle", "polling", "backing-off", "stopped", "outside-window", "waiting-for-spool"}
 )
 
-// metric is a family of metrics.
+// metric is a metric family.
 type metric struct {
 	desc *prometheus.Desc
 	kind prometheus.ValueType
@@ -60,98 +60,98 @@ func counter(name, help string, labels ...string) metric {
 
 var (
 	nodeInfo = gauge("node_info",
-		"Always 1; the label says which node this target is.", "node")
+		"Always 1. The node label identifies this target.", "node")
 	nodeLeader = gauge("node_leader",
-		"1 if this node leads the ledger. The sum over the nodes is 1 but for the moments of an election.")
+		"1 if this node is the ledger's leader. The sum over all nodes is 1, except during an election.")
 	nodeLease = gauge("node_lease_seconds",
-		"What is left of this node's lease; at 0 it acts for nothing. Swings between three quarters of the lease and the whole when all is well; lower means a slow network, disk or leader.")
+		"Remaining time on this node's lease. At 0, the node stops acting for its groups. Normally between 75% and 100% of the lease duration; lower values indicate a slow network, disk or leader.")
 	nodeCertificate = gauge("node_certificate_end_timestamp_seconds",
-		"When this node's certificate ends, in Unix time. Not there without TLS.")
+		"Expiry of this node's certificate, in Unix time. Absent without TLS.")
 	nodeDiskFree = gauge("node_data_dir_free_bytes",
 		"Free space on the file system of this node's data directory. The node stops working at 0.")
 	nodeDiskSize = gauge("node_data_dir_size_bytes",
 		"Size of the file system of this node's data directory.")
 	nodeRenewals = counter("node_lease_renewals_total",
-		"Renewals of this node's lease that succeeded.")
+		"Successful renewals of this node's lease.")
 	nodeRenewalFailures = counter("node_lease_renewal_failures_total",
-		"Renewals of this node's lease that failed. Some are normal at a change of leader.")
+		"Failed renewals of this node's lease. A few are normal during a leader change.")
 	nodeLeasesLost = counter("node_leases_lost_total",
-		"How often this node lost its lease while it wanted it, and ended what it ran. More than 0 without a fault means that the machine is too busy for the profile's times.")
+		"Number of times this node lost its lease unexpectedly and stopped its hosts. If this rises without a fault, the machine is too busy for the profile's timeouts.")
 	nodeState = gauge("node_state",
-		"1 for the state that each node of the cluster is in, as this node sees it, 0 for all others.", "node", "state")
+		"1 for each node's current state, as seen by this node, and 0 for the other states.", "node", "state")
 	nodeFailoverRisks = gauge("node_failover_risks",
 		"Number of things that stop or are lost if the node fails now, by kind: quorum, host, queue or content. Only the leader exports it.", "node", "kind")
 	clusterQuorum = gauge("cluster_quorum",
-		"1 if the cluster can decide, as far as this node knows. At 0 nothing is owned here once the lease has run out.")
+		"1 if the cluster has a quorum, as seen by this node. At 0, this node stops its hosts when its lease expires.")
 
 	groupOwners = gauge("group_owners",
-		"How many nodes own the group, as this node's replica shows it: 0 or 1, never anything else.", "group")
+		"Number of nodes that own the group, according to this node's replica. Always 0 or 1.", "group")
 	groupOwnerInfo = gauge("group_owner_info",
-		"Always 1; the label node says who owns the group. Not there while nobody does.", "group", "node")
+		"Always 1. The node label identifies the group's owner. Absent while the group is unowned.", "group", "node")
 	groupActing = gauge("group_acting",
-		"1 if this node acts for the group now. The sum over the nodes is at most 1, but for targets that were scraped at different times around a change of owner.", "group")
+		"1 if this node is acting for the group. The sum over all nodes is at most 1, unless targets were scraped at different times around a change of owner.", "group")
 	groupEpoch = gauge("group_epoch",
-		"The group's epoch: it grows by one at every change of owner. Nodes that disagree for long do not follow the ledger.", "group")
+		"The group's epoch, which increases by one at every change of owner. A node whose value differs for long is not keeping up with the ledger.", "group")
 	groupUnowned = gauge("group_unowned_seconds",
-		"Time since the group was last owned; 0 while it is.", "group")
+		"Time since the group last had an owner; 0 while it has one.", "group")
 	groupChanges = counter("group_changes_total",
-		"Changes of the group's owner that this node has seen since it started, by cause: deploy, move, drain, leave, failback, balance, policy, failure, death, lease or start. Each node counts all of them: take the maximum over the nodes, not the sum.", "group", "cause")
+		"Changes of the group's owner seen by this node since it started, by cause: deploy, move, drain, leave, failback, balance, policy, failure, death, lease or start. Every node counts all changes, so aggregate with max, not sum.", "group", "cause")
 	groupFailed = gauge("group_failed",
-		"1 if the group's failovers are used up: nobody runs it until it is tried again, or reset by hand.", "group")
+		"1 if the group has exceeded its failover limit. It does not run until it is retried or an operator resets it.", "group")
 	groupPlanned = gauge("group_planned",
-		"1 if nobody owns the group because of an order: its hosts are stopped, or its node is drained or was stopped within the last quarter of an hour.", "group")
+		"1 if the group is unowned because of planned work: its hosts are stopped, or its node is drained or was shut down in the last 15 minutes.", "group")
 	groupTakeover = gauge("group_last_takeover_seconds",
 		"How long the group was without an owner before this node last took it over.", "group")
 
 	locationState = gauge("location_state",
-		"1 for the state that the receive location is in on this node, 0 for all others.", "location", "state")
+		"1 for the receive location's current state on this node, and 0 for the other states.", "location", "state")
 	locationReceived = counter("location_received_total",
 		"Items that this node has received from the location and delivered.", "location")
 	locationInFlight = gauge("location_in_flight",
-		"Items of the location that are on their way now.", "location")
+		"Items of the location that are being delivered.", "location")
 	locationInDoubt = gauge("location_in_doubt",
-		"Items of the location that an earlier owner had begun to send, and of which it is not known yet whether they arrived.", "location")
+		"Items of the location that a previous owner started to send, and whose outcome is not known yet.", "location")
 	locationSuspended = gauge("location_suspended",
-		"Items of the location that used up their retries or match no route: they wait for a person.", "location")
+		"Items of the location that are waiting for an operator, for example because they ran out of retries or match no route.", "location")
 	locationHeld = gauge("location_held",
-		"Items of the location that wait behind a suspended one, to keep the order.", "location")
+		"Items of the location that are waiting behind a suspended item to preserve order.", "location")
 	locationSettling = gauge("location_settling",
-		"Items of the location that have arrived everywhere, and whose source has yet to confirm that they are done with.", "location")
+		"Items of the location that have reached every port, but are not settled at the source yet.", "location")
 
 	locationUndelivered = gauge("location_undelivered",
-		"Items that the location's source has and that are neither delivered nor suspended, without those that the location's settings do not want.", "location")
+		"Items at the location's source that are neither delivered nor suspended, not counting items that its filters exclude.", "location")
 	locationUndeliveredAge = gauge("location_undelivered_seconds",
-		"How long the oldest of them has been there, as far as the location's present owner knows; 0 for none.", "location")
+		"Age of the location's oldest undelivered item, as known to its current owner; 0 if there is none.", "location")
 	locationMissing = gauge("location_missing",
-		"How many expectations of the location (expect) are not met, as this node's replica shows it.", "location")
+		"Number of the location's expect rules that are overdue, according to this node's replica.", "location")
 
 	queueServerUp = gauge("queue_server_up",
-		"1 if this node's queue server takes and gives messages. Not there without a queue server, nor are the other four.")
+		"1 if this node's queue server is serving requests. All queue_server metrics are absent on a node without a queue server.")
 	queueServerMessages = gauge("queue_server_messages",
-		"Messages on the disk of this node's queue server, settled ones of the last hour included.")
+		"Messages stored by this node's queue server, including those settled in the last hour.")
 	queueServerBytes = gauge("queue_server_bytes",
-		"Bytes that they use.")
+		"Bytes stored by this node's queue server.")
 	queueServerMaxBytes = gauge("queue_server_max_bytes",
-		"Most bytes that they may use (queue_server.max_bytes); then send ports wait.")
+		"Storage limit of this node's queue server (queue_server.max_bytes). Send ports wait when it is reached.")
 	queueWaiting = gauge("queue_waiting",
-		"Messages of a queue of the queue servers that not every reader has settled. Only the node whose server leads tells them.", "queue")
+		"Messages in an embedded queue that at least one reader has not settled. Only the node with the leading queue server exports it.", "queue")
 
 	attention = gauge("attention",
-		"Things that need somebody's attention about a cluster, node, host, location or port, as the first lines of fairlead status name them: for half a minute or longer, and not by order. Every node tells the same.", "kind", "name")
+		"Number of alerts for a cluster, node, host, location or port, as shown by fairlead status. Counts only unplanned alerts that have lasted at least 30 seconds. Every node reports the same value.", "kind", "name")
 
 	portSent = counter("port_sent_total",
-		"Messages that this node has sent through the port and whose receipt was confirmed.", "port")
+		"Messages that this node sent through the port and that the destination confirmed.", "port")
 	portRetrying = gauge("port_retrying",
-		"Messages that wait on this node to be sent through the port again.", "port")
+		"Messages waiting on this node to be retried through the port.", "port")
 	portDown = gauge("port_down",
-		"1 while nothing is sent through the port from this node, because its destination does not answer.", "port")
+		"1 while this node has paused sending through the port because the destination is unavailable.", "port")
 	portDuplicates = counter("port_possible_duplicates_total",
 		"Messages that this node sent although the port may already have had them.", "port")
 	portNotices = gauge("port_unacknowledged_notices",
 		"Messages with an unacknowledged notice from the last 24 hours, by kind: possible-duplicate or file-replaced. Every node reports the same value.", "port", "kind")
 )
 
-// families has all families, in the order of the page.
+// families lists all metric families.
 var families = []metric{
 	nodeInfo, nodeLeader, nodeLease, nodeCertificate, nodeDiskFree, nodeDiskSize, nodeRenewals, nodeRenewalFailures, nodeLeasesLost, nodeState, nodeFailoverRisks, clusterQuorum,
 	groupOwners, groupOwnerInfo, groupActing, groupEpoch, groupUnowned, groupChanges, groupFailed, groupPlanned, groupTakeover,

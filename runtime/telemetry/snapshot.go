@@ -6,19 +6,19 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// Snapshot has the state of the node and of its cluster at one moment, from which the metrics are
-// made. Counts begin at zero when the node starts.
+// Snapshot is the state of the node and its cluster at one moment, from which the metrics are
+// derived. Counters start at zero when the node starts.
 type Snapshot struct {
 	At time.Time
 	// Node is the name of this node.
 	Node string
-	// Leader: this node leads the ledger.
+	// Leader is true if this node is the ledger's leader.
 	Leader bool
-	// Quorum: a majority of the ledger's servers is connected, as far as this node knows.
+	// Quorum is true if a majority of the voters is connected, as far as this node knows.
 	Quorum bool
 	// LeaseSeconds is the remaining time of this node's lease; 0 without a lease.
 	LeaseSeconds float64
-	// CertificateEnds is the end of this node's certificate in Unix time; 0 without TLS.
+	// CertificateEnds is the expiry of this node's certificate in Unix time; 0 without TLS.
 	CertificateEnds float64
 	// DiskFreeBytes and DiskTotalBytes describe the data directory's file system; a total of 0 means
 	// unknown.
@@ -45,7 +45,7 @@ type Snapshot struct {
 	QueueServer *QueueServerSample
 	// LeaseRenewals and LeaseRenewalFailures count attempts to renew the lease.
 	LeaseRenewals, LeaseRenewalFailures uint64
-	// LeaseLost counts how often the lease ran out while this node wanted it.
+	// LeaseLost counts how often the lease expired unexpectedly.
 	LeaseLost uint64
 	// LastTakeoverSeconds is, by group, how long the group was without an owner before
 	// this node last took it over.
@@ -55,20 +55,20 @@ type Snapshot struct {
 // GroupSample is the state of a group in this node's replica.
 type GroupSample struct {
 	Name string
-	// Owner is the group's owner; empty: it has none.
+	// Owner is the group's owner, or empty if it is unowned.
 	Owner string
-	// Owners is the number of nodes that own the group: 0 or 1, unless Fairlead has an error.
+	// Owners is the number of nodes that own the group. Anything other than 0 or 1 is a bug.
 	Owners int
-	// Acting: the group's hosts run on this node, under a valid lease.
+	// Acting is true if the group's hosts are running on this node under a valid lease.
 	Acting bool
 	Epoch  uint64
 	// SinceOwnedSeconds is the time without an owner; 0 while the group has one.
 	SinceOwnedSeconds float64
 	// Changes counts the changes of owner, by their cause in the ledger.
 	Changes map[string]uint64
-	// Failed: the group has used up its failovers, and waits for the next attempt.
+	// Failed is true if the group has exceeded its failover limit and is waiting to be retried.
 	Failed bool
-	// Planned: the group has no owner because of an order.
+	// Planned is true if the group is unowned because of an operator's command.
 	Planned bool
 }
 
@@ -81,8 +81,8 @@ type NoticeSample struct {
 	PossibleDuplicates, ReplacedFiles int
 }
 
-// ConcernSample counts the open concerns about a node, host, location or port. Concerns that
-// follow from an order, or last no longer than a failover, do not count.
+// ConcernSample counts the open alerts for one object. It excludes planned alerts and those that
+// last no longer than a failover.
 type ConcernSample struct {
 	// Kind is cluster, node, host, location or port.
 	Kind, Name string
@@ -93,6 +93,6 @@ type ConcernSample struct {
 type QueueServerSample struct {
 	Running                   bool
 	Messages, Bytes, MaxBytes uint64
-	// Waiting messages by queue, on the node whose server leads.
+	// Waiting is the backlog by queue. Only the node with the leading server has it.
 	Waiting map[string]uint64
 }

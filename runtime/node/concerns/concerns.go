@@ -1,5 +1,6 @@
-// Package concerns notes in the ledger what needs attention, and tells people when that begins
-// and when it is over: once each, whichever node leads.
+// Package concerns records alerts in the ledger, and sends one notification when an alert is
+// raised and one when it is resolved, even across leader changes. A concern is the ledger's
+// record of an alert.
 package concerns
 
 import (
@@ -20,28 +21,27 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/node/peers"
 )
 
-// Patience has the times of attention; tests have shorter ones.
+// Thresholds holds the timing of alerts. Tests use shorter values.
 type Patience struct {
-	// Look is how often the leader looks at the cluster's status, and each node whether people
-	// have to be told something.
+	// Look is how often the leader checks the cluster's status, and how often each node checks
+	// for pending notifications.
 	Look time.Duration
-	// Lasts is how long something has to need attention, or not any more, before it is an
-	// event and people are told: a failover takes less.
+	// Lasts is how long an alert must be present, or absent, before the change is recorded and a
+	// notification is sent. It is longer than a failover.
 	Lasts time.Duration
-	// Turn is how long nodes that do not lead let the leader go first: it may lack the section
-	// notify, or not reach the server.
+	// Turn is how long other nodes wait for the leader to send a notification before they try.
+	// The leader may have no notify section or be unable to reach the server.
 	Turn time.Duration
 }
 
-// UsualPatience is that of all nodes in use.
+// DefaultThresholds are the thresholds used in production.
 var UsualPatience = Patience{Look: 10 * time.Second, Lasts: 30 * time.Second, Turn: 30 * time.Second}
 
-// commitWithin bounds a request for the status, and a commit.
+// commitWithin is the timeout for a status request or a commit.
 const commitWithin = 5 * time.Second
 
 // Config configures a node's Watch.
 type Config struct {
-	// Node and Cluster are names.
 	Node, Cluster string
 	Ledger        *ledger.Ledger
 	Peers         *peers.Peers
@@ -55,16 +55,16 @@ type Config struct {
 	Log           *slog.Logger
 }
 
-// Watch is one node's part in watching over the cluster.
+// Watch records alerts and sends notifications on one node.
 type Watch struct {
 	cfg     Config
 	failure atomic.Pointer[string]
 }
 
-// New returns a watch that begins with Run.
+// New returns a Watch. Call Run to start it.
 func New(cfg Config) *Watch { return &Watch{cfg: cfg} }
 
-// Run notes concerns while this node leads, and tells people of them, until ctx ends.
+// Run records alerts while this node is the leader, and sends notifications, until ctx is done.
 func (w *Watch) Run(ctx context.Context) {
 	var tasks sync.WaitGroup
 	tasks.Go(func() { w.note(ctx) })
@@ -80,8 +80,8 @@ func (w *Watch) Failure() string {
 	return ""
 }
 
-// note records the beginning and end of every concern in the ledger while this node leads. The
-// next leader continues from there.
+// record commits the start and end of every alert to the ledger while this node is the leader.
+// The next leader continues from there.
 func (w *Watch) note(ctx context.Context) {
 	seen := sightings{lasts: w.cfg.Patience.Lasts}
 	pause.Every(ctx, w.cfg.Patience.Look, func() {
@@ -97,7 +97,7 @@ func (w *Watch) note(ctx context.Context) {
 		}
 		if change := seen.changes(s.Attention, w.Known(), time.Now()); change != nil {
 			if err := w.commit(ctx, change); err != nil {
-				w.cfg.Log.Debug("what needs attention is not noted yet", "error", err)
+				w.cfg.Log.Debug("cannot record alerts; retrying", "error", err)
 			}
 		}
 	})
@@ -109,7 +109,8 @@ func (w *Watch) commit(ctx context.Context, change *pb.Attend) error {
 	return w.cfg.Peers.Propose(ctx, &pb.Command{Kind: &pb.Command_Attend{Attend: change}})
 }
 
-// Known returns the ledger's concerns; nil while the ledger's version has none.
+// Known returns the alerts recorded in the ledger, or nil if the ledger's version does not
+// support them.
 func (w *Watch) Known() (all map[string]*pb.Concern) {
 	w.cfg.Ledger.View(func(s *pb.State) {
 		if s.GetVersion() < ledger.VersionOfAttention {

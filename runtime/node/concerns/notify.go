@@ -18,22 +18,22 @@ import (
 )
 
 const (
-	// notifyWithin bounds one notification; notifyAgain is the pause after a failed one.
+	// notifyWithin is the timeout for one notification. notifyAgain is the delay before a retry.
 	notifyWithin = 30 * time.Second
 	notifyAgain  = time.Minute
-	// lostFor is how long there must be no quorum before people are told.
+	// lostFor is how long the quorum must be lost before a notification is sent.
 	lostFor = time.Minute
 )
 
-// channel is one way to tell people.
+// channel is one notification method: email or webhook.
 type channel struct {
 	name string
 	send func(context.Context, notify.Report) error
-	// seen has the time at which this node first saw each unreported change, by key and phase;
-	// again is the time of the next attempt after a failure.
+	// seen records when this node first saw each unreported change, by phase and key. again is
+	// the time of the next attempt after a failure.
 	seen  map[string]time.Time
 	again time.Time
-	// lost is since when there is no quorum, and toldLost that people were told so.
+	// lost is when the quorum was lost. reportedLost is true once that has been reported.
 	lost     time.Time
 	toldLost bool
 }
@@ -73,15 +73,15 @@ func (w *Watch) notifySection() (config.NotifySection, resolveNotify) {
 	return w.cfg.Notify, func(context.Context) (config.NotifySection, error) { return w.cfg.Notify, nil }
 }
 
-// notify notifies people of concerns until ctx ends. The ledger chooses the node that does, so
-// that people hear everything once.
+// notify sends notifications until ctx is done. Nodes claim each notification through the
+// ledger, so that only one of them sends it.
 func (w *Watch) notify(ctx context.Context) {
 	var section config.NotifySection
 	var channels []*channel
 	pause.Every(ctx, w.cfg.Patience.Look, func() {
 		if current, resolve := w.notifySection(); !reflect.DeepEqual(current, section) {
 			section, channels = current, channelsOf(current, resolve)
-			w.failure.Store(nil) // it was about the old destination
+			w.failure.Store(nil) // the error applied to the old destination
 		}
 		for _, c := range channels {
 			w.tellOfQuorum(ctx, c)
@@ -100,13 +100,13 @@ func (w *Watch) turn() time.Duration {
 	return w.cfg.Patience.Turn
 }
 
-// due returns the concerns that people have to hear of now, from this node.
+// due returns the alerts that this node should report now.
 func (c *channel) due(known map[string]*pb.Concern, turn time.Duration, now time.Time) (begun, over []*pb.Concern) {
 	seen := map[string]time.Time{}
 	for _, key := range sorted.Keys(known) {
 		concern, phase := known[key], "begun "
 		told := concern.GetTold()[c.name].GetBegun()
-		if told == (concern.GetEndedMs() == 0) { // told that it began, or it began and ended unheard of
+		if told == (concern.GetEndedMs() == 0) { // the start is already reported, or the alert ended before it was reported
 			continue
 		}
 		if told {
@@ -136,7 +136,7 @@ func (w *Watch) tellOfConcerns(ctx context.Context, c *channel, begun, over []*p
 		}})
 	}
 	if err := propose(false); err != nil {
-		return // another node does, or nobody can say who
+		return // another node has claimed it, or there is no quorum
 	}
 	within, cancel := context.WithTimeout(ctx, notifyWithin)
 	defer cancel()
@@ -144,12 +144,12 @@ func (w *Watch) tellOfConcerns(ctx context.Context, c *channel, begun, over []*p
 		c.again = time.Now().Add(notifyAgain)
 		why := err.Error()
 		w.failure.Store(&why)
-		w.cfg.Log.Warn("people could not be told what needs attention", "way", c.name, "error", err)
+		w.cfg.Log.Warn("cannot send alert notification", "way", c.name, "error", err)
 		return
 	}
 	w.failure.Store(nil)
-	w.cfg.Log.Info("people were told what needs attention", "way", c.name, "begun", len(begun), "over", len(over))
-	for propose(true) != nil && pause.For(ctx, time.Second) { // else they would hear it again
+	w.cfg.Log.Info("alert notification sent", "way", c.name, "begun", len(begun), "over", len(over))
+	for propose(true) != nil && pause.For(ctx, time.Second) { // record the send, or it would be repeated
 	}
 }
 
@@ -167,8 +167,8 @@ func linesOf(concerns []*pb.Concern) (lines []notify.Line) {
 	return lines
 }
 
-// tellOfQuorum notifies people of a lost quorum, which the ledger cannot record: on each side
-// of a cut, the first live node by name does it.
+// reportQuorum reports a lost quorum, which the ledger cannot record. On each side of a
+// partition, the live node whose name sorts first sends the notification.
 func (w *Watch) tellOfQuorum(ctx context.Context, c *channel) {
 	now := time.Now()
 	switch {
@@ -183,7 +183,7 @@ func (w *Watch) tellOfQuorum(ctx context.Context, c *channel) {
 		return
 	}
 	line := []notify.Line{{Kind: "cluster", Name: w.cfg.Cluster, Since: cmp.Or(c.lost, now).UTC(),
-		Text: "no quorum, as " + w.cfg.Node + " sees it: " + w.quorumAdvice(ctx)}}
+		Text: "no quorum, as seen by " + w.cfg.Node + ": " + w.quorumAdvice(ctx)}}
 	report := notify.NewReport(w.cfg.Cluster, w.cfg.Node, line, nil)
 	if c.toldLost {
 		report = notify.NewReport(w.cfg.Cluster, w.cfg.Node, nil, line)
@@ -192,7 +192,7 @@ func (w *Watch) tellOfQuorum(ctx context.Context, c *channel) {
 	defer cancel()
 	if err := c.send(within, report); err != nil {
 		c.again = now.Add(notifyAgain)
-		w.cfg.Log.Warn("people could not be told of the quorum", "way", c.name, "error", err)
+		w.cfg.Log.Warn("cannot send quorum notification", "way", c.name, "error", err)
 		return
 	}
 	c.toldLost = !c.toldLost
@@ -207,10 +207,10 @@ func (w *Watch) quorumAdvice(ctx context.Context) string {
 			return why + ": free up space or repair the file system"
 		}
 	}
-	return "nothing runs until a majority of the nodes is back: start them"
+	return "clustered hosts cannot run until a majority of the voters is reachable; start or reconnect the missing nodes"
 }
 
-// speaksFirst reports whether this node's name is the first of all live nodes.
+// sortsFirst reports whether this node's name sorts first among the live nodes.
 func (w *Watch) speaksFirst() bool {
 	return !slices.ContainsFunc(w.cfg.Members(), func(m membership.Member) bool {
 		return m.State == membership.Alive && strings.Compare(m.Name, w.cfg.Node) < 0

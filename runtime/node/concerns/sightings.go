@@ -8,14 +8,13 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// sightings has the times at which new concerns were first seen, and at which known ones were
-// first missing.
+// debouncer tracks when new alerts first appeared and when recorded alerts first disappeared.
 type sightings struct {
 	lasts      time.Duration
 	news, over map[string]time.Time
 }
 
-// changes returns what the ledger has to be told, nil for nothing.
+// changes returns the changes to record in the ledger, or nil if there are none.
 func (g *sightings) changes(now []api.Attention, known map[string]*pb.Concern, at time.Time) *pb.Attend {
 	if known == nil {
 		return nil
