@@ -16,7 +16,7 @@ import (
 
 var _ api.Backend = (*Node)(nil)
 
-// checkStarted keeps callers away from the parts that Start opens.
+// checkStarted returns an error until Start has opened the node's components.
 func (n *Node) checkStarted() error {
 	if !n.started.Load() {
 		return api.Unavailable("node %s is not started: call Start first", n.name)
@@ -56,7 +56,7 @@ func (n *Node) Events(ctx context.Context, after uint64) ([]api.Event, error) {
 	return n.backend.Events(ctx, after)
 }
 
-// FollowEvents calls each for every event after the given index, until ctx ends or each fails.
+// FollowEvents calls each for every event after the given index, until ctx is done or each fails.
 func (n *Node) FollowEvents(ctx context.Context, after uint64, each func(api.Event) error) error {
 	if err := n.checkStarted(); err != nil {
 		return err
@@ -80,7 +80,7 @@ func (n *Node) MoveHost(ctx context.Context, name, to string) (*api.MoveReply, e
 	return n.backend.MoveHost(ctx, name, to)
 }
 
-// SetHost runs one of api.HostOrders on a host and returns its new state.
+// SetHost runs one of api.HostCommands on a host and returns its new state.
 func (n *Node) SetHost(ctx context.Context, name, command string) (*api.HostStatus, error) {
 	if err := n.checkStarted(); err != nil {
 		return nil, err
@@ -96,7 +96,7 @@ func (n *Node) Explain(ctx context.Context, host string) ([]string, error) {
 	return n.backend.Explain(ctx, host)
 }
 
-// SetNode runs one of api.NodeOrders on a node of the cluster.
+// SetNode runs one of api.NodeCommands on a node of the cluster.
 func (n *Node) SetNode(ctx context.Context, name, command string) (*api.NodeReply, error) {
 	if err := n.checkStarted(); err != nil {
 		return nil, err
@@ -128,7 +128,7 @@ func (n *Node) Location(ctx context.Context, name string) (*api.LocationStatus, 
 	return n.backend.Location(ctx, name)
 }
 
-// SetLocation runs one of api.LocationOrders on a receive location and returns its new state.
+// SetLocation runs one of api.LocationCommands on a receive location and returns its new state.
 func (n *Node) SetLocation(ctx context.Context, name, command string) (*api.LocationStatus, error) {
 	if err := n.checkStarted(); err != nil {
 		return nil, err
@@ -144,7 +144,7 @@ func (n *Node) Port(ctx context.Context, name string) (*api.PortStatus, error) {
 	return n.backend.Port(ctx, name)
 }
 
-// SetPort runs one of api.PortOrders on a send port and returns its new state.
+// SetPort runs one of api.PortCommands on a send port and returns its new state.
 func (n *Node) SetPort(ctx context.Context, name, command string) (*api.PortStatus, error) {
 	if err := n.checkStarted(); err != nil {
 		return nil, err

@@ -41,7 +41,7 @@ var (
 	_ api.ClusterSetter    = (*backend)(nil)
 )
 
-// backend answers the API: each request goes to the part of the node that it concerns.
+// backend implements the API by delegating each request to the responsible component.
 type backend struct {
 	*view.View
 	*adapters.Binaries
@@ -57,7 +57,7 @@ type backend struct {
 	node *Node
 }
 
-// openBackend opens the parts that answer the API.
+// openBackend creates the components that serve the API.
 func (n *Node) openBackend(context.Context) error {
 	b := &n.backend
 	b.node, b.Binaries, b.Vault, b.Credentials, b.Cluster, b.Settings = n, n.adapters, n.vault, n.credentials, n.cluster, n.settings
@@ -98,12 +98,12 @@ func (n *Node) openBackend(context.Context) error {
 	return nil
 }
 
-// openAPI begins to answer other nodes, nodes that ask to join, and people.
+// openAPI starts serving other nodes, join requests and API clients.
 func (n *Node) openAPI(context.Context) error {
 	joins := n.backend.JoinServer()
 	n.tasks.Go(func() {
 		if err := joins.Serve(n.transport.Joins()); !errors.Is(err, net.ErrClosed) && !errors.Is(err, http.ErrServerClosed) {
-			n.log.Error("no node can join through this one any more", "error", err)
+			n.log.Error("the join listener failed; nodes can no longer join through this node", "error", err)
 		}
 	})
 	n.onStop(joins.Shutdown)
@@ -125,7 +125,7 @@ func (n *Node) openAPI(context.Context) error {
 		TLS: encrypted, CurrentTokensOnly: n.settings.RequiresToken, CurrentPeople: pages.people,
 	}
 	if n.cfg.File.Listen.HTTP != "" && !n.settings.Current().RequiresAuthentication() {
-		n.log.Warn("every user of this machine may do everything at listen.http; run `fairlead cluster set listen.http_access=token`, or write http_access: token", "address", n.cfg.File.Listen.HTTP)
+		n.log.Warn("listen.http gives every local user full access without authentication; run `fairlead cluster set listen.http_access=token`, or set http_access: token in the node file", "address", n.cfg.File.Listen.HTTP)
 	}
 	if options.Pages, err = pages.routes(); err != nil {
 		return err
@@ -135,7 +135,7 @@ func (n *Node) openAPI(context.Context) error {
 	return server.Start(n.cfg.File.Listen.Socket, n.cfg.File.Listen.HTTP)
 }
 
-// httpTLS is how listen.http is encrypted; nil: not at all.
+// httpTLS returns the TLS configuration for listen.http, or nil for plain HTTP.
 func (n *Node) httpTLS() (*tls.Config, error) {
 	if !n.cfg.File.Listen.HTTPTLS {
 		return nil, nil
@@ -151,7 +151,7 @@ func (n *Node) httpTLS() (*tls.Config, error) {
 	return &tls.Config{MinVersion: tls.VersionTLS13, GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
 		return &tls.Config{
 			MinVersion: tls.VersionTLS13, Certificates: current().Certificates,
-			ClientAuth: tls.RequestClientCert, ClientCAs: issuers, // the API says what a certificate is good for
+			ClientAuth: tls.RequestClientCert, ClientCAs: issuers, // the API server verifies and authorizes the certificate
 		}, nil
 	}}, nil
 }

@@ -28,7 +28,8 @@ func (b *backend) Backup(ctx context.Context, passphrase string) ([]byte, error)
 	}
 	file := n.cfg.File
 	data := &pb.Backup{
-		// From before the snapshot: what is delivered while it is taken counts as not known.
+		// Take the time before the snapshot, so that items delivered during the snapshot count
+		// as unknown.
 		AtMs:    time.Now().UnixMilli(),
 		Cluster: file.Cluster.Name, Profile: n.settings.Profile(), GossipKey: b.Admission.GossipKey(),
 		Source: &pb.BackupSource{Tls: file.TLS.Enabled(), HttpTls: file.Listen.HTTPTLS, Settings: file.FileValues()},
@@ -40,19 +41,20 @@ func (b *backend) Backup(ctx context.Context, passphrase string) ([]byte, error)
 	if err != nil {
 		return nil, err
 	}
-	// Without a majority the ledger records nothing, and a backup is needed most. So the backup goes
-	// on when recording fails, unless the caller's credentials may have been revoked meanwhile.
+	// Without a quorum the ledger cannot record the backup, but that is when a backup is needed
+	// most. So continue if recording fails, unless the caller's credentials may have been
+	// revoked in the meantime.
 	if err := n.peers.Note(ctx, ledger.NoteBackup, "with all secrets, encrypted with a passphrase"); err != nil {
 		if api.HolderIn(ctx) != nil {
-			return nil, api.Unavailable("the cluster did not record the backup: %v; without a quorum, make backups over the node's socket", err)
+			return nil, api.Unavailable("the cluster did not record the backup: %v; without a quorum, create backups through the node's socket", err)
 		}
-		n.log.Warn("a backup is made and not recorded", "by", api.Caller(ctx), "error", err)
+		n.log.Warn("backup created, but not recorded in the event log", "by", api.Caller(ctx), "error", err)
 	}
 	return secrets.SealFile(passphrase, encoded)
 }
 
-// snapshotWithKey fills in a snapshot and the key that opens its secrets. It fails if the key was
-// created or rotated meanwhile, because such a backup could not be restored.
+// snapshotWithKey fills in a snapshot and the key that decrypts its secrets. It fails if the key
+// was created or rotated in the meantime, because such a backup could not be restored.
 func (b *backend) snapshotWithKey(ctx context.Context, data *pb.Backup) error {
 	encodedKey := func() (string, error) {
 		key, err := b.node.vault.Key()

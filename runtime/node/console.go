@@ -41,12 +41,12 @@ func (c *console) state() *consoleState {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if section := c.node.settings.Current().SignIn; c.current == nil || !reflect.DeepEqual(section, c.current.section) {
-		c.current, _ = c.build(section) // routes has parsed the same templates
+		c.current, _ = c.build(section) // cannot fail: routes has already parsed the same templates
 	}
 	return c.current
 }
 
-// people returns the authenticator for OpenID Connect, or nil.
+// authenticator returns the OpenID Connect authenticator, or nil.
 func (c *console) people() api.People {
 	if people := c.state().people; people != nil {
 		return people

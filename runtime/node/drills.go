@@ -38,7 +38,7 @@ func (s *drillsServer) Examine(ctx context.Context, r *peerpb.ExamineRequest) (*
 	return &peerpb.ExamineReply{Json: data}, nil
 }
 
-// examiner has any node of the cluster check endpoints.
+// examiner runs endpoint checks on any node of the cluster.
 type examiner struct{ n *Node }
 
 // Examine implements orders.Examiner.

@@ -6,17 +6,16 @@ import (
 )
 
 const (
-	// keptUnknown is how long an item may be on the disk before people hear that the ledger
-	// does not know it.
+	// keptUnknown is how long an item may be on disk without a ledger entry before it is reported.
 	keptUnknown = 10 * time.Second
-	// keptSwept is how long the ledger may have forgotten an item before its content goes,
-	// far longer than a replica with a valid lease can be behind.
+	// keptSwept is how long content is retained after the ledger has forgotten its item. It is
+	// far longer than a replica with a valid lease can lag.
 	keptSwept = time.Hour
 	sweepKept = 10 * time.Minute
 )
 
-// sweepKept removes kept content whose item was delivered or discarded under another owner.
-// For groups of this node, the exchange removes it.
+// sweepKept removes kept content whose item was delivered or discarded under another owner. For
+// this node's own groups, the exchange removes it.
 func (n *Node) sweepKept(ctx context.Context) {
 	tick := time.NewTicker(sweepKept)
 	defer tick.Stop()
@@ -29,7 +28,7 @@ func (n *Node) sweepKept(ctx context.Context) {
 				continue
 			}
 			if err := n.kept.Sweep(keptSwept, func(record, key string) bool { return n.groups.Fate(record, key) != nil }); err != nil {
-				n.log.Warn("content that nobody needs any more stays on the disk", "error", err)
+				n.log.Warn("cannot delete unneeded content from disk", "error", err)
 			}
 		}
 	}

@@ -1,5 +1,5 @@
-// Package node is one Fairlead node, embeddable: New, Start, Stop. It wires the
-// other packages and decides nothing itself. Several nodes live in one process.
+// Package node is an embeddable Fairlead node: call New, Start and Stop. It wires the other
+// packages together and has no logic of its own. Several nodes can run in one process.
 package node
 
 import (
@@ -41,20 +41,21 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/transport"
 )
 
-// Config is what a Node needs.
+// Config configures a Node.
 type Config struct {
-	// File is the checked node file.
+	// File is the validated node file.
 	File    *config.Node
 	Version string
 	Log     *slog.Logger
-	// Certifier is the SHA-256 of the proof that this process's guardian will give
-	// when it has seen everything here dead; empty: there is no guardian.
+	// Certifier is the SHA-256 of the proof that this process's guardian presents once it has
+	// confirmed that the node and its adapter processes are dead. It is empty if there is no
+	// guardian.
 	Certifier []byte
-	// Lock is the data directory's lock, which every adapter process inherits, and
-	// LockID its name among all locks (see datadir); nil and empty: there is none.
+	// Lock is the data directory's lock, which every adapter process inherits. LockID identifies
+	// it; see package datadir. Both are zero if there is no lock.
 	Lock   *os.File
 	LockID string
-	// Steps, if not nil, is called at every step of every message: for tests.
+	// Steps, if not nil, is called at every step of every message. It is for tests.
 	Steps func(exchange.Step)
 	// Peers, if not nil, receives the other nodes' cluster addresses after each change, the
 	// leader's first. It must not block.
@@ -67,12 +68,12 @@ type Config struct {
 type Node struct {
 	cfg  Config
 	name string
-	// disk holds this node's part of the ledger, queueDisk its queues.
+	// disk identifies the storage of this node's ledger, and queueDisk that of its queues.
 	disk, queueDisk string
 	newDisk         bool // the node started without a ledger
 	log             *slog.Logger
 
-	// The cluster, and the way to it.
+	// Cluster membership and communication.
 	transport   *transport.Transport
 	credentials *credentials.Credentials
 	ledger      *ledger.Ledger
@@ -83,16 +84,16 @@ type Node struct {
 	vault       *vault.Vault
 	identity    *secrets.Identity
 
-	// Who owns what.
+	// Ownership.
 	deployed    *deployed.Cache
 	succession  *succession.Succession
 	coordinator *ownership.Coordinator
 	tenant      *ownership.LeaseHolder
 	gate        *host.Gate
-	bears       func() bool   // whether anything may start now; see host.Gate
-	hurry       chan struct{} // see ownership's TenantConfig
+	bears       func() bool   // reports whether a process may start now; see host.Gate
+	hurry       chan struct{} // see ownership.LeaseHolderConfig
 
-	// What runs here.
+	// Running hosts.
 	adapters    *adapters.Binaries
 	queues      *queues.Queues
 	launcher    *processes.Launcher
@@ -108,18 +109,18 @@ type Node struct {
 	arrivals    *arrivals.Arrivals
 	monitor     *datadir.Monitor
 
-	// What people see and order.
+	// API and alerts.
 	backend  backend
 	concerns *concerns.Watch
 	patience concerns.Patience
 
-	ctx    context.Context // ends when Stop begins
+	ctx    context.Context // canceled when Stop begins
 	cancel context.CancelFunc
 	tasks  sync.WaitGroup // end with ctx
-	tenure sync.WaitGroup // the tenant, which goes first
+	tenure sync.WaitGroup // the lease holder, which stops first
 	leave  context.CancelFunc
 
-	// closers undo what was opened, last in, first out.
+	// closers close the opened components, in reverse order.
 	closers []func(context.Context) error
 	started atomic.Bool
 	once    sync.Once
@@ -129,7 +130,7 @@ type Node struct {
 	failed  sync.Once
 }
 
-// New checks the settings. Nothing is opened before Start.
+// New validates the configuration and returns a Node. Nothing is opened until Start.
 func New(cfg Config) (*Node, error) {
 	if _, err := settings.ProfileOf(cfg.File.Cluster.Profile); err != nil {
 		return nil, err
@@ -144,8 +145,8 @@ func New(cfg Config) (*Node, error) {
 	return n, nil
 }
 
-// Start opens the node and returns when it serves; finding the others and becoming
-// a member goes on behind. On an error everything is undone.
+// Start opens the node and returns once it is serving. Discovering and joining the cluster
+// continues in the background. On error, everything is closed again.
 func (n *Node) Start(ctx context.Context) (err error) {
 	defer func() {
 		if err != nil {
@@ -166,8 +167,8 @@ func (n *Node) Start(ctx context.Context) (err error) {
 
 func (n *Node) onStop(f func(context.Context) error) { n.closers = append(n.closers, f) }
 
-// run starts the background tasks. The tenant ends first, because handing over groups needs the
-// other tasks.
+// run starts the background tasks. The lease holder stops first, because it needs the other
+// tasks to hand over its groups.
 func (n *Node) run() {
 	for _, task := range []func(context.Context){
 		n.coordinator.Run, n.cluster.Run, n.settings.Run, n.credentials.Run, n.vault.Run, n.groups.Run, n.launcher.KeepStandby, n.sweepKept,
@@ -190,12 +191,12 @@ func (n *Node) run() {
 	n.tenure.Go(func() { n.tenant.Run(tenure, leaveLimit) })
 }
 
-// leaveLimit bounds how long a stopping node may drain its groups. The context of Stop may
-// end earlier.
+// leaveLimit is how long a stopping node may take to drain its groups. Stop's context may expire
+// earlier.
 const leaveLimit = 45 * time.Second
 
-// Answer returns when every vital part of the node has answered. On a node that hangs it does
-// not return, which tells the watchdog. Call it after Start.
+// Answer is a liveness check for the watchdog: it returns once every vital component has
+// responded, and blocks if the node is hung. Call it after Start.
 func (n *Node) Answer() {
 	n.ledger.View(func(*pb.State) {})
 	n.tenant.Lease()
@@ -203,10 +204,10 @@ func (n *Node) Answer() {
 	n.membership.Members()
 }
 
-// Done is closed when the node has ended; Err then says why.
+// Done is closed when the node has stopped. Err then returns the reason.
 func (n *Node) Done() <-chan struct{} { return n.done }
 
-// Err is why the node ended by itself; nil if it was stopped.
+// Err returns the error that made the node fail, or nil if it is running or was stopped normally.
 func (n *Node) Err() error {
 	select {
 	case <-n.done:
@@ -216,17 +217,17 @@ func (n *Node) Err() error {
 	}
 }
 
-// fail ends the node from within.
+// fail marks the node as failed.
 func (n *Node) fail(err error) {
 	n.failed.Do(func() {
-		n.log.Error("the node cannot go on", "error", err)
+		n.log.Error("fatal error; the node is stopping", "error", err)
 		n.doneErr = err
 		close(n.done)
 	})
 }
 
-// Stop hands over what the node owns, leaves, and closes everything, within ctx.
-// It may be called more than once, and on a node that was not started.
+// Stop hands over the node's groups, leaves the cluster and closes everything, within ctx. It is
+// safe to call more than once, and on a node that was not started.
 func (n *Node) Stop(ctx context.Context) error {
 	n.once.Do(func() { n.stopErr = n.stop(ctx) })
 	return n.stopErr
@@ -241,7 +242,7 @@ func (n *Node) stop(ctx context.Context) error {
 		select {
 		case <-left:
 		case <-ctx.Done():
-			err = errors.New("the node's groups were not handed over in time; their leases run out")
+			err = errors.New("the node's groups were not handed over in time; other nodes take over when the lease expires")
 			n.groups.Kill()
 		}
 	}
@@ -250,17 +251,17 @@ func (n *Node) stop(ctx context.Context) error {
 	return err
 }
 
-// undo closes what Start opened.
+// closeAll closes everything that Start opened.
 func (n *Node) undo(ctx context.Context) error {
-	// Also where the context given has ended: closing has to come to an end.
+	// Closing must finish even if ctx is already done.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeLimit)
 	defer cancel()
 	n.cancel()
 	var errs []error
-	// A transfer of the leadership is quicker than an election.
+	// A leadership transfer is faster than an election.
 	if n.ledger != nil && n.started.Load() {
 		if err := n.ledger.TransferLeadership(ctx); err != nil {
-			n.log.Debug("leadership not transferred", "error", err)
+			n.log.Debug("cannot transfer leadership", "error", err)
 		}
 	}
 	for i := len(n.closers) - 1; i >= 0; i-- {
@@ -272,5 +273,5 @@ func (n *Node) undo(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// closeLimit bounds the closing of everything.
+// closeLimit is the timeout for closing all components.
 const closeLimit = 10 * time.Second

@@ -39,14 +39,14 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/bootclock"
 )
 
-// spoolBudget bounds each of the two spools, in bytes: one is for content read here, and one for
-// content from other nodes.
+// spoolBudget is the size limit of each of the two spools, in bytes. One holds content read on
+// this node, and the other content from other nodes.
 const spoolBudget = 4 << 30
 
-// keptBudget bounds the content that no source has any more.
+// keptBudget is the size limit for content that the source cannot redeliver, in bytes.
 const keptBudget = 16 << 30
 
-// openStores opens the node's own files, and finds the adapters.
+// openStores opens the node's local stores and finds the adapters.
 func (n *Node) openStores(ctx context.Context) (err error) {
 	dir := n.cfg.File.Node.DataDir
 	if err := os.MkdirAll(n.runDir(), 0o700); err != nil {
@@ -65,14 +65,14 @@ func (n *Node) openStores(ctx context.Context) (err error) {
 		return err
 	}
 	if n.history, err = tracking.Open(tracking.Config{Dir: filepath.Join(dir, "history"), Log: n.log}); err != nil {
-		return fmt.Errorf("history of messages: %w", err)
+		return fmt.Errorf("open the message history: %w", err)
 	}
 	n.onStop(n.history.Close)
 	n.adapters = adapters.Open(ctx, n.cfg.File.Node.AdapterDirs, n.log)
 	return nil
 }
 
-// runDir holds the sockets to the adapter processes.
+// runDir returns the directory for the sockets to the adapter processes.
 func (n *Node) runDir() string { return filepath.Join(n.cfg.File.Node.DataDir, "run") }
 
 func (n *Node) openTransport(context.Context) (err error) {
@@ -105,7 +105,7 @@ func (n *Node) openLedger(context.Context) (err error) {
 		Node: n.name, Disk: n.disk, DataDir: n.cfg.File.Node.DataDir, Stream: n.transport.StreamLayer(),
 		Address: n.addressOf, Timing: n.settings.Start().Raft, Log: n.log, Sources: n.adapters.SourcesIn,
 		OnStuck: func(silent time.Duration) {
-			n.fail(fmt.Errorf("the ledger's disk has not answered for %v: the node ends so that another can lead", silent))
+			n.fail(fmt.Errorf("the ledger's disk has not responded for %v: stopping so that another node can lead", silent))
 		},
 		OnDamaged: n.fail,
 	})
@@ -116,14 +116,14 @@ func (n *Node) openLedger(context.Context) (err error) {
 	n.deployed = deployed.New(n.ledger, n.log)
 	n.identity, err = secrets.OpenIdentity(n.cfg.File.Node.DataDir, n.cfg.File.Secrets.Passphrase.Reveal())
 	if errors.Is(err, secrets.ErrSealed) {
-		return fmt.Errorf("%w; give secrets.passphrase in the node file, or remove the identity: then a member that can open the cluster's secrets shares the key with this node again", err)
+		return fmt.Errorf("%w; set secrets.passphrase in the node file, or delete the identity file so that another member shares the cluster's key with this node again", err)
 	}
 	return err
 }
 
-// addressOf is a node's cluster address, "" if gossip does not know it.
+// addressOf returns a node's cluster address, or "" if gossip does not know it.
 func (n *Node) addressOf(name string) string {
-	if n.membership == nil { // raft asks while the node opens
+	if n.membership == nil { // raft calls this while the node is still opening
 		return ""
 	}
 	if name == n.name {
@@ -170,7 +170,8 @@ func (n *Node) openMembership(context.Context) error {
 	return nil
 }
 
-// planned is the ledger for the coordinator, whose looks ask for the deployment.
+// deployedLedger is the ledger as the coordinator sees it. Its views can access the parsed
+// deployment.
 type planned struct {
 	*ledger.Ledger
 	deployed *deployed.Cache
@@ -179,10 +180,11 @@ type planned struct {
 func (p planned) View(look func(*pb.State)) { p.deployed.View(look) }
 
 func (n *Node) openOwnership(context.Context) error {
-	// Renewals are due every quarter of the lease. One that leaves less than late was late;
-	// with less than short nothing starts. A leader that is always slow still leaves more.
+	// Renewals are due every quarter of the lease. A renewal that leaves less than late counts
+	// as late. With less than short remaining, no process starts. A consistently slow leader
+	// still leaves more than that.
 	late, short := func() time.Duration { return n.tenant.TTL() * 5 / 8 }, func() time.Duration { return n.tenant.TTL() * 3 / 8 }
-	if n.bears == nil { // tests have their own
+	if n.bears == nil { // tests set their own
 		n.bears = func() bool { return n.tenant.Lease().Left() > short() }
 	}
 	n.gate = host.NewGate(n.bears)
@@ -208,7 +210,7 @@ func (n *Node) openOwnership(context.Context) error {
 		Propose: n.peers.Propose, Begin: n.groups.Begin, Successor: n.succession.Next, DrainTimeout: n.groups.DrainTimeout,
 		Announce: func(incarnation string) {
 			if err := n.membership.Update(func(m *membership.Meta) { m.Incarnation = incarnation }); err != nil {
-				n.log.Debug("incarnation not spread yet", "error", err)
+				n.log.Debug("cannot gossip the incarnation yet", "error", err)
 			}
 		},
 		GiveUp: n.fail, Fit: n.ledger.SetFit,
@@ -218,13 +220,13 @@ func (n *Node) openOwnership(context.Context) error {
 	return nil
 }
 
-// resolver finds the values of references in the node file and in endpoints.
+// resolver returns the resolver for references in the node file and in endpoints.
 func (n *Node) resolver() config.Resolver {
 	return config.Resolver{Secret: n.vault.Open, CommandDir: n.cfg.File.Secrets.CommandDir}
 }
 
-// openGroups opens the parts that run groups. The queue server ends last, because handlers need it
-// while they drain.
+// openGroups creates the components that run groups. The queue server stops last, because
+// handlers need it while they drain.
 func (n *Node) openGroups() {
 	n.queues = queues.New(queues.Config{
 		File: n.settings.Current().Node, Disk: n.queueDisk, LedgerDisk: n.disk, Peers: n.peers,
@@ -281,7 +283,7 @@ func (n *Node) session(incarnation string) *pb.Session {
 func newID() string {
 	id, err := uuid.NewV7()
 	if err != nil {
-		// Without the system's random numbers nothing here is safe.
+		// Nothing here is safe without the system's random number generator.
 		panic("node: " + err.Error())
 	}
 	return id.String()

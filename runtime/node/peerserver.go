@@ -14,8 +14,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 )
 
-// peerServer answers the other nodes. What they ask the ledger's leader is answered by the
-// embedded Server, and all else by the part of the node that the request is for.
+// peerServer handles requests from other nodes. The embedded Server handles those for the
+// ledger's leader, and the rest go to the responsible component.
 type peerServer struct {
 	peers.Server
 	n *Node
@@ -85,7 +85,7 @@ func (s *peerServer) History(ctx context.Context, r *peerpb.HistoryRequest) (*pe
 	return &peerpb.HistoryReply{Json: data, Truncated: truncated}, nil
 }
 
-// messagesServer carries out other nodes' commands about the messages that this node delivers.
+// messagesServer runs other nodes' commands for the messages that this node is delivering.
 type messagesServer struct {
 	peerpb.UnimplementedMessagesServer
 	n *Node

@@ -11,20 +11,21 @@ import (
 )
 
 const (
-	// tellWithin bounds the commit of the node's adapters, and tellAgain is the pause after a failure.
+	// publishWithin is the timeout for committing the node's adapters, and publishAgain is the
+	// delay before a retry.
 	tellWithin = 5 * time.Second
 	tellAgain  = time.Second
 )
 
-// tellRebuilt has the ledger know of the adapters that the node has taken since its start, until ctx
-// ends: placement, checks and status go by the ledger.
+// publishRebuilt records reloaded adapters in the ledger, which placement, validation and status
+// rely on, until ctx is done.
 func (n *Node) tellRebuilt(ctx context.Context) {
 	for told := uint64(0); ; {
 		now, next := n.adapters.Changes()
 		for now != told {
 			if err := n.tellAdapters(ctx); err == nil {
 				told = now
-			} else if n.log.Debug("the cluster does not know of the rebuilt adapters yet", "error", err); !pause.For(ctx, tellAgain) {
+			} else if n.log.Debug("cannot record the rebuilt adapters yet; retrying", "error", err); !pause.For(ctx, tellAgain) {
 				return
 			}
 		}
@@ -42,6 +43,6 @@ func (n *Node) tellAdapters(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, tellWithin)
 	defer cancel()
-	// Without Seen the ledger refuses an incarnation that has ended.
+	// Without Seen, the ledger rejects an expired incarnation.
 	return n.peers.Propose(ctx, &pb.Command{Kind: &pb.Command_Register{Register: &pb.Register{Session: n.session(n.tenant.Incarnation())}}})
 }

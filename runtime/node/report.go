@@ -8,7 +8,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/view"
 )
 
-// report is this node's report on itself.
+// report returns this node's own status report.
 func (n *Node) report() view.Report {
 	s := view.Report{
 		LeaseMS: max(0, n.tenant.Lease().Left().Milliseconds()),
@@ -27,7 +27,7 @@ func (n *Node) report() view.Report {
 	return s
 }
 
-// snapshot is what the metrics are made of.
+// snapshot returns the input for the metrics.
 func (n *Node) snapshot() telemetry.Snapshot {
 	now := time.Now()
 	counts := n.tenant.Counts()

@@ -1,6 +1,5 @@
-// Package web serves pages for people: what needs attention, messages, events and deployments.
+// Package web serves the web console: alerts, messages, events and deployments.
 //
-// Pages are made on the node and can be read without scripts. A script adds two things: the page
-// follows the cluster, and has buttons for orders, which go through the API that everybody has,
-// with the rights that the reader has there.
+// Pages are rendered on the node and are readable without JavaScript. A script adds live updates
+// and command buttons. The buttons call the public API with the user's own rights.
 package web

@@ -10,13 +10,13 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// functions are for the templates.
+// functions are the template functions.
 var functions = template.FuncMap{
 	"ago": ago, "clock": clock, "join": strings.Join, "size": size, "ids": ids, "tone": tone, "expected": expected,
-	"last": func(all []period) period { return all[len(all)-1] }, // there is one
+	"last": func(all []period) period { return all[len(all)-1] }, // never empty
 }
 
-// ago says how long something has been so.
+// ago formats a time relative to now.
 func ago(at any) string {
 	when := timeOf(at)
 	if when.IsZero() {
@@ -76,13 +76,13 @@ func size(n int64) string {
 	return fmt.Sprintf("%d MiB", n>>20)
 }
 
-// ids is the body of an order about one message.
+// ids returns the request body of a command for one message.
 func ids(id string) (string, error) {
 	data, err := json.Marshal(map[string][]string{"ids": {id}})
 	return string(data), err
 }
 
-// tone is how a state looks.
+// tone returns the CSS class for a state.
 func tone(state string) string {
 	switch state {
 	case "alive", "running", "idle", "polling", "ready", "settled", "delivered":
@@ -95,7 +95,7 @@ func tone(state string) string {
 	return "warn"
 }
 
-// expected says how many of the expectations of a location are not met; empty: all are.
+// expected summarizes a location's overdue expect rules, or returns "" if there are none.
 func expected(all []api.Expected) string {
 	missing := 0
 	for _, e := range all {
@@ -106,5 +106,5 @@ func expected(all []api.Expected) string {
 	if missing == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%d of %d expected missing", missing, len(all))
+	return fmt.Sprintf("%d of %d expect rules overdue", missing, len(all))
 }

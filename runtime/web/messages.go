@@ -13,10 +13,10 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// shownMessages is how many a page has at most.
+// shownMessages is the maximum number of messages per page.
 const shownMessages = 200
 
-// search is what the form for messages was sent with, and what was found.
+// search holds the inputs and results of the message search form.
 type search struct {
 	Text, Sender, State, Location, Notice, Since, Until string
 	History                                             bool
@@ -25,17 +25,18 @@ type search struct {
 	States   []string
 	Notices  []string
 	Ports    []string
-	// First and Last of Total are shown, counted from 1. Truncated: there are still more.
+	// The page shows messages First to Last of Total, counted from 1. Truncated is true if even
+	// more match.
 	First, Last, Total int
 	Truncated          bool
-	// Newer and Older are links to the neighbouring pages; empty: there is none.
+	// Newer and Older link to the adjacent pages, if any.
 	Newer, Older string
 }
 
-// times are how a time may be written: as a browser's field has it, or a script.
+// times lists the accepted time layouts: those of a browser's input field, and RFC 3339.
 var times = []string{"2006-01-02T15:04", "2006-01-02T15:04:05", time.RFC3339}
 
-// timeIn reads a time in UTC; the zero time if there is none.
+// timeIn parses a time, in UTC by default. It returns the zero time for an empty string.
 func timeIn(text string) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil
@@ -45,10 +46,10 @@ func timeIn(text string) (time.Time, error) {
 			return t, nil
 		}
 	}
-	return time.Time{}, api.BadRequest("%q is not a time, such as 2026-03-29T01:30", text)
+	return time.Time{}, api.BadRequest("%q is not a valid time; use the form 2026-03-29T01:30", text)
 }
 
-// filter makes a filter of what was typed, which is text to look for and no condition.
+// filter builds a filter from the form. Its inputs are literal text, not CEL.
 func (s *search) filter() (f api.MessageFilter, err error) {
 	f = api.MessageFilter{State: s.State, Location: s.Location, Notice: s.Notice, History: s.History, Limit: api.MaxMessages}
 	if f.Since, err = timeIn(s.Since); err != nil {
@@ -72,9 +73,9 @@ func (s *search) filter() (f api.MessageFilter, err error) {
 	return m.Filter, nil
 }
 
-// quoted writes a text as CEL has it, which is as JSON does.
+// quoted returns text as a CEL string literal, which has the same syntax as in JSON.
 func quoted(text string) string {
-	data, _ := json.Marshal(text) // of a string it cannot fail
+	data, _ := json.Marshal(text) // cannot fail for a string
 	return string(data)
 }
 
@@ -95,12 +96,12 @@ func (p *pages) messages(w http.ResponseWriter, r *http.Request) {
 	p.show(w, r, "messages", view{Title: "Messages", Content: found}, err)
 }
 
-// turnTo keeps the messages of one page, the newest first.
+// paginate selects one page of messages, newest first.
 func (s *search) turnTo(q url.Values, list *api.MessageList) {
 	all := list.Messages
 	slices.Reverse(all)
 	s.Total, s.Truncated = len(all), list.Truncated
-	page, _ := strconv.Atoi(q.Get("page")) // what is no number is the first page
+	page, _ := strconv.Atoi(q.Get("page")) // an invalid number means the first page
 	page = max(0, min(page, (len(all)-1)/shownMessages))
 	first := page * shownMessages
 	last := min(first+shownMessages, len(all))
@@ -118,11 +119,11 @@ func (s *search) turnTo(q url.Values, list *api.MessageList) {
 	}
 }
 
-// ports are the names of the send ports, to which messages can be sent instead.
+// ports returns the names of the send ports that messages can be redirected to.
 func (p *pages) ports(r *http.Request) (names []string) {
 	s, err := p.backend.Status(r.Context())
 	if err != nil {
-		return nil // the page is shown without
+		return nil // render the page without them
 	}
 	for _, port := range s.SendPorts {
 		names = append(names, port.Name)
@@ -130,7 +131,7 @@ func (p *pages) ports(r *http.Request) (names []string) {
 	return names
 }
 
-// message is a message with the send ports that could take it instead.
+// message is a message with the send ports that it can be redirected to.
 type message struct {
 	*api.Message
 

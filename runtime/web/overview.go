@@ -10,26 +10,25 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// overview is the status, with what needs attention made ready for orders.
+// overview is the status, with the alerts prepared for display.
 type overview struct {
 	*api.Status
 
 	Needs []need
-	// Find is the text that locations, ports and hosts are searched for; Hidden are those without
-	// the text.
+	// Find is the search text for locations, ports and hosts. Hidden is the number that do not
+	// match.
 	Find   string
 	Hidden int
 }
 
-// need is a line of the status that needs attention, with the node that owns the host, and the
-// request that mends the cause.
+// alert is an alert with the node that owns its host and the API request that resolves it.
 type need struct {
 	api.Attention
 
 	Owner string
-	Post  string // empty: only the command can be told
+	Post  string // empty if no single request resolves it
 	Verb  string
-	Page  string // has more about the trouble; empty: there is none
+	Page  string // link to details, if any
 }
 
 func (p *pages) overview(w http.ResponseWriter, r *http.Request) {
@@ -48,8 +47,8 @@ func (p *pages) overview(w http.ResponseWriter, r *http.Request) {
 	p.show(w, r, "overview", view{Title: "Overview", Content: page}, err)
 }
 
-// search leaves the locations, ports and hosts that have the text in their name, state, node or
-// latest error.
+// search keeps only the locations, ports and hosts whose name, state, node or last error
+// contains the text.
 func (o *overview) search(text string) {
 	if o.Find = strings.TrimSpace(text); o.Find == "" {
 		return
@@ -73,8 +72,7 @@ var (
 	noticeIn = regexp.MustCompile(`--notice ([a-z-]+)`)
 )
 
-// pageOf returns the page with more about a trouble: the messages that wait for somebody, or the
-// location.
+// pageOf returns the page with details for an alert: the affected messages, or the location.
 func pageOf(a api.Attention) string {
 	switch notice := noticeIn.FindStringSubmatch(a.Order); {
 	case notice != nil:
@@ -91,7 +89,7 @@ func pageOf(a api.Attention) string {
 	return ""
 }
 
-// ownerOf is the node that runs the host concerned; empty where there is none.
+// ownerOf returns the node that runs the alert's host, or "" if there is none.
 func ownerOf(s *api.Status, a api.Attention) string {
 	host := a.Name
 	switch a.Kind {
@@ -119,7 +117,7 @@ func ownerOf(s *api.Status, a api.Attention) string {
 	return ""
 }
 
-// simpleOrder matches commands that a single API request can replace.
+// simpleCommand matches commands that a single API request can replace.
 var simpleOrder = regexp.MustCompile(`^fairlead (host|node|location|port) (start|resume|reset|poll) ([a-z0-9][a-z0-9-]*)$`)
 
 func requestOf(order string) (path, verb string) {

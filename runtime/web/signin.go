@@ -10,27 +10,28 @@ import (
 )
 
 const (
-	// maxForm bounds the form with a token.
+	// maxForm is the size limit of the sign-in form.
 	maxForm = 4 << 10
-	// signOutPath takes the form that ends a session.
+	// signOutPath receives the sign-out form.
 	signOutPath = api.SignInPath + "/end"
 	// whyInvalid is the reason after a sign-in with an unknown token.
 	whyInvalid = "invalid"
 )
 
-// reasons are why somebody is back at the page for signing in.
+// reasons explains why the user is back on the sign-in page.
 var reasons = map[string]string{
-	signin.WhyIssuer:   "The sign-in server does not answer, or has refused. Try again, or use a token. The node's log says more.",
-	signin.WhyAgain:    "That took too long, or began in another window. Sign in again.",
-	signin.WhyNoRole:   "You are known, and have no role here. Ask an administrator of this cluster for one.",
-	signin.WhyInsecure: "This address is not encrypted, and others could use your session. Open it with https://.",
-	whyInvalid:         "This token is not valid. It may have expired or been removed.",
-	"token":            "Your session has ended, or the token is not valid any more.",
+	signin.WhyIssuer:   "The identity provider is unreachable or rejected the sign-in. Try again, or use a token. See the node's log for details.",
+	signin.WhyAgain:    "The sign-in expired or was started in another window. Sign in again.",
+	signin.WhyNoRole:   "Your account has no role in this cluster. Ask an administrator for one.",
+	signin.WhyInsecure: "This connection is not encrypted, so your session could be stolen. Use an https:// address.",
+	whyInvalid:         "This token is not valid. It may have expired or been revoked.",
+	"token":            "Your session has ended, or its token is no longer valid.",
 }
 
-// signInForm is what the page for signing in shows.
+// signInForm is the content of the sign-in page.
 type signInForm struct {
-	// Issuer is where people can sign in instead, and Begin the page that leads there.
+	// Issuer is the identity provider's host, if any. Begin is the path that starts a sign-in
+	// there.
 	Issuer, Begin string
 	Reason        string
 }
@@ -38,7 +39,7 @@ type signInForm struct {
 func (p *pages) signIn(w http.ResponseWriter, r *http.Request) {
 	why := r.URL.Query().Get("why")
 	if c, err := r.Cookie(api.TokenCookie); err == nil && c.Value != "" && why == "" {
-		why = "token" // it has led here
+		why = "token" // the cookie was rejected
 	}
 	form := signInForm{Reason: reasons[why]}
 	if p.people != nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// shownEvents is how many events a page has at most.
+// shownEvents is the maximum number of events on the page.
 const shownEvents = 300
 
 // history has the events, and the owners of each group over time.
@@ -19,24 +19,24 @@ type history struct {
 	To     time.Time
 }
 
-// line is a group's owners over time.
+// timeline is a group's owners over time.
 type line struct {
 	Group string
 	Spans []period
 }
 
-// period is one owner's time. X and Width are of a line that is lineWidth wide.
+// period is one owner's tenure. X and Width are relative to lineWidth.
 type period struct {
 	Owner, Cause string
 	From, To     time.Time
 	X, Width     float64
-	Tone         int // tells nodes apart; 0: nobody
+	Tone         int // the node's color; 0 means unowned
 }
 
 const (
 	lineWidth = 1000
 	tones     = 6
-	// shownTime is the longest time that the lines show.
+	// shownTime is the maximum time span of a timeline.
 	shownTime = 7 * 24 * time.Hour
 )
 
@@ -48,7 +48,7 @@ func (p *pages) events(w http.ResponseWriter, r *http.Request) {
 	p.show(w, r, "events", view{Title: "Events", Content: h}, err)
 }
 
-// historyOf draws the changes of owner up to now.
+// historyOf builds the ownership timelines up to now.
 func historyOf(events []api.Event, now time.Time) history {
 	h := history{To: now, From: now}
 	owned := map[string][]period{}
@@ -86,7 +86,7 @@ func historyOf(events []api.Event, now time.Time) history {
 	return h
 }
 
-// placed gives periods their place on the line, and leaves out what was before it.
+// placed positions periods on the timeline, and drops those that ended before it starts.
 func placed(all []period, from, to time.Time, nodes []string) (shown []period) {
 	whole := max(to.Sub(from), time.Second)
 	for _, p := range all {

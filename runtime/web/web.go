@@ -19,7 +19,7 @@ import (
 //go:embed assets
 var assets embed.FS
 
-// Backend is what the pages show.
+// Backend provides the data that the console shows.
 type Backend interface {
 	Status(ctx context.Context) (*api.Status, error)
 	Messages(ctx context.Context, f api.MessageFilter) (*api.MessageList, error)
@@ -30,7 +30,7 @@ type Backend interface {
 }
 
 const (
-	// policy lets pages load nothing but their own files, and lets no other page frame them.
+	// policy allows pages to load only their own files, and forbids framing.
 	policy = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 )
 
@@ -41,8 +41,8 @@ type pages struct {
 	pages   map[string]*template.Template
 }
 
-// New returns the pages, by method and path as [http.ServeMux] knows them. People is nil where
-// nobody signs in elsewhere.
+// New returns the console's handlers, keyed by [http.ServeMux] pattern. provider is nil if
+// OpenID Connect is not configured.
 func New(b Backend, log *slog.Logger, people *signin.People) (map[string]http.HandlerFunc, error) {
 	p := &pages{backend: b, log: log, people: people, pages: map[string]*template.Template{}}
 	for _, name := range []string{"overview", "location", "messages", "message", "events", "deployments", "signin", "problem"} {
@@ -65,27 +65,27 @@ func New(b Backend, log *slog.Logger, people *signin.People) (map[string]http.Ha
 	}
 	for _, name := range []string{"page.css", "page.js", "icon.svg"} { // not the templates
 		all["GET "+api.AssetsPath+name] = func(w http.ResponseWriter, r *http.Request) {
-			w.Header().Set("Cache-Control", "no-cache") // a later version has others
+			w.Header().Set("Cache-Control", "no-cache") // the files change with an upgrade
 			http.ServeFileFS(w, r, files, name)
 		}
 	}
 	return all, nil
 }
 
-// view is what the layout shows, with the page's own content.
+// view is the data for the layout, including the page's own content.
 type view struct {
 	Title, Here string
 	Cluster     string
-	// Who has signed in, or shown a token; nil: nobody.
+	// Who is the authenticated user, or nil.
 	Who *api.Holder
-	// CanSignIn: there is an issuer, and nobody has signed in.
+	// CanSignIn is true if an issuer is configured and the user is not signed in.
 	CanSignIn bool
-	// Newest is the index of the newest event that the page knows: the script asks for later ones.
+	// Newest is the index of the newest event at render time. The script follows later ones.
 	Newest  uint64
 	Content any
 }
 
-// show writes a page, or what went wrong.
+// show renders a page, or an error page if err is not nil.
 func (p *pages) show(w http.ResponseWriter, r *http.Request, name string, v view, err error) {
 	status := http.StatusOK
 	if err != nil {
@@ -94,13 +94,13 @@ func (p *pages) show(w http.ResponseWriter, r *http.Request, name string, v view
 		if errors.As(err, &known) {
 			status, v.Content = known.Status, known.Error()
 		} else {
-			p.log.Error("page not made", "path", r.URL.Path, "error", err)
-			v.Content = "The node could not make this page; its log says why."
+			p.log.Error("cannot render console page", "path", r.URL.Path, "error", err)
+			v.Content = "This page could not be rendered. See the node's log for details."
 		}
 	}
 	v.Here, v.Who = r.URL.Path, api.HolderIn(r.Context())
 	v.CanSignIn = p.people != nil && v.Who == nil
-	if v.Here == api.SignInPath { // nothing is told to somebody without a token
+	if v.Here == api.SignInPath { // reveal nothing to unauthenticated users
 		p.write(w, r, name, status, v)
 		return
 	}
@@ -116,8 +116,8 @@ func (p *pages) show(w http.ResponseWriter, r *http.Request, name string, v view
 func (p *pages) write(w http.ResponseWriter, r *http.Request, name string, status int, v view) {
 	var out bytes.Buffer
 	if err := p.pages[name].Execute(&out, v); err != nil {
-		p.log.Error("page not made", "path", r.URL.Path, "error", err)
-		http.Error(w, "The node could not make this page; its log says why.", http.StatusInternalServerError)
+		p.log.Error("cannot render console page", "path", r.URL.Path, "error", err)
+		http.Error(w, "This page could not be rendered. See the node's log for details.", http.StatusInternalServerError)
 		return
 	}
 	h := w.Header()
@@ -128,16 +128,17 @@ func (p *pages) write(w http.ResponseWriter, r *http.Request, name string, statu
 	_, _ = w.Write(out.Bytes())
 }
 
-// change is a deployment with its differences to the one before.
+// change is a deployment with its differences from the previous one.
 type change struct {
 	api.Deployment
 
-	// Compared: the differences are known.
+	// Compared is true if Differences was computed.
 	Compared    bool
 	Differences []string
 }
 
-// deployments shows the differences of the newest, and of the one that is asked for.
+// deployments lists the deployments, with differences for the newest ones and for the requested
+// one.
 func (p *pages) deployments(w http.ResponseWriter, r *http.Request) {
 	all, err := p.backend.Deployments(r.Context())
 	changes := make([]change, len(all))
@@ -151,5 +152,5 @@ func (p *pages) deployments(w http.ResponseWriter, r *http.Request) {
 	p.show(w, r, "deployments", view{Title: "Deployments", Content: changes}, err)
 }
 
-// comparedDeployments are those whose differences are shown unasked.
+// comparedDeployments is the number of recent deployments whose differences are always shown.
 const comparedDeployments = 5

@@ -1,5 +1,5 @@
-// Package adapters has the adapter binaries of a node: which there are, what they say of
-// themselves and of endpoints, and which have been rebuilt.
+// Package adapters manages a node's adapter binaries: it finds them, reads what they declare
+// about themselves and their endpoints, and reloads those that are rebuilt.
 package adapters
 
 import (
@@ -17,13 +17,13 @@ type Binaries struct {
 
 	mu    sync.Mutex
 	found []handler.Binary
-	// changes counts the replacements since the start. The next one closes changedCh, which is
-	// made on the first request.
+	// changes counts the reloads since startup. The next reload closes changedCh, which is
+	// created lazily.
 	changes   uint64
 	changedCh chan struct{}
 }
 
-// Of returns the given binaries.
+// Of returns a Binaries that holds the given binaries.
 func Of(found ...handler.Binary) *Binaries { return &Binaries{found: found} }
 
 // Open finds the binaries in the directories.
@@ -37,11 +37,11 @@ func Open(ctx context.Context, dirs []string, log *slog.Logger) *Binaries {
 	return b
 }
 
-// List returns all binaries, also unusable ones: read only.
+// List returns all binaries, including unusable ones. The caller must not modify the result.
 func (b *Binaries) List() []handler.Binary {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.found // replaced as a whole
+	return b.found // set replaces the slice instead of modifying it
 }
 
 // Lookup returns the usable binary of an adapter. The error contains the remedy.
@@ -49,8 +49,7 @@ func (b *Binaries) Lookup(adapter string) (handler.Binary, error) {
 	return handler.Lookup(b.List(), b.dirs, adapter)
 }
 
-// known returns the binary of an adapter, or an empty one if the adapter is on other nodes
-// alone.
+// known returns an adapter's binary, or an empty one if the adapter is not installed on this node.
 func (b *Binaries) known(adapter string) handler.Binary {
 	binary, err := b.Lookup(adapter)
 	if err != nil {
@@ -59,7 +58,7 @@ func (b *Binaries) known(adapter string) handler.Binary {
 	return binary
 }
 
-// SuspendedAt says in words where a suspended item of an endpoint lies, as its adapter declares.
+// SuspendedAt describes where an endpoint keeps a suspended item, as declared by its adapter.
 func (b *Binaries) SuspendedAt(adapter string, endpoint map[string]any, key string) string {
 	return b.known(adapter).SuspendedAt(endpoint, key)
 }
@@ -75,7 +74,7 @@ func (b *Binaries) set(found []handler.Binary) {
 	}
 }
 
-// Changes returns the number of replacements so far, and a channel that the next one closes.
+// Changes returns the number of reloads so far, and a channel that the next reload closes.
 func (b *Binaries) Changes() (count uint64, next <-chan struct{}) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

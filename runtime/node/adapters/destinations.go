@@ -38,8 +38,8 @@ func (b *Binaries) Destinations(ctx context.Context, d *config.Deployment) (map[
 	return all, nil
 }
 
-// resolveLocally resolves references to variables and files as this node sees them. The text stays
-// as it is if that fails, because only the nodes that run the port need to have them.
+// resolveLocally resolves references to variables and files on this node. On failure it returns
+// the text unchanged, because only the nodes that run the port need to have them.
 func resolveLocally(ctx context.Context, text string) string {
 	resolver := config.Resolver{Secret: func(name string) (string, error) { return "${secret:" + name + "}", nil }}
 	if resolved, err := resolver.Text(ctx, text); err == nil {
@@ -73,7 +73,7 @@ func KeepDestinations(next, previous map[string]*pb.Destination, known map[strin
 		case was == nil:
 		case is.GetResolved() == 0:
 			next[name] = was
-		default: // a variable or file may have another value by now
+		default: // a variable or file may have a different value by now
 			is.Written = was.GetWritten()
 		}
 	}

@@ -45,8 +45,8 @@ func describe(b handler.Binary) api.Adapter {
 	return a
 }
 
-// Facts describes the adapters to the checks of a deployment. end ends the processes that
-// check endpoints.
+// Facts describes the adapters for deployment validation. end stops the processes that were
+// started to check endpoints.
 func (b *Binaries) Facts() (f config.Facts, end func()) {
 	f = config.Facts{Adapters: map[string]config.AdapterFacts{}}
 	var all []*handler.Checks

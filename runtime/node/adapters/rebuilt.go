@@ -14,15 +14,15 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/handler"
 )
 
-// rebuiltEvery is how often the node looks for rebuilt binaries. One is taken when it has
-// stayed the same from one look to the next.
+// rebuiltEvery is how often the node checks for rebuilt binaries. A binary is loaded once it is
+// unchanged between two checks.
 const rebuiltEvery = 500 * time.Millisecond
 
-// FollowRebuilt takes binaries that change while the node runs, until ctx ends. Their groups
-// finish what is under way and start anew, as after a deployment. pinned returns the adapters
-// whose checksums the deployment pins.
+// FollowRebuilt reloads binaries that change while the node runs, until ctx is done. The
+// affected groups finish their work in flight and restart, as after a deployment. pinned returns
+// the adapters whose checksums the deployment pins.
 func (b *Binaries) FollowRebuilt(ctx context.Context, pinned func() map[string]config.AdapterPin) {
-	taken, last := "", "" // one may have changed since the node has looked at its start
+	taken, last := "", "" // a binary may have changed since the scan at startup
 	pause.Every(ctx, rebuiltEvery, func() {
 		now := filesIn(b.dirs)
 		if now == last && now != taken {
@@ -33,7 +33,7 @@ func (b *Binaries) FollowRebuilt(ctx context.Context, pinned func() map[string]c
 	})
 }
 
-// filesIn tells the files of adapters apart, by name, size and time.
+// filesIn returns a fingerprint of the adapter files: their names, sizes and modification times.
 func filesIn(dirs []string) string {
 	var all []string
 	for _, dir := range dirs {
@@ -47,7 +47,7 @@ func filesIn(dirs []string) string {
 	return strings.Join(all, "\n")
 }
 
-// takeRebuilt replaces the binaries that have changed and can be used.
+// reload replaces the binaries that have changed and are usable.
 func (b *Binaries) takeRebuilt(ctx context.Context, pins map[string]config.AdapterPin) {
 	known, changed := slices.Clone(b.List()), false
 	for _, found := range handler.Scan(ctx, b.dirs, b.log) {
@@ -58,10 +58,10 @@ func (b *Binaries) takeRebuilt(ctx context.Context, pins map[string]config.Adapt
 		_, pinned := pins[found.Name]
 		switch {
 		case found.Err != nil:
-			b.log.Warn("rebuilt adapter cannot be used; its processes go on with the one before", "path", found.Path, "error", found.Err)
+			b.log.Warn("rebuilt adapter cannot be used; keeping the previous build", "path", found.Path, "error", found.Err)
 			continue
 		case pinned:
-			b.log.Warn("rebuilt adapter is not taken: the deployment pins its checksum", "path", found.Path)
+			b.log.Warn("ignoring rebuilt adapter: the deployment pins its checksum", "path", found.Path)
 			continue
 		case i < 0:
 			known = append(known, found)
@@ -69,7 +69,7 @@ func (b *Binaries) takeRebuilt(ctx context.Context, pins map[string]config.Adapt
 			known[i] = found
 		}
 		changed = true
-		b.log.Info("rebuilt adapter is taken", "adapter", found.Name, "version", found.Version, "sha256", found.SHA256)
+		b.log.Info("loaded rebuilt adapter", "adapter", found.Name, "version", found.Version, "sha256", found.SHA256)
 	}
 	if changed {
 		b.set(known)

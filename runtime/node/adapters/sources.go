@@ -12,13 +12,13 @@ import (
 )
 
 // Identity returns the identity of the source that an endpoint reads. References in the
-// properties stay as they are.
+// properties are not resolved.
 func (b *Binaries) Identity(adapter string, properties map[string]any) string {
 	return b.known(adapter).Source(properties)
 }
 
-// sourceOf is the identity of a receive location's source: the one that the deployment names,
-// or else the adapter's.
+// sourceOf returns the identity of a receive location's source: the one set in the deployment,
+// if any, or else the one that the adapter derives.
 func (b *Binaries) sourceOf(l config.ReceiveLocation) string {
 	if l.Source != "" {
 		return l.Source
@@ -26,7 +26,7 @@ func (b *Binaries) sourceOf(l config.ReceiveLocation) string {
 	return b.Identity(l.Adapter, l.Endpoint)
 }
 
-// Sources tells what the locations of a deployment read.
+// Sources returns the source of each location in a deployment.
 func (b *Binaries) Sources(d *config.Deployment) (map[string]*pb.Source, error) {
 	sources := map[string]*pb.Source{}
 	for name, l := range d.ReceiveLocations {
@@ -42,7 +42,7 @@ func (b *Binaries) Sources(d *config.Deployment) (map[string]*pb.Source, error) 
 	return sources, nil
 }
 
-// SourcesIn is Sources for a deployment as the ledger has it.
+// SourcesIn is like Sources for a deployment in the ledger's encoding.
 func (b *Binaries) SourcesIn(parsed []byte) (map[string]*pb.Source, error) {
 	d, err := config.DecodeDeployment(parsed)
 	if err != nil {
@@ -66,7 +66,7 @@ func (b *Binaries) KeepIdentities(sources map[string]*pb.Source, d, before *conf
 }
 
 // ItemKeys returns the settings that the keys of each location's items depend on, by location.
-// Locations with the defaults are missing.
+// Locations that use the defaults are omitted.
 func (b *Binaries) ItemKeys(d *config.Deployment) map[string]string {
 	all, rules := map[string]string{}, map[string]overlap.Rules{}
 	for name, l := range d.ReceiveLocations {

@@ -20,7 +20,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/membership"
 )
 
-// MakeJoinToken implements api.Admitter, together with the node's credentials.
+// MakeJoinToken implements part of api.Admitter. The node's credentials implement the rest.
 func (a *Admission) MakeJoinToken(ctx context.Context, validFor time.Duration) (*api.JoinToken, error) {
 	issuer, err := a.cfg.Credentials.AwaitAuthority(ctx)
 	if err != nil {
@@ -37,15 +37,15 @@ func (a *Admission) MakeJoinToken(ctx context.Context, validFor time.Duration) (
 }
 
 const (
-	// replicaLag bounds the wait until this replica has applied another node's commit.
+	// replicaLag is how long to wait for this replica to apply another node's commit.
 	replicaLag = 2 * time.Second
-	// joinsWithin bounds a request to join.
+	// joinsWithin is the timeout for a join request.
 	joinsWithin = 20 * time.Second
-	// maxJoinHeader bounds its header, in bytes.
+	// maxJoinHeader is the maximum size of its header, in bytes.
 	maxJoinHeader = 8 << 10
 )
 
-// JoinServer serves nodes that ask to be admitted.
+// JoinServer returns the server for join requests.
 func (a *Admission) JoinServer() *http.Server {
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST "+authority.JoinPath, a.serveJoin)
@@ -64,7 +64,7 @@ func (a *Admission) serveJoin(w http.ResponseWriter, r *http.Request) {
 		admitted, err = a.admitNode(ctx, q)
 	}
 	if err != nil {
-		a.cfg.Log.Warn("a node is not admitted", "from", r.RemoteAddr, "error", err)
+		a.cfg.Log.Warn("join request rejected", "from", r.RemoteAddr, "error", err)
 		admitted = &authority.Admission{Error: err.Error()}
 	}
 	w.Header().Set("Content-Type", "application/json")
@@ -72,9 +72,9 @@ func (a *Admission) serveJoin(w http.ResponseWriter, r *http.Request) {
 }
 
 // errToken hides the exact reason from a client that guesses tokens.
-var errToken = errors.New("the token was used already, has expired, or is none of this cluster: make another with `fairlead cluster token`")
+var errToken = errors.New("the join token is already used, has expired, or belongs to another cluster: create a new one with `fairlead cluster token`")
 
-// admitNode uses up the token, and issues a certificate.
+// admitNode consumes the token and issues a certificate.
 func (a *Admission) admitNode(ctx context.Context, q authority.JoinRequest) (*authority.Admission, error) {
 	name := a.awaitJoinToken(ctx, q.Token)
 	if name == "" {
@@ -85,10 +85,10 @@ func (a *Admission) admitNode(ctx context.Context, q authority.JoinRequest) (*au
 		return nil, err
 	}
 	if !config.ValidName(request.Node) {
-		return nil, fmt.Errorf("%q cannot be a node's name: give another with --node", request.Node)
+		return nil, fmt.Errorf("%q is not a valid node name: choose another with --node", request.Node)
 	}
 	if m, ok := a.cfg.Membership.Member(request.Node); ok && m.State == membership.Alive {
-		return nil, fmt.Errorf("there is a node %s already: give another name with --node", request.Node)
+		return nil, fmt.Errorf("a node named %s already exists: choose another name with --node", request.Node)
 	}
 	issuer, err := a.cfg.Credentials.AwaitAuthority(ctx)
 	if err != nil {
@@ -100,7 +100,7 @@ func (a *Admission) admitNode(ctx context.Context, q authority.JoinRequest) (*au
 		return nil, errToken
 	}
 	if err != nil {
-		return nil, fmt.Errorf("the admission is not committed: %w", err)
+		return nil, fmt.Errorf("commit the join: %w", err)
 	}
 	cert, err := issuer.Sign(request, a.issueTime(request.Node))
 	if err != nil {
@@ -110,7 +110,7 @@ func (a *Admission) admitNode(ctx context.Context, q authority.JoinRequest) (*au
 	if err != nil {
 		return nil, err
 	}
-	a.cfg.Log.Info("a node is admitted", "node", request.Node, "token", name)
+	a.cfg.Log.Info("node admitted to the cluster", "node", request.Node, "token", name)
 	return &authority.Admission{
 		Cluster: a.cfg.File.Cluster.Name, Profile: a.cfg.Profile(), Certificate: string(cert), CA: string(ca),
 		GossipKey: base64.StdEncoding.EncodeToString(a.GossipKey()), Join: a.gossipAddresses(),
@@ -118,7 +118,7 @@ func (a *Admission) admitNode(ctx context.Context, q authority.JoinRequest) (*au
 	}, nil
 }
 
-// GossipKey returns the key that encrypts gossip now; nil: gossip is not encrypted.
+// GossipKey returns the current gossip encryption key, or nil if gossip is not encrypted.
 func (a *Admission) GossipKey() []byte {
 	if keys := a.cfg.Membership.Keys(); len(keys) > 0 {
 		return keys[0]
@@ -126,8 +126,8 @@ func (a *Admission) GossipKey() []byte {
 	return nil
 }
 
-// awaitJoinToken returns the name of a token for nodes, or "" if there is none with the secret.
-// The token may have been made on another node a moment ago.
+// awaitJoinToken returns the name of the join token with the given secret, or "" if there is
+// none. It waits briefly, because the token may just have been created on another node.
 func (a *Admission) awaitJoinToken(ctx context.Context, secret string) string {
 	ctx, cancel := context.WithTimeout(ctx, replicaLag)
 	defer cancel()
@@ -137,23 +137,23 @@ func (a *Admission) awaitJoinToken(ctx context.Context, secret string) string {
 			name = t.Name
 		}
 		return name != ""
-	}) // without a name there is no such token
+	}) // on timeout, name stays empty
 	return name
 }
 
-// issueTime is now, or later if an earlier certificate of the node was revoked by a clock that is
-// ahead.
+// issueTime returns the current time, or a later one if the node's previous certificate was
+// revoked by a node whose clock is ahead.
 func (a *Admission) issueTime(node string) time.Time {
 	at := time.Now()
 	a.cfg.Ledger.View(func(s *pb.State) {
 		if revoked := time.UnixMilli(s.GetRevokedMs()[node]); !at.After(revoked.Add(time.Second)) {
-			at = revoked.Add(2 * time.Second) // certificates have whole seconds
+			at = revoked.Add(2 * time.Second) // certificate times have one-second resolution
 		}
 	})
 	return at
 }
 
-// gossipAddresses returns the gossip addresses of this node and all live ones.
+// gossipAddresses returns the gossip addresses of this node and all other live nodes.
 func (a *Admission) gossipAddresses() []string {
 	addresses := []string{a.cfg.File.Listen.Gossip}
 	for _, m := range a.cfg.Membership.Members() {

@@ -8,7 +8,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 )
 
-// checkQueues refuses an application's token that could not be used.
+// checkQueues rejects an application token that would be unusable.
 func (a *Admission) checkQueues(ctx context.Context, grants []string) error {
 	if len(grants) == 0 {
 		return nil
@@ -17,7 +17,7 @@ func (a *Admission) checkQueues(ctx context.Context, grants []string) error {
 		return api.BadRequest("%v", err)
 	}
 	if a.cfg.Credentials.TLS() == nil {
-		return api.Conflict("applications connect with TLS, and this node has no certificate: add a tls section to the node files, and restart the nodes")
+		return api.Conflict("applications connect with TLS, but this node has no certificate: add a tls section to the node files and restart the nodes")
 	}
 	return a.cfg.Peers.AwaitVersion(ctx, ledger.VersionOfQueues, "a token for queues")
 }

@@ -1,5 +1,5 @@
-// Package admission says who may enter: it keeps the tokens of people and programs, and admits
-// nodes that ask to join.
+// Package admission manages API tokens and client certificates, and admits nodes that ask to
+// join the cluster.
 package admission
 
 import (
@@ -40,16 +40,16 @@ type Config struct {
 	Log     *slog.Logger
 }
 
-// Admission admits at one node for the whole cluster. Safe for concurrent use.
+// Admission manages the cluster's tokens and joins from one node. Safe for concurrent use.
 type Admission struct{ cfg Config }
 
-// New returns the admission of a node.
+// New returns an Admission.
 func New(cfg Config) *Admission { return &Admission{cfg: cfg} }
 
-// tokenPrefix lets scanners for secrets find tokens that got into a repository.
+// tokenPrefix lets secret scanners find tokens that have leaked into a repository.
 const tokenPrefix = "fairlead_"
 
-// Tokens implements api.TokenKeeper.
+// Tokens implements api.TokenStore.
 func (a *Admission) Tokens(context.Context) ([]api.Token, error) {
 	list := []api.Token{}
 	a.cfg.Ledger.View(func(s *pb.State) {
@@ -72,13 +72,13 @@ func tokenOf(name string, t *pb.Token) *api.Token {
 	return out
 }
 
-// MakeToken implements api.TokenKeeper.
+// MakeToken implements api.TokenStore.
 func (a *Admission) MakeToken(ctx context.Context, name string, r api.TokenRequest) (*api.NewToken, error) {
 	if err := a.cfg.Peers.AwaitVersion(ctx, ledger.VersionOfSecrets, "a token"); err != nil {
 		return nil, err
 	}
 	if r.CertificateRequest != "" && !a.cfg.File.Listen.HTTPTLS {
-		return nil, api.Conflict("certificates need https: write listen.http_tls: true, and a tls section if there is none, into the node files, and restart the nodes")
+		return nil, api.Conflict("client certificates require https: set listen.http_tls: true in the node files, add a tls section if there is none, and restart the nodes")
 	}
 	if err := a.checkScope(r); err != nil {
 		return nil, err
@@ -86,7 +86,7 @@ func (a *Admission) MakeToken(ctx context.Context, name string, r api.TokenReque
 	if err := a.checkQueues(ctx, r.Queues); err != nil {
 		return nil, err
 	}
-	now := time.Now().Truncate(time.Second) // as certificates have it
+	now := time.Now().Truncate(time.Second) // certificate times have one-second resolution
 	t := &pb.Token{Role: r.Role, Hosts: r.Hosts, Groups: r.Groups, Locations: r.Locations, Queues: r.Queues, MadeAtMs: now.UnixMilli()}
 	if r.ValidForMS > 0 {
 		t.ExpiresAtMs = t.MadeAtMs + r.ValidForMS
@@ -95,7 +95,7 @@ func (a *Admission) MakeToken(ctx context.Context, name string, r api.TokenReque
 	var hash [sha256.Size]byte
 	if r.CertificateRequest == "" {
 		made.Secret = tokenPrefix + rand.Text()
-		hash = sha256.Sum256([]byte(made.Secret)) // nobody guesses 128 random bits: a slow hash would protect nothing
+		hash = sha256.Sum256([]byte(made.Secret)) // 128 random bits cannot be guessed, so a slow hash would add nothing
 	} else {
 		client := authority.Client{Cluster: a.cfg.File.Cluster.Name, Name: name, From: now, Until: time.UnixMilli(t.ExpiresAtMs)}
 		cert, err := client.Issue([]byte(r.CertificateRequest))
@@ -113,7 +113,7 @@ func (a *Admission) MakeToken(ctx context.Context, name string, r api.TokenReque
 	return made, nil
 }
 
-// RemoveToken implements api.TokenKeeper.
+// RemoveToken implements api.TokenStore.
 func (a *Admission) RemoveToken(ctx context.Context, name string) error {
 	return a.setToken(ctx, &pb.SetToken{Name: name})
 }
@@ -126,11 +126,11 @@ func (a *Admission) setToken(ctx context.Context, c *pb.SetToken) error {
 	case errors.Is(err, ledger.ErrUnknown):
 		return api.NotFound("the cluster has no token %q", c.GetName())
 	case errors.Is(err, ledger.ErrIllegal) && a.hasToken(c.GetName()):
-		return api.Conflict("token %s exists already; choose another name, or run `fairlead token remove %s` first", c.GetName(), c.GetName())
+		return api.Conflict("token %s already exists; choose another name, or run `fairlead token revoke %s` first", c.GetName(), c.GetName())
 	case errors.Is(err, ledger.ErrIllegal):
-		return api.Conflict("token %s: %v; find expired or unused tokens with `fairlead token list`, and remove them with `fairlead token remove NAME`", c.GetName(), err)
+		return api.Conflict("token %s: %v; find expired or unused tokens with `fairlead token list`, and revoke them with `fairlead token revoke NAME`", c.GetName(), err)
 	}
-	return api.Unavailable("token %s not committed: %v", c.GetName(), err)
+	return api.Unavailable("cannot commit token %s: %v", c.GetName(), err)
 }
 
 func (a *Admission) hasToken(name string) (has bool) {
@@ -138,8 +138,9 @@ func (a *Admission) hasToken(name string) (has bool) {
 	return has
 }
 
-// checkScope refuses hosts, groups and locations that are not deployed: a token with a misspelled
-// name fails only when its holder needs it. Before the first deployment any name is accepted.
+// checkScope rejects hosts, groups and locations that are not deployed. Otherwise a misspelled
+// name would go unnoticed until the token is needed. Before the first deployment, any name is
+// accepted.
 func (a *Admission) checkScope(r api.TokenRequest) error {
 	var d *config.Deployment
 	a.cfg.Deployed.View(func(s *pb.State) { d = a.cfg.Deployed.Of(s) })
@@ -167,15 +168,16 @@ func (a *Admission) checkScope(r api.TokenRequest) error {
 	return nil
 }
 
-// TokenOf implements api.TokenKeeper.
+// TokenOf implements api.TokenStore.
 func (a *Admission) TokenOf(secret string) *api.Token { return a.tokenWith([]byte(secret), false) }
 
-// CertificateOf implements api.TokenKeeper.
+// CertificateOf implements api.TokenStore.
 func (a *Admission) CertificateOf(cert *x509.Certificate) *api.Token {
 	return a.tokenWith(cert.Raw, true)
 }
 
-// tokenWith finds the token of a secret, or of a certificate, which is no secret.
+// tokenWith finds the token for a secret or a certificate. A certificate is public, so it must
+// never be accepted as a secret.
 func (a *Admission) tokenWith(shown []byte, certificate bool) (found *api.Token) {
 	hash, now := sha256.Sum256(shown), time.Now().UnixMilli()
 	a.cfg.Ledger.View(func(s *pb.State) {

@@ -1,5 +1,5 @@
-// Package arrivals counts the items that arrive at a node's locations, as far as the deployment
-// expects them, and reports the counts to the ledger. The next owner continues from there.
+// Package arrivals counts the items that match a deployment's expect rules, and records the
+// counts in the ledger so that the next owner can continue from them.
 package arrivals
 
 import (
@@ -24,31 +24,31 @@ type Config struct {
 	Peers    *peers.Peers
 }
 
-// Arrivals counts on one node. Safe for concurrent use.
+// Arrivals counts arrivals on one node. Safe for concurrent use.
 type Arrivals struct {
 	cfg  Config
-	wake chan struct{} // of capacity 1
+	wake chan struct{} // capacity 1
 
 	mu sync.Mutex
-	// taken has the records whose first item the ledger knows of.
+	// taken is the set of locations whose first item is already recorded or queued.
 	taken map[string]bool
-	// counts has the arrivals by location and text, waiting those that are not in the ledger
-	// yet.
+	// counts holds the arrivals by location and rule text. waiting holds those not recorded in
+	// the ledger yet.
 	counts  map[[2]string]*counted
 	waiting map[[2]string]*pb.Arrival
 }
 
-// counted has the arrivals of one period.
+// periodCount is the number of arrivals in one period.
 type counted struct {
 	period expect.Period
 	looked time.Time
 	items  int64
 }
 
-// periodFor spares a look at the calendar for each of many items.
+// periodFor is how long a computed period is cached, to avoid calendar arithmetic for every item.
 const periodFor = time.Second
 
-// New returns the arrivals of a node, which Run reports.
+// New returns an Arrivals. Call Run to record its counts.
 func New(cfg Config) *Arrivals {
 	return &Arrivals{
 		cfg: cfg, wake: make(chan struct{}, 1), taken: map[string]bool{},
@@ -79,7 +79,7 @@ func (a *Arrivals) Note(location, name string) {
 	}
 }
 
-// firstLocked notes that a location has taken an item, and reports whether it is the first.
+// firstLocked records that a location has received an item, and reports whether it is the first.
 func (a *Arrivals) firstLocked(location string) bool {
 	if a.taken[location] {
 		return false
@@ -89,8 +89,8 @@ func (a *Arrivals) firstLocked(location string) bool {
 	return true
 }
 
-// countLocked counts one item, and reports whether the ledger has to know: not if as many
-// have come as are expected.
+// countLocked counts one item and reports whether the ledger needs an update. It needs none once
+// the expected number has been reached.
 func (a *Arrivals) countLocked(location string, e deployed.Expectation, now time.Time) bool {
 	at := [2]string{location, e.Text}
 	c := a.counts[at]
@@ -112,8 +112,8 @@ func (a *Arrivals) countLocked(location string, e deployed.Expectation, now time
 	return true
 }
 
-// Begin reloads the counts of a location that this node begins to own: other owners may have
-// counted since.
+// Begin reloads a location's counts when this node becomes its owner, since other owners may
+// have counted items in the meantime.
 func (a *Arrivals) Begin(location string) {
 	known := map[string]*pb.Expected{}
 	taken := false
@@ -137,12 +137,12 @@ func (a *Arrivals) Begin(location string) {
 }
 
 const (
-	// reportWithin bounds a commit, and reportAgain is the pause after a failure.
+	// reportWithin is the commit timeout, and reportAgain is the delay before a retry.
 	reportWithin = 10 * time.Second
 	reportAgain  = time.Second
 )
 
-// Run reports to the ledger until ctx ends.
+// Run records the counts in the ledger until ctx is done.
 func (a *Arrivals) Run(ctx context.Context) {
 	for {
 		select {
@@ -158,7 +158,7 @@ func (a *Arrivals) Run(ctx context.Context) {
 	}
 }
 
-// report commits the waiting arrivals, and returns whether none is left.
+// report commits the pending arrivals. It returns false if they must be retried.
 func (a *Arrivals) report(ctx context.Context) bool {
 	a.mu.Lock()
 	told := a.waiting

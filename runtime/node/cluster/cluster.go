@@ -1,5 +1,5 @@
-// Package cluster is a node's place among the others: it founds the cluster together with them or
-// waits to be added, and knows whether the cluster can decide anything.
+// Package cluster bootstraps a new cluster or joins an existing one, and tracks whether the
+// cluster has a quorum.
 package cluster
 
 import (
@@ -26,18 +26,19 @@ type Config struct {
 	Ledger     *ledger.Ledger
 	Membership *membership.Membership
 	Transport  *transport.Transport
-	// Founders is how many nodes found the cluster; 0: this node joins an existing one.
+	// Founders is the number of nodes that bootstrap the cluster; 0 means that this node joins
+	// an existing one.
 	Founders int
-	// Incarnation returns the one of this start.
+	// Incarnation returns the node's current incarnation.
 	Incarnation func() string
-	// LeaderChanged is called after each change of the leader. It must not block.
+	// LeaderChanged is called after each leader change. It must not block.
 	LeaderChanged func()
 	// Peers, if not nil, receives the other nodes' cluster addresses after each change, the
 	// leader's first. It must not block.
 	Peers func(addresses []string)
-	// GiveUp ends the node: its cluster was given up.
+	// GiveUp stops the node because its cluster was abandoned and recovered elsewhere.
 	GiveUp func(error)
-	// Lifetime ends when the node stops.
+	// Lifetime is canceled when the node stops.
 	Lifetime context.Context //nolint:containedctx // the node's own
 	Log      *slog.Logger
 }
@@ -49,11 +50,11 @@ type Cluster struct {
 	registered atomic.Bool // see hasRegistered
 }
 
-// New returns the cluster of a node, which Run founds or joins.
+// New returns a Cluster. Call Run to bootstrap or join it.
 func New(cfg Config) *Cluster { return &Cluster{cfg: cfg, began: time.Now()} }
 
-// Run founds the cluster or waits to be added, adds and removes voters while this node leads, and
-// follows changes of the leader, until ctx ends.
+// Run bootstraps the cluster or waits to be added to it, manages the voters while this node is
+// the leader, and tracks leader changes, until ctx is done.
 func (c *Cluster) Run(ctx context.Context) {
 	var tasks sync.WaitGroup
 	tasks.Go(func() { c.cfg.Ledger.KeepVoters(ctx, c.others) })
@@ -63,7 +64,7 @@ func (c *Cluster) Run(ctx context.Context) {
 	tasks.Wait()
 }
 
-// others are the known nodes, without removed ones.
+// others returns the known nodes, excluding removed ones.
 func (c *Cluster) others() []ledger.Peer {
 	var all []ledger.Peer
 	revoked := c.revoked()
@@ -80,7 +81,8 @@ func (c *Cluster) others() []ledger.Peer {
 	return all
 }
 
-// revoked are the nodes that were removed with their certificates, and not admitted since.
+// revoked returns the nodes that were removed, with their certificates revoked, and have not
+// rejoined.
 func (c *Cluster) revoked() map[string]bool {
 	names := map[string]bool{}
 	c.cfg.Ledger.View(func(s *pb.State) {
@@ -91,11 +93,11 @@ func (c *Cluster) revoked() map[string]bool {
 	return names
 }
 
-// foundEvery is how often the node looks whether all founders are there.
+// bootstrapEvery is how often the node checks whether all founding nodes are present.
 const foundEvery = 50 * time.Millisecond
 
-// found makes the cluster when as many nodes are there as are expected, none of which has been
-// part of one.
+// bootstrap creates the cluster once the expected number of nodes is present and none of them
+// has belonged to a cluster before.
 func (c *Cluster) found(ctx context.Context) {
 	for told := false; ; {
 		if has, err := c.cfg.Ledger.HasState(); err == nil && has {
@@ -104,13 +106,13 @@ func (c *Cluster) found(ctx context.Context) {
 		}
 		if servers := ledger.FirstVoters(c.others(), c.cfg.Founders); servers != nil {
 			if err := c.cfg.Ledger.Bootstrap(servers); err != nil {
-				c.cfg.Log.Error("the cluster could not be made", "error", err)
+				c.cfg.Log.Error("cannot bootstrap the cluster", "error", err)
 			} else {
-				c.cfg.Log.Info("made a new cluster", "voters", len(servers))
+				c.cfg.Log.Info("bootstrapped a new cluster", "voters", len(servers))
 			}
 		} else if !told && ctx.Err() == nil {
 			told = true
-			c.cfg.Log.Info("waiting for the other nodes, to make a cluster or to be added to one", "bootstrap_expect", c.cfg.Founders)
+			c.cfg.Log.Info("waiting for other nodes to bootstrap or join a cluster", "bootstrap_expect", c.cfg.Founders)
 		}
 		if !pause.For(ctx, foundEvery) {
 			return
@@ -118,21 +120,20 @@ func (c *Cluster) found(ctx context.Context) {
 	}
 }
 
-// announce spreads by gossip that this node belongs to a cluster, which the nodes that wait to
-// found one then join.
+// announce gossips that this node belongs to a cluster, so that nodes waiting to bootstrap join
+// it instead.
 func (c *Cluster) announce() {
 	err := c.cfg.Membership.Update(func(m *membership.Meta) { m.HasState, m.ClusterID = true, c.cfg.Ledger.ClusterID() })
 	if err != nil {
-		c.cfg.Log.Debug("state not spread yet", "error", err)
+		c.cfg.Log.Debug("cannot gossip the cluster state yet", "error", err)
 	}
 }
 
-// peersEvery is how often the guardian's list of peers is looked at, apart from changes of the
-// leader.
+// peersEvery is how often the guardian's peer list is refreshed, in addition to leader changes.
 const peersEvery = time.Second
 
-// followLeader has the lease renewed at once under a new leader, which knows nobody yet, and
-// keeps the guardian's list of peers.
+// followLeader triggers an immediate lease renewal after a leader change, because the new leader
+// has not heard from any node yet. It also keeps the guardian's peer list up to date.
 func (c *Cluster) followLeader(ctx context.Context) {
 	changes, stop := c.cfg.Ledger.LeaderChanges()
 	defer stop()
@@ -158,7 +159,7 @@ func (c *Cluster) followLeader(ctx context.Context) {
 	}
 }
 
-// addresses are the cluster addresses of the other nodes, the leader's first.
+// addresses returns the cluster addresses of the other live nodes, the leader's first.
 func (c *Cluster) addresses() []string {
 	var addresses []string
 	leader := c.cfg.Ledger.Leader()
@@ -174,8 +175,8 @@ func (c *Cluster) addresses() []string {
 	return addresses
 }
 
-// followSuccessor ends the node when its cluster was given up and recovered from another node's
-// disk: two clusters of the same origin must not poll the same sources.
+// followSuccessor stops the node if its cluster was abandoned and recovered from another node's
+// disk. Two clusters with the same origin must not poll the same sources.
 func (c *Cluster) followSuccessor(ctx context.Context) {
 	changes, stop := c.cfg.Membership.Changes()
 	defer stop()
@@ -194,17 +195,17 @@ func (c *Cluster) followSuccessor(ctx context.Context) {
 	}
 }
 
-// Alive reports whether a node is alive, as far as this one knows.
+// Alive reports whether a node is alive according to gossip.
 func (c *Cluster) Alive(node string) bool {
 	m, ok := c.cfg.Membership.Member(node)
 	return ok && m.State == membership.Alive
 }
 
-// quorum is Quorum by what the gossip knows.
+// quorum is Quorum with liveness taken from gossip.
 func (c *Cluster) quorum() (ledger.Quorum, error) { return c.Quorum(c.Alive) }
 
-// Quorum says whether the cluster can decide anything, as this node sees it. alive reports whether
-// another node is there.
+// Quorum returns the state of the quorum as seen by this node. alive reports whether another
+// node is reachable.
 func (c *Cluster) Quorum(alive func(node string) bool) (ledger.Quorum, error) {
 	q, err := c.cfg.Ledger.Quorum(alive)
 	if err != nil || q.OK {
@@ -217,10 +218,10 @@ func (c *Cluster) Quorum(alive func(node string) bool) (ledger.Quorum, error) {
 	return q, err
 }
 
-// HasQuorum implements api.QuorumKnower.
+// HasQuorum implements api.QuorumChecker.
 func (c *Cluster) HasQuorum() bool { return c.cfg.Ledger.Leader() != "" }
 
-// NoLeader is the error of what needs a leader while there is none.
+// NoLeader returns the error for an operation that needs a leader when there is none.
 func (c *Cluster) NoLeader() error {
 	if q, err := c.quorum(); err == nil && q.Text != "" {
 		return errors.New(q.Text)
@@ -229,24 +230,26 @@ func (c *Cluster) NoLeader() error {
 }
 
 const (
-	// leaderEvery is how often AwaitLeader looks.
+	// leaderEvery is the polling interval of AwaitLeader.
 	leaderEvery = 20 * time.Millisecond
-	// findWithin is how long after its start a node may not have found the others yet.
+	// findWithin is how long a node may take to discover the others after it starts.
 	findWithin = 5 * time.Second
 )
 
-// majorityLacks reports whether no leader can be elected now, as far as this node knows.
+// lacksMajority reports whether electing a leader is currently impossible, as far as this node
+// knows.
 func (c *Cluster) majorityLacks() bool {
 	q, err := c.quorum()
 	if err != nil {
 		return true
 	}
-	// Before there are voters, the node waits for the others of a new cluster.
+	// With no voters yet, the node is waiting for a new cluster to form.
 	return q.Voters > 0 && 2*q.Reachable <= q.Voters && time.Since(c.began) >= findWithin
 }
 
-// AwaitLeader implements api.LeaderAwaiter. After a start it also waits until this node's replica
-// has applied the start's registration: before, the replica may lack hosts and messages.
+// AwaitLeader implements api.LeaderAwaiter. After startup it also waits until this node's
+// replica has applied the node's own registration. Until then, the replica may be missing hosts
+// and messages.
 func (c *Cluster) AwaitLeader(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -265,7 +268,7 @@ func (c *Cluster) AwaitLeader(ctx context.Context) {
 	}
 }
 
-// hasRegistered reports whether the replica has applied this start's registration.
+// hasRegistered reports whether the replica has applied this incarnation's registration.
 func (c *Cluster) hasRegistered() bool {
 	if !c.registered.Load() {
 		incarnation := c.cfg.Incarnation()

@@ -11,17 +11,17 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/membership"
 )
 
-// standing says whether this node and another node accept each other's certificates.
+// peerTrust records whether this node and another node accept each other's certificates.
 type standing struct {
 	node string
-	// refused is the reason why this node refuses the other node's certificate, refuses the reason
-	// why the other node refuses this node's; nil: no refusal is known.
+	// refused is why this node rejects the other node's certificate. refuses is why the other
+	// node rejects this node's. Each is nil if no rejection is known.
 	refused, refuses error
 	alive            bool
 }
 
-// standings returns the standing of every node in the gossip or the ledger. A node that missed a
-// rotation of keys knows the addresses of the other nodes only from its ledger.
+// trustOfPeers returns the peerTrust of every node known to gossip or the ledger. A node that
+// missed a key rotation knows the other nodes' addresses only from its ledger.
 func (c *Cluster) standings() ([]standing, error) {
 	addresses := map[string]string{}
 	servers, err := c.cfg.Ledger.Servers()
@@ -45,7 +45,7 @@ func (c *Cluster) standings() ([]standing, error) {
 	return all, nil
 }
 
-// explain replaces the text of a missing quorum if certificates are the reason.
+// explain replaces the text for a missing quorum if certificates are the cause.
 func explain(q *ledger.Quorum, node string, others []standing) {
 	var refused, refusing []string
 	var theirs, ours error // the latest reasons
@@ -59,19 +59,16 @@ func explain(q *ledger.Quorum, node string, others []standing) {
 		}
 		trusted = trusted || o.alive && o.refused == nil && o.refuses == nil
 	}
-	const again = "To admit it again: `fairlead cluster token` on another node; here, stop the node, move the folders " +
-		"raft and tls out of its data directory, and run what that has printed"
+	const again = "To rejoin, run `fairlead cluster token` on another node. Then stop this node, move the raft and tls directories out of its data directory, and run the printed command"
 	switch {
 	case len(refusing) > 0 && !trusted:
 		q.Refused = true
-		q.Text = fmt.Sprintf("this node's certificate is refused by %s (%v), as after `fairlead node remove %s`. %s",
+		q.Text = fmt.Sprintf("this node's certificate is rejected by %s (%v), for example after `fairlead node remove %s`. %s",
 			strings.Join(refusing, ", "), ours, node, again)
 	case len(refused) > 1 && !trusted:
 		q.Refused = true
-		q.Text = fmt.Sprintf("this node has another authority than %s, as after `fairlead cluster rotate-keys` without it. %s. "+
-			"With an authority of your own, `fairlead validate` examines the files", strings.Join(refused, ", "), again)
+		q.Text = fmt.Sprintf("this node uses a different CA than %s, for example because it missed `fairlead cluster rotate-keys`. %s. If you use your own CA, check the files with `fairlead validate`", strings.Join(refused, ", "), again)
 	case len(refused) > 0:
-		q.Text = fmt.Sprintf("this node refuses the certificate of %s: %v. Nothing runs until a right one is there; "+
-			"`fairlead validate` examines the files of a node", refused[0], theirs)
+		q.Text = fmt.Sprintf("this node rejects the certificate of %s: %v. Nothing runs until that certificate is fixed; check that node's files with `fairlead validate`", refused[0], theirs)
 	}
 }

@@ -1,5 +1,5 @@
-// Package content finds the content of messages: copies first, on whichever node they are, and
-// then at the source.
+// Package content retrieves message content: from a stored copy on any node if there is one, and
+// otherwise from the source.
 package content
 
 import (
@@ -29,7 +29,7 @@ import (
 
 const (
 	contentPiece = 64 << 10
-	// mostParts are looked for among the copies of a message.
+	// maxParts is the maximum number of parts to search for among a message's copies.
 	mostParts = 1000
 )
 
@@ -41,22 +41,22 @@ type Config struct {
 	Peers    *peers.Peers
 	Members  func() []membership.Member
 	View     *view.View
-	// Copies are in the history of messages, Kept has the content that no source has any more,
-	// and Groups reads at the sources.
+	// Copies holds the copies in the message history. Kept holds content that the source cannot
+	// redeliver. Groups reads from the sources.
 	Copies *tracking.Store
 	Kept   *kept.Store
 	Groups *groups.Groups
 }
 
-// Finder finds content from one node. Safe for concurrent use.
+// Finder retrieves content on behalf of one node. Safe for concurrent use.
 type Finder struct{ cfg Config }
 
-// New returns the finder of a node.
+// New returns a Finder.
 func New(cfg Config) *Finder { return &Finder{cfg: cfg} }
 
 var _ api.ContentKeeper = (*Finder)(nil)
 
-// Content implements api.ContentKeeper.
+// Content implements api.ContentStore.
 func (f *Finder) Content(ctx context.Context, id string, part int) (*api.Content, error) {
 	m, err := f.cfg.View.Message(ctx, id)
 	if err != nil {
@@ -70,22 +70,22 @@ func (f *Finder) Content(ctx context.Context, id string, part int) (*api.Content
 	if err != nil {
 		return nil, api.NotFound("message %s: %v", m.ID, err)
 	}
-	why := "nothing was kept of it: write track: content, or keep: suspended, at its location to have copies"
+	why := "no copy was kept; to keep copies, set track: content or keep: suspended on its location"
 	undecided := m.State == api.MessageSuspended || m.State == api.MessageInFlight || m.State == api.MessageInDoubt
 	if found == nil && undecided && !m.Former {
 		ask.Source = true
 		if found, err = f.on(ctx, m.Node, ask); err != nil {
-			why = "it cannot be read at its source: " + err.Error() + "; and " + why
+			why = "it cannot be read from its source: " + err.Error() + "; " + why
 		}
 	}
 	if found == nil {
-		return nil, api.NotFound("the content of message %s is not to be had: %s", m.ID, why)
+		return nil, api.NotFound("the content of message %s is not available: %s", m.ID, why)
 	}
 	found.Name = cmp.Or(found.Name, m.Name, m.Key)
 	return found, nil
 }
 
-// partOf names a location with its host and group, which are empty if it is not deployed.
+// targetOf returns a location with its host and group, which are empty if it is not deployed.
 func (f *Finder) partOf(location string) api.Part {
 	part := api.Part{Location: location}
 	f.cfg.Deployed.View(func(s *pb.State) {
@@ -96,7 +96,7 @@ func (f *Finder) partOf(location string) api.Part {
 	return part
 }
 
-// copyOf searches this node and then the others for a copy; nil: there is no copy.
+// copyOf searches this node and then the others for a copy. It returns nil if there is none.
 func (f *Finder) copyOf(ctx context.Context, r *peerpb.ContentRequest) (*api.Content, error) {
 	found, err := f.here(ctx, r)
 	for _, m := range f.cfg.Members() {
@@ -108,7 +108,7 @@ func (f *Finder) copyOf(ctx context.Context, r *peerpb.ContentRequest) (*api.Con
 		}
 		there, failure := f.on(ctx, m.Name, r)
 		if status.Code(failure) == codes.Unimplemented {
-			failure = nil // an earlier version, which keeps copies and gives none
+			failure = nil // an older version, which stores copies but cannot serve them
 		}
 		found, err = there, errors.Join(err, failure)
 	}
@@ -118,7 +118,7 @@ func (f *Finder) copyOf(ctx context.Context, r *peerpb.ContentRequest) (*api.Con
 	return nil, err
 }
 
-// here finds content on this node, or reads the source if the request says so.
+// findLocal finds content on this node, or reads it from the source if the request asks for that.
 func (f *Finder) here(ctx context.Context, r *peerpb.ContentRequest) (*api.Content, error) {
 	part := int(r.GetPart())
 	if r.GetSource() {
@@ -133,12 +133,12 @@ func (f *Finder) here(ctx context.Context, r *peerpb.ContentRequest) (*api.Conte
 	}
 	if there := f.cfg.Copies.HasContent(r.GetMessage(), mostParts); len(there) > 0 {
 		if !slices.Contains(there, part) {
-			return nil, fmt.Errorf("it has no part %d, but %d, counted from 0", part, len(there))
+			return nil, fmt.Errorf("it has no part %d; it has %d parts, numbered from 0", part, len(there))
 		}
 		body, size, err := f.cfg.Copies.OpenContent(r.GetMessage(), part)
 		if err == nil {
 			return &api.Content{Size: size, Parts: len(there), From: "a copy on " + f.cfg.Node, Body: body}, nil
-		} else if !errors.Is(err, tracking.ErrNoContent) { // it may have gone meanwhile
+		} else if !errors.Is(err, tracking.ErrNoContent) { // it may have been deleted in the meantime
 			return nil, err
 		}
 	}
@@ -162,13 +162,13 @@ func contentOf(l *exchange.Looked, from string) *api.Content {
 	return &api.Content{Name: l.Name, Type: l.ContentType, Size: l.Size, Parts: l.Parts, From: from, Body: l.Body}
 }
 
-// on asks a node; nil: it has nothing.
+// findOn requests content from a node. It returns nil if the node does not have it.
 func (f *Finder) on(ctx context.Context, node string, r *peerpb.ContentRequest) (*api.Content, error) {
 	if node == f.cfg.Node {
 		return f.here(ctx, r)
 	}
 	if node == "" {
-		return nil, errors.New("no node runs its location at the moment")
+		return nil, errors.New("no node is currently running its location")
 	}
 	client, err := f.cfg.Peers.Client(node)
 	if err != nil {
@@ -197,7 +197,7 @@ func (f *Finder) on(ctx context.Context, node string, r *peerpb.ContentRequest) 
 	}, nil
 }
 
-// remoteContent is what another node sends.
+// remoteContent reads content streamed by another node.
 type remoteContent struct {
 	stream interface {
 		Recv() (*peerpb.ContentReply, error)
@@ -224,7 +224,7 @@ func (c *remoteContent) Close() error {
 	return nil
 }
 
-// Serve sends content of this node to another node. An empty stream means that there is no
+// Serve streams this node's content to another node. An empty stream means that there is no
 // content.
 func (f *Finder) Serve(r *peerpb.ContentRequest, stream peerpb.Peer_ContentServer) error {
 	found, err := f.here(stream.Context(), r)

@@ -1,5 +1,5 @@
-// Package credentials keeps a node's certificate, the cluster's authority and the keys of the
-// gossip: it renews and rotates them, and refuses nodes that were removed.
+// Package credentials manages a node's certificate, the cluster's CA and the gossip keys. It
+// renews and rotates them, and rejects nodes that were removed.
 package credentials
 
 import (
@@ -33,38 +33,38 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/view"
 )
 
-// Config has the parts of the node that the credentials are for.
+// Config holds the components that Credentials depends on.
 type Config struct {
 	Ledger     *ledger.Ledger
 	Peers      *peers.Peers
 	Membership *membership.Membership
 	Transport  *transport.Transport
 	Vault      *vault.Vault
-	// Reports returns the reports of all nodes that answer.
+	// Reports returns the reports of all nodes that respond.
 	Reports func(context.Context) map[string]view.Report
-	// Incarnation returns the node's present one; "" before the first.
+	// Incarnation returns the node's current incarnation, or "" before the first.
 	Incarnation func() string
 }
 
-// Credentials are the node's certificate and its peers' authority, as they were last read from
-// the files of the tls section, and the keys of the gossip. Safe for concurrent use.
+// Credentials holds the node's certificate and trusted CAs, as last read from the files in the
+// tls section, and the gossip keys. Safe for concurrent use.
 type Credentials struct {
 	file  *config.Node
-	files authority.Files // of the data directory
+	files authority.Files // in the data directory
 	log   *slog.Logger
 
-	cfg     Config // once serving is true
+	cfg     Config // valid once serving is true
 	serving atomic.Bool
-	// founding is the authority of the cluster that this node founds; nil: the node founds none.
+	// founding is the CA of the cluster that this node bootstraps, or nil.
 	founding []byte
 
-	current  atomic.Pointer[tls.Config] // nil: there is no TLS
-	trusted  atomic.Pointer[[]byte]     // the authority's file
+	current  atomic.Pointer[tls.Config] // nil without TLS
+	trusted  atomic.Pointer[[]byte]     // contents of the CA file
 	read     [][]byte                   // the files' contents; used by one goroutine
 	upToDate bool                       // see catchUp; used by the same goroutine
 }
 
-// Open reads the node's files.
+// Open reads the node's certificate files.
 func Open(file *config.Node, log *slog.Logger) (*Credentials, error) {
 	c := &Credentials{file: file, files: authority.FilesIn(file.Node.DataDir), log: log}
 	if file.TLS.Enabled() {
@@ -80,14 +80,14 @@ func Open(file *config.Node, log *slog.Logger) (*Credentials, error) {
 	return c, err
 }
 
-// Serve begins to refuse removed nodes, as soon as the other parts of the node are open.
+// Serve starts rejecting removed nodes. Call it once the node's other components are open.
 func (c *Credentials) Serve(cfg Config) {
 	c.cfg = cfg
 	c.serving.Store(true)
 }
 
-// Run renews and takes certificates, and gives the authority of a new cluster to its ledger, until
-// ctx ends.
+// Run renews and reloads certificates, and stores a new cluster's CA in the ledger, until ctx is
+// done.
 func (c *Credentials) Run(ctx context.Context) {
 	var tasks sync.WaitGroup
 	tasks.Go(func() { c.keepAuthority(ctx) })
@@ -96,13 +96,13 @@ func (c *Credentials) Run(ctx context.Context) {
 	tasks.Wait()
 }
 
-// Founds reports whether the node founds a cluster with an authority of its own.
+// Founds reports whether the node bootstraps a cluster with a built-in CA.
 func (c *Credentials) Founds() bool { return c.founding != nil }
 
-// TLS returns the present configuration; nil: there is no TLS.
+// TLS returns the current TLS configuration, or nil without TLS.
 func (c *Credentials) TLS() *tls.Config { return c.current.Load() }
 
-// CA is the authority's file as it is in use; nil without TLS.
+// CA returns the contents of the CA file in use, or nil without TLS.
 func (c *Credentials) CA() []byte {
 	if data := c.trusted.Load(); data != nil {
 		return *data
@@ -110,7 +110,7 @@ func (c *Credentials) CA() []byte {
 	return nil
 }
 
-// use takes what was read from the files.
+// use installs a configuration and the file contents that it was loaded from.
 func (c *Credentials) use(secured *tls.Config, read [][]byte) {
 	c.read = read
 	c.trusted.Store(&read[0])
@@ -121,7 +121,7 @@ func (c *Credentials) load() (*tls.Config, error) {
 	return transport.LoadTLS(c.file.TLS.CA, c.file.TLS.Cert, c.file.TLS.Key)
 }
 
-// contents are those of all files; what cannot be read counts as empty, and load says why.
+// contents reads all certificate files. An unreadable file counts as empty; load reports the error.
 func (c *Credentials) contents() (parts [][]byte) {
 	for _, path := range []string{c.file.TLS.CA, c.file.TLS.Cert, c.file.TLS.Key} {
 		data, _ := os.ReadFile(path)
@@ -130,7 +130,7 @@ func (c *Credentials) contents() (parts [][]byte) {
 	return parts
 }
 
-// leaf is the node's certificate; nil without TLS.
+// leaf returns the node's certificate, or nil without TLS.
 func (c *Credentials) leaf() *x509.Certificate {
 	if secured := c.current.Load(); secured != nil {
 		return secured.Certificates[0].Leaf
@@ -138,11 +138,12 @@ func (c *Credentials) leaf() *x509.Certificate {
 	return nil
 }
 
-// lateBefore is how long before its end a certificate needs somebody's attention. Those that renew
-// by themselves never come so near.
+// lateBefore is how long before its expiry a certificate raises an alert. Certificates that
+// renew automatically never get that close.
 const lateBefore = 21 * 24 * time.Hour
 
-// Expiry is the end of the node's certificate, and whether that is soon; nil without TLS.
+// Expiry returns when the node's certificate expires, and whether that is soon. end is nil
+// without TLS.
 func (c *Credentials) Expiry(now time.Time) (end *time.Time, late bool) {
 	leaf := c.leaf()
 	if leaf == nil {
@@ -151,11 +152,11 @@ func (c *Credentials) Expiry(now time.Time) (end *time.Time, late bool) {
 	return &leaf.NotAfter, leaf.NotAfter.Sub(now) < lateBefore
 }
 
-// lookEvery is how often the files are examined.
+// checkEvery is how often the files are checked.
 const lookEvery = 5 * time.Second
 
-// follow renews the node's certificate in time, if the cluster has an authority of its own, and
-// takes files that have changed, whoever has written them.
+// follow renews the node's certificate in time if the cluster has a built-in CA, and reloads the
+// files whenever they change.
 func (c *Credentials) follow(ctx context.Context) {
 	if c.current.Load() == nil {
 		return
@@ -179,7 +180,7 @@ func (c *Credentials) follow(ctx context.Context) {
 			err = c.takeFiles()
 		}
 		if err != nil && err.Error() != told {
-			c.log.Warn("the node goes on with its certificate of before", "until", c.leaf().NotAfter, "error", err)
+			c.log.Warn("cannot update the node's certificate; keeping the current one", "until", c.leaf().NotAfter, "error", err)
 			told = err.Error()
 		} else if err == nil {
 			told = ""
@@ -198,10 +199,10 @@ func (c *Credentials) follow(ctx context.Context) {
 	}
 }
 
-// catchUp reports whether the replica has been up to date since the node started. Until the node
-// has heard from a leader, the replica is as old as its latest snapshot, and may have keys from
-// before a rotation. All other nodes refuse a node with such keys. The replica is up to date when
-// it has the registration of this incarnation.
+// catchUp reports whether the replica has caught up since the node started, which is the case
+// once it contains this incarnation's registration. Until the node hears from a leader, the
+// replica is as old as its latest snapshot and may hold keys from before a rotation. All other
+// nodes would reject a node that used those keys.
 func (c *Credentials) catchUp() bool {
 	if !c.upToDate {
 		id := c.cfg.Incarnation()
@@ -210,7 +211,7 @@ func (c *Credentials) catchUp() bool {
 	return c.upToDate
 }
 
-// takeFiles uses the files for new connections if they have changed.
+// reloadFiles loads the files for new connections if they have changed.
 func (c *Credentials) takeFiles() error {
 	now := c.contents()
 	if slices.EqualFunc(now, c.read, bytes.Equal) {
@@ -218,19 +219,18 @@ func (c *Credentials) takeFiles() error {
 	}
 	secured, err := c.load()
 	if err != nil {
-		return err // perhaps a file is still being written
+		return err // a file may still be partially written
 	}
 	if err := c.cfg.Transport.SetTLS(secured); err != nil {
 		return err
 	}
 	c.use(secured, now)
-	c.log.Info("the node has taken its new certificate", "until", c.leaf().NotAfter)
+	c.log.Info("loaded the node's new certificate", "until", c.leaf().NotAfter)
 	return nil
 }
 
-// renew writes a new certificate when a third of its time is left, or the cluster has another
-// authority. Every member has the authority's key. Certificates that somebody else keeps are left
-// alone.
+// renew writes a new certificate when a third of its lifetime remains, or when the cluster's CA
+// has changed. Every member has the CA's key. Externally managed certificates are left alone.
 func (c *Credentials) renew(now time.Time) error {
 	leaf := c.leaf()
 	if c.file.TLS.Cert != c.files.Node() {
@@ -261,7 +261,7 @@ func hostOf(address string) string {
 	return host
 }
 
-// HasAuthority reports whether the cluster has an authority of its own.
+// HasAuthority reports whether the cluster has a built-in CA.
 func (c *Credentials) HasAuthority() (has bool) {
 	if c.serving.Load() {
 		c.cfg.Ledger.View(func(s *pb.State) { has = s.GetVault().GetSecrets()[secrets.Authority] != nil })
@@ -269,10 +269,10 @@ func (c *Credentials) HasAuthority() (has bool) {
 	return has
 }
 
-// Authority opens the cluster's own; nil: it has none.
+// Authority returns the cluster's built-in CA, or nil if it has none.
 func (c *Credentials) Authority() (*authority.Authority, error) {
 	if !c.HasAuthority() {
-		return nil, nil //nolint:nilnil // as the comment says
+		return nil, nil //nolint:nilnil // documented above
 	}
 	data, err := c.cfg.Vault.Open(secrets.Authority)
 	if err != nil {
@@ -281,14 +281,15 @@ func (c *Credentials) Authority() (*authority.Authority, error) {
 	return authority.Parse([]byte(data))
 }
 
-// authorityWithin bounds the wait for the authority of a new cluster.
+// authorityWithin is how long to wait for a new cluster's CA.
 const authorityWithin = 5 * time.Second
 
-// AwaitAuthority opens the cluster's authority, which a new cluster has after a moment.
+// AwaitAuthority returns the cluster's built-in CA. In a new cluster, it waits until the CA is
+// stored.
 func (c *Credentials) AwaitAuthority(ctx context.Context) (a *authority.Authority, err error) {
 	ctx, cancel := context.WithTimeout(ctx, authorityWithin)
 	defer cancel()
-	foreign := false // the certificates come from another authority
+	foreign := false // the certificates come from an external CA
 	late := c.cfg.Peers.Await(ctx, func() bool {
 		a, err = c.Authority()
 		foreign = a == nil && err == nil && c.founding == nil && c.cfg.Ledger.Leader() != ""
@@ -296,18 +297,18 @@ func (c *Credentials) AwaitAuthority(ctx context.Context) (a *authority.Authorit
 	})
 	switch {
 	case foreign:
-		return nil, api.Conflict("the certificates of this cluster do not come from `fairlead cluster init`: give the new node one of your authority, and the gossip key, by hand")
+		return nil, api.Conflict("this cluster's certificates were not created by `fairlead cluster init`: manually give the new node a certificate from your own CA, and the gossip key")
 	case late != nil:
 		if err == nil {
-			err = errors.New("the cluster is being made")
+			err = errors.New("the cluster is still being created")
 		}
 		return nil, api.Unavailable("%v; try again in a moment", err)
 	}
 	return a, nil
 }
 
-// Refuse is why a peer's certificate is not accepted although its authority is the right one: its
-// node was removed after it was issued.
+// Refuse returns an error for a peer certificate that has a trusted CA but is revoked, because
+// its node was removed after it was issued.
 func (c *Credentials) Refuse(cert *x509.Certificate) error {
 	if !c.serving.Load() {
 		return nil // the ledger is being opened
@@ -317,7 +318,7 @@ func (c *Credentials) Refuse(cert *x509.Certificate) error {
 	if until == 0 || authority.IssuedAt(cert).UnixMilli() > until {
 		return nil
 	}
-	return fmt.Errorf("the certificate of %s was revoked when the node was removed; `fairlead cluster token` admits it again", cert.Subject.CommonName)
+	return fmt.Errorf("the certificate of %s was revoked when the node was removed; to let it rejoin, run `fairlead cluster token`", cert.Subject.CommonName)
 }
 
 // followRevocations closes the connections of a node as soon as this replica learns of its removal.
@@ -340,11 +341,11 @@ func (c *Credentials) followRevocations(ctx context.Context) {
 	}
 }
 
-// keepAgain is the pause between two attempts to give the authority to the ledger.
+// storeRetry is the delay between attempts to store the CA in the ledger.
 const keepAgain = 200 * time.Millisecond
 
-// keepAuthority gives the authority of a new cluster to its ledger, and then removes the key from
-// this node's disk.
+// storeAuthority stores a new cluster's CA in the ledger, and then deletes its key from this
+// node's disk.
 func (c *Credentials) keepAuthority(ctx context.Context) {
 	if c.founding == nil {
 		return
@@ -353,11 +354,11 @@ func (c *Credentials) keepAuthority(ctx context.Context) {
 		err := c.cfg.Vault.SetSecret(ctx, secrets.Authority, string(c.founding))
 		if err == nil {
 			if err = c.files.Founded(); err != nil {
-				c.log.Error("the authority's key is left on the disk: remove it", "error", err)
+				c.log.Error("cannot delete the CA key from disk; delete it manually", "error", err)
 			}
 			return
 		}
-		c.log.Debug("the cluster does not keep its authority yet", "error", err)
+		c.log.Debug("cannot store the CA in the ledger yet", "error", err)
 		if !pause.For(ctx, keepAgain) {
 			return
 		}

@@ -22,12 +22,12 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/view"
 )
 
-// wantedFiles are the credentials that every node is to have. They are a secret of the cluster since
-// its keys were first rotated.
+// wantedFiles are the credentials that every node should have. They are stored as a cluster
+// secret from the first key rotation on.
 type wantedFiles struct {
-	// Trusted are the authorities whose certificates are accepted, in PEM.
+	// Trusted holds the trusted CA certificates, in PEM.
 	Trusted []byte `json:"trusted"`
-	// Gossip are the keys of the gossip, the one that encrypts first.
+	// Gossip holds the gossip keys. The first is used for encryption.
 	Gossip [][]byte `json:"gossip"`
 }
 
@@ -36,26 +36,26 @@ func hashOf(parts ...[]byte) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// wanted returns nil if the keys were never rotated.
+// wanted returns the stored credentials, or nil if the keys were never rotated.
 func (c *Credentials) wanted() (*wantedFiles, error) {
 	has := false
 	c.cfg.Ledger.View(func(s *pb.State) { has = s.GetVault().GetSecrets()[secrets.Credentials] != nil })
 	if !has {
-		return nil, nil //nolint:nilnil // as the comment says
+		return nil, nil //nolint:nilnil // documented above
 	}
 	text, err := c.cfg.Vault.Open(secrets.Credentials)
 	if err != nil {
 		return nil, err
 	}
 	var w wantedFiles
-	if err := json.Unmarshal([]byte(text), &w); err != nil { // the error could repeat a key
-		return nil, errors.New("the credentials that the cluster keeps are damaged")
+	if err := json.Unmarshal([]byte(text), &w); err != nil { // do not wrap err, which may quote a key
+		return nil, errors.New("the credentials stored in the cluster are damaged")
 	}
 	return &w, nil
 }
 
-// followCluster replaces this node's files and gossip keys by the cluster's credentials. Files
-// from another authority stay as they are.
+// followCluster updates this node's files and gossip keys from the cluster's stored credentials.
+// Files from an external CA are left alone.
 func (c *Credentials) followCluster() error {
 	if c.file.TLS.CA != c.files.CA() || !c.catchUp() {
 		return nil
@@ -80,7 +80,7 @@ func (c *Credentials) followCluster() error {
 	return nil
 }
 
-// InUse returns hashes of the present credentials.
+// InUse returns hashes of the current credentials.
 func (c *Credentials) InUse() view.Credentials {
 	var u view.Credentials
 	if secured := c.current.Load(); secured != nil {
@@ -94,16 +94,16 @@ func (c *Credentials) InUse() view.Credentials {
 }
 
 const (
-	// rotationStep bounds the wait for all nodes to take one step.
+	// rotationStep is how long to wait for all nodes to complete one step.
 	rotationStep = 40 * time.Second
 	rotationLook = 250 * time.Millisecond
-	// askedWithin is how long a busy node may take to answer for the first time.
+	// reachWithin is how long a busy node may take to respond before a step starts.
 	askedWithin = 5 * time.Second
 )
 
-// RotateCredentials implements api.Admitter. Each step is taken by all nodes before the next
-// begins, so that at any time each node accepts what every other one shows. It may be repeated
-// after a failure.
+// RotateCredentials implements api.Admitter. All nodes complete each step before the next one
+// starts, so every node always accepts the credentials of every other. It is safe to retry after
+// a failure.
 func (c *Credentials) RotateCredentials(ctx context.Context) error {
 	old, err := c.AwaitAuthority(ctx)
 	if err != nil {
@@ -121,7 +121,7 @@ func (c *Credentials) RotateCredentials(ctx context.Context) error {
 	_, _ = rand.Read(key) // never fails
 	before := c.cfg.Membership.Keys()
 	if len(before) == 0 {
-		return api.Conflict("gossip is not encrypted here: write cluster.gossip_key into each node file first")
+		return api.Conflict("gossip is not encrypted on this node: set cluster.gossip_key in every node file first")
 	}
 	both := append(old.PEM(), next.PEM()...)
 	if err := c.spread(ctx, wantedFiles{both, [][]byte{before[0], key}}, old); err != nil {
@@ -136,26 +136,26 @@ func (c *Credentials) RotateCredentials(ctx context.Context) error {
 	return c.spread(ctx, wantedFiles{next.PEM(), [][]byte{key}}, next)
 }
 
-// spread returns when every node has the credentials, and a certificate of the authority.
+// distribute returns once every node has the credentials and a certificate from the issuer.
 func (c *Credentials) spread(ctx context.Context, w wantedFiles, issuer *authority.Authority) error {
 	text, err := json.Marshal(w)
 	if err != nil {
 		return err
 	}
 	if missing := c.await(ctx, askedWithin, nil); len(missing) > 0 {
-		return api.Conflict("%s cannot be asked: start it, or take it out with `fairlead node remove`, and repeat the order", strings.Join(missing, ", "))
+		return api.Conflict("cannot reach %s: start it, or remove it with `fairlead node remove`, then run the command again", strings.Join(missing, ", "))
 	}
 	if err := c.cfg.Vault.SetSecret(ctx, secrets.Credentials, string(text)); err != nil {
 		return err
 	}
 	want := view.Credentials{Trusted: hashOf(w.Trusted), Gossip: hashOf(w.Gossip...), Issuer: hashOf(authority.Certificates(issuer.PEM())[0].Raw)}
 	if missing := c.await(ctx, rotationStep, &want); len(missing) > 0 {
-		return api.Unavailable("%s has not taken the new credentials yet; nothing is lost: repeat the order", strings.Join(missing, ", "))
+		return api.Unavailable("%s has not loaded the new credentials yet; it is safe to run the command again", strings.Join(missing, ", "))
 	}
 	return nil
 }
 
-// await returns which nodes are still without the credentials when the time is over; nil: none is.
+// await waits up to limit for all nodes to have the credentials, and returns those that do not.
 func (c *Credentials) await(ctx context.Context, limit time.Duration, want *view.Credentials) []string {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -170,7 +170,7 @@ func (c *Credentials) await(ctx context.Context, limit time.Duration, want *view
 	}
 }
 
-// without are the servers of the ledger that do not answer, or have other credentials than wanted.
+// lagging returns the ledger's servers that do not respond or do not have the wanted credentials.
 func (c *Credentials) without(ctx context.Context, want *view.Credentials) (names []string, err error) {
 	servers, err := c.cfg.Ledger.Servers()
 	if err != nil {

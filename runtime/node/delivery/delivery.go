@@ -21,15 +21,15 @@ import (
 )
 
 const (
-	// sendLimit bounds one attempt at a delivery, whatever the adapter's own limits.
+	// sendLimit is the timeout for one delivery attempt, regardless of the adapter's own timeouts.
 	sendLimit = time.Hour
-	// abilitiesWithin bounds the question what another node's port supports, and abilitiesFor is how
-	// long the answer is used.
+	// abilitiesWithin is the timeout for asking another node what a port supports, and
+	// abilitiesFor is how long the response is cached.
 	abilitiesWithin = 5 * time.Second
 	abilitiesFor    = time.Second
 )
 
-// Sender sends the messages of a node. Safe for concurrent use.
+// Sender delivers a node's messages. Safe for concurrent use.
 type Sender struct {
 	// Node is this node's name, and Ports are the ports that run here.
 	Node     string
@@ -37,7 +37,7 @@ type Sender struct {
 	Ledger   *ledger.Ledger
 	Deployed *deployed.Cache
 	Peers    *peers.Peers
-	// Spool stores large content from other nodes on its way to Ports.
+	// Spool buffers large content from other nodes until it is sent to Ports.
 	Spool *exchange.Spool
 
 	remote atomic.Pointer[sync.Map] // a pointer, so that Sender stays comparable
@@ -74,16 +74,16 @@ func (s *Sender) Call(ctx context.Context, t ownership.Tenure, r exchange.Reques
 	return exchange.CallRemote(ctx, client, t, r)
 }
 
-// remoteAbilities is another node's last answer about a port.
+// remoteAbilities is another node's cached response about a port.
 type remoteAbilities struct {
-	mu   sync.Mutex // held while asking, so that waiting messages share the answer
+	mu   sync.Mutex // held during the request, so that waiting messages share the response
 	node string
 	at   time.Time
 	can  exchange.Abilities
 }
 
-// Abilities implements exchange.PortCaller. An outdated answer is safe: a port refuses to stage
-// if it cannot, and a send in one step is recorded as such.
+// Abilities implements exchange.PortCaller. A stale result is safe: a port that cannot stage
+// rejects the request, and a one-step send is recorded as such.
 func (s *Sender) Abilities(ctx context.Context, port string) exchange.Abilities {
 	where, err := s.nodeOf(port)
 	if err != nil {
@@ -124,7 +124,7 @@ func (s *Sender) askAbilities(ctx context.Context, node, port string) exchange.A
 	}
 	ctx, cancel := context.WithTimeout(ctx, abilitiesWithin)
 	defer cancel()
-	reply, _ := client.Follows(ctx, &peerpb.FollowsRequest{Port: port}) // no answer: not running
+	reply, _ := client.Follows(ctx, &peerpb.FollowsRequest{Port: port}) // no response counts as not running
 	return exchange.Abilities{Running: reply.GetRunning(), Follows: reply.GetFollows(), Stages: reply.GetStages()}
 }
 
@@ -154,8 +154,7 @@ func (s *Sender) nodeOf(port string) (where string, err error) {
 	return where, err
 }
 
-// offering returns a node that runs unclustered hosts and has the adapter: this node, if
-// possible.
+// nodeWithAdapter returns a member that has the adapter, preferring this node.
 func (s *Sender) offering(state *pb.State, port, adapter string) (string, error) {
 	sessions := planning.NewestSessions(state)
 	for _, name := range append([]string{s.Node}, sorted.Keys(sessions)...) {
@@ -172,13 +171,13 @@ func (s *Sender) Serve(stream peerpb.Peer_DeliverServer) error {
 	return s.Ports.Serve(stream, s.Spool, s.admit)
 }
 
-// admit refuses requests under an epoch that this node knows to be over. The fence at the
-// commit decides, but this check stops a late owner's send earlier.
+// admit rejects requests from an epoch that this node knows is over. Fencing at commit time is
+// what guarantees safety; this check only stops a stale owner's send earlier.
 func (s *Sender) admit(h *peerpb.DeliverRequest_Head) error {
 	var err error
 	s.Ledger.View(func(state *pb.State) {
 		if g := state.GetGroups()[h.GetGroup()]; g.GetEpoch() > h.GetEpoch() {
-			err = exchange.Unreachable("group %s is under epoch %d here, the message came under %d", h.GetGroup(), g.GetEpoch(), h.GetEpoch())
+			err = exchange.Unreachable("group %s is at epoch %d on this node, but the message was sent under epoch %d", h.GetGroup(), g.GetEpoch(), h.GetEpoch())
 		}
 	})
 	return err

@@ -18,20 +18,20 @@ import (
 )
 
 const (
-	// appliedWithin bounds the wait until all nodes work by a new deployment. Large content that is
-	// on its way may take longer, and is named then.
+	// appliedWithin is how long to wait for all nodes to apply a new deployment. Large transfers
+	// in flight may take longer, and are then reported as pending.
 	appliedWithin = 10 * time.Second
-	// askedWithin bounds one question to another node, whose lease may end meanwhile.
+	// queryWithin limits one request to another node, whose lease may expire in the meantime.
 	askedWithin = time.Second
-	// firstLook and lastLook bound the pauses between looks at a change under way.
+	// minPoll and maxPoll are the limits of the backoff when polling for progress.
 	firstLook = 10 * time.Millisecond
 	lastLook  = 500 * time.Millisecond
-	// maxPending bounds the sentences in an answer.
+	// maxPending is the maximum number of pending items in a reply.
 	maxPending = 20
 )
 
-// awaitApplied returns when every node works by the deployment, or with what does not, and why. It
-// does not wait for nodes that are down.
+// awaitApplied waits for every node to apply the deployment, and returns what is still pending
+// and why. It does not wait for nodes that are down.
 func (dp *Deployer) awaitApplied(ctx context.Context, deployment uint64) (pending []string) {
 	ctx, cancel := context.WithTimeout(ctx, appliedWithin)
 	defer cancel()
@@ -44,7 +44,7 @@ func (dp *Deployer) awaitApplied(ctx context.Context, deployment uint64) (pendin
 	}
 	asked.Wait()
 	for _, name := range down {
-		pending = append(pending, fmt.Sprintf("node %s is down; it takes the deployment when it starts", name))
+		pending = append(pending, fmt.Sprintf("node %s is down; it will apply the deployment when it starts", name))
 	}
 	pending = slices.Concat(append([][]string{pending, unowned}, missing...)...)
 	if more := len(pending) - maxPending; more > 0 {
@@ -53,11 +53,12 @@ func (dp *Deployer) awaitApplied(ctx context.Context, deployment uint64) (pendin
 	return pending
 }
 
-// participants returns the live members, and the ledger's other servers. Witnesses run nothing.
+// participants returns the live members and the members that are down. It omits witnesses, which
+// run nothing.
 func (dp *Deployer) participants() (live, down []string) {
 	servers, err := dp.cfg.Ledger.Servers()
 	if err != nil {
-		return nil, nil // the node stops
+		return nil, nil // the node is stopping
 	}
 	witness := map[string]bool{}
 	for _, m := range dp.cfg.Members() {
@@ -80,7 +81,8 @@ func (dp *Deployer) participants() (live, down []string) {
 	return live, down
 }
 
-// awaitOwners returns when every group has an owner, or with the groups that have none and why.
+// awaitOwners waits for every group to have an owner, and returns those that do not, with the
+// reason.
 func (dp *Deployer) awaitOwners(ctx context.Context) (unowned []string) {
 	for looks := 0; ; looks++ {
 		waits := false
@@ -93,7 +95,7 @@ func (dp *Deployer) awaitOwners(ctx context.Context) (unowned []string) {
 			}
 			for _, d := range placement.Place(c) {
 				waits = waits || d.Node != ""
-				unowned = append(unowned, fmt.Sprintf("group %s runs nowhere: %s", d.Group, d.Reason))
+				unowned = append(unowned, fmt.Sprintf("group %s is not running on any node: %s", d.Group, d.Reason))
 			}
 		})
 		if !waits || !pause.For(ctx, pause.Doubling(firstLook, lastLook, looks)) {
@@ -102,14 +104,14 @@ func (dp *Deployer) awaitOwners(ctx context.Context) (unowned []string) {
 	}
 }
 
-// awaitMember returns when a node works by the deployment, or with what does not.
+// awaitMember waits for a node to apply the deployment, and returns what is still pending.
 func (dp *Deployer) awaitMember(ctx context.Context, name string, deployment uint64) []string {
 	m := member{name: name, ask: func(ctx context.Context) ([]string, bool, error) { return dp.askMember(ctx, name, deployment) }}
 	m.live = func() bool { live, _ := dp.participants(); return slices.Contains(live, name) }
 	return m.await(ctx)
 }
 
-// member is a node that is asked how far it works by a deployment.
+// member is a node that is polled for its progress in applying a deployment.
 type member struct {
 	name string
 	ask  func(context.Context) (missing []string, waits bool, err error)
@@ -118,18 +120,18 @@ type member struct {
 }
 
 func (m *member) await(ctx context.Context) []string {
-	known := []string{fmt.Sprintf("node %s did not say in time whether everything there works by it; see `fairlead status`", m.name)}
+	known := []string{fmt.Sprintf("node %s did not confirm in time that it applied the deployment; see `fairlead status`", m.name)}
 	for looks := 0; ; looks++ {
 		missing, waits, err := m.ask(ctx)
 		switch {
 		case status.Code(err) == codes.Unimplemented:
-			return nil // a node of an earlier version does not say
+			return nil // older versions do not report progress
 		case err != nil && ctx.Err() != nil:
-			return known // the last question was cut off
+			return known // the last request was canceled
 		case err != nil:
-			missing, waits = []string{fmt.Sprintf("node %s does not answer; it takes the deployment when it is reached again", m.name)}, true
+			missing, waits = []string{fmt.Sprintf("node %s is not responding; it will apply the deployment when it is reachable again", m.name)}, true
 			if !m.live() {
-				return missing // its lease has ended, and others have its hosts
+				return missing // its lease has expired, and other nodes have taken over its hosts
 			}
 		}
 		if !waits || !pause.For(ctx, pause.Doubling(firstLook, lastLook, looks)) {

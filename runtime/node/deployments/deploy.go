@@ -1,6 +1,6 @@
-// Package deployments takes deployments at a node: it checks each against the cluster, tells
-// what the change means, and has the ledger commit it. Deployments come from people and from the
-// file that the node follows.
+// Package deployments validates a deployment against the cluster, describes its effects, and
+// commits it to the ledger. Deployments come from the API and from the deploy file that a node
+// watches.
 package deployments
 
 import (
@@ -29,36 +29,36 @@ type Config struct {
 	Peers    *peers.Peers
 	Adapters *adapters.Binaries
 	Members  func() []membership.Member
-	// NoLeader is why nothing can be committed while the cluster has no leader.
+	// NoLeader returns the error to report while the cluster has no leader.
 	NoLeader func() error
-	// Secrets are those of the cluster.
+	// Secrets are the cluster's secrets.
 	Secrets Secrets
 	// Commands has the node's rules for the programs that endpoints run.
 	Commands config.SecretsSection
-	// CheckQueues refuses a deployment whose endpoints need queue servers that are not there.
+	// CheckQueues rejects a deployment whose endpoints need queue servers that do not exist.
 	CheckQueues func(*config.Deployment) error
 	// QueueWarnings returns warnings about queues without readers and renamed consumers. Optional.
 	QueueWarnings func(*config.Deployment) []string
-	// AwaitApplied returns when this node works by a deployment, or with what does not; waits: that
-	// may change soon.
+	// AwaitApplied waits for this node to apply a deployment, and returns what is still pending.
+	// waits is true if that may change soon.
 	AwaitApplied func(ctx context.Context, version uint64) (missing []string, waits bool)
-	// Placement is the input of placement.
+	// Placement converts the ledger's state to the input of placement.
 	Placement func(*pb.State) placement.Cluster
 	Log       *slog.Logger
 }
 
-// Secrets are the cluster's secrets, as far as a deployment refers to them.
+// Secrets is the view of the cluster's secrets that deployments need.
 type Secrets interface {
 	// Names returns the names of all secrets.
 	Names() []string
-	// Await returns when this node knows the secrets that a deployment file names, or cannot be
-	// late any more.
+	// Await returns once this node has the secrets that a deployment file refers to, or after
+	// the maximum replication lag.
 	Await(ctx context.Context, source string)
-	// EachChange calls do after every change of the secrets, until ctx ends.
+	// EachChange calls do after every change to the secrets, until ctx is done.
 	EachChange(ctx context.Context, do func())
 }
 
-// Deployer takes deployments. Safe for concurrent use.
+// Deployer validates and commits deployments. Safe for concurrent use.
 type Deployer struct {
 	cfg    Config
 	review review
@@ -66,7 +66,7 @@ type Deployer struct {
 	fileError atomic.Pointer[string]
 }
 
-// New returns the deployer of a node.
+// New returns a Deployer.
 func New(cfg Config) *Deployer { return &Deployer{cfg: cfg} }
 
 // Deploy implements api.Backend.
@@ -111,8 +111,8 @@ func (dp *Deployer) Deploy(ctx context.Context, r api.DeployRequest) (*api.Deplo
 	reply.Changed = true
 	reply.Version++
 	c := &pb.Deploy{Version: reply.Version, Name: r.Name, Source: []byte(r.Source), Parsed: parsed}
-	if reply.Differences, err = dp.differences(current, d); err != nil { // which are for people alone
-		dp.cfg.Log.Warn("no differences are shown", "error", err)
+	if reply.Differences, err = dp.differences(current, d); err != nil { // they are only informational
+		dp.cfg.Log.Warn("cannot compute the deployment's differences", "error", err)
 	}
 	warnings, err := dp.addDestinations(ctx, c, d)
 	if err != nil {
@@ -137,14 +137,14 @@ func (dp *Deployer) commit(ctx context.Context, c *pb.Deploy, d *config.Deployme
 	err := dp.cfg.Peers.ProposeAndApply(ctx, &pb.Command{Kind: &pb.Command_Deploy{Deploy: c}})
 	switch {
 	case errors.Is(err, ledger.ErrStale):
-		return api.Conflict("another deployment was made at the same time, or the cluster came to a new version; look at `fairlead status`, then deploy again")
+		return api.Conflict("another deployment or a cluster upgrade happened at the same time; check `fairlead status`, then deploy again")
 	case err != nil:
-		return api.Unavailable("deployment not committed: %v", err)
+		return api.Unavailable("cannot commit the deployment: %v", err)
 	}
 	return nil
 }
 
-// encode writes a deployment as every node of the cluster understands it.
+// encode encodes a deployment in a format that every node in the cluster understands.
 func (dp *Deployer) encode(ctx context.Context, d *config.Deployment) ([]byte, error) {
 	for {
 		data, err := d.EncodeFor(dp.cfg.Peers.Version())
@@ -158,7 +158,8 @@ func (dp *Deployer) encode(ctx context.Context, d *config.Deployment) ([]byte, e
 	}
 }
 
-// parse reads and checks a deployment against this node's adapters, and the nodes.
+// parse parses a deployment and validates it against this node's adapters and the cluster's
+// nodes and secrets.
 func (dp *Deployer) parse(r api.DeployRequest) (*config.Deployment, error) {
 	f, end := dp.cfg.Adapters.Facts()
 	defer end()
@@ -170,8 +171,8 @@ func (dp *Deployer) parse(r api.DeployRequest) (*config.Deployment, error) {
 	return d, invalid(err)
 }
 
-// invalid turns the findings in a deployment file into a problem for the API; other errors
-// stay.
+// invalid converts a deployment file's findings to an API problem. Other errors are returned
+// unchanged.
 func invalid(err error) error {
 	var findings config.Findings
 	if !errors.As(err, &findings) {

@@ -12,7 +12,7 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// followSources adds the locations' sources to a deployment, and says how the change affects
+// addSources adds the locations' sources to a deployment, and describes how the change affects
 // known items.
 func (dp *Deployer) followSources(c *pb.Deploy, d *config.Deployment) (effects []string, err error) {
 	if c.Sources, err = dp.cfg.Adapters.Sources(d); err != nil {
@@ -20,7 +20,7 @@ func (dp *Deployer) followSources(c *pb.Deploy, d *config.Deployment) (effects [
 	}
 	var before *config.Deployment
 	var version uint32
-	var known map[string]*pb.Source // nothing changes them once they are in the ledger
+	var known map[string]*pb.Source // immutable once they are in the ledger
 	dp.cfg.Deployed.View(func(s *pb.State) {
 		if version = s.GetVersion(); version < ledger.VersionOfRecords {
 			c.Sources = nil
@@ -53,7 +53,7 @@ func (dp *Deployer) followSources(c *pb.Deploy, d *config.Deployment) (effects [
 	return effects, nil
 }
 
-// redeployment has the facts about a new deployment and the known items.
+// redeployment holds a new deployment and what the ledger knows about the items it affects.
 type redeployment struct {
 	to      *config.Deployment
 	command *pb.Deploy
@@ -62,11 +62,12 @@ type redeployment struct {
 	undecided ledger.Undecided
 	// destinations are those of the new deployment's send ports.
 	destinations map[string]ledger.Destination
-	// owed are how many delivered items the ports of a location lack.
+	// owed counts, by location, the delivered items that at least one of its ports has not
+	// received.
 	owed map[string]int
 }
 
-// count finds out what is owed.
+// count computes owed.
 func (e *redeployment) count(fates func(record string) iter.Seq2[string, *pb.Fate]) {
 	e.owed = map[string]int{}
 	for name, record := range e.records {
@@ -74,7 +75,7 @@ func (e *redeployment) count(fates func(record string) iter.Seq2[string, *pb.Fat
 	}
 }
 
-// effects says it, a sentence each.
+// effects describes the effects on known items, one sentence each.
 func (e *redeployment) effects(s *pb.State) (effects []string) {
 	d, c, records, u := e.to, e.command, e.records, e.undecided
 	add := func(format string, args ...any) { effects = append(effects, fmt.Sprintf(format, args...)) }
@@ -87,29 +88,29 @@ func (e *redeployment) effects(s *pb.State) (effects []string) {
 		record := ledger.RecordOf(s, name)
 		fates, reads, had := known(record), c.Sources[name].GetIdentity(), before[name].GetIdentity()
 		if reads == had {
-			reads, had = c.Sources[name].GetFolder()+" of "+reads, before[name].GetFolder()+" there"
+			reads, had = c.Sources[name].GetFolder()+" on "+reads, before[name].GetFolder()+" on the same server"
 		}
 		switch next := becomes[record]; {
 		case next == name:
 		case next != "":
-			add("location %s goes on as %s, with %s", name, next, knownItems(len(fates)))
+			add("location %s is renamed to %s and keeps its %s", name, next, knownItems(len(fates)))
 		case len(fates) == 0 && len(known(records[name])) == 0:
 		case strings.Contains(reads, "${") && len(known(records[name])) == 0:
-			add("location %s reads %s now: if that leads to the same source, %s known", name, reads, itemsStay(len(fates)))
+			add("location %s now reads %s: if that resolves to the same source, %s known", name, reads, itemsStay(len(fates)))
 		case reads == "":
-			add("location %s is gone; %s known of %s%s", name, itemsAre(len(fates)), had, waiting(u.Of(record), name))
+			add("location %s is removed; %s still known from %s%s", name, itemsAre(len(fates)), had, waiting(u.Of(record), name))
 		default:
-			add("location %s reads %s now, of which %s known; %s known of %s, for the case that it comes back%s",
+			add("location %s now reads %s, from which %s known; %s known from %s in case it is deployed again%s",
 				name, reads, noneOr(len(known(records[name]))), itemsStay(len(fates)), had, waiting(u.Of(record), name))
 		}
 	}
 	for _, name := range sorted.Keys(records) {
 		fates, to := known(records[name]), d.ReceiveLocations[name].To
 		if _, former := ledger.LocationOf(s, records[name]); former && before[name] == nil && len(fates) > 0 {
-			add("location %s reads %s again, of which %s known", name, c.Sources[name].GetIdentity(), itemsAre(len(fates)))
+			add("location %s reads %s again, from which %s known", name, c.Sources[name].GetIdentity(), itemsAre(len(fates)))
 		}
 		if owed := e.owed[name]; owed > 0 {
-			add("location %s: %s delivered under an earlier deployment and not to every port of today (%s): none of them is removed from its source; they are suspended instead, and `fairlead message list --location %s` shows them",
+			add("location %s: %s delivered under an earlier deployment, but not to all current ports (%s); such items are suspended instead of being removed from the source; list them with `fairlead message list --location %s`",
 				name, itemsWere(owed), strings.Join(to, ", "), name)
 		}
 	}
@@ -143,7 +144,7 @@ func count(n int, one, many string) string {
 	return fmt.Sprintf(many, n)
 }
 
-// expectedTexts are the expectations of a deployment as the ledger knows them.
+// expectedTexts returns a deployment's expect rules in the ledger's encoding.
 func expectedTexts(d *config.Deployment) map[string]*pb.Expectations {
 	texts := map[string]*pb.Expectations{}
 	for location, all := range deployed.Expectations(d) {
@@ -155,8 +156,8 @@ func expectedTexts(d *config.Deployment) map[string]*pb.Expectations {
 	return texts
 }
 
-// earlierNames returns the earlier names that the deployment gives to its locations, except
-// names that the previous deployment gave already. before may be nil.
+// earlierNames returns the locations' former names (was), except those that the previous
+// deployment already declared. before may be nil.
 func earlierNames(d, before *config.Deployment) map[string]string {
 	names := map[string]string{}
 	for name, l := range d.ReceiveLocations {

@@ -14,8 +14,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
-// FollowFile deploys a file, now and after each change, until ctx ends. A refused file is tried
-// again when a secret is set, because the file may refer to that.
+// FollowFile deploys a file now and after each change, until ctx is done. A rejected file is
+// retried when a secret is set, because the file may refer to that secret.
 func (dp *Deployer) FollowFile(ctx context.Context, path string) {
 	var refused atomic.Pointer[[]byte]
 	var again sync.WaitGroup
@@ -34,13 +34,13 @@ func (dp *Deployer) FollowFile(ctx context.Context, path string) {
 		}
 	})
 	if err != nil {
-		dp.cfg.Log.Error("deployment file not followed", "file", path, "error", err)
+		dp.cfg.Log.Error("cannot watch the deployment file", "file", path, "error", err)
 		dp.setFileError(fmt.Sprintf("%v; create the file or correct deploy in the node file, then restart the node", err))
 	}
 }
 
-// FileError returns why the file that FollowFile follows is not applied, with the remedy; empty if it
-// is applied.
+// FileError returns why the watched file was not applied, or "" if it was. The last clause,
+// after a semicolon, is the remedy.
 func (dp *Deployer) FileError() string {
 	if why := dp.fileError.Load(); why != nil {
 		return *why
@@ -50,8 +50,8 @@ func (dp *Deployer) FileError() string {
 
 func (dp *Deployer) setFileError(why string) { dp.fileError.Store(&why) }
 
-// deployFile deploys the file's content, as soon as the cluster can. It reports whether that
-// was accepted.
+// deployFile deploys the file's content, retrying until the cluster is available. It returns
+// false if validation failed.
 func (dp *Deployer) deployFile(ctx context.Context, path string, data []byte) bool {
 	for ctx.Err() == nil {
 		within, cancel := context.WithTimeout(ctx, time.Minute)
@@ -60,17 +60,17 @@ func (dp *Deployer) deployFile(ctx context.Context, path string, data []byte) bo
 		var p *api.Problem
 		switch {
 		case err == nil:
-			dp.cfg.Log.Info("deployment file", "file", path, "deployment", reply.Version, "changed", reply.Changed)
+			dp.cfg.Log.Info("deployment file applied", "file", path, "deployment", reply.Version, "changed", reply.Changed)
 			dp.setFileError("")
 			return true
 		case errors.As(err, &p) && len(p.Findings) > 0:
-			dp.cfg.Log.Error("deployment file refused; the running deployment goes on", "file", path, "findings", p.Findings)
-			dp.setFileError(fmt.Sprintf("%s; the file is applied when it is fixed, and `fairlead deploy --dry-run %s` lists all errors", p.Findings[0], path))
+			dp.cfg.Log.Error("deployment file refused; keeping the running deployment", "file", path, "findings", p.Findings)
+			dp.setFileError(fmt.Sprintf("%s; fix the file, and it is applied automatically (`fairlead deploy --dry-run %s` lists all errors)", p.Findings[0], path))
 			return false
 		case p != nil && p.Status < http.StatusInternalServerError:
 			dp.setFileError(p.Detail + "; retrying automatically")
 		}
-		dp.cfg.Log.Debug("deployment file not deployed yet", "error", err)
+		dp.cfg.Log.Debug("cannot apply the deployment file yet; retrying", "error", err)
 		if !pause.For(ctx, time.Second) {
 			break
 		}

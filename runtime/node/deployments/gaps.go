@@ -11,8 +11,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/planning"
 )
 
-// adapterGaps names the adapters of a deployment that are missing on a node which may run their
-// hosts, or differ between nodes, a sentence each.
+// adapterGaps returns a warning for each adapter that is missing on a node that may run its
+// hosts, or that differs between nodes.
 func (dp *Deployer) adapterGaps(d *config.Deployment) (gaps []string) {
 	members := map[string]map[string]*pb.AdapterInfo{} // by node and adapter
 	dp.cfg.Ledger.View(func(s *pb.State) {
@@ -44,7 +44,7 @@ func gapsOf(d *config.Deployment, members map[string]map[string]*pb.AdapterInfo)
 					gap := fmt.Sprintf("adapter %s is missing on %s", adapter, node)
 					lacking[gap] = append(lacking[gap], g.Hosts...)
 				case len(pins) > 0 && !slices.Contains(pins, a.GetSha256()):
-					gap := fmt.Sprintf("adapter %s has on %s another checksum than the deployment asks for", adapter, node)
+					gap := fmt.Sprintf("adapter %s does not match the pinned checksum on %s", adapter, node)
 					lacking[gap] = append(lacking[gap], g.Hosts...)
 				default:
 					if used[adapter] == nil {
@@ -66,7 +66,7 @@ func gapsOf(d *config.Deployment, members map[string]map[string]*pb.AdapterInfo)
 	return gaps
 }
 
-// differing says how an adapter differs between nodes, or nothing.
+// differing describes how an adapter differs between nodes, or returns "".
 func differing(adapter string, nodes []string, members map[string]map[string]*pb.AdapterInfo) string {
 	builds := map[string][]string{} // nodes by build
 	versions := map[string]bool{}
@@ -81,7 +81,7 @@ func differing(adapter string, nodes []string, members map[string]map[string]*pb
 	var parts []string
 	for _, build := range sorted.Keys(builds) {
 		version, sum, _ := strings.Cut(build, " ")
-		if len(versions) < len(builds) { // the versions do not tell the builds apart
+		if len(versions) < len(builds) { // different builds share a version
 			version += " (SHA-256 " + sum[:min(len(sum), 12)] + ")"
 		}
 		parts = append(parts, version+" on "+strings.Join(builds[build], ", "))
@@ -89,7 +89,7 @@ func differing(adapter string, nodes []string, members map[string]map[string]*pb
 	return fmt.Sprintf("adapter %s differs: %s", adapter, strings.Join(parts, "; "))
 }
 
-// someOf names hosts, the first ones of many.
+// someOf lists hosts, abbreviating a long list.
 func someOf(hosts []string) string {
 	const most = 3
 	word := "host "

@@ -12,7 +12,7 @@ import (
 
 var _ api.DeploymentKeeper = (*Deployer)(nil)
 
-// Deployments implements api.DeploymentKeeper.
+// Deployments implements api.DeploymentStore.
 func (dp *Deployer) Deployments(context.Context) ([]api.Deployment, error) {
 	list := []api.Deployment{}
 	dp.cfg.Ledger.View(func(s *pb.State) {
@@ -27,25 +27,25 @@ func described(d *pb.Deployment) api.Deployment {
 	return api.Deployment{Version: d.GetVersion(), Name: d.GetName(), At: time.UnixMilli(d.GetAtMs()).UTC()}
 }
 
-// keptDeployment is the deployment of a version, or the one so many before the newest if
-// version is 0. Deployments are not changed once they are in the ledger.
+// storedDeployment returns the deployment with the given version. For version 0, it counts back
+// from the newest by before. Deployments are immutable once they are in the ledger.
 func (dp *Deployer) keptDeployment(version uint64, before int) (*pb.Deployment, error) {
 	var all []*pb.Deployment
 	dp.cfg.Ledger.View(func(s *pb.State) { all = slices.Clone(s.GetDeployments()) })
 	if version == 0 {
 		if len(all) <= before {
-			return nil, api.NotFound("there is no such deployment: %d are kept", len(all))
+			return nil, api.NotFound("no such deployment: the history has %d", len(all))
 		}
 		return all[len(all)-1-before], nil
 	}
 	at := slices.IndexFunc(all, func(d *pb.Deployment) bool { return d.GetVersion() == version })
 	if at < 0 {
-		return nil, api.NotFound("deployment %d is not kept; see `fairlead deployment list`", version)
+		return nil, api.NotFound("deployment %d is not in the history; see `fairlead deployment list`", version)
 	}
 	return all[at], nil
 }
 
-// DeploymentFile implements api.DeploymentKeeper.
+// DeploymentFile implements api.DeploymentStore.
 func (dp *Deployer) DeploymentFile(_ context.Context, version uint64) (*api.DeploymentFile, error) {
 	d, err := dp.keptDeployment(version, 0)
 	if err != nil {
@@ -54,7 +54,7 @@ func (dp *Deployer) DeploymentFile(_ context.Context, version uint64) (*api.Depl
 	return &api.DeploymentFile{Deployment: described(d), Source: string(d.GetSource())}, nil
 }
 
-// Compare implements api.DeploymentKeeper.
+// Compare implements api.DeploymentStore.
 func (dp *Deployer) Compare(_ context.Context, before, after uint64) ([]string, error) {
 	from, err := dp.keptDeployment(before, 0)
 	if err != nil {
@@ -71,14 +71,14 @@ func (dp *Deployer) Compare(_ context.Context, before, after uint64) ([]string, 
 	return dp.differences(from.GetParsed(), d)
 }
 
-// differences describes how a deployment differs from the given one of the ledger; nil: there
-// is none.
+// differences describes how a deployment differs from an encoded earlier one. before is nil if
+// there is no earlier one.
 func (dp *Deployer) differences(before []byte, after *config.Deployment) ([]string, error) {
 	var was *config.Deployment
 	if before != nil {
 		var err error
 		if was, err = config.DecodeDeployment(before); err != nil {
-			return nil, api.Conflict("the deployment before cannot be compared: %v", err)
+			return nil, api.Conflict("cannot compare with the previous deployment: %v", err)
 		}
 	}
 	facts, end := dp.cfg.Adapters.Facts()
@@ -86,7 +86,7 @@ func (dp *Deployer) differences(before []byte, after *config.Deployment) ([]stri
 	return config.Difference(was, after, facts.Adapters)
 }
 
-// Restore implements api.DeploymentKeeper.
+// Restore implements api.DeploymentStore.
 func (dp *Deployer) Restore(ctx context.Context, version uint64, dryRun bool) (*api.DeployReply, error) {
 	d, err := dp.keptDeployment(version, 1)
 	if err != nil {

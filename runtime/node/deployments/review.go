@@ -9,8 +9,8 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// review has today's findings in the running deployment, which an earlier version has
-// accepted. The deployment keeps running, and the status shows the findings.
+// review holds the errors that this version's validation finds in the running deployment, which
+// an earlier version accepted. The deployment keeps running, and the status shows the errors.
 type review struct {
 	mu       sync.Mutex
 	version  uint64 // of the deployment
@@ -27,10 +27,10 @@ func (r *review) of(version uint64) []string {
 	return r.findings
 }
 
-// Findings returns what today's checks find in a running deployment.
+// Findings returns the validation errors in a running deployment.
 func (dp *Deployer) Findings(deployment uint64) []string { return dp.review.of(deployment) }
 
-// Review examines each running deployment once, until ctx ends.
+// Review revalidates each running deployment once, until ctx is done.
 func (dp *Deployer) Review(ctx context.Context) {
 	changes, stop := dp.cfg.Ledger.Changes()
 	defer stop()
@@ -59,12 +59,12 @@ func (dp *Deployer) Review(ctx context.Context) {
 func (dp *Deployer) examine(d *pb.Deployment, facts config.Facts) {
 	found, err := config.Reconsider(d.GetName(), d.GetSource(), facts)
 	if err != nil {
-		dp.cfg.Log.Debug("the running deployment was not looked at again", "deployment", d.GetVersion(), "error", err)
+		dp.cfg.Log.Debug("cannot revalidate the running deployment", "deployment", d.GetVersion(), "error", err)
 	}
 	var lines []string
 	for _, f := range found {
 		lines = append(lines, f.String())
-		dp.cfg.Log.Warn("the running deployment goes on, but would be refused today", "deployment", d.GetVersion(), "finding", f.String())
+		dp.cfg.Log.Warn("the running deployment is no longer valid; it keeps running", "deployment", d.GetVersion(), "finding", f.String())
 	}
 	dp.review.mu.Lock()
 	defer dp.review.mu.Unlock()

@@ -20,7 +20,7 @@ func (dp *Deployer) TestRoute(_ context.Context, r api.RouteRequest) (*api.Route
 	}
 	l, ok := d.ReceiveLocations[r.Location]
 	if !ok {
-		return nil, api.NotFound("no receive location %q in the deployment; there are %s", r.Location, strings.Join(sorted.Keys(d.ReceiveLocations), ", "))
+		return nil, api.NotFound("no receive location %q in the deployment; its locations are %s", r.Location, strings.Join(sorted.Keys(d.ReceiveLocations), ", "))
 	}
 	if len(l.To) > 0 {
 		return &api.RouteReply{To: l.To, Reason: "the location's own `to`"}, nil

@@ -11,7 +11,7 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// successions reports the locations that take over items from others, and those that are held
+// successions reports the locations that inherit items from others, and those that are held
 // because their items get different keys.
 func (e *redeployment) successions(s *pb.State) (effects []string) {
 	all := ledger.Successions(s, e.command, e.records)
@@ -25,7 +25,8 @@ func (e *redeployment) successions(s *pb.State) (effects []string) {
 		}
 		var from []string
 		for _, key := range is.Predecessors {
-			// Other records rarely share items with this one, and would be named at every change.
+			// Other records rarely share items with this one, and would be reported at every
+			// change.
 			r := s.GetRecords()[key]
 			_, stays := e.to.ReceiveLocations[r.GetLocation()]
 			if _, former := ledger.LocationOf(s, key); !former && r.GetFolder() == source.GetFolder() && (e.records[name] == "" || !stays) {

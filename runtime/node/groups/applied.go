@@ -11,14 +11,14 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/ownership"
 )
 
-// firstLook and lastLook bound the pauses between looks at a change under way.
+// minPoll and maxPoll are the limits of the backoff when polling for progress.
 const (
 	firstLook = 10 * time.Millisecond
 	lastLook  = 500 * time.Millisecond
 )
 
-// AwaitApplied returns when everything on this node works by a deployment, or when ctx ends, with
-// what does not, a sentence each. waits: that may change soon.
+// AwaitApplied waits until this node has fully applied a deployment, or until ctx is done. It
+// returns what is still pending, one sentence each. waits is true if that may change soon.
 func (gs *Groups) AwaitApplied(ctx context.Context, deployment uint64) (missing []string, waits bool) {
 	for looks := 0; ; looks++ {
 		missing, waits = gs.behind(deployment)
@@ -28,7 +28,7 @@ func (gs *Groups) AwaitApplied(ctx context.Context, deployment uint64) (missing 
 	}
 }
 
-// behind returns what does not work by the deployment.
+// pending returns the parts of this node that have not applied the deployment.
 func (gs *Groups) behind(deployment uint64) (missing []string, waits bool) {
 	say := func(format string, args ...any) {
 		missing = append(missing, fmt.Sprintf("node %s: ", gs.cfg.Node)+fmt.Sprintf(format, args...))
@@ -44,7 +44,7 @@ func (gs *Groups) behind(deployment uint64) (missing []string, waits bool) {
 		}
 	})
 	if !known {
-		say("its copy of the ledger does not have the deployment yet")
+		say("its replica of the ledger does not have the deployment yet")
 		return missing, true
 	}
 	running := map[string]*group{}
@@ -52,7 +52,7 @@ func (gs *Groups) behind(deployment uint64) (missing []string, waits bool) {
 		running[g.tenure.Group] = g
 	}
 	if running[ownership.Local] == nil {
-		say("nothing may run there now; `fairlead node list` says why")
+		say("it cannot run anything at the moment; see `fairlead node list`")
 		return missing, true
 	}
 	for _, name := range owned {
@@ -61,7 +61,7 @@ func (gs *Groups) behind(deployment uint64) (missing []string, waits bool) {
 			say("%s has not started", described(name))
 			waits = true
 		case g.follows.Load() < deployment:
-			say("%s ends what is under way by the deployment before", described(name))
+			say("%s is finishing work in flight from the previous deployment", described(name))
 			waits = true
 		default:
 			starting := g.unready(say)
@@ -73,12 +73,13 @@ func (gs *Groups) behind(deployment uint64) (missing []string, waits bool) {
 
 func described(group string) string {
 	if group == ownership.Local {
-		return "a host that is not clustered"
+		return "an unclustered host"
 	}
 	return "group " + group
 }
 
-// unready names the handlers and endpoints that are not running. starting: one is about to.
+// unready reports the handlers and endpoints that are not running. It returns true if any of
+// them is starting.
 func (g *group) unready(say func(string, ...any)) (starting bool) {
 	for _, h := range g.runningHandlers() {
 		switch st := h.state(); {

@@ -14,7 +14,7 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// apply changes what runs until it matches the plan. Everything else keeps running.
+// apply reconciles the running endpoints with the plan. Unchanged endpoints keep running.
 func (g *group) apply(next *plan) {
 	first := g.plan == nil
 	if !first && next.Version != g.plan.Version {
@@ -45,9 +45,9 @@ func (g *group) apply(next *plan) {
 	}
 }
 
-// reroute gives the locations that keep running the new routes and ports immediately, however
+// reroute immediately gives the new routes and ports to the locations that keep running, however
 // long the others take to stop. Until then, existing ports keep their policies and destinations,
-// and removed ones stay known, so that messages on their way to one are not suspended.
+// and removed ports stay known, so that messages in flight to them are not suspended.
 func (g *group) reroute(next *plan) {
 	r := g.restartsFor(next)
 	g.exchange.StopIntake(r.locationNames())
@@ -65,8 +65,7 @@ func (g *group) reroute(next *plan) {
 	}
 }
 
-// openNewPorts opens the ports that no handler of the group has yet, where nothing has to stop
-// first.
+// openNewPorts opens new ports early, where nothing has to stop first.
 func (g *group) openNewPorts(next *plan, r restarts) {
 	known := map[string]bool{}
 	for _, h := range g.handlers {
@@ -105,8 +104,8 @@ func (g *group) stopChanged(next *plan) bool {
 	return false
 }
 
-// stop drains and stops locations and handlers within ctx. The other handlers replace their
-// changed ports by those of next. It returns false if one of them has to be stopped after all.
+// stop drains and stops locations and handlers within ctx. The remaining handlers replace their
+// changed ports with those of next. It returns false if one of them turns out to need a restart.
 //
 // Locations drain first, so that their messages in flight still go through the ports that they
 // were read for.
@@ -137,23 +136,23 @@ func (g *group) stop(ctx context.Context, r restarts, next *plan) bool {
 	if stuck.Load() {
 		return false
 	}
-	g.exchange.DrainLocations(ctx, names) // the last answers of the ports have to be committed
+	g.exchange.DrainLocations(ctx, names) // commit the ports' final responses
 	g.removeLocations(names)
 	return true
 }
 
-// withoutStopped leaves out the locations that do not keep running.
+// withoutStopped omits the locations that do not keep running.
 func (g *group) withoutStopped(endpoints []host.Endpoint, r restarts) []host.Endpoint {
 	return slices.DeleteFunc(slices.Clone(endpoints), func(e host.Endpoint) bool {
 		return e.Receive && (r.locations[e.Name] || g.locations[e.Name] == nil)
 	})
 }
 
-// maxReserve bounds the part of drain_timeout that a slow location cannot use up.
+// maxReserve is the maximum part of drain_timeout that is reserved for the ports.
 const maxReserve = 5 * time.Second
 
-// withReserve returns a context that ends before ctx does. That leaves the ports time to answer
-// their sends in flight, which may come from other groups.
+// withReserve returns a context that expires before ctx does. That leaves the ports time to
+// finish their sends in flight, which may come from other groups.
 func withReserve(ctx context.Context) (context.Context, context.CancelFunc) {
 	deadline, ok := ctx.Deadline()
 	if !ok {
@@ -162,7 +161,7 @@ func withReserve(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithDeadline(ctx, deadline.Add(-min(time.Until(deadline)/4, maxReserve)))
 }
 
-// commitRetry is the pause before a proposal is repeated.
+// commitRetry is the delay before a proposal is retried.
 const commitRetry = 200 * time.Millisecond
 
 // awaitOwnCommits waits until the replica has applied everything that the group has committed,

@@ -15,25 +15,24 @@ import (
 )
 
 const (
-	// burdenedAfter is how long a process may wait for its start before the node counts as
-	// overloaded.
+	// overloadedAfter is how long a process may wait to start before the node counts as overloaded.
 	burdenedAfter = 15 * time.Second
-	// burdenEvery is how often the node looks, and gives away a part of what waits.
+	// overloadEvery is how often the node checks for overload and sheds waiting groups.
 	burdenEvery = time.Second
 )
 
-// Burden says why this node is overloaded; empty if it is not.
+// OverloadReason explains why this node is overloaded, or returns "" if it is not.
 func (gs *Groups) Burden() string {
 	count, since := gs.cfg.Gate.Waiting()
 	if count == 0 || time.Since(since) < burdenedAfter {
 		return ""
 	}
-	return fmt.Sprintf("%s: %d adapter processes wait, the first since %s; give it more processors, or the cluster more nodes",
+	return fmt.Sprintf("%s: %d adapter processes are waiting to start, the oldest since %s; add CPUs to the node or nodes to the cluster",
 		succession.Burdened, count, since.UTC().Format(time.RFC3339))
 }
 
-// followBurden tells the cluster when this node is overloaded, so that it gets no more groups,
-// and hands over groups that wait here, until ctx ends.
+// watchOverload announces when this node is overloaded, so that it is assigned no more groups,
+// and hands over waiting groups, until ctx is done.
 func (gs *Groups) followBurden(ctx context.Context) {
 	told := false
 	pause.Every(ctx, burdenEvery, func() {
@@ -41,12 +40,12 @@ func (gs *Groups) followBurden(ctx context.Context) {
 		if is := why != ""; is != told {
 			told = is
 			if is {
-				gs.cfg.Log.Warn("this node cannot bear what it owns", "reason", why)
+				gs.cfg.Log.Warn("node is overloaded", "reason", why)
 			} else {
-				gs.cfg.Log.Info("this node has started what it owns")
+				gs.cfg.Log.Info("node is no longer overloaded")
 			}
 			if err := gs.cfg.TellBurdened(is); err != nil {
-				gs.cfg.Log.Debug("burden not spread yet", "error", err)
+				gs.cfg.Log.Debug("cannot gossip the overload state yet", "error", err)
 			}
 		}
 		if told {
@@ -55,8 +54,9 @@ func (gs *Groups) followBurden(ctx context.Context) {
 	})
 }
 
-// giveBack hands over a part of the waiting groups, as far as other nodes can take them. Only
-// a part, because a node's capacity shows when it has the groups.
+// shedGroups hands over a quarter of the waiting groups, if other nodes can take them. It does
+// not hand over all of them, because a node's capacity becomes apparent only once it runs the
+// groups.
 func (gs *Groups) giveBack(ctx context.Context) {
 	var waiting []*group
 	for _, g := range gs.list() {
@@ -73,11 +73,11 @@ func (gs *Groups) giveBack(ctx context.Context) {
 		within, cancel := context.WithTimeout(ctx, gs.cfg.Lease())
 		err := gs.cfg.Peers.Propose(within, &pb.Command{Kind: &pb.Command_Move{Move: &pb.Move{
 			Group: g.tenure.Group, To: to, Epoch: g.tenure.Epoch, Cause: placement.CauseBalance,
-			Reason: gs.cfg.Node + " is overburdened: " + succession.Burdened,
+			Reason: gs.cfg.Node + " is overloaded: " + succession.Burdened,
 		}}})
 		cancel()
 		if err != nil {
-			g.log.Debug("not handed over yet", "error", err)
+			g.log.Debug("cannot hand over the group yet", "error", err)
 			return
 		}
 	}

@@ -10,16 +10,15 @@ import (
 )
 
 const (
-	// stallEvery is how often a group's locations are looked at for one that makes no
-	// progress.
+	// stallEvery is how often a group's locations are checked for stalls.
 	stallEvery = 5 * time.Second
-	// reachWithin bounds the question whether another node reaches a source.
+	// reachWithin is the timeout for asking another node whether it can reach a source.
 	reachWithin = 10 * time.Second
 )
 
-// watchStalls gives the group to another node when a location's source can be
-// reached from there and not from here. A source that nobody reaches is waited for:
-// moving would not help. It ends with ctx.
+// watchStalls fails the group over if another node can reach a location's source and this node
+// cannot. If no node can reach the source, the group stays, because moving would not help. It
+// runs until ctx is done.
 func (g *group) watchStalls(ctx context.Context, h *runningHandler) {
 	tick := time.NewTicker(stallEvery)
 	defer tick.Stop()
@@ -38,18 +37,18 @@ func (g *group) watchStalls(ctx context.Context, h *runningHandler) {
 	}
 }
 
-// betterOff says why the stalled location would do better on another node, and
-// nothing if it would not.
+// failoverReason explains why a stalled location would work better on another node, or returns
+// "" if it would not.
 func (gs *Groups) betterOff(ctx context.Context, group string, s host.Stall) string {
 	next := gs.cfg.Succession.Elsewhere(group)
 	if next == "" {
 		return ""
 	}
 	if s.Polling {
-		return fmt.Sprintf("location %s has been in a listing since %s", s.Location, s.Since.UTC().Format(time.RFC3339))
+		return fmt.Sprintf("location %s has been stuck in a listing since %s", s.Location, s.Since.UTC().Format(time.RFC3339))
 	}
 	if ok, _ := gs.cfg.Launcher.Reach(ctx, s.Location); ok {
-		return "" // the way is free: it is the source that refuses, and would elsewhere
+		return "" // the network is fine, so the source would reject other nodes too
 	}
 	client, err := gs.cfg.Peers.Client(next)
 	if err != nil {
@@ -61,22 +60,21 @@ func (gs *Groups) betterOff(ctx context.Context, group string, s host.Stall) str
 	if err != nil || !reply.GetReachable() {
 		return ""
 	}
-	return fmt.Sprintf("the source of location %s is out of reach from %s (%s) and can be reached from %s", s.Location, gs.cfg.Node, s.Error, next)
+	return fmt.Sprintf("the source of location %s is unreachable from %s (%s) but reachable from %s", s.Location, gs.cfg.Node, s.Error, next)
 }
 
-// failEvery is how often a group that has failed here and has nowhere to go looks
-// for another node.
+// failEvery is how often a failed group that has no successor checks for one again.
 const failEvery = 2 * time.Second
 
-// fail releases the group as soon as another node can take it, unless the failure has ended
-// by then. ctx is the handler's.
+// fail releases the group as soon as another node can take it, unless the failure has cleared by
+// then. ctx is the handler's context.
 func (g *group) fail(ctx context.Context, reason string, lasts func() bool) {
-	g.log.Error("the group has failed on this node", "reason", reason)
+	g.log.Error("group failed on this node", "reason", reason)
 	tick := time.NewTicker(failEvery)
 	defer tick.Stop()
 	for told := false; g.cfg.Succession.Elsewhere(g.tenure.Group) == "" || told && !lasts(); told = true {
 		if !told {
-			g.log.Warn("no other node can take the group: it is tried again here")
+			g.log.Warn("no other node can take over the group; retrying on this node")
 		}
 		select {
 		case <-ctx.Done():
@@ -86,6 +84,6 @@ func (g *group) fail(ctx context.Context, reason string, lasts func() bool) {
 	}
 	select {
 	case g.failed <- reason:
-	default: // it has failed before
+	default: // a failure is already reported
 	}
 }

@@ -21,7 +21,8 @@ type group struct {
 	log    *slog.Logger
 	ctx    context.Context
 	cancel context.CancelFunc
-	// planning ends with ctx or with the request to drain: no further plan is applied.
+	// planning is canceled with ctx or when a drain is requested. No further plan is applied
+	// after that.
 	planning       context.Context
 	cancelPlanning context.CancelFunc
 	// exchange lasts as long as the tenure. It has no locations for the unclustered hosts.
@@ -30,12 +31,12 @@ type group struct {
 	drain    chan context.Context
 	draining atomic.Bool
 	done     chan struct{}
-	// failed receives once why the group should go to another node.
+	// failed receives the reason for a failover, at most once.
 	failed chan string
 
 	// follows is the newest deployment that the group has applied.
 	follows atomic.Uint64
-	// stopOrders ends followOrders. Only run uses it.
+	// stopCommands stops followCommands. Only run uses it.
 	stopOrders func()
 
 	// Only run changes the fields below, so it reads them without the lock.
@@ -45,7 +46,7 @@ type group struct {
 	locations map[string]*runningLocation
 }
 
-// run applies one plan after the other, until the group is drained or killed.
+// run applies successive plans until the group is drained or killed.
 func (g *group) run() {
 	defer close(g.done)
 	defer g.ended(g)
@@ -62,7 +63,7 @@ func (g *group) run() {
 	}
 }
 
-// cleanUp stops the group, processes first, because only they act.
+// cleanUp stops the group. It kills the processes first, because only they have external effects.
 func (g *group) cleanUp() {
 	g.cancel()
 	g.killHandlers()
@@ -113,7 +114,7 @@ func (g *group) Kill() error {
 // Failed implements ownership.Work.
 func (g *group) Failed() <-chan string { return g.failed }
 
-// appliedPlan returns nil before the first plan is applied.
+// appliedPlan returns the latest applied plan, or nil before the first.
 func (g *group) appliedPlan() *plan {
 	g.mu.Lock()
 	defer g.mu.Unlock()

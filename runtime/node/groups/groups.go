@@ -26,10 +26,10 @@ import (
 
 // Config configures a node's Groups.
 type Config struct {
-	// Node is this node's name. Witness: it votes, and runs no host.
+	// Node is this node's name. Witness is true if it only votes and runs no hosts.
 	Node    string
 	Witness bool
-	// Lease returns how long a lease lasts now.
+	// Lease returns the current lease duration.
 	Lease      func() time.Duration
 	Ledger     *ledger.Ledger
 	Deployed   *deployed.Cache
@@ -46,18 +46,18 @@ type Config struct {
 	//
 	// Deprecated: Set Caller.
 	Sender exchange.Deliverer //nolint:staticcheck // released
-	// Spool holds large content on its way, Kept the content that no source has any more, and
-	// History what has happened to messages. KeptServers lead to the queue servers, for the
-	// content that several nodes keep.
+	// Spool buffers large content in flight. Kept stores content that the source cannot
+	// redeliver, and KeptServers connects to the queue servers for such content that is
+	// replicated. History records what happens to messages.
 	Spool       *exchange.Spool
 	Kept        *kept.Store
 	KeptServers *kept.Servers
 	History     *tracking.Store
-	// TellBurdened spreads by gossip whether the node is overloaded.
+	// TellBurdened gossips whether the node is overloaded.
 	TellBurdened func(burdened bool) error
-	// NewID makes IDs of messages.
+	// NewID generates message IDs.
 	NewID func() string
-	// Steps, if not nil, is called at every step of every message: for tests.
+	// Steps, if not nil, is called at every step of every message. It is for tests.
 	Steps func(exchange.Step)
 	Log   *slog.Logger
 }
@@ -71,11 +71,11 @@ type Groups struct {
 	running map[*group]bool
 }
 
-// New returns the groups of a node: none before the first Begin.
+// New returns an empty Groups. Begin adds groups to it.
 func New(cfg Config) *Groups { return &Groups{cfg: cfg, running: map[*group]bool{}} }
 
-// Run does what all groups need until ctx ends: it kills surviving processes again, reports items
-// that wait for long, and hands over groups that the node cannot bear.
+// Run runs the background tasks shared by all groups until ctx is done: it kills stuck processes
+// again, records long-waiting items, and sheds groups when the node is overloaded.
 func (gs *Groups) Run(ctx context.Context) {
 	var tasks sync.WaitGroup
 	tasks.Go(func() { gs.survivors.Run(ctx, gs.cfg.Log) })
@@ -84,7 +84,7 @@ func (gs *Groups) Run(ctx context.Context) {
 	tasks.Wait()
 }
 
-// Begin runs a group under a tenure: see ownership's TenantConfig.
+// Begin runs a group under a tenure; see ownership.LeaseHolderConfig.
 func (gs *Groups) Begin(t ownership.Tenure, lease *ownership.Lease) ownership.Work {
 	log := gs.cfg.Log
 	if t.Group != ownership.Local {
@@ -102,7 +102,7 @@ func (gs *Groups) Begin(t ownership.Tenure, lease *ownership.Lease) ownership.Wo
 	gs.mu.Lock()
 	gs.running[g] = true
 	gs.mu.Unlock()
-	go g.run() // ends with Kill, at the latest when the lease does
+	go g.run() // ends with Kill, at the latest when the lease expires
 	return g
 }
 
@@ -130,14 +130,14 @@ func (gs *Groups) Names() (names []string) {
 	return names
 }
 
-// Kill ends the adapter processes of all groups at once.
+// Kill immediately kills the adapter processes of all groups.
 func (gs *Groups) Kill() {
 	for _, g := range gs.list() {
 		if err := g.Kill(); err != nil {
-			gs.cfg.Log.Error("adapter processes are left", "error", err)
+			gs.cfg.Log.Error("some adapter processes did not exit", "error", err)
 		}
 	}
 }
 
-// DrainTimeout is how long a group may take to hand over.
+// DrainTimeout returns how long a group may take to hand over.
 func (gs *Groups) DrainTimeout(group string) time.Duration { return gs.planFor(group).DrainTimeout }

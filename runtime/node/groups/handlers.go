@@ -22,13 +22,13 @@ func (id handlerID) compare(other handlerID) int {
 	return cmp.Or(cmp.Compare(id.host, other.host), cmp.Compare(id.adapter, other.adapter))
 }
 
-// runningHandler is a handler with a host.Host of its own, so that it can be replaced, and its
-// failures forgotten, without touching the other handlers of its host.
+// runningHandler is a handler with its own host.Host, so that it can be replaced, and its
+// failure count reset, without affecting the other handlers of its host.
 type runningHandler struct {
 	*host.Host
 	id      handlerID
 	process string // see planning.Host.Process
-	// planned is the last plan whose endpoints the handler got in full.
+	// planned is the latest plan whose endpoints were all applied to the handler.
 	planned atomic.Pointer[plan]
 	// tasks watch for failures; they end with cancel.
 	cancel context.CancelFunc
@@ -107,8 +107,8 @@ func (g *group) updateHandler(ctx context.Context, h *runningHandler, endpoints 
 	return true
 }
 
-// endHandler stops or kills a handler, and keeps track of processes that survive. It may be called
-// repeatedly and concurrently.
+// endHandler stops or kills a handler, and tracks any process that does not exit. It may be
+// called repeatedly and concurrently.
 func (g *group) endHandler(h *runningHandler, end func(*host.Host) error) {
 	h.cancel() // a handler that is stopping has not failed
 	if end(h.Host) != nil {

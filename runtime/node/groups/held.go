@@ -12,13 +12,14 @@ import (
 )
 
 const (
-	// endHoldWithin bounds one commit that ends a hold, endHoldAgain is the pause after a
-	// failure.
+	// endHoldWithin is the timeout for a commit that ends a hold, and endHoldAgain is the delay
+	// before a retry.
 	endHoldWithin = 5 * time.Second
 	endHoldAgain  = 200 * time.Millisecond
 )
 
-// endHold notes that what a record's source had counts as delivered, until ctx ends.
+// endHold releases a held record after the items at its source were marked as delivered. It
+// retries until ctx is done.
 func (gs *Groups) endHold(ctx context.Context, record string) {
 	c := &pb.ReleaseLocation{Record: record}
 	for {

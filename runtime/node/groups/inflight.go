@@ -7,7 +7,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// Describe returns what this node knows of an item that it is delivering.
+// Describe returns the state of an item that this node is delivering.
 func (gs *Groups) Describe(location, key string) (m api.Message, ok bool) {
 	for _, e := range gs.exchanges() {
 		if m, ok = e.Describe(location, key); ok {

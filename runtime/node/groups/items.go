@@ -25,13 +25,13 @@ func (g *group) newExchange() *exchange.Exchange {
 	})
 }
 
-// Fate is the fate of one item of a record, as the replica has it; nil for none.
+// Fate returns an item's fate from the replica, or nil if it has none.
 func (gs *Groups) Fate(record, key string) (f *pb.Fate) {
 	gs.cfg.Ledger.View(func(s *pb.State) { f = s.GetLocations()[record].GetFates()[key] })
 	return f
 }
 
-// tell notes what happened to a message here.
+// recordStep adds an event to the message's history on this node.
 func (gs *Groups) tell(h exchange.Event) {
 	gs.cfg.History.Note(tracking.Step{
 		At: h.At, Message: h.Message, Location: h.Location, Key: h.Key, Kind: h.Kind, Node: gs.cfg.Node, Port: h.Port,

@@ -16,7 +16,7 @@ import (
 type runningLocation struct {
 	plannedLocation
 	store    *kept.Shared // nil unless content is kept on several nodes
-	stopping bool         // intake has stopped for good; only the group's run uses it
+	stopping bool         // intake has stopped permanently; only the group's run uses it
 }
 
 // addLocation adds a location to the exchange, with its fates from the replica.

@@ -14,11 +14,11 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/planning"
 )
 
-// orders is what people have ordered about endpoints and messages, as far as a
-// group has to know: that it has changed shows in the newest events.
+// commandMarks holds the indexes of the latest relevant events. A group compares them to detect
+// new operator commands.
 type orders struct {
 	event, items uint64
-	// reset is the newest one to try a group again at once.
+	// reset is the index of the group's latest reset.
 	reset uint64
 }
 
@@ -30,7 +30,7 @@ func ordersOf(s *pb.State, group string) orders {
 			break
 		}
 	}
-	// The newest order about items; fates of the others are the owner's own doing.
+	// Find the latest command about items. The owner makes all other fate changes itself.
 	for _, e := range slices.Backward(s.GetItemEvents()) {
 		if e.GetKind() == "items-resumed" || e.GetKind() == "items-discarded" {
 			o.items = e.GetIndex()
@@ -40,7 +40,7 @@ func ordersOf(s *pb.State, group string) orders {
 	return o
 }
 
-// startOrders runs followOrders until stop is called.
+// startCommands runs followCommands until stop is called.
 func (g *group) startOrders(locations []exchange.Location) (stop func()) {
 	if g.tenure.Group == ownership.Local {
 		return func() {}
@@ -51,8 +51,8 @@ func (g *group) startOrders(locations []exchange.Location) (stop func()) {
 	return func() { cancel(); following.Wait() }
 }
 
-// followOrders lets the exchange know what people have ordered, and since when the
-// settings are those of today, until ctx ends.
+// followCommands passes operator commands to the exchange, along with the time since which each
+// location has had its current settings, until ctx is done.
 func (g *group) followOrders(ctx context.Context, locations []exchange.Location) {
 	changes, stop := g.cfg.Ledger.Changes()
 	defer stop()
@@ -68,7 +68,7 @@ func (g *group) followOrders(ctx context.Context, locations []exchange.Location)
 			for _, l := range locations {
 				stopped[l.Name] = planning.EndpointStopped(s, l.Name, true)
 				held[l.Name] = s.GetHeld()[cmp.Or(l.Record, l.Name)]
-				if r := planning.RecordOf(s, l.Name); r.Key == l.Record { // else the location is about to restart
+				if r := planning.RecordOf(s, l.Name); r.Key == l.Record { // otherwise the location is about to restart
 					since[l.Name] = r.Since
 				}
 			}

@@ -13,10 +13,10 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/planning"
 )
 
-// plan is what a group's work is built from.
+// plan describes what a group should run.
 type plan struct {
 	*planning.Group
-	rebuilt uint64 // changes of the node's adapters until the plan was made
+	rebuilt uint64 // number of adapter reloads when the plan was built
 	// handlers and locations index the plan.
 	handlers  map[handlerID]planning.Host
 	locations map[string]plannedLocation
@@ -48,7 +48,7 @@ func newPlan(g *planning.Group, rebuilt uint64) *plan {
 	return p
 }
 
-// planFor returns what should run of a group here, by the replica's deployment.
+// planFor builds a group's plan for this node from the replica's deployment.
 func (gs *Groups) planFor(group string) *plan {
 	rebuilt, _ := gs.cfg.Adapters.Changes()
 	var newest *deployed.Version
@@ -65,14 +65,14 @@ func (gs *Groups) planFor(group string) *plan {
 			return stopped
 		},
 	})
-	if err != nil { // nothing of the deployment runs
-		gs.cfg.Log.Error("the deployment's routes need a later version of Fairlead on this node", "deployment", p.Version, "error", err)
+	if err != nil { // the plan is empty in that case
+		gs.cfg.Log.Error("the deployment's routes need a newer version of Fairlead on this node", "deployment", p.Version, "error", err)
 	}
 	return newPlan(p, rebuilt)
 }
 
-// nextPlan waits for an event in the ledger, or a rebuilt adapter, and returns the plan after
-// it; nil when the group is drained or killed.
+// nextPlan waits for a ledger event or a rebuilt adapter, and returns the resulting plan. It
+// returns nil when the group is drained or killed.
 func (g *group) nextPlan(p *plan, changes <-chan struct{}) *plan {
 	group, event := g.tenure.Group, p.Event
 	for g.planning.Err() == nil {
@@ -98,7 +98,8 @@ func (g *group) nextPlan(p *plan, changes <-chan struct{}) *plan {
 	return nil
 }
 
-// yield tells the ledger that this group no longer works on locations of other groups.
+// yield records in the ledger that this group has stopped the locations that now belong to other
+// groups.
 func (g *group) yield(ctx context.Context, p *plan) {
 	for {
 		attempt, cancel := context.WithTimeout(ctx, g.cfg.Lease())
@@ -107,9 +108,9 @@ func (g *group) yield(ctx context.Context, p *plan) {
 		}}})
 		cancel()
 		if err == nil || errors.Is(err, ledger.ErrFenced) || errors.Is(err, ledger.ErrStale) {
-			return // stale: the plan for the newer deployment yields
+			return // if stale, the plan for the newer deployment yields instead
 		}
-		g.log.Debug("locations not yielded yet", "locations", p.Foreign, "error", err)
+		g.log.Debug("cannot yield locations yet; retrying", "locations", p.Foreign, "error", err)
 		if !pause.For(ctx, commitRetry) {
 			return
 		}

@@ -13,7 +13,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/view"
 )
 
-// Report adds to the node's report on itself how the groups fare.
+// Report adds the state of the running groups to the node's report.
 func (gs *Groups) Report(to *view.Report) {
 	var running []survivors.Hosts
 	for _, g := range gs.list() {
@@ -52,7 +52,7 @@ func (g *group) report(to *view.Report, p *plan) (running []survivors.Hosts) {
 	return running
 }
 
-// exchanges are those of the running groups.
+// exchanges returns the exchanges of the running groups.
 func (gs *Groups) exchanges() (all []*exchange.Exchange) {
 	for _, g := range gs.list() {
 		all = append(all, g.exchange)
@@ -60,18 +60,19 @@ func (gs *Groups) exchanges() (all []*exchange.Exchange) {
 	return all
 }
 
-// Poll has a location's source looked at now, and reports whether the location runs here and
-// has a handler.
+// Poll polls a location's source now. It returns false if the location has no running handler on
+// this node.
 func (gs *Groups) Poll(ctx context.Context, location string) bool {
 	return slices.ContainsFunc(gs.exchanges(), func(e *exchange.Exchange) bool { return e.Poll(ctx, location) })
 }
 
-// Look reads a part of an item at its source; nil: the location does not run here.
+// Look reads one part of an item from its source. It returns nil if the location does not run on
+// this node.
 func (gs *Groups) Look(ctx context.Context, location, key string, part int) (*exchange.Looked, error) {
 	for _, e := range gs.exchanges() {
 		if looked, err := e.Look(ctx, location, key, part); looked != nil || err != nil {
 			return looked, err
 		}
 	}
-	return nil, nil //nolint:nilnil // as the comment says
+	return nil, nil //nolint:nilnil // documented above
 }

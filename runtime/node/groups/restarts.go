@@ -47,7 +47,7 @@ func (g *group) restartsFor(next *plan) restarts {
 		}
 	}
 	// A location stops with its handler, and with the location that reads the files of its claims.
-	// Either may stop further ones.
+	// Either can cascade to further locations.
 	for again := true; again; {
 		again = false
 		for name, l := range g.locations {

@@ -14,15 +14,14 @@ import (
 )
 
 const (
-	// waitingEvery is how often waiting items are reported to the ledger, waitingWithin bounds
-	// one commit.
+	// waitingEvery is how often waiting items are recorded in the ledger, and waitingWithin is
+	// the commit timeout.
 	waitingEvery  = 10 * time.Second
 	waitingWithin = 5 * time.Second
 )
 
-// reportWaiting reports to the ledger which items have waited longest at this node's sources,
-// once they have waited for half of attention_after. So their time continues under the next
-// owner.
+// reportWaiting records the oldest items at this node's sources in the ledger, once they have
+// waited for half of attention_after. That preserves their age across a change of owner.
 func (gs *Groups) reportWaiting(ctx context.Context) {
 	pause.Every(ctx, waitingEvery, func() {
 		waiting := gs.waiting()
@@ -33,12 +32,12 @@ func (gs *Groups) reportWaiting(ctx context.Context) {
 		err := gs.cfg.Peers.Propose(within, &pb.Command{Kind: &pb.Command_Arrived{Arrived: &pb.Arrived{Waiting: waiting}}})
 		cancel()
 		if err != nil {
-			gs.cfg.Log.Debug("the ledger does not know yet which items wait", "error", err)
+			gs.cfg.Log.Debug("cannot record waiting items yet", "error", err)
 		}
 	})
 }
 
-// waiting is what the ledger does not know yet.
+// waiting returns the waiting items that differ from what the ledger has.
 func (gs *Groups) waiting() (news []*pb.Waiting) {
 	newest := gs.cfg.Deployed.Newest()
 	if newest == nil {

@@ -16,7 +16,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/placement"
 )
 
-// Examiner has a node connect to the endpoints of some hosts.
+// Examiner makes a node connect to the endpoints of the given hosts.
 type Examiner interface {
 	Examine(ctx context.Context, node string, hosts []string, deployment uint64) ([]api.DrillEndpoint, error)
 }
@@ -58,7 +58,7 @@ func (o *Orders) DrillHost(ctx context.Context, name string, r api.DrillRequest)
 	}
 	checked := resultsOf(d, api.DrillPassed)
 	if len(checked)+len(resultsOf(d, api.DrillFailed)) == 0 {
-		d.Summary = "no other node could be checked" // an alert about readiness or a node has the cause
+		d.Summary = "no other node could be checked" // a readiness or node alert reports the cause
 		return d, nil
 	}
 	if r.Move && len(problemsOf(d)) == 0 {

@@ -72,8 +72,8 @@ func (o *Orders) unpin(ctx context.Context, group string) {
 	}
 }
 
-// timedMove moves the group and waits until its hosts run. left reports whether the group has left the
-// node from.
+// timedMove moves the group and waits until its hosts run. left reports whether the group has
+// left its original node.
 func (o *Orders) timedMove(ctx context.Context, t *drillTarget, from string, m *pb.Move) (result api.DrillMove, left bool) {
 	limit := o.drainTimeout(t) + startTimeout
 	ctx, cancel := context.WithTimeout(ctx, limit)
@@ -82,7 +82,7 @@ func (o *Orders) timedMove(ctx context.Context, t *drillTarget, from string, m *
 	m.Group, m.Cause, m.Reason = t.group.Name, "move", "failover drill"
 	start := time.Now()
 	if err := o.cfg.Peers.Propose(ctx, &pb.Command{Kind: &pb.Command_Move{Move: m}}); err != nil {
-		if result.Problem = "not committed: " + err.Error(); errors.Is(err, ledger.ErrStale) {
+		if result.Problem = "cannot commit the move: " + err.Error(); errors.Is(err, ledger.ErrStale) {
 			result.Problem = "the group changed its owner during the drill"
 		}
 		return result, false

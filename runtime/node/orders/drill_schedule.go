@@ -19,14 +19,15 @@ import (
 const (
 	// drillCheckInterval is how often the leader checks the schedules.
 	drillCheckInterval = 5 * time.Second
-	// maxDrillDelay is how late a drill may still be noticed, for example after an election. A drill
-	// that was missed by more is skipped, so that a host is not moved during business hours.
+	// maxDrillDelay is how late a drill may still start, for example after an election. A drill
+	// that is later than that is skipped, so that a host is not moved during business hours.
 	maxDrillDelay = 10 * time.Minute
 	// scheduledDrillTimeout limits the checks of one scheduled drill.
 	scheduledDrillTimeout = 15 * time.Minute
 )
 
-// RunDrills runs the scheduled drills one after another while this node leads, until ctx ends.
+// RunDrills runs the scheduled drills one at a time while this node is the leader, until ctx is
+// done.
 func (o *Orders) RunDrills(ctx context.Context) {
 	attempted := map[string]time.Time{} // by host; not every attempt is recorded in the ledger
 	pause.Every(ctx, drillCheckInterval, func() {

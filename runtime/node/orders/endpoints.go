@@ -27,7 +27,7 @@ func (o *Orders) SetLocation(ctx context.Context, name, order string) (*api.Loca
 			return nil, err
 		}
 		if err := o.cfg.Peers.Note(ctx, ledger.NotePoll, name+", by order"); err != nil {
-			o.cfg.Log.Warn("a poll is not recorded", "location", name, "by", api.Caller(ctx), "error", err)
+			o.cfg.Log.Warn("cannot record the poll in the event log", "location", name, "by", api.Caller(ctx), "error", err)
 		}
 		return o.cfg.View.Location(ctx, name)
 	case api.LocationAsNew, api.LocationAsDelivered:
@@ -46,16 +46,16 @@ func (o *Orders) SetLocation(ctx context.Context, name, order string) (*api.Loca
 	return l, err
 }
 
-const offRemedy = "the deployment says enabled: false; deploy it with enabled: true"
+const offRemedy = "the deployment sets enabled: false; deploy it with enabled: true"
 
-// isOff reports whether the deployment keeps a location from running, whatever the orders are.
+// isDisabled reports whether the deployment disables a location, which no command overrides.
 func (o *Orders) isOff(location string) bool {
 	d, err := o.deployment()
 	return err == nil && !d.ReceiveLocations[location].Enabled
 }
 
-// obeyedWithin bounds the wait until a location's handler has carried out an order. After
-// that, the location's state says what the handler does.
+// locationWait is how long to wait for a location's handler to apply a command. After that, the
+// location's state shows its progress.
 const obeyedWithin = 2 * time.Second
 
 func (o *Orders) awaitLocation(ctx context.Context, name string, stopped bool) (l *api.LocationStatus, err error) {
@@ -68,8 +68,7 @@ func (o *Orders) awaitLocation(ctx context.Context, name string, stopped bool) (
 	return l, err
 }
 
-// releaseLocation carries out the orders that end the hold on a location since a backup was
-// restored.
+// releaseLocation runs a command that releases a held location.
 func (o *Orders) releaseLocation(ctx context.Context, name, order string) error {
 	c := &pb.ReleaseLocation{Location: name, Delivered: order == api.LocationAsDelivered}
 	err := o.cfg.Peers.ProposeAndApply(ctx, &pb.Command{Kind: &pb.Command_ReleaseLocation{ReleaseLocation: c}})
@@ -77,7 +76,7 @@ func (o *Orders) releaseLocation(ctx context.Context, name, order string) error 
 	case errors.Is(err, ledger.ErrUnknown):
 		return api.Conflict("location %s is not held", name)
 	case err != nil:
-		return api.Unavailable("not released: %v", err)
+		return api.Unavailable("cannot release the location: %v", err)
 	}
 	return nil
 }
@@ -109,12 +108,12 @@ func (o *Orders) acknowledge(ctx context.Context, port string) error {
 	}
 	note := &pb.Note{Kind: ledger.NoteAcknowledged, Text: port}
 	if err := o.cfg.Peers.ProposeAndApply(ctx, &pb.Command{Kind: &pb.Command_Note{Note: note}}); err != nil {
-		return api.Unavailable("the notices of port %s are not acknowledged: %v", port, err)
+		return api.Unavailable("cannot acknowledge the notices of port %s: %v", port, err)
 	}
 	return nil
 }
 
-// setEndpoint stops or starts an endpoint, and returns when this node knows.
+// setEndpoint stops or starts an endpoint, and returns when this node has applied that.
 func (o *Orders) setEndpoint(ctx context.Context, name string, receive, stopped bool) error {
 	if err := o.awaitOrders(ctx); err != nil {
 		return err
@@ -128,28 +127,28 @@ func (o *Orders) setEndpoint(ctx context.Context, name string, receive, stopped 
 		return known
 	})
 	if err != nil {
-		return api.Unavailable("the order is committed, but this node has not heard of it yet: %v", err)
+		return api.Unavailable("the command is committed, but this node has not applied it yet: %v", err)
 	}
 	return nil
 }
 
-// pollTimeout bounds the question to the node that runs a location.
+// pollTimeout is the timeout for the request to the node that runs a location.
 const pollTimeout = 5 * time.Second
 
-// poll has the location's source looked at now, wherever the location runs.
+// poll polls the location's source now, on whichever node runs it.
 func (o *Orders) poll(ctx context.Context, l *api.LocationStatus) error {
 	switch {
 	case l.Stopped:
-		return api.Conflict("location %s is stopped by order; `fairlead location start %s` ends that", l.Name, l.Name)
+		return api.Conflict("location %s was stopped by an operator; start it with `fairlead location start %s`", l.Name, l.Name)
 	case l.State == "outside-window":
 		return api.Conflict("location %s is outside its window (%s)", l.Name, l.Window)
 	case o.isOff(l.Name):
-		return api.Conflict("location %s does not run: %s", l.Name, offRemedy)
+		return api.Conflict("location %s is disabled: %s", l.Name, offRemedy)
 	case l.Node == "":
-		return api.Conflict("location %s runs on no node now; see `fairlead host show %s`", l.Name, l.Host)
+		return api.Conflict("location %s is not running on any node; see `fairlead host show %s`", l.Name, l.Host)
 	case l.Node == o.cfg.Node:
 		if !o.cfg.Groups.Poll(ctx, l.Name) {
-			return api.Conflict("location %s has no handler at the moment; see `fairlead host show %s`", l.Name, l.Host)
+			return api.Conflict("location %s has no running handler; see `fairlead host show %s`", l.Name, l.Host)
 		}
 		return nil
 	}
@@ -162,9 +161,9 @@ func (o *Orders) poll(ctx context.Context, l *api.LocationStatus) error {
 	reply, err := client.Poll(ctx, &peerpb.PollRequest{Location: l.Name})
 	switch {
 	case err != nil:
-		return api.Unavailable("node %s, which runs %s, did not answer: %v", l.Node, l.Name, err)
+		return api.Unavailable("node %s, which runs %s, did not respond: %v", l.Node, l.Name, err)
 	case !reply.GetAsked():
-		return api.Conflict("location %s has no handler on %s at the moment; see `fairlead host show %s`", l.Name, l.Node, l.Host)
+		return api.Conflict("location %s has no running handler on %s; see `fairlead host show %s`", l.Name, l.Node, l.Host)
 	}
 	return nil
 }

@@ -31,7 +31,7 @@ func (o *Orders) SetHost(ctx context.Context, name, order string) (*api.HostStat
 		c = &pb.Command{Kind: &pb.Command_SetHost{SetHost: &pb.SetHost{Host: name, Stopped: order == api.HostStop}}}
 	default:
 		if !clustered {
-			return nil, api.BadRequest("host %s is not clustered: it runs on every member, there is nothing to %s", name, order)
+			return nil, api.BadRequest("host %s is not clustered: it runs on every member, so there is nothing to %s", name, order)
 		}
 		c = &pb.Command{Kind: &pb.Command_SetGroup{SetGroup: &pb.SetGroup{
 			Group: group, Reset_: order == api.HostReset, Resume: order == api.HostResume,
@@ -43,7 +43,7 @@ func (o *Orders) SetHost(ctx context.Context, name, order string) (*api.HostStat
 	return o.awaitHost(ctx, name, order)
 }
 
-// awaitHost returns when the host is as the order wants it.
+// awaitHost waits until the host has reached the state that the command asks for.
 func (o *Orders) awaitHost(ctx context.Context, name, order string) (h *api.HostStatus, err error) {
 	over := until(ctx, func() bool {
 		h, err = o.cfg.View.Host(ctx, name)
@@ -53,12 +53,12 @@ func (o *Orders) awaitHost(ctx context.Context, name, order string) (h *api.Host
 			order == api.HostReset && h.State != "failed")
 	})
 	if over != nil {
-		return nil, fmt.Errorf("the order is given but not carried out: %w; see `fairlead host show %s`", over, name)
+		return nil, fmt.Errorf("the command is committed but has not taken effect yet: %w; see `fairlead host show %s`", over, name)
 	}
 	return h, nil
 }
 
-// hostGroup is the group of a deployed host.
+// hostGroup returns the group of a deployed host.
 func (o *Orders) hostGroup(name string) (group string, clustered bool, err error) {
 	d, err := o.deployment()
 	if err != nil {
@@ -99,13 +99,13 @@ func (o *Orders) MoveHost(ctx context.Context, name, to string) (*api.MoveReply,
 		return nil, err
 	}
 	err = o.cfg.Peers.Propose(ctx, &pb.Command{Kind: &pb.Command_Move{Move: &pb.Move{
-		Group: group, To: to, Epoch: epoch, Reason: "moved by order", Cause: "move", Pin: named,
+		Group: group, To: to, Epoch: epoch, Reason: "moved by an operator", Cause: "move", Pin: named,
 	}}})
 	if errors.Is(err, ledger.ErrStale) {
-		return nil, api.Conflict("group %s has just changed its owner; look at `fairlead status` and try again", group)
+		return nil, api.Conflict("the owner of group %s has just changed; check `fairlead status` and try again", group)
 	}
 	if err != nil {
-		return nil, api.Unavailable("move not committed: %v", err)
+		return nil, api.Unavailable("cannot commit the move: %v", err)
 	}
 	reply := &api.MoveReply{Group: group, From: from}
 	err = until(ctx, func() bool {
@@ -140,7 +140,7 @@ func (o *Orders) movable(host string) (group, owner string, epoch uint64, err er
 	return group, owner, epoch, err
 }
 
-// destination checks the wanted owner, or chooses one.
+// destination validates the requested owner, or chooses one.
 func (o *Orders) destination(group, from, to string) (node string, err error) {
 	o.cfg.Deployed.View(func(s *pb.State) {
 		c := o.cfg.Succession.Cluster(s)
@@ -155,9 +155,9 @@ func (o *Orders) destination(group, from, to string) (node string, err error) {
 		i := slices.IndexFunc(c.Nodes, func(n placement.Node) bool { return n.Name == to })
 		switch {
 		case i < 0:
-			err = api.NotFound("no node %q is a member now", to)
+			err = api.NotFound("node %q is not an active member of the cluster", to)
 		case to == from:
-			err = api.Conflict("node %s owns group %s already", to, group)
+			err = api.Conflict("node %s already owns group %s", to, group)
 		case g >= 0 && placement.Refusal(c.Nodes[i], c.Groups[g]) != "":
 			err = api.Conflict("node %s cannot own group %s: it %s", to, group, placement.Refusal(c.Nodes[i], c.Groups[g]))
 		}

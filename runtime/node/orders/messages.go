@@ -22,7 +22,7 @@ func (o *Orders) ResumeMessages(ctx context.Context, order api.MessageOrder) (*a
 		}
 		port, ok := d.SendPorts[order.Port]
 		if !ok {
-			return nil, api.NotFound("no send port %q in the deployment; there are %s", order.Port, strings.Join(sorted.Keys(d.SendPorts), ", "))
+			return nil, api.NotFound("no send port %q in the deployment; its ports are %s", order.Port, strings.Join(sorted.Keys(d.SendPorts), ", "))
 		}
 		if err := o.authorizePort(ctx, port.Host, order.Port); err != nil {
 			return nil, err
@@ -36,7 +36,7 @@ func (o *Orders) DiscardMessages(ctx context.Context, order api.MessageOrder) (*
 	return o.messages(ctx, order, pb.OrderItems_DISCARD)
 }
 
-// ordersPerEntry bounds one ledger entry.
+// itemsPerEntry is the maximum number of items in one ledger entry.
 const ordersPerEntry = 500
 
 func (o *Orders) messages(ctx context.Context, order api.MessageOrder, kind pb.OrderItems_Order) (*api.OrderReply, error) {
@@ -65,7 +65,7 @@ func (o *Orders) messages(ctx context.Context, order api.MessageOrder, kind pb.O
 		}
 		err := o.cfg.Peers.Propose(ctx, &pb.Command{Kind: &pb.Command_OrderItems{OrderItems: items}})
 		if err != nil {
-			return nil, api.Unavailable("the order is committed for %d of %d messages: %v; repeat it, it is carried out once", reply.Done, len(chosen), err)
+			return nil, api.Unavailable("the command is committed for %d of %d messages: %v; it is safe to run it again", reply.Done, len(chosen), err)
 		}
 		reply.Done += len(batch)
 		o.note(batch, kind, order.Port)
@@ -73,7 +73,8 @@ func (o *Orders) messages(ctx context.Context, order api.MessageOrder, kind pb.O
 	return reply, nil
 }
 
-// answeredFor leaves out the messages of hosts that the sender of the order has no say in.
+// authorizedMessages drops the messages that are outside the caller's scope, and adds them to
+// skipped.
 func (o *Orders) answeredFor(ctx context.Context, chosen []api.Message, skipped *[]api.SkippedMessage) []api.Message {
 	locations := map[string]config.ReceiveLocation{}
 	if d, err := o.deployment(); err == nil {
@@ -88,13 +89,13 @@ func (o *Orders) answeredFor(ctx context.Context, chosen []api.Message, skipped 
 	})
 }
 
-// note adds an order to the history of messages.
+// note records a command in the messages' history.
 func (o *Orders) note(messages []api.Message, order pb.OrderItems_Order, port string) {
 	kind := tracking.Resumed
 	if order == pb.OrderItems_DISCARD {
 		kind = tracking.Discarded
 	}
 	for _, m := range messages {
-		o.cfg.History.Note(tracking.Step{Message: m.ID, Location: m.Location, Key: m.Key, Kind: kind, Node: o.cfg.Node, Port: port, Text: "by order"})
+		o.cfg.History.Note(tracking.Step{Message: m.ID, Location: m.Location, Key: m.Key, Kind: kind, Node: o.cfg.Node, Port: port, Text: "by an operator"})
 	}
 }

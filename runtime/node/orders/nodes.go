@@ -28,13 +28,13 @@ func (o *Orders) SetNode(ctx context.Context, name, order string) (*api.NodeRepl
 	case errors.Is(err, ledger.ErrUnknown):
 		return nil, api.NotFound("no node %q in the cluster", name)
 	case errors.Is(err, ledger.ErrIllegal):
-		return nil, api.Conflict("node %s is alive: stop it first, and wait until `fairlead node list` shows it left or dead", name)
+		return nil, api.Conflict("node %s is still running: stop it first, and wait until `fairlead node list` shows it as left or dead", name)
 	case err != nil:
-		return nil, api.Unavailable("order not committed: %v", err)
+		return nil, api.Unavailable("cannot commit the command: %v", err)
 	}
 	switch order {
 	case api.NodeRemove:
-		// The leader takes the node out of the ledger's servers within moments.
+		// The leader removes the node from the raft configuration shortly afterward.
 		return &api.NodeReply{Node: name, State: "removed"}, nil
 	case api.NodeDrain:
 		if err := o.awaitDrained(ctx, name); err != nil {
@@ -59,7 +59,7 @@ func (o *Orders) SetNode(ctx context.Context, name, order string) (*api.NodeRepl
 	return reply, nil
 }
 
-// ownedBy are the groups that a node owns now.
+// ownedBy returns the groups that a node currently owns.
 func (o *Orders) ownedBy(name string) (groups []string) {
 	o.cfg.Ledger.View(func(s *pb.State) {
 		for _, g := range sorted.Keys(s.GetGroups()) {
@@ -71,7 +71,7 @@ func (o *Orders) ownedBy(name string) (groups []string) {
 	return groups
 }
 
-// awaitDrained returns when the node owns nothing any more.
+// awaitDrained waits until the node owns nothing.
 func (o *Orders) awaitDrained(ctx context.Context, name string) error {
 	var left []string
 	err := o.cfg.Peers.Await(ctx, func() bool {
@@ -84,11 +84,11 @@ func (o *Orders) awaitDrained(ctx context.Context, name string) error {
 	return nil
 }
 
-// whyLeft says why a group has not left a draining node yet.
+// drainBlocker explains why a group is still on a draining node.
 func (o *Orders) whyLeft(group, node string) (why string) {
 	o.cfg.Deployed.View(func(s *pb.State) {
 		if s.GetGroups()[group].GetMovingTo() != "" {
-			why = group + " ends what is under way"
+			why = group + " is finishing its work in flight"
 			return
 		}
 		why = placement.Elsewhere(o.cfg.Succession.Cluster(s), group, node).Reason

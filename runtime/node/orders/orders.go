@@ -1,5 +1,5 @@
-// Package orders carries out what people order of nodes, hosts, endpoints and messages: it
-// commits the order, and waits for its effect.
+// Package orders runs operator commands for nodes, hosts, endpoints and messages. It commits
+// each command and waits for it to take effect.
 package orders
 
 import (
@@ -33,14 +33,14 @@ type Config struct {
 	History    *tracking.Store
 	Messages   MessageClients
 	Examiner   Examiner
-	// Lifetime ends when the node stops.
+	// Lifetime is canceled when the node stops.
 	Lifetime context.Context //nolint:containedctx // the node's own
-	// View shows what has become of an order.
+	// View is used to observe the effect of a command.
 	View *view.View
 	Log  *slog.Logger
 }
 
-// Orders takes orders at one node for the whole cluster. Safe for concurrent use.
+// Orders runs operator commands from one node, for the whole cluster. Safe for concurrent use.
 type Orders struct{ cfg Config }
 
 // MessageClients returns the clients for commands about other nodes' messages.
@@ -48,17 +48,17 @@ type MessageClients interface {
 	MessagesOf(node string) (peerpb.MessagesClient, error)
 }
 
-// New returns the orders of a node.
+// New returns an Orders.
 func New(cfg Config) *Orders { return &Orders{cfg: cfg} }
 
-// firstLook and lastLook bound the pauses between looks at the status for an order's effect. Each look
-// asks all nodes.
+// minPoll and maxPoll are the limits of the backoff when polling the status for a command's
+// effect. Each poll queries all nodes.
 const (
 	firstLook = 20 * time.Millisecond
 	lastLook  = 500 * time.Millisecond
 )
 
-// until examines the status until an order has had its effect, or returns the error of ctx.
+// until polls until effective returns true, or returns ctx's error.
 func until(ctx context.Context, effective func() bool) error {
 	for looks := 0; !effective(); looks++ {
 		if !pause.For(ctx, pause.Doubling(firstLook, lastLook, looks/4)) {
@@ -68,22 +68,21 @@ func until(ctx context.Context, effective func() bool) error {
 	return nil
 }
 
-// commit has the leader commit an order.
+// commit commits a command through the leader.
 func (o *Orders) commit(ctx context.Context, c *pb.Command) error {
 	if err := o.cfg.Peers.Propose(ctx, c); err != nil {
-		return api.Unavailable("order not committed: %v", err)
+		return api.Unavailable("cannot commit the command: %v", err)
 	}
 	return nil
 }
 
-// orderVersion is the ledger's first version with orders about items and endpoints.
+// commandVersion is the first ledger version that supports commands for items and endpoints.
 const orderVersion = 2
 
-// awaitOrders fails while not every node can carry out orders about messages and endpoints. A
-// cluster that has just begun, or whose last node has just been updated, gets the moment that
-// its ledger needs.
+// awaitSupport returns an error unless every node supports commands for messages and endpoints.
+// In a new or just upgraded cluster, it waits briefly for the ledger to reach that version.
 func (o *Orders) awaitOrders(ctx context.Context) error {
-	return o.cfg.Peers.AwaitVersion(ctx, orderVersion, "this order")
+	return o.cfg.Peers.AwaitVersion(ctx, orderVersion, "this command")
 }
 
 // deployment returns the running deployment.

@@ -69,12 +69,12 @@ func (o *Orders) previewHere(ctx context.Context, location string) (*api.Release
 	defer cancel()
 	preview, err := o.cfg.Groups.PreviewRelease(ctx, location)
 	if errors.Is(err, context.DeadlineExceeded) {
-		err = errors.New("no listing after " + previewWithin.String() + " (release a queue, which has none, with --as new)")
+		err = errors.New("no listing after " + previewWithin.String() + " (a queue cannot be listed; release it with --as new)")
 	}
 	return preview, err
 }
 
-// ServePreview answers another node's request for a preview.
+// ServePreview serves another node's request for a preview.
 func (o *Orders) ServePreview(ctx context.Context, location string) (reply *peerpb.PollReply, err error) {
 	reply = &peerpb.PollReply{}
 	if preview, failure := o.previewHere(ctx, location); failure != nil {

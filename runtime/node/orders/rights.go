@@ -8,15 +8,15 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
-// answersFor is nil if the sender of a request may give orders about a location of the host; empty:
-// about the host.
+// authorize returns an error unless the caller may manage the given location of the host. An
+// empty location means the host itself.
 func (o *Orders) answersFor(ctx context.Context, host, location string) error {
 	if api.HolderIn(ctx) == nil {
 		return nil
 	}
 	d, err := o.deployment()
 	if err != nil {
-		d = &config.Deployment{} // whose hosts are groups of their own
+		d = &config.Deployment{} // every host then counts as its own group
 	}
 	return api.AnswersFor(ctx, api.Part{Host: host, Group: d.GroupOf(host), Location: location})
 }
@@ -35,8 +35,7 @@ func (o *Orders) authorizePort(ctx context.Context, host, port string) error {
 	return err
 }
 
-// answersForGroup is nil if the sender may give orders about all hosts that move together with the
-// host.
+// authorizeGroup returns an error unless the caller may manage every host in the host's group.
 func (o *Orders) answersForGroup(ctx context.Context, host string) error {
 	if err := o.answersForHost(ctx, host); err != nil || api.HolderIn(ctx) == nil {
 		return err

@@ -1,5 +1,5 @@
-// Package peers connects a node with its cluster. Commands and renewals of leases reach the
-// ledger's leader, and requests any node by its name. Server answers such requests.
+// Package peers connects a node to its cluster. It forwards commands and lease renewals to the
+// ledger's leader, and sends requests to other nodes by name. Server handles those requests.
 package peers
 
 import (
@@ -19,8 +19,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 )
 
-// ErrNoLeader is returned while no node is known to lead the ledger.
-var ErrNoLeader = errors.New("no leader: fewer than a majority of the voting nodes can be reached")
+// ErrNoLeader is returned while the ledger has no known leader.
+var ErrNoLeader = errors.New("no leader: a majority of the voting nodes is not reachable")
 
 // Config configures a node's Peers.
 type Config struct {
@@ -33,10 +33,10 @@ type Config struct {
 	Dial func(address string) (peerpb.PeerClient, error)
 }
 
-// Peers are the connections of a node. Safe for concurrent use.
+// Peers holds a node's connections to other nodes. Safe for concurrent use.
 type Peers struct{ cfg Config }
 
-// New returns the peers of a node.
+// New returns a Peers.
 func New(cfg Config) *Peers { return &Peers{cfg: cfg} }
 
 // Client returns the connection to another node.
@@ -48,7 +48,8 @@ func (p *Peers) Client(node string) (peerpb.PeerClient, error) {
 	return p.cfg.Dial(address)
 }
 
-// leader returns the leader's name and the connection to it; nil if this node leads.
+// leader returns the leader's name and a client for it. The client is nil if this node is the
+// leader.
 func (p *Peers) leader() (name string, client peerpb.PeerClient, err error) {
 	name = p.cfg.Ledger.Leader()
 	switch name {
@@ -61,14 +62,15 @@ func (p *Peers) leader() (name string, client peerpb.PeerClient, err error) {
 	return name, client, err
 }
 
-// Propose has the leader commit a command. An error that is not one of the ledger's refusals
-// leaves open whether the command was committed.
+// Propose commits a command through the leader. After any error other than a rejection by the
+// ledger, the command may or may not have been committed.
 func (p *Peers) Propose(ctx context.Context, c *pb.Command) error {
 	_, err := p.propose(ctx, c)
 	return err
 }
 
-// ProposeAndApply is Propose, and returns when this node's replica has applied the command.
+// ProposeAndApply is like Propose, but also waits until this node's replica has applied the
+// command.
 func (p *Peers) ProposeAndApply(ctx context.Context, c *pb.Command) error {
 	index, err := p.propose(ctx, c)
 	if err != nil {
@@ -77,10 +79,11 @@ func (p *Peers) ProposeAndApply(ctx context.Context, c *pb.Command) error {
 	return p.cfg.Ledger.WaitApplied(ctx, index)
 }
 
-// noteWithin bounds the recording of an order that is carried out already.
+// noteWithin is the timeout for recording an audit event.
 const noteWithin = 5 * time.Second
 
-// Note records an order that changes nothing in the ledger, as soon as all nodes know such records.
+// Note records an audit event for a command that does not change the ledger. It does nothing
+// until all nodes support such events.
 func (p *Peers) Note(ctx context.Context, kind, text string) error {
 	if p.Version() < ledger.VersionOfSecrets {
 		return nil
@@ -115,19 +118,18 @@ func (p *Peers) propose(ctx context.Context, c *pb.Command) (index uint64, err e
 		if errors.Is(context.Cause(ctx), errOtherLeader) {
 			err = errOtherLeader
 		}
-		return 0, fmt.Errorf("the leader did not answer: %w", err)
+		return 0, fmt.Errorf("the leader did not respond: %w", err)
 	}
 	return reply.GetIndex(), ledger.Err(reply)
 }
 
-// lookForLeader is how often a command that waits for the leader's answer looks whether another node
-// leads.
+// leaderCheckEvery is how often a pending proposal checks whether the leader has changed.
 const lookForLeader = 250 * time.Millisecond
 
-var errOtherLeader = errors.New("another node leads the ledger now: try again")
+var errOtherLeader = errors.New("the leader has changed: try again")
 
-// whileLeads returns a context that ends when another node has become the leader: a frozen leader keeps
-// its connections, and would be waited for.
+// whileLeads returns a context that is canceled when another node becomes the leader. A frozen
+// leader keeps its connections open, so a request to it would otherwise hang.
 func (p *Peers) whileLeads(ctx context.Context, leader string) (context.Context, func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	go func() { // ends with ctx
@@ -171,8 +173,8 @@ func (p *Peers) Renew(ctx context.Context, r ownership.LeaseRequest) (grant owne
 	return ownership.LeaseGrant{Index: reply.GetIndex(), TTL: time.Duration(reply.GetLeaseNs()), Confirmed: reply.GetConfirmed()}, err
 }
 
-// Await returns when a condition on the ledger's state holds, or with the error of ctx. The
-// condition is examined now and after every change of the ledger.
+// Await waits until a condition on the ledger's state holds, or returns ctx's error. It
+// evaluates the condition immediately and after every ledger change.
 func (p *Peers) Await(ctx context.Context, holds func() bool) error {
 	changes, stop := p.cfg.Ledger.Changes()
 	defer stop()

@@ -17,12 +17,11 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 )
 
-// Server answers other nodes' requests to the leader: for leases, commits and notices of
-// death.
+// Server handles other nodes' requests to the leader: lease renewals, proposals and death notices.
 type Server struct {
 	peerpb.UnimplementedPeerServer
 	Peers *Peers
-	// Alive reports whether a node is alive, as far as this one knows.
+	// Alive reports whether a node is alive according to gossip.
 	Alive func(node string) bool
 	Log   *slog.Logger
 }
@@ -57,29 +56,29 @@ func (s *Server) Propose(ctx context.Context, r *peerpb.ProposeRequest) (*peerpb
 	return ledger.Refusal(index, err), nil
 }
 
-// diedRetry is the pause between two attempts to bring a notice of death to the
-// leader, diedAttempt the bound of one: the leader that this node knows may be dead.
+// diedRetry is the delay between attempts to deliver a death notice to the leader. diedAttempt
+// is the timeout for one attempt, because the known leader may itself be dead.
 const (
 	diedRetry   = 5 * time.Millisecond
 	diedAttempt = 500 * time.Millisecond
 )
 
-// Died implements peerpb.PeerServer. The leader ends the dead process's incarnation. If the
-// leader itself has died, this node first brings about an election.
+// Died implements peerpb.PeerServer. The leader expires the dead process's incarnation. If the
+// dead node was the leader, this node first triggers an election.
 func (s *Server) Died(ctx context.Context, r *peerpb.DiedRequest) (*peerpb.DiedReply, error) {
 	l := s.Peers.cfg.Ledger
 	began := time.Now()
 	for stood := false; ; {
 		if !stood && l.Leader() == r.GetNode() && s.certified(r) && time.Since(began) >= s.turn(r.GetNode()) {
 			stood = true
-			s.Log.Info("the leader is certified dead: standing for election", "leader", r.GetNode())
+			s.Log.Info("the leader is certified dead; starting an election", "leader", r.GetNode())
 			if err := l.Elect(); err != nil {
-				s.Log.Warn("no election", "error", err)
+				s.Log.Warn("cannot start an election", "error", err)
 			}
 		}
 		reply, err := s.tellLeader(ctx, r)
 		if err == nil {
-			s.Log.Info("a guardian certified a death", "node", r.GetNode(), "incarnations", reply.GetExpired(), "reason", r.GetReason())
+			s.Log.Info("a guardian certified that a node is dead", "node", r.GetNode(), "incarnations", reply.GetExpired(), "reason", r.GetReason())
 			return reply, nil
 		}
 		select {
@@ -90,11 +89,11 @@ func (s *Server) Died(ctx context.Context, r *peerpb.DiedRequest) (*peerpb.DiedR
 	}
 }
 
-// turnAfter is long against an election that nothing holds up.
+// turnAfter is much longer than an uncontested election takes.
 const turnAfter = 100 * time.Millisecond
 
-// turn is how long this node waits before it stands for election: if all nodes stood at once,
-// none would get a majority.
+// turn returns how long this node waits before it starts an election. If all nodes started one
+// at the same time, none would win a majority.
 func (s *Server) turn(dead string) time.Duration {
 	voters, err := s.Peers.cfg.Ledger.Voters()
 	if err != nil {
@@ -113,12 +112,12 @@ func (s *Server) turn(dead string) time.Duration {
 	return time.Duration(before) * turnAfter
 }
 
-// tellLeader brings a notice of death to the leader, once.
+// forwardDeath makes one attempt to deliver a death notice to the leader.
 func (s *Server) tellLeader(ctx context.Context, r *peerpb.DiedRequest) (*peerpb.DiedReply, error) {
 	ctx, cancel := context.WithTimeout(ctx, diedAttempt)
 	defer cancel()
 	if s.Peers.cfg.Ledger.Leader() == r.GetNode() && s.certified(r) {
-		return nil, ErrNoLeader // what answers there is its next incarnation at best
+		return nil, ErrNoLeader // at best, that node's next incarnation would respond
 	}
 	_, client, err := s.Peers.leader()
 	if err != nil {
@@ -134,7 +133,7 @@ func (s *Server) tellLeader(ctx context.Context, r *peerpb.DiedRequest) (*peerpb
 	return &peerpb.DiedReply{Expired: int32(expired)}, nil
 }
 
-// certified reports whether the proof is that of a live incarnation of the node.
+// certified reports whether the proof belongs to a live incarnation of the node.
 func (s *Server) certified(r *peerpb.DiedRequest) (ok bool) {
 	s.Peers.cfg.Ledger.View(func(state *pb.State) {
 		for _, session := range state.GetSessions() {

@@ -11,17 +11,17 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// upgradeWithin is how long an operation waits for an upgrade of the ledger that nothing is in
-// the way of: in a new cluster, or when the last node has just been updated.
+// upgradeWithin is how long an operation waits for an imminent ledger upgrade, such as in a new
+// cluster or right after the last node was upgraded.
 const upgradeWithin = 5 * time.Second
 
-// Version is the version of the ledger's state, which all nodes understand.
+// Version returns the version of the ledger's state, which all nodes support.
 func (p *Peers) Version() (version uint32) {
 	p.cfg.Ledger.View(func(s *pb.State) { version = s.GetVersion() })
 	return version
 }
 
-// AwaitVersion returns when the ledger has reached the version, or with the reason why it
+// AwaitVersion waits until the ledger has reached the version, or returns the reason why it
 // cannot. what names the operation that needs the version.
 func (p *Peers) AwaitVersion(ctx context.Context, version uint32, what string) error {
 	ctx, cancel := context.WithTimeout(ctx, upgradeWithin)
@@ -39,18 +39,18 @@ func (p *Peers) AwaitVersion(ctx context.Context, version uint32, what string) e
 	case err != nil:
 		return err
 	case len(older) > 0:
-		return api.Conflict("%s needs a later version of Fairlead on %s: update every node first (see `fairlead node list`)", what, strings.Join(older, ", "))
+		return api.Conflict("%s needs a newer version of Fairlead on %s: upgrade every node first (see `fairlead node list`)", what, strings.Join(older, ", "))
 	case late != nil && len(away) > 0:
-		return api.Conflict("%s needs a new version of Fairlead on every node, and of %s nobody knows: start it, or take it out with `fairlead node remove`", what, strings.Join(away, ", "))
+		return api.Conflict("%s needs a newer version of Fairlead on every node, and the version of %s is unknown: start that node, or remove it with `fairlead node remove`", what, strings.Join(away, ", "))
 	case late != nil:
-		return api.Unavailable("%s has to wait until the ledger is at version %d: try again in a moment", what, version)
+		return api.Unavailable("%s needs ledger version %d, which is not active yet: try again in a moment", what, version)
 	}
 	return nil
 }
 
-// AwaitUpgrade gives a cluster whose nodes are all new the second that its ledger needs to come
-// to their version. Of items that were taken up before, and whose location then gets another
-// server, nobody could tell the source.
+// AwaitUpgrade waits briefly for the ledger to reach the nodes' version, if all of them are
+// upgraded. Items received before that have no recorded source, which matters if their location
+// later points to another server.
 func (p *Peers) AwaitUpgrade(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, upgradeWithin)
 	defer cancel()
@@ -60,11 +60,11 @@ func (p *Peers) AwaitUpgrade(ctx context.Context) {
 		}
 		older, _, err := p.behind(ledger.MachineVersion)
 		return err != nil || len(older) > 0
-	}) // else the deployment goes by the ledger's version
+	}) // on timeout, the deployment uses the ledger's current version
 }
 
-// behind returns the nodes that keep the ledger from a new version: outdated ones, and absent
-// ones whose version is unknown.
+// behind returns the nodes that block a ledger upgrade: outdated nodes, and offline nodes whose
+// version is unknown.
 func (p *Peers) behind(version uint32) (older, away []string, err error) {
 	servers, err := p.cfg.Ledger.Servers()
 	if err != nil {

@@ -31,7 +31,7 @@ type examination struct {
 	name, adapter string
 	receive       bool
 	properties    map[string]any
-	// replicated: the location stores its content on the queue servers.
+	// replicated is true if the location stores its content on the queue servers.
 	replicated bool
 }
 

@@ -1,5 +1,5 @@
-// Package processes starts the adapter processes of a node: those of hosts, and in advance
-// those of groups that the node would take over.
+// Package processes starts a node's adapter processes, both for running hosts and as warm
+// standbys for groups that the node would take over.
 package processes
 
 import (
@@ -34,14 +34,14 @@ type Config struct {
 	Peers      *peers.Peers
 	Adapters   *adapters.Binaries
 	Succession *succession.Succession
-	// Resolver finds the values of references in endpoints.
+	// Resolver resolves references in endpoints.
 	Resolver config.Resolver
 	// Commands has the node's rules for the programs that endpoints run.
 	Commands config.SecretsSection
 	// RuntimeDir holds the sockets to the processes.
 	RuntimeDir string
-	// Inherit are the files that every process holds open: the data directory's lock, which is
-	// free when all processes have ended.
+	// Inherit lists the files that every process holds open. It has the data directory's lock,
+	// which is thus released only when all processes have exited.
 	Inherit []*os.File
 	// Env is added to the environment of the processes.
 	Env []string
@@ -58,23 +58,23 @@ type Launcher struct {
 	examining chan struct{}
 }
 
-// New returns a launcher, which Close ends.
+// New returns a Launcher. Call Close when done.
 func New(cfg Config) *Launcher {
 	return &Launcher{cfg: cfg, examining: make(chan struct{}, maxExaminations), pool: handler.NewPool(handler.PoolConfig{
 		RuntimeDir: cfg.RuntimeDir, Inherit: cfg.Inherit, Env: cfg.Env, Log: cfg.Log,
 	})}
 }
 
-// Close ends the processes that were started in advance.
+// Close stops the warm standby processes.
 func (l *Launcher) Close() { l.pool.Close() }
 
-// Handler names a handler's process: one adapter of a host.
+// Handler identifies a handler process: one adapter of a host.
 type Handler struct {
 	Host    planning.Host
 	Adapter string
 	Tenure  ownership.Tenure
 	Lease   host.Lease
-	// Hold has a location of the handler take nothing, for a reason that people read.
+	// Hold stops one of the handler's locations from receiving, with a reason for display.
 	Hold func(location, reason string)
 }
 
@@ -107,8 +107,8 @@ func (l *Launcher) Launch(ctx context.Context, h Handler, receive func(*adapterp
 	return p, nil
 }
 
-// prepared returns a process that was started in advance, or nil. One for a host with a limit of
-// memory has to know the limit from its start.
+// prepared returns a warm standby process, or nil. A host with a memory limit cannot use one,
+// because the limit must be set at process start.
 func (l *Launcher) prepared(h planning.Host, binary handler.Binary) *handler.Prepared {
 	if h.Memory > 0 {
 		return nil

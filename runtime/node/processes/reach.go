@@ -13,11 +13,11 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// reachTimeout bounds one attempt to connect to a source.
+// reachTimeout is the timeout for one attempt to connect to a source.
 const reachTimeout = 3 * time.Second
 
-// Reach tries to connect to the source of a receive location, and says why it
-// cannot.
+// Reach tries to connect to the source of a receive location. On failure it also returns the
+// reason.
 func (l *Launcher) Reach(ctx context.Context, location string) (bool, string) {
 	addresses, queueServer, err := l.addressesOf(ctx, location)
 	if err != nil {
@@ -27,7 +27,7 @@ func (l *Launcher) Reach(ctx context.Context, location string) (bool, string) {
 		return l.cfg.QueueServer()
 	}
 	if len(addresses) == 0 {
-		return false, "its adapter does not say where it connects to"
+		return false, "its adapter does not declare an address to connect to"
 	}
 	var failed []string
 	for _, address := range addresses {
@@ -43,8 +43,8 @@ func (l *Launcher) Reach(ctx context.Context, location string) (bool, string) {
 	return false, strings.Join(failed, "; ")
 }
 
-// addressesOf are the network addresses that a receive location connects to. queueServer: it
-// reads from the node's own queue server.
+// addressesOf returns the network addresses that a receive location connects to. queueServer is
+// true if it reads from the node's own queue server instead.
 func (l *Launcher) addressesOf(ctx context.Context, name string) (addresses []string, queueServer bool, err error) {
 	var location config.ReceiveLocation
 	var known bool

@@ -14,16 +14,14 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// confirmWithin bounds the commit of what a source's references lead to.
+// confirmWithin is the timeout for committing a source's resolved identity.
 const confirmWithin = 5 * time.Second
 
-// errOtherSource is why a location is held whose references lead to another source than
-// before.
-var errOtherSource = errors.New("the references in its endpoint lead to another server or account than before, of whose items nothing is known: " +
-	"write `source:` with the identity that `fairlead location show` tells if it is the same source, or with another name if it is not")
+// errOtherSource holds a location whose references now resolve to a different source.
+var errOtherSource = errors.New("the references in its endpoint now resolve to a different server or account, whose items are unknown: if it is the same source, set `source:` to the identity shown by `fairlead location show`; otherwise, set it to a new name")
 
-// confirmSource compares the resolved identity of a source with the one that earlier owners
-// have found. The first owner records it.
+// confirmSource compares a source's resolved identity with the one that earlier owners saw. The
+// first owner records it.
 func (l *Launcher) confirmSource(ctx context.Context, h Handler, e host.Endpoint, resolved []byte) error {
 	if e.Source != "" || !strings.Contains(l.cfg.Adapters.Identity(h.Adapter, e.Properties), "${") {
 		return nil
@@ -42,7 +40,7 @@ func (l *Launcher) confirmSource(ctx context.Context, h Handler, e host.Endpoint
 		was, known = r.GetResolved(), r != nil
 	})
 	switch {
-	case !known: // the cluster has nodes that know no sources
+	case !known: // some nodes run a version that does not track sources
 		return nil
 	case slices.Equal(was, is):
 		return nil

@@ -13,17 +13,16 @@ import (
 )
 
 const (
-	// standbyAfter is how long after an event this node looks whose standby it is:
-	// right after a takeover the machine has better things to do than to prepare the
-	// next one.
+	// standbyAfter is the delay between a ledger event and updating the warm standbys. Right
+	// after a takeover, the machine should not spend resources on preparing the next one.
 	standbyAfter = 2 * time.Second
-	// standbyEvery is how often it looks where the ledger shows no event.
+	// standbyEvery is the update interval when there are no events.
 	standbyEvery = 30 * time.Second
 )
 
-// KeepStandby keeps processes ready for the groups that this node would take over,
-// where their hosts ask for a warm standby, until ctx ends. The processes have been
-// launched and checked. They know no endpoint, so they cannot act.
+// KeepStandby keeps processes ready for the groups with a warm standby that this node would take
+// over, until ctx is done. The processes are started and verified, but have no endpoints, so
+// they cannot act.
 func (l *Launcher) KeepStandby(ctx context.Context) {
 	changes, stop := l.cfg.Ledger.Changes()
 	defer stop()
@@ -86,7 +85,7 @@ func (l *Launcher) standbyFor() []handler.Wanted {
 	return wanted
 }
 
-// hostAdapters are the adapters of a host's handlers, one process each.
+// hostAdapters returns the adapters that a host uses. Each runs as one process.
 func hostAdapters(d *config.Deployment, host string) []string {
 	set := map[string]bool{}
 	for _, l := range d.ReceiveLocations {

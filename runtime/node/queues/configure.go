@@ -9,7 +9,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/membership"
 )
 
-// sectionUpdate is a queue_server section, or why the cluster's does not fit this node.
+// sectionUpdate is a new queue_server section, or the reason why the cluster's section cannot be
+// applied on this node.
 type sectionUpdate struct {
 	section config.QueueServerSection
 	problem string
@@ -89,7 +90,7 @@ func (q *Queues) replaceServer(update *sectionUpdate) (ok bool) {
 	}
 	q.server.Store(q.newServer(&f, disk))
 	if err := q.cfg.Membership.Update(func(m *membership.Meta) { m.QueueAddress, m.QueueDisk = Address(f.QueueServer), disk }); err != nil {
-		q.cfg.Log.Warn("the queue server's address is not announced yet", "error", err)
+		q.cfg.Log.Warn("cannot gossip the queue server's address yet", "error", err)
 	}
 	return err == nil
 }

@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	// manageTimeout limits one operation. The servers do not answer at all during an election.
+	// manageTimeout limits one operation. The servers do not respond at all during an election.
 	manageTimeout = 8 * time.Second
 	// maxLookups is how many queues are queried at once.
 	maxLookups = 32
@@ -27,15 +27,15 @@ const (
 
 var _ api.QueueManager = (*Manager)(nil)
 
-// Manager answers the API's requests about queues through this node's queue server. Safe for
-// concurrent use.
+// Manager serves the API's queue requests through this node's queue server. Safe for concurrent
+// use.
 type Manager struct{ queues *Queues }
 
 // Manager returns the part of the API's backend that manages queues.
 func (q *Queues) Manager() *Manager { return &Manager{q} }
 
-// record adds an event with the caller's name. It comes before the change, so that no change is
-// missing from the events.
+// record adds an event with the caller's name. Call it before the change, so that no change goes
+// unrecorded.
 func (m *Manager) record(ctx context.Context, kind, format string, args ...any) error {
 	p := m.queues.cfg.Peers
 	if err := p.AwaitVersion(ctx, ledger.VersionOfQueues, "this command"); err != nil {
@@ -54,7 +54,7 @@ type connection struct {
 	usage    usage
 }
 
-// manage runs an operation on a connection of its own.
+// manage runs an operation on a dedicated connection.
 func manage[T any](ctx context.Context, m *Manager, do func(context.Context, connection) (T, error)) (result T, err error) {
 	defer func() {
 		if _, known := errors.AsType[*api.Problem](err); err != nil && !known {
@@ -82,7 +82,7 @@ func manage[T any](ctx context.Context, m *Manager, do func(context.Context, con
 	return do(ctx, connection{js: js, replicas: access.Replicas, usage: m.queues.usage()})
 }
 
-// open returns a queue. It refuses other streams: their content belongs to messages in the ledger.
+// open returns a queue. It rejects other streams, whose content belongs to messages in the ledger.
 func (c connection) open(ctx context.Context, name string) (jetstream.Stream, error) {
 	if name == queueserver.ContentStream || strings.HasSuffix(name, queuestore.DeadSuffix) {
 		return nil, api.BadRequest("%s holds the content of undelivered messages; manage them with `fairlead message`", name)
@@ -97,7 +97,7 @@ func (c connection) open(ctx context.Context, name string) (jetstream.Stream, er
 	return stream, err
 }
 
-// describe also returns the sequence number from which messages may be waiting.
+// describe returns a queue's details and the lowest sequence number that may still be waiting.
 func (c connection) describe(ctx context.Context, stream jetstream.Stream) (_ *api.QueueDetail, first uint64, err error) {
 	info := stream.CachedInfo()
 	name, state := info.Config.Name, info.State
@@ -148,8 +148,8 @@ func (m *Manager) withQueue(ctx context.Context, name string, change func(contex
 	})
 }
 
-// ListQueues implements api.QueueManager. A queue that does not answer is listed with its problem,
-// so that it does not hide the others.
+// ListQueues implements api.QueueManager. An unresponsive queue is listed with its problem, so
+// that it does not hide the others.
 func (m *Manager) ListQueues(ctx context.Context) ([]api.QueueDetail, error) {
 	return manage(ctx, m, func(ctx context.Context, c connection) ([]api.QueueDetail, error) {
 		var names []string

@@ -62,8 +62,8 @@ func messageOf(m *jetstream.RawStreamMsg) *api.QueueMessage {
 	return &api.QueueMessage{Sequence: m.Sequence, Stored: m.Time, Size: len(m.Data), Headers: m.Header, Data: m.Data}
 }
 
-// PutQueue implements api.QueueManager. It creates only a queue that has a user, so that a
-// misspelled name is an error.
+// PutQueue implements api.QueueManager. It creates a queue only if an endpoint or token uses it,
+// so that a misspelled name is an error.
 func (m *Manager) PutQueue(ctx context.Context, name string, r api.QueuePut) (*api.QueuePutReply, error) {
 	header, err := headerOf(r)
 	if err != nil {

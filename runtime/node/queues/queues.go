@@ -29,7 +29,7 @@ import (
 // Config configures a node's Queues.
 type Config struct {
 	File *config.Node
-	// Disk names the disk that holds the node's queues.
+	// Disk identifies the storage that holds the node's queues.
 	Disk string
 	// LedgerDisk is for a server that is enabled later; see [Disk].
 	LedgerDisk string
@@ -41,16 +41,16 @@ type Config struct {
 	Log        *slog.Logger
 }
 
-// Queues are the queue servers of the cluster, as one node needs them. Safe for concurrent use.
+// Queues manages one node's queue server and its view of the others. Safe for concurrent use.
 type Queues struct {
 	cfg      Config
-	server   atomic.Pointer[queueserver.Server] // nil: this node has none
+	server   atomic.Pointer[queueserver.Server] // nil if this node has none
 	updates  chan sectionUpdate
 	misfit   atomic.Pointer[string] // why the cluster's settings do not apply here
 	caughtUp atomic.Bool            // see admittedTokens
 }
 
-// New returns the queues of a node. Run starts its server.
+// New returns a Queues. Start runs its server.
 func New(cfg Config) *Queues {
 	q := &Queues{cfg: cfg, updates: make(chan sectionUpdate, 1)}
 	q.server.Store(q.newServer(cfg.File, cfg.Disk))
@@ -72,9 +72,10 @@ func (q *Queues) newServer(f *config.Node, disk string) *queueserver.Server {
 	})
 }
 
-// serversSecret is what the queue servers share besides the authority of their certificates: the gossip
-// key. Where the cluster has an authority of its own, the key changes while servers run, and one that
-// starts afterwards would be shut out. There the certificates are proof enough.
+// serversSecret returns the secret that the queue servers share in addition to their CA: the
+// gossip key. With a built-in CA there is none, because the key can be rotated while servers
+// run, which would lock out a server that starts afterward. The certificates are sufficient
+// proof in that case.
 func serversSecret(f *config.Node) []byte {
 	if f.TLS.CA == authority.FilesIn(f.Node.DataDir).CA() {
 		return nil
@@ -82,7 +83,7 @@ func serversSecret(f *config.Node) []byte {
 	return []byte(f.Cluster.GossipKey.Reveal())
 }
 
-// Address returns the address of a queue server for the gossip; empty: there is no server.
+// Address returns the queue server's address for gossip, or "" if the server is disabled.
 func Address(s config.QueueServerSection) string {
 	if !s.Enabled {
 		return ""
@@ -92,7 +93,7 @@ func Address(s config.QueueServerSection) string {
 
 func dirOf(f *config.Node) string { return filepath.Join(f.Node.DataDir, "queue") }
 
-// Disk returns the name of the disk that holds a node's queues; empty: there is no server.
+// Disk returns the ID of the storage that holds a node's queues, or "" if the server is disabled.
 func Disk(f *config.Node, ledgerDisk string) (string, error) {
 	if !f.QueueServer.Enabled {
 		return "", nil
@@ -124,8 +125,8 @@ func serverOf(m membership.Member) string {
 	return queueserver.ServerName(m.Name, cmp.Or(m.QueueDisk, m.Disk))
 }
 
-// members are the servers of the nodes that belong to the cluster, with the disks that they have
-// now; nil while this node cannot know.
+// members returns the server names of the cluster's nodes, based on their current disks. It
+// returns nil while there is no leader.
 func (q *Queues) members() []string {
 	if q.cfg.Ledger.Leader() == "" {
 		return nil
@@ -152,7 +153,7 @@ func (q *Queues) Env() []string {
 	return []string{protocol.QueueServerEnv + "=" + server.AccessFile()}
 }
 
-// Status returns the server's state; nil: there is no server.
+// Status returns the server's state, or nil if there is no server.
 func (q *Queues) Status() *api.QueueServer {
 	if why := q.misfit.Load(); why != nil && *why != "" && q.server.Load() == nil {
 		return &api.QueueServer{State: "failed", Reason: *why}
@@ -180,7 +181,7 @@ func (q *Queues) Runs() (runs bool, state string) {
 	return st.State == "running", "its queue server " + st.Reason
 }
 
-// Access returns how this node's own programs reach the server.
+// Access returns the address and credentials for local clients of the server.
 func (q *Queues) Access() (protocol.QueueAccess, error) {
 	server := q.server.Load()
 	if server == nil {
@@ -189,7 +190,7 @@ func (q *Queues) Access() (protocol.QueueAccess, error) {
 	return server.Access()
 }
 
-// Problem is why the server does not run; empty: it runs.
+// Problem explains why the server is not running, or returns "" if it is.
 func (q *Queues) Problem() string {
 	if runs, state := q.Runs(); !runs {
 		return state
@@ -209,7 +210,8 @@ func (q *Queues) User(d *config.Deployment) string {
 	return needs[sorted.Keys(needs)[0]]
 }
 
-// needs returns, for each host that needs a queue server, one endpoint and the setting that is the reason.
+// needs returns, for each host that needs a queue server, one endpoint and the setting that
+// requires it.
 func (q *Queues) needs(d *config.Deployment) map[string]string {
 	needs := map[string]string{}
 	note := func(host, name, adapter string, receive bool, endpoint map[string]any) {
@@ -230,7 +232,7 @@ func (q *Queues) needs(d *config.Deployment) map[string]string {
 	return needs
 }
 
-// Check refuses a deployment whose endpoints need queue servers that are not there.
+// Check rejects a deployment whose endpoints need queue servers that do not exist.
 func (q *Queues) Check(d *config.Deployment) error {
 	needs := q.needs(d)
 	var problems []string
@@ -246,7 +248,7 @@ func (q *Queues) Check(d *config.Deployment) error {
 	return api.InvalidOf(len(problems), problems...)
 }
 
-// lacking are the live members among the possible owners that have no queue server.
+// lacking returns the live possible owners that have no queue server.
 func (q *Queues) lacking(possible []string) (names []string) {
 	for _, m := range q.cfg.Membership.Members() {
 		if m.State == membership.Alive && m.Role != "witness" && m.QueueAddress == "" && (len(possible) == 0 || slices.Contains(possible, m.Name)) {

@@ -33,13 +33,14 @@ func (u users) String() string {
 	return strings.Join(all, ", ")
 }
 
-// usage says who uses the embedded queues. The zero value of a missing entry means that no one does.
+// usage records who uses the embedded queues. A missing entry means that the queue or reader is
+// unused.
 type usage struct {
 	queues  map[string]users
 	readers map[[2]string]users // by queue and reader
 	read    map[string]bool     // the queues with a reader
-	// incomplete: some location may read any queue, because its adapter is missing on this node
-	// or its queue or consumer is a reference.
+	// incomplete is true if some location may read any queue, because its adapter is missing on
+	// this node or its queue or consumer is a reference.
 	incomplete bool
 }
 
@@ -119,17 +120,17 @@ func unreadQueues(u usage) (warnings []string) {
 		ports := u.queues[queue].ports
 		if len(ports) > 0 && !u.read[queue] && !u.incomplete && queuestore.CheckName(queue) == nil {
 			warnings = append(warnings, fmt.Sprintf("warning: queue %s has no reader, so messages from %s will pile up there: "+
-				"check the name, add a receive location, or run `fairlead token make NAME --queues %[1]s:get`", queue, users{ports: ports}))
+				"check the name, add a receive location, or run `fairlead token create NAME --queues %[1]s:get`", queue, users{ports: ports}))
 		}
 	}
 	return warnings
 }
 
-// position is a place where a broker remembers how far a location has read.
+// position identifies a broker's record of how far a location has read.
 type position struct{ source, reader string }
 
-// renamedReaders warns about each new consumer of a source that loses another. This applies to every
-// adapter that declares a cursor, whatever its broker.
+// renamedReaders warns about each new consumer that replaces another on the same source. This
+// applies to every adapter that declares a cursor, regardless of its broker.
 func renamedReaders(before, after *config.Deployment, lookup lookupFunc) (warnings []string) {
 	if before == nil {
 		return nil

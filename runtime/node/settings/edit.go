@@ -47,7 +47,7 @@ func (s *Settings) EditSettings(ctx context.Context, e api.SettingsEdit) (*api.C
 			continue
 		}
 		if err != nil {
-			return nil, api.Unavailable("the settings were not committed: %v", err)
+			return nil, api.Unavailable("cannot commit the settings: %v", err)
 		}
 		if after[config.KeyQueueEnabled] == "true" { // a deployment that needs them may follow immediately
 			s.await(ctx, s.cfg.QueueServersAnnounced)
@@ -61,7 +61,7 @@ func (s *Settings) EditSettings(ctx context.Context, e api.SettingsEdit) (*api.C
 	return nil, api.Conflict("the settings are being changed concurrently; try again")
 }
 
-// await gives other nodes a moment to meet a condition that the caller can do without.
+// await briefly waits for a condition, and gives up silently.
 func (s *Settings) await(ctx context.Context, met func() bool) {
 	ctx, cancel := context.WithTimeout(ctx, settledWithin)
 	defer cancel()
@@ -82,7 +82,7 @@ func invalid(err error) error {
 	return api.InvalidOf(findings.Errors(), lines...)
 }
 
-// checkEdit refuses valid values that would break the running cluster.
+// checkEdit rejects valid values that would break the running cluster.
 func (s *Settings) checkEdit(ctx context.Context, before storedSettings, after config.ClusterValues) error {
 	users := after.Secrets()
 	for _, name := range sorted.Keys(users) {

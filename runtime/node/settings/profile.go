@@ -11,19 +11,19 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// Profile holds the times that depend on the network between the nodes. They
-// belong together: the lease must outlast an election, or a change of leader stops
-// every handler of the cluster.
+// Profile holds the timeouts that depend on the network between the nodes. They must be chosen
+// together: the lease must outlast an election, or a leader change would stop every handler in
+// the cluster.
 type Profile struct {
 	Name string
-	// Lease is the TTL. A node that is cut off or frozen is replaced after
-	// Lease × 1.1 at the latest, or an election later if it led the ledger.
+	// Lease is the lease duration. A partitioned or frozen node is replaced after at most Lease
+	// × 1.1, plus an election if it was the leader.
 	Lease time.Duration
 	Raft  ledger.Timing
 }
 
-// profiles, by name. An election takes about 2 × Heartbeat in the median and
-// 3.5 × at worst (measured), so Lease is 5 × or more.
+// profiles holds the profiles by name. A measured election takes 2 × Heartbeat in the median and
+// 3.5 × at worst, so Lease is at least 5 × Heartbeat.
 var profiles = map[string]Profile{
 	// One machine: demo, tests.
 	"local": {Name: "local", Lease: 1200 * time.Millisecond, Raft: raftTiming(200*time.Millisecond, 10*time.Millisecond)},
@@ -34,24 +34,24 @@ var profiles = map[string]Profile{
 }
 
 func raftTiming(heartbeat, commit time.Duration) ledger.Timing {
-	// A leader that resigns because its machine is busy costs an election, and one that stays
-	// costs nothing. So the leader's lease is as long as possible.
+	// A leader that steps down because its machine is busy costs an election, while one that
+	// stays costs nothing. So make the leader lease as long as possible.
 	return ledger.Timing{Heartbeat: heartbeat, Election: heartbeat, LeaderLease: heartbeat, Commit: commit}
 }
 
-// ProfileOf returns a profile by its name.
+// ProfileOf returns the profile with the given name.
 func ProfileOf(name string) (Profile, error) {
 	p, ok := profiles[name]
 	if !ok {
-		return Profile{}, fmt.Errorf("cluster.profile %q: want local, lan or wan", name)
+		return Profile{}, fmt.Errorf("unknown cluster.profile %q: use local, lan or wan", name)
 	}
 	return p, nil
 }
 
-// LeaseBy returns how long leases last by the cluster's profile in the ledger. Raft's times are those
-// of a node's start: raft can reload its heartbeat, but not the time for which a leader acts
-// without answers, and the two belong together. So a lease is at least as long as the profile
-// says that any node has started with, or it would end with each election.
+// LeaseBy returns the lease duration for the cluster's profile in the ledger. Raft's timeouts
+// are fixed when a node starts: raft can reload its heartbeat but not its leader lease, and the
+// two must match. So the lease is at least as long as that of any profile that a live node
+// started with. Otherwise it would expire during every election.
 func LeaseBy(s *pb.State) time.Duration {
 	lease := profiles[s.GetSettings().GetProfile()].Lease
 	for _, session := range s.GetSessions() {

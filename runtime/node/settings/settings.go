@@ -21,7 +21,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/planning"
 )
 
-// Settings are those of the cluster, as one node knows them. Safe for concurrent use.
+// Settings is one node's view of the cluster-wide settings. Safe for concurrent use.
 type Settings struct {
 	file    *config.Node
 	start   Profile
@@ -39,8 +39,8 @@ type shared struct {
 	known     cached
 	effective *Effective
 	caughtUp  bool // the replica has everything that was committed before the node started
-	lagging   bool // a request has waited for that in vain
-	unknown   bool // known may lack values: stay closed until caughtUp
+	lagging   bool // a request has timed out waiting for that
+	unknown   bool // known may be incomplete, so require a token until caughtUp
 	unsaved   bool // the cache file differs from known
 }
 
@@ -58,16 +58,16 @@ type Config struct {
 	QueueUser func() string
 }
 
-// Open finds the profile to start with: the cluster's, as far as this node knows it, or else that of
-// the node file. Raft and gossip need their times before the ledger is open.
+// Open determines the profile to start with: the cluster's last known profile, or else the one
+// in the node file. Raft and gossip need their timeouts before the ledger is open.
 func Open(file *config.Node, log *slog.Logger) (*Settings, error) {
 	start, err := ProfileOf(file.Cluster.Profile)
 	if err != nil {
 		return nil, err
 	}
 	known, err := ProfileOf(file.KnownProfile())
-	if err != nil { // the ledger tells it again
-		log.Warn("the cluster's profile cannot be used", "file", file.ProfileFile(), "error", err)
+	if err != nil { // the ledger will supply it again
+		log.Warn("cannot use the saved cluster profile", "file", file.ProfileFile(), "error", err)
 		known = start
 	}
 	s := &Settings{shared: &shared{}, file: file, start: known, log: log}
@@ -82,13 +82,13 @@ func Open(file *config.Node, log *slog.Logger) (*Settings, error) {
 // Follow connects the cluster-wide values to the node. Call it before Serve.
 func (s *Settings) Follow(cfg Config) { s.cfg = cfg }
 
-// Serve gives the settings the parts of the node that they need while it runs.
+// Serve provides the components that Settings needs while the node runs.
 func (s *Settings) Serve(l *ledger.Ledger, p *peers.Peers) { s.ledger, s.peers = l, p }
 
-// Start returns the profile that the node has started with.
+// Start returns the profile that the node started with.
 func (s *Settings) Start() Profile { return s.start }
 
-// Run applies changed settings and saves them for the next start, until ctx ends.
+// Run applies changed settings and saves them for the next start, until ctx is done.
 func (s *Settings) Run(ctx context.Context) {
 	changes, stop := s.ledger.Changes()
 	defer stop()
@@ -112,24 +112,24 @@ func (s *Settings) Run(ctx context.Context) {
 
 func (s *Settings) keep(name string) {
 	if s.file.Cluster.Profile != name {
-		s.log.Warn("cluster.profile in the node file has no effect: the cluster has another one", "file", s.file.Cluster.Profile, "cluster", name)
+		s.log.Warn("cluster.profile in the node file has no effect: the cluster uses a different profile", "file", s.file.Cluster.Profile, "cluster", name)
 	}
 	path := s.file.ProfileFile()
 	if old, err := os.ReadFile(path); err == nil && strings.TrimSpace(string(old)) == name {
 		return
 	}
 	if err := durable.Replace(path, []byte(name+"\n")); err != nil {
-		s.log.Warn("the next start will not know the cluster's profile", "error", err)
+		s.log.Warn("cannot save the cluster's profile for the next start", "error", err)
 	}
 }
 
-// inLedger returns the profile in the ledger; empty: there is none yet.
+// inLedger returns the profile in the ledger, or "" if there is none yet.
 func (s *Settings) inLedger() (name string) {
 	s.ledger.View(func(state *pb.State) { name = state.GetSettings().GetProfile() })
 	return name
 }
 
-// Profile returns the name of the cluster's profile, as this node knows it.
+// Profile returns the name of the cluster's profile, as known to this node.
 func (s *Settings) Profile() string { return cmp.Or(s.inLedger(), s.start.Name) }
 
 // ClusterSettings implements api.ClusterSetter.
@@ -159,8 +159,8 @@ func (s *Settings) ClusterSettings(context.Context) (*api.ClusterSettings, error
 }
 
 const (
-	// settledWithin bounds the wait until every node holds a lease whose length the ledger knows,
-	// which takes a moment after an upgrade.
+	// settledWithin is how long to wait until the ledger knows the duration of every node's
+	// lease, which takes a moment after an upgrade.
 	settledWithin = 5 * time.Second
 	settledLook   = 100 * time.Millisecond
 )
@@ -170,7 +170,7 @@ func (s *Settings) SetCluster(ctx context.Context, c api.ClusterChange) (*api.Cl
 	if _, err := ProfileOf(c.Profile); err != nil {
 		return nil, api.BadRequest("%v", err)
 	}
-	if err := s.peers.AwaitVersion(ctx, ledger.VersionOfSettings, "another profile for the whole cluster"); err != nil {
+	if err := s.peers.AwaitVersion(ctx, ledger.VersionOfSettings, "changing the cluster's profile"); err != nil {
 		return nil, err
 	}
 	waiting, cancel := context.WithTimeout(ctx, settledWithin)
@@ -181,7 +181,7 @@ func (s *Settings) SetCluster(ctx context.Context, c api.ClusterChange) (*api.Cl
 			return s.ClusterSettings(ctx)
 		}
 		if !errors.Is(err, ledger.ErrStale) || !pause.For(waiting, settledLook) {
-			return nil, api.Unavailable("the profile is not changed: %v", err)
+			return nil, api.Unavailable("cannot change the profile: %v", err)
 		}
 	}
 }

@@ -29,7 +29,7 @@ type cached struct {
 type Effective struct {
 	*config.Node
 	Values config.ClusterValues
-	// Err says why some of the values do not apply to this node.
+	// Err explains why some of the values cannot be applied on this node.
 	Err error
 }
 
@@ -38,7 +38,7 @@ func readCache(file *config.Node) (c cached, err error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return c, nil
 	}
-	if err == nil && json.Unmarshal(data, &c) != nil { // its text may quote a password
+	if err == nil && json.Unmarshal(data, &c) != nil { // do not wrap the error, which may quote a password
 		return cached{}, errors.New(cacheFile + " is damaged")
 	}
 	return c, err
@@ -51,7 +51,7 @@ func LastKnown(file *config.Node) *Effective {
 	return &Effective{Node: node, Values: c.Values, Err: errors.Join(err, misfit)}
 }
 
-// Forget removes a stopped node's last known values, for a ledger that replaces the node's own.
+// Forget deletes a stopped node's cached values. Call it when replacing the node's ledger.
 func Forget(file *config.Node) error {
 	return os.RemoveAll(filepath.Join(file.Node.DataDir, cacheFile))
 }
@@ -111,7 +111,7 @@ func (s *Settings) saveLocked() {
 	s.unsaved = err != nil
 }
 
-// refresh is Current, and retries a failed write of the cache.
+// refresh is like Current, but also retries a failed write of the cache.
 func (s *Settings) refresh() (current *Effective, caughtUp bool) {
 	current = s.Current()
 	s.mu.Lock()
@@ -125,10 +125,11 @@ func (s *Settings) refresh() (current *Effective, caughtUp bool) {
 // catchUpWithin limits how long an anonymous request waits for a starting node's replica.
 const catchUpWithin = 5 * time.Second
 
-// RequiresToken reports whether the HTTP API refuses anonymous requests.
+// RequiresToken reports whether the HTTP API rejects anonymous requests.
 //
-// The cluster may have been closed while this node was down, or before it joined. So a node that
-// has found a leader catches up before it answers. Without a leader, the last known settings apply.
+// Authentication may have been turned on while this node was down, or before it joined. So a
+// node that has found a leader catches up before it responds. Without a leader, the last known
+// settings apply.
 func (s *Settings) RequiresToken(ctx context.Context) bool {
 	closed := func() bool { return s.Current().RequiresAuthentication() }
 	settled := func() bool {
@@ -155,8 +156,9 @@ func (s *Settings) RequiresToken(ctx context.Context) bool {
 	return s.unknown && !s.caughtUp
 }
 
-// stopWaiting is for a replica that does not catch up, for example because its disk is full. Its
-// status and metrics stay available under the last known settings, if the node has ever had any.
+// stopWaiting gives up on a replica that is not catching up, for example because its disk is
+// full. The node's status and metrics stay available under the last known settings, if it ever
+// had any.
 func (s *Settings) stopWaiting() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

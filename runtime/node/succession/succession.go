@@ -1,4 +1,4 @@
-// Package succession chooses the node that owns a group next.
+// Package succession chooses the next owner of a group.
 package succession
 
 import (
@@ -14,20 +14,20 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/planning"
 )
 
-// Burdened is the reason that placement gets for an overloaded node.
-const Burdened = "it cannot start all that it owns without risk to its lease"
+// Overloaded is the quarantine reason that placement gets for an overloaded node.
+const Burdened = "it cannot start all its hosts without risking its lease"
 
-// Succession chooses the owners that follow this node. Safe for concurrent use.
+// FailoverPlanner chooses the nodes that take over this node's groups. Safe for concurrent use.
 type Succession struct {
 	// Node is this node's name.
 	Node     string
 	Deployed *deployed.Cache
-	// Burdened reports whether a node is overloaded, by gossip.
+	// Burdened reports whether a node is overloaded according to gossip.
 	Burdened func(node string) bool
 }
 
-// Cluster is placement's view of the state. The look at the state must come from the
-// deployment's View.
+// Cluster converts the ledger's state to the input of placement. The state must come from
+// Deployed.View.
 func (s *Succession) Cluster(state *pb.State) placement.Cluster {
 	return planning.Cluster(state, s.Deployed.GroupsOf(state), func(node string) string {
 		if s.Burdened(node) {
@@ -37,14 +37,14 @@ func (s *Succession) Cluster(state *pb.State) placement.Cluster {
 	})
 }
 
-// Elsewhere is the node that would take over the group, "" for none.
+// Elsewhere returns the node that would take over the group, or "" if there is none.
 func (s *Succession) Elsewhere(group string) (node string) {
 	s.Deployed.View(func(state *pb.State) { node = placement.Elsewhere(s.Cluster(state), group, s.Node).Node })
 	return node
 }
 
-// Relief is the node that can take over the group without being overburdened itself; "" for
-// none, or if the group is moving already, or a person wants the group here.
+// Relief returns a node that can take over the group and is not overloaded itself. It returns ""
+// if there is none, if the group is already moving, or if it is pinned to this node.
 func (s *Succession) Relief(group string) (node string) {
 	s.Deployed.View(func(state *pb.State) {
 		if g := state.GetGroups()[group]; g.GetMovingTo() != "" || g.GetPinned() == s.Node {
@@ -57,14 +57,14 @@ func (s *Succession) Relief(group string) (node string) {
 	return node
 }
 
-// Next completes a release: see ownership's TenantConfig.Successor.
+// Next chooses the placement after a release; see ownership.LeaseHolderConfig.Successor.
 func (s *Succession) Next(h ownership.Handover) (next *pb.Placement, failedUntil int64) {
 	now := time.Now()
 	s.Deployed.View(func(state *pb.State) {
 		p := s.failoverPolicy(state, h.Group)
 		if h.Cause == causeFailure && p.usedUp(state.GetGroups()[h.Group], now) {
 			until := now.Add(p.retryAfter)
-			next = &pb.Placement{Group: h.Group, Reason: fmt.Sprintf("%s; %d failovers in %v are used up, it is tried again at %s",
+			next = &pb.Placement{Group: h.Group, Reason: fmt.Sprintf("%s; the limit of %d failovers in %v is reached, retrying at %s",
 				h.Reason, p.max, p.within, until.UTC().Format(time.RFC3339))}
 			failedUntil = until.UnixMilli()
 			return
@@ -90,11 +90,11 @@ const causeFailure = "failure"
 
 // failoverPolicy limits a group's failovers after failures.
 type failoverPolicy struct {
-	max                int // 0: not at all
+	max                int // 0 means no failovers
 	within, retryAfter time.Duration
 }
 
-// usedUp reports whether the policy allows no further failover.
+// exhausted reports whether the policy allows no further failover.
 func (p failoverPolicy) usedUp(g *pb.Group, now time.Time) bool {
 	count := 0
 	for _, f := range g.GetFailures() {
@@ -105,7 +105,7 @@ func (p failoverPolicy) usedUp(g *pb.Group, now time.Time) bool {
 	return count >= p.max
 }
 
-// failoverPolicy is that of a group's hosts.
+// failoverPolicy returns the failover policy of a group's hosts.
 func (s *Succession) failoverPolicy(state *pb.State, group string) failoverPolicy {
 	g, ok := s.Deployed.Group(state, group)
 	if !ok {

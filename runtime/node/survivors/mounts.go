@@ -15,7 +15,7 @@ import (
 // mount is a mounted file system.
 type mount struct{ point, kind, source string }
 
-// remoteKinds are file systems that wait for another machine, besides those of FUSE.
+// remoteKinds lists the network file system types, apart from FUSE.
 var remoteKinds = []string{"nfs", "nfs4", "cifs", "smb3", "smbfs", "9p", "afs", "ceph", "lustre", "beegfs", "gfs2", "ocfs2"}
 
 func (m mount) isShare() bool {
@@ -24,8 +24,8 @@ func (m mount) isShare() bool {
 
 func (m mount) String() string { return fmt.Sprintf("%s (%s, %s)", m.point, m.kind, m.source) }
 
-// networkShares names the network shares that endpoints use, as far as their properties are
-// absolute paths. The list of mounts is read, and no path is looked at: a look could block.
+// networkShares returns the network shares that the endpoints' absolute path properties refer
+// to. It reads only the mount table, because accessing a path could block.
 func networkShares(endpoints []host.Endpoint) (names []string) {
 	list, err := os.Open("/proc/self/mountinfo")
 	if err != nil {
@@ -48,7 +48,8 @@ func networkShares(endpoints []host.Endpoint) (names []string) {
 	return names
 }
 
-// mountAt is the file system that has the path: the last one mounted at the longest point.
+// mountAt returns the file system that contains the path: the last one mounted at the longest
+// matching mount point.
 func mountAt(mounts []mount, path string) (at mount) {
 	for _, m := range mounts {
 		inside := m.point == "/" || path == m.point || strings.HasPrefix(path, m.point+"/")

@@ -1,5 +1,5 @@
-// Package survivors keeps watch over adapter processes that exist although they were killed:
-// they are blocked in the kernel, mostly by a network share that does not answer.
+// Package survivors tracks adapter processes that were killed but have not exited. They are
+// blocked in the kernel, usually on an unresponsive network share.
 package survivors
 
 import (
@@ -18,12 +18,12 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/planning"
 )
 
-// killEvery is how often the survivors of ended hosts are killed again.
+// killEvery is how often stuck processes are killed again.
 const killEvery = time.Second
 
-// Survivors are those of a node's ended hosts. No process is started beside one for the same
-// endpoints. While one may still change something, this node keeps the group. The zero value
-// is ready, and safe for concurrent use.
+// StuckProcesses tracks the stuck processes of a node's stopped hosts. No new process is started
+// for the same endpoints while one exists, and the node keeps the group while one could still
+// modify a file. The zero value is ready to use. Safe for concurrent use.
 type Survivors struct {
 	mu  sync.Mutex
 	all map[process]*survivor
@@ -43,22 +43,22 @@ type survivor struct {
 	host.Survivor
 }
 
-// Hosts are the hosts of a group, by name, and the plan that they were started by.
+// Hosts holds a group's hosts by name, and the plan that started them.
 type Hosts struct {
 	Plan  *planning.Group
 	Group string
 	Hosts map[string]*host.Host
 }
 
-// Endpoint names an endpoint across deployments.
+// Endpoint identifies an endpoint across deployments.
 type Endpoint struct{ adapter, host, location, port string }
 
-// EndpointsOf are an adapter's endpoints in a host.
+// EndpointsOf returns an adapter's endpoints in a host.
 func EndpointsOf(g *planning.Group, h planning.Host, adapter string) []Endpoint {
 	all := []Endpoint{{adapter: adapter, host: h.Name}}
 	for _, e := range h.Endpoints[adapter] {
 		one := Endpoint{adapter: adapter, port: e.Name}
-		if e.Receive { // what is known of a location's items goes with its folder, not with its name
+		if e.Receive { // a location's items are tracked by its record, which survives a rename
 			one = Endpoint{adapter: adapter, location: e.Name}
 			for _, l := range g.Locations {
 				if l.Name == e.Name && l.Record != "" {
@@ -71,7 +71,7 @@ func EndpointsOf(g *planning.Group, h planning.Host, adapter string) []Endpoint 
 	return all
 }
 
-// Add adds the remaining processes of ended hosts.
+// Add tracks the remaining processes of stopped hosts.
 func (s *Survivors) Add(of Hosts) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -91,7 +91,7 @@ func (s *Survivors) Add(of Hosts) {
 	}
 }
 
-// Run kills the survivors again until they are gone, or ctx ends.
+// Run keeps killing the stuck processes until they exit, and returns when ctx is done.
 func (s *Survivors) Run(ctx context.Context, log *slog.Logger) {
 	pause.Every(ctx, killEvery, func() {
 		var killing sync.WaitGroup
@@ -102,7 +102,7 @@ func (s *Survivors) Run(ctx context.Context, log *slog.Logger) {
 				defer s.mu.Unlock()
 				if err == nil {
 					delete(s.all, key)
-					log.Info("an adapter process that did not end although it was killed has ended", "host", p.host, "adapter", p.Adapter)
+					log.Info("stuck adapter process has exited", "host", p.host, "adapter", p.Adapter)
 					return
 				}
 				s.all[key].Err = err
@@ -112,7 +112,7 @@ func (s *Survivors) Run(ctx context.Context, log *slog.Logger) {
 	})
 }
 
-// list returns copies.
+// list returns a copy of the tracked processes.
 func (s *Survivors) list() map[process]survivor {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -123,7 +123,7 @@ func (s *Survivors) list() map[process]survivor {
 	return all
 }
 
-// At returns an error while a process of one of the endpoints is left.
+// At returns an error while a stuck process exists for any of the endpoints.
 func (s *Survivors) At(endpoints []Endpoint) error {
 	for _, p := range s.list() {
 		if slices.ContainsFunc(p.endpoints, func(e Endpoint) bool { return slices.Contains(endpoints, e) }) {
@@ -133,7 +133,7 @@ func (s *Survivors) At(endpoints []Endpoint) error {
 	return nil
 }
 
-// Holding returns an error while a process of the group may still change something.
+// Holding returns an error while a stuck process of the group could still modify a file.
 func (s *Survivors) Holding(group string) (err error) {
 	for _, p := range s.list() {
 		if p.group == group && mayChange(p.Err) {
@@ -143,13 +143,13 @@ func (s *Survivors) Holding(group string) (err error) {
 	return err
 }
 
-// mayChange reports whether a process that was killed may still change something.
+// mayChange reports whether a killed process could still modify a file.
 func mayChange(err error) bool {
 	var s *handler.SurvivesError
 	return !errors.As(err, &s) || s.MayChange
 }
 
-// Report describes the survivors of this node, also those whose host runs on.
+// Report describes this node's stuck processes, including those of hosts that are still running.
 func (s *Survivors) Report(running []Hosts) (list []api.StuckProcess) {
 	for _, p := range s.list() {
 		list = append(list, stuckProcess(p.host, p.Survivor, p.since, p.shares))

@@ -29,7 +29,7 @@ func (v *Vault) ExportSecrets(ctx context.Context, passphrase string) ([]byte, e
 		values[name] = value
 	}
 	if err := v.cfg.Peers.Note(ctx, ledger.NoteExport, "all values, encrypted with a passphrase"); err != nil {
-		return nil, api.Unavailable("the export is not recorded, and not made: %v", err)
+		return nil, api.Unavailable("nothing was exported, because the cluster cannot record the export: %v", err)
 	}
 	data, err := json.Marshal(values)
 	if err != nil {

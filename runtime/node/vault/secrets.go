@@ -18,7 +18,7 @@ import (
 
 var _ api.SecretKeeper = (*Vault)(nil)
 
-// Secrets implements api.SecretKeeper.
+// Secrets implements api.SecretStore.
 func (v *Vault) Secrets(context.Context) ([]api.Secret, error) {
 	list := []api.Secret{}
 	v.cfg.Deployed.View(func(s *pb.State) {
@@ -34,7 +34,8 @@ func (v *Vault) Secrets(context.Context) ([]api.Secret, error) {
 	return list, nil
 }
 
-// settingUsers returns the cluster settings that refer to each secret, and sign_in of this node's file.
+// settingUsers returns the settings that refer to each secret: cluster settings, and sign_in in
+// this node's file.
 func (v *Vault) settingUsers(s *pb.State) map[string][]string {
 	users := config.ClusterValues(s.GetSettings().GetValues()).Secrets()
 	for _, secret := range config.SecretsIn(v.cfg.File.SignIn.ClientSecret.Reveal()) {
@@ -64,20 +65,20 @@ func (v *Vault) secretUsers(s *pb.State) map[string][]string {
 	return users
 }
 
-// replicaLag bounds the wait until this replica has applied another node's commit.
+// replicaLag is how long to wait for this replica to apply another node's commit.
 const replicaLag = 2 * time.Second
 
 var secretReference = regexp.MustCompile(`\$\{secret:([^}]*)\}`)
 
-// Await returns when the replica has the secrets that a deployment file names, or cannot
-// be late any more: a script may set a secret at one node, and deploy at another one at once.
+// Await waits up to replicaLag for the replica to have the secrets that a deployment file refers
+// to. A script may set a secret on one node and immediately deploy on another.
 func (v *Vault) Await(ctx context.Context, source string) {
 	ctx, cancel := context.WithTimeout(ctx, replicaLag)
 	defer cancel()
 	_ = v.cfg.Peers.Await(ctx, func() bool {
 		known := v.Names()
 		return !slices.ContainsFunc(secretReference.FindAllStringSubmatch(source, -1), func(r []string) bool { return !slices.Contains(known, r[1]) })
-	}) // else the check of the deployment says which one is missing
+	}) // on timeout, validation reports the missing secret
 }
 
 // Names returns the names of the cluster's secrets.
@@ -87,10 +88,10 @@ func (v *Vault) Names() []string {
 	return slices.DeleteFunc(names, secrets.Own)
 }
 
-// keyRaces bounds how often a change is tried again because of one at the same time.
+// keyRaces is the maximum number of attempts when a change conflicts with a concurrent one.
 const keyRaces = 10
 
-// SetSecret implements api.SecretKeeper.
+// SetSecret implements api.SecretStore.
 func (v *Vault) SetSecret(ctx context.Context, name, value string) error {
 	if err := v.awaitSupport(ctx); err != nil {
 		return err
@@ -112,7 +113,7 @@ func (v *Vault) SetSecret(ctx context.Context, name, value string) error {
 	return api.Conflict("the cluster's key is being changed; try again")
 }
 
-// RemoveSecret implements api.SecretKeeper.
+// RemoveSecret implements api.SecretStore.
 func (v *Vault) RemoveSecret(ctx context.Context, name string) error {
 	var users []string
 	var recipient string
@@ -121,7 +122,7 @@ func (v *Vault) RemoveSecret(ctx context.Context, name string) error {
 		recipient = s.GetVault().GetRecipient()
 	})
 	if len(users) > 0 {
-		return api.Conflict("secret %s is used by %s: take it out there first", name, strings.Join(users, ", "))
+		return api.Conflict("secret %s is used by %s: remove those references first", name, strings.Join(users, ", "))
 	}
 	if recipient == "" {
 		return api.NotFound("the cluster has no secret %q", name)
@@ -136,24 +137,24 @@ func secretError(name string, err error) error {
 	case errors.Is(err, ledger.ErrUnknown):
 		return api.NotFound("the cluster has no secret %q", name)
 	case errors.Is(err, ledger.ErrIllegal):
-		return api.Conflict("secret %s not taken: %v", name, err)
+		return api.Conflict("secret %s was rejected: %v", name, err)
 	case errors.Is(err, ledger.ErrStale):
 		return api.Conflict("the cluster's key is being changed; try again")
 	}
-	return api.Unavailable("secret %s not committed: %v", name, err)
+	return api.Unavailable("cannot commit secret %s: %v", name, err)
 }
 
-// proposeSecret returns when this node knows of the change.
+// proposeSecret commits a change and returns when this node has applied it.
 func (v *Vault) proposeSecret(ctx context.Context, c *pb.SetSecret) error {
 	return v.cfg.Peers.ProposeAndApply(ctx, &pb.Command{Kind: &pb.Command_SetSecret{SetSecret: c}})
 }
 
-// awaitSupport waits until every node can apply changes of secrets.
+// awaitSupport waits until every node supports secrets.
 func (v *Vault) awaitSupport(ctx context.Context) error {
-	return v.cfg.Peers.AwaitVersion(ctx, ledger.VersionOfSecrets, "a secret of the cluster")
+	return v.cfg.Peers.AwaitVersion(ctx, ledger.VersionOfSecrets, "a cluster secret")
 }
 
-// clusterKey returns the public part of the cluster's key, which is made for the first secret.
+// clusterKey returns the cluster's public key. It generates the key for the first secret.
 func (v *Vault) clusterKey(ctx context.Context) (string, error) {
 	for range keyRaces {
 		var recipient string
@@ -168,7 +169,7 @@ func (v *Vault) clusterKey(ctx context.Context) (string, error) {
 	return "", api.Conflict("the cluster's key is being changed; try again")
 }
 
-// RotateKey implements api.SecretKeeper.
+// RotateKey implements api.SecretStore.
 func (v *Vault) RotateKey(ctx context.Context) error {
 	if err := v.awaitSupport(ctx); err != nil {
 		return err
@@ -186,10 +187,10 @@ func keyError(err error) error {
 	if err == nil || errors.As(err, &p) {
 		return err
 	}
-	return api.Unavailable("the cluster's key is not changed: %v", err)
+	return api.Unavailable("cannot change the cluster's key: %v", err)
 }
 
-// changeKey makes a new key, encrypts all secrets for it, and shares the key with all live
+// changeKey generates a new key, re-encrypts all secrets with it, and shares it with all live
 // members. Other members get the key when they return.
 func (v *Vault) changeKey(ctx context.Context) error {
 	key, err := secrets.NewKey()
@@ -209,8 +210,8 @@ func (v *Vault) changeKey(ctx context.Context) error {
 			sealed[name] = secret.GetSealed()
 		}
 	})
-	// After a restore, the lost nodes count as live until their leases end. A key that only they get
-	// would be lost with all its secrets.
+	// After a restore, the lost nodes count as live until their leases expire. A key shared only
+	// with them would be lost, along with all secrets.
 	if len(recipients) == 0 || !v.isWitness() && recipients[v.cfg.Node] != v.cfg.Identity.Recipient() {
 		return api.Unavailable("this node has not registered its identity yet; try again in a moment")
 	}
@@ -222,7 +223,7 @@ func (v *Vault) changeKey(ctx context.Context) error {
 		for name, was := range sealed {
 			value, err := old.Open(name, was)
 			if err != nil {
-				return api.Conflict("%v; set or remove it, then try again", err)
+				return api.Conflict("%v; set it again or delete it, then retry", err)
 			}
 			if c.Sealed[name], err = secrets.Seal(c.Recipient, name, value); err != nil {
 				return err

@@ -1,5 +1,5 @@
-// Package vault keeps the cluster's secrets: it encrypts them for the ledger, opens them on the
-// members, and shares the cluster's key with members that lack it.
+// Package vault manages the cluster's secrets. It encrypts them for the ledger, decrypts them on
+// members, and shares the cluster's key with members that do not have it.
 package vault
 
 import (
@@ -27,50 +27,50 @@ import (
 // Config configures a node's Vault.
 type Config struct {
 	File *config.Node
-	// Node is this node's name, and Identity opens its share of the cluster's key.
+	// Node is this node's name. Identity decrypts its share of the cluster's key.
 	Node     string
 	Identity *secrets.Identity
 	Ledger   *ledger.Ledger
 	Deployed *deployed.Cache
 	Peers    *peers.Peers
-	// Nodes connects a witness with the members.
+	// Nodes connects a witness to the members.
 	Nodes Dialer
 	Log   *slog.Logger
 }
 
-// Dialer returns the connection to another node, by its name.
+// Dialer connects to another node by name.
 type Dialer interface {
 	Dial(node string) (grpc.ClientConnInterface, error)
 }
 
-// Vault opens the cluster's secrets with a node's identity. Safe for concurrent use.
+// Vault decrypts the cluster's secrets with a node's identity. Safe for concurrent use.
 type Vault struct {
 	cfg   Config
 	loans *loans // only a witness has any
 
 	mu  sync.Mutex
-	key *secrets.Key // as it was last opened; nil before
+	key *secrets.Key // cached; nil until first decrypted
 }
 
-// New returns the vault of a node.
+// New returns a Vault.
 func New(cfg Config) *Vault { return &Vault{cfg: cfg, loans: &loans{byName: map[string]borrowed{}}} }
 
-// Key returns the cluster's key; nil: there are no secrets yet.
+// Key returns the cluster's key, or nil if there are no secrets yet.
 func (v *Vault) Key() (*secrets.Key, error) {
 	var recipient string
 	var share []byte
 	v.cfg.Ledger.View(func(s *pb.State) { recipient, share = s.GetVault().GetRecipient(), v.shareIn(s) })
 	if recipient == "" {
-		return nil, nil //nolint:nilnil // as the comment says
+		return nil, nil //nolint:nilnil // documented above
 	}
 	return v.keyOf(recipient, share)
 }
 
-// shareWithin bounds the commit of shares.
+// shareWithin is the timeout for committing shares.
 const shareWithin = 5 * time.Second
 
-// errNoShare says that the node has to wait for the cluster's key.
-var errNoShare = errors.New("this node cannot open the cluster's secrets yet: a member that can shares the key with it within seconds, as soon as one is there")
+// errNoShare means that the node is still waiting for the cluster's key.
+var errNoShare = errors.New("this node cannot decrypt the cluster's secrets yet: it gets the key within seconds once a member that has it is running")
 
 // Open returns a secret's value.
 func (v *Vault) Open(name string) (string, error) {
@@ -82,7 +82,7 @@ func (v *Vault) Open(name string) (string, error) {
 		sealed = s.GetVault().GetSecrets()[name].GetSealed()
 	})
 	if len(sealed) == 0 {
-		return "", fmt.Errorf("the cluster has no secret %s; give it one with `fairlead secret set %s`", name, name)
+		return "", fmt.Errorf("the cluster has no secret %s; create it with `fairlead secret set %s`", name, name)
 	}
 	if share == nil && v.isWitness() {
 		return v.borrow(context.Background(), name)
@@ -103,7 +103,7 @@ func (v *Vault) shareIn(s *pb.State) []byte {
 	return nil
 }
 
-// keyOf opens the share, unless the key is known.
+// keyOf returns the cached key, or decrypts it from the share.
 func (v *Vault) keyOf(recipient string, share []byte) (*secrets.Key, error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -121,16 +121,16 @@ func (v *Vault) keyOf(recipient string, share []byte) (*secrets.Key, error) {
 		return nil, err
 	}
 	if key.Recipient() != recipient {
-		return nil, errors.New("this node's share of the cluster's key is that of another key; `fairlead secret rotate-key` on another node mends it")
+		return nil, errors.New("this node's share does not match the cluster's key; run `fairlead secret rotate-key` on another node to fix it")
 	}
 	v.key = key
 	return key, nil
 }
 
-// sharePause is the time between two nodes' turns to share the key: one commit is enough.
+// sharePause staggers the nodes' attempts to share the key, since one commit is enough.
 const sharePause = time.Second
 
-// Run shares the cluster's key with members that lack it, until ctx ends.
+// Run shares the cluster's key with members that do not have it, until ctx is done.
 func (v *Vault) Run(ctx context.Context) {
 	if v.isWitness() {
 		var borrower sync.WaitGroup
@@ -157,11 +157,11 @@ func (v *Vault) Run(ctx context.Context) {
 				return
 			}
 			if err := v.shareWith(ctx, missing); err != nil && ctx.Err() == nil {
-				v.cfg.Log.Debug("the cluster's key is not shared yet", "with", sorted.Keys(missing), "error", err)
+				v.cfg.Log.Debug("cannot share the cluster's key yet; retrying", "with", sorted.Keys(missing), "error", err)
 				if !pause.For(ctx, sharePause) {
 					return
 				}
-				continue // the state may not change by itself
+				continue // retry without waiting for a ledger change
 			}
 		}
 		event = now
@@ -187,7 +187,7 @@ func holders(s *pb.State) (names []string) {
 	return names
 }
 
-// shareWith encrypts the key for nodes of which the public parts of the identities are given.
+// shareWith encrypts the key to the given nodes' public keys, and commits the shares.
 func (v *Vault) shareWith(ctx context.Context, recipients map[string]string) error {
 	var recipient string
 	var share []byte
@@ -204,7 +204,7 @@ func (v *Vault) shareWith(ctx context.Context, recipients map[string]string) err
 	defer cancel()
 	err = v.cfg.Peers.Propose(ctx, &pb.Command{Kind: &pb.Command_ShareKey{ShareKey: &pb.ShareKey{Recipient: recipient, Shares: shares}}})
 	if errors.Is(err, ledger.ErrStale) {
-		return nil // another node was quicker, or the key is another one
+		return nil // another node was faster, or the key has changed
 	}
 	return err
 }
@@ -221,7 +221,7 @@ func sharesOf(key *secrets.Key, recipients map[string]string) (map[string]*pb.Sh
 	return shares, nil
 }
 
-// EachChange calls do after every change of the secrets, until ctx ends.
+// EachChange calls do after every change to the secrets, until ctx is done.
 func (v *Vault) EachChange(ctx context.Context, do func()) {
 	changes, stop := v.cfg.Ledger.Changes()
 	defer stop()

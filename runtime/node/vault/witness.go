@@ -25,11 +25,11 @@ import (
 const (
 	// borrowWithin limits the request to one member.
 	borrowWithin = 3 * time.Second
-	// borrowAgain is the pause after a failure to borrow a secret in advance.
+	// borrowAgain is the interval between attempts to borrow secrets in advance.
 	borrowAgain = 2 * time.Second
 )
 
-var errWitness = errors.New("this node is a witness, and has no key for the cluster's secrets; run the command on a member")
+var errWitness = errors.New("this node is a witness and has no key for the cluster's secrets; run the command on a member")
 
 // loans are the secrets that a witness has borrowed.
 type loans struct {
@@ -45,12 +45,12 @@ type borrowed struct {
 
 func (v *Vault) isWitness() bool { return v.cfg.File.Node.Role == "witness" }
 
-// witnessNeeds reports whether a secret is the cluster's own or is used by a setting.
+// witnessNeeds reports whether a secret is internal to the cluster or is used by a setting.
 func (v *Vault) witnessNeeds(s *pb.State, name string) bool {
 	return secrets.Own(name) || len(v.settingUsers(s)[name]) > 0
 }
 
-// borrow returns a secret from memory, or else from the first member that answers.
+// borrow returns a secret from memory, or else from the first member that responds.
 func (v *Vault) borrow(ctx context.Context, name string) (string, error) {
 	request := &peerpb.LendRequest{Node: v.cfg.Node, Name: name}
 	var members []string
@@ -99,8 +99,8 @@ func (v *Vault) borrowFrom(ctx context.Context, member string, r *peerpb.LendReq
 	return v.cfg.Identity.Open(r.GetName(), reply.GetSealed())
 }
 
-// borrowAhead keeps the secrets that a witness needs in memory, until ctx ends. With them it can
-// still send a notification when all members are down.
+// borrowAhead keeps the secrets that a witness needs in memory, until ctx is done. That lets it
+// send a notification even when all members are down.
 func (v *Vault) borrowAhead(ctx context.Context) {
 	for {
 		var names []string
@@ -114,7 +114,7 @@ func (v *Vault) borrowAhead(ctx context.Context) {
 		})
 		for _, name := range names {
 			if _, err := v.borrow(ctx, name); err != nil {
-				v.cfg.Log.Debug("a secret is not borrowed yet", "error", err)
+				v.cfg.Log.Debug("cannot borrow a secret yet; retrying", "error", err)
 			}
 		}
 		v.loans.mu.Lock()
@@ -130,7 +130,7 @@ func (v *Vault) borrowAhead(ctx context.Context) {
 	}
 }
 
-// Lender answers witnesses.
+// Lender serves secrets to witnesses.
 type Lender struct {
 	peerpb.UnimplementedVaultServer
 
