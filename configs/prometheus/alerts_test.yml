@@ -1,9 +1,9 @@
-# What the rules make of some situations: promtool test rules alerts_test.yml
+# Unit tests for the alerting rules. Run: promtool test rules alerts_test.yml
 rule_files: [alerts.yml]
 evaluation_interval: 15s
 
 tests:
-  - name: nothing is wrong
+  - name: a healthy cluster raises no alert
     interval: 15s
     input_series:
       - {series: 'fairlead_cluster_quorum{job="edi", instance="a"}', values: '1x80'}
@@ -28,7 +28,7 @@ tests:
       - {eval_time: 10m, alertname: FairleadPortDown}
       - {eval_time: 10m, alertname: FairleadLeaseLost}
 
-  - name: the only node of a group is drained, stopped for some minutes, and back
+  - name: draining and restarting a group's only node raises no alert
     interval: 15s
     input_series:
       - {series: 'fairlead_cluster_quorum{job="edi", instance="a"}', values: '1x80'}
@@ -41,7 +41,7 @@ tests:
       - {series: 'fairlead_node_leases_lost_total{job="edi", instance="b"}', values: '0x10 _x20 0x50'}
     alert_rule_test: *silence
 
-  - name: each alert fires for its own trouble
+  - name: each alert fires for its condition
     interval: 15s
     input_series:
       - {series: 'fairlead_cluster_quorum{job="edi", instance="a"}', values: '1x80'}

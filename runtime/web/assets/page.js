@@ -1,42 +1,42 @@
-// Pages can be read without this script. It has them follow the cluster, and gives orders.
-const pause = 1000; // between two looks, in milliseconds
-const patience = 15000; // without an event
+// Pages are readable without this script. It adds live updates and sends commands.
+const debounce = 1000; // delay between an event and the refresh, in milliseconds
+const idleRefresh = 15000; // refresh interval when there are no events
 
 const main = document.querySelector("main");
 const notice = document.querySelector("#notice");
 document.documentElement.classList.add("scripted");
 
 let due = null;
-let ordering = false;
+let sending = false;
 
-// refresh puts the page of now in the place of the one that is shown, unless somebody is about
-// to type or to order something.
+// refresh reloads the page content, unless the user is typing, selecting messages or waiting for a
+// command.
 async function refresh() {
   clearTimeout(due);
-  due = setTimeout(refresh, patience);
-  const busy = ordering || document.hidden || main.contains(document.activeElement) || chosen().length > 0;
+  due = setTimeout(refresh, idleRefresh);
+  const busy = sending || document.hidden || main.contains(document.activeElement) || chosen().length > 0;
   if (busy) return;
   try {
-    const answer = await fetch(location.href, { signal: AbortSignal.timeout(patience) });
-    if (answer.status === 401) return location.assign("/sign-in");
-    if (!answer.ok) throw new Error(answer.statusText);
-    const now = new DOMParser().parseFromString(await answer.text(), "text/html");
+    const response = await fetch(location.href, { signal: AbortSignal.timeout(idleRefresh) });
+    if (response.status === 401) return location.assign("/sign-in");
+    if (!response.ok) throw new Error(response.statusText);
+    const now = new DOMParser().parseFromString(await response.text(), "text/html");
     const top = [...main.querySelectorAll(".wide")].map((table) => table.scrollLeft);
     main.replaceChildren(...now.querySelector("main").childNodes);
     main.querySelectorAll(".wide").forEach((table, i) => (table.scrollLeft = top[i] ?? 0));
     document.title = now.title;
     notice.textContent = "";
   } catch {
-    notice.textContent = "This node does not answer: the page is of " + new Date().toLocaleTimeString();
+    notice.textContent = "This node is not responding. Last attempt: " + new Date().toLocaleTimeString();
   }
 }
 
 function soon() {
   clearTimeout(due);
-  due = setTimeout(refresh, pause);
+  due = setTimeout(refresh, debounce);
 }
 
-// chosen are the messages that somebody has ticked.
+// chosen returns the IDs of the selected messages.
 function chosen() {
   return [...main.querySelectorAll("input[name=chosen]:checked")].map((box) => box.value);
 }
@@ -48,35 +48,35 @@ function bodyOf(button) {
   return body;
 }
 
-// answerIn says in a line what came of an order.
-function answerIn(ok, said) {
-  if (!ok) return [said.detail ?? said.title, ...(said.findings ?? [])].join(" ");
-  const skipped = said.skipped ?? [];
-  if (skipped.length === 0) return said.done > 1 ? `Done for ${said.done} messages.` : "Done.";
-  return `Done for ${said.done}, and not for ${skipped.length}: ${skipped[0].reason}.`;
+// summarize describes a command's result in one line.
+function summarize(ok, reply) {
+  if (!ok) return [reply.detail ?? reply.title, ...(reply.findings ?? [])].join(" ");
+  const skipped = reply.skipped ?? [];
+  if (skipped.length === 0) return reply.done > 1 ? `Done for ${reply.done} messages.` : "Done.";
+  return `Done for ${reply.done}, skipped ${skipped.length}: ${skipped[0].reason}.`;
 }
 
-async function order(button) {
+async function sendCommand(button) {
   const body = bodyOf(button);
   if (body.ids?.length === 0) {
-    notice.textContent = "Choose messages first.";
+    notice.textContent = "Select at least one message.";
     return;
   }
   if (button.dataset.ask && !confirm(button.dataset.ask)) return;
-  ordering = button.disabled = true;
+  sending = button.disabled = true;
   try {
-    const answer = await fetch(button.dataset.post, {
+    const response = await fetch(button.dataset.post, {
       method: "POST",
       headers: { "Content-Type": "application/json" },
       body: JSON.stringify(body),
     });
-    const said = await answer.json();
-    notice.textContent = answerIn(answer.ok, said);
-    if (answer.ok) main.querySelectorAll("input[name=chosen]:checked").forEach((box) => (box.checked = false));
+    const reply = await response.json();
+    notice.textContent = summarize(response.ok, reply);
+    if (response.ok) main.querySelectorAll("input[name=chosen]:checked").forEach((box) => (box.checked = false));
   } catch (failure) {
-    notice.textContent = "The node has not answered: " + failure.message;
+    notice.textContent = "The node did not respond: " + failure.message;
   } finally {
-    ordering = button.disabled = false;
+    sending = button.disabled = false;
     button.blur();
     soon();
   }
@@ -84,7 +84,7 @@ async function order(button) {
 
 document.addEventListener("click", (event) => {
   const button = event.target.closest("button[data-post]");
-  if (button) order(button);
+  if (button) sendCommand(button);
   if (event.target.closest("button[data-choose]")) {
     const boxes = [...main.querySelectorAll("input[name=chosen]")];
     const all = boxes.some((box) => !box.checked);
@@ -97,4 +97,4 @@ const events = new EventSource("/v1/events?follow=1&after=" + main.dataset.newes
 events.onmessage = soon;
 events.onerror = soon; // the stream ends when the session does
 addEventListener("pagehide", () => events.close());
-due = setTimeout(refresh, patience);
+due = setTimeout(refresh, idleRefresh);
