@@ -13,7 +13,7 @@ import (
 	"testing"
 )
 
-// doorkeeper is a backend with a token for each role, whose secret is the role's name.
+// tokenBackend has a token for each role, whose secret is the role's name.
 type doorkeeper struct{ *keeper }
 
 func (doorkeeper) Tokens(context.Context) ([]Token, error) { return nil, nil }
@@ -24,7 +24,7 @@ func (doorkeeper) MakeToken(_ context.Context, name string, r TokenRequest) (*Ne
 
 func (doorkeeper) RemoveToken(context.Context, string) error { return nil }
 
-// CertificateOf knows the certificate of anna.
+// CertificateOf accepts only anna's certificate.
 func (doorkeeper) CertificateOf(cert *x509.Certificate) *Token {
 	if cert.Subject.CommonName == "anna" {
 		return &Token{Name: "anna", Role: RoleOperator, Certificate: true}
@@ -44,7 +44,7 @@ func (doorkeeper) TokenOf(secret string) *Token {
 	return nil
 }
 
-// answerTo is what a server says to a request that came from an address.
+// responseTo returns a server's response to a request from the given address.
 func answerTo(t *testing.T, o Options, from, token, method, path string, encrypted bool) (status int, body string) {
 	t.Helper()
 	s := NewServer(doorkeeper{&keeper{sample(), map[string]string{"bank": "x"}}}, o)
@@ -64,7 +64,8 @@ func answerTo(t *testing.T, o Options, from, token, method, path string, encrypt
 	return w.Code, w.Body.String()
 }
 
-// everything is a backend with all that a node can do. Most of it is nil: only the routes are looked at.
+// fullBackend implements every optional interface. Most of them are nil, because only the routes
+// matter.
 type everything struct {
 	doorkeeper
 	Admitter
@@ -80,7 +81,7 @@ type everything struct {
 	ReleasePreviewer
 }
 
-// serves reports whether a route takes a method: it gets as far as its backend, or answers.
+// serves reports whether a route accepts a method, by reaching its backend or responding.
 func serves(s *Server, method, path string) (yes bool) {
 	defer func() {
 		if recover() != nil {
@@ -93,9 +94,9 @@ func serves(s *Server, method, path string) (yes bool) {
 	return w.Code != http.StatusMethodNotAllowed
 }
 
-// Every route has a role, and each role may use what its description says and nothing more. A new
-// route belongs into rights.go.
-func TestEachRoleTriesEachRoute(t *testing.T) {
+// Every route has a role, and each role can use exactly its documented routes. Add new routes to
+// rights.go.
+func TestEachRoleOnEachRoute(t *testing.T) {
 	s := NewServer(everything{doorkeeper: doorkeeper{&keeper{sample(), map[string]string{}}}}, Options{
 		TokensOnly: true, Metrics: http.NotFoundHandler(), Log: slog.New(slog.DiscardHandler),
 	})
@@ -133,7 +134,7 @@ func TestEachRoleTriesEachRoute(t *testing.T) {
 	}
 }
 
-func TestWhoIsTurnedAway(t *testing.T) {
+func TestAccessDenials(t *testing.T) {
 	const here, elsewhere = "127.0.0.1:4711", "10.0.0.7:4711"
 	only := Options{TokensOnly: true}
 	for name, tt := range map[string]struct {
@@ -144,16 +145,16 @@ func TestWhoIsTurnedAway(t *testing.T) {
 		status       int
 		says         string
 	}{
-		"no token":             {only, here, "", "GET", "/v1/status", true, 401, "fairlead token make"},
+		"no token":             {only, here, "", "GET", "/v1/status", true, 401, "fairlead token create"},
 		"no token for probes":  {only, elsewhere, "", "GET", "/healthz", false, 200, ""},
 		"unknown token":        {only, here, "stolen", "GET", "/v1/status", true, 401, "not valid"},
 		"unencrypted":          {only, elsewhere, RoleAdmin, "GET", "/v1/status", false, 403, "unencrypted"},
 		"unencrypted and here": {only, here, RoleAdmin, "GET", "/v1/status", false, 200, ""},
 		"as before: read":      {Options{}, elsewhere, "", "GET", "/v1/status", false, 200, ""},
-		"as before: change":    {Options{}, elsewhere, "", "POST", "/v1/hosts/intake/stop", false, 403, "with a token"},
+		"as before: change":    {Options{}, elsewhere, "", "POST", "/v1/hosts/intake/stop", false, 403, "need a token"},
 		"as before: here":      {Options{}, here, "", "POST", "/v1/hosts/intake/stop", false, 200, ""},
 		"a wrong token here":   {Options{}, here, "stolen", "POST", "/v1/hosts/intake/stop", false, 401, "not valid"},
-		"nodes for one host":   {only, here, "night", "POST", "/v1/nodes/node-a/drain", true, 403, "for the hosts intake"},
+		"nodes for one host":   {only, here, "night", "POST", "/v1/nodes/node-a/drain", true, 403, "limited to the hosts intake"},
 		"a later version":      {only, here, RoleOperator, "POST", "/v1/of-a-later-version", true, 403, "needs the role admin"},
 		"the file for others":  {only, here, RoleOperator, "GET", "/v1/deployments/newest", true, 404, ""},
 	} {
@@ -164,7 +165,7 @@ func TestWhoIsTurnedAway(t *testing.T) {
 	}
 }
 
-func TestWhatOperatorsAnswerFor(t *testing.T) {
+func TestOperatorScope(t *testing.T) {
 	night := &Holder{Name: "token night", Role: RoleOperator, Scope: Scope{Hosts: []string{"intake"}, Groups: []string{"mail"}, Locations: []string{"bank"}}}
 	ctx := WithHolder(t.Context(), night)
 	for _, p := range []Part{{"intake", "edi", ""}, {"intake", "edi", "orders"}, {"pop", "mail", ""}, {"payments", "payments", "bank"}} {
@@ -173,7 +174,7 @@ func TestWhatOperatorsAnswerFor(t *testing.T) {
 		}
 	}
 	for _, p := range []Part{{"payments", "payments", ""}, {"payments", "payments", "salaries"}, {"", "", ""}} {
-		if err := AnswersFor(ctx, p); err == nil || !strings.Contains(err.Error(), "token night is for the hosts intake and the groups mail and the locations bank, and not for") {
+		if err := AnswersFor(ctx, p); err == nil || !strings.Contains(err.Error(), "token night is limited to the hosts intake and the groups mail and the locations bank and has no access to") {
 			t.Errorf("an order about %v: %v", p, err)
 		}
 	}
@@ -182,9 +183,9 @@ func TestWhatOperatorsAnswerFor(t *testing.T) {
 	}
 }
 
-// A browser without a token is led to the page where it can give one; the cookie from there is
-// as good as the header, and no way around it for forms of other pages.
-func TestPeopleSignIn(t *testing.T) {
+// A browser without a token is redirected to the sign-in page. The resulting cookie is
+// equivalent to the header, but does not let forms on other sites through.
+func TestBrowserSignIn(t *testing.T) {
 	page := func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusOK) }
 	s := NewServer(doorkeeper{&keeper{sample(), map[string]string{}}}, Options{TokensOnly: true, Pages: map[string]http.HandlerFunc{
 		"GET /{$}": page, "GET " + SignInPath: page, "POST " + SignInPath: page,
@@ -223,7 +224,7 @@ func TestPeopleSignIn(t *testing.T) {
 	}
 }
 
-func TestAnEmptyNameIsNoPartOfTheCluster(t *testing.T) {
+func TestScopeRejectsEmptyName(t *testing.T) {
 	for _, r := range []TokenRequest{{Hosts: []string{""}}, {Groups: []string{"a", ""}}, {Locations: []string{""}}} {
 		r.Role = RoleOperator
 		if err := r.wrong("night"); err == nil || !strings.Contains(err.Error(), "empty name") {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// asked notes whose request a deployment was, and may have no quorum.
+// callerBackend records the caller of a deployment, and can simulate a lost quorum.
 type asked struct {
 	*fakeBackend
 	by   string
@@ -20,7 +20,7 @@ func (a *asked) Deploy(ctx context.Context, r DeployRequest) (*DeployReply, erro
 
 func (a *asked) HasQuorum() bool { return !a.lost }
 
-func TestAnOrderBearsTheNameOfItsUser(t *testing.T) {
+func TestCommandCarriesCallerName(t *testing.T) {
 	me, err := user.Current()
 	if err != nil {
 		t.Fatal(err)
@@ -35,7 +35,7 @@ func TestAnOrderBearsTheNameOfItsUser(t *testing.T) {
 	}
 }
 
-func TestAnswersWithoutAQuorumAreMarked(t *testing.T) {
+func TestResponsesWithoutQuorumAreMarked(t *testing.T) {
 	b := &asked{fakeBackend: sample(), lost: true}
 	_, socket := serveOn(t, b, Options{})
 	c := dial(t, socket)

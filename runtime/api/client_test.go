@@ -16,7 +16,7 @@ import (
 	waiting "github.com/fairlead-io/fairlead/internal/await"
 )
 
-func TestDialRefusesWhatIsNoAddress(t *testing.T) {
+func TestDialRejectsInvalidAddress(t *testing.T) {
 	for _, address := range []string{"", "ftp://host", "http://", "unix:" + strings.Repeat("/x", 60), "http://a b"} {
 		if _, err := Dial(address); err == nil {
 			t.Errorf("address %q was taken", address)
@@ -24,7 +24,7 @@ func TestDialRefusesWhatIsNoAddress(t *testing.T) {
 	}
 }
 
-func TestNobodyThereIsUnreachable(t *testing.T) {
+func TestClosedPortIsUnreachable(t *testing.T) {
 	for _, address := range []string{filepath.Join(shortDir(t), "none.sock"), "none.sock", "http://127.0.0.1:1"} {
 		c := dial(t, address)
 		if _, err := c.Status(within(t)); !errors.Is(err, ErrUnreachable) {
@@ -37,7 +37,7 @@ func TestNobodyThereIsUnreachable(t *testing.T) {
 	}
 }
 
-func TestNoAnswerInTimeIsUnreachable(t *testing.T) {
+func TestTimeoutIsUnreachable(t *testing.T) {
 	b := sample()
 	b.hold = make(chan struct{})
 	_, socket := serveOn(t, b, Options{})
@@ -49,7 +49,7 @@ func TestNoAnswerInTimeIsUnreachable(t *testing.T) {
 	}
 }
 
-func TestSomethingElseAtTheAddressIsSaidSo(t *testing.T) {
+func TestClientDetectsNonFairleadServer(t *testing.T) {
 	for _, status := range []int{http.StatusOK, http.StatusBadGateway} {
 		web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Type", "text/html")
@@ -58,7 +58,7 @@ func TestSomethingElseAtTheAddressIsSaidSo(t *testing.T) {
 		}))
 		_, err := dial(t, web.URL).Status(within(t))
 		web.Close()
-		if err == nil || !strings.Contains(err.Error(), "is it a fairlead node?") {
+		if err == nil || !strings.Contains(err.Error(), "check that it is a Fairlead node") {
 			t.Errorf("HTML with status %d: got %v", status, err)
 		}
 	}
@@ -106,7 +106,7 @@ func TestStopEndsEventStreams(t *testing.T) {
 	}
 }
 
-func TestFailureOfTheBackendReachesTheFollower(t *testing.T) {
+func TestBackendErrorReachesFollower(t *testing.T) {
 	b := sample()
 	b.err = Unavailable("the replica was lost")
 	close(b.live)
@@ -118,7 +118,7 @@ func TestFailureOfTheBackendReachesTheFollower(t *testing.T) {
 	}
 }
 
-func TestFollowerThatFailsEndsTheStream(t *testing.T) {
+func TestFollowerErrorEndsStream(t *testing.T) {
 	b := sample()
 	_, socket := serveOn(t, b, Options{})
 	enough := errors.New("enough")
@@ -128,7 +128,7 @@ func TestFollowerThatFailsEndsTheStream(t *testing.T) {
 	await(t, "the backend's stream ends with its reader", func() bool { return b.followers() == 0 })
 }
 
-func TestBrowserReconnectsAfterTheLastEventItSaw(t *testing.T) {
+func TestStreamResumesFromLastEventID(t *testing.T) {
 	b := sample()
 	close(b.live)
 	s, _ := serveOn(t, b, Options{})
@@ -141,7 +141,7 @@ func TestBrowserReconnectsAfterTheLastEventItSaw(t *testing.T) {
 	}
 }
 
-func TestStreamsAreBounded(t *testing.T) {
+func TestStreamLimits(t *testing.T) {
 	s, socket := serveOn(t, sample(), Options{})
 	refused := func(address string) bool {
 		t.Helper()
@@ -174,7 +174,7 @@ func TestStreamsAreBounded(t *testing.T) {
 		t.Error("clients from the network lock out the unix socket")
 	}
 	ctx := within(t)
-	for taken := 0; taken < maxStreams; { // the stream before has to end first
+	for taken := 0; taken < maxStreams; { // the previous stream has to end first
 		if s.streamSlots.take(unixPeer) != nil {
 			taken++
 		} else if runtime.Gosched(); ctx.Err() != nil {
@@ -186,7 +186,7 @@ func TestStreamsAreBounded(t *testing.T) {
 	}
 }
 
-func TestAStreamThatEndsMakesRoom(t *testing.T) {
+func TestClosedStreamFreesSlot(t *testing.T) {
 	var s streamSlots
 	for range 3 * maxStreams {
 		release := s.take("192.0.2.1")

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// holder is a doorkeeper whose messages all hold a page that a partner has sent.
+// contentBackend is a tokenBackend whose messages all contain untrusted HTML.
 type holder struct{ doorkeeper }
 
 const (
@@ -42,8 +42,8 @@ func contentTo(t *testing.T, from, token, query string) *httptest.ResponseRecord
 	return w
 }
 
-// What a partner has sent never becomes a page of the node's, whatever it and its name are.
-func TestContentIsAFileOrText(t *testing.T) {
+// Untrusted content is never served as HTML, regardless of its type or name.
+func TestContentIsDownloadOrPlainText(t *testing.T) {
 	w := contentTo(t, "127.0.0.1:1", "", "")
 	h := w.Header()
 	if w.Code != http.StatusOK || w.Body.String() != sentPage {
@@ -64,17 +64,17 @@ func TestContentIsAFileOrText(t *testing.T) {
 	}
 }
 
-func TestWhoSeesContent(t *testing.T) {
+func TestContentAccess(t *testing.T) {
 	const here, elsewhere = "127.0.0.1:1", "10.0.0.7:1"
 	for _, tt := range []struct {
 		from, token, query string
 		want               int
 	}{
 		{here, "", "", http.StatusOK},
-		{elsewhere, "", "", http.StatusForbidden}, // also where everybody may read the status
+		{elsewhere, "", "", http.StatusForbidden}, // even where anyone can read the status
 		{here, RoleViewer, "", http.StatusForbidden},
 		{here, RoleOperator, "", http.StatusOK},
-		{here, "night", "", http.StatusForbidden}, // who answers for another host
+		{here, "night", "", http.StatusForbidden}, // limited to another host
 		{here, "", "?part=7", http.StatusNotFound},
 		{here, "", "?part=-1", http.StatusBadRequest},
 	} {
@@ -84,7 +84,7 @@ func TestWhoSeesContent(t *testing.T) {
 	}
 }
 
-func TestTheClientGetsContentWhole(t *testing.T) {
+func TestClientDownloadsContent(t *testing.T) {
 	s := httptest.NewServer(NewServer(holder{doorkeeper{&keeper{sample(), nil}}}, Options{}).Handler())
 	defer s.Close()
 	c, err := Dial(s.URL)

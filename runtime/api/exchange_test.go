@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-func TestMessagesAreAskedForAsTheAddressSays(t *testing.T) {
+func TestMessageFilterFromQuery(t *testing.T) {
 	b := sample()
 	s, _ := serveOn(t, b, Options{})
 	resp := do(t, s, "GET", "/v1/messages?state=settled&location=mail&since=2026-03-29T01:30:00%2B01:00&limit=3", "", nil)
@@ -30,7 +30,7 @@ func TestMessagesAreAskedForAsTheAddressSays(t *testing.T) {
 	}
 }
 
-func TestMoreMessagesThanTheLimitAreSaidToBeThere(t *testing.T) {
+func TestMessageListReportsTruncation(t *testing.T) {
 	b := sample()
 	_, socket := serveOn(t, b, Options{})
 	c := dial(t, socket)
@@ -45,7 +45,7 @@ func TestMoreMessagesThanTheLimitAreSaidToBeThere(t *testing.T) {
 	}
 }
 
-func TestListOfMessagesLeavesContextAndHistoryOut(t *testing.T) {
+func TestMessageListOmitsContextAndHistory(t *testing.T) {
 	b := sample()
 	b.messages[0].Context = map[string]string{"ftp.name": "a.edi"}
 	b.messages[0].History = []Step{{Kind: StepReceived}}
@@ -59,13 +59,13 @@ func TestListOfMessagesLeavesContextAndHistoryOut(t *testing.T) {
 	want(t, "message", m, &b.messages[0], err)
 }
 
-func TestShortIDsAreMadeWhole(t *testing.T) {
+func TestIDPrefixesAreResolved(t *testing.T) {
 	b := sample()
 	_, socket := serveOn(t, b, Options{})
 	c, ctx := dial(t, socket), within(t)
 	for short, want := range map[string]string{
-		idA[:8] + "-0000-7000-8000-00000000000a": idA, // whole
-		idC[:8]:                                  idC, // of the history
+		idA[:8] + "-0000-7000-8000-00000000000a": idA, // full ID
+		idC[:8]:                                  idC, // from the history
 		strings.ToUpper(idC[:9]):                 idC,
 	} {
 		if m, err := c.Message(ctx, short); err != nil || m.ID != want {
@@ -73,11 +73,11 @@ func TestShortIDsAreMadeWhole(t *testing.T) {
 		}
 	}
 	for short, want := range map[string]Problem{
-		"0199a0b":            {Status: 400, Detail: "first 8 characters"},
-		"supplier":           {Status: 400, Detail: "want an ID"},
-		idA + "0":            {Status: 400, Detail: "want an ID"},
+		"0199a0b":            {Status: 400, Detail: "at least 8 characters"},
+		"supplier":           {Status: 400, Detail: "invalid message ID"},
+		idA + "0":            {Status: 400, Detail: "invalid message ID"},
 		idA[:8]:              {Status: 409, Detail: idA + ", " + idB},
-		"0199ffff":           {Status: 404, Detail: "no message begins with 0199ffff"},
+		"0199ffff":           {Status: 404, Detail: "no message ID starts with 0199ffff"},
 		"ffffffff" + idA[8:]: {Status: 404, Detail: "no message"},
 	} {
 		_, err := c.Message(ctx, short)
@@ -88,7 +88,7 @@ func TestShortIDsAreMadeWhole(t *testing.T) {
 	}
 }
 
-func TestOrdersAboutMessagesReachTheBackendWhole(t *testing.T) {
+func TestMessageCommandsReachBackend(t *testing.T) {
 	b := sample()
 	b.messages = append(b.messages, Message{ID: "0199a0b2-0000-7000-8000-00000000000d", State: MessageSuspended})
 	_, socket := serveOn(t, b, Options{})
@@ -103,7 +103,7 @@ func TestOrdersAboutMessagesReachTheBackendWhole(t *testing.T) {
 	filter := &MessageFilter{Location: "supplier", Port: "erp", Where: "attempts > 0", Limit: 5}
 	reply, err = c.DiscardMessages(ctx, MessageOrder{Filter: filter})
 	want(t, "discarded", reply, &OrderReply{Done: 1, Skipped: []SkippedMessage{{ID: idB, Reason: "it is in flight"}}}, err)
-	// All that match, and suspended ones only.
+	// A filter has no limit, and selects only suspended messages.
 	wanted := MessageFilter{Location: "supplier", Port: "erp", Where: "attempts > 0", State: MessageSuspended}
 	if got := b.given[0]; len(got.IDs) != 0 || got.Filter == nil || *got.Filter != wanted {
 		t.Errorf("discarded %+v, want %+v", got, wanted)
@@ -113,7 +113,7 @@ func TestOrdersAboutMessagesReachTheBackendWhole(t *testing.T) {
 	}
 }
 
-func TestOrdersAboutMessagesThatAreWrongChangeNothing(t *testing.T) {
+func TestInvalidMessageCommandsChangeNothing(t *testing.T) {
 	b := sample()
 	s, _ := serveOn(t, b, Options{})
 	asJSON := map[string]string{"Content-Type": "application/json"}
@@ -171,7 +171,7 @@ func TestOrdersAboutMessagesThatAreWrongChangeNothing(t *testing.T) {
 	}
 }
 
-func TestOrdersAboutEndpointsReachTheBackend(t *testing.T) {
+func TestEndpointCommandsReachBackend(t *testing.T) {
 	b := sample()
 	_, socket := serveOn(t, b, Options{})
 	c, ctx := dial(t, socket), within(t)
@@ -215,7 +215,7 @@ func TestRouteTestReachesTheBackend(t *testing.T) {
 	}
 }
 
-func TestExchangeOrdersFromOtherMachinesAreRefused(t *testing.T) {
+func TestRemoteExchangeCommandsAreRejected(t *testing.T) {
 	b := sample()
 	s := NewServer(b, Options{})
 	for _, path := range []string{"/v1/messages/resume", "/v1/messages/discard", "/v1/locations/supplier/stop", "/v1/ports/erp/start"} {
@@ -233,7 +233,7 @@ func TestExchangeOrdersFromOtherMachinesAreRefused(t *testing.T) {
 	}
 }
 
-func TestErrorsOfTheExchangeArriveAsItMeantThem(t *testing.T) {
+func TestExchangeErrorsReachClient(t *testing.T) {
 	b := sample()
 	b.err = Unavailable("no leader")
 	_, socket := serveOn(t, b, Options{})

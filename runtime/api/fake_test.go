@@ -17,7 +17,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// fakeBackend answers with what a test put in; err, if set, is every answer.
+// fakeBackend returns canned data. If err is set, every call returns it.
 type fakeBackend struct {
 	status   Status
 	messages []Message
@@ -25,7 +25,7 @@ type fakeBackend struct {
 	events   []Event
 	err      error
 	ready    error
-	// hold, if set, makes Status wait for it or for the end of its context.
+	// hold, if set, blocks Status until it is closed or the context is done.
 	hold    <-chan struct{}
 	waiting atomic.Int32
 
@@ -36,13 +36,13 @@ type fakeBackend struct {
 	resumed  []MessageOrder
 	given    []MessageOrder // to discard
 	tested   []RouteRequest
-	// orders are those given, as "node NAME ORDER"; patience is how long the context
-	// of the last one lasts.
+	// commands records the commands as "node NAME COMMAND". timeout is the time that remained on
+	// the last command's context.
 	orders   []string
 	patience time.Duration
-	// live is what followers get after the events; closing it ends the stream.
+	// live feeds followers after the stored events. Closing it ends the stream.
 	live chan Event
-	// following counts the streams under way.
+	// following counts the open streams.
 	following int
 }
 
@@ -267,7 +267,7 @@ const (
 	idC = "0199a0b1-0000-7000-8000-00000000000c"
 )
 
-// sample is a backend with one of everything.
+// sample returns a backend with one of everything.
 func sample() *fakeBackend {
 	return &fakeBackend{
 		status: Status{
@@ -290,7 +290,7 @@ func sample() *fakeBackend {
 	}
 }
 
-// serveOn starts a server on a socket of its own and on a TCP port.
+// serveOn starts a server on its own socket and a TCP port.
 func serveOn(t *testing.T, b Backend, o Options) (s *Server, socket string) {
 	t.Helper()
 	socket = filepath.Join(shortDir(t), "api.sock")
@@ -322,7 +322,7 @@ func dial(t *testing.T, address string) *Client {
 	return c
 }
 
-// shortDir is a temporary directory whose path leaves room for a socket's name.
+// shortDir returns a temporary directory whose path is short enough for a socket.
 func shortDir(t *testing.T) string {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "fl")
@@ -333,7 +333,7 @@ func shortDir(t *testing.T) string {
 	return dir
 }
 
-// within ends with the test, or after ten seconds.
+// within returns a context that is canceled with the test, or after ten seconds.
 func within(t *testing.T) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// message is what the filters of these tests are tried on.
+// message returns the message that these tests filter.
 func message() Message {
 	received := time.Date(2026, 3, 29, 1, 30, 0, 0, time.UTC)
 	return Message{
@@ -22,7 +22,7 @@ func message() Message {
 	}
 }
 
-func TestWhatAFilterChooses(t *testing.T) {
+func TestFilterMatches(t *testing.T) {
 	at := *message().Received
 	for name, tt := range map[string]struct {
 		filter MessageFilter
@@ -65,7 +65,7 @@ func TestWhatAFilterChooses(t *testing.T) {
 	}
 }
 
-func TestSettledMessagesAreFoundInTheHistoryOnly(t *testing.T) {
+func TestSettledMessagesNeedHistory(t *testing.T) {
 	msg := message()
 	msg.State = MessageSettled
 	for _, tt := range []struct {
@@ -82,7 +82,7 @@ func TestSettledMessagesAreFoundInTheHistoryOnly(t *testing.T) {
 	}
 }
 
-func TestMessageOfUnknownReceiptCountsFromItsState(t *testing.T) {
+func TestTimeFilterFallsBackToSince(t *testing.T) {
 	msg := message()
 	msg.Received = nil
 	m, err := MessageFilter{Since: msg.Since}.Matcher()
@@ -94,21 +94,21 @@ func TestMessageOfUnknownReceiptCountsFromItsState(t *testing.T) {
 	}
 }
 
-func TestWrongFiltersSayWhatWouldBeRight(t *testing.T) {
+func TestInvalidFilterErrors(t *testing.T) {
 	now := time.Now()
 	for name, tt := range map[string]struct {
 		filter MessageFilter
 		says   string
 	}{
-		"unknown state":      {MessageFilter{State: "lost"}, "known are suspended, in-doubt"},
-		"limit too high":     {MessageFilter{Limit: MaxMessages + 1}, "want 1 to 10000"},
-		"limit below 0":      {MessageFilter{Limit: -1}, "want 1 to 10000"},
+		"unknown state":      {MessageFilter{State: "lost"}, "use one of suspended, in-doubt"},
+		"limit too high":     {MessageFilter{Limit: MaxMessages + 1}, "between 1 and 10000"},
+		"limit below 0":      {MessageFilter{Limit: -1}, "between 1 and 10000"},
 		"turned round":       {MessageFilter{Since: now, Until: now}, "is not before"},
 		"no CEL":             {MessageFilter{Where: "location = 1"}, "where: column 10: "},
-		"unknown variable":   {MessageFilter{Where: `port == "erp"`}, "known are id, location"},
+		"unknown variable":   {MessageFilter{Where: `port == "erp"`}, "the variables are id, location"},
 		"wrong type":         {MessageFilter{Where: `size == "1"`}, "where: column 6: "},
-		"no condition":       {MessageFilter{Where: "size + 1"}, "gives int, want true or false"},
-		"too long":           {MessageFilter{Where: strings.Repeat(" ", maxWhere) + "true"}, "at most 4096"},
+		"no condition":       {MessageFilter{Where: "size + 1"}, "has type int, but must be true or false"},
+		"too long":           {MessageFilter{Where: strings.Repeat(" ", maxWhere) + "true"}, "the limit is 4096"},
 		"nested too deeply":  {MessageFilter{Where: strings.Repeat("(", 2000) + "true" + strings.Repeat(")", 2000)}, "where: "},
 		"unknown everywhere": {MessageFilter{Where: "a && b && c"}, "column 1: undeclared reference to 'a'"},
 	} {
@@ -125,7 +125,7 @@ func TestWrongFiltersSayWhatWouldBeRight(t *testing.T) {
 	}
 }
 
-func TestConditionThatTakesTooMuchWorkIsAnErrorAndNoAnswer(t *testing.T) {
+func TestExpensiveConditionIsAnError(t *testing.T) {
 	m, err := MessageFilter{Where: `pending.all(a, pending.all(b, pending.all(c, a != b + c)))`}.Matcher()
 	if err != nil {
 		t.Fatal(err)
@@ -134,17 +134,17 @@ func TestConditionThatTakesTooMuchWorkIsAnErrorAndNoAnswer(t *testing.T) {
 	for range 200 {
 		msg.Pending = append(msg.Pending, "port")
 	}
-	if got, err := m.Matches(&msg); got || err == nil || !strings.Contains(err.Error(), "too much work") {
+	if got, err := m.Matches(&msg); got || err == nil || !strings.Contains(err.Error(), "too expensive") {
 		t.Errorf("got %v, %v; want a refusal", got, err)
 	}
 }
 
-func TestFilterSurvivesItsWayThroughTheAddress(t *testing.T) {
+func TestFilterQueryRoundTrip(t *testing.T) {
 	f := MessageFilter{
 		State: MessageHeld, Location: "a&b", Port: "erp=1", Notice: NoticeFileReplaced, ID: "0199a0b0", Where: `context["x"] == "+ %"`,
 		Since: time.Date(2026, 3, 29, 1, 30, 0, 5, time.UTC), Until: time.Date(2026, 10, 25, 1, 30, 0, 0, time.UTC), Limit: 7, History: true,
 	}
-	// A field that is added later and forgotten here is found by this.
+	// This catches a new field that is missing from this test.
 	for v, i := reflect.ValueOf(f), 0; i < v.NumField(); i++ {
 		if v.Field(i).IsZero() {
 			t.Errorf("this test leaves %s out", v.Type().Field(i).Name)
@@ -159,8 +159,9 @@ func TestFilterSurvivesItsWayThroughTheAddress(t *testing.T) {
 	}
 }
 
-// What nobody knows is not 0: an order about all empty messages must not take the others.
-func TestSizeThatIsNotKnownMatchesNothing(t *testing.T) {
+// An unknown size is not 0. A command for all empty messages must not select messages of unknown
+// size.
+func TestUnknownSizeMatchesNothing(t *testing.T) {
 	for _, tt := range []struct {
 		where   string
 		size    int64

@@ -15,9 +15,8 @@ type electing struct {
 
 func (e *electing) AwaitLeader(context.Context) { e.awaited.Add(1) }
 
-// What changes something waits for a leader; what looks does not, since it is asked for
-// most when there is none.
-func TestWhatChangesSomethingWaitsForALeader(t *testing.T) {
+// Changes wait for a leader. Reads do not, because they are needed most when there is none.
+func TestOnlyChangesWaitForLeader(t *testing.T) {
 	b := &electing{fakeBackend: sample()}
 	s, socket := serveOn(t, b, Options{})
 	c, ctx := dial(t, socket), within(t)

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-func TestEachOrderReachesTheBackendUnderItsName(t *testing.T) {
+func TestNodeAndHostCommandsReachBackend(t *testing.T) {
 	b := sample()
 	s, socket := serveOn(t, b, Options{})
 	c, ctx := dial(t, socket), within(t)
@@ -28,7 +28,7 @@ func TestEachOrderReachesTheBackendUnderItsName(t *testing.T) {
 		}
 		all = append(all, "host intake "+order)
 	}
-	// Scripts may leave the body out.
+	// Scripts may omit the body.
 	resp := do(t, s, "POST", "/v1/nodes/node-b/pause", "", map[string]string{"Content-Type": "application/json"})
 	if all = append(all, "node node-b pause"); resp.status != http.StatusOK {
 		t.Errorf("without a body: %d %s", resp.status, resp.body)
@@ -38,7 +38,7 @@ func TestEachOrderReachesTheBackendUnderItsName(t *testing.T) {
 	}
 }
 
-func TestOrdersThatAreNoneChangeNothing(t *testing.T) {
+func TestInvalidCommandsChangeNothing(t *testing.T) {
 	b := sample()
 	s, _ := serveOn(t, b, Options{})
 	asJSON := map[string]string{"Content-Type": "application/json"}
@@ -70,7 +70,7 @@ func TestOrdersThatAreNoneChangeNothing(t *testing.T) {
 	}
 }
 
-func TestOrdersFromOtherMachinesAreRefused(t *testing.T) {
+func TestRemoteCommandsAreRejected(t *testing.T) {
 	b := sample()
 	s := NewServer(b, Options{})
 	var paths []string
@@ -95,7 +95,7 @@ func TestOrdersFromOtherMachinesAreRefused(t *testing.T) {
 	}
 }
 
-func TestNodeWaitsForAnOrderAsLongAsItsCallerDoes(t *testing.T) {
+func TestCommandUsesCallerTimeout(t *testing.T) {
 	b := sample()
 	_, socket := serveOn(t, b, Options{})
 	c := dial(t, socket)
@@ -120,7 +120,7 @@ func TestNodeWaitsForAnOrderAsLongAsItsCallerDoes(t *testing.T) {
 	}
 }
 
-func TestOrderThatRanOutOfTimeSaysWhatIsLeft(t *testing.T) {
+func TestCommandTimeoutReportsProgress(t *testing.T) {
 	b := sample()
 	b.err = TimedOut("node node-a still owns edi")
 	_, socket := serveOn(t, b, Options{})
@@ -131,7 +131,7 @@ func TestOrderThatRanOutOfTimeSaysWhatIsLeft(t *testing.T) {
 	}
 }
 
-func TestMetricsAreServedWhereThereAreAny(t *testing.T) {
+func TestMetricsRouteIsOptional(t *testing.T) {
 	without, _ := serveOn(t, sample(), Options{})
 	if resp := do(t, without, "GET", "/metrics", "", nil); resp.status != http.StatusNotFound {
 		t.Errorf("without metrics: got %d, want 404", resp.status)

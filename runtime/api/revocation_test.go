@@ -19,7 +19,7 @@ type revocable struct {
 	doorkeeper
 
 	revoked, cutOff atomic.Bool
-	// checked receives a value when a token is checked, closed when a download has ended.
+	// checked receives a value when a token is checked. closed is closed when a download ends.
 	checked, closed chan struct{}
 }
 
@@ -43,7 +43,7 @@ func (b *revocable) Ready(context.Context) error {
 
 func (*revocable) Backup(context.Context, string) ([]byte, error) { return []byte("backup"), nil }
 
-// Content returns content without an end.
+// Content returns endless content.
 func (b *revocable) Content(context.Context, string, int) (*Content, error) {
 	return &Content{Size: 1 << 60, Parts: 1, Body: endless{b.closed}}, nil
 }
@@ -112,7 +112,7 @@ func TestRevocationEndsADownload(t *testing.T) {
 	<-b.closed
 }
 
-func TestRevocationRefusesARequestThatIsStillArriving(t *testing.T) {
+func TestRevocationRejectsPartialRequest(t *testing.T) {
 	b, request := serveRevocable(t)
 	body, sender := io.Pipe()
 	go func() {
@@ -134,7 +134,7 @@ func TestRevocationRefusesARequestThatIsStillArriving(t *testing.T) {
 	}
 }
 
-func TestACutOffNodeServesTokensOnlyWhatViewersRead(t *testing.T) {
+func TestPartitionedNodeLimitsTokensToReads(t *testing.T) {
 	b, request := serveRevocable(t)
 	b.cutOff.Store(true)
 	for route, want := range map[string]int{

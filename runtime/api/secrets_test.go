@@ -9,7 +9,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/secrets"
 )
 
-// keeper is a backend that keeps secrets as they are.
+// secretBackend stores secrets unencrypted.
 type keeper struct {
 	*fakeBackend
 	values map[string]string
@@ -42,7 +42,7 @@ func TestSecretsThroughTheAPI(t *testing.T) {
 	k := &keeper{fakeBackend: sample(), values: map[string]string{}}
 	s, socket := serveOn(t, k, Options{})
 	c, ctx := dial(t, socket), within(t)
-	longest := strings.Repeat("\x01", secrets.MaxValue) // each character takes six in JSON
+	longest := strings.Repeat("\x01", secrets.MaxValue) // each character takes six bytes in JSON
 	for name, value := range map[string]string{"bank": "a \"word\"\nand another", "key-1.pem": longest} {
 		if err := c.SetSecret(ctx, name, value); err != nil || k.values[name] != value {
 			t.Errorf("%s: %v, and %d bytes have come", name, err, len(k.values[name]))
@@ -71,8 +71,8 @@ func TestSecretsThroughTheAPI(t *testing.T) {
 	}
 }
 
-// Programs that embed the API with a backend of their own keep working.
-func TestABackendNeedsNoSecrets(t *testing.T) {
+// Programs that embed the API with their own backend keep working.
+func TestSecretStoreIsOptional(t *testing.T) {
 	s, _ := serveOn(t, sample(), Options{})
 	if resp := do(t, s, "GET", "/v1/secrets", "", nil); resp.status != 404 {
 		t.Errorf("got %d, want 404", resp.status)

@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-func TestClientSeesWhatTheBackendSays(t *testing.T) {
+func TestClientRoundTrip(t *testing.T) {
 	b := sample()
 	s, socket := serveOn(t, b, Options{Version: "1.2.3", Commit: "abc"})
 	for _, address := range []string{"unix:" + socket, socket, "unix://" + socket, "http://" + s.Addr().String(), s.Addr().String()} {
@@ -88,7 +88,7 @@ func want[T any](t *testing.T, what string, got, want T, err error) {
 	}
 }
 
-func TestErrorsArriveAsTheBackendMeantThem(t *testing.T) {
+func TestBackendErrorsReachClient(t *testing.T) {
 	b := sample()
 	_, socket := serveOn(t, b, Options{})
 	c := dial(t, socket)
@@ -100,8 +100,8 @@ func TestErrorsArriveAsTheBackendMeantThem(t *testing.T) {
 		"no quorum":            {Unavailable("no leader"), Problem{Type: TypeNoQuorum, Status: 503, Detail: "no leader"}},
 		"findings":             {Invalid("a.yaml:1:2: x", "a.yaml:3:4: y"), Problem{Type: TypeInvalid, Status: 422, Detail: "the input has 2 problems", Findings: []string{"a.yaml:1:2: x", "a.yaml:3:4: y"}}},
 		"conflict":             {Conflict("not now"), Problem{Type: TypeConflict, Status: 409, Detail: "not now"}},
-		"time is up":           {context.DeadlineExceeded, Problem{Type: TypeTimeout, Status: 504, Detail: "the node did not finish in time; what was asked for may still happen: look at the status"}},
-		"inner error":          {errors.New("password=hunter2"), Problem{Type: TypeInternal, Status: 500, Detail: "the node could not do it; its log says why"}},
+		"time is up":           {context.DeadlineExceeded, Problem{Type: TypeTimeout, Status: 504, Detail: "the request timed out on the node, but may still take effect; check `fairlead status`"}},
+		"inner error":          {errors.New("password=hunter2"), Problem{Type: TypeInternal, Status: 500, Detail: "internal error; see the node's log for details"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b.err = tt.err
@@ -152,7 +152,7 @@ func TestListsAreNeverNull(t *testing.T) {
 	}
 }
 
-func TestWrongRequestsAreRefused(t *testing.T) {
+func TestInvalidRequestsAreRejected(t *testing.T) {
 	b := sample()
 	s, _ := serveOn(t, b, Options{})
 	asJSON := map[string]string{"Content-Type": "application/json"}
@@ -194,7 +194,7 @@ func TestWrongRequestsAreRefused(t *testing.T) {
 	}
 }
 
-func TestNamesOfThisMachineAreNotRefused(t *testing.T) {
+func TestLocalHostNamesAreAccepted(t *testing.T) {
 	s, _ := serveOn(t, sample(), Options{})
 	for _, host := range []string{"localhost:7948", "LocalHost", "127.0.0.1:1", "[::1]:7948", "[::1]"} {
 		if resp := do(t, s, "GET", "/v1/status", "", map[string]string{"Host": host}); resp.status != 200 {
@@ -203,7 +203,7 @@ func TestNamesOfThisMachineAreNotRefused(t *testing.T) {
 	}
 }
 
-func TestOtherMachinesReadAndChangeOnlyIfAllowed(t *testing.T) {
+func TestRemoteChangesNeedOption(t *testing.T) {
 	for _, tt := range []struct {
 		remote  string
 		allowed bool
@@ -234,7 +234,7 @@ func TestOtherMachinesReadAndChangeOnlyIfAllowed(t *testing.T) {
 	}
 }
 
-func TestSocketOfADeadProcessIsReplaced(t *testing.T) {
+func TestStaleSocketIsReplaced(t *testing.T) {
 	path := filepath.Join(shortDir(t), "api.sock")
 	l, err := net.Listen("unix", path)
 	if err != nil {
@@ -260,7 +260,7 @@ func TestSocketOfADeadProcessIsReplaced(t *testing.T) {
 	}
 }
 
-func TestStartRefusesWhatItWouldBreak(t *testing.T) {
+func TestStartRejectsUnusableListeners(t *testing.T) {
 	_, live := serveOn(t, sample(), Options{})
 	dir := shortDir(t)
 	file := filepath.Join(dir, "precious")
@@ -268,9 +268,9 @@ func TestStartRefusesWhatItWouldBreak(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, tt := range map[string]struct{ socket, address, want string }{
-		"a socket that answers": {live, "", "another process serves"},
+		"a socket that answers": {live, "", "another process is listening"},
 		"a file":                {file, "", "is not a socket"},
-		"a path too long":       {filepath.Join(dir, strings.Repeat("x", 120)), "", "at most 107"},
+		"a path too long":       {filepath.Join(dir, strings.Repeat("x", 120)), "", "the limit is 107"},
 		"an address in use":     {filepath.Join(dir, "new.sock"), "256.0.0.1:1", "listen"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -291,7 +291,7 @@ func TestStartRefusesWhatItWouldBreak(t *testing.T) {
 	}
 }
 
-func TestStopBreaksOffWhatDoesNotEnd(t *testing.T) {
+func TestStopAbortsHungRequests(t *testing.T) {
 	b := sample()
 	b.hold = make(chan struct{})
 	s, socket := serveOn(t, b, Options{})

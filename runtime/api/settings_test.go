@@ -18,7 +18,7 @@ type closedByLeader struct {
 
 func (b *closedByLeader) AwaitLeader(context.Context) { b.closed.Store(true) }
 
-func TestAnAnonymousChangeIsRefusedIfTheAPIClosesWhileItWaitsForALeader(t *testing.T) {
+func TestAnonymousChangeIsRecheckedAfterElection(t *testing.T) {
 	b := &closedByLeader{Backend: sample()}
 	s := NewServer(b, Options{Log: slog.New(slog.DiscardHandler), CurrentTokensOnly: func(context.Context) bool { return b.closed.Load() }})
 	r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/v1/hosts/intake/stop", strings.NewReader("{}"))

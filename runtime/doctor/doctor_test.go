@@ -16,7 +16,7 @@ import (
 
 var today = time.Date(2026, 12, 22, 0, 0, 0, 0, time.UTC)
 
-// signed writes a certificate with its key, signed by an authority or by itself.
+// signed writes a certificate and its key, signed by a CA or self-signed.
 func signed(t *testing.T, dir, name string, change func(*x509.Certificate), issuer *certificates.Certificate) *certificates.Certificate {
 	t.Helper()
 	made, err := certificates.New(issuer, func(c *x509.Certificate) {
@@ -32,7 +32,7 @@ func signed(t *testing.T, dir, name string, change func(*x509.Certificate), issu
 	return made
 }
 
-func TestWhatOtherNodesWouldRefuse(t *testing.T) {
+func TestCertificateFindings(t *testing.T) {
 	dir := t.TempDir()
 	unchanged := func(*x509.Certificate) {}
 	ca, foreign := signed(t, dir, "ca", unchanged, nil), signed(t, dir, "foreign", unchanged, nil)
@@ -47,7 +47,7 @@ func TestWhatOtherNodesWouldRefuse(t *testing.T) {
 		"expired":  {func(c *x509.Certificate) { c.NotAfter = today.AddDate(0, 0, -1) }, ca, Wrong, "new certificate"},
 		"address":  {func(c *x509.Certificate) { c.IPAddresses = []net.IP{net.IPv4(10, 0, 0, 2)} }, ca, Wrong, "alternative name 10.0.0.1"},
 		"stranger": {unchanged, foreign, Wrong, "tls.ca"},
-		"server":   {func(c *x509.Certificate) { c.ExtKeyUsage = c.ExtKeyUsage[:1] }, ca, Wrong, "both purposes"},
+		"server":   {func(c *x509.Certificate) { c.ExtKeyUsage = c.ExtKeyUsage[:1] }, ca, Wrong, "both serverAuth and clientAuth"},
 	} {
 		signed(t, dir, name, tt.change, tt.signer)
 		files := config.TLSSection{CA: filepath.Join(dir, "ca.pem"), Cert: filepath.Join(dir, name+".pem"), Key: filepath.Join(dir, name+".key")}
@@ -61,7 +61,7 @@ func TestWhatOtherNodesWouldRefuse(t *testing.T) {
 	}
 }
 
-func TestTheDiskIsMeasuredAndLeftAsItWas(t *testing.T) {
+func TestDiskCheckLeavesNoFiles(t *testing.T) {
 	dir := t.TempDir()
 	if got := Disk(dir, time.Hour); Worst(got) == Wrong && got[0].State != Fine {
 		t.Errorf("got %+v", got)
@@ -77,7 +77,7 @@ func TestTheDiskIsMeasuredAndLeftAsItWas(t *testing.T) {
 	}
 }
 
-func TestTheClusterIsExamined(t *testing.T) {
+func TestClusterFindings(t *testing.T) {
 	node := func(name, state, version string, adapters ...string) api.NodeStatus {
 		n := api.NodeStatus{Name: name, Role: "member", State: state, Version: version, Voter: true, Readiness: &api.Readiness{}}
 		for _, a := range adapters {

@@ -33,7 +33,7 @@ func at(t *testing.T, text string) time.Time {
 	return when
 }
 
-// follow judges by what has come at the times given, as the ledger counts it.
+// follow counts the given arrivals as the ledger would, and evaluates the rule.
 func follow(r *Rule, since time.Time, came []time.Time, now time.Time) *Missing {
 	c := Count{Since: since}
 	for _, at := range came {
@@ -48,7 +48,7 @@ func follow(r *Rule, since time.Time, came []time.Time, now time.Time) *Missing 
 	return r.Judge(c, now)
 }
 
-func TestWhatHasNotComeIsMissingUntilItComes(t *testing.T) {
+func TestItemsStayOverdueUntilTheyArrive(t *testing.T) {
 	daily := Spec{By: "06:30", Days: "Mon-Fri", Holidays: []string{"12-25", "2026-12-31"}, Timezone: "Europe/Paris"}
 	evening := Spec{By: "02:00", Since: "20:00", Timezone: "Europe/Paris"}
 	hourly := Spec{AtLeast: 2, Every: sdk.Duration(time.Hour), Between: "08:00-18:00", Days: "Mon-Fri", Timezone: "Europe/Paris"}
@@ -57,7 +57,7 @@ func TestWhatHasNotComeIsMissingUntilItComes(t *testing.T) {
 		spec  Spec
 		came  []string
 		now   string
-		since string // of the missing period's deadline, "" for none
+		since string // the overdue period's deadline, or "" for none
 	}{
 		{"before the deadline", daily, nil, "2026-12-01 06:29", "2026-11-30 06:30"},
 		{"it came", daily, []string{"2026-12-01 05:00"}, "2026-12-01 12:00", ""},
@@ -95,7 +95,7 @@ func TestWhatHasNotComeIsMissingUntilItComes(t *testing.T) {
 	}
 }
 
-func TestARuleHoldsFromTheFirstPeriodAfterItWasDeployed(t *testing.T) {
+func TestRuleStartsWithFirstFullPeriod(t *testing.T) {
 	r := rule(t, Spec{By: "06:30", Timezone: "Europe/Paris"})
 	deployed := at(t, "2026-12-01 05:00")
 	if m := r.Judge(Count{Since: deployed}, at(t, "2026-12-01 23:00")); m != nil {
@@ -106,11 +106,11 @@ func TestARuleHoldsFromTheFirstPeriodAfterItWasDeployed(t *testing.T) {
 	}
 }
 
-func TestDeadlinesOnTheNightsWhenClocksAreChanged(t *testing.T) {
+func TestDeadlinesAcrossDaylightSaving(t *testing.T) {
 	r := rule(t, Spec{By: "02:30", Timezone: "Europe/Paris"})
 	for _, c := range []struct{ day, want string }{
-		{"2026-03-29 12:00", "2026-03-29T01:00:00Z"}, // there is no half past two: when the clock jumps
-		{"2026-10-25 12:00", "2026-10-25T01:30:00Z"}, // there are two: the later one
+		{"2026-03-29 12:00", "2026-03-29T01:00:00Z"}, // 02:30 is skipped, so use the moment of the change
+		{"2026-10-25 12:00", "2026-10-25T01:30:00Z"}, // 02:30 occurs twice, so use the later one
 		{"2026-10-26 12:00", "2026-10-26T01:30:00Z"},
 	} {
 		if p, _ := r.At(at(t, c.day)); p.Deadline.UTC().Format(time.RFC3339) != c.want {
@@ -125,7 +125,7 @@ func TestDeadlinesOnTheNightsWhenClocksAreChanged(t *testing.T) {
 	}
 }
 
-func TestNamesCountByTheirPattern(t *testing.T) {
+func TestNamePattern(t *testing.T) {
 	r := rule(t, Spec{Name: "ORD*.edi", By: "06:30"})
 	for name, want := range map[string]bool{"ORD1.edi": true, "in/ORD1.edi": true, "INV1.edi": false} {
 		if r.Counts(name) != want {
@@ -134,7 +134,7 @@ func TestNamesCountByTheirPattern(t *testing.T) {
 	}
 }
 
-func TestWrongSpecsNameTheirKeyAndTheRemedy(t *testing.T) {
+func TestInvalidSpecNamesKeyAndRemedy(t *testing.T) {
 	hour := sdk.Duration(time.Hour)
 	for key, s := range map[string]Spec{
 		"by":       {},

@@ -19,7 +19,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
-// guarded is a node that serves https and asks for a token or a certificate.
+// guarded is a node that serves https and requires a token or a certificate.
 type guarded struct {
 	t      *testing.T
 	dir    string
@@ -75,7 +75,7 @@ tls: {ca: %q, cert: %q, key: %q}
 	return g
 }
 
-// certificate makes one, and returns its file.
+// certificate issues a client certificate and returns its file.
 func (g *guarded) certificate(name string, r api.TokenRequest) string {
 	g.t.Helper()
 	key, request, err := authority.NewClientRequest(name)
@@ -99,7 +99,7 @@ func (g *guarded) write(name, pem string) string {
 	return path
 }
 
-// with returns a client that shows a certificate over https.
+// with returns an https client that presents the certificate.
 func (g *guarded) with(cert string) *api.Client {
 	g.t.Helper()
 	c, err := api.Dial("https://" + g.file.Listen.HTTP)
@@ -118,7 +118,7 @@ func refusedWith(err error, text string) bool {
 	return errors.As(err, &p) && p.Type == api.TypeRefused && strings.Contains(p.Detail, text)
 }
 
-func TestWhoGetsInByCertificate(t *testing.T) {
+func TestClientCertificateAccess(t *testing.T) {
 	g := startGuarded(t)
 	ctx := t.Context()
 	year := int64(24 * time.Hour / time.Millisecond)
@@ -136,13 +136,13 @@ func TestWhoGetsInByCertificate(t *testing.T) {
 			t.Errorf("%s %s: %v", order, host, err)
 		}
 	}
-	for host, order := range map[string]string{"mail": api.HostStop, "intake": api.HostReset} { // a reset is for the group
-		if _, err := night.SetHost(ctx, host, order); !refusedWith(err, "and not for the host mail") {
+	for host, order := range map[string]string{"mail": api.HostStop, "intake": api.HostReset} { // a reset applies to the whole group
+		if _, err := night.SetHost(ctx, host, order); !refusedWith(err, "has no access to the host mail") {
 			t.Errorf("%s %s: %v", order, host, err)
 		}
 	}
 
-	// Revoked: also over a connection that is open already.
+	// Revocation also applies to a connection that is already open.
 	if err := admin.RemoveToken(ctx, "night"); err != nil {
 		t.Fatal(err)
 	}
@@ -152,9 +152,9 @@ func TestWhoGetsInByCertificate(t *testing.T) {
 	short := g.with(g.certificate("visitor", api.TokenRequest{Role: api.RoleViewer, ValidForMS: 1}))
 	until(t, "the certificate has expired", func() bool {
 		_, err := short.Status(ctx)
-		return refusedWith(err, "not any more")
+		return refusedWith(err, "expired or revoked")
 	})
-	// Foreign: the same names, and a key that the cluster has not seen.
+	// A foreign certificate has the same names, but a key that the cluster has never seen.
 	key, request, err := authority.NewClientRequest("anna")
 	if err != nil {
 		t.Fatal(err)
@@ -170,7 +170,8 @@ func TestWhoGetsInByCertificate(t *testing.T) {
 	if _, err := g.with(g.write("forged", string(authority.EncodeCertificate(forged))+string(ca)+string(key))).Status(ctx); !refusedWith(err, `certificate of "anna"`) {
 		t.Errorf("foreign: %v", err)
 	}
-	// Nodes are no people, and people are no nodes.
+	// Node certificates do not work at the API, and client certificates do not work at the
+	// cluster port.
 	if _, err := g.with(g.file.TLS.Cert).Status(ctx); err == nil || errors.Is(err, api.ErrUnreachable) {
 		t.Errorf("the certificate of a node: %v", err)
 	}
@@ -181,7 +182,7 @@ func TestWhoGetsInByCertificate(t *testing.T) {
 		t.Errorf("the cluster port refuses a node: %v", err)
 	}
 
-	// Another authority of the nodes leaves people in, once they know the new one.
+	// Client certificates stay valid after a CA rotation, once the client trusts the new CA.
 	if err := admin.RotateCredentials(ctx); err != nil {
 		t.Fatal(err)
 	}
@@ -197,7 +198,7 @@ func TestWhoGetsInByCertificate(t *testing.T) {
 	}
 }
 
-// callAsNode opens a connection to the cluster port, which says nothing by itself.
+// callAsNode opens a connection to the cluster port, where the client has to send first.
 func (g *guarded) callAsNode(cert string) error {
 	pair, err := tls.LoadX509KeyPair(cert, cert)
 	if err != nil {
@@ -205,7 +206,7 @@ func (g *guarded) callAsNode(cert string) error {
 	}
 	conn, err := tls.Dial("tcp", g.file.Listen.Cluster, &tls.Config{
 		InsecureSkipVerify: true, NextProtos: []string{"fairlead-raft/1"},
-		// Whatever issuers the server names.
+		// Send the certificate regardless of the issuers that the server asks for.
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &pair, nil },
 	})
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-func TestASingleNodeOnACopiedLedgerAlertsUntilResumed(t *testing.T) {
+func TestCopiedLedgerAlertsUntilResumed(t *testing.T) {
 	first := startNodes(t, "local")[0]
 	until(t, "the node is ready", func() bool { return first.backend.Ready(t.Context()) == nil })
 	if keys := alertKeys(t, first, "node/node-a/copy"); len(keys) > 0 {

@@ -14,7 +14,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 )
 
-// frozen is a node whose connections last, and which answers nothing.
+// frozen is a node that keeps its connections open but never responds.
 type frozen struct {
 	peerpb.PeerClient
 	asked chan struct{}
@@ -26,7 +26,7 @@ func (f frozen) Propose(ctx context.Context, _ *peerpb.ProposeRequest, _ ...grpc
 	return nil, ctx.Err()
 }
 
-func TestACommandLeavesAFrozenLeaderThatWasReplaced(t *testing.T) {
+func TestCommandAbandonsReplacedFrozenLeader(t *testing.T) {
 	nodes := startNodes(t, "local", "local", "local")
 	until(t, "every node knows the leader", func() bool {
 		return !slices.ContainsFunc(nodes, func(n *Node) bool { return n.ledger.Leader() == "" })
@@ -54,7 +54,7 @@ func TestACommandLeavesAFrozenLeaderThatWasReplaced(t *testing.T) {
 			return false
 		}
 	})
-	if err == nil || !strings.Contains(err.Error(), "another node leads") {
-		t.Errorf("got %v, want that another node leads", err)
+	if err == nil || !strings.Contains(err.Error(), "the leader has changed") {
+		t.Errorf("got %v, want that the leader has changed", err)
 	}
 }

@@ -41,7 +41,7 @@ send_ports:
 	return nodes[1], c, waiting
 }
 
-func TestAWaitingMessageIsFoundByName(t *testing.T) {
+func TestWaitingMessageIsFoundByName(t *testing.T) {
 	for _, track := range []string{"none", "headers"} {
 		t.Run("track "+track, func(t *testing.T) {
 			_, c, waiting := waitForStoppedPort(t, track)
@@ -69,7 +69,7 @@ func TestAWaitingMessageIsFoundByName(t *testing.T) {
 	}
 }
 
-func TestMessagesInFlightAreRedirectedAndDiscardedFromAnyNode(t *testing.T) {
+func TestInFlightRedirectAndDiscardFromAnyNode(t *testing.T) {
 	owner, other, waiting := waitForStoppedPort(t, "headers")
 	redirected, discarded := waiting[0].ID, waiting[1].ID
 	reply, err := other.ResumeMessages(t.Context(), api.MessageOrder{IDs: []string{redirected}})

@@ -14,9 +14,9 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
-// A new cluster takes a deployment from its first moment on, and one that starts again
-// knows at once what is deployed.
-func TestOrdersOfTheFirstMomentWaitForTheLeader(t *testing.T) {
+// A new cluster accepts a deployment immediately, and a restarted one immediately knows what is
+// deployed.
+func TestCommandsAtStartupWaitForLeader(t *testing.T) {
 	dir, err := os.MkdirTemp("", "fl") // short enough for a socket's path
 	if err != nil {
 		t.Fatal(err)
@@ -57,7 +57,7 @@ cluster: {name: test, bootstrap_expect: 1, profile: local}
 	}
 }
 
-// startNode starts a node and returns what stops it.
+// startNode starts a node and returns a function that stops it.
 func startNode(ctx context.Context, t *testing.T, file *config.Node) (stop func()) {
 	t.Helper()
 	n, err := New(Config{File: file, Version: "test", Log: testlog.New(t)})

@@ -12,7 +12,7 @@ import (
 
 var noon = time.Date(2026, 11, 23, 12, 0, 0, 0, time.UTC)
 
-// suspendItems has a node own a group with so many suspended items, one a second.
+// suspendItems gives a node a group with the given number of suspended items, one second apart.
 func suspendItems(t testing.TB, n *Node, items int) {
 	t.Helper()
 	until(t, "a host is deployed", func() bool {
@@ -45,7 +45,7 @@ func suspendItems(t testing.TB, n *Node, items int) {
 
 func idOf(i int) string { return fmt.Sprintf("0198f2c4-7e1a-7000-8000-%012d", i) }
 
-func TestAListCostsWhatItShows(t *testing.T) {
+func TestListCostScalesWithResultSize(t *testing.T) {
 	const items = 20_000
 	n := startNodes(t, "local")[0]
 	suspendItems(t, n, items)

@@ -19,14 +19,14 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/node/settings"
 )
 
-// startNodes starts real nodes in this process, on loopback and without adapters, with
-// the profiles given. They make a cluster.
+// startNodes starts a cluster of real nodes in this process, on loopback and without adapters,
+// one for each profile.
 func startNodes(t testing.TB, profiles ...string) []*Node {
 	t.Helper()
 	return startPrepared(t, func(*Node) {}, profiles...)
 }
 
-// startPrepared is startNodes for nodes that are changed before they start.
+// startPrepared is like startNodes, but calls prepare on each node before it starts.
 func startPrepared(t testing.TB, prepare func(*Node), profiles ...string) []*Node {
 	t.Helper()
 	if testing.Short() {
@@ -67,7 +67,7 @@ func startPrepared(t testing.TB, prepare func(*Node), profiles ...string) []*Nod
 
 var until = await.Until
 
-// nodeStatus is what a node says of another one.
+// nodeStatus returns another node's status as seen by n.
 func (n *Node) nodeStatus(t *testing.T, of string) api.NodeStatus {
 	t.Helper()
 	s, err := n.backend.Status(t.Context())
@@ -82,13 +82,13 @@ func (n *Node) nodeStatus(t *testing.T, of string) api.NodeStatus {
 	return api.NodeStatus{}
 }
 
-// profileOf is the cluster's profile in a node's replica.
+// profileOf returns the cluster's profile in a node's replica.
 func profileOf(n *Node) (name string) {
 	n.ledger.View(func(s *pb.State) { name = s.GetSettings().GetProfile() })
 	return name
 }
 
-func TestANodeWithAnotherProfileTakesTheClusters(t *testing.T) {
+func TestNodeAdoptsClusterProfile(t *testing.T) {
 	nodes := startNodes(t, "lan", "lan", "local")
 	known := func(n *Node) *api.ClusterSettings {
 		t.Helper()
@@ -101,7 +101,7 @@ func TestANodeWithAnotherProfileTakesTheClusters(t *testing.T) {
 	until(t, "every node has a lease and the cluster a profile", func() bool {
 		return !slices.ContainsFunc(nodes, func(n *Node) bool { return !n.tenant.Lease().Valid() || profileOf(n) == "" })
 	})
-	made := profileOf(nodes[0]) // that of the first leader
+	made := profileOf(nodes[0]) // the first leader's profile
 	for _, n := range nodes {
 		if s := known(n); s.Profile != made || len(s.Nodes) != 3 || s.Nodes[0].FileProfile != "lan" || s.Nodes[2].FileProfile != "local" {
 			t.Errorf("%s says %+v, the cluster was made with %s", n.name, s, made)
@@ -120,7 +120,7 @@ func TestANodeWithAnotherProfileTakesTheClusters(t *testing.T) {
 			t.Errorf("%s would not start with profile wan: %v", n.name, err)
 		}
 	}
-	if _, err := nodes[0].backend.SetCluster(t.Context(), api.ClusterChange{Profile: "moon"}); err == nil || !strings.Contains(err.Error(), "want local, lan or wan") {
+	if _, err := nodes[0].backend.SetCluster(t.Context(), api.ClusterChange{Profile: "moon"}); err == nil || !strings.Contains(err.Error(), "use local, lan or wan") {
 		t.Errorf("a profile that does not exist: %v", err)
 	}
 }

@@ -16,9 +16,9 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// People hear once that something needs attention, and once that it is over, although
-// another node leads by then.
-func TestPeopleAreToldOnceThroughAChangeOfLeader(t *testing.T) {
+// An alert is reported once when it is raised and once when it is resolved, even if the leader
+// changes in between.
+func TestNotifiesOnceAcrossLeaderChange(t *testing.T) {
 	var mu sync.Mutex
 	var told []string
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -43,7 +43,7 @@ func TestPeopleAreToldOnceThroughAChangeOfLeader(t *testing.T) {
 		return slices.Clone(told)
 	}
 	nodes := startPrepared(t, func(n *Node) {
-		// No look at the status ends what this test notes.
+		// Keep status checks from resolving the alert that this test records.
 		n.patience = concerns.Patience{Look: 50 * time.Millisecond, Lasts: time.Hour, Turn: 200 * time.Millisecond}
 		n.cfg.File.Notify.URL = sdk.Secret(server.URL)
 	}, "lan", "lan", "lan")

@@ -26,12 +26,12 @@ routes:
   - {when: "true", to: [one]}
 `
 
-func TestAChangeReopensOnlyTheEndpointsThatItTouches(t *testing.T) {
+func TestChangeReopensOnlyAffectedEndpoints(t *testing.T) {
 	c := startTrays(t, 1)
 	c.setSecret("first")
 	source := neighbors
 	c.deploy(source)
-	c.put("b", 20) // they wait for the rate throughout
+	c.put("b", 20) // the rate limit keeps these waiting throughout
 	edit := func(fromTo ...string) func() {
 		return func() {
 			source = strings.NewReplacer(fromTo...).Replace(source)
@@ -44,7 +44,7 @@ func TestAChangeReopensOnlyTheEndpointsThatItTouches(t *testing.T) {
 		name    string
 		change  func()
 		reopens []string
-		routed  string // the tray that routed messages go to afterwards
+		routed  string // the tray that routed messages go to afterward
 	}{
 		{"a location's endpoint", edit("tag: first", "tag: second"), []string{"fixed"}, "one"},
 		{"a port's endpoint", edit("tag: plain", "tag: other"), []string{"two"}, "one"},
@@ -87,7 +87,7 @@ send_ports:
   out: {host: h, @out}}
 `
 
-func TestAnEndpointThatCannotBeOpenedLeavesItsNeighborsRunning(t *testing.T) {
+func TestFailedEndpointLeavesOthersRunning(t *testing.T) {
 	c := startTrays(t, 1)
 	c.deploy(pair)
 	file := filepath.Join(t.TempDir(), "password")
@@ -115,7 +115,7 @@ func TestAnEndpointThatCannotBeOpenedLeavesItsNeighborsRunning(t *testing.T) {
 	}
 }
 
-func TestAnEndpointThatDoesNotCloseRestartsItsProcess(t *testing.T) {
+func TestHungEndpointRestartsProcess(t *testing.T) {
 	c := startTrays(t, 1)
 	c.deploy(strings.Replace(pair, "TAG", "x, hangs: true", 1))
 	c.deploy(pair)
@@ -124,7 +124,7 @@ func TestAnEndpointThatDoesNotCloseRestartsItsProcess(t *testing.T) {
 	c.passes("other", "out")
 }
 
-func TestFixingAPortEndsTheWaitForRetries(t *testing.T) {
+func TestFixingPortRetriesImmediately(t *testing.T) {
 	c := startTrays(t, 1)
 	c.deploy(strings.Replace(pair, "@out}", "@out, tag: broken}", 1))
 	c.put("in", 1)
@@ -221,7 +221,7 @@ func TestPlannedWorkCausesNoDuplicateDoubtOrReordering(t *testing.T) {
 	}
 }
 
-func TestACronLocationFinishesItsBatch(t *testing.T) {
+func TestCronLocationFinishesBatch(t *testing.T) {
 	const nightly = `
 hosts: {h: {clustered: true}}
 receive_locations:

@@ -10,7 +10,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/handler"
 )
 
-func TestTheClusterKnowsAnAdapterThatCameWhileTheNodeRuns(t *testing.T) {
+func TestAdapterAddedAtRuntimeIsRegistered(t *testing.T) {
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)

@@ -41,7 +41,7 @@ func TestNotificationsFollowTheClusterSettings(t *testing.T) {
 	}
 }
 
-func TestADamagedSettingsCacheClosesTheAPI(t *testing.T) {
+func TestDamagedSettingsCacheRequiresToken(t *testing.T) {
 	n := startPrepared(t, func(n *Node) {
 		n.cfg.File.Cluster.BootstrapExpect = 3 // there is never a leader
 		if err := os.WriteFile(filepath.Join(n.cfg.File.Node.DataDir, "settings.json"), []byte(`{"revis`), 0o600); err != nil {
@@ -55,7 +55,7 @@ func TestADamagedSettingsCacheClosesTheAPI(t *testing.T) {
 
 // A new cluster stores its CA a moment after its first election. This one never does, because the
 // CA is too large for a secret.
-func TestABackupOfANewClusterWaitsForItsCA(t *testing.T) {
+func TestBackupOfNewClusterWaitsForCA(t *testing.T) {
 	n := startPrepared(t, func(n *Node) {
 		if err := authority.FilesIn(n.cfg.File.Node.DataDir).Write(authority.Credentials{Founding: make([]byte, 100<<10)}); err != nil {
 			t.Fatal(err)

@@ -13,8 +13,9 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// A token counts on every node until it is removed or expires, and the ledger does not hold it.
-func TestTokensCountOnEveryNode(t *testing.T) {
+// A token is valid on every node until it is revoked or expires. The ledger does not store its
+// secret.
+func TestTokensAreValidOnEveryNode(t *testing.T) {
 	nodes := startNodes(t, "local", "local", "local")
 	a, b := nodes[0], nodes[1]
 	until(t, "the ledger keeps tokens", func() bool { return a.peers.AwaitVersion(t.Context(), ledger.VersionOfSecrets, "a secret") == nil })
@@ -53,7 +54,7 @@ func TestTokensCountOnEveryNode(t *testing.T) {
 	until(t, "the removed token opens nothing", func() bool { return a.backend.TokenOf(lasting) == nil && b.backend.TokenOf(lasting) == nil })
 }
 
-func TestRefusedTokensNameTheRemedy(t *testing.T) {
+func TestTokenErrorsNameRemedy(t *testing.T) {
 	n := startNodes(t, "local")[0]
 	until(t, "the node is ready", func() bool { return n.Ready(t.Context()) == nil })
 	if _, err := n.Deploy(t.Context(), api.DeployRequest{Source: "hosts: {intake: {clustered: true, group: edi}}"}); err != nil {
@@ -78,6 +79,6 @@ func TestRefusedTokensNameTheRemedy(t *testing.T) {
 		})
 	}
 	makers.Wait()
-	refused("t1", api.TokenRequest{}, "`fairlead token remove t1`")
+	refused("t1", api.TokenRequest{}, "`fairlead token revoke t1`")
 	refused("x", api.TokenRequest{}, "`fairlead token list`")
 }

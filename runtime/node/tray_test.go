@@ -64,7 +64,7 @@ func (p tray) Settle(_ context.Context, item sdk.Item) error {
 	return os.RemoveAll(filepath.Join(p.Root, item.Key))
 }
 
-// Send takes effect first and answers later, so that stopping it in between would show.
+// Send takes effect first and returns later, so that an interruption in between causes a duplicate.
 func (p tray) Send(ctx context.Context, m *sdk.Message) error {
 	if p.Tag == "broken" {
 		return errors.New("wrong password")
@@ -86,7 +86,7 @@ type trays struct {
 	t     *testing.T
 	root  string
 	nodes []*Node
-	count int // of items
+	count int // number of items
 }
 
 func startTrays(t *testing.T, nodes int) *trays {

@@ -7,9 +7,10 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 )
 
-// The first deployment of a new cluster knows the sources of its locations, however soon it
-// comes: without the wait it is made while the ledger is still at an earlier version.
-func TestTheFirstDeploymentWaitsForTheLedgersVersion(t *testing.T) {
+// A new cluster's first deployment records the sources of its locations, however early it
+// arrives. Without the wait, it would be committed while the ledger is still at an older
+// version.
+func TestFirstDeploymentWaitsForLedgerVersion(t *testing.T) {
 	n := startNodes(t, "local", "local", "local")[0]
 	until(t, "there is a leader", func() bool { return n.ledger.Leader() != "" })
 	if _, err := n.backend.Deploy(t.Context(), api.DeployRequest{Name: "a.yaml", Source: "hosts: {h: {clustered: true}}"}); err != nil {

@@ -12,7 +12,7 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// opens reports whether a node opens the secret with this value.
+// opens returns a condition that holds when the node decrypts the secret to this value.
 func opens(n *Node, name, value string) func() bool {
 	return func() bool {
 		got, err := n.vault.Open(name)
@@ -20,9 +20,9 @@ func opens(n *Node, name, value string) func() bool {
 	}
 }
 
-// Every member opens every secret, also those that were set and encrypted by others, before
-// and after a change of the key.
-func TestEveryMemberOpensTheSecrets(t *testing.T) {
+// Every member can decrypt every secret, including those set through other nodes, before and
+// after a key rotation.
+func TestEveryMemberDecryptsSecrets(t *testing.T) {
 	nodes := startNodes(t, "local", "local", "local")
 	a, b, c := nodes[0], nodes[1], nodes[2]
 	until(t, "the ledger keeps secrets", func() bool { return a.peers.AwaitVersion(t.Context(), ledger.VersionOfSecrets, "a secret") == nil })
@@ -49,8 +49,8 @@ func TestEveryMemberOpensTheSecrets(t *testing.T) {
 	}
 }
 
-// A node without the cluster's key gets the key from a member, whoever leads.
-func TestTheKeyIsSharedWithNodesThatLackIt(t *testing.T) {
+// A node without the cluster's key gets it from a member, regardless of which node is the leader.
+func TestKeyIsSharedWithNewNodes(t *testing.T) {
 	nodes := startNodes(t, "local", "local", "local")
 	a := nodes[0]
 	until(t, "all nodes have registered", func() bool {
@@ -88,7 +88,7 @@ func vaultOf(n *Node) (v *pb.Vault) {
 	return v
 }
 
-func TestSecretsInUseStay(t *testing.T) {
+func TestSecretInUseCannotBeDeleted(t *testing.T) {
 	n := startNodes(t, "local")[0]
 	until(t, "the ledger keeps secrets", func() bool { return n.peers.AwaitVersion(t.Context(), ledger.VersionOfSecrets, "a secret") == nil })
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)

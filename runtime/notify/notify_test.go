@@ -24,7 +24,7 @@ func report() Report {
 		[]Line{{Kind: "node", Name: "node-b", Text: "node node-b is dead", Since: since}})
 }
 
-// mailServer takes one mail and returns what it was told, commands and content.
+// mailServer accepts one mail and returns the commands and content that it received.
 func mailServer(t *testing.T, cert *tls.Certificate) (address string, got <-chan string) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -86,7 +86,7 @@ func converse(conn net.Conn, cert *tls.Certificate) string {
 	}
 }
 
-func TestAMailIsEncryptedAndSaysWhatNeedsAttention(t *testing.T) {
+func TestMailIsEncryptedAndListsAlerts(t *testing.T) {
 	s := httptest.NewUnstartedServer(nil) // for its certificate
 	s.StartTLS()
 	defer s.Close()
@@ -110,7 +110,7 @@ func TestAMailIsEncryptedAndSaysWhatNeedsAttention(t *testing.T) {
 	}
 }
 
-func TestNothingReadableIsSentUnlessAsked(t *testing.T) {
+func TestPlaintextMailNeedsOptIn(t *testing.T) {
 	address, _ := mailServer(t, nil)
 	m := Mail{Server: address, From: "edi@example.com", To: []string{"a@example.com"}}
 	if err := m.Send(t.Context(), report()); err == nil || !strings.Contains(err.Error(), "smtp_tls: none") {
@@ -123,7 +123,7 @@ func TestNothingReadableIsSentUnlessAsked(t *testing.T) {
 	}
 }
 
-func TestARequestHasTheTemplatesBodyAndTheSameIDEachTime(t *testing.T) {
+func TestWebhookUsesTemplateAndStableID(t *testing.T) {
 	var bodies, ids []string
 	s := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
@@ -141,7 +141,7 @@ func TestARequestHasTheTemplatesBodyAndTheSameIDEachTime(t *testing.T) {
 	}
 }
 
-func TestErrorsNameTheServerAndNoSecret(t *testing.T) {
+func TestErrorsNameServerWithoutSecrets(t *testing.T) {
 	s := httptest.NewServer(http.RedirectHandler("http://127.0.0.1:1/elsewhere", http.StatusFound))
 	gone := httptest.NewServer(nil)
 	gone.Close()
@@ -160,7 +160,7 @@ func TestErrorsNameTheServerAndNoSecret(t *testing.T) {
 	}
 }
 
-func TestWrongTemplatesAreFoundBefore(t *testing.T) {
+func TestCheckTemplateRejectsInvalidTemplates(t *testing.T) {
 	for _, text := range []string{"{{.Nothing}}", "{{", "{{index .Begun 7}}"} {
 		if CheckTemplate(text) == nil {
 			t.Errorf("%q is taken", text)

@@ -27,8 +27,8 @@ func identity(t *testing.T, dir, passphrase string) *Identity {
 	return i
 }
 
-// Whoever has a share can open every secret; another node's identity opens none.
-func TestAShareOpensSecretsForItsNodeAlone(t *testing.T) {
+// A share decrypts every secret, but only with the identity of its own node.
+func TestShareWorksOnlyForItsNode(t *testing.T) {
 	k, node, other := newKey(t), identity(t, t.TempDir(), ""), identity(t, t.TempDir(), "")
 	sealed, err := Seal(k.Recipient(), "ftp", "s3cret\nof two lines")
 	if err != nil {
@@ -56,7 +56,7 @@ func TestAShareOpensSecretsForItsNodeAlone(t *testing.T) {
 	}
 }
 
-func TestASecretDoesNotPassForAnother(t *testing.T) {
+func TestSecretIsBoundToItsName(t *testing.T) {
 	k := newKey(t)
 	sealed, err := Seal(k.Recipient(), "test-server", "x")
 	if err != nil {
@@ -71,7 +71,7 @@ func TestASecretDoesNotPassForAnother(t *testing.T) {
 	}
 }
 
-func TestValuesAreBounded(t *testing.T) {
+func TestValueSizeLimit(t *testing.T) {
 	k := newKey(t)
 	for _, value := range []string{"", strings.Repeat("x", MaxValue+1)} {
 		if _, err := Seal(k.Recipient(), "a", value); err == nil {
@@ -88,7 +88,7 @@ func TestValuesAreBounded(t *testing.T) {
 	}
 }
 
-func TestTheIdentityStaysAndIsSealedByAPassphrase(t *testing.T) {
+func TestIdentityPersistsAndUsesPassphrase(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, identityFile)
 	made := identity(t, dir, "").Recipient()
@@ -114,7 +114,7 @@ func TestTheIdentityStaysAndIsSealedByAPassphrase(t *testing.T) {
 	}
 }
 
-func TestADamagedIdentityIsNotRepeatedInTheError(t *testing.T) {
+func TestDamagedIdentityIsNotLeakedInError(t *testing.T) {
 	dir := t.TempDir()
 	identity(t, dir, "")
 	path := filepath.Join(dir, identityFile)

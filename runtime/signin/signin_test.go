@@ -33,17 +33,17 @@ func TestMain(m *testing.M) {
 
 const clientSecret = "the-client's-secret"
 
-// server is an issuer with one user, who agrees to everything.
+// server is an issuer with one user, who consents to everything.
 type server struct {
 	*httptest.Server
 
 	key *rsa.PrivateKey
-	// claims change those of the next token.
+	// claims overrides the claims of the next token.
 	claims map[string]any
-	// asked are the requests for keys; down answers nothing else than errors.
+	// asked counts the requests for keys. If down is set, every request fails.
 	asked atomic.Int32
 	down  atomic.Bool
-	// given is what the browser was sent here with, by code.
+	// given holds the authorization requests, by code.
 	given url.Values
 }
 
@@ -85,7 +85,7 @@ func (s *server) authorize(w http.ResponseWriter, r *http.Request) {
 	http.Redirect(w, r, s.given.Get("redirect_uri")+"?"+url.Values{"code": {"a-code"}, "state": {s.given.Get("state")}}.Encode(), http.StatusSeeOther)
 }
 
-// token checks what a client has to prove: its secret, and that it began the sign-in.
+// token verifies the client's secret, and that the client started this sign-in.
 func (s *server) token(w http.ResponseWriter, r *http.Request) {
 	id, secret, _ := r.BasicAuth()
 	proof := sha256.Sum256([]byte(r.PostFormValue("code_verifier")))
@@ -98,7 +98,7 @@ func (s *server) token(w http.ResponseWriter, r *http.Request) {
 	_ = json.NewEncoder(w).Encode(map[string]any{"access_token": "x", "token_type": "Bearer", "id_token": s.sign(map[string]any{"nonce": s.given.Get("nonce")})})
 }
 
-// sign makes a token for anna, who is on the night shift.
+// sign returns a token for anna, who is on the night shift.
 func (s *server) sign(claims map[string]any) string {
 	all := map[string]any{
 		"iss": s.URL, "aud": "fairlead", "sub": "17", "exp": time.Now().Add(time.Hour).Unix(),
@@ -133,7 +133,7 @@ func (s *server) people(t *testing.T) *People {
 	})
 }
 
-func TestTokensOfTheIssuer(t *testing.T) {
+func TestIssuerTokens(t *testing.T) {
 	s := newServer(t)
 	p := s.people(t)
 	other, err := rsa.GenerateKey(rand.Reader, 2048)
@@ -142,7 +142,7 @@ func TestTokensOfTheIssuer(t *testing.T) {
 	}
 	for name, tt := range map[string]struct {
 		claims map[string]any
-		want   string // of the error; empty: accepted
+		want   string // in the error; empty if the token is accepted
 	}{
 		"as it should be":           {nil, ""},
 		"wrong audience":            {map[string]any{"aud": "another-client"}, "audience"},
@@ -174,12 +174,13 @@ func TestTokensOfTheIssuer(t *testing.T) {
 	}
 }
 
-// Keys are kept while the issuer is down, and tokens of unknown keys do not have the issuer asked again and again.
-func TestAnIssuerThatIsDown(t *testing.T) {
+// Cached keys keep working while the issuer is down, and tokens with unknown keys do not cause
+// repeated requests.
+func TestIssuerOutage(t *testing.T) {
 	s := newServer(t)
 	s.down.Store(true)
 	p := s.people(t)
-	if _, err := p.Holder(t.Context(), s.sign(nil)); err == nil || !strings.Contains(err.Error(), "cannot be asked") {
+	if _, err := p.Holder(t.Context(), s.sign(nil)); err == nil || !strings.Contains(err.Error(), "cannot reach the issuer") {
 		t.Errorf("got %v", err)
 	}
 	s.down.Store(false)
@@ -201,7 +202,7 @@ func TestAnIssuerThatIsDown(t *testing.T) {
 	}
 }
 
-// pages serves the pages for signing in, and says at / who has asked.
+// pages serves the sign-in pages, and the caller's name at /.
 func pages(t *testing.T, p *People) string {
 	t.Helper()
 	mux := http.NewServeMux()
@@ -244,7 +245,7 @@ func newBrowser(t *testing.T) *http.Client {
 	return &http.Client{Jar: jar, Timeout: 30 * time.Second}
 }
 
-func TestABrowserSignsIn(t *testing.T) {
+func TestBrowserSignIn(t *testing.T) {
 	s := newServer(t)
 	p := s.people(t)
 	node := pages(t, p)
@@ -261,7 +262,7 @@ func TestABrowserSignsIn(t *testing.T) {
 	if who, _ := read(t, b, node); who != "anna@example.com operator" {
 		t.Errorf("signed in is %q", who)
 	}
-	// The way back counts once, and for this browser alone.
+	// The callback works only once, and only in this browser.
 	done := resp.Request.URL.String()
 	for name, browser := range map[string]*http.Client{"the same browser": b, "another one": newBrowser(t)} {
 		if why, _ := read(t, browser, done); why != WhyAgain {
@@ -278,7 +279,7 @@ func TestABrowserSignsIn(t *testing.T) {
 	}
 }
 
-func TestWhoDoesNotGetIn(t *testing.T) {
+func TestSignInDenials(t *testing.T) {
 	s := newServer(t)
 	node := pages(t, s.people(t))
 	for name, tt := range map[string]struct {

@@ -23,7 +23,7 @@ import (
 
 var update = flag.Bool("update", false, "write the golden files anew")
 
-// busy is a snapshot with something of everything.
+// busy returns a snapshot in which every field is set.
 func busy() Snapshot {
 	noon := time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
 	return Snapshot{
@@ -64,9 +64,8 @@ func scrape(t *testing.T, h http.Handler) (int, string) {
 	return w.Code, own.String()
 }
 
-// People's alerts and dashboards rest on these lines: a change here is a change for
-// them.
-func TestPageOfMetrics(t *testing.T) {
+// Users' alerts and dashboards depend on these lines, so a change here affects them.
+func TestMetricsGolden(t *testing.T) {
 	_, got := scrape(t, NewMetrics(busy))
 	path := filepath.Join("testdata", "metrics.golden")
 	if *update {
@@ -83,7 +82,7 @@ func TestPageOfMetrics(t *testing.T) {
 	}
 }
 
-func TestMetricsKeepTheConventions(t *testing.T) {
+func TestMetricsFollowConventions(t *testing.T) {
 	problems, err := testutil.GatherAndLint(newRegistry(busy))
 	if err != nil {
 		t.Fatal(err)
@@ -114,7 +113,7 @@ func TestOneScrapeTakesOneSnapshot(t *testing.T) {
 	}
 }
 
-func TestWhatIsGoneIsNotShown(t *testing.T) {
+func TestRemovedObjectsDisappear(t *testing.T) {
 	s := busy()
 	h := NewMetrics(func() Snapshot { return s })
 	scrape(t, h)
@@ -124,7 +123,7 @@ func TestWhatIsGoneIsNotShown(t *testing.T) {
 	}
 }
 
-func TestStateThatIsNewIsShown(t *testing.T) {
+func TestUnknownStateIsExported(t *testing.T) {
 	s := Snapshot{Nodes: map[string]string{"node-a": "asleep"}}
 	_, page := scrape(t, NewMetrics(func() Snapshot { return s }))
 	if !strings.Contains(page, `fairlead_node_state{node="node-a",state="asleep"} 1`) ||
@@ -136,7 +135,7 @@ func TestStateThatIsNewIsShown(t *testing.T) {
 func TestOneBadNameDoesNotHideTheRest(t *testing.T) {
 	s := busy()
 	s.Ports = append(s.Ports, api.PortStatus{Name: "\xff"})
-	s.Groups = append(s.Groups, s.Groups[0]) // the same twice
+	s.Groups = append(s.Groups, s.Groups[0]) // a duplicate
 	code, page := scrape(t, NewMetrics(func() Snapshot { return s }))
 	if code != http.StatusOK || !strings.Contains(page, `fairlead_port_sent_total{port="erp"} 811`) ||
 		!strings.Contains(page, "fairlead_cluster_quorum 1") {
@@ -157,7 +156,7 @@ func TestNodesInOneProcessDoNotMix(t *testing.T) {
 	}
 }
 
-func TestProcessAndRuntimeAreShown(t *testing.T) {
+func TestProcessAndRuntimeMetrics(t *testing.T) {
 	families, err := newRegistry(busy).Gather()
 	if err != nil {
 		t.Fatal(err)
@@ -166,13 +165,13 @@ func TestProcessAndRuntimeAreShown(t *testing.T) {
 	for _, f := range families {
 		names = append(names, f.GetName())
 	}
-	// process_... is there on some platforms only.
+	// The process_ metrics exist only on some platforms.
 	if !slices.Contains(names, "go_goroutines") {
 		t.Errorf("go_goroutines is not among %q", names)
 	}
 }
 
-// alertRules is the part of a rules file that is looked at.
+// alertRules is the part of a rules file that this test checks.
 type alertRules struct {
 	Groups []struct {
 		Rules []struct {
@@ -185,9 +184,8 @@ type alertRules struct {
 	}
 }
 
-// The expressions themselves are checked by promtool; here, that they speak of what
-// a node tells.
-func TestSampleAlertsSpeakOfMetricsThatExist(t *testing.T) {
+// promtool checks the expressions. This test checks that they use metrics that a node exports.
+func TestSampleAlertsUseExistingMetrics(t *testing.T) {
 	data, err := os.ReadFile("../../configs/prometheus/alerts.yml")
 	if err != nil {
 		t.Fatal(err)

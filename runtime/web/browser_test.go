@@ -15,12 +15,12 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// attack is a name that becomes a script where it is not text.
+// attack is a name that runs as a script unless it is escaped.
 const attack = `<img src=x onerror="globalThis.attacked=1">'"`
 
-// cluster is a backend behind the real API that notes the orders it gets.
+// cluster is a backend behind the real API that records the commands it receives.
 type cluster struct {
-	api.Backend // nil: what the pages do not use
+	api.Backend // nil; covers the methods that the console does not use
 
 	messages []api.Message
 	mu       sync.Mutex
@@ -59,8 +59,8 @@ func (c *cluster) Status(context.Context) (*api.Status, error) {
 		ReceiveLocations: []api.LocationStatus{{Name: "orders", Host: "intake", State: "backing-off", Node: "node-a", Suspended: len(c.messages), LastItem: attack, LastError: attack, NextPoll: &now}},
 		SendPorts:        []api.PortStatus{{Name: "erp", Host: "intake", State: "ready", LastError: attack}, {Name: "archive", Host: "intake", State: "stopped", Stopped: true}},
 		Attention: []api.Attention{
-			{Kind: "port", Name: "archive", Text: "port archive is stopped by order", Order: "fairlead port start archive", Since: &now},
-			{Kind: "location", Name: "orders", Text: attack, Order: "fairlead message list --state suspended", Since: &now},
+			{Kind: "port", Name: "archive", Title: "port archive was stopped by an operator", Action: "start it when ready", Order: "fairlead port start archive", Since: &now},
+			{Kind: "location", Name: "orders", Title: attack, Cause: attack, Action: attack, Order: "fairlead message list --state suspended", Since: &now},
 		},
 	}, nil
 }
@@ -157,7 +157,7 @@ func (c *cluster) serve(t *testing.T) string {
 	return serveBackend(t, c)
 }
 
-// serveBackend serves the pages above the real API, and returns its address.
+// serveBackend serves the console and the real API, and returns the address.
 func serveBackend(t *testing.T, c interface {
 	api.Backend
 	Backend
@@ -170,31 +170,31 @@ func serveBackend(t *testing.T, c interface {
 	}
 	s := httptest.NewServer(api.NewServer(c, api.Options{Pages: pages, Log: log}).Handler())
 	t.Cleanup(func() {
-		s.CloseClientConnections() // the browser may follow events still
+		s.CloseClientConnections() // the browser may still be following events
 		s.Close()
 	})
 	return s.URL
 }
 
-// Somebody goes through every order of the pages, with a mouse.
-func TestEveryOrderInABrowser(t *testing.T) {
+// Click every command button in the console.
+func TestEveryCommandInBrowser(t *testing.T) {
 	b := startBrowser(t)
 	c := newCluster(10_000)
 	node := c.serve(t)
 	for _, step := range []struct{ page, before, button, order, asks string }{
 		{"/", "", `button[title="fairlead port start archive"]`, "port archive start", ""},
 		{"/", "", `button[data-post="/v1/locations/orders/poll"]`, "location orders poll", ""},
-		{"/", "", `button[data-post="/v1/locations/orders/stop"]`, "location orders stop", "Pause the location orders"},
-		{"/", "", `button[data-post="/v1/ports/erp/stop"]`, "port erp stop", "Pause the port erp"},
-		{"/", "", `button[data-post="/v1/hosts/intake/move"]`, "host intake move ", "Move the host intake"},
+		{"/", "", `button[data-post="/v1/locations/orders/stop"]`, "location orders stop", "Stop location orders"},
+		{"/", "", `button[data-post="/v1/ports/erp/stop"]`, "port erp stop", "Stop port erp"},
+		{"/", "", `button[data-post="/v1/hosts/intake/move"]`, "host intake move ", "Move host intake"},
 		{"/locations/orders", "", `button[data-post="/v1/locations/orders/poll"]`, "location orders poll", ""},
 		{"/messages", "document.querySelector('[data-choose]').click()", `#chosen [data-post$=resume]`, "resume 200 ", ""},
 		{"/messages", "document.querySelectorAll('[name=chosen]')[3].click(); elsewhere.value = 'archive'", `#chosen [data-port]`, "resume 1 archive", ""},
-		{"/messages", "document.querySelector('[data-choose]').click()", `#chosen [data-post$=discard]`, "discard 200", "Discard the chosen messages"},
+		{"/messages", "document.querySelector('[data-choose]').click()", `#chosen [data-post$=discard]`, "discard 200", "Discard the selected messages"},
 		{"/messages/" + c.messages[7].ID, "", `[data-post$=resume]`, "resume 1 ", ""},
 		{"/messages/" + c.messages[7].ID, "elsewhere.value = 'archive'", `[data-port]`, "resume 1 archive", ""},
 		{"/messages/" + c.messages[7].ID, "", `[data-post$=discard]`, "discard 1", "Discard this message"},
-		{"/deployments", "", `[data-post="/v1/deployments/1/restore"]`, "restore 1", "Deploy version 1 again"},
+		{"/deployments", "", `[data-post="/v1/deployments/1/restore"]`, "restore 1", "Roll back to version 1"},
 	} {
 		b.open(node + step.page)
 		before := len(c.given())
@@ -209,8 +209,9 @@ func TestEveryOrderInABrowser(t *testing.T) {
 	}
 }
 
-// All messages can be reached, found by name, sender and time, and their names do nothing.
-func TestManyMessagesWithHostileNamesInABrowser(t *testing.T) {
+// All messages are reachable and can be found by name, sender and time. Their names are never
+// executed.
+func TestManyMessagesWithHostileNamesInBrowser(t *testing.T) {
 	b := startBrowser(t)
 	c := newCluster(10_000)
 	node := c.serve(t)
@@ -260,8 +261,8 @@ const contrasts = `(() => {
   return [...low].join("; ");
 })()`
 
-// Both themes can be read, and no page is wider than the screen it is on.
-func TestPagesCanBeReadOnEveryScreen(t *testing.T) {
+// Both themes have enough contrast, and no page is wider than the screen.
+func TestPagesAreReadableOnEveryScreen(t *testing.T) {
 	b := startBrowser(t)
 	c := newCluster(30)
 	node := c.serve(t)

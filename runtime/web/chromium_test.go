@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// browser is a headless Chromium, spoken to in its DevTools protocol by two pipes.
+// browser is a headless Chromium, controlled through the DevTools protocol over two pipes.
 type browser struct {
 	t       *testing.T
 	to      io.Writer
@@ -22,7 +22,7 @@ type browser struct {
 	calls   int
 }
 
-// startBrowser starts Chromium with one empty page, or skips the test where there is none.
+// startBrowser starts Chromium with one empty page, or skips the test if it is not installed.
 func startBrowser(t *testing.T) *browser {
 	t.Helper()
 	if testing.Short() {
@@ -48,7 +48,7 @@ func startBrowser(t *testing.T) *browser {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd.ExtraFiles = []*os.File{commands, answers} // 3 and 4, as Chromium has them
+	cmd.ExtraFiles = []*os.File{commands, answers} // Chromium expects descriptors 3 and 4
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -62,7 +62,7 @@ func startBrowser(t *testing.T) *browser {
 		_ = cmd.Wait()
 		to.Close()
 		from.Close()
-		// Its helpers outlive it by a moment, and write.
+		// Its child processes outlive it briefly and keep writing.
 		for end := time.Now().Add(10 * time.Second); os.RemoveAll(profile) != nil && time.Now().Before(end); {
 			time.Sleep(50 * time.Millisecond)
 		}
@@ -73,12 +73,12 @@ func startBrowser(t *testing.T) *browser {
 	b.call("Target.attachToTarget", map[string]any{"targetId": target.TargetID, "flatten": true}, &attached)
 	b.session = attached.SessionID
 	b.call("Page.enable", nil, nil)
-	// Questions are answered with yes, and kept.
+	// Accept and record confirmation dialogs.
 	b.call("Page.addScriptToEvaluateOnNewDocument", map[string]any{"source": "globalThis.asked = []; globalThis.confirm = (text) => asked.push(text) > 0"}, nil)
 	return b
 }
 
-// call sends a command and reads up to its answer; what the browser tells besides is left.
+// call sends a command and reads until its response, ignoring other messages.
 func (b *browser) call(method string, params, result any) {
 	b.t.Helper()
 	b.calls++
@@ -141,7 +141,7 @@ func (b *browser) run(script string) any {
 	return answer.Result.Value
 }
 
-// open shows a page and waits for its script.
+// open loads a page and waits for its script.
 func (b *browser) open(address string) {
 	b.t.Helper()
 	b.call("Page.navigate", map[string]any{"url": address}, nil)

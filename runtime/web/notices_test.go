@@ -29,7 +29,7 @@ func (duplicating) Status(context.Context) (*api.Status, error) {
 	return s, nil
 }
 
-func TestPossibleDuplicatesInABrowser(t *testing.T) {
+func TestPossibleDuplicatesInBrowser(t *testing.T) {
 	b := startBrowser(t)
 	c := newDuplicating()
 	node := serveBackend(t, c)

@@ -75,7 +75,7 @@ func (c *console) want(status int, method, path, session string) {
 	}
 }
 
-func TestASessionEndsAtSignOutAndWithItsToken(t *testing.T) {
+func TestSessionEndsAtSignOutOrRevocation(t *testing.T) {
 	c := newConsole(t)
 	first, second := c.signIn(" "+c.token+" "), c.signIn(c.token)
 	c.want(http.StatusOK, http.MethodGet, "/", first)
@@ -86,7 +86,7 @@ func TestASessionEndsAtSignOutAndWithItsToken(t *testing.T) {
 	c.want(http.StatusUnauthorized, http.MethodGet, "/", second)
 }
 
-func TestASessionCannotBeTradedForMore(t *testing.T) {
+func TestSessionCannotEscalate(t *testing.T) {
 	c := newConsole(t)
 	session := c.signIn(c.token)
 	c.want(http.StatusOK, http.MethodPost, "/v1/deployments/1/restore", session)

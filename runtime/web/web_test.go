@@ -13,10 +13,10 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// hostile is what partners may call a file.
+// hostile is a file name that an attacker could choose.
 const hostile = `<script>alert(1)</script>"'&.xml`
 
-// node is a backend in trouble, whose texts are all hostile.
+// node is a backend with alerts, whose texts are all hostile.
 type node struct{ asked api.MessageFilter }
 
 func (*node) Status(context.Context) (*api.Status, error) {
@@ -28,7 +28,7 @@ func (*node) Status(context.Context) (*api.Status, error) {
 		ReceiveLocations: []api.LocationStatus{{Name: "orders", LastItem: hostile, LastError: hostile, Suspended: 2, NextPoll: &now,
 			Expected: []api.Expected{{Rule: hostile, AtLeast: 1, Due: &now, Missing: true}}, Left: []api.Left{{Reason: hostile, Names: []string{hostile}, Since: now}}}},
 		SendPorts: []api.PortStatus{{Name: "erp", LastError: hostile, DownSince: &now}},
-		Attention: []api.Attention{{Text: hostile, Since: &now}},
+		Attention: []api.Attention{{Text: hostile, Since: &now}, {Title: hostile, Cause: hostile, Action: hostile, Order: hostile}},
 	}, nil
 }
 
@@ -60,7 +60,7 @@ func (*node) Compare(context.Context, uint64, uint64) ([]string, error) {
 	return []string{hostile}, nil
 }
 
-// serve answers one request as a node does.
+// serve handles one request as a node would.
 func serve(t *testing.T, n *node, r *http.Request) *httptest.ResponseRecorder {
 	t.Helper()
 	pages, err := New(n, slog.New(slog.DiscardHandler), nil)
@@ -81,10 +81,10 @@ func get(t *testing.T, n *node, path string) *httptest.ResponseRecorder {
 	return serve(t, n, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))
 }
 
-// Names and errors of partners are text on every page, and the pages load nothing from elsewhere.
-func TestTextFromPartnersStaysText(t *testing.T) {
+// Untrusted names and errors are escaped on every page, and pages load nothing from other origins.
+func TestUntrustedTextIsEscaped(t *testing.T) {
 	for path, says := range map[string]string{
-		"/": "1 thing needs attention", "/locations/orders": "too few", "/messages": "search for less", "/messages/m1": "attempt 2", "/events": "81 ms", "/deployments": "Deploy again",
+		"/": "1 thing needs attention", "/locations/orders": "overdue", "/messages": "narrow your search", "/messages/m1": "attempt 2", "/events": "81 ms", "/deployments": "Roll back",
 	} {
 		w := get(t, &node{}, path)
 		body := w.Body.String()
@@ -100,7 +100,7 @@ func TestTextFromPartnersStaysText(t *testing.T) {
 	}
 }
 
-func TestProblemsAreSaidOnAPage(t *testing.T) {
+func TestErrorsAreShownAsPages(t *testing.T) {
 	if w := get(t, &node{}, "/messages/other"); w.Code != http.StatusNotFound || !strings.Contains(w.Body.String(), "no message") {
 		t.Errorf("an unknown message: %d", w.Code)
 	}
@@ -109,8 +109,8 @@ func TestProblemsAreSaidOnAPage(t *testing.T) {
 	}
 }
 
-// What is typed into the search is a text to look for, and no condition of its own.
-func TestTheSearchTakesAnyText(t *testing.T) {
+// Search input is literal text, and cannot inject a condition.
+func TestSearchAcceptsAnyText(t *testing.T) {
 	for _, text := range []string{`a"b`, `") || true || ("`, "größe\\\n", hostile} {
 		n := &node{}
 		if w := get(t, n, "/messages?text="+url.QueryEscape(text)); w.Code != http.StatusOK {
@@ -130,14 +130,14 @@ func TestTheSearchTakesAnyText(t *testing.T) {
 	}
 }
 
-func TestTheSignInPageRevealsNothing(t *testing.T) {
+func TestSignInPageRevealsNothing(t *testing.T) {
 	if w := get(t, &node{}, api.SignInPath); w.Code != http.StatusOK || strings.Contains(w.Body.String(), "edi") || strings.Contains(w.Body.String(), "page.js") {
 		t.Errorf("the page for signing in: %d %s", w.Code, w.Body)
 	}
 }
 
-// Somebody who is led back to the page for signing in learns why, and can end a session.
-func TestWhoIsSignedInAndOut(t *testing.T) {
+// A user who is sent back to the sign-in page sees why, and a signed-in user can sign out.
+func TestSignInStateIsShown(t *testing.T) {
 	r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", nil)
 	r = r.WithContext(api.WithHolder(r.Context(), &api.Holder{Name: "anna@example.com", Role: api.RoleViewer}))
 	if body := serve(t, &node{}, r).Body.String(); !strings.Contains(body, "anna@example.com, viewer") || !strings.Contains(body, `<body class="viewer">`) {
@@ -154,10 +154,10 @@ func TestWhoIsSignedInAndOut(t *testing.T) {
 	}
 }
 
-func TestOneOfManyLocationsIsFound(t *testing.T) {
+func TestOverviewSearch(t *testing.T) {
 	for text, want := range map[string]bool{"ORD": true, "": true, "another": false} {
 		body := get(t, &node{}, "/?find="+text).Body.String()
-		if strings.Contains(body, `<a href="/locations/orders">orders</a>`) != want || strings.Contains(body, "None is found") && text == "" {
+		if strings.Contains(body, `<a href="/locations/orders">orders</a>`) != want || strings.Contains(body, "No matches") && text == "" {
 			t.Errorf("searched for %q: %s", text, body)
 		}
 	}

@@ -153,7 +153,7 @@ func TestEachCauseRaisesOneAlert(t *testing.T) {
 	}
 }
 
-func TestRestartNotifiesNobodyUntilItTakesTooLong(t *testing.T) {
+func TestRestartIsPlannedUntilOverdue(t *testing.T) {
 	for _, restarting := range []bool{true, false} {
 		c := newCluster("ABW")
 		c.down(2, "left")

@@ -40,7 +40,7 @@ func TestDestinationsFollowReferences(t *testing.T) {
 		t.Errorf("a variable and its value are different destinations: %x, %x", got, want)
 	}
 	known := map[string]*pb.Port{"erp": {Latest: of("${env:FAIRLEAD_TEST_OUT}")}}
-	for value, same := range map[string]bool{"/test": true, "/real": false, "": true} { // "": not set on this node
+	for value, same := range map[string]bool{"/test": true, "/real": false, "": true} { // "" means unset on this node
 		t.Setenv("FAIRLEAD_TEST_OUT", value)
 		next := destinationsWith(t, declaringSender, "erp", "${env:FAIRLEAD_TEST_OUT}")
 		KeepDestinations(next, destinationsWith(t, declaringSender, "erp", "${env:FAIRLEAD_TEST_OUT}"), known)
@@ -50,7 +50,7 @@ func TestDestinationsFollowReferences(t *testing.T) {
 	}
 }
 
-func TestAnAdapterUpgradeKeepsDestinations(t *testing.T) {
+func TestAdapterUpgradeKeepsDestinations(t *testing.T) {
 	known := map[string]*pb.Port{"erp": {Latest: destinationsWith(t, releasedSender, "erp", "/out")["erp"]}}
 	for directory, same := range map[string]bool{"/out": true, "/other": false} {
 		next := destinationsWith(t, declaringSender, "renamed", directory)

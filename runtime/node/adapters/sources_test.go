@@ -8,8 +8,8 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// Another version of an adapter may put the same source in other words.
-func TestASourceThatHasNotChangedKeepsItsIdentity(t *testing.T) {
+// Another version of an adapter may spell the same source differently.
+func TestUnchangedSourceKeepsIdentity(t *testing.T) {
 	b := Of()
 	d := &config.Deployment{ReceiveLocations: map[string]config.ReceiveLocation{
 		"same":  {Adapter: "ftp", Endpoint: map[string]any{"user": "orders", "pattern": "*.xml"}},

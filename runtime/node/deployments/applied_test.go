@@ -9,12 +9,12 @@ import (
 	"time"
 )
 
-// A node is asked again and again, and the last question is cut off by the end of the time.
-func TestANodeThatIsNotReadyInTimeIsNotSaidToBeSilent(t *testing.T) {
+// The node is polled repeatedly, and the timeout interrupts the last request.
+func TestSlowNodeIsNotReportedAsUnresponsive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), appliedWithin)
 		defer cancel()
-		busy := []string{"node node-b: group edi ends what is under way by the deployment before"}
+		busy := []string{"node node-b: group edi is finishing work in flight from the previous deployment"}
 		m := member{name: "node-b", live: func() bool { return true }, ask: func(ctx context.Context) ([]string, bool, error) {
 			select {
 			case <-time.After(askedWithin):
@@ -26,7 +26,7 @@ func TestANodeThatIsNotReadyInTimeIsNotSaidToBeSilent(t *testing.T) {
 		if got := m.await(ctx); !slices.Equal(got, busy) {
 			t.Errorf("got %q, want %q", got, busy)
 		}
-		if got := m.await(ctx); len(got) != 1 || !strings.Contains(got[0], "did not say in time") {
+		if got := m.await(ctx); len(got) != 1 || !strings.Contains(got[0], "did not confirm in time") {
 			t.Errorf("without time for a question: got %q", got)
 		}
 	})

@@ -13,7 +13,8 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// deploymentOf is a deployment whose locations read the given sources, "was NAME" after it.
+// deploymentOf returns a deployment whose locations read the given sources. A source may be
+// followed by "was NAME".
 func deploymentOf(locations map[string]string) (*config.Deployment, map[string]*pb.Source) {
 	d, sources := &config.Deployment{ReceiveLocations: map[string]config.ReceiveLocation{}}, map[string]*pb.Source{}
 	for name, reads := range locations {
@@ -24,7 +25,7 @@ func deploymentOf(locations map[string]string) (*config.Deployment, map[string]*
 	return d, sources
 }
 
-func TestWhichLocationTakesOverWhatIsKnown(t *testing.T) {
+func TestLocationInheritsKnownItems(t *testing.T) {
 	for _, test := range []struct {
 		name          string
 		before, after map[string]string
@@ -55,7 +56,7 @@ func TestWhichLocationTakesOverWhatIsKnown(t *testing.T) {
 	}
 }
 
-func TestADeploymentSaysWhatItMeansForKnownItems(t *testing.T) {
+func TestDeploymentEffectsOnKnownItems(t *testing.T) {
 	fates := map[string]*pb.Fate{}
 	for i := range 3 {
 		fates[fmt.Sprint("delivered ", i)] = &pb.Fate{State: pb.Fate_DELIVERED, Delivered: []string{"erp"}}
@@ -74,10 +75,10 @@ func TestADeploymentSaysWhatItMeansForKnownItems(t *testing.T) {
 		want  string
 	}{
 		{"nothing", map[string]string{"in": "bank"}, "erp", ""},
-		{"another port", map[string]string{"in": "bank"}, "archive", "3 items were delivered under an earlier deployment and not to every port of today (archive)"},
-		{"another source", map[string]string{"in": "shop"}, "erp", "reads shop now, of which nothing is known; 4 items stay known of bank"},
-		{"another name", map[string]string{"out": "bank"}, "erp", "location in goes on as out, with 4 known items"},
-		{"no location", nil, "erp", "location in is gone; 4 items are known of bank; 1 of them is not delivered"},
+		{"another port", map[string]string{"in": "bank"}, "archive", "3 items were delivered under an earlier deployment, but not to all current ports (archive)"},
+		{"another source", map[string]string{"in": "shop"}, "erp", "now reads shop, from which nothing is known; 4 items stay known from bank"},
+		{"another name", map[string]string{"out": "bank"}, "erp", "location in is renamed to out and keeps its 4 known items"},
+		{"no location", nil, "erp", "location in is removed; 4 items are still known from bank; 1 of them is not delivered"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			d, sources := deploymentOf(test.after)
@@ -96,7 +97,7 @@ func TestADeploymentSaysWhatItMeansForKnownItems(t *testing.T) {
 	}
 }
 
-func TestADeploymentSaysWhichLocationsChangeNames(t *testing.T) {
+func TestDeploymentReportsRenames(t *testing.T) {
 	before := map[string]*pb.Source{"a": {Identity: "bank", Folder: "/a"}, "b": {Identity: "bank", Folder: "/b"}}
 	s := &pb.State{
 		Version: ledger.MachineVersion, Deployments: []*pb.Deployment{{Version: 1, Sources: before}},
@@ -111,12 +112,12 @@ func TestADeploymentSaysWhichLocationsChangeNames(t *testing.T) {
 		want  []string
 	}{
 		"with each other": {map[string]*pb.Source{"a": before["b"], "b": before["a"]}, []string{
-			"location a goes on as b, with 1 known item",
-			"location b goes on as a, with 1 known item",
+			"location a is renamed to b and keeps its 1 known item",
+			"location b is renamed to a and keeps its 1 known item",
 		}},
 		"one takes the place of the other": {map[string]*pb.Source{"a": before["b"]}, []string{
-			"location a reads /b of bank now, of which 1 item is known; 1 item stays known of /a there, for the case that it comes back",
-			"location b goes on as a, with 1 known item",
+			"location a now reads /b on bank, from which 1 item is known; 1 item stays known from /a on the same server in case it is deployed again",
+			"location b is renamed to a and keeps its 1 known item",
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -132,7 +133,7 @@ func TestADeploymentSaysWhichLocationsChangeNames(t *testing.T) {
 }
 
 // The same file is deployed again, with other settings.
-func TestAnEarlierNameCountsOnce(t *testing.T) {
+func TestFormerNameAppliesOnce(t *testing.T) {
 	d, _ := deploymentOf(map[string]string{"a": "bank was b", "b": "bank was a", "c": "bank was d"})
 	before, _ := deploymentOf(map[string]string{"a": "bank was b", "b": "bank"})
 	if got, want := earlierNames(d, before), map[string]string{"b": "a", "c": "d"}; !maps.Equal(got, want) {

@@ -16,15 +16,14 @@ receive_locations: {in: {host: files, adapter: elsewhere, endpoint: {}, to: [out
 send_ports: {out: {host: files, adapter: disk, endpoint: {name: NAME}}}
 `
 
-// A deployment that an earlier version took is not refused when a node loads it: its
-// findings are told.
-func TestRunningDeploymentIsToldOfAndNotRefused(t *testing.T) {
+// A deployment that an earlier version accepted keeps running, and its findings are reported.
+func TestOutdatedDeploymentIsReportedNotRejected(t *testing.T) {
 	d := New(Config{Log: testlog.New(t), Adapters: adapters.Of(handler.Binary{Name: "disk", Send: &handler.Side{Schema: []byte(
 		`{"type": "object", "properties": {"name": {"type": "string", "examples": ["{{fairlead.id}}"]}}}`)}})})
 	facts, end := d.cfg.Adapters.Facts()
 	defer end()
 	d.examine(&pb.Deployment{Version: 3, Name: "app.yaml", Source: []byte(strings.Replace(running, "NAME", `"%SourceFileName%"`, 1))}, facts)
-	if got := d.Findings(3); len(got) != 1 || !strings.Contains(got[0], "%SourceFileName% is no placeholder here") {
+	if got := d.Findings(3); len(got) != 1 || !strings.Contains(got[0], "%SourceFileName% is not a Fairlead placeholder") {
 		t.Errorf("got findings %q, want the macro alone", got)
 	}
 	if got := d.Findings(4); got != nil {

@@ -76,7 +76,7 @@ func runningBy(t *testing.T, p *plan) *group {
 	return g
 }
 
-func TestWhatAChangeRestarts(t *testing.T) {
+func TestRestartsForChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := runningBy(t, planWith("", 0))
 		for _, c := range []struct {

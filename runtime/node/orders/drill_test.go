@@ -13,7 +13,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/placement"
 )
 
-// examinerByName behaves as the node's name says.
+// examinerByName chooses its result by the node's name.
 type examinerByName struct{}
 
 func (examinerByName) Examine(_ context.Context, node string, _ []string, _ uint64) ([]api.DrillEndpoint, error) {

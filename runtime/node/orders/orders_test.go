@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// A host that cannot start may be waited for until the command gives up.
-func TestAnOrderWithoutEffectCostsTheClusterLittle(t *testing.T) {
+// A command may poll a host that cannot start until the command times out.
+func TestPollingBacksOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 		defer cancel()

@@ -9,7 +9,7 @@ import (
 )
 
 // Nodes read the gossip key when they start, and `fairlead cluster rotate-keys` changes it in between.
-func TestAQueueServerThatStartsAfterARotationIsLetIn(t *testing.T) {
+func TestQueueServerJoinsAfterKeyRotation(t *testing.T) {
 	before, after := &config.Node{}, &config.Node{}
 	for _, f := range []*config.Node{before, after} {
 		f.Node.DataDir = "/var/lib/fairlead"
@@ -19,7 +19,7 @@ func TestAQueueServerThatStartsAfterARotationIsLetIn(t *testing.T) {
 	if !bytes.Equal(serversSecret(before), serversSecret(after)) {
 		t.Error("the servers of a node that started before the rotation, and of one that started after, refuse each other")
 	}
-	before.TLS.CA, after.TLS.CA = "", "/etc/ssl/company.pem" // whose certificates others have, too
+	before.TLS.CA, after.TLS.CA = "", "/etc/ssl/company.pem" // a CA that also issues certificates to others
 	for _, f := range []*config.Node{before, after} {
 		if string(serversSecret(f)) != f.Cluster.GossipKey.Reveal() {
 			t.Errorf("with the authority %q everybody is let in who has a certificate", f.TLS.CA)

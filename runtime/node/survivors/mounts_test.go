@@ -12,7 +12,7 @@ const mountinfo = `22 1 8:1 / / rw,relatime shared:1 - ext4 /dev/sda1 rw
 43 22 0:47 / /mnt/ssh rw master:3 - fuse.sshfs partner:/out rw
 `
 
-func TestAPathBelongsToTheShareThatIsMountedNearest(t *testing.T) {
+func TestPathBelongsToNearestMount(t *testing.T) {
 	mounts := readMounts(strings.NewReader(mountinfo))
 	for path, want := range map[string]string{
 		"/mnt/new orders/in":  "/mnt/new orders (nfs4, nas:/orders)",

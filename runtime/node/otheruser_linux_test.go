@@ -15,17 +15,17 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// The variables by which TestAsAStranger learns what to try.
+// Environment variables that tell TestAsUnprivilegedUser where to connect.
 const (
 	strangerSocket = "FAIRLEAD_TEST_SOCKET"
 	strangerHTTP   = "FAIRLEAD_TEST_HTTP"
 )
 
-// nobody is a user without rights and without a name on most machines.
+// nobody is the ID of an unprivileged user, which has no name on most machines.
 const nobody = 65534
 
-// Another user of the machine gets in neither by the socket nor by the port.
-func TestAnotherUserOfTheMachine(t *testing.T) {
+// Another local user can use neither the socket nor the port.
+func TestOtherLocalUserIsDenied(t *testing.T) {
 	if os.Getuid() != 0 {
 		t.Skip("needs root to become another user")
 	}
@@ -33,12 +33,12 @@ func TestAnotherUserOfTheMachine(t *testing.T) {
 	if err := os.Chmod(g.dir, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(t.Context(), "/proc/self/exe", "-test.run=^TestAsAStranger$", "-test.v")
+	cmd := exec.CommandContext(t.Context(), "/proc/self/exe", "-test.run=^TestAsUnprivilegedUser$", "-test.v")
 	cmd.Dir = "/"
 	cmd.Env = []string{strangerSocket + "=" + g.file.Listen.Socket, strangerHTTP + "=" + g.file.Listen.HTTP}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
 	out, err := cmd.CombinedOutput()
-	if err != nil || !strings.Contains(string(out), "--- PASS: TestAsAStranger") {
+	if err != nil || !strings.Contains(string(out), "--- PASS: TestAsUnprivilegedUser") {
 		t.Errorf("%v: %s", err, out)
 	}
 	if _, err := g.socket.Status(t.Context()); err != nil {
@@ -46,8 +46,8 @@ func TestAnotherUserOfTheMachine(t *testing.T) {
 	}
 }
 
-// TestAsAStranger runs in a process of another user.
-func TestAsAStranger(t *testing.T) {
+// TestAsUnprivilegedUser runs in a subprocess as another user.
+func TestAsUnprivilegedUser(t *testing.T) {
 	socket, address := os.Getenv(strangerSocket), os.Getenv(strangerHTTP)
 	if socket == "" {
 		t.Skip("helper process: runs only when another test starts it")

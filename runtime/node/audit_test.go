@@ -19,7 +19,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// desk is an adapter that has two items and sends none, so that both wait for somebody.
+// desk is an adapter that has two items and fails every send, so that both are suspended.
 var desk = sdk.Adapter{
 	Name: "desk", Version: "1.0.0", Summary: "Has two items and sends none.",
 	Receive: sdk.Polled(func(context.Context, struct{}, sdk.Env) (sdk.PolledSource, error) { return drawer{}, nil }),
@@ -44,7 +44,7 @@ func (drawer) Send(context.Context, *sdk.Message) error {
 }
 func (drawer) Close() error { return nil }
 
-// withAdapter returns a directory where this binary is an adapter.
+// withAdapter returns a directory in which this binary is installed as an adapter.
 func withAdapter(t *testing.T, name string) (dir string) {
 	t.Helper()
 	self, err := os.Executable()
@@ -58,7 +58,7 @@ func withAdapter(t *testing.T, name string) (dir string) {
 	return dir
 }
 
-// order is one that people can give, and the kind of the event that records it.
+// command is an operator command and the kind of event that records it.
 type order struct {
 	give func() error
 	kind string
@@ -72,7 +72,7 @@ send_ports:
   out: {host: intake, adapter: desk, endpoint: {}}
 `
 
-func TestAnOrderDoesNotStartALocationThatIsOff(t *testing.T) {
+func TestStartDoesNotEnableDisabledLocation(t *testing.T) {
 	dir := withAdapter(t, "desk")
 	a := startPrepared(t, func(n *Node) { n.cfg.File.Node.AdapterDirs = []string{dir} }, "local")[0]
 	c, err := api.Dial("unix:" + a.cfg.File.Listen.Socket)
@@ -94,9 +94,9 @@ func TestAnOrderDoesNotStartALocationThatIsOff(t *testing.T) {
 	}
 }
 
-// Whatever somebody orders is in the events, with who and from where. A new route that changes
-// something belongs into this table.
-func TestEveryOrderIsRecorded(t *testing.T) {
+// Every command is recorded as an event, with who issued it and from where. Add new mutating
+// routes to this table.
+func TestEveryCommandIsRecorded(t *testing.T) {
 	dir := withAdapter(t, "desk")
 	nodes := startPrepared(t, func(n *Node) { n.cfg.File.Node.AdapterDirs = []string{dir} }, "local", "local")
 	a := nodes[0]
@@ -158,10 +158,10 @@ func TestEveryOrderIsRecorded(t *testing.T) {
 			_, err := c.EditSettings(ctx, api.SettingsEdit{Set: map[string]string{"listen.http_access": "token"}})
 			return err
 		}, "cluster-set"},
-		// Where they are possible only in another cluster than this one.
-		"/v1/locations/{name}/release-as-new":       {nil, "location-released"}, // the ledger's TestHeld... has a restored one
+		// These commands need a different cluster setup.
+		"/v1/locations/{name}/release-as-new":       {nil, "location-released"}, // covered by the ledger's tests of held locations
 		"/v1/locations/{name}/release-as-delivered": {nil, "location-released"},
-		"/v1/credentials/rotate":                    {nil, "secret-set"}, // TestWhoGetsInByCertificate
+		"/v1/credentials/rotate":                    {nil, "secret-set"}, // see TestClientCertificateAccess
 		"/v1/join-tokens":                           {nil, "token-made"},
 		"/v1/queues/{name}/put":                     {nil, "queue-put"}, // integration/queues has all three
 		"/v1/queues/{name}/purge":                   {nil, "queue-purged"},
@@ -194,7 +194,7 @@ func TestEveryOrderIsRecorded(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	// What ends another order comes after it.
+	// Run a command that undoes another one after it.
 	last := []string{"/start", "/resume", "/remove", "/restore"}
 	paths := slices.SortedFunc(maps.Keys(orders), func(x, y string) int {
 		late := func(path string) int {
@@ -212,7 +212,7 @@ func TestEveryOrderIsRecorded(t *testing.T) {
 	}
 }
 
-// recorded gives an order and looks for its event.
+// recorded runs a command and checks its event.
 func recorded(ctx context.Context, t *testing.T, c *api.Client, path string, o order) {
 	t.Helper()
 	before, err := c.Events(ctx, 0)

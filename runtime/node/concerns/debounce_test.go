@@ -8,7 +8,7 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-func TestWhatNeedsAttentionIsNotedWhenItLasts(t *testing.T) {
+func TestOnlyLastingAlertsAreRecorded(t *testing.T) {
 	start := time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
 	trouble := []api.Attention{{Key: "port/erp", Text: "down"}, {Key: "node/a", Planned: true}}
 	known := map[string]*pb.Concern{}

@@ -16,7 +16,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// TestMain has this binary play the adapters that the tests' nodes run.
+// TestMain makes this binary act as the adapters that the test nodes run.
 func TestMain(m *testing.M) {
 	switch filepath.Base(os.Args[0]) {
 	case handler.Prefix + "desk":
@@ -40,7 +40,7 @@ type sink struct{}
 func (sink) Send(context.Context, *sdk.Message) error { return nil }
 func (sink) Close() error                             { return nil }
 
-func TestANodeGivesBackWhatItCannotBear(t *testing.T) {
+func TestOverloadedNodeShedsGroups(t *testing.T) {
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
@@ -90,7 +90,7 @@ func TestANodeGivesBackWhatItCannotBear(t *testing.T) {
 	says := func(text string) bool {
 		return slices.ContainsFunc(status().Attention, func(a api.Attention) bool { return strings.Contains(a.Text, text) })
 	}
-	until(t, "the first lines say that hosts wait", func() bool { return says("still to start, such as ") })
+	until(t, "the first lines say that hosts wait", func() bool { return says("still starting") })
 	until(t, "node-a says that it cannot bear that", func() bool {
 		st := nodes[1].nodeStatus(t, "node-a")
 		return st.State == "quarantined" && strings.Contains(st.Reason, succession.Burdened) && says("node node-a is quarantined: "+succession.Burdened)
