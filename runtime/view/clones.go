@@ -7,7 +7,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// clonesIn returns one entry for each name that any node has seen in use twice.
+// clonesIn returns one entry for each node name that any node has seen used by two nodes.
 func clonesIn(reports map[string]Report) (clones []api.Clone) {
 	for _, node := range sorted.Keys(reports) {
 		for _, c := range reports[node].Clones {

@@ -9,8 +9,8 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// explainByDisks names unwritable disks as the cause of a lost quorum. missing are the voters that
-// do not answer.
+// explainByDisks reports unwritable disks as the cause of a lost quorum. missing lists the
+// unreachable voters.
 func explainByDisks(s *api.Status, missing []string) {
 	why := attention.UnwritableVoters(s)
 	switch {
@@ -22,9 +22,10 @@ func explainByDisks(s *api.Status, missing []string) {
 	}
 }
 
-// judgeCopies raises the alert for copied data directories if the cluster may have lost commits:
-// a majority of the voters runs on copies, and none of these was in use when the first was started.
-// Moving the nodes to new disks one at a time raises no alert.
+// judgeCopies raises the alert for copied data directories if the cluster may have lost commits.
+// That is the case if a majority of the voters run on copies, and none of those directories was
+// still in use when the first copy was started. Moving nodes to new disks one at a time raises
+// no alert.
 func judgeCopies(nodes []api.NodeStatus, voters int, events []*pb.Event, now time.Time) {
 	copies, first := map[string]*api.DataDirCopy{}, now
 	for i := range nodes {

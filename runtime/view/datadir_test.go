@@ -9,7 +9,7 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-func TestWhenCopiedDataDirectoriesRaiseAnAlert(t *testing.T) {
+func TestCopiedDataDirectoryAlert(t *testing.T) {
 	now := time.Now()
 	copied := func(lastUsed, found time.Duration) *api.DataDirCopy {
 		return &api.DataDirCopy{LastUsed: now.Add(-lastUsed * time.Hour), Found: now.Add(-found * time.Hour)}
@@ -21,7 +21,7 @@ func TestWhenCopiedDataDirectoriesRaiseAnAlert(t *testing.T) {
 		name   string
 		copies []*api.DataDirCopy // one per voter
 		events []*pb.Event
-		want   bool // for the first
+		want   bool // alert for the first voter
 	}{
 		{"a single node", []*api.DataDirCopy{copied(9, 2)}, resumed(3), true},
 		{"acknowledged", []*api.DataDirCopy{copied(9, 2)}, resumed(1), false},

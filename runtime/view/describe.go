@@ -17,13 +17,14 @@ import (
 // delivery, or from a node's history.
 
 const (
-	// describeAtOnce limits the messages in one request, so that the reply fits into a gRPC message.
+	// describeAtOnce limits the messages per request, so that the reply fits in one gRPC message.
 	describeAtOnce = 250
-	// describeTimeout limits one request. Operators need the list most when a node or disk hangs.
+	// describeTimeout is the timeout for one request. It is short, because operators need the
+	// list most when a node or disk hangs.
 	describeTimeout = 2 * time.Second
 )
 
-// needsDescriptions reports whether a filter may depend on what describe adds.
+// needsDescriptions reports whether a filter may use the fields that describe fills in.
 func needsDescriptions(f *api.MessageFilter) bool {
 	return slices.ContainsFunc([]string{"name", "size", "context"}, func(v string) bool { return strings.Contains(f.Where, v) })
 }
@@ -46,7 +47,7 @@ func (v *View) describe(ctx context.Context, messages []api.Message) error {
 		records, _, err := v.histories(within, request)
 		cancel()
 		if err != nil {
-			v.cfg.Log.Warn("messages are listed by key because the history is unavailable", "error", err)
+			v.cfg.Log.Warn("message history is unavailable; listing messages by key", "error", err)
 			return ctx.Err()
 		}
 		for i := range records {
@@ -58,7 +59,7 @@ func (v *View) describe(ctx context.Context, messages []api.Message) error {
 	return nil
 }
 
-// describeHere returns a record with one step for each of the messages that this node knows.
+// describeHere returns a single-step record for each message that this node knows.
 func (v *View) describeHere(ctx context.Context, refs []*peerpb.MessageRef) ([]tracking.Record, error) {
 	ids := make([]string, len(refs))
 	for i, ref := range refs {

@@ -72,8 +72,8 @@ func locationStatuses(state *pb.State, plan *deployed.Version, reports map[strin
 	return list
 }
 
-// formerSources returns the sources with undelivered items that no deployed location reads:
-// no owner works on these items.
+// formerSources returns the sources that still have undelivered items but that no deployed
+// location reads. No node processes these items.
 func formerSources(state *pb.State, u ledger.Undecided) []api.FormerSource {
 	list := []api.FormerSource{}
 	for _, record := range sorted.Keys(state.GetRecords()) {
@@ -88,7 +88,7 @@ func formerSources(state *pb.State, u ledger.Undecided) []api.FormerSource {
 	return list
 }
 
-// portState is the state of a port whose host runs somewhere, or does not.
+// portState returns a port's state. runs is true if its host is running on any node.
 func portState(st *api.PortStatus, p config.SendPort, runs bool, now time.Time) string {
 	w, err := p.Hours()
 	switch {
@@ -128,7 +128,7 @@ func (v *View) portStatuses(state *pb.State, d *config.Deployment, reports map[s
 	return list
 }
 
-// addPort sums up how sending to a port fares from several places.
+// addPort adds one node's or exchange's port status to a total.
 func addPort(sum, one api.PortStatus) api.PortStatus {
 	sum.Sent += one.Sent
 	sum.Resent += one.Resent
@@ -139,7 +139,7 @@ func addPort(sum, one api.PortStatus) api.PortStatus {
 	return sum
 }
 
-// windowText says when a window opens or closes next; empty for none.
+// windowText describes when a service window next opens or closes. It returns "" for a nil window.
 func windowText(w *schedule.Window, now time.Time) string {
 	if w == nil {
 		return ""
@@ -162,7 +162,7 @@ func earlier(a, b *time.Time) *time.Time {
 	return a
 }
 
-// keptOf counts the items, by record and node, whose content no source has any more.
+// keptOf counts, by record and node, the items whose content is no longer at their source.
 func keptOf(u ledger.Undecided, now time.Time) map[string]map[string]int {
 	kept := map[string]map[string]int{}
 	for i := range u.Kept() {
@@ -171,7 +171,7 @@ func keptOf(u ledger.Undecided, now time.Time) map[string]map[string]int {
 	return kept
 }
 
-// addKept adds the items of a record that only the nodes with their content know of.
+// addKept adds a record's items that are known only to the nodes that hold their content.
 func addKept(kept map[string]int, record string, reports map[string]Report) map[string]int {
 	kept = maps.Clone(kept)
 	for node, s := range reports {

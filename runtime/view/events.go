@@ -10,8 +10,8 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// eventsAfter returns the events with a higher index, oldest first. They are part
-// of the ledger, so every node has the same ones.
+// eventsAfter returns the events with a higher index, oldest first. Events are stored in the
+// ledger, so every node has the same ones.
 func (v *View) eventsAfter(index uint64) []api.Event {
 	events := []api.Event{}
 	v.cfg.Ledger.View(func(s *pb.State) {

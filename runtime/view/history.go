@@ -11,7 +11,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 )
 
-// historyTimeout bounds a request for another node's history.
+// historyTimeout is the timeout for fetching another node's history.
 const historyTimeout = 5 * time.Second
 
 func queryOf(r *peerpb.HistoryRequest) tracking.Query {
@@ -30,7 +30,7 @@ func queryOf(r *peerpb.HistoryRequest) tracking.Query {
 	return q
 }
 
-// histories combines the histories of all live nodes. Nodes that do not answer are missing.
+// histories merges the histories of all live nodes, skipping nodes that do not respond.
 func (v *View) histories(ctx context.Context, r *peerpb.HistoryRequest) (records []tracking.Record, truncated bool, err error) {
 	lists := make([][]tracking.Record, 1)
 	if lists[0], truncated, err = v.HistoryHere(ctx, r); err != nil {
@@ -42,7 +42,7 @@ func (v *View) histories(ctx context.Context, r *peerpb.HistoryRequest) (records
 	v.askOthers(func(node string) {
 		list, more, err := v.historyOf(ctx, node, r)
 		if err != nil {
-			v.cfg.Log.Debug("no history from another node", "of", node, "error", err)
+			v.cfg.Log.Debug("cannot fetch another node's history", "of", node, "error", err)
 			return
 		}
 		mu.Lock()

@@ -53,7 +53,7 @@ func hostStatuses(state *pb.State, d *config.Deployment, c placement.Cluster, re
 			st.State = localState(name, reports, &st)
 		}
 		if planning.HostStopped(state, name) && st.State != "draining" {
-			st.State, st.Reason = "stopped", "stopped by order; `fairlead host start "+name+"` ends it"
+			st.State, st.Reason = "stopped", "stopped by an operator; start it with `fairlead host start "+name+"`"
 		} else if why := failure(st.Handlers); why != "" && st.State != "running" {
 			st.Reason = why
 		}
@@ -62,7 +62,7 @@ func hostStatuses(state *pb.State, d *config.Deployment, c placement.Cluster, re
 	return list
 }
 
-// fillOwnership says who owns a host's group, since when and why.
+// fillOwnership copies the group's owner, ownership time and reason to a host's status.
 func fillOwnership(st *api.HostStatus, g *pb.Group) {
 	st.Owner, st.Epoch, st.Reason = g.GetOwner(), g.GetEpoch(), g.GetReason()
 	st.Pinned, st.LastOwner, st.Failures = g.GetPinned(), g.GetLastOwner(), len(g.GetFailures())
@@ -76,8 +76,8 @@ func fillOwnership(st *api.HostStatus, g *pb.Group) {
 	}
 }
 
-// clusteredState returns the state of a clustered host. known: the owner has reported on the
-// host.
+// clusteredState returns the state of a clustered host. known is true if the owner has reported
+// on the host.
 func clusteredState(g *pb.Group, runs HostReport, known bool, now time.Time) string {
 	switch {
 	case g.GetOwner() == "" && g.GetFailedUntilMs() > now.UnixMilli():
@@ -88,7 +88,7 @@ func clusteredState(g *pb.Group, runs HostReport, known bool, now time.Time) str
 	return hostState(runs, known, g.GetMovingTo() != "")
 }
 
-// failure returns the last error of the first handler that does not run.
+// failure returns the last error of the first handler that is not running.
 func failure(hs []api.HandlerStatus) string {
 	for _, h := range hs {
 		if h.State != "running" && h.Error != "" {
@@ -98,7 +98,7 @@ func failure(hs []api.HandlerStatus) string {
 	return ""
 }
 
-// hostState is a clustered host's state on its owner.
+// hostState returns a clustered host's state on its owner.
 func hostState(runs HostReport, known, moving bool) string {
 	switch {
 	case moving || known && runs.Draining:
@@ -142,17 +142,17 @@ func localState(name string, reports map[string]Report, st *api.HostStatus) stri
 	return worst
 }
 
-// restartWithin is how long a node that was stopped in order may be away before its groups
-// count as forsaken.
+// restartWithin is how long a node may stay down after a clean shutdown before its absence no
+// longer counts as planned.
 const restartWithin = 15 * time.Minute
 
-// isPlanned reports whether a group has no owner because of an operator's order.
+// isPlanned reports whether a group has no owner because of an operator's action.
 func isPlanned(s *pb.State, g *pb.Group, now time.Time) bool {
 	if g.GetOwner() != "" {
 		return false
 	}
 	switch g.GetLastCause() {
-	case placement.CausePolicy: // its hosts are stopped, or it may not run where it was
+	case placement.CausePolicy: // its hosts are stopped, or it is not allowed on its last owner
 		return strings.Contains(g.GetReason(), "stopped by order")
 	case placement.CauseDrain:
 		return s.GetNodes()[g.GetLastOwner()].GetOrder() == pb.SetNode_DRAIN

@@ -16,21 +16,21 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 )
 
-// items describes the ledger's items for one request. There may be a million of them: none is
-// examined under the ledger's lock, and their common facts are read once.
+// items converts the ledger's items to messages for one request. There may be a million items,
+// so they are not examined under the ledger's lock, and data that they share is read once.
 type items struct {
 	v       *View
 	records map[string]*recordFacts
 	notices map[string][]*pb.RecordedNotice // by message ID
 }
 
-// recordFacts has the facts that all items of a record share.
+// recordFacts is the data that all items of a record share.
 type recordFacts struct {
 	location config.ReceiveLocation
-	name     string // of the location
-	former   bool   // no deployed location reads its source
+	name     string // location name
+	former   bool   // true if no deployed location reads the source
 	source   string
-	owner    string // of the location's group
+	owner    string // owner of the location's group
 	epoch    uint64
 }
 
@@ -56,7 +56,7 @@ func (x *items) record(key string) *recordFacts {
 	return r
 }
 
-// all are the items of every record, in no order.
+// all iterates over the items of every record, in no particular order.
 func (x *items) all() iter.Seq[ledger.Item] {
 	var records []string
 	x.v.cfg.Ledger.View(func(s *pb.State) { records = sorted.Keys(s.GetLocations()) })
@@ -71,11 +71,11 @@ func (x *items) all() iter.Seq[ledger.Item] {
 	}
 }
 
-// candidates are the items that a filter may choose. If they are in order, the newest come
-// first for a filter that asks for the history, and else the oldest.
+// candidates returns the items that a filter could match. If inOrder is true, they are sorted
+// newest first for a history query, and oldest first otherwise.
 func (x *items) candidates(f *api.MessageFilter) (candidates iter.Seq[ledger.Item], inOrder bool) {
 	switch {
-	case f.Notice != "": // withHistory has found them all
+	case f.Notice != "": // withHistory already found them all
 		return func(func(ledger.Item) bool) {}, true
 	case f.ID != "" || f.State == api.MessageDelivered:
 		return x.all(), false
@@ -85,8 +85,8 @@ func (x *items) candidates(f *api.MessageFilter) (candidates iter.Seq[ledger.Ite
 	return x.v.cfg.Ledger.Undecided().OldestFirst(), true
 }
 
-// passes reports whether an item is passed over without a closer look: it is settled, or
-// delivered or discarded and nobody asks for that, or plainly not what the filter wants.
+// passes reports whether an item can be skipped without building its message: it is settled, it
+// is delivered or discarded and the filter does not ask for that, or it clearly does not match.
 func (x *items) passes(f *api.MessageFilter, i ledger.Item) bool {
 	state := i.Fate.GetState()
 	switch {
@@ -100,9 +100,9 @@ func (x *items) passes(f *api.MessageFilter, i ledger.Item) bool {
 	return f.Location != "" && f.Location != x.record(i.Record).name
 }
 
-// find returns what the ledger has of messages in the history, by their IDs.
+// find returns the ledger's items for the given history records, by message ID.
 func (x *items) find(records []tracking.Record) map[string]ledger.Item {
-	const atOnce = 1000 // under the ledger's lock
+	const atOnce = 1000 // records per acquisition of the ledger's lock
 	found, keys := map[string]ledger.Item{}, map[string][]string{}
 	x.v.cfg.Ledger.View(func(s *pb.State) {
 		for key := range s.GetLocations() {
@@ -127,8 +127,8 @@ func (x *items) find(records []tracking.Record) map[string]ledger.Item {
 	return found
 }
 
-// withID returns the item of a message. The message's history, if there is one, tells where
-// to look.
+// withID returns the item of a message. It uses the message's history, if any, to avoid a full
+// scan.
 func (x *items) withID(id string, history []tracking.Record) (i ledger.Item, ok bool) {
 	if i, ok = x.find(history)[id]; ok {
 		return i, true
@@ -141,7 +141,7 @@ func (x *items) withID(id string, history []tracking.Record) (i ledger.Item, ok 
 	return i, false
 }
 
-// message describes an item by its fate.
+// message builds the API message for an item from its fate.
 func (x *items) message(i ledger.Item) api.Message {
 	f, r := i.Fate, x.record(i.Record)
 	details := f.Details()
@@ -155,7 +155,7 @@ func (x *items) message(i ledger.Item) api.Message {
 	case pb.Fate_SUSPENDED:
 		m.State = api.MessageSuspended
 		m.Where = cmp.Or(leftSource(m.Reason), x.v.cfg.SuspendedAt(r.location, i.Key), undeclaredPlace(r.location, m.Context, i.Key))
-	case pb.Fate_INTENDED: // under way here, or begun by an earlier owner
+	case pb.Fate_INTENDED: // in flight on this owner, or started by an earlier one
 		m.State = api.MessageInDoubt
 		if r.owner != "" && (r.epoch == f.GetEpoch() || f.IsUnsent() && !f.GetRecall()) {
 			m.State = api.MessageInFlight
@@ -169,11 +169,11 @@ func (x *items) message(i ledger.Item) api.Message {
 	}
 	undecided := f.GetState() == pb.Fate_SUSPENDED || f.GetState() == pb.Fate_INTENDED
 	if on := f.GetKeptOn(); on != "" && undecided {
-		m.Where = "kept on " + on + ", in its data directory: its source does not have it any more"
+		m.Where = "in the data directory of " + on + "; it is no longer at its source"
 	}
 	if r.former && undecided {
 		m.Former, m.Node, m.Where = true, "", "at "+r.source+", which no deployed location reads: "+i.Key
-		m.Reason = strings.TrimPrefix(m.Reason+"; its location is not deployed any more, or reads another source: deploy it again to go on, or discard the message", "; ")
+		m.Reason = strings.TrimPrefix(m.Reason+"; its location is no longer deployed or reads another source: redeploy the location to continue, or discard the message", "; ")
 	}
 	for _, a := range details.GetAttempts() {
 		m.Attempts = append(m.Attempts, api.Attempt{At: time.UnixMilli(a.GetAtMs()).UTC(), Port: a.GetPort(), Error: a.GetError()})
@@ -181,18 +181,19 @@ func (x *items) message(i ledger.Item) api.Message {
 	return m
 }
 
-// leftSource says that a suspended item has left its source, if that is in the reason; else it is empty.
-// The ledger has these words from every version: see package exchange.
+// leftSource returns the content location of a suspended item whose reason says that it has left
+// its source, and "" otherwise. Every version writes these exact phrases to the ledger; see
+// package exchange.
 func leftSource(reason string) string {
 	if strings.Contains(reason, "it is not at the source any more") || strings.Contains(reason, "it is not listed at its source any more") {
-		return "not at its source any more; what was kept of it is shown by `fairlead message content`"
+		return "no longer at its source; `fairlead message content` shows any stored copy"
 	}
 	return ""
 }
 
-// undeclaredPlace says where a suspended item lies whose adapter does not declare that: it was built
-// with an earlier SDK, or is not installed on this node. The location's properties and the item's
-// context tell what kind of source it has.
+// undeclaredPlace infers where a suspended item is stored from the location's properties and the
+// item's context. It is the fallback for an adapter that was built with an earlier SDK or is not
+// installed on this node.
 func undeclaredPlace(l config.ReceiveLocation, context map[string]string, key string) string {
 	subject, _ := l.Endpoint["dead_letter_subject"].(string)
 	switch {
@@ -201,7 +202,7 @@ func undeclaredPlace(l config.ReceiveLocation, context map[string]string, key st
 	case subject != "":
 		return "in the dead-letter queue, under the subject " + subject
 	case l.Endpoint["stream"] != nil:
-		return fmt.Sprintf("in the stream %v, not offered again", l.Endpoint["stream"])
+		return fmt.Sprintf("in stream %v; it will not be redelivered", l.Endpoint["stream"])
 	}
 	for name := range context {
 		if strings.HasPrefix(name, "mail.") {

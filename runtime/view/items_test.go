@@ -6,7 +6,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
-func TestAnItemThatHasLeftItsSourceIsNotSaidToBeThere(t *testing.T) {
+func TestLeftSourceDetectsMissingItems(t *testing.T) {
 	for reason, gone := range map[string]bool{
 		"it is not at the source any more, and not every port has confirmed it: look at the destination": true,
 		"550 no such stream; it is not listed at its source any more":                                    true,
@@ -18,8 +18,8 @@ func TestAnItemThatHasLeftItsSourceIsNotSaidToBeThere(t *testing.T) {
 	}
 }
 
-// Adapters of the first release declare nothing of it.
-func TestASuspendedItemIsFoundAlsoWhereItsAdapterDoesNotSayWhereItLies(t *testing.T) {
+// Adapters from the first release do not declare where suspended items are stored.
+func TestUndeclaredPlaceInfersStorage(t *testing.T) {
 	for _, test := range []struct {
 		name     string
 		endpoint map[string]any
@@ -29,7 +29,7 @@ func TestASuspendedItemIsFoundAlsoWhereItsAdapterDoesNotSayWhereItLies(t *testin
 		{"a file", map[string]any{"directory": "/in"}, nil, "at its source, untouched: key"},
 		{"a mail", map[string]any{"address": "mail.example"}, map[string]string{"mail.uid": "7"}, "in the mailbox, untouched"},
 		{"a dead letter", map[string]any{"stream": "S", "dead_letter_subject": "dead"}, nil, "in the dead-letter queue, under the subject dead"},
-		{"a message of a stream", map[string]any{"stream": "S"}, nil, "in the stream S, not offered again"},
+		{"a stream message", map[string]any{"stream": "S"}, nil, "in stream S; it will not be redelivered"},
 		{"something else", map[string]any{"address": "x.example"}, map[string]string{"webdav.name": "a"}, "at its source"},
 	} {
 		t.Run(test.name, func(t *testing.T) {

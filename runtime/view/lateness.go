@@ -10,9 +10,8 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// judgeLeft counts a location's undelivered items, and marks the late ones. Items that the
-// location's settings exclude only count as late while the settings have never let an item
-// through.
+// judgeLeft counts a location's undelivered items and marks the overdue ones. Items that the
+// location's filters exclude count as overdue only if the location has never accepted any item.
 func judgeLeft(st *api.LocationStatus, l config.ReceiveLocation, taken bool, now time.Time) {
 	countUndelivered(st)
 	for i := range st.Left {
@@ -22,8 +21,8 @@ func judgeLeft(st *api.LocationStatus, l config.ReceiveLocation, taken bool, now
 	}
 }
 
-// countUndelivered sums up what a location has left at its source, without the items that its
-// settings exclude.
+// countUndelivered totals the items left at a location's source, except for those that its
+// filters exclude.
 func countUndelivered(st *api.LocationStatus) {
 	st.Undelivered, st.UndeliveredSince = 0, nil
 	for i := range st.Left {
@@ -38,10 +37,10 @@ func countUndelivered(st *api.LocationStatus) {
 	}
 }
 
-// longestListing is how long a listing may take: an adapter gives one up after five minutes.
+// longestListing is the maximum duration of a listing. Adapters time out after five minutes.
 const longestListing = 6 * time.Minute
 
-// judgeListing keeps the time of a listing only if the source should have answered by now.
+// judgeListing clears ListingSince unless the listing is overdue.
 func judgeListing(st *api.LocationStatus, l config.ReceiveLocation, now time.Time) {
 	after := min(time.Duration(l.Attention), longestListing)
 	if st.ListingSince != nil && (after <= 0 || now.Sub(*st.ListingSince) < after) {
@@ -53,7 +52,7 @@ func judgeListing(st *api.LocationStatus, l config.ReceiveLocation, now time.Tim
 func judgeExpected(expected []deployed.Expectation, known *pb.Expecting, now time.Time) (list []api.Expected) {
 	for _, e := range expected {
 		x := known.GetByText()[e.Text]
-		if x == nil { // the cluster has nodes that do not know it
+		if x == nil { // some nodes run a version that does not track expectations
 			continue
 		}
 		c := expect.Count{

@@ -42,12 +42,12 @@ func (v *View) Messages(ctx context.Context, f api.MessageFilter) (*api.MessageL
 		}
 	}
 	for i := range s.found {
-		s.found[i].Context = nil // with a single one only
+		s.found[i].Context = nil // only Message returns the context
 	}
 	return &api.MessageList{Messages: s.found, Truncated: truncated || s.more}, nil
 }
 
-// selectFromLedger offers the ledger's messages to a selection, except those with an ID in skip.
+// selectFromLedger adds the ledger's matching messages to s, except those with an ID in skip.
 func (x *items) selectFromLedger(ctx context.Context, s *selection, skip map[string]bool) error {
 	filter := &s.matcher.Filter
 	describe, batchSize := needsDescriptions(filter), 1
@@ -90,8 +90,7 @@ func (x *items) selectFromLedger(ctx context.Context, s *selection, skip map[str
 	return offer()
 }
 
-// withHistory returns what the nodes have noted, together with what the ledger has of these
-// messages.
+// withHistory returns the messages in the nodes' histories, merged with their state in the ledger.
 func (v *View) withHistory(ctx context.Context, f api.MessageFilter, x *items) (all []api.Message, truncated bool, err error) {
 	r := &peerpb.HistoryRequest{Location: f.Location, StepKind: f.Notice, Limit: tracking.MaxLimit}
 	if len(f.ID) == wholeID {
@@ -132,7 +131,7 @@ func (x *items) forgotten(r *tracking.Record) api.Message {
 	return m
 }
 
-// enrich adds what was noted of a message.
+// enrich adds the details from a message's history.
 func enrich(m *api.Message, r *tracking.Record) {
 	m.Name, m.Size = cmp.Or(r.Name, m.Name, m.Key), cmp.Or(r.Size, m.Size)
 	if len(r.Context) > 0 {
@@ -177,7 +176,7 @@ func (v *View) Message(ctx context.Context, id string) (*api.Message, error) {
 	}
 	item, known := x.withID(id, records)
 	if !known && len(records) == 0 {
-		return nil, api.NotFound("no message %s: neither the ledger nor the history of a node that answers has it", id)
+		return nil, api.NotFound("message %s not found in the ledger or in the history of any reachable node", id)
 	}
 	var m api.Message
 	if known {
@@ -195,7 +194,7 @@ func (v *View) Message(ctx context.Context, id string) (*api.Message, error) {
 	return &one[0], nil
 }
 
-// Selected returns the messages that an order selects, and the skipped ones with the reasons.
+// Selected returns the messages that a command selects, and the skipped ones with the reasons.
 func (v *View) Selected(ctx context.Context, o api.MessageOrder) (chosen []api.Message, skipped []api.SkippedMessage, err error) {
 	if o.Filter != nil {
 		f := *o.Filter
@@ -218,7 +217,7 @@ func (v *View) Selected(ctx context.Context, o api.MessageOrder) (chosen []api.M
 	for _, id := range o.IDs {
 		switch m := byID[id]; {
 		case m.ID == "":
-			skipped = append(skipped, api.SkippedMessage{ID: id, Reason: "the ledger does not know it, or not any more"})
+			skipped = append(skipped, api.SkippedMessage{ID: id, Reason: "not found in the ledger; it may already be settled"})
 		case m.State != api.MessageSuspended && m.State != api.MessageInFlight && m.State != api.MessageInDoubt && !m.Former:
 			skipped = append(skipped, api.SkippedMessage{ID: id, Reason: "it is already " + m.State})
 		default:

@@ -16,14 +16,14 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/telemetry"
 )
 
-// tally counts the changes of owner that this node has seen since its start.
+// tally counts the ownership changes that this node has seen since it started.
 type tally struct {
 	mu       sync.Mutex
 	changes  map[string]map[string]uint64 // by group and cause
-	takeover map[string]float64           // by group: seconds without an owner before this node
+	takeover map[string]float64           // by group: seconds without an owner before this node took over
 }
 
-// follow counts until ctx ends.
+// follow counts until ctx is canceled.
 func (t *tally) follow(ctx context.Context, l *ledger.Ledger, node string) {
 	changes, stop := l.Changes()
 	defer stop()
@@ -79,7 +79,7 @@ func (t *tally) takeovers() map[string]float64 {
 	return maps.Clone(t.takeover)
 }
 
-// concernSamples count what needs attention.
+// concernSamples counts the active alerts.
 func concernSamples(s *pb.State) (samples []telemetry.ConcernSample) {
 	counts := map[[2]string]int{}
 	for _, c := range s.GetConcerns() {
@@ -130,15 +130,15 @@ func (v *View) groupSample(state *pb.State, name string, acting bool, now time.T
 		return s
 	}
 	since := g.GetOwnedUntilMs()
-	if since == 0 { // never owned: since it was deployed
+	if since == 0 { // never owned, so count from its deployment
 		since = g.GetSinceMs()
 	}
 	s.SinceOwnedSeconds = max(0, now.Sub(time.UnixMilli(since)).Seconds())
 	return s
 }
 
-// AddTo adds what the view knows to the metrics of this node. acting are the groups that the
-// node acts for now.
+// AddTo adds the view's data to this node's metrics. acting holds the groups that are active on
+// this node.
 func (v *View) AddTo(snap *telemetry.Snapshot, acting map[string]bool) {
 	now, own := time.Now(), v.cfg.Report()
 	snap.Nodes, snap.LastTakeoverSeconds = map[string]string{}, v.tally.takeovers()

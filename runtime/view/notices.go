@@ -18,13 +18,13 @@ const alertFor = 24 * time.Hour
 // addRecentNotices adds the notices that raise an alert to a port's status.
 func addRecentNotices(st *api.PortStatus, s *pb.State, p config.SendPort, now time.Time) {
 	st.PossibleDuplicates = recentNotices(ledger.NoticesOf(s, st.Name, api.NoticePossibleDuplicate), now)
-	// A port that asks for replacing, as for a price list, would raise an alert that never ends.
+	// A port that is configured to replace files, such as a price list, would alert forever.
 	if p.Endpoint["if_exists"] != "replace" {
 		st.ReplacedFiles = recentNotices(ledger.NoticesOf(s, st.Name, api.NoticeFileReplaced), now)
 	}
 }
 
-// recentNotices summarizes the unacknowledged notices within alertFor; nil if there are none.
+// recentNotices summarizes the unacknowledged notices of the last alertFor, or returns nil.
 func recentNotices(all []*pb.RecordedNotice, now time.Time) (sum *api.RecentNotices) {
 	messages := map[string]bool{}
 	for _, r := range all {
@@ -84,8 +84,8 @@ func (x *items) noticesOf(id string) (notices []api.Notice) {
 	return notices
 }
 
-// addNoticeStep adds a notice from the history unless the ledger has reported the same. The ledger
-// keeps a limited number, and none before all nodes are upgraded.
+// addNoticeStep adds a notice from the history unless the ledger already reported it. The ledger
+// keeps a limited number of notices, and none until all nodes are upgraded.
 func addNoticeStep(m *api.Message, st *tracking.Step) {
 	known := slices.ContainsFunc(m.Notices, func(n api.Notice) bool { return n.Kind == st.Kind && n.Port == st.Port })
 	if !known && slices.Contains(api.NoticeKinds, st.Kind) {

@@ -9,7 +9,7 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-func TestWhenReplacedFilesRaiseAnAlert(t *testing.T) {
+func TestReplacedFileAlert(t *testing.T) {
 	at := time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
 	s := &pb.State{Notices: map[string]*pb.Notices{
 		"erp/file-replaced": {Recorded: []*pb.RecordedNotice{{AtMs: at.UnixMilli(), Notice: &pb.Notice{MessageId: "1"}}}},

@@ -10,7 +10,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/placement"
 )
 
-// addReadiness adds to each node what stops or is lost if it fails.
+// addReadiness adds to each node's status the impact of its failure.
 func (v *View) addReadiness(s *api.Status, c placement.Cluster, reports map[string]Report) {
 	facts := readiness.Facts{Status: s, Placement: c, Obstacles: map[string][]readiness.Obstacle{}, Restarting: map[string]bool{}}
 	for node, r := range reports {

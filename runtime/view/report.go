@@ -13,29 +13,28 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 )
 
-// Report is a node's report on itself, which the other nodes request.
+// Report is a node's own status, which the other nodes request.
 type Report struct {
 	LeaseMS int64
-	// Unfit is why the node may own nothing although it is well connected.
+	// Unfit is the reason why the node cannot own groups even though it is connected.
 	Unfit string
-	// Burden is why the node is overloaded; empty if it is not.
+	// Burden is the reason why the node is overloaded, or empty.
 	Burden    string `json:",omitempty"`
 	Hosts     map[string]HostReport
 	Locations map[string]api.LocationStatus
 	Ports     map[string]api.PortStatus
-	// Mute is why the node could not tell people what needs attention.
+	// Mute is the error of the node's last failed notification.
 	Mute string `json:",omitempty"`
-	// Expires is when the node's certificate ends; Late: the certificate was not renewed in
-	// time.
+	// Expires is the expiry time of the node's certificate. Late is true if its renewal is overdue.
 	Expires *time.Time `json:",omitempty"`
 	Late    bool       `json:",omitempty"`
-	// Credentials are compared while they are rotated.
+	// Credentials are compared between nodes during a rotation.
 	Credentials Credentials
-	// Kept counts, by record, the kept items that the ledger does not know.
+	// Kept counts, by record, the items stored on this node that the ledger does not know about.
 	Kept map[string]int `json:",omitempty"`
-	// Stuck are the adapter processes that exist although they were killed.
+	// Stuck lists the adapter processes that still exist after being killed.
 	Stuck []api.StuckProcess `json:",omitempty"`
-	// Queues is how the node's queue server fares; nil without one.
+	// Queues is the status of the node's queue server, or nil if it has none.
 	Queues *api.QueueServer `json:",omitempty"`
 	// DataDir describes the node's data directory.
 	DataDir *api.DataDir `json:",omitempty"`
@@ -43,25 +42,25 @@ type Report struct {
 	Obstacles []readiness.Obstacle `json:",omitempty"`
 	// Clones are the duplicate node names that the node has seen.
 	Clones []api.Clone `json:",omitempty"`
-	// DeployFileError is why the node's deploy file is not applied.
+	// DeployFileError is the reason why the node's deploy file was not applied.
 	DeployFileError string `json:",omitempty"`
 }
 
 // Credentials are hashes of a node's credentials.
 type Credentials struct{ Trusted, Gossip, Issuer string }
 
-// HostReport is how a host fares on the node.
+// HostReport is a host's status on one node.
 type HostReport struct {
 	Epoch    uint64
 	Draining bool
 	Handlers []api.HandlerStatus
 }
 
-// askTimeout bounds a request for another node's report.
+// askTimeout is the timeout for fetching another node's report.
 const askTimeout = time.Second
 
-// Reports asks all live nodes for their reports, at the same time. Those that
-// do not answer are missing from the result.
+// Reports fetches the reports of all live nodes concurrently. Nodes that do not respond are
+// omitted.
 func (v *View) Reports(ctx context.Context) map[string]Report {
 	all := map[string]Report{v.cfg.Node: v.cfg.Report()}
 	var mu sync.Mutex
@@ -75,7 +74,7 @@ func (v *View) Reports(ctx context.Context) map[string]Report {
 	return all
 }
 
-// askOthers calls ask for all other live nodes at the same time, and returns when all calls have.
+// askOthers calls ask concurrently for every other live node, and waits for all calls.
 func (v *View) askOthers(ask func(node string)) {
 	var asked sync.WaitGroup
 	for _, m := range v.cfg.Members() {
@@ -101,8 +100,8 @@ func (v *View) ask(ctx context.Context, name string) (r Report, ok bool) {
 	return r, err == nil
 }
 
-// AddExchange adds how the locations and ports of one exchange fare on the node. listing is
-// since when locations wait for an answer of their source.
+// AddExchange adds the status of one exchange's locations and ports. listing maps each location
+// that is waiting for a listing to the time when it started.
 func (r *Report) AddExchange(node string, locations []api.LocationStatus, ports []exchange.PortState, listing map[string]time.Time) {
 	for _, l := range locations {
 		l.Node, l.ListingSince = node, api.Time(listing[l.Name])

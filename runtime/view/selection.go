@@ -8,16 +8,16 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// selection collects the messages that match a filter: the oldest or the newest ones up to
-// the filter's limit. It holds at most twice as many.
+// selection collects the oldest or newest messages that match a filter, up to its limit. It
+// holds at most twice that number.
 type selection struct {
 	matcher *api.MessageMatcher
 	newest  bool
 	found   []api.Message
-	more    bool // matched than are wanted
+	more    bool // true if more messages matched than the limit
 }
 
-// outside reports whether a moment, in ms, is not in the filter's time.
+// outside reports whether a Unix time in milliseconds is outside the filter's time range.
 func outside(f *api.MessageFilter, ms int64) bool {
 	at := time.UnixMilli(ms)
 	return !f.Since.IsZero() && at.Before(f.Since) || !f.Until.IsZero() && !at.Before(f.Until)
@@ -29,7 +29,7 @@ func (s *selection) add(m api.Message) (bool, error) {
 	if err != nil || !ok {
 		return false, err
 	}
-	m.Context, m.History = nil, nil // with a single one only
+	m.Context, m.History = nil, nil // only Message returns these
 	if s.found = append(s.found, m); len(s.found) > 2*s.matcher.Filter.Limit {
 		s.cut()
 	}

@@ -33,7 +33,7 @@ func (v *View) Status(ctx context.Context) (*api.Status, error) {
 	}
 	s.Cluster.Quorum, s.Cluster.QuorumText, s.Cluster.Refused = quorum.OK, quorum.Text, quorum.Refused
 	if reports[v.cfg.Node].LeaseMS == 0 && quorum.OK && reports[v.cfg.Node].Unfit == "" {
-		s.Cluster.Quorum, s.Cluster.QuorumText = false, "the leader "+s.Cluster.Leader+" does not renew this node's lease"
+		s.Cluster.Quorum, s.Cluster.QuorumText = false, "leader "+s.Cluster.Leader+" is not renewing this node's lease"
 	}
 	voters, err := v.cfg.Ledger.Voters()
 	if err != nil {
@@ -72,7 +72,7 @@ func (v *View) Status(ctx context.Context) (*api.Status, error) {
 	return s, nil
 }
 
-// date gives the lines without a time that of their concern.
+// date sets the start time of alerts that have none to the time recorded in the ledger.
 func date(lines []api.Attention, since map[string]time.Time) {
 	for i := range lines {
 		if at, known := since[lines[i].Key]; known && lines[i].Since == nil {
@@ -81,7 +81,7 @@ func date(lines []api.Attention, since map[string]time.Time) {
 	}
 }
 
-// concernedSince returns since when the cluster has known what needs attention now, by key.
+// concernedSince returns the start time of each active alert in the ledger, by key.
 func concernedSince(state *pb.State) map[string]time.Time {
 	since := map[string]time.Time{}
 	for key, c := range state.GetConcerns() {
@@ -92,12 +92,12 @@ func concernedSince(state *pb.State) map[string]time.Time {
 	return since
 }
 
-// withoutQuorum corrects the states of clustered hosts after the leases have run out: no node
-// works for them, although the replica still names owners.
+// withoutQuorum corrects the states of clustered hosts after the leases have expired. No node
+// runs them, although the local replica still lists owners.
 func withoutQuorum(s *api.Status) {
 	for i := range s.Hosts {
 		if h := &s.Hosts[i]; h.Clustered && h.State != "running" {
-			h.State, h.Reason = "unowned", "no quorum: nobody may run it"
+			h.State, h.Reason = "unowned", "no quorum: no node can run it"
 		}
 	}
 }
@@ -143,34 +143,34 @@ func (v *View) nodeStatuses(state *pb.State, reports map[string]Report, voters [
 	return list
 }
 
-// isForgotten reports whether a node that has ended was removed by order. Gossip still remembers it
+// isForgotten reports whether a stopped node was removed by an operator. Gossip still lists it
 // for a while.
 func isForgotten(state membership.State, record *pb.Node) bool {
 	return state != membership.Alive && record.GetOrder() == pb.SetNode_REMOVE
 }
 
-// deadSince says when a dead node's lease ran out; empty if the ledger does not know.
+// deadSince describes when a dead node's lease expired, or returns "" if the ledger has no record.
 func deadSince(record *pb.Node) string {
 	expired := record.GetExpiredAtMs()
 	if len(expired) == 0 {
 		return ""
 	}
-	return "its lease ran out at " + time.UnixMilli(expired[len(expired)-1]).Local().Format(time.DateTime)
+	return "lease expired at " + time.UnixMilli(expired[len(expired)-1]).Local().Format(time.DateTime)
 }
 
-// aliveState returns the state of a node that gossips, with the reason.
+// aliveState returns the state and reason for a node that gossip reports as alive.
 func aliveState(session *pb.Session, record *pb.Node, answers bool, now time.Time) (state, reason string) {
 	switch {
 	case session == nil && record.GetOrder() == pb.SetNode_REMOVE:
-		return "suspect", "it was removed by order, and has not registered since; if its log says that its certificate is refused, `fairlead cluster token` admits it again"
+		return "suspect", "removed by an operator and has not registered since; if its log shows that its certificate is rejected, rejoin it with `fairlead cluster token`"
 	case session == nil:
-		return "suspect", "it gossips, but holds no place in the ledger; that ends by itself when it reaches the leader: look at its log if it lasts"
+		return "suspect", "visible in gossip but not registered in the ledger; this clears when it reaches the leader, so check its log if it persists"
 	case !answers:
-		return "suspect", "it does not answer on its cluster port: let the other nodes reach its listen.cluster"
+		return "suspect", "not responding on its cluster port: make sure that the other nodes can reach its listen.cluster address"
 	case record.GetOrder() == pb.SetNode_DRAIN:
-		return "draining", "by order of " + time.UnixMilli(record.GetOrderAtMs()).UTC().Format(time.RFC3339) + "; `fairlead node resume` ends it"
+		return "draining", "drained by an operator at " + time.UnixMilli(record.GetOrderAtMs()).UTC().Format(time.RFC3339) + "; undo with `fairlead node uncordon`"
 	case record.GetOrder() == pb.SetNode_PAUSE:
-		return "paused", "by order of " + time.UnixMilli(record.GetOrderAtMs()).UTC().Format(time.RFC3339) + "; `fairlead node resume` ends it"
+		return "paused", "cordoned by an operator at " + time.UnixMilli(record.GetOrderAtMs()).UTC().Format(time.RFC3339) + "; undo with `fairlead node uncordon`"
 	}
 	if why := planning.Quarantined(record, now); why != "" {
 		return "quarantined", why

@@ -13,7 +13,7 @@ import (
 
 var noon = time.Date(2026, 11, 23, 12, 0, 0, 0, time.UTC)
 
-// ago are wall times before noon, in the ledger's milliseconds.
+// ago returns the times that are ds before noon, in Unix milliseconds.
 func ago(ds ...time.Duration) (ms []int64) {
 	for _, d := range ds {
 		ms = append(ms, noon.Add(-d).UnixMilli())
@@ -21,7 +21,7 @@ func ago(ds ...time.Duration) (ms []int64) {
 	return ms
 }
 
-func TestWhatIsLeftIsLateAfterTheTimeOfItsLocation(t *testing.T) {
+func TestUndeliveredItemsBecomeOverdue(t *testing.T) {
 	now := time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
 	left := func() *api.LocationStatus {
 		return &api.LocationStatus{Left: []api.Left{
@@ -52,12 +52,12 @@ func TestWhatIsLeftIsLateAfterTheTimeOfItsLocation(t *testing.T) {
 			c.late = " " + c.late
 		}
 		if late != c.late || st.Undelivered != 3 || !st.UndeliveredSince.Equal(now.Add(-time.Hour)) {
-			t.Errorf("%s: late are%s, want%s; %d undelivered since %v, want 3 for an hour", name, late, c.late, st.Undelivered, st.UndeliveredSince)
+			t.Errorf("%s: overdue:%s, want%s; %d undelivered since %v, want 3 for an hour", name, late, c.late, st.Undelivered, st.UndeliveredSince)
 		}
 	}
 }
 
-func TestAPortHasTheStateThatItIsIn(t *testing.T) {
+func TestPortState(t *testing.T) {
 	noon := time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
 	for want, c := range map[string]struct {
 		st   api.PortStatus
@@ -75,7 +75,7 @@ func TestAPortHasTheStateThatItIsIn(t *testing.T) {
 	}
 }
 
-func TestStateOfANodeThatGossips(t *testing.T) {
+func TestAliveNodeState(t *testing.T) {
 	session := &pb.Session{Incarnation: "a1"}
 	drained := &pb.Node{Order: pb.SetNode_DRAIN, OrderAtMs: noon.UnixMilli()}
 	for _, c := range []struct {
@@ -85,7 +85,7 @@ func TestStateOfANodeThatGossips(t *testing.T) {
 		answers bool
 		want    string
 	}{
-		{"well", session, nil, true, "alive"},
+		{"healthy", session, nil, true, "alive"},
 		{"not registered", nil, nil, true, "suspect"},
 		{"silent", session, drained, false, "suspect"},
 		{"drained", session, drained, true, "draining"},
@@ -101,7 +101,7 @@ func TestStateOfANodeThatGossips(t *testing.T) {
 	}
 }
 
-func TestARemovedNodeIsForgottenUnlessItRuns(t *testing.T) {
+func TestRemovedNodeIsHiddenUnlessRunning(t *testing.T) {
 	removed := &pb.Node{Order: pb.SetNode_REMOVE}
 	for _, c := range []struct {
 		state  membership.State
@@ -117,17 +117,17 @@ func TestARemovedNodeIsForgottenUnlessItRuns(t *testing.T) {
 	}
 }
 
-func TestADeadNodeSaysSinceWhen(t *testing.T) {
+func TestDeadNodeReportsLeaseExpiry(t *testing.T) {
 	if got := deadSince(nil); got != "" {
 		t.Errorf("of an unknown node: %q", got)
 	}
-	want := "its lease ran out at " + noon.Add(-time.Minute).Local().Format(time.DateTime)
+	want := "lease expired at " + noon.Add(-time.Minute).Local().Format(time.DateTime)
 	if got := deadSince(&pb.Node{ExpiredAtMs: ago(time.Hour, time.Minute)}); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
-func TestChangesOfOwnerAreCountedByCause(t *testing.T) {
+func TestOwnerChangesAreCountedByCause(t *testing.T) {
 	var count tally
 	count.add([]*pb.Event{
 		{Kind: "group-owned", Group: "edi", To: "a", Cause: "start", GapMs: -1},
@@ -143,7 +143,7 @@ func TestChangesOfOwnerAreCountedByCause(t *testing.T) {
 	}
 }
 
-func TestWhatNeedsAttentionSaysSinceWhen(t *testing.T) {
+func TestAlertsGetStartTimes(t *testing.T) {
 	state := &pb.State{Concerns: map[string]*pb.Concern{
 		"backs off": {SinceMs: noon.UnixMilli()},
 		"over":      {SinceMs: noon.UnixMilli(), EndedMs: noon.Add(time.Hour).UnixMilli()},
@@ -156,9 +156,9 @@ func TestWhatNeedsAttentionSaysSinceWhen(t *testing.T) {
 		t.Errorf("a location that backs off since noon: %v", at)
 	}
 	if lines[1].Since != nil || lines[3].Since != nil {
-		t.Errorf("times that nothing tells: %v, %v", lines[1].Since, lines[3].Since)
+		t.Errorf("alerts without a recorded start: %v, %v", lines[1].Since, lines[3].Since)
 	}
 	if lines[2].Since != &own {
-		t.Errorf("a port that knows its own time: %v", lines[2].Since)
+		t.Errorf("alert with its own start time: %v", lines[2].Since)
 	}
 }

@@ -1,6 +1,5 @@
-// Package view answers requests about the cluster: status, messages with their history,
-// events, and metrics. A view reads the ledger and requests the other nodes' reports. It
-// changes nothing.
+// Package view serves read-only requests about the cluster: status, messages and their history,
+// events, and metrics. It combines the ledger with reports fetched from the other nodes.
 package view
 
 import (
@@ -20,30 +19,30 @@ import (
 
 // Config configures a View.
 type Config struct {
-	// Node and Cluster are names.
+	// Node and Cluster are the names of this node and its cluster.
 	Node, Cluster string
 	Ledger        *ledger.Ledger
 	Deployed      *deployed.Cache
-	// History is this node's history of messages.
+	// History is this node's message history.
 	History *tracking.Store
 	Members func() []membership.Member
-	// Quorum says whether the cluster can decide anything; alive reports whether a node answers.
+	// Quorum reports whether the cluster has a quorum. alive reports whether a node responds.
 	Quorum func(alive func(node string) bool) (ledger.Quorum, error)
 	// Peer returns the connection to another node.
 	Peer func(node string) (peerpb.PeerClient, error)
-	// Report returns this node's report on itself.
+	// Report returns this node's own status.
 	Report func() Report
-	// Placement returns the cluster as placement sees it. It is called in a look at the ledger.
+	// Placement returns the cluster as placement sees it. It is called with the ledger's lock held.
 	Placement func(*pb.State) placement.Cluster
-	// SuspendedAt says where a suspended item of a location lies, by what its adapter declares, or
-	// "".
+	// SuspendedAt returns where a location's suspended item is stored, as declared by its
+	// adapter, or "".
 	SuspendedAt func(l config.ReceiveLocation, key string) string
 	// InFlight returns the name, size and properties of an item that this node is delivering.
 	InFlight func(location, key string) (api.Message, bool)
-	// Findings returns what today's checks find in a running deployment.
+	// Findings returns the errors that this version's validation finds in a running deployment.
 	Findings func(deployment uint64) []string
-	// Lifetime ends when the node stops.
-	Lifetime context.Context //nolint:containedctx // the node's own
+	// Lifetime is canceled when the node stops.
+	Lifetime context.Context //nolint:containedctx // the node's lifetime
 	Log      *slog.Logger
 }
 
@@ -54,10 +53,10 @@ type View struct {
 	risks riskCounts
 }
 
-// New returns a view, whose Follow counts changes of owner for the metrics.
+// New returns a View. Run Follow to count ownership changes for the metrics.
 func New(cfg Config) *View { return &View{cfg: cfg} }
 
-// Follow counts changes of owner until ctx ends.
+// Follow counts ownership changes until ctx is canceled.
 func (v *View) Follow(ctx context.Context) { v.tally.follow(ctx, v.cfg.Ledger, v.cfg.Node) }
 
 var _ interface {
