@@ -11,11 +11,11 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/queueserver"
 )
 
-// applications is the port for applications. Its methods are called by one goroutine.
+// applications is the client port that applications connect to. It is not safe for concurrent use.
 type applications struct {
 	gateway  *queuegateway.Gateway
 	settings queuegateway.Settings
-	replicas atomic.Int64 // of new queues; read by the gateway's connections
+	replicas atomic.Int64 // replica count for new queues; read by the gateway's connections
 }
 
 func newApplications(q *queues) *applications {
@@ -46,8 +46,8 @@ func (a *applications) set(s queueserver.Settings) {
 	}
 }
 
-// apply brings the port up to date, and returns its address or why it is closed. A port that is in
-// use does not stop the server, and is tried again at the next call.
+// apply applies the settings and returns the port's address, or the reason why it is closed. If
+// the port is in use, the server keeps running and the next call retries.
 func (a *applications) apply() (address, problem string) {
 	address, err := a.gateway.Apply(a.settings)
 	if err != nil {

@@ -21,22 +21,22 @@ import (
 )
 
 const (
-	// keepEvery is how often the leading server looks after the queues.
+	// keepEvery is the interval between sweeps.
 	keepEvery = 10 * time.Second
-	// watchChangeFor is how long it looks every second instead, after the servers have changed.
+	// watchChangeFor is how long the janitor sweeps every second after a server joins or leaves.
 	watchChangeFor = 30 * time.Second
-	// keepWithin bounds one look.
+	// keepWithin is the timeout for one sweep.
 	keepWithin = 30 * time.Second
-	// listWithin replaces it on other servers, whose request gets no answer during an election.
+	// listWithin is the timeout on followers, whose request goes unanswered during an election.
 	listWithin = 5 * time.Second
 )
 
-// keeper maintains the queues of all servers. Only the leading server changes them.
+// keeper maintains the queues of all servers. Only the leader modifies them.
 type keeper struct {
 	ns       *server.Server
 	settings queueserver.Settings
 	log      *slog.Logger
-	user     *nats.Conn // of the account that adapters use
+	user     *nats.Conn // connection to the account that adapters use
 	admin    *nats.Conn
 	js       jetstream.JetStream
 	cancel   context.CancelFunc
@@ -47,7 +47,7 @@ type keeper struct {
 	queues    []queueserver.Queue
 	positions map[string]queueserver.Position
 	deleted   map[string]time.Time
-	// goneSince has the servers that no longer belong to the cluster.
+	// goneSince records when each offline server was first found missing from the members.
 	goneSince map[string]time.Time
 }
 
@@ -86,8 +86,8 @@ func (k *keeper) setMembers(names []string) {
 	k.members = names
 }
 
-// list returns the latest states of the queues, which only the leader has, their positions, and
-// the deleted queues.
+// list returns the results of the last sweep: the queue states (on the leader only), the queue
+// positions, and the deleted queues.
 func (k *keeper) list() ([]queueserver.Queue, map[string]queueserver.Position, map[string]time.Time) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -117,7 +117,7 @@ func (k *keeper) run(ctx context.Context) {
 	}
 }
 
-// look records the positions of the queues. The leader also adds replicas, deletes settled
+// look records the positions of the queues. On the leader it also adds replicas, deletes settled
 // messages and removes former servers.
 func (k *keeper) look(ctx context.Context) error {
 	var found []queueserver.Queue
@@ -137,12 +137,12 @@ func (k *keeper) look(ctx context.Context) error {
 	defer cancel()
 	if leads {
 		if err := k.forget(ctx, time.Now()); err != nil {
-			k.log.Warn("a former queue server could not be removed", "error", err)
+			k.log.Warn("cannot remove a former queue server", "error", err)
 		}
 	}
 	streams, seen := k.js.ListStreams(ctx), map[string]bool{}
 	for info := range streams.Info() {
-		if seen[info.Config.Name] { // the list has gaps, and repeats others, while a queue has no leader
+		if seen[info.Config.Name] { // while a queue has no leader, the list has gaps and duplicates
 			continue
 		}
 		seen[info.Config.Name] = true
@@ -163,7 +163,7 @@ func (k *keeper) look(ctx context.Context) error {
 		}
 		q, err := k.tend(ctx, info, time.Now())
 		if err != nil {
-			k.log.Debug("a queue was not looked at", "queue", info.Config.Name, "error", err)
+			k.log.Debug("cannot check a queue", "queue", info.Config.Name, "error", err)
 		}
 		found = append(found, q)
 	}
@@ -171,16 +171,16 @@ func (k *keeper) look(ctx context.Context) error {
 }
 
 const (
-	// keptFor is how long a message stays after every reader has settled it. During this time, a
-	// port can find out whether its message has arrived.
+	// keptFor is how long a message is retained after every reader has settled it. During this
+	// time, a send port can check whether its message arrived.
 	keptFor = time.Hour
-	// keptInNeed replaces keptFor when half of the disk space is used. It exceeds the time for
-	// which the server detects duplicates.
+	// keptInNeed replaces keptFor when half of the disk quota is used. It is longer than the
+	// server's deduplication window.
 	keptInNeed = 10 * time.Minute
 )
 
-// tend counts the waiting messages of a queue, and deletes those that every reader has settled
-// some time ago.
+// tend counts a queue's waiting messages, and deletes the messages that every reader has settled
+// and whose retention has passed.
 func (k *keeper) tend(ctx context.Context, info *jetstream.StreamInfo, now time.Time) (queueserver.Queue, error) {
 	q := queueserver.Queue{Name: info.Config.Name, Waiting: info.State.Msgs, Replicas: copies(info)}
 	if c := info.Cluster; c != nil {
@@ -209,7 +209,7 @@ func (k *keeper) tend(ctx context.Context, info *jetstream.StreamInfo, now time.
 		return q, err
 	}
 	if !queuestore.IsQueue(info.Config) {
-		return q, nil // dead letters, or made by somebody else
+		return q, nil // a dead letter stream, or one that Fairlead did not create
 	}
 	readers, err := queuestore.Readers(ctx, stream)
 	if err != nil {
@@ -241,14 +241,14 @@ func (k *keeper) tend(ctx context.Context, info *jetstream.StreamInfo, now time.
 	return q, stream.Purge(ctx, jetstream.WithPurgeSequence(first))
 }
 
-// firstSince returns the first message from first on, and before end, that was stored at the time
-// or later; end if there is none. Messages are in the order of their times.
+// firstSince returns the first sequence number in [first, end) whose message was stored no
+// earlier than at, or end if there is none. Messages are ordered by time.
 func firstSince(ctx context.Context, stream jetstream.Stream, first, end uint64, at time.Time) (uint64, error) {
 	for first < end {
 		middle := first + (end-first)/2
 		m, err := stream.GetMsg(ctx, middle)
 		switch {
-		case errors.Is(err, jetstream.ErrMsgNotFound): // removed by hand
+		case errors.Is(err, jetstream.ErrMsgNotFound): // deleted manually
 			first = middle + 1
 		case err != nil:
 			return 0, err
@@ -261,11 +261,11 @@ func firstSince(ctx context.Context, stream jetstream.Stream, first, end uint64,
 	return first, nil
 }
 
-// goneFor is how long a server must be missing among the members before its queues are copied to
-// other servers. A node that has just joined is not a member yet.
+// goneFor is how long a server must be absent from the members before its queues are copied to
+// other servers. The delay covers a node that has just joined and is not listed yet.
 const goneFor = time.Minute
 
-// forget removes a server whose node was removed from the cluster, or has another disk now, if
+// forget removes a server whose node has left the cluster or has a new disk, provided that
 // enough other servers are available for its queues.
 func (k *keeper) forget(ctx context.Context, now time.Time) error {
 	k.mu.Lock()
@@ -303,12 +303,12 @@ func (k *keeper) forget(ctx context.Context, now time.Time) error {
 	if reply.Error != nil {
 		return fmt.Errorf("%s", reply.Error.Description)
 	}
-	k.log.Warn("a queue server has left for good; its part goes to others", "server", id)
+	k.log.Warn("removed a former queue server; its replicas move to other servers", "server", id)
 	return nil
 }
 
-// superseded reports whether a server's node is a member with another disk. Such a server does not
-// come back, so there is no reason to wait for it.
+// superseded reports whether a server's node is now a member with a different disk. Such a
+// server cannot come back, so there is no reason to wait for it.
 func superseded(server string, members []string) bool {
 	node, _, hasDisk := strings.Cut(server, "_")
 	return hasDisk && !slices.Contains(members, server) &&
@@ -321,13 +321,14 @@ type peer struct {
 	offline bool
 }
 
-// departed returns a server to remove, or "". goneSince has to be the same map at every call.
+// departed returns a server to remove, or "". The caller must pass the same goneSince map each
+// time.
 func departed(peers []peer, members []string, goneSince map[string]time.Time, now time.Time, replicas int) string {
 	belongs := map[string]bool{}
 	for _, name := range members {
 		belongs[peerID(name)] = true
 	}
-	online, gone, seen := 1, "", map[string]bool{} // this one
+	online, gone, seen := 1, "", map[string]bool{} // count this server
 	for _, p := range peers {
 		if !p.offline {
 			online++
@@ -354,7 +355,7 @@ func departed(peers []peer, members []string, goneSince map[string]time.Time, no
 	return gone
 }
 
-// serverName returns the name of a server that JetStream reports with its ID alone; see peerID.
+// serverName resolves the name of a server that JetStream reports only by ID; see peerID.
 func serverName(reported string, members []string) string {
 	_, id, unnamed := strings.Cut(reported, "(peerID: ")
 	if !unnamed {
@@ -368,8 +369,8 @@ func serverName(reported string, members []string) string {
 	return "a former node"
 }
 
-// peerID computes JetStream's ID of the server with this name. JetStream itself reports no name for
-// a server that was away since the leader's start.
+// peerID computes JetStream's ID for a server name. JetStream reports no name for a server that
+// has been offline since the leader started.
 func peerID(name string) string {
 	const digits = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 	sum := sha256.Sum256([]byte(name))

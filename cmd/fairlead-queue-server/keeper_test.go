@@ -11,7 +11,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/queueserver"
 )
 
-func TestOnlyWhatEveryReaderHasSettledAWhileAgoIsRemoved(t *testing.T) {
+func TestTrimDeletesOnlySettledMessagesAfterRetention(t *testing.T) {
 	q := startServer(t, settingsOf(t, "alone"))
 	js := connect(t, q)
 	stream := makeQueue(t, js, "orders", 1)
@@ -58,14 +58,14 @@ func TestOnlyWhatEveryReaderHasSettledAWhileAgoIsRemoved(t *testing.T) {
 	settle("quick", 8)
 	settle("slow", 3)
 	if _, left := tend(time.Now()); left != 10 {
-		t.Errorf("%d of 10 messages are left at once after they were settled", left)
+		t.Errorf("%d of 10 messages remain immediately after being settled", left)
 	}
 	if found, left := tend(later); left != 7 || found.Waiting != 7 {
 		t.Errorf("%d messages are left and %d wait, want 7: the slower reader has settled 3", left, found.Waiting)
 	}
 }
 
-func TestAFullDiskRefusesMessagesAndLosesNone(t *testing.T) {
+func TestFullDiskRejectsMessagesWithoutLoss(t *testing.T) {
 	s := settingsOf(t, "alone")
 	s.MaxBytes = 4 << 20
 	q := startServer(t, s)
@@ -88,7 +88,7 @@ func TestAFullDiskRefusesMessagesAndLosesNone(t *testing.T) {
 		t.Fatal(err)
 	}
 	if info.State.Msgs != stored {
-		t.Errorf("%d messages are there of %d that were confirmed", info.State.Msgs, stored)
+		t.Errorf("%d messages are stored, but %d were acknowledged", info.State.Msgs, stored)
 	}
 	t.Logf("refused after %d with code %d: %v", stored, api.ErrorCode, refusal)
 	if err := stream.Purge(t.Context()); err != nil {
@@ -96,27 +96,27 @@ func TestAFullDiskRefusesMessagesAndLosesNone(t *testing.T) {
 	}
 	eventually(t, 10*time.Second, func() string {
 		if _, err := js.Publish(t.Context(), "orders", content); err != nil {
-			return "there is room again, and a message is refused: " + err.Error()
+			return "a message is still refused after space was freed: " + err.Error()
 		}
 		return ""
 	})
 }
 
-func TestAServerIsForgottenOnlyWhenItsNodeIsAndAnotherTakesItsPart(t *testing.T) {
+func TestDepartedServerIsRemovedOnlyWithReplacement(t *testing.T) {
 	now := time.Now()
 	a, b, c := peerID("a"), peerID("b"), peerID("c")
 	for name, test := range map[string]struct {
 		peers   []peer
 		members []string
-		since   time.Duration // c is missing among the members
+		since   time.Duration // how long c has been absent from the members
 		want    string
 	}{
-		"all run":                        {[]peer{{b, false}, {c, false}}, []string{"a", "b", "c"}, 0, ""},
-		"one is away":                    {[]peer{{b, false}, {c, true}, {peerID("d"), false}}, []string{"a", "b", "c", "d"}, goneFor, ""},
-		"one has left and is replaced":   {[]peer{{b, false}, {c, true}, {peerID("d"), false}}, []string{"a", "b", "d"}, goneFor, c},
-		"one has left just now":          {[]peer{{b, false}, {c, true}, {peerID("d"), false}}, []string{"a", "b", "d"}, 0, ""},
-		"one has left without a heir":    {[]peer{{b, false}, {c, true}}, []string{"a", "b"}, goneFor, ""},
-		"one that runs is no member yet": {[]peer{{b, false}, {c, false}, {peerID("d"), false}}, []string{"a", "b", "d"}, goneFor, ""},
+		"all online":                         {[]peer{{b, false}, {c, false}}, []string{"a", "b", "c"}, 0, ""},
+		"member offline":                     {[]peer{{b, false}, {c, true}, {peerID("d"), false}}, []string{"a", "b", "c", "d"}, goneFor, ""},
+		"one has left and is replaced":       {[]peer{{b, false}, {c, true}, {peerID("d"), false}}, []string{"a", "b", "d"}, goneFor, c},
+		"one has left just now":              {[]peer{{b, false}, {c, true}, {peerID("d"), false}}, []string{"a", "b", "d"}, 0, ""},
+		"one has left without a replacement": {[]peer{{b, false}, {c, true}}, []string{"a", "b"}, goneFor, ""},
+		"online but not yet a member":        {[]peer{{b, false}, {c, false}, {peerID("d"), false}}, []string{"a", "b", "d"}, goneFor, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			since := map[string]time.Time{}
@@ -124,21 +124,21 @@ func TestAServerIsForgottenOnlyWhenItsNodeIsAndAnotherTakesItsPart(t *testing.T)
 				since[c] = now.Add(-test.since)
 			}
 			if got := departed(test.peers, test.members, since, now, 3); got != test.want {
-				t.Errorf("forgets %q, want %q (a is %s)", got, test.want, a)
+				t.Errorf("removes %q, want %q (a is %s)", got, test.want, a)
 			}
 		})
 	}
 }
 
-func TestPeersAreKnownByTheirNames(t *testing.T) {
+func TestPeerIDMatchesJetStream(t *testing.T) {
 	q := startServer(t, settingsOf(t, "node-a_0123456789ab"))
 	if got := peerID(q.settings.Name); got != q.ns.Node() {
-		t.Errorf("peerID is %s, the server calls itself %s: no former server would be found", got, q.ns.Node())
+		t.Errorf("peerID is %s, but the server reports %s", got, q.ns.Node())
 	}
 }
 
-// After a power cut that one node does not survive, people have to read which one it is.
-func TestServersThatWereAwaySinceTheStartHaveTheirNames(t *testing.T) {
+// If a node does not come back after a power cut, operators need to see which one it is.
+func TestServerNameResolvesOfflinePeers(t *testing.T) {
 	unnamed := func(name string) string { return "Server name unknown at this time (peerID: " + peerID(name) + ")" }
 	members := []string{"node-a_01", "node-b_02"}
 	for reported, want := range map[string]string{"node-a_01": "node-a_01", unnamed("node-b_02"): "node-b_02", unnamed("node-c_03"): "a former node"} {
@@ -148,7 +148,7 @@ func TestServersThatWereAwaySinceTheStartHaveTheirNames(t *testing.T) {
 	}
 }
 
-func TestOnlyAServerWhoseNodeHasAnotherDiskIsSuperseded(t *testing.T) {
+func TestServerIsSupersededOnlyByNewDisk(t *testing.T) {
 	members := []string{"a_111", "b_222"}
 	for server, want := range map[string]bool{"a_000": true, "a_111": false, "c_333": false, "a": false} {
 		if got := superseded(server, members); got != want {

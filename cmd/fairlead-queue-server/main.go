@@ -1,10 +1,10 @@
-// Command fairlead-queue-server keeps queues for the adapters of a node: NATS with JetStream,
-// alone or together with those of other nodes. `fairlead run` starts it where the node file has
-// queue_server; package runtime/queueserver says how the two speak with each other.
+// Command fairlead-queue-server provides a node's embedded queues. It runs NATS with JetStream,
+// alone or clustered with the servers of other nodes. `fairlead run` starts it if queue_server
+// is enabled; package runtime/queueserver documents the protocol between the two.
 //
-// The program syncs every message to disk before it confirms the message, stores each queue on
-// three servers if there are as many, deletes messages that every reader has settled, and
-// replaces servers that have left for good.
+// The server fsyncs every message before acknowledging it, replicates each queue to three
+// servers when three are available, deletes messages that every reader has settled, and replaces
+// servers that have left permanently.
 package main
 
 import (
@@ -24,15 +24,15 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/queueserver"
 )
 
-// maxSettings bounds a line of settings.
+// maxSettings is the maximum length of a line of settings, in bytes.
 const maxSettings = 8 << 20
 
-// lockWait bounds the wait for an earlier process with the same directory, which ends soon after
-// its node.
+// lockWait limits the wait for a previous process to release the directory. That process exits
+// soon after its node does.
 const lockWait = 20 * time.Second
 
 func main() {
-	// The program ends with its input. A terminal's signals are meant for the node.
+	// The program exits when standard input is closed. Signals from a terminal are for the node.
 	signal.Ignore(os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	log := slog.New(slog.NewJSONHandler(os.Stderr, nil))
 	if err := run(os.Stdin, os.Stdout, log); err != nil {
@@ -46,7 +46,7 @@ func run(in io.Reader, out io.Writer, log *slog.Logger) error {
 	lines.Buffer(nil, maxSettings)
 	first, err := next(lines)
 	if err != nil {
-		return fmt.Errorf("no settings on standard input: this program is started by `fairlead run`, see queue_server in the node file: %w", err)
+		return fmt.Errorf("no settings on standard input (this program is started by `fairlead run`; see queue_server in the node file): %w", err)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), lockWait)
 	defer cancel()
@@ -61,7 +61,7 @@ func run(in io.Reader, out io.Writer, log *slog.Logger) error {
 	}
 	defer s.close()
 	changes := make(chan queueserver.Settings)
-	go func() { // ends with the input, and the process with it
+	go func() { // exits when standard input is closed, which also ends the process
 		defer close(changes)
 		for {
 			settings, err := next(lines)
@@ -77,7 +77,7 @@ func run(in io.Reader, out io.Writer, log *slog.Logger) error {
 func next(lines *bufio.Scanner) (s queueserver.Settings, err error) {
 	if !lines.Scan() {
 		if err = lines.Err(); err == nil {
-			err = errors.New("it has ended")
+			err = errors.New("end of input")
 		}
 		return s, err
 	}

@@ -13,15 +13,15 @@ import (
 )
 
 const (
-	// maxPayload is the largest message: NATS advises against more.
+	// maxPayload is the maximum message size. NATS advises against a higher limit.
 	maxPayload = 8 << 20
-	// maxSubscriptions limits each connection.
+	// maxSubscriptions is the limit per connection.
 	maxSubscriptions = 1 << 14
 	// admin is this process's own user, in the system account.
 	admin = "server"
-	// routeUser is the user of the other servers.
+	// routeUser is the user name that servers use to connect to each other.
 	routeUser = "queue"
-	// routeSeconds bounds the handshake with another server.
+	// routeSeconds is the timeout for the handshake with another server.
 	routeSeconds = 5
 	// unlimited is the storage limit of the server itself; see quota.
 	unlimited = 1 << 60
@@ -56,7 +56,7 @@ func (q *queues) options(s queueserver.Settings) (*server.Options, error) {
 	}
 	o.Cluster = server.ClusterOpts{
 		Name: s.Cluster, Host: host, Username: routeUser, Password: s.RoutePassword, AuthTimeout: routeSeconds,
-		NoAdvertise: true, ConnectRetries: 1 << 20, // a server that is away for long is still sought
+		NoAdvertise: true, ConnectRetries: 1 << 20, // keep reconnecting even after a long outage
 	}
 	if o.Cluster.Port, err = strconv.Atoi(port); err != nil {
 		return nil, fmt.Errorf("queue_server.listen: %w", err)
@@ -71,5 +71,5 @@ func (q *queues) options(s queueserver.Settings) (*server.Options, error) {
 	return o, err
 }
 
-// startWithin bounds the start of the server, which reads all queues from the disk first.
+// startWithin is the startup timeout. The server reads all queues from disk first.
 const startWithin = 5 * time.Minute

@@ -14,8 +14,8 @@ import (
 const (
 	// quotaEvery is the interval between two measurements of the store.
 	quotaEvery = 200 * time.Millisecond
-	// fullSubject, in the system account, is where a full server announces itself at every
-	// measurement. An announcement is valid for fullFor.
+	// fullSubject is the system account subject on which a full server publishes after every
+	// measurement. Each announcement is valid for fullFor.
 	fullSubject = "fairlead.full"
 	fullFor     = 2 * time.Second
 	// closedLimit is an account limit that no message fits into, but that still allows new streams.

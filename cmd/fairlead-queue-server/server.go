@@ -16,7 +16,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/queueserver"
 )
 
-// reportEvery is the interval of the reports to the node.
+// reportEvery is the interval between status reports to the node.
 const reportEvery = time.Second
 
 // queues is the running server.
@@ -27,7 +27,7 @@ type queues struct {
 	quota    *quota
 	trust    trust
 	apps     *applications
-	// adminPassword opens the system account. It never leaves this process.
+	// adminPassword is the password of the system account. It never leaves this process.
 	adminPassword string
 	log           *slog.Logger
 }
@@ -49,7 +49,7 @@ func serve(s queueserver.Settings, log *slog.Logger) (*queues, error) {
 	ns.Start()
 	if !ns.ReadyForConnections(startWithin) || !ns.JetStreamEnabled() {
 		ns.Shutdown()
-		return nil, errors.New("the queues could not be opened; the lines before say why")
+		return nil, errors.New("cannot open the queues; see the preceding log lines")
 	}
 	if q.keeper, err = newKeeper(ns, s, q.adminPassword, log); err != nil {
 		ns.Shutdown()
@@ -88,11 +88,11 @@ func (q *queues) follow(changes <-chan queueserver.Settings, out *json.Encoder) 
 				return nil
 			}
 			if err := q.change(s); err != nil {
-				q.log.Warn("the queue server goes on with its former settings", "error", err)
+				q.log.Warn("cannot apply the new queue server settings; keeping the previous ones", "error", err)
 			}
 		case <-tick.C:
 			if !q.ns.Running() || !q.ns.JetStreamEnabled() {
-				return errors.New("the queues were closed after an error; the lines before say why")
+				return errors.New("the queues were closed after an error; see the preceding log lines")
 			}
 		}
 		if err := q.closeUntrusted(time.Now()); err != nil {
@@ -140,7 +140,7 @@ func (q *queues) report() queueserver.Report {
 	case m == nil:
 		r.Ready, r.Problem = false, "is joining the other queue servers"
 	case m.Leader == "":
-		r.Ready, r.Problem = false, fmt.Sprintf("no majority of the %d queue servers is connected", m.Size)
+		r.Ready, r.Problem = false, fmt.Sprintf("no quorum: fewer than a majority of the %d queue servers are connected", m.Size)
 	}
 	return r
 }

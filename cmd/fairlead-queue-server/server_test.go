@@ -15,7 +15,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
-// logTo writes a server's log into the test's.
+// logTo writes a server's log to the test log.
 type logTo struct{ t *testing.T }
 
 func (l logTo) Write(p []byte) (int, error) {
@@ -50,7 +50,7 @@ func connect(t *testing.T, q *queues) jetstream.JetStream {
 	return js
 }
 
-// eventually waits until what returns nothing.
+// eventually waits until what returns "".
 func eventually(t *testing.T, within time.Duration, what func() string) {
 	t.Helper()
 	end := time.Now().Add(within)
@@ -117,7 +117,7 @@ func makeQueue(t *testing.T, js jetstream.JetStream, name string, replicas int) 
 	return stream
 }
 
-func TestThreeServersKeepWhatTheyConfirmThroughTheLossOfOneForGood(t *testing.T) {
+func TestAcknowledgedMessagesSurvivePermanentServerLoss(t *testing.T) {
 	settings := three(t, "a", "b", "c", "d")
 	var servers []*queues
 	for _, s := range settings[:3] {

@@ -23,7 +23,7 @@ type trust struct {
 	mu      sync.Mutex
 	roots   *x509.CertPool
 	revoked map[string]time.Time
-	// accepted has the chains that passed a handshake, by the hash of their public key.
+	// accepted maps the hash of a public key to the chain that passed a handshake with it.
 	accepted map[string][]*x509.Certificate
 }
 
@@ -48,7 +48,7 @@ func (t *trust) mutualTLS(s queueserver.Settings) (*tls.Config, error) {
 	}
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(s.CA) {
-		return nil, errors.New("tls.ca holds no certificate in PEM form")
+		return nil, errors.New("tls.ca contains no PEM certificate")
 	}
 	return &tls.Config{
 		Certificates: []tls.Certificate{pair}, RootCAs: pool, ClientCAs: pool,
@@ -114,8 +114,8 @@ func (t *trust) forget(key string) {
 }
 
 // closeUntrusted closes the connections to servers whose certificates are no longer valid. NATS
-// closes a route only when a reload pins other keys than the route's, so the valid keys are pinned
-// for a moment. A server that has a new certificate reconnects within a second.
+// closes a route only when a reload pins a set of keys that excludes the route's key, so the
+// valid keys are pinned briefly. A server with a new certificate reconnects within a second.
 func (q *queues) closeUntrusted(now time.Time) error {
 	valid, invalid := q.trust.review(now)
 	if len(invalid) == 0 {
