@@ -1,4 +1,5 @@
-// Command fairlead-demo is what `fairlead demo` runs: nodes of that binary, and servers around them.
+// Command fairlead-demo implements `fairlead demo`. It starts a few nodes and the servers they
+// connect to.
 package main
 
 import (
@@ -25,7 +26,7 @@ func main() {
 func run() error {
 	o := demo.Options{Out: os.Stdout}
 	flags := pflag.NewFlagSet(options.Program, pflag.ContinueOnError)
-	flags.StringVar(&o.Binary, "binary", "", "the fairlead binary whose nodes are started")
+	flags.StringVar(&o.Binary, "binary", "", "fairlead binary to run the nodes with")
 	o.Flags(flags)
 	if err := flags.Parse(os.Args[1:]); err != nil {
 		if errors.Is(err, pflag.ErrHelp) {

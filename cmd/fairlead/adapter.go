@@ -15,17 +15,19 @@ import (
 )
 
 func newAdapterCommand(c *cli) *cobra.Command {
-	cmd := &cobra.Command{Use: "adapter", Short: "List adapters, describe the properties of their endpoints, and begin a new one"}
+	cmd := &cobra.Command{Use: "adapter", Short: "List, describe, install and develop adapters", Example: "  fairlead adapter describe sftp"}
 	groupOnly(cmd)
 	var dirs []string
-	cmd.PersistentFlags().StringSliceVar(&dirs, "adapters", nil, "look into these directories instead of asking a node")
+	cmd.PersistentFlags().StringSliceVar(&dirs, "adapters", nil, "read the adapters in these directories instead of querying a node")
 	cmd.AddCommand(
+		newAdapterInstallCommand(c),
 		newAdapterNewCommand(c),
 		newAdapterTestCommand(c),
 		&cobra.Command{
-			Use:   "list",
-			Short: "List the adapters that the node, or --adapters, has",
-			Args:  cobra.NoArgs,
+			Use:     "list",
+			Short:   "List the adapters installed on the node",
+			Example: "  fairlead adapter list\n  fairlead adapter list --adapters bin/adapters",
+			Args:    cobra.NoArgs,
 			RunE: func(cmd *cobra.Command, _ []string) error {
 				if len(dirs) == 0 {
 					return ask(c, cmd, readTimeout,
@@ -40,9 +42,10 @@ func newAdapterCommand(c *cli) *cobra.Command {
 			},
 		},
 		&cobra.Command{
-			Use:   "describe NAME",
-			Short: "Show what can be written under `endpoint:` for an adapter",
-			Args:  cobra.ExactArgs(1),
+			Use:     "describe NAME",
+			Short:   "Show an adapter's endpoint properties",
+			Example: "  fairlead adapter describe sftp\n  fairlead adapter describe sftp --adapters bin/adapters",
+			Args:    cobra.ExactArgs(1),
 			RunE: func(cmd *cobra.Command, args []string) error {
 				if len(dirs) == 0 {
 					return ask(c, cmd, readTimeout,
@@ -65,7 +68,7 @@ func newAdapterCommand(c *cli) *cobra.Command {
 	return cmd
 }
 
-// localAdapters asks the binaries themselves.
+// localAdapters starts the adapter binaries in dirs to describe them.
 func (c *cli) localAdapters(cmd *cobra.Command, dirs []string) ([]api.Adapter, error) {
 	found, err := c.scan(cmd, dirs)
 	adapters := make([]api.Adapter, 0, len(found))
@@ -75,8 +78,7 @@ func (c *cli) localAdapters(cmd *cobra.Command, dirs []string) ([]api.Adapter, e
 	return adapters, err
 }
 
-// scan finds adapters; a directory that is not there is worth a warning only, as
-// for a node.
+// scan finds the adapters in dirs. As on a node, a missing directory is only a warning.
 func (c *cli) scan(cmd *cobra.Command, dirs []string) ([]handler.Binary, error) {
 	ctx, cancel := c.bounded(cmd, changeTimeout)
 	defer cancel()
@@ -99,7 +101,8 @@ func fromBinary(b handler.Binary) api.Adapter {
 	return a
 }
 
-// factsOf is what a deployment is checked against. checks are those of the binary.
+// factsOf returns the adapter information that a deployment is validated against. checks runs
+// the binary's own validation.
 func factsOf(b handler.Binary, checks *handler.Checks) config.AdapterFacts {
 	facts := config.AdapterFacts{Version: b.Version, Source: b.Source}
 	if b.Receive != nil {
@@ -119,8 +122,8 @@ func factsOf(b handler.Binary, checks *handler.Checks) config.AdapterFacts {
 	return facts
 }
 
-// adapterDirs returns the directories given, or the defaults: next to this program, as `make` builds
-// the adapters, and where packages install them.
+// adapterDirs returns given, or else the default directories that exist: the one next to this
+// program, where `make` puts the adapters, and the one that packages install to.
 func (c *cli) adapterDirs(given []string) []string {
 	if len(given) > 0 {
 		return given
@@ -140,7 +143,7 @@ func renderAdapters(p *page, adapters []api.Adapter) {
 	for _, a := range adapters {
 		summary := cell{text: a.Summary}
 		if a.Error != "" {
-			summary = cell{"cannot be used: " + a.Error, bad}
+			summary = cell{"unusable: " + a.Error, bad}
 		}
 		rows = append(rows, []cell{{a.Name, bold}, {text: a.Version}, {text: yes(a.Receive != nil)}, {text: yes(a.Send != nil)}, summary})
 	}

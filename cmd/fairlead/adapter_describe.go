@@ -10,14 +10,14 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// renderAdapter writes the reference of an adapter's endpoints.
+// renderAdapter prints the reference of an adapter's endpoint properties.
 func renderAdapter(p *page, a *api.Adapter) {
 	p.say(bold, "%s", strings.TrimSpace("adapter "+a.Name+" "+a.Version))
 	if a.Summary != "" {
 		p.say(plain, "%s", a.Summary)
 	}
 	if a.Error != "" {
-		p.say(bad, "cannot be used: %s", a.Error)
+		p.say(bad, "unusable: %s", a.Error)
 		return
 	}
 	if a.Path != "" {
@@ -26,13 +26,13 @@ func renderAdapter(p *page, a *api.Adapter) {
 	if a.Receive != nil {
 		renderSide(p, "RECEIVE LOCATIONS", a.Receive)
 		if a.Receive.Exclusive {
-			p.say(warn, "Hosts with such locations must be clustered: two readers would take items twice.")
+			p.say(warn, "A host with these locations must be clustered, because two readers would receive items twice.")
 		}
 	}
 	if a.Send != nil {
 		renderSide(p, "SEND PORTS", a.Send)
 		if a.Send.Probes {
-			p.say(plain, "Can tell whether a message has arrived: nothing stays in doubt that it can answer.")
+			p.say(plain, "This adapter can check whether a message arrived, which resolves in-doubt deliveries.")
 		}
 	}
 }
@@ -41,7 +41,7 @@ func renderSide(p *page, title string, side *api.AdapterSide) {
 	props, err := properties("", side.Schema)
 	if err != nil {
 		p.section(title, nil, nil)
-		p.say(bad, "the adapter's schema cannot be read: %v", err)
+		p.say(bad, "cannot read the adapter's schema: %v", err)
 		return
 	}
 	rows := make([][]cell, 0, len(props))
@@ -52,10 +52,10 @@ func renderSide(p *page, title string, side *api.AdapterSide) {
 		}
 		rows = append(rows, []cell{{r.name, bold}, {text: r.kind}, required, {text: r.value}, {text: r.meaning}})
 	}
-	p.section(title, []string{"PROPERTY", "TYPE", "REQUIRED", "DEFAULT", "MEANING"}, rows)
+	p.section(title, []string{"PROPERTY", "TYPE", "REQUIRED", "DEFAULT", "DESCRIPTION"}, rows)
 }
 
-// property is one line of the reference.
+// property is one row of the reference.
 type property struct {
 	name, kind, value, meaning string
 	required                   bool
@@ -145,7 +145,7 @@ func parseSchema(raw json.RawMessage) (schema, error) {
 	return s, err
 }
 
-// kind is the type in words that fit YAML.
+// kind returns the type name to show to users.
 func (s schema) kind() string {
 	switch {
 	case len(s.Enum) > 0:
@@ -189,12 +189,12 @@ func (s schema) meaning() string {
 		for i, e := range s.Examples {
 			examples[i] = literal(e)
 		}
-		add("Such as %s.", strings.Join(examples, ", "))
+		add("For example: %s.", strings.Join(examples, ", "))
 	}
 	return text
 }
 
-// literal writes a value as one would in YAML.
+// literal formats a value the way it is written in YAML.
 func literal(v any) string {
 	switch v := v.(type) {
 	case nil:

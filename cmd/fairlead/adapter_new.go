@@ -20,34 +20,33 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// starter has the parts of small projects: what all share, what a language and what a kind brings
-// along, and the adapters, in LANGUAGE-KIND.
+// starter holds the project templates. A project combines the directories all, LANGUAGE, KIND
+// and LANGUAGE-KIND; the last has the adapter itself.
 //
 //go:embed starter
 var starter embed.FS
 
-// starterKinds are the kinds of adapters, with what the project does as it is.
+// starterKinds maps each kind of adapter to a description of the generated example.
 var starterKinds = map[string]string{
-	"polled": "takes the files of a folder",
-	"pushed": "hands out the files of a folder when they appear, as a queue does",
-	"sink":   "puts messages into a folder",
-	"files":  "takes files from a folder and puts files into one",
+	"polled": "polls a folder for files",
+	"pushed": "pushes the files in a folder as they appear, like a queue",
+	"sink":   "writes messages to a folder",
+	"files":  "reads files from a folder and writes files to a folder",
 }
 
-// starterLanguages are those of the projects.
 var starterLanguages = []string{"go", "python"}
 
-// adapterName is how the SDKs want names.
+// adapterName matches the names that the SDKs accept.
 var adapterName = regexp.MustCompile(`^[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
 
 const longestAdapterName = 31
 
-// project is what the files of a starter are made with.
+// project is the data for the templates.
 type project struct {
 	Name, Does, Language string
-	// Dir is the project's directory, Adapters that of the adapters beside this program.
+	// Dir is the project's directory. Adapters is the directory of the installed adapters.
 	Dir, Adapters string
-	// SDK is a checkout of Fairlead; empty: the published module.
+	// SDK is the path of a Fairlead checkout. If it is empty, the published module is used.
 	SDK string
 	Go  string
 }
@@ -56,22 +55,21 @@ func newAdapterNewCommand(c *cli) *cobra.Command {
 	var language, kind, dir, sdk string
 	cmd := &cobra.Command{
 		Use:   "create NAME",
-		Short: "Write a small adapter project that passes its tests",
-		Long: `Write a small project in Go or Python, in the directory fairlead-adapter-NAME: an adapter that works
-with a local folder, its properties, a test with the kit that plays the runtime's part, and a
-Makefile, whose "make run" starts a node of one that takes each binary you build. Put your
-protocol in the folder's place.`,
-		Example: "  fairlead adapter new webdav --kind files\n  fairlead adapter new orders --kind pushed --language python",
+		Short: "Generate a new adapter project",
+		Long: `Generate a Go or Python project in the directory fairlead-adapter-NAME. It contains a working
+adapter for a local folder, a conformance test and a Makefile. "make run" starts a single node
+that reloads the adapter whenever you rebuild it. Replace the folder code with your protocol.`,
+		Example: "  fairlead adapter create webdav --kind files\n  fairlead adapter create orders --kind pushed --language python",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			does, known := starterKinds[kind]
 			switch {
 			case !adapterName.MatchString(args[0]) || len(args[0]) > longestAdapterName:
-				return &usageError{fmt.Errorf("%q cannot be the name of an adapter: small letters, digits and single dashes between them, at most %d, beginning with a letter", args[0], longestAdapterName)}
+				return &usageError{fmt.Errorf("invalid adapter name %q: use up to %d lowercase letters, digits and single dashes, starting with a letter", args[0], longestAdapterName)}
 			case !known:
-				return &usageError{fmt.Errorf("kind %q: want %s", kind, strings.Join(sortedKinds(), ", "))}
+				return &usageError{fmt.Errorf("invalid --kind %q: must be one of %s", kind, strings.Join(sortedKinds(), ", "))}
 			case !slices.Contains(starterLanguages, language):
-				return &usageError{fmt.Errorf("language %q: want %s", language, strings.Join(starterLanguages, ", "))}
+				return &usageError{fmt.Errorf("invalid --language %q: must be one of %s", language, strings.Join(starterLanguages, ", "))}
 			}
 			p := project{Name: args[0], Does: does, Language: language, Dir: dir, SDK: sdk, Go: goVersion()}
 			if p.Dir == "" {
@@ -87,20 +85,20 @@ protocol in the folder's place.`,
 				return err
 			}
 			return c.print(files, func(out *page) {
-				out.say(good, "%s has %s", p.Dir, strings.Join(files, ", "))
+				out.say(good, "Created %s with %s", p.Dir, strings.Join(files, ", "))
 				first := ""
 				if language == "go" {
 					first = "go mod tidy && "
 				}
-				out.say(plain, "go on with: cd %s && %smake test", p.Dir, first)
+				out.say(plain, "Next: cd %s && %smake test", p.Dir, first)
 			})
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&language, "language", "go", strings.Join(starterLanguages, " or "))
-	f.StringVar(&kind, "kind", "polled", "files: for protocols that have files; polled: a source that is asked what it has; pushed: one that hands out its items, as a queue; sink: a destination")
-	f.StringVar(&dir, "dir", "", "directory to make (default: fairlead-adapter-NAME)")
-	f.StringVar(&sdk, "sdk", "", "checkout of Fairlead to build with (default: the published module)")
+	f.StringVar(&language, "language", "go", "programming language: "+strings.Join(starterLanguages, " or "))
+	f.StringVar(&kind, "kind", "polled", "kind of adapter: files (a file protocol), polled (a source that is listed), pushed (a source that delivers items, like a queue) or sink (a destination)")
+	f.StringVar(&dir, "dir", "", "directory to create (default: fairlead-adapter-NAME)")
+	f.StringVar(&sdk, "sdk", "", "Fairlead checkout to build against (default: the published module)")
 	must(cmd.RegisterFlagCompletionFunc("kind", cobra.FixedCompletions(sortedKinds(), cobra.ShellCompDirectiveNoFileComp)))
 	must(cmd.RegisterFlagCompletionFunc("language", cobra.FixedCompletions(starterLanguages, cobra.ShellCompDirectiveNoFileComp)))
 	return cmd
@@ -114,8 +112,7 @@ func goVersion() string {
 	return strings.Join(parts[:min(2, len(parts))], ".")
 }
 
-// write makes the project and returns the names of its files. It changes no directory that is
-// there already.
+// write generates the project and returns its file names. It refuses an existing directory.
 func (p project) write(kind string) (names []string, err error) {
 	if p.Dir, err = filepath.Abs(p.Dir); err != nil {
 		return nil, err
@@ -162,7 +159,7 @@ func (p project) writeFile(from string) (name string, err error) {
 	name = strings.TrimSuffix(path.Base(from), ".tmpl")
 	text := out.Bytes()
 	switch {
-	case name == "gitignore": // with its dot it would hide files of this project
+	case name == "gitignore": // a real .gitignore would hide files in this repository
 		name = ".gitignore"
 	case strings.HasSuffix(name, ".go"):
 		if text, err = format.Source(text); err != nil {

@@ -19,18 +19,18 @@ func newProject(t *testing.T, language, kind string) (dir string) {
 		t.Fatal(err)
 	}
 	dir = filepath.Join(t.TempDir(), "project")
-	args := []string{"adapter", "new", "my-" + kind, "--language", language, "--kind", kind, "--dir", dir, "--sdk", root}
+	args := []string{"adapter", "create", "my-" + kind, "--language", language, "--kind", kind, "--dir", dir, "--sdk", root}
 	if r := fairlead(t, args...); r.code != 0 {
 		t.Fatalf("%d %s", r.code, r.err)
 	}
 	if r := fairlead(t, args...); r.code != 2 {
-		t.Errorf("over a project that is there: %d %s", r.code, r.err)
+		t.Errorf("existing project: %d %s", r.code, r.err)
 	}
 	if r := fairlead(t, "validate", filepath.Join(dir, "node.yaml")); r.code != 0 {
 		t.Errorf("node.yaml: %s%s", r.out, r.err)
 	}
 	if language == "go" {
-		// Its checksums are those of this repository: the test needs no network.
+		// Reuse this repository's checksums, so that the test needs no network.
 		sums, err := os.ReadFile(filepath.Join(root, "go.sum"))
 		if err != nil {
 			t.Fatal(err)
@@ -42,7 +42,7 @@ func newProject(t *testing.T, language, kind string) (dir string) {
 	return dir
 }
 
-// inProject runs a program there.
+// inProject runs a program in the project's directory.
 func inProject(t *testing.T, dir, name string, args ...string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
@@ -54,8 +54,7 @@ func inProject(t *testing.T, dir, name string, args ...string) {
 	}
 }
 
-// Each project passes the kit as it is.
-func TestNewAdaptersInGoPassTheirTests(t *testing.T) {
+func TestGeneratedGoAdaptersPassConformance(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: compiles programs")
 	}
@@ -69,13 +68,13 @@ func TestNewAdaptersInGoPassTheirTests(t *testing.T) {
 				t.Fatal(err)
 			}
 			if n := strings.Count(string(module), "// indirect"); n > 28 || strings.Contains(string(module), "hashicorp/raft") {
-				t.Errorf("an adapter needs what the product needs: %d modules\n%s", n, module)
+				t.Errorf("the adapter depends on runtime modules: %d modules\n%s", n, module)
 			}
 		})
 	}
 }
 
-func TestNewAdaptersInPythonPassTheKit(t *testing.T) {
+func TestGeneratedPythonAdaptersPassConformance(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs the conformance kit on four Python adapters")
 	}
@@ -83,7 +82,7 @@ func TestNewAdaptersInPythonPassTheKit(t *testing.T) {
 	if out, err := exec.Command(interpreter, "-c", "import grpc, google.protobuf").CombinedOutput(); err != nil {
 		t.Skipf("%s has no grpcio (Debian: python3-grpcio; `make servers` installs it): %v: %s", interpreter, err, out)
 	}
-	for _, kind := range sortedKinds() { // one after the other: the kit starts several processes at a time
+	for _, kind := range sortedKinds() { // not in parallel: each run already starts several processes
 		t.Run(kind, func(t *testing.T) {
 			dir := newProject(t, "python", kind)
 			inProject(t, dir, "make", "build", "PYTHON="+interpreter)
@@ -96,8 +95,7 @@ func TestNewAdaptersInPythonPassTheKit(t *testing.T) {
 	}
 }
 
-// A binary that breaks a promise fails with words for its author.
-func TestAdapterTestSaysWhatIsWrong(t *testing.T) {
+func TestAdapterTestExplainsFailures(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: compiles programs")
 	}
@@ -107,10 +105,10 @@ func TestAdapterTestSaysWhatIsWrong(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Keys with the process's number are others in the next process.
+	// Keys that contain the process ID change after a restart.
 	wrong := strings.Replace(string(text), `"%s|%d|%s", info.Name()`, `"%d|%s|%d|%s", os.Getpid(), info.Name()`, 1)
 	if wrong == string(text) {
-		t.Fatal("main.go makes its keys in another way now: change this test")
+		t.Fatal("main.go builds its keys differently now: update this test")
 	}
 	if err := os.WriteFile(source, []byte(wrong), 0o600); err != nil {
 		t.Fatal(err)
@@ -126,7 +124,7 @@ func TestAdapterTestSaysWhatIsWrong(t *testing.T) {
 	for args, want := range map[string]string{
 		binary + " --case nowhere.yaml":           "nowhere.yaml",
 		source + " --case " + file:                "the name of an adapter's file is fairlead-adapter-NAME",
-		binary + " --only sings --case " + file:   `no check's name contains "sings"`,
+		binary + " --only sings --case " + file:   `no check name contains "sings"`,
 		binary + "-not-there --case " + file:      "put it there",
 		binary + " --case " + source:              "main.go: yaml",
 		binary + " " + binary + " --case " + file: "accepts 1 arg",
@@ -138,10 +136,10 @@ func TestAdapterTestSaysWhatIsWrong(t *testing.T) {
 	}
 }
 
-func TestNewAdaptersNeedANameAKindAndALanguage(t *testing.T) {
+func TestAdapterCreateRejectsInvalidArguments(t *testing.T) {
 	for _, args := range [][]string{{"Big"}, {"a/b"}, {"a--b"}, {"a-"}, {strings.Repeat("a", 32)}, {"x", "--kind", "soap"}, {"x", "--language", "cobol"}, {}} {
 		env := environment{out: io.Discard, err: io.Discard}
-		if r := fairleadIn(t, env, append([]string{"adapter", "new"}, args...)...); r.code != 2 {
+		if r := fairleadIn(t, env, append([]string{"adapter", "create"}, args...)...); r.code != 2 {
 			t.Errorf("%q: exit status %d, want 2", args, r.code)
 		}
 	}

@@ -15,10 +15,10 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
-// tryTimeout bounds all checks together.
+// tryTimeout limits the total time of all checks.
 const tryTimeout = 30 * time.Minute
 
-// outcome is the result of a check, for JSON.
+// outcome is the JSON result of one check.
 type outcome struct {
 	Side string `json:"side"` // receive or send
 	adaptertest.Outcome
@@ -28,12 +28,12 @@ func newAdapterTestCommand(c *cli) *cobra.Command {
 	var file, only string
 	cmd := &cobra.Command{
 		Use:   "test BINARY",
-		Short: "Check that an adapter keeps its promises, whatever language it is written in",
-		Long: `Start an adapter's binary as a node does, play the runtime's part, and check each promise of an
-adapter: that nothing is lost or doubled when its process is killed, that keys stay the same,
-that nothing is done without a lease, and more.
+		Short: "Run the conformance checks against an adapter binary",
+		Long: `Start an adapter the way a node does and check that it follows the adapter contract. For example,
+it must not lose or duplicate items when it is killed, its keys must be stable, and it must do
+nothing without a lease. The adapter can be written in any language.
 
-The case says what is at the other end, such as a folder:
+The case file describes the remote side. That can be a folder:
 
   receive:
     endpoint: {directory: "${DIR}/in", stable_for: 0s}
@@ -44,7 +44,7 @@ The case says what is at the other end, such as a folder:
     deduplicates: true
     probes: true
 
-or a server, with commands for the shell that put and show items:
+or a server, with shell commands that add and list items:
 
   server: exec my-server --port "$PORT" --root "$DIR"
   receive:
@@ -52,8 +52,7 @@ or a server, with commands for the shell that put and show items:
     put: curl -sf -T "$FILE" "http://127.0.0.1:$PORT/$NAME"
     remaining: ls
 
-Each check gets an empty directory and a port of its own. All keys are explained in
-docs/writing-an-adapter.md.`,
+Each check gets its own empty directory and port. See docs/writing-an-adapter.md for all keys.`,
 		Example: "  fairlead adapter test ./adapters/fairlead-adapter-webdav --case case.yaml",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -71,13 +70,13 @@ docs/writing-an-adapter.md.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&file, "case", "case.yaml", "file that says what is at the adapter's other end")
-	f.StringVar(&only, "only", "", "only the checks whose name contains this text")
+	f.StringVar(&file, "case", "case.yaml", "case file that describes the remote side")
+	f.StringVar(&only, "only", "", "run only the checks whose name contains this text")
 	must(cmd.MarkFlagFilename("case", "yaml", "yml"))
 	return cmd
 }
 
-// try runs the checks, several at a time, and prints what came of them in their order.
+// try runs the checks concurrently and prints the results in order.
 func (c *cli) try(ctx context.Context, b handler.Binary, adapterCase *adaptercase.Case, only string) error {
 	type running struct {
 		side    string
@@ -93,11 +92,11 @@ func (c *cli) try(ctx context.Context, b handler.Binary, adapterCase *adaptercas
 			}
 			r := running{[]string{"receive", "send"}[side], make(chan adaptertest.Outcome, 1)}
 			all = append(all, r)
-			go func() { // ends with the check, whose waits are bounded
+			go func() { // every wait in a check has a timeout, so this goroutine exits
 				places <- struct{}{}
 				defer func() { <-places }()
 				if ctx.Err() != nil {
-					r.outcome <- adaptertest.Outcome{Check: check.Name, Skipped: "the checks were broken off"}
+					r.outcome <- adaptertest.Outcome{Check: check.Name, Skipped: "interrupted"}
 					return
 				}
 				r.outcome <- check.Try(ctx)
@@ -105,13 +104,14 @@ func (c *cli) try(ctx context.Context, b handler.Binary, adapterCase *adaptercas
 		}
 	}
 	if len(all) == 0 {
-		return &usageError{fmt.Errorf("no check's name contains %q", only)}
+		return &usageError{fmt.Errorf("no check name contains %q", only)}
 	}
 	var outcomes []outcome
 	for _, r := range all {
+		c.startProgress(ctx, fmt.Sprintf("Running check %d of %d", len(outcomes)+1, len(all)), nil)
 		o := outcome{r.side, <-r.outcome}
 		outcomes = append(outcomes, o)
-		if c.output == "" || c.output == "table" {
+		if c.output == "table" {
 			if err := c.print(nil, func(p *page) { renderOutcome(p, o) }); err != nil {
 				return err
 			}
@@ -126,12 +126,12 @@ func (c *cli) try(ctx context.Context, b handler.Binary, adapterCase *adaptercas
 		}
 	}
 	if err := c.print(outcomes, func(p *page) {
-		p.say(plain, "%s: %s, %d failed, %d not looked at", b.Name, plural(len(outcomes), "check"), failed, skipped)
+		p.say(plain, "%s: %s, %d failed, %d skipped", b.Name, plural(len(outcomes), "check"), failed, skipped)
 	}); err != nil {
 		return err
 	}
 	if ctx.Err() != nil {
-		return fmt.Errorf("the checks were broken off: %w", ctx.Err())
+		return fmt.Errorf("checks interrupted: %w", ctx.Err())
 	}
 	if failed > 0 {
 		return &statusError{exitFailed}
@@ -139,7 +139,7 @@ func (c *cli) try(ctx context.Context, b handler.Binary, adapterCase *adaptercas
 	return nil
 }
 
-// renderOutcome writes the result of a check, with details if it has failed.
+// renderOutcome prints the result of a check, with details if it failed.
 func renderOutcome(p *page, o outcome) {
 	switch {
 	case len(o.Problems) > 0:

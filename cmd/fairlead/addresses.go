@@ -12,18 +12,18 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
-// errTaken: another program has an address of the node.
-var errTaken = errors.New("another program has this address")
+// errTaken means that another process listens on one of the node's addresses.
+var errTaken = errors.New("address already in use")
 
 const (
-	// addressWait is how long an address may be taken before the node gives up: what another
-	// program uses by chance, or is about to give back, is free again by then.
+	// addressWait is how long the node waits for an address before it gives up. That is enough
+	// for a process that is exiting, or that got the port as an ephemeral one, to release it.
 	addressWait  = 5 * time.Second
 	addressEvery = 250 * time.Millisecond
 )
 
-// awaitAddresses finds out whether a node did not start because its addresses are taken. It returns
-// nil when they are free, and errTaken if they do not become so.
+// awaitAddresses checks whether the node could not start because an address is in use. It
+// returns nil once all are free, or errTaken after addressWait.
 func awaitAddresses(ctx context.Context, l config.ListenSection) error {
 	for began := time.Now(); ; {
 		err := tryAddresses(ctx, l)
@@ -33,7 +33,7 @@ func awaitAddresses(ctx context.Context, l config.ListenSection) error {
 	}
 }
 
-// tryAddresses listens on each of the node's addresses for a moment.
+// tryAddresses briefly listens on each of the node's addresses.
 func tryAddresses(ctx context.Context, l config.ListenSection) error {
 	var lc net.ListenConfig
 	for _, a := range []struct{ key, address string }{{"gossip", l.Gossip}, {"cluster", l.Cluster}, {"http", l.HTTP}} {
@@ -42,7 +42,7 @@ func tryAddresses(ctx context.Context, l config.ListenSection) error {
 			err = listener.Close()
 		}
 		if errors.Is(err, syscall.EADDRINUSE) {
-			return fmt.Errorf("listen.%s: %s: %w: stop that one (ss -ltnp shows it), or choose another port", a.key, a.address, errTaken)
+			return fmt.Errorf("listen.%s: %s: %w; stop the other process (find it with ss -ltnp) or choose another port", a.key, a.address, errTaken)
 		}
 	}
 	return nil

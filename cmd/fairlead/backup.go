@@ -12,10 +12,10 @@ func newBackupCommand(c *cli) *cobra.Command {
 	var phrase passphraseFlag
 	cmd := &cobra.Command{
 		Use:   "backup FILE",
-		Short: "Write the cluster's ledger and secrets to a file, encrypted",
-		Long: `Write the cluster's state to a file, encrypted with a passphrase: deployments, delivery states,
-settings, tokens, secrets and the certificate authority. It has no message content, which
-stays at the sources. 'fairlead restore' reads the file.`,
+		Short: "Write an encrypted backup of the cluster's state",
+		Long: `Write the cluster's state to a file encrypted with a passphrase. The backup contains deployments,
+delivery states, settings, tokens, secrets and the certificate authority. It does not contain
+message content, which stays at the sources. Restore it with 'fairlead restore'.`,
 		Example: "  fairlead backup /backup/edi.age --passphrase-file /root/backup.pass",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

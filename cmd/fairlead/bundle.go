@@ -16,15 +16,15 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/doctor"
 )
 
-// maxLog is how much of a log goes into a bundle: its end.
+// maxLog is the maximum number of bytes from the end of the log that a bundle includes.
 const maxLog = 4 << 20
 
-// writeBundle writes the files for remote support, without secrets.
+// writeBundle writes a support bundle. It contains no secrets.
 func (c *cli) writeBundle(cmd *cobra.Command, to, file, log string, findings []doctor.Finding) error {
 	parts := []doctor.Part{jsonPart("doctor.json", findings, nil), jsonPart("version.json", buildVersion(), nil)}
 	if file != "" {
 		n, err := config.LoadNode(file, config.WithEnvironment(os.Environ))
-		parts = append(parts, jsonPart("node.json", n, err)) // secrets write themselves as ***
+		parts = append(parts, jsonPart("node.json", n, err)) // secrets are marshaled as ***
 	}
 	if log != "" {
 		data, err := endOf(log)
@@ -44,11 +44,11 @@ func (c *cli) writeBundle(cmd *cobra.Command, to, file, log string, findings []d
 	if err := durable.Replace(to, data); err != nil {
 		return fmt.Errorf("write the bundle: %w", err)
 	}
-	c.warnf("%s is written: without passwords and keys, but with the names of partners and files", to)
+	c.warnf("Wrote %s. It contains no passwords or keys, but does contain partner and file names.", to)
 	return nil
 }
 
-// askedParts are what the node tells.
+// askedParts fetches the parts of the bundle that come from the node.
 func askedParts(ctx context.Context, n *api.Client) []doctor.Part {
 	status, err := n.Status(ctx)
 	parts := []doctor.Part{jsonPart("status.json", status, err)}
@@ -103,7 +103,7 @@ func endOf(path string) ([]byte, error) {
 		return nil, err
 	}
 	if !info.Mode().IsRegular() {
-		return nil, errors.New("is not a regular file")
+		return nil, errors.New("not a regular file")
 	}
 	if _, err := f.Seek(max(0, info.Size()-maxLog), io.SeekStart); err != nil {
 		return nil, err

@@ -18,15 +18,15 @@ import (
 )
 
 const (
-	// stoppedWithin bounds the wait for the data directory of a node that should be
-	// stopped already.
+	// stoppedWithin is the timeout for locking the data directory of a node that should already
+	// be stopped.
 	stoppedWithin = 3 * time.Second
-	// answerWithin bounds the look whether another voter is there.
+	// answerWithin is the timeout for checking whether another voter is reachable.
 	answerWithin = 3 * time.Second
 )
 
 func newClusterCommand(c *cli) *cobra.Command {
-	cmd := &cobra.Command{Use: "cluster", Short: "Make a cluster, admit nodes to it, change its settings, or recover one without a majority"}
+	cmd := &cobra.Command{Use: "cluster", Short: "Create, join, configure and recover a cluster", Example: "  fairlead cluster init edi"}
 	cmd.AddCommand(newClusterInitCommand(c), newClusterTokenCommand(c), newClusterJoinCommand(c), newClusterRotateCommand(c), newClusterRecoverCommand(c),
 		newClusterSettingsCommand(c), newClusterSetCommand(c), newClusterUnsetCommand(c))
 	groupOnly(cmd)
@@ -37,17 +37,15 @@ func newClusterRecoverCommand(c *cli) *cobra.Command {
 	var file, confirm string
 	cmd := &cobra.Command{
 		Use:   "recover",
-		Short: "Make this stopped node a cluster of its own, when the majority is lost for good",
-		Long: `When most of the voting nodes are lost for good, the rest decides nothing any more.
-This makes one stopped node a cluster of its own, with everything that is on its
-disk. What the lost nodes had committed and this disk has not is lost: run it on the
-node with the highest index. The cluster gets a new identity; disks of the old one
-that turn up again have to be emptied before their nodes join.
+		Short: "Turn a stopped node into a one-node cluster after quorum is permanently lost",
+		Long: `A cluster that has permanently lost most of its voters cannot make progress. This command turns one
+stopped node into a one-node cluster with the state on its disk. Changes that were committed but
+had not reached this disk are lost, so run it on the node with the highest index.
 
-Without --confirm it only shows what is on the disk.
+The cluster gets a new ID. If a lost node comes back, empty its ledger before it rejoins.
 
-It refuses while the node runs, and while another voter answers: then there is, or
-may come, a majority.`,
+Without --confirm, the command only shows what is on the disk. It refuses to run while this node
+is running or another voter is reachable, because quorum could then be restored.`,
 		Example: "  fairlead cluster recover -c node.yaml\n  fairlead cluster recover -c node.yaml --confirm edi",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -55,24 +53,25 @@ may come, a majority.`,
 			if err != nil {
 				return err
 			}
+			c.startProgress(cmd.Context(), progressLabel(cmd), nil)
 			return c.recover(cmd.Context(), cfg, confirm)
 		},
 	}
 	cmd.Flags().StringVarP(&file, "config", "c", "", "node file of the stopped node")
-	cmd.Flags().StringVar(&confirm, "confirm", "", "the cluster's name: carry it out")
+	cmd.Flags().StringVar(&confirm, "confirm", "", "perform the recovery; the value must be the cluster's name")
 	must(cmd.MarkFlagFilename("config", "yaml", "yml", "toml", "json"))
 	must(config.AddFlags(cmd.Flags()))
 	return cmd
 }
 
-// recovery is what the command shows.
+// recovery is the output of `cluster recover`.
 type recovery struct {
 	Node       string    `json:"node"`
 	Index      uint64    `json:"index"`
 	NewestAt   time.Time `json:"newest_at"`
 	Deployment uint64    `json:"deployment"`
 	Cluster    string    `json:"cluster"`
-	// Others are all other servers that the disk knows, Voters those of them that vote.
+	// Others lists the other servers in the ledger on disk. Voters lists those that vote.
 	Others    []string `json:"others"`
 	Voters    []string `json:"voters"`
 	Recovered bool     `json:"recovered"`
@@ -80,9 +79,9 @@ type recovery struct {
 
 func (c *cli) recover(ctx context.Context, cfg *config.Node, confirm string) error {
 	if confirm != "" && confirm != cfg.Cluster.Name {
-		return &usageError{fmt.Errorf("--confirm %s: the cluster's name is %s", confirm, cfg.Cluster.Name)}
+		return &usageError{fmt.Errorf("--confirm %s does not match the cluster's name, %s", confirm, cfg.Cluster.Name)}
 	}
-	// What another user wrote there, the node could not read any more.
+	// The node could not read files that another user writes here.
 	if err := ownedByCaller(cfg.Node.DataDir); err != nil {
 		return &usageError{err}
 	}
@@ -90,7 +89,7 @@ func (c *cli) recover(ctx context.Context, cfg *config.Node, confirm string) err
 	lock, err := datadir.Open(waiting, cfg.Node.DataDir)
 	cancel()
 	if err != nil {
-		return fmt.Errorf("the node has to be stopped: %w", err)
+		return fmt.Errorf("stop the node first: %w", err)
 	}
 	defer lock.Close()
 	remains, err := ledger.Inspect(cfg.Node.Name, cfg.Node.DataDir)
@@ -101,7 +100,7 @@ func (c *cli) recover(ctx context.Context, cfg *config.Node, confirm string) err
 		return err
 	}
 	if cfg.Node.Role == "witness" {
-		c.warnf("%s is a witness, which has no key for the cluster's secrets and certificate authority; recover on a member, or use `fairlead restore`", cfg.Node.Name)
+		c.warnf("%s is a witness and has no key for the cluster's secrets and certificate authority; recover on a member, or use `fairlead restore`", cfg.Node.Name)
 	}
 	if confirm != "" {
 		if err := refuseIfAnyAnswers(ctx, remains.Others(cfg.Node.Name)); err != nil {
@@ -124,9 +123,8 @@ func (c *cli) recover(ctx context.Context, cfg *config.Node, confirm string) err
 	return c.print(r, func(p *page) { r.table(p, cfg.Cluster.Name) })
 }
 
-// refuseIfAnyAnswers fails if one of the other voters is there. That something takes
-// the connection is enough: a node that is frozen, or that this one cannot agree with
-// about certificates, is not lost.
+// refuseIfAnyAnswers returns an error if another voter is reachable. An accepted TCP connection
+// is enough: a node that is frozen or rejects our certificate is not lost.
 func refuseIfAnyAnswers(ctx context.Context, others []ledger.Server) error {
 	ctx, cancel := context.WithTimeout(ctx, answerWithin)
 	defer cancel()
@@ -140,31 +138,30 @@ func refuseIfAnyAnswers(ctx context.Context, others []ledger.Server) error {
 			conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", s.Address)
 			if err == nil {
 				conn.Close()
-				answers[i] = fmt.Errorf("%s answers on %s: it votes, so start this node and the others that are left instead; "+
-					"if it belongs to no majority any more, stop it first", s.Node, s.Address)
+				answers[i] = fmt.Errorf("voter %s is reachable at %s: start this node and the other remaining nodes instead of recovering; if they cannot form a quorum, stop that voter first", s.Node, s.Address)
 			}
 		})
 	}
 	asked.Wait()
 	if ctx.Err() != nil && errors.Is(context.Cause(ctx), context.Canceled) {
-		return ctx.Err() // interrupted: nobody had the time to answer
+		return ctx.Err() // interrupted before the voters could answer
 	}
 	return errors.Join(answers...)
 }
 
 func (r recovery) table(p *page, name string) {
-	newest := "no event"
+	newest := "no events"
 	if !r.NewestAt.IsZero() {
-		newest = "newest event of " + r.NewestAt.Format(time.RFC3339)
+		newest = "last event at " + r.NewestAt.Format(time.RFC3339)
 	}
 	p.say(plain, "node %s: index %d, %s, deployment %d", r.Node, r.Index, newest, r.Deployment)
-	p.say(plain, "cluster %s; other servers that it knows: %s; of those vote: %s", r.Cluster, some(r.Others), some(r.Voters))
+	p.say(plain, "cluster %s; other servers: %s; other voters: %s", r.Cluster, some(r.Others), some(r.Voters))
 	if !r.Recovered {
-		p.say(plain, "lost would be what the others committed after index %d, if anything", r.Index)
-		p.say(plain, "nothing was changed: with --confirm %s this node becomes a cluster of its own", name)
+		p.say(plain, "Recovery would lose anything that other nodes committed after index %d.", r.Index)
+		p.say(plain, "Nothing was changed. To turn this node into a one-node cluster, add --confirm %s", name)
 		return
 	}
-	p.say(plain, "recovered: start this node. Then give each of the others an empty folder for the ledger (in its data directory, mv raft raft.lost), and start it: it joins")
+	p.say(plain, "Cluster recovered. Start this node. Then, on each other node, run `mv raft raft.lost` in the data directory and start the node so that it rejoins.")
 }
 
 func some(names []string) string {

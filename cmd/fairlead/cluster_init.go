@@ -22,18 +22,18 @@ func newClusterInitCommand(c *cli) *cobra.Command {
 	var profile string
 	cmd := &cobra.Command{
 		Use:   "init CLUSTER",
-		Short: "Make the first node of a new cluster, with certificates and keys",
-		Long: `Make the first node of a new cluster: a node file, and in the data directory a certificate
-authority, the node's certificate and the key that encrypts gossip. Then start the node.
-'fairlead cluster token' admits others.
+		Short: "Set up the first node of a new cluster",
+		Long: `Set up the first node of a new cluster. The command writes a node file, and creates a certificate
+authority, a node certificate and a gossip encryption key in the data directory. Then start the
+node and add others with 'fairlead cluster token'.
 
-Certificates renew by themselves. The API answers at listen.http with a token only;
-commands on this machine go by the node's socket.`,
+Certificates are renewed automatically. The HTTP API at listen.http requires a token; commands on
+this machine use the node's Unix socket.`,
 		Example: "  fairlead cluster init edi\n  fairlead cluster init edi -c /etc/fairlead/node.yaml --host 10.0.0.11",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			if !config.ValidName(args[0]) {
-				return &usageError{fmt.Errorf("%q cannot be a cluster's name: want small letters, digits and dashes", args[0])}
+				return &usageError{fmt.Errorf("invalid cluster name %q: use lowercase letters, digits and dashes", args[0])}
 			}
 			if err := p.completeWithHost(); err != nil {
 				return &usageError{err}
@@ -48,17 +48,17 @@ commands on this machine go by the node's socket.`,
 			}
 			return c.print(made, func(page *page) {
 				made.table(page)
-				page.say(plain, "then admit others:  %sfairlead cluster token", made.environment())
+				page.say(plain, "Add more nodes:  fairlead cluster token%s", made.configFlag())
 			})
 		},
 	}
 	p.flags(cmd)
-	cmd.Flags().StringVar(&profile, "profile", "lan", "times of gossip, ledger and leases: local (all nodes on one machine), lan, wan")
+	cmd.Flags().StringVar(&profile, "profile", "lan", "timeout profile for gossip, ledger and leases: local (one machine), lan or wan")
 	must(cmd.RegisterFlagCompletionFunc("profile", cobra.FixedCompletions([]string{"local", "lan", "wan"}, cobra.ShellCompDirectiveNoFileComp)))
 	return cmd
 }
 
-// found makes what a new cluster and its first node need.
+// found creates the credentials of a new cluster and its first node.
 func found(cluster string, p *nodePlace) (authority.Credentials, error) {
 	now := time.Now()
 	a, err := authority.New(cluster, now)
@@ -79,11 +79,11 @@ func found(cluster string, p *nodePlace) (authority.Credentials, error) {
 	return authority.Credentials{CA: a.PEM(), Node: node, GossipKey: []byte(gossip), Founding: founding}, nil
 }
 
-// onlyAddress is the address by which others reach this machine, if there can be no doubt.
+// onlyAddress returns this machine's IPv4 address, or an error if it has several.
 func onlyAddress(addresses func() ([]net.Addr, error)) (string, error) {
 	all, err := addresses()
 	if err != nil {
-		return "", fmt.Errorf("addresses of this machine: %w; give one with --host", err)
+		return "", fmt.Errorf("list this machine's addresses: %w; specify one with --host", err)
 	}
 	var found []string
 	for _, a := range all {
@@ -97,13 +97,14 @@ func onlyAddress(addresses func() ([]net.Addr, error)) (string, error) {
 	case 1:
 		return found[0], nil
 	}
-	return "", errors.New("say with --host by which address other nodes reach this machine: " + strings.Join(found, ", "))
+	return "", errors.New("this machine has several addresses; use --host to choose the one that other nodes can reach: " + strings.Join(found, ", "))
 }
 
-// packaged is the node file of the packages, whose data and socket have places of their own.
+// packaged is the node file that packages install. Its data directory and socket have their own
+// default paths.
 const packaged = "/etc/fairlead/node.yaml"
 
-// nodePlace says where a new node lives.
+// nodePlace holds the paths, name and address of a new node.
 type nodePlace struct {
 	file, dataDir, socket string
 	node, host            string
@@ -115,16 +116,17 @@ func newNodePlace() *nodePlace { return &nodePlace{} }
 func (p *nodePlace) flags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringVarP(&p.file, "config", "c", "node.yaml", "node file to write")
-	f.StringVar(&p.dataDir, "data-dir", "", "data directory (default: data beside the node file; of "+packaged+" /var/lib/fairlead)")
-	f.StringVar(&p.socket, "socket", "", "socket for the commands (default: in the data directory; of "+packaged+" /run/fairlead/fairlead.sock)")
-	f.StringVar(&p.node, "node", "", "the node's name (default: the host name)")
-	f.StringVar(&p.host, "host", "", "address or name by which other nodes reach this machine")
-	f.IntVar(&p.port, "port", 7946, "first of the node's three ports: gossip, cluster, http")
+	f.StringVar(&p.dataDir, "data-dir", "", "data directory (default: data next to the node file, or /var/lib/fairlead for "+packaged+")")
+	f.StringVar(&p.socket, "socket", "", "Unix socket for CLI commands (default: in the data directory, or /run/fairlead/fairlead.sock for "+packaged+")")
+	f.StringVar(&p.node, "node", "", "node name (default: the hostname)")
+	f.StringVar(&p.host, "host", "", "IP address or DNS name at which other nodes reach this machine")
+	f.IntVar(&p.port, "port", 7946, "first of three consecutive ports: gossip, cluster and HTTP")
 	must(cmd.MarkFlagFilename("config", "yaml", "yml"))
 	must(cmd.MarkFlagDirname("data-dir"))
 }
 
-// completeWithHost is complete for a node that nobody can tell its address.
+// completeWithHost is like complete, but also detects the host address. It is for the first
+// node, which cannot learn its address from a peer.
 func (p *nodePlace) completeWithHost() (err error) {
 	if p.host == "" {
 		if p.host, err = onlyAddress(net.InterfaceAddrs); err != nil {
@@ -134,9 +136,9 @@ func (p *nodePlace) completeWithHost() (err error) {
 	return p.complete()
 }
 
-var errDataDirTaken = errors.New("belongs to a node already")
+var errDataDirTaken = errors.New("already belongs to a node")
 
-// complete fills in the defaults and refuses places that are taken.
+// complete fills in the defaults. It refuses a data directory that is in use.
 func (p *nodePlace) complete() (err error) {
 	if p.file, err = filepath.Abs(p.file); err != nil {
 		return err
@@ -163,19 +165,19 @@ func (p *nodePlace) complete() (err error) {
 	if p.node == "" {
 		name, err := os.Hostname()
 		if err != nil {
-			return fmt.Errorf("host name: %w; give the node's name with --node", err)
+			return fmt.Errorf("get the hostname: %w; specify the node name with --node", err)
 		}
 		p.node, _, _ = strings.Cut(strings.ToLower(name), ".")
 	}
 	switch {
 	case !config.ValidName(p.node):
-		return fmt.Errorf("%q cannot be a node's name: give one with --node, of small letters, digits and dashes", p.node)
+		return fmt.Errorf("invalid node name %q: set --node to a name of lowercase letters, digits and dashes", p.node)
 	case p.port < 1 || p.port > 65533:
-		return fmt.Errorf("port %d: want 1 to 65533, for this one and the two above", p.port)
+		return fmt.Errorf("invalid --port %d: must be between 1 and 65533, because the next two ports are used too", p.port)
 	}
 	for _, taken := range []string{"raft", "tls"} {
 		if _, err := os.Stat(filepath.Join(p.dataDir, taken)); err == nil {
-			return fmt.Errorf("%s %w: stop the node and move the folders raft and tls out of it, or give another with --data-dir", p.dataDir, errDataDirTaken)
+			return fmt.Errorf("%s %w: stop that node and move the raft and tls directories away, or choose another --data-dir", p.dataDir, errDataDirTaken)
 		}
 	}
 	return nil

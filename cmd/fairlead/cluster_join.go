@@ -18,14 +18,14 @@ func newClusterTokenCommand(c *cli) *cobra.Command {
 	var validFor time.Duration
 	cmd := &cobra.Command{
 		Use:   "token",
-		Short: "Make a token that admits one node, and print the command for the node",
-		Long: `Make a token that admits one node, once, and print the command to run on the new machine. The
-token names the cluster's authority, so the new node tells nobody else the token.`,
+		Short: "Create a single-use join token for a new node",
+		Long: `Create a token that lets one node join, and print the command to run on the new machine. The token
+identifies the cluster's certificate authority, so the new node sends it only to this cluster.`,
 		Example: "  fairlead cluster token --valid-for 10m",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if validFor < time.Second || validFor > api.MaxJoinToken {
-				return &usageError{fmt.Errorf("valid-for %s: want from 1s to %s", validFor, api.MaxJoinToken)}
+				return &usageError{fmt.Errorf("invalid --valid-for %s: must be between 1s and %s", validFor, api.MaxJoinToken)}
 			}
 			return ask(c, cmd, changeTimeout,
 				func(ctx context.Context, n *api.Client) (*api.JoinToken, error) {
@@ -43,13 +43,14 @@ func newClusterJoinCommand(c *cli) *cobra.Command {
 	var witness bool
 	cmd := &cobra.Command{
 		Use:   "join ADDRESS TOKEN",
-		Short: "Make this machine a node of a cluster, with a token from 'fairlead cluster token'",
-		Long: `Make this machine a node of a cluster: a node file, and in the data directory a certificate of
-its own and the key that encrypts gossip. Then start the node: it becomes a full replica
-at once, gets the key of the cluster's secrets, and votes when it has been steady for some seconds.
+		Short: "Set up this machine as a node of an existing cluster",
+		Long: `Set up this machine as a node, using a token from 'fairlead cluster token'. The command writes a
+node file, and stores a node certificate and the gossip encryption key in the data directory.
+Then start the node. It replicates the ledger, receives the key for the cluster's secrets, and
+becomes a voter after it has been stable for a few seconds.
 
-ADDRESS is the listen.cluster of any node that runs. TOKEN may be "-": it is read from
-standard input then, and stands in no list of processes.`,
+ADDRESS is the listen.cluster address of any running node. To keep the token out of the process
+list, use "-" as TOKEN and pass it on standard input.`,
 		Example: "  fairlead cluster join 10.0.0.11:7947 fairlead_join_...",
 		Args:    cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -77,7 +78,7 @@ standard input then, and stands in no list of processes.`,
 		},
 	}
 	p.flags(cmd)
-	cmd.Flags().BoolVar(&witness, "witness", false, "the node only votes, and owns no hosts")
+	cmd.Flags().BoolVar(&witness, "witness", false, "join as a witness, which votes but runs no hosts")
 	return cmd
 }
 
@@ -86,11 +87,11 @@ func (p *nodePlace) join(ctx context.Context, address string, token authority.To
 	admitted, host, key, err := applicant.Join(ctx, address, token)
 	switch {
 	case errors.Is(err, authority.ErrForeign):
-		return nil, fmt.Errorf("%w: compare the address with what `fairlead cluster token` has printed", err)
+		return nil, fmt.Errorf("%w: check the address against the output of `fairlead cluster token`", err)
 	case err != nil && strings.Contains(err.Error(), "no application protocol"):
-		return nil, fmt.Errorf("the node at %s admits none: its cluster was not made by `fairlead cluster init`", address)
+		return nil, fmt.Errorf("the node at %s does not accept join tokens: its cluster was not created with `fairlead cluster init`", address)
 	case err != nil:
-		return nil, fmt.Errorf("the node is not admitted: %w", err)
+		return nil, fmt.Errorf("cannot join the cluster: %w", err)
 	}
 	p.host = host
 	values := nodeFileValues{Cluster: admitted.Cluster, Profile: admitted.Profile, Join: admitted.Join, Witness: witness}
@@ -103,10 +104,10 @@ func (p *nodePlace) join(ctx context.Context, address string, token authority.To
 func newClusterRotateCommand(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:   "rotate-keys",
-		Short: "Give all nodes a new authority, new certificates and a new gossip key",
-		Long: `Give all nodes a new authority, new certificates and a new key for their gossip, while everything
-runs. Do so after a node was removed whose disk others may read. All nodes have to be
-there. If it fails half-way nothing is lost: repeat it.`,
+		Short: "Replace the cluster's CA, node certificates and gossip key",
+		Long: `Replace the certificate authority, the node certificates and the gossip key without downtime. Do
+this after removing a node whose disk someone else could read. All nodes must be running. If the
+rotation fails partway, it is safe to run it again.`,
 		Example: "  fairlead cluster rotate-keys",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

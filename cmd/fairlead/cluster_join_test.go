@@ -23,7 +23,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 )
 
-// machine is a machine on which a node is made, with three ports of its own.
+// machine is a directory and three reserved ports for one node.
 type machine struct {
 	t    *testing.T
 	dir  string
@@ -37,7 +37,7 @@ func newMachine(t *testing.T) *machine {
 		t.Fatal(err)
 	}
 	t.Cleanup(release)
-	dir, err := os.MkdirTemp("", "fl") // short, because of the socket
+	dir, err := os.MkdirTemp("", "fl") // short enough for a socket path
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,7 +57,7 @@ func (m *machine) make(node string, args ...string) result {
 	return fairlead(m.t, append([]string{"cluster"}, append(args, "-c", m.file(), "--node", node, "--port", fmt.Sprint(m.port))...)...)
 }
 
-// start runs the node, by its node file alone, until stop or the end of the test.
+// start runs the node from its node file until stop is called or the test ends.
 func (m *machine) start() (stop func()) {
 	m.t.Helper()
 	file, err := config.LoadNode(m.file())
@@ -82,13 +82,13 @@ func (m *machine) start() (stop func()) {
 	return stop
 }
 
-// order gives the node a command over its socket.
+// order runs a command against the node's socket.
 func (m *machine) order(args ...string) result {
 	m.t.Helper()
 	return fairlead(m.t, append([]string{"--address", "unix:" + filepath.Join(m.dir, "data", "fairlead.sock")}, args...)...)
 }
 
-// says waits until the answer to a command has the text.
+// says waits until a command's output contains text.
 func (m *machine) says(text string, args ...string) {
 	m.t.Helper()
 	var r result
@@ -97,10 +97,10 @@ func (m *machine) says(text string, args ...string) {
 			return
 		}
 	}
-	m.t.Fatalf("%q never says %q, but %q %q", args, text, r.out, r.err)
+	m.t.Fatalf("%q never printed %q; last output: %q %q", args, text, r.out, r.err)
 }
 
-// joining is the end of the command that `cluster token` prints: join ADDRESS TOKEN.
+// joining returns the end of the command that `cluster token` prints: join ADDRESS TOKEN.
 func (m *machine) joining(args ...string) []string {
 	m.t.Helper()
 	r := m.order(append([]string{"cluster", "token"}, args...)...)
@@ -111,7 +111,7 @@ func (m *machine) joining(args ...string) []string {
 	return words[2:]
 }
 
-// as is how somebody with this certificate and key connects to the node.
+// as returns the TLS configuration of a peer with this certificate and key.
 func (m *machine) as(credentials []byte) *tls.Config {
 	m.t.Helper()
 	own := filepath.Join(m.t.TempDir(), "own.pem")
@@ -125,7 +125,7 @@ func (m *machine) as(credentials []byte) *tls.Config {
 	return secured
 }
 
-// accepts reports whether a node answers somebody with this certificate and key.
+// accepts returns nil if the node serves a peer with this certificate and key.
 func (m *machine) accepts(credentials []byte) error {
 	m.t.Helper()
 	conn, err := transport.Dial(m.address(1), m.as(credentials))
@@ -157,7 +157,7 @@ func issue(t *testing.T, a *authority.Authority, node string, at time.Time) []by
 	return data
 }
 
-func TestANodeJoinsFromAnEmptyDirectory(t *testing.T) {
+func TestJoinFromEmptyDirectory(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: starts real nodes")
 	}
@@ -173,7 +173,7 @@ func TestANodeJoinsFromAnEmptyDirectory(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// A certificate near its end is renewed by itself.
+	// A certificate that is about to expire is renewed automatically.
 	aged := issue(t, ca, "node-a", time.Now().Add(-80*24*time.Hour))
 	if err := os.WriteFile(a.credentials().Node(), aged, 0o600); err != nil {
 		t.Fatal(err)
@@ -186,13 +186,13 @@ func TestANodeJoinsFromAnEmptyDirectory(t *testing.T) {
 		t.Fatalf("join: %d %q", r.code, r.err)
 	}
 	if left, err := a.credentials().Founding(); err != nil || left != nil {
-		t.Errorf("the authority's key is still on the disk: %v", err)
+		t.Errorf("the CA key is still on disk: %v", err)
 	}
 	if r := c.make("node-c", join...); r.code != 1 || !strings.Contains(r.err, "used already") {
-		t.Errorf("a token that was used: %d %q", r.code, r.err)
+		t.Errorf("reused token: %d %q", r.code, r.err)
 	}
-	if r := b.make("node-b", join...); r.code != 2 || !strings.Contains(r.err, "belongs to a node already: stop the node and move the folders raft and tls out of it") {
-		t.Errorf("a directory that has a node: %d %q", r.code, r.err)
+	if r := b.make("node-b", join...); r.code != 2 || !strings.Contains(r.err, "already belongs to a node: stop that node and move the raft and tls directories away") {
+		t.Errorf("data directory in use: %d %q", r.code, r.err)
 	}
 	stop := b.start()
 	a.says("node-b can open the cluster's secrets", "events")
@@ -228,19 +228,19 @@ func TestANodeJoinsFromAnEmptyDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := open.Read(make([]byte, 1)); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
-		t.Errorf("a connection that was opened with the certificate of before goes on: %v", err)
+		t.Errorf("a connection opened with the old certificate is still open: %v", err)
 	}
 	if a.accepts(before) == nil {
-		t.Error("a certificate of the authority of before is accepted")
+		t.Error("a certificate from the old CA is accepted")
 	}
 	if err := a.accepts(read(t, b.credentials().Node())); err != nil {
 		t.Errorf("a member is refused with its new certificate: %v", err)
 	}
 	if bytes.Equal(before, read(t, b.credentials().Node())) || !bytes.Equal(read(t, a.credentials().GossipKey()), read(t, b.credentials().GossipKey())) {
-		t.Error("the nodes have not the same new keys")
+		t.Error("the nodes do not share the same new keys")
 	}
 	stop()
-	stop = b.start() // the new keys are on its disk
+	stop = b.start() // the new keys were saved to disk
 	b.says("node-a  member  alive", "status")
 	stop()
 	removed := read(t, b.credentials().Node())
@@ -261,14 +261,14 @@ func TestANodeJoinsFromAnEmptyDirectory(t *testing.T) {
 		t.Fatalf("join again: %d %q", r.code, r.err)
 	}
 	if err := a.accepts(read(t, again.credentials().Node())); err != nil {
-		t.Errorf("a node that was removed and admitted again is refused: %v", err)
+		t.Errorf("a node that was removed and rejoined is refused: %v", err)
 	}
 	wantRenewed(t, a, aged)
 	wantAskedForToken(t, a)
 }
 
-// A node that starts has the ledger of its latest snapshot until it hears from a leader.
-func TestNodesFindEachOtherAfterTheKeysWereRotatedAndAllStopped(t *testing.T) {
+// A starting node has only its latest snapshot until it hears from a leader.
+func TestNodesReconnectAfterKeyRotationAndFullRestart(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: starts real nodes")
 	}
@@ -292,7 +292,7 @@ func TestNodesFindEachOtherAfterTheKeysWereRotatedAndAllStopped(t *testing.T) {
 			t.Fatalf("rotate: %d %q", r.code, r.err)
 		}
 	}
-	rotate() // the ledger has keys to follow from now on
+	rotate() // from now on the keys come from the ledger
 	if r := b.order("backup", filepath.Join(b.dir, "backup"), "--passphrase-file", passphrase); r.code != 0 {
 		t.Fatalf("make a snapshot: %d %q", r.code, r.err)
 	}
@@ -305,11 +305,11 @@ func TestNodesFindEachOtherAfterTheKeysWereRotatedAndAllStopped(t *testing.T) {
 	a.start()
 	a.says("node-b  member  alive", "status")
 	if !bytes.Equal(wantSame, read(t, b.credentials().Node())) {
-		t.Error("the node has made itself another certificate")
+		t.Error("the node issued itself a new certificate")
 	}
 }
 
-// wantRenewed waits until the node shows another certificate than this one.
+// wantRenewed waits until the node presents a certificate other than aged.
 func wantRenewed(t *testing.T, m *machine, aged []byte) {
 	t.Helper()
 	for end := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
@@ -339,7 +339,7 @@ func wantAskedForToken(t *testing.T, m *machine) {
 	}
 }
 
-func TestTokensThatAdmitNobody(t *testing.T) {
+func TestJoinRejectsBadTokens(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: starts real nodes")
 	}
@@ -351,20 +351,20 @@ func TestTokensThatAdmitNobody(t *testing.T) {
 		m.start()
 		m.says("node-a", "status")
 	}
-	b := newMachine(t)
+	b, nobody := newMachine(t), refusingAddress(t)
 	expired, foreign := a.joining("--valid-for", "1s"), stranger.joining()
-	for end := time.Now().Add(time.Second); !time.Now().After(end); { // the clock that tokens go by
+	for end := time.Now().Add(time.Second); !time.Now().After(end); { // tokens expire by the wall clock
 		time.Sleep(10 * time.Millisecond)
 	}
 	for what, tt := range map[string]struct {
 		address, token, want string
 		code                 int
 	}{
-		"expired":        {expired[1], expired[2], "has expired", 1},
-		"foreign":        {expired[1], foreign[2], "does not belong to the cluster that made the token", 1},
-		"cut off":        {expired[1], expired[2][:len(expired[2])-3], "copy the whole", 2},
-		"not a token":    {expired[1], "hunter2", "no token for a node", 2},
-		"nobody answers": {"127.0.0.1:1", expired[2], "connect to 127.0.0.1:1", 1},
+		"expired":     {expired[1], expired[2], "has expired", 1},
+		"foreign":     {expired[1], foreign[2], "does not belong to the cluster that made the token", 1},
+		"cut off":     {expired[1], expired[2][:len(expired[2])-3], "copy the whole", 2},
+		"not a token": {expired[1], "hunter2", "no token for a node", 2},
+		"unreachable": {nobody, expired[2], "connect to " + nobody, 1},
 	} {
 		r := b.make("node-b", "join", tt.address, tt.token)
 		if r.code != tt.code || !strings.Contains(r.err, tt.want) || strings.Contains(r.err, "hunter2") {
@@ -372,12 +372,12 @@ func TestTokensThatAdmitNobody(t *testing.T) {
 		}
 	}
 	if _, err := os.Stat(b.file()); err == nil {
-		t.Error("a node file was written for a node that is not admitted")
+		t.Error("a node file was written although the join failed")
 	}
 }
 
-// What would leave a cluster without a quorum is said before a node starts, at its place in the
-// node file.
+// Certificate problems that would cost the quorum are reported before the node starts, with
+// their position in the node file.
 func TestValidateReadsCertificates(t *testing.T) {
 	m := newMachine(t)
 	if r := m.make("node-a", "init", "edi", "--host", "127.0.0.1"); r.code != 0 {

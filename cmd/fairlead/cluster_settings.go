@@ -15,15 +15,15 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
-// profileNames are the values of the setting profile.
+// profileNames are the valid values of the profile setting.
 var profileNames = []string{"local", "lan", "wan"}
 
 func newClusterSettingsCommand(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:   "settings",
 		Short: "Show the cluster-wide settings and where each value comes from",
-		Long: `Show the profile, the settings stored in the cluster, and the values that the node files have for
-the same keys. Passwords and webhook URLs are hidden. 'fairlead cluster set' changes the settings.`,
+		Long: `Show the profile, the settings stored in the cluster, and the node files' values for the same keys.
+Passwords and webhook URLs are hidden. Change settings with 'fairlead cluster set'.`,
 		Example: "  fairlead cluster settings -o json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -65,7 +65,7 @@ restarts.`,
 				}
 				edit.FileName, edit.File = name, string(data)
 			} else if len(args) == 0 {
-				return &usageError{errors.New("nothing to set: give KEY=VALUE or --file")}
+				return &usageError{errors.New("nothing to set: specify KEY=VALUE or --file")}
 			}
 			return ask(c, cmd, changeTimeout, func(ctx context.Context, n *api.Client) (*api.ClusterSettings, error) {
 				if profile != "" {
@@ -76,12 +76,12 @@ restarts.`,
 		},
 		PreRunE: func(_ *cobra.Command, args []string) error {
 			if slices.ContainsFunc(args, func(a string) bool { return strings.HasPrefix(a, "profile=") }) && (len(args) > 1 || file != "") {
-				return &usageError{errors.New("set the profile in a command of its own")}
+				return &usageError{errors.New("profile cannot be combined with other settings: set it in a separate command")}
 			}
 			return nil
 		},
 	}
-	cmd.Flags().StringVarP(&file, "file", "f", "", "YAML file with sections of a node file, which replace the cluster's; - for standard input")
+	cmd.Flags().StringVarP(&file, "file", "f", "", "YAML file with node file sections that replace the cluster's; - for standard input")
 	must(cmd.MarkFlagFilename("file", "yaml", "yml"))
 	return cmd
 }
@@ -96,10 +96,10 @@ func parseAssignments(args []string) (edit api.SettingsEdit, profile string, err
 		case key == "profile" && value != "":
 			profile = value
 		case !ok || !settingKey.MatchString(key):
-			return edit, "", fmt.Errorf("argument %d: want profile=%s, or a key of the node file and its value, such as queue_server.enabled=true",
+			return edit, "", fmt.Errorf("argument %d: expected profile=%s, or a node file key and its value, such as queue_server.enabled=true",
 				i+1, strings.Join(profileNames, ", profile="))
 		case repeated:
-			return edit, "", fmt.Errorf("%s is given twice", key)
+			return edit, "", fmt.Errorf("%s is specified twice", key)
 		default:
 			edit.Set[key] = value
 		}
@@ -132,7 +132,7 @@ Each node then uses the value in its node file, or the default.`,
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if slices.ContainsFunc(args, func(a string) bool { return strings.Contains(a, "=") }) {
-				return &usageError{errors.New("give only the keys to unset, without values")}
+				return &usageError{errors.New("specify only the keys to unset, without values")}
 			}
 			return ask(c, cmd, changeTimeout, func(ctx context.Context, n *api.Client) (*api.ClusterSettings, error) {
 				return n.EditSettings(ctx, api.SettingsEdit{Unset: args})
@@ -177,9 +177,9 @@ func showSettings(p *page, s *api.ClusterSettings) {
 		p.say(warn, "Restart these nodes, one at a time, to apply the new timeouts: %s", strings.Join(restart, ", "))
 	}
 	if lease != later {
-		p.say(warn, "then a lease lasts %s", later)
+		p.say(warn, "The lease duration will then be %s", later)
 	}
 	if len(others) > 0 {
-		p.say(plain, "cluster.profile has no effect in the node files of %s", strings.Join(others, ", "))
+		p.say(plain, "cluster.profile is ignored in the node files of %s", strings.Join(others, ", "))
 	}
 }

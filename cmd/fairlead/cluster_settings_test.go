@@ -9,7 +9,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// settledNode is a node of a cluster that can have another profile.
+// settledNode is a fake node whose cluster profile can be changed.
 type settledNode struct {
 	*fakeNode
 	now api.ClusterSettings
@@ -30,17 +30,17 @@ func (n *settledNode) SetCluster(_ context.Context, c api.ClusterChange) (*api.C
 	return &n.now, nil
 }
 
-func TestTheProfileIsSetForTheWholeCluster(t *testing.T) {
+func TestClusterSetProfile(t *testing.T) {
 	n := &settledNode{quietNode(), api.ClusterSettings{Profile: "wan", LeaseMS: 8000, ProfileLeaseMS: 8000, Nodes: []api.NodeSettings{
 		{Node: "node-a", Profile: "wan", FileProfile: "wan"}, {Node: "node-b", Profile: "wan", FileProfile: "lan"},
 	}}}
 	address := serve(t, n)
 	r := fairlead(t, "--address", address, "cluster", "settings")
-	if want := "profile  wan\nlease    8s\ncluster.profile has no effect in the node files of node-b (lan)\n"; r.code != 0 || r.out != want {
+	if want := "profile  wan\nlease    8s\ncluster.profile is ignored in the node files of node-b (lan)\n"; r.code != 0 || r.out != want {
 		t.Errorf("settings: %d %q, want %q", r.code, r.out, want)
 	}
 	r = fairlead(t, "--address", address, "cluster", "set", "profile=lan")
-	for _, want := range []string{"profile  lan\nlease    8s\n", "one at a time, to apply the new timeouts: node-a, node-b", "then a lease lasts 1.5s"} {
+	for _, want := range []string{"profile  lan\nlease    8s\n", "one at a time, to apply the new timeouts: node-a, node-b", "The lease duration will then be 1.5s"} {
 		if r.code != 0 || !strings.Contains(r.out, want) {
 			t.Errorf("set: %d %q, want %q", r.code, r.out, want)
 		}
@@ -50,7 +50,7 @@ func TestTheProfileIsSetForTheWholeCluster(t *testing.T) {
 	if err := json.Unmarshal([]byte(r.out), &s); err != nil || s.Profile != "lan" || !s.Nodes[1].Restart {
 		t.Errorf("as JSON: %v %s", err, r.out)
 	}
-	for what, want := range map[string]string{"profile=moon": "want local, lan or wan", "profile": "want profile=local, profile=lan", "gossip=quick": "want profile=local"} {
+	for what, want := range map[string]string{"profile=moon": "want local, lan or wan", "profile": "expected profile=local, profile=lan", "gossip=quick": "expected profile=local"} {
 		if r := fairlead(t, "--address", address, "cluster", "set", what); r.code != 2 || !strings.Contains(r.err, want) {
 			t.Errorf("set %s: %d %q, want 2 and %q", what, r.code, r.err, want)
 		}

@@ -17,11 +17,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/transport"
 )
 
-// nobody is an address that takes no connection.
-const nobody = "127.0.0.1:1"
-
-// stoppedNode is the node file and the data directory of a stopped node-a, one of
-// three voters; other is node-b's address.
+// stoppedNode returns the node file and data directory of a stopped node-a, one of three voters.
+// other is node-b's address.
 func stoppedNode(t *testing.T, other string) (file, dir string) {
 	t.Helper()
 	dir = filepath.Join(t.TempDir(), "data")
@@ -42,7 +39,7 @@ func stoppedNode(t *testing.T, other string) (file, dir string) {
 	err = l.Bootstrap([]ledger.Server{
 		{Node: "node-a", Disk: disk, Address: port.Addr().String(), Voter: true},
 		{Node: "node-b", Disk: "0b", Address: other, Voter: true},
-		{Node: "node-c", Disk: "0c", Address: "127.0.0.1:2", Voter: true},
+		{Node: "node-c", Disk: "0c", Address: refusingAddress(t), Voter: true},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -61,14 +58,14 @@ func stoppedNode(t *testing.T, other string) (file, dir string) {
 func ledgerNodeFile(t *testing.T, dir string) string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "node.yaml")
-	text := fmt.Sprintf("node: {name: node-a, data_dir: %q}\nlisten: {cluster: %q}\ncluster: {name: edi, bootstrap_expect: 3, join: [\"127.0.0.1:3\"]}\n", dir, nobody)
+	text := fmt.Sprintf("node: {name: node-a, data_dir: %q}\nlisten: {cluster: %q}\ncluster: {name: edi, bootstrap_expect: 3, join: [%q]}\n", dir, refusingAddress(t), refusingAddress(t))
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	return file
 }
 
-// voters are the names of those that the disk knows.
+// voters returns the names of the servers in the ledger on disk.
 func voters(t *testing.T, dir string) (names []string) {
 	t.Helper()
 	r, err := ledger.Inspect("node-a", dir)
@@ -81,14 +78,14 @@ func voters(t *testing.T, dir string) (names []string) {
 	return names
 }
 
-func TestRecoveryShowsWhatIsThereAndChangesNothingUnconfirmed(t *testing.T) {
-	file, dir := stoppedNode(t, nobody)
+func TestRecoverWithoutConfirmChangesNothing(t *testing.T) {
+	file, dir := stoppedNode(t, refusingAddress(t))
 	r := fairlead(t, "cluster", "recover", "-c", file)
-	if r.code != exitDone || !strings.Contains(r.out, "nothing was changed: with --confirm edi") || !strings.Contains(r.out, "of those vote: node-b, node-c") {
+	if r.code != exitDone || !strings.Contains(r.out, "Nothing was changed. To turn this node into a one-node cluster, add --confirm edi") || !strings.Contains(r.out, "other voters: node-b, node-c") {
 		t.Errorf("exit status %d:\n%s%s", r.code, r.out, r.err)
 	}
 	r = fairlead(t, "cluster", "recover", "-c", file, "--confirm", "edo")
-	if r.code != exitWrong || !strings.Contains(r.err, "the cluster's name is edi") {
+	if r.code != exitWrong || !strings.Contains(r.err, "the cluster's name, edi") {
 		t.Errorf("exit status %d:\n%s", r.code, r.err)
 	}
 	if got := voters(t, dir); len(got) != 3 {
@@ -96,8 +93,8 @@ func TestRecoveryShowsWhatIsThereAndChangesNothingUnconfirmed(t *testing.T) {
 	}
 }
 
-func TestRecoveryMakesAClusterOfOne(t *testing.T) {
-	file, dir := stoppedNode(t, nobody)
+func TestRecoverCreatesOneNodeCluster(t *testing.T) {
+	file, dir := stoppedNode(t, refusingAddress(t))
 	r := fairlead(t, "cluster", "recover", "-c", file, "--confirm", "edi", "-o", "json")
 	var got recovery
 	if err := json.Unmarshal([]byte(r.out), &got); err != nil || r.code != exitDone {
@@ -111,15 +108,15 @@ func TestRecoveryMakesAClusterOfOne(t *testing.T) {
 	}
 }
 
-func TestRecoveryIsRefusedWhileAnotherVoterAnswers(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0") // as a frozen node does: it says nothing
+func TestRecoverRefusesWhileVoterIsReachable(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0") // like a frozen node, it never responds
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer l.Close()
 	file, dir := stoppedNode(t, l.Addr().String())
 	r := fairlead(t, "cluster", "recover", "-c", file, "--confirm", "edi")
-	if r.code != exitFailed || !strings.Contains(r.err, "node-b answers on "+l.Addr().String()) {
+	if r.code != exitFailed || !strings.Contains(r.err, "node-b is reachable at "+l.Addr().String()) {
 		t.Errorf("exit status %d: %s", r.code, r.err)
 	}
 	if got := voters(t, dir); len(got) != 3 {
@@ -127,34 +124,34 @@ func TestRecoveryIsRefusedWhileAnotherVoterAnswers(t *testing.T) {
 	}
 }
 
-func TestRecoveryIsRefusedWhileTheNodeRuns(t *testing.T) {
+func TestRecoverRefusesRunningNode(t *testing.T) {
 	t.Parallel()
-	file, dir := stoppedNode(t, nobody)
+	file, dir := stoppedNode(t, refusingAddress(t))
 	lock, err := datadir.Open(t.Context(), dir)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer lock.Close()
 	r := fairlead(t, "cluster", "recover", "-c", file, "--confirm", "edi")
-	if r.code != exitFailed || !strings.Contains(r.err, "the node has to be stopped") {
+	if r.code != exitFailed || !strings.Contains(r.err, "stop the node first") {
 		t.Errorf("exit status %d: %s", r.code, r.err)
 	}
 }
 
-func TestRecoveryOfADirectoryWithoutALedgerIsRefused(t *testing.T) {
+func TestRecoverRefusesDirectoryWithoutLedger(t *testing.T) {
 	for name, dir := range map[string]string{"empty": t.TempDir(), "missing": filepath.Join(t.TempDir(), "data")} {
 		r := fairlead(t, "cluster", "recover", "-c", ledgerNodeFile(t, dir), "--confirm", "edi")
-		if r.code != exitWrong || !strings.Contains(r.err, map[string]string{"empty": "holds no ledger", "missing": "does not exist"}[name]) {
+		if r.code != exitWrong || !strings.Contains(r.err, map[string]string{"empty": "no ledger", "missing": "does not exist"}[name]) {
 			t.Errorf("%s: exit status %d: %s", name, r.code, r.err)
 		}
 	}
 }
 
-func TestRecoveryByAnotherUserThanTheNodesIsRefused(t *testing.T) {
+func TestRecoverRefusesOtherUser(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("needs root to change the owner of a directory")
 	}
-	file, dir := stoppedNode(t, nobody)
+	file, dir := stoppedNode(t, refusingAddress(t))
 	if err := os.Chown(dir, 65534, 65534); err != nil {
 		t.Fatal(err)
 	}

@@ -34,10 +34,10 @@ func TestOutputOfEachCommand(t *testing.T) {
 		"node-list-json":     {quietNode(), []string{"node", "list", "-o", "json"}},
 		"node-drain":         {quietNode(), []string{"node", "drain", "node-a"}},
 		"node-drain-json":    {quietNode(), []string{"node", "drain", "node-a", "-o", "json"}},
-		"node-resume":        {&fakeNode{nodeDone: api.NodeReply{Node: "node-a", State: "alive"}}, []string{"node", "resume", "node-a"}},
+		"node-resume":        {&fakeNode{nodeDone: api.NodeReply{Node: "node-a", State: "alive"}}, []string{"node", "uncordon", "node-a"}},
 		"host-show-json":     {quietNode(), []string{"host", "show", "intake", "-o", "json"}},
-		"host-stop":          {&fakeNode{host: api.HostStatus{Name: "intake", State: "stopped", Reason: "by order"}}, []string{"host", "stop", "intake"}},
-		"host-resume":        {quietNode(), []string{"host", "resume", "intake"}},
+		"host-stop":          {&fakeNode{host: api.HostStatus{Name: "intake", State: "stopped", Reason: "stopped by an operator"}}, []string{"host", "stop", "intake"}},
+		"host-resume":        {quietNode(), []string{"host", "unpin", "intake"}},
 		"events-of-a-node":   {quietNode(), []string{"events", "--node", "node-a"}},
 		"events-of-a-group":  {quietNode(), []string{"events", "--group", "edi", "-o", "json"}},
 		"status-json":        {quietNode(), []string{"status", "-o", "json"}},
@@ -93,7 +93,7 @@ func TestOutputOfEachCommand(t *testing.T) {
 	}
 }
 
-func TestYAMLAndJSONSayTheSame(t *testing.T) {
+func TestYAMLMatchesJSON(t *testing.T) {
 	node := troubledNode()
 	node.status.Cluster.Name = "true" // must stay a string
 	node.status.Hosts[0].Epoch = 1<<63 + 1
@@ -130,7 +130,7 @@ func TestYAMLAndJSONSayTheSame(t *testing.T) {
 	}
 }
 
-func TestWhatIsSentToTheNode(t *testing.T) {
+func TestRequestsSentToNode(t *testing.T) {
 	node := quietNode()
 	address := serve(t, node)
 	fairlead(t, "host", "move", "intake", "node-b", "--address", address)
@@ -164,58 +164,58 @@ func TestExitStatus(t *testing.T) {
 		code int
 		says string
 	}{
-		"done":                 {[]string{"status", "--address", good}, 0, ""},
-		"inner error":          {[]string{"status", "--address", failing(errors.New("boom"))}, 1, "its log says why"},
-		"not possible now":     {[]string{"host", "move", "x", "--address", failing(api.Conflict("host x is not clustered"))}, 1, "not clustered"},
-		"time is up":           {[]string{"status", "--address", failing(context.DeadlineExceeded)}, 1, "look at the status"},
-		"no command":           {[]string{}, 2, "say which command"},
-		"unknown command":      {[]string{"statsu"}, 2, "did you mean status?"},
-		"group alone":          {[]string{"host"}, 2, "say which command"},
-		"unknown in group":     {[]string{"host", "mvoe"}, 2, "did you mean move?"},
-		"unknown flag":         {[]string{"status", "--adress", "x"}, 2, "usage: fairlead status"},
-		"missing argument":     {[]string{"host", "show"}, 2, "usage: fairlead host show HOST"},
-		"surplus argument":     {[]string{"status", "x"}, 2, "unknown command"},
-		"unknown output":       {[]string{"status", "-o", "xml"}, 2, "table, json, yaml"},
-		"negative timeout":     {[]string{"status", "--timeout", "-1s"}, 2, "timeout"},
-		"address that is none": {[]string{"status", "--address", "ftp://x"}, 2, "unix:/path"},
-		"unknown state":        {[]string{"message", "list", "--state", "lost"}, 2, "suspended, in-doubt"},
-		"no such location":     {[]string{"location", "show", "x", "--address", good}, 4, `no receive location "x"; there is supplier-orders`},
-		"stop no location":     {[]string{"location", "stop", "x", "--address", good}, 4, "no receive location"},
-		"poll in vain":         {[]string{"location", "poll", "supplier-orders", "--address", closed}, 1, "outside its window"},
-		"no such port":         {[]string{"port", "show", "x", "--address", good}, 4, `no send port "x"; there is erp`},
-		"start no port":        {[]string{"port", "start", "x", "--address", good}, 4, "no send port"},
-		"group location alone": {[]string{"location"}, 2, "say which command"},
-		"group port alone":     {[]string{"port"}, 2, "say which command"},
-		"group route alone":    {[]string{"route"}, 2, "say which command"},
-		"poll a port":          {[]string{"port", "poll", "erp"}, 2, "unknown command"},
-		"no such message":      {[]string{"message", "show", "0199ffff", "--address", good}, 4, "no message begins with 0199ffff"},
-		"ID too short":         {[]string{"message", "show", "0199", "--address", good}, 2, "first 8 characters"},
-		"wrong condition":      {[]string{"message", "list", "--where", "port == 1"}, 2, "known are id, location"},
-		"unknown kind":         {[]string{"events", "--kind", "item-lost"}, 2, "item-suspended"},
-		"since tomorrow":       {[]string{"message", "list", "--since", "tomorrow"}, 2, "want how long ago"},
-		"limit too high":       {[]string{"message", "list", "--limit", "20000"}, 2, "want 1 to 10000"},
-		"route of nothing":     {[]string{"route", "test"}, 2, "--location with --context, or --message"},
-		"context of no value":  {[]string{"route", "test", "--location", "x", "--context", "ftp.name"}, 2, "want NAME=VALUE"},
-		"context given twice":  {[]string{"route", "test", "--location", "x", "--context", "a=1", "--context", "a=2"}, 2, "each name once"},
-		"route of no file":     {[]string{"route", "test", "--location", "x", "-f", "/nonexistent.yaml"}, 2, "no such file"},
-		"route of empty file":  {[]string{"route", "test", "--location", "x", "-f", "-"}, 2, "is empty"},
-		"route of no context":  {[]string{"route", "test", "--message", settledID, "--address", good}, 1, "is not kept"},
-		"route of wrong file":  {[]string{"route", "test", "--location", "x", "--address", failing(api.Invalid("app.yaml:1:1: unknown key"))}, 2, "app.yaml:1:1: unknown key"},
-		"file that is missing": {[]string{"deploy", "/nonexistent.yaml"}, 2, "no such file"},
-		"wrong deployment":     {[]string{"deploy", "-", "--address", good}, 2, "source is empty"},
-		"fast watch":           {[]string{"status", "--watch", "--interval", "1ms", "--address", good}, 2, "at least 100ms"},
-		"nobody there":         {[]string{"status", "--address", nobody}, 3, "is `fairlead run` running there?"},
-		"no event stream":      {[]string{"events", "--follow", "--address", nobody}, 3, "is `fairlead run` running there?"},
-		"no quorum":            {[]string{"status", "--address", failing(api.Unavailable("no leader: 1 of 3 nodes is here"))}, 3, "1 of 3"},
-		"no such host":         {[]string{"host", "show", "x", "--address", good}, 4, `no host "x"`},
-		"group node alone":     {[]string{"node"}, 2, "say which command"},
-		"no node named":        {[]string{"node", "drain"}, 2, "usage: fairlead node drain NODE"},
-		"events of tomorrow":   {[]string{"events", "--since", "-1h", "--address", good}, 2, "how long ago"},
-		"order without quorum": {[]string{"node", "pause", "node-a", "--address", failing(api.Unavailable("no leader: 1 of 3"))}, 3, "1 of 3"},
-		"order to no node":     {[]string{"node", "resume", "x", "--address", failing(api.NotFound("no node x"))}, 4, "no node x"},
-		"order to no host":     {[]string{"host", "stop", "x", "--address", good}, 4, `no host "x"`},
-		"remove a live node":   {[]string{"node", "remove", "node-a", "--address", failing(api.Conflict("node-a is alive: stop it first"))}, 1, "stop it first"},
-		"no such adapter":      {[]string{"adapter", "describe", "x", "--address", good}, 4, `no adapter "x"`},
+		"done":                    {[]string{"status", "--address", good}, 0, ""},
+		"internal error":          {[]string{"status", "--address", failing(errors.New("boom"))}, 1, "its log says why"},
+		"conflict":                {[]string{"host", "move", "x", "--address", failing(api.Conflict("host x is not clustered"))}, 1, "not clustered"},
+		"timeout":                 {[]string{"status", "--address", failing(context.DeadlineExceeded)}, 1, "look at the status"},
+		"no command":              {[]string{}, 2, "needs a subcommand"},
+		"unknown command":         {[]string{"statsu"}, 2, "did you mean status?"},
+		"group alone":             {[]string{"host"}, 2, "needs a subcommand"},
+		"unknown in group":        {[]string{"host", "mvoe"}, 2, "did you mean move?"},
+		"unknown flag":            {[]string{"status", "--adress", "x"}, 2, "usage: fairlead status"},
+		"missing argument":        {[]string{"host", "show"}, 2, "usage: fairlead host show HOST"},
+		"surplus argument":        {[]string{"status", "x"}, 2, "unknown command"},
+		"unknown output":          {[]string{"status", "-o", "xml"}, 2, "table, json, yaml"},
+		"negative timeout":        {[]string{"status", "--timeout", "-1s"}, 2, "timeout"},
+		"invalid address":         {[]string{"status", "--address", "ftp://x"}, 2, "unix:/path"},
+		"unknown state":           {[]string{"message", "list", "--state", "lost"}, 2, "suspended, in-doubt"},
+		"no such location":        {[]string{"location", "show", "x", "--address", good}, 4, `no receive location "x"; there is supplier-orders`},
+		"stop no location":        {[]string{"location", "stop", "x", "--address", good}, 4, "no receive location"},
+		"poll outside window":     {[]string{"location", "poll", "supplier-orders", "--address", closed}, 1, "outside its window"},
+		"no such port":            {[]string{"port", "show", "x", "--address", good}, 4, `no send port "x"; there is erp`},
+		"start no port":           {[]string{"port", "start", "x", "--address", good}, 4, "no send port"},
+		"group location alone":    {[]string{"location"}, 2, "needs a subcommand"},
+		"group port alone":        {[]string{"port"}, 2, "needs a subcommand"},
+		"group route alone":       {[]string{"route"}, 2, "needs a subcommand"},
+		"poll a port":             {[]string{"port", "poll", "erp"}, 2, "unknown command"},
+		"no such message":         {[]string{"message", "show", "0199ffff", "--address", good}, 4, "no message begins with 0199ffff"},
+		"ID too short":            {[]string{"message", "show", "0199", "--address", good}, 2, "first 8 characters"},
+		"wrong condition":         {[]string{"message", "list", "--where", "port == 1"}, 2, "known are id, location"},
+		"unknown kind":            {[]string{"events", "--kind", "item-lost"}, 2, "item-suspended"},
+		"since tomorrow":          {[]string{"message", "list", "--since", "tomorrow"}, 2, "must be a duration"},
+		"limit too high":          {[]string{"message", "list", "--limit", "20000"}, 2, "want 1 to 10000"},
+		"route without message":   {[]string{"route", "test"}, 2, "--location with --context, or --message"},
+		"context without value":   {[]string{"route", "test", "--location", "x", "--context", "ftp.name"}, 2, "must be NAME=VALUE"},
+		"context given twice":     {[]string{"route", "test", "--location", "x", "--context", "a=1", "--context", "a=2"}, 2, "each name used once"},
+		"route with missing file": {[]string{"route", "test", "--location", "x", "-f", "/nonexistent.yaml"}, 2, "no such file"},
+		"route with empty file":   {[]string{"route", "test", "--location", "x", "-f", "-"}, 2, "is empty"},
+		"route without context":   {[]string{"route", "test", "--message", settledID, "--address", good}, 1, "was not kept"},
+		"route with invalid file": {[]string{"route", "test", "--location", "x", "--address", failing(api.Invalid("app.yaml:1:1: unknown key"))}, 2, "app.yaml:1:1: unknown key"},
+		"missing file":            {[]string{"deploy", "/nonexistent.yaml"}, 2, "no such file"},
+		"wrong deployment":        {[]string{"deploy", "-", "--address", good}, 2, "source is empty"},
+		"fast watch":              {[]string{"status", "--watch", "--interval", "1ms", "--address", good}, 2, "at least 100ms"},
+		"unreachable":             {[]string{"status", "--address", nobody}, 3, "Is the node running?"},
+		"no event stream":         {[]string{"events", "--follow", "--address", nobody}, 3, "Is the node running?"},
+		"no quorum":               {[]string{"status", "--address", failing(api.Unavailable("no leader: 1 of 3 nodes is here"))}, 3, "1 of 3"},
+		"no such host":            {[]string{"host", "show", "x", "--address", good}, 4, `no host "x"`},
+		"group node alone":        {[]string{"node"}, 2, "needs a subcommand"},
+		"no node named":           {[]string{"node", "drain"}, 2, "usage: fairlead node drain NODE"},
+		"negative --since":        {[]string{"events", "--since", "-1h", "--address", good}, 2, "must be a positive duration"},
+		"change without quorum":   {[]string{"node", "cordon", "node-a", "--address", failing(api.Unavailable("no leader: 1 of 3"))}, 3, "1 of 3"},
+		"uncordon unknown node":   {[]string{"node", "resume", "x", "--address", failing(api.NotFound("no node x"))}, 4, "no node x"},
+		"stop unknown host":       {[]string{"host", "stop", "x", "--address", good}, 4, `no host "x"`},
+		"remove a live node":      {[]string{"node", "remove", "node-a", "--address", failing(api.Conflict("node-a is alive: stop it first"))}, 1, "stop it first"},
+		"no such adapter":         {[]string{"adapter", "describe", "x", "--address", good}, 4, `no adapter "x"`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := fairlead(t, tt.args...)
@@ -232,7 +232,7 @@ func TestExitStatus(t *testing.T) {
 	}
 }
 
-func TestFindingsOfTheClusterArePrintedWithTheirPlace(t *testing.T) {
+func TestClusterFindingsArePrintedWithPositions(t *testing.T) {
 	address := serve(t, &fakeNode{err: api.Invalid("app.yaml:3:5: hosts.x: unknown key", "app.yaml:9:1: wrong\x1b[2J")})
 	r := fairleadIn(t, environment{in: strings.NewReader("x: 1")}, "deploy", "-", "--address", address)
 	want := "app.yaml:3:5: hosts.x: unknown key\napp.yaml:9:1: wrong\uFFFD[2J\nfairlead: the input has 2 problems; nothing was changed\n"
@@ -255,12 +255,14 @@ func TestAddressComesFromFlagThenEnvironment(t *testing.T) {
 	if r := fairleadIn(t, env, "status", "--address", "unix:/nonexistent/s"); r.code != exitUnreachable {
 		t.Errorf("the flag does not win: exit status %d", r.code)
 	}
-	if r := fairlead(t, "status", "--timeout", "5s"); r.code != exitUnreachable || !strings.Contains(r.err, "/run/fairlead/fairlead.sock") {
-		t.Errorf("default address: exit status %d: %s", r.code, r.err)
+	// Do not connect: a real node may be listening at the default address.
+	c := &cli{env: environment{getenv: func(string) string { return "" }}}
+	if to, err := c.selectConnection(); err != nil || to.Address != "unix:/run/fairlead/fairlead.sock" {
+		t.Errorf("default address: got %q, %v", to.Address, err)
 	}
 }
 
-func TestColourOnlyOnATerminalThatWantsIt(t *testing.T) {
+func TestColorOnlyOnCapableTerminal(t *testing.T) {
 	address := serve(t, troubledNode())
 	no := func(name string) func(string) string {
 		return func(asked string) string {
@@ -271,8 +273,8 @@ func TestColourOnlyOnATerminalThatWantsIt(t *testing.T) {
 		}
 	}
 	for name, tt := range map[string]struct {
-		env    environment
-		colour bool
+		env   environment
+		color bool
 	}{
 		"terminal":      {environment{terminal: true}, true},
 		"pipe":          {environment{}, false},
@@ -280,16 +282,16 @@ func TestColourOnlyOnATerminalThatWantsIt(t *testing.T) {
 		"dumb terminal": {environment{terminal: true, getenv: no("TERM")}, false},
 	} {
 		r := fairleadIn(t, tt.env, "status", "--address", address)
-		if got := strings.Contains(r.out, "\x1b["); got != tt.colour {
-			t.Errorf("%s: colour is %v, want %v", name, got, tt.colour)
+		if got := strings.Contains(r.out, "\x1b["); got != tt.color {
+			t.Errorf("%s: color is %v, want %v", name, got, tt.color)
 		}
 		if strings.Contains(r.out, "incorrect\x1b[31m") {
-			t.Errorf("%s: an escape sequence of a foreign server came through", name)
+			t.Errorf("%s: a remote server's escape sequence reached the output", name)
 		}
 	}
 }
 
-func TestFollowedEventsComeAsTheyHappen(t *testing.T) {
+func TestEventsFollowStreams(t *testing.T) {
 	node := quietNode()
 	out := &lines{}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -312,7 +314,7 @@ func TestFollowedEventsComeAsTheyHappen(t *testing.T) {
 	}
 }
 
-func TestWatchShowsAnUnreachableNodeAndGoesOn(t *testing.T) {
+func TestWatchRetriesUnreachableNode(t *testing.T) {
 	out := &lines{}
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
@@ -353,7 +355,7 @@ func TestCompletionKnowsCommandsAndStates(t *testing.T) {
 	}
 }
 
-// lines collects what is written and can be waited for.
+// lines collects output that a test can wait for.
 type lines struct {
 	mu  sync.Mutex
 	got string
@@ -397,6 +399,20 @@ func (l *lines) await(t *testing.T, n int) {
 		case <-tick.C:
 		case <-timeout:
 			t.Fatalf("%d lines in 20 s, want %d: %q", len(l.all()), n, l.all())
+		}
+	}
+}
+
+// Scripts use the names from earlier releases.
+func TestAliases(t *testing.T) {
+	root := newRootCommand(&cli{})
+	for alias, want := range map[string]string{
+		"token make": "token create", "token remove": "token revoke", "secret remove": "secret delete", "adapter new": "adapter create",
+		"node pause": "node cordon", "node resume": "node uncordon", "host resume": "host unpin",
+		"location pause": "location stop", "port pause": "port stop", "node delete": "node remove", "queue ls": "queue list",
+	} {
+		if cmd, _, err := root.Find(strings.Fields(alias)); err != nil || cmd.CommandPath() != "fairlead "+want {
+			t.Errorf("%s: got %s, %v; want %s", alias, cmd.CommandPath(), err, want)
 		}
 	}
 }

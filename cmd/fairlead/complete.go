@@ -9,16 +9,15 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// completeTimeout bounds a question to the node while somebody waits at the TAB
-// key.
+// completeTimeout limits how long tab completion waits for the node.
 const completeTimeout = time.Second
 
-// names asks a node for what may be typed.
+// names fetches completion candidates from a node.
 type names func(context.Context, *api.Client) ([]string, error)
 
-// complete makes a completion of names, one list for each argument. Where no node
-// answers there is nothing to offer, and no error either: it would appear in the
-// middle of the command line.
+// complete returns a completion function with one list of names per argument. If the node is
+// unreachable, it offers nothing and reports no error, which would appear in the middle of the
+// command line.
 func (c *cli) complete(arguments ...names) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		if len(args) >= len(arguments) {
@@ -28,7 +27,7 @@ func (c *cli) complete(arguments ...names) cobra.CompletionFunc {
 	}
 }
 
-// completeFlag makes a completion of one flag's value.
+// completeFlag returns a completion function for a flag's value.
 func (c *cli) completeFlag(n names) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		return c.offer(cmd, n)

@@ -17,13 +17,14 @@ func newDemoCommand(c *cli) *cobra.Command {
 	o := options.Options{}
 	cmd := &cobra.Command{
 		Use:   "demo",
-		Short: "Three nodes move files and mails while their owner is killed; ends with a verdict",
-		Long: `Starts three nodes on loopback, an FTP server, a POP3 server and a JetStream broker,
-and generates traffic. The owner is hurt twice and moved once. At the end what
-went in is compared with what came out.
+		Short: "Run a failover demo on this machine",
+		Long: `Start three nodes on loopback with an FTP server, a POP3 server and a JetStream broker, and generate
+traffic. The demo makes the owner node fail twice and moves the host once. At the end it compares
+the input with the output.
 
-Exit status 0 only if nothing was lost or doubled.`,
-		Args: cobra.NoArgs,
+The exit status is 0 only if no message was lost or duplicated.`,
+		Example: "  fairlead demo\n  fairlead demo --nodes 5 --items 1000",
+		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if o.Adapters == "" {
 				o.Adapters = filepath.Join(filepath.Dir(c.env.executable), "adapters")
@@ -35,7 +36,7 @@ Exit status 0 only if nothing was lost or doubled.`,
 				}
 			}
 			if !hasDemoAdapters(o.Adapters) {
-				return errors.New("no adapters in " + o.Adapters + ": build them with `make`, or give their folder with --adapters")
+				return errors.New("no adapters in " + o.Adapters + ": run `" + installHint() + "`, or specify their directory with --adapters")
 			}
 			program, err := c.demoProgram(o.Adapters)
 			if err != nil {
@@ -60,8 +61,7 @@ func hasDemoAdapters(dir string) bool {
 	return err == nil
 }
 
-// demoProgram finds the demo's program: beside the adapters, beside this binary, or where the shell
-// looks for programs.
+// demoProgram looks for the demo binary next to the adapters, next to this binary, and in $PATH.
 func (c *cli) demoProgram(adapters string) (string, error) {
 	for _, dir := range append([]string{adapters, filepath.Dir(c.env.executable)}, c.adapterDirs(nil)...) {
 		if program, err := exec.LookPath(filepath.Join(dir, options.Program)); err == nil {
@@ -70,7 +70,7 @@ func (c *cli) demoProgram(adapters string) (string, error) {
 	}
 	program, err := exec.LookPath(options.Program)
 	if err != nil {
-		return "", fmt.Errorf("the demo is a program of its own, %s, which is not here: build it with `make`, or with `go install github.com/fairlead-io/fairlead/cmd/%s`", options.Program, options.Program)
+		return "", fmt.Errorf("cannot find the demo program %s: run `%s`", options.Program, installHint())
 	}
 	return program, nil
 }

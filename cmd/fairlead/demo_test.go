@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestDemoProgramIsFoundBesideTheAdapters(t *testing.T) {
+func TestDemoProgramLookup(t *testing.T) {
 	root := t.TempDir()
 	adapters := filepath.Join(root, "lib", "fairlead", "adapters")
 	if err := os.MkdirAll(adapters, 0o700); err != nil {
@@ -16,7 +16,7 @@ func TestDemoProgramIsFoundBesideTheAdapters(t *testing.T) {
 	t.Setenv("PATH", root)
 	c := &cli{env: environment{executable: filepath.Join(root, "bin", "fairlead")}}
 	_, err := c.demoProgram(adapters)
-	if err == nil || !strings.Contains(err.Error(), "go install github.com/fairlead-io/fairlead/cmd/fairlead-demo") || strings.Contains(err.Error(), "\n") {
+	if err == nil || !strings.Contains(err.Error(), "fairlead adapter install") || strings.Contains(err.Error(), "\n") {
 		t.Errorf("without the program: %v, want one line that says how to get it", err)
 	}
 	for _, place := range []string{filepath.Join(root, "fairlead-demo"), filepath.Join(adapters, "fairlead-demo")} {

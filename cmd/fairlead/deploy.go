@@ -19,13 +19,13 @@ func newDeployCommand(c *cli) *cobra.Command {
 	var over overlays
 	cmd := &cobra.Command{
 		Use:   "deploy FILE...",
-		Short: "Make a deployment file the running one, whole or not at all",
-		Long: `Send a deployment file ("-" for standard input) to the cluster, which checks it and
-accepts it whole or not at all. If it is wrong its mistakes are printed with their
-places (of many the first hundred), the exit status is 2, and what runs goes on.
+		Short: "Deploy hosts, receive locations, send ports and routes",
+		Long: `Send a deployment file ("-" for standard input) to the cluster, which validates it and applies it
+atomically. If it is invalid, up to 100 errors are printed with their positions, the exit status
+is 2, and the current deployment keeps running.
 
-Several files are parts of one deployment. --values and --set replace some of their values, so
-that one description serves test and production.`,
+Multiple files are merged into one deployment. Use --values and --set to override values, for
+example to use the same files in test and production.`,
 		Example: "  fairlead deploy app.yaml\n  fairlead deploy hosts.yaml suppliers.yaml --values test.yaml --set routes=[]",
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -41,20 +41,20 @@ that one description serves test and production.`,
 				func(p *page, r *api.DeployReply) { c.renderDeploy(p, r, dry) })
 		},
 	}
-	cmd.Flags().BoolVar(&dry, "dry-run", false, "check only, change nothing")
+	cmd.Flags().BoolVar(&dry, "dry-run", false, "validate and show the changes without applying them")
 	over.flags(cmd)
 	return cmd
 }
 
 const (
-	// startingFor is how long deploy goes on asking a node that nobody answers for: scripts
-	// start a node and deploy in the next line.
+	// startingFor is how long deploy retries an unreachable node, because scripts often deploy
+	// right after starting one.
 	startingFor = 5 * time.Second
-	// startingPause lies between two attempts.
+	// startingPause is the delay between retries.
 	startingPause = 100 * time.Millisecond
 )
 
-// whileNodeStarts repeats a call as long as the node cannot be reached, until startingFor is over.
+// whileNodeStarts retries call while the node is unreachable, for up to startingFor.
 func whileNodeStarts(ctx context.Context, call func() error) error {
 	over := time.NewTimer(startingFor)
 	defer over.Stop()
@@ -75,7 +75,7 @@ func whileNodeStarts(ctx context.Context, call func() error) error {
 
 func (c *cli) renderDeploy(p *page, r *api.DeployReply, dry bool) {
 	for _, w := range r.Warnings {
-		c.warnf("%s", w) // it says itself that it is one, after its place
+		c.warnf("%s", w) // the text already has its position and "warning:"
 	}
 	if dry {
 		for _, d := range r.Differences {
@@ -87,16 +87,16 @@ func (c *cli) renderDeploy(p *page, r *api.DeployReply, dry bool) {
 	}
 	switch {
 	case dry && r.Changed:
-		p.say(plain, "the deployment is right and would change what runs")
+		p.say(plain, "Deployment is valid; changes are pending")
 	case dry:
-		p.say(plain, "the deployment is right and is what runs already (version %d)", r.Version)
+		p.say(plain, "Deployment is valid; no changes from version %d", r.Version)
 	case r.Changed:
 		p.say(good, "deployment %d accepted", r.Version)
 		for _, w := range r.Pending {
-			p.say(warn, "not yet: %s", w)
+			p.say(warn, "pending: %s", w)
 		}
 	default:
-		p.say(plain, "unchanged: deployment %d is this one already", r.Version)
+		p.say(plain, "unchanged: deployment %d is already running", r.Version)
 	}
 }
 
@@ -117,7 +117,7 @@ func (c *cli) readInput(path string, limit int64) (name string, data []byte, err
 		return "", nil, &usageError{fmt.Errorf("read %s: %w", name, err)}
 	}
 	if int64(len(data)) > limit {
-		return "", nil, &usageError{fmt.Errorf("%s has more than %d bytes", name, limit)}
+		return "", nil, &usageError{fmt.Errorf("%s is larger than the limit of %d bytes", name, limit)}
 	}
 	return name, config.UTF8(data), nil
 }

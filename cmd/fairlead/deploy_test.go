@@ -10,7 +10,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-func TestDeployWaitsForANodeThatStarts(t *testing.T) {
+func TestDeployWaitsForStartingNode(t *testing.T) {
 	unreachable := fmt.Errorf("%w: no such file", api.ErrUnreachable)
 	refused := errors.New("refused")
 	for name, tt := range map[string]struct {
@@ -18,9 +18,9 @@ func TestDeployWaitsForANodeThatStarts(t *testing.T) {
 		answer      error
 		want        error
 	}{
-		"it is there a second later": {time.Second, nil, nil},
-		"it is there and refuses":    {0, refused, refused},
-		"it never starts":            {time.Hour, nil, api.ErrUnreachable},
+		"starts after a second": {time.Second, nil, nil},
+		"running and refuses":   {0, refused, refused},
+		"never starts":          {time.Hour, nil, api.ErrUnreachable},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 func newDeploymentCommand(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "deployment",
-		Short:   "List, show and compare the latest deployments, and go back to one",
+		Short:   "List, compare and roll back deployments",
 		Example: "  fairlead deployment rollback --dry-run",
 	}
 	groupOnly(cmd)
@@ -25,7 +25,7 @@ func newDeploymentCommand(c *cli) *cobra.Command {
 func deploymentList(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
-		Short:   "List the latest deployments, the running one first",
+		Short:   "List recent deployments, newest first",
 		Example: "  fairlead deployment list -o json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -45,7 +45,7 @@ func deploymentList(c *cli) *cobra.Command {
 func deploymentShow(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:     "show [VERSION]",
-		Short:   "Print the file of a deployment, without VERSION of the running one",
+		Short:   "Print a deployment's file (default: the current deployment)",
 		Example: "  fairlead deployment show 7 > app.yaml",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -66,11 +66,12 @@ func deploymentDiff(c *cli) *cobra.Command {
 	var over overlays
 	cmd := &cobra.Command{
 		Use:   "diff FROM [TO] | FILE...",
-		Short: "Say in words what differs between two deployments, or between files and what runs",
-		Long: `Say in words what differs between two deployments; without TO the second is the running one.
-With files instead of numbers: what deploying them would change.
-Values of secret properties are not shown. What a change means for items that are under
-way, deploy --dry-run and rollback --dry-run say.`,
+		Short: "Compare two deployments, or files with the current deployment",
+		Long: `Describe the differences between two deployment versions. TO defaults to the current deployment.
+With files instead of versions, describe what deploying them would change.
+
+Secret values are hidden. To see the effect on items in flight, use 'deploy --dry-run' or
+'deployment rollback --dry-run'.`,
 		Example: "  fairlead deployment diff 6 7\n  fairlead deployment diff app.yaml --values test.yaml",
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -78,7 +79,7 @@ way, deploy --dry-run and rollback --dry-run say.`,
 				return c.diffFiles(cmd, args, over)
 			}
 			if len(args) > 2 {
-				return &usageError{fmt.Errorf("%d versions: want one or two", len(args))}
+				return &usageError{fmt.Errorf("expected one or two versions, got %d", len(args))}
 			}
 			from, err := versionArg(args, 0)
 			if err != nil {
@@ -102,11 +103,11 @@ func renderDifferences(p *page, lines []string) {
 		p.say(plain, "%s", line)
 	}
 	if len(lines) == 0 {
-		p.say(plain, "they are the same")
+		p.say(plain, "No differences")
 	}
 }
 
-// diffFiles says what deploying the files would change.
+// diffFiles prints what deploying the files would change.
 func (c *cli) diffFiles(cmd *cobra.Command, files []string, over overlays) error {
 	d, err := c.readDescription(files, over)
 	if err != nil {
@@ -127,10 +128,10 @@ func deploymentRollback(c *cli) *cobra.Command {
 	var dry bool
 	cmd := &cobra.Command{
 		Use:   "rollback [VERSION]",
-		Short: "Deploy the file of an earlier deployment again, without VERSION of the one before",
-		Long: `Deploy the file of an earlier deployment again, without VERSION of the one before the running
-one. It becomes the newest deployment, is checked like every other one, and what is known
-of items follows it.`,
+		Short: "Redeploy an earlier version (default: the previous one)",
+		Long: `Deploy the file of an earlier deployment again. VERSION defaults to the one before the current
+deployment. The rollback is validated like any other deployment and gets a new version number.
+The delivery state of items carries over.`,
 		Example: "  fairlead deployment rollback --dry-run\n  fairlead deployment rollback 7",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -145,18 +146,18 @@ of items follows it.`,
 				func(p *page, r *api.DeployReply) { c.renderDeploy(p, r, dry) })
 		},
 	}
-	cmd.Flags().BoolVar(&dry, "dry-run", false, "check only, change nothing")
+	cmd.Flags().BoolVar(&dry, "dry-run", false, "validate and show the changes without applying them")
 	return cmd
 }
 
-// versionArg reads the number of a deployment; one that is not given is 0.
+// versionArg parses args[at] as a deployment version. It returns 0 if the argument is absent.
 func versionArg(args []string, at int) (uint64, error) {
 	if len(args) <= at {
 		return 0, nil
 	}
 	version, err := strconv.ParseUint(args[at], 10, 64)
 	if err != nil || version == 0 {
-		return 0, &usageError{fmt.Errorf("%q is not the number of a deployment; see `fairlead deployment list`", args[at])}
+		return 0, &usageError{fmt.Errorf("invalid deployment version %q; see `fairlead deployment list`", args[at])}
 	}
 	return version, nil
 }

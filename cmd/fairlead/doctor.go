@@ -16,14 +16,14 @@ func newDoctorCommand(c *cli) *cobra.Command {
 	var file, bundle, log string
 	cmd := &cobra.Command{
 		Use:   "doctor",
-		Short: "Examine this machine and the cluster, and say what would fail",
-		Long: `Examine this machine by the node file: how quickly its disk keeps what is written, free space,
-certificates, the other nodes' addresses. Then ask the node, if it runs, for the alerts of
-` + "`fairlead status`" + `, failover readiness and versions. Run it as the user of the service. The exit status is 1 if
-something is wrong, and 0 if there are only warnings.
+		Short: "Check this machine and the cluster for problems",
+		Long: `With --config, check this machine: fsync latency, free disk space, certificates and the addresses
+of the other nodes. If the node is running, also check alerts, failover readiness and versions.
+Run the command as the service user. The exit status is 1 if there are errors, and 0 if there are
+only warnings.
 
---bundle writes all of that to a zip file for somebody who helps from afar, with status,
-events, metrics and settings, and without passwords and keys.`,
+--bundle writes a zip file for support with the results, status, events, metrics and settings.
+It contains no passwords or keys.`,
 		Example: "  fairlead doctor -c /etc/fairlead/node.yaml\n  fairlead doctor -c node.yaml --bundle support.zip --log fairlead.log",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -40,14 +40,14 @@ events, metrics and settings, and without passwords and keys.`,
 				}
 			}
 			if doctor.Worst(findings) == doctor.Wrong {
-				return errors.New("something is wrong, see above")
+				return errors.New("some checks failed; see above")
 			}
 			return nil
 		},
 	}
-	cmd.Flags().StringVarP(&file, "config", "c", "", "node file of this machine (default: only the running node is asked)")
-	cmd.Flags().StringVar(&bundle, "bundle", "", "zip file to write for support")
-	cmd.Flags().StringVar(&log, "log", "", "with --bundle, the node's log, whose end goes into it")
+	cmd.Flags().StringVarP(&file, "config", "c", "", "node file of this machine (default: only query the running node)")
+	cmd.Flags().StringVar(&bundle, "bundle", "", "write a support bundle to this zip file")
+	cmd.Flags().StringVar(&log, "log", "", "with --bundle, include the end of this log file")
 	must(cmd.MarkFlagFilename("config", "yaml", "yml", "toml", "json"))
 	return cmd
 }
@@ -59,6 +59,7 @@ func (c *cli) examineNode(cmd *cobra.Command, file string) ([]doctor.Finding, er
 		if err != nil {
 			return nil, err
 		}
+		c.startProgress(cmd.Context(), progressLabel(cmd), nil)
 		findings = doctor.Machine(cmd.Context(), settings.LastKnown(n).Node, time.Now())
 		if !cmd.Flags().Changed("address") {
 			c.flags.Address = "unix:" + n.Listen.Socket
@@ -76,7 +77,7 @@ func (c *cli) examineNode(cmd *cobra.Command, file string) ([]doctor.Finding, er
 		return nil, err
 	}
 	if err != nil {
-		return append(findings, doctor.Finding{About: "node", State: doctor.Warning, Text: err.Error(), Remedy: "start it: the cluster is not examined without it"}), nil
+		return append(findings, doctor.Finding{About: "node", State: doctor.Warning, Text: err.Error(), Remedy: "start the node to check the cluster too"}), nil
 	}
 	return append(findings, doctor.Cluster(s)...), nil
 }

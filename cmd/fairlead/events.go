@@ -14,19 +14,19 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/secrets"
 )
 
-// followAgain is the pause before a lost event stream is opened again.
+// followAgain is the delay before reconnecting a broken event stream.
 const followAgain = time.Second
 
-// eventFilter says which events are shown; the zero value shows all.
+// eventFilter selects the events to show. The zero value shows all.
 type eventFilter struct {
 	group string
 	// node selects events about the node, and changes of owner from or to the node.
 	node string
-	// kinds are those shown; none: all.
+	// kinds lists the event kinds to show. If it is empty, all are shown.
 	kinds []string
 	// from is the earliest time.
 	from time.Time
-	// brief leaves out the steps of one order.
+	// brief hides events that are internal steps of a single command.
 	brief bool
 }
 
@@ -38,7 +38,7 @@ func (f *eventFilter) shows(e api.Event) bool {
 		return false
 	case len(f.kinds) > 0 && !slices.Contains(f.kinds, e.Kind):
 		return false
-	case f.brief && ownSecret(e) == secrets.Credentials: // thrice for one rotate-keys
+	case f.brief && ownSecret(e) == secrets.Credentials: // one rotate-keys emits three of these
 		return false
 	}
 	return f.from.IsZero() || !e.At.Before(f.from)
@@ -51,21 +51,22 @@ func newEventsCommand(c *cli) *cobra.Command {
 	var filter eventFilter
 	cmd := &cobra.Command{
 		Use:   "events",
-		Short: "Show what happened in the cluster",
-		Long: `Show what happened in the cluster, oldest first: who owned what, from which node it
-came, why, under which epoch, and how long nobody can have acted in between; orders,
-deployments, items that were suspended, resumed or discarded, possible duplicates and
-replaced files. Every node shows the same events; the cluster keeps the newest thousand.`,
+		Short: "Show the cluster's event log",
+		Long: `Show cluster events, oldest first. Events record ownership changes (with the cause, the epoch and
+the length of the interruption), operator commands, deployments, suspended, resumed and discarded
+items, possible duplicates and replaced files.
+
+Every node shows the same events. The cluster keeps the most recent 1,000.`,
 		Example: "  fairlead events --follow --group edi --since 2h",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			for _, kind := range filter.kinds {
 				if !slices.Contains(api.EventKinds, kind) {
-					return &usageError{fmt.Errorf("kind %q: want %s", kind, strings.Join(api.EventKinds, ", "))}
+					return &usageError{fmt.Errorf("invalid --kind %q: must be one of %s", kind, strings.Join(api.EventKinds, ", "))}
 				}
 			}
 			if since < 0 {
-				return &usageError{fmt.Errorf("since %s: want how long ago, such as 2h", since)}
+				return &usageError{fmt.Errorf("invalid --since %s: must be a positive duration, such as 2h", since)}
 			}
 			if since > 0 {
 				filter.from = time.Now().Add(-since)
@@ -75,12 +76,12 @@ replaced files. Every node shows the same events; the cluster keeps the newest t
 		},
 	}
 	f := cmd.Flags()
-	f.BoolVarP(&follow, "follow", "f", false, "go on with what happens from now, until interrupted")
+	f.BoolVarP(&follow, "follow", "f", false, "keep printing new events until interrupted")
 	f.Uint64Var(&after, "after", 0, "only events after this index")
-	f.StringVar(&filter.group, "group", "", "only events of this group")
-	f.StringVar(&filter.node, "node", "", "only events of this node, and of groups that came to it or left it")
+	f.StringVar(&filter.group, "group", "", "only events for this group")
+	f.StringVar(&filter.node, "node", "", "only events for this node, including groups that moved to or from it")
 	f.StringSliceVar(&filter.kinds, "kind", nil, "only events of these kinds, such as item-suspended,items-resumed")
-	f.DurationVar(&since, "since", 0, "only events of this last time, such as 2h, by this machine's clock")
+	f.DurationVar(&since, "since", 0, "only events newer than this, such as 2h, by this machine's clock")
 	must(cmd.RegisterFlagCompletionFunc("group", c.completeFlag(groupNames)))
 	must(cmd.RegisterFlagCompletionFunc("node", c.completeFlag(nodeNames)))
 	must(cmd.RegisterFlagCompletionFunc("kind", cobra.FixedCompletions(api.EventKinds, cobra.ShellCompDirectiveNoFileComp)))
@@ -121,8 +122,10 @@ func (c *cli) events(cmd *cobra.Command, filter eventFilter, after uint64, follo
 	return c.followEvents(cmd.Context(), client, filter, after)
 }
 
-// followEvents goes on where it was when the node goes away and comes back.
+// followEvents prints new events. If the connection breaks, it reconnects and continues where it
+// left off.
 func (c *cli) followEvents(ctx context.Context, client *api.Client, filter eventFilter, after uint64) error {
+	c.stopProgress()
 	place := newPlace(after)
 	lost := false
 	for {
@@ -140,7 +143,7 @@ func (c *cli) followEvents(ctx context.Context, client *api.Client, filter event
 			return err
 		}
 		if !lost {
-			c.warnf("fairlead: %v; trying again", err)
+			c.warnf("fairlead: %v; retrying", err)
 			lost = true
 		}
 		pause := time.NewTimer(followAgain)
@@ -153,14 +156,13 @@ func (c *cli) followEvents(ctx context.Context, client *api.Client, filter event
 	}
 }
 
-// place is how far a stream of events was read. One ledger entry makes several
-// events of the same index (a node dies: its groups get owners), and a stream may
-// break between them: then the index is asked for again, and what was seen of it is
-// passed over.
+// place is a position in the event stream. One ledger entry can produce several events with the
+// same index, for example when a node dies and its groups get new owners. The stream can break
+// between them, so it is reopened at that index and the events already seen are skipped.
 type place struct {
-	index uint64 // the newest that was seen
-	seen  int    // how many events of it; -1: all of them
-	again int    // how many events of it have come since the stream was opened
+	index uint64 // highest index seen
+	seen  int    // number of events seen at index, or -1 for all
+	again int    // number of events received at index since the stream was opened
 }
 
 func newPlace(after uint64) *place { return &place{index: after, seen: -1} }
@@ -209,7 +211,7 @@ func (c *cli) printEvent(e api.Event) error {
 	return c.write(append([]byte("---\n"), out...))
 }
 
-// renderEvent has columns of fixed width: a stream cannot wait for the widest.
+// renderEvent uses fixed column widths, because a stream cannot know its widest row.
 func renderEvent(p *page, e api.Event) {
 	at := ""
 	if !e.At.IsZero() {
@@ -234,7 +236,8 @@ func eventStyle(kind string) style {
 	}
 }
 
-// ownSecret returns the name of the cluster's own secret that was set, or "". People do not know these names.
+// ownSecret returns the name of the internal secret that e sets, or "". Users do not know these
+// names.
 func ownSecret(e api.Event) string {
 	name, _, _ := strings.Cut(e.Text, ",")
 	if e.Kind != "secret-set" || !secrets.Own(name) {
@@ -253,7 +256,7 @@ func eventText(e api.Event) string {
 		fmt.Fprintf(&b, format, args...)
 	}
 	for _, what := range []struct{ noun, name string }{{"group", e.Group}, {"host", e.Host}, {"node", e.Node}} {
-		// Many texts say it themselves.
+		// Many event texts already start with the name.
 		if what.name != "" && !strings.HasPrefix(e.Text, what.name+" ") {
 			add("%s %s", what.noun, what.name)
 		}
@@ -273,9 +276,9 @@ func eventText(e api.Event) string {
 	text := e.Text
 	switch own := ownSecret(e); {
 	case own == secrets.Authority && e.By != "":
-		text = "`fairlead cluster rotate-keys` gives the nodes new certificates and a new gossip key"
+		text = "`fairlead cluster rotate-keys` is replacing the node certificates and the gossip key"
 	case own != "":
-		text = "certificates or keys of the nodes themselves" + strings.TrimPrefix(text, own)
+		text = "internal node certificates or keys" + strings.TrimPrefix(text, own)
 	}
 	if text != "" && b.Len() > 0 {
 		b.WriteString(": ")

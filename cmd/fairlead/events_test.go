@@ -7,8 +7,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// People know no names of the cluster's own secrets, and scripts go on finding them.
-func TestTheRotationOfKeysIsOneEventForPeople(t *testing.T) {
+// Text output hides the names of internal secrets. JSON output keeps them for scripts.
+func TestKeyRotationIsShownAsOneEvent(t *testing.T) {
 	steps := []string{".credentials", ".authority", ".credentials", ".credentials"}
 	node := &fakeNode{events: []api.Event{{Index: 1, Kind: "secret-set", Text: "bank, by order", By: "anna on node-a"}}}
 	for i, name := range steps {
@@ -18,10 +18,10 @@ func TestTheRotationOfKeysIsOneEventForPeople(t *testing.T) {
 	r := fairlead(t, "events", "--address", address)
 	if strings.Count(r.out, "\n") != 2 || !strings.Contains(r.out, "bank") || !strings.Contains(r.out, "cluster rotate-keys") ||
 		!strings.Contains(r.out, "(anna on node-a)") || strings.Contains(r.out, ".authority") {
-		t.Errorf("for people: %d %s %s", r.code, r.out, r.err)
+		t.Errorf("text: %d %s %s", r.code, r.out, r.err)
 	}
 	r = fairlead(t, "events", "--address", address, "-o", "json")
 	if strings.Count(r.out, ".credentials, by order") != 3 || strings.Count(r.out, ".authority, by order") != 1 {
-		t.Errorf("for scripts: %d %s %s", r.code, r.out, r.err)
+		t.Errorf("JSON: %d %s %s", r.code, r.out, r.err)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"net/http"
+	"strings"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
@@ -23,24 +24,40 @@ const (
 	exitNoSuchThing = 4
 )
 
-// usageError is a command line or an input file that is wrong.
+// exitMeanings documents the exit statuses, by value.
+var exitMeanings = []string{
+	exitDone:        "success",
+	exitFailed:      "the operation failed",
+	exitWrong:       "invalid usage or input",
+	exitUnreachable: "node unreachable or no quorum",
+	exitNoSuchThing: "not found",
+}
+
+func exitSummary() string {
+	parts := make([]string, len(exitMeanings))
+	for code, meaning := range exitMeanings {
+		parts[code] = fmt.Sprint(code, " ", meaning)
+	}
+	return strings.Join(parts, ", ")
+}
+
+// usageError is an invalid command line or input file.
 type usageError struct{ err error }
 
 func (e *usageError) Error() string { return e.err.Error() }
 func (e *usageError) Unwrap() error { return e.err }
 
-// findingsError says how many errors were found in files whose findings are
-// printed already.
+// findingsError reports the number of errors in files whose findings were already printed.
 type findingsError struct{ errors int }
 
 func (e *findingsError) Error() string { return plural(e.errors, "problem") + " found" }
 
-// statusError is the exit status of a process that has said itself what was wrong.
+// statusError sets the exit status when the problem has already been reported.
 type statusError struct{ code int }
 
 func (e *statusError) Error() string { return fmt.Sprintf("exit status %d", e.code) }
 
-// exitCode is the exit status that scripts rely on.
+// exitCode maps an error to the documented exit status.
 func exitCode(err error) int {
 	var status *statusError
 	var usage *usageError
@@ -55,7 +72,7 @@ func exitCode(err error) int {
 	case errors.As(err, &usage), errors.As(err, &counted), errors.As(err, &findings):
 		return exitWrong
 	case errors.Is(err, ledger.ErrDamaged), errors.Is(err, ledger.ErrClusterReplaced),
-		errors.Is(err, datadir.ErrUnusable), errors.Is(err, errTaken): // another start would not help
+		errors.Is(err, datadir.ErrUnusable), errors.Is(err, errTaken): // restarting would not help
 		return exitWrong
 	case errors.As(err, &p):
 		return problemExit(p)
@@ -89,7 +106,7 @@ func report(w io.Writer, err error) int {
 	if errors.As(err, &status) {
 		return status.code
 	}
-	// A finding begins with its place in the file, which editors look for.
+	// Each finding starts with its file position, which editors recognize.
 	var p *api.Problem
 	if errors.As(err, &p) && len(p.Findings) > 0 {
 		for _, f := range p.Findings {
@@ -114,17 +131,15 @@ func message(err error) string {
 	var usage *usageError
 	var distrusted *tls.CertificateVerificationError
 	switch {
-	case errors.As(err, &usage):
-		return text + "\nrun 'fairlead help COMMAND' to see what it takes"
-	case !errors.Is(err, api.ErrUnreachable):
+	case errors.As(err, &usage), !errors.Is(err, api.ErrUnreachable):
 		return text
 	case errors.As(err, &distrusted):
-		return text + ": " + authorityEnv + " names the file with the nodes' authority, which is tls/ca.pem in each node's data_dir"
+		return text + "\nSet --ca or $" + authorityEnv + " to the cluster's CA certificate, which is tls/ca.pem in each node's data_dir."
 	case errors.Is(err, context.DeadlineExceeded):
-		return text + ": give it longer with --timeout, or ask another node with --address"
+		return text + "\nIncrease --timeout, or try another node with --address."
 	case errors.Is(err, fs.ErrPermission):
-		return text + ": run this as a member of the socket's group, or as root"
+		return text + "\nRun this command as root or as a member of the socket's group."
 	default:
-		return text + ": is `fairlead run` running there? give the address of a node with --address or " + addressEnv
+		return text + "\nIs the node running? To select a node, use -c NODEFILE, --address or $" + addressEnv + "."
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"flag"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,14 +19,14 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-var update = flag.Bool("update", false, "write the golden files anew")
+var update = flag.Bool("update", false, "rewrite the golden files and docs/reference/cli.md")
 
 func TestMain(m *testing.M) {
 	time.Local = time.UTC // golden files show times
 	goleak.VerifyTestMain(m)
 }
 
-// fakeNode answers with what a test put in; err, if set, is every answer.
+// fakeNode returns the values that a test sets. If err is set, every call returns it.
 type fakeNode struct {
 	status   api.Status
 	host     api.HostStatus
@@ -37,7 +38,7 @@ type fakeNode struct {
 
 	explain  []string
 	nodeDone api.NodeReply
-	// drained, if not nil, is waited for by a drain, within its context.
+	// drained, if not nil, blocks a drain until it is closed or the request is canceled.
 	drained <-chan struct{}
 
 	mu       sync.Mutex
@@ -49,7 +50,7 @@ type fakeNode struct {
 	tested   []api.RouteRequest
 	route    api.RouteReply
 	done     api.OrderReply
-	// truncated says that there are more messages.
+	// truncated marks the message list as incomplete.
 	truncated bool
 	live      chan api.Event
 }
@@ -152,7 +153,7 @@ func (f *fakeNode) carryOut(verb string, o api.MessageOrder) (*api.OrderReply, e
 	return &f.done, f.err
 }
 
-// messagesGiven are the orders about messages.
+// messagesGiven returns the resume and discard requests received.
 func (f *fakeNode) messagesGiven() []string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -233,7 +234,7 @@ func (f *fakeNode) FollowEvents(ctx context.Context, _ uint64, each func(api.Eve
 
 func (f *fakeNode) Ready(context.Context) error { return f.err }
 
-// quietNode is a cluster in which nothing is wrong.
+// quietNode returns a node of a healthy cluster.
 func quietNode() *fakeNode {
 	adapters := []api.AdapterStatus{{Name: "ftp", Version: "1.0.0"}, {Name: "queue", Version: "1.0.0"}}
 	return &fakeNode{
@@ -263,7 +264,7 @@ func quietNode() *fakeNode {
 			{ID: suspendedID, Location: "supplier-orders", Key: "/out/order-7.edi|120|1763812800", Name: "order-7.edi", Size: 120, Node: "node-a",
 				State: api.MessageSuspended, Pending: []string{"erp", "archive"}, Delivered: []string{}, Reason: "550 no such stream",
 				Since: time.Unix(1763812860, 0).UTC(), Received: at(1763812800),
-				Where:    "at its source, unchanged when it was last looked at",
+				Where:    "at its source, untouched",
 				Attempts: []api.Attempt{{At: time.Unix(1763812801, 0).UTC(), Port: "erp", Error: "550 no such stream"}},
 				Context:  map[string]string{"ftp.name": "order-7.edi", "fairlead.location": "supplier-orders"},
 				History: []api.Step{
@@ -288,11 +289,11 @@ func quietNode() *fakeNode {
 		},
 		events: []api.Event{
 			{Index: 12, At: time.Unix(1763812800, 0), Kind: "deployed", Text: "deployment 7"},
-			{Index: 40, At: time.Unix(1763812860, 0), Kind: "node-expired", Node: "node-b", Cause: "lease", Text: "lease ran out"},
+			{Index: 40, At: time.Unix(1763812860, 0), Kind: "node-expired", Node: "node-b", Cause: "lease", Text: "lease expired"},
 			{Index: 40, At: time.Unix(1763812860, 0), Kind: "group-owned", Group: "edi", From: "node-b", To: "node-a", Epoch: 4, Cause: "lease",
 				GapMS: milliseconds(1240), Text: "preferred owner"},
 		},
-		explain:  []string{"node-a: owns it", "node-b: may own it", "node-c: a witness owns nothing"},
+		explain:  []string{"node-a: owner", "node-b: eligible", "node-c: a witness runs no hosts"},
 		nodeDone: api.NodeReply{Node: "node-a", State: "draining", Moved: []string{"edi", "mail"}},
 		reply:    api.DeployReply{Version: 8, Changed: true, Warnings: []string{"stdin.yaml:1:1: warning: send port archive is used by no route"}},
 	}
@@ -314,11 +315,11 @@ const ftpSchema = `{"type":"object","required":["address"],"properties":{
   "address":{"type":"string","description":"Server, as host:port."},
   "password":{"type":"string","writeOnly":true,"description":"Password of the user."},
   "tls":{"type":"string","enum":["none","explicit","implicit"],"default":"none"},
-  "timeout":{"type":"string","default":"30s","description":"Longest silence of the server.","examples":["30s","5m"]},
+  "timeout":{"type":"string","default":"30s","description":"Timeout for server replies.","examples":["30s","5m"]},
   "port_range":{"type":"object","description":"Local ports.","required":["from"],"properties":{"from":{"type":"integer","minimum":1024,"maximum":65535}}},
   "patterns":{"type":"array","items":{"type":"string"},"default":["*"]}}}`
 
-// troubledNode is the same cluster in a bad night.
+// troubledNode returns the same cluster with many failures.
 func troubledNode() *fakeNode {
 	f := quietNode()
 	f.status.Nodes[0].State, f.status.Nodes[0].LeaseMS, f.status.Nodes[0].Owns = "dead", 0, nil
@@ -335,7 +336,7 @@ func troubledNode() *fakeNode {
 	return f
 }
 
-// haltedNode is the quiet cluster with its endpoints stopped by order.
+// haltedNode returns the healthy cluster with its endpoints stopped by an operator.
 func haltedNode() *fakeNode {
 	f := quietNode()
 	l, p := &f.status.ReceiveLocations[0], &f.status.SendPorts[0]
@@ -344,7 +345,7 @@ func haltedNode() *fakeNode {
 	return f
 }
 
-// disabledNode is the quiet cluster with a location that its deployment disables.
+// disabledNode returns the healthy cluster with a location that is disabled in the deployment.
 func disabledNode() *fakeNode {
 	f := quietNode()
 	l := &f.status.ReceiveLocations[0]
@@ -352,15 +353,27 @@ func disabledNode() *fakeNode {
 	return f
 }
 
-// isolatedNode is one of three, alone.
+// isolatedNode returns a node that is cut off from the other two.
 func isolatedNode() *fakeNode {
 	f := quietNode()
 	f.status.Cluster.Quorum, f.status.Cluster.Leader = false, ""
-	f.status.Cluster.QuorumText = "1 of 3 voters is here, 2 are needed: node-b and node-c do not answer since 12:01"
+	f.status.Cluster.QuorumText = "1 of 3 voters is reachable, 2 are needed: node-b and node-c are unreachable since 12:01"
 	return f
 }
 
-// serve makes an API server of the node and returns its address.
+// refusingAddress returns a loopback address that refuses connections until the test ends. It is the
+// local end of an open connection, so the port is reserved but has no listener.
+func refusingAddress(t *testing.T) string {
+	t.Helper()
+	l := must2(net.Listen("tcp", "127.0.0.1:0"))
+	defer l.Close()
+	client := must2(net.Dial("tcp", l.Addr().String()))
+	server := must2(l.Accept())
+	t.Cleanup(func() { _, _ = client.Close(), server.Close() })
+	return client.LocalAddr().String()
+}
+
+// serve starts an API server for the backend and returns its address.
 func serve(t *testing.T, b api.Backend) string {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "fl")
@@ -383,7 +396,7 @@ func serve(t *testing.T, b api.Backend) string {
 	return "unix:" + socket
 }
 
-// result is what a command line left behind.
+// result is the output and exit status of a command line.
 type result struct {
 	out, err string
 	code     int
@@ -409,7 +422,9 @@ func fairleadWithin(t *testing.T, limit time.Duration, env environment, args ...
 		env.in = strings.NewReader("")
 	}
 	if env.getenv == nil {
-		env.getenv = func(string) string { return "" }
+		// Never fall back to the default socket, where a real node may be listening.
+		vars := map[string]string{addressEnv: "unix:missing.sock"}
+		env.getenv = func(name string) string { return vars[name] }
 	}
 	env.out, env.err = &out, &errs
 	code := report(&errs, run(ctx, args, env))

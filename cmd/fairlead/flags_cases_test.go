@@ -73,7 +73,7 @@ var flagCases = []flagCase{
 		"--keep": "keep=true", "--json": "json=true", "--adapters=elsewhere": "no adapters in elsewhere",
 	}},
 	{command: "events", effects: map[string]string{
-		"--after=12": "after=12", "--group=edi": "!deployment 7", "--node=node-a": "!deployment 7", "--kind=deployed": "!lease ran out", "--since=1h": "!deployment 7",
+		"--after=12": "after=12", "--group=edi": "!deployment 7", "--node=node-a": "!deployment 7", "--kind=deployed": "!lease expired", "--since=1h": "!deployment 7",
 	}},
 	{command: "events", limit: time.Second, effects: map[string]string{"--follow": "follow"}},
 	{command: "deploy", args: "hosts.yaml", effects: effects(overrideEffects, map[string]string{"--dry-run": `"dry_run":true`})},
@@ -82,11 +82,12 @@ var flagCases = []flagCase{
 	{command: "deployment rollback", args: "6", effects: map[string]string{"--dry-run": `"dry_run":true`}},
 	{command: "validate", args: "hosts.yaml", effects: map[string]string{"--values=missing.yaml": "missing.yaml", "--set=hosts.edi.bogus=1": "bogus"}},
 	{command: "validate", args: "hosts.yaml values.yaml", effects: map[string]string{"--together": "hosts.yaml + values.yaml"}},
-	{command: "validate", args: "app.yaml", effects: map[string]string{"--live": "is not here"}},
+	{command: "validate", args: "app.yaml", effects: map[string]string{"--live": "is not installed"}},
 	{command: "validate", args: "${APP} --live --adapters=${ADAPTERS} --only=in,out", setup: withFileAdapter, effects: map[string]string{
 		"--items=1": "and 1 more", "--only=other": "send port other", "--write-test": "write test: wrote", "--endpoint-timeout=1ns": "1ns",
 	}},
 	{command: "validate", args: "${APP} --live", setup: withFileAdapter, effects: map[string]string{"--adapters=${ADAPTERS}": "a.edi"}},
+	{command: "adapter install", args: "--source=. --dir=bin", effects: map[string]string{"--source=checkout": "built in checkout", "--dir=other": "file other/fairlead-adapter-ftp"}},
 	{command: "adapter list", effects: map[string]string{"--adapters=.": "!GET /v1/adapters"}},
 	{command: "adapter create", args: "webdav", effects: map[string]string{
 		"--language=python": ".py\n", "--kind=pushed": "sdk.Pushed", "--dir=elsewhere": "file elsewhere/", "--sdk=${REPO}": "replace github.com/fairlead-io/fairlead",
@@ -151,7 +152,7 @@ func withPort(t *testing.T) map[string]string {
 }
 
 func withStoppedNode(t *testing.T) map[string]string {
-	file, _ := stoppedNode(t, nobody)
+	file, _ := stoppedNode(t, refusingAddress(t))
 	return map[string]string{"FILE": file}
 }
 
@@ -216,15 +217,19 @@ func withBackup(t *testing.T) map[string]string {
 	})
 }
 
-// writeEncrypted uses the lowest work factor: with the real one, each run would take seconds.
 func writeEncrypted(t *testing.T, path string, data []byte) {
-	recipient := must2(age.NewScryptRecipient(flagPassphrase))
+	write(t, path, string(sealCheaply(flagPassphrase, data)))
+}
+
+// sealCheaply encrypts with the lowest work factor. With the real one, each run would take seconds.
+func sealCheaply(passphrase string, data []byte) []byte {
+	recipient := must2(age.NewScryptRecipient(passphrase))
 	recipient.SetWorkFactor(1)
 	var out bytes.Buffer
 	w := must2(age.Encrypt(&out, recipient))
 	must2(w.Write(data))
 	must(w.Close())
-	write(t, path, out.String())
+	return out.Bytes()
 }
 
 func withSecretExport(t *testing.T) map[string]string {

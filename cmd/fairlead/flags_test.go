@@ -126,7 +126,8 @@ func (c flagCase) observe(t *testing.T, flag string) (observed string) {
 		getenv: func(name string) string {
 			return map[string]string{addressEnv: proxy.URL, passphraseEnv: values["PASSPHRASE"]}[name]
 		},
-		become: func(_ string, args []string) error { observed += fmt.Sprintln("exec", args); return nil },
+		goInstall: fakeInstall,
+		become:    func(_ string, args []string) error { observed += fmt.Sprintln("exec", args); return nil },
 	}
 	limit := time.Minute
 	if c.limit > 0 {

@@ -16,13 +16,13 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/transport"
 )
 
-// stopReserve is what a node takes at most, after its time for draining, to close.
+// stopReserve is the maximum time that a node needs to shut down after draining.
 const stopReserve = 20 * time.Second
 
-// guard makes this process the guardian of the node. What is wrong with the settings is
-// found before anything is started.
+// guard runs this process as the node's guardian. It validates the configuration before starting
+// anything.
 func (c *cli) guard(cmd *cobra.Command, f runFlags) error {
-	debug.SetTraceback("crash") // a panic ends by a signal, and not with the exit status for wrong settings
+	debug.SetTraceback("crash") // a panic must exit by signal; its default status 2 means invalid configuration
 	cfg, log, err := c.nodeSettings(cmd.Flags(), f.file)
 	if err != nil {
 		return err
@@ -31,7 +31,7 @@ func (c *cli) guard(cmd *cobra.Command, f runFlags) error {
 	messenger := &guardian.Messenger{}
 	secured, err := peerTLS(cfg.TLS)
 	if err != nil {
-		return &usageError{err} // another start would not help
+		return &usageError{err} // restarting would not help
 	}
 	messenger.SetTLS(secured)
 	stop := keepTLS(cmd.Context(), messenger, cfg.TLS, log)
@@ -56,8 +56,8 @@ func peerTLS(t config.TLSSection) (*tls.Config, error) {
 	return transport.LoadTLS(t.CA, t.Cert, t.Key)
 }
 
-// refreshEvery is how often a guardian reads the certificate, which may be renewed while the
-// runtime goes on.
+// refreshEvery is how often the guardian reloads the certificate, which can be renewed while the
+// runtime is running.
 const refreshEvery = time.Minute
 
 // keepTLS keeps the messenger's certificate current until stop.
@@ -79,11 +79,11 @@ func keepTLS(ctx context.Context, m *guardian.Messenger, t config.TLSSection, lo
 	return func() { cancel(); task.Wait() }
 }
 
-// refreshTLS reads what a runtime that starts now will read.
+// refreshTLS loads the certificate that a newly started runtime would use.
 func refreshTLS(m *guardian.Messenger, t config.TLSSection, log *slog.Logger) {
 	secured, err := peerTLS(t)
 	if err != nil {
-		log.Warn("going on with the certificate of the last start", "error", err)
+		log.Warn("cannot reload the certificate; keeping the previous one", "error", err)
 		return
 	}
 	m.SetTLS(secured)

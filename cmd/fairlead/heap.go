@@ -8,35 +8,34 @@ import (
 )
 
 const (
-	// heapRoom is how much a node allocates between two collections at least. A node of few
-	// hosts has a small heap, and would spend a tenth of its processor time on collecting it.
+	// heapRoom is the minimum allocation between garbage collections. A node with few hosts has
+	// a small heap, and would otherwise spend a tenth of its CPU time collecting it.
 	heapRoom = 64 << 20
-	// busyGrowth is by how many percent a large heap grows between two collections.
+	// busyGrowth is the percentage by which a large heap grows between collections.
 	busyGrowth = 50
-	// quietGrowth is the same while collections are at least quietFor apart: a node with a
-	// million suspended messages has little to do for them, and one collection takes less than
-	// a second.
+	// quietGrowth replaces busyGrowth while collections are at least quietFor apart. A node with
+	// a million suspended messages is mostly idle, and one collection takes less than a second.
 	quietGrowth = 20
 	quietFor    = 20 * time.Second
 )
 
-// paceCollector adapts the garbage collector to the size of the heap, after every collection,
-// for as long as the process runs. GOGC in the environment has precedence.
+// paceCollector adjusts the GC percentage to the heap size after every collection, for the life
+// of the process. It does nothing if GOGC is set.
 func paceCollector(getenv func(string) string) {
 	if getenv("GOGC") == "" {
 		awaitCollection(pace{})
 	}
 }
 
-// pace is what the latest collection has set, and when.
+// pace is the GC percentage set after the last collection, and the time of that collection.
 type pace struct {
 	growth int
 	at     time.Time
 }
 
-// awaitCollection leaves an object behind that the next collection finds.
+// awaitCollection allocates an object whose cleanup runs after the next collection.
 func awaitCollection(before pace) {
-	marker := new(*byte) // a pointer, so that it does not share memory with small values
+	marker := new(*byte) // a pointer type keeps it out of the tiny allocator
 	runtime.AddCleanup(marker, func(before pace) {
 		live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 		metrics.Read(live)
@@ -49,8 +48,8 @@ func awaitCollection(before pace) {
 	}, before)
 }
 
-// heapGrowth is by how many percent a heap may grow until the next collection, in steps, since
-// each change stops the process for a moment. The latest two collections were sinceLast apart.
+// heapGrowth returns the GC percentage for the next collection. It changes in steps, because
+// each change briefly stops the world. sinceLast is the time between the last two collections.
 func heapGrowth(live uint64, sinceLast time.Duration) int {
 	least := busyGrowth
 	if sinceLast >= quietFor {

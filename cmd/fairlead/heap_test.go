@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestASmallHeapMayGrowByMoreThanALargeOne(t *testing.T) {
+func TestHeapGrowthShrinksWithHeapSize(t *testing.T) {
 	for live, want := range map[uint64]int{0: 800, 10 << 20: 625, 64 << 20: 100, 1 << 30: busyGrowth} {
 		if got := heapGrowth(live, time.Second); got != want {
 			t.Errorf("a heap of %d MiB may grow by %d %%, want %d", live>>20, got, want)
@@ -18,7 +18,7 @@ func TestASmallHeapMayGrowByMoreThanALargeOne(t *testing.T) {
 	}
 }
 
-func TestTheCollectorIsPacedAfterACollection(t *testing.T) {
+func TestGCPercentIsAdjustedAfterCollection(t *testing.T) {
 	before := debug.SetGCPercent(100)
 	defer debug.SetGCPercent(before)
 	paceCollector(func(string) string { return "" })
@@ -29,7 +29,7 @@ func TestTheCollectorIsPacedAfterACollection(t *testing.T) {
 			return
 		}
 		if time.Now().After(deadline) {
-			t.Fatal("the pace of the collector has not changed in a minute of collections")
+			t.Fatal("the GC percentage did not change within a minute")
 		}
 	}
 }

@@ -7,10 +7,30 @@ import (
 	"unicode/utf8"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 )
 
-// fitHelp has help fit the terminal that it is read in.
+func init() { cobra.AddTemplateFunc("inheritedFlags", inheritedFlags) }
+
+// inheritedFlags describes the flags that cmd inherits from a command group, and lists the names
+// of the global ones.
+func inheritedFlags(cmd *cobra.Command) string {
+	group := pflag.NewFlagSet("", pflag.ContinueOnError)
+	var global []string
+	cmd.InheritedFlags().VisitAll(func(f *pflag.Flag) {
+		if cmd.Root().PersistentFlags().Lookup(f.Name) == f {
+			global = append(global, "--"+f.Name)
+		} else {
+			group.AddFlag(f)
+		}
+	})
+	return group.FlagUsages() + hang("  ", strings.Join(global, ", ")+" (see `fairlead --help`)", 80)
+}
+
+// fitHelp wraps help text to the terminal width.
 func (c *cli) fitHelp(root *cobra.Command) {
+	// Subcommands only name the global flags, so that their own flags stand out.
+	root.SetUsageTemplate(strings.Replace(root.UsageTemplate(), "{{.InheritedFlags.FlagUsages | trimTrailingWhitespaces}}", "{{inheritedFlags .}}", 1))
 	show := root.HelpFunc()
 	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
 		columns := c.newPage().columns
@@ -28,7 +48,7 @@ func (c *cli) fitHelp(root *cobra.Command) {
 	})
 }
 
-// joinLines makes each paragraph one line. Lines that begin with a space stay.
+// joinLines joins each paragraph into one line. Indented lines are left alone.
 func joinLines(text string) string {
 	lines := strings.Split(text, "\n")
 	joined := lines[:1]
@@ -43,11 +63,11 @@ func joinLines(text string) string {
 	return strings.Join(joined, "\n")
 }
 
-// described is a line with a name and what it means. Two spaces or more are between them; one, if the
-// name is the longest command.
+// described matches the name column of a command or flag list. The name is followed by at least
+// two spaces, or by one if it is the longest command.
 var described = regexp.MustCompile(`^ +\S.*?  +|^  [a-z-]+ `)
 
-// wrap breaks lines that are too long, and leaves examples as they are, which people copy.
+// wrap breaks long lines, except for examples, which users copy.
 func wrap(text string, columns int) string {
 	var b strings.Builder
 	for _, line := range strings.Split(strings.TrimSuffix(text, "\n"), "\n") {
@@ -60,14 +80,17 @@ func wrap(text string, columns int) string {
 	return b.String()
 }
 
-// hang returns first and the text behind it, in lines of so many characters. Further lines begin below
-// the text, or nearer to the margin if little room would be left.
+// unbreakable matches a word. A command in backquotes counts as one word.
+var unbreakable = regexp.MustCompile("(?:`[^`]*`|\\S)+")
+
+// hang returns first followed by text, wrapped to columns. Continuation lines are aligned with
+// the text, or indented less if that would leave little room.
 func hang(first, text string, columns int) string {
 	at := utf8.RuneCountInString(first)
 	indent := strings.Repeat(" ", min(at, columns*2/5))
 	var b strings.Builder
 	b.WriteString(first)
-	for i, word := range strings.Fields(text) {
+	for i, word := range unbreakable.FindAllString(text, -1) {
 		n := utf8.RuneCountInString(word)
 		switch {
 		case i > 0 && at+1+n > columns:

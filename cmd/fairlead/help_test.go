@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// People read help in terminals of 80 columns.
 func TestHelpFitsATerminal(t *testing.T) {
 	const columns = 80
 	env := osEnvironment()

@@ -12,13 +12,13 @@ import (
 )
 
 func newHostCommand(c *cli) *cobra.Command {
-	cmd := &cobra.Command{Use: "host", Short: "List, show, move, drill, stop and start hosts",
+	cmd := &cobra.Command{Use: "host", Short: "Inspect, move, stop and start hosts",
 		Example: "  fairlead host list"}
 	groupOnly(cmd)
 	cmd.AddCommand(
 		&cobra.Command{
 			Use:     "list",
-			Short:   "List the hosts and who owns them",
+			Short:   "List hosts and their owners",
 			Example: "  fairlead host list -o json",
 			Args:    cobra.NoArgs,
 			RunE: func(cmd *cobra.Command, _ []string) error {
@@ -29,7 +29,7 @@ func newHostCommand(c *cli) *cobra.Command {
 		},
 		&cobra.Command{
 			Use:               "show HOST",
-			Short:             "Show one host with its handlers, and which nodes may own it",
+			Short:             "Show a host, its handlers and the nodes that can own it",
 			Example:           "  fairlead host show intake",
 			Args:              cobra.ExactArgs(1),
 			ValidArgsFunction: c.complete(hostNames),
@@ -41,18 +41,17 @@ func newHostCommand(c *cli) *cobra.Command {
 		},
 		newMoveCommand(c),
 		newDrillCommand(c),
-		newHostOrderCommand(c, api.HostStart, "Start a host that was stopped",
-			`Start a host that was stopped by order, on the node that is best now.`),
+		newHostOrderCommand(c, api.HostStart, "Start a stopped host",
+			`Start a host that an operator stopped. It runs on the best available node.`),
 		newHostOrderCommand(c, api.HostStop, "Stop a host until it is started again",
-			`Finish what is under way in a host, then end its handlers wherever they run. It
-stays stopped, whatever happens to nodes, until it is started. Other hosts of its
-group go on.`),
-		newHostOrderCommand(c, api.HostReset, "Forget a host's failures and try it again at once",
-			`Forget the failures of a host's group: one that has used up its failovers is tried
-again at once, and has all of them before it.`),
-		newHostOrderCommand(c, api.HostResume, "Let a host that was moved to a named node move by itself again",
-			`A host that was moved to a named node stays there, as far as that node may own it,
-until it is resumed. Then failback and balance apply to it again.`),
+			`Finish the host's in-flight work, then stop its handlers on all nodes. The host stays stopped
+across failovers and restarts until you start it. Other hosts in its group keep running.`),
+		newHostOrderCommand(c, api.HostReset, "Clear a host's failure count and retry it now",
+			`Clear the failure count of a host's group. A group that has reached its failover limit is retried
+immediately.`),
+		newHostOrderCommand(c, api.HostResume, "Let a host move automatically again",
+			`'fairlead host move HOST NODE' pins a host to that node for as long as the node can own it. This
+command removes the pin, so that failback and balancing apply again.`),
 	)
 	return cmd
 }
@@ -82,11 +81,12 @@ func newHostOrderCommand(c *cli, order, short, long string) *cobra.Command {
 func newMoveCommand(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:   "move HOST [NODE]",
-		Short: "Move a host and its group to a node, or to the best other one",
-		Long: `Move a clustered host, and all hosts of its group, to a node, or without NODE to
-the best other one. The owner finishes what is under way, then the other takes
-over; the command returns when it has. At a NODE that was named it stays until
-` + "`fairlead host resume`" + `.`,
+		Short: "Move a host and its group to another node",
+		Long: `Move a clustered host, and the other hosts in its group, to NODE or to the best other node. The
+current owner finishes its in-flight work first. The command returns when the new owner has taken
+over.
+
+If you specify NODE, the host is pinned there until you run 'fairlead host unpin'.`,
 		Example:           "  fairlead host move intake node-b",
 		Args:              cobra.RangeArgs(1, 2),
 		ValidArgsFunction: c.complete(hostNames, nodeNames),
@@ -104,7 +104,7 @@ over; the command returns when it has. At a NODE that was named it stays until
 	}
 }
 
-// hostDetail is a host with the explanation for each node.
+// hostDetail is a host's status, with an explanation of each node's eligibility.
 type hostDetail struct {
 	api.HostStatus
 	Explain []string `json:"explain"`
@@ -133,7 +133,7 @@ func renderHost(p *page, h *hostDetail) {
 	p.say(bold, "host %s (group %s): %s", h.Name, h.Group, kind)
 	p.say(look(h.State), "%s%s", h.State, because(attention.HostReason(&h.HostStatus)))
 	if h.Clustered {
-		p.say(plain, "before: %s; would take over: %s; %s counted against it",
+		p.say(plain, "previous owner: %s; standby: %s; %s counted toward the limit",
 			orNone(h.LastOwner), orNone(h.Standby), plural(h.Failures, "failover"))
 	}
 	if d := h.LastDrill; d != nil && d.Passed {
@@ -160,7 +160,7 @@ func renderHost(p *page, h *hostDetail) {
 	p.section("HANDLERS", []string{"ADAPTER", "NODE", "PID", "STATE", "RESTARTS", "LAST-ERROR"}, rows)
 	for _, d := range h.Handlers {
 		if end := d.LastEnd; end != nil { // the reason is too long for a column
-			p.say(plain, "%s on %s last ended at %s: %s", d.Adapter, d.Node, attention.Local(&end.At), end.Reason)
+			p.say(plain, "%s on %s last exited at %s: %s", d.Adapter, d.Node, attention.Local(&end.At), end.Reason)
 		}
 	}
 }

@@ -17,9 +17,9 @@ func newDrillCommand(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "drill HOST",
 		Short: "Test that the other nodes can take over a host",
-		Long: `Have every node that could take over the host connect to its receive locations and
-send ports. This finds firewall, mount, DNS and credential problems. Nothing is
-received or sent, and the host keeps running.
+		Long: `Have every node that could take over the host connect to its receive locations and send ports.
+This finds firewall, mount, DNS and credential problems. Nothing is received or sent, and the
+host keeps running.
 
 With --move, the host's group then moves to its successor and back, and the drill
 reports how long each move interrupted it. Nothing moves if a check has failed.

@@ -14,7 +14,7 @@ import (
 )
 
 func newImportCommand(c *cli) *cobra.Command {
-	cmd := &cobra.Command{Use: "import", Short: "Make deployment files of other products' settings"}
+	cmd := &cobra.Command{Use: "import", Short: "Convert configuration from other products", Example: "  fairlead import bindings Orders.xml >app.yaml"}
 	groupOnly(cmd)
 	cmd.AddCommand(newImportBindingsCommand(c))
 	return cmd
@@ -32,15 +32,15 @@ func newImportBindingsCommand(c *cli) *cobra.Command {
 	var flags bindingsOptions
 	cmd := &cobra.Command{
 		Use:   "bindings FILE...",
-		Short: "Make a deployment file of exported BizTalk bindings",
-		Long: `Read bindings that BizTalk Server exported, and print a deployment file with comments:
-receive locations and send ports of FILE, FTP, SFTP, POP3, SMTP and MSMQ, with their
-schedules, service windows, retries, backups, order, and filters as routes. What has no
-equivalent, such as maps and orchestrations, is listed with its place, on standard error
-and at the head of the file.
+		Short: "Convert exported BizTalk bindings to a deployment file",
+		Long: `Read bindings exported from BizTalk Server and print a commented deployment file. The command
+converts FILE, FTP, SFTP, POP3, SMTP and MSMQ receive locations and send ports, including
+schedules, service windows, retries, backup transports and ordered delivery. Filters become
+routes. Anything without an equivalent, such as maps and orchestrations, is listed on standard
+error and at the top of the file.
 
-No password is taken over: the file names the secrets to be set. Ports of one file may be
-subscribed to locations of another: give all of them together. No node is asked.`,
+Passwords are not imported; the output names the secrets that you need to set. If ports in one
+file subscribe to locations in another, pass all files together. No running node is needed.`,
 		Example: "  fairlead import bindings --timezone Europe/Paris Orders.xml Payments.xml >app.yaml\n  fairlead validate app.yaml",
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -71,14 +71,14 @@ subscribed to locations of another: give all of them together. No node is asked.
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&flags.timezone, "timezone", "", "time zone in which service windows were set, such as Europe/Paris; exports have them in UTC")
-	f.StringSliceVar(&flags.clustered, "clustered", nil, `hosts that were clustered, or "all"; those with receive locations always are`)
-	f.StringToStringVar(&flags.drives, "drive", nil, "folder on the nodes that takes the place of a drive, as D=/srv/edi")
-	f.StringVar(&flags.broker, "broker", "", "broker that takes the place of MSMQ, as nats://10.0.0.21:4222")
+	f.StringVar(&flags.timezone, "timezone", "", "time zone of the service windows, such as Europe/Paris; the export stores them in UTC")
+	f.StringSliceVar(&flags.clustered, "clustered", nil, `hosts that were clustered, or "all"; hosts with receive locations are always clustered`)
+	f.StringToStringVar(&flags.drives, "drive", nil, "directory on the nodes that replaces a Windows drive, such as D=/srv/edi")
+	f.StringVar(&flags.broker, "broker", "", "broker that replaces MSMQ, such as nats://10.0.0.21:4222")
 	return cmd
 }
 
-// ask asks a person for what is not in the files and no flag says.
+// ask prompts for the settings that are neither in the files nor in the flags.
 func (o *bindingsOptions) ask(ctx context.Context, c *cli, export *bindings.Export) error {
 	question := func(format string, args ...any) (string, error) {
 		fmt.Fprintf(c.env.err, format, args...)
@@ -86,12 +86,12 @@ func (o *bindingsOptions) ask(ctx context.Context, c *cli, export *bindings.Expo
 	}
 	var err error
 	if o.timezone == "" && export.HasWindows() && c.canAsk() {
-		if o.timezone, err = question("Service windows are exported in UTC. In which time zone were they set (such as Europe/Paris; empty: leave them)? "); err != nil {
+		if o.timezone, err = question("Service windows are exported in UTC. Which time zone were they set in (such as Europe/Paris; empty to keep UTC)? "); err != nil {
 			return err
 		}
 	}
 	if hosts := export.SendingHosts(); len(hosts) > 0 && o.clustered == nil && c.canAsk() {
-		answer, err := question("Bindings do not say which hosts were clustered. Which of %s (names, all, or empty for none)? ", clean(strings.Join(hosts, ", ")))
+		answer, err := question("Bindings do not record which hosts were clustered. Which of %s were (names, all, or empty for none)? ", clean(strings.Join(hosts, ", ")))
 		if err != nil {
 			return err
 		}
@@ -105,26 +105,26 @@ func (o *bindingsOptions) options(export *bindings.Export) (bindings.Options, er
 	if o.timezone != "" {
 		zone, err := schedule.LoadZone(o.timezone)
 		if err != nil {
-			return made, fmt.Errorf("time zone %q: %w; write a name such as Europe/Paris", o.timezone, err)
+			return made, fmt.Errorf("time zone %q: %w; use a name such as Europe/Paris", o.timezone, err)
 		}
 		made.Zone = zone
 	}
 	for drive, place := range o.drives {
 		letter := strings.ToUpper(strings.TrimSuffix(drive, ":"))
 		if len(letter) != 1 || !filepath.IsAbs(place) {
-			return made, fmt.Errorf("drive %s=%s: write a letter and a whole path, as D=/srv/edi", drive, place)
+			return made, fmt.Errorf("invalid --drive %s=%s: use a letter and an absolute path, such as D=/srv/edi", drive, place)
 		}
 		made.Drives[letter] = place
 	}
 	for _, host := range o.clustered {
 		if host != "all" && !slices.Contains(export.Hosts(), host) {
-			return made, fmt.Errorf("there is no host %q; there are %s", host, clean(strings.Join(export.Hosts(), ", ")))
+			return made, fmt.Errorf("no host %q in the bindings; the hosts are %s", host, clean(strings.Join(export.Hosts(), ", ")))
 		}
 	}
 	return made, nil
 }
 
-// printImport prints the file alone on standard output, so that it can be redirected.
+// printImport writes only the deployment file to standard output, so that it can be redirected.
 func (c *cli) printImport(made *bindings.Result) error {
 	if c.output != "table" {
 		return c.print(made, nil)
@@ -136,7 +136,7 @@ func (c *cli) printImport(made *bindings.Result) error {
 		c.warnf("%s", n)
 	}
 	for _, s := range made.Secrets {
-		c.warnf("to be set: fairlead secret set %s (%s)", s.Name, s.For)
+		c.warnf("set this secret: fairlead secret set %s (%s)", s.Name, s.For)
 	}
 	return nil
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestImportBindingsPrintsTheFileAloneOnStandardOutput(t *testing.T) {
+func TestImportBindingsPrintsOnlyDeploymentToStdout(t *testing.T) {
 	r := fairlead(t, "import", "bindings", "--timezone", "Europe/Paris", "--clustered", "SendHost", "../../runtime/bindings/testdata/estate.xml")
 	if r.code != 0 || !strings.HasPrefix(r.out, "# Made from") || !strings.Contains(r.out, "# Receive locations begin when this is deployed.") || !strings.Contains(r.out, "send-host:\n    clustered: true") {
 		t.Errorf("exit %d, printed\n%s", r.code, r.out)
@@ -18,12 +18,12 @@ func TestImportBindingsPrintsTheFileAloneOnStandardOutput(t *testing.T) {
 	}
 }
 
-func TestImportBindingsRefusesWhatItCannotUse(t *testing.T) {
+func TestImportBindingsRejectsInvalidInput(t *testing.T) {
 	const estate = "../../runtime/bindings/testdata/estate.xml"
 	for want, args := range map[string][]string{
-		`there is no host "Nowhere"; there are PaymentHost, ReceiveHost, SendHost`: {"--clustered", "Nowhere", estate},
+		`no host "Nowhere" in the bindings; the hosts are PaymentHost, ReceiveHost, SendHost`: {"--clustered", "Nowhere", estate},
 		`time zone "Pariss"`: {"--timezone", "Pariss", estate},
-		"write a letter":     {"--drive", "data=/srv", estate},
+		"use a letter":       {"--drive", "data=/srv", estate},
 		"no such file":       {"missing.xml"},
 	} {
 		if r := fairlead(t, append([]string{"import", "bindings"}, args...)...); r.code != 2 || !strings.Contains(r.err, want) {
@@ -32,7 +32,6 @@ func TestImportBindingsRefusesWhatItCannotUse(t *testing.T) {
 	}
 }
 
-// On a terminal a person is asked for what the files do not say.
 func TestImportBindingsAsksForZoneAndClusters(t *testing.T) {
 	env := environment{in: lineByLine("Europe/Paris\n", "SendHost\n"), terminal: true, keyboard: true}
 	r := fairleadIn(t, env, "import", "bindings", "../../runtime/bindings/testdata/estate.xml")
@@ -41,7 +40,7 @@ func TestImportBindingsAsksForZoneAndClusters(t *testing.T) {
 	}
 }
 
-// lineByLine gives one text to each read, as a terminal does.
+// lineByLine returns one text per read, as a terminal does.
 func lineByLine(texts ...string) io.Reader {
 	readers := make([]io.Reader, len(texts))
 	for i, text := range texts {

@@ -13,14 +13,14 @@ import (
 func newLocationCommand(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "location",
-		Short:   "List and show receive locations, stop and start them, look at a source now",
+		Short:   "Inspect, stop, start and poll receive locations",
 		Example: "  fairlead location list",
 	}
 	groupOnly(cmd)
 	cmd.AddCommand(
 		&cobra.Command{
 			Use:     "list",
-			Short:   "List the receive locations, and what waits at each",
+			Short:   "List receive locations and their backlogs",
 			Example: "  fairlead location list -o json",
 			Args:    cobra.NoArgs,
 			RunE: func(cmd *cobra.Command, _ []string) error {
@@ -31,7 +31,7 @@ func newLocationCommand(c *cli) *cobra.Command {
 		},
 		&cobra.Command{
 			Use:               "show LOCATION",
-			Short:             "Show one receive location",
+			Short:             "Show a receive location",
 			Example:           "  fairlead location show supplier-orders",
 			Args:              cobra.ExactArgs(1),
 			ValidArgsFunction: c.complete(locationNames),
@@ -43,16 +43,14 @@ func newLocationCommand(c *cli) *cobra.Command {
 					renderLocation)
 			},
 		},
-		newLocationOrderCommand(c, api.LocationStart, "Start a location that was stopped",
-			`Let a location that was stopped by order take items from its source again.`),
-		newLocationOrderCommand(c, api.LocationStop, "Take nothing from a source until the location is started again",
-			`Take nothing more from a location's source. What is under way is finished and
-settled. It stays stopped, whatever happens to nodes and deployments, until it is
-started.`),
-		newLocationOrderCommand(c, api.LocationPoll, "Look at a source now, whatever the schedule says",
-			`Look at a location's source now instead of when its schedule says so. The command
-returns when the look is ordered, not when it is done. A location that is stopped, or
-outside its window, is refused.`),
+		newLocationOrderCommand(c, api.LocationStart, "Start a stopped receive location",
+			`Start receiving again at a location that an operator stopped.`),
+		newLocationOrderCommand(c, api.LocationStop, "Stop receiving at a location until it is started again",
+			`Stop picking up items from the location's source. Items in flight are delivered and settled. The
+location stays stopped across failovers, restarts and deployments until you start it.`),
+		newLocationOrderCommand(c, api.LocationPoll, "Poll a source now, regardless of its schedule",
+			`Poll a location's source now. The command returns when the poll is requested and does not wait for
+it to finish. It fails if the location is stopped or outside its service window.`),
 		newLocationReleaseCommand(c),
 	)
 	return cmd
@@ -76,14 +74,14 @@ func newLocationOrderCommand(c *cli, order, short, long string) *cobra.Command {
 	}
 }
 
-// locationLine says in a line what a location does.
+// locationLine summarizes a location's state in one line.
 func locationLine(l *api.LocationStatus) string {
 	if l.Disabled {
-		return fmt.Sprintf("location %s is stopped: the deployment says enabled: false; deploy it with enabled: true", l.Name)
+		return fmt.Sprintf("location %s is stopped: the deployment has enabled: false; set enabled: true and deploy again", l.Name)
 	}
 	line := fmt.Sprintf("location %s is %s", l.Name, l.State)
 	if l.Stopped {
-		line += " by order"
+		line += " by an operator"
 	}
 	if l.Node != "" {
 		line += " on " + l.Node
@@ -100,7 +98,7 @@ func renderLocations(p *page, locations []api.LocationStatus) {
 		l := &locations[i]
 		rows = append(rows, []cell{{l.Name, bold}, {text: l.Host}, {text: l.Node}, state(l.State), count(l.Received, plain),
 			count(l.InFlight, plain), count(l.Settling, plain), count(l.InDoubt, warn), count(l.Suspended, warn), count(l.Held, warn),
-			{text: local(l.NextPoll)}, {p.fit(l.LastError, 60), warn}})
+			{text: local(l.NextPoll)}, {l.LastError, warn}})
 	}
 	p.table([]string{"NAME", "HOST", "NODE", "STATE", "RECEIVED", "IN-FLIGHT", "SETTLING", "IN-DOUBT", "SUSPENDED", "HELD",
 		"NEXT-POLL", "LAST-ERROR"}, rows)
@@ -116,19 +114,19 @@ func renderLocation(p *page, l *api.LocationStatus) {
 	})
 	renderLeft(p, l)
 	if l.InDoubt+l.Suspended+l.Held > 0 {
-		p.say(dim, "see them: fairlead message list --location %s", l.Name)
+		p.say(dim, "List the messages: fairlead message list --location %s", l.Name)
 	}
 }
 
-// undelivered says how many items the source has that are not delivered, and since when.
+// undelivered formats the number of undelivered items at the source and the age of the oldest.
 func undelivered(l *api.LocationStatus) string {
 	if l.UndeliveredSince == nil {
 		return fmt.Sprint(l.Undelivered)
 	}
-	return fmt.Sprintf("%d, the first since %s", l.Undelivered, local(l.UndeliveredSince))
+	return fmt.Sprintf("%d, oldest since %s", l.Undelivered, local(l.UndeliveredSince))
 }
 
-// renderLeft shows why items are at the source, and what is expected to come.
+// renderLeft shows why items remain at the source, and which items are expected.
 func renderLeft(p *page, l *api.LocationStatus) {
 	rows := make([][]cell, 0, len(l.Left))
 	for _, g := range l.Left {
@@ -139,20 +137,20 @@ func renderLeft(p *page, l *api.LocationStatus) {
 		rows = append(rows, []cell{count(g.Count, st), {text: local(&g.Since)}, {g.Reason, st}, {text: strings.Join(g.Names, ", ")}})
 	}
 	if len(rows) > 0 {
-		p.section("AT THE SOURCE, NOT DELIVERED", []string{"COUNT", "SINCE", "REASON", "SUCH-AS"}, rows)
+		p.section("UNDELIVERED AT THE SOURCE", []string{"COUNT", "SINCE", "REASON", "EXAMPLES"}, rows)
 	}
 	rows = nil
 	for _, e := range l.Expected {
-		st, what := good, "has come"
+		st, what := good, "received"
 		switch {
 		case e.Missing:
 			st, what = bad, "missing"
 		case e.Came < e.AtLeast:
-			st, what = plain, "awaited"
+			st, what = plain, "waiting"
 		}
 		rows = append(rows, []cell{{text: e.Rule}, {what, st}, {text: fmt.Sprintf("%d of %d", e.Came, e.AtLeast)}, {text: local(e.Due)}})
 	}
 	if len(rows) > 0 {
-		p.section("EXPECTED", []string{"WHAT", "STATE", "CAME", "DUE"}, rows)
+		p.section("EXPECTED", []string{"RULE", "STATE", "RECEIVED", "DUE"}, rows)
 	}
 }

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// releaseShown is the number of items per location that are shown before the question.
+	// releaseShown is the number of items per location that are shown before the prompt.
 	releaseShown = 50
 	// releaseListers is the number of sources that are listed concurrently.
 	releaseListers = 16
@@ -32,8 +32,8 @@ func newLocationReleaseCommand(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "release [LOCATION...]",
 		Short: "Release locations that are held after a restore",
-		Long: `Release locations that are held after a restore. The backup does not know what was delivered
-after it was made, so you decide about the unknown items at each source:
+		Long: `Release locations that are held after a restore. A backup has no record of later deliveries, so
+you must decide how to treat the unknown items at each source:
 
   --as new        Send them. Use this if nothing was delivered since the backup, or if
                   delivered items are gone from the source.
@@ -48,7 +48,7 @@ confirmation; in a script it continues. --dry-run only lists them.`,
 		RunE:              r.run,
 	}
 	cmd.Flags().StringVar(&r.as, "as", "", "new or delivered: how to treat the items at the source")
-	cmd.Flags().BoolVar(&r.all, "all", false, "all locations that are held")
+	cmd.Flags().BoolVar(&r.all, "all", false, "release all held locations")
 	cmd.Flags().BoolVar(&r.dry, "dry-run", false, "only list the items that would be affected")
 	cmd.Flags().BoolVarP(&r.yes, "yes", "y", false, "do not ask for confirmation")
 	must(cmd.RegisterFlagCompletionFunc("as", cobra.FixedCompletions([]string{"new", "delivered"}, cobra.ShellCompDirectiveNoFileComp)))
@@ -59,9 +59,9 @@ func (r *locationRelease) run(cmd *cobra.Command, names []string) error {
 	order := map[string]string{"new": api.LocationAsNew, "delivered": api.LocationAsDelivered}[r.as]
 	switch {
 	case order == "":
-		return &usageError{errors.New("say --as new or --as delivered")}
+		return &usageError{errors.New("specify --as new or --as delivered")}
 	case r.all != (len(names) == 0):
-		return &usageError{errors.New("name the locations, or say --all")}
+		return &usageError{errors.New("specify either location names or --all")}
 	}
 	if r.dry || order == api.LocationAsDelivered {
 		var proceed bool
@@ -90,7 +90,7 @@ func (r *locationRelease) review(cmd *cobra.Command, names []string) (_ []string
 	case r.dry:
 		return nil, false, r.c.print(previews, func(p *page) { r.render(p, previews, api.MaxReleaseItems) })
 	case r.c.canAsk() && !r.yes && err != nil:
-		return nil, false, fmt.Errorf("%w; nothing was released: --yes releases without a list", err)
+		return nil, false, fmt.Errorf("%w; nothing was released: use --yes to release without listing the items", err)
 	case r.c.canAsk() && !r.yes:
 		return r.confirm(cmd, previews)
 	}
@@ -104,13 +104,13 @@ func (r *locationRelease) review(cmd *cobra.Command, names []string) (_ []string
 	return names, true, r.show(previews, api.MaxReleaseItems, "")
 }
 
-// confirm asks until the user has agreed to what is at the sources now.
+// confirm prompts until the user has approved the items that are currently at the sources.
 func (r *locationRelease) confirm(cmd *cobra.Command, shown []api.ReleasePreview) (names []string, proceed bool, err error) {
 	for i := range shown {
 		names = append(names, shown[i].Location)
 	}
 	if len(names) == 0 {
-		r.c.warnf("No location is held")
+		r.c.warnf("No locations are held")
 		return nil, false, nil
 	}
 	for countItems(shown) > 0 {
@@ -180,13 +180,13 @@ func (r *locationRelease) show(previews []api.ReleasePreview, limit int, questio
 		r.render(p, previews, limit)
 	}
 	p.WriteString(question)
-	_, err := r.c.env.err.Write(p.Bytes())
+	_, err := r.c.stderr().Write(p.Bytes())
 	return err
 }
 
 func (r *locationRelease) render(p *page, previews []api.ReleasePreview, limit int) {
 	if len(previews) == 0 {
-		p.say(plain, "No location is held")
+		p.say(plain, "No locations are held")
 	}
 	for _, v := range previews {
 		title := fmt.Sprintf("%s: %s to send", v.Location, plural(v.Count, "item"))

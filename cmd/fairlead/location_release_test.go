@@ -11,7 +11,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// heldNode has a held location whose source has another number of files at each listing.
+// heldNode has a held location whose file count changes between listings.
 type heldNode struct {
 	*fakeNode
 
@@ -55,7 +55,7 @@ func TestReleaseAsDeliveredAsksFirst(t *testing.T) {
 		"yes":                      {[]int{2}, []string{"y\n"}, "", true, "Treat 2 items as delivered"},
 		"no":                       {[]int{2}, []string{"n\n"}, "", false, "payment-2"},
 		"a file arrives meanwhile": {[]int{2, 3}, []string{"y\n", "n\n"}, "", false, "payment-3"},
-		"no listing":               {[]int{-1}, []string{"y\n"}, "", false, "--yes releases without a list"},
+		"no listing":               {[]int{-1}, []string{"y\n"}, "", false, "--yes to release without listing"},
 		"--yes":                    {[]int{2}, []string{"n\n"}, "--yes", true, "payment-2"},
 		"--dry-run":                {[]int{2}, nil, "--dry-run", false, "2 of them to delete or move"},
 		"script":                   {[]int{2}, nil, "", true, "payment-2"},
@@ -75,10 +75,10 @@ func TestReleaseAsDeliveredAsksFirst(t *testing.T) {
 }
 
 // A cron job's input and output are often the null device. It must not be asked questions.
-func TestTheNullDeviceIsNotATerminal(t *testing.T) {
+func TestNullDeviceIsNotATerminal(t *testing.T) {
 	null := must2(os.Open(os.DevNull))
 	defer null.Close()
 	if isTerminal(null) {
-		t.Error("it is taken for one")
+		t.Error("the null device is treated as a terminal")
 	}
 }

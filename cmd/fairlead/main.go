@@ -1,12 +1,10 @@
-// Command fairlead is the one binary: the daemon (run), the demo, and the client
-// commands that talk to any node.
-//
-// Exit status: 0 done, 1 failed, 2 wrong usage or input, 3 no node reachable or no
-// quorum, 4 no such thing.
+// Command fairlead runs a node (fairlead run) and provides the client commands that manage a
+// cluster through any of its nodes. See docs/reference/cli.md.
 package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/signal"
@@ -16,8 +14,8 @@ import (
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	// The first signal ends the command in good order. From then on signals have
-	// their default effect again, so that a second one ends the process at once.
+	// The first signal starts a graceful shutdown. Default signal handling is then restored, so
+	// that a second signal terminates the process immediately.
 	context.AfterFunc(ctx, stop)
 	code := underServiceManager(ctx, osEnvironment(), func(ctx context.Context, env environment) int {
 		return report(env.err, run(ctx, os.Args[1:], env))
@@ -26,15 +24,19 @@ func main() {
 	os.Exit(code)
 }
 
-// run executes a command line. The error decides the exit status.
+// run executes a command line. The returned error determines the exit status.
 func run(ctx context.Context, args []string, env environment) error {
 	c := &cli{env: env}
 	root := newRootCommand(c)
 	root.SetArgs(args)
 	cmd, err := root.ExecuteContextC(ctx)
+	c.stopProgress()
 	if err != nil && !c.began {
-		// Found before any command's code ran: flags, arguments, names.
-		return &usageError{fmt.Errorf("%w\nusage: %s", err, cmd.UseLine())}
+		// The command did not run, so the error is about a flag, an argument or a command name.
+		err = &usageError{fmt.Errorf("%w\nusage: %s", err, cmd.UseLine())}
+	}
+	if usage := (*usageError)(nil); errors.As(err, &usage) {
+		return fmt.Errorf("%w\nfor help, run `%s --help`", err, cmd.CommandPath())
 	}
 	return err
 }

@@ -14,7 +14,7 @@ func newManCommand() *cobra.Command {
 		Args:   cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			root := cmd.Root()
-			root.DisableAutoGenTag = true // the same source gives the same pages
+			root.DisableAutoGenTag = true // keeps the output reproducible
 			return doc.GenManTree(root, &doc.GenManHeader{Section: "1", Source: "Fairlead", Manual: "Fairlead"}, args[0])
 		},
 	}

@@ -17,7 +17,7 @@ import (
 func newMessageCommand(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "message",
-		Short:   "List and show messages, resume and discard suspended ones",
+		Short:   "Inspect, resume and discard messages",
 		Example: "  fairlead message list --state suspended",
 	}
 	groupOnly(cmd)
@@ -26,10 +26,10 @@ func newMessageCommand(c *cli) *cobra.Command {
 		newMessageContentCommand(c),
 		&cobra.Command{
 			Use:   "show ID",
-			Short: "Show one message: its context, its attempts, its history, and where its content lies",
-			Long: `Show one message: its context, its attempts, its history, and where its content
-lies. The ID may be shortened to its first characters, at least eight of them. A
-message that is done with is found as long as its history is kept.`,
+			Short: "Show a message's state, context and history",
+			Long: `Show a message's state, context, failed attempts and history, and where its content is stored.
+You can shorten the ID to a unique prefix of at least eight characters. Settled messages are
+available for as long as their history is kept.`,
 			Example:           "  fairlead message show 0199a0b0-0000-7000",
 			Args:              cobra.ExactArgs(1),
 			ValidArgsFunction: c.complete(messageIDs),
@@ -49,16 +49,16 @@ func newMessageListCommand(c *cli) *cobra.Command {
 	var f api.MessageFilter
 	cmd := &cobra.Command{
 		Use:   "list",
-		Short: "List messages that are suspended, held, in doubt, in flight or not yet settled",
-		Long: `List messages whose fate is not final, oldest first; with --history, or --state
-settled, also those that are done with, as long as their history is kept.
+		Short: "List messages that are not settled yet",
+		Long: `List messages that are suspended, held, in doubt, in flight or not yet settled, oldest first. Add
+--history or --state settled to see settled messages whose history is still kept.
 
---notice possible-duplicate finds the messages that a port may have received twice,
-including settled ones. --notice file-replaced finds those that overwrote a file that
-no consumer had taken.
+--notice possible-duplicate finds messages that a destination may have received twice, including
+settled ones. --notice file-replaced finds messages that overwrote a file before a consumer
+picked it up.
 
---where takes a condition in CEL over id, location, key, name, state, reason, node,
-size, attempts, since, pending, delivered and context.`,
+--where takes a CEL expression over id, location, key, name, state, reason, node, size, attempts,
+since, pending, delivered and context.`,
 		Example: `  fairlead message list --state suspended --since 2h
   fairlead message list --notice possible-duplicate --port erp
   fairlead message list --where 'context["ftp.name"].endsWith(".edi") && attempts > 1'`,
@@ -73,28 +73,28 @@ size, attempts, since, pending, delivered and context.`,
 		},
 	}
 	c.filterFlags(cmd, &f)
-	cmd.Flags().StringVar(&f.State, "state", "", "only those in this state: "+strings.Join(api.MessageStates, ", "))
-	cmd.Flags().StringVar(&f.Notice, "notice", "", "only those with this notice, including settled ones: "+strings.Join(api.NoticeKinds, ", "))
+	cmd.Flags().StringVar(&f.State, "state", "", "only messages in this state: "+strings.Join(api.MessageStates, ", "))
+	cmd.Flags().StringVar(&f.Notice, "notice", "", "only messages with this notice, including settled ones: "+strings.Join(api.NoticeKinds, ", "))
 	must(cmd.RegisterFlagCompletionFunc("notice", cobra.FixedCompletions(api.NoticeKinds, cobra.ShellCompDirectiveNoFileComp)))
-	cmd.Flags().BoolVar(&f.History, "history", false, "also those that are done with")
-	cmd.Flags().IntVar(&f.Limit, "limit", 0, fmt.Sprintf("show at most so many (default 1000, at most %d)", api.MaxMessages))
+	cmd.Flags().BoolVar(&f.History, "history", false, "include settled messages")
+	cmd.Flags().IntVar(&f.Limit, "limit", 0, fmt.Sprintf("maximum number of messages, up to %d (default 1000)", api.MaxMessages))
 	must(cmd.RegisterFlagCompletionFunc("state", cobra.FixedCompletions(api.MessageStates, cobra.ShellCompDirectiveNoFileComp)))
 	return cmd
 }
 
-// filterFlags are the flags of all commands that select messages.
+// filterFlags adds the flags shared by all commands that select messages.
 func (c *cli) filterFlags(cmd *cobra.Command, f *api.MessageFilter) {
 	flags := cmd.Flags()
-	flags.StringVar(&f.Location, "location", "", "only those of this receive location")
-	flags.StringVar(&f.Port, "port", "", "only those that go to this send port, have gone there, or were tried there")
-	flags.Var((*moment)(&f.Since), "since", "only those received since then: 2h ago, or a time such as 2026-03-29T01:30:00Z")
-	flags.Var((*moment)(&f.Until), "until", "only those received before then, given as for --since")
-	flags.StringVar(&f.Where, "where", "", "only those for which this condition in CEL is true")
+	flags.StringVar(&f.Location, "location", "", "only messages from this receive location")
+	flags.StringVar(&f.Port, "port", "", "only messages that are pending, delivered or failed at this send port")
+	flags.Var((*moment)(&f.Since), "since", "only messages received since this time: a duration such as 2h, or 2026-03-29T01:30:00Z")
+	flags.Var((*moment)(&f.Until), "until", "only messages received before this time, in the format of --since")
+	flags.StringVar(&f.Where, "where", "", "only messages that match this CEL expression")
 	must(cmd.RegisterFlagCompletionFunc("location", c.completeFlag(locationNames)))
 	must(cmd.RegisterFlagCompletionFunc("port", c.completeFlag(portNames)))
 }
 
-// wrongFilter says what is wrong with a filter before any node is asked.
+// wrongFilter validates a filter without contacting a node.
 func wrongFilter(f api.MessageFilter) error {
 	if _, err := f.Matcher(); err != nil {
 		return &usageError{err}
@@ -102,22 +102,22 @@ func wrongFilter(f api.MessageFilter) error {
 	return nil
 }
 
-// listMessages returns what the filter matches, and says so if that is not all.
+// listMessages returns the matching messages, and warns if the list is truncated.
 func (c *cli) listMessages(ctx context.Context, n *api.Client, f api.MessageFilter) ([]api.Message, error) {
 	found, err := n.Messages(ctx, f)
 	if err != nil {
 		return nil, err
 	}
 	if found.Truncated {
-		c.warnf("warning: more messages match than the %d shown: narrow it with --location, --since or --where", len(found.Messages))
+		c.warnf("warning: showing only the first %d matches; narrow the search with --location, --since or --where", len(found.Messages))
 	}
 	return found.Messages, nil
 }
 
-// moment is a time given as one, or as how long ago.
+// moment is a time flag that also accepts a duration, meaning that long ago.
 type moment time.Time
 
-// String is part of pflag.Value.
+// String implements pflag.Value.
 func (m *moment) String() string {
 	if t := time.Time(*m); !t.IsZero() {
 		return t.Format(time.RFC3339)
@@ -125,11 +125,10 @@ func (m *moment) String() string {
 	return ""
 }
 
-// Type is part of pflag.Value: the name in the help.
+// Type implements pflag.Value.
 func (m *moment) Type() string { return "time" }
 
-// Set is part of pflag.Value. Beside RFC 3339 it takes what tables show, which is
-// local time.
+// Set implements pflag.Value. Besides RFC 3339, it accepts the local time format that tables use.
 func (m *moment) Set(text string) error {
 	if ago, err := time.ParseDuration(text); err == nil && ago >= 0 {
 		*m = moment(time.Now().Add(-ago))
@@ -141,7 +140,7 @@ func (m *moment) Set(text string) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("want how long ago, such as 2h, or a time such as 2026-03-29T01:30:00Z or %q", "2026-03-29 01:30:00")
+	return fmt.Errorf("must be a duration such as 2h, or a time such as 2026-03-29T01:30:00Z or %q", "2026-03-29 01:30:00")
 }
 
 func messageIDs(ctx context.Context, client *api.Client) ([]string, error) {
@@ -156,7 +155,7 @@ func messageIDs(ctx context.Context, client *api.Client) ([]string, error) {
 	return list, nil
 }
 
-// nameOf is what people know a message by.
+// nameOf returns the message's name, or its key if it has no name.
 func nameOf(m *api.Message) string {
 	if m.Name != "" {
 		return m.Name
@@ -167,9 +166,9 @@ func nameOf(m *api.Message) string {
 func renderMessages(p *page, messages []api.Message) {
 	rows := make([][]cell, 0, len(messages))
 	for _, m := range messages {
-		// A narrow terminal keeps what stands out: see narrow.
+		// Highlighted columns survive on a narrow terminal; see narrow.
 		rows = append(rows, []cell{{text: m.ID}, {text: m.Location}, {m.State, messageStyle(m.State)}, {text: local(&m.Since)},
-			{text: strings.Join(m.Pending, ",")}, {p.fit(m.Name, 40), bold}, {text: p.fit(m.Key, 48)}, {p.fit(cmp.Or(m.Reason, noticeSummary(m.Notices)), 80), warn}})
+			{text: strings.Join(m.Pending, ",")}, {p.fit(m.Name, 40), bold}, {text: p.fit(m.Key, 48)}, {cmp.Or(m.Reason, noticeSummary(m.Notices)), warn}})
 	}
 	p.table([]string{"ID", "LOCATION", "STATE", "SINCE", "PENDING", "NAME", "KEY", "REASON"}, rows)
 }
@@ -194,7 +193,7 @@ func messageStyle(state string) style {
 	}
 }
 
-// local is a time as people read it; empty if there is none.
+// local formats t in the local time zone. It returns "" for a nil or zero time.
 func local(t *time.Time) string {
 	if t == nil || t.IsZero() {
 		return ""
@@ -220,9 +219,11 @@ func renderMessage(p *page, m *api.Message) {
 	}
 	switch m.State {
 	case api.MessageSuspended:
-		p.say(dim, "try it again: fairlead message resume %s [--to PORT]; give it up: fairlead message discard %s", m.ID, m.ID)
+		p.say(dim, "Retry:    fairlead message resume %s [--to PORT]", m.ID)
+		p.say(dim, "Discard:  fairlead message discard %s", m.ID)
 	case api.MessageInFlight, api.MessageInDoubt:
-		p.say(dim, "redirect it: fairlead message resume %s --to PORT; discard it: fairlead message discard %s", m.ID, m.ID)
+		p.say(dim, "Redirect: fairlead message resume %s --to PORT", m.ID)
+		p.say(dim, "Discard:  fairlead message discard %s", m.ID)
 	}
 	rows := make([][]cell, 0, len(m.Context))
 	for _, name := range slices.Sorted(maps.Keys(m.Context)) {

@@ -11,7 +11,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// holding is a node whose messages all hold the same.
+// holding is a fake node whose messages all have the same content.
 type holding struct {
 	*fakeNode
 	content string
@@ -34,11 +34,11 @@ func TestMessageContent(t *testing.T) {
 		t.Errorf("the file has %q, %v", got, err)
 	}
 	if r := fairlead(t, "--address", address, "message", "content", suspendedID, "--file", file); r.code != 2 {
-		t.Errorf("a file that is there: %+v", r)
+		t.Errorf("existing file: %+v", r)
 	}
 }
 
-// Bytes from a partner do not command a terminal.
+// A partner's content must not be able to send escape sequences to a terminal.
 func TestMessageContentIsTextOnATerminal(t *testing.T) {
 	address := serve(t, holding{quietNode(), "\x1b]0;owned\x07"})
 	r := fairleadIn(t, environment{terminal: true}, "--address", address, "message", "content", suspendedID)

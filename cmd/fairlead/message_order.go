@@ -13,16 +13,16 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// answerTimeout bounds the wait for a person's yes.
+// answerTimeout limits how long a prompt waits for an answer.
 const answerTimeout = 5 * time.Minute
 
-// messageOrder is an order about messages as a command line gives it.
+// messageOrder is a command that acts on selected messages: resume or discard.
 type messageOrder struct {
 	c *cli
-	// verb names the order, such as "discard", done its past participle, "discarded".
+	// verb is the command's name, such as "discard". done is its past participle, "discarded".
 	verb, done string
 	carryOut   func(*api.Client, context.Context, api.MessageOrder) (*api.OrderReply, error)
-	// final says that it cannot be undone: a person is asked first.
+	// final is true if the action cannot be undone and therefore needs confirmation.
 	final bool
 
 	filter        api.MessageFilter
@@ -32,38 +32,38 @@ type messageOrder struct {
 
 func newResumeCommand(c *cli) *cobra.Command {
 	o := &messageOrder{c: c, verb: "resume", done: "resumed", carryOut: (*api.Client).ResumeMessages}
-	cmd := o.command("Resume suspended messages, or redirect messages in flight", `Let suspended messages go on: each is sent again to the ports that have not
-confirmed it, with all its attempts before it; or with --to to another port instead.
-One that no route matched is routed again, by the deployment that runs now.
+	cmd := o.command("Retry suspended messages, or redirect messages to another port", `Send suspended messages again to the ports that have not confirmed them, with a full set of retries.
+With --to, send them to another port instead. A message that matched no route is routed again
+with the current deployment.
 
-With --to, a message that is in flight or in doubt can be named by ID, too. Its
-owner stops retrying and sends it to that port instead.
-
-Messages are named by ID, or chosen by --all and what narrows it down. An ID may be
-shortened to its first characters, at least eight of them. What is passed over is
-named with the reason, and the exit status is then 1.`)
+With --to, you can also name a message that is in flight or in doubt. Its owner stops retrying
+and sends it to that port instead.
+`+selectionHelp)
 	cmd.Example = `  fairlead message resume 0199a0b0-0000-7000-8000-000000000001
   fairlead message resume --all --location supplier-orders --to archive`
-	cmd.Flags().StringVar(&o.to, "to", "", "send them to this port instead of those that have not confirmed them")
+	cmd.Flags().StringVar(&o.to, "to", "", "send to this port instead of the ports that have not confirmed delivery")
 	must(cmd.RegisterFlagCompletionFunc("to", c.completeFlag(portNames)))
 	return cmd
 }
 
+// selectionHelp ends the help of the commands that act on selected messages.
+const selectionHelp = `
+Select messages by ID, or with --all and optional filters. You can shorten an ID to a unique
+prefix of at least eight characters. If any message is skipped, the reason is printed and the
+exit status is 1.`
+
 func newDiscardCommand(c *cli) *cobra.Command {
 	o := &messageOrder{c: c, verb: "discard", done: "discarded", carryOut: (*api.Client).DiscardMessages, final: true}
-	cmd := o.command("Discard suspended messages or messages in flight", `Give suspended messages up: they go to no other port, and are settled at their
-source as if they had arrived: a file is deleted or moved, a mail deleted, a queue's
-message acknowledged. This cannot be undone. On a terminal they are shown and you are
-asked first; elsewhere --yes is needed.
+	cmd := o.command("Discard messages without delivering them", `Discard suspended messages. They are not sent to any more ports, and are settled at their source as
+if they had been delivered: a file is deleted or moved, an email is deleted, and a queue message
+is acknowledged. This cannot be undone. On a terminal the command lists the messages and asks
+first; elsewhere it needs --yes.
 
-A message that is in flight or in doubt can be discarded by ID, too.
-
-Messages are named by ID, or chosen by --all and what narrows it down. An ID may be
-shortened to its first characters, at least eight of them. What is passed over is
-named with the reason, and the exit status is then 1.`)
+You can also discard a message that is in flight or in doubt, by its ID.
+`+selectionHelp)
 	cmd.Example = `  fairlead message discard 0199a0b0-0000-7000-8000-000000000001
   fairlead message discard --all --location supplier-orders --where 'reason.contains("550")' --dry-run`
-	cmd.Flags().BoolVarP(&o.yes, "yes", "y", false, "do not ask")
+	cmd.Flags().BoolVarP(&o.yes, "yes", "y", false, "do not ask for confirmation")
 	return cmd
 }
 
@@ -83,25 +83,25 @@ func (o *messageOrder) command(short, long string) *cobra.Command {
 		},
 	}
 	o.c.filterFlags(cmd, &o.filter)
-	cmd.Flags().BoolVar(&o.all, "all", false, "all suspended messages, or those that --location, --port, --since, --until and --where leave")
-	cmd.Flags().BoolVar(&o.dry, "dry-run", false, "only show which messages it would be")
+	cmd.Flags().BoolVar(&o.all, "all", false, "select all suspended messages that match --location, --port, --since, --until and --where")
+	cmd.Flags().BoolVar(&o.dry, "dry-run", false, "only list the selected messages")
 	return cmd
 }
 
-// check refuses orders that could affect more messages than intended.
+// check rejects command lines that could affect more messages than intended.
 func (o *messageOrder) check(ids []string) error {
 	narrowed := o.filter != api.MessageFilter{}
 	switch {
 	case len(ids) > 0 && (o.all || narrowed):
-		return errors.New("IDs together with --all or what narrows it down: give the one or the other")
+		return errors.New("message IDs cannot be combined with --all or filters")
 	case len(ids) > api.MaxMessageIDs:
-		return fmt.Errorf("%d IDs: at most %d are possible at once", len(ids), api.MaxMessageIDs)
+		return fmt.Errorf("got %d IDs; the limit is %d", len(ids), api.MaxMessageIDs)
 	case len(ids) == 0 && !o.all && narrowed:
-		return fmt.Errorf("add --all to %s every suspended message that these flags leave; --dry-run shows which", o.verb)
+		return fmt.Errorf("add --all to %s every suspended message that matches the filters; use --dry-run to list them first", o.verb)
 	case len(ids) == 0 && !o.all:
-		return errors.New("say which messages: their IDs, or --all with --location, --port, --since, --until or --where")
+		return errors.New("specify message IDs, or --all with optional filters (--location, --port, --since, --until, --where)")
 	case o.final && !o.yes && !o.dry && !o.c.canAsk():
-		return fmt.Errorf("what is %s cannot be brought back: add --yes to do it unasked, or --dry-run to see which it would be", o.done)
+		return fmt.Errorf("%s messages cannot be recovered: add --yes to confirm, or --dry-run to list them", o.done)
 	}
 	o.filter.State = api.MessageSuspended
 	_, err := o.filter.Matcher()
@@ -129,7 +129,7 @@ func (o *messageOrder) run(cmd *cobra.Command, ids []string) error {
 		if agreed, err := o.confirm(cmd.Context(), chosen); err != nil || !agreed {
 			return err
 		}
-		// What was shown, and not what may have been suspended since.
+		// Act only on the messages that were shown, not on any suspended since.
 		order = api.MessageOrder{IDs: idsOf(chosen)}
 	}
 	ctx, cancel := o.c.bounded(cmd, changeTimeout)
@@ -142,12 +142,12 @@ func (o *messageOrder) run(cmd *cobra.Command, ids []string) error {
 		return err
 	}
 	if n := len(reply.Skipped); n > 0 {
-		return fmt.Errorf("%s not %s: the reasons are above", plural(n, "message"), o.done)
+		return fmt.Errorf("%s not %s; see the reasons above", plural(n, "message"), o.done)
 	}
 	return nil
 }
 
-// chosen are the messages that the order would be about.
+// chosen returns the messages that the command would affect.
 func (o *messageOrder) chosen(cmd *cobra.Command, client *api.Client, ids []string) ([]api.Message, error) {
 	ctx, cancel := o.c.bounded(cmd, readTimeout)
 	defer cancel()
@@ -168,13 +168,13 @@ func (o *messageOrder) chosen(cmd *cobra.Command, client *api.Client, ids []stri
 // confirm shows the messages to the user and returns the answer.
 func (o *messageOrder) confirm(ctx context.Context, chosen []api.Message) (bool, error) {
 	if len(chosen) == 0 {
-		o.c.warnf("no suspended message matches")
+		o.c.warnf("no suspended messages match")
 		return false, nil
 	}
 	p := o.c.newPage()
 	renderMessages(p, chosen)
 	fmt.Fprintf(p, "%s %s? This cannot be undone. [y/N] ", o.verb, plural(len(chosen), "message"))
-	if _, err := o.c.env.err.Write(p.Bytes()); err != nil {
+	if _, err := o.c.stderr().Write(p.Bytes()); err != nil {
 		return false, fmt.Errorf("ask before %sing: %w", o.verb, err)
 	}
 	answer, err := o.c.answer(ctx)
@@ -188,17 +188,17 @@ func (o *messageOrder) confirm(ctx context.Context, chosen []api.Message) (bool,
 	return true, nil
 }
 
-// canAsk reports whether somebody sees a question and can answer it.
+// canAsk reports whether a user can see and answer a prompt.
 func (c *cli) canAsk() bool { return c.env.terminal && c.env.keyboard }
 
-// answer reads a line from the keyboard. When nobody answers in time the reading goes
-// on in the background until the process ends: it cannot be broken off.
+// answer reads a line from the keyboard. The read cannot be canceled, so after a timeout it
+// continues in the background until the process exits.
 func (c *cli) answer(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
 	lines := make(chan string, 1)
 	go func() {
-		line, _ := bufio.NewReader(c.env.in).ReadString('\n') // the end of input is a no
+		line, _ := bufio.NewReader(c.env.in).ReadString('\n') // EOF means no
 		lines <- strings.TrimSpace(line)
 	}()
 	select {
@@ -226,5 +226,5 @@ func (o *messageOrder) render(p *page, r *api.OrderReply) {
 	for _, s := range r.Skipped {
 		rows = append(rows, []cell{{text: s.ID}, {s.Reason, warn}})
 	}
-	p.section("PASSED OVER", []string{"ID", "REASON"}, rows)
+	p.section("SKIPPED", []string{"ID", "REASON"}, rows)
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-func TestOrdersAboutMessagesAreSentAsTheCommandLineSays(t *testing.T) {
+func TestResumeAndDiscardRequests(t *testing.T) {
 	for name, tt := range map[string]struct {
 		args []string
 		want string
@@ -36,21 +36,21 @@ func TestOrdersAboutMessagesAreSentAsTheCommandLineSays(t *testing.T) {
 	}
 }
 
-func TestWhatMightHitTooMuchIsRefused(t *testing.T) {
+func TestAmbiguousMessageSelectionIsRejected(t *testing.T) {
 	node := quietNode()
 	address := serve(t, node)
 	for name, tt := range map[string]struct {
 		args []string
 		says string
 	}{
-		"nothing chosen":         {[]string{"resume"}, "their IDs, or --all"},
-		"narrowed without --all": {[]string{"discard", "--location", "supplier-orders", "--yes"}, "add --all"},
-		"IDs and --all":          {[]string{"resume", suspendedID, "--all"}, "the one or the other"},
-		"IDs and a location":     {[]string{"resume", suspendedID, "--location", "x"}, "the one or the other"},
-		"wrong condition":        {[]string{"resume", "--all", "--where", "attempts"}, "want true or false"},
-		"discard, nobody to ask": {[]string{"discard", suspendedID}, "add --yes"},
-		"discard to a port":      {[]string{"discard", suspendedID, "--yes", "--to", "x"}, "unknown flag: --to"},
-		"too many":               {append([]string{"resume"}, slices.Repeat([]string{suspendedID}, api.MaxMessageIDs+1)...), "at most 1000"},
+		"nothing chosen":             {[]string{"resume"}, "specify message IDs, or --all"},
+		"narrowed without --all":     {[]string{"discard", "--location", "supplier-orders", "--yes"}, "add --all"},
+		"IDs and --all":              {[]string{"resume", suspendedID, "--all"}, "cannot be combined"},
+		"IDs and a location":         {[]string{"resume", suspendedID, "--location", "x"}, "cannot be combined"},
+		"wrong condition":            {[]string{"resume", "--all", "--where", "attempts"}, "want true or false"},
+		"discard without a terminal": {[]string{"discard", suspendedID}, "add --yes"},
+		"discard to a port":          {[]string{"discard", suspendedID, "--yes", "--to", "x"}, "unknown flag: --to"},
+		"too many":                   {append([]string{"resume"}, slices.Repeat([]string{suspendedID}, api.MaxMessageIDs+1)...), "the limit is 1000"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := fairlead(t, append(append([]string{"message"}, tt.args...), "--address", address)...)
@@ -60,11 +60,11 @@ func TestWhatMightHitTooMuchIsRefused(t *testing.T) {
 		})
 	}
 	if got := node.messagesGiven(); len(got) != 0 {
-		t.Errorf("refused orders were sent: %q", got)
+		t.Errorf("rejected commands were sent: %q", got)
 	}
 }
 
-func TestDryRunSendsNoOrder(t *testing.T) {
+func TestDryRunChangesNothing(t *testing.T) {
 	node := quietNode()
 	address := serve(t, node)
 	for _, args := range [][]string{
@@ -76,11 +76,11 @@ func TestDryRunSendsNoOrder(t *testing.T) {
 		}
 	}
 	if got := node.messagesGiven(); len(got) != 0 {
-		t.Errorf("orders were sent: %q", got)
+		t.Errorf("commands were sent: %q", got)
 	}
 }
 
-func TestDiscardAsksAPersonAndTakesWhatWasShown(t *testing.T) {
+func TestDiscardPromptsAndActsOnlyOnShownMessages(t *testing.T) {
 	for name, tt := range map[string]struct {
 		typed string
 		want  []string
@@ -107,19 +107,19 @@ func TestDiscardAsksAPersonAndTakesWhatWasShown(t *testing.T) {
 	}
 }
 
-func TestDiscardOfNothingAsksNobody(t *testing.T) {
+func TestDiscardWithoutMatchesDoesNotPrompt(t *testing.T) {
 	node := quietNode()
 	env := environment{in: strings.NewReader("y\n"), terminal: true, keyboard: true}
 	r := fairleadIn(t, env, "message", "discard", "--all", "--location", "other", "--address", serve(t, node))
-	if r.code != exitDone || len(node.messagesGiven()) != 0 || !strings.Contains(r.err, "no suspended message matches") {
+	if r.code != exitDone || len(node.messagesGiven()) != 0 || !strings.Contains(r.err, "no suspended messages match") {
 		t.Errorf("exit status %d, %q, orders %q", r.code, r.err, node.messagesGiven())
 	}
 }
 
-func TestQuestionEndsWithItsCommand(t *testing.T) {
+func TestPromptIsCanceledWithCommand(t *testing.T) {
 	node := quietNode()
 	typed, keyboard := io.Pipe()
-	defer func() { _ = keyboard.Close() }() // ends the reading left behind
+	defer func() { _ = keyboard.Close() }() // unblocks the abandoned read
 	asked := &lines{}
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
@@ -134,11 +134,11 @@ func TestQuestionEndsWithItsCommand(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	if got := node.messagesGiven(); len(got) != 0 {
-		t.Errorf("orders were sent: %q", got)
+		t.Errorf("commands were sent: %q", got)
 	}
 }
 
-func TestWhatIsPassedOverIsNamedAndFails(t *testing.T) {
+func TestSkippedMessagesAreListedAndFail(t *testing.T) {
 	node := quietNode()
 	node.done = api.OrderReply{Done: 3, Skipped: []api.SkippedMessage{{ID: suspendedID, Reason: "it is in flight"}}}
 	r := fairlead(t, "message", "resume", "--all", "--address", serve(t, node))
@@ -148,7 +148,7 @@ func TestWhatIsPassedOverIsNamedAndFails(t *testing.T) {
 	golden(t, "message-skipped", r.out)
 }
 
-func TestMoreMessagesThanAreShownIsSaid(t *testing.T) {
+func TestTruncatedMessageListWarns(t *testing.T) {
 	node := quietNode()
 	node.truncated = true
 	r := fairlead(t, "message", "list", "-o", "json", "--address", serve(t, node))
@@ -156,12 +156,12 @@ func TestMoreMessagesThanAreShownIsSaid(t *testing.T) {
 	if err := json.Unmarshal([]byte(r.out), &list); err != nil || len(list) != 1 {
 		t.Errorf("got %q: %v; want a list of 1", r.out, err)
 	}
-	if !strings.Contains(r.err, "more messages match than the 1 shown") {
+	if !strings.Contains(r.err, "showing only the first 1 matches") {
 		t.Errorf("stderr %q does not say that there are more", r.err)
 	}
 }
 
-func TestFlagsOfTheListReachTheNode(t *testing.T) {
+func TestMessageListSendsFilters(t *testing.T) {
 	node := quietNode()
 	r := fairlead(t, "message", "list", "--location", "l", "--port", "p", "--state", "held", "--where", "true", "--history", "--limit", "7",
 		"--since", "2026-03-29T01:30:00+01:00", "--until", "2026-03-29 02:00:00", "--address", serve(t, node))
@@ -179,7 +179,7 @@ func TestFlagsOfTheListReachTheNode(t *testing.T) {
 	}
 }
 
-func TestTimesOfAFlag(t *testing.T) {
+func TestTimeFlagFormats(t *testing.T) {
 	for text, want := range map[string]time.Time{
 		"2026-03-29T01:30:00Z": time.Date(2026, 3, 29, 1, 30, 0, 0, time.UTC),
 		"2026-03-29 01:30:00":  time.Date(2026, 3, 29, 1, 30, 0, 0, time.Local),

@@ -2,27 +2,29 @@ package main
 
 import (
 	"slices"
+	"strings"
 	"unicode/utf8"
 )
 
 const (
 	// columnGap is the space between two columns.
 	columnGap = 2
-	// leastText is how far a column is cut, in characters, and leastHeader how far its header.
+	// leastText and leastHeader are the minimum widths to which cells and headers are truncated.
 	leastText, leastHeader = 12, 4
 )
 
-// narrow makes a table fit a terminal. It leaves out columns, from the right: those without a value,
-// those of zeros, then those without a colour, until the rest fits with its texts cut. The first
-// column stays whole, because people type its names. Rows are as long as the header.
+// narrow fits a table to a terminal. It drops columns from the right until the rest fit when
+// truncated: first empty columns, then columns of zeros, then columns without highlighting. The
+// first column is never truncated, because users type those names. Every row must be as long as
+// the header.
 func narrow(header []string, rows [][]cell, limit int) ([]string, [][]cell) {
 	header = slices.Clone(header)
 	for i := range rows {
 		rows[i] = slices.Clone(rows[i])
 	}
 	for _, stage := range []struct {
-		least int             // how far texts are cut before a column is left out
-		says  func(cell) bool // something that keeps the column
+		least int             // width to which cells are truncated before a column is dropped
+		says  func(cell) bool // reports whether a cell is worth keeping its column for
 	}{
 		{1 << 20, func(c cell) bool { return c.text != "-" }},
 		{1 << 20, func(c cell) bool { return c.text != "-" && c.text != "0" }},
@@ -47,7 +49,7 @@ func narrow(header []string, rows [][]cell, limit int) ([]string, [][]cell) {
 	return header, rows
 }
 
-// cutTexts shortens the longest texts until a line has no more than limit characters.
+// cutTexts truncates the widest columns until a line has at most limit characters.
 func cutTexts(rows [][]cell, width []int, limit int) {
 	for lineWidth(width, 1<<20) > limit && len(width) > 1 {
 		widest := 1
@@ -87,11 +89,65 @@ func widthsOf(header []string, rows [][]cell) []int {
 	return width
 }
 
-// lineWidth is the length of a line whose texts, but for the first, are cut to most characters.
+// lineWidth returns the length of a line in which every column but the first is truncated to
+// most characters.
 func lineWidth(width []int, most int) int {
 	total := width[0]
 	for _, w := range width[1:] {
 		total += columnGap + min(w, most)
 	}
 	return total
+}
+
+const (
+	// maxErrorWidth is the width to which errors in tables are truncated.
+	maxErrorWidth = 60
+	// maxFootnotes is the number of errors that a terminal shows in full below a table.
+	maxFootnotes = 10
+)
+
+// errorColumns are the columns with free text of any length.
+var errorColumns = []string{"REASON", "ERROR", "LAST-ERROR", "PROBLEM"}
+
+// rowError is the full text in an error column, and the first cell of its row.
+type rowError struct{ row, text string }
+
+// truncateErrors limits the width of the error columns, and returns their original texts.
+func truncateErrors(header []string, rows [][]cell) (errs []rowError) {
+	for i, name := range header {
+		if !slices.Contains(errorColumns, name) {
+			continue
+		}
+		for _, row := range rows {
+			if row[i].text != "-" {
+				errs = append(errs, rowError{row[0].text, row[i].text})
+				row[i].text = cut(row[i].text, maxErrorWidth)
+			}
+		}
+	}
+	return errs
+}
+
+// footnotes prints each error that is not yet on the page in full, such as in its cell or in an
+// alert.
+func (p *page) footnotes(errs []rowError) {
+	if len(errs) == 0 {
+		return
+	}
+	oneLine := func(text string) string { return strings.Join(strings.Fields(text), " ") }
+	shown, seen, printed := oneLine(p.String()), map[string]bool{}, 0
+	for _, e := range errs {
+		if seen[e.text] {
+			continue
+		}
+		seen[e.text] = true
+		if strings.Contains(shown, oneLine(e.text)) {
+			continue
+		}
+		if printed++; p.terminal && printed > maxFootnotes {
+			p.say(dim, "  Use -o wide to see all errors in full.")
+			return
+		}
+		p.paragraph(plain, "  ", e.row+": "+e.text)
+	}
 }

@@ -4,9 +4,11 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf8"
+
+	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// In a terminal of 80 columns the tables keep names and troubles, and no line breaks.
+// At 80 columns, tables keep their names and highlighted columns, and no row wraps.
 func TestTablesFitATerminal(t *testing.T) {
 	s := troubledNode().status
 	s.ReceiveLocations[0].Name = "erp-inbound-invoices-credit-notes"
@@ -35,7 +37,7 @@ func TestTablesFitATerminal(t *testing.T) {
 	}
 }
 
-func TestWhatATableLeavesOut(t *testing.T) {
+func TestNarrowDropsColumns(t *testing.T) {
 	rows := func() [][]cell {
 		return [][]cell{{{text: "orders"}, {text: "-"}, {text: "0"}, {text: "7"}, {text: strings.Repeat("x", 30)}}}
 	}
@@ -50,5 +52,29 @@ func TestWhatATableLeavesOut(t *testing.T) {
 	}
 	if got, _ := narrow(header, nil, 5); len(got) != 1 {
 		t.Errorf("an empty table: %v", got)
+	}
+}
+
+func TestLongErrorDoesNotWidenTable(t *testing.T) {
+	node := quietNode()
+	long := strings.Repeat("connection refused, ", 20) + "giving up"
+	node.status.Attention = []api.Attention{{Text: "another alert"}}
+	node.status.ReceiveLocations[0].LastError = long
+	address := serve(t, node)
+	row := func(out string) string {
+		_, rest, _ := strings.Cut(out, "\nsupplier-orders ")
+		line, _, _ := strings.Cut(rest, "\n")
+		return line
+	}
+	if out := fairlead(t, "status", "--address", address).out; !strings.Contains(row(out), "…") || !strings.Contains(out, "\n  supplier-orders: "+long+"\n") {
+		t.Errorf("want a truncated row and the full error below the table, got\n%s", out)
+	}
+	terminal := environment{terminal: true, columns: func() int { return 80 }, getenv: func(name string) string { return map[string]string{"NO_COLOR": "1"}[name] }}
+	if out := fairleadIn(t, terminal, "status", "-o", "wide", "--address", address).out; !strings.Contains(row(out), long) {
+		t.Errorf("-o wide: want the full error in its row, got\n%s", out)
+	}
+	// Scripts read one line per row from a list.
+	if out := fairlead(t, "location", "list", "--address", address).out; strings.Count(out, "\n") != 2 || !strings.HasSuffix(out, long+"\n") {
+		t.Errorf("piped list: want one row that ends with the full error, got\n%s", out)
 	}
 }

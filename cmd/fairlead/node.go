@@ -7,7 +7,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/node"
 )
 
-// newNode makes the real node.
+// newNode creates the real node; tests substitute a fake.
 func newNode(file *config.Node, log *slog.Logger, a attachments) (daemon, error) {
 	return node.New(node.Config{
 		File: file, Version: buildVersion().Version, Log: log,

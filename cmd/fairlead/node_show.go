@@ -13,7 +13,7 @@ import (
 func newNodeShowCommand(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:               "show NODE",
-		Short:             "Show a node, and what stops or is lost if it fails now",
+		Short:             "Show a node and the impact if it fails now",
 		Example:           "  fairlead node show node-a",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.complete(nodeNames),

@@ -15,20 +15,21 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
-// nodeFileValues are what the node files of a cluster made by `cluster init` differ in.
+// nodeFileValues are the values that vary between generated node files.
 type nodeFileValues struct {
 	Cluster, Profile string
 	Join             []string
 	Witness          bool
 	// HTTPTLS and SingleQueueServer reproduce a restored node.
 	HTTPTLS, SingleQueueServer bool
-	// Unconfined: the cluster may run programs outside secrets.command_dir, so its new nodes must too.
+	// Unconfined is true if the cluster may run programs outside secrets.command_dir. New nodes
+	// must match.
 	Unconfined bool
 }
 
-// nodeFileText has every value as JSON, which YAML reads alike.
+// nodeFileText is the node file template. Values are quoted as in JSON, which is valid YAML.
 var nodeFileText = template.Must(template.New("node").Funcs(template.FuncMap{"q": quoteYAML}).Parse(
-	`# A node of the cluster {{.Values.Cluster}}. configs/node-a.yaml explains every key.
+	`# Node file for cluster {{.Values.Cluster}}. All keys are described in docs/reference/configuration.md.
 node:
   name: {{q .Node}}
 {{- if .Values.Witness}}
@@ -39,22 +40,22 @@ listen:
   gossip: {{q .Gossip}}
   cluster: {{q .ClusterPort}}
   http: {{q .HTTP}}
-  http_access: token   # also for users of this machine; commands go by the socket
+  http_access: token   # applies to local users too; CLI commands use the socket
 {{- if .Values.HTTPTLS}}
   http_tls: true
 {{- end}}
   socket: {{q .Socket}}
 cluster:
   name: {{q .Values.Cluster}}
-  bootstrap_expect: 0  # nodes are admitted by 'fairlead cluster token', and make no other cluster
+  bootstrap_expect: 0  # never form a new cluster; add nodes with 'fairlead cluster token'
   join: [{{range $i, $a := .Values.Join}}{{if $i}}, {{end}}{{q $a}}{{end}}]
   profile: {{.Values.Profile}}
   gossip_key: {{q .GossipKey}}
 {{- if not .Values.Unconfined}}
 secrets:
-  confine_commands: true  # endpoints run only the programs in secrets.command_dir
+  confine_commands: true  # endpoints may run only the programs in secrets.command_dir
 {{- end}}
-# The node renews its certificate by itself.
+# The node renews its certificate automatically.
 tls:
   ca: {{q .Files.CA}}
   cert: {{q .Files.Node}}
@@ -66,19 +67,19 @@ queue_server: {enabled: true, servers: 1}
 
 func quoteYAML(text string) string { return strconv.Quote(text) }
 
-// madeNode says what was written.
+// madeNode is the output of `cluster init` and `cluster join`.
 type madeNode struct {
 	Node string `json:"node"`
 	// Config is the node file, DataDir the data directory with the credentials.
 	Config  string `json:"config"`
 	DataDir string `json:"data_dir"`
 	Socket  string `json:"socket"`
-	// Earlier is where the node file of before is now; empty: there was none.
+	// Earlier is the path to which the previous node file was moved, if there was one.
 	Earlier string `json:"earlier,omitempty"`
 }
 
-// write makes the node file and the credentials. They belong to the owner of the data directory,
-// the service's user, also if root has made them.
+// write creates the node file and the credentials. The credentials belong to the owner of the
+// data directory, which is the service user, even if root runs the command.
 func (p *nodePlace) write(v nodeFileValues, c authority.Credentials) (*madeNode, error) {
 	files := authority.FilesIn(p.dataDir)
 	address := func(i int) string { return net.JoinHostPort(p.host, strconv.Itoa(p.port+i)) }
@@ -92,13 +93,13 @@ func (p *nodePlace) write(v nodeFileValues, c authority.Credentials) (*madeNode,
 		return nil, fmt.Errorf("write the node file: %w", err)
 	}
 	if _, err := config.ParseNode(p.file, text.Bytes(), config.Offline()); err != nil {
-		return nil, fmt.Errorf("these settings make no node: %w", err)
+		return nil, fmt.Errorf("the generated node file is invalid: %w", err)
 	}
 	if err := files.Write(c); err != nil {
 		return nil, fmt.Errorf("write certificates and keys: %w", err)
 	}
 	if err := giveToOwner(p.dataDir); err != nil {
-		return nil, fmt.Errorf("give certificates and keys to the owner of %s: %w", p.dataDir, err)
+		return nil, fmt.Errorf("transfer certificates and keys to the owner of %s: %w", p.dataDir, err)
 	}
 	made := &madeNode{Node: p.node, Config: p.file, DataDir: p.dataDir, Socket: p.socket}
 	if err := os.MkdirAll(filepath.Dir(p.file), 0o755); err != nil {
@@ -115,20 +116,20 @@ func (p *nodePlace) write(v nodeFileValues, c authority.Credentials) (*madeNode,
 
 func (m *madeNode) table(p *page) {
 	if m.Earlier != "" {
-		p.say(plain, "the node file of before is %s", m.Earlier)
+		p.say(plain, "Moved the previous node file to %s", m.Earlier)
 	}
-	p.say(good, "node %s is ready to start: %s, with its certificate in %s", m.Node, m.Config, m.DataDir)
+	p.say(good, "Node %s is ready to start: wrote %s, and its certificate in %s", m.Node, m.Config, m.DataDir)
 	if m.Config == packaged {
-		p.say(plain, "start it:           systemctl restart fairlead")
+		p.say(plain, "Start the node:  systemctl restart fairlead")
 		return
 	}
-	p.say(plain, "start it:           fairlead run -c %s", m.Config)
+	p.say(plain, "Start the node:  fairlead run -c %s", m.Config)
 }
 
-// environment is what commands need in front of them to find the node.
-func (m *madeNode) environment() string {
+// configFlag returns the flag that commands need to find the node, or "" for the default socket.
+func (m *madeNode) configFlag() string {
 	if "unix:"+m.Socket == defaultAddress {
 		return ""
 	}
-	return addressEnv + "=unix:" + m.Socket + " "
+	return " -c " + m.Config
 }

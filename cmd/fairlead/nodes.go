@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -15,14 +14,14 @@ import (
 func newNodeCommand(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "node",
-		Short:   "List, show, drain and remove nodes",
+		Short:   "Inspect, drain and remove nodes",
 		Example: "  fairlead node list",
 	}
 	groupOnly(cmd)
 	cmd.AddCommand(
 		&cobra.Command{
 			Use:     "list",
-			Short:   "List the nodes, what each owns, and why one is not alive",
+			Short:   "List nodes, their state and the groups they own",
 			Example: "  fairlead node list -o json",
 			Args:    cobra.NoArgs,
 			RunE: func(cmd *cobra.Command, _ []string) error {
@@ -33,16 +32,16 @@ func newNodeCommand(c *cli) *cobra.Command {
 		},
 		newNodeShowCommand(c),
 		newDrainCommand(c),
-		newNodeOrderCommand(c, "cordon", api.NodePause, "Let a node keep its groups, but take no others",
-			`Let a node keep the groups that it owns, and take no others until it is resumed. The
-order holds while the node is restarted.`),
-		newNodeOrderCommand(c, "uncordon", api.NodeResume, "Let a node own groups again",
-			`End a drain, a pause or a quarantine: the node may own groups again. Groups come
-back to it only where their failback says so.`),
-		newNodeOrderCommand(c, "remove", api.NodeRemove, "Forget a node that is gone for good",
-			`Forget a node that is gone for good: it does not count for a majority any more and
-is not listed. A node that is running, or that may still act, is refused: stop it
-first. It may come back under the same name.`),
+		newNodeOrderCommand(c, "cordon", api.NodePause, "Stop assigning groups to a node",
+			`Stop assigning groups to a node. It keeps the groups that it owns, and its state is shown as
+paused. This lasts across restarts until you run 'fairlead node uncordon'.`),
+		newNodeOrderCommand(c, "uncordon", api.NodeResume, "Let a drained, cordoned or quarantined node own groups again",
+			`End a drain, cordon or quarantine, so that the node can own groups again. A group moves back to it
+only if the group is configured for failback.`),
+		newNodeOrderCommand(c, "remove", api.NodeRemove, "Remove a node from the cluster",
+			`Remove a node that is permanently gone. It no longer counts toward quorum and is no longer listed.
+The command refuses a node that is running or may still be active, so stop it first. A node can
+join again later under the same name.`),
 	)
 	return cmd
 }
@@ -68,13 +67,13 @@ func newNodeOrderCommand(c *cli, name, order, short, long string) *cobra.Command
 func newDrainCommand(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:   "drain NODE",
-		Short: "Give away everything a node owns, and let it take nothing",
-		Long: `Give away every group that a node owns, each after what is under way there is
-finished, and let the node take none until it is resumed. The command returns when
-the node owns nothing. The order holds while the node is restarted.
+		Short: "Move all groups off a node for maintenance",
+		Long: `Move every group off a node, each after its in-flight work has finished. The command returns when
+the node owns nothing. The node gets no groups, even after a restart, until you run
+'fairlead node uncordon'. A group that no other node can own stays where it is.
 
-When --timeout runs out first, the exit status is 1 and what is left is named; the
-drain goes on all the same. What no other node may own stays where it is.`,
+If --timeout expires first, the command lists the remaining groups and exits with status 1. The
+drain continues in the background.`,
 		Example:           "  fairlead node drain node-a --timeout 10m",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.complete(nodeNames),
@@ -82,7 +81,7 @@ drain goes on all the same. What no other node may own stays where it is.`,
 	}
 }
 
-// drain gives the order and shows a person what is left until it is carried out.
+// drain drains a node and shows the remaining groups as progress.
 func (c *cli) drain(cmd *cobra.Command, name string) error {
 	client, err := c.dial()
 	if err != nil {
@@ -91,15 +90,17 @@ func (c *cli) drain(cmd *cobra.Command, name string) error {
 	defer client.Close()
 	ctx, cancel := c.bounded(cmd, changeTimeout)
 	defer cancel()
-	end := func() {}
-	if c.env.terminal && c.output == "table" {
-		end = c.showProgress(ctx, client, name)
-	}
+	c.startProgress(ctx, "Draining "+name, func(ctx context.Context) string {
+		left, err := groupsOf(ctx, client, name)
+		if err != nil || len(left) == 0 {
+			return "" // the drain request reports any error
+		}
+		return plural(len(left), "group") + " left: " + strings.Join(left, ", ")
+	})
 	reply, err := client.SetNode(ctx, name, api.NodeDrain)
-	end()
 	switch {
 	case cmd.Context().Err() != nil:
-		return fmt.Errorf("interrupted: the drain of %s goes on; `fairlead node resume %s` ends it", name, name)
+		return fmt.Errorf("interrupted: the drain of %s continues; cancel it with `fairlead node uncordon %s`", name, name)
 	case isTimeout(err):
 		return c.notDrained(cmd.Context(), client, name, err)
 	case err != nil:
@@ -108,7 +109,7 @@ func (c *cli) drain(cmd *cobra.Command, name string) error {
 	return c.print(reply, func(p *page) { renderNodeReply(p, reply) })
 }
 
-// isTimeout reports whether the time was up, here or at the node.
+// isTimeout reports whether err is a timeout in the client or on the node.
 func isTimeout(err error) bool {
 	var p *api.Problem
 	if errors.As(err, &p) {
@@ -117,7 +118,7 @@ func isTimeout(err error) bool {
 	return errors.Is(err, context.DeadlineExceeded)
 }
 
-// notDrained says what is left on a node whose drain ran out of time.
+// notDrained returns the error for a drain that timed out, listing the remaining groups.
 func (c *cli) notDrained(ctx context.Context, client *api.Client, name string, cause error) error {
 	ctx, cancel := context.WithTimeout(ctx, askAgain)
 	defer cancel()
@@ -126,13 +127,13 @@ func (c *cli) notDrained(ctx context.Context, client *api.Client, name string, c
 	case err != nil:
 		return cause
 	case len(left) == 0:
-		return fmt.Errorf("the time was up before the drain of %s was confirmed; it owns nothing now", name)
+		return fmt.Errorf("timed out before the drain of %s was confirmed, but it owns nothing now", name)
 	}
-	return fmt.Errorf("the time was up, and %s still owns %s: %s; the drain goes on, give it longer with --timeout",
+	return fmt.Errorf("timed out: %s still owns %s: %s; the drain continues, and you can wait longer with --timeout",
 		name, plural(len(left), "group"), strings.Join(left, ", "))
 }
 
-// groupsOf are the groups that a node owns.
+// groupsOf returns the groups that a node owns.
 func groupsOf(ctx context.Context, client *api.Client, name string) ([]string, error) {
 	n, err := getNode(ctx, client, name)
 	if err != nil {
@@ -141,45 +142,10 @@ func groupsOf(ctx context.Context, client *api.Client, name string) ([]string, e
 	return n.Owns, nil
 }
 
-const (
-	progressEvery = 500 * time.Millisecond
-	eraseLine     = "\r\x1b[K"
-)
-
-// showProgress keeps a line on the terminal with the groups that the node still owns. The
-// function returned removes the line.
-func (c *cli) showProgress(ctx context.Context, client *api.Client, name string) (end func()) {
-	ctx, cancel := context.WithCancel(ctx)
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		t := time.NewTicker(progressEvery)
-		defer t.Stop()
-		p := c.newPage()
-		for {
-			// What goes wrong here the order itself will say.
-			if left, err := groupsOf(ctx, client, name); err == nil && len(left) > 0 {
-				line := fmt.Sprintf("draining %s: %s left: %s", name, plural(len(left), "group"), strings.Join(left, ", "))
-				fmt.Fprint(c.env.err, eraseLine+p.fit(clean(line), 78))
-			}
-			select {
-			case <-t.C:
-			case <-ctx.Done():
-				fmt.Fprint(c.env.err, eraseLine)
-				return
-			}
-		}
-	}()
-	return func() {
-		cancel()
-		<-done
-	}
-}
-
 func renderNodeReply(p *page, r *api.NodeReply) {
 	moved := ""
 	if len(r.Moved) > 0 {
-		moved = fmt.Sprintf(", has given away %s: %s", plural(len(r.Moved), "group"), strings.Join(r.Moved, ", "))
+		moved = fmt.Sprintf("; moved %s: %s", plural(len(r.Moved), "group"), strings.Join(r.Moved, ", "))
 	}
 	p.say(plain, "node %s is %s%s", r.Node, r.State, moved)
 	if r.Readiness != nil {

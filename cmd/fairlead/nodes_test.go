@@ -15,7 +15,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-func TestOrdersReachTheNode(t *testing.T) {
+func TestNodeAndHostCommandsReachNode(t *testing.T) {
 	node := quietNode()
 	address := serve(t, node)
 	var want []string
@@ -32,7 +32,7 @@ func TestOrdersReachTheNode(t *testing.T) {
 	}
 }
 
-func TestDrainThatRunsOutOfTimeNamesWhatIsLeft(t *testing.T) {
+func TestDrainTimeoutListsRemainingGroups(t *testing.T) {
 	node := quietNode()
 	node.drained = make(chan struct{})
 	node.status.Nodes[0].Owns = []string{"edi", "mail"}
@@ -42,7 +42,7 @@ func TestDrainThatRunsOutOfTimeNamesWhatIsLeft(t *testing.T) {
 	}
 }
 
-func TestDrainShowsWhatIsLeftOnATerminalOnly(t *testing.T) {
+func TestDrainShowsProgressOnlyOnTerminal(t *testing.T) {
 	for _, terminal := range []bool{true, false} {
 		node := quietNode()
 		node.status.Nodes[0].Owns = []string{"edi", "mail\x1b[2J"}
@@ -51,31 +51,32 @@ func TestDrainShowsWhatIsLeftOnATerminalOnly(t *testing.T) {
 		shown, out := &lines{}, &lines{}
 		ended := make(chan error, 1)
 		args := []string{"node", "drain", "node-a", "--address", serve(t, node)}
-		go func() {
-			ended <- run(t.Context(), args, environment{in: strings.NewReader(""), out: out, err: shown, terminal: terminal,
-				getenv: func(string) string { return "" }})
-		}()
+		env := environment{in: strings.NewReader(""), out: out, err: shown, terminal: terminal, getenv: func(string) string { return "" }}
 		if terminal {
-			shown.awaitText(t, "draining node-a: 2 groups left: edi, mail\uFFFD[2J")
+			env.progressAfter = time.Nanosecond
+		}
+		go func() { ended <- run(t.Context(), args, env) }()
+		if terminal {
+			shown.awaitText(t, "s): 2 groups left: edi, mail\uFFFD[2J")
 		}
 		close(drained)
 		if err := <-ended; err != nil {
 			t.Errorf("terminal %v: %v", terminal, err)
 		}
 		progress := strings.Join(shown.all(), "")
-		if terminal && !strings.HasSuffix(progress, eraseLine) {
-			t.Errorf("the line of progress is left on the terminal: %q", progress)
+		if terminal && (!strings.Contains(progress, "Draining node-a (") || !strings.HasSuffix(progress, eraseLine)) {
+			t.Errorf("got %q, want a progress line that is erased at the end", progress)
 		}
 		if !terminal && progress != "" {
 			t.Errorf("progress without a terminal: %q", progress)
 		}
-		if got := out.all()[0]; got != "node node-a is draining, has given away 2 groups: edi, mail" {
+		if got := out.all()[0]; got != "node node-a is draining; moved 2 groups: edi, mail" {
 			t.Errorf("terminal %v: got %q", terminal, got)
 		}
 	}
 }
 
-func TestInterruptedDrainSaysThatItGoesOn(t *testing.T) {
+func TestInterruptedDrainReportsThatItContinues(t *testing.T) {
 	node := quietNode()
 	node.drained = make(chan struct{})
 	ctx, cancel := context.WithCancel(t.Context())
@@ -87,28 +88,28 @@ func TestInterruptedDrainSaysThatItGoesOn(t *testing.T) {
 	for len(node.given()) == 0 {
 		select {
 		case err := <-ended:
-			t.Fatalf("ended before the order was given: %v", err)
+			t.Fatalf("exited before sending the request: %v", err)
 		case <-time.After(time.Millisecond):
 		}
 	}
 	cancel()
-	if err := <-ended; err == nil || !strings.Contains(err.Error(), "the drain of node-a goes on") {
+	if err := <-ended; err == nil || !strings.Contains(err.Error(), "the drain of node-a continues") {
 		t.Errorf("got %v", err)
 	}
 }
 
-func TestRefusalForWantOfAQuorumSaysWhoIsMissing(t *testing.T) {
+func TestNoQuorumErrorNamesMissingNodes(t *testing.T) {
 	node := isolatedNode()
-	address := serve(t, &orderless{fakeNode: node, refusal: api.Unavailable("order not committed: no leader")})
+	address := serve(t, &orderless{fakeNode: node, refusal: api.Unavailable("command not committed: no leader")})
 	for _, args := range [][]string{{"host", "stop", "intake"}, {"node", "pause", "node-a"}, {"node", "drain", "node-a"}} {
 		r := fairlead(t, append(args, "--address", address)...)
-		if r.code != exitUnreachable || !strings.Contains(r.err, "order not committed: no leader: 1 of 3 voters is here") {
+		if r.code != exitUnreachable || !strings.Contains(r.err, "command not committed: no leader: 1 of 3 voters is reachable") {
 			t.Errorf("%v: exit status %d, stderr %q", args, r.code, r.err)
 		}
 	}
 }
 
-// orderless refuses orders, and tells its status.
+// orderless rejects node and host commands, but reports its status.
 type orderless struct {
 	*fakeNode
 	refusal error
@@ -122,21 +123,21 @@ func (o *orderless) SetHost(context.Context, string, string) (*api.HostStatus, e
 	return nil, o.refusal
 }
 
-func TestEventsOfTheLastTimeOnly(t *testing.T) {
+func TestEventsSince(t *testing.T) {
 	node := &fakeNode{events: []api.Event{
 		{Index: 1, At: time.Now().Add(-3 * time.Hour), Kind: "deployed", Text: "long ago"},
-		{Index: 2, At: time.Now().Add(-time.Hour), Kind: "deployed", Text: "of late"},
+		{Index: 2, At: time.Now().Add(-time.Hour), Kind: "deployed", Text: "recent"},
 	}}
 	r := fairlead(t, "events", "--since", "2h", "--address", serve(t, node))
-	if strings.Contains(r.out, "long ago") || !strings.Contains(r.out, "of late") {
+	if strings.Contains(r.out, "long ago") || !strings.Contains(r.out, "recent") {
 		t.Errorf("got %q, want the later event only", r.out)
 	}
 }
 
-func TestEventsNameTheClustersOwnSecretsInWords(t *testing.T) {
+func TestEventsDescribeInternalSecrets(t *testing.T) {
 	for text, want := range map[string]string{
 		"bank, by order":         "bank, by order",
-		".credentials, by order": "certificates or keys of the nodes themselves, by order",
+		".credentials, by order": "internal node certificates or keys, by order",
 	} {
 		if got := eventText(api.Event{Kind: "secret-set", Text: text}); got != want {
 			t.Errorf("%s: got %q, want %q", text, got, want)
@@ -145,9 +146,9 @@ func TestEventsNameTheClustersOwnSecretsInWords(t *testing.T) {
 }
 
 // A stream may break between two events of the same ledger entry.
-func TestNoEventIsLostOrShownTwiceWhenAStreamBreaks(t *testing.T) {
+func TestEventStreamResumesWithoutLossOrDuplicates(t *testing.T) {
 	all := []api.Event{{Index: 40, Text: "a"}, {Index: 40, Text: "b"}, {Index: 40, Text: "c"}, {Index: 41, Text: "d"}, {Index: 43, Text: "e"}, {Index: 43, Text: "f"}}
-	// After each number of events received the stream breaks once, or twice.
+	// Break the stream once or twice, at every possible position.
 	for first := range len(all) + 1 {
 		for second := range len(all) + 1 {
 			p := newPlace(12)
@@ -220,30 +221,26 @@ func TestCompletionOffersNames(t *testing.T) {
 			t.Errorf("%q: offered %q, want %q", tt.args, got, tt.want)
 		}
 	}
-	// Nobody there: nothing is offered, and nothing disturbs the command line.
+	// An unreachable node yields no completions and no error.
 	r := fairlead(t, "__complete", "node", "drain", "", "--address", "unix:/nonexistent/s")
 	if r.code != exitDone {
 		t.Errorf("no node: exit status %d: %s", r.code, r.err)
 	}
 }
 
-func TestEveryCommandOfNodesHostsAndEventsHasAnExample(t *testing.T) {
-	placeholder := regexp.MustCompile(`[A-Z]{3,}`)
-	var look func(cmd *cobra.Command)
-	look = func(cmd *cobra.Command) {
-		if !strings.HasPrefix(strings.TrimSpace(cmd.Example), cmd.CommandPath()) && !cmd.HasSubCommands() || placeholder.MatchString(cmd.Example) {
-			t.Errorf("%s: example %q is none of it", cmd.CommandPath(), cmd.Example)
+func TestEveryCommandHasSummaryAndExample(t *testing.T) {
+	placeholder := regexp.MustCompile(` [A-Z]{3,}`)
+	var check func(cmd *cobra.Command)
+	check = func(cmd *cobra.Command) {
+		if cmd.Hidden || cmd.Name() == "completion" {
+			return
+		}
+		if cmd.Short == "" || !strings.HasPrefix(strings.TrimSpace(cmd.Example), cmd.CommandPath()) && !cmd.HasSubCommands() || placeholder.MatchString(cmd.Example) {
+			t.Errorf("%s: got summary %q and example %q, want both, with a concrete example", cmd.CommandPath(), cmd.Short, cmd.Example)
 		}
 		for _, sub := range cmd.Commands() {
-			look(sub)
+			check(sub)
 		}
 	}
-	root := newRootCommand(&cli{env: environment{out: io.Discard, err: io.Discard}})
-	for _, name := range []string{"node", "host", "events"} {
-		cmd, _, err := root.Find([]string{name})
-		if err != nil {
-			t.Fatal(err)
-		}
-		look(cmd)
-	}
+	check(newRootCommand(&cli{}))
 }

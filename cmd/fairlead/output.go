@@ -12,7 +12,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// print writes v as JSON or YAML, or what table makes of it.
+// print writes v as JSON or YAML, or calls table to render it as text.
 func (c *cli) print(v any, table func(*page)) error {
 	var out []byte
 	var err error
@@ -33,6 +33,7 @@ func (c *cli) print(v any, table func(*page)) error {
 }
 
 func (c *cli) write(out []byte) error {
+	c.stopProgress()
 	if _, err := c.env.out.Write(out); err != nil {
 		return fmt.Errorf("write output: %w", err)
 	}
@@ -48,8 +49,8 @@ func toJSON(v any, indent string) ([]byte, error) {
 	return escaped(b.Bytes()), err
 }
 
-// escaped writes the control characters that JSON lets stand, and YAML and terminals do
-// not, with their numbers. They stand in texts only, such as the names of files.
+// escaped escapes the control characters that JSON allows but YAML and terminals do not. They
+// occur only inside strings, such as file names.
 func escaped(json []byte) []byte {
 	foreign := func(r rune) bool { return r >= 0x7f && r < 0xa0 || r == 0xfeff || r == 0xfffe || r == 0xffff }
 	if !bytes.ContainsFunc(json, foreign) {
@@ -66,7 +67,7 @@ func escaped(json []byte) []byte {
 	return b.Bytes()
 }
 
-// toYAML goes by way of JSON, so that both have the same names and order.
+// toYAML converts through JSON, so that both formats have the same field names and order.
 func toYAML(v any) ([]byte, error) {
 	data, err := toJSON(v, "")
 	if err != nil {
@@ -87,7 +88,7 @@ func toYAML(v any) ([]byte, error) {
 	return b.Bytes(), err
 }
 
-// blockStyle undoes JSON's braces and quotes; the encoder quotes what needs it.
+// blockStyle removes JSON's braces and quotes. The encoder adds quotes where they are needed.
 func blockStyle(n *yaml.Node) {
 	n.Style = 0
 	for _, child := range n.Content {
@@ -95,16 +96,17 @@ func blockStyle(n *yaml.Node) {
 	}
 }
 
-// style is how a cell looks on a terminal with colour.
+// style is an ANSI text style.
 type style string
 
 const (
-	plain style = ""
-	bold  style = "1"
-	dim   style = "2"
-	bad   style = "1;31"
-	good  style = "32"
-	warn  style = "33"
+	plain   style = ""
+	bold    style = "1"
+	dim     style = "2"
+	bad     style = "1;31"
+	good    style = "32"
+	warn    style = "33"
+	command style = "36"
 )
 
 // cell is one field of a table.
@@ -113,14 +115,13 @@ type cell struct {
 	style style
 }
 
-// page collects output for people. Piped, it is the same text without colour and
-// with nothing cut off.
+// page buffers human-readable output. When it is piped, it has no color and loses no text.
 type page struct {
 	bytes.Buffer
 	colour   bool
 	terminal bool
 	wide     bool // nothing is truncated
-	columns  int  // of the terminal; 0: not known
+	columns  int  // terminal width, or 0 if unknown
 }
 
 func (c *cli) newPage() *page {
@@ -138,7 +139,21 @@ func (p *page) say(s style, format string, args ...any) {
 	p.WriteByte('\n')
 }
 
-// fit shortens text for a terminal; piped it stays whole.
+// paragraph writes text after prefix, wrapped to the terminal. It writes nothing if text is empty.
+func (p *page) paragraph(s style, prefix, text string) {
+	if text == "" {
+		return
+	}
+	if p.columns == 0 {
+		p.say(s, "%s%s", prefix, text)
+		return
+	}
+	for line := range strings.SplitSeq(hang(clean(prefix), clean(text), p.columns), "\n") {
+		p.say(s, "%s", line)
+	}
+}
+
+// fit truncates text on a terminal, and leaves piped output intact.
 func (p *page) fit(text string, width int) string {
 	if !p.terminal || p.wide {
 		return text
@@ -156,13 +171,13 @@ func (p *page) section(title string, header []string, rows [][]cell) {
 		p.say(dim, "none")
 		return
 	}
-	p.table(header, rows)
+	p.writeTable(header, rows, !p.wide)
 }
 
-// fact is one thing that is known.
+// fact is a labeled value.
 type fact struct{ name, value string }
 
-// facts writes one thing a line, and "-" where nothing is known.
+// facts writes one value per line, with "-" for empty values.
 func (p *page) facts(all []fact) {
 	width := 0
 	for _, f := range all {
@@ -177,9 +192,16 @@ func (p *page) facts(all []fact) {
 	}
 }
 
-// table writes aligned columns. An empty cell is shown as "-", so that columns can
-// be counted. On a terminal the table is made to fit.
+// table writes a table that is a command's whole output. When piped, it has exactly one line per row
+// and truncates nothing, so its error column must be the last one.
 func (p *page) table(header []string, rows [][]cell) {
+	p.writeTable(header, rows, p.terminal && !p.wide)
+}
+
+// writeTable writes aligned columns. An empty cell is shown as "-", so that scripts can count
+// columns. On a terminal the table is narrowed to fit. If shorten is true, long errors are
+// truncated, and printed in full below the table.
+func (p *page) writeTable(header []string, rows [][]cell, shorten bool) {
 	for _, row := range rows {
 		for i := range row {
 			row[i].text = clean(row[i].text)
@@ -187,6 +209,10 @@ func (p *page) table(header []string, rows [][]cell) {
 				row[i] = cell{"-", dim}
 			}
 		}
+	}
+	var errs []rowError
+	if shorten {
+		errs = truncateErrors(header, rows)
 	}
 	if p.columns > 0 && !p.wide {
 		header, rows = narrow(header, rows, p.columns)
@@ -200,6 +226,7 @@ func (p *page) table(header []string, rows [][]cell) {
 	for _, row := range rows {
 		p.row(row, width)
 	}
+	p.footnotes(errs)
 }
 
 func (p *page) row(row []cell, width []int) {
@@ -220,8 +247,8 @@ func (p *page) paint(s style, text string) string {
 	return "\x1b[" + string(s) + "m" + text + "\x1b[0m"
 }
 
-// clean makes text safe for a terminal: names and errors come from foreign
-// servers, and escape sequences in them must not act.
+// clean makes text safe to print on a terminal. Names and errors come from remote servers and
+// may contain escape sequences.
 func clean(text string) string {
 	return strings.Map(func(r rune) rune {
 		switch {
@@ -235,7 +262,7 @@ func clean(text string) string {
 	}, text)
 }
 
-// cleanLines is clean for text of several lines.
+// cleanLines is like clean, but keeps line breaks.
 func cleanLines(text string) string {
 	lines := strings.Split(text, "\n")
 	for i := range lines {
@@ -244,9 +271,15 @@ func cleanLines(text string) string {
 	return strings.Join(lines, "\n")
 }
 
-// warnf prints a line for people beside the output.
+// warnf prints a line to standard error.
 func (c *cli) warnf(format string, args ...any) {
-	warnTo(c.env.err, format, args...)
+	warnTo(c.stderr(), format, args...)
+}
+
+// stderr erases the progress line and returns standard error.
+func (c *cli) stderr() io.Writer {
+	c.stopProgress()
+	return c.env.err
 }
 
 func warnTo(w io.Writer, format string, args ...any) {

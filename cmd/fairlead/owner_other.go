@@ -2,8 +2,8 @@
 
 package main
 
-// ownedByCaller has nothing to compare here.
+// ownedByCaller accepts any directory on this platform.
 func ownedByCaller(string) error { return nil }
 
-// giveToOwner does nothing: files get their owner from their folder.
+// giveToOwner does nothing, because files inherit their permissions from their directory.
 func giveToOwner(string) error { return nil }

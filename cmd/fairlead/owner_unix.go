@@ -13,7 +13,7 @@ import (
 	"syscall"
 )
 
-// ownedByCaller fails if the directory belongs to another user than this process's.
+// ownedByCaller returns an error if dir belongs to a user other than the current one.
 func ownedByCaller(dir string) error {
 	info, err := os.Stat(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -30,11 +30,11 @@ func ownedByCaller(dir string) error {
 	if u, err := user.LookupId(owner); err == nil {
 		owner = u.Username
 	}
-	return fmt.Errorf("node.data_dir: %s belongs to the user %s: run this as that user (sudo -u %s fairlead ...)", dir, owner, owner)
+	return fmt.Errorf("node.data_dir: %s belongs to user %s: run this command as that user (sudo -u %s fairlead ...)", dir, owner, owner)
 }
 
-// giveToOwner gives all files in a directory to the directory's owner, if this process is root and
-// the owner is somebody else: the user of the service.
+// giveToOwner changes the owner of everything in dir to the owner of dir, which is the service
+// user. It does nothing unless this process is root and that owner is not.
 func giveToOwner(dir string) error {
 	info, err := os.Stat(dir)
 	if err != nil {

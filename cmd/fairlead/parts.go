@@ -10,25 +10,25 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
-// overlays are what is laid over the files of a deployment.
+// overlays are the --values and --set overrides for a deployment's files.
 type overlays struct{ values, set []string }
 
 func (o *overlays) flags(cmd *cobra.Command) {
-	cmd.Flags().StringArrayVar(&o.values, "values", nil, "file whose values replace those of the deployment's files, such as test.yaml; may be given several times")
-	cmd.Flags().StringArrayVar(&o.set, "set", nil, "one such value as KEY=VALUE, such as send_ports.erp.endpoint.address=test.example:21; may be given several times")
+	cmd.Flags().StringArrayVar(&o.values, "values", nil, "file with values that override the deployment's, such as test.yaml; repeatable")
+	cmd.Flags().StringArrayVar(&o.set, "set", nil, "override one value, as KEY=VALUE, such as send_ports.erp.endpoint.address=test.example:21; repeatable")
 	must(cmd.MarkFlagFilename("values", "yaml", "yml", "toml", "json"))
 }
 
 func (o *overlays) given() bool { return len(o.values)+len(o.set) > 0 }
 
-// description is a deployment as it was given.
+// description is a deployment's source, read from one or more files.
 type description struct {
 	name   string
 	source []byte
-	merged *config.Merged // nil: it is one file as it stands
+	merged *config.Merged // nil for a single file without overrides
 }
 
-// readDescription reads the files of a deployment, and puts them together if there are several.
+// readDescription reads a deployment's files and merges them if there are several.
 func (c *cli) readDescription(files []string, over overlays) (*description, error) {
 	var parts []config.Part
 	for i, path := range append(files[:len(files):len(files)], over.values...) {
@@ -48,7 +48,7 @@ func (c *cli) readDescription(files []string, over overlays) (*description, erro
 	return &description{merged.Name, merged.Data, merged}, nil
 }
 
-// placed gives the findings in a node's refusal their places in the files.
+// placed maps the positions in a node's validation errors back to the original files.
 func (d *description) placed(err error) error {
 	var p *api.Problem
 	if d.merged != nil && errors.As(err, &p) {
@@ -57,7 +57,7 @@ func (d *description) placed(err error) error {
 	return err
 }
 
-// deploy sends the description to a node.
+// deploy sends the deployment to a node.
 func (d *description) deploy(ctx context.Context, n *api.Client, dry bool) (*api.DeployReply, error) {
 	reply, err := n.Deploy(ctx, api.DeployRequest{Name: d.name, Source: string(d.source), DryRun: dry})
 	if err == nil && d.merged != nil {

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestOneDescriptionForTestAndProduction(t *testing.T) {
+func TestDeployMergesFilesAndOverrides(t *testing.T) {
 	dir := t.TempDir()
 	file := func(name, text string) string {
 		path := filepath.Join(dir, name)
@@ -37,7 +37,7 @@ func TestOneDescriptionForTestAndProduction(t *testing.T) {
 	if r := fairlead(t, "validate", hosts, ports, "--set", "send_ports.out.host=filse"); r.code != 2 || !strings.Contains(r.out, "--set send_ports.out.host: ") {
 		t.Errorf("a wrong value: %d %q %q", r.code, r.out, r.err)
 	}
-	if r := fairlead(t, "--address", address, "deploy", hosts, hosts); r.code != 2 || !strings.Contains(r.err, "stands in") {
+	if r := fairlead(t, "--address", address, "deploy", hosts, hosts); r.code != 2 || !strings.Contains(r.err, "is also defined in") {
 		t.Errorf("the same file twice: %d %q", r.code, r.err)
 	}
 }

@@ -12,15 +12,16 @@ import (
 
 const passphraseEnv = "FAIRLEAD_PASSPHRASE"
 
-// passphraseFlag is the file with a passphrase, if it is not typed.
+// passphraseFlag is the --passphrase-file flag.
 type passphraseFlag struct{ file string }
 
 func (f *passphraseFlag) add(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.file, "passphrase-file", "", "file with the passphrase (default: $"+passphraseEnv+", else it is asked for)")
+	cmd.Flags().StringVar(&f.file, "passphrase-file", "", "file that contains the passphrase (default: $"+passphraseEnv+", or prompt)")
 	must(cmd.MarkFlagFilename("passphrase-file"))
 }
 
-// passphrase reads it from the file, the environment or the terminal, there twice if it is new.
+// passphrase reads the passphrase from the file, the environment or the terminal. A new one must
+// be typed twice.
 func (c *cli) passphrase(f passphraseFlag, isNew bool) (string, error) {
 	text := c.env.getenv(passphraseEnv)
 	if f.file != "" {
@@ -35,7 +36,7 @@ func (c *cli) passphrase(f passphraseFlag, isNew bool) (string, error) {
 	}
 	in, ok := c.env.in.(*os.File)
 	if !ok || !term.IsTerminal(int(in.Fd())) {
-		return "", &usageError{errors.New("there is no passphrase: give --passphrase-file, or set $" + passphraseEnv)}
+		return "", &usageError{errors.New("no passphrase: use --passphrase-file or set $" + passphraseEnv)}
 	}
 	ask := func(prompt string) (string, error) {
 		fmt.Fprint(c.env.err, prompt+": ")
@@ -43,13 +44,13 @@ func (c *cli) passphrase(f passphraseFlag, isNew bool) (string, error) {
 		fmt.Fprintln(c.env.err)
 		return string(typed), err
 	}
-	text, err := ask("passphrase")
+	text, err := ask("Passphrase")
 	if err != nil || text == "" {
 		return "", &usageError{errors.Join(err, errors.New("the passphrase is empty"))}
 	}
 	if isNew {
-		if again, err := ask("once more"); err != nil || again != text {
-			return "", &usageError{errors.Join(err, errors.New("the two are not the same"))}
+		if again, err := ask("Repeat passphrase"); err != nil || again != text {
+			return "", &usageError{errors.Join(err, errors.New("the passphrases do not match"))}
 		}
 	}
 	return text, nil

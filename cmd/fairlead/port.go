@@ -13,14 +13,14 @@ import (
 func newPortCommand(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "port",
-		Short:   "List and show send ports, stop and start them",
+		Short:   "Inspect, stop and start send ports",
 		Example: "  fairlead port list",
 	}
 	groupOnly(cmd)
 	cmd.AddCommand(
 		&cobra.Command{
 			Use:     "list",
-			Short:   "List the send ports, and which of them are down",
+			Short:   "List send ports and their health",
 			Example: "  fairlead port list -o json",
 			Args:    cobra.NoArgs,
 			RunE: func(cmd *cobra.Command, _ []string) error {
@@ -31,7 +31,7 @@ func newPortCommand(c *cli) *cobra.Command {
 		},
 		&cobra.Command{
 			Use:               "show PORT",
-			Short:             "Show one send port",
+			Short:             "Show a send port",
 			Example:           "  fairlead port show erp",
 			Args:              cobra.ExactArgs(1),
 			ValidArgsFunction: c.complete(portNames),
@@ -41,18 +41,16 @@ func newPortCommand(c *cli) *cobra.Command {
 					renderPort)
 			},
 		},
-		newPortOrderCommand(c, api.PortStart, "Start a port that was stopped",
-			`Let a port that was stopped by order send again. What has waited for it goes first.`),
-		newPortOrderCommand(c, api.PortStop, "Send nothing through a port until it is started again",
-			`Send nothing more through a port. What is being sent is finished; other messages for
-it wait and use up no attempts, and their locations take no more than they may have
-in flight. It stays stopped, whatever happens to nodes and deployments, until it is
-started.`),
+		newPortOrderCommand(c, api.PortStart, "Start a stopped send port",
+			`Start sending again through a port that an operator stopped. Waiting messages are sent first.`),
+		newPortOrderCommand(c, api.PortStop, "Stop sending through a port until it is started again",
+			`Stop sending through a port. Sends in progress finish. Other messages wait without using up their
+retries, and their locations stop receiving when they reach their in-flight limit. The port stays
+stopped across failovers, restarts and deployments until you start it.`),
 		newPortOrderCommand(c, api.PortAcknowledge, "Clear a port's alerts about possible duplicates and replaced files",
-			`Clear a port's alerts about possible duplicates and replaced files after you have
-checked the destination. Otherwise they end 24 hours after the last incident. The
-next incident raises a new alert, and "fairlead message list --notice" still finds
-the acknowledged messages.`),
+			`Clear a port's alerts about possible duplicates and replaced files after you have checked the
+destination. Otherwise they clear 24 hours after the last incident. The next incident raises a
+new alert, and 'fairlead message list --notice' still finds the acknowledged messages.`),
 	)
 	return cmd
 }
@@ -75,12 +73,12 @@ func newPortOrderCommand(c *cli, order, short, long string) *cobra.Command {
 	}
 }
 
-// portLine says in a line what a port does.
+// portLine summarizes a port's state in one line.
 func portLine(s *api.PortStatus) string {
 	line := fmt.Sprintf("port %s is %s", s.Name, s.State)
 	switch {
 	case s.Stopped:
-		line += " by order"
+		line += " by an operator"
 	case s.Down:
 		line += attention.DownText(s)
 	}
@@ -92,7 +90,7 @@ func renderPorts(p *page, ports []api.PortStatus) {
 	for i := range ports {
 		s := &ports[i]
 		rows = append(rows, []cell{{s.Name, bold}, {text: s.Host}, state(s.State), count(s.Sent, plain), count(s.Retrying, warn),
-			{local(s.DownSince), warn}, {text: local(s.RetryAt)}, {text: s.Rate}, {p.fit(s.LastError, 60), warn}})
+			{local(s.DownSince), warn}, {text: local(s.RetryAt)}, {text: s.Rate}, {s.LastError, warn}})
 	}
 	p.table([]string{"NAME", "HOST", "STATE", "SENT", "RETRYING", "DOWN-SINCE", "RETRY-AT", "RATE", "LAST-ERROR"}, rows)
 }
@@ -110,6 +108,6 @@ func renderPort(p *page, s *api.PortStatus) {
 		p.say(warn, "%s: fairlead message list --notice %s --port %s", plural(n.Messages, "replaced file"), api.NoticeFileReplaced, s.Name)
 	}
 	if s.Retrying > 0 {
-		p.say(dim, "see them: fairlead message list --port %s", s.Name)
+		p.say(dim, "List the messages: fairlead message list --port %s", s.Name)
 	}
 }

@@ -33,7 +33,7 @@ func newQueueCommand(c *cli) *cobra.Command {
 		},
 		&cobra.Command{
 			Use:               "show QUEUE",
-			Short:             "Show a queue, its readers and who uses it",
+			Short:             "Show a queue, its readers and what uses it",
 			Example:           "  fairlead queue show orders",
 			Args:              cobra.ExactArgs(1),
 			ValidArgsFunction: c.complete(queueNames),
@@ -61,7 +61,7 @@ func renderQueueList(p *page, queues []api.QueueDetail) {
 	var rows [][]cell
 	for _, q := range queues {
 		if q.Problem != "" {
-			rows = append(rows, []cell{{q.Name, bold}, {}, {}, {}, {}, {}, {p.fit(q.Problem, 60), warn}})
+			rows = append(rows, []cell{{q.Name, bold}, {}, {}, {}, {}, {}, {q.Problem, warn}})
 			continue
 		}
 		var readers []string
@@ -115,12 +115,12 @@ func newQueuePurgeCommand(c *cli) *cobra.Command {
 	}
 	return r.command(&cobra.Command{
 		Use:   "purge QUEUE",
-		Short: "Delete all messages of a queue",
-		Long: `Delete all messages of a queue, for all its readers. This cannot be undone. On a
-terminal the command shows the queue and asks first; elsewhere it needs --yes.
+		Short: "Delete all messages in a queue",
+		Long: `Delete all messages in a queue, for all its readers. This cannot be undone. On a terminal the
+command shows the queue and asks first; elsewhere it needs --yes.
 
-Messages that arrive after the question stay, and so do dead letters. Messages that a
-reader has already received may still be delivered.`,
+Dead letters and messages that arrive after the prompt are kept. Messages that a reader has
+already received may still be delivered.`,
 		Example: "  fairlead queue purge orders --dry-run",
 	})
 }
@@ -150,7 +150,7 @@ func newQueueDeleteCommand(c *cli) *cobra.Command {
 terminal the command shows the queue and asks first; elsewhere it needs --yes.
 
 A queue or reader cannot be deleted while a send port, receive location or token uses it.`,
-		Example: `  fairlead queue delete oders
+		Example: `  fairlead queue delete orders
   fairlead queue delete orders --reader old-name`,
 	})
 	cmd.Flags().StringVar(&reader, "reader", "", "delete only this reader, so that the queue no longer keeps messages for it")
@@ -165,7 +165,7 @@ A queue or reader cannot be deleted while a send port, receive location or token
 
 func (r *queueRemoval) command(cmd *cobra.Command) *cobra.Command {
 	cmd.Args, cmd.ValidArgsFunction, cmd.RunE = cobra.ExactArgs(1), r.c.complete(queueNames), r.run
-	cmd.Flags().BoolVarP(&r.yes, "yes", "y", false, "do not ask")
+	cmd.Flags().BoolVarP(&r.yes, "yes", "y", false, "do not ask for confirmation")
 	cmd.Flags().BoolVar(&r.dry, "dry-run", false, "only show what would be deleted")
 	return cmd
 }
@@ -209,7 +209,7 @@ func (r *queueRemoval) confirm(ctx context.Context, q *api.QueueDetail, what str
 	p := r.c.newPage()
 	renderQueue(p, q)
 	fmt.Fprintf(p, "\ndelete %s? This cannot be undone. [y/N] ", clean(what))
-	if _, err := r.c.env.err.Write(p.Bytes()); err != nil {
+	if _, err := r.c.stderr().Write(p.Bytes()); err != nil {
 		return false, fmt.Errorf("ask for confirmation: %w", err)
 	}
 	answer, err := r.c.answer(ctx)

@@ -41,7 +41,7 @@ With -o json the output includes the headers, and the content is in Base64.`,
 			}
 			sequence, err := strconv.ParseUint(args[1], 10, 64)
 			if err != nil {
-				return &usageError{fmt.Errorf("sequence %q: want a number from `fairlead queue peek %s`", args[1], args[0])}
+				return &usageError{fmt.Errorf("invalid sequence %q: use a number from `fairlead queue peek %s`", args[1], args[0])}
 			}
 			if cmd.Flags().Changed("from") || cmd.Flags().Changed("limit") {
 				return &usageError{errors.New("--from and --limit cannot be combined with a sequence number")}
@@ -98,7 +98,7 @@ The queue must exist, or be named by the deployment or a token.`,
 			for _, h := range headers {
 				name, value, ok := strings.Cut(h, "=")
 				if !ok {
-					return &usageError{fmt.Errorf("--header %q: want NAME=VALUE", h)}
+					return &usageError{fmt.Errorf("invalid --header %q: must be NAME=VALUE", h)}
 				}
 				request.Headers[name] = value
 			}

@@ -16,7 +16,7 @@ func renderQueues(p *page, nodes []api.NodeStatus) {
 			continue
 		}
 		servers = append(servers, []cell{{n.Name, bold}, state(q.State), count(q.Messages, plain),
-			{text: fmt.Sprintf("%d of %d MiB", q.Bytes>>20, q.MaxBytes>>20)}, {text: q.ClientAddress}, {p.fit(q.Reason, 60), warn}})
+			{text: fmt.Sprintf("%d of %d MiB", q.Bytes>>20, q.MaxBytes>>20)}, {text: q.ClientAddress}, {q.Reason, warn}})
 		for _, one := range q.Queues {
 			queues = append(queues, []cell{{one.Name, bold}, count(one.Waiting, plain), {strings.Join(one.Missing, ", "), warn}})
 		}

@@ -32,15 +32,15 @@ func newRestoreCommand(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restore FILE",
 		Short: "Create a one-node cluster from a backup, after all disks are lost",
-		Long: `Create the first node of a new cluster from a backup, with the same certificate authority,
-HTTP access, settings, tokens and secrets. Stop the node first. A node file of the cluster is
-used as it is; a missing one is written, and the package's default file is replaced. Then start
-the node, and let the other nodes join with empty data directories.
+		Long: `Create the first node of a new cluster from a backup, with the same certificate authority, HTTP
+access, settings, tokens and secrets. Stop the node first. An existing node file for the cluster
+is kept. If there is none, or only the package's default, a new one is written. Then start the
+node and let the other nodes join with empty data directories.
 
-Tokens that were revoked after the backup are valid again. The command lists all tokens.
+Tokens that were revoked after the backup become valid again. The command lists all valid tokens.
 
-The backup does not know what was delivered after it was made. So every location is held until
-you release it: see 'fairlead status' and 'fairlead location release'.`,
+A backup has no record of later deliveries, so every location is held until you release it. See
+'fairlead status' and 'fairlead location release'.`,
 		Example: "  fairlead restore /backup/edi.age -c /etc/fairlead/node.yaml",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -52,6 +52,7 @@ you release it: see 'fairlead status' and 'fairlead location release'.`,
 			if err != nil {
 				return err
 			}
+			c.startProgress(cmd.Context(), progressLabel(cmd), nil)
 			data, err := secrets.OpenFile(text, sealed)
 			if err != nil {
 				return &usageError{fmt.Errorf("%s: %w", args[0], err)}
@@ -69,7 +70,7 @@ you release it: see 'fairlead status' and 'fairlead location release'.`,
 	}
 	p.flags(cmd)
 	phrase.add(cmd)
-	cmd.Flags().StringSliceVar(&revoke, "revoke-token", nil, "names of tokens to leave out, such as those revoked since the backup")
+	cmd.Flags().StringSliceVar(&revoke, "revoke-token", nil, "tokens to leave out, such as those revoked since the backup")
 	return cmd
 }
 
@@ -77,7 +78,7 @@ you release it: see 'fairlead status' and 'fairlead location release'.`,
 type backup struct {
 	*pb.Backup
 	state *pb.State
-	ca    *authority.Authority // nil: the cluster had none of its own
+	ca    *authority.Authority // nil if the cluster had no built-in CA
 }
 
 func decodeBackup(data []byte) (b backup, err error) {
@@ -119,7 +120,7 @@ func (b backup) hadSingleQueueServer() bool {
 }
 
 // settingsFor returns the backup's cluster-wide settings. It adds the sections of the lost node
-// file that neither they nor the new node file have.
+// file that are missing from both those settings and the new node file.
 func (b backup) settingsFor(file *config.Node) config.ClusterValues {
 	values := config.ClusterValues{}
 	old, own := b.fileValues(), file.FileValues()
@@ -194,7 +195,7 @@ func (r *restored) table(p *page) {
 	}
 	p.section("VALID TOKENS", tokenHeader, rows)
 	if len(rows) > 0 {
-		p.say(warn, "These tokens work even if they were revoked after the backup. Revoke those again with `fairlead token remove NAME`.")
+		p.say(warn, "These tokens work even if they were revoked after the backup. Revoke them again with `fairlead token revoke NAME`.")
 	}
 	p.WriteByte('\n')
 	p.say(plain, "Start the node and repeat the deployments made after the backup. Locations are held until you release them: see `fairlead status`.")
@@ -232,7 +233,7 @@ func restore(ctx context.Context, p *nodePlace, b backup, revoke []string) (*res
 	}
 	remains, err := ledger.Restore(r)
 	if errors.Is(err, ledger.ErrNotEmpty) {
-		return nil, &usageError{fmt.Errorf("%w; move the folder raft out of %s first", err, cfg.Node.DataDir)}
+		return nil, &usageError{fmt.Errorf("%w; move the raft directory out of %s first", err, cfg.Node.DataDir)}
 	}
 	if err != nil {
 		return nil, err
@@ -241,7 +242,7 @@ func restore(ctx context.Context, p *nodePlace, b backup, revoke []string) (*res
 		return nil, err
 	}
 	if err := giveToOwner(cfg.Node.DataDir); err != nil {
-		return nil, fmt.Errorf("give the ledger to the owner of %s: %w", cfg.Node.DataDir, err)
+		return nil, fmt.Errorf("transfer the ledger to the owner of %s: %w", cfg.Node.DataDir, err)
 	}
 	done := &restored{
 		Node: cfg.Node.Name, Config: p.file, At: r.At.UTC(), Deployment: remains.Deployment, Cluster: remains.ClusterID,
@@ -265,7 +266,7 @@ func lockForRestore(ctx context.Context, dir string) (*datadir.Lock, error) {
 	defer cancel()
 	lock, err := datadir.Open(ctx, dir)
 	if err != nil {
-		return nil, fmt.Errorf("the node has to be stopped (`systemctl stop fairlead`): %w", err)
+		return nil, fmt.Errorf("stop the node first (`systemctl stop fairlead`): %w", err)
 	}
 	return lock, nil
 }

@@ -44,7 +44,7 @@ func planTarget(p *nodePlace, b backup) (*restoreTarget, error) {
 			return t, nil
 		}
 		if !isDefaultNodeFile(t.existing) {
-			return nil, &usageError{fmt.Errorf("%s: move the file away, and restore writes a new one; or correct it", misfit)}
+			return nil, &usageError{fmt.Errorf("%s: correct the file, or move it away so that restore writes a new one", misfit)}
 		}
 		p.dataDir, p.socket = cmp.Or(p.dataDir, t.existing.Node.DataDir), cmp.Or(p.socket, t.existing.Listen.Socket)
 		p.node = cmp.Or(p.node, t.existing.Node.Name)
@@ -55,20 +55,20 @@ func planTarget(p *nodePlace, b backup) (*restoreTarget, error) {
 	return t, nil
 }
 
-// misfit says why the existing node file does not reproduce the cluster, or returns "".
+// misfit explains why the existing node file does not match the backup's cluster, or returns "".
 func (t *restoreTarget) misfit() string {
 	file, b := t.existing, t.backup
 	switch {
 	case file.Cluster.Name != b.GetCluster():
-		return fmt.Sprintf("the backup is of the cluster %s, and %s of the cluster %s", b.GetCluster(), t.place.file, file.Cluster.Name)
+		return fmt.Sprintf("the backup is for cluster %s, but %s is for cluster %s", b.GetCluster(), t.place.file, file.Cluster.Name)
 	case !file.TLS.Enabled() && (b.ca != nil || b.GetSource().GetTls()):
-		return fmt.Sprintf("the cluster used TLS, and %s has no tls section", t.place.file)
+		return fmt.Sprintf("the cluster used TLS, but %s has no tls section", t.place.file)
 	}
 	return ""
 }
 
-// isDefaultNodeFile reports whether a node file sets nothing that a generated one would lose, like
-// that of a new package installation.
+// isDefaultNodeFile reports whether a node file can be replaced by a generated one without
+// losing settings, as on a fresh package installation.
 func isDefaultNodeFile(file *config.Node) bool {
 	minimal, err := config.LoadNode("", config.WithOverrides(map[string]any{"node.name": file.Node.Name}))
 	if err != nil {
@@ -98,15 +98,15 @@ func (t *restoreTarget) prepare() (*config.Node, error) {
 	return config.LoadNode(t.place.file)
 }
 
-// setAsideUnusedLedger makes room on a new installation, where the package has started a node. A
-// ledger that has had a deployment stays, and the restore is refused.
+// setAsideUnusedLedger moves away the ledger that a fresh package installation creates. A ledger
+// that has had a deployment is left in place, which makes the restore fail.
 func (t *restoreTarget) setAsideUnusedLedger() error {
 	dir := filepath.Join(t.place.dataDir, "raft")
 	if _, err := os.Stat(dir); err != nil || t.existing == nil || !isDefaultNodeFile(t.existing) {
 		return nil //nolint:nilerr // there is no ledger
 	}
 	if remains, err := ledger.Inspect(t.existing.Node.Name, t.place.dataDir); err != nil || remains.Deployment != 0 {
-		return nil //nolint:nilerr // the refusal has the remedy
+		return nil //nolint:nilerr // ledger.Restore fails with a more helpful error
 	}
 	aside := dir + ".unused-" + time.Now().UTC().Format("20060102T150405")
 	if err := os.Rename(dir, aside); err != nil {
@@ -120,7 +120,7 @@ func (t *restoreTarget) setAsideUnusedLedger() error {
 func (t *restoreTarget) completeExisting() error {
 	file := t.existing
 	if t.backup.GetSource().GetHttpTls() && !file.Listen.HTTPTLS {
-		t.notes = append(t.notes, "The cluster served HTTPS, and this node file does not: set listen.http_tls: true.")
+		t.notes = append(t.notes, "The cluster served HTTPS, but this node file does not: set listen.http_tls: true.")
 	}
 	files := authority.FilesIn(file.Node.DataDir)
 	if file.TLS.Cert != files.Node() || files.Exist() {
@@ -155,8 +155,8 @@ func (t *restoreTarget) writeNodeFile() error {
 	return err
 }
 
-// credentials issues the node's certificate. A cluster that had no CA of its own gets one, so that
-// it never comes back with less security than it had.
+// credentials issues the node's certificate. A cluster that had no built-in CA gets one, so that
+// a restore never reduces security.
 func (t *restoreTarget) credentials(node, host string) (authority.Credentials, error) {
 	b := t.backup
 	if b.ca == nil {

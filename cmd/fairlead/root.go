@@ -21,28 +21,37 @@ const (
 	changeTimeout = 2 * time.Minute
 )
 
-// environment replaces the process for a command, so that tests can make one.
+// environment is a command's view of the process. Tests supply their own.
 type environment struct {
 	in       io.Reader
 	out, err io.Writer
 	getenv   func(string) string
-	// terminal says that out is read by a person.
+	// terminal is true if out is a terminal.
 	terminal bool
-	// columns is the width of the terminal, 0 if that is not known; nil: there is none.
+	// columns returns the terminal width, or 0 if it is unknown. It may be nil.
 	columns func() int
-	// keyboard says that in is typed by a person.
+	// keyboard is true if in is a terminal.
 	keyboard bool
+	// progressAfter is how long an operation runs before progress is shown on err. Zero disables
+	// progress.
+	progressAfter time.Duration
 	// executable is the path of this binary.
 	executable string
-	// settings is the user's own directory for settings of programs; empty: there is none.
+	// settings is the user's configuration directory, or "" if there is none.
 	settings string
 	// become replaces this process with another program.
 	become func(program string, args []string) error
+	// goInstall builds Go programs.
+	goInstall installer
 }
 
 func osEnvironment() environment {
 	exe, _ := os.Executable()
 	settings, _ := os.UserConfigDir()
+	var progressAfter time.Duration
+	if isTerminal(os.Stderr) && os.Getenv("TERM") != "dumb" {
+		progressAfter = 2 * time.Second
+	}
 	return environment{
 		in: os.Stdin, out: os.Stdout, err: os.Stderr,
 		getenv:     os.Getenv,
@@ -52,6 +61,9 @@ func osEnvironment() environment {
 		executable: exe,
 		settings:   settings,
 		become:     become,
+		goInstall:  goInstall,
+
+		progressAfter: progressAfter,
 	}
 }
 
@@ -63,7 +75,7 @@ func terminalColumns() int {
 	return columns
 }
 
-// isTerminal does not go by the file's mode: /dev/null is a character device, too.
+// isTerminal does not use the file mode, because /dev/null is a character device too.
 func isTerminal(f *os.File) bool { return term.IsTerminal(int(f.Fd())) }
 
 // cli holds the global flags.
@@ -74,8 +86,10 @@ type cli struct {
 	output  string
 	wide    bool
 	timeout time.Duration
-	// began is set when the command line was understood and its command runs.
+	// began is set once the command line has been parsed and the command is running.
 	began bool
+	// endProgress removes the current progress line. It is nil if there is none.
+	endProgress func()
 }
 
 var outputs = []string{"table", "json", "yaml", "wide"}
@@ -83,13 +97,15 @@ var outputs = []string{"table", "json", "yaml", "wide"}
 func newRootCommand(c *cli) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "fairlead",
-		Short: "Run adapter handlers that must not run twice",
-		Long: `Fairlead runs adapter handlers (FTP, POP3, IMAP, queues, ...) on a cluster of a
-few machines, each on exactly one of them, and lets another take over when its
-machine fails.
+		Short: "Run integration adapters with automatic failover",
+		Long: `Fairlead runs integration adapters (SFTP, FTP, mail, queues, files) on a small cluster. Each
+clustered host is active on exactly one node, and another node takes over when that one fails.
 
-Exit status: 0 done, 1 failed, 2 wrong usage or input, 3 no node reachable or no
-quorum, 4 no such thing.`,
+Exit status: ` + exitSummary() + ".",
+		Example: `  fairlead demo
+  fairlead cluster init edi && fairlead run -c node.yaml
+  fairlead deploy -c node.yaml app.yaml
+  fairlead status -c node.yaml`,
 		Version:       buildVersion().Version,
 		SilenceUsage:  true,
 		SilenceErrors: true,
@@ -98,10 +114,10 @@ quorum, 4 no such thing.`,
 	root.PersistentPreRunE = func(*cobra.Command, []string) error { return c.begin() }
 	f := root.PersistentFlags()
 	c.addConnectionFlags(root)
-	f.StringVarP(&c.output, "output", "o", "table", "output as "+strings.Join(outputs, ", "))
-	f.DurationVar(&c.timeout, "timeout", 0, "longest wait for the node (default 10s; 2m for what changes something)")
+	f.StringVarP(&c.output, "output", "o", "table", "output format: table, wide (nothing truncated), json or yaml")
+	f.DurationVar(&c.timeout, "timeout", 0, "maximum time to wait for the node (default 10s, or 2m for changes)")
 	must(root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(outputs, cobra.ShellCompDirectiveNoFileComp)))
-	root.AddCommand(commands(c)...)
+	addCommands(root, c)
 	addAliases(root)
 	root.SetIn(c.env.in)
 	root.SetOut(c.env.out)
@@ -110,49 +126,38 @@ quorum, 4 no such thing.`,
 	root.InitDefaultCompletionCmd()
 	if completion, _, err := root.Find([]string{"completion"}); err == nil {
 		groupOnly(completion)
+		completion.GroupID = otherGroup
 	}
 	c.fitHelp(root)
 	return root
 }
 
-// commands are those of the first level.
-func commands(c *cli) []*cobra.Command {
-	return []*cobra.Command{
-		newRunCommand(c, newNode),
-		newDemoCommand(c),
-		newValidateCommand(c),
-		newDeployCommand(c),
-		newDeploymentCommand(c),
-		newStatusCommand(c),
-		newHostCommand(c),
-		newNodeCommand(c),
-		newLocationCommand(c),
-		newPortCommand(c),
-		newRouteCommand(c),
-		newMessageCommand(c),
-		newQueueCommand(c),
-		newAdapterCommand(c),
-		newSecretCommand(c),
-		newTokenCommand(c),
-		newContextCommand(c),
-		newEventsCommand(c),
-		newNotifyCommand(c),
-		newDoctorCommand(c),
-		newImportCommand(c),
-		newClusterCommand(c),
-		newBackupCommand(c),
-		newRestoreCommand(c),
-		newVersionCommand(c),
-		newManCommand(),
+const otherGroup = "other"
+
+// addCommands adds the top-level commands, grouped for the help text.
+func addCommands(root *cobra.Command, c *cli) {
+	group := func(id, title string, commands ...*cobra.Command) {
+		root.AddGroup(&cobra.Group{ID: id, Title: title})
+		for _, cmd := range commands {
+			cmd.GroupID = id
+			root.AddCommand(cmd)
+		}
 	}
+	group("setup", "Set up:", newDemoCommand(c), newClusterCommand(c), newRunCommand(c, newNode), newAdapterCommand(c))
+	group("deploy", "Deploy:", newValidateCommand(c), newDeployCommand(c), newDeploymentCommand(c), newRouteCommand(c), newImportCommand(c))
+	group("monitor", "Monitor:", newStatusCommand(c), newEventsCommand(c), newDoctorCommand(c), newNotifyCommand(c))
+	group("operate", "Operate:", newNodeCommand(c), newHostCommand(c), newLocationCommand(c), newPortCommand(c), newMessageCommand(c), newQueueCommand(c))
+	group("administer", "Administer:", newSecretCommand(c), newTokenCommand(c), newBackupCommand(c), newRestoreCommand(c))
+	group(otherGroup, "Other:", newContextCommand(c), newVersionCommand(c), newManCommand())
+	root.SetHelpCommandGroupID(otherGroup)
 }
 
 func (c *cli) begin() error {
 	if !slices.Contains(outputs, c.output) {
-		return fmt.Errorf("output %q: want %s", c.output, strings.Join(outputs, ", "))
+		return fmt.Errorf("invalid --output %q: must be one of %s", c.output, strings.Join(outputs, ", "))
 	}
 	if c.timeout < 0 {
-		return fmt.Errorf("timeout %s: want more than 0", c.timeout)
+		return fmt.Errorf("invalid --timeout %s: must be positive", c.timeout)
 	}
 	if c.output == "wide" {
 		c.output, c.wide = "table", true
@@ -186,15 +191,15 @@ func addAliases(cmd *cobra.Command) {
 	}
 }
 
-// groupOnly makes a command that does nothing but hold others: called alone or with
-// a wrong name it is wrong usage.
+// groupOnly marks cmd as a container for subcommands. Running it alone or with an unknown
+// subcommand is a usage error.
 func groupOnly(cmd *cobra.Command) {
 	cmd.Args = cobra.ArbitraryArgs
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
 			cmd.SetOut(cmd.ErrOrStderr())
 			_ = cmd.Help()
-			return &usageError{fmt.Errorf("say which command of %q", cmd.CommandPath())}
+			return &usageError{fmt.Errorf("%q needs a subcommand", cmd.CommandPath())}
 		}
 		text := fmt.Sprintf("unknown command %q for %q", args[0], cmd.CommandPath())
 		if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
@@ -205,15 +210,17 @@ func groupOnly(cmd *cobra.Command) {
 	cmd.SuggestionsMinimumDistance = 2
 }
 
-// bounded gives the command's context its time limit.
+// bounded returns the command's context with a timeout, and shows progress until it is canceled.
 func (c *cli) bounded(cmd *cobra.Command, otherwise time.Duration) (context.Context, context.CancelFunc) {
 	if c.timeout > 0 {
 		otherwise = c.timeout
 	}
-	return context.WithTimeout(cmd.Context(), otherwise)
+	ctx, cancel := context.WithTimeout(cmd.Context(), otherwise)
+	c.startProgress(ctx, progressLabel(cmd), nil)
+	return ctx, cancel
 }
 
-// ask calls the node and prints the answer.
+// ask calls the node and prints the result.
 func ask[T any](c *cli, cmd *cobra.Command, timeout time.Duration, call func(context.Context, *api.Client) (T, error), table func(*page, T)) error {
 	client, err := c.dial()
 	if err != nil {
@@ -230,17 +237,16 @@ func ask[T any](c *cli, cmd *cobra.Command, timeout time.Duration, call func(con
 		return err
 	}
 	if client.NoQuorum() {
-		c.warnf("fairlead: no quorum: this is what the node knew last")
+		c.warnf("fairlead: no quorum: this is the node's last known state")
 		return &statusError{exitUnreachable}
 	}
 	return nil
 }
 
-// askAgain bounds the second question that explains a failure of the first.
+// askAgain is the timeout for a follow-up request that explains a failure.
 const askAgain = 3 * time.Second
 
-// withQuorum adds to a refusal for want of a quorum what the node knows of who is
-// missing.
+// withQuorum adds the missing nodes to a no-quorum error.
 func (c *cli) withQuorum(ctx context.Context, client *api.Client, err error) error {
 	var p *api.Problem
 	if !errors.As(err, &p) || p.Type != api.TypeNoQuorum {
@@ -255,7 +261,7 @@ func (c *cli) withQuorum(ctx context.Context, client *api.Client, err error) err
 	return fmt.Errorf("%w: %s", err, st.Cluster.QuorumText)
 }
 
-// must is for what can only fail by a mistake in this package.
+// must panics on an error that can only be a bug in this package.
 func must(err error) {
 	if err != nil {
 		panic(err)

@@ -15,7 +15,7 @@ import (
 func newRouteCommand(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "route",
-		Short:   "Show where a message would go",
+		Short:   "Test how messages are routed",
 		Example: "  fairlead route test --location supplier-orders --context ftp.name=a.edi",
 	}
 	groupOnly(cmd)
@@ -23,7 +23,7 @@ func newRouteCommand(c *cli) *cobra.Command {
 	return cmd
 }
 
-// routeTest is a message that is not there, as a command line gives it.
+// routeTest holds the flags of `route test`, which describe a hypothetical message.
 type routeTest struct {
 	request  api.RouteRequest
 	file     string
@@ -35,12 +35,15 @@ func newRouteTestCommand(c *cli) *cobra.Command {
 	var t routeTest
 	cmd := &cobra.Command{
 		Use:   "test",
-		Short: "Show which routes a message would match, where it would go, and why not elsewhere",
-		Long: `Show which routes a message would match, where it would go, and why not elsewhere,
-by the running deployment, or with -f by a file that is not deployed. Nothing is sent.
+		Short: "Show which routes a message would match and where it would go",
+		Long: `Evaluate every route against a message and show the result. The command uses the current
+deployment, or the file given with -f. Nothing is sent.
 
-The message is made up of --location and --context, or is one that there is, named by
---message; --location, --adapter and --context then take the place of what it has.`,
+Describe the message with --location and --context, or use an existing one with --message. With
+--message, the flags --location, --adapter and --context override its values.
+
+In this command, --context sets a message property. To select a saved connection context, use
+$FAIRLEAD_CONTEXT.`,
 		Example: `  fairlead route test --location supplier-orders --context ftp.name=a.edi
   fairlead route test -f app.yaml --message 0199a0b0-0000-7000`,
 		Args: cobra.NoArgs,
@@ -52,11 +55,11 @@ The message is made up of --location and --context, or is one that there is, nam
 		},
 	}
 	f := cmd.Flags()
-	f.StringVarP(&t.file, "file", "f", "", `deployment file to test ("-": standard input) instead of the running deployment`)
-	f.StringVar(&t.request.Location, "location", "", "receive location that the message would come from")
-	f.StringVar(&t.request.Adapter, "adapter", "", "adapter that the message would come from (default: the location's)")
-	f.StringArrayVar(&t.settings, "context", nil, "property of the message as NAME=VALUE; may be given many times")
-	f.StringVar(&t.message, "message", "", "test this message; its ID may be shortened to eight characters or more")
+	f.StringVarP(&t.file, "file", "f", "", `deployment file to test instead of the current deployment; - for standard input`)
+	f.StringVar(&t.request.Location, "location", "", "receive location that the message comes from")
+	f.StringVar(&t.request.Adapter, "adapter", "", "adapter that the message comes from (default: the location's)")
+	f.StringArrayVar(&t.settings, "context", nil, "message property, as NAME=VALUE; repeatable")
+	f.StringVar(&t.message, "message", "", "ID of an existing message to test, or a unique prefix of it")
 	must(cmd.RegisterFlagCompletionFunc("location", c.completeFlag(locationNames)))
 	must(cmd.RegisterFlagCompletionFunc("message", c.completeFlag(messageIDs)))
 	return cmd
@@ -65,13 +68,13 @@ The message is made up of --location and --context, or is one that there is, nam
 // read checks the flags and reads the file.
 func (t *routeTest) read(c *cli) error {
 	if t.request.Location == "" && t.message == "" {
-		return &usageError{errors.New("say which message: --location with --context, or --message")}
+		return &usageError{errors.New("specify a message: --location with --context, or --message")}
 	}
 	t.request.Context = map[string]string{}
 	for _, setting := range t.settings {
 		name, value, ok := strings.Cut(setting, "=")
 		if _, twice := t.request.Context[name]; !ok || name == "" || twice {
-			return &usageError{fmt.Errorf("context %q: want NAME=VALUE, each name once", setting)}
+			return &usageError{fmt.Errorf("invalid --context %q: must be NAME=VALUE, with each name used once", setting)}
 		}
 		t.request.Context[name] = value
 	}
@@ -97,7 +100,7 @@ func (t *routeTest) ask(ctx context.Context, n *api.Client) (*api.RouteReply, er
 			return nil, err
 		}
 		if len(m.Context) == 0 && len(t.settings) == 0 {
-			return nil, fmt.Errorf("the context of message %s is not kept: give what its routes ask for with --context", m.ID)
+			return nil, fmt.Errorf("the context of message %s was not kept: specify the properties that the routes need with --context", m.ID)
 		}
 		if request.Location == "" {
 			request.Location = m.Location
@@ -114,9 +117,9 @@ func (t *routeTest) ask(ctx context.Context, n *api.Client) (*api.RouteReply, er
 
 func renderRoutes(p *page, r *api.RouteReply) {
 	if len(r.To) > 0 {
-		p.say(good, "goes to %s%s", strings.Join(r.To, ", "), because(r.Reason))
+		p.say(good, "would be sent to %s%s", strings.Join(r.To, ", "), because(r.Reason))
 	} else {
-		p.say(warn, "goes nowhere and would be suspended%s", because(r.Reason))
+		p.say(warn, "has no destination and would be suspended%s", because(r.Reason))
 	}
 	if len(r.Rules) == 0 {
 		return

@@ -8,21 +8,21 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-func TestRouteTestSendsTheMessageOfTheCommandLine(t *testing.T) {
+func TestRouteTestRequest(t *testing.T) {
 	kept := map[string]string{"ftp.name": "order-7.edi", "fairlead.location": "supplier-orders"}
 	for name, tt := range map[string]struct {
 		args []string
 		want api.RouteRequest
 	}{
-		"made up": {[]string{"--location", "mail", "--adapter", "imap", "--context", "mail.subject=a=b,c", "--context", "x="},
+		"hypothetical": {[]string{"--location", "mail", "--adapter", "imap", "--context", "mail.subject=a=b,c", "--context", "x="},
 			api.RouteRequest{Location: "mail", Adapter: "imap", Context: map[string]string{"mail.subject": "a=b,c", "x": ""}}},
-		"by a file": {[]string{"--location", "mail", "-f", "-"},
+		"from a file": {[]string{"--location", "mail", "-f", "-"},
 			api.RouteRequest{Location: "mail", Name: "stdin.yaml", Source: "hosts: {}"}},
-		"one that there is": {[]string{"--message", suspendedID},
+		"existing message": {[]string{"--message", suspendedID},
 			api.RouteRequest{Location: "supplier-orders", Context: kept}},
-		"one that there is, changed": {[]string{"--message", suspendedID, "--location", "mail", "--context", "ftp.name=b", "--context", "fairlead.location=mail"},
+		"existing message with overrides": {[]string{"--message", suspendedID, "--location", "mail", "--context", "ftp.name=b", "--context", "fairlead.location=mail"},
 			api.RouteRequest{Location: "mail", Context: map[string]string{"ftp.name": "b", "fairlead.location": "mail"}}},
-		"one without a context": {[]string{"--message", settledID, "--context", "ftp.name=b"},
+		"message without a context": {[]string{"--message", settledID, "--context", "ftp.name=b"},
 			api.RouteRequest{Location: "supplier-orders", Context: map[string]string{"ftp.name": "b"}}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -39,7 +39,7 @@ func TestRouteTestSendsTheMessageOfTheCommandLine(t *testing.T) {
 	}
 }
 
-func TestNamesOfEndpointsAndMessagesAreCompleted(t *testing.T) {
+func TestEndpointAndMessageCompletion(t *testing.T) {
 	address := serve(t, quietNode())
 	for _, tt := range []struct {
 		args []string

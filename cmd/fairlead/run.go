@@ -22,34 +22,33 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/telemetry"
 )
 
-// stopTimeout is the default of --stop-timeout: a host's default drain time twice,
-// and less than the 90 s after which systemd kills.
+// stopTimeout is the default for --stop-timeout. It is twice a host's default drain time, and
+// less than the 90 s after which systemd kills the process.
 const stopTimeout = time.Minute
 
-// daemon is the node as this command needs it.
+// daemon is the part of a node that this command uses.
 type daemon interface {
 	Start(ctx context.Context) error
-	// Done is closed when the node has ended, by itself or stopped; Err then says
-	// why.
+	// Done is closed when the node has stopped for any reason. Err then returns the reason.
 	Done() <-chan struct{}
 	Err() error
-	// Answer returns if the node answers; see node.Answer.
+	// Answer returns once the node has proved responsive; see node.Answer.
 	Answer()
 	Stop(ctx context.Context) error
 }
 
-// attachments are what a node gets from around it: its guardian and the lock of its
-// data directory.
+// attachments are the external resources that a node gets: the link to its guardian and the lock
+// on its data directory.
 type attachments struct {
-	// Link is nil without a guardian, which is a link that does nothing.
+	// Link is nil without a guardian. The methods of a nil Link do nothing.
 	Link *guardian.Link
 	Lock *datadir.Lock
 }
 
-// nodeMaker makes a node of its settings; tests have one of their own.
+// nodeMaker creates a node from its configuration. Tests supply a fake.
 type nodeMaker func(*config.Node, *slog.Logger, attachments) (daemon, error)
 
-// runFlags are those of run that are not keys of the node file.
+// runFlags are the flags of `run` that are not node file keys.
 type runFlags struct {
 	file       string
 	patience   time.Duration
@@ -61,21 +60,20 @@ func newRunCommand(c *cli, newNode nodeMaker) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run",
 		Short: "Run a node in the foreground",
-		Long: `Run a node until SIGTERM or SIGINT, which drain it: what is under way is finished
-and its hosts go to other nodes. A second signal ends it at once; nothing is lost
-by that either.
+		Long: `Run a node until it receives SIGTERM or SIGINT. It then drains: it finishes in-flight work and hands
+its hosts to other nodes. A second signal stops it immediately, which also loses no messages.
 
-On Linux this process is the node's guardian. It starts the node itself as its
-child, and if that dies or hangs, it kills what is left of it, tells the other
-nodes that they can take over at once, and starts it again.
+On Linux, this process is the node's guardian and runs the node as a child process. If the child
+crashes or hangs, the guardian kills its remaining processes, tells the other nodes that they can
+take over immediately, and restarts it.
 
-Every key of the node file can be given as a flag, or in the environment: node.name
-as --node.name or FAIRLEAD_NODE__NAME. Flags win over the environment, and that
-over the file.`,
-		Args: cobra.NoArgs,
+You can set any node file key with a flag or an environment variable. For example, node.name is
+--node.name or FAIRLEAD_NODE__NAME. Flags override the environment, which overrides the file.`,
+		Example: "  fairlead run -c /etc/fairlead/node.yaml\n  fairlead run -c node.yaml --log.level debug",
+		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if f.patience <= 0 {
-				return &usageError{fmt.Errorf("stop-timeout %s: want more than 0", f.patience)}
+				return &usageError{fmt.Errorf("invalid --stop-timeout %s: must be positive", f.patience)}
 			}
 			if guardian.Supported && !f.noGuardian && c.env.getenv(guardian.LinkEnv) == "" {
 				return c.guard(cmd, f)
@@ -83,15 +81,15 @@ over the file.`,
 			return c.runRuntime(cmd, f, newNode)
 		},
 	}
-	cmd.Flags().StringVarP(&f.file, "config", "c", "", "node file (default: none, all keys at their defaults)")
-	cmd.Flags().DurationVar(&f.patience, "stop-timeout", stopTimeout, "longest time for draining after a signal")
-	cmd.Flags().BoolVar(&f.noGuardian, "no-guardian", false, "run the node in this process, without a guardian: for debuggers; others wait for its lease if it dies")
+	cmd.Flags().StringVarP(&f.file, "config", "c", "", "node file (default: use the default for every key)")
+	cmd.Flags().DurationVar(&f.patience, "stop-timeout", stopTimeout, "maximum time to drain after a signal")
+	cmd.Flags().BoolVar(&f.noGuardian, "no-guardian", false, "run the node in this process, for debugging; if it crashes, other nodes must wait for its lease to expire")
 	must(cmd.MarkFlagFilename("config", "yaml", "yml", "toml", "json"))
 	must(config.AddFlags(cmd.Flags()))
 	return cmd
 }
 
-// runRuntime runs the node in this process, with its guardian's help if it has one.
+// runRuntime runs the node in this process, attached to its guardian if it has one.
 func (c *cli) runRuntime(cmd *cobra.Command, f runFlags, newNode nodeMaker) (err error) {
 	paceCollector(c.env.getenv)
 	link, err := guardian.Attach(c.env.getenv)
@@ -111,10 +109,10 @@ func (c *cli) runRuntime(cmd *cobra.Command, f runFlags, newNode nodeMaker) (err
 		return err
 	}
 	for _, w := range cfg.Warnings {
-		log.Warn("doubtful setting", "finding", w.String())
+		log.Warn("configuration warning", "finding", w.String())
 	}
 	if !hasAdapters(cfg.Node.AdapterDirs) {
-		log.Warn("no adapters are installed: run `make` in a checkout, or unpack the archive of this version, and name their folder in node.adapter_dirs", "looked_in", cfg.Node.AdapterDirs)
+		log.Warn("no adapters are installed: run `"+installHint()+"` and restart the node, or set node.adapter_dirs", "looked_in", cfg.Node.AdapterDirs)
 	}
 	lock, err := lockDataDir(cmd.Context(), cfg, log)
 	if err != nil && cmd.Context().Err() != nil {
@@ -136,7 +134,7 @@ func (c *cli) runRuntime(cmd *cobra.Command, f runFlags, newNode nodeMaker) (err
 	return err
 }
 
-// hasAdapters reports whether there is a program of an adapter: `go install` brings the node alone.
+// hasAdapters reports whether dirs contain an adapter binary. `go install` installs only the node.
 func hasAdapters(dirs []string) bool {
 	return slices.ContainsFunc(dirs, func(dir string) bool {
 		found, err := filepath.Glob(filepath.Join(dir, handler.Prefix+"*"))
@@ -144,8 +142,9 @@ func hasAdapters(dirs []string) bool {
 	})
 }
 
-// lockWait bounds the wait for what is left of an earlier run, which dies within
-// milliseconds if it dies at all. A guardian tries again.
+// lockWait limits the wait for leftover processes of an earlier run to release the data
+// directory. They exit within milliseconds if they exit at all. After a timeout, the guardian
+// retries.
 const lockWait = 30 * time.Second
 
 func lockDataDir(ctx context.Context, cfg *config.Node, log *slog.Logger) (*datadir.Lock, error) {
@@ -154,11 +153,11 @@ func lockDataDir(ctx context.Context, cfg *config.Node, log *slog.Logger) (*data
 	return datadir.Open(ctx, cfg.Node.DataDir, datadir.WithLog(log))
 }
 
-// beatEvery is well below the time after which a guardian takes silence for a hang.
+// beatEvery is the heartbeat interval. It is well below the guardian's hang timeout.
 const beatEvery = 500 * time.Millisecond
 
-// beats tell the guardian that this process runs, and, once there is a node, that
-// the node answers. A nil one does nothing.
+// beats sends heartbeats to the guardian. They show that this process is running and, once the
+// node has started, that it is responsive. The methods of a nil *beats do nothing.
 type beats struct {
 	link   *guardian.Link
 	probe  atomic.Pointer[func()]
@@ -166,7 +165,7 @@ type beats struct {
 	task   sync.WaitGroup
 }
 
-// keepBeating begins; nil without a guardian.
+// keepBeating starts the heartbeats. It returns nil if there is no guardian.
 func keepBeating(link *guardian.Link) *beats {
 	if link == nil {
 		return nil
@@ -180,7 +179,7 @@ func keepBeating(link *guardian.Link) *beats {
 			select {
 			case <-tick.C:
 				if probe := b.probe.Load(); probe != nil {
-					(*probe)() // of a node that hangs it does not return: no beat
+					(*probe)() // blocks if the node hangs, which stops the heartbeats
 				}
 				link.Beat()
 			case <-ctx.Done():
@@ -191,7 +190,7 @@ func keepBeating(link *guardian.Link) *beats {
 	return b
 }
 
-// ready says that the node serves; from now on it has to answer.
+// ready tells the guardian that the node is serving. Later heartbeats require probe to return.
 func (b *beats) ready(probe func()) {
 	if b != nil {
 		b.probe.Store(&probe)
@@ -206,7 +205,7 @@ func (b *beats) stop() {
 	}
 }
 
-// nodeSettings reads the node file with what is laid over it, and makes the log.
+// nodeSettings loads the node file with its environment and flag overrides, and creates the logger.
 func (c *cli) nodeSettings(flags *pflag.FlagSet, file string) (*config.Node, *slog.Logger, error) {
 	cfg, err := config.LoadNode(file, config.WithEnvironment(os.Environ), config.WithFlags(flags), config.WithAdapterDirs(c.adapterDirs(nil)))
 	if err != nil {
@@ -223,8 +222,8 @@ func (c *cli) nodeSettings(flags *pflag.FlagSet, file string) (*config.Node, *sl
 
 var errNotStarted = errors.New("start node")
 
-// runNode starts the node and waits until it ends by itself or ctx does; then it
-// stops it within patience. Only an end that was asked for is no error.
+// runNode starts the node and waits until it stops or ctx is canceled. It then shuts the node
+// down within patience. It returns nil only for a requested shutdown.
 func runNode(ctx context.Context, n daemon, b *beats, patience time.Duration, log *slog.Logger) error {
 	err := n.Start(ctx)
 	if err == nil {
@@ -232,10 +231,10 @@ func runNode(ctx context.Context, n daemon, b *beats, patience time.Duration, lo
 		log.Info("node started", "version", buildVersion().Version)
 		select {
 		case <-ctx.Done():
-			log.Info("draining; a second signal ends the node at once", "longest", patience)
+			log.Info("draining; send a second signal to stop immediately", "longest", patience)
 		case <-n.Done():
 			if err = n.Err(); err == nil {
-				err = errors.New("the node ended by itself")
+				err = errors.New("the node stopped unexpectedly")
 			}
 		}
 	} else if ctx.Err() != nil {
@@ -243,7 +242,7 @@ func runNode(ctx context.Context, n daemon, b *beats, patience time.Duration, lo
 	} else {
 		err = fmt.Errorf("%w: %w", errNotStarted, err)
 	}
-	// ctx has ended already: stopping has a time limit of its own.
+	// ctx may already be canceled, so shutdown gets its own timeout.
 	stopCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), patience)
 	defer cancel()
 	if stopErr := n.Stop(stopCtx); stopErr != nil {

@@ -17,8 +17,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
-// runEnv makes the test binary play `fairlead run` with a node that only says what it
-// is told: a guardian reaps all children of its process, so it must not be the test's.
+// runEnv makes the test binary act as `fairlead run` with a fake node. A guardian reaps all
+// children of its process, so it cannot run in the test process.
 const runEnv = "FAIRLEAD_TEST_RUN"
 
 func init() {
@@ -40,7 +40,7 @@ func playRun() int {
 	return report(os.Stderr, cmd.ExecuteContext(ctx))
 }
 
-// talker is a node that says what happens to it.
+// talker is a fake node that prints its lifecycle events.
 type talker struct{}
 
 func (talker) Start(context.Context) error { fmt.Println("started"); return nil }
@@ -52,7 +52,7 @@ func (talker) Stop(context.Context) error  { fmt.Println("stopped"); return nil 
 // running is a `fairlead run` with its node.
 type running struct {
 	cmd   *exec.Cmd
-	lines chan string // closed when all of its processes have ended
+	lines chan string // closed when all of its processes have exited
 	file  string
 }
 
@@ -127,7 +127,7 @@ func (r *running) node(t *testing.T, guarded bool) (pid int) {
 	return pid
 }
 
-// over waits for the end of all processes, and for the exit status.
+// over waits for all processes to exit and checks the exit status.
 func (r *running) over(t *testing.T, code int) {
 	t.Helper()
 	limit := time.After(20 * time.Second)
@@ -144,7 +144,7 @@ func (r *running) over(t *testing.T, code int) {
 	}
 }
 
-func TestRunIsAGuardianWhoseNodeComesBack(t *testing.T) {
+func TestGuardianRestartsKilledNode(t *testing.T) {
 	r := startRun(t)
 	first := r.node(t, true)
 	if first == r.cmd.Process.Pid {
@@ -163,7 +163,7 @@ func TestRunIsAGuardianWhoseNodeComesBack(t *testing.T) {
 	r.over(t, exitDone)
 }
 
-func TestNodeFileThatBecameWrongEndsTheGuardian(t *testing.T) {
+func TestGuardianExitsWhenNodeFileBecomesInvalid(t *testing.T) {
 	r := startRun(t)
 	pid := r.node(t, true)
 	write(t, r.file, "node: {nmae: node-a}\n")
@@ -173,7 +173,7 @@ func TestNodeFileThatBecameWrongEndsTheGuardian(t *testing.T) {
 	r.over(t, exitWrong)
 }
 
-func TestADataDirectoryThatIsAFileEndsTheGuardian(t *testing.T) {
+func TestGuardianExitsWhenDataDirIsAFile(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "file")
 	write(t, file, "")
 	startRun(t, "--node.data-dir", file).over(t, exitWrong)

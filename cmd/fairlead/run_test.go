@@ -18,10 +18,10 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
-// fakeDaemon is a node that does as it is told.
+// fakeDaemon is a scripted node.
 type fakeDaemon struct {
 	startErr, err error
-	hang          bool // in Stop, until its context ends
+	hang          bool // block in Stop until its context is canceled
 	started       chan struct{}
 	done          chan struct{}
 	stopped       int
@@ -70,7 +70,7 @@ func TestSignalDrainsTheNode(t *testing.T) {
 	}
 }
 
-func TestNodeThatEndsByItselfIsAFailure(t *testing.T) {
+func TestUnexpectedNodeExitIsAFailure(t *testing.T) {
 	for _, cause := range []error{errors.New("the ledger's disk does not answer"), nil} {
 		n := newFakeDaemon()
 		n.err = cause
@@ -85,7 +85,7 @@ func TestNodeThatEndsByItselfIsAFailure(t *testing.T) {
 	}
 }
 
-func TestNodeThatDoesNotStartIsCleanedUp(t *testing.T) {
+func TestFailedStartStopsNode(t *testing.T) {
 	n := newFakeDaemon()
 	n.startErr = errors.New("address in use")
 	if err := runNode(t.Context(), n, nil, time.Minute, quiet()); !errors.Is(err, n.startErr) {
@@ -96,7 +96,7 @@ func TestNodeThatDoesNotStartIsCleanedUp(t *testing.T) {
 	}
 }
 
-func TestStoppingIsBounded(t *testing.T) {
+func TestStopTimesOut(t *testing.T) {
 	n := newFakeDaemon()
 	n.hang = true
 	ctx, signal := context.WithCancel(t.Context())
@@ -139,7 +139,7 @@ func TestRunTakesSettingsFromFileEnvironmentAndFlags(t *testing.T) {
 	}
 }
 
-func TestRunRefusesAWrongNodeFileWithItsPlace(t *testing.T) {
+func TestRunReportsPositionsInInvalidNodeFile(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "node.yaml")
 	write(t, file, "node:\n  nmae: node-a\n  role: boss\n")
 	r := fairlead(t, "run", "-c", file)
@@ -156,7 +156,7 @@ func TestRunRefusesAWrongNodeFileWithItsPlace(t *testing.T) {
 	}
 }
 
-func TestANodeWhoseAddressIsTakenSaysWhich(t *testing.T) {
+func TestRunNamesAddressInUse(t *testing.T) {
 	t.Parallel()
 	port, release, err := freeport.Take(3)
 	if err != nil {

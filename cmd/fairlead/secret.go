@@ -19,9 +19,9 @@ import (
 func newSecretCommand(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "secret",
-		Short: "Keep passwords and keys in the cluster, encrypted",
-		Long: `The cluster keeps secrets encrypted, and every member can open them. A deployment refers
-to one as ${secret:NAME}. No command shows a value.`,
+		Short: "Manage passwords and keys stored in the cluster",
+		Long: `The cluster stores secrets encrypted, and every member node can decrypt them. A deployment refers
+to a secret as ${secret:NAME}. No command prints a secret's value.`,
 		Example: "  fairlead secret set bank-sftp",
 	}
 	groupOnly(cmd)
@@ -32,15 +32,14 @@ to one as ${secret:NAME}. No command shows a value.`,
 func secretSet(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:   "set NAME [FILE]",
-		Short: "Set a secret to what you type, or to what is in a file",
-		Long: `Set a secret. Without FILE the value is read from standard input: a terminal does not show
-what is typed. One line break at its end is left out. Endpoints that use the secret are
-opened anew with the new value.`,
+		Short: "Create or update a secret",
+		Long: `Set a secret from FILE or from standard input. On a terminal, the value is not echoed. One trailing
+newline is removed. Endpoints that use the secret are reopened with the new value.`,
 		Example: "  fairlead secret set bank-sftp\n  fairlead secret set bank-key /root/id_ed25519\n  pass show bank | fairlead secret set bank-sftp",
 		Args:    cobra.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !secrets.ValidName(args[0]) {
-				return &usageError{fmt.Errorf("%q cannot be the name of a secret; %s", args[0], secrets.NameRemedy)}
+				return &usageError{fmt.Errorf("invalid secret name %q; %s", args[0], secrets.NameRemedy)}
 			}
 			value, err := c.readSecret(args)
 			if err != nil {
@@ -64,7 +63,7 @@ func (c *cli) readSecret(args []string) (string, error) {
 		defer f.Close()
 		in = f
 	} else if f, ok := in.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
-		fmt.Fprintf(c.env.err, "value of %s: ", args[0])
+		fmt.Fprintf(c.env.err, "Value for %s: ", args[0])
 		typed, err := term.ReadPassword(int(f.Fd()))
 		fmt.Fprintln(c.env.err)
 		if err != nil {
@@ -80,7 +79,7 @@ func (c *cli) readSecret(args []string) (string, error) {
 	case value == "":
 		return "", &usageError{errors.New("the value is empty")}
 	case len(value) > secrets.MaxValue:
-		return "", &usageError{fmt.Errorf("the value has more than %d bytes", secrets.MaxValue)}
+		return "", &usageError{fmt.Errorf("the value is larger than the limit of %d bytes", secrets.MaxValue)}
 	}
 	return value, nil
 }
@@ -88,7 +87,7 @@ func (c *cli) readSecret(args []string) (string, error) {
 func secretList(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
-		Short:   "List the secrets, and what uses them",
+		Short:   "List secrets and what uses them",
 		Example: "  fairlead secret list -o json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -108,12 +107,12 @@ func secretList(c *cli) *cobra.Command {
 func secretRemove(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:               "delete NAME",
-		Short:             "Remove a secret that the deployment does not use",
-		Example:           "  fairlead secret remove bank-sftp",
+		Short:             "Delete a secret that the deployment does not use",
+		Example:           "  fairlead secret delete bank-sftp",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.complete(secretNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return c.orderSecret(cmd, args[0], "is removed", func(ctx context.Context, n *api.Client) error { return n.RemoveSecret(ctx, args[0]) })
+			return c.orderSecret(cmd, args[0], "is deleted", func(ctx context.Context, n *api.Client) error { return n.RemoveSecret(ctx, args[0]) })
 		},
 	}
 }
@@ -121,9 +120,9 @@ func secretRemove(c *cli) *cobra.Command {
 func secretRotate(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:   "rotate-key",
-		Short: "Encrypt all secrets with a new key",
-		Long: `Encrypt all secrets with a new key, which only the nodes of today get. Do so after a node
-was removed whose disk others may read, and change the values that it knew.`,
+		Short: "Re-encrypt all secrets with a new key",
+		Long: `Re-encrypt all secrets with a new key that only the current nodes receive. Do this after removing
+a node whose disk someone else could read, and also change the secret values that it had.`,
 		Example: "  fairlead secret rotate-key",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -132,7 +131,7 @@ was removed whose disk others may read, and change the values that it knew.`,
 	}
 }
 
-// secretDone is what the orders about secrets print.
+// secretDone is the output of the commands that change secrets or keys.
 type secretDone struct {
 	Secret string `json:"secret,omitempty"`
 	Done   string `json:"done"`

@@ -21,8 +21,8 @@ func secretExport(c *cli) *cobra.Command {
 	var phrase passphraseFlag
 	cmd := &cobra.Command{
 		Use:     "export FILE",
-		Short:   "Write all secrets to a file, encrypted with a passphrase",
-		Long:    `Write all secrets to a file for another cluster, encrypted with a passphrase.`,
+		Short:   "Export all secrets to an encrypted file",
+		Long:    `Write all secrets to a file encrypted with a passphrase, to import them into another cluster.`,
 		Example: "  fairlead secret export secrets.age",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -30,7 +30,7 @@ func secretExport(c *cli) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return c.orderSecret(cmd, "", "all secrets are in "+args[0], func(ctx context.Context, n *api.Client) error {
+			return c.orderSecret(cmd, "", "exported all secrets to "+args[0], func(ctx context.Context, n *api.Client) error {
 				data, err := n.ExportSecrets(ctx, text)
 				if err != nil {
 					return err
@@ -48,9 +48,9 @@ func secretImport(c *cli) *cobra.Command {
 	var replace bool
 	cmd := &cobra.Command{
 		Use:   "import FILE",
-		Short: "Set the secrets that another cluster has exported",
-		Long: `Set the secrets of a file that 'fairlead secret export' has written. If the cluster has one of
-them already nothing is set, unless --replace is given.`,
+		Short: "Import secrets exported from another cluster",
+		Long: `Import a file written by 'fairlead secret export'. If any of its secrets already exists, nothing is
+imported unless you add --replace.`,
 		Example: "  fairlead secret import secrets.age",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -58,12 +58,13 @@ them already nothing is set, unless --replace is given.`,
 			if err != nil {
 				return err
 			}
+			c.startProgress(cmd.Context(), progressLabel(cmd), nil)
 			values, err := readSecrets(args[0], text)
 			if err != nil {
 				return &usageError{fmt.Errorf("%s: %w", args[0], err)}
 			}
 			names := slices.Sorted(maps.Keys(values))
-			return c.orderSecret(cmd, "", "set: "+some(names), func(ctx context.Context, n *api.Client) error {
+			return c.orderSecret(cmd, "", "imported: "+some(names), func(ctx context.Context, n *api.Client) error {
 				if err := refuseKnown(ctx, n, names, replace); err != nil {
 					return err
 				}
@@ -77,7 +78,7 @@ them already nothing is set, unless --replace is given.`,
 		},
 	}
 	phrase.add(cmd)
-	cmd.Flags().BoolVar(&replace, "replace", false, "give secrets that are there the values of the file")
+	cmd.Flags().BoolVar(&replace, "replace", false, "overwrite existing secrets")
 	return cmd
 }
 
@@ -86,13 +87,18 @@ func readSecrets(path, passphrase string) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
+	return openSecrets(sealed, passphrase)
+}
+
+// openSecrets decrypts and parses a secrets export.
+func openSecrets(sealed []byte, passphrase string) (map[string]string, error) {
 	data, err := secrets.OpenFile(passphrase, sealed)
 	if err != nil {
 		return nil, err
 	}
 	var values map[string]string
-	if err := json.Unmarshal(data, &values); err != nil { // the error could repeat a value
-		return nil, errors.New("it holds no secrets")
+	if err := json.Unmarshal(data, &values); err != nil { // the error could contain a secret value
+		return nil, errors.New("not a secrets export")
 	}
 	return values, nil
 }
@@ -112,7 +118,7 @@ func refuseKnown(ctx context.Context, n *api.Client, names []string, replace boo
 		}
 	}
 	if len(known) > 0 {
-		return &usageError{fmt.Errorf("the cluster has %s already: --replace gives them the values of the file", strings.Join(known, ", "))}
+		return &usageError{fmt.Errorf("these secrets already exist: %s; add --replace to overwrite them", strings.Join(known, ", "))}
 	}
 	return nil
 }

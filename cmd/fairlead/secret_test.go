@@ -11,7 +11,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/secrets"
 )
 
-// keepingNode is a node that remembers the secrets it was given.
+// keepingNode is a fake node that stores secrets.
 type keepingNode struct {
 	*fakeNode
 	values map[string]string
@@ -55,8 +55,8 @@ func TestSecretsAreReadFromInputOrFileAndNeverPrinted(t *testing.T) {
 		}
 	}
 	for name, tt := range map[string]struct{ typed, name, want string }{
-		"empty": {"\n", "bank", "is empty"}, "too long": {strings.Repeat("x", secrets.MaxValue+1), "bank", "more than 65536 bytes"},
-		"no name": {"x", "a b", "cannot be the name"},
+		"empty": {"\n", "bank", "is empty"}, "too long": {strings.Repeat("x", secrets.MaxValue+1), "bank", "limit of 65536 bytes"},
+		"no name": {"x", "a b", "invalid secret name"},
 	} {
 		if r := fairleadIn(t, environment{in: strings.NewReader(tt.typed)}, "--address", address, "secret", "set", tt.name); r.code != 2 || !strings.Contains(r.err, tt.want) {
 			t.Errorf("%s: %d %q, want 2 and %q", name, r.code, r.err, tt.want)
@@ -66,7 +66,7 @@ func TestSecretsAreReadFromInputOrFileAndNeverPrinted(t *testing.T) {
 	if r.code != 0 || !strings.Contains(r.out, "orders, erp") {
 		t.Errorf("list: %d %q %q", r.code, r.out, r.err)
 	}
-	if r := fairlead(t, "--address", address, "secret", "remove", "bank"); r.code != 1 || !strings.Contains(r.err, "used by orders") {
-		t.Errorf("remove: %d %q", r.code, r.err)
+	if r := fairlead(t, "--address", address, "secret", "delete", "bank"); r.code != 1 || !strings.Contains(r.err, "used by orders") {
+		t.Errorf("delete: %d %q", r.code, r.err)
 	}
 }

@@ -4,7 +4,7 @@ package main
 
 import "context"
 
-// underServiceManager runs the command. Service managers need no other care here.
+// underServiceManager runs the command. Service managers need no special handling on this platform.
 func underServiceManager(ctx context.Context, env environment, command func(context.Context, environment) int) int {
 	return command(ctx, env)
 }

@@ -8,11 +8,11 @@ import (
 	"golang.org/x/sys/windows/svc"
 )
 
-// maxServiceLog is the size from which a service begins a new log at its start.
+// maxServiceLog is the size above which the log is rotated when the service starts.
 const maxServiceLog = 16 << 20
 
-// underServiceManager runs the command, as a service if Windows has started it as one. A
-// service has no standard error: its log is log\fairlead.log beside the program.
+// underServiceManager runs the command, as a Windows service if it was started as one. A service
+// has no standard error, so it logs to log\fairlead.log next to the program.
 func underServiceManager(ctx context.Context, env environment, command func(context.Context, environment) int) int {
 	if is, err := svc.IsWindowsService(); err != nil || !is {
 		return command(ctx, env)
@@ -35,25 +35,25 @@ func serviceLog(executable string) (*os.File, error) {
 	}
 	name := filepath.Join(dir, "fairlead.log")
 	if info, err := os.Stat(name); err == nil && info.Size() > maxServiceLog {
-		_ = os.Rename(name, name+".1") // if not, the log goes on where it is
+		_ = os.Rename(name, name+".1") // on failure, keep appending to the current log
 	}
 	return os.OpenFile(name, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 }
 
-// service is the command as Windows sees it.
+// service runs the command as a Windows service.
 type service struct {
 	ctx  context.Context
 	run  func(context.Context) int
 	code int
 }
 
-// Execute implements svc.Handler: a stop drains the node, as an interrupt does elsewhere.
+// Execute implements svc.Handler. A stop request drains the node, like SIGTERM on Unix.
 func (s *service) Execute(_ []string, requests <-chan svc.ChangeRequest, status chan<- svc.Status) (bool, uint32) {
 	const accepted = svc.AcceptStop | svc.AcceptShutdown
 	ctx, cancel := context.WithCancel(s.ctx)
 	defer cancel()
 	done := make(chan int, 1)
-	go func() { done <- s.run(ctx) }() // ends with ctx
+	go func() { done <- s.run(ctx) }() // exits when ctx is canceled
 	status <- svc.Status{State: svc.Running, Accepts: accepted}
 	for {
 		select {

@@ -18,21 +18,22 @@ func newStatusCommand(c *cli) *cobra.Command {
 	var watch bool
 	var interval time.Duration
 	cmd := &cobra.Command{
-		Use:   "status",
-		Short: "Show what needs attention, who owns what, and how every endpoint fares",
-		Args:  cobra.NoArgs,
+		Use:     "status",
+		Short:   "Show alerts, host ownership and endpoint health",
+		Example: "  fairlead status\n  fairlead status -c node.yaml --watch",
+		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if !watch {
 				return ask(c, cmd, readTimeout, getStatus, renderStatus)
 			}
 			if interval < 100*time.Millisecond {
-				return &usageError{fmt.Errorf("interval %s: want at least 100ms", interval)}
+				return &usageError{fmt.Errorf("invalid --interval %s: must be at least 100ms", interval)}
 			}
 			return c.watchStatus(cmd, interval)
 		},
 	}
-	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "show it again and again until interrupted")
-	cmd.Flags().DurationVar(&interval, "interval", 2*time.Second, "time between two looks with --watch")
+	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "refresh until interrupted")
+	cmd.Flags().DurationVar(&interval, "interval", 2*time.Second, "refresh interval for --watch")
 	return cmd
 }
 
@@ -40,8 +41,8 @@ func getStatus(ctx context.Context, client *api.Client) (*api.Status, error) {
 	return client.Status(ctx)
 }
 
-// watchStatus shows the status until the context ends. A node that does not answer
-// is shown as such and asked again: during a failover that is the point.
+// watchStatus refreshes the status until the context is canceled. It reports an unreachable node
+// and keeps retrying, because users often watch during a failover.
 func (c *cli) watchStatus(cmd *cobra.Command, interval time.Duration) error {
 	t := time.NewTicker(interval)
 	defer t.Stop()
@@ -59,7 +60,7 @@ func (c *cli) watchStatus(cmd *cobra.Command, interval time.Duration) error {
 			return err
 		}
 		if noted := (*statusError)(nil); errors.As(err, &noted) {
-			err = nil // what was printed says it
+			err = nil // already reported
 		}
 		if err := c.showFrame(frame.Bytes(), err); err != nil {
 			return err
@@ -72,7 +73,7 @@ func (c *cli) watchStatus(cmd *cobra.Command, interval time.Duration) error {
 	}
 }
 
-// showFrame writes one look in one piece, in place of the last on a terminal.
+// showFrame writes one refresh in a single write. On a terminal it replaces the previous one.
 func (c *cli) showFrame(frame []byte, failure error) error {
 	var b bytes.Buffer
 	if c.env.terminal && c.output == "table" {
@@ -94,7 +95,7 @@ func (c *cli) showFrame(frame []byte, failure error) error {
 	return c.write(b.Bytes())
 }
 
-// renderStatus begins with the troubles that need a person.
+// renderStatus prints the alerts first, then the tables.
 func renderStatus(p *page, s *api.Status) {
 	quorum, st := "quorum", good
 	if !s.Cluster.Quorum {
@@ -106,14 +107,14 @@ func renderStatus(p *page, s *api.Status) {
 	}
 	p.say(st, "cluster %s: %s, leader %s, deployment %s", s.Cluster.Name, quorum, orNone(s.Cluster.Leader), deployment)
 	if text := s.Cluster.QuorumText; text != "" {
-		p.say(bad, "%s", text)
+		p.paragraph(bad, "", text)
 	}
-	renderAttention(p, attentionLines(s))
+	renderAlerts(p, alertsOf(s))
 
 	rows := make([][]cell, 0, len(s.Nodes))
 	for _, n := range s.Nodes {
 		rows = append(rows, []cell{{n.Name, bold}, {text: n.Role}, state(n.State), {text: lease(n.LeaseMS)},
-			{text: n.Version}, {text: adapterNames(n)}, {p.fit(n.Reason, 60), warn}})
+			{text: n.Version}, {text: adapterNames(n)}, {n.Reason, warn}})
 	}
 	p.section("NODES", []string{"NAME", "ROLE", "STATE", "LEASE", "VERSION", "ADAPTERS", "REASON"}, rows)
 	renderHosts(p, s.Hosts)
@@ -123,7 +124,7 @@ func renderStatus(p *page, s *api.Status) {
 	for _, l := range s.ReceiveLocations {
 		rows = append(rows, []cell{{l.Name, bold}, {text: l.Host}, {text: l.Adapter}, {text: l.Node}, state(l.State),
 			count(l.Received, plain), count(l.InFlight, plain), count(l.InDoubt, warn), count(l.Suspended, warn),
-			{text: p.fit(l.LastItem, 32)}, {p.fit(l.LastError, 60), warn}, count(l.Undelivered, plain)})
+			{text: p.fit(l.LastItem, 32)}, {l.LastError, warn}, count(l.Undelivered, plain)})
 	}
 	p.section("RECEIVE LOCATIONS", []string{"NAME", "HOST", "ADAPTER", "NODE", "STATE", "RECEIVED", "IN-FLIGHT",
 		"IN-DOUBT", "SUSPENDED", "LAST-ITEM", "LAST-ERROR", "UNDELIVERED"}, rows)
@@ -131,7 +132,7 @@ func renderStatus(p *page, s *api.Status) {
 	rows = nil
 	for _, l := range s.SendPorts {
 		rows = append(rows, []cell{{l.Name, bold}, {text: l.Host}, {text: l.Adapter}, state(l.State),
-			count(l.Sent, plain), count(l.Retrying, warn), {p.fit(l.LastError, 60), warn}})
+			count(l.Sent, plain), count(l.Retrying, warn), {l.LastError, warn}})
 	}
 	p.section("SEND PORTS", []string{"NAME", "HOST", "ADAPTER", "STATE", "SENT", "RETRYING", "LAST-ERROR"}, rows)
 }
@@ -155,35 +156,6 @@ func hostRows(hosts []api.HostStatus) [][]cell {
 	return rows
 }
 
-func renderAttention(p *page, lines []string) {
-	switch len(lines) {
-	case 0:
-		p.say(good, "nothing needs attention")
-		return
-	case 1:
-		p.say(bad, "1 thing needs attention:")
-	default:
-		p.say(bad, "%d things need attention:", len(lines))
-	}
-	for _, l := range lines {
-		p.say(plain, "  %s", l)
-	}
-}
-
-// attentionLines are the lines of what needs attention. A node of an earlier version leaves
-// them to the reader.
-func attentionLines(s *api.Status) []string {
-	all := s.Attention
-	if all == nil {
-		all = attention.Of(s)
-	}
-	lines := make([]string, len(all))
-	for i := range all {
-		lines[i] = attention.Line(&all[i])
-	}
-	return lines
-}
-
 func because(reason string) string {
 	if reason == "" {
 		return ""
@@ -193,7 +165,7 @@ func because(reason string) string {
 
 func plural(n int, noun string) string { return attention.Count(n, noun) }
 
-// state is a state with its colour.
+// state returns a cell with a state name in its color.
 func state(s string) cell { return cell{s, look(s)} }
 
 func look(state string) style {

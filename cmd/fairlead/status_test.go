@@ -5,40 +5,48 @@ import (
 	"testing"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/attention"
 )
 
-func TestStatusSaysWhichNodeHasTheOnlyCopy(t *testing.T) {
+func attentionLines(s *api.Status) (lines []string) {
+	for _, a := range alertsOf(s) {
+		lines = append(lines, attention.Line(&a))
+	}
+	return lines
+}
+
+func TestStatusNamesNodeWithOnlyCopy(t *testing.T) {
 	s := &api.Status{
 		Cluster:          api.ClusterStatus{Quorum: true},
 		ReceiveLocations: []api.LocationStatus{{Name: "in", Host: "intake", State: "idle", KeptOn: map[string]int{"node-b": 1, "node-a": 2}}},
 	}
 	want := []string{
-		"location in: the content of 2 undelivered messages is on the disk of node node-a alone, which has to own the location to go on: fairlead host move intake node-a",
-		"location in: the content of 1 undelivered message is on the disk of node node-b alone, which has to own the location to go on: fairlead host move intake node-b",
+		"location in cannot read 2 undelivered messages: the only copy of the content is on the disk of node node-a; start that node, then move the host to it: fairlead host move intake node-a",
+		"location in cannot read 1 undelivered message: the only copy of the content is on the disk of node node-b; start that node, then move the host to it: fairlead host move intake node-b",
 	}
 	if got := attentionLines(s); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
-func TestStatusTellsWhatTheRunningDeploymentWouldBeRefusedFor(t *testing.T) {
+func TestStatusReportsInvalidRunningDeployment(t *testing.T) {
 	s := &api.Status{Cluster: api.ClusterStatus{Quorum: true, Findings: []string{"app.yaml:6:3: a name"}}}
-	want := []string{"the running deployment would be refused today: app.yaml:6:3: a name"}
+	want := []string{"the running deployment is no longer valid: app.yaml:6:3: a name; fix this before the next deployment; to print the current one: fairlead deployment show"}
 	if got := attentionLines(s); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
-func TestStatusTellsWhatDoesNotRunYetAndWhy(t *testing.T) {
+func TestStatusReportsStartingHosts(t *testing.T) {
 	s := &api.Status{Cluster: api.ClusterStatus{Quorum: true}, Hosts: []api.HostStatus{
 		{Name: "a", State: "running"}, {Name: "b", State: "starting", Reason: "it waits"}, {Name: "c", State: "starting", Reason: "it waits"},
 	}}
-	if got, want := attentionLines(s), []string{"2 hosts still to start, such as b: it waits: fairlead host show b"}; !slices.Equal(got, want) {
+	if got, want := attentionLines(s), []string{"host b and 1 other host are still starting: it waits; if this persists, see what it is waiting for: fairlead host show b"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
-func TestAnAdapterOfTheNodesOwnVersionIsNamedWithoutIt(t *testing.T) {
+func TestAdapterVersionIsOmittedIfSameAsNode(t *testing.T) {
 	n := api.NodeStatus{Version: "1.2.0", Adapters: []api.AdapterStatus{{Name: "ftp", Version: "1.2.0"}, {Name: "mine", Version: "0.3.0"}}}
 	if got, want := adapterNames(n), "ftp, mine 0.3.0"; got != want {
 		t.Errorf("got %q, want %q", got, want)

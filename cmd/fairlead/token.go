@@ -19,20 +19,21 @@ import (
 func newTokenCommand(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "token",
-		Short: "Let people and programs elsewhere use the API, each with a role",
-		Long: `A token lets its holder use the API at a node's listen.http: a viewer reads, an operator also
-moves, stops, starts, resumes and discards, an admin may do everything. Commands take a
-token from $FAIRLEAD_TOKEN, and the authority of a node's certificate from $FAIRLEAD_CA.
+		Short: "Manage API tokens and client certificates",
+		Long: `A token gives remote access to the HTTP API at a node's listen.http address. Each token has a role:
+a viewer can read; an operator can also move, stop, start, resume and discard; an admin can do
+everything. Commands read a token from --token-file or $FAIRLEAD_TOKEN, and the cluster's CA
+certificate from --ca or $FAIRLEAD_CA.
 
-Instead of a secret the holder can have a certificate, which commands take from --cert,
-$FAIRLEAD_CERT, or fairlead/client.pem in the user's settings.`,
-		Example: "  fairlead token make grafana",
+You can use a client certificate instead of a token. Commands read it from --cert, $FAIRLEAD_CERT,
+or fairlead/client.pem in your configuration directory.`,
+		Example: "  fairlead token create grafana",
 	}
 	groupOnly(cmd)
 	cmd.AddCommand(tokenMake(c), tokenList(c), &cobra.Command{
 		Use:               "revoke NAME",
-		Short:             "End the rights of a token's or certificate's holder at once",
-		Example:           "  fairlead token remove grafana",
+		Short:             "Revoke a token or client certificate immediately",
+		Example:           "  fairlead token revoke grafana",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.complete(tokenNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -40,7 +41,7 @@ $FAIRLEAD_CERT, or fairlead/client.pem in the user's settings.`,
 				func(ctx context.Context, n *api.Client) (tokenRemoved, error) {
 					return tokenRemoved{args[0]}, n.RemoveToken(ctx, args[0])
 				},
-				func(p *page, r tokenRemoved) { p.say(good, "token %s is removed", r.Removed) })
+				func(p *page, r tokenRemoved) { p.say(good, "token %s is revoked", r.Removed) })
 		},
 	})
 	return cmd
@@ -50,7 +51,7 @@ type tokenRemoved struct {
 	Removed string `json:"removed"`
 }
 
-// certificateLasts is how long a certificate is valid unless the command says it.
+// certificateLasts is the default lifetime of a client certificate.
 const certificateLasts = 90 * 24 * time.Hour
 
 func tokenMake(c *cli) *cobra.Command {
@@ -59,30 +60,30 @@ func tokenMake(c *cli) *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
 		Use:   "create NAME",
-		Short: "Make a token and print it, once, or a certificate",
-		Long: `Make a token and print it. Nobody can read it again: the cluster keeps only its hash. NAME says
-in events and logs who gave an order.
+		Short: "Create an API token or client certificate",
+		Long: `Create a token and print it. It is shown only once, because the cluster stores only its hash. NAME
+identifies the caller in events and logs.
 
-With --certificate it is a certificate with its key, in a file for the holder. The key is made
-here, and no node learns it.`,
-		Example: `  fairlead token make grafana
-  fairlead token make night-shift --role operator --groups intake,mail --valid-for 720h
-  fairlead token make shop --queues orders:put,invoices:get
-  fairlead token make anna --role admin --certificate anna.pem`,
+With --certificate, write a client certificate and its key to a file instead. The key is generated
+locally and never sent to a node.`,
+		Example: `  fairlead token create grafana
+  fairlead token create night-shift --role operator --groups intake,mail --valid-for 720h
+  fairlead token create shop --queues orders:put,invoices:get
+  fairlead token create anna --role admin --certificate anna.pem`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("queues") {
 				request.Role = api.RoleApplication
 			} else if !slices.Contains(api.Roles, request.Role) {
-				return &usageError{fmt.Errorf("role %q: want %s", request.Role, strings.Join(api.Roles, ", "))}
+				return &usageError{fmt.Errorf("invalid --role %q: must be one of %s", request.Role, strings.Join(api.Roles, ", "))}
 			}
 			for name, names := range map[string][]string{"hosts": request.Hosts, "groups": request.Groups, "locations": request.Locations} {
 				if cmd.Flags().Changed(name) && (len(names) == 0 || slices.Contains(names, "")) {
-					return &usageError{fmt.Errorf("--%s has an empty name: leave it out if the holder is to answer for everything", name)}
+					return &usageError{fmt.Errorf("--%s contains an empty name; omit the flag for an unrestricted token", name)}
 				}
 			}
 			if cmd.Flags().Changed("valid-for") && validFor != 0 && validFor < time.Second {
-				return &usageError{fmt.Errorf("--valid-for %s: want at least 1s, or leave the flag out", validFor)}
+				return &usageError{fmt.Errorf("invalid --valid-for %s: must be at least 1s", validFor)}
 			}
 			if file != "" && validFor == 0 {
 				validFor = certificateLasts
@@ -99,32 +100,32 @@ here, and no node learns it.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&request.Role, "role", api.RoleViewer, "what its holder may do: "+strings.Join(api.Roles, ", "))
-	f.StringSliceVar(&request.Hosts, "hosts", nil, "hosts that an operator answers for (default: all)")
-	f.StringSliceVar(&request.Groups, "groups", nil, "groups whose hosts an operator answers for")
-	f.StringSliceVar(&request.Locations, "locations", nil, "receive locations that an operator answers for")
-	f.StringSliceVar(&request.Queues, "queues", nil, "embedded queues that an application may use instead of the API, each as QUEUE, QUEUE:put or QUEUE:get")
+	f.StringVar(&request.Role, "role", api.RoleViewer, "role of the token: "+strings.Join(api.Roles, ", "))
+	f.StringSliceVar(&request.Hosts, "hosts", nil, "limit an operator to these hosts (default: all)")
+	f.StringSliceVar(&request.Groups, "groups", nil, "limit an operator to the hosts in these groups")
+	f.StringSliceVar(&request.Locations, "locations", nil, "limit an operator to these receive locations")
+	f.StringSliceVar(&request.Queues, "queues", nil, "create an application token for these embedded queues, without API access; each is QUEUE, QUEUE:put or QUEUE:get")
 	cmd.MarkFlagsMutuallyExclusive("queues", "role")
-	f.DurationVar(&validFor, "valid-for", 0, "time until the token expires (default: it does not; a certificate after 2160h)")
-	f.StringVar(&file, "certificate", "", "make a certificate, and write it to this new file with its key")
+	f.DurationVar(&validFor, "valid-for", 0, "time until the token expires (default: never, or 2160h for a certificate)")
+	f.StringVar(&file, "certificate", "", "create a client certificate and write it, with its key, to this new file")
 	must(cmd.MarkFlagFilename("certificate", "pem"))
 	must(cmd.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(api.Roles, cobra.ShellCompDirectiveNoFileComp)))
 	return cmd
 }
 
-// madeCertificate says what was written.
+// madeCertificate is the output of `token create --certificate`.
 type madeCertificate struct {
 	api.Token
 
 	File string `json:"file"`
 }
 
-// makeCertificate writes a certificate with its key. The file is made first: a certificate whose
-// key was lost would have to be removed.
+// makeCertificate writes a certificate with its key. It creates the file first, because a
+// certificate whose key cannot be saved would have to be revoked.
 func (c *cli) makeCertificate(cmd *cobra.Command, name, path string, request api.TokenRequest) error {
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, fs.ErrExist) {
-		return &usageError{fmt.Errorf("%s exists already: name a new file", path)}
+		return &usageError{fmt.Errorf("%s already exists: choose a new file", path)}
 	}
 	if err != nil {
 		return err
@@ -149,21 +150,21 @@ func (c *cli) makeCertificate(cmd *cobra.Command, name, path string, request api
 			}
 			_, err = file.WriteString(made.PEM + string(key))
 			if err = errors.Join(err, file.Sync()); err != nil {
-				return nil, fmt.Errorf("%w; the certificate is of no use: `fairlead token remove %s`", err, name)
+				return nil, fmt.Errorf("%w; the certificate is unusable, so revoke it with `fairlead token revoke %s`", err, name)
 			}
 			written = true
 			return &madeCertificate{made.Token, path}, nil
 		},
 		func(p *page, made *madeCertificate) {
-			p.say(good, "%s has the certificate of %s with its key, valid until %s", made.File, made.Name, made.Expires.Local().Format(time.DateTime))
-			p.say(plain, "use it:  fairlead --address https://NODE:7948 --cert %s status", made.File)
+			p.say(good, "Wrote %s with the certificate and key for %s, valid until %s", made.File, made.Name, made.Expires.Local().Format(time.DateTime))
+			p.say(plain, "To use it: fairlead --address https://NODE:7948 --cert %s status", made.File)
 		})
 }
 
 func tokenList(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
-		Short:   "List tokens and certificates, without their secrets",
+		Short:   "List tokens and client certificates",
 		Example: "  fairlead token list -o json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -180,7 +181,7 @@ func tokenList(c *cli) *cobra.Command {
 	}
 }
 
-var tokenHeader = []string{"NAME", "ROLE", "KIND", "EXPIRES", "MADE", "ANSWERS-FOR"}
+var tokenHeader = []string{"NAME", "ROLE", "KIND", "EXPIRES", "CREATED", "SCOPE"}
 
 func tokenRow(t *api.Token, now time.Time) []cell {
 	kind, expires, answers := "token", cell{text: "never"}, cell{text: t.Scope.String()}
@@ -194,7 +195,7 @@ func tokenRow(t *api.Token, now time.Time) []cell {
 		}
 	}
 	if len(t.Queues) > 0 {
-		answers.text = "the queues " + strings.Join(t.Queues, ", ")
+		answers.text = "queues " + strings.Join(t.Queues, ", ")
 	} else if t.All() {
 		answers.text = "everything"
 	}

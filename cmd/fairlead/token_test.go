@@ -18,7 +18,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/authority"
 )
 
-// admittingNode is a node that makes certificates.
+// admittingNode is a fake node that issues client certificates.
 type admittingNode struct{ *fakeNode }
 
 func (admittingNode) Tokens(context.Context) ([]api.Token, error) {
@@ -46,10 +46,10 @@ func (admittingNode) RemoveToken(context.Context, string) error         { return
 func (admittingNode) TokenOf(string) *api.Token                         { return nil }
 func (admittingNode) CertificateOf(*x509.Certificate) (none *api.Token) { return none }
 
-func TestACertificateComesWithItsKey(t *testing.T) {
+func TestTokenCreateWritesCertificateAndKey(t *testing.T) {
 	address := serve(t, admittingNode{quietNode()})
 	file := filepath.Join(t.TempDir(), "anna.pem")
-	r := fairlead(t, "--address", address, "token", "make", "anna", "--role", "operator", "--certificate", file)
+	r := fairlead(t, "--address", address, "token", "create", "anna", "--role", "operator", "--certificate", file)
 	if r.code != 0 || !strings.Contains(r.out, "--cert "+file) {
 		t.Fatalf("%d %q %q", r.code, r.out, r.err)
 	}
@@ -61,44 +61,45 @@ func TestACertificateComesWithItsKey(t *testing.T) {
 		t.Errorf("it is for %s, for %s", pair.Leaf.Subject, left)
 	}
 	if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o600 {
-		t.Errorf("others may read the key: %v, %v", info, err)
+		t.Errorf("the key is readable by others: %v, %v", info, err)
 	}
-	if r := fairlead(t, "--address", address, "token", "make", "bo", "--certificate", file); r.code != exitWrong || !strings.Contains(r.err, "exists already") {
-		t.Errorf("over another certificate: %d %q", r.code, r.err)
+	if r := fairlead(t, "--address", address, "token", "create", "bo", "--certificate", file); r.code != exitWrong || !strings.Contains(r.err, "already exists") {
+		t.Errorf("existing file: %d %q", r.code, r.err)
 	}
 	other := file + "-of-nobody"
-	if r := fairlead(t, "--address", address, "token", "make", "taken", "--certificate", other); r.code != exitFailed {
-		t.Errorf("a name that is taken: %d %q", r.code, r.err)
+	if r := fairlead(t, "--address", address, "token", "create", "taken", "--certificate", other); r.code != exitFailed {
+		t.Errorf("name in use: %d %q", r.code, r.err)
 	}
 	if _, err := os.Stat(other); err == nil {
 		t.Error("a refused certificate leaves a file")
 	}
-	if r := fairlead(t, "--address", "http://127.0.0.1:1", "--cert", file, "status"); r.code != exitWrong || !strings.Contains(r.err, "https://") {
+	if r := fairlead(t, "--address", "http://"+refusingAddress(t), "--cert", file, "status"); r.code != exitWrong || !strings.Contains(r.err, "https://") {
 		t.Errorf("without https: %d %q", r.code, r.err)
 	}
-	if r := fairlead(t, "--address", "https://127.0.0.1:1", "--cert", file, "status"); r.code != exitUnreachable {
-		t.Errorf("where no node is: %d %q", r.code, r.err)
+	if r := fairlead(t, "--address", "https://"+refusingAddress(t), "--cert", file, "status"); r.code != exitUnreachable {
+		t.Errorf("unreachable node: %d %q", r.code, r.err)
 	}
 }
 
-func TestHowToReachANodeByHTTPSIsSaid(t *testing.T) {
+func TestHTTPSErrorsExplainTheFix(t *testing.T) {
 	node := httptest.NewUnstartedServer(http.NotFoundHandler())
 	node.Config.ErrorLog = log.New(io.Discard, "", 0)
 	node.StartTLS()
 	defer node.Close()
-	if r := fairlead(t, "--address", node.URL, "status"); r.code != exitUnreachable || !strings.Contains(r.err, "FAIRLEAD_CA names the file") {
-		t.Errorf("an authority that the command does not know: %d %q", r.code, r.err)
+	if r := fairlead(t, "--address", node.URL, "status"); r.code != exitUnreachable || !strings.Contains(r.err, "--ca or $FAIRLEAD_CA") {
+		t.Errorf("unknown CA: %d %q", r.code, r.err)
 	}
 	if r := fairlead(t, "--address", node.Listener.Addr().String(), "status"); r.code != exitFailed || !strings.Contains(r.err, "write https://") {
 		t.Errorf("without https: %d %q", r.code, r.err)
 	}
 }
 
-// A script's variable may be empty, and without names an operator answers for everything.
-func TestATokenForNamesThatAreMissingIsRefused(t *testing.T) {
+// A script's variable may be empty, and an empty scope would give the operator access to
+// everything.
+func TestTokenCreateRejectsEmptyScope(t *testing.T) {
 	address := serve(t, admittingNode{quietNode()})
 	for _, flag := range []string{"--hosts=", "--groups=", "--locations=", "--hosts=a,,b"} {
-		r := fairlead(t, "--address", address, "token", "make", "night", "--role", "operator", flag)
+		r := fairlead(t, "--address", address, "token", "create", "night", "--role", "operator", flag)
 		if name, _, _ := strings.Cut(flag, "="); r.code != exitWrong || !strings.Contains(r.err, name) {
 			t.Errorf("%s: %d %q %q", flag, r.code, r.out, r.err)
 		}
@@ -106,16 +107,16 @@ func TestATokenForNamesThatAreMissingIsRefused(t *testing.T) {
 }
 
 // The API counts in milliseconds, and 0 means that the token never expires.
-func TestAValidityUnderASecondIsRefused(t *testing.T) {
+func TestTokenCreateRejectsSubsecondLifetime(t *testing.T) {
 	address := serve(t, admittingNode{quietNode()})
 	for _, value := range []string{"500us", "-500us"} {
-		if r := fairlead(t, "--address", address, "token", "make", "night", "--valid-for", value); r.code != exitWrong || !strings.Contains(r.err, "at least 1s") {
+		if r := fairlead(t, "--address", address, "token", "create", "night", "--valid-for", value); r.code != exitWrong || !strings.Contains(r.err, "at least 1s") {
 			t.Errorf("%s: %d %q %q", value, r.code, r.out, r.err)
 		}
 	}
 }
 
-func TestTokensAreListedWithTheirEnd(t *testing.T) {
+func TestTokenListShowsExpiry(t *testing.T) {
 	r := fairlead(t, "--address", serve(t, admittingNode{quietNode()}), "token", "list")
 	for _, want := range []string{"anna", "certificate", "2126-03-01 08:00", "never", "expired", "the hosts intake and the groups mail"} {
 		if !strings.Contains(r.out, want) {

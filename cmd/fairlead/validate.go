@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -20,19 +21,19 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/handler"
 )
 
-// Kinds of files, as they are printed.
+// File kinds, as printed in the output.
 const (
 	nodeFile       = "node"
 	deploymentFile = "deployment"
 )
 
-// verdict is the result of validate for a file.
+// verdict is the validation result for one file.
 type verdict struct {
 	File     string          `json:"file"`
 	Kind     string          `json:"kind"`
 	OK       bool            `json:"ok"`
 	Findings config.Findings `json:"findings"`
-	// Live has the endpoints' answers with --live.
+	// Live has the results of the --live checks.
 	Live []examined `json:"live,omitempty"`
 }
 
@@ -43,26 +44,30 @@ func newValidateCommand(c *cli) *cobra.Command {
 	var together bool
 	cmd := &cobra.Command{
 		Use:   "validate FILE...",
-		Short: "Check node and deployment files without a node",
-		Long: `Check node and deployment files ("-": standard input), told apart by their keys.
-Everything that is wrong is printed at once as file:line:column, and the exit
-status is then 2. Endpoints are checked by the adapters themselves, which are
-started for that; without adapters a warning says what was not checked. Of a node file
-the certificates are read, too: other nodes have to accept them.
+		Short: "Validate node files and deployment files",
+		Long: `Validate node files and deployment files ("-" for standard input). The kind of each file is detected
+from its keys. All errors are printed with file:line:column, and the exit status is then 2. The
+certificates that a node file refers to are checked too. No running node is needed.
 
-With --together the files are parts of one deployment, as 'fairlead deploy' takes them.
+Endpoints are validated by starting their adapters. The adapters are looked up in --adapters, or
+else in node.adapter_dirs of the first node file, or else next to this binary. A warning lists
+anything that could not be checked.
 
-References such as ${env:NAME} and ${file:/path} are not looked up, unless --live is
-given: then each receive location and send port of a deployment without errors is
-opened from here. It connects, logs in, lists, and says what would be taken now and
-which filter rejects the rest. Nothing is changed at the partner's, unless
---write-test allows it, and no node is needed; run it where the host would run. Node files are checked as ever.`,
+--live also connects to each endpoint of a valid deployment, logs in, and shows which items would
+be picked up and why the others would not. Run it on a machine where the host will run. Nothing is
+changed at the endpoints unless you add --write-test.
+
+References such as ${env:NAME} and ${file:/path} are resolved only with --live. For ${secret:NAME},
+the command exports the secrets from a running node into its own memory. That needs the admin
+role or the node's socket, and is recorded as an event.`,
+		Example: `  fairlead validate node.yaml app.yaml
+  fairlead validate --live --only supplier-orders node.yaml app.yaml`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := live.check(cmd); err != nil {
 				return err
 			}
-			v := &validator{c: c, cmd: cmd, dirs: c.adapterDirs(dirs), live: live}
+			v := &validator{c: c, cmd: cmd, live: live, inputs: map[string]input{}}
 			defer v.close()
 			verdicts := make([]verdict, 0, len(args))
 			if together || over.given() {
@@ -71,6 +76,9 @@ which filter rejects the rest. Nothing is changed at the partner's, unless
 					return err
 				}
 				v.parts, args = d, []string{d.name}
+			}
+			if err := v.configure(args, dirs); err != nil {
+				return err
 			}
 			for _, path := range args {
 				found, err := v.validate(path)
@@ -88,31 +96,83 @@ which filter rejects the rest. Nothing is changed at the partner's, unless
 			return nil
 		},
 	}
-	cmd.Flags().StringSliceVar(&dirs, "adapters", nil, "directories with the adapters (default: adapters, or ../lib/fairlead/adapters, next to this binary)")
-	cmd.Flags().BoolVar(&together, "together", false, "the files are parts of one deployment; --values and --set say so, too")
+	cmd.Flags().StringSliceVar(&dirs, "adapters", nil, "directories that contain the adapters")
+	cmd.Flags().BoolVar(&together, "together", false, "merge the files into one deployment, as deploy does; implied by --values and --set")
 	over.flags(cmd)
-	cmd.Flags().BoolVar(&live.on, "live", false, "connect to the endpoints and say what is there")
-	cmd.Flags().StringSliceVar(&live.only, "only", nil, "with --live, names of the locations and ports to look at (default: all)")
-	cmd.Flags().IntVar(&live.items, "items", 10, "with --live, how many names are shown of those that would be taken, and for each reason of those that would not")
-	cmd.Flags().DurationVar(&live.timeout, "endpoint-timeout", 30*time.Second, "with --live, how long one endpoint may take")
-	cmd.Flags().BoolVar(&live.write, "write-test", false, "with --live, write a small temporary file at each send port and take it away again")
+	cmd.Flags().BoolVar(&live.on, "live", false, "connect to the endpoints and show what is there")
+	cmd.Flags().StringSliceVar(&live.only, "only", nil, "with --live, check only these locations and ports")
+	cmd.Flags().IntVar(&live.items, "items", 10, "with --live, number of example names to show in each list")
+	cmd.Flags().DurationVar(&live.timeout, "endpoint-timeout", 30*time.Second, "with --live, timeout for each endpoint")
+	cmd.Flags().BoolVar(&live.write, "write-test", false, "with --live, write and delete a small temporary file at each send port")
 	return cmd
 }
 
-// validator checks files against the adapters of dirs, which it asks at most once.
+// validator validates files against the adapters in dirs, which it scans at most once.
 type validator struct {
 	c     *cli
 	cmd   *cobra.Command
 	dirs  []string
 	facts *config.Facts
 	live  liveOptions
-	parts *description // what is checked instead of files; nil: nothing is
-	// binaries are the adapters by their names, once they were asked.
+	parts *description // if not nil, validated instead of the files
+	// binaries maps adapter names to binaries, once dirs has been scanned.
 	binaries map[string]handler.Binary
 	checks   []*handler.Checks
+	// inputs caches the files by path, because standard input can be read only once.
+	inputs map[string]input
+	// resolver resolves the references in endpoints for --live.
+	resolver config.Resolver
 }
 
-// close ends the adapters' processes.
+// input is a file that has been read.
+type input struct {
+	name string
+	data []byte
+}
+
+// configure selects the adapter directories and the node that secrets come from. Both default to
+// the node file of --config, or else to the first valid node file in paths.
+func (v *validator) configure(paths, dirs []string) error {
+	v.dirs, v.resolver.Secret = v.c.adapterDirs(dirs), v.c.clusterSecrets(v.cmd.Context())
+	node, err := v.findNodeFile(paths)
+	if node == nil {
+		return err
+	}
+	if len(dirs) == 0 {
+		// The file may be for another machine, whose directories do not exist here.
+		if existing := slices.DeleteFunc(node.Node.AdapterDirs, func(dir string) bool { return !hasAdapters([]string{dir}) }); len(existing) > 0 {
+			v.dirs = existing
+		}
+	}
+	if f := &v.c.flags; f.Address == "" && f.contextName == "" {
+		if _, err := os.Stat(node.Listen.Socket); err == nil {
+			f.Address = "unix:" + node.Listen.Socket
+		}
+	}
+	return nil
+}
+
+// findNodeFile returns nil if there is no valid node file.
+func (v *validator) findNodeFile(paths []string) (*config.Node, error) {
+	if v.c.flags.nodeFile != "" {
+		return v.c.loadNodeFile()
+	}
+	for _, path := range paths {
+		name, data, err := v.read(path)
+		if err != nil {
+			return nil, err
+		}
+		if kindOf(name, data) != nodeFile {
+			continue
+		}
+		if node, err := config.ParseNode(name, data, config.Offline(), config.WithAdapterDirs(v.c.adapterDirs(nil))); err == nil {
+			return node, nil
+		}
+	}
+	return nil, nil
+}
+
+// close stops the adapter processes.
 func (v *validator) close() {
 	for _, checks := range v.checks {
 		checks.Close()
@@ -160,11 +220,18 @@ func (v *validator) read(path string) (name string, data []byte, err error) {
 	if v.parts != nil {
 		return v.parts.name, v.parts.source, nil
 	}
-	return v.c.readInput(path, api.MaxDeployment)
+	in, ok := v.inputs[path]
+	if !ok {
+		if in.name, in.data, err = v.c.readInput(path, api.MaxDeployment); err != nil {
+			return "", nil, err
+		}
+		v.inputs[path] = in
+	}
+	return in.name, in.data, nil
 }
 
-// adapterFacts asks the adapters what they are; without a directory nothing is
-// known of them.
+// adapterFacts returns the descriptions of the adapters. They are empty if there is no adapter
+// directory.
 func (v *validator) adapterFacts() (config.Facts, error) {
 	if v.facts != nil || len(v.dirs) == 0 {
 		if v.facts == nil {
@@ -174,7 +241,7 @@ func (v *validator) adapterFacts() (config.Facts, error) {
 	}
 	found, err := v.c.scan(v.cmd, v.dirs)
 	if err != nil {
-		return config.Facts{}, fmt.Errorf("ask the adapters in %s: %w", strings.Join(v.dirs, ", "), err)
+		return config.Facts{}, fmt.Errorf("scan the adapters in %s: %w", strings.Join(v.dirs, ", "), err)
 	}
 	v.facts, v.binaries = &config.Facts{Adapters: map[string]config.AdapterFacts{}}, map[string]handler.Binary{}
 	for _, b := range found {
@@ -193,14 +260,13 @@ func (v *validator) adapterFacts() (config.Facts, error) {
 var (
 	nodeKeys       = []string{"node", "listen", "cluster", "tls", "secrets", "log", "deploy"}
 	deploymentKeys = []string{"hosts", "receive_locations", "send_ports", "routes"}
-	// firstWords finds what look like keys of the first level in a file that
-	// cannot be parsed: of YAML and TOML at the beginning of lines, of JSON the
-	// first.
+	// firstWords finds likely top-level keys in a file that cannot be parsed: words at the start
+	// of a line for YAML and TOML, and the first key for JSON.
 	firstWords = regexp.MustCompile(`(?m)^\[?([a-z_]+)|\A\s*\{\s*"?([a-z_]+)`)
 )
 
-// kindOf tells by the keys of the first level what a file is meant to be. What is
-// neither is checked as a deployment: its findings then say what is wrong.
+// kindOf detects a file's kind from its top-level keys. An unrecognized file is validated as a
+// deployment, so that the findings explain the problem.
 func kindOf(name string, data []byte) string {
 	seen := map[string]bool{}
 	for _, key := range firstKeys(name, data) {
@@ -230,7 +296,7 @@ func firstKeys(name string, data []byte) []string {
 	case ".json":
 		top, err = json.Parser().Unmarshal(data)
 	default:
-		// As a tree: a map of many keys takes the library a minute.
+		// Decode into a node tree, because decoding a very large map can take a minute.
 		var doc yaml.Node
 		if err = yaml.Unmarshal(data, &doc); err == nil && len(doc.Content) > 0 && doc.Content[0].Kind == yaml.MappingNode {
 			for i := 0; i < len(doc.Content[0].Content); i += 2 {

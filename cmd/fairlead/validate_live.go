@@ -17,7 +17,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// examineAtOnce bounds the adapter processes of one `validate --live`.
+// examineAtOnce is the maximum number of concurrent adapter processes for `validate --live`.
 const examineAtOnce = 4
 
 // liveOptions are the flags that go with --live.
@@ -32,25 +32,25 @@ type liveOptions struct {
 func (o liveOptions) check(cmd *cobra.Command) error {
 	for _, name := range []string{"only", "items", "endpoint-timeout", "write-test"} {
 		if !o.on && cmd.Flags().Changed(name) {
-			return &usageError{fmt.Errorf("--%s goes with --live", name)}
+			return &usageError{fmt.Errorf("--%s requires --live", name)}
 		}
 	}
 	if o.items < 0 || o.items > 1000 || o.timeout <= 0 {
-		return &usageError{errors.New("want --items from 0 to 1000 and an --endpoint-timeout above 0")}
+		return &usageError{errors.New("--items must be between 0 and 1000, and --endpoint-timeout must be positive")}
 	}
 	return nil
 }
 
-// examined is what one endpoint said.
+// examined is the result of checking one endpoint.
 type examined struct {
 	Name    string `json:"name"`
 	Side    string `json:"side"` // receive location or send port
 	Adapter string `json:"adapter"`
-	// Problem is the error that ended the check; empty: there was none.
+	// Problem is the error that ended the check, if any.
 	Problem  string     `json:"problem,omitempty"`
 	Steps    []liveStep `json:"steps"`
 	Warnings []string   `json:"warnings"`
-	// Count is how many items would be taken now, and Items the first of them.
+	// Count is the number of items that would be picked up now. Items lists the first of them.
 	Count    int64          `json:"count"`
 	Items    []liveItem     `json:"items"`
 	Rejected []liveRejected `json:"rejected"`
@@ -58,7 +58,7 @@ type examined struct {
 
 func (e examined) failed() bool { return e.Problem != "" }
 
-// key is where the endpoint's properties stand in the deployment.
+// key returns the path of the endpoint's properties in the deployment.
 func (e examined) key() string {
 	if e.Side == locationSide {
 		return "receive_locations." + e.Name + ".endpoint"
@@ -89,8 +89,9 @@ const (
 	portSide     = "send port"
 )
 
-// examine looks at every endpoint of the deployment that is asked for.
+// examine checks the deployment's endpoints that --only selects.
 func (v *validator) examine(d *config.Deployment) []examined {
+	v.c.startProgress(v.cmd.Context(), "Connecting to the endpoints", nil)
 	var all []examined
 	var properties []map[string]any
 	for _, name := range slices.Sorted(maps.Keys(d.ReceiveLocations)) {
@@ -114,7 +115,7 @@ func (v *validator) examine(d *config.Deployment) []examined {
 			return nil
 		})
 	}
-	_ = group.Wait() // what went wrong is in each
+	_ = group.Wait() // each result holds its own error
 	var chosen []examined
 	for i, e := range all {
 		if asked[i] {
@@ -123,7 +124,7 @@ func (v *validator) examine(d *config.Deployment) []examined {
 	}
 	for _, name := range v.live.only {
 		if !slices.ContainsFunc(all, func(e examined) bool { return e.Name == name }) {
-			chosen = append(chosen, examined{Name: name, Side: "endpoint", Problem: "there is no receive location or send port of this name in the file"})
+			chosen = append(chosen, examined{Name: name, Side: "endpoint", Problem: "the deployment has no receive location or send port with this name"})
 		}
 	}
 	return chosen
@@ -133,25 +134,25 @@ func (v *validator) examineOne(e *examined, properties map[string]any) {
 	e.Steps, e.Warnings, e.Items, e.Rejected = []liveStep{}, []string{}, []liveItem{}, []liveRejected{}
 	binary, ok := v.binaries[e.Adapter]
 	if !ok {
-		e.Problem = fmt.Sprintf("adapter %s is not here; say where with --adapters", e.Adapter)
+		e.Problem = fmt.Sprintf("adapter %s is not installed; specify its directory with --adapters", e.Adapter)
+		return
+	}
+	resolved, err := v.resolver.Resolve(v.cmd.Context(), properties)
+	if err != nil {
+		e.Problem = fmt.Sprintf("on this machine: %v", err)
+		if strings.Contains(e.Problem, "${secret:") {
+			e.Problem += "; to use another value for this check, add --set " + e.key() + ".PROPERTY='${env:NAME}'"
+		}
 		return
 	}
 	ctx, cancel := context.WithTimeout(v.cmd.Context(), v.live.timeout)
 	defer cancel()
-	resolved, err := config.Resolve(ctx, properties)
-	if err != nil {
-		e.Problem = fmt.Sprintf("on this machine: %v", err)
-		if strings.Contains(e.Problem, "${secret:") {
-			e.Problem += "; for this check name another place, as --set " + e.key() + ".PROPERTY='${env:NAME}'"
-		}
-		return
-	}
 	found, err := handler.Examine(ctx, binary, &adapterpb.Endpoint{
 		Name: e.Name, Receive: e.Side == locationSide, Properties: resolved, MaxInFlight: 1,
 	}, v.live.items, v.live.write)
 	switch {
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		e.Problem = fmt.Sprintf("no answer within %v; --endpoint-timeout gives it more", v.live.timeout)
+		e.Problem = fmt.Sprintf("timed out after %v; increase --endpoint-timeout", v.live.timeout)
 	case err != nil:
 		e.Problem = err.Error()
 	default:
@@ -203,9 +204,9 @@ func renderLive(p *page, all []examined) {
 }
 
 func renderTaken(p *page, e examined) {
-	p.say(plain, "  would be taken: %d", e.Count)
+	p.say(plain, "  would be picked up: %d", e.Count)
 	for _, i := range e.Items {
-		about := "size not known"
+		about := "unknown size"
 		if i.Size >= 0 {
 			about = fmt.Sprintf("%d bytes", i.Size)
 		}
@@ -222,7 +223,7 @@ func renderTaken(p *page, e examined) {
 		if more := r.Count - int64(len(r.Names)); more > 0 && len(r.Names) > 0 {
 			names += fmt.Sprintf(", and %d more", more)
 		}
-		p.say(plain, "  left there: %d: %s", r.Count, r.Reason)
+		p.say(plain, "  skipped: %d: %s", r.Count, r.Reason)
 		if names != "" {
 			p.say(plain, "    %s", names)
 		}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"net"
@@ -8,10 +9,13 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
+
+	"github.com/spf13/cobra"
 )
 
-// builtAdapters are real ones.
+// builtAdapters builds real adapters and returns their directory.
 func builtAdapters(t *testing.T, names ...string) string {
 	t.Helper()
 	if testing.Short() {
@@ -27,7 +31,7 @@ func builtAdapters(t *testing.T, names ...string) string {
 	return dir
 }
 
-// silence is a server that takes connections and says nothing.
+// silence returns the address of a server that accepts connections and never responds.
 func silence(t *testing.T) (addr string) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -38,7 +42,7 @@ func silence(t *testing.T) (addr string) {
 	return l.Addr().String()
 }
 
-func TestValidateLiveSaysWhatTheEndpointsSay(t *testing.T) {
+func TestValidateLiveReportsEndpoints(t *testing.T) {
 	adapters, dir := builtAdapters(t, "file", "ftp"), t.TempDir()
 	in := filepath.Join(dir, "in")
 	if err := os.Mkdir(in, 0o755); err != nil {
@@ -64,8 +68,8 @@ send_ports:
 		t.Errorf("exit status %d: %s", r.code, r.err)
 	}
 	for _, want := range []string{
-		"receive location good (file)\n", "  would be taken: 2\n    a.edi (5 bytes, ", "    and 1 more\n", "  left there: 1: pattern \"*.edi\"\n    c.txt\n",
-		"receive location hangs (ftp)\n  error: no answer within 2s", "error: on this machine: password: environment variable FAIRLEAD_TEST_NONE",
+		"receive location good (file)\n", "  would be picked up: 2\n    a.edi (5 bytes, ", "    and 1 more\n", "  skipped: 1: pattern \"*.edi\"\n    c.txt\n",
+		"receive location hangs (ftp)\n  error: timed out after 2s", "error: on this machine: password: environment variable FAIRLEAD_TEST_NONE",
 		"--set receive_locations.secret.endpoint.PROPERTY='${env:NAME}'",
 		"send port out (file)\n  error: look: look at ",
 	} {
@@ -87,7 +91,7 @@ send_ports:
 	}
 }
 
-func TestFlagsOfValidateLive(t *testing.T) {
+func TestValidateLiveFlags(t *testing.T) {
 	app := filepath.Join(t.TempDir(), "app.yaml")
 	write(t, app, goodDeployment)
 	for _, args := range [][]string{{"--only", "x"}, {"--items", "3"}, {"--live", "--items", "-1"}, {"--live", "--endpoint-timeout", "0s"}} {
@@ -96,10 +100,46 @@ func TestFlagsOfValidateLive(t *testing.T) {
 		}
 	}
 	r := fairlead(t, "validate", app, "--live", "--only", "nobody")
-	if r.code != exitWrong || !strings.Contains(r.out, "no receive location or send port of this name") {
+	if r.code != exitWrong || !strings.Contains(r.out, "no receive location or send port with this name") {
 		t.Errorf("exit status %d:\n%s%s", r.code, r.out, r.err)
 	}
-	if r := fairlead(t, "validate", app, "--live"); r.code != exitWrong || !strings.Contains(r.out, "adapter ftp is not here; say where with --adapters") {
+	if r := fairlead(t, "validate", app, "--live"); r.code != exitWrong || !strings.Contains(r.out, "adapter ftp is not installed; specify its directory with --adapters") {
 		t.Errorf("exit status %d:\n%s%s", r.code, r.out, r.err)
+	}
+}
+
+// exportingNode exports one secret and counts the exports.
+type exportingNode struct {
+	*fakeNode
+
+	value   string
+	exports atomic.Int32
+}
+
+func (n *exportingNode) ExportSecrets(_ context.Context, passphrase string) ([]byte, error) {
+	n.exports.Add(1)
+	return sealCheaply(passphrase, must2(json.Marshal(map[string]string{"bank": n.value}))), nil
+}
+
+func TestValidateLiveReadsSecretsFromNodeOfNodeFile(t *testing.T) {
+	node := &exportingNode{fakeNode: quietNode(), value: "value-of-bank"}
+	file := filepath.Join(t.TempDir(), "node.yaml")
+	write(t, file, fmt.Sprintf("node: {name: node-a}\nlisten: {socket: %q}\n", strings.TrimPrefix(serve(t, node), "unix:")))
+	cmd := &cobra.Command{}
+	cmd.SetContext(t.Context())
+	c := &cli{env: environment{getenv: func(name string) string { return map[string]string{addressEnv: "unix:missing.sock"}[name] }}}
+	v := &validator{c: c, cmd: cmd, inputs: map[string]input{}}
+	must(v.configure([]string{file}, nil))
+	if node.exports.Load() != 0 {
+		t.Error("secrets were exported before any was needed")
+	}
+	if got, err := v.resolver.Text(t.Context(), "${secret:bank}"); got != node.value || err != nil {
+		t.Errorf("got %q, %v; want %q", got, err, node.value)
+	}
+	if _, err := v.resolver.Text(t.Context(), "${secret:other}"); err == nil || !strings.Contains(err.Error(), "fairlead secret set other") {
+		t.Errorf("missing secret: got %v", err)
+	}
+	if got := node.exports.Load(); got != 1 {
+		t.Errorf("got %d exports, want 1", got)
 	}
 }

@@ -25,7 +25,7 @@ send_ports:
     endpoint: {broker: "nats://127.0.0.1:4222"}
 `
 
-func TestGoodFilesAreOK(t *testing.T) {
+func TestValidateAcceptsValidFiles(t *testing.T) {
 	dir := t.TempDir()
 	app, node := filepath.Join(dir, "app.yaml"), filepath.Join(dir, "node.yaml")
 	write(t, app, goodDeployment)
@@ -40,11 +40,11 @@ func TestGoodFilesAreOK(t *testing.T) {
 		}
 	}
 	if !strings.Contains(r.out, "warning: ") {
-		t.Errorf("nothing says that the adapters were not checked:\n%s", r.out)
+		t.Errorf("no warning that the adapters were not checked:\n%s", r.out)
 	}
 }
 
-func TestAllFindingsOfAllFilesComeAtOnce(t *testing.T) {
+func TestValidateReportsAllFindings(t *testing.T) {
 	dir := t.TempDir()
 	app, node := filepath.Join(dir, "app.yaml"), filepath.Join(dir, "node.yaml")
 	write(t, app, strings.Replace(strings.Replace(goodDeployment, "clustered:", "clusterd:", 1), "to: [erp]", "to: [epr]", 1))
@@ -59,11 +59,11 @@ func TestAllFindingsOfAllFilesComeAtOnce(t *testing.T) {
 		}
 	}
 	if strings.Contains(r.out, "ok (") {
-		t.Errorf("a wrong file is called ok:\n%s", r.out)
+		t.Errorf("an invalid file is reported as ok:\n%s", r.out)
 	}
 }
 
-func TestFindingsForPrograms(t *testing.T) {
+func TestValidateJSONOutput(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "node.yaml")
 	write(t, file, "node:\n  role: boss\n")
 	r := fairlead(t, "validate", file, "-o", "json")
@@ -79,7 +79,7 @@ func TestFindingsForPrograms(t *testing.T) {
 	}
 }
 
-func TestFilesThatCannotBeReadAreWrongInput(t *testing.T) {
+func TestValidateUnreadableFileIsUsageError(t *testing.T) {
 	dir := t.TempDir()
 	broken := filepath.Join(dir, "broken.yaml")
 	write(t, broken, "hosts:\n  a: [\n")
@@ -94,7 +94,7 @@ func TestFilesThatCannotBeReadAreWrongInput(t *testing.T) {
 	}
 }
 
-func TestKindOfFileIsToldByItsKeys(t *testing.T) {
+func TestFileKindDetection(t *testing.T) {
 	for _, tt := range []struct{ name, text, want string }{
 		{"a.yaml", "node: {name: a}", nodeFile},
 		{"a.yaml", "cluster: {name: x}\nlog: {level: info}", nodeFile},
@@ -117,7 +117,7 @@ func TestKindOfFileIsToldByItsKeys(t *testing.T) {
 	}
 }
 
-func TestAdaptersAreLookedForNextToTheBinary(t *testing.T) {
+func TestDefaultAdapterDirs(t *testing.T) {
 	root := t.TempDir()
 	for _, dir := range []string{"bin/adapters", "lib/fairlead/adapters"} {
 		if err := os.MkdirAll(filepath.Join(root, dir), 0o700); err != nil {
@@ -134,7 +134,7 @@ func TestAdaptersAreLookedForNextToTheBinary(t *testing.T) {
 	}
 }
 
-func TestLocalAdaptersAreAskedWithoutANode(t *testing.T) {
+func TestAdapterListWithoutNode(t *testing.T) {
 	dir := t.TempDir()
 	if r := fairlead(t, "adapter", "list", "--adapters", dir); r.code != exitDone {
 		t.Errorf("empty directory: exit status %d: %s", r.code, r.err)
@@ -148,6 +148,22 @@ func TestLocalAdaptersAreAskedWithoutANode(t *testing.T) {
 	}
 	r := fairlead(t, "adapter", "list", "--adapters", dir, "-o", "json")
 	if r.code != exitDone || !strings.Contains(r.out, `"name": "broken"`) || !strings.Contains(r.out, `"error"`) {
-		t.Errorf("a file that is no adapter: exit status %d: %s", r.code, r.out)
+		t.Errorf("invalid adapter binary: exit status %d: %s", r.code, r.out)
+	}
+}
+
+func TestValidateUsesAdapterDirsOfNodeFile(t *testing.T) {
+	t.Chdir(t.TempDir())
+	must(os.Mkdir("plugins", 0o700))
+	write(t, "plugins/fairlead-adapter-mine", "") // not executable, so scanning it gives a warning
+	write(t, "node.yaml", "node: {name: node-a, adapter_dirs: [plugins]}\n")
+	write(t, "app.yaml", goodDeployment)
+	for args, want := range map[string]bool{
+		"node.yaml app.yaml": true, "app.yaml node.yaml": true, "-c node.yaml app.yaml": true,
+		"app.yaml": false, "node.yaml app.yaml --adapters .": false,
+	} {
+		if r := fairlead(t, strings.Fields("validate "+args)...); strings.Contains(r.err, "fairlead-adapter-mine") != want {
+			t.Errorf("%s: scanned the node file's directory: %t, want %t\n%s", args, !want, want, r.err)
+		}
 	}
 }

@@ -9,15 +9,16 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// version and commit are set by the linker; a build without the Makefile asks the
-// module.
+// version and commit are set by the linker. Builds without the Makefile use the module's build
+// info.
 var version, commit string
 
 func newVersionCommand(c *cli) *cobra.Command {
 	return &cobra.Command{
-		Use:   "version",
-		Short: "Show the version of this binary",
-		Args:  cobra.NoArgs,
+		Use:     "version",
+		Short:   "Show the version of this binary",
+		Example: "  fairlead version -o json",
+		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			v := buildVersion()
 			return c.print(v, func(p *page) {

@@ -1,0 +1,64 @@
+package main
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/attention"
+)
+
+// alertsOf returns the alerts in a status. Older nodes leave computing them to the client.
+func alertsOf(s *api.Status) []api.Attention {
+	if s.Attention == nil {
+		return attention.Of(s)
+	}
+	return s.Attention
+}
+
+// renderAlerts prints the headline and the alerts. Piped output has one line per alert, for grep.
+func renderAlerts(p *page, alerts []api.Attention) {
+	switch len(alerts) {
+	case 0:
+		p.say(good, "nothing needs attention")
+	case 1:
+		p.say(bad, "1 thing needs attention:")
+	default:
+		p.say(bad, "%d things need attention:", len(alerts))
+	}
+	for i := range alerts {
+		if p.terminal {
+			renderAlert(p, &alerts[i])
+		} else {
+			p.say(plain, "  %s", attention.Line(&alerts[i]))
+		}
+	}
+}
+
+// renderAlert prints an alert's title, cause, action and command, each starting on a new line. The
+// command is never wrapped, so that it can be copied.
+func renderAlert(p *page, a *api.Attention) {
+	// Older nodes send only Text, which usually ends with the command.
+	title := cmp.Or(a.Title, strings.TrimSuffix(a.Text, ": "+a.Order))
+	if a.Since != nil && !strings.Contains(a.Text, " since ") {
+		title += " (since " + local(a.Since) + ")"
+	}
+	p.WriteByte('\n')
+	p.paragraph(bold, "  ", title)
+	p.paragraph(plain, "    ", a.Cause)
+	if a.Order == "" {
+		p.paragraph(plain, "    ", capitalize(a.Action))
+		return
+	}
+	if a.Action != "" {
+		p.paragraph(plain, "    ", capitalize(a.Action)+":")
+	}
+	p.say(command, "      %s", a.Order)
+}
+
+func capitalize(text string) string {
+	if text == "" || text[0] < 'a' || text[0] > 'z' {
+		return text
+	}
+	return strings.ToUpper(text[:1]) + text[1:]
+}

@@ -1,0 +1,90 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/fairlead-io/fairlead/internal/pause"
+)
+
+const (
+	progressEvery = 500 * time.Millisecond
+	eraseLine     = "\r\x1b[K"
+)
+
+// progressLabels describes what the commands that are often slow are waiting for.
+var progressLabels = map[string]string{
+	"adapter describe":    "Loading adapters",
+	"adapter install":     "Building adapters",
+	"adapter list":        "Loading adapters",
+	"adapter test":        "Running checks",
+	"backup":              "Creating the backup",
+	"cluster join":        "Joining the cluster",
+	"cluster recover":     "Reading the ledger",
+	"cluster rotate-keys": "Rotating certificates and keys",
+	"deploy":              "Deploying",
+	"deployment rollback": "Rolling back",
+	"doctor":              "Running checks",
+	"host drill":          "Running the drill",
+	"host move":           "Moving the host",
+	"host start":          "Starting the host",
+	"host stop":           "Stopping the host",
+	"notify test":         "Sending the notification",
+	"restore":             "Restoring the backup",
+	"secret export":       "Exporting secrets",
+	"secret import":       "Importing secrets",
+	"validate":            "Validating",
+}
+
+func progressLabel(cmd *cobra.Command) string {
+	return cmp.Or(progressLabels[strings.TrimPrefix(cmd.CommandPath(), "fairlead ")], "Waiting for the node")
+}
+
+// startProgress shows a status line with the elapsed time on standard error, once the operation has
+// run for env.progressAfter. It replaces any earlier line. If detail is not nil, it is called for
+// each update and its result is appended.
+//
+// The line is erased when ctx is canceled or stopProgress is called. Anything that prints must
+// call stopProgress first, as c.write and c.stderr do. Only the command's main goroutine may call
+// these methods.
+func (c *cli) startProgress(ctx context.Context, label string, detail func(context.Context) string) {
+	c.stopProgress()
+	if c.env.progressAfter == 0 || c.output != "table" {
+		return
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	done := make(chan struct{})
+	c.endProgress = func() { cancel(); <-done }
+	// A line that wraps cannot be erased.
+	out, start, width := c.env.err, time.Now(), max(cmp.Or(c.newPage().columns, 80)-1, 1)
+	go func() {
+		defer close(done)
+		if !pause.For(ctx, c.env.progressAfter) {
+			return
+		}
+		defer fmt.Fprint(out, eraseLine)
+		for text := ""; ; {
+			if detail != nil {
+				text = detail(ctx)
+			}
+			line := fmt.Sprintf("%s (%s)%s", label, time.Since(start).Truncate(time.Second), because(text))
+			fmt.Fprint(out, eraseLine+cut(clean(line), width))
+			if !pause.For(ctx, progressEvery) {
+				return
+			}
+		}
+	}()
+}
+
+// stopProgress erases the progress line, if there is one.
+func (c *cli) stopProgress() {
+	if c.endProgress != nil {
+		c.endProgress()
+		c.endProgress = nil
+	}
+}
