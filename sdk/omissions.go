@@ -94,8 +94,9 @@ func (o *omissions) next(location string, left []Omission, now time.Time) *adapt
 func (l *polled) reportOmissions(held []Item) {
 	left := make([]Omission, 0, len(held))
 	for _, it := range held[:min(len(held), maxOmissions)] {
+		// The runtime recognizes this reason by the prefix "not the same for ". Do not change it.
 		left = append(left, Omission{
-			Name: commonName(it), Reason: fmt.Sprintf("not yet stable for %v: still being written, or its time or size changes on every poll", it.StableFor),
+			Name: commonName(it), Reason: fmt.Sprintf("not the same for the required %v yet: still being written, or its time or size changes on every poll", it.StableFor),
 		})
 	}
 	if src, ok := l.src.(Omitter); ok {

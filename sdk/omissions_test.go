@@ -69,6 +69,10 @@ func TestNeverStableFileIsReported(t *testing.T) {
 		if got := r.leftText(time.Now()); got != "not 1 1h0m0s [in/a.edi]" {
 			t.Errorf("reported %q", got)
 		}
+		reason := all(r, (*adapterpb.FromAdapter).GetLeftOut)[0].GetGroups()[0].GetReason()
+		if !strings.HasPrefix(reason, "not the same for ") {
+			t.Errorf("reason %q lacks the prefix that the runtime matches", reason)
+		}
 		r.end()
 	})
 }

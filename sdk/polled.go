@@ -102,7 +102,7 @@ func (l *polled) poll() { notify(l.pollCh) }
 
 func (l *polled) pause(on bool) {
 	if l.pausing.set(on) {
-		l.s.spawn(l.refresh) // here, because run may be busy with a listing
+		l.s.spawn(l.refresh) // report now, because run may be busy with a listing
 	}
 }
 

@@ -207,7 +207,7 @@ func decodeOne(p any, name string, value json.RawMessage) error {
 	}
 }
 
-// jsonKind removes the value from the kind that some errors of encoding/json contain.
+// jsonKind extracts the JSON type from an encoding/json description such as "number 1.5".
 func jsonKind(value string) string {
 	kind, _, _ := strings.Cut(value, " ")
 	return kind

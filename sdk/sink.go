@@ -9,8 +9,8 @@ import (
 type Sink interface {
 	// Send delivers the message and returns nil only when the destination has confirmed the
 	// complete message. The arrival must be atomic: a partial message must never be visible
-	// under a final name. If possible, sending the same message ID again should have no further
-	// effect.
+	// under a final name. If possible, Send should be idempotent: sending the same message ID
+	// again has no further effect.
 	//
 	// Send is called from up to max_in_flight goroutines. A plain error is retryable and means
 	// that the message may have arrived, so the runtime probes before it resends. [Disconnected]

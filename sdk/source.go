@@ -27,7 +27,7 @@ type Item struct {
 	// item is never settled, and counts as delivered for as long as it is listed.
 	Kept bool
 	// Recurring means that the source gives a kept item a new Key from time to time, so that it
-	// is delivered again. Otherwise, when most kept items get new keys at once, the runtime
+	// is delivered again. Otherwise, when most kept items get new keys together, the runtime
 	// suspects a restored source and suspends those whose content was delivered before.
 	Recurring bool
 	// StableFor holds the item back until it has been listed with the same key and Version for
@@ -112,7 +112,7 @@ type Content struct {
 	// opening.
 	Context map[string]string
 	// Parts yields the parts. A part's reader is not used after the next part was requested. An
-	// error ends the reading.
+	// error aborts the read.
 	Parts iter.Seq2[Part, error]
 	// Close finishes the read. It is called exactly once, and early if the read fails. If all
 	// parts were read, any error other than ErrGivenOnce means that they were incomplete.
@@ -157,7 +157,7 @@ type PushedSource interface {
 }
 
 // Recaller is a PushedSource that can find its suspended items again, in a dead-letter queue or
-// where they were.
+// at their original location.
 type Recaller interface {
 	PushedSource
 	// Recall finds the suspended item with this key and returns it as if the source had just

@@ -274,7 +274,7 @@ func (h *Handler) Take(location, key string) (*Content, error) {
 		Location: location, Key: key, SpoolDir: dir, InlineMax: inlineMax, MaxBytes: maxBytes}}})
 	if f := a.GetReadFailed(); f != nil {
 		if kind := f.GetError().GetKind(); kind == adapterpb.Error_GONE || kind == adapterpb.Error_DISCONNECTED {
-			h.change(func() { delete(h.items[location], key) }) // until it is listed or offered again
+			h.change(func() { delete(h.items[location], key) }) // forget it until it is listed or offered again
 		}
 		return nil, wireErr(f.GetError())
 	}

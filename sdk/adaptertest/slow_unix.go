@@ -48,7 +48,7 @@ func (f *slowFile) feed() {
 	defer pipe.Close()
 	poured := make(chan struct{})
 	defer close(poured)
-	go func() { // ends with feed
+	go func() { // exits when feed returns
 		select {
 		case <-f.done:
 			_ = pipe.SetWriteDeadline(time.Unix(1, 0))

@@ -72,7 +72,7 @@ func (d *Dialer) handshakeHTTP(conn net.Conn, address string) error {
 	// Read one byte at a time, because anything after the header comes from the server and must
 	// stay on the connection. A CONNECT response has no body to close.
 	answer := bufio.NewReader(oneByteReader{io.LimitReader(conn, headerMax)})
-	response, err := http.ReadResponse(answer, request) //nolint:bodyclose // it would be the tunnel
+	response, err := http.ReadResponse(answer, request) //nolint:bodyclose // the body is the tunnel
 	if err != nil {
 		return fmt.Errorf("read the CONNECT response: %w", err)
 	}

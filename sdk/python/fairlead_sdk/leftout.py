@@ -25,8 +25,9 @@ class Omissions:
 
     def next(self, held: list[Item], source: object) -> Optional[pb.LeftOut]:
         """Processes one listing. Returns the report for the runtime, or None if nothing has changed."""
+        # The runtime recognizes this reason by the prefix "not the same for ". Do not change it.
         left = [
-            Omission(common_name(i), f"not yet stable for {i.stable_for:g}s: still being written, "
+            Omission(common_name(i), f"not the same for the required {i.stable_for:g}s yet: still being written, "
                      "or its time or size changes on every poll")
             for i in held[:_MAX_ENTRIES]
         ]  # fmt: skip
