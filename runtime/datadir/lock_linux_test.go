@@ -45,9 +45,9 @@ func self(role string, lock *os.File) *exec.Cmd {
 	return cmd
 }
 
-// spiffe/spire#93: the plugins of a killed host remain, and each restart adds a set of them.
-// Here, the next runtime does not start before they have ended.
-func TestLockIsHeldUntilTheLastDescendantThatInheritedItIsGone(t *testing.T) {
+// spiffe/spire#93: a killed host leaves its plugins running, and each restart adds another set.
+// Here, the next runtime does not start until they have exited.
+func TestLockIsHeldUntilLastDescendantExits(t *testing.T) {
 	dir := t.TempDir()
 	lock := open(t, dir)
 	id := lock.ID()
@@ -57,7 +57,7 @@ func TestLockIsHeldUntilTheLastDescendantThatInheritedItIsGone(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer r.Close()
-	defer w.Close() // ends the descendants if the test fails
+	defer w.Close() // stops the descendants if the test fails
 	leaver := self("leave", lock.File())
 	leaver.Stdin = r
 	out, err := leaver.Output()
@@ -68,7 +68,7 @@ func TestLockIsHeldUntilTheLastDescendantThatInheritedItIsGone(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The process that took the lock and its child have ended.
+	// The process that took the lock and its child have exited.
 	if err := lock.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -98,7 +98,7 @@ func TestLockIsHeldUntilTheLastDescendantThatInheritedItIsGone(t *testing.T) {
 	}
 }
 
-func TestEveryLockHasItsOwnID(t *testing.T) {
+func TestLockIDsAreUnique(t *testing.T) {
 	var fs unix.Statfs_t
 	if err := unix.Statfs(t.TempDir(), &fs); err != nil {
 		t.Fatal(err)
@@ -126,7 +126,7 @@ func TestEveryLockHasItsOwnID(t *testing.T) {
 	}
 }
 
-func TestLocksOfForeignFileSystemsProveNothing(t *testing.T) {
+func TestNonlocalFileSystemsAreNotTrusted(t *testing.T) {
 	for magic, good := range map[uint32]bool{
 		0xef53: true, 0x58465342: true, 0x9123683e: true, 0x794c7630: true, 0x01021994: true,
 		0x6969: false, 0x517b: false, 0xff534d42: false, 0xfe534d42: false, 0x65735546: false, 0x12345678: false,
@@ -141,7 +141,7 @@ func TestLocksOfForeignFileSystemsProveNothing(t *testing.T) {
 	}
 }
 
-func TestLockIsNotInheritedUnlessGiven(t *testing.T) {
+func TestLockIsNotInheritedByDefault(t *testing.T) {
 	dir := t.TempDir()
 	lock := open(t, dir)
 	cmd := exec.CommandContext(t.Context(), "/proc/self/exe")

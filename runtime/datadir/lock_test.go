@@ -48,7 +48,7 @@ func TestSecondLockWaitsForTheFirst(t *testing.T) {
 	open(t, dir)
 }
 
-func TestLockOfADeletedFileIsAnother(t *testing.T) {
+func TestRecreatedLockFileHasNewID(t *testing.T) {
 	dir := t.TempDir()
 	first := open(t, dir)
 	if err := os.Remove(filepath.Join(dir, "lock")); err != nil {
@@ -66,7 +66,7 @@ func TestLockOfADeletedFileIsAnother(t *testing.T) {
 	}
 }
 
-func TestWaitIsExplainedWhileItLasts(t *testing.T) {
+func TestWaitingForLockIsLogged(t *testing.T) {
 	dir := t.TempDir()
 	open(t, dir)
 	synctest.Test(t, func(t *testing.T) {
@@ -83,7 +83,7 @@ func TestWaitIsExplainedWhileItLasts(t *testing.T) {
 	})
 }
 
-func TestDirectoryThatCannotBeMadeIsSaid(t *testing.T) {
+func TestUnusableDirectoryIsReported(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
 		t.Fatal(err)

@@ -11,8 +11,8 @@ import (
 	"testing/synctest"
 )
 
-// Two machines with one directory on a share have a lock each: see [Open].
-func TestASecondMachineDoesNotStartInADirectoryThatIsInUse(t *testing.T) {
+// Two machines that share a directory can each get the lock; see [Open].
+func TestSecondMachineCannotUseSharedDirectory(t *testing.T) {
 	path := filepath.Join(t.TempDir(), presenceName)
 	synctest.Test(t, func(t *testing.T) {
 		log := slog.New(slog.DiscardHandler)
@@ -30,7 +30,7 @@ func TestASecondMachineDoesNotStartInADirectoryThatIsInUse(t *testing.T) {
 		if _, err := os.Stat(path); !errors.Is(err, os.ErrNotExist) {
 			t.Errorf("after its end the file is still there: %v", err)
 		}
-		// One that has died has left the file as it was.
+		// A dead node leaves the file unchanged.
 		if err := os.WriteFile(path, []byte("a node on another machine\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -44,7 +44,7 @@ func TestASecondMachineDoesNotStartInADirectoryThatIsInUse(t *testing.T) {
 	})
 }
 
-func TestOfTwoThatStartTogetherOneStays(t *testing.T) {
+func TestConcurrentStartHasOneWinner(t *testing.T) {
 	path := filepath.Join(t.TempDir(), presenceName)
 	synctest.Test(t, func(t *testing.T) {
 		results := make(chan error, 2)

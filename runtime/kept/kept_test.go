@@ -36,7 +36,7 @@ func put(t *testing.T, s *Store, key string, parts ...*adapterpb.Part) {
 }
 
 // Stored content survives a restart, in memory or as a file, until it is removed.
-func TestContentOutlivesTheProcess(t *testing.T) {
+func TestContentSurvivesRestart(t *testing.T) {
 	dir := t.TempDir()
 	large := bytes.Repeat([]byte("large"), inlineMax)
 	spooled := filepath.Join(t.TempDir(), "part")
@@ -73,7 +73,7 @@ func TestContentOutlivesTheProcess(t *testing.T) {
 	}
 }
 
-func TestDamageIsFound(t *testing.T) {
+func TestCorruptionIsDetected(t *testing.T) {
 	for _, file := range []string{"part-0", headFile} {
 		t.Run(file, func(t *testing.T) {
 			dir := t.TempDir()
@@ -99,7 +99,7 @@ func TestDamageIsFound(t *testing.T) {
 	}
 }
 
-func TestRoomIsBounded(t *testing.T) {
+func TestBudgetIsEnforced(t *testing.T) {
 	s := open(t, t.TempDir(), 10)
 	put(t, s, "a", inline("1234567"))
 	c := &adapterpb.Content{Parts: []*adapterpb.Part{inline("1234")}}
@@ -116,7 +116,7 @@ func TestRoomIsBounded(t *testing.T) {
 }
 
 // Only items that the ledger once knew and no longer has are finished.
-func TestSweepLeavesWhatTheLedgerNeverKnew(t *testing.T) {
+func TestSweepKeepsUnconfirmedItems(t *testing.T) {
 	s := open(t, t.TempDir(), 1<<30)
 	for _, key := range []string{"done", "wanted", "unknown"} {
 		put(t, s, key, inline("content"))

@@ -24,7 +24,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
-// queueServer is a real one, alone.
+// queueServer is a real, standalone queue server.
 type queueServer struct {
 	ns     *server.Server
 	access protocol.QueueAccess
@@ -48,11 +48,11 @@ func startQueueServer(t *testing.T, maxBytes int64) *queueServer {
 	return &queueServer{ns: ns, access: protocol.QueueAccess{Address: ns.Addr().String(), Replicas: 1}}
 }
 
-// node is one that uses the queue server, with a disk of its own.
+// node is a client of the queue server, with its own disk.
 type node struct {
 	*Shared
 	disk *Store
-	lost atomic.Bool // its lease
+	lost atomic.Bool // the node has lost its lease
 }
 
 func (q *queueServer) node(t *testing.T) *node {
@@ -98,7 +98,7 @@ func (n *node) keys() string {
 	return strings.Join(keys, " ")
 }
 
-// raw has the messages on the queue server, but for those of the owners.
+// raw returns the messages on the queue server, except for the owner messages.
 func (n *node) raw(t *testing.T) map[string]uint64 {
 	t.Helper()
 	s, err := n.cfg.Servers.current()
@@ -113,7 +113,7 @@ func (n *node) raw(t *testing.T) map[string]uint64 {
 	return info.State.Subjects
 }
 
-func TestTheNextOwnerFindsContentWithoutTheDiskOfTheOneBefore(t *testing.T) {
+func TestNextOwnerFindsSharedContent(t *testing.T) {
 	q := startQueueServer(t, 1<<30)
 	a := q.node(t).awaitReady(t)
 	large := bytes.Repeat([]byte("0123456789"), 3*pieceSize/10+1)
@@ -159,7 +159,7 @@ func TestTheNextOwnerFindsContentWithoutTheDiskOfTheOneBefore(t *testing.T) {
 	}
 }
 
-func TestAnEarlierOwnerStoresNothing(t *testing.T) {
+func TestFormerOwnerIsFenced(t *testing.T) {
 	q := startQueueServer(t, 1<<30)
 	a := q.node(t).awaitReady(t)
 	b := q.node(t).awaitReady(t)
@@ -182,7 +182,7 @@ func TestAnEarlierOwnerStoresNothing(t *testing.T) {
 	}
 }
 
-func TestItemsOfTheDiskGoToTheQueueServers(t *testing.T) {
+func TestLocalItemsAreUploaded(t *testing.T) {
 	q := startQueueServer(t, 1<<30)
 	q.away.Store(true)
 	n := q.node(t)
@@ -222,8 +222,8 @@ func TestItemsOfTheDiskGoToTheQueueServers(t *testing.T) {
 	}
 }
 
-// People may look at a message while it is being sent.
-func TestContentThatSeveralReadAtOnceLeavesNothingBehind(t *testing.T) {
+// An operator may view a message while it is being sent.
+func TestConcurrentReadsLeakNoFiles(t *testing.T) {
 	q := startQueueServer(t, 1<<30)
 	n := q.node(t).awaitReady(t)
 	if err := n.put(t, "a", false, inline(strings.Repeat("x", 2*pieceSize))); err != nil {
@@ -246,7 +246,7 @@ func TestContentThatSeveralReadAtOnceLeavesNothingBehind(t *testing.T) {
 	}
 }
 
-func TestDamagedContentOnTheQueueServersIsFound(t *testing.T) {
+func TestSharedCorruptionIsDetected(t *testing.T) {
 	q := startQueueServer(t, 1<<30)
 	n := q.node(t).awaitReady(t)
 	if err := errors.Join(n.put(t, "a", false, inline("x")), n.put(t, "b", false, inline(strings.Repeat("x", maxSingleMessage+1)))); err != nil {
@@ -270,7 +270,7 @@ func TestDamagedContentOnTheQueueServersIsFound(t *testing.T) {
 	}
 }
 
-func TestAFullQueueServerIsSaid(t *testing.T) {
+func TestFullQueueServerIsReported(t *testing.T) {
 	q := startQueueServer(t, 1<<20)
 	n := q.node(t).awaitReady(t)
 	content := strings.Repeat("x", maxSingleMessage)
@@ -329,41 +329,41 @@ func TestNextOwnerReadsFromFullQueueServers(t *testing.T) {
 	waiting.Until(t, "the new owner stores items", func() bool { return b.put(t, "second", false, inline("x")) == nil })
 }
 
-// deaf stores messages, and loses the confirmations.
-type deaf struct{ jetstream.JetStream }
+// ackDropper stores messages but drops the acknowledgments.
+type ackDropper struct{ jetstream.JetStream }
 
-func (d deaf) Publish(ctx context.Context, subject string, data []byte, opts ...jetstream.PublishOpt) (*jetstream.PubAck, error) {
+func (d ackDropper) Publish(ctx context.Context, subject string, data []byte, opts ...jetstream.PublishOpt) (*jetstream.PubAck, error) {
 	if _, err := d.JetStream.Publish(ctx, subject, data, opts...); err != nil {
 		return nil, err
 	}
 	return nil, nats.ErrTimeout
 }
 
-// hearing has a node lose confirmations, or not any more.
-func (n *node) hearing(t *testing.T, hears bool) {
+// setAcks sets whether the node receives acknowledgments.
+func (n *node) setAcks(t *testing.T, hears bool) {
 	t.Helper()
 	now, err := n.cfg.Servers.current()
 	if err != nil {
 		t.Fatal(err)
 	}
 	next := *now
-	if d, is := next.js.(deaf); is && hears {
+	if d, is := next.js.(ackDropper); is && hears {
 		next.js = d.JetStream
 	} else if !hears {
-		next.js = deaf{next.js}
+		next.js = ackDropper{next.js}
 	}
 	n.cfg.Servers.mu.Lock()
 	defer n.cfg.Servers.mu.Unlock()
 	n.cfg.Servers.session = &next
 }
 
-// Queue servers without a majority may store what they were given when they have one again. If the item
-// was delivered meanwhile, the next owner would take it for a new one.
-func TestWhatMayHaveBeenStoredIsRemovedWithItsItem(t *testing.T) {
+// Queue servers without a quorum may still store a message once they regain it. If the item was
+// delivered in the meantime, the next owner would mistake it for a new one.
+func TestRemoveDeletesIndeterminateWrite(t *testing.T) {
 	q := startQueueServer(t, 1<<30)
 	a := q.node(t)
 	for key, only := range map[string]bool{"at the source": false, "only copy": true} {
-		a.awaitReady(t).hearing(t, false)
+		a.awaitReady(t).setAcks(t, false)
 		within, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 		err := a.Put(within, Copy{
 			Record: "record", Message: key, Item: &adapterpb.Item{Key: key}, Only: only,
@@ -379,7 +379,7 @@ func TestWhatMayHaveBeenStoredIsRemovedWithItsItem(t *testing.T) {
 		if _, c, err := a.Find(t.Context(), "record", key); (c != nil) != only || err != nil {
 			t.Errorf("%s: found %v, %v", key, c, err)
 		}
-		a.hearing(t, true)
+		a.setAcks(t, true)
 		waiting.Until(t, key+" is removed", func() bool {
 			return a.Remove(t.Context(), "record", key) == nil && !a.Has("record", key)
 		})
@@ -390,7 +390,7 @@ func TestWhatMayHaveBeenStoredIsRemovedWithItsItem(t *testing.T) {
 }
 
 // An owner that dies while it stores large content leaves pieces without a header.
-func TestPiecesWithoutAHeaderAreDeleted(t *testing.T) {
+func TestOrphanedPiecesAreDeleted(t *testing.T) {
 	q := startQueueServer(t, 1<<30)
 	a := q.node(t).awaitReady(t)
 	s, err := a.cfg.Servers.current()

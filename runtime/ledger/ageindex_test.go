@@ -11,7 +11,7 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-func TestTheAgeIndexIsASortedSetWhoseCopiesAreIndependent(t *testing.T) {
+func TestAgeIndexIsSortedAndClonesAreIndependent(t *testing.T) {
 	type sameSet struct {
 		index *ageIndex
 		items map[string]indexEntry
@@ -68,7 +68,7 @@ func TestTheAgeIndexIsASortedSetWhoseCopiesAreIndependent(t *testing.T) {
 	})
 }
 
-func TestOldChunksOfTheAgeIndexAreFull(t *testing.T) {
+func TestAgeIndexFillsOldChunks(t *testing.T) {
 	const items = 10 * chunkItems
 	x := newAgeIndex()
 	for n := range items {

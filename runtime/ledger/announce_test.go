@@ -11,8 +11,8 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// A group whose owner has died waits for this.
-func TestFollowersLearnAtOnceWhatIsCommitted(t *testing.T) {
+// A takeover after an owner's death waits for this.
+func TestCommitsAreAnnouncedImmediately(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newSlowCluster(t)
 		leader, others := c.leader()
@@ -21,7 +21,7 @@ func TestFollowersLearnAtOnceWhatIsCommitted(t *testing.T) {
 			return has
 		}
 		for version := uint64(1); version <= 20; version++ {
-			time.Sleep(time.Second) // virtual; what raft sends after a commit is over
+			time.Sleep(time.Second) // virtual time; lets raft's post-commit traffic finish
 			if _, err := leader.Apply(within(t), deploy(version, "g")); err != nil {
 				t.Fatal(err)
 			}
@@ -34,8 +34,8 @@ func TestFollowersLearnAtOnceWhatIsCommitted(t *testing.T) {
 	})
 }
 
-// An entry of another leader may be another one at the follower.
-func TestOnlyEntriesThatTheFollowerCertainlyHasAreAnnounced(t *testing.T) {
+// The follower may have a different entry at the index of an earlier leader's entry.
+func TestAnnouncesOnlyEntriesTheFollowerHas(t *testing.T) {
 	sent := sentBy(&raft.AppendEntriesRequest{Term: 3, PrevLogEntry: 7, PrevLogTerm: 2, LeaderCommitIndex: 6, Entries: []*raft.Log{{Index: 8, Term: 3}, {Index: 9, Term: 3}}})
 	if r := sent.announcement(committedEntry{9, 3}); r == nil || r.LeaderCommitIndex != 9 || r.PrevLogEntry != 9 || r.PrevLogTerm != 3 || len(r.Entries) != 0 {
 		t.Errorf("announced with %+v", r)

@@ -44,9 +44,9 @@ func written(t testing.TB, last uint64) (path string, data []byte) {
 	return path, data
 }
 
-// wantFoundOrWhole opens a log with a change in it. Either opening the log reports the
-// damage, or the entries are still correct.
-func wantFoundOrWhole(t *testing.T, path string, data []byte, last uint64) (found bool) {
+// wantDetectedOrIntact opens a modified log and checks that either the corruption is reported or
+// the entries are still correct.
+func wantDetectedOrIntact(t *testing.T, path string, data []byte, last uint64) (found bool) {
 	t.Helper()
 	if err := os.WriteFile(path, data, 0o600); err != nil {
 		t.Fatal(err)
@@ -63,7 +63,7 @@ func wantFoundOrWhole(t *testing.T, path string, data []byte, last uint64) (foun
 	return false
 }
 
-func TestADamagedLogIsFoundWhenItIsOpened(t *testing.T) {
+func TestOpenDetectsCorruptLog(t *testing.T) {
 	const last = 1000
 	path, whole := written(t, last)
 	page := os.Getpagesize()
@@ -76,14 +76,14 @@ func TestADamagedLogIsFoundWhenItIsOpened(t *testing.T) {
 		"zeros from the third page": change(func(b []byte) []byte { clear(b[2*page:]); return b }),
 	} {
 		t.Run(name, func(t *testing.T) {
-			if !wantFoundOrWhole(t, path, data, last) {
+			if !wantDetectedOrIntact(t, path, data, last) {
 				t.Error("opened in silence")
 			}
 		})
 	}
 	found := 0
 	for at := 2 * page; at+page <= len(whole); at += page {
-		if wantFoundOrWhole(t, path, change(func(b []byte) []byte { clear(b[at : at+page]); return b }), last) {
+		if wantDetectedOrIntact(t, path, change(func(b []byte) []byte { clear(b[at : at+page]); return b }), last) {
 			found++
 		}
 	}
@@ -92,7 +92,7 @@ func TestADamagedLogIsFoundWhenItIsOpened(t *testing.T) {
 	}
 	found = 0
 	for at := 2 * page; at < len(whole); at += 997 { // a prime, so that every part of a page is tested
-		if wantFoundOrWhole(t, path, change(func(b []byte) []byte { b[at] ^= 1 << (at % 8); return b }), last) {
+		if wantDetectedOrIntact(t, path, change(func(b []byte) []byte { b[at] ^= 1 << (at % 8); return b }), last) {
 			found++
 		}
 	}
@@ -101,7 +101,7 @@ func TestADamagedLogIsFoundWhenItIsOpened(t *testing.T) {
 	}
 }
 
-func TestDamageToALogInUseIsToldAndGoesNoFurther(t *testing.T) {
+func TestCorruptionInOpenLogIsReportedAndBlocks(t *testing.T) {
 	path, whole := written(t, 100)
 	s, err := openStore(path)
 	if err != nil {
@@ -111,7 +111,7 @@ func TestDamageToALogInUseIsToldAndGoesNoFurther(t *testing.T) {
 	told := make(chan error, 1)
 	s.onDamaged = func(err error) {
 		told <- err
-		runtime.Goexit() // instead of waiting for the end of the process
+		runtime.Goexit() // instead of blocking until the process exits
 	}
 	f, err := os.OpenFile(path, os.O_WRONLY, 0)
 	if err != nil {
@@ -144,8 +144,8 @@ func TestDamageToALogInUseIsToldAndGoesNoFurther(t *testing.T) {
 	}
 }
 
-// earlier decodes an entry like version 2 of the ledger, or any other protobuf reader.
-func earlier(t *testing.T, b []byte) (index uint64, data []byte) {
+// decodeAsV2 decodes an entry like ledger version 2, or any other protobuf reader.
+func decodeAsV2(t *testing.T, b []byte) (index uint64, data []byte) {
 	t.Helper()
 	for len(b) > 0 {
 		field, kind, n := protowire.ConsumeTag(b)
@@ -168,10 +168,10 @@ func earlier(t *testing.T, b []byte) (index uint64, data []byte) {
 	return index, data
 }
 
-func TestVersionsWithAndWithoutChecksumsReadEachOthersEntries(t *testing.T) {
+func TestEntryChecksumIsCompatibleAcrossVersions(t *testing.T) {
 	want := entries(7, 7)[0]
 	b := encodeLog(want)
-	if index, data := earlier(t, b); index != 7 || !bytes.Equal(data, want.Data) {
+	if index, data := decodeAsV2(t, b); index != 7 || !bytes.Equal(data, want.Data) {
 		t.Errorf("an earlier version reads entry %d %q", index, data)
 	}
 	var l raft.Log
@@ -188,11 +188,11 @@ func FuzzPages(f *testing.F) {
 		p := &pageChecker{
 			file: bytes.NewReader(data), size: 4096, count: int64(len(data)/4096) + 1, read: map[uint64]bool{}, each: checkEntry,
 		}
-		_ = p.tree("", root, nil, nil) // must end without a panic
+		_ = p.tree("", root, nil, nil) // must not panic
 	})
 }
 
-func TestANodeWhoseSnapshotsAreDamagedSaysWhatToDo(t *testing.T) {
+func TestCorruptSnapshotsErrorIncludesRemedy(t *testing.T) {
 	c := bootstrapped(t, "a")
 	n := c.leader()
 	if err := n.raft.Snapshot().Error(); err != nil {

@@ -76,7 +76,7 @@ func (w portWorld) wantHas(port string, want bool) {
 	}
 }
 
-func TestADeliveryBelongsToItsDestination(t *testing.T) {
+func TestDeliveryBelongsToDestination(t *testing.T) {
 	for name, first := range map[string]uint64{"first destination": testFolder, "later destination": 99} {
 		t.Run(name, func(t *testing.T) {
 			w := newPortWorld(t, 5)
@@ -98,7 +98,7 @@ func TestADeliveryBelongsToItsDestination(t *testing.T) {
 	}
 }
 
-func TestASecretInADestinationChangesIt(t *testing.T) {
+func TestChangedSecretChangesDestination(t *testing.T) {
 	w := newPortWorld(t, 5)
 	w.deploy(map[string]uint64{"erp": testFolder}, nil)
 	w.deliver("erp")
@@ -127,7 +127,7 @@ func TestResumeSendsOnlyToDestinationsThatLackTheMessage(t *testing.T) {
 	}
 }
 
-func TestResumeFollowsARenamedPortWithItsStagedMessage(t *testing.T) {
+func TestResumeFollowsRenamedPort(t *testing.T) {
 	w := newPortWorld(t, 5)
 	w.deploy(map[string]uint64{"erp": realFolder}, nil)
 	staged := &pb.Progress{Port: "erp", State: pb.Progress_STAGED, Receipt: "r", Serial: 1}
@@ -139,7 +139,7 @@ func TestResumeFollowsARenamedPortWithItsStagedMessage(t *testing.T) {
 	}
 }
 
-func TestDeliveriesFromBeforeTheUpgradeKeepTheirDestination(t *testing.T) {
+func TestUpgradeKeepsDeliveryDestinations(t *testing.T) {
 	w := newPortWorld(t, 4)
 	w.deploy(map[string]uint64{"erp": testFolder}, nil)
 	w.change(intended("a", "id", "erp"), &pb.FateChange{Change: &pb.FateChange_Delivered{Delivered: &pb.Delivered{Ports: []string{"erp"}, Destination: 5}}})
@@ -153,7 +153,7 @@ func TestDeliveriesFromBeforeTheUpgradeKeepTheirDestination(t *testing.T) {
 	w.wantHas("renamed", true)
 }
 
-func TestRemovedPortsAreForgottenUnlessAFateNamesThem(t *testing.T) {
+func TestRemovedPortsArePrunedUnlessReferenced(t *testing.T) {
 	w := newPortWorld(t, 5)
 	many := map[string]uint64{"erp": testFolder}
 	for i := range maxRemovedPorts {
@@ -170,7 +170,7 @@ func TestRemovedPortsAreForgottenUnlessAFateNamesThem(t *testing.T) {
 	w.wantHas("renamed", true)
 }
 
-func TestResumeToANamedPortReachesItsNewDestination(t *testing.T) {
+func TestResumeToNamedPortUsesNewDestination(t *testing.T) {
 	w := newPortWorld(t, 5)
 	w.deploy(map[string]uint64{"erp": testFolder, "slow": 9}, nil)
 	w.change(intended("a", "id", "erp", "slow"), deliveredTo("a", "erp"), suspended("a", "gave up"))

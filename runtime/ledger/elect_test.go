@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// patient has such long times that no follower starts an election by itself during a test.
+// patient has timeouts so long that no follower starts an election on its own during a test.
 var patient = Timing{Heartbeat: time.Minute, Election: time.Minute, LeaderLease: time.Minute, Commit: 10 * time.Millisecond}
 
-func TestAFollowerThatKnowsTheLeaderDeadIsElectedAtOnce(t *testing.T) {
+func TestElectSkipsHeartbeatTimeout(t *testing.T) {
 	c := &cluster{t: t, addrs: map[string]string{}, nodes: map[string]*node{}, timing: patient}
 	names := []string{"a", "b", "c"}
 	for _, name := range names {
@@ -22,7 +22,7 @@ func TestAFollowerThatKnowsTheLeaderDeadIsElectedAtOnce(t *testing.T) {
 	}
 	var stood time.Time
 	waitFor(t, "a to lead", func() bool {
-		if time.Since(stood) > time.Second { // again, because b and c may not have been listening yet
+		if time.Since(stood) > time.Second { // retry, because b and c may not have been listening yet
 			stood = time.Now()
 			if err := c.nodes["a"].Elect(); err != nil {
 				t.Fatal(err)
@@ -58,7 +58,7 @@ func TestAFollowerThatKnowsTheLeaderDeadIsElectedAtOnce(t *testing.T) {
 	}
 }
 
-func TestNeedlessElectionsHarmNothing(t *testing.T) {
+func TestUnnecessaryElectionsAreHarmless(t *testing.T) {
 	c := bootstrapped(t, "a", "b", "c")
 	leader := c.leader()
 	if _, err := leader.Apply(within(t), deploy(1, "g")); err != nil {

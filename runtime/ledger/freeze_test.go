@@ -20,13 +20,13 @@ func (f *frozen) copied(pause func()) *pb.State {
 }
 
 // Commands that are applied during the copy must not change the copied state.
-func TestAFrozenStateStaysAsItWas(t *testing.T) {
+func TestFrozenStateIsImmutable(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m, index := drawMachine(t)
 		apply := func(what string) {
 			for range rapid.IntRange(0, 20).Draw(t, what) {
 				index++
-				_ = m.Apply(index, drawCommand(t, m.State())) // refused commands change nothing
+				_ = m.Apply(index, drawCommand(t, m.State())) // rejected commands have no effect
 			}
 		}
 		apply("commands before")
@@ -39,7 +39,7 @@ func TestAFrozenStateStaysAsItWas(t *testing.T) {
 	})
 }
 
-func TestItemsThatChangeWhileTheyAreCopiedAreAsTheyWere(t *testing.T) {
+func TestFrozenStateIgnoresChangesDuringCopy(t *testing.T) {
 	m := running(t)
 	const items = 3 * fatesPerBatch
 	for i := range items {

@@ -39,7 +39,7 @@ func (s *memorySink) Write(p []byte) (int, error) {
 	return s.Buffer.Write(p)
 }
 
-func TestFSMTellsOutcomesInOrderAndSkipsWhatIsNotACommand(t *testing.T) {
+func TestFSMReportsResultsInOrderAndSkipsNonCommands(t *testing.T) {
 	var told []uint64
 	f := newFSM(func(index uint64, _ *pb.Command, _ error) { told = append(told, index) })
 	got := f.ApplyBatch([]*raft.Log{
@@ -63,7 +63,7 @@ func TestFSMTellsOutcomesInOrderAndSkipsWhatIsNotACommand(t *testing.T) {
 	}
 }
 
-func TestSubscribersGetOneSignalForManyChangesAndNoneAfterStop(t *testing.T) {
+func TestChangeSignalsCoalesceAndStop(t *testing.T) {
 	f := newFSM(nil)
 	changes, stop := f.changes()
 	for i := range uint64(3) {
@@ -84,7 +84,7 @@ func TestSubscribersGetOneSignalForManyChangesAndNoneAfterStop(t *testing.T) {
 	}
 }
 
-func TestSnapshotIsOfTheMomentItWasTakenAndRestores(t *testing.T) {
+func TestSnapshotIsPointInTime(t *testing.T) {
 	f := newFSM(nil)
 	f.Apply(entry(t, 1, register("a", "a1")))
 	s, err := f.Snapshot()
@@ -112,7 +112,7 @@ func TestSnapshotIsOfTheMomentItWasTakenAndRestores(t *testing.T) {
 	})
 }
 
-func TestSnapshotThatCannotBeWrittenIsCancelled(t *testing.T) {
+func TestFailedSnapshotIsCanceled(t *testing.T) {
 	s, err := newFSM(nil).Snapshot()
 	if err != nil {
 		t.Fatal(err)
@@ -124,7 +124,7 @@ func TestSnapshotThatCannotBeWrittenIsCancelled(t *testing.T) {
 	}
 }
 
-func TestRestoreRefusesWhatItCannotTrustAndKeepsItsState(t *testing.T) {
+func TestRestoreRejectsInvalidSnapshot(t *testing.T) {
 	m := running(t)
 	good, err := encodeSnapshot(m.State())
 	if err != nil {
@@ -158,7 +158,7 @@ func TestRestoreRefusesWhatItCannotTrustAndKeepsItsState(t *testing.T) {
 	}
 }
 
-func TestAnEmptyStateSurvivesItsSnapshot(t *testing.T) {
+func TestEmptyStateSnapshotRoundTrip(t *testing.T) {
 	data, err := encodeSnapshot(NewMachine().State())
 	if err != nil {
 		t.Fatal(err)
@@ -174,7 +174,7 @@ type brokenReader struct{}
 
 func (brokenReader) Read([]byte) (int, error) { return 0, io.ErrUnexpectedEOF }
 
-func TestRestoreReportsAReaderThatFails(t *testing.T) {
+func TestRestoreReportsReadError(t *testing.T) {
 	if err := newFSM(nil).Restore(io.NopCloser(brokenReader{})); !errors.Is(err, io.ErrUnexpectedEOF) {
 		t.Errorf("got %v", err)
 	}

@@ -7,16 +7,16 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// quickBeats is a transport that delivers heartbeats at once, like raft's TCP transport.
-type quickBeats struct {
+// fastPathTransport delivers heartbeats directly to the handler, like raft's TCP transport.
+type fastPathTransport struct {
 	*raft.InmemTransport
 	beat func(raft.RPC)
 }
 
-func (q *quickBeats) SetHeartbeatHandler(beat func(raft.RPC)) { q.beat = beat }
+func (q *fastPathTransport) SetHeartbeatHandler(beat func(raft.RPC)) { q.beat = beat }
 
-// hear sends the node a heartbeat from b, and returns the answer.
-func (q *quickBeats) hear(t *testing.T, term uint64) *raft.AppendEntriesResponse {
+// sendHeartbeat sends the node a heartbeat from b and returns the response.
+func (q *fastPathTransport) sendHeartbeat(t *testing.T, term uint64) *raft.AppendEntriesResponse {
 	t.Helper()
 	answer := make(chan raft.RPCResponse, 1)
 	q.beat(raft.RPC{RespChan: answer, Command: &raft.AppendEntriesRequest{
@@ -34,10 +34,10 @@ func (q *quickBeats) hear(t *testing.T, term uint64) *raft.AppendEntriesResponse
 	}
 }
 
-func openQuick(t *testing.T) (*Ledger, *quickBeats, *disk) {
+func openQuick(t *testing.T) (*Ledger, *fastPathTransport, *disk) {
 	t.Helper()
 	_, inner := raft.NewInmemTransportWithTimeout("a", raftRPCTimeout)
-	q := &quickBeats{InmemTransport: inner}
+	q := &fastPathTransport{InmemTransport: inner}
 	store := &disk{InmemStore: raft.NewInmemStore(), waits: make(chan struct{}, 1)}
 	l, err := Open(Config{Node: "a", Timing: brisk, Logs: store, Votes: store, Snapshots: raft.NewInmemSnapshotStore(), Transport: q})
 	if err != nil {
@@ -51,10 +51,10 @@ func openQuick(t *testing.T) (*Ledger, *quickBeats, *disk) {
 	return l, q, store
 }
 
-// hashicorp/raft#695, and seed 7568 of the simulation: two entries had the same index and
-// term, because a former leader had appended one of them just after it had learnt its
+// Regression test for hashicorp/raft#695 and simulation seed 7568. Two entries had the same
+// index and term, because a deposed leader appended one of them just after learning its
 // successor's term.
-func TestALeaderWritesNothingUnderTheTermOfItsSuccessor(t *testing.T) {
+func TestDeposedLeaderDoesNotAppendInNewTerm(t *testing.T) {
 	t.Parallel()
 	for range 20 {
 		l, q, store := openQuick(t)
@@ -63,8 +63,8 @@ func TestALeaderWritesNothingUnderTheTermOfItsSuccessor(t *testing.T) {
 		}
 		waitFor(t, "a to lead", func() bool { return l.Leading() && l.Barrier(within(t)) == nil })
 		later := l.raft.CurrentTerm() + 10
-		q.hear(t, later)
-		_, _ = l.Apply(within(t), deploy(1, "g")) // refused, or committed after the next election
+		q.sendHeartbeat(t, later)
+		_, _ = l.Apply(within(t), deploy(1, "g")) // rejected, or committed after the next election
 		last, err := store.LastIndex()
 		if err != nil {
 			t.Fatal(err)
@@ -81,10 +81,10 @@ func TestALeaderWritesNothingUnderTheTermOfItsSuccessor(t *testing.T) {
 	}
 }
 
-// The node of a hanging disk must not look dead.
-func TestAFollowerAnswersHeartbeatsWhileItsDiskHangs(t *testing.T) {
+// A node with a hung disk must not appear dead.
+func TestFollowerWithHungDiskAnswersHeartbeats(t *testing.T) {
 	_, q, d := openQuick(t)
-	q.hear(t, 5)
+	q.sendHeartbeat(t, 5)
 	_, leader := raft.NewInmemTransportWithTimeout("b", longest)
 	leader.Connect("a", q.InmemTransport)
 	heal := d.hang()
@@ -97,7 +97,7 @@ func TestAFollowerAnswersHeartbeatsWhileItsDiskHangs(t *testing.T) {
 	}()
 	<-d.waits
 	for range 10 {
-		if a := q.hear(t, 5); !a.Success || a.Term != 5 {
+		if a := q.sendHeartbeat(t, 5); !a.Success || a.Term != 5 {
 			t.Errorf("heartbeat while the disk hangs: %+v", a)
 		}
 	}

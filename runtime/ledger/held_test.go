@@ -7,7 +7,7 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// deployOf is a deployment of locations that read a source each.
+// deployOf returns a deployment in which each location reads its own source.
 func deployOf(version uint64, locations ...string) *pb.Command {
 	d := &pb.Deploy{Version: version, Groups: []string{"g"}, Locations: map[string]string{}, Sources: map[string]*pb.Source{}}
 	for _, l := range locations {
@@ -16,9 +16,9 @@ func deployOf(version uint64, locations ...string) *pb.Command {
 	return &pb.Command{Kind: &pb.Command_Deploy{Deploy: d}}
 }
 
-// After a restore every location waits for a word, also one that is deployed meanwhile: it may have
-// been deployed after the backup.
-func TestLocationsAreHeldSinceARestoreUntilReleased(t *testing.T) {
+// After a restore, every location waits for an operator. That includes locations deployed in the
+// meantime, because they may also have been deployed after the backup.
+func TestRestoreHoldsLocationsUntilReleased(t *testing.T) {
 	m := NewMachine()
 	m.s.Version = MachineVersion
 	apply := func(c *pb.Command) error { return m.Apply(m.s.Index+1, c) }

@@ -25,7 +25,7 @@ func own(t *testing.T, l *Ledger) {
 	}
 }
 
-func TestOneNodeIsAClusterAndSurvivesARestart(t *testing.T) {
+func TestSingleNodeClusterSurvivesRestart(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, "a")
 	n := c.nodes["a"]
@@ -58,7 +58,7 @@ func TestOneNodeIsAClusterAndSurvivesARestart(t *testing.T) {
 	}
 }
 
-func TestRefusalComesBackWithItsKindAndIndex(t *testing.T) {
+func TestRejectionIncludesKindAndIndex(t *testing.T) {
 	t.Parallel()
 	var mu sync.Mutex
 	var heard []error
@@ -89,7 +89,7 @@ func TestRefusalComesBackWithItsKindAndIndex(t *testing.T) {
 	}
 }
 
-func TestCommandsSurviveTheLeader(t *testing.T) {
+func TestCommandsSurviveLeaderFailure(t *testing.T) {
 	t.Parallel()
 	c := bootstrapped(t, "a", "b", "c")
 	old := c.leader()
@@ -123,7 +123,7 @@ func TestCommandsSurviveTheLeader(t *testing.T) {
 	c.wantSame()
 }
 
-func TestFollowerSendsCommandsAway(t *testing.T) {
+func TestFollowerRejectsCommands(t *testing.T) {
 	c := bootstrapped(t, "a", "b", "c")
 	leader := c.leader()
 	for name, n := range c.nodes {
@@ -147,7 +147,7 @@ func TestFollowerSendsCommandsAway(t *testing.T) {
 	})
 }
 
-func TestFollowerSeesWhatTheLeaderCommitted(t *testing.T) {
+func TestFollowerAppliesCommittedCommands(t *testing.T) {
 	c := bootstrapped(t, "a", "b", "c")
 	leader := c.leader()
 	index, err := leader.Apply(within(t), deploy(1, "g"))
@@ -171,7 +171,7 @@ func TestFollowerSeesWhatTheLeaderCommitted(t *testing.T) {
 	}
 }
 
-func TestLeaderHandsOver(t *testing.T) {
+func TestTransferLeadership(t *testing.T) {
 	c := bootstrapped(t, "a", "b", "c")
 	old := c.leader()
 	if err := old.TransferLeadership(within(t)); err != nil {
@@ -183,7 +183,7 @@ func TestLeaderHandsOver(t *testing.T) {
 	}
 }
 
-func TestWithoutAMajorityNothingIsCommitted(t *testing.T) {
+func TestNoCommitWithoutQuorum(t *testing.T) {
 	t.Parallel()
 	c := bootstrapped(t, "a", "b", "c")
 	leader := c.leader()
@@ -204,14 +204,14 @@ func TestWithoutAMajorityNothingIsCommitted(t *testing.T) {
 	})
 }
 
-func TestLeadershipIsToldAndOldNewsIsDropped(t *testing.T) {
+func TestLeaderChKeepsOnlyLatestValue(t *testing.T) {
 	c := bootstrapped(t, "a", "b", "c")
 	n := c.leader()
 	if err := n.TransferLeadership(within(t)); err != nil {
 		t.Fatal(err)
 	}
 	waitFor(t, "another leader", func() bool { return c.leader() != n })
-	// LeaderCh had no reader until now: of true and then false, only false waits.
+	// LeaderCh had no reader so far, so of true and then false, only false is buffered.
 	select {
 	case leading := <-n.LeaderCh():
 		if leading {
@@ -227,7 +227,7 @@ func TestLeadershipIsToldAndOldNewsIsDropped(t *testing.T) {
 	}
 }
 
-func TestChangesAreToldOnceAndNeverBlock(t *testing.T) {
+func TestChangesCoalesceAndNeverBlock(t *testing.T) {
 	c := bootstrapped(t, "a")
 	n := c.leader()
 	changes, stop := n.Changes()
@@ -259,7 +259,7 @@ func TestChangesAreToldOnceAndNeverBlock(t *testing.T) {
 	}
 }
 
-func TestNewNodeGetsASnapshotAndTheRest(t *testing.T) {
+func TestNewNodeCatchesUpFromSnapshot(t *testing.T) {
 	c := bootstrapped(t, "a")
 	leader := c.leader()
 	own(t, leader.Ledger)
@@ -275,7 +275,7 @@ func TestNewNodeGetsASnapshotAndTheRest(t *testing.T) {
 	if first, _ := c.nodes["b"].logs.FirstIndex(); first <= 1 {
 		t.Errorf("the new node has the log from %d on: no snapshot was needed", first)
 	}
-	// The node starts again with its snapshot.
+	// The node restarts from its snapshot.
 	dir := c.nodes["b"].dir
 	c.kill("b")
 	c.start("b", dir)
@@ -328,7 +328,7 @@ func TestServersAreAddedAndRemoved(t *testing.T) {
 	}
 }
 
-func TestClosedLedgerRefuses(t *testing.T) {
+func TestClosedLedgerRejectsCommands(t *testing.T) {
 	c := bootstrapped(t, "a")
 	n := c.leader()
 	for range 2 {
@@ -347,7 +347,7 @@ func TestClosedLedgerRefuses(t *testing.T) {
 	}
 }
 
-func TestEndedContextProposesNothing(t *testing.T) {
+func TestCanceledContextProposesNothing(t *testing.T) {
 	t.Parallel()
 	c := bootstrapped(t, "a")
 	n := c.leader()
@@ -387,7 +387,7 @@ func TestConcurrentCommandsAreAllCommitted(t *testing.T) {
 	c.wantSame()
 }
 
-func TestOpenSaysWhatIsWrong(t *testing.T) {
+func TestOpenErrors(t *testing.T) {
 	logs := raft.NewInmemStore()
 	_, transport := raft.NewInmemTransport("")
 	bad := Config{Node: "a", Timing: Timing{}, Logs: logs, Votes: logs, Snapshots: raft.NewInmemSnapshotStore(), Transport: transport}

@@ -13,7 +13,7 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// Short constructors of commands.
+// Shorthand constructors for commands.
 
 func register(node, incarnation string) *pb.Command {
 	return &pb.Command{Kind: &pb.Command_Register{Register: &pb.Register{Session: &pb.Session{Node: node, Incarnation: incarnation}, Seen: math.MaxUint64}}}
@@ -114,7 +114,7 @@ func running(t *testing.T) *Machine {
 	return m
 }
 
-func TestRefusedCommandsSayWhyAndChangeOnlyTheIndex(t *testing.T) {
+func TestRejectedCommandsChangeOnlyTheIndex(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		cmd  *pb.Command
@@ -173,7 +173,7 @@ func TestRefusedCommandsSayWhyAndChangeOnlyTheIndex(t *testing.T) {
 	}
 }
 
-func TestCommandsSaidTwiceAreTakenAsSaidOnce(t *testing.T) {
+func TestCommandsAreIdempotent(t *testing.T) {
 	for name, c := range map[string]*pb.Command{
 		"register":            register("a", "a1"),
 		"leave of a stranger": leave("nobody"),
@@ -192,7 +192,7 @@ func TestCommandsSaidTwiceAreTakenAsSaidOnce(t *testing.T) {
 	}
 }
 
-func TestANodeTellsOfRebuiltAdapters(t *testing.T) {
+func TestReregisterUpdatesAdapters(t *testing.T) {
 	m := running(t)
 	again := func(incarnation, version string) error {
 		return m.Apply(50, &pb.Command{Kind: &pb.Command_Register{Register: &pb.Register{Session: &pb.Session{
@@ -202,7 +202,7 @@ func TestANodeTellsOfRebuiltAdapters(t *testing.T) {
 	if err := again("a1", "2"); err != nil || m.s.Sessions["a1"].GetAdapters()[0].GetVersion() != "2" {
 		t.Errorf("the session has %v: %v", m.s.Sessions["a1"], err)
 	}
-	if err := again("a0", "3"); !errors.Is(err, ErrStale) || m.s.Sessions["a0"] != nil { // it has ended, and was forgotten
+	if err := again("a0", "3"); !errors.Is(err, ErrStale) || m.s.Sessions["a0"] != nil { // it has expired and was removed
 		t.Errorf("an earlier incarnation came back: %v", err)
 	}
 }
@@ -227,7 +227,7 @@ func wantGroup(t *testing.T, m *Machine, name, owner, incarnation string, epoch 
 	}
 }
 
-func TestExpireGivesTheGroupsAwayInTheSameEntry(t *testing.T) {
+func TestExpireReassignsGroupsAtomically(t *testing.T) {
 	m := running(t)
 	do(t, m, assign(place("idle", "a", "a1"), 0), expire("a1", 3, place("g", "b", "b1")))
 	wantGroup(t, m, "g", "b", "b1", 2)
@@ -241,13 +241,13 @@ func TestExpireGivesTheGroupsAwayInTheSameEntry(t *testing.T) {
 	do(t, m, fates("g", "b1", 2, deliveredTo("k", "p")))
 }
 
-func TestExpireLeavesGroupsUnownedWhenTheChosenOwnerHasEnded(t *testing.T) {
+func TestExpireLeavesGroupUnownedIfSuccessorExpired(t *testing.T) {
 	m := running(t)
 	do(t, m, leave("b1"), expire("a1", 3, place("g", "b", "b1")))
 	wantGroup(t, m, "g", "", "", 2)
 }
 
-func TestAnExpiredIncarnationIsNotGrantedAgain(t *testing.T) {
+func TestExpiredIncarnationGetsNoGrant(t *testing.T) {
 	m := running(t)
 	do(t, m, expire("a1", 3), grant("a1", "b1"))
 	if got := m.State().Sessions["a1"].Granted; got != 3 {
@@ -258,7 +258,7 @@ func TestAnExpiredIncarnationIsNotGrantedAgain(t *testing.T) {
 	}
 }
 
-func TestReleaseHandsOverInTheSameEntry(t *testing.T) {
+func TestReleaseReassignsAtomically(t *testing.T) {
 	m := running(t)
 	do(t, m, move("g", "b", 1))
 	if to := m.State().Groups["g"].MovingTo; to != "b" {
@@ -275,7 +275,7 @@ func TestReleaseHandsOverInTheSameEntry(t *testing.T) {
 	}
 }
 
-func TestANewIncarnationDoesNotEndTheOldOneButForgetsThoseThatEnded(t *testing.T) {
+func TestRegisterKeepsLiveSessionsAndPrunesExpired(t *testing.T) {
 	m := running(t)
 	do(t, m, register("a", "a2"))
 	wantGroup(t, m, "g", "a", "a1", 1)
@@ -308,7 +308,7 @@ func TestDeploymentKeepsTwentyVersionsAndRetiresGroups(t *testing.T) {
 	}
 }
 
-func TestARetiredGroupEndsWithItsOwnersLease(t *testing.T) {
+func TestRetiredGroupIsRemovedWhenOwnerExpires(t *testing.T) {
 	m := running(t)
 	do(t, m, deploy(2, "idle"), expire("a1", 3, place("g", "b", "b1")))
 	if g := m.State().Groups["g"]; g != nil {
@@ -316,7 +316,7 @@ func TestARetiredGroupEndsWithItsOwnersLease(t *testing.T) {
 	}
 }
 
-func TestAGroupThatComesBackIsNotOpenToItsFormerLife(t *testing.T) {
+func TestRedeployedGroupFencesOldEpochs(t *testing.T) {
 	m := running(t)
 	do(t, m, deploy(2, "idle"), release("g", "a1", 1, nil), deploy(3, "idle", "g"))
 	do(t, m, assign(place("g", "a", "a1"), m.State().Groups["g"].Epoch))
@@ -325,7 +325,7 @@ func TestAGroupThatComesBackIsNotOpenToItsFormerLife(t *testing.T) {
 	}
 }
 
-func TestFatesWayThroughTheLedger(t *testing.T) {
+func TestFateTransitions(t *testing.T) {
 	type step struct {
 		what any    // *pb.FateChange by the owner, or *pb.Command
 		want string // state, pending ports, delivered ports
@@ -421,7 +421,7 @@ func TestFatesWayThroughTheLedger(t *testing.T) {
 	}
 }
 
-func TestABatchIsReadInOrder(t *testing.T) {
+func TestBatchIsAppliedInOrder(t *testing.T) {
 	m := running(t)
 	do(t, m, fates("g", "a1", 1, intended("n", "m", "p"), deliveredTo("n", "p"), settledAt("n")))
 	f := m.State().Locations["in"].Fates["n"]
@@ -434,7 +434,7 @@ func TestABatchIsReadInOrder(t *testing.T) {
 	}
 }
 
-func TestSortedKeysAreSorted(t *testing.T) {
+func TestSortedKeys(t *testing.T) {
 	if got := sortedKeys(map[string]int{"c": 1, "a": 2, "b": 3}); !slices.Equal(got, []string{"a", "b", "c"}) {
 		t.Error(got)
 	}

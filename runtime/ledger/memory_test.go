@@ -16,11 +16,11 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// brisk has the times for ledgers in memory, in simulated time.
+// brisk holds the timeouts for in-memory ledgers, which run in simulated time.
 var brisk = Timing{Heartbeat: 200 * time.Millisecond, Election: 200 * time.Millisecond, LeaderLease: 200 * time.Millisecond, Commit: 10 * time.Millisecond}
 
-// memory is a cluster without disks, over a network that can be cut and can lose answers. It
-// lives in a synctest bubble.
+// memory is a diskless cluster whose network can be partitioned and can drop responses. It runs
+// in a synctest bubble.
 type memory struct {
 	t     *testing.T
 	names []string
@@ -30,9 +30,9 @@ type memory struct {
 	mu    sync.Mutex
 	rng   *rand.Rand
 	cut   map[[2]string]bool       // from, to
-	lossy float64                  // share of lost answers
+	lossy float64                  // fraction of responses that are dropped
 	lost  func(any) bool           // which requests are lost, nil for none
-	still map[string]chan struct{} // closed when the replica continues
+	still map[string]chan struct{} // closed when the replica resumes
 }
 
 func newMemory(t *testing.T, seed uint64, names ...string) *memory {
@@ -144,8 +144,8 @@ func (m *memory) drop(lost func(request any) bool) {
 	m.lost = lost
 }
 
-// halt stops a node's replica until goOn is called.
-func (m *memory) halt(node string) (goOn func()) {
+// halt stalls a node's replica until resume is called.
+func (m *memory) halt(node string) (resume func()) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	still := make(chan struct{})
@@ -227,8 +227,8 @@ func (w *wire) TimeoutNow(id raft.ServerID, at raft.ServerAddress, args *raft.Ti
 	return w.m.exchange(w.name, string(at), args, func() error { return w.InmemTransport.TimeoutNow(id, at, args, resp) })
 }
 
-// jgroups-raft#79: a leader that was cut off continued to lead.
-func TestALeaderThatIsCutOffDecidesNothingAndSoonLeadsNoMore(t *testing.T) {
+// jgroups-raft#79: a partitioned leader kept leading.
+func TestPartitionedLeaderCommitsNothingAndStepsDown(t *testing.T) {
 	for how, name := range []string{"nobody hears it", "it hears nobody", "both"} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -253,8 +253,8 @@ func TestALeaderThatIsCutOffDecidesNothingAndSoonLeadsNoMore(t *testing.T) {
 					}
 				}
 				next := m.leader(rest...)
-				// The next leader may commit an entry that the followers have received, even
-				// if the old leader never learnt so.
+				// The next leader may commit an entry that the followers have received, even if
+				// the old leader never learned that they had.
 				heard := how == 1
 				version := uint64(1)
 				if heard {
@@ -277,8 +277,8 @@ func TestALeaderThatIsCutOffDecidesNothingAndSoonLeadsNoMore(t *testing.T) {
 	}
 }
 
-// jgroups-raft#17: a late message of an election produced a leader without a majority.
-func TestANodeThatIsToldToStandForElectionDoesNotLeadWithoutAMajority(t *testing.T) {
+// jgroups-raft#17: a delayed election message produced a leader without a majority.
+func TestForcedElectionNeedsQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newMemory(t, 1, "a", "b", "c")
 		leader := m.leader()
@@ -299,7 +299,7 @@ func TestANodeThatIsToldToStandForElectionDoesNotLeadWithoutAMajority(t *testing
 				t.Fatal("it leads alone")
 			}
 		}
-		// Nor do its earlier elections depose the other nodes for good.
+		// Its earlier elections must not permanently depose the other nodes either.
 		m.heal()
 		if _, err := m.nodes[m.leader()].Apply(t.Context(), deploy(1, "g")); err != nil {
 			t.Error(err)

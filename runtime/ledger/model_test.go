@@ -31,14 +31,14 @@ type groupOp struct {
 	id                 string
 }
 
-// groupResult is the answer to a groupOp.
+// groupResult is the result of a groupOp.
 type groupResult struct {
-	ok      bool // not refused
+	ok      bool // not rejected
 	unclear bool // the operation may take effect at any later time, or never
 	read    groupState
 }
 
-// groupModel defines a group's behaviour for any order of operations.
+// groupModel defines a group's behavior for any sequence of operations.
 var groupModel = (&porcupine.NondeterministicModel{
 	Partition: func(history []porcupine.Operation) (parts [][]porcupine.Operation) {
 		byGroup := map[string][]porcupine.Operation{}
@@ -72,7 +72,7 @@ var groupModel = (&porcupine.NondeterministicModel{
 	Equal: func(a, b any) bool { return a == b },
 }).ToModel()
 
-// after is a small version of the state machine.
+// after is a simplified model of the state machine.
 func (s groupState) after(op groupOp) (next groupState, ok bool) {
 	if op.what == "assign" {
 		if s.owner != "" || s.epoch != op.epoch {
@@ -127,7 +127,7 @@ func (i itemState) after(op groupOp) (next itemState, ok bool) {
 	return i, false
 }
 
-// ordered returns the item after an order, which only affects suspended items.
+// ordered returns the item after an operator's command, which only affects suspended items.
 func (i itemState) ordered(op groupOp) itemState {
 	switch {
 	case i.state != pb.Fate_SUSPENDED || i.id != op.id:

@@ -26,7 +26,7 @@ func TestNoticesAreLimitedPerPortAndExpire(t *testing.T) {
 }
 
 // Replicas of the previous version refuse the note, so this version must too until the upgrade.
-func TestAcknowledgmentNeedsTheNewVersion(t *testing.T) {
+func TestAcknowledgmentRequiresUpgrade(t *testing.T) {
 	m := NewMachine()
 	m.s.Version = VersionOfProgress - 1
 	if err := m.note(&pb.Note{Kind: NoteAcknowledged, Text: "erp"}); !errors.Is(err, ErrUnknown) {

@@ -9,7 +9,7 @@ import (
 )
 
 // hashicorp/raft#612: a follower that could not write one entry got no further entries.
-func TestAPipelineEndsWithTheFirstRequestThatFails(t *testing.T) {
+func TestPipelineClosesOnFirstFailure(t *testing.T) {
 	transport := func() *raft.NetworkTransport {
 		tr, err := raft.NewTCPTransportWithLogger("127.0.0.1:0", nil, 1, 5*time.Second, hclog.NewNullLogger())
 		if err != nil {
@@ -48,7 +48,7 @@ func TestAPipelineEndsWithTheFirstRequestThatFails(t *testing.T) {
 		}
 	})
 	failed := make(chan struct{})
-	go func() { // ends with the pipeline
+	go func() { // exits when the pipeline closes
 		defer close(failed)
 		for {
 			if _, err := p.AppendEntries(&raft.AppendEntriesRequest{}, &raft.AppendEntriesResponse{}); err != nil {

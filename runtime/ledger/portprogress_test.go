@@ -14,7 +14,7 @@ func progressChange(state pb.Progress_State, receipt string, serial uint32) *pb.
 }
 
 // A proposal that timed out may be committed after the changes that follow it.
-func TestALateCopyOfAChangeDoesNotTakeProgressBack(t *testing.T) {
+func TestDelayedDuplicateDoesNotRevertProgress(t *testing.T) {
 	changes := []*pb.FateChange{
 		{Change: &pb.FateChange_Intend{Intend: &pb.Intend{MessageId: "m", Ports: []string{"out"}, Unsent: []string{"out"}}}},
 		progressChange(pb.Progress_STAGED, "first", 1),
@@ -42,7 +42,7 @@ func TestALateCopyOfAChangeDoesNotTakeProgressBack(t *testing.T) {
 }
 
 // Replicas of version 4 must compute the same state.
-func TestProgressNeedsVersionFive(t *testing.T) {
+func TestProgressRequiresVersionFive(t *testing.T) {
 	for _, version := range []uint32{4, VersionOfProgress} {
 		m := NewMachine()
 		play(t, m, &pb.Command{Kind: &pb.Command_Upgrade{Upgrade: &pb.Upgrade{Version: version}}}, deploy(1, "g"), registerNewest("a", "a1"), assign(place("g", "a", "a1"), 0))
@@ -67,7 +67,7 @@ func TestProgressNeedsVersionFive(t *testing.T) {
 	}
 }
 
-func TestATakeOverMovesAFateThatNoOtherGroupWorksOn(t *testing.T) {
+func TestTakeOverMovesOnlyUncontestedFates(t *testing.T) {
 	for name, c := range map[string]struct {
 		holder, id string
 		moves      bool

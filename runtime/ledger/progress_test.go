@@ -11,7 +11,7 @@ import (
 )
 
 // A leader whose disk hangs still sends heartbeats (hashicorp/raft#503).
-func TestAnotherNodeLeadsSoonWhenTheLeadersDiskHangs(t *testing.T) {
+func TestLeaderWithHungDiskIsReplaced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newMemory(t, 1, "a", "b", "c")
 		old := m.leader()
@@ -34,10 +34,10 @@ func TestAnotherNodeLeadsSoonWhenTheLeadersDiskHangs(t *testing.T) {
 	})
 }
 
-// Raft waits for up to 10 s before it sends entries to a follower that was unreachable for
-// long, while its heartbeats succeed.
-func TestAFollowerThatWasAwayForLongIsNeededAtOnce(t *testing.T) {
-	for phase := range 5 { // of raft's pause
+// After a follower has been unreachable for a long time, raft backs off for up to 10 s before
+// sending it entries, even though its heartbeats succeed.
+func TestReturningFollowerRestoresQuorumQuickly(t *testing.T) {
+	for phase := range 5 { // of raft's backoff
 		synctest.Test(t, func(t *testing.T) {
 			m := newMemory(t, 1, "a", "b", "c")
 			leader := m.leader()
@@ -68,7 +68,7 @@ func TestAFollowerThatWasAwayForLongIsNeededAtOnce(t *testing.T) {
 	}
 }
 
-func TestALeaderGivesUpWhenItCommitsNothingOfWhatItIsAsked(t *testing.T) {
+func TestLeaderResignsWithoutProgress(t *testing.T) {
 	const idle, open, refused, done, follows = "idle", "open", "refused", "done", "follows"
 	look := func(p *progress, what string) (bool, int) {
 		switch what {
@@ -128,7 +128,7 @@ func (granting) RequestPreVote(_ raft.ServerID, _ raft.ServerAddress, _ *raft.Re
 	return nil
 }
 
-func TestWhoGivesUpDoesNotStandForElectionForAWhile(t *testing.T) {
+func TestResigningLeaderPausesCandidacy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := &candidacy{WithPreVote: granting{}}
 		ask := func() error { return a.RequestPreVote("b", "b", nil, &raft.RequestPreVoteResponse{}) }

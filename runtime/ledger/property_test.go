@@ -136,7 +136,7 @@ func drawMachine(t *rapid.T) (*Machine, uint64) {
 	return m, m.State().Index
 }
 
-func TestMachineKeepsItsPromisesUnderRandomCommands(t *testing.T) {
+func TestMachineInvariantsUnderRandomCommands(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m, index := drawMachine(t)
 		twin := restored(t, m)
@@ -167,7 +167,7 @@ func TestMachineKeepsItsPromisesUnderRandomCommands(t *testing.T) {
 	})
 }
 
-// restored returns the machine after a snapshot and its restoration.
+// restored returns the machine after a snapshot round trip.
 func restored(t *rapid.T, m *Machine) *Machine {
 	data, err := encodeSnapshot(m.State())
 	if err != nil {
@@ -260,7 +260,7 @@ func checkFates(t *rapid.T, before, after *pb.State, c *pb.Command) {
 	}
 }
 
-// checkOrders checks that only an order ends a suspension, and that an order changes no
+// checkOrders checks that only an operator's command ends a suspension, and that it changes no
 // other items.
 func checkOrders(t *rapid.T, key string, was, now *pb.Fate, c *pb.Command) {
 	ordered := c.GetOrderItems() != nil

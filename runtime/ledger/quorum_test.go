@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestTheLossOfAQuorumIsToldInWords(t *testing.T) {
+func TestQuorumText(t *testing.T) {
 	for _, c := range []struct {
 		name, leader, alive string
 		voters              []string

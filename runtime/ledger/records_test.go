@@ -60,7 +60,7 @@ func wantItems(t *testing.T, m *Machine, location string, want ...string) {
 	}
 }
 
-func TestAnotherSourceStartsEmptyAndTheFormerOneCanComeBack(t *testing.T) {
+func TestNewSourceStartsEmptyAndRollbackRestoresOld(t *testing.T) {
 	m := owned(t, 3, map[string]string{"in": "ftp://trial 1"})
 	do(t, m, taken("in", "one"))
 	do(t, m, reading(2, 2000, map[string]string{"in": "ftp://real 1"}, nil))
@@ -77,7 +77,7 @@ func TestAnotherSourceStartsEmptyAndTheFormerOneCanComeBack(t *testing.T) {
 	wantItems(t, m, "in", "late", "one")
 }
 
-func TestARenamedLocationKeepsWhatIsKnownOfItsItems(t *testing.T) {
+func TestRenamedLocationKeepsItsRecord(t *testing.T) {
 	m := owned(t, 3, map[string]string{"old": "ftp://bank 1", "other": "ftp://bank 2"})
 	do(t, m, taken("old", "one"), taken("other", "two"))
 	do(t, m, reading(2, 2000, map[string]string{"new": "ftp://bank 1", "other": "ftp://bank 2"}, map[string]string{"new": "old"}))
@@ -93,7 +93,7 @@ func TestARenamedLocationKeepsWhatIsKnownOfItsItems(t *testing.T) {
 
 // Each owner continues with its source under the other location's name, until it has
 // stopped.
-func TestTwoLocationsOfTwoGroupsChangeNames(t *testing.T) {
+func TestSwapLocationNamesAcrossGroups(t *testing.T) {
 	m := NewMachine()
 	deployed := func(version uint64, a, b string, renamed map[string]string) *pb.Command {
 		c := reading(version, int64(version)*1000, map[string]string{"a": a, "b": b}, renamed)
@@ -113,7 +113,7 @@ func TestTwoLocationsOfTwoGroupsChangeNames(t *testing.T) {
 
 // Each case changes names and sources. The last deployment reads the same sources as the
 // first, so all items must be known again.
-func TestWhatWasDeliveredStaysKnownWhateverTheLocationIsCalled(t *testing.T) {
+func TestDeliveredItemsSurviveRenames(t *testing.T) {
 	type deployment struct {
 		reads map[string]string
 		was   map[string]string
@@ -167,7 +167,7 @@ func TestWhatWasDeliveredStaysKnownWhateverTheLocationIsCalled(t *testing.T) {
 	}
 }
 
-func TestTwoLocationsChangeNames(t *testing.T) {
+func TestSwapLocationNames(t *testing.T) {
 	for name, test := range map[string]struct {
 		a, b       string
 		nowA, nowB string
@@ -199,7 +199,7 @@ func TestTwoLocationsChangeNames(t *testing.T) {
 	}
 }
 
-func TestALocationThatReadsAnotherFolderKeepsWhatIsKnown(t *testing.T) {
+func TestFolderChangeKeepsRecord(t *testing.T) {
 	m := owned(t, 3, map[string]string{"a": "ftp://bank 1 /a", "b": "ftp://bank 2 /b"})
 	do(t, m, taken("a", "of a"), taken("b", "of b"))
 	do(t, m, reading(2, 2000, map[string]string{"a": "ftp://bank 3 /new", "c": "ftp://bank 4 /other"}, map[string]string{"c": "b"}))
@@ -207,10 +207,10 @@ func TestALocationThatReadsAnotherFolderKeepsWhatIsKnown(t *testing.T) {
 	wantItems(t, m, "c", "of b")
 }
 
-// Locations get random names, including each other's, appear and disappear, and read
-// different servers with different settings. No deployment declares the renamings, but a
-// location that reads a folder must know its items.
-func TestWhatIsKnownGoesWithTheFolder(t *testing.T) {
+// Locations get random names, including each other's, appear and disappear, and read different
+// servers with different settings. No deployment declares the renames, but a location that reads
+// a folder must know its items.
+func TestRecordFollowsFolder(t *testing.T) {
 	servers, folders := []string{"bank", "trial"}, []string{"/0", "/1", "/2"}
 	for seed := range uint64(300) {
 		rng := rand.New(rand.NewPCG(seed, 1))
@@ -257,7 +257,7 @@ func TestWhatIsKnownGoesWithTheFolder(t *testing.T) {
 	}
 }
 
-func TestWhatIsKnownOfASourceEndsWhenNoDeploymentCanBringItBack(t *testing.T) {
+func TestRecordIsPrunedWhenRollbackIsImpossible(t *testing.T) {
 	m := owned(t, 3, map[string]string{"in": "ftp://old 1"})
 	do(t, m, taken("in", "delivered"), fates("edi", "a.1", 1, ofRecord("in", intended("open", "m-open", "out"))))
 	version := uint64(1)
@@ -280,7 +280,7 @@ func TestWhatIsKnownOfASourceEndsWhenNoDeploymentCanBringItBack(t *testing.T) {
 }
 
 // A discarded message must not be sent when its source is deployed again.
-func TestWhatWasDiscardedStaysSoWhenItsSourceComesBack(t *testing.T) {
+func TestDiscardSurvivesRedeployOfSource(t *testing.T) {
 	m := owned(t, 3, map[string]string{"in": "ftp://bank 1"})
 	do(t, m, fates("edi", "a.1", 1, ofRecord("in", intended("open", "m-open", "out"))),
 		reading(2, 2000, map[string]string{"in": "ftp://trial 1"}, nil),
@@ -292,7 +292,7 @@ func TestWhatWasDiscardedStaysSoWhenItsSourceComesBack(t *testing.T) {
 	}
 }
 
-func TestItemsAreOnlyMissedWhereTheSettingsAreOldEnough(t *testing.T) {
+func TestLookingSinceTracksSettingsChanges(t *testing.T) {
 	m := owned(t, 3, map[string]string{"in": "ftp://bank 1"})
 	if got := LookingSince(m.s, "in"); got != 0 {
 		t.Errorf("since %d with the first settings, want 0: always", got)
@@ -311,7 +311,7 @@ func TestItemsAreOnlyMissedWhereTheSettingsAreOldEnough(t *testing.T) {
 
 // A ledger of the released version stores no sources. Its fates get the source that their
 // location had when the item was intended.
-func TestFatesFromBeforeGetTheSourceOfTheirTime(t *testing.T) {
+func TestUpgradeAssignsFatesToHistoricalSource(t *testing.T) {
 	const hour = 3_600_000
 	m := owned(t, 2, map[string]string{"in": "-"})
 	at := func(ms int64, c *pb.Command) *pb.Command { c.AtMs = ms; return c }
@@ -343,7 +343,7 @@ func TestFatesFromBeforeGetTheSourceOfTheirTime(t *testing.T) {
 
 // A deployment that was proposed during the upgrade would otherwise make every location
 // forget its items.
-func TestADeploymentFromBeforeTheUpgradeIsMadeAnew(t *testing.T) {
+func TestPreUpgradeDeployIsStale(t *testing.T) {
 	m := owned(t, 3, map[string]string{"in": "ftp://bank 1"})
 	do(t, m, taken("in", "one"))
 	late := reading(2, 2000, map[string]string{"in": "ftp://bank 1"}, nil)
@@ -355,7 +355,7 @@ func TestADeploymentFromBeforeTheUpgradeIsMadeAnew(t *testing.T) {
 }
 
 // No replica may store records until every node supports them.
-func TestNothingNewIsStoredBeforeTheUpgrade(t *testing.T) {
+func TestNoNewFieldsBeforeUpgrade(t *testing.T) {
 	m := owned(t, 2, map[string]string{"in": "ftp://bank 1"})
 	i := intended("one", "m-one", "out")
 	i.GetIntend().Likeness, i.GetIntend().Content, i.GetIntend().KeptOn = 7, 8, "node-a"
@@ -372,7 +372,7 @@ func TestNothingNewIsStoredBeforeTheUpgrade(t *testing.T) {
 	}
 }
 
-func TestTheReferencesOfASourceLeadToTheSameOneForEveryOwner(t *testing.T) {
+func TestSourceMustResolveIdenticallyForEveryOwner(t *testing.T) {
 	m := owned(t, 3, map[string]string{"in": "ftp://${env:BANK} 1"})
 	confirm := func(epoch uint64, resolved string) error {
 		return m.Apply(m.s.Index+1, &pb.Command{Kind: &pb.Command_ConfirmSource{ConfirmSource: &pb.ConfirmSource{
@@ -391,7 +391,7 @@ func TestTheReferencesOfASourceLeadToTheSameOneForEveryOwner(t *testing.T) {
 }
 
 // An address is replaced by a variable, and back.
-func TestASourceIsTheSameWhetherItsAddressIsWrittenOrReferredTo(t *testing.T) {
+func TestLiteralAndReferencedSourceShareRecord(t *testing.T) {
 	m := owned(t, 3, map[string]string{"in": "ftp://bank 1"})
 	do(t, m, taken("in", "one"))
 	do(t, m, reading(2, 2000, map[string]string{"in": "ftp://${env:BANK} 2"}, nil))

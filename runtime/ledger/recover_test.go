@@ -8,7 +8,7 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-func TestOneOfThreeDisksBecomesAClusterWithAllThatItHas(t *testing.T) {
+func TestRecoverFromOneOfThreeDisks(t *testing.T) {
 	t.Parallel()
 	c := bootstrapped(t, "a", "b", "c")
 	leader := c.leader()
@@ -76,7 +76,7 @@ func TestOneOfThreeDisksBecomesAClusterWithAllThatItHas(t *testing.T) {
 	}
 }
 
-func TestADirectoryWithoutALedgerIsNotRecovered(t *testing.T) {
+func TestRecoverRequiresLedger(t *testing.T) {
 	if _, err := Recover("a", t.TempDir(), "127.0.0.1:1"); !errors.Is(err, ErrNoLedger) || !strings.Contains(err.Error(), "raft") {
 		t.Errorf("got %v", err)
 	}

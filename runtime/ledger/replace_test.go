@@ -18,10 +18,10 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// quick has short times, for tests that wait for the leader's reviews.
+// quick holds short delays, for tests that wait for the leader's membership reviews.
 var quick = VoterTimes{Steady: 300 * time.Millisecond, Left: time.Second, Dead: time.Second, Forgotten: time.Minute}
 
-// named3 starts a cluster of a, b and c whose disks have names.
+// named3 starts a cluster of a, b and c with disk IDs.
 func named3(t *testing.T) *cluster {
 	t.Helper()
 	c := &cluster{t: t, addrs: map[string]string{}, nodes: map[string]*node{}, disks: true, voters: quick}
@@ -38,7 +38,7 @@ func named3(t *testing.T) *cluster {
 	return c
 }
 
-// seen returns the nodes in a gossip without faults.
+// seen returns the peers as fault-free gossip would report them.
 func (c *cluster) seen() (peers []Peer) {
 	c.mu.Lock()
 	nodes := make(map[string]*node, len(c.nodes))
@@ -88,7 +88,7 @@ func idsOf(c *cluster, names ...string) (ids []string) {
 	return ids
 }
 
-func TestANodeThatLostItsDiskIsAnotherServerAndVotesWhenItHasFollowed(t *testing.T) {
+func TestNodeWithNewDiskRejoinsAsNewServer(t *testing.T) {
 	t.Parallel()
 	c := named3(t)
 	c.keep("a", "b", "c")
@@ -120,7 +120,7 @@ func TestANodeThatLostItsDiskIsAnotherServerAndVotesWhenItHasFollowed(t *testing
 
 // a and b commit an entry; then a dies, b loses its disk, and c, which lacks the entry,
 // returns. If b voted under its old identity, c would lead without the entry.
-func TestAnEmptiedDiskDoesNotVoteWithAmnesia(t *testing.T) {
+func TestWipedDiskCannotVoteUnderOldID(t *testing.T) {
 	t.Parallel()
 	c := named3(t)
 	behind := c.nodes["c"].dir
@@ -153,7 +153,7 @@ func TestAnEmptiedDiskDoesNotVoteWithAmnesia(t *testing.T) {
 	}
 }
 
-func TestAServerThatMovedIsFoundAndItsEntryFollows(t *testing.T) {
+func TestServerAddressChangeIsRecorded(t *testing.T) {
 	t.Parallel()
 	c := named3(t)
 	c.keep("a", "b", "c")
@@ -176,7 +176,7 @@ func TestAServerThatMovedIsFoundAndItsEntryFollows(t *testing.T) {
 	c.wantSame()
 }
 
-func TestTwoClustersThatFindEachOtherDoNotMix(t *testing.T) {
+func TestSeparateClustersDoNotMerge(t *testing.T) {
 	t.Parallel()
 	var log lines
 	c := &cluster{t: t, addrs: map[string]string{}, nodes: map[string]*node{}, disks: true, voters: quick, log: slog.New(slog.NewTextHandler(&log, nil))}
@@ -206,7 +206,7 @@ func TestTwoClustersThatFindEachOtherDoNotMix(t *testing.T) {
 
 // Handlers use this ID to mark files on the partner's server, which a recovered cluster must
 // recognize.
-func TestWhatAClusterWasFoundedAsOutlastsItsRecovery(t *testing.T) {
+func TestFoundingIDSurvivesRecovery(t *testing.T) {
 	t.Parallel()
 	c := named3(t)
 	soon, cancel := context.WithTimeout(t.Context(), calm.Heartbeat)
@@ -233,7 +233,7 @@ func TestWhatAClusterWasFoundedAsOutlastsItsRecovery(t *testing.T) {
 	}
 }
 
-func TestWhatIsLeftOfAClusterGivenUpCannotTakeTheRecoveredOneBack(t *testing.T) {
+func TestAbandonedClusterCannotOverwriteRecovered(t *testing.T) {
 	t.Parallel()
 	c := named3(t)
 	c.keep("a", "b", "c")
@@ -283,7 +283,7 @@ func TestWhatIsLeftOfAClusterGivenUpCannotTakeTheRecoveredOneBack(t *testing.T) 
 	})
 }
 
-func TestADiskThatWasGivenUpIsNotOpenedAgain(t *testing.T) {
+func TestReplacedClusterDiskCannotBeReopened(t *testing.T) {
 	t.Parallel()
 	c := &cluster{t: t, addrs: map[string]string{}, nodes: map[string]*node{}, disks: true, voters: quick}
 	n := c.start("a", t.TempDir())
@@ -309,16 +309,16 @@ func TestADiskThatWasGivenUpIsNotOpenedAgain(t *testing.T) {
 	}
 }
 
-// during calls look repeatedly for the given time, to detect what must not happen.
-func during(d time.Duration, look func()) {
+// during calls check repeatedly for the given duration, to detect something that must not happen.
+func during(d time.Duration, check func()) {
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()
 	for end := time.Now().Add(d); time.Now().Before(end); <-tick.C {
-		look()
+		check()
 	}
 }
 
-func TestGreetings(t *testing.T) {
+func TestHandshakeEncoding(t *testing.T) {
 	want := handshake{cluster: "one", from: "node-a/0f", to: "node-b/a1"}
 	data, err := want.encode()
 	if err != nil {
@@ -337,7 +337,7 @@ func TestGreetings(t *testing.T) {
 	}
 }
 
-func TestADisksNameStaysAndGoesWithIt(t *testing.T) {
+func TestDiskIDIsStableUntilDiskIsLost(t *testing.T) {
 	dir := t.TempDir()
 	one, err := DiskID(dir)
 	if err != nil || one == "" {
@@ -357,7 +357,7 @@ func TestADisksNameStaysAndGoesWithIt(t *testing.T) {
 	}
 }
 
-func TestALogThatWasLostAloneIsANewDisk(t *testing.T) {
+func TestLostLogGetsNewDiskID(t *testing.T) {
 	t.Parallel()
 	for how, lose := range map[string]func(string) error{
 		"removed": os.Remove,
@@ -400,7 +400,7 @@ func TestALogThatWasLostAloneIsANewDisk(t *testing.T) {
 	}
 }
 
-func TestALogOfAnEarlierVersionTakesTheNameBesideIt(t *testing.T) {
+func TestOldLogAdoptsDiskIDFromFile(t *testing.T) {
 	dir := t.TempDir()
 	if err := writeDiskID(dir+"/raft", "0a1b2c"); err != nil {
 		t.Fatal(err)
@@ -415,7 +415,7 @@ func TestALogOfAnEarlierVersionTakesTheNameBesideIt(t *testing.T) {
 	if id, err := DiskID(dir); err != nil || id != "0a1b2c" {
 		t.Errorf("disk %q, %v; want the name in its file", id, err)
 	}
-	// The log has the name now.
+	// The log now contains the ID.
 	if err := os.Remove(dir + "/raft/" + diskFile); err != nil {
 		t.Fatal(err)
 	}

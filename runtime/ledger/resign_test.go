@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func TestALeaderThatMustNotLeadHandsOver(t *testing.T) {
+func TestUnfitLeaderResigns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newMemory(t, 1, "a", "b", "c")
 		odd := m.leader()
@@ -38,7 +38,7 @@ func TestALeaderThatMustNotLeadHandsOver(t *testing.T) {
 	})
 }
 
-func TestAnUnfitNodeLeadsWhereNobodyElseCan(t *testing.T) {
+func TestUnfitNodeLeadsAsLastResort(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newMemory(t, 1, "a", "b", "c")
 		odd := m.leader()
@@ -64,7 +64,7 @@ func TestAnUnfitNodeLeadsWhereNobodyElseCan(t *testing.T) {
 }
 
 // The first successor declines while the leader commits nothing.
-func TestALeaderThatGivesUpAsksOneAfterTheOther(t *testing.T) {
+func TestResigningLeaderTriesEachSuccessor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newMemory(t, 1, "a", "b", "c")
 		old := m.leader()
@@ -86,7 +86,7 @@ func TestALeaderThatGivesUpAsksOneAfterTheOther(t *testing.T) {
 }
 
 // Entries are committed but not applied.
-func TestAnotherNodeLeadsSoonWhenTheLeadersReplicaStandsStill(t *testing.T) {
+func TestLeaderWithStalledReplicaIsReplaced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newMemory(t, 1, "a", "b", "c")
 		old := m.leader()

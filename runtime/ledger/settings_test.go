@@ -51,7 +51,7 @@ func expireAfter(granted uint64, waited time.Duration) *pb.Command {
 	return &pb.Command{Kind: &pb.Command_Expire{Expire: &pb.Expire{Incarnation: "a1", Granted: granted, WaitedMs: waited.Milliseconds()}}}
 }
 
-func TestALongerLeaseCountsUntilItHasEnded(t *testing.T) {
+func TestLongerLeaseCountsUntilExpired(t *testing.T) {
 	l := newLeases(t, MachineVersion)
 	l.grant(8*time.Second, 0)
 	long := l.i
@@ -61,20 +61,20 @@ func TestALongerLeaseCountsUntilItHasEnded(t *testing.T) {
 	between := l.i - 1
 	l.want(8 * time.Second)
 	l.grant(1200*time.Millisecond, long)
-	l.want(8 * time.Second) // the one of 1.5 s may run, and the state keeps one bound for all
+	l.want(8 * time.Second) // the 1.5 s lease may still be valid, and the state keeps one bound for all leases
 	l.grant(1200*time.Millisecond, between)
 	l.want(1200 * time.Millisecond)
 
 	l.grant(8*time.Second, 0)
 	l.grant(time.Second, 0)
-	l.grant(10*time.Second, 0) // outlasts all before
+	l.grant(10*time.Second, 0) // outlasts all earlier leases
 	l.want(10 * time.Second)
 	if s := l.m.State().GetSessions()["a1"]; s.LongerMs != 0 {
 		t.Errorf("a lease of %d ms counts beside one that is longer and later", s.LongerMs)
 	}
 }
 
-func TestAnExpiryHasToWaitForTheLongestLease(t *testing.T) {
+func TestExpireWaitsForLongestLease(t *testing.T) {
 	l := newLeases(t, MachineVersion)
 	l.grant(8*time.Second, 0)
 	l.grant(time.Second, 0)
@@ -84,7 +84,7 @@ func TestAnExpiryHasToWaitForTheLongestLease(t *testing.T) {
 			t.Errorf("expired after %v: %v", early, err)
 		}
 	}
-	// A snapshot has the bound, for the leaders to come.
+	// Snapshots include the bound, so that future leaders have it.
 	data, err := encodeSnapshot(l.m.State())
 	if err != nil {
 		t.Fatal(err)
@@ -98,7 +98,7 @@ func TestAnExpiryHasToWaitForTheLongestLease(t *testing.T) {
 	l.must(expireAfter(granted, 8800*time.Millisecond))
 }
 
-func TestTheProfileChangesWhenEveryLeaseNamesItsLength(t *testing.T) {
+func TestProfileChangeRequiresLeasesWithTTL(t *testing.T) {
 	set := func(profile string, first bool) *pb.Command {
 		return &pb.Command{Kind: &pb.Command_SetCluster{SetCluster: &pb.SetCluster{Profile: profile, First: first}}}
 	}
@@ -119,7 +119,7 @@ func TestTheProfileChangesWhenEveryLeaseNamesItsLength(t *testing.T) {
 	c := set("wan", false)
 	c.By = "ada on node-a"
 	l.must(c)
-	l.must(c) // repeated after an unclear answer
+	l.must(c) // retried after an indeterminate result
 	events := l.m.State().GetEvents()
 	last := events[len(events)-1]
 	if l.m.State().GetSettings().GetProfile() != "wan" || last.GetKind() != "cluster-set" || last.GetBy() != "ada on node-a" || last.GetText() != "profile wan, before lan" {
@@ -130,9 +130,9 @@ func TestTheProfileChangesWhenEveryLeaseNamesItsLength(t *testing.T) {
 	}
 }
 
-// Version 2 does not store how long leases last. A leader of today says so all the same while nothing is
-// deployed.
-func TestReplicasOfTwoVersionsAgreeAfterTheUpgrade(t *testing.T) {
+// Version 2 does not store lease TTLs, but a current leader includes them anyway while nothing
+// is deployed.
+func TestMixedVersionReplicasAgreeAfterUpgrade(t *testing.T) {
 	l := newLeases(t, 2)
 	l.must(&pb.Command{Kind: &pb.Command_Register{Register: &pb.Register{Session: &pb.Session{Incarnation: "b1", Node: "b", Machine: MachineVersion}}}})
 	l.must(&pb.Command{Kind: &pb.Command_Grant{Grant: &pb.Grant{Incarnations: []string{"a1", "b1"}, LeaseMs: 1500}}})
@@ -166,7 +166,7 @@ func setSettings(revision uint64, values map[string]string) *pb.Command {
 	return &pb.Command{Kind: &pb.Command_SetSettings{SetSettings: &pb.SetSettings{Values: values, Revision: revision}}}
 }
 
-func TestSettingValuesNeedTheirVersionAndTheCurrentRevision(t *testing.T) {
+func TestSetSettingsRequiresVersionAndRevision(t *testing.T) {
 	values := map[string]string{"notify.url": `"https://chat.example/key"`}
 	if err := newLeases(t, VersionOfSettingValues-1).apply(setSettings(0, values)); !errors.Is(err, ErrIllegal) {
 		t.Errorf("at an earlier version: %v", err)

@@ -10,9 +10,9 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// A port that refuses for a weekend suspends a million messages, each with what people are
-// shown of it.
-func TestASuspendedMessageTakesFewBytes(t *testing.T) {
+// A port that fails for a weekend can suspend a million messages, each with its details for
+// display.
+func TestSuspendedMessageMemoryFootprint(t *testing.T) {
 	if race.Enabled {
 		t.Skip("measures memory, which the race detector changes")
 	}
@@ -45,7 +45,7 @@ func TestASuspendedMessageTakesFewBytes(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		c, err = Decode(data) // as raft gives it, with memory of its own
+		c, err = Decode(data) // as raft delivers it, without shared memory
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -61,7 +61,7 @@ func TestASuspendedMessageTakesFewBytes(t *testing.T) {
 
 func heapBytes() uint64 {
 	runtime.GC()
-	runtime.GC() // also what the first one has only found to be unused
+	runtime.GC() // frees what the first collection only marked as unused
 	var s runtime.MemStats
 	runtime.ReadMemStats(&s)
 	return s.HeapAlloc

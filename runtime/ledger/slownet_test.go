@@ -11,8 +11,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// slowNet is a network in memory with simulated time. A node's bytes leave it at
-// slowLinkRate in the order of the writes, across all its connections.
+// slowNet is an in-memory network with simulated time. Each node sends at slowLinkRate, in write
+// order across all its connections.
 type slowNet struct {
 	mu    sync.Mutex
 	free  map[string]time.Time // when all written bytes have left the node

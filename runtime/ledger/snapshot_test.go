@@ -34,7 +34,7 @@ func (c *stateCopy) state() *pb.State {
 	return s
 }
 
-// plain returns the state as a node of the first release has it in memory: no details are packed.
+// plain returns the state as the first release holds it in memory, with no packed details.
 func plain(t *testing.T, s *pb.State) *pb.State {
 	t.Helper()
 	s = proto.CloneOf(s)
@@ -50,9 +50,9 @@ func plain(t *testing.T, s *pb.State) *pb.State {
 	return s
 }
 
-// The nodes of a cluster that is being updated send each other snapshots. So a snapshot stays
-// what protobuf makes of the whole state, for those who read it and those who wrote it.
-func TestASnapshotIsTheStateInProtobuf(t *testing.T) {
+// Nodes exchange snapshots during a rolling upgrade, so a snapshot must remain the plain
+// protobuf encoding of the whole state, in both directions.
+func TestSnapshotIsPlainProtobuf(t *testing.T) {
 	m := running(t)
 	suspend := suspended("k", "no room")
 	suspend.GetSuspend().Name, suspend.GetSuspend().Context = "order.edi", map[string]string{"ftp.name": "order.edi", "ftp.size": "12"}
@@ -79,8 +79,8 @@ func TestASnapshotIsTheStateInProtobuf(t *testing.T) {
 	}
 }
 
-// What a released version wrote of a fate, field by field.
-func TestDetailsAreTheFieldsThatAFateHadBefore(t *testing.T) {
+// The test data is a fate as a released version encoded it, field by field.
+func TestDetailsMatchReleasedFateFields(t *testing.T) {
 	var f pb.Fate
 	data := []byte("\x08\x03\x12\x02m1\x1a\x01p\x2a\x04full\x42\x01c\x5a\x01n\x62\x06\x0a\x01k\x12\x01v\x6a\x06\x08\x05\x12\x02p1\x72\x01w\x79\x07\x00\x00\x00\x00\x00\x00\x00\x89\x01\x08\x00\x00\x00\x00\x00\x00\x00\x92\x01\x01a\x98\x01\x02")
 	if err := proto.Unmarshal(data, &f); err != nil {

@@ -81,7 +81,7 @@ func TestEmptyStore(t *testing.T) {
 	}
 }
 
-func TestLogKeepsEverythingOfAnEntry(t *testing.T) {
+func TestLogEntryRoundTrip(t *testing.T) {
 	s, _ := newStore(t)
 	want := raft.Log{
 		Index: 7, Term: 1 << 40, Type: raft.LogConfiguration, Data: []byte{0, 1, 255}, Extensions: []byte("more"),
@@ -100,7 +100,7 @@ func TestLogKeepsEverythingOfAnEntry(t *testing.T) {
 	}
 }
 
-func TestLogIsCutAtBothEnds(t *testing.T) {
+func TestDeleteRangeAtBothEnds(t *testing.T) {
 	s, _ := newStore(t)
 	const n = 5000 // many pages
 	if err := s.StoreLogs(entries(1, n)); err != nil {
@@ -178,7 +178,7 @@ func TestStoredNumberOfWrongSizeIsAnError(t *testing.T) {
 	}
 }
 
-func TestSecondProcessOnADirectoryIsToldSo(t *testing.T) {
+func TestOpenStoreReportsLockedDirectory(t *testing.T) {
 	t.Parallel()
 	_, path := newStore(t)
 	_, err := openStore(path)

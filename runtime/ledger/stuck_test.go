@@ -58,7 +58,7 @@ func inMemory(t *testing.T, stuckAfter time.Duration, onStuck func(time.Duration
 	return l, d
 }
 
-func TestLeaderWhoseDiskHangsIsReported(t *testing.T) {
+func TestHungLeaderDiskIsReported(t *testing.T) {
 	stuck := make(chan time.Duration, 100)
 	l, d := inMemory(t, 200*time.Millisecond, func(silent time.Duration) {
 		select {
@@ -91,7 +91,7 @@ func TestLeaderWhoseDiskHangsIsReported(t *testing.T) {
 	}
 }
 
-func TestWorkingLeaderIsNotReported(t *testing.T) {
+func TestHealthyLeaderIsNotReported(t *testing.T) {
 	var stuck atomic.Bool
 	// Long enough that a busy machine does not make the leader look stuck; the test as a
 	// whole takes longer.
@@ -112,7 +112,7 @@ func TestWorkingLeaderIsNotReported(t *testing.T) {
 	}
 }
 
-func TestCloseIsBoundedWhileTheDiskHangs(t *testing.T) {
+func TestCloseTimesOutOnHungDisk(t *testing.T) {
 	l, d := inMemory(t, time.Minute, nil)
 	heal := d.hang()
 	go func() { _, _ = l.Apply(context.Background(), deploy(1, "g")) }()
@@ -130,10 +130,10 @@ func TestCloseIsBoundedWhileTheDiskHangs(t *testing.T) {
 	if d := time.Since(began); d > 5*time.Second {
 		t.Errorf("Close took %v", d)
 	}
-	heal() // afterwards everything must end, which goleak checks
+	heal() // all goroutines must now exit, which goleak checks
 }
 
-func TestProposalIsStuckOnlyAfterManyLooks(t *testing.T) {
+func TestProposalIsStuckOnlyAfterRepeatedChecks(t *testing.T) {
 	ps := newPending()
 	p, err := ps.begin()
 	if err != nil {

@@ -15,7 +15,7 @@ func withKeptItem(t *testing.T, version uint32) *Machine {
 	return m
 }
 
-func TestPredecessorsOfANewLocation(t *testing.T) {
+func TestNewLocationPredecessors(t *testing.T) {
 	for name, c := range map[string]struct {
 		version     uint32
 		orders, new string
@@ -35,7 +35,7 @@ func TestPredecessorsOfANewLocation(t *testing.T) {
 	}
 }
 
-func TestOtherItemKeysHoldALocationUntilARollback(t *testing.T) {
+func TestChangedItemKeysHoldLocationUntilRollback(t *testing.T) {
 	m := withKeptItem(t, 5)
 	previous := ""
 	for _, step := range []struct {

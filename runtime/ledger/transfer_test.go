@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-func TestATransferInVainEndsInTimeAndTheLeaderGoesOn(t *testing.T) {
+func TestFailedTransferTimesOutAndLeaderResumes(t *testing.T) {
 	for name, lost := range map[string]func(request any) bool{
 		"nobody has the whole ledger": func(request any) bool {
 			a, ok := request.(*raft.AppendEntriesRequest)
@@ -44,9 +44,8 @@ func TestATransferInVainEndsInTimeAndTheLeaderGoesOn(t *testing.T) {
 	}
 }
 
-// A command that is proposed during a transfer of the leadership can be repeated on another
-// node.
-func TestATransferLeavesNoProposalUnclear(t *testing.T) {
+// A command that is proposed during a leadership transfer can safely be retried on another node.
+func TestTransferLeavesNoProposalIndeterminate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newMemory(t, 1, "a", "b", "c")
 		version := uint64(0)
@@ -75,7 +74,7 @@ func TestATransferLeavesNoProposalUnclear(t *testing.T) {
 	})
 }
 
-func TestALateRequestToStandForElectionIsRefused(t *testing.T) {
+func TestStaleTimeoutNowIsRejected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newMemory(t, 1, "a", "b", "c")
 		leader := m.leader()

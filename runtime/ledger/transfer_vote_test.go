@@ -23,7 +23,7 @@ func (m *memory) soleVoter() string {
 
 // The only voter transfers its vote and is cut off before any other node knows of the
 // transfer.
-func TestAClusterGoesOnWhenAHandedOverVoteIsKnownToNobodyElse(t *testing.T) {
+func TestClusterSurvivesInterruptedVoteTransfer(t *testing.T) {
 	gives := func(who string) func(any) bool {
 		return func(request any) bool {
 			a, ok := request.(*raft.AppendEntriesRequest)

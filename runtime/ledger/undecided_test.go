@@ -37,8 +37,8 @@ func replicaWith(t *testing.T, suspendedItems int) (f *fsm, apply func(*pb.Comma
 	}
 }
 
-// If a reader held the ledger's lock while it examines an item, this test would never end.
-func TestTheLedgerGoesOnWhileItemsAreRead(t *testing.T) {
+// If a reader held the ledger's lock while examining an item, this test would deadlock.
+func TestItemIterationDoesNotBlockLedger(t *testing.T) {
 	const items = 3*fatesPerBatch + 1
 	f, apply := replicaWith(t, items)
 	seen := map[string]bool{}
@@ -68,7 +68,7 @@ func TestTheLedgerGoesOnWhileItemsAreRead(t *testing.T) {
 	}
 }
 
-func TestAReaderMayLeaveEarly(t *testing.T) {
+func TestItemIterationCanStopEarly(t *testing.T) {
 	f, apply := replicaWith(t, fatesPerBatch+5)
 	for range f.fates("in") {
 		break

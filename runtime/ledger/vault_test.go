@@ -37,7 +37,7 @@ func secretsOf(m *Machine) []string {
 	return slices.Sorted(maps.Keys(m.State().GetVault().GetSecrets()))
 }
 
-// The current key must open every secret, even after concurrent changes.
+// The current key must decrypt every secret, even after concurrent changes.
 func TestSecretsAndKeyChangeTogether(t *testing.T) {
 	m := running(t)
 	refuse(t, m, ErrStale, setSecret("", "ftp", "x")) // no key yet
@@ -65,7 +65,7 @@ func TestSecretsAndKeyChangeTogether(t *testing.T) {
 
 // A new key does not count as a change of the secrets, so no secret has to be decrypted
 // again.
-func TestANewKeyChangesNoSecret(t *testing.T) {
+func TestKeyRotationDoesNotChangeSecrets(t *testing.T) {
 	m := running(t)
 	play(t, m, setKey("one", 0), setSecret("one", "ftp", "x"))
 	was := m.State().GetVault().GetSecrets()["ftp"].GetChanged()
@@ -91,7 +91,7 @@ func TestSecretsAreBounded(t *testing.T) {
 
 // Each live member gets a share. A node with a new disk has a new identity, and gets another
 // share.
-func TestNodesWithoutAShareAreKnown(t *testing.T) {
+func TestWithoutShareListsMembersLackingKey(t *testing.T) {
 	m := NewMachine()
 	with := func(node, incarnation, recipient string) *pb.Command {
 		c := register(node, incarnation)
@@ -123,7 +123,7 @@ func TestNodesWithoutAShareAreKnown(t *testing.T) {
 	}
 }
 
-func TestTokensAreMadeOnceAndRemoved(t *testing.T) {
+func TestTokenCreateAndRevoke(t *testing.T) {
 	m := running(t)
 	set := func(name string, token *pb.Token) *pb.Command {
 		return &pb.Command{Kind: &pb.Command_SetToken{SetToken: &pb.SetToken{Name: name, Token: token}}}

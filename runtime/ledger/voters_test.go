@@ -52,7 +52,7 @@ func TestFirstVoters(t *testing.T) {
 	}
 }
 
-// serversOf returns servers for tables: names in capitals are voters.
+// serversOf builds servers for table tests. Uppercase names are voters.
 func serversOf(names string) (servers []Server) {
 	for _, r := range names {
 		n := strings.ToLower(string(r))
@@ -88,7 +88,7 @@ func longAgo(names string, d time.Duration) map[string]time.Duration {
 	return m
 }
 
-func TestNextChangesOfServers(t *testing.T) {
+func TestNextChanges(t *testing.T) {
 	dead := func(p *Peer) { p.Alive = false }
 	newDisk := func(p *Peer) { p.Disk = "new" }
 	witness := func(p *Peer) { p.Witness = true }
@@ -154,9 +154,9 @@ func TestNextChangesOfServers(t *testing.T) {
 	}
 }
 
-// In any situation, at most one step changes the voters, and the live servers are a majority
-// of the voters afterwards if they were before.
-func TestNoChangeOfVotersLosesTheMajority(t *testing.T) {
+// In any situation, at most one step changes the voters, and the live servers remain a majority
+// of the voters if they were one before.
+func TestVoterChangesPreserveQuorum(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := voterView{
 			self: "a", cluster: "one", live: map[string]bool{"a": true}, ready: map[string]bool{},
@@ -203,7 +203,7 @@ func TestNoChangeOfVotersLosesTheMajority(t *testing.T) {
 	})
 }
 
-func TestFollowerIsReadyWhenItHasKeptUpForAWhile(t *testing.T) {
+func TestFollowerIsReadyAfterSteadyPeriod(t *testing.T) {
 	now := time.Unix(1000, 0)
 	c := newContacts(nil, nil, time.Second)
 	c.now = func() time.Time { return now }
@@ -227,7 +227,7 @@ func TestFollowerIsReadyWhenItHasKeptUpForAWhile(t *testing.T) {
 	wantSteady(time.Second, 20)
 }
 
-func TestNewNodesAreAddedAndGetTheirVote(t *testing.T) {
+func TestNewNodesAreAddedAndPromoted(t *testing.T) {
 	t.Parallel() // a node must be steady for some time before it votes
 	c := bootstrapped(t, "a")
 	c.start("b", t.TempDir())
@@ -252,7 +252,7 @@ func TestNewNodesAreAddedAndGetTheirVote(t *testing.T) {
 	c.wantSame()
 }
 
-func TestFollowerThatLagsIsNotReady(t *testing.T) {
+func TestLaggingFollowerIsNotReady(t *testing.T) {
 	steadyFor := VoterTimes{}.withDefaults().Steady
 	l, _ := inMemory(t, time.Minute, nil)
 	for v := range uint64(2 * maxLag) {

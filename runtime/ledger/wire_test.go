@@ -9,7 +9,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 )
 
-func TestErrorsKeepTheirKindOnTheWayBetweenNodes(t *testing.T) {
+func TestErrorKindsSurviveWireRoundTrip(t *testing.T) {
 	kinds := []error{ErrFenced, ErrStale, ErrUnknown, ErrIllegal, ErrNotLeader, ErrIndeterminate}
 	for i, want := range kinds {
 		sent := fmt.Errorf("group %q: %w", "g", want)
@@ -30,7 +30,7 @@ func TestErrorsKeepTheirKindOnTheWayBetweenNodes(t *testing.T) {
 }
 
 // With an unknown error, the command may have been committed.
-func TestErrorsOfAnotherKindLeaveItOpen(t *testing.T) {
+func TestUnknownErrorIsIndeterminate(t *testing.T) {
 	for _, sent := range []error{context.DeadlineExceeded, errors.New("raft is already shutdown"), errClosed} {
 		if got := Err(Refusal(0, sent)); !errors.Is(got, ErrIndeterminate) {
 			t.Errorf("%v arrived as %v", sent, got)

@@ -16,7 +16,7 @@ import (
 
 const longest = 20 * time.Second
 
-// calm has times for real disks and connections on a busy machine.
+// calm holds timeouts that suit real disks and connections on a busy machine.
 var calm = Timing{Heartbeat: 600 * time.Millisecond, Election: 600 * time.Millisecond, LeaderLease: 600 * time.Millisecond, Commit: 10 * time.Millisecond}
 
 // cluster has nodes with the real transport on loopback.
@@ -25,8 +25,8 @@ type cluster struct {
 	mu    sync.Mutex
 	addrs map[string]string
 	nodes map[string]*node
-	// For nodes that are started later: their times (calm if zero), whether their disks have
-	// names, and the times of KeepVoters.
+	// Settings for nodes that are started later: their timeouts (calm if zero), whether they
+	// have disk IDs, and the delays for KeepVoters.
 	timing Timing
 	disks  bool
 	voters VoterTimes
@@ -123,7 +123,7 @@ func (c *cluster) start(name, dir string) *node {
 	return n
 }
 
-// kill ends a node without a farewell.
+// kill stops a node abruptly.
 func (c *cluster) kill(name string) {
 	c.t.Helper()
 	c.mu.Lock()

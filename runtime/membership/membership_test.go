@@ -19,8 +19,8 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("github.com/hashicorp/memberlist.(*Memberlist).probeNode"))
 }
 
-// patience bounds every wait of these tests.
-const patience = 30 * time.Second
+// waitTimeout is the timeout for every wait in these tests.
+const waitTimeout = 30 * time.Second
 
 // gossip starts a node. Without an address in the configuration, it uses a free port.
 func gossip(t *testing.T, cfg Config) *Membership {
@@ -42,14 +42,14 @@ func gossip(t *testing.T, cfg Config) *Membership {
 
 func stop(t *testing.T, m *Membership) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	defer cancel()
 	if err := m.Stop(ctx); err != nil {
 		t.Errorf("stop %s: %v", m.cfg.Node, err)
 	}
 }
 
-// crash ends a node without a farewell.
+// crash stops a node without announcing its departure.
 func crash(t *testing.T, m *Membership) {
 	t.Helper()
 	m.stopOnce.Do(func() {
@@ -68,7 +68,7 @@ func sees(t *testing.T, m *Membership, name, what string, fits func(Member) bool
 	t.Helper()
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
-	end := time.After(patience)
+	end := time.After(waitTimeout)
 	for {
 		if member, ok := m.Member(name); ok && fits(member) {
 			return
@@ -87,7 +87,7 @@ func born(incarnation string) func(Member) bool {
 	return func(m Member) bool { return m.State == Alive && m.Incarnation == incarnation }
 }
 
-func TestThreeNodesFindEachOtherAndHearWhatEachSays(t *testing.T) {
+func TestNodesDiscoverEachOtherAndShareMetadata(t *testing.T) {
 	t.Parallel()
 	said := func(name string) Meta {
 		return Meta{Incarnation: name + "1", ClusterAddress: name + ":7300", Role: "member", Version: "1.0", Expect: 3}
@@ -119,7 +119,7 @@ func TestThreeNodesFindEachOtherAndHearWhatEachSays(t *testing.T) {
 	}
 }
 
-func TestChangesAreSignalled(t *testing.T) {
+func TestChangesAreSignaled(t *testing.T) {
 	a := gossip(t, Config{Node: "a"})
 	one, stopOne := a.Changes()
 	two, stopTwo := a.Changes()
@@ -131,14 +131,14 @@ func TestChangesAreSignalled(t *testing.T) {
 			case <-changes:
 				b, _ := a.Member("b")
 				alive = b.State == Alive
-			case <-time.After(patience):
+			case <-time.After(waitTimeout):
 				t.Fatal("no signal")
 			}
 		}
 	}
 	stopOne()
 	stopOne()
-	for len(one) > 0 { // drop a signal that was already waiting
+	for len(one) > 0 { // drop a signal that was already pending
 		<-one
 	}
 	if err := a.Update(func(m *Meta) { m.Draining = true }); err != nil {
@@ -152,7 +152,7 @@ func TestChangesAreSignalled(t *testing.T) {
 	}
 }
 
-func TestAQuickRestartShowsInTheIncarnation(t *testing.T) {
+func TestQuickRestartChangesIncarnation(t *testing.T) {
 	a := gossip(t, Config{Node: "a"})
 	b := gossip(t, Config{Node: "b", Meta: Meta{Incarnation: "b1"}, Join: []string{addressOf(a)}})
 	sees(t, a, "b", "in its first life", born("b1"))
@@ -162,7 +162,7 @@ func TestAQuickRestartShowsInTheIncarnation(t *testing.T) {
 	sees(t, a, "b", "in its second life", born("b2"))
 }
 
-func TestANodeComesBackOnAnotherAddress(t *testing.T) {
+func TestNodeRejoinsWithNewAddress(t *testing.T) {
 	a := gossip(t, Config{Node: "a"})
 	b := gossip(t, Config{Node: "b", Meta: Meta{Incarnation: "b1"}, Join: []string{addressOf(a)}})
 	sees(t, a, "b", "in its first life", born("b1"))
@@ -175,7 +175,7 @@ func TestANodeComesBackOnAnotherAddress(t *testing.T) {
 	}
 }
 
-func TestACrashIsDeathAndAStopIsLeaving(t *testing.T) {
+func TestCrashIsDeadAndStopIsLeft(t *testing.T) {
 	t.Parallel()
 	a := gossip(t, Config{Node: "a"})
 	b := gossip(t, Config{Node: "b", Join: []string{addressOf(a)}})
@@ -194,7 +194,7 @@ func TestACrashIsDeathAndAStopIsLeaving(t *testing.T) {
 	}
 }
 
-func TestANodeThatWasForgottenIsFoundAgain(t *testing.T) {
+func TestForgottenNodeIsRediscovered(t *testing.T) {
 	t.Parallel()
 	a := gossip(t, Config{Node: "a", gossipToDead: time.Millisecond})
 	third := gossip(t, Config{Node: "c", Join: []string{addressOf(a)}, gossipToDead: time.Millisecond})
@@ -212,7 +212,7 @@ func TestANodeThatWasForgottenIsFoundAgain(t *testing.T) {
 	sees(t, b, "a", "alive", in(Alive))
 }
 
-func TestStrangersDoNotMix(t *testing.T) {
+func TestDifferentKeyOrClusterIsRejected(t *testing.T) {
 	key, other := bytes.Repeat([]byte{1}, 32), bytes.Repeat([]byte{2}, 32)
 	for name, c := range map[string]struct{ one, two Config }{
 		"other key":      {Config{Key: key}, Config{Key: other}},
@@ -237,7 +237,7 @@ func TestStrangersDoNotMix(t *testing.T) {
 	}
 }
 
-func TestTheSameKeyAndClusterDoMix(t *testing.T) {
+func TestSameKeyAndClusterJoin(t *testing.T) {
 	c := Config{Node: "a", Key: bytes.Repeat([]byte{1}, 32), Cluster: "one"}
 	a := gossip(t, c)
 	c.Node, c.Join = "b", []string{addressOf(a)}
@@ -245,7 +245,7 @@ func TestTheSameKeyAndClusterDoMix(t *testing.T) {
 	sees(t, a, "b", "alive", in(Alive))
 }
 
-func TestTwoClustersOfOneNameAndKeyDoNotMix(t *testing.T) {
+func TestDifferentClusterIDsDoNotMerge(t *testing.T) {
 	var log lines
 	key := bytes.Repeat([]byte{1}, 32)
 	in1 := func(node, cluster string, join ...string) *Membership {
@@ -256,7 +256,7 @@ func TestTwoClustersOfOneNameAndKeyDoNotMix(t *testing.T) {
 	b := in1("b", "two", addressOf(a))
 	log.waitFor(t, "its_cluster=two")
 	log.waitFor(t, "its_cluster=one")
-	// Both clusters accept a node without a cluster, which then tells each of the other.
+	// Both clusters accept a node that has no cluster yet, and it gossips each to the other.
 	fresh := in1("c", "", addressOf(a), addressOf(b))
 	for _, m := range []*Membership{a, b} {
 		sees(t, m, "c", "alive", in(Alive))
@@ -268,7 +268,7 @@ func TestTwoClustersOfOneNameAndKeyDoNotMix(t *testing.T) {
 	if _, ok := b.Member("a"); ok {
 		t.Error("b took in a node of another cluster")
 	}
-	// After b has got an empty disk, a accepts it.
+	// Once b has an empty disk, a accepts it.
 	crash(t, b)
 	in1("b", "", addressOf(a))
 	sees(t, a, "b", "alive", in(Alive))
@@ -277,7 +277,7 @@ func TestTwoClustersOfOneNameAndKeyDoNotMix(t *testing.T) {
 	}
 }
 
-func TestTwoNodesOfOneNameAreReported(t *testing.T) {
+func TestDuplicateNodeNameIsReported(t *testing.T) {
 	var log lines
 	a := gossip(t, Config{Node: "a", Log: slog.New(slog.NewTextHandler(&log, nil))})
 	gossip(t, Config{Node: "b", Join: []string{addressOf(a)}})
@@ -308,7 +308,7 @@ func (l *lines) waitFor(t *testing.T, text string) {
 	t.Helper()
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
-	end := time.After(patience)
+	end := time.After(waitTimeout)
 	for !strings.Contains(l.String(), text) {
 		select {
 		case <-tick.C:
@@ -318,7 +318,7 @@ func (l *lines) waitFor(t *testing.T, text string) {
 	}
 }
 
-func TestStopMayBeCalledTwiceAndAtTheSameTime(t *testing.T) {
+func TestStopIsIdempotentAndConcurrent(t *testing.T) {
 	a := gossip(t, Config{Node: "a"})
 	var wg sync.WaitGroup
 	for range 3 {
@@ -328,7 +328,7 @@ func TestStopMayBeCalledTwiceAndAtTheSameTime(t *testing.T) {
 	stop(t, a)
 }
 
-func TestStopWithAnEndedContextStillEndsTheGossip(t *testing.T) {
+func TestStopWithCanceledContextStopsGossip(t *testing.T) {
 	a := gossip(t, Config{Node: "a"})
 	b, err := Start(Config{Node: "b", Address: "127.0.0.1:0", Profile: "local", Join: []string{addressOf(a)}, Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
@@ -354,7 +354,7 @@ func TestStopWithAnEndedContextStillEndsTheGossip(t *testing.T) {
 	}
 }
 
-func TestStopDoesNotWaitForSilentSeeds(t *testing.T) {
+func TestStopDoesNotWaitForUnresponsiveSeeds(t *testing.T) {
 	arrived := make(chan net.Conn, 100)
 	var seeds []string
 	for range 3 {

@@ -20,7 +20,7 @@ func drawMeta(t *rapid.T, longest int) Meta {
 	}
 }
 
-func TestMetaComesBackAsItWasSaid(t *testing.T) {
+func TestMetaRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		want := drawMeta(t, 100)
 		got, err := decodeMeta(want.encode(memberlist.MetaMaxSize))
@@ -30,7 +30,7 @@ func TestMetaComesBackAsItWasSaid(t *testing.T) {
 	})
 }
 
-func TestMetaThatDoesNotFitIsRefused(t *testing.T) {
+func TestOversizedMetaIsRejected(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := drawMeta(t, 300)
 		whole := m.encode(math.MaxInt)
@@ -57,7 +57,7 @@ func TestUnreadableMetaIsAnError(t *testing.T) {
 	}
 }
 
-func TestFieldsOfLaterVersionsAreSkipped(t *testing.T) {
+func TestUnknownMetaFieldsAreSkipped(t *testing.T) {
 	b := Meta{Incarnation: "i", Draining: true}.encode(memberlist.MetaMaxSize)
 	b = append(b, 15<<3|2, 3, 'n', 'e', 'w') // field 15, text
 	b = append(b, 14<<3, 9)                  // field 14, number
@@ -88,7 +88,7 @@ func FuzzDecodeMeta(f *testing.F) {
 	})
 }
 
-func TestNodeThatSaysTooMuchIsToldSo(t *testing.T) {
+func TestOversizedMetaErrorIncludesLimit(t *testing.T) {
 	long := strings.Repeat("v", memberlist.MetaMaxSize)
 	if _, err := Start(Config{Node: "a", Address: "127.0.0.1:0", Profile: "local", Meta: Meta{Version: long}}); err == nil {
 		t.Error("it started")

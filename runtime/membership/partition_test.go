@@ -57,7 +57,7 @@ func (c *cable) DialTimeout(addr string, timeout time.Duration) (net.Conn, error
 	return c.DialAddressTimeout(memberlist.Address{Addr: addr}, timeout)
 }
 
-func TestPartsFindEachOtherAfterALongPartition(t *testing.T) {
+func TestNodesRejoinAfterLongPartition(t *testing.T) {
 	t.Parallel()
 	cables := []*cable{newCable(t), newCable(t), newCable(t)}
 	var ms []*Membership
@@ -100,7 +100,7 @@ func TestPartsFindEachOtherAfterALongPartition(t *testing.T) {
 
 var until = await.Until
 
-func TestSeedsThatAreThereAreLeftInPeace(t *testing.T) {
+func TestLiveSeedsAreNotContactedAgain(t *testing.T) {
 	a := gossip(t, Config{Node: "a"})
 	_, port, err := net.SplitHostPort(a.Address())
 	if err != nil {
@@ -124,7 +124,7 @@ func TestSeedsThatAreThereAreLeftInPeace(t *testing.T) {
 	}
 }
 
-func TestLeavingIsToldBeforeStopAndIsRemembered(t *testing.T) {
+func TestLeaveIsAnnouncedAndRemembered(t *testing.T) {
 	a := gossip(t, Config{Node: "a"})
 	b := gossip(t, Config{Node: "b", Join: []string{a.Address()}})
 	sees(t, a, "b", "alive", in(Alive))
@@ -140,7 +140,7 @@ func TestLeavingIsToldBeforeStopAndIsRemembered(t *testing.T) {
 	}
 }
 
-func TestNodesThatAreGoneAreForgottenAfterADay(t *testing.T) {
+func TestDepartedNodesAreForgottenAfterOneDay(t *testing.T) {
 	now := time.Unix(0, 0)
 	tb := newTable(nil, func() time.Time { return now })
 	tb.update(Member{Name: "a", State: Alive}, nil)
@@ -148,7 +148,7 @@ func TestNodesThatAreGoneAreForgottenAfterADay(t *testing.T) {
 	now = now.Add(time.Hour)
 	tb.update(Member{Name: "b", State: Dead}, nil)
 	now = now.Add(forgetAfter)
-	tb.update(Member{Name: "b", State: Dead}, nil) // the state has not changed since
+	tb.update(Member{Name: "b", State: Dead}, nil) // not a state change, so the timer keeps running
 	tb.forget()
 	if len(tb.all()) != 2 {
 		t.Errorf("forgotten too soon: %v", tb.all())

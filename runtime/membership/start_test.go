@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func TestStartSaysWhatIsWrong(t *testing.T) {
+func TestStartErrors(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -40,7 +40,7 @@ func TestStartSaysWhatIsWrong(t *testing.T) {
 	}
 }
 
-func TestProfilesDifferInHowSoonTheyTakeANodeForDead(t *testing.T) {
+func TestProfilesDifferInFailureDetectionTime(t *testing.T) {
 	var last time.Duration
 	for _, profile := range []string{"local", "lan", "wan"} {
 		c := timings[profile].config()
@@ -52,7 +52,7 @@ func TestProfilesDifferInHowSoonTheyTakeANodeForDead(t *testing.T) {
 	}
 }
 
-func TestGossipsLinesKeepOnlyRealErrorsAsWarnings(t *testing.T) {
+func TestLoggerWarnsOnlyOnUnexpectedErrors(t *testing.T) {
 	for line, want := range map[string]string{
 		"[ERR] memberlist: Something broke":               "level=WARN msg=\"Something broke\" part=gossip",
 		"[ERR] memberlist: Failed to send gossip to x":    "level=DEBUG msg=\"Failed to send gossip to x\" part=gossip",

@@ -11,8 +11,8 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// oldVersion is the last version of the ledger without a profile. Until all nodes are later ones,
-// those with another profile than the leader's are refused.
+// oldVersion is the last ledger version without a profile. Until all nodes are upgraded, a node
+// whose profile differs from the leader's is rejected.
 const oldVersion = ledger.VersionOfSettings - 1
 
 // slow gives the last node a much longer lease than the others, as another cluster.profile
@@ -29,13 +29,13 @@ func mixedProfiles(t *testing.T, seed uint64, setUp func(*simNode)) (doubles int
 		w := newWorldOf(t, seed, 3, oldVersion, setUp, groups...)
 		defer w.close()
 		w.watch(4*ttl, groups)
-		w.trouble(seed)
-		doubles = w.doubles
+		w.injectFaults(seed)
+		doubles = w.overlaps
 	})
 	return doubles
 }
 
-func TestNodesOfTwoProfilesNeverActForOneGroup(t *testing.T) {
+func TestMixedProfilesNeverOverlap(t *testing.T) {
 	seeds := uint64(200)
 	if testing.Short() {
 		seeds = 40
@@ -48,7 +48,7 @@ func TestNodesOfTwoProfilesNeverActForOneGroup(t *testing.T) {
 }
 
 // The checker must find a violation if the leader does not learn the nodes' TTLs.
-func TestTheCheckerSeesTwoProfilesThatNobodyNames(t *testing.T) {
+func TestCheckerDetectsUnreportedProfiles(t *testing.T) {
 	for seed := range uint64(40) {
 		if mixedProfiles(t, seed, func(n *simNode) { slow(n); n.silent = true }) > 0 {
 			return
@@ -68,18 +68,18 @@ func (w *world) leadBy(n *simNode) {
 	w.t.Fatalf("%s is never elected", n.name)
 }
 
-func TestANodeOfAnotherProfileIsToldAndWaits(t *testing.T) {
+func TestNodeWithDifferentProfileGetsNoLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorldOf(t, 12, 3, oldVersion, slow, groups...)
 		defer w.close()
 		w.leadBy(w.nodes[0])
 		odd := w.nodes[2]
 		time.Sleep(30 * ttl)
-		err := odd.tenant.Unfit()
+		err := odd.holder.Unfit()
 		if !errors.Is(err, ErrUnfit) || !strings.Contains(err.Error(), "is 5s") || !strings.Contains(err.Error(), "is 1s") {
 			t.Errorf("the node of another profile is told %v, want both profiles", err)
 		}
-		if odd.tenant.Lease().Valid() {
+		if odd.holder.Lease().Valid() {
 			t.Error("it has a lease")
 		}
 		odd.View(func(s *pb.State) {
@@ -91,47 +91,47 @@ func TestANodeOfAnotherProfileIsToldAndWaits(t *testing.T) {
 
 		w.leadBy(odd) // as in the last step of a change of the cluster's profile
 		time.Sleep(10 * ttl)
-		if err := odd.tenant.Unfit(); err != nil || !odd.tenant.Lease().Valid() {
+		if err := odd.holder.Unfit(); err != nil || !odd.holder.Lease().Valid() {
 			t.Errorf("under a leader of its own profile it is still refused: %v", err)
 		}
-		if w.nodes[0].tenant.Unfit() == nil {
+		if w.nodes[0].holder.Unfit() == nil {
 			t.Error("the node that led before has another profile now, and nobody told it")
 		}
 	})
 }
 
-func TestANodeWhoseReplicaStandsStillGivesUpItsGroups(t *testing.T) {
+func TestStalledReplicaLosesGroups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 13, 3, groups...)
 		defer w.close()
 		w.waitOwned(5 * ttl)
 		n := w.followerOwning(groups[0])
 		w.mu.Lock()
-		n.still = true
+		n.stalled = true
 		w.mu.Unlock()
 		w.watch(3*ttl, groups)
 		if who := w.acting(groups[0]); len(who) != 1 || who[0] != n.name {
 			t.Errorf("%v act after three TTLs: a short pause costs a change of owner", who)
 		}
 		w.wantTakeover(groups[0], n.name, 4*ttl)
-		if err := n.tenant.Unfit(); !errors.Is(err, ErrUnfit) || !strings.Contains(err.Error(), "is behind") {
+		if err := n.holder.Unfit(); !errors.Is(err, ErrUnfit) || !strings.Contains(err.Error(), "is behind") {
 			t.Errorf("the node says %v, want that it is behind", err)
 		}
 		w.mu.Lock()
-		n.still = false
+		n.stalled = false
 		w.mu.Unlock()
 		w.watch(3*ttl, groups)
-		if err := n.tenant.Unfit(); err != nil || !n.tenant.Lease().Valid() {
+		if err := n.holder.Unfit(); err != nil || !n.holder.Lease().Valid() {
 			t.Errorf("it has caught up, and still says %v", err)
 		}
-		if w.doubles > 0 {
-			t.Errorf("two nodes acted at %d moments", w.doubles)
+		if w.overlaps > 0 {
+			t.Errorf("two nodes acted at %d moments", w.overlaps)
 		}
 	})
 }
 
 // On a busy machine, every renewal is late. A lease must only be lost if renewals fail.
-func TestLateAnswersKeepTheLease(t *testing.T) {
+func TestSlowRenewalsKeepLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 14, 3, groups...)
 		defer w.close()
@@ -141,8 +141,8 @@ func TestLateAnswersKeepTheLease(t *testing.T) {
 		n.late = ttl / 2
 		w.mu.Unlock()
 		w.watch(10*ttl, groups)
-		if who := w.acting(groups[0]); len(who) != 1 || who[0] != n.name || n.tenant.Counts().Lost > 0 {
-			t.Errorf("%v act, and %s has lost its lease %d times", who, n.name, n.tenant.Counts().Lost)
+		if who := w.acting(groups[0]); len(who) != 1 || who[0] != n.name || n.holder.Counts().Lost > 0 {
+			t.Errorf("%v act, and %s has lost its lease %d times", who, n.name, n.holder.Counts().Lost)
 		}
 		w.mu.Lock()
 		defer w.mu.Unlock()
@@ -152,59 +152,59 @@ func TestLateAnswersKeepTheLease(t *testing.T) {
 	})
 }
 
-// part changes the replica, like a memory error or a bug.
-func (n *simNode) part() {
+// corrupt modifies the replica, as a memory error or a bug would.
+func (n *simNode) corrupt() {
 	n.w.mu.Lock()
 	defer n.w.mu.Unlock()
 	n.machine.State().Groups[groups[1]].Pinned = "node-x"
 }
 
-func TestANodeWhoseReplicaDiffersActsForNobody(t *testing.T) {
+func TestDivergedReplicaStopsActing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 14, 3, groups...)
 		defer w.close()
 		w.waitOwned(5 * ttl)
 		w.watch(20*ttl, groups)
 		for _, n := range w.nodes {
-			if err := n.tenant.Unfit(); err != nil {
+			if err := n.holder.Unfit(); err != nil {
 				t.Fatalf("%s is refused, although no replica differs: %v", n.name, err)
 			}
 		}
 		n := w.followerOwning(groups[0])
-		n.part()
+		n.corrupt()
 		w.wantTakeover(groups[0], n.name, 5*ttl)
-		if err := n.tenant.Unfit(); !errors.Is(err, ErrDiverged) || !strings.Contains(err.Error(), "mv raft") {
+		if err := n.holder.Unfit(); !errors.Is(err, ErrDiverged) || !strings.Contains(err.Error(), "mv raft") {
 			t.Errorf("the node says %v, want that its copy differs, and what to do", err)
 		}
 		for range 10 { // for different leaders
 			w.elect()
 			w.watch(2*ttl, groups)
-			if n.tenant.Lease().Valid() {
+			if n.holder.Lease().Valid() {
 				t.Fatal("it has a lease again")
 			}
 		}
 	})
 }
 
-func TestALeaderWhoseReplicaDiffersIsRefusedByItself(t *testing.T) {
+func TestDivergedLeaderRejectsItself(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 15, 3, groups...)
 		defer w.close()
 		w.waitOwned(5 * ttl)
 		odd := w.nodes[w.leader]
-		odd.part()
+		odd.corrupt()
 		w.watch(5*ttl, groups)
 		for _, n := range w.nodes {
-			if err := n.tenant.Unfit(); errors.Is(err, ErrDiverged) != (n == odd) {
+			if err := n.holder.Unfit(); errors.Is(err, ErrDiverged) != (n == odd) {
 				t.Errorf("%s says %v; %s leads, and its replica differs", n.name, err, odd.name)
 			}
 		}
 	})
 }
 
-// While the third node is down, the leader refuses the intact replica. The next leadership does
-// not know that.
-func TestTwoIntactReplicasOutvoteADamagedLeader(t *testing.T) {
+// While the third node is down, the leader rejects the intact replica. The next leader does not
+// know about that.
+func TestTwoIntactReplicasOutvoteCorruptLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 16, 3, groups...)
 		defer w.close()
@@ -218,26 +218,26 @@ func TestTwoIntactReplicasOutvoteADamagedLeader(t *testing.T) {
 		}
 		cut(true)
 		w.watch(4*ttl, groups)
-		odd.part()
+		odd.corrupt()
 		w.watch(5*ttl, groups)
-		if err := first.tenant.Unfit(); !errors.Is(err, ErrDiverged) || !strings.Contains(err.Error(), "start them first") {
+		if err := first.holder.Unfit(); !errors.Is(err, ErrDiverged) || !strings.Contains(err.Error(), "start them first") {
 			t.Fatalf("one against one, the follower is told %v", err)
 		}
 		w.leadBy(odd)
 		cut(false)
 		w.watch(10*ttl, groups)
 		for _, n := range w.nodes {
-			if err := n.tenant.Unfit(); errors.Is(err, ErrDiverged) != (n == odd) || n.tenant.Lease().Valid() == (n == odd) {
-				t.Errorf("%s reports %v, lease valid: %v; only the replica of %s differs", n.name, err, n.tenant.Lease().Valid(), odd.name)
+			if err := n.holder.Unfit(); errors.Is(err, ErrDiverged) != (n == odd) || n.holder.Lease().Valid() == (n == odd) {
+				t.Errorf("%s reports %v, lease valid: %v; only the replica of %s differs", n.name, err, n.holder.Lease().Valid(), odd.name)
 			}
 		}
-		if w.doubles > 0 {
-			t.Errorf("two nodes acted at %d moments", w.doubles)
+		if w.overlaps > 0 {
+			t.Errorf("two nodes acted at %d moments", w.overlaps)
 		}
 	})
 }
 
-func TestARefusedLeaderCannotConfirmItself(t *testing.T) {
+func TestRejectedLeaderCannotConfirmItself(t *testing.T) {
 	s := &pb.State{Nodes: map[string]*pb.Node{"a": {}}}
 	own := ledger.Digest{Index: 7, Sum: 1}
 	var check replicaCheck
@@ -247,11 +247,11 @@ func TestARefusedLeaderCannotConfirmItself(t *testing.T) {
 	}
 }
 
-func TestWhichReplicaIsRight(t *testing.T) {
+func TestReplicaVerdict(t *testing.T) {
 	for name, c := range map[string]struct {
 		live int
 		sums map[string]uint64 // a is the leader
-		odd  string            // the refused nodes
+		odd  string            // the rejected nodes
 	}{
 		"all the same":               {3, map[string]uint64{"a": 1, "b": 1, "c": 1}, ""},
 		"one of three":               {3, map[string]uint64{"a": 1, "b": 2, "c": 1}, "b"},
@@ -289,7 +289,7 @@ func TestWhichReplicaIsRight(t *testing.T) {
 }
 
 // The two other nodes of three are never up at the same time.
-func TestALeaderThatRefusesOneAfterTheOtherIsWrongItself(t *testing.T) {
+func TestLeaderIsOutvotedBySequentialRejections(t *testing.T) {
 	session := func(id string, expired bool) *pb.Session {
 		return &pb.Session{Incarnation: id, Node: id, Expired: expired}
 	}
@@ -310,9 +310,9 @@ func TestALeaderThatRefusesOneAfterTheOtherIsWrongItself(t *testing.T) {
 	}
 }
 
-// A refused node asks again and is accepted, because the leader is outvoted by then. Its
+// A rejected node asks again and is accepted, because the leader has been outvoted by then. Its
 // replica must still count against the leader's.
-func TestANodeThatAsksTwiceSpeaksAgainstTheLeaderAllTheSame(t *testing.T) {
+func TestAcceptedNodeStillCountsAgainstLeader(t *testing.T) {
 	s := &pb.State{Sessions: map[string]*pb.Session{
 		"a": {Incarnation: "a", Node: "a"}, "b": {Incarnation: "b", Node: "b", Expired: true}, "c": {Incarnation: "c", Node: "c"},
 	}}

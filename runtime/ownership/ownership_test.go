@@ -36,7 +36,7 @@ func (w *world) waitOwned(d time.Duration) {
 func schedule(t *testing.T, seed uint64, sabotage func(*simNode)) (doubles int) {
 	synctest.Test(t, func(t *testing.T) {
 		version := uint32(ledger.MachineVersion)
-		if sabotage != nil { // the state machine keeps later leaders from expiring too early
+		if sabotage != nil { // from this version on, the state machine rejects early expiries
 			version = oldVersion
 		}
 		w := newWorldOf(t, seed, 3, version, func(n *simNode) {
@@ -44,8 +44,8 @@ func schedule(t *testing.T, seed uint64, sabotage func(*simNode)) (doubles int) 
 		}, groups...)
 		defer w.close()
 		w.waitOwned(5 * ttl)
-		w.trouble(seed)
-		doubles = w.doubles
+		w.injectFaults(seed)
+		doubles = w.overlaps
 		if sabotage != nil {
 			return
 		}
@@ -63,8 +63,8 @@ func schedule(t *testing.T, seed uint64, sabotage func(*simNode)) (doubles int) 
 	return doubles
 }
 
-// trouble injects and repairs random faults of the nodes and their network.
-func (w *world) trouble(seed uint64) {
+// injectFaults injects and repairs random node and network faults.
+func (w *world) injectFaults(seed uint64) {
 	rng := rand.New(rand.NewPCG(seed, 1)) // for the faults; the world has its own
 	for range 12 {
 		n := w.nodes[rng.IntN(len(w.nodes))]
@@ -129,7 +129,7 @@ func (w *world) move() {
 	}
 }
 
-func TestNoTwoNodesActForAGroupUnderRandomFaults(t *testing.T) {
+func TestSingleOwnerUnderRandomFaults(t *testing.T) {
 	seeds := 300
 	if testing.Short() {
 		seeds = 40
@@ -142,7 +142,7 @@ func TestNoTwoNodesActForAGroupUnderRandomFaults(t *testing.T) {
 }
 
 // The checker must find a violation if the mechanism is switched off.
-func TestTheCheckerSeesALeaderThatExpiresTooEarly(t *testing.T) {
+func TestCheckerDetectsEarlyExpiry(t *testing.T) {
 	for seed := range uint64(40) {
 		impatient := func(n *simNode) { n.coord.cfg.TTL = ttl / 3 }
 		if schedule(t, seed, impatient) > 0 {
@@ -152,9 +152,9 @@ func TestTheCheckerSeesALeaderThatExpiresTooEarly(t *testing.T) {
 	t.Error("leaders that do not wait out leases went unnoticed: the checker proves nothing")
 }
 
-func TestTheCheckerSeesLeasesCountedFromTheAnswer(t *testing.T) {
+func TestCheckerDetectsLeaseMeasuredFromResponse(t *testing.T) {
 	for seed := range uint64(40) {
-		careless := func(n *simNode) { n.tenant.cfg.TTL = ttl * 2 }
+		careless := func(n *simNode) { n.holder.cfg.TTL = ttl * 2 }
 		if schedule(t, seed, careless) > 0 {
 			return
 		}
@@ -162,7 +162,7 @@ func TestTheCheckerSeesLeasesCountedFromTheAnswer(t *testing.T) {
 	t.Error("nodes that overrate their leases went unnoticed: the checker proves nothing")
 }
 
-func TestAMoveHandsOverWithoutWaitingForTheLease(t *testing.T) {
+func TestMoveDoesNotWaitForLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 1, 3, groups...)
 		defer w.close()
@@ -182,7 +182,7 @@ func TestAMoveHandsOverWithoutWaitingForTheLease(t *testing.T) {
 	})
 }
 
-func TestWithoutAMajorityNobodyActsAndWorkResumesWithOne(t *testing.T) {
+func TestQuorumLossStopsWorkUntilRestored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 2, 3, groups...)
 		defer w.close()
@@ -202,7 +202,7 @@ func TestWithoutAMajorityNobodyActsAndWorkResumesWithOne(t *testing.T) {
 	})
 }
 
-func TestAnOrderlyStopReleasesEverythingAtOnce(t *testing.T) {
+func TestCleanShutdownReleasesAllGroups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 3, 3, groups...)
 		defer w.close()
@@ -228,7 +228,7 @@ func TestAnOrderlyStopReleasesEverythingAtOnce(t *testing.T) {
 
 // If stopping nodes handed groups to each other, or the leader assigned the groups to them
 // again, the groups would circulate until the last node gives up.
-func TestAClusterThatStopsAsAWholeComesToRest(t *testing.T) {
+func TestFullClusterShutdownConverges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 12, 3, groups...)
 		defer w.close()
@@ -276,7 +276,7 @@ func (w *world) followerOwning(group string) *simNode {
 	return nil
 }
 
-// wantTakeover waits until only another node than from acts.
+// wantTakeover waits until a node other than from is the only one that acts.
 func (w *world) wantTakeover(group, from string, within time.Duration) {
 	w.t.Helper()
 	for began := time.Now(); ; time.Sleep(time.Millisecond) {
@@ -289,7 +289,7 @@ func (w *world) wantTakeover(group, from string, within time.Duration) {
 	}
 }
 
-func TestACertifiedDeathIsTakenOverWithoutWaitingForTheLease(t *testing.T) {
+func TestCertifiedDeathSkipsLeaseWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 4, 3, groups...)
 		defer w.close()
@@ -301,7 +301,7 @@ func TestACertifiedDeathIsTakenOverWithoutWaitingForTheLease(t *testing.T) {
 	})
 }
 
-func TestWithoutAProofNobodyTakesOverBeforeTheLeaseHasEnded(t *testing.T) {
+func TestTakeoverWithoutProofWaitsForLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 4, 3, groups...)
 		defer w.close()
@@ -319,7 +319,7 @@ func TestWithoutAProofNobodyTakesOverBeforeTheLeaseHasEnded(t *testing.T) {
 	})
 }
 
-func TestAGroupThatFailsOnItsNodeGoesToAnother(t *testing.T) {
+func TestFailedGroupFailsOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 5, 3, groups...)
 		defer w.close()
@@ -336,9 +336,10 @@ func TestAGroupThatFailsOnItsNodeGoesToAnother(t *testing.T) {
 	})
 }
 
-// A process that is blocked in the kernel cannot be ended. Its group stays where it may still
-// act, and goes when it has ended; the node's lease and its other groups are not affected.
-func TestAGroupWhoseWorkDoesNotEndIsReleasedWhenItHasEnded(t *testing.T) {
+// A process that is blocked in the kernel cannot be killed. Its group stays on the node while
+// the process may still act, and moves once it has exited. The node's lease and its other groups
+// are not affected.
+func TestStuckWorkDelaysRelease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 6, 3, groups...)
 		defer w.close()
@@ -347,7 +348,7 @@ func TestAGroupWhoseWorkDoesNotEndIsReleasedWhenItHasEnded(t *testing.T) {
 		stubborn := func(is bool) {
 			w.mu.Lock()
 			defer w.mu.Unlock()
-			n.works[groups[0]].stubborn = is
+			n.works[groups[0]].unkillable = is
 		}
 		stubborn(true)
 		w.move()
@@ -355,21 +356,21 @@ func TestAGroupWhoseWorkDoesNotEndIsReleasedWhenItHasEnded(t *testing.T) {
 			if who := w.acting(groups[0]); !slices.Equal(who, []string{n.name}) {
 				t.Fatalf("%v act for %s, want %s alone until its work has ended", who, groups[0], n.name)
 			}
-			if n.gaveUp != nil || !n.tenant.Lease().Valid() {
-				t.Fatalf("gave up: %v, lease valid: %v", n.gaveUp, n.tenant.Lease().Valid())
+			if n.gaveUp != nil || !n.holder.Lease().Valid() {
+				t.Fatalf("gave up: %v, lease valid: %v", n.gaveUp, n.holder.Lease().Valid())
 			}
 		}
 		stubborn(false)
 		w.wantTakeover(groups[0], n.name, ttl)
-		if w.doubles > 0 {
-			t.Errorf("two nodes acted at %d moments", w.doubles)
+		if w.overlaps > 0 {
+			t.Errorf("two nodes acted at %d moments", w.overlaps)
 		}
 	})
 }
 
-// A node that stops without a majority cannot release its groups: the other nodes only wait
-// for the end of its lease.
-func TestANodeThatStopsWithoutAMajorityIsGoneWithItsLease(t *testing.T) {
+// A node that shuts down without a quorum cannot release its groups, so the other nodes just
+// wait for its lease to expire.
+func TestShutdownWithoutQuorumEndsAtLeaseExpiry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 2, 3, groups...)
 		defer w.close()

@@ -10,11 +10,11 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// These tests cover problems that other systems had with ownership. Each names the report.
+// These tests cover ownership bugs that were reported in other systems. Each cites the report.
 
-// hurtOwner injects a fault into a follower that owns the first group. The follower's work
-// must end by its own clock before another node acts.
-func hurtOwner(t *testing.T, hurt func(w *world, n *simNode)) {
+// faultOwner injects a fault into a follower that owns the first group. The follower must stop
+// its work, based on its own clock, before another node acts.
+func faultOwner(t *testing.T, hurt func(w *world, n *simNode)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 7, 3, groups...)
@@ -33,32 +33,32 @@ func hurtOwner(t *testing.T, hurt func(w *world, n *simNode)) {
 			t.Error("the work goes on although its lease has run out")
 		}
 		w.wantTakeover(groups[0], n.name, ttl)
-		if w.doubles > 0 {
-			t.Errorf("two nodes acted at %d moments", w.doubles)
+		if w.overlaps > 0 {
+			t.Errorf("two nodes acted at %d moments", w.overlaps)
 		}
 	})
 }
 
 // apache/camel#25611: the session is lost but no callback reports it, so the route
 // continues, and the second node starts it as well.
-func TestCamel25611StoppingNeedsNobodyToSaySo(t *testing.T) {
-	hurtOwner(t, func(_ *world, n *simNode) { n.cut, n.deaf = true, true })
+func TestCamel25611StopsWithoutNotification(t *testing.T) {
+	faultOwner(t, func(_ *world, n *simNode) { n.cut, n.deaf = true, true })
 }
 
 // apache/camel#19272, #19281: a lock is never checked again after it was acquired.
-func TestCamel19272AHeldLeaseEndsByItsOwnClock(t *testing.T) {
-	hurtOwner(t, func(_ *world, n *simNode) { n.mute, n.deaf = true, true })
+func TestCamel19272LeaseExpiresLocally(t *testing.T) {
+	faultOwner(t, func(_ *world, n *simNode) { n.mute, n.deaf = true, true })
 }
 
 // spring-projects/spring-integration#2098: a node keeps the leadership although it cannot
 // renew the lock.
-func TestSpringIntegration2098ARefusedRenewalIsALostLease(t *testing.T) {
-	hurtOwner(t, func(_ *world, n *simNode) { n.refused = true })
+func TestSpringIntegration2098RejectedRenewalLosesLease(t *testing.T) {
+	faultOwner(t, func(_ *world, n *simNode) { n.refused = true })
 }
 
-// apache/camel#25842: at shutdown, the cluster policy and the election wait for each other.
-// Here, every Kill queries the tenant.
-func TestCamel25842StoppingHoldsNoLockThatTheWorkNeeds(t *testing.T) {
+// apache/camel#25842: at shutdown, the cluster policy and the election deadlock. In this test,
+// every Kill queries the lease holder.
+func TestCamel25842ShutdownDoesNotDeadlock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 8, 3, groups...)
 		defer w.close()
@@ -85,15 +85,15 @@ func TestSpringCloudKubernetes1955LostEventsOnlyCostTime(t *testing.T) {
 		w.move()
 		w.wantTakeover(groups[0], n.name, ttl)
 		w.watch(ttl, groups)
-		if w.doubles > 0 {
-			t.Errorf("two nodes acted at %d moments", w.doubles)
+		if w.overlaps > 0 {
+			t.Errorf("two nodes acted at %d moments", w.overlaps)
 		}
 	})
 }
 
 // JasperFx/wolverine#2602: the database dropped the lock, but the process still reported it
 // as held, and nothing distinguished its commands from the new owner's.
-func TestWolverine2602CommandsOfAFormerOwnerAreRefused(t *testing.T) {
+func TestWolverine2602FormerOwnerIsFenced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 10, 3, groups...)
 		defer w.close()
@@ -113,7 +113,7 @@ func TestWolverine2602CommandsOfAFormerOwnerAreRefused(t *testing.T) {
 }
 
 // wso2/product-ei#5221: touching the deployed file starts the poller on both nodes.
-func TestWso25221ANewDeploymentStartsNothingElsewhere(t *testing.T) {
+func TestWso25221RedeployStartsNoSecondOwner(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 11, 3, groups...)
 		defer w.close()
@@ -135,8 +135,8 @@ func TestWso25221ANewDeploymentStartsNothingElsewhere(t *testing.T) {
 				t.Errorf("%s: %v act, before it was %s", g, who, before[g])
 			}
 		}
-		if w.doubles > 0 {
-			t.Errorf("two nodes acted at %d moments", w.doubles)
+		if w.overlaps > 0 {
+			t.Errorf("two nodes acted at %d moments", w.overlaps)
 		}
 	})
 }

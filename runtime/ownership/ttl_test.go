@@ -11,17 +11,17 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// setProfile orders leases of another length, as far as there is a leader.
+// setProfile changes the lease TTL, if there is a leader.
 func (w *world) setProfile(ttl time.Duration) {
 	w.mu.Lock()
 	l := w.leader
 	w.mu.Unlock()
-	if l >= 0 { // without a majority the order is refused
+	if l >= 0 { // without a quorum the command is rejected
 		_, _ = w.nodes[l].Apply(w.t.Context(), &pb.Command{Kind: &pb.Command_SetCluster{SetCluster: &pb.SetCluster{Profile: ttl.String()}}})
 	}
 }
 
-// changingProfiles runs a schedule of faults in which the profile changes again and again.
+// changingProfiles runs a fault schedule in which the profile changes repeatedly.
 func changingProfiles(t *testing.T, seed uint64, forgetful bool) (doubles int) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, seed, 3, groups...)
@@ -32,14 +32,14 @@ func changingProfiles(t *testing.T, seed uint64, forgetful bool) (doubles int) {
 		for range 4 {
 			w.setProfile([]time.Duration{ttl / 2, ttl, 5 * ttl}[rng.IntN(3)])
 			w.watch(time.Duration(rng.Int64N(int64(2*ttl))), groups)
-			w.trouble(rng.Uint64())
+			w.injectFaults(rng.Uint64())
 		}
-		doubles = w.doubles
+		doubles = w.overlaps
 	})
 	return doubles
 }
 
-func TestNoTwoNodesActForAGroupWhileTheProfileChanges(t *testing.T) {
+func TestSingleOwnerWhileProfileChanges(t *testing.T) {
 	seeds := uint64(150)
 	if testing.Short() {
 		seeds = 30
@@ -51,8 +51,8 @@ func TestNoTwoNodesActForAGroupWhileTheProfileChanges(t *testing.T) {
 	}
 }
 
-// The essential step of the argument: a lease from before a change runs on.
-func TestTheCheckerSeesLongerLeasesThatAreForgotten(t *testing.T) {
+// This covers the key step of the safety argument: a lease from before a change remains valid.
+func TestCheckerDetectsForgottenLongerLease(t *testing.T) {
 	for seed := range uint64(100) {
 		if changingProfiles(t, seed, true) > 0 {
 			return
@@ -61,7 +61,7 @@ func TestTheCheckerSeesLongerLeasesThatAreForgotten(t *testing.T) {
 	t.Error("leases from before a shorter profile were forgotten, and that went unnoticed: the checker proves nothing")
 }
 
-func TestAChangeOfTheProfileCostsNoLease(t *testing.T) {
+func TestProfileChangeLosesNoLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 21, 3, groups...)
 		defer w.close()
@@ -74,10 +74,10 @@ func TestAChangeOfTheProfileCostsNoLease(t *testing.T) {
 			w.setProfile(next)
 			w.watch(20*ttl, groups)
 			for _, n := range w.nodes {
-				if n.tenant.TTL() != next {
-					t.Errorf("leases of %s last %v, want %v", n.name, n.tenant.TTL(), next)
+				if n.holder.TTL() != next {
+					t.Errorf("leases of %s last %v, want %v", n.name, n.holder.TTL(), next)
 				}
-				if lost := n.tenant.Counts().Lost; lost > 0 {
+				if lost := n.holder.Counts().Lost; lost > 0 {
 					t.Errorf("%s has lost its lease %d times when leases came to last %v", n.name, lost, next)
 				}
 			}
@@ -97,8 +97,9 @@ func TestAChangeOfTheProfileCostsNoLease(t *testing.T) {
 	})
 }
 
-// After a shorter profile, a node that vanishes at once may still act by its longer lease.
-func TestAShorterProfileWaitsForTheLeasesOfBefore(t *testing.T) {
+// A node that is cut off right after a change to a shorter TTL may still act under its longer
+// lease.
+func TestShorterProfileWaitsForEarlierLeases(t *testing.T) {
 	for _, change := range []string{"the same leader", "another leader"} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t, 22, 3, groups...)
@@ -108,7 +109,7 @@ func TestAShorterProfileWaitsForTheLeasesOfBefore(t *testing.T) {
 			w.watch(10*ttl, groups)
 			n := w.followerOwning(groups[0])
 			w.setProfile(ttl)
-			await.Until(t, "the node has a short lease beside the long one", func() bool { return n.tenant.TTL() == ttl })
+			await.Until(t, "the node has a short lease beside the long one", func() bool { return n.holder.TTL() == ttl })
 			w.mu.Lock()
 			n.cut = true
 			w.mu.Unlock()
@@ -125,8 +126,8 @@ func TestAShorterProfileWaitsForTheLeasesOfBefore(t *testing.T) {
 			if who := w.acting(groups[0]); len(who) != 1 || who[0] == n.name {
 				t.Errorf("%s: %v act when all leases of %s have ended", change, who, n.name)
 			}
-			if w.doubles > 0 {
-				t.Errorf("%s: two nodes acted at %d moments", change, w.doubles)
+			if w.overlaps > 0 {
+				t.Errorf("%s: two nodes acted at %d moments", change, w.overlaps)
 			}
 		})
 	}

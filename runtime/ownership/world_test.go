@@ -23,28 +23,28 @@ import (
 
 const ttl = time.Second
 
-// world is a cluster of real coordinators and tenants around a simulated log with raft's
-// guarantees: committed entries stay in one order, a leader needs a majority, and followers
-// apply entries late. It runs in a synctest bubble.
+// world is a cluster of real coordinators and lease holders on a simulated log with raft's
+// guarantees: committed entries have a single order, a leader needs a majority, and followers
+// apply entries with a delay. It runs in a synctest bubble.
 type world struct {
 	t   *testing.T
 	rng *rand.Rand
 
-	mu      sync.Mutex
-	log     []*pb.Command // committed
-	leader  int           // -1: none
-	term    int
-	nodes   []*simNode
-	next    int
-	doubles int // number of moments at which two nodes acted for one group
-	// version is that of the ledger. Before version 4 the profile cannot change.
+	mu       sync.Mutex
+	log      []*pb.Command // committed
+	leader   int           // -1: none
+	term     int
+	nodes    []*simNode
+	next     int
+	overlaps int // number of moments at which two nodes acted for one group
+	// version is the ledger version. Before version 4, the profile cannot change.
 	version uint32
-	// forgetful: grants say that all earlier leases have ended.
+	// forgetful makes every grant claim that all earlier leases have expired.
 	forgetful bool
 }
 
 type simNode struct {
-	// sabotage changes the coordinator or the tenant of the first start, before they run.
+	// sabotage modifies the coordinator or the lease holder before the node's first start.
 	sabotage func(*simNode)
 
 	w       *world
@@ -52,28 +52,28 @@ type simNode struct {
 	name    string
 	rate    float64 // speed of its clock
 	up      bool
-	cut     bool          // from all other nodes
-	deaf    bool          // its replica sends no signals of changes
-	still   bool          // its replica applies nothing
-	mute    bool          // its renewals get no answer
-	refused bool          // its renewals are refused
+	cut     bool          // partitioned from all other nodes
+	deaf    bool          // its replica sends no change signals
+	stalled bool          // its replica applies nothing
+	mute    bool          // its renewals get no response
+	refused bool          // its renewals are rejected
 	late    time.Duration // additional delay of its renewals
 	ttl     time.Duration
-	left    time.Duration // of its lease at the last call of Renewed
-	// silent: its requests only contain the incarnation, as in earlier versions.
+	left    time.Duration // time left on its lease at the last call of Renewed
+	// silent makes its requests contain only the incarnation, as in older versions.
 	silent   bool
 	machine  *ledger.Machine
 	leaderCh chan bool
 	subs     map[chan struct{}]bool
 	works    map[string]*simWork
-	boot     int    // number of its processes
-	proof    []byte // of its current process's death
+	boot     int    // number of process starts
+	proof    []byte // proof of death for its current process
 	gaveUp   error
-	tenant   *LeaseHolder
+	holder   *LeaseHolder
 	coord    *Coordinator
 	stop     context.CancelFunc
-	leave    context.CancelFunc // makes the tenant leave in order
-	gone     chan struct{}      // closed when the tenant has ended
+	leave    context.CancelFunc // triggers a clean shutdown
+	gone     chan struct{}      // closed when the lease holder has exited
 	done     sync.WaitGroup
 }
 
@@ -84,9 +84,9 @@ type simWork struct {
 	tenure Tenure
 	lease  *Lease
 	failed chan string
-	// stubborn: Kill fails.
-	stubborn bool
-	ended    bool
+	// unkillable makes Kill fail.
+	unkillable bool
+	ended      bool
 }
 
 func newWorld(t *testing.T, seed uint64, nodes int, groups ...string) *world {
@@ -112,7 +112,8 @@ func newWorldOf(t *testing.T, seed uint64, nodes int, version uint32, setUp func
 	return w
 }
 
-// leaseOf returns the length of leases by the ledger's profile, which is its name here.
+// leaseOf returns the lease TTL for the ledger's profile. In these tests, a profile's name is
+// its TTL.
 func leaseOf(s *pb.State) time.Duration {
 	ttl, _ := time.ParseDuration(s.GetSettings().GetProfile()) // 0 if there is none yet
 	return ttl
@@ -137,7 +138,7 @@ func (n *simNode) start() {
 	certifier := ledger.Certifier(n.proof)
 	n.w.mu.Unlock()
 	n.coord = NewCoordinator(CoordinatorConfig{Log: n, TTL: n.ttl, Profile: n.ttl.String(), Lease: leaseOf, Plan: n.plan, Digest: n.digest, Now: n.now, Logger: log})
-	n.tenant = NewLeaseHolder(LeaseHolderConfig{
+	n.holder = NewLeaseHolder(LeaseHolderConfig{
 		Replica: n, TTL: n.ttl, Profile: n.ttl.String(), Digest: n.digest, Now: n.now, Logger: log,
 		Session: func(id string) *pb.Session {
 			return &pb.Session{Incarnation: id, Node: n.name, Certifier: certifier, Machine: ledger.MachineVersion}
@@ -169,7 +170,7 @@ func (n *simNode) start() {
 			return &pb.Placement{Group: h.Group, Node: d.Node, Incarnation: d.Incarnation, Reason: d.Reason}, 0
 		},
 		Renewed: func(time.Duration) {
-			left := n.tenant.Lease().Left()
+			left := n.holder.Lease().Left()
 			n.w.mu.Lock()
 			defer n.w.mu.Unlock()
 			n.left = left
@@ -187,11 +188,11 @@ func (n *simNode) start() {
 	n.done.Go(func() { n.coord.Run(ctx) })
 	gone := make(chan struct{})
 	n.gone = gone
-	n.done.Go(func() { defer close(gone); n.tenant.Run(staying, 5*time.Second) })
+	n.done.Go(func() { defer close(gone); n.holder.Run(staying, 5*time.Second) })
 	n.done.Go(func() { n.replicate(ctx, boot) })
 }
 
-// crash ends the node and its work at once, like kill -9. The process's goroutines end a
+// crash kills the node and its work immediately, like kill -9. The process's goroutines exit a
 // little later.
 func (n *simNode) crash() {
 	n.w.mu.Lock()
@@ -214,7 +215,7 @@ func (n *simNode) runs(boot int) bool {
 func (n *simNode) replicate(ctx context.Context, boot int) {
 	for pause.For(ctx, n.w.delay(20*time.Millisecond)) && n.runs(boot) {
 		n.w.mu.Lock()
-		if !n.cut && !n.still {
+		if !n.cut && !n.stalled {
 			n.applyLocked(len(n.w.log))
 		}
 		n.w.mu.Unlock()
@@ -417,13 +418,13 @@ func (n *simNode) begin(t Tenure, l *Lease, boot int) Work {
 }
 
 func (s *simWork) Kill() error {
-	// A work that is being killed may query the tenant.
-	s.n.tenant.Lease().Valid()
-	s.n.tenant.Incarnation()
-	s.n.tenant.Counts()
+	// Work that is being killed may query the lease holder.
+	s.n.holder.Lease().Valid()
+	s.n.holder.Incarnation()
+	s.n.holder.Counts()
 	s.n.w.mu.Lock()
 	defer s.n.w.mu.Unlock()
-	if s.stubborn {
+	if s.unkillable {
 		return errors.New("process 4711 is in uninterruptible sleep")
 	}
 	s.ended = true
@@ -457,7 +458,7 @@ func (w *world) watch(d time.Duration, groups []string) {
 		time.Sleep(3 * time.Millisecond)
 		for _, g := range groups {
 			if who := w.acting(g); len(who) > 1 {
-				w.doubles++
+				w.overlaps++
 			}
 		}
 	}

@@ -54,7 +54,7 @@ func cluster(nodes []Node, groups ...Group) Cluster {
 
 func nodes(ns ...Node) []Node { return ns }
 
-// apply carries out all decisions at once.
+// apply executes all decisions.
 func apply(c Cluster, ds []Decision) Cluster {
 	c.Groups = slices.Clone(c.Groups)
 	for _, d := range ds {

@@ -8,7 +8,7 @@ import (
 	_ "time/tzdata" // the tests need the time zone of Paris on any machine
 )
 
-func TestMovesSayWhoGoesWhereAndWhy(t *testing.T) {
+func TestMoves(t *testing.T) {
 	a, b, c := node("a"), node("b"), node("c")
 	drainedA := a.with(draining)
 	for _, x := range []struct {
@@ -81,7 +81,7 @@ func TestMovesSayWhoGoesWhereAndWhy(t *testing.T) {
 	}
 }
 
-func TestGroupsThatMustSwapNodesAreNeverTogether(t *testing.T) {
+func TestSwappingGroupsNeverShareNode(t *testing.T) {
 	c := cluster(nodes(node("a"), node("b"), node("c")),
 		Group{Name: "g", Owner: "a", Possible: []string{"b"}, AntiAffinity: hard("h")}, Group{Name: "h", Owner: "b", Possible: []string{"b", "c"}})
 	// g can only move to the node of h. h must not be displaced, so g stays.
@@ -92,7 +92,7 @@ func TestGroupsThatMustSwapNodesAreNeverTogether(t *testing.T) {
 	wantDecisions(t, Moves(apply(c, first)), to("g", "b", CausePolicy, "a: is not a possible owner; the only eligible node"))
 }
 
-func TestAMoveIsTheSameWhenOthersOfItsKindAreDone(t *testing.T) {
+func TestMovesAreStableAfterPartialExecution(t *testing.T) {
 	var groups []Group
 	for i := range 10 {
 		groups = append(groups, Group{Name: fmt.Sprintf("g%d", i), Owner: "a", Failback: immediately})
@@ -111,7 +111,7 @@ func TestAMoveIsTheSameWhenOthersOfItsKindAreDone(t *testing.T) {
 	}
 }
 
-func TestTheFailbackWindowFollowsTheClockOnTheWall(t *testing.T) {
+func TestFailbackWindowFollowsLocalClock(t *testing.T) {
 	paris, err := time.LoadLocation("Europe/Paris")
 	if err != nil {
 		t.Fatal(err)

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestPlaceSaysWhoAndWhy(t *testing.T) {
+func TestPlace(t *testing.T) {
 	a, b, c := node("a"), node("b"), node("c")
 	for _, x := range []struct {
 		name   string
@@ -66,17 +66,17 @@ func TestPlaceSaysWhoAndWhy(t *testing.T) {
 	}
 }
 
-func TestAGroupThatIsBoundIsPlacedBeforeOneThatIsFree(t *testing.T) {
+func TestConstrainedGroupIsPlacedFirst(t *testing.T) {
 	ds := Place(cluster(nodes(node("a"), node("b")), Group{Name: "free", AntiAffinity: hard("only-a")}, Group{Name: "only-a", Possible: []string{"a"}}))
 	wantDecisions(t, ds, to("free", "b", "", "the only eligible node"), to("only-a", "a", "", "the only eligible node"))
 }
 
-func TestALoadedNodeGetsNothingUntilTheOthersHaveAsMuch(t *testing.T) {
+func TestPlacePrefersLessLoadedNodes(t *testing.T) {
 	ds := Place(cluster(nodes(node("a"), node("b")), append(owned("a", "o1", "o2"), Group{Name: "g1"}, Group{Name: "g2"}, Group{Name: "g3"})...))
 	wantDecisions(t, ds, to("g1", "b", "", "fewest groups (0)"), to("g2", "b", "", "fewest groups (1)"), to("g3", "a", "", "fewest groups (2)"))
 }
 
-func TestARefusalByManyNodesStaysShort(t *testing.T) {
+func TestUnownedReasonIsTruncated(t *testing.T) {
 	c := cluster(nil, Group{Name: "g"})
 	for i := range 200 {
 		c.Nodes = append(c.Nodes, node(fmt.Sprintf("n%03d", i)).with(paused))
@@ -86,7 +86,7 @@ func TestARefusalByManyNodesStaysShort(t *testing.T) {
 	wantDecisions(t, Place(c), to("g", "", "", want))
 }
 
-func TestElsewhereIsNeverWhereTheGroupIs(t *testing.T) {
+func TestElsewhereExcludesCurrentOwner(t *testing.T) {
 	a, b, c := node("a"), node("b"), node("c")
 	for _, x := range []struct {
 		name       string
@@ -110,7 +110,7 @@ func TestElsewhereIsNeverWhereTheGroupIs(t *testing.T) {
 	}
 }
 
-func TestStandbysAreWhoWouldTakeOver(t *testing.T) {
+func TestStandbys(t *testing.T) {
 	c := cluster(nodes(node("a"), node("b"), node("c")),
 		Group{Name: "g", Owner: "a", Preferred: []string{"a", "c"}}, Group{Name: "free"}, Group{Name: "bound", Owner: "b", Possible: []string{"b"}}, Group{Name: "other", Owner: "a"})
 	got := Standbys(c)
@@ -119,7 +119,7 @@ func TestStandbysAreWhoWouldTakeOver(t *testing.T) {
 	}
 }
 
-func TestRefusalNamesTheFirstObstacle(t *testing.T) {
+func TestRefusalReportsFirstObstacle(t *testing.T) {
 	ftp := func(version, sum string) Node {
 		return Node{Name: "a", Adapters: []Adapter{{"file", "1.0.0", ""}, {"ftp", version, sum}}}
 	}
@@ -152,7 +152,7 @@ func TestRefusalNamesTheFirstObstacle(t *testing.T) {
 	}
 }
 
-func TestExplainSaysWhyOfEveryNode(t *testing.T) {
+func TestExplainCoversEveryNode(t *testing.T) {
 	c := cluster(nodes(node("a", "ftp"), node("b", "ftp").with(paused), node("c"), node("d", "ftp"), node("e", "ftp"), node("f", "ftp").with(func(n *Node) { n.Up = noon })),
 		Group{Name: "g", Owner: "a", Preferred: []string{"a", "e"}, Adapters: needs("ftp"), AntiAffinity: []Affinity{{"h", true}, {"s", false}}, Avoid: []Avoid{{"e", "exit status 1"}}},
 		Group{Name: "h", Owner: "d"}, Group{Name: "s", Owner: "e"}, Group{Name: "new", Possible: []string{"a", "e"}},

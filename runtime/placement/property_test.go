@@ -15,10 +15,10 @@ var (
 	groupNames = []string{"g0", "g1", "g2", "g3", "g4", "g5", "g6", "g7", "g8", "g9"}
 )
 
-// wishes selects the kinds of rules in a random cluster.
-type wishes struct{ hard, soft, moving bool }
+// ruleKinds selects the kinds of rules in a random cluster.
+type ruleKinds struct{ hard, soft, moving bool }
 
-var allWishes = wishes{hard: true, soft: true, moving: true}
+var allWishes = ruleKinds{hard: true, soft: true, moving: true}
 
 func often(t *rapid.T, one int, label string) bool { return rapid.IntRange(1, one).Draw(t, label) == 1 }
 
@@ -26,7 +26,7 @@ func some(t *rapid.T, of []string, most int, label string) []string {
 	return rapid.SliceOfNDistinct(rapid.SampledFrom(of), 0, most, rapid.ID[string]).Draw(t, label)
 }
 
-func drawCluster(t *rapid.T, w wishes) Cluster {
+func drawCluster(t *rapid.T, w ruleKinds) Cluster {
 	c := Cluster{Now: noon}
 	for _, name := range some(t, nodeNames, 5, "nodes") {
 		n := Node{
@@ -50,7 +50,7 @@ func drawCluster(t *rapid.T, w wishes) Cluster {
 	return c
 }
 
-func drawGroup(t *rapid.T, name string, w wishes) Group {
+func drawGroup(t *rapid.T, name string, w ruleKinds) Group {
 	g := Group{
 		Name: name, Owner: rapid.SampledFrom([]string{"", "", "a", "b", "c", "c", "gone"}).Draw(t, "owner"),
 		Preferred: some(t, nodeNames, 3, "preferred"),
@@ -104,7 +104,7 @@ func shuffled(t *rapid.T, c Cluster) Cluster {
 	return c
 }
 
-func TestPlacementIsAFunctionOfTheFactsAlone(t *testing.T) {
+func TestPlacementIsDeterministic(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := drawCluster(t, allWishes)
 		other := shuffled(t, c)
@@ -187,7 +187,7 @@ func checkDestination(t *rapid.T, c Cluster, d Decision) {
 	}
 }
 
-func TestPlaceGivesEveryUnownedGroupOneNodeThatMayHaveIt(t *testing.T) {
+func TestPlaceChoosesEligibleNodes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := drawCluster(t, allWishes)
 		ds := Place(c)
@@ -230,7 +230,7 @@ func TestPlaceGivesEveryUnownedGroupOneNodeThatMayHaveIt(t *testing.T) {
 	})
 }
 
-func TestMovesKeepAllRulesInWhateverOrderTheyAreMade(t *testing.T) {
+func TestMovesAreSafeInAnyOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := drawCluster(t, allWishes)
 		ds := Moves(c)
@@ -277,9 +277,9 @@ func TestMovesKeepAllRulesInWhateverOrderTheyAreMade(t *testing.T) {
 	})
 }
 
-func TestMovesComeToAnEnd(t *testing.T) {
+func TestMovesTerminate(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		c := drawCluster(t, wishes{hard: true, soft: true})
+		c := drawCluster(t, ruleKinds{hard: true, soft: true})
 		for range 10 {
 			c = apply(c, Place(c))
 			ds := Moves(c)
@@ -292,11 +292,11 @@ func TestMovesComeToAnEnd(t *testing.T) {
 	})
 }
 
-// Without hard anti-affinities, no group has to wait for another, so one call returns all
-// moves. Moves under way are not decided again.
-func TestAfterTheMovesNothingIsLeftToMove(t *testing.T) {
+// Without hard anti-affinities, no group has to wait for another, so one call returns all moves.
+// Moves in progress are not reconsidered.
+func TestMovesConvergeInOneCall(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		c := drawCluster(t, wishes{soft: true})
+		c := drawCluster(t, ruleKinds{soft: true})
 		c = apply(c, Place(c))
 		ds := Moves(c)
 		partly := c
@@ -317,9 +317,9 @@ func TestAfterTheMovesNothingIsLeftToMove(t *testing.T) {
 	})
 }
 
-func TestWithoutFailbackOnlyWhatMustMoves(t *testing.T) {
+func TestOnlyForcedMovesWithoutFailback(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		c := drawCluster(t, wishes{soft: true})
+		c := drawCluster(t, ruleKinds{soft: true})
 		for i := range c.Groups {
 			c.Groups[i].Failback = Failback{}
 		}

@@ -20,7 +20,7 @@ func loadsOf(c Cluster) map[string]int {
 	return load
 }
 
-func TestEqualGroupsAreSpreadEvenlyWithTheFewestMoves(t *testing.T) {
+func TestBalanceUsesFewestMoves(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 5).Draw(t, "nodes")
 		c := Cluster{Now: noon}
@@ -53,7 +53,7 @@ func TestEqualGroupsAreSpreadEvenlyWithTheFewestMoves(t *testing.T) {
 	})
 }
 
-func TestTheGroupsOfADeadNodeAreSpreadEvenly(t *testing.T) {
+func TestDeadNodeGroupsAreSpreadEvenly(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(2, 5).Draw(t, "nodes")
 		c := Cluster{Now: noon}

@@ -11,7 +11,7 @@ import (
 
 var noon = time.Date(2026, 11, 23, 12, 0, 0, 0, time.UTC)
 
-// ago are wall times before noon, in the ledger's milliseconds.
+// ago returns wall times before noon, in Unix milliseconds.
 func ago(ds ...time.Duration) (ms []int64) {
 	for _, d := range ds {
 		ms = append(ms, noon.Add(-d).UnixMilli())
@@ -19,7 +19,7 @@ func ago(ds ...time.Duration) (ms []int64) {
 	return ms
 }
 
-func TestANodeThatExpiresOftenIsInQuarantineForAWhile(t *testing.T) {
+func TestFlappingNodeIsQuarantinedTemporarily(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		at   []int64
@@ -41,7 +41,7 @@ func TestANodeThatExpiresOftenIsInQuarantineForAWhile(t *testing.T) {
 	}
 }
 
-func TestAGroupIsStoppedWhenAllItsHostsAre(t *testing.T) {
+func TestGroupIsStoppedWhenAllHostsAre(t *testing.T) {
 	g := config.Group{Name: "edi", Hosts: []string{"in", "out"}}
 	s := &pb.State{Hosts: map[string]*pb.Host{"in": {Stopped: true}}}
 	if why := stopped(g, s); why != "" {
@@ -53,7 +53,7 @@ func TestAGroupIsStoppedWhenAllItsHostsAre(t *testing.T) {
 	}
 }
 
-func TestFactsOfAGroupThatFailedLately(t *testing.T) {
+func TestGroupFactsAfterRecentFailure(t *testing.T) {
 	s := &pb.State{Groups: map[string]*pb.Group{"edi": {
 		Owner: "b", MovingTo: "c", Pinned: "b", FailedUntilMs: noon.UnixMilli(),
 		Failures: []*pb.Failure{{AtMs: noon.Add(-time.Hour).UnixMilli(), Node: "old"}, {AtMs: noon.Add(-time.Minute).UnixMilli(), Node: "a", Reason: "disk full"}},

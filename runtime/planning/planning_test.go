@@ -20,7 +20,7 @@ send_ports:
   relay: {host: everywhere, adapter: ftp, endpoint: {host: ftp.example}}
 `
 
-// place is what a plan is made of.
+// place holds the inputs of a plan.
 type place struct {
 	source  string
 	state   *pb.State
@@ -71,7 +71,7 @@ func (g *Group) text() string {
 	return strings.Join(words, ", ")
 }
 
-func TestWhatRunsFollowsFromTheState(t *testing.T) {
+func TestPlanFollowsLedgerState(t *testing.T) {
 	held := map[string]string{"in": "edi"}
 	for name, test := range map[string]struct {
 		place place
@@ -95,7 +95,7 @@ func TestWhatRunsFollowsFromTheState(t *testing.T) {
 	}
 }
 
-func TestOnlyWhatTheWorkIsBuiltFromStartsItAnew(t *testing.T) {
+func TestFingerprintChangesOnlyWhenRestartIsNeeded(t *testing.T) {
 	print := func(change func(*place)) string {
 		p := place{source: source, state: &pb.State{Holders: map[string]string{"in": "edi"}}, file: "1"}
 		change(&p)

@@ -32,7 +32,7 @@ type checker struct {
 	healed time.Duration
 }
 
-// term is the time of one owner of a group.
+// term is one owner's tenure of a group.
 type term struct {
 	index, epoch uint64
 	incarnation  string
@@ -123,25 +123,25 @@ func sumOf(s *pb.State) uint64 {
 	return h.Sum64()
 }
 
-// instant counts the new entries at one moment. If every commit causes the next one, virtual
-// time stands still, and the schedule never ends.
+// instant counts the new entries at one instant. If every commit triggers another, virtual time
+// never advances and the schedule never ends.
 type instant struct {
 	at      time.Duration
 	entries int
 }
 
-// mostAtOnce is much more than any schedule needs at one moment.
-const mostAtOnce = 1000
+// maxEntriesPerInstant is far more than any schedule needs.
+const maxEntriesPerInstant = 1000
 
 // endlessLocked counts a new entry, and reports whether there are too many at one moment.
 func (c *checker) endlessLocked() bool {
 	if now := c.w.now(); now != c.instant.at {
 		c.instant = instant{at: now}
 	}
-	if c.instant.entries++; c.instant.entries == mostAtOnce {
+	if c.instant.entries++; c.instant.entries == maxEntriesPerInstant {
 		c.w.failLocked("every commit brings another one")
 	}
-	return c.instant.entries >= mostAtOnce
+	return c.instant.entries >= maxEntriesPerInstant
 }
 
 // termsLocked checks the changes of owner: epochs grow by one and never repeat.
@@ -271,9 +271,9 @@ func (c *checker) actsLocked(k *work, what string) {
 	}
 }
 
-// quorumLocked notes whether any node can exchange messages with a majority of the voters in
-// its own log. It is called after every change of the network, the running nodes, and the
-// voters in a log.
+// quorumLocked records whether any node can exchange messages with a majority of the voters in
+// its own log. It is called after every change to the network, the running nodes, or the voters
+// in a log.
 func (w *world) quorumLocked() {
 	switch {
 	case slices.ContainsFunc(w.nodes, w.reachesMajorityLocked):
@@ -317,10 +317,10 @@ func (w *world) commits() bool {
 	})
 }
 
-// atWork reports whether the current owner of every group has acted under the newest epoch
-// since the given moment. A plugin that has outlived its runtime does not count: it may act until its
-// lease ends, and the takeover is still to come.
-func (w *world) atWork(since time.Duration) bool {
+// allRunning reports whether the current owner of every group has acted under the latest epoch
+// since the given time. A plugin that has outlived its runtime does not count: it may act until
+// its lease expires, and the takeover has yet to happen.
+func (w *world) allRunning(since time.Duration) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, g := range w.groups {
@@ -360,8 +360,8 @@ func (w *world) heldLocked(group string, t term, since time.Duration) bool {
 
 // same checks that all replicas reach the same state.
 func (w *world) same() {
-	// Raft waits for up to 10.24 s before it tries again with a follower that has not answered for long,
-	// as one whose replica stood still for several long leases.
+	// Raft backs off for up to 10.24 s from a follower that has been unresponsive for a long
+	// time, such as one whose replica was stalled for several long leases.
 	const catchUp = 12 * time.Second
 	first := w.nodes[0].process()
 	for _, n := range w.nodes[1:] {

@@ -10,12 +10,12 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// disk has the data that survives a crash of its node: all completed writes.
+// disk holds the data that survives a crash of its node: all completed writes.
 type disk struct {
 	mu   sync.Mutex
 	logs []*raft.Log // the entry with index i is at i-1
 	sums []uint32    // checksums of the entries as they were written
-	file string      // the disk's name, as stored next to the log
+	file string      // the disk ID, as stored next to the log
 	kv   map[string][]byte
 	ints map[string]uint64
 }

@@ -23,8 +23,8 @@ func (p *process) wireUp() {
 		Log: p.n.w.sabotage.log(p), TTL: p.ttl, Profile: p.ttl.String(), Lease: leaseBy, Plan: p.cluster, Heard: p.ledger.Heard, Digest: p.digest,
 		Now: p.n.w.sabotage.leaderClock(p), Logger: log,
 	})
-	renew, now := p.n.w.sabotage.tenantClock(p)
-	p.tenant = ownership.NewLeaseHolder(ownership.LeaseHolderConfig{
+	renew, now := p.n.w.sabotage.holderClock(p)
+	p.holder = ownership.NewLeaseHolder(ownership.LeaseHolderConfig{
 		Replica: replica{p}, Session: p.session, NewIncarnation: p.newIncarnation,
 		Lease: renew, Digest: p.digest, Hurry: p.hurry, Propose: p.propose, Begin: p.begin, Successor: p.successor,
 		DrainTimeout: func(string) time.Duration { return 150 * time.Millisecond },
@@ -65,7 +65,7 @@ func (r replica) Barrier(ctx context.Context) error {
 	return err
 }
 
-// followLeader makes the tenant renew its lease at once when there is a new leader.
+// followLeader makes the lease holder renew immediately when there is a new leader.
 func (p *process) followLeader() {
 	changes, stop := p.ledger.LeaderChanges()
 	defer stop()
@@ -113,7 +113,7 @@ func (p *process) toLeader(ctx context.Context, serve func(context.Context, *pro
 func (p *process) renew(ctx context.Context, r ownership.LeaseRequest) (ownership.LeaseGrant, error) {
 	p.n.pass(beforeRenewal)
 	r = p.n.w.sabotage.request(r)
-	var answer atomic.Pointer[ownership.LeaseGrant] // it may arrive after the caller has given up
+	var answer atomic.Pointer[ownership.LeaseGrant] // it may arrive after the caller has timed out
 	err := p.toLeader(ctx, func(ctx context.Context, at *process) error {
 		grant, err := at.coord.Grant(ctx, r)
 		answer.Store(&grant)
@@ -144,7 +144,7 @@ func (p *process) proposeAt(ctx context.Context, c *pb.Command) (index uint64, e
 	}
 	at := make(chan uint64, 2) // a request that arrives twice has two answers
 	err = p.toLeader(ctx, func(ctx context.Context, leader *process) error {
-		index, err := leader.ledger.Apply(ctx, leader.n.w.sabotage.door(leader, c))
+		index, err := leader.ledger.Apply(ctx, leader.n.w.sabotage.intercept(leader, c))
 		if err == nil {
 			select {
 			case at <- index:

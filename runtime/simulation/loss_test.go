@@ -11,14 +11,14 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 )
 
-// At most one disk of a schedule loses its data, so that a majority keeps theirs. The disks
-// are in memory, so this file repeats what the ledger decides about its files.
+// At most one disk per schedule loses its data, so a majority keeps theirs. The disks are in
+// memory, so this file reimplements the ledger's checks on its files.
 
-// diskKey stores the disk's name in the log.
+// diskKey is the key of the disk ID in the log.
 const diskKey = "Disk"
 
-// identify names the disk as ledger.DiskID does: an empty log has forgotten its votes, so
-// the disk gets a new name even if the file next to the log still exists.
+// identify assigns the disk ID as ledger.DiskID does: an empty log has lost its votes, so the
+// disk gets a new ID even if the file next to the log still exists.
 func (d *disk) identify(s sabotage, fresh string) string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -53,7 +53,7 @@ func (d *disk) loseLog() {
 	d.logs, d.sums, d.kv, d.ints = nil, nil, map[string][]byte{}, map[string]uint64{}
 }
 
-// spoil changes an entry on this disk only.
+// spoil corrupts an entry on this disk only.
 func (d *disk) spoil(i int, change func([]byte) []byte) {
 	l := *d.logs[i]
 	l.Data = change(slices.Clone(l.Data))
@@ -108,7 +108,7 @@ func (m *nemesis) loseDisk() (func(), time.Duration) {
 	}
 	d.mu.Unlock()
 	m.w.changed("%s has lost %s", n.name, [...]string{"its disk", "its log", "the end of its log", "a bit of its log"}[kind])
-	stop, goOn := m.stand(leader.n, "everything", &leader.n.machine)
+	stop, goOn := m.halter(leader.n, "everything", &leader.n.machine)
 	stop()
 	open()
 	n.start()
@@ -116,7 +116,7 @@ func (m *nemesis) loseDisk() (func(), time.Duration) {
 	return goOn, m.lapse()
 }
 
-// peers returns the nodes as the gossip describes them.
+// peers returns the nodes as gossip would report them.
 func (w *world) peers() (peers []ledger.Peer) {
 	for _, p := range w.running() {
 		state, err := p.ledger.HasState()

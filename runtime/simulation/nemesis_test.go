@@ -19,12 +19,12 @@ type nemesis struct {
 	rng *rand.Rand
 	// strikes waits for the faults that are not repaired yet.
 	strikes sync.WaitGroup
-	// diskLost: a disk has lost its data.
+	// diskLost is set once a disk has lost its data.
 	diskLost bool
 }
 
-// fault is a kind of fault. inject causes the fault and returns the function that repairs
-// it, and the time until then; nil if the fault ends by itself.
+// fault is a kind of fault. inject causes it and returns a repair function and the delay before
+// calling it. The function is nil if the fault ends on its own.
 type fault struct {
 	name   string
 	inject func(*nemesis) (mend func(), after time.Duration)
@@ -50,14 +50,14 @@ var faults = []fault{
 	{"failure", (*nemesis).failure},
 	{"straggler", (*nemesis).straggler},
 	{"replica stands still", (*nemesis).haltReplica},
-	{"replica differs", (*nemesis).differReplica},
+	{"replica differs", (*nemesis).divergeReplica},
 	{"profile", (*nemesis).otherProfile},
 	{"cluster's profile", (*nemesis).setProfile},
 	{"trap", (*nemesis).trap},
 }
 
-// rage injects some kinds of faults for the given time, and returns when all are repaired.
-func (m *nemesis) rage(d time.Duration) {
+// injectFaults injects some kinds of faults for the given time, and returns when all are repaired.
+func (m *nemesis) injectFaults(d time.Duration) {
 	var chosen []fault
 	for len(chosen) < 3 { // not all kinds, because one fault may hide another
 		chosen = []fault{{"trap", (*nemesis).trap}, {"disk", (*nemesis).loseDisk}}
@@ -105,7 +105,7 @@ func (m *nemesis) victim() *node {
 	return n
 }
 
-// lapse returns the duration of a standstill: half of them are longer than a lease.
+// lapse returns the duration of a stall. Half of all stalls are longer than a lease.
 func (m *nemesis) lapse() time.Duration {
 	if m.rng.IntN(2) == 0 {
 		return m.between(30*time.Millisecond, ttl)
@@ -150,7 +150,7 @@ func (m *nemesis) runtimeDies() (func(), time.Duration) {
 	return func() { n.start(); m.w.changed("%s is up", n.name) }, reaped + again
 }
 
-// stop makes a node leave in order, and restarts it.
+// stop shuts a node down cleanly and restarts it.
 func (m *nemesis) stop() (func(), time.Duration) {
 	n := m.node()
 	p := n.process()
@@ -174,14 +174,14 @@ func (m *nemesis) stop() (func(), time.Duration) {
 	}, 100 * time.Millisecond
 }
 
-// stand returns functions that halt a part of a node, and let it continue.
-func (m *nemesis) stand(n *node, what string, l *latch) (stop, goOn func()) {
+// halter returns functions that halt and resume a part of a node.
+func (m *nemesis) halter(n *node, what string, l *latch) (stop, resume func()) {
 	return func() { l.hold(); m.w.changed("%s of %s stands still", what, n.name) },
 		func() { l.release(); m.w.changed("%s of %s goes on", what, n.name) }
 }
 
 func (m *nemesis) hold(n *node, what string, l *latch) (func(), time.Duration) {
-	stop, goOn := m.stand(n, what, l)
+	stop, goOn := m.halter(n, what, l)
 	stop()
 	return goOn, m.lapse()
 }
@@ -323,7 +323,7 @@ func (m *nemesis) transfer() (func(), time.Duration) {
 	return nil, 0
 }
 
-// move orders a group's owner to hand the group over.
+// move asks a group's owner to hand the group over.
 func (m *nemesis) move() (func(), time.Duration) {
 	group := m.w.groups[m.rng.IntN(len(m.w.groups))]
 	to, at := m.node().name, m.node()
@@ -393,7 +393,7 @@ func (m *nemesis) straggler() (func(), time.Duration) {
 	m.strikes.Go(func() {
 		ctx, cancel := context.WithTimeout(p.ctx, ttl/2)
 		defer cancel()
-		_, _ = p.ledger.Apply(ctx, m.w.sabotage.door(p, c))
+		_, _ = p.ledger.Apply(ctx, m.w.sabotage.intercept(p, c))
 	})
 	return nil, 0
 }

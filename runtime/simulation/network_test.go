@@ -12,13 +12,13 @@ import (
 	"github.com/fairlead-io/fairlead/internal/pause"
 )
 
-// network has the state of all links between nodes. The world's lock guards it.
+// network holds the state of all links between nodes. The world's lock guards it.
 type network struct {
 	blocked [][]int // by sender and receiver: number of faults that block the link
 	slow    []time.Duration
 	muffled []bool // nodes whose entries are not delivered, see muffle
-	loss    int    // lost messages in a thousand
-	repeat  int    // messages in a thousand that arrive twice
+	loss    int    // messages lost, per thousand
+	repeat  int    // messages duplicated, per thousand
 }
 
 func newNetwork(nodes int) network {
@@ -124,10 +124,10 @@ func exchange[Req, Resp any](x *wire, id raft.ServerID, req *Req, resp *Resp) er
 	out := w.leg(stream, from, to)
 	time.Sleep(out.delay)
 	if out.lost || !w.open(from, to) || hasEntries(req) && w.isMuffled(from) {
-		return x.hush(limit)
+		return x.awaitTimeout(limit)
 	}
 	peer := w.nodes[to].process()
-	if peer == nil || peer.disk != disk { // a receiver that is not meant closes the connection
+	if peer == nil || peer.disk != disk { // a node that is not the intended recipient closes the connection
 		return errRefused
 	}
 	if out.twice {
@@ -144,7 +144,7 @@ func exchange[Req, Resp any](x *wire, id raft.ServerID, req *Req, resp *Resp) er
 	back := w.leg(stream+1, to, from)
 	time.Sleep(back.delay)
 	if back.lost || !w.open(to, from) {
-		return x.hush(limit)
+		return x.awaitTimeout(limit)
 	}
 	if !x.p.gate() {
 		return errDown
@@ -153,8 +153,8 @@ func exchange[Req, Resp any](x *wire, id raft.ServerID, req *Req, resp *Resp) er
 	return nil
 }
 
-// hush waits until the time limit of a request without an answer.
-func (x *wire) hush(limit time.Time) error {
+// awaitTimeout waits until an unanswered request times out.
+func (x *wire) awaitTimeout(limit time.Time) error {
 	timer := time.NewTimer(time.Until(limit))
 	defer timer.Stop()
 	select {
@@ -166,8 +166,8 @@ func (x *wire) hush(limit time.Time) error {
 	}
 }
 
-// deliver passes a request to this process's raft and waits for the answer. A frozen process
-// receives the request when it thaws, even if the sender has given up.
+// deliver passes a request to this process's raft and waits for the response. A frozen process
+// receives the request when it thaws, even if the sender has timed out.
 func (x *wire) deliver(req any, limit time.Time) (any, error) {
 	answer := make(chan raft.RPCResponse, 1)
 	rpc := raft.RPC{Command: req, RespChan: answer}
@@ -268,7 +268,7 @@ func (w *world) call(ctx context.Context, from *process, to int, serve func(cont
 	s := &served{serve: serve, limit: time.Until(end), answer: make(chan error, 1)}
 	if !pause.For(ctx, out.delay) || out.lost || !w.open(from.n.id, to) {
 		if !out.lost { // the network delivers the request when the link is repaired
-			w.tasks.Go(func() { s.mended(from.n, to) })
+			w.tasks.Go(func() { s.deliverAfterRepair(from.n, to) })
 		}
 		<-ctx.Done()
 		from.gate()
@@ -300,11 +300,11 @@ func (w *world) call(ctx context.Context, from *process, to int, serve func(cont
 	return err
 }
 
-// served is a call on its server.
+// served is the server side of a call.
 type served struct {
 	serve  func(context.Context, *process) error
 	limit  time.Duration
-	answer chan error // of capacity 1; the first answer counts
+	answer chan error // capacity 1; the first response wins
 }
 
 func (s *served) run(at *process) {
@@ -323,8 +323,8 @@ func (s *served) run(at *process) {
 	}
 }
 
-// mended delivers a request whose link was cut during the transmission.
-func (s *served) mended(from *node, to int) {
+// deliverAfterRepair delivers a request whose link was cut during the transmission.
+func (s *served) deliverAfterRepair(from *node, to int) {
 	for range 60 {
 		time.Sleep(50 * time.Millisecond)
 		if !from.w.open(from.id, to) {
@@ -338,7 +338,7 @@ func (s *served) mended(from *node, to int) {
 }
 
 // late returns the result of a call at its deadline. A caller that was frozen finds both the
-// answer and the end of the deadline when it thaws, and uses either.
+// response and the expired deadline when it thaws, and may use either.
 func (p *process) late(answer <-chan error) error {
 	if !p.frozen() {
 		return errSilence

@@ -24,15 +24,15 @@ type node struct {
 	name string
 	rate float64 // speed of its clock
 	boot bootclock.Time
-	// guarded: a guardian supervises the runtime, and its processes inherit the lock.
-	// Otherwise, plugins continue when the runtime dies.
+	// guarded is set if a guardian supervises the runtime and its processes inherit the lock.
+	// Otherwise, plugins keep running when the runtime dies.
 	guarded bool
 
 	// A held latch halts the whole machine, the runtime, or the plugins.
 	machine, runtime, plugins latch
 	// replica only delays the application of entries.
 	replica latch
-	// differing: the node's replica differs from the others.
+	// differing is set if the node's replica has diverged from the others.
 	differing atomic.Bool
 
 	// The world's lock guards the following fields.
@@ -49,7 +49,7 @@ type node struct {
 
 func newNode(w *world, id int) *node {
 	n := &node{w: w, id: id, name: fmt.Sprintf("n%02d", id), disk: newDisk(), ttl: ttl}
-	// Two clocks differ by less than the tenth that the leader allows for.
+	// Clock rates differ by less than the 10% that the leader allows for.
 	n.rate = 0.955 + 0.09*float64(w.draw(streamClock, id, 0)%1e6)/1e6
 	n.boot = bootclock.Time(span(w.draw(streamClock, id, 0), time.Hour, 1000*time.Hour))
 	n.guarded = w.draw(streamClock, id, 0)%3 > 0
@@ -90,23 +90,23 @@ func (n *node) diskDelay() time.Duration {
 type process struct {
 	n      *node
 	name   string
-	proof  []byte // of its death; only the guardian knows it
+	proof  []byte // proof of death; only the guardian knows it
 	wire   *wire
 	ledger *ledger.Ledger
 	coord  *ownership.Coordinator
-	tenant *ownership.LeaseHolder
+	holder *ownership.LeaseHolder
 	hurry  chan struct{}
 	ttl    time.Duration
-	disk   string // the disk's name
+	disk   string // the disk ID
 
-	ctx    context.Context // ends with the process
+	ctx    context.Context // canceled when the process exits
 	cancel context.CancelFunc
-	leave  context.CancelFunc // makes the tenant leave in order
-	left   chan struct{}      // closed when the tenant has left
+	leave  context.CancelFunc // triggers a clean shutdown
+	left   chan struct{}      // closed when the lease holder has left
 	gone   chan struct{}      // closed at the crash
 	tasks  sync.WaitGroup
 	made   int // number of incarnations
-	// putBack is how much the tenant's clock is set back, see sabotage.
+	// putBack is how far the lease holder's clock is set back; see sabotage.
 	putBack atomic.Int64
 }
 
@@ -175,7 +175,7 @@ func (n *node) start() {
 	}
 	p.tasks.Go(func() {
 		defer close(p.left)
-		p.tenant.Run(staying, 5*time.Second)
+		p.holder.Run(staying, 5*time.Second)
 	})
 }
 
@@ -185,8 +185,7 @@ const (
 	runtimeOnly        // the plugins continue
 )
 
-// crash ends the runtime at once, also during its start. Only completed writes to disk
-// survive.
+// crash kills the runtime immediately, even during startup. Only completed disk writes survive.
 func (n *node) crash(what int) *process {
 	n.w.mu.Lock()
 	p := cmp.Or(n.p, n.starting)
@@ -224,7 +223,7 @@ func (p *process) close() {
 	})
 }
 
-// reap ends the plugins that have outlived their runtime.
+// reap kills the plugins that have outlived their runtime.
 func (n *node) reap(of *process) {
 	n.w.mu.Lock()
 	defer n.w.mu.Unlock()

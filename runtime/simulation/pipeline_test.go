@@ -7,8 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// pipeline sends a request before the last one is answered, like raft's TCP transport with
-// its default of two requests under way. It breaks at the first request without an answer.
+// pipeline sends a request before the previous one is answered, like raft's TCP transport with
+// its default of two requests in flight. It breaks at the first unanswered request.
 type pipeline struct {
 	x        *wire
 	to       raft.ServerID
@@ -83,10 +83,9 @@ func (p *pipeline) AppendEntries(req *raft.AppendEntriesRequest, resp *raft.Appe
 		return nil, errPipeline
 	default:
 	}
-	// Raft draws its next time-out when this function returns. The leader sends to all
-	// followers at the same moment, in the random order of a map. Without different delays,
-	// the draws would have the same random order, and a seed would not reproduce its
-	// schedule.
+	// Raft draws its next timeout when this function returns. The leader sends to all followers
+	// at the same instant, in random map order. Without distinct delays, the draws would happen
+	// in that random order too, and a seed would not reproduce its schedule.
 	time.Sleep(time.Duration(1 + p.x.p.n.w.find(string(p.to))))
 	f := &inFlight{start: time.Now(), req: req, resp: resp, done: make(chan struct{})}
 	select {

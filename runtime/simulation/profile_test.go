@@ -7,8 +7,8 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// The cluster's profile changes while nodes die, pause and are cut off. A profile's name is the
-// length of its leases here.
+// The cluster's profile changes while nodes die, pause and are partitioned. In these tests, a
+// profile's name is its lease TTL.
 
 var profileTTLs = []time.Duration{3 * ttl / 4, ttl, otherTTL, 3 * ttl}
 
@@ -17,8 +17,8 @@ func leaseBy(s *pb.State) time.Duration {
 	return ttl
 }
 
-// setProfile changes the profile now, and once more a little later: a lease of each length may
-// still run then.
+// setProfile changes the profile now and again shortly afterward, when leases with each TTL may
+// still be valid.
 func (m *nemesis) setProfile() (func(), time.Duration) {
 	w := m.w
 	if w.version() < ledger.VersionOfSettings {

@@ -10,9 +10,9 @@ import (
 // off. The rarest detection occurs in about one schedule of a hundred.
 const switchedOff = 3000
 
-// TestCheckersSeeWhatIsSwitchedOff switches off one safety mechanism after the other.
-// Without a violation, the checkers would prove nothing.
-func TestCheckersSeeWhatIsSwitchedOff(t *testing.T) {
+// TestCheckersDetectDisabledMechanisms disables one safety mechanism at a time. If that caused
+// no violation, the checkers would prove nothing.
+func TestCheckersDetectDisabledMechanisms(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: searches hundreds of simulated schedules")
 	}
@@ -32,9 +32,9 @@ func TestCheckersSeeWhatIsSwitchedOff(t *testing.T) {
 	}
 }
 
-// TestAFailingSeedFailsAgain repeats failing schedules. Remaining randomness may change the
-// outcome of some, but not of most: that is why TestSeed tries more than once.
-func TestAFailingSeedFailsAgain(t *testing.T) {
+// TestFailingSeedsReproduce reruns failing schedules. Residual randomness may change the outcome
+// of a few, which is why TestSeed tries more than once.
+func TestFailingSeedsReproduce(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: searches hundreds of simulated schedules")
 	}

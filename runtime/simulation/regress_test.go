@@ -17,7 +17,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/bootclock"
 )
 
-// Faults that schedules have found remain here as separate scenarios.
+// This file has regression tests for bugs that random schedules have found.
 
 // soleLog is the ledger of a single node that leads, whose first barrier fails.
 type soleLog struct {
@@ -53,9 +53,9 @@ func (l *soleLog) Barrier(context.Context) error {
 	return nil
 }
 
-// Seed 405: a transfer of the leadership began before the new leader had caught up, and
-// failed. The node remained the leader but coordinated nothing from then on.
-func TestALeaderThatCannotCatchUpAtOnceTriesAgain(t *testing.T) {
+// Seed 405: a leadership transfer started before the new leader had caught up, and failed. The
+// node remained the leader but never coordinated again.
+func TestCoordinatorRetriesFailedBarrier(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &soleLog{machine: ledger.NewMachine(), leader: make(chan bool, 1)}
 		register := &pb.Register{Session: &pb.Session{Incarnation: "a.1", Node: "a", Machine: ledger.MachineVersion}}
@@ -82,10 +82,10 @@ func TestALeaderThatCannotCatchUpAtOnceTriesAgain(t *testing.T) {
 	})
 }
 
-// Seed 1089205: a leader had twice begun a transfer to followers that lacked entries, and
-// lost the leadership meanwhile. After its next election, it refused every command for ever
-// with "leadership transfer in progress" (hashicorp/raft#696).
-func TestALeaderThatHandedOverInVainCommitsWhenItLeadsAgain(t *testing.T) {
+// Seed 1089205: a leader twice started a transfer to followers that lacked entries, and lost
+// leadership in the meantime. After it was reelected, it rejected every command forever with
+// "leadership transfer in progress" (hashicorp/raft#696).
+func TestLeaderCommitsAfterFailedTransfer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		// The node should lead until it is cut off.
 		w := newWorld(plan{nodes: 3, voters: 3, groups: []string{"edi"}, idle: true, sabotage: clinging})
@@ -95,7 +95,7 @@ func TestALeaderThatHandedOverInVainCommitsWhenItLeadsAgain(t *testing.T) {
 		for range 10 { // raft's own transfer only hung sometimes
 			p := w.leader()
 			w.muffle()
-			time.Sleep(3 * ttl) // the followers lack entries, and raft retries more and more seldom
+			time.Sleep(3 * ttl) // the followers lack entries, and raft backs off
 			var transfers sync.WaitGroup
 			transfer := func() {
 				ctx, cancel := context.WithTimeout(t.Context(), ttl)

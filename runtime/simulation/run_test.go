@@ -17,10 +17,10 @@ import (
 	"time"
 )
 
-// Workers run the schedules: processes of this test binary with one thread each. Otherwise a
-// seed would not reproduce its schedule, because the order of goroutines and raft's random
-// time-outs depend on the process (and its environment sets their seed). Only the order of
-// Go's maps and selects remains random.
+// Schedules run in workers, which are single-threaded processes of this test binary. Otherwise a
+// seed would not reproduce its schedule, because goroutine order and raft's random timeouts
+// depend on the process, whose environment seeds them. Only the order of Go's maps and selects
+// remains random.
 
 // job tells a worker which seeds to run: every Step-th of [From, To).
 type job struct {
@@ -67,16 +67,16 @@ func TestWorker(t *testing.T) {
 			all.Healed = append(all.Healed, r.healed)
 		}
 		if len(r.violations) > 0 || j.Full {
-			tell(t, outcome{Seed: seed, Violations: r.violations, Events: r.events, Trace: r.trace, Acts: r.acts})
+			printOutcome(t, outcome{Seed: seed, Violations: r.violations, Events: r.events, Trace: r.trace, Acts: r.acts})
 		}
 		if len(r.violations) > 0 && j.First {
 			break
 		}
 	}
-	tell(t, all)
+	printOutcome(t, all)
 }
 
-func tell(t *testing.T, o outcome) {
+func printOutcome(t *testing.T, o outcome) {
 	data, err := json.Marshal(o)
 	if err != nil {
 		t.Fatal(err)
@@ -102,8 +102,8 @@ func (j job) start(ctx context.Context, heard func(outcome)) error {
 	if err := cmd.Start(); err != nil {
 		return err
 	}
-	// A schedule takes a fraction of a second. If a goroutine never becomes idle, virtual
-	// time stands still and the schedule never ends: then SIGQUIT makes the worker print its
+	// A schedule takes a fraction of a second. If a goroutine never becomes idle, virtual time
+	// stops and the schedule never ends. In that case SIGQUIT makes the worker dump its
 	// goroutines.
 	stuck := time.AfterFunc(stuckAfter, func() { _ = cmd.Process.Signal(syscall.SIGQUIT) })
 	defer stuck.Stop()

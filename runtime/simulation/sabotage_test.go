@@ -52,8 +52,8 @@ const (
 
 var sabotages = []sabotage{anyEpoch, hasty, fromAnswer, undead, drowsy, blind, racing, clinging, unaware, uncounted, unnamed, hurried, forgetful, unread}
 
-// door changes a command on its way to the leader.
-func (s sabotage) door(leader *process, c *pb.Command) *pb.Command {
+// intercept modifies a command before it reaches the leader.
+func (s sabotage) intercept(leader *process, c *pb.Command) *pb.Command {
 	if s != anyEpoch || c.GetFates() == nil {
 		return c
 	}
@@ -124,8 +124,8 @@ func (s sabotage) leaderClock(p *process) func() bootclock.Time {
 	return p.n.clock
 }
 
-// tenantClock returns the tenant's function for renewals, and the clock for its lease.
-func (s sabotage) tenantClock(p *process) (func(context.Context, ownership.LeaseRequest) (ownership.LeaseGrant, error), func() bootclock.Time) {
+// holderClock returns the lease holder's renewal function and the clock for its lease.
+func (s sabotage) holderClock(p *process) (func(context.Context, ownership.LeaseRequest) (ownership.LeaseGrant, error), func() bootclock.Time) {
 	switch s {
 	case drowsy:
 		return p.renew, p.n.uptime
@@ -138,7 +138,7 @@ func (s sabotage) tenantClock(p *process) (func(context.Context, ownership.Lease
 			return grant, err
 		}, p.n.clock
 	case fromAnswer:
-		// Set the tenant's clock back by the duration of each renewal.
+		// Set the lease holder's clock back by the duration of each renewal.
 		return func(ctx context.Context, r ownership.LeaseRequest) (ownership.LeaseGrant, error) {
 			sent := p.n.clock()
 			grant, err := p.renew(ctx, r)

@@ -51,7 +51,7 @@ func TestFiftyMembersStayStable(t *testing.T) {
 				return p.ledger.AddNonvoter(ctx, ledger.Server{Node: n.name, Address: n.name, Disk: n.process().disk}) == nil
 			})
 		}
-		w.until(5*ttl, "every group at work", func() bool { return w.atWork(0) })
+		w.until(5*ttl, "every group at work", func() bool { return w.allRunning(0) })
 		leader := w.leader()
 		before, expiries, owners := w.turns(), w.check.expiries, map[string]bool{}
 		time.Sleep(calm)
@@ -80,13 +80,13 @@ func (w *world) turns() (n int) {
 	return n
 }
 
-func TestAThousandGroupsOfADeadNodeAreTakenOverInOneEntry(t *testing.T) {
+func TestThousandGroupsFailOverInOneEntry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(plan{seed: 1000, nodes: 3, voters: 3, groups: groupNames(1000), preferred: []string{"n02"}, idle: true})
 		defer w.finish(t)
 		w.boot()
 		dead := w.nodes[2]
-		w.until(5*ttl, "all groups at work on "+dead.name, func() bool { return w.atWork(0) && len(dead.works) == len(w.groups) })
+		w.until(5*ttl, "all groups at work on "+dead.name, func() bool { return w.allRunning(0) && len(dead.works) == len(w.groups) })
 		w.until(5*ttl, "another leader", func() bool {
 			if p := w.leader(); p != nil && p.n == dead {
 				ctx, cancel := context.WithTimeout(t.Context(), ttl)
@@ -98,7 +98,7 @@ func TestAThousandGroupsOfADeadNodeAreTakenOverInOneEntry(t *testing.T) {
 		})
 		expiries, assigns, since := w.check.expiries, w.check.assigns, w.now()
 		dead.crash(everything)
-		w.until(3*ttl, "all groups at work elsewhere", func() bool { return w.atWork(since) })
+		w.until(3*ttl, "all groups at work elsewhere", func() bool { return w.allRunning(since) })
 		entries := map[uint64]int{}
 		for _, g := range w.groups {
 			terms := w.check.terms[g]

@@ -10,9 +10,9 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// healBound is how soon every group must be at work after the last fault: an election (3.5 ×
-// heartbeat at worst), the new leader's wait for old leases on a slow clock, and raft's
-// pause after failures.
+// healBound returns how soon every group must be running after the last fault: an election (3.5
+// × heartbeat at worst), the new leader's wait for old leases on a slow clock, and raft's
+// backoff after failures.
 func (w *world) healBound() time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -43,9 +43,9 @@ func (w *world) play(rng *rand.Rand) {
 	defer w.close()
 	stop := make(chan struct{})
 	defer close(stop)
-	w.tasks.Go(func() { w.dice(stop) })
+	w.tasks.Go(func() { w.reseed(stop) })
 	w.boot()
-	if !w.until(6*ttl, "every group at work at the start", func() bool { return w.atWork(0) }) {
+	if !w.until(6*ttl, "every group at work at the start", func() bool { return w.allRunning(0) }) {
 		return
 	}
 	for _, g := range w.groups {
@@ -53,8 +53,8 @@ func (w *world) play(rng *rand.Rand) {
 	}
 	defer w.items.close()
 	m := &nemesis{w: w, rng: rng}
-	m.rage(5*ttl + time.Duration(rng.Int64N(int64(2*ttl))))
-	muffled := w.seed%8 == 3 // a fault that does not end
+	m.injectFaults(5*ttl + time.Duration(rng.Int64N(int64(2*ttl))))
+	muffled := w.seed%8 == 3 // a permanent fault
 	if muffled {
 		w.muffle()
 	}
@@ -62,9 +62,9 @@ func (w *world) play(rng *rand.Rand) {
 	w.heal(m, muffled)
 }
 
-// dice regularly sets a new seed for raft's time-outs, which come from the process's random
-// source. So one draw more or less does not change all later ones.
-func (w *world) dice(stop <-chan struct{}) {
+// reseed periodically reseeds the process's random source, from which raft draws its timeouts.
+// That keeps one extra or missing draw from changing all later ones.
+func (w *world) reseed(stop <-chan struct{}) {
 	for i := uint64(1); ; i++ {
 		oldrand.Seed(int64(mix(w.seed ^ i<<40))) //nolint:staticcheck // there is no other way to have raft do the same again
 		select {
@@ -89,7 +89,7 @@ func (w *world) heal(m *nemesis, muffled bool) {
 		since = w.now()
 	}
 	w.resume()
-	if !w.until(since+w.healBound()-w.now(), "every group at work after the faults", func() bool { return w.atWork(since) }) {
+	if !w.until(since+w.healBound()-w.now(), "every group at work after the faults", func() bool { return w.allRunning(since) }) {
 		return
 	}
 	w.check.healed = w.now() - since
@@ -102,7 +102,7 @@ func (w *world) heal(m *nemesis, muffled bool) {
 	w.same()
 }
 
-// resume revokes orders whose end was lost.
+// resume resumes the nodes whose resume command was lost.
 func (w *world) resume() {
 	for _, n := range w.nodes {
 		c := &pb.Command{Kind: &pb.Command_SetNode{SetNode: &pb.SetNode{Node: n.name, Order: pb.SetNode_RESUME}}}

@@ -7,9 +7,9 @@ type point int
 
 const (
 	beforeRenewal  point = iota // the clock was read, the request is not sent yet
-	afterRenewal                // the lease is granted, and the answer is on its way
+	afterRenewal                // the lease is granted, and the response is in flight
 	beforeDecision              // the leader is about to propose its decision
-	beforeBegin                 // the tenant has decided to act, but nothing acts yet
+	beforeBegin                 // the lease holder has decided to act, but nothing acts yet
 	beforeCommit                // fates are about to be proposed
 	afterSend                   // a message was sent, but the ledger does not know
 	beforeRelease               // nothing acts any more, but the ledger does not know
@@ -65,9 +65,9 @@ func (m *nemesis) trap() (func(), time.Duration) {
 		t.strike = func() { n.crash(everything); m.w.changed("power of %s fails", n.name) }
 		mend = func() { n.start(); m.w.changed("%s is up", n.name) }
 	case 1:
-		t.strike, mend = m.stand(n, "the runtime", &n.runtime)
+		t.strike, mend = m.halter(n, "the runtime", &n.runtime)
 	default:
-		t.strike, mend = m.stand(n, "everything", &n.machine)
+		t.strike, mend = m.halter(n, "everything", &n.machine)
 	}
 	m.w.mu.Lock()
 	m.w.trap = t

@@ -9,8 +9,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/ownership"
 )
 
-// An unfit node is alive and hears the leader but must not act, because its replica is
-// stalled or differs, or because the node has another profile.
+// An unfit node is alive and can reach the leader but must not act, because its replica is
+// stalled or has diverged, or because it has a different profile.
 
 // otherTTL is the lease of a node with another profile.
 const otherTTL = 3 * ttl / 2
@@ -25,23 +25,23 @@ func (w *world) unfitBound() time.Duration {
 }
 
 // unfitness makes a node unfit after all other faults are repaired.
-type unfitness func(*nemesis, *node) (mend func())
+type unfitness func(*nemesis, *node) (repair func())
 
 // unfitnessOf returns the unfitness in a seed's schedule, or nil.
 func unfitnessOf(seed uint64) unfitness {
-	return map[uint64]unfitness{1: (*nemesis).halt, 5: (*nemesis).differ, 9: (*nemesis).reprofile}[seed%12]
+	return map[uint64]unfitness{1: (*nemesis).halt, 5: (*nemesis).diverge, 9: (*nemesis).reprofile}[seed%12]
 }
 
 // halt stops the application of entries on the node; raft still stores them.
 func (m *nemesis) halt(n *node) func() {
-	stop, goOn := m.stand(n, "the replica", &n.replica)
+	stop, goOn := m.halter(n, "the replica", &n.replica)
 	stop()
 	return goOn
 }
 
-// differ falsifies the node's digests. The replica itself stays correct, so that the
+// diverge falsifies the node's digests. The replica itself stays correct, so that the
 // checkers can still compare it.
-func (m *nemesis) differ(n *node) func() {
+func (m *nemesis) diverge(n *node) func() {
 	n.differing.Store(true)
 	m.w.differed.Store(true)
 	m.w.note("the replica of %s differs", n.name)
@@ -52,13 +52,12 @@ func (m *nemesis) differ(n *node) func() {
 	}
 }
 
-// renewReplicas does what the refusal of a lease asks for: it restarts the nodes whose
-// replica differs from the others with a new replica. Of two nodes, this may hit the correct
-// one. It also restarts the given nodes, because a replica cannot be replaced in a running
-// process.
+// renewReplicas follows the advice in the lease error: it restarts the nodes whose replicas have
+// diverged, with new replicas. In a two-node cluster, that may hit the correct one. It also
+// restarts the given nodes, because a replica cannot be replaced in a running process.
 func (w *world) renewReplicas(wrong ...*node) {
 	for _, p := range w.running() {
-		if slices.Contains(wrong, p.n) || errors.Is(p.tenant.Unfit(), ownership.ErrDiverged) {
+		if slices.Contains(wrong, p.n) || errors.Is(p.holder.Unfit(), ownership.ErrDiverged) {
 			p.n.crash(everything)
 			p.n.start()
 			w.changed("%s has started again with another replica", p.n.name)
@@ -66,8 +65,8 @@ func (w *world) renewReplicas(wrong ...*node) {
 	}
 }
 
-// reprofile restarts the node with another profile in its file. It counts in clusters of an earlier
-// version, where the profile is that of each node.
+// reprofile restarts the node with a different profile in its file. That only matters in older
+// clusters, where each node has its own profile.
 func (m *nemesis) reprofile(n *node) func() {
 	set := func(lease time.Duration) {
 		m.w.mu.Lock()
@@ -85,8 +84,8 @@ func (m *nemesis) reprofile(n *node) func() {
 // The same faults for a shorter time, together with other faults.
 
 func (m *nemesis) haltReplica() (func(), time.Duration) { return m.halt(m.victim()), m.lapse() }
-func (m *nemesis) differReplica() (func(), time.Duration) {
-	return m.differ(m.victim()), m.lapse()
+func (m *nemesis) divergeReplica() (func(), time.Duration) {
+	return m.diverge(m.victim()), m.lapse()
 }
 func (m *nemesis) otherProfile() (func(), time.Duration) {
 	return m.reprofile(m.victim()), m.lapse()
@@ -102,10 +101,10 @@ func (m *nemesis) weaken(how unfitness) {
 	}
 	since := w.now()
 	mend := how(m, n)
-	w.until(w.unfitBound(), "only fit nodes at work", func() bool { return w.onlyFit() && w.atWork(since) })
+	w.until(w.unfitBound(), "only fit nodes at work", func() bool { return w.onlyFit() && w.allRunning(since) })
 	mend()
 	since = w.now()
-	w.until(w.healBound(), "every group at work after a node was unfit", func() bool { return w.atWork(since) })
+	w.until(w.healBound(), "every group at work after a node was unfit", func() bool { return w.allRunning(since) })
 }
 
 // onlyFit reports whether no unfit node may act. In a cluster of an earlier version only nodes with
@@ -128,7 +127,7 @@ func (w *world) onlyFit() bool {
 func (p *process) digest() ledger.Digest {
 	d := p.ledger.Digest()
 	if d.Index > 0 && p.n.differing.Load() {
-		d.Sum += 1 + uint64(p.n.id) // two replicas that were damaged alike would outvote a right one
+		d.Sum += 1 + uint64(p.n.id) // two identically corrupted replicas would outvote a correct one
 	}
 	return d
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/bootclock"
 )
 
-// work is a group at work. It consists of a plugin, a separate process that checks the lease
-// before every effect, and the runtime's part, which commits fates.
+// work is a running group. It consists of a plugin, which is a separate process that checks the
+// lease before every effect, and the runtime's part, which commits fates.
 type work struct {
 	p      *process
 	n      *node
@@ -26,7 +26,7 @@ type work struct {
 	last   string // the last settled item, whose fate is to be forgotten
 
 	// The world's lock guards the following fields.
-	deadline bootclock.Time // as last told to the plugin
+	deadline bootclock.Time // as last sent to the plugin
 	draining bool
 	ended    bool
 	gone     chan struct{} // closed when ended is set
@@ -35,7 +35,7 @@ type work struct {
 
 var _ ownership.Work = (*work)(nil)
 
-// begin is called by the tenant.
+// begin is called by the lease holder.
 func (p *process) begin(t ownership.Tenure, lease *ownership.Lease) ownership.Work {
 	p.n.pass(beforeBegin)
 	alive := p.gate() // the process may be frozen between its decision and this call
@@ -50,7 +50,7 @@ func (p *process) begin(t ownership.Tenure, lease *ownership.Lease) ownership.Wo
 		return k
 	}
 	k.w.check.begins(k)
-	k.w.tasks.Go(func() { k.tell(lease) })
+	k.w.tasks.Go(func() { k.forwardLease(lease) })
 	if k.w.plan.idle {
 		close(k.idle)
 	} else {
@@ -59,8 +59,8 @@ func (p *process) begin(t ownership.Tenure, lease *ownership.Lease) ownership.Wo
 	return k
 }
 
-// tell passes every extension of the lease to the plugin.
-func (k *work) tell(lease *ownership.Lease) {
+// forwardLease passes every extension of the lease to the plugin.
+func (k *work) forwardLease(lease *ownership.Lease) {
 	for {
 		extended := lease.Extended()
 		to := k.p.deadline(lease)
@@ -161,7 +161,7 @@ func (k *work) run() {
 		}
 		var item string
 		if k.act("poll", func() { item = k.w.items.nextLocked(k.tenure.Group) }) && item != "" {
-			if !k.carry(item) {
+			if !k.deliver(item) {
 				return
 			}
 		}
@@ -180,9 +180,9 @@ func (k *work) wait(least, most time.Duration) bool {
 	}
 }
 
-// carry delivers an item from the source to the sink, beginning where an earlier owner or
+// deliver delivers an item from the source to the sink, beginning where an earlier owner or
 // attempt stopped. It returns false if this work must not continue.
-func (k *work) carry(item string) bool {
+func (k *work) deliver(item string) bool {
 	fate := k.fate(item)
 	id, doubtful := k.ids[item], fate.GetState() == pb.Fate_INTENDED
 	if id == "" {
@@ -254,8 +254,8 @@ func (k *work) fate(item string) (f *pb.Fate) {
 	return f // fates are replaced, never modified
 }
 
-// commit proposes changes of fates under this work's epoch, until it is known whether they
-// are committed. The error is the ledger's refusal, or says that this work has ended.
+// commit proposes fate changes under this work's epoch, and retries until the outcome is known.
+// The error is the ledger's rejection, or reports that this work has stopped.
 func (k *work) commit(changes ...*pb.FateChange) error {
 	for _, c := range changes {
 		c.Location = location(k.tenure.Group)

@@ -14,7 +14,7 @@ import (
 // ttl is the lease's duration in a simulated cluster.
 const ttl = time.Second
 
-// timing has raft's times. The median election takes 300 ms.
+// timing holds raft's timeouts. The median election takes 300 ms.
 var timing = ledger.Timing{
 	Heartbeat: 150 * time.Millisecond, Election: 150 * time.Millisecond,
 	LeaderLease: 75 * time.Millisecond, Commit: 10 * time.Millisecond,
@@ -67,8 +67,8 @@ func newWorld(p plan) *world {
 	return w
 }
 
-// version returns that of the ledger: in some schedules it is the last one before the profile became
-// a setting of the cluster, as while nodes of that version take part.
+// version returns the ledger version. Some schedules use the last version before the profile
+// became a cluster setting, as in a cluster that still has nodes of that version.
 func (p plan) version() uint32 {
 	if p.seed%12 == 9 || p.sabotage == unnamed {
 		return ledger.VersionOfSettings - 1
@@ -93,7 +93,7 @@ func (w *world) boot() {
 	upgrade := &pb.Command{Kind: &pb.Command_Upgrade{Upgrade: &pb.Upgrade{Version: w.version()}}}
 	w.until(5*time.Second, "the ledger's version", func() bool {
 		err := w.order(w.nodes[0], upgrade)
-		return err == nil || errors.Is(err, ledger.ErrStale) // the answer to the first order was lost
+		return err == nil || errors.Is(err, ledger.ErrStale) // the response to the first attempt was lost
 	})
 	locations, sources := map[string]string{}, map[string]*pb.Source{}
 	for _, g := range w.groups {
@@ -187,7 +187,7 @@ type report struct {
 	violations []string
 	trace      uint64 // sum over all events
 	events     []string
-	healed     time.Duration // from the end of all faults until every group was at work
+	healed     time.Duration // from the end of all faults until every group was running
 	acts       int
 }
 

@@ -12,7 +12,7 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-func TestNodeOfAnotherAuthorityIsRefused(t *testing.T) {
+func TestNodeFromOtherCAIsRejected(t *testing.T) {
 	ours, theirs := newAuthority(t), newAuthority(t)
 	a := listen(t, ours.node(t))
 	// The node trusts our authority, so only its own certificate is wrong.
@@ -39,7 +39,7 @@ func TestNodeWithoutCertificateIsRefused(t *testing.T) {
 	ca := newAuthority(t)
 	a := listen(t, ca.node(t))
 	conn, err := tls.Dial("tcp", a.address(), &tls.Config{RootCAs: ca.pool, NextProtos: []string{raftProtocol}})
-	if err == nil { // the client's handshake of TLS 1.3 ends before the server's
+	if err == nil { // in TLS 1.3, the client's handshake completes before the server's
 		defer conn.Close()
 		wantCutOff(t, conn)
 	}
@@ -80,7 +80,7 @@ func TestUnknownProtocolIsRefused(t *testing.T) {
 	}
 }
 
-func TestNodesWithAndWithoutTLSAreToldApart(t *testing.T) {
+func TestTLSMismatchIsReported(t *testing.T) {
 	ca := newAuthority(t)
 	secured, plain := listen(t, ca.node(t)), listen(t, nil)
 	if _, err := call(t, plain, secured, nil); err == nil {
@@ -93,7 +93,7 @@ func TestNodesWithAndWithoutTLSAreToldApart(t *testing.T) {
 	plain.log.waitFor(t, "the peer uses TLS, but this node does not")
 }
 
-func TestTLSWithoutAnAuthorityIsNotServed(t *testing.T) {
+func TestListenRequiresCA(t *testing.T) {
 	c := newAuthority(t).node(t)
 	c.RootCAs = nil
 	if n, err := Listen(Config{Address: "127.0.0.1:0", TLS: c}); err == nil || !strings.Contains(err.Error(), "tls.ca") {
@@ -135,7 +135,7 @@ func TestGarbageIsRefused(t *testing.T) {
 	}
 }
 
-func TestTooManySilentConnectionsAreRefused(t *testing.T) {
+func TestHandshakeLimitRejectsConnections(t *testing.T) {
 	a := listen(t, nil)
 	for range maxHandshakes + 10 {
 		conn, err := net.Dial("tcp", a.address())

@@ -199,7 +199,7 @@ func TestCallsToOneNodeShareAConnection(t *testing.T) {
 	}
 }
 
-func TestTooBigACallIsRefused(t *testing.T) {
+func TestOversizedCallIsRejected(t *testing.T) {
 	a, b := listen(t, nil), listen(t, nil)
 	if _, err := call(t, a, b, make([]byte, maxMessage+1)); status.Code(err) != codes.ResourceExhausted {
 		t.Errorf("Propose = %v", err)
@@ -222,7 +222,7 @@ func wantCutOff(t *testing.T, conn net.Conn) {
 	}
 }
 
-func TestSilentConnectionsDoNotHoldUpOthers(t *testing.T) {
+func TestIdleHandshakesDoNotBlockOthers(t *testing.T) {
 	ca := newAuthority(t)
 	for name, secured := range map[string]*tls.Config{"with TLS": ca.node(t), "without TLS": nil} {
 		t.Run(name, func(t *testing.T) {
@@ -244,8 +244,8 @@ func TestSilentConnectionsDoNotHoldUpOthers(t *testing.T) {
 	}
 }
 
-func TestSilentConnectionsAreCutOff(t *testing.T) {
-	t.Parallel() // takes as long as the time-out of a handshake
+func TestIdleHandshakesTimeOut(t *testing.T) {
+	t.Parallel() // takes as long as the handshake timeout
 	ca := newAuthority(t)
 	for name, secured := range map[string]*tls.Config{"with TLS": ca.node(t), "without TLS": nil} {
 		t.Run(name, func(t *testing.T) {
@@ -260,7 +260,7 @@ func TestSilentConnectionsAreCutOff(t *testing.T) {
 	}
 }
 
-func TestCloseEndsEverything(t *testing.T) {
+func TestCloseClosesAllConnections(t *testing.T) {
 	ca := newAuthority(t)
 	for name, secured := range map[string]*tls.Config{"with TLS": ca.node(t), "without TLS": nil} {
 		t.Run(name, func(t *testing.T) {
@@ -317,7 +317,7 @@ func TestCloseEndsEverything(t *testing.T) {
 	}
 }
 
-func TestClosedStreamLayerLeavesCallsAlone(t *testing.T) {
+func TestClosingStreamLayerKeepsCalls(t *testing.T) {
 	a, b := listen(t, nil), listen(t, nil)
 	if err := b.raft.Close(); err != nil {
 		t.Fatal(err)
@@ -328,7 +328,7 @@ func TestClosedStreamLayerLeavesCallsAlone(t *testing.T) {
 	}
 }
 
-func TestNobodyListens(t *testing.T) {
+func TestDialWithoutListenerFails(t *testing.T) {
 	a, b := listen(t, nil), listen(t, nil)
 	if err := b.Close(t.Context()); err != nil {
 		t.Fatal(err)
@@ -341,7 +341,7 @@ func TestNobodyListens(t *testing.T) {
 	}
 }
 
-func TestTakenPortIsNamed(t *testing.T) {
+func TestPortInUseErrorIncludesAddress(t *testing.T) {
 	a := listen(t, nil)
 	_, err := Listen(Config{Address: a.address()})
 	if err == nil || !strings.Contains(err.Error(), a.address()) || !strings.Contains(err.Error(), "listen.cluster") {
@@ -349,7 +349,7 @@ func TestTakenPortIsNamed(t *testing.T) {
 	}
 }
 
-func TestAdvertisedAddressIsTheOneThatPeersUse(t *testing.T) {
+func TestAddrReturnsAdvertisedAddress(t *testing.T) {
 	n, err := Listen(Config{Address: "127.0.0.1:0", Advertise: "192.0.2.7:7947"})
 	if err != nil {
 		t.Fatal(err)

@@ -19,7 +19,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 )
 
-// listenTrusting is listen with other times, and with what refuses certificates.
+// listenTrusting is like listen, with custom trust times and a Refuse callback.
 func listenTrusting(t *testing.T, secured *tls.Config, times trustTimes, refuse func(*x509.Certificate) error) *node {
 	t.Helper()
 	n := &node{log: newJournal(), peer: &peer{hold: make(chan struct{}), held: make(chan struct{})}}
@@ -34,7 +34,8 @@ func listenTrusting(t *testing.T, secured *tls.Config, times trustTimes, refuse 
 	return n
 }
 
-// connections are one of each kind between two nodes: raft's, and a call under way.
+// connections holds one connection of each kind between two nodes: a raft connection and a call
+// in flight.
 type connections struct {
 	out, in net.Conn
 	called  chan error
@@ -56,7 +57,7 @@ func connect(t *testing.T, from, to *node) connections {
 		t.Fatal(err)
 	}
 	c := connections{out, in, make(chan error, 1)}
-	go func() { // ends with the call, at the latest with patience
+	go func() { // exits when the call returns or times out
 		ctx, cancel := context.WithTimeout(context.Background(), patience)
 		defer cancel()
 		_, err := client.Status(ctx, &peerpb.StatusRequest{})
@@ -66,7 +67,7 @@ func connect(t *testing.T, from, to *node) connections {
 	return c
 }
 
-// wantEnded waits until both sides of raft's connection have ended.
+// wantEnded waits until both sides of the raft connection are closed.
 func (c connections) wantEnded(t *testing.T) {
 	t.Helper()
 	for side, conn := range map[string]net.Conn{"dialled": c.out, "accepted": c.in} {
@@ -80,7 +81,7 @@ func (c connections) wantEnded(t *testing.T) {
 	}
 }
 
-func TestConnectionsEndWithTheirAuthority(t *testing.T) {
+func TestReplacingCAClosesConnections(t *testing.T) {
 	before, after := newAuthority(t), newAuthority(t)
 	both := x509.NewCertPool()
 	both.AddCert(before.Leaf)
@@ -106,14 +107,14 @@ func TestConnectionsEndWithTheirAuthority(t *testing.T) {
 	set(after, after.pool)
 	old.wantEnded(t)
 	a.log.waitFor(t, "closing an untrusted connection after its calls finish", "unknown authority")
-	wantCall(t, a, b) // on another connection, while the call of before is under way
+	wantCall(t, a, b) // uses a new connection while the earlier call is still in flight
 	close(b.peer.hold)
 	if err := <-old.called; err != nil {
 		t.Errorf("the call that was under way: %v", err)
 	}
 }
 
-func TestACallOfARemovedNodeIsCutOff(t *testing.T) {
+func TestRemovedNodeCallIsAborted(t *testing.T) {
 	ca := newAuthority(t)
 	var removed atomic.Bool
 	a := listenTrusting(t, ca.node(t), trustTimes{every: time.Hour, grace: time.Hour}, func(*x509.Certificate) error {
@@ -133,7 +134,7 @@ func TestACallOfARemovedNodeIsCutOff(t *testing.T) {
 	a.log.waitFor(t, "its node was removed")
 }
 
-func TestARemovedNodeLearnsWhyItHasNoConnection(t *testing.T) {
+func TestRemovedNodeLearnsOfRejection(t *testing.T) {
 	ca := newAuthority(t)
 	var removed atomic.Bool
 	a := listenTrusting(t, ca.node(t), defaultTrustTimes, func(*x509.Certificate) error {
@@ -170,7 +171,7 @@ func TestARemovedNodeLearnsWhyItHasNoConnection(t *testing.T) {
 	}
 }
 
-func TestAConnectionEndsWithItsCertificate(t *testing.T) {
+func TestExpiredCertificateClosesConnection(t *testing.T) {
 	ca := newAuthority(t)
 	a, b := listenTrusting(t, ca.node(t), trustTimes{every: time.Hour}, nil), listen(t, ca.node(t))
 	open := connect(t, b, a)
@@ -180,6 +181,6 @@ func TestAConnectionEndsWithItsCertificate(t *testing.T) {
 	}
 	a.closeUntrusted(time.Now().AddDate(2, 0, 0))
 	open.wantEnded(t)
-	a.closeUntrusted(time.Now().AddDate(2, 0, 0)) // calls had their time
+	a.closeUntrusted(time.Now().AddDate(2, 0, 0)) // the grace period is over
 	<-open.called
 }

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func TestLittleWaitsInTheSocketsOfBothSides(t *testing.T) {
+func TestUnsentBytesAreLimitedOnBothSides(t *testing.T) {
 	a, b := listen(t, nil), listen(t, nil)
 	out, err := a.raft.Dial(raft.ServerAddress(b.address()), patience)
 	if err != nil {
@@ -37,7 +37,7 @@ func TestLittleWaitsInTheSocketsOfBothSides(t *testing.T) {
 	}
 }
 
-func TestTheWriteBufferOfASecuredConnectionIsBounded(t *testing.T) {
+func TestSetWriteBufferOnTLSConnection(t *testing.T) {
 	ca := newAuthority(t)
 	a, b := listen(t, ca.node(t)), listen(t, ca.node(t))
 	out, err := a.raft.Dial(raft.ServerAddress(b.address()), patience)

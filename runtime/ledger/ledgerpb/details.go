@@ -1,5 +1,5 @@
-// Package ledgerpb has the ledger's messages, and the packed form in which a node's memory holds what
-// people are shown of an item.
+// Package ledgerpb defines the ledger's protobuf messages, and the compressed in-memory form of
+// an item's details.
 package ledgerpb
 
 import (
@@ -13,7 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Field numbers of details that have a getter of their own.
+// Field numbers of the details that have their own getter.
 const (
 	orderKeyNumber = 8
 	waivedNumber   = 14
@@ -50,8 +50,8 @@ func (x *Fate) ShareDetails(with *Fate) {
 // packedNumber is the number of the field with packed details, which is never stored or sent.
 const packedNumber = 100
 
-// usual is the preset text for pack: names of properties, as protobuf encodes map keys. Only the
-// memory of this process depends on usual, so later versions may change the names.
+// usual is the preset dictionary for pack: common property names, encoded as protobuf map keys.
+// It only affects this process's memory, so later versions may change it.
 var usual = func() (text []byte) {
 	property := func(name string) { text = fmt.Appendf(text, "\x0a%c%s\x12", len(name), name) }
 	for _, adapter := range []string{"smb", "sftp", "ftp", "file"} {
@@ -65,8 +65,8 @@ var usual = func() (text []byte) {
 	return text
 }()
 
-// PackDetails makes the details smaller in memory. The values that preset uses must not change
-// afterwards.
+// PackDetails compresses the details in memory. The fields that preset uses must not change
+// afterward.
 func (x *Fate) PackDetails() {
 	raw := x.unknownFields
 	if len(raw) < 64 || len(raw) > maxUnpacked || x.packedDetails() != nil {
@@ -108,12 +108,12 @@ func (x *Fate) appendDetails(b []byte) []byte {
 	var preset [1 << 10]byte
 	whole, err := unpack(b, x.preset(preset[:0]), packed[size:])
 	if err != nil {
-		return b // PackDetails has packed them
+		return b // unreachable: PackDetails produced these bytes
 	}
 	return whole
 }
 
-// StoredSize returns the length of what AppendStored appends.
+// StoredSize returns the number of bytes that AppendStored appends.
 func (x *Fate) StoredSize() int {
 	size := proto.Size(x)
 	if packed := x.packedDetails(); packed != nil {
@@ -123,8 +123,7 @@ func (x *Fate) StoredSize() int {
 	return size
 }
 
-// AppendStored appends the fate as it is stored and sent, with all details as fields of their
-// own.
+// AppendStored appends the fate in its storage and wire format, with the details unpacked.
 func (x *Fate) AppendStored(b []byte) ([]byte, error) {
 	b, err := proto.MarshalOptions{}.MarshalAppend(b, x)
 	if err != nil || x.packedDetails() == nil {
@@ -176,13 +175,13 @@ func (x *Fate) GetOrderKey() (key string) {
 	return key
 }
 
-// GetLikeness returns the hash of the item's name and size; 0: none.
+// GetLikeness returns the hash of the item's name and size, or 0 if there is none.
 func (x *Fate) GetLikeness() uint64 { return x.fixed64(likenessNumber) }
 
-// GetContent returns the hash of the item's content; 0: none.
+// GetContent returns the hash of the item's content, or 0 if there is none.
 func (x *Fate) GetContent() uint64 { return x.fixed64(contentNumber) }
 
-// GetName returns the name by which people know a suspended item.
+// GetName returns the display name of a suspended item.
 func (x *Fate) GetName() string { return x.Details().GetName() }
 
 // GetContext returns the properties of a suspended item.
@@ -191,7 +190,7 @@ func (x *Fate) GetContext() map[string]string { return x.Details().GetContext() 
 // GetAttempts returns the failed attempts at sending a suspended item.
 func (x *Fate) GetAttempts() []*Attempt { return x.Details().GetAttempts() }
 
-// GetWaived returns the ports that the item need not get any more.
+// GetWaived returns the ports that no longer need to receive the item.
 func (x *Fate) GetWaived() (ports []string) {
 	for b := range x.detail(waivedNumber) {
 		port, _ := protowire.ConsumeString(b)
@@ -200,7 +199,7 @@ func (x *Fate) GetWaived() (ports []string) {
 	return ports
 }
 
-// GetProgress returns how far the message has come at each port that has a record of that.
+// GetProgress returns the message's progress at each port for which it is recorded.
 func (x *Fate) GetProgress() (all []*Progress) {
 	for b := range x.detail(progressNumber) {
 		encoded, _ := protowire.ConsumeBytes(b)
@@ -211,7 +210,7 @@ func (x *Fate) GetProgress() (all []*Progress) {
 	return all
 }
 
-// ProgressAt returns how far the message has come at a port, or nil if there is no record.
+// ProgressAt returns the message's progress at a port, or nil if none is recorded.
 func (x *Fate) ProgressAt(port string) *Progress {
 	for _, p := range x.GetProgress() {
 		if p.GetPort() == port {

@@ -6,7 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-func TestPackedDetailsReadLikeOthers(t *testing.T) {
+func TestPackedDetailsRoundTrip(t *testing.T) {
 	full := "create /srv/erp/in: no space left on device"
 	d := &FateDetails{
 		Name: "order-0000001.edi", OrderKey: "customer", Waived: []string{"archive", "billing"}, Likeness: 7, Content: 8,
@@ -26,7 +26,7 @@ func TestPackedDetailsReadLikeOthers(t *testing.T) {
 	if 2*len(f.unknownFields) > whole {
 		t.Errorf("%d bytes are packed in %d, want half of them at most", whole, len(f.unknownFields))
 	}
-	f.PackDetails() // again has no effect
+	f.PackDetails() // idempotent
 	if got := f.Details(); !proto.Equal(got, d) {
 		t.Errorf("got %v\nwant %v", got, d)
 	}
@@ -35,7 +35,7 @@ func TestPackedDetailsReadLikeOthers(t *testing.T) {
 		t.Errorf("one by one the details of %v differ", f)
 	}
 	next := &Fate{}
-	next.ShareDetails(f) // has another reason
+	next.ShareDetails(f) // next has a different reason
 	if !proto.Equal(next.Details(), d) {
 		t.Errorf("a fate with the same details has %v", next.Details())
 	}

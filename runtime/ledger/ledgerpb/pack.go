@@ -5,13 +5,13 @@ import (
 	"errors"
 )
 
-// pack compresses a few hundred bytes of text by references to what came before, or to a
-// preset text that the reader has, too. A general format has a header, and tables to set up,
-// for each item.
+// pack is a minimal LZ77 compressor for a few hundred bytes of text, with a preset dictionary
+// that the reader also has. A general-purpose format would need a header and table setup for
+// each item.
 //
-// The packed form is a sequence of literals and copies. A literal is its length times two, as
-// a varint, and the bytes; a copy is its length times two plus one, and how far back it begins
-// in the preset text and the output so far.
+// The packed form is a sequence of literals and copies. A literal is its length times two, as a
+// varint, followed by the bytes. A copy is its length times two plus one, followed by its
+// distance back into the dictionary and the output so far.
 
 const (
 	minCopy     = 4 // shorter copies save nothing
@@ -28,7 +28,7 @@ func packHash(b []byte) uint32 {
 // pack appends the packed form of text to b.
 func pack(b, preset, text []byte) []byte {
 	all := append(preset[:len(preset):len(preset)], text...)
-	var last [packTable]int32 // the latest place of four bytes, plus one
+	var last [packTable]int32 // by hash of four bytes: their latest position, plus one
 	for i := 0; i+minCopy <= len(preset); i++ {
 		last[packHash(all[i:])] = int32(i) + 1
 	}
@@ -92,8 +92,8 @@ func unpack(b, preset, packed []byte) ([]byte, error) {
 			return nil, errPacked
 		}
 		packed = packed[size:]
-		from := len(preset) + len(b) - begin - int(back) // in the preset text, and then in the output
-		for end := from + int(n); from < end; from++ {   // one by one, because a copy may overlap its result
+		from := len(preset) + len(b) - begin - int(back) // offset into the dictionary followed by the output
+		for end := from + int(n); from < end; from++ {   // byte by byte, because a copy may overlap its own output
 			if from < len(preset) {
 				b = append(b, preset[from])
 			} else {

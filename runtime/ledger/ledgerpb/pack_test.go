@@ -17,14 +17,14 @@ func FuzzPack(f *testing.F) {
 		if got, found := bytes.CutPrefix(got, []byte("before")); err != nil || !found || !bytes.Equal(got, text) {
 			t.Errorf("unpacked as %q, %v, want %q", got, err, text)
 		}
-		// Whatever bytes are given: an error or a text, in bounded memory.
+		// Arbitrary input must yield an error or a result, in bounded memory.
 		if text, err := unpack(nil, preset, text); err == nil && len(text) > 2*maxUnpacked {
 			t.Errorf("%d bytes", len(text))
 		}
 	})
 }
 
-func TestRepeatedTextTakesNoRoom(t *testing.T) {
+func TestPackCompressesRepeatedText(t *testing.T) {
 	text := []byte(strings.Repeat("550 no room on the disk; ", 10))
 	if n := len(pack(nil, []byte("gave up: 550 no room on the disk"), text)); n > 12 {
 		t.Errorf("%d bytes, packed in %d", len(text), n)

@@ -50,7 +50,7 @@ func proven(incarnation string, proof []byte, placements ...*pb.Placement) *pb.C
 	return c
 }
 
-func TestOnlyItsGuardiansProofEndsAnIncarnationBeforeItsLease(t *testing.T) {
+func TestOnlyGuardianProofExpiresSessionEarly(t *testing.T) {
 	m := NewMachine()
 	secret := []byte("kept by the guardian")
 	play(t, m,
@@ -71,7 +71,7 @@ func TestOnlyItsGuardiansProofEndsAnIncarnationBeforeItsLease(t *testing.T) {
 	refuse(t, m, ErrStale, proven("a1", secret))
 }
 
-func TestARegistrationUnderTheSameLockEndsTheEarlierIncarnation(t *testing.T) {
+func TestRegisterWithSameLockExpiresOldIncarnation(t *testing.T) {
 	for _, c := range []struct {
 		name         string
 		first, again *pb.Session
@@ -97,9 +97,9 @@ func TestARegistrationUnderTheSameLockEndsTheEarlierIncarnation(t *testing.T) {
 	}
 }
 
-// Found by the simulation: the repeated registration of an ended and forgotten incarnation
-// was taken for a new holder of the lock.
-func TestALateRegistrationOfAnEarlierIncarnationEndsNobody(t *testing.T) {
+// Found by the simulation: a duplicate registration of an expired and pruned incarnation was
+// mistaken for a new holder of the lock.
+func TestDelayedRegistrationExpiresNothing(t *testing.T) {
 	m := NewMachine()
 	late := func(incarnation string, seen uint64) *pb.Command {
 		c := session(&pb.Session{Node: "a", Incarnation: incarnation, Lock: "L"})
@@ -110,14 +110,14 @@ func TestALateRegistrationOfAnEarlierIncarnationEndsNobody(t *testing.T) {
 	play(t, m, first, grant("first"), deploy(1, "g")) // 1, 2, 3
 	refuse(t, m, ErrStale, late("second", 0))         // 4: the replica has not applied the first registration yet
 	play(t, m, late("second", 4), late("third", 5), assign(place("g", "a", "third"), 0))
-	refuse(t, m, ErrStale, first) // a delayed copy of the forgotten registration
+	refuse(t, m, ErrStale, first) // a delayed duplicate of the pruned registration
 	if g := m.State().GetGroups()["g"]; g.GetIncarnation() != "third" || m.live("third") == nil {
 		t.Errorf("group %v", g)
 	}
-	play(t, m, late("third", 0)) // repeated after an unclear answer
+	play(t, m, late("third", 0)) // retried after an indeterminate result
 }
 
-func TestALocationStaysWithItsHolderUntilThatYields(t *testing.T) {
+func TestLocationStaysWithHolderUntilYield(t *testing.T) {
 	m := NewMachine()
 	deployTo := func(version uint64, group string) *pb.Command {
 		c := deploy(version, "old", "new")
@@ -150,7 +150,7 @@ func TestALocationStaysWithItsHolderUntilThatYields(t *testing.T) {
 	}
 }
 
-func TestOrdersAboutNodes(t *testing.T) {
+func TestNodeCommands(t *testing.T) {
 	m := running(t)
 	order := func(node string, o pb.SetNode_Order) *pb.Command {
 		return at(50, &pb.Command{Kind: &pb.Command_SetNode{SetNode: &pb.SetNode{Node: node, Order: o}}})
@@ -180,7 +180,7 @@ func TestOrdersAboutNodes(t *testing.T) {
 	}
 }
 
-func TestFailuresOfAGroupAreCountedUntilReset(t *testing.T) {
+func TestGroupFailuresAreCountedUntilReset(t *testing.T) {
 	m := running(t)
 	failed := func(c *pb.Command, ms, until int64) *pb.Command {
 		c.GetRelease().Cause, c.GetRelease().FailedUntilMs, c.AtMs = "failure", until, ms
@@ -201,7 +201,7 @@ func TestFailuresOfAGroupAreCountedUntilReset(t *testing.T) {
 	}
 }
 
-func TestAMoveByHandPinsTheGroupUntilResumed(t *testing.T) {
+func TestManualMovePinsGroupUntilResumed(t *testing.T) {
 	m := running(t)
 	m2 := &pb.Command{Kind: &pb.Command_Move{Move: &pb.Move{Group: "g", To: "b", Epoch: 1, Pin: true, Cause: "move", Reason: "by order"}}}
 	released := release("g", "a1", 1, place("g", "b", "b1"))
@@ -220,7 +220,7 @@ func TestAMoveByHandPinsTheGroupUntilResumed(t *testing.T) {
 	}
 }
 
-func TestTheLedgersVersionRisesOnlyWhenEveryLiveNodeCanFollow(t *testing.T) {
+func TestUpgradeRequiresAllLiveNodes(t *testing.T) {
 	m := NewMachine()
 	upgrade := func(v uint32) *pb.Command {
 		return &pb.Command{Kind: &pb.Command_Upgrade{Upgrade: &pb.Upgrade{Version: v}}}
@@ -233,7 +233,7 @@ func TestTheLedgersVersionRisesOnlyWhenEveryLiveNodeCanFollow(t *testing.T) {
 	play(t, m, session(&pb.Session{Node: "b", Incarnation: "b3", Machine: 2}))
 }
 
-func TestAClusterIsNamedOnce(t *testing.T) {
+func TestClusterIDIsSetOnce(t *testing.T) {
 	m := NewMachine()
 	found := func(id string) *pb.Command {
 		return &pb.Command{Kind: &pb.Command_Found{Found: &pb.Found{ClusterId: id}}}
@@ -262,9 +262,9 @@ func TestEventsAreBounded(t *testing.T) {
 	}
 }
 
-// A group that has used up its failovers rests for an hour. A deployment, or the start of a
-// node with other settings, may have fixed the reason.
-func TestAFailedGroupIsTriedAgainWhenItsCauseMayBeMended(t *testing.T) {
+// A group that has exhausted its failovers stays down for an hour. A new deployment, or a node
+// restarting with other settings, may have fixed the cause.
+func TestFailedGroupIsRetriedAfterDeployOrRestart(t *testing.T) {
 	failed := func() *Machine {
 		m := NewMachine()
 		play(t, m, &pb.Command{Kind: &pb.Command_Upgrade{Upgrade: &pb.Upgrade{Version: MachineVersion}}}, deploy(1, "g"),
@@ -292,7 +292,7 @@ func TestAFailedGroupIsTriedAgainWhenItsCauseMayBeMended(t *testing.T) {
 	}
 }
 
-func TestAMoveToAnywhereEndsAnEarlierOneToANamedNode(t *testing.T) {
+func TestMoveToAnyNodeClearsPin(t *testing.T) {
 	m := NewMachine()
 	next := func(node, id string) *pb.Placement { return &pb.Placement{Group: "g", Node: node, Incarnation: id} }
 	play(t, m, &pb.Command{Kind: &pb.Command_Upgrade{Upgrade: &pb.Upgrade{Version: MachineVersion}}}, deploy(1, "g"),

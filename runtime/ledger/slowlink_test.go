@@ -14,7 +14,7 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// site has the times of the profile lan.
+// site holds the timeouts of the lan profile.
 var site = Timing{Heartbeat: 300 * time.Millisecond, Election: 300 * time.Millisecond, LeaderLease: 300 * time.Millisecond, Commit: 20 * time.Millisecond}
 
 const siteLease = 1500 * time.Millisecond
@@ -134,8 +134,8 @@ func (c *slowCluster) renewals(l *Ledger) (end func() time.Duration) {
 	return func() time.Duration { close(done); wg.Wait(); return longestOne }
 }
 
-// wantCalm checks that all leases were kept by one leader, and that no node ended.
-func (c *slowCluster) wantCalm(l *Ledger, term uint64, slowest time.Duration) {
+// wantStable checks that the leader did not change, no lease expired, and no node exited.
+func (c *slowCluster) wantStable(l *Ledger, term uint64, slowest time.Duration) {
 	c.t.Helper()
 	c.t.Logf("the slowest renewal took %v", slowest)
 	if slowest > siteLease/2 {
@@ -151,7 +151,7 @@ func (c *slowCluster) wantCalm(l *Ledger, term uint64, slowest time.Duration) {
 	}
 }
 
-func TestALargeDeploymentOverASlowLineKeepsLeases(t *testing.T) {
+func TestLargeDeployOnSlowLinkKeepsLeases(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newSlowCluster(t)
 		l, _ := c.leader()
@@ -166,13 +166,13 @@ func TestALargeDeploymentOverASlowLineKeepsLeases(t *testing.T) {
 				return string(stateOf(other)) == string(stateOf(l)) || other.raft.AppliedIndex() >= l.raft.AppliedIndex()
 			})
 		}
-		c.wantCalm(l, term, end())
+		c.wantStable(l, term, end())
 	})
 }
 
 // Without the other follower, nothing is committed until this one has received everything,
 // which takes longer than a disk may hang.
-func TestASlowLineIsNotTakenForASlowDisk(t *testing.T) {
+func TestSlowLinkIsNotMistakenForHungDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newSlowCluster(t)
 		l, others := c.leader()
@@ -195,11 +195,11 @@ func TestASlowLineIsNotTakenForASlowDisk(t *testing.T) {
 		if took := time.Since(began); took < defaultStuckAfter {
 			t.Errorf("the test is pointless: a commit after %v", took)
 		}
-		c.wantCalm(l, term, 0)
+		c.wantStable(l, term, 0)
 	})
 }
 
-func TestAFollowerThatLacksMuchCatchesUpOverASlowLine(t *testing.T) {
+func TestLaggingFollowerCatchesUpOnSlowLink(t *testing.T) {
 	const lacks = 50_000_000
 	for name, snapshot := range map[string]bool{"entries": false, "snapshot": true} {
 		t.Run(name, func(t *testing.T) {
@@ -233,7 +233,7 @@ func TestAFollowerThatLacksMuchCatchesUpOverASlowLine(t *testing.T) {
 					time.Sleep(100 * time.Millisecond)
 				}
 				t.Logf("%d bytes after %v", lacks, time.Since(began))
-				c.wantCalm(l, term, end())
+				c.wantStable(l, term, end())
 			})
 		})
 	}

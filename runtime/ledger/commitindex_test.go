@@ -10,10 +10,10 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// A former leader has an entry of its own after the last common entry. The request of its
-// successor continues after the common entry, has no entries, and reports one more entry as
-// committed: the successor has committed its own entry meanwhile.
-func TestAFollowerDoesNotCommitWhatItsLeaderNeverHad(t *testing.T) {
+// A former leader has an uncommitted entry of its own after the last shared entry. Its successor
+// sends an empty request that follows the shared entry, with a commit index that is one higher,
+// because the successor has committed its own entry in the meantime.
+func TestFollowerCommitsOnlyMatchedEntries(t *testing.T) {
 	_, follower := raft.NewInmemTransportWithTimeout("a", raftRPCTimeout)
 	_, leader := raft.NewInmemTransportWithTimeout("b", raftRPCTimeout)
 	leader.Connect("a", follower)

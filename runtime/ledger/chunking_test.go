@@ -8,7 +8,7 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// cut returns the command in n pieces.
+// cut splits the command into n pieces.
 func cut(t *testing.T, c *pb.Command, id string, n int) (pieces []*pb.Command) {
 	t.Helper()
 	data, err := Encode(c)
@@ -24,7 +24,7 @@ func cut(t *testing.T, c *pb.Command, id string, n int) (pieces []*pb.Command) {
 	return pieces
 }
 
-func TestACommandInPiecesIsCarriedOutWithTheLast(t *testing.T) {
+func TestChunkedCommandAppliesOnLastPiece(t *testing.T) {
 	m := NewMachine()
 	for i, p := range cut(t, deploy(1, "g"), "x", 3) {
 		if m.version() != 0 {
@@ -54,7 +54,7 @@ func TestACommandInPiecesIsCarriedOutWithTheLast(t *testing.T) {
 	}
 }
 
-func TestPiecesThatDoNotFitAreRefused(t *testing.T) {
+func TestInvalidPiecesAreRejected(t *testing.T) {
 	one, other := cut(t, deploy(1, "one"), "x", 3), cut(t, deploy(1, "other"), "y", 2)
 	for name, c := range map[string]struct {
 		before []*pb.Command

@@ -29,9 +29,9 @@ func apply(servers []Server, c change) []Server {
 	return servers
 }
 
-// From any situation, the leader reaches a stable state with an odd number of voters, at
-// most five, and as many as there are nodes for.
-func TestTheVotersComeToRestAtAnOddNumber(t *testing.T) {
+// From any starting point, the leader converges on an odd number of voters: as many as the nodes
+// allow, up to five.
+func TestVotersConvergeToOddNumber(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := voterView{
 			self: "a", cluster: "one", live: map[string]bool{}, ready: map[string]bool{},
@@ -57,7 +57,7 @@ func TestTheVotersComeToRestAtAnOddNumber(t *testing.T) {
 					}
 				}
 			}
-			s.live[p.id()], s.ready[p.id()] = up, up // an added node follows
+			s.live[p.id()], s.ready[p.id()] = up, up // an added node catches up
 			if p.Disk != "" {
 				s.live[n] = false
 			}
@@ -110,9 +110,9 @@ func watched(t *testing.T) (*reviewer, []Server, *time.Time) {
 	return r, serversOf("ABCd"), &now
 }
 
-// hears simulates contact with the named servers for some time, while the gossip shows the
-// given peers.
-func (r *reviewer) hears(now *time.Time, servers []Server, d time.Duration, names string, peers func(i int) []Peer) (changes []change) {
+// simulateContact simulates contact with the named servers for the given duration, while gossip
+// reports the given peers.
+func (r *reviewer) simulateContact(now *time.Time, servers []Server, d time.Duration, names string, peers func(i int) []Peer) (changes []change) {
 	for i := range int(d / reviewEvery) {
 		*now = now.Add(reviewEvery)
 		for _, n := range names {
@@ -123,11 +123,11 @@ func (r *reviewer) hears(now *time.Time, servers []Server, d time.Duration, name
 	return changes
 }
 
-// consul#1212: members switch between alive and failed, because the gossip is lost where
-// other traffic passes.
-func TestAMemberThatFlapsInTheGossipKeepsItsVote(t *testing.T) {
+// consul#1212: members flap between alive and failed, because gossip packets are lost while
+// other traffic gets through.
+func TestGossipFlappingKeepsVote(t *testing.T) {
 	r, servers, now := watched(t)
-	changes := r.hears(now, servers, time.Hour, "bcd", func(i int) []Peer {
+	changes := r.simulateContact(now, servers, time.Hour, "bcd", func(i int) []Peer {
 		peers := peersOf("abcd")
 		peers[2].Alive = i%3 == 0
 		return peers
@@ -137,10 +137,10 @@ func TestAMemberThatFlapsInTheGossipKeepsItsVote(t *testing.T) {
 	}
 }
 
-// featurebase#1993: under load, the gossip reports living nodes as dead.
-func TestMembersThatGossipTakesForDeadKeepTheirVotes(t *testing.T) {
+// featurebase#1993: under load, gossip reports live nodes as dead.
+func TestFalseGossipDeathKeepsVote(t *testing.T) {
 	r, servers, now := watched(t)
-	changes := r.hears(now, servers, time.Hour, "bcd", func(int) []Peer {
+	changes := r.simulateContact(now, servers, time.Hour, "bcd", func(int) []Peer {
 		peers := peersOf("abcd")
 		peers[1].Alive, peers[2].Alive = false, false
 		return peers
@@ -150,41 +150,41 @@ func TestMembersThatGossipTakesForDeadKeepTheirVotes(t *testing.T) {
 	}
 }
 
-func TestAVoterIsReplacedOnlyWhenNothingWasHeardOfItForLong(t *testing.T) {
+func TestVoterIsReplacedOnlyAfterLongSilence(t *testing.T) {
 	silent := func(int) []Peer {
 		peers := peersOf("abcd")
 		peers[2].Alive = false
 		return peers
 	}
 	r, servers, now := watched(t)
-	if c := r.hears(now, servers, 9*time.Minute, "bd", silent); len(c) > 0 {
+	if c := r.simulateContact(now, servers, 9*time.Minute, "bd", silent); len(c) > 0 {
 		t.Errorf("too soon: %+v", c)
 	}
-	// After one sign of life, the time starts again.
-	r.hears(now, servers, reviewEvery, "bcd", silent)
-	if c := r.hears(now, servers, 9*time.Minute, "bd", silent); len(c) > 0 {
+	// Any contact restarts the timer.
+	r.simulateContact(now, servers, reviewEvery, "bcd", silent)
+	if c := r.simulateContact(now, servers, 9*time.Minute, "bd", silent); len(c) > 0 {
 		t.Errorf("it was heard of in between: %+v", c)
 	}
-	// The same applies after an absence of the leader, which may have missed a sign of life.
+	// So does a pause of the leader, which may have missed a contact.
 	*now = now.Add(time.Hour)
-	if c := r.hears(now, servers, 9*time.Minute, "bd", silent); len(c) > 0 {
+	if c := r.simulateContact(now, servers, 9*time.Minute, "bd", silent); len(c) > 0 {
 		t.Errorf("the leader was away: %+v", c)
 	}
-	c := r.hears(now, servers, 2*time.Minute, "bd", silent)
+	c := r.simulateContact(now, servers, 2*time.Minute, "bd", silent)
 	if len(c) == 0 || c[0].kind != remove || c[0].server.Node != "c" {
 		t.Errorf("after more than ten minutes: %+v", c)
 	}
 }
 
-func TestAVoterThatRaftCannotReachButThatGossipsIsNotReplaced(t *testing.T) {
+func TestVoterAliveInGossipIsNotReplaced(t *testing.T) {
 	r, servers, now := watched(t)
-	changes := r.hears(now, servers, time.Hour, "bd", func(int) []Peer { return peersOf("abcd") })
+	changes := r.simulateContact(now, servers, time.Hour, "bd", func(int) []Peer { return peersOf("abcd") })
 	if len(changes) > 0 {
 		t.Errorf("changes %+v", changes)
 	}
 }
 
-func TestTheMachinesVersionIsTheHighestThatAllCanApply(t *testing.T) {
+func TestNextVersionIsHighestSupportedByAll(t *testing.T) {
 	session := func(node string, machine uint32, expired bool) *pb.Session {
 		return &pb.Session{Node: node, Machine: machine, Expired: expired}
 	}
@@ -215,7 +215,7 @@ func TestTheMachinesVersionIsTheHighestThatAllCanApply(t *testing.T) {
 	}
 }
 
-func TestTheLeaderNamesItsClusterAndRaisesTheVersion(t *testing.T) {
+func TestLeaderAssignsClusterIDAndUpgrades(t *testing.T) {
 	l, _ := inMemory(t, time.Minute, nil)
 	r := newReviewer(l)
 	r.review(t.Context(), peersOf("a"))
@@ -245,7 +245,7 @@ func TestTheLeaderNamesItsClusterAndRaisesTheVersion(t *testing.T) {
 	}
 }
 
-func TestALeaderThatIsTheOnlyVoterHandsItsVoteOver(t *testing.T) {
+func TestSoleVoterTransfersVote(t *testing.T) {
 	c := named3(t)
 	leader := c.leader()
 	servers := c.servers("a", "b", "c")

@@ -17,10 +17,10 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// The ledger is linearizable: the answers to concurrent clients can be explained by an order
-// in which each command takes effect at one moment between its call and its answer (Herlihy
-// and Wing, 1990). The tests record histories over the real raft, while leaders change,
-// nodes are cut off and answers get lost, and porcupine checks them.
+// The ledger is linearizable: the results that concurrent clients see are consistent with an
+// order in which each command takes effect at one instant between its call and its return
+// (Herlihy and Wing, 1990). These tests record histories on the real raft while leaders change,
+// nodes are partitioned and responses are lost, and check them with porcupine.
 
 // caller is one client, which calls random nodes.
 type caller struct {
@@ -49,7 +49,7 @@ func (r *recorder) note(client int, op groupOp, called int64, result groupResult
 	r.ops = append(r.ops, porcupine.Operation{ClientId: client, Input: op, Call: called, Output: result, Return: r.now()})
 }
 
-// history returns the operations. Unclear calls last until the end of the history.
+// history returns the operations. Indeterminate calls last until the end of the history.
 func (r *recorder) history() (ops []porcupine.Operation, unclear int) {
 	end := r.now() + 1
 	for i := range r.ops {
@@ -75,8 +75,8 @@ func (c *caller) run(ctx context.Context, calls int) {
 	}
 }
 
-// choose decides by the state of the replica, which may lag, or by an old state, like a node
-// that was frozen.
+// choose picks an operation based on the replica's state, which may lag, or on an old state, as
+// a node would after a freeze.
 func (c *caller) choose(l *Ledger, n int) groupOp {
 	group := c.groups[c.rng.IntN(len(c.groups))]
 	seen := groupOf(l, group)
@@ -124,9 +124,9 @@ func (c *caller) call(ctx context.Context, l *Ledger, op groupOp) (result groupR
 	return groupResult{}, true
 }
 
-// unrest cuts off leaders and other nodes in one or both directions, drops answers, and
-// changes leaders, until ended is closed.
-func (m *memory) unrest(rng *rand.Rand, ended <-chan struct{}) (troubles int) {
+// injectFaults partitions leaders and other nodes in one or both directions, drops responses,
+// and changes leaders, until ended is closed.
+func (m *memory) injectFaults(rng *rand.Rand, ended <-chan struct{}) (troubles int) {
 	defer m.heal()
 	for {
 		select {
@@ -149,7 +149,7 @@ func (m *memory) unrest(rng *rand.Rand, ended <-chan struct{}) (troubles int) {
 		case 3:
 			m.loses(0.3)
 		case 4:
-			_ = m.nodes[node].Elect() // a failed election is unrest, too
+			_ = m.nodes[node].Elect() // a failed election is also a useful fault
 		default:
 			m.heal()
 		}
@@ -166,7 +166,7 @@ func record(t *testing.T, seed uint64, calls int, stale bool) (history []porcupi
 		}
 	}
 	r := &recorder{began: time.Now()}
-	// In simulated time: a run that hangs ends with an error.
+	// Time is simulated, so a run that hangs fails.
 	ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 	defer cancel()
 	var clients sync.WaitGroup
@@ -176,7 +176,7 @@ func record(t *testing.T, seed uint64, calls int, stale bool) (history []porcupi
 	}
 	ended := make(chan struct{})
 	go func() { clients.Wait(); close(ended) }()
-	troubles := m.unrest(rand.New(rand.NewPCG(seed, 99)), ended)
+	troubles := m.injectFaults(rand.New(rand.NewPCG(seed, 99)), ended)
 	if ctx.Err() != nil {
 		t.Fatal("the clients were not served any more")
 	}
@@ -185,10 +185,10 @@ func record(t *testing.T, seed uint64, calls int, stale bool) (history []porcupi
 	return history
 }
 
-// checkWithin bounds porcupine's search for an order.
+// checkWithin is the timeout for porcupine's search.
 const checkWithin = 30 * time.Second
 
-func TestConcurrentClientsSeeOneOrderOfCommands(t *testing.T) {
+func TestLedgerIsLinearizable(t *testing.T) {
 	first, runs, calls := uint64(time.Now().UnixNano()), uint64(60), 150
 	if testing.Short() {
 		runs, calls = 8, 100
@@ -211,7 +211,7 @@ func TestConcurrentClientsSeeOneOrderOfCommands(t *testing.T) {
 
 // The check must be able to fail: reads from a replica are not linearizable, because a
 // replica may lag. One or two runs detect that.
-func TestReadsFromAReplicaAreNotLinearizable(t *testing.T) {
+func TestReplicaReadsAreNotLinearizable(t *testing.T) {
 	for seed := range uint64(20) {
 		var history []porcupine.Operation
 		synctest.Test(t, func(t *testing.T) { history = record(t, seed, 150, true) })
@@ -222,8 +222,8 @@ func TestReadsFromAReplicaAreNotLinearizable(t *testing.T) {
 	t.Error("none of the runs was found out: the check proves nothing")
 }
 
-// Every wrong answer of a broken ledger must be detected.
-func TestHistoriesOfABrokenLedgerAreFoundOut(t *testing.T) {
+// Every wrong result from a broken ledger must be detected.
+func TestCheckerDetectsBrokenHistories(t *testing.T) {
 	assign := groupOp{what: "assign", group: "g", owner: "a1"}
 	act := groupOp{what: "intend", group: "g", owner: "a1", epoch: 1, id: "m1"}
 	release := groupOp{what: "release", group: "g", owner: "a1", epoch: 1}

@@ -15,21 +15,21 @@ func deployExpecting(version uint64, location, folder string, texts ...string) *
 	}}}
 }
 
-func cameIn(location, text string, period, count int64) *pb.Command {
+func arrival(location, text string, period, count int64) *pb.Command {
 	return &pb.Command{Kind: &pb.Command_Arrived{Arrived: &pb.Arrived{Arrivals: []*pb.Arrival{
 		{Location: location, Expectation: text, PeriodMs: period, Count: count},
 	}}}}
 }
 
-func TestWhatHasComeCountsOnThroughDeploymentsAndNames(t *testing.T) {
+func TestArrivalCountsSurviveDeploysAndRenames(t *testing.T) {
 	m := NewMachine()
 	play(t, m,
 		&pb.Command{Kind: &pb.Command_Upgrade{Upgrade: &pb.Upgrade{Version: MachineVersion}}},
 		deployExpecting(1, "in", "/out", "daily"),
-		cameIn("in", "daily", 100, 2), cameIn("in", "daily", 200, 1), cameIn("in", "daily", 200, 3),
-		cameIn("in", "daily", 200, 2), // a late report
-		cameIn("in", "daily", 100, 9), // of an earlier period
-		cameIn("in", "weekly", 100, 1),
+		arrival("in", "daily", 100, 2), arrival("in", "daily", 200, 1), arrival("in", "daily", 200, 3),
+		arrival("in", "daily", 200, 2), // a late report
+		arrival("in", "daily", 100, 9), // from an earlier period
+		arrival("in", "weekly", 100, 1),
 		deployExpecting(2, "orders", "/out", "daily", "weekly"),
 	)
 	now := m.State().GetExpecting()["orders"].GetByText()
@@ -44,7 +44,7 @@ func TestWhatHasComeCountsOnThroughDeploymentsAndNames(t *testing.T) {
 	}
 }
 
-func TestAConcernIsAnEventOnceAndStaysUntilPeopleHaveHeardOfItsEnd(t *testing.T) {
+func TestAlertIsKeptUntilResolutionIsNotified(t *testing.T) {
 	attend := func(a *pb.Attend) *pb.Command {
 		return &pb.Command{AtMs: 7, Kind: &pb.Command_Attend{Attend: a}}
 	}
@@ -73,7 +73,7 @@ func TestAConcernIsAnEventOnceAndStaysUntilPeopleHaveHeardOfItsEnd(t *testing.T)
 	}
 }
 
-func TestOneNodeTellsPeopleAndAnotherIfItIsGone(t *testing.T) {
+func TestNotificationClaimIsExclusiveUntilItExpires(t *testing.T) {
 	tell := func(node string, at time.Duration) *pb.Command {
 		return &pb.Command{AtMs: at.Milliseconds(), Kind: &pb.Command_Attend{Attend: &pb.Attend{
 			Telling: &pb.Telling{Way: "mail", Node: node, Begun: []string{"x"}},
