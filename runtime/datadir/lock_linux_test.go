@@ -136,7 +136,7 @@ func TestNonlocalFileSystemsAreNotTrusted(t *testing.T) {
 			t.Errorf("%#x: got %v", magic, err)
 		}
 		if err != nil && !strings.Contains(err.Error(), "put node.data_dir on a local disk") {
-			t.Errorf("%#x: %q says no remedy", magic, err)
+			t.Errorf("%#x: %q includes no remedy", magic, err)
 		}
 	}
 }

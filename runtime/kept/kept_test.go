@@ -93,7 +93,7 @@ func TestCorruptionIsDetected(t *testing.T) {
 			}
 			open(t, dir, 1<<30) // the store must open nevertheless
 			if _, err := os.Stat(path); err != nil {
-				t.Errorf("the damaged file: %v; want it left for people", err)
+				t.Errorf("the damaged file: %v; want it kept for inspection", err)
 			}
 		})
 	}

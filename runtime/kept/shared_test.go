@@ -178,7 +178,7 @@ func TestFormerOwnerIsFenced(t *testing.T) {
 	}
 	b.Close()
 	if got := q.node(t).awaitReady(t).keys(); got != "new" {
-		t.Errorf("the next owner finds %q, want what the last one has stored", got)
+		t.Errorf("the next owner finds %q, want the items that the last owner stored", got)
 	}
 }
 
@@ -196,7 +196,7 @@ func TestLocalItemsAreUploaded(t *testing.T) {
 	if err := n.put(t, "at the source", false, inline("x")); !errors.Is(err, ErrUnavailable) {
 		t.Errorf("an item that is still at its source: %v, want that the queue servers are away", err)
 	}
-	waiting.Until(t, "the location says why it takes nothing", func() bool { return strings.Contains(n.Ready("record"), "it does not run") })
+	waiting.Until(t, "Ready reports the problem", func() bool { return strings.Contains(n.Ready("record"), "it does not run") })
 	if n.keys() != "from before without servers" {
 		t.Errorf("without queue servers: items %q", n.keys())
 	}
@@ -280,7 +280,7 @@ func TestFullQueueServerIsReported(t *testing.T) {
 			continue
 		}
 		if !errors.Is(err, ErrFull) || !strings.Contains(err.Error(), "queue_server.max_bytes") {
-			t.Errorf("item %d: %v, want that there is no room, and the setting", i, err)
+			t.Errorf("item %d: %v, want ErrFull with the name of the setting", i, err)
 		}
 		break
 	}
@@ -374,7 +374,7 @@ func TestRemoveDeletesIndeterminateWrite(t *testing.T) {
 			t.Errorf("%s: %v, on the disk: %v", key, err, a.disk.Has("record", key))
 		}
 		if !a.Has("record", key) { // or the exchange would not remove it
-			t.Errorf("%s: nobody knows that the queue servers may have it", key)
+			t.Errorf("%s: the indeterminate write is not tracked", key)
 		}
 		if _, c, err := a.Find(t.Context(), "record", key); (c != nil) != only || err != nil {
 			t.Errorf("%s: found %v, %v", key, c, err)

@@ -28,7 +28,7 @@ func TestAgeIndexIsSortedAndClonesAreIndependent(t *testing.T) {
 		}
 		slices.Reverse(got)
 		if back := slices.Collect(s.index.newestFirst()); !slices.Equal(got, back) {
-			t.Fatal("the newest first is another order")
+			t.Fatal("newestFirst is not the reverse of oldestFirst")
 		}
 		for _, c := range s.index.chunks {
 			if len(c.items) == 0 || len(c.items) > chunkItems {

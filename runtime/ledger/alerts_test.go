@@ -40,7 +40,7 @@ func TestArrivalCountsSurviveDeploysAndRenames(t *testing.T) {
 		t.Errorf("the new expectation has %v, want nothing since deployment 2", e)
 	}
 	if m.State().GetExpecting()["in"] != nil {
-		t.Error("the name that is gone is still expecting")
+		t.Error("the old location name still has expectations")
 	}
 }
 
@@ -58,12 +58,12 @@ func TestAlertIsKeptUntilResolutionIsNotified(t *testing.T) {
 		there    bool
 		events   int
 	}{
-		"begun twice":      {[]*pb.Command{begin, begin}, true, 1},
-		"nobody was told":  {[]*pb.Command{begin, end}, false, 2},
-		"told, and over":   {[]*pb.Command{begin, told, end, end}, true, 2},
-		"told of the end":  {[]*pb.Command{begin, told, end, toldOver}, false, 2},
-		"begun again":      {[]*pb.Command{begin, told, end, begin}, true, 3},
-		"over without one": {[]*pb.Command{end, told}, false, 0},
+		"begun twice":             {[]*pb.Command{begin, begin}, true, 1},
+		"never notified":          {[]*pb.Command{begin, end}, false, 2},
+		"notified, then resolved": {[]*pb.Command{begin, told, end, end}, true, 2},
+		"resolution notified":     {[]*pb.Command{begin, told, end, toldOver}, false, 2},
+		"begun again":             {[]*pb.Command{begin, told, end, begin}, true, 3},
+		"over without one":        {[]*pb.Command{end, told}, false, 0},
 	} {
 		m := NewMachine()
 		play(t, m, c.commands...)

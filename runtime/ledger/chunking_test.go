@@ -60,11 +60,11 @@ func TestInvalidPiecesAreRejected(t *testing.T) {
 		before []*pb.Command
 		then   *pb.Command
 	}{
-		"the first is missing":        {nil, one[1]},
-		"one between is missing":      {one[:1], one[2]},
-		"it comes twice":              {one[:2], one[1]},
-		"another command has come":    {[]*pb.Command{one[0], other[0]}, one[1]},
-		"after the command was whole": {one, one[2]},
+		"the first is missing":           {nil, one[1]},
+		"one between is missing":         {one[:1], one[2]},
+		"duplicate piece":                {one[:2], one[1]},
+		"interrupted by another command": {[]*pb.Command{one[0], other[0]}, one[1]},
+		"after the command was whole":    {one, one[2]},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := NewMachine()

@@ -54,7 +54,7 @@ func wantDetectedOrIntact(t *testing.T, path string, data []byte, last uint64) (
 	s, err := openStore(path)
 	if err != nil {
 		if !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), "mv "+filepath.Dir(path)) {
-			t.Errorf("it does not say that it is damage, or what to do: %v", err)
+			t.Errorf("want ErrDamaged with a remedy, got %v", err)
 		}
 		return true
 	}
@@ -140,7 +140,7 @@ func TestCorruptionInOpenLogIsReportedAndBlocks(t *testing.T) {
 	case err := <-read:
 		t.Errorf("raft gets %v", err)
 	case <-time.After(longest):
-		t.Error("nobody is told")
+		t.Error("onDamaged was not called")
 	}
 }
 
@@ -215,6 +215,6 @@ func TestCorruptSnapshotsErrorIncludesRemedy(t *testing.T) {
 	defer func() { _ = port.Close(within(t)) }()
 	_, err = Open(Config{Node: "a", DataDir: n.dir, Stream: port.StreamLayer(), Timing: calm})
 	if !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), "mv "+n.dir+"/raft ") {
-		t.Errorf("opened with %v, want what is damaged and what to do", err)
+		t.Errorf("Open = %v, want ErrDamaged with a remedy", err)
 	}
 }

@@ -48,7 +48,7 @@ func TestElectSkipsHeartbeatTimeout(t *testing.T) {
 	select {
 	case <-changes:
 	case <-time.After(longest):
-		t.Error("c was not told of its new leader")
+		t.Error("c was not notified of the new leader")
 	}
 	if _, err := c.nodes["b"].Apply(within(t), deploy(1, "g")); err != nil {
 		t.Error(err)

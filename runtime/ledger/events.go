@@ -12,6 +12,9 @@ const keptEvents = 1000
 
 // event adds an event for the current command. Events are part of the state, so every node shows
 // the same events with the same indexes.
+//
+// Text that the state machine generates is stored too. Do not reword it: nodes of different
+// versions apply the same log and should store the same bytes.
 func (m *Machine) event(e *pb.Event) {
 	e.Index, e.AtMs, e.By = m.index, m.at, m.by
 	m.s.Events = appendBounded(m.s.Events, e, keptEvents)

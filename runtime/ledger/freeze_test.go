@@ -54,7 +54,7 @@ func TestFrozenStateIgnoresChangesDuringCopy(t *testing.T) {
 		}
 	})
 	if next == 0 || !proto.Equal(before, got) {
-		t.Errorf("%d changes made meanwhile show in the copy, or none was made", next)
+		t.Errorf("the copy includes concurrent changes, or there were none (%d changes)", next)
 	}
 }
 

@@ -59,7 +59,7 @@ func TestFSMReportsResultsInOrderAndSkipsNonCommands(t *testing.T) {
 		t.Errorf("refused entry: %v", got[4])
 	}
 	if len(told) != 3 || told[0] != 1 || told[1] != 3 || told[2] != 5 {
-		t.Errorf("told of %v", told)
+		t.Errorf("OnApply received %v", told)
 	}
 }
 

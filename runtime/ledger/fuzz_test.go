@@ -39,7 +39,7 @@ func FuzzDecode(f *testing.F) {
 		before := proto.CloneOf(one.State())
 		err = one.Apply(99, c)
 		if err2 := two.Apply(99, c); (err == nil) != (err2 == nil) {
-			t.Fatalf("one machine says %v, another %v", err, err2)
+			t.Fatalf("one machine returned %v, the other %v", err, err2)
 		}
 		if !bytes.Equal(encodedState(t, one.State()), encodedState(t, two.State())) {
 			t.Fatal("the same command gave two states")

@@ -44,16 +44,16 @@ func TestRestoreHoldsLocationsUntilReleased(t *testing.T) {
 		}
 	}
 	if err := release(&pb.ReleaseLocation{Record: "b"}); !errors.Is(err, ErrStale) {
-		t.Errorf("a hold ends without an order: %v", err)
+		t.Errorf("the hold ended without an operator's command: %v", err)
 	}
 	if err := release(&pb.ReleaseLocation{Location: "b", Delivered: true}); err != nil || !held("b").GetDelivered() {
 		t.Errorf("as delivered: %v, %v", err, held("b"))
 	}
 	if err := release(&pb.ReleaseLocation{Record: "b"}); err != nil || held("b") != nil {
-		t.Errorf("what is at the source is noted, and the location is held: %v, %v", err, held("b"))
+		t.Errorf("the items are recorded, but the location is still on hold: %v, %v", err, held("b"))
 	}
 	if err := release(&pb.ReleaseLocation{Location: "b"}); !errors.Is(err, ErrUnknown) {
-		t.Errorf("release what is not held: %v", err)
+		t.Errorf("release of a location that is not on hold: %v", err)
 	}
 	if err := apply(deployOf(3, "a", "b", "c", "d")); err != nil || held("d") != nil {
 		t.Errorf("a new location is held when all others are released: %v", err)

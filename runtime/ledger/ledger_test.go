@@ -85,7 +85,7 @@ func TestRejectionIncludesKindAndIndex(t *testing.T) {
 	mu.Lock()
 	defer mu.Unlock()
 	if len(heard) != 2 || heard[0] != nil || !errors.Is(heard[1], ErrStale) {
-		t.Errorf("OnApply heard %v", heard)
+		t.Errorf("OnApply received %v", heard)
 	}
 }
 
@@ -167,7 +167,7 @@ func TestFollowerAppliesCommittedCommands(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
 	if err := leader.WaitApplied(ctx, index+1000); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("WaitApplied of what never comes = %v", err)
+		t.Errorf("WaitApplied for an unreachable index = %v", err)
 	}
 }
 

@@ -181,7 +181,7 @@ func record(t *testing.T, seed uint64, calls int, stale bool) (history []porcupi
 		t.Fatal("the clients were not served any more")
 	}
 	history, unclear := r.history()
-	t.Logf("seed %d: %d calls, of which %d with an unclear end, in %v with %d troubles", seed, len(history), unclear, time.Since(r.began), troubles)
+	t.Logf("seed %d: %d calls, %d of them indeterminate, in %v with %d faults", seed, len(history), unclear, time.Since(r.began), troubles)
 	return history
 }
 
@@ -204,7 +204,7 @@ func TestLedgerIsLinearizable(t *testing.T) {
 		var history []porcupine.Operation
 		synctest.Test(t, func(t *testing.T) { history = record(t, first+i, calls, false) })
 		if result := porcupine.CheckOperationsTimeout(groupModel, history, checkWithin); result != porcupine.Ok {
-			t.Errorf("FAIRLEAD_SEED=%d: no order of the commands explains what the clients were told: %v", first+i, result)
+			t.Errorf("FAIRLEAD_SEED=%d: the history is not linearizable: %v", first+i, result)
 		}
 	}
 }
@@ -244,7 +244,7 @@ func TestCheckerDetectsBrokenHistories(t *testing.T) {
 		{"two owners of one epoch", []step{{assign, yes}, {groupOp{what: "assign", group: "g", owner: "b1"}, yes}}, porcupine.Illegal},
 		{"a commit that is forgotten", []step{{assign, yes}, {act, yes}, {groupOp{what: "read", group: "g"}, groupResult{read: owned}}}, porcupine.Illegal},
 		{"a command that takes effect twice", []step{{assign, yes}, {release, yes}, {release, yes}}, porcupine.Illegal},
-		{"an unclear one may have taken effect", []step{{assign, groupResult{unclear: true}}, {act, yes}}, porcupine.Ok},
+		{"an indeterminate call may have taken effect", []step{{assign, groupResult{unclear: true}}, {act, yes}}, porcupine.Ok},
 		{"or not", []step{{assign, groupResult{unclear: true}}, {act, no}}, porcupine.Ok},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -137,15 +137,15 @@ func TestRejectedCommandsChangeOnlyTheIndex(t *testing.T) {
 		{"release unknown group", release("nope", "a1", 1, nil), ErrFenced},
 		{"release by another incarnation", release("g", "b1", 1, nil), ErrFenced},
 		{"release under old epoch", release("g", "a1", 0, nil), ErrFenced},
-		{"release of an unowned group by nobody", release("idle", "", 0, place("idle", "b", "b1")), ErrFenced},
+		{"release of an unowned group without an incarnation", release("idle", "", 0, place("idle", "b", "b1")), ErrFenced},
 		{"leave while owning", leave("a1"), ErrStale},
 		{"deploy the same version", deploy(1, "g"), ErrStale},
 		{"deploy a version too far", deploy(3, "g"), ErrStale},
 		{"fates of unknown group", fates("nope", "a1", 1, forgotten("k")), ErrFenced},
 		{"fates under old epoch", fates("g", "a1", 0, forgotten("k")), ErrFenced},
-		{"fates under epoch to come", fates("g", "a1", 2, forgotten("k")), ErrFenced},
+		{"fates with a future epoch", fates("g", "a1", 2, forgotten("k")), ErrFenced},
 		{"fates of another incarnation", fates("g", "b1", 1, forgotten("k")), ErrFenced},
-		{"fates of an unowned group by nobody", fates("idle", "", 0, forgotten("k")), ErrFenced},
+		{"fates of an unowned group without an incarnation", fates("idle", "", 0, forgotten("k")), ErrFenced},
 		{"change without kind", fates("g", "a1", 1, &pb.FateChange{Location: "in", Key: "k"}), ErrUnknown},
 		{"intent without ID", fates("g", "a1", 1, intended("n", "", "p")), ErrIllegal},
 		{"intent under another ID", fates("g", "a1", 1, intended("k", "m2", "p")), ErrIllegal},
@@ -175,11 +175,11 @@ func TestRejectedCommandsChangeOnlyTheIndex(t *testing.T) {
 
 func TestCommandsAreIdempotent(t *testing.T) {
 	for name, c := range map[string]*pb.Command{
-		"register":            register("a", "a1"),
-		"leave of a stranger": leave("nobody"),
-		"grant to a stranger": grant("nobody"),
-		"intend":              fates("g", "a1", 1, intended("k", "m1", "p", "q")),
-		"forget the unknown":  fates("g", "a1", 1, forgotten("n")),
+		"register":                        register("a", "a1"),
+		"leave of an unknown incarnation": leave("nobody"),
+		"grant to an unknown incarnation": grant("nobody"),
+		"intend":                          fates("g", "a1", 1, intended("k", "m1", "p", "q")),
+		"forget the unknown":              fates("g", "a1", 1, forgotten("n")),
 	} {
 		m := running(t)
 		before := bytesOf(t, m)

@@ -229,7 +229,7 @@ func (w *wire) TimeoutNow(id raft.ServerID, at raft.ServerAddress, args *raft.Ti
 
 // jgroups-raft#79: a partitioned leader kept leading.
 func TestPartitionedLeaderCommitsNothingAndStepsDown(t *testing.T) {
-	for how, name := range []string{"nobody hears it", "it hears nobody", "both"} {
+	for how, name := range []string{"outbound", "inbound", "both"} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				m := newMemory(t, 1, "a", "b", "c")

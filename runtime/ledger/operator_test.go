@@ -309,6 +309,6 @@ func TestMoveToAnyNodeClearsPin(t *testing.T) {
 	}
 	events := m.State().GetEvents()
 	if by := events[len(events)-2].GetBy(); by != "root on a" {
-		t.Errorf("the order was given by %q", by)
+		t.Errorf("the command was issued by %q", by)
 	}
 }

@@ -20,7 +20,7 @@ func TestLeaderWithHungDiskIsReplaced(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		if _, err := m.nodes[old].Apply(ctx, deploy(1, "g")); !errors.Is(err, ErrIndeterminate) {
-			t.Fatalf("Apply = %v, want ErrUnclear", err)
+			t.Fatalf("Apply = %v, want ErrIndeterminate", err)
 		}
 		began := time.Now()
 		next := m.leader(m.rest(old)...)
@@ -100,7 +100,7 @@ func TestLeaderResignsWithoutProgress(t *testing.T) {
 				}
 			}
 			if got != c.want {
-				t.Errorf("gives up at look %d, want %d", got, c.want)
+				t.Errorf("resigned at check %d, want %d", got, c.want)
 			}
 		})
 	}
@@ -112,7 +112,7 @@ func TestLeaderResignsWithoutProgress(t *testing.T) {
 				continue
 			}
 			if want := stalledChecks << attempt; i-last != want || before != attempt {
-				t.Errorf("attempt %d after %d looks, want %d after %d", before, i-last, attempt, want)
+				t.Errorf("attempt %d after %d checks, want %d after %d", before, i-last, attempt, want)
 			}
 			last = i
 			attempt++
@@ -137,7 +137,7 @@ func TestResigningLeaderPausesCandidacy(t *testing.T) {
 		}
 		a.pause(time.Second)
 		if err := ask(); !errors.Is(err, errCandidacyPaused) {
-			t.Errorf("at once: %v, want %v", err, errCandidacyPaused)
+			t.Errorf("immediately after the pause began: %v, want %v", err, errCandidacyPaused)
 		}
 		time.Sleep(time.Second + 1)
 		if err := ask(); err != nil {

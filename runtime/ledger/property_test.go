@@ -193,7 +193,7 @@ func checkRefusal(t *rapid.T, m *Machine, c *pb.Command, err error, before strin
 		// fates.
 		g := m.State().Groups[b.Group]
 		if g.GetOwner() == "" || g.Incarnation != b.Incarnation || g.Epoch != b.Epoch || m.State().Sessions[b.Incarnation].GetExpired() {
-			t.Fatalf("fates were accepted from somebody else: %v, group %v", b, g)
+			t.Fatalf("fates were accepted from a non-owner: %v, group %v", b, g)
 		}
 	}
 	if err == nil {
@@ -266,18 +266,18 @@ func checkOrders(t *rapid.T, key string, was, now *pb.Fate, c *pb.Command) {
 	ordered := c.GetOrderItems() != nil
 	switch {
 	case !ordered && was.State == pb.Fate_SUSPENDED && now.State != pb.Fate_SUSPENDED:
-		t.Fatalf("%s is not suspended any more, without an order: %v", key, c)
+		t.Fatalf("%s left suspension without an operator's command: %v", key, c)
 	case !ordered && was.State != pb.Fate_DISCARDED && now.State == pb.Fate_DISCARDED:
-		t.Fatalf("%s is discarded without an order: %v", key, c)
+		t.Fatalf("%s was discarded without an operator's command: %v", key, c)
 	case ordered && was.State != pb.Fate_SUSPENDED && !proto.Equal(was, now):
-		t.Fatalf("%s was not suspended, and an order changed %v to %v", key, was, now)
+		t.Fatalf("%s was not suspended, but an operator's command changed %v to %v", key, was, now)
 	}
 }
 
 func checkState(t *rapid.T, m *Machine) {
 	s := m.State()
 	if want := digestFates(s); m.fatesDigest != want {
-		t.Fatalf("the digest of the fates is %x, counted anew it is %x: a fate was changed without setFate", m.fatesDigest, want)
+		t.Fatalf("the incremental fates digest is %x, but recomputing gives %x: a fate was changed without setFate", m.fatesDigest, want)
 	}
 	sameUndecided(t, m.undecided, UndecidedOf(s))
 	for name, g := range s.Groups {

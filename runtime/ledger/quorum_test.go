@@ -14,7 +14,7 @@ func TestQuorumText(t *testing.T) {
 	}{
 		{"all is well", "a", "abc", []string{"a", "b", "c"}, true, ""},
 		{"one is missing, a leader is there", "a", "ab", []string{"a", "b", "c"}, true, ""},
-		{"before the cluster is made", "", "a", nil, false, "waiting for the other nodes"},
+		{"before bootstrap", "", "a", nil, false, "waiting for the other nodes"},
 		{"an election", "", "ab", []string{"a", "b", "c"}, false, "2 of 3 voting nodes are reachable; electing a leader"},
 		{"a majority is missing", "", "a", []string{"a", "c", "b"}, false,
 			"2 of 3 voting nodes are unreachable: b, c. All processing and failover is stopped until one of them is back; if they are permanently lost, see `fairlead cluster recover`"},

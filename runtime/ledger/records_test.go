@@ -146,10 +146,10 @@ func TestDeliveredItemsSurviveRenames(t *testing.T) {
 		"a new location gets the settings that another had": {[]deployment{
 			{reads: map[string]string{"a": "ftp://bank 3", "b": "ftp://bank 2", "c": "ftp://bank 1"}},
 		}, map[string]string{"a": "a", "b": "b"}},
-		"two change names and settings, and say so": {[]deployment{
+		"two locations swap names and settings, with declared renames": {[]deployment{
 			{reads: map[string]string{"a": "ftp://bank 4", "b": "ftp://bank 3"}, was: map[string]string{"a": "b", "b": "a"}},
 		}, map[string]string{"a": "b", "b": "a"}},
-		"a new location beside one that is elsewhere for a time": {[]deployment{
+		"a new location while another temporarily reads elsewhere": {[]deployment{
 			{reads: map[string]string{"a": "ftp://trial 1", "b": "ftp://bank 2", "c": "ftp://bank 3"}},
 			{reads: map[string]string{"a": "ftp://bank 1", "b": "ftp://bank 2", "c": "ftp://bank 3"}},
 		}, map[string]string{"a": "a", "b": "b"}},

@@ -149,7 +149,7 @@ func TestWipedDiskCannotVoteUnderOldID(t *testing.T) {
 		}
 	})
 	if !strings.Contains(log.String(), "disk was replaced") {
-		t.Errorf("b said nothing of the votes that it refused:\n%s", &log)
+		t.Errorf("b did not log the rejected vote requests:\n%s", &log)
 	}
 }
 
@@ -212,7 +212,7 @@ func TestFoundingIDSurvivesRecovery(t *testing.T) {
 	soon, cancel := context.WithTimeout(t.Context(), calm.Heartbeat)
 	defer cancel()
 	if founded, err := c.nodes["a"].Founded(soon); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("nobody founds it: %q, %v", founded, err)
+		t.Errorf("Founded without a cluster = %q, %v", founded, err)
 	}
 	c.keep("a", "b", "c")
 	founded, err := c.nodes["c"].Founded(within(t))
@@ -383,7 +383,7 @@ func TestLostLogGetsNewDiskID(t *testing.T) {
 			// c lacks committed entries of a and b: it must not lead with b's vote.
 			lagging := c.start("c", dirs["c"])
 			stood := lagging.raft.CurrentTerm()
-			waitFor(t, "c to look for votes", func() bool { return lagging.raft.State() != raft.Follower || lagging.raft.CurrentTerm() > stood })
+			waitFor(t, "c to request votes", func() bool { return lagging.raft.State() != raft.Follower || lagging.raft.CurrentTerm() > stood })
 			c.start("a", dirs["a"])
 			waitFor(t, "a leader", func() bool {
 				a := c.nodes["a"]

@@ -26,7 +26,7 @@ func TestUnfitLeaderResigns(t *testing.T) {
 			next = m.leader(m.rest(odd)...)
 		}
 		if err := <-m.nodes[next].nominate(Server{Node: odd, Address: odd}); err == nil || !strings.Contains(err.Error(), errUnfit.Error()) {
-			t.Errorf("asked to stand for election it says %v, want that it declines", err)
+			t.Errorf("nominate = %v, want errUnfit", err)
 		}
 		if err := m.nodes[odd].Elect(); err != nil {
 			t.Error(err)
@@ -97,7 +97,7 @@ func TestLeaderWithStalledReplicaIsReplaced(t *testing.T) {
 			version++
 			ctx, cancel := context.WithTimeout(t.Context(), brisk.Heartbeat)
 			if _, err := m.nodes[old].Apply(ctx, deploy(version, "g")); err == nil || errors.Is(err, ErrStale) {
-				t.Errorf("Apply = %v while the replica stands still", err)
+				t.Errorf("Apply = %v while the replica is stalled", err)
 			}
 			cancel()
 		}

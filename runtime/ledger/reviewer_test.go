@@ -163,7 +163,7 @@ func TestVoterIsReplacedOnlyAfterLongSilence(t *testing.T) {
 	// Any contact restarts the timer.
 	r.simulateContact(now, servers, reviewEvery, "bcd", silent)
 	if c := r.simulateContact(now, servers, 9*time.Minute, "bd", silent); len(c) > 0 {
-		t.Errorf("it was heard of in between: %+v", c)
+		t.Errorf("changes despite a recent contact: %+v", c)
 	}
 	// So does a pause of the leader, which may have missed a contact.
 	*now = now.Add(time.Hour)
@@ -229,7 +229,7 @@ func TestLeaderAssignsClusterIDAndUpgrades(t *testing.T) {
 	}
 	version := func() (v uint32) { l.View(func(s *pb.State) { v = s.GetVersion() }); return v }
 	if version() != 0 {
-		t.Error("upgraded although no session says that its node can follow")
+		t.Error("upgraded although a node has no session that supports the version")
 	}
 	reg := register("a", "a1")
 	reg.GetRegister().Session.Machine = MachineVersion
@@ -262,7 +262,7 @@ func TestSoleVoterTransfersVote(t *testing.T) {
 	if _, err := leader.Apply(within(t), deploy(1, "g")); err != nil {
 		t.Fatal(err)
 	}
-	waitFor(t, "somebody to hand over to", func() bool { _, ok := leader.nextVoter(); return ok })
+	waitFor(t, "a server that can take over the vote", func() bool { _, ok := leader.nextVoter(); return ok })
 	if err := leader.TransferLeadership(within(t)); err != nil {
 		t.Fatal(err)
 	}

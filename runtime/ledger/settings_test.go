@@ -70,7 +70,7 @@ func TestLongerLeaseCountsUntilExpired(t *testing.T) {
 	l.grant(10*time.Second, 0) // outlasts all earlier leases
 	l.want(10 * time.Second)
 	if s := l.m.State().GetSessions()["a1"]; s.LongerMs != 0 {
-		t.Errorf("a lease of %d ms counts beside one that is longer and later", s.LongerMs)
+		t.Errorf("a lease of %d ms is still tracked although a later one is longer", s.LongerMs)
 	}
 }
 
@@ -158,7 +158,7 @@ func TestMixedVersionReplicasAgreeAfterUpgrade(t *testing.T) {
 		}
 	}
 	if l.m.Digest() != older.Digest() {
-		t.Error("the node that was updated last would give up its groups: its copy seems to differ")
+		t.Error("the last node to be upgraded would lose its groups, because its digest differs")
 	}
 }
 

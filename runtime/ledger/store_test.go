@@ -204,7 +204,7 @@ func FuzzDecodeLog(f *testing.F) {
 			return
 		}
 		if err := decodeEntry(l.Index, encodeLog(&l), &again); err != nil {
-			t.Fatalf("what was decoded cannot be decoded again: %v", err)
+			t.Fatalf("the re-encoded entry cannot be decoded: %v", err)
 		}
 		if again.Index != l.Index || again.Term != l.Term || !bytes.Equal(again.Data, l.Data) {
 			t.Fatalf("got %+v, want %+v", again, l)

@@ -76,7 +76,7 @@ func TestHungLeaderDiskIsReported(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
 	if _, err := l.Apply(ctx, deploy(2, "g")); !errors.Is(err, ErrIndeterminate) {
-		t.Errorf("Apply = %v, want ErrUnclear", err)
+		t.Errorf("Apply = %v, want ErrIndeterminate", err)
 	}
 	select {
 	case silent := <-stuck:
@@ -84,7 +84,7 @@ func TestHungLeaderDiskIsReported(t *testing.T) {
 			t.Errorf("called stuck after %v", silent)
 		}
 	case <-time.After(longest):
-		t.Fatal("nobody was told")
+		t.Fatal("OnStuck was not called")
 	}
 	if !l.Leading() {
 		t.Error("the test is pointless: raft itself took the leadership away")
@@ -142,7 +142,7 @@ func TestProposalIsStuckOnlyAfterRepeatedChecks(t *testing.T) {
 	p.began = time.Now().Add(-time.Hour) // as if the process had been frozen
 	for i := range stuckTicks - 1 {
 		if silent := ps.stuck(true); silent != 0 {
-			t.Fatalf("stuck at look %d", i+1)
+			t.Fatalf("stuck at check %d", i+1)
 		}
 	}
 	if ps.stuck(false) != 0 {

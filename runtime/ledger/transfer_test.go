@@ -12,11 +12,11 @@ import (
 
 func TestFailedTransferTimesOutAndLeaderResumes(t *testing.T) {
 	for name, lost := range map[string]func(request any) bool{
-		"nobody has the whole ledger": func(request any) bool {
+		"no follower catches up": func(request any) bool {
 			a, ok := request.(*raft.AppendEntriesRequest)
 			return ok && len(a.Entries) > 0
 		},
-		"nobody hears that it is to stand": func(request any) bool {
+		"the TimeoutNow request is lost": func(request any) bool {
 			_, ok := request.(*raft.TimeoutNowRequest)
 			return ok
 		},
@@ -37,7 +37,7 @@ func TestFailedTransferTimesOutAndLeaderResumes(t *testing.T) {
 				synctest.Wait()
 				m.drop(nil)
 				if err := leader.Barrier(within(t)); err != nil {
-					t.Errorf("the leader does not go on: %v", err)
+					t.Errorf("the leader did not resume: %v", err)
 				}
 			})
 		})
@@ -79,7 +79,7 @@ func TestStaleTimeoutNowIsRejected(t *testing.T) {
 		m := newMemory(t, 1, "a", "b", "c")
 		leader := m.leader()
 		others := m.rest(leader)
-		waitFor(t, "everybody to know the leader", func() bool {
+		waitFor(t, "all nodes to know the leader", func() bool {
 			return m.nodes[others[0]].Leader() == leader && m.nodes[others[1]].Leader() == leader
 		})
 		if err := <-m.nodes[others[0]].nominate(Server{Node: others[1], Address: others[1]}); err == nil {

@@ -58,7 +58,7 @@ func TestClusterSurvivesInterruptedVoteTransfer(t *testing.T) {
 				ctx, cancel := context.WithTimeout(t.Context(), 2*brisk.Election)
 				defer cancel()
 				if err := m.nodes[old].TransferLeadership(ctx); err == nil {
-					t.Fatal("it has handed over, although nobody heard of it")
+					t.Fatal("the transfer succeeded although no other node received it")
 				}
 				m.isolate(old, 2)
 				waitFor(t, "the end of its leadership", func() bool { return !m.nodes[old].Leading() })

@@ -11,10 +11,10 @@ import (
 
 func sameUndecided(t interface{ Fatalf(string, ...any) }, got, want Undecided) {
 	if g, w := slices.Collect(got.OldestFirst()), slices.Collect(want.OldestFirst()); !slices.Equal(g, w) {
-		t.Fatalf("undecided are %v, looked for anew they are %v", g, w)
+		t.Fatalf("undecided items are %v, but recomputing gives %v", g, w)
 	}
 	if !maps.Equal(got.tallies, want.tallies) {
-		t.Fatalf("undecided are %v, counted anew they are %v", got.tallies, want.tallies)
+		t.Fatalf("tallies are %v, but recomputing gives %v", got.tallies, want.tallies)
 	}
 }
 

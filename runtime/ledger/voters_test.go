@@ -116,11 +116,11 @@ func TestNextChanges(t *testing.T) {
 		{"a witness is the third of two", "Abw", append(peersOf("ab"), peersOf("w", witness)...), "abw", nil, nil, 0, "promote b"},
 		{"and gets its vote", "ABw", append(peersOf("ab"), peersOf("w", witness)...), "abw", nil, nil, 0, "promote w"},
 		{"five are enough", "ABCDEfg", peersOf("abcdefg"), "abcdefg", nil, nil, 0, ""},
-		{"gossip alone removes nobody", "ABCd", append(peersOf("abd"), peersOf("c", dead)...), "abcd", longAgo("c", 0), nil, 0, ""},
-		{"gossip has not seen it for long, but raft hears of it", "ABCd", peersOf("abd"), "abcd", longAgo("c", day), nil, 0, ""},
-		{"dead, and nobody to take its place", "ABC", peersOf("ab"), "ab", longAgo("c", day), nil, 0, ""},
+		{"gossip alone removes no voter", "ABCd", append(peersOf("abd"), peersOf("c", dead)...), "abcd", longAgo("c", 0), nil, 0, ""},
+		{"long missing from gossip, but reachable through raft", "ABCd", peersOf("abd"), "abcd", longAgo("c", day), nil, 0, ""},
+		{"dead without a replacement", "ABC", peersOf("ab"), "ab", longAgo("c", day), nil, 0, ""},
 		{"dead for a short time", "ABCd", peersOf("abd"), "abd", longAgo("c", time.Minute), nil, 0, ""},
-		{"dead for long, and replaced", "ABCd", peersOf("abd"), "abd", longAgo("c", day), nil, 0, "remove c"},
+		{"long dead and replaced", "ABCd", peersOf("abd"), "abd", longAgo("c", day), nil, 0, "remove c"},
 		{"a replica dead for a day stays", "ABCd", peersOf("abc"), "abc", longAgo("d", day), nil, 0, ""},
 		{"a replica dead for a week goes", "ABCd", peersOf("abc"), "abc", longAgo("d", 7*day), nil, 0, "remove d"},
 		{"one of three voters keeps its vote after it left", "ABC", peersOf("ab"), "ab", nil, longAgo("c", day), 0, ""},
@@ -129,7 +129,7 @@ func TestNextChanges(t *testing.T) {
 		{"one of five voters that left goes", "ABCDE", peersOf("abcd"), "abcd", nil, longAgo("e", time.Minute), 0, "remove e"},
 		{"a non-voter that left goes", "ABCd", peersOf("abc"), "abc", nil, longAgo("d", time.Minute), 0, "remove d"},
 		{"a voter that just left may come back", "ABC", peersOf("ab"), "ab", nil, longAgo("c", time.Second), 0, ""},
-		{"a dead voter removed by order goes at once", "ABCX", peersOf("abc"), "abc", nil, nil, 0, "remove x"},
+		{"a dead voter that an operator removed goes immediately", "ABCX", peersOf("abc"), "abc", nil, nil, 0, "remove x"},
 		{"a live one stays", "ABX", peersOf("abx"), "abx", nil, nil, 0, ""},
 		{"no removal without a majority after it", "ABC", peersOf("a"), "a", nil, longAgo("bc", time.Minute), 0, ""},
 		{"two voters wait for a third", "ABc", peersOf("abc"), "ab", nil, nil, 0, ""},
@@ -198,7 +198,7 @@ func TestVoterChangesPreserveQuorum(t *testing.T) {
 			}
 		}
 		if votes > 1 {
-			t.Errorf("%d changes of voters at once", votes)
+			t.Errorf("%d voter changes in one step", votes)
 		}
 	})
 }
@@ -270,7 +270,7 @@ func TestLaggingFollowerIsNotReady(t *testing.T) {
 		{"it has everything", committed, 2 * steadyFor, true},
 		{"it lacks little", committed - maxLag, 2 * steadyFor, true},
 		{"it lacks much", committed - maxLag - 1, 2 * steadyFor, false},
-		{"it has only just come", committed, steadyFor / 2, false},
+		{"only just joined", committed, steadyFor / 2, false},
 	} {
 		now := time.Now()
 		l.contacts.seen["b"] = contact{last: c.last, at: now, since: now.Add(-c.steady)}

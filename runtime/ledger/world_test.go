@@ -137,7 +137,7 @@ func (c *cluster) kill(name string) {
 func (c *cluster) leader() *node {
 	c.t.Helper()
 	var leader *node
-	waitFor(c.t, "a leader that everybody knows", func() bool {
+	waitFor(c.t, "a leader that all nodes know", func() bool {
 		leader = nil
 		for _, n := range c.nodes {
 			if n.Leading() {

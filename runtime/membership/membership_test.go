@@ -385,7 +385,7 @@ func TestStopDoesNotWaitForUnresponsiveSeeds(t *testing.T) {
 	defer cancel()
 	began := time.Now()
 	if err := m.Stop(ctx); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("got %v, want that somebody is still being asked", err)
+		t.Errorf("got %v, want an error for the join still in progress", err)
 	}
 	if took := time.Since(began); took > 3*time.Second {
 		t.Errorf("it took %v", took)

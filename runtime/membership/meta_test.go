@@ -98,7 +98,7 @@ func TestOversizedMetaErrorIncludesLimit(t *testing.T) {
 		t.Errorf("Update = %v", err)
 	}
 	if self, _ := m.Member("a"); self.Version != "1" {
-		t.Errorf("it says %q", self.Version)
+		t.Errorf("Version = %q", self.Version)
 	}
 	usual := Meta{
 		Incarnation: strings.Repeat("i", 36), ClusterAddress: strings.Repeat("h", 253) + ":65535", Role: "witness",

@@ -109,18 +109,18 @@ func TestLiveSeedsAreNotContactedAgain(t *testing.T) {
 	b := gossip(t, Config{Node: "b", Join: []string{"localhost:" + port, a.Address(), "does-not-exist.invalid:1", "no port"}})
 	sees(t, b, "a", "alive", in(Alive))
 	if absent := b.joinTargets(false); len(absent) != 0 {
-		t.Errorf("looks for %v", absent)
+		t.Errorf("join targets = %v", absent)
 	}
 	if absent := b.joinTargets(true); !slices.Contains(absent, a.Address()) {
-		t.Errorf("at the start it looks for %v only", absent)
+		t.Errorf("join targets at startup = %v", absent)
 	}
 	if absent := a.joinTargets(true); len(absent) != 0 {
-		t.Errorf("a node without seeds looks for %v", absent)
+		t.Errorf("join targets without seeds = %v", absent)
 	}
 	stop(t, a)
 	sees(t, b, "a", "left", in(Left))
 	if absent := b.joinTargets(false); len(absent) == 0 {
-		t.Error("does not look for a seed that is gone")
+		t.Error("a lost seed is not a join target")
 	}
 }
 

@@ -77,7 +77,7 @@ func TestNodeWithDifferentProfileGetsNoLease(t *testing.T) {
 		time.Sleep(30 * ttl)
 		err := odd.holder.Unfit()
 		if !errors.Is(err, ErrUnfit) || !strings.Contains(err.Error(), "is 5s") || !strings.Contains(err.Error(), "is 1s") {
-			t.Errorf("the node of another profile is told %v, want both profiles", err)
+			t.Errorf("Unfit = %v, want an error that names both TTLs", err)
 		}
 		if odd.holder.Lease().Valid() {
 			t.Error("it has a lease")
@@ -95,7 +95,7 @@ func TestNodeWithDifferentProfileGetsNoLease(t *testing.T) {
 			t.Errorf("under a leader of its own profile it is still refused: %v", err)
 		}
 		if w.nodes[0].holder.Unfit() == nil {
-			t.Error("the node that led before has another profile now, and nobody told it")
+			t.Error("the former leader's profile now differs, but it is not unfit")
 		}
 	})
 }
@@ -115,14 +115,14 @@ func TestStalledReplicaLosesGroups(t *testing.T) {
 		}
 		w.wantTakeover(groups[0], n.name, 4*ttl)
 		if err := n.holder.Unfit(); !errors.Is(err, ErrUnfit) || !strings.Contains(err.Error(), "is behind") {
-			t.Errorf("the node says %v, want that it is behind", err)
+			t.Errorf("Unfit = %v, want an error that the replica is behind", err)
 		}
 		w.mu.Lock()
 		n.stalled = false
 		w.mu.Unlock()
 		w.watch(3*ttl, groups)
 		if err := n.holder.Unfit(); err != nil || !n.holder.Lease().Valid() {
-			t.Errorf("it has caught up, and still says %v", err)
+			t.Errorf("Unfit = %v after catching up", err)
 		}
 		if w.overlaps > 0 {
 			t.Errorf("two nodes acted at %d moments", w.overlaps)
@@ -174,7 +174,7 @@ func TestDivergedReplicaStopsActing(t *testing.T) {
 		n.corrupt()
 		w.wantTakeover(groups[0], n.name, 5*ttl)
 		if err := n.holder.Unfit(); !errors.Is(err, ErrDiverged) || !strings.Contains(err.Error(), "mv raft") {
-			t.Errorf("the node says %v, want that its copy differs, and what to do", err)
+			t.Errorf("Unfit = %v, want ErrDiverged with a remedy", err)
 		}
 		for range 10 { // for different leaders
 			w.elect()
@@ -196,7 +196,7 @@ func TestDivergedLeaderRejectsItself(t *testing.T) {
 		w.watch(5*ttl, groups)
 		for _, n := range w.nodes {
 			if err := n.holder.Unfit(); errors.Is(err, ErrDiverged) != (n == odd) {
-				t.Errorf("%s says %v; %s leads, and its replica differs", n.name, err, odd.name)
+				t.Errorf("%s reports %v; %s is the leader and has diverged", n.name, err, odd.name)
 			}
 		}
 	})
@@ -221,7 +221,7 @@ func TestTwoIntactReplicasOutvoteCorruptLeader(t *testing.T) {
 		odd.corrupt()
 		w.watch(5*ttl, groups)
 		if err := first.holder.Unfit(); !errors.Is(err, ErrDiverged) || !strings.Contains(err.Error(), "start them first") {
-			t.Fatalf("one against one, the follower is told %v", err)
+			t.Fatalf("in a tie, the follower got %v", err)
 		}
 		w.leadBy(odd)
 		cut(false)
@@ -253,12 +253,12 @@ func TestReplicaVerdict(t *testing.T) {
 		sums map[string]uint64 // a is the leader
 		odd  string            // the rejected nodes
 	}{
-		"all the same":               {3, map[string]uint64{"a": 1, "b": 1, "c": 1}, ""},
-		"one of three":               {3, map[string]uint64{"a": 1, "b": 2, "c": 1}, "b"},
-		"the leader":                 {3, map[string]uint64{"a": 1, "b": 2, "c": 2}, "a"},
-		"nobody can know":            {2, map[string]uint64{"a": 1, "b": 2}, "b"},
-		"all others":                 {3, map[string]uint64{"a": 1, "b": 2, "c": 3}, "bc"},
-		"one has not been heard yet": {3, map[string]uint64{"a": 1, "b": 2}, ""},
+		"all the same":             {3, map[string]uint64{"a": 1, "b": 1, "c": 1}, ""},
+		"one of three":             {3, map[string]uint64{"a": 1, "b": 2, "c": 1}, "b"},
+		"the leader":               {3, map[string]uint64{"a": 1, "b": 2, "c": 2}, "a"},
+		"no majority":              {2, map[string]uint64{"a": 1, "b": 2}, "b"},
+		"all others":               {3, map[string]uint64{"a": 1, "b": 2, "c": 3}, "bc"},
+		"one has not reported yet": {3, map[string]uint64{"a": 1, "b": 2}, ""},
 	} {
 		s := &pb.State{Sessions: map[string]*pb.Session{}}
 		for _, id := range []string{"a", "b", "c"}[:c.live] {
@@ -300,13 +300,13 @@ func TestLeaderIsOutvotedBySequentialRejections(t *testing.T) {
 	}
 	now.begin(0, ledger.Digest{Index: 7, Sum: 1})
 	if a, b := ask("a", 1), ask("b", 2); a != nil || !errors.Is(b, ErrDiverged) {
-		t.Errorf("of two, the leader is told %v and the other one %v", a, b)
+		t.Errorf("with two nodes, the leader got %v and the other %v", a, b)
 	}
 	s.Sessions["b"], s.Sessions["c"] = session("b", true), session("c", false)
 	now.begin(0, ledger.Digest{Index: 9, Sum: 3})
 	_ = ask("a", 3)
 	if c, a := ask("c", 4), ask("a", 3); c != nil || !errors.Is(a, ErrDiverged) {
-		t.Errorf("the third node is told %v and the leader %v", c, a)
+		t.Errorf("the third node got %v and the leader %v", c, a)
 	}
 }
 
@@ -323,10 +323,10 @@ func TestAcceptedNodeStillCountsAgainstLeader(t *testing.T) {
 	now.begin(0, ledger.Digest{Index: 7, Sum: 1})
 	_, _ = ask("a", 1), ask("c", 2)
 	if first := ask("b", 2); !errors.Is(first, ErrDiverged) {
-		t.Errorf("nobody can know yet, and the other one is told %v", first)
+		t.Errorf("without a majority, the other node got %v", first)
 	}
 	_ = ask("b", 2)
 	if c, a := ask("c", 2), ask("a", 1); c != nil || !errors.Is(a, ErrDiverged) {
-		t.Errorf("the third node is told %v and the leader %v", c, a)
+		t.Errorf("the third node got %v and the leader %v", c, a)
 	}
 }

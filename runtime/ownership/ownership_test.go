@@ -213,7 +213,7 @@ func TestCleanShutdownReleasesAllGroups(t *testing.T) {
 		synctest.Wait()
 		for _, g := range groups {
 			if who := w.acting(g); len(who) != 1 || who[0] == n.name {
-				t.Errorf("%s: %v act half a lease after %s was stopped in order", g, who, n.name)
+				t.Errorf("%s: %v act half a lease after %s shut down cleanly", g, who, n.name)
 			}
 		}
 		w.nodes[w.leader].View(func(s *pb.State) {
@@ -272,7 +272,7 @@ func (w *world) followerOwning(group string) *simNode {
 		w.move()
 		time.Sleep(ttl / 2)
 	}
-	w.t.Fatalf("no follower came to own %s", group)
+	w.t.Fatalf("no follower became the owner of %s", group)
 	return nil
 }
 
@@ -312,7 +312,7 @@ func TestTakeoverWithoutProofWaitsForLease(t *testing.T) {
 		w.certify(n)
 		for began := time.Now(); time.Since(began) < ttl*3/4; time.Sleep(time.Millisecond) {
 			if who := w.acting(groups[0]); len(who) > 0 {
-				t.Fatalf("%v acts %v after a death that nobody has proven", who, time.Since(began))
+				t.Fatalf("%v acts %v after an unproven death", who, time.Since(began))
 			}
 		}
 		w.wantTakeover(groups[0], n.name, ttl)

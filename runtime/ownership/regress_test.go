@@ -30,7 +30,7 @@ func faultOwner(t *testing.T, hurt func(w *world, n *simNode)) {
 		ended := work.ended
 		w.mu.Unlock()
 		if !ended {
-			t.Error("the work goes on although its lease has run out")
+			t.Error("the work continues after its lease has expired")
 		}
 		w.wantTakeover(groups[0], n.name, ttl)
 		if w.overlaps > 0 {

@@ -78,13 +78,13 @@ func TestProfileChangeLosesNoLease(t *testing.T) {
 					t.Errorf("leases of %s last %v, want %v", n.name, n.holder.TTL(), next)
 				}
 				if lost := n.holder.Counts().Lost; lost > 0 {
-					t.Errorf("%s has lost its lease %d times when leases came to last %v", n.name, lost, next)
+					t.Errorf("%s lost its lease %d times when the TTL changed to %v", n.name, lost, next)
 				}
 			}
 			w.nodes[w.leader].View(func(s *pb.State) {
 				for id, session := range s.GetSessions() {
 					if over := ledger.LongestLease(session); over != next {
-						t.Errorf("a lease of %v may still run for %s, 20 s after leases came to last %v", over, id, next)
+						t.Errorf("a lease of %v is still tracked for %s, 20 s after the TTL changed to %v", over, id, next)
 					}
 				}
 			})

@@ -17,12 +17,12 @@ func TestMoves(t *testing.T) {
 		want []Decision
 	}{
 		{"well placed groups stay", cluster(nodes(a, b), append(owned("a", "g1", "g2", "g3", "g4"), Group{Name: "p", Owner: "a", Preferred: []string{"b"}})...), nil},
-		{"a draining owner gives away what it has", cluster(nodes(drainedA, b, c), append(owned("a", "g1", "g2"), owned("b", "o")...)...), []Decision{
+		{"a draining owner hands over its groups", cluster(nodes(drainedA, b, c), append(owned("a", "g1", "g2"), owned("b", "o")...)...), []Decision{
 			to("g1", "c", CauseDrain, "a: is draining; fewest groups (0)"), to("g2", "b", CauseDrain, "a: is draining; fewest groups (1)")}},
-		{"a draining owner gives away what a person moved there", cluster(nodes(drainedA, b), Group{Name: "g", Owner: "a", Pinned: "a"}), []Decision{
+		{"a draining owner hands over a pinned group", cluster(nodes(drainedA, b), Group{Name: "g", Owner: "a", Pinned: "a"}), []Decision{
 			to("g", "b", CauseDrain, "a: is draining; the only eligible node")}},
-		{"a draining owner with nobody to take it keeps it", cluster(nodes(drainedA, b.with(paused)), owned("a", "g")...), nil},
-		{"a paused or flapping owner keeps what it has", cluster(nodes(a.with(paused), b.with(flapping), c), append(owned("a", "g"), owned("b", "h")...)...), nil},
+		{"a draining owner keeps a group that no other node can take", cluster(nodes(drainedA, b.with(paused)), owned("a", "g")...), nil},
+		{"a paused or flapping owner keeps its groups", cluster(nodes(a.with(paused), b.with(flapping), c), append(owned("a", "g"), owned("b", "h")...)...), nil},
 		{"an owner that is not possible any more", cluster(nodes(a, b), Group{Name: "g", Owner: "a", Possible: []string{"b"}}), []Decision{
 			to("g", "b", CausePolicy, "a: is not a possible owner; the only eligible node")}},
 		{"an owner that has become a witness", cluster(nodes(a.with(witness), b), owned("a", "g")...), []Decision{
@@ -31,13 +31,13 @@ func TestMoves(t *testing.T) {
 			to("g", "b", CausePolicy, "a: adapter ftp is missing; the only eligible node")}},
 		{"an owner with another binary", cluster(nodes(node("a", "ftp"), Node{Name: "b", Incarnation: "b1", Adapters: []Adapter{{"ftp", "2.0.0", "22"}}}), Group{Name: "g", Owner: "a", Adapters: []Need{{"ftp", []string{"22"}}}}), []Decision{
 			to("g", "b", CausePolicy, "a: adapter ftp 1.2.0 has checksum ftp00000, but the deployment requires 22; the only eligible node")}},
-		{"an owner that is not heard of is left alone", cluster(nodes(b), Group{Name: "g", Owner: "a", Possible: []string{"b"}}), nil},
-		{"what is moving already is not moved again", cluster(nodes(drainedA, b, c), Group{Name: "g", Owner: "a", Moving: "b"}, Group{Name: "h", Owner: "a", Moving: "*"}), nil},
+		{"an unreachable owner is left alone", cluster(nodes(b), Group{Name: "g", Owner: "a", Possible: []string{"b"}}), nil},
+		{"a moving group is not moved again", cluster(nodes(drainedA, b, c), Group{Name: "g", Owner: "a", Moving: "b"}, Group{Name: "h", Owner: "a", Moving: "*"}), nil},
 		{"hard anti-affinity: the later by name moves", cluster(nodes(a, b), Group{Name: "g1", Owner: "a", AntiAffinity: hard("g2")}, Group{Name: "g2", Owner: "a"}), []Decision{
 			to("g2", "b", CausePolicy, "a: runs group g1, which has a hard anti-affinity with this group; the only eligible node")}},
 		{"hard anti-affinity: the later cannot", cluster(nodes(a, b), Group{Name: "g1", Owner: "a"}, Group{Name: "g2", Owner: "a", AntiAffinity: hard("g1"), Possible: []string{"a"}}), []Decision{
 			to("g1", "b", CausePolicy, "a: runs group g2, which has a hard anti-affinity with this group; the only eligible node")}},
-		{"hard anti-affinity: a person moved the later there", cluster(nodes(a, b), Group{Name: "g1", Owner: "a"}, Group{Name: "g2", Owner: "a", AntiAffinity: hard("g1"), Pinned: "a"}), []Decision{
+		{"hard anti-affinity: the later group is pinned", cluster(nodes(a, b), Group{Name: "g1", Owner: "a"}, Group{Name: "g2", Owner: "a", AntiAffinity: hard("g1"), Pinned: "a"}), []Decision{
 			to("g1", "b", CausePolicy, "a: runs group g2, which has a hard anti-affinity with this group; the only eligible node")}},
 		{"hard anti-affinity: neither can", cluster(nodes(a), Group{Name: "g1", Owner: "a", AntiAffinity: hard("g2")}, Group{Name: "g2", Owner: "a"}), nil},
 		{"hard anti-affinity of three on three nodes", cluster(nodes(a, b, c), Group{Name: "g1", Owner: "a", AntiAffinity: []Affinity{{"g2", true}, {"g3", true}}}, Group{Name: "g2", Owner: "a", AntiAffinity: hard("g3")}, Group{Name: "g3", Owner: "a"}), []Decision{
@@ -53,8 +53,8 @@ func TestMoves(t *testing.T) {
 			to("g", "b", CauseFailback, "the failback window 12:00-13:00 UTC is open; preferred owner")}},
 		{"failback outside of the window", cluster(nodes(a, b), Group{Name: "g", Owner: "a", Preferred: []string{"b"}, Failback: Failback{Mode: FailbackWindow, From: 13 * time.Hour, To: 12 * time.Hour}}), nil},
 		{"failback never", cluster(nodes(a, b), Group{Name: "g", Owner: "a", Preferred: []string{"b"}, Failback: Failback{Mode: FailbackNever}}), nil},
-		{"no failback of what a person moved", cluster(nodes(a, b), Group{Name: "g", Owner: "a", Preferred: []string{"b"}, Pinned: "a", Failback: immediately}), nil},
-		{"no failback by itself to where a person moved it", cluster(nodes(a, b), Group{Name: "g", Owner: "a", Pinned: "b", Failback: immediately}), nil},
+		{"no failback of a pinned group", cluster(nodes(a, b), Group{Name: "g", Owner: "a", Preferred: []string{"b"}, Pinned: "a", Failback: immediately}), nil},
+		{"no automatic failback to the pinned node", cluster(nodes(a, b), Group{Name: "g", Owner: "a", Pinned: "b", Failback: immediately}), nil},
 		{"no failback to where it failed", cluster(nodes(a, b), Group{Name: "g", Owner: "a", Preferred: []string{"b"}, Failback: immediately, Avoid: []Avoid{{"b", ""}}}), nil},
 		{"a group that runs again where it failed stays", cluster(nodes(a, b), Group{Name: "g", Owner: "a", Preferred: []string{"a"}, Failback: immediately, Avoid: []Avoid{{"a", ""}}}), nil},
 		{"no failback to a node that has just come up", cluster(nodes(a, b.with(func(n *Node) { n.Up = noon.Add(time.Second - Settled) })), Group{Name: "g", Owner: "a", Preferred: []string{"b"}, Failback: immediately}), nil},
@@ -63,17 +63,17 @@ func TestMoves(t *testing.T) {
 		{"a drain does not wait for a node to settle", cluster(nodes(drainedA, b.with(func(n *Node) { n.Up = noon })), owned("a", "g")...), []Decision{
 			to("g", "b", CauseDrain, "a: is draining; the only eligible node")}},
 		{"no failback to a node that takes nothing", cluster(nodes(a, b.with(flapping)), Group{Name: "g", Owner: "a", Preferred: []string{"b"}, Failback: immediately}), nil},
-		{"no failback beside a group to be apart from", cluster(nodes(a, b), Group{Name: "g", Owner: "a", Preferred: []string{"b"}, Failback: immediately, AntiAffinity: soft("h")}, Group{Name: "h", Owner: "b"}), nil},
+		{"no failback against a soft anti-affinity", cluster(nodes(a, b), Group{Name: "g", Owner: "a", Preferred: []string{"b"}, Failback: immediately, AntiAffinity: soft("h")}, Group{Name: "h", Owner: "b"}), nil},
 		{"load is balanced with failback only", cluster(nodes(a, b), append(owned("a", "g1", "g2", "g3"), Group{Name: "m1", Owner: "a", Failback: immediately}, Group{Name: "m2", Owner: "a", Failback: immediately}, Group{Name: "m3", Owner: "a", Failback: immediately})...), []Decision{
 			to("m1", "b", CauseBalance, "a: has 6 groups; the only eligible node"), to("m2", "b", CauseBalance, "a: has 5 groups; the only eligible node"), to("m3", "b", CauseBalance, "a: has 4 groups; the only eligible node")}},
-		{"a difference of one is no reason to move", cluster(nodes(a, b), Group{Name: "g", Owner: "a", Failback: immediately}), nil},
+		{"a load difference of one causes no move", cluster(nodes(a, b), Group{Name: "g", Owner: "a", Failback: immediately}), nil},
 		{"apart when there is a choice again", cluster(nodes(a, b, c), Group{Name: "g1", Owner: "a", Failback: immediately, AntiAffinity: soft("g2")}, Group{Name: "g2", Owner: "a"}), []Decision{
 			to("g1", "b", CauseBalance, "a: runs group g2 (soft anti-affinity); fewest groups (0)")}},
 		{"preference before load", cluster(nodes(a, b), Group{Name: "g1", Owner: "a", Preferred: []string{"a"}, Failback: immediately}, Group{Name: "g2", Owner: "a", Preferred: []string{"a"}, Failback: immediately}), nil},
-		{"what has no owner is placed first and counts", cluster(nodes(a, b), Group{Name: "g1", Owner: "a", Failback: immediately}, Group{Name: "g2", Owner: "a", Failback: immediately}, Group{Name: "new"}), nil},
+		{"unowned groups are placed first and count toward the load", cluster(nodes(a, b), Group{Name: "g1", Owner: "a", Failback: immediately}, Group{Name: "g2", Owner: "a", Failback: immediately}, Group{Name: "new"}), nil},
 		{"a stopped group is released", cluster(nodes(a, b), Group{Name: "g", Owner: "a", Stopped: "host g is stopped by order", Pinned: "a"}), []Decision{
 			to("g", "", CausePolicy, "host g is stopped by order")}},
-		{"a stopped group without owner stays so", cluster(nodes(a, b), Group{Name: "g", Stopped: "host g is stopped by order"}), nil},
+		{"a stopped, unowned group stays unowned", cluster(nodes(a, b), Group{Name: "g", Stopped: "host g is stopped by order"}), nil},
 	} {
 		t.Run(x.name, func(t *testing.T) {
 			wantDecisions(t, Moves(x.c), x.want...)

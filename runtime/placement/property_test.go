@@ -124,7 +124,7 @@ func TestPlacementIsDeterministic(t *testing.T) {
 			return as
 		}
 		if first, second := ask(c), ask(other); !reflect.DeepEqual(first, second) {
-			t.Fatalf("another order, another answer:\n%+v\n%+v", first, second)
+			t.Fatalf("the result depends on the input order:\n%+v\n%+v", first, second)
 		}
 		if !reflect.DeepEqual(kept, other.Groups) {
 			t.Fatal("the caller's groups were changed")

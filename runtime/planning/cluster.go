@@ -69,6 +69,9 @@ func groupFacts(g config.Group, s *pb.State, now time.Time) placement.Group {
 }
 
 // stopped returns why a group should not run if all its hosts are stopped, and "" otherwise.
+//
+// The reason is stored in the ledger, and other nodes, including older versions, recognize it by
+// the words "stopped by order".
 func stopped(g config.Group, s *pb.State) string {
 	for _, h := range g.Hosts {
 		if !HostStopped(s, h) {

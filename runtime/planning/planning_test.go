@@ -118,7 +118,7 @@ func TestFingerprintChangesOnlyWhenRestartIsNeeded(t *testing.T) {
 		"the same deployment another day": {func(p *place) { p.state.Index = 99 }, false},
 	} {
 		if anew := print(test.change) != before; anew != test.anew {
-			t.Errorf("%s: starts anew is %v, want %v", name, anew, test.anew)
+			t.Errorf("%s: restart = %v, want %v", name, anew, test.anew)
 		}
 	}
 }

@@ -101,7 +101,7 @@ func (c *checker) sameLocked(p *process, s *pb.State, index uint64, answer strin
 	case !seen:
 		c.answers[index] = answer
 	case was != answer:
-		c.w.failLocked("entry %d: %s says %q, another replica %q", index, p.name, answer, was)
+		c.w.failLocked("entry %d: %s returned %q, another replica %q", index, p.name, answer, was)
 	}
 	if index%sumEvery == 0 {
 		sum := sumOf(s)

@@ -49,7 +49,7 @@ var faults = []fault{
 	{"order", (*nemesis).orders},
 	{"failure", (*nemesis).failure},
 	{"straggler", (*nemesis).straggler},
-	{"replica stands still", (*nemesis).haltReplica},
+	{"replica stalls", (*nemesis).haltReplica},
 	{"replica differs", (*nemesis).divergeReplica},
 	{"profile", (*nemesis).otherProfile},
 	{"cluster's profile", (*nemesis).setProfile},
@@ -145,7 +145,7 @@ func (m *nemesis) runtimeDies() (func(), time.Duration) {
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), ttl)
 		defer cancel()
-		m.w.note("death of %s told to %s: %v", dead.name, m.w.nodes[to].name, m.w.certify(ctx, to, dead))
+		m.w.note("death of %s reported to %s: %v", dead.name, m.w.nodes[to].name, m.w.certify(ctx, to, dead))
 	})
 	return func() { n.start(); m.w.changed("%s is up", n.name) }, reaped + again
 }
@@ -176,8 +176,8 @@ func (m *nemesis) stop() (func(), time.Duration) {
 
 // halter returns functions that halt and resume a part of a node.
 func (m *nemesis) halter(n *node, what string, l *latch) (stop, resume func()) {
-	return func() { l.hold(); m.w.changed("%s of %s stands still", what, n.name) },
-		func() { l.release(); m.w.changed("%s of %s goes on", what, n.name) }
+	return func() { l.hold(); m.w.changed("%s of %s halts", what, n.name) },
+		func() { l.release(); m.w.changed("%s of %s resumes", what, n.name) }
 }
 
 func (m *nemesis) hold(n *node, what string, l *latch) (func(), time.Duration) {
@@ -291,7 +291,7 @@ func (m *nemesis) loss() (func(), time.Duration) {
 		m.w.mu.Lock()
 		defer m.w.mu.Unlock()
 		m.w.net.loss, m.w.net.repeat = loss, repeat
-		m.w.noteLocked("of 1000 messages %d are lost and %d come twice", loss, repeat)
+		m.w.noteLocked("of 1000 messages, %d are lost and %d are duplicated", loss, repeat)
 	}
 	set(m.rng.IntN(250), m.rng.IntN(250))
 	return func() { set(0, 0) }, m.lapse()
@@ -351,7 +351,7 @@ func (m *nemesis) orders() (func(), time.Duration) {
 		order = pb.SetNode_PAUSE
 	}
 	say := func(at *node, order pb.SetNode_Order) {
-		m.w.note("order: %v %s", order, about)
+		m.w.note("command: %v %s", order, about)
 		_ = m.w.order(at, &pb.Command{Kind: &pb.Command_SetNode{SetNode: &pb.SetNode{Node: about, Order: order}}})
 	}
 	at, later := m.node(), m.node()
@@ -389,7 +389,7 @@ func (m *nemesis) straggler() (func(), time.Duration) {
 	}
 	slices.SortFunc(sent, func(a, b *pb.Command) int { return strings.Compare(a.String(), b.String()) }) // independent of the order within one moment
 	c := sent[i%len(sent)]
-	m.w.note("a straggler comes: %T of %v", c.GetKind(), c.GetRegister().GetSession().GetIncarnation())
+	m.w.note("delayed request: %T of %v", c.GetKind(), c.GetRegister().GetSession().GetIncarnation())
 	m.strikes.Go(func() {
 		ctx, cancel := context.WithTimeout(p.ctx, ttl/2)
 		defer cancel()

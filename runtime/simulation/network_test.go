@@ -233,7 +233,7 @@ func (w *world) muffle() {
 		n = p.n
 	}
 	w.net.muffled[n.id] = true
-	w.noteLocked("entries of %s reach nobody any more, its heartbeats do", n.name)
+	w.noteLocked("entries from %s are dropped, but its heartbeats are not", n.name)
 }
 
 // unmuffle delivers the entries of all nodes again.

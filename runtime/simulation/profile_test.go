@@ -27,7 +27,7 @@ func (m *nemesis) setProfile() (func(), time.Duration) {
 	order := func(at *node, ttl time.Duration) {
 		w.mu.Lock()
 		w.longest = max(w.longest, ttl)
-		w.noteLocked("order: leases last %v", ttl)
+		w.noteLocked("command: set the lease TTL to %v", ttl)
 		w.mu.Unlock()
 		_ = w.order(at, &pb.Command{Kind: &pb.Command_SetCluster{SetCluster: &pb.SetCluster{Profile: ttl.String()}}})
 	}

@@ -26,7 +26,7 @@ func TestCheckersDetectDisabledMechanisms(t *testing.T) {
 				}
 			})
 			if !seen {
-				t.Errorf("in %d schedules nobody noticed", switchedOff)
+				t.Errorf("no violation in %d schedules", switchedOff)
 			}
 		})
 	}
@@ -49,7 +49,7 @@ func TestFailingSeedsReproduce(t *testing.T) {
 	}
 	slices.Sort(failing)
 	if len(failing) < seeds {
-		t.Fatalf("%d seeds fail, too few to tell anything", len(failing))
+		t.Fatalf("only %d seeds fail, too few for a conclusion", len(failing))
 	}
 	again, runs, traces := 0, 0, map[uint64]int{}
 	for _, seed := range failing[:seeds] {
@@ -68,6 +68,6 @@ func TestFailingSeedsReproduce(t *testing.T) {
 	}
 	t.Logf("%d of %d runs of %d failing seeds failed again; they had %d different traces", again, runs, seeds, len(traces))
 	if again < runs/2 {
-		t.Error("a seed tells too little")
+		t.Error("too few failing seeds reproduce")
 	}
 }

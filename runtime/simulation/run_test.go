@@ -201,7 +201,7 @@ func TestSchedules(t *testing.T) {
 		}
 	})
 	if uint64(all.Schedules) < n {
-		t.Errorf("%d of %d schedules came to an end", all.Schedules, n)
+		t.Errorf("only %d of %d schedules finished", all.Schedules, n)
 	}
 	if failed > 0 {
 		t.Errorf("%d schedules of %d failed", failed, n)

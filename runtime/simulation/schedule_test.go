@@ -106,7 +106,7 @@ func (w *world) heal(m *nemesis, muffled bool) {
 func (w *world) resume() {
 	for _, n := range w.nodes {
 		c := &pb.Command{Kind: &pb.Command_SetNode{SetNode: &pb.SetNode{Node: n.name, Order: pb.SetNode_RESUME}}}
-		w.until(2*ttl, "an order after the faults", func() bool {
+		w.until(2*ttl, "a command to commit after the faults", func() bool {
 			p := w.leader() // a node with a new disk may not know its own node yet
 			return p != nil && w.order(p.n, c) == nil
 		})

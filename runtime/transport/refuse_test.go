@@ -31,7 +31,7 @@ func TestNodeFromOtherCAIsRejected(t *testing.T) {
 	}
 	a.log.waitFor(t, "rejected another node's certificate", "unknown authority")
 	if a.Refuses(stranger.address()) == nil {
-		t.Error("nobody can ask why there is no connection")
+		t.Error("the rejection is not reported")
 	}
 }
 

@@ -67,7 +67,7 @@ func (j *journal) waitFor(t *testing.T, texts ...string) {
 		select {
 		case <-j.more:
 		case <-limit:
-			t.Fatalf("the log does not say %q:\n%s", missing, j)
+			t.Fatalf("the log does not contain %q:\n%s", missing, j)
 		}
 	}
 }
@@ -300,7 +300,7 @@ func TestCloseClosesAllConnections(t *testing.T) {
 				t.Errorf("second Close: %v", err)
 			}
 			if err := <-answer; status.Code(err) != codes.Unavailable {
-				t.Errorf("the call under way ended with %v", err)
+				t.Errorf("the call in flight returned %v", err)
 			}
 			wantCutOff(t, silent)
 			wantCutOff(t, out)

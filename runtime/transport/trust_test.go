@@ -76,7 +76,7 @@ func (c connections) wantEnded(t *testing.T) {
 		}
 		var timeout net.Error
 		if _, err := io.ReadFull(conn, make([]byte, 1)); err == nil || errors.As(err, &timeout) && timeout.Timeout() {
-			t.Errorf("raft's connection goes on where it was %s: %v", side, err)
+			t.Errorf("the raft connection is still open where it was %s: %v", side, err)
 		}
 	}
 }
@@ -110,7 +110,7 @@ func TestReplacingCAClosesConnections(t *testing.T) {
 	wantCall(t, a, b) // uses a new connection while the earlier call is still in flight
 	close(b.peer.hold)
 	if err := <-old.called; err != nil {
-		t.Errorf("the call that was under way: %v", err)
+		t.Errorf("the call in flight: %v", err)
 	}
 }
 
@@ -157,7 +157,7 @@ func TestRemovedNodeLearnsOfRejection(t *testing.T) {
 			removed.Store(true)
 			for end := time.Now().Add(patience); b.RefusedBy(a.address()) == nil; try(b) {
 				if time.Now().After(end) {
-					t.Fatal("nobody can ask why there is no connection")
+					t.Fatal("the rejection is not reported")
 				}
 			}
 			b.log.waitFor(t, "rejected this node's certificate", "bad certificate", "fairlead cluster token")
