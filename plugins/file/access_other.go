@@ -2,7 +2,7 @@
 
 package main
 
-// Access rights of other systems are not asked for: they show at the first file.
+// Permissions are not checked in advance on other systems; problems surface with the first file.
 
 func mayWrite(string) error { return nil }
 

@@ -4,7 +4,7 @@ package main
 
 import "golang.org/x/sys/unix"
 
-// mayWrite asks whether files in the directory may be made and taken away.
+// mayWrite checks for permission to create and delete files in dir.
 func mayWrite(dir string) error { return unix.Access(dir, unix.W_OK|unix.X_OK) }
 
 func mayRead(path string) error { return unix.Access(path, unix.R_OK) }

@@ -15,44 +15,39 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// commitMax is how many files are committed together: more do not make a file
-// cheaper, and let the first wait for the last.
+// commitMax is the maximum number of files in a group commit. Larger batches do not lower the
+// cost per file, and make the first file wait longer.
 const commitMax = 64
 
-// syncAlone is the size from which a file is synced by itself, because the other files of its batch
-// would wait for it.
+// syncAlone is the size at which a file is synced on its own, so that it does not delay a batch.
 const syncAlone = 1 << 20
 
-// syncsAtOnce is how many fsyncs of a batch are under way. The disk merges their
-// flushes; more only cost threads.
+// maxConcurrentSyncs limits concurrent fsyncs within a batch. The disk merges their flushes, so
+// more would only use more threads.
 const syncsAtOnce = 4
 
-// Durability of many sends at once
+// Group commit
 //
-// A send is acknowledged when its content and its name are on the disk. For one file
-// that takes two waits: fsync of the file before the rename, so that the final name
-// never stands for less than the content, and fsync of the directory after it. On
-// journaling file systems each is a commit of the journal, and a commit costs the
-// same for one file as for many. So sends that wait at the same time are committed
-// together, in two stages that may overlap (one batch has its names synced while the
-// next has its contents synced):
+// A send is acknowledged once its content and its name are on disk. That takes two fsyncs: one
+// of the file before the rename, so that the final name never refers to partial content, and one
+// of the directory afterward. On a journaling file system each fsync commits the journal, which
+// costs about the same for many files as for one. Concurrent sends are therefore committed
+// together, in two stages that may overlap between batches:
 //
-//  1. content: the write-back of every file is begun, then every file is fsynced. The
-//     first fsync commits the transaction that holds all of them, the others find
-//     little left to do.
-//  2. name: every file is renamed, then each directory is fsynced once.
+//  1. Content: start write-back of every file, then fsync every file. The first fsync commits the
+//     transaction that holds all of them, so the others have little left to do.
+//  2. Name: rename every file, then fsync each directory once.
 //
-// No order is given up: the rename of a file comes after the return of its own fsync,
-// and its acknowledgement after the return of an fsync of the directory that began
-// after its rename. What fails for one file is its own error; a directory that cannot
-// be synced is the error of all files that were renamed in it.
+// Ordering is preserved. A file is renamed only after its own fsync returns, and is acknowledged
+// only after a directory fsync that started after its rename returns. An error on one file
+// affects only that file. A failed directory fsync fails every file renamed in that directory.
 
-// together gathers concurrent calls, so that one of them does the work of all. Calls that arrive
-// during the work wait for the next round.
+// groupCommit batches concurrent calls so that one of them does the work for all. Calls that
+// arrive during a round wait for the next.
 type together[T any] struct {
-	// work returns one outcome for each.
+	// work returns one result per input.
 	work func([]T) []error
-	// turnCh holds a token while somebody works.
+	// turnCh holds a token while a round is running.
 	turnCh chan struct{}
 
 	mu      sync.Mutex
@@ -61,15 +56,15 @@ type together[T any] struct {
 
 type turn[T any] struct {
 	what T
-	done chan error // gets the outcome, once
+	done chan error // receives the result exactly once
 }
 
 func newTogether[T any](work func([]T) []error) *together[T] {
 	return &together[T]{work: work, turnCh: make(chan struct{}, 1)}
 }
 
-// do returns the result of the work for one value, which may be done with others. It lasts at most
-// as long as the present round and the next.
+// do submits one value and returns its result. Unless the queue exceeds commitMax, it waits at
+// most for the current round and the next.
 func (t *together[T]) do(what T) error {
 	own := &turn[T]{what: what, done: make(chan error, 1)}
 	t.mu.Lock()
@@ -86,8 +81,8 @@ func (t *together[T]) do(what T) error {
 	}
 }
 
-// gather yields the processor as long as more sends join the round. Sends come in bursts, and on a
-// machine with one processor no other send can join while this one waits for the disk.
+// gather yields the processor for as long as more sends keep joining the round. Sends arrive in
+// bursts, and on a single processor no other send can join while this one waits for the disk.
 func (t *together[T]) gather() {
 	for before, now := -1, t.count(); now > before && now < commitMax; before, now = now, t.count() {
 		runtime.Gosched()
@@ -100,7 +95,7 @@ func (t *together[T]) count() int {
 	return len(t.waiting)
 }
 
-// round does the work of the oldest waiting calls, and releases the turn.
+// round processes the oldest waiting calls and releases the turn.
 func (t *together[T]) round() {
 	defer func() { <-t.turnCh }()
 	t.mu.Lock()
@@ -109,7 +104,7 @@ func (t *together[T]) round() {
 	t.waiting = t.waiting[n:]
 	t.mu.Unlock()
 	if n == 0 {
-		return // another has done ours in the meantime
+		return // an earlier round already processed this call
 	}
 	what := make([]T, n)
 	for i, w := range batch {
@@ -120,7 +115,7 @@ func (t *together[T]) round() {
 	}
 }
 
-// syncContents makes the contents of the files last.
+// syncContents fsyncs the files.
 func syncContents(all []*os.File) []error {
 	if len(all) > 1 {
 		for _, f := range all {
@@ -148,15 +143,15 @@ func syncContent(f *os.File) error {
 	return nil
 }
 
-// naming is a complete and synced file that gets its final name.
+// pendingRename is a complete, synced file that is waiting for its final name.
 type naming struct {
 	root       *os.Root
 	from, to   string
 	mayReplace bool
 }
 
-// rename gives the whole file its final name. The error is fs.ErrExist if that is taken
-// and may not be replaced.
+// rename gives the file its final name. It returns fs.ErrExist if the name exists and must not
+// be replaced.
 func (n naming) rename() error {
 	rename := n.root.Rename
 	if !n.mayReplace {
@@ -174,19 +169,19 @@ func (n naming) explain(err error) error {
 	case errors.As(err, &open), errors.Is(err, errors.ErrUnsupported):
 		return err
 	case errors.Is(err, syscall.EINVAL) && strings.ContainsAny(n.to, `<>:"|?*`):
-		return files.Refused(sdk.Permanent(fmt.Errorf(`the file system refuses the name %q: Windows has no names with < > : " | ? or *: %w`, n.to, err)))
+		return files.Refused(sdk.Permanent(fmt.Errorf(`the file system rejects the name %q: Windows does not allow < > : " | ? or * in names: %w`, n.to, err)))
 	}
 	return files.Refused(err)
 }
 
-// notSynced is an error after the rename, so that the file may have arrived. The system's error is
-// only part of the text, because it would say that nothing has happened.
+// notSyncedError is an error after the rename, so the file may have arrived. It deliberately
+// does not unwrap, because the system error could be mistaken for a refusal.
 type notSynced struct{ err error }
 
 func (e *notSynced) Error() string { return "sync directory: " + e.err.Error() }
 
-// nameFiles renames the files and makes their new names last. Sends open the
-// directory each for itself; mostly it is the same.
+// renameAndSync renames the files and then syncs each directory once. Sends open their
+// directories separately, but usually they are all the same one.
 func nameFiles(all []naming) []error {
 	errs := make([]error, len(all))
 	var synced directories
@@ -201,7 +196,7 @@ func nameFiles(all []naming) []error {
 	return errs
 }
 
-// directories has the directories that were synced, with the results.
+// directories records the directories already synced, with the results.
 type directories []struct {
 	root *os.Root
 	info fs.FileInfo
@@ -234,7 +229,7 @@ func (d *directories) sync(root *os.Root) error {
 	return err
 }
 
-// syncPaths makes renames and removals in directories last, each directory once.
+// syncPaths makes renames and removals durable, syncing each directory once.
 func syncPaths(dirs []string) []error {
 	errs, synced := make([]error, len(dirs)), map[string]error{}
 	for i, dir := range dirs {

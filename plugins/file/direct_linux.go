@@ -8,29 +8,27 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// directUnit is a multiple of the sizes of pages and of disk blocks, at whose bounds a direct write
-// has to begin and end.
+// directUnit is the alignment of direct writes, a multiple of all page and disk block sizes.
 const directUnit = 64 << 10
 
-// takesDirect reports whether a file is on a local file system that writes directly without further
-// conditions.
+// supportsDirectIO reports whether f is on a local file system known to support O_DIRECT.
 func takesDirect(f *os.File) bool {
 	var system unix.Statfs_t
 	if unix.Fstatfs(int(f.Fd()), &system) != nil {
 		return false
 	}
-	return uint32(system.Type) == unix.EXT4_SUPER_MAGIC || uint32(system.Type) == unix.XFS_SUPER_MAGIC // the numbers have 32 bits
+	return uint32(system.Type) == unix.EXT4_SUPER_MAGIC || uint32(system.Type) == unix.XFS_SUPER_MAGIC // magic numbers are 32 bits
 }
 
-// writeDirect has the disk take up to n bytes straight from the cached pages of another file, and
-// advances both files. The content is then neither copied nor in memory twice. It writes whole units
-// only. If the error is errors.ErrUnsupported, the rest has to be copied.
+// writeDirect writes up to n bytes to disk straight from another file's page cache, and advances
+// both offsets. The content is neither copied nor cached twice. It writes only multiples of
+// directUnit. If it returns errors.ErrUnsupported, the caller must copy the rest.
 func writeDirect(to, from *os.File, n int64) (written int64, err error) {
 	offset, err := from.Seek(0, io.SeekCurrent)
 	if n -= n % directUnit; err != nil || n == 0 || offset%directUnit != 0 {
 		return 0, errors.ErrUnsupported
 	}
-	// Only the kernel reads these pages, so a file that is too short is an error and no signal.
+	// Only the kernel reads these pages, so a truncated file causes an error rather than SIGBUS.
 	pages, err := unix.Mmap(int(from.Fd()), offset, int(n), unix.PROT_READ, unix.MAP_SHARED|unix.MAP_POPULATE)
 	if err != nil {
 		return 0, errors.ErrUnsupported

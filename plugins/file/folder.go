@@ -18,9 +18,9 @@ import (
 )
 
 const (
-	// listBatch is how many entries of a directory are read at once.
+	// listBatch is the number of directory entries read per call.
 	listBatch = 1024
-	// fileMode and directoryMode are what the process's umask is applied to.
+	// fileMode and directoryMode are the permissions before the umask is applied.
 	fileMode, directoryMode = 0o666, 0o777
 )
 
@@ -29,10 +29,10 @@ type folder struct {
 	directory string
 	stableFor time.Duration
 	log       *slog.Logger
-	// cacheTold warns once of a share whose client keeps sizes for long.
+	// cacheWarned limits the warning about a long attribute cache to one.
 	cacheTold sync.Once
 	mount     *mount
-	// removals make the removal of files last, that of several together.
+	// removals batches the directory syncs that make removals durable.
 	removals *together[string]
 }
 
@@ -47,8 +47,8 @@ func newFolder(directory string, stableFor time.Duration, log *slog.Logger) *fol
 	return &folder{directory: directory, stableFor: stableFor, log: log, mount: newMount(directory), removals: newTogether(syncPaths)}
 }
 
-// answer marks an error as the reply of this machine or of a share. If another program has the file
-// open, or the share is out of reach, the file is left for later, and no attempt is counted.
+// classify marks err as a refusal. If another program has the file open or the share is
+// unreachable, the file is retried later without using up an attempt.
 func (f *folder) answer(err error) error {
 	if err != nil && isPassing(err, f.directory) {
 		return files.InUse(err)
@@ -133,7 +133,7 @@ func (f *folder) Stat(ctx context.Context, path string) (fs.FileInfo, error) {
 
 // Open implements [files.FileSystem].
 func (f *folder) Open(ctx context.Context, path string, offset int64) (io.ReadCloser, error) {
-	// Not blocking, in case a pipe has taken the place of the file.
+	// O_NONBLOCK, in case the file has been replaced by a FIFO.
 	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err == nil && offset > 0 {
 		_, err = file.Seek(offset, io.SeekStart)
@@ -144,7 +144,7 @@ func (f *folder) Open(ctx context.Context, path string, offset int64) (io.ReadCl
 	return &reader{ctx: ctx, folder: f, path: path, file: file, told: isAt(file, path)}, nil
 }
 
-// isAt reports whether the name belongs to the file that is open.
+// isAt reports whether path still refers to the open file.
 func isAt(file *os.File, path string) bool {
 	there, err := os.Lstat(path)
 	if err != nil {
@@ -160,8 +160,8 @@ type reader struct {
 	folder *folder
 	path   string
 	file   *os.File
-	// told means that inode numbers identify files. On some shares a file has another number at
-	// every look.
+	// stableInode means that inode numbers identify files. Some shares return a different number
+	// for every stat.
 	told bool
 }
 
@@ -177,8 +177,8 @@ func (r *reader) Read(p []byte) (int, error) {
 	return n, r.folder.answer(err)
 }
 
-// Close returns an error if the name belongs to another file now, which may have the same size and
-// time.
+// Close returns an error if the path now refers to a different file, even one with the same size
+// and time.
 func (r *reader) Close() error {
 	defer r.file.Close()
 	if !r.told {
@@ -186,18 +186,18 @@ func (r *reader) Close() error {
 	}
 	there, err := freshStat(r.path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil // the next look at the file returns the reason
+		return nil // the next stat reports the reason
 	}
 	if err != nil {
 		return r.folder.answer(err)
 	}
 	if opened, err := r.file.Stat(); err != nil || !os.SameFile(there, opened) {
-		return sdk.Gone(errors.New("it was replaced while it was read"))
+		return sdk.Gone(errors.New("the file was replaced while it was being read"))
 	}
 	return nil
 }
 
-// Create implements [files.FileSystem]. A location makes locks only.
+// Create implements [files.FileSystem]. A receive location creates only lock files.
 func (f *folder) Create(_ context.Context, path string) (io.WriteCloser, error) {
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileMode)
 	if err != nil {
@@ -206,8 +206,8 @@ func (f *folder) Create(_ context.Context, path string) (io.WriteCloser, error) 
 	return file, nil
 }
 
-// Rename implements [files.FileSystem]. Within a directory a file is claimed, which need not last
-// longer than this machine does not fail.
+// Rename implements [files.FileSystem]. A rename within a directory is a claim, which does not
+// need to survive a crash of this machine and is not synced.
 func (f *folder) Rename(_ context.Context, from, to string, replace bool) error {
 	rename := moveNoReplace
 	if replace {
@@ -256,8 +256,8 @@ func (f *folder) SameDirectory(_ context.Context, a, b string) (bool, error) {
 	return false, f.answer(err)
 }
 
-// MayRead implements [files.RightsTeller].
+// MayRead implements [files.PermissionChecker].
 func (f *folder) MayRead(path string) error { return mayRead(path) }
 
-// MayWrite implements [files.RightsTeller].
+// MayWrite implements [files.PermissionChecker].
 func (f *folder) MayWrite(dir string) error { return explainReadOnly(mayWrite(dir), f.directory) }

@@ -10,42 +10,42 @@ import (
 	"time"
 )
 
-// The client of a network share keeps sizes, times and names for a while: NFS for up to a
-// minute, SMB for a second, others as they please. What decides about a deletion, or about
-// what has arrived, must not come from there.
+// Network file system clients cache sizes, times and names: NFS for up to a minute, SMB for a
+// second, others for arbitrary periods. Decisions about deleting a file or whether a message
+// arrived must bypass that cache.
 
-// freshStat is os.Lstat with what the server says now.
+// freshStat is os.Lstat without the attribute cache.
 func freshStat(path string) (os.FileInfo, error) { return fresh(path, os.Lstat) }
 
-// fresh looks at a path. The look is repeated with what the server says now, unless the file is on
-// a disk of this machine.
+// fresh stats a path. Unless the file is on a local disk, it refreshes the attribute cache and
+// stats again.
 func fresh(path string, look func(path string) (os.FileInfo, error)) (os.FileInfo, error) {
 	if info, err := look(path); err == nil && onDisk(info) {
 		return info, nil
 	}
-	// The directory first: it says whether the names in it still belong to the same files.
+	// Refresh the directory first, which revalidates its cached names.
 	askServer(filepath.Dir(path))
 	askServer(path)
 	return look(path)
 }
 
-// cacheWarning is what to say where the client of a share keeps sizes for longer than files are
-// held back, "" if nothing.
+// cacheWarning returns a warning if a share caches file sizes for longer than stable_for, or ""
+// otherwise.
 func cacheWarning(directory string, held, cached time.Duration) string {
 	if held == 0 || held >= cached {
 		return ""
 	}
-	return fmt.Sprintf("the mount of %s keeps the size of a file for %v, and stable_for is %v: a file that is still being written looks finished; set stable_for to %v or more, or mount with a shorter actimeo",
+	return fmt.Sprintf("the mount of %s caches file sizes for %v, but stable_for is %v, so a file that is still being written can look complete; set stable_for to %v or more, or mount with a shorter actimeo",
 		directory, cached, held, cached)
 }
 
-// nfsCache is how long NFS keeps what it knows of a file that changes, unless its mount
-// says something else (nfs(5), acregmin).
+// nfsCache is the default time for which NFS caches the attributes of a changing file (acregmin
+// in nfs(5)).
 const nfsCache = 3 * time.Second
 
-// attributeCache reads from a mountinfo file (proc(5)) how long the client of the share
-// with this device number, as major:minor, keeps the size of a file that changes. It is 0
-// for what is no NFS or SMB share.
+// attributeCache returns how long the mount with this device number (major:minor) caches the
+// size of a changing file, according to a mountinfo file (proc(5)). It returns 0 for anything
+// but NFS and SMB.
 func attributeCache(mountinfo io.Reader, device string) time.Duration {
 	lines := bufio.NewScanner(mountinfo)
 	for lines.Scan() {
@@ -68,7 +68,7 @@ func attributeCache(mountinfo io.Reader, device string) time.Duration {
 	return 0
 }
 
-// cacheOption is the time in seconds that one of the names has among a mount's options.
+// cacheOption returns the duration of the first mount option with one of the names.
 func cacheOption(options string, otherwise time.Duration, names ...string) time.Duration {
 	for option := range strings.SplitSeq(options, ",") {
 		name, value, _ := strings.Cut(option, "=")

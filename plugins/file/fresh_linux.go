@@ -9,22 +9,22 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// askServer has the client of a share ask its server for a file's attributes: the next
-// look at it sees them. What fails is seen then, too.
+// refreshAttributes makes the client of a share fetch a file's attributes from the server. The
+// next stat sees the result, including any error.
 func askServer(path string) {
 	var unused unix.Statx_t
 	_ = unix.Statx(unix.AT_FDCWD, path, unix.AT_SYMLINK_NOFOLLOW|unix.AT_STATX_FORCE_SYNC, unix.STATX_BASIC_STATS, &unused)
 }
 
-// onDisk reports whether a file is on a block device. File systems of other machines and programs have
-// devices without a major number.
+// onDisk reports whether a file is on a block device. Network and FUSE file systems have major
+// device number 0.
 func onDisk(info os.FileInfo) bool {
 	stat, ok := info.Sys().(*syscall.Stat_t)
-	return ok && unix.Major(uint64(stat.Dev)) != 0 //nolint:unconvert // other processors have other types
+	return ok && unix.Major(uint64(stat.Dev)) != 0 //nolint:unconvert // the type differs between architectures
 }
 
-// cacheOf is how long the system relies on the size of a changing file in this directory
-// without asking its server, as far as it tells.
+// cacheOf returns how long the kernel caches the size of a changing file in directory, or 0 if
+// unknown.
 func cacheOf(directory string) time.Duration {
 	var stat unix.Stat_t
 	if unix.Stat(directory, &stat) != nil {
@@ -35,5 +35,5 @@ func cacheOf(directory string) time.Duration {
 		return 0
 	}
 	defer mounts.Close()
-	return attributeCache(mounts, fmt.Sprintf("%d:%d", unix.Major(uint64(stat.Dev)), unix.Minor(uint64(stat.Dev)))) //nolint:unconvert // other processors have other types
+	return attributeCache(mounts, fmt.Sprintf("%d:%d", unix.Major(uint64(stat.Dev)), unix.Minor(uint64(stat.Dev)))) //nolint:unconvert // the type differs between architectures
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// askServer has no counterpart here: looks may see what the client of a share keeps.
+// refreshAttributes is not available on this system, so a stat may return cached attributes.
 func askServer(string) {}
 
 func onDisk(os.FileInfo) bool { return true }

@@ -1,13 +1,12 @@
-// Command fairlead-adapter-file receives files from a directory and writes files
-// into one, on this machine or on a network file system that it has mounted.
+// Command fairlead-adapter-file reads and writes files in a local directory or on a mounted
+// network file system.
 //
-// It is a file system to package sdk/files, which chooses, takes, places and probes. What is
-// its own: that what it has written stays there, and the clients of network shares, which do
-// not always say what their servers have.
+// Package sdk/files selects, claims, writes and probes the files. This adapter adds durable
+// writes, and works around the attribute caches of network file system clients.
 //
-// The file system must keep what was synced. The cluster must let only one node read a directory,
-// because a file system has no lock that all writers and readers respect; so receive locations need
-// a clustered host.
+// The file system must honor fsync. File systems have no lock that all readers and writers
+// respect, so receive locations need a clustered host to ensure that only one node reads a
+// directory.
 package main
 
 import (
@@ -21,13 +20,13 @@ import (
 // version is set by the build.
 var version = "0.1.0"
 
-// adapter is what main serves and the conformance tests run.
+// adapter returns the definition used by main and the conformance tests.
 func adapter() sdk.Adapter {
 	return sdk.Adapter{
 		Name:    "file",
 		Context: sdk.FileContext("file"),
 		Version: version,
-		Summary: "Directories of this machine or of a mounted network file system.",
+		Summary: "Reads and writes files in local directories or on mounted network file systems.",
 		Receive: sdk.Polled(openSource, sdk.Exclusive(), sdk.SuspendedAt(files.SuspendedAt)),
 		Send:    sdk.Sends(openSink, sdk.Probes(), sdk.OnePart()),
 	}

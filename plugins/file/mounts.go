@@ -13,27 +13,27 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// An empty mount point looks like a directory whose files are all gone, and files that are written
-// there disappear when the file system is mounted again.
+// An empty mount point looks like a directory whose files have all been deleted, and files
+// written there are hidden when the file system is mounted again.
 
-// mount knows on which file system a directory must be: the one that /etc/fstab names, or the one
-// where the directory was earlier.
+// mount checks that a directory is on the expected file system: the one listed in /etc/fstab, or
+// the one it was on earlier.
 type mount struct {
 	directory string
-	// fstab and mountinfo are the system's files (fstab(5), proc(5)).
+	// fstab and mountinfo are the paths of the system's mount tables (fstab(5), proc(5)).
 	fstab, mountinfo string
 
 	mu     sync.Mutex
-	device uint64 // of the file system that was all right, 0 before any was
-	point  string // where that is mounted
+	device uint64 // at the last successful check; 0 before the first
+	point  string // mount point of device
 }
 
 func newMount(directory string) *mount {
 	return &mount{directory: directory, fstab: "/etc/fstab", mountinfo: "/proc/self/mountinfo"}
 }
 
-// check returns an error that is [sdk.Disconnected] if the file system is not there. It looks no
-// further than at the directory as long as that is on the same device.
+// check returns an [sdk.Disconnected] error if the file system is not mounted. It reads the
+// mount tables only when the directory's device changes.
 func (m *mount) check() error {
 	// A missing directory might be created in the empty mount point, so check its nearest existing
 	// parent.
@@ -41,7 +41,7 @@ func (m *mount) check() error {
 	device, known := deviceOf(there)
 	for ; !known; device, known = deviceOf(there) {
 		if there == filepath.Dir(there) {
-			return nil // whoever uses the directory says what is wrong with it
+			return nil // the caller's own operation will report the problem
 		}
 		there = filepath.Dir(there)
 	}
@@ -60,13 +60,13 @@ func (m *mount) check() error {
 		want = configured
 	}
 	if len(want) > len(point) {
-		return sdk.Disconnected(fmt.Errorf("directory %s is not on its file system: nothing is mounted on %s", m.directory, want))
+		return sdk.Disconnected(fmt.Errorf("the file system of directory %s is unavailable: nothing is mounted on %s", m.directory, want))
 	}
 	m.device, m.point = device, point
 	return nil
 }
 
-// holding returns the innermost mount point that contains the path.
+// mountPointOf returns the innermost mount point that contains path.
 func holding(path string, points []string) (innermost string) {
 	for _, point := range points {
 		inside := path == point || strings.HasPrefix(path, strings.TrimSuffix(point, "/")+"/")
@@ -77,12 +77,12 @@ func holding(path string, points []string) (innermost string) {
 	return innermost
 }
 
-// pointsIn returns the mount points in one of the system's files, from the given field. File
-// systems that are not mounted automatically are omitted, because they may be absent.
+// mountPoints returns the mount points in the given field of a mount table. It omits noauto
+// entries, which are allowed to be unmounted.
 func pointsIn(name string, field int) (points []string) {
 	file, err := os.Open(name)
 	if err != nil {
-		return nil // other systems have other files
+		return nil // the file does not exist on every system
 	}
 	defer file.Close()
 	for lines := bufio.NewScanner(file); lines.Scan(); {
@@ -100,7 +100,7 @@ func pointsIn(name string, field int) (points []string) {
 	return points
 }
 
-// unescapePoint reads a path in which blanks are octal numbers, as \040.
+// unescapePoint decodes octal escapes such as \040 in a mount point.
 func unescapePoint(text string) string {
 	var b strings.Builder
 	for i := 0; i < len(text); i++ {

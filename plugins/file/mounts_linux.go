@@ -2,9 +2,9 @@ package main
 
 import "syscall"
 
-// deviceOf is the device that a directory is on.
+// deviceOf returns the device that a directory is on.
 func deviceOf(directory string) (device uint64, known bool) {
 	var info syscall.Stat_t
 	err := syscall.Stat(directory, &info)
-	return uint64(info.Dev), err == nil //nolint:unconvert // it has other sizes on other machines
+	return uint64(info.Dev), err == nil //nolint:unconvert // the type differs between architectures
 }

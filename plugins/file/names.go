@@ -7,16 +7,16 @@ import (
 	"unicode/utf8"
 )
 
-// versionText tells one version of a file from the next. Inode numbers take no part: on network
-// file systems they differ between nodes, and after a remount, and a key must be the same
-// everywhere.
+// versionText identifies one version of a file. It omits the inode number because a key must be
+// the same on every node, and on network file systems inode numbers differ between nodes and
+// change after a remount.
 func versionText(path string, size int64, modified time.Time) string {
 	return fmt.Sprintf("%s:%d:%d", path, size, modified.UnixNano())
 }
 
-// escapePath makes any path valid UTF-8, and different for different paths: bytes
-// that are not UTF-8, control characters and % become %XX. Keys are made of it, which
-// must stay as they are: the ledger knows delivered files by them.
+// escapePath encodes a path as valid UTF-8, keeping different paths different: invalid bytes,
+// control characters and % become %XX. The encoding must never change, because the ledger
+// identifies delivered files by keys that contain it.
 func escapePath(p string) string {
 	var b strings.Builder
 	for i := 0; i < len(p); {

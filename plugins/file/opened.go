@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// opened is an open directory. Names cannot lead out of it.
+// openDir is an open directory. Paths opened through it cannot escape it.
 type opened struct {
 	*os.Root
 	// shared is nil if the directory is open for a single send.
@@ -25,12 +25,12 @@ func (o *opened) Close() error {
 // zero value is ready.
 type sharedDirectory struct {
 	mu    sync.Mutex
-	root  *os.Root // nil: not open
+	root  *os.Root // nil if not open
 	info  os.FileInfo
-	users map[*os.Root]int // also of roots that have been replaced
+	users map[*os.Root]int // includes roots that have been replaced
 }
 
-// open opens the directory that the path leads to now.
+// open opens the directory that path currently refers to.
 func (s *sharedDirectory) open(path string) (*opened, error) {
 	now, err := os.Stat(path)
 	if err != nil {
@@ -43,7 +43,7 @@ func (s *sharedDirectory) open(path string) (*opened, error) {
 		if err != nil {
 			return nil, err
 		}
-		info, err := root.Stat(".") // path may lead elsewhere since it was looked at
+		info, err := root.Stat(".") // path may have changed since the stat above
 		if err != nil {
 			_ = root.Close()
 			return nil, err

@@ -12,21 +12,21 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// renaming gives a file a name that must be free, in the same directory or another.
+// renamer renames a file without overwriting, within a directory or between two.
 type renaming interface {
-	// atOnce renames in one system call. It returns errors.ErrUnsupported if the file system has
-	// none that refuses to replace.
+	// atomically renames in a single system call. It returns errors.ErrUnsupported if the file
+	// system has no rename that refuses to overwrite.
 	atOnce() error
 	// byLink creates the new name as a link and removes the old one. It returns
 	// errors.ErrUnsupported, and changes nothing, if the file system has no links.
 	byLink() error
 }
 
-// noReplace fails with fs.ErrExist if the new name is taken.
+// noReplace renames a file, and returns fs.ErrExist if the new name exists.
 //
-// Not every file system can rename so: NFS does not, nor do many others, and the client of
-// a Windows share looks first and then replaces. But none of them makes a link over a file
-// that is there. Where links are refused, too, the error is errors.ErrUnsupported.
+// NFS and many other file systems have no such rename, and the SMB client checks first and then
+// overwrites. None of them creates a hard link over an existing file, so that is the fallback.
+// If links are unsupported too, the error is errors.ErrUnsupported.
 func noReplace(r renaming) error {
 	err := r.atOnce()
 	if errors.Is(err, errors.ErrUnsupported) {
@@ -38,16 +38,16 @@ func noReplace(r renaming) error {
 // renameNoReplace renames within the directory.
 func renameNoReplace(root *os.Root, from, to string) error { return noReplace(within{root, from, to}) }
 
-// moveNoReplace is renameNoReplace between two directories that are not the same.
+// moveNoReplace is like renameNoReplace, but between two directories.
 func moveNoReplace(from, to string) error {
 	err := noReplace(between{from, to})
 	if errors.Is(err, fs.ErrExist) && linked(err, os.Lstat, from, to) == nil {
-		return os.Remove(from) // which a process that had made the link did not live to do
+		return os.Remove(from) // an earlier process crashed after creating the link
 	}
 	return err
 }
 
-// within renames a file of an attempt to send, in one directory.
+// within renames a send attempt's temporary file inside one directory.
 type within struct {
 	root     *os.Root
 	from, to string
@@ -101,8 +101,9 @@ func (b between) byLink() error {
 	return os.Remove(b.from)
 }
 
-// linked interprets the error of a link. If the new name exists and leads to the same file, this
-// process or an earlier one has made the link, before a crash or in a call whose reply was lost.
+// linked interprets the error from creating a hard link. If the new name already refers to the
+// same file, the link was created before a crash or by a call whose reply was lost, which counts
+// as success.
 func linked(err error, lstat func(string) (fs.FileInfo, error), from, to string) error {
 	switch {
 	case errors.Is(err, fs.ErrExist):
@@ -115,7 +116,8 @@ func linked(err error, lstat func(string) (fs.FileInfo, error), from, to string)
 	case err == nil || errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.EXDEV):
 		return err
 	}
-	// Systems refuse links in many words. Real trouble shows at the next step as well.
+	// Systems report unsupported links with many different errors. A real failure will recur in
+	// the next step.
 	return fmt.Errorf("%w: %w", errors.ErrUnsupported, err)
 }
 
@@ -137,8 +139,8 @@ func syncPath(path string) error {
 	return syncDir(dir)
 }
 
-// syncDir makes renames and removals in a directory last. Some file systems cannot,
-// and then nothing is lost by not doing it.
+// syncDir makes renames and removals in a directory durable. It ignores the error from file
+// systems that do not support syncing a directory.
 func syncDir(dir *os.File) error {
 	if runtime.GOOS == "windows" {
 		return nil

@@ -7,12 +7,12 @@ import (
 	"os"
 )
 
-// renameatNoReplace has no counterpart here.
+// renameatNoReplace is not available on this system.
 func renameatNoReplace(*os.File, string, *os.File, string) error { return errors.ErrUnsupported }
 
 const unpolled = 0
 
-// beginWriteBack has no counterpart here; fsync does all.
+// beginWriteBack is not available on this system, so fsync does all the work.
 func beginWriteBack(_ *os.File, _, _ int64) {}
 
 func awaitWriteBack(_ *os.File, _, _ int64) {}

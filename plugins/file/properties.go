@@ -14,8 +14,8 @@ import (
 type receiveProperties struct {
 	files.Selection
 	files.Taking
-	Directory string `json:"directory" jsonschema:"required,minLength=1" jsonschema_description:"Directory to read, as an absolute path that means the same on every node that may own the host."`
-	Marker    string `json:"marker,omitempty" jsonschema_description:"Name of a file that must be in directory; without it the directory counts as out of reach. A guard against a file system that is not mounted: an empty mount point looks like a directory whose files are all gone."`
+	Directory string `json:"directory" jsonschema:"required,minLength=1" jsonschema_description:"Directory to read. Must be an absolute path that refers to the same directory on every node that can own the host."`
+	Marker    string `json:"marker,omitempty" jsonschema_description:"Name of a file that must exist in directory. If it is missing, the endpoint waits. Use it to guard against an unmounted file system, whose mount point looks like an empty directory."`
 }
 
 // Reads declares which files a location reads.
@@ -24,9 +24,9 @@ func (receiveProperties) Reads() sdk.Reads { return files.Reads() }
 // sendProperties are the endpoint properties of a send port.
 type sendProperties struct {
 	files.Placement
-	Directory sdk.Template `json:"directory" destination:"path" jsonschema:"required,minLength=1" jsonschema_description:"Directory to write to, as an absolute path that means the same on every node that may own the host. May use {{now:2006/01}}, {{ftp.name}} and other context properties, whose values fill one element and cannot lead elsewhere."`
-	Name      sdk.Template `json:"name" destination:"true" jsonschema:"default={{fairlead.id}}" jsonschema_description:"Name of the file. May use {{fairlead.id}}, {{ftp.name}}, {{now:20060102T150405Z}} and other context properties; now is the time at which the message was taken in. A name with {{fairlead.id}} lets the port tell best whether a message has arrived."`
-	Marker    string       `json:"marker,omitempty" jsonschema_description:"Name of a file that must be in directory (with placeholders: in the part before the first one); without it the directory counts as out of reach. A guard against a file system that is not mounted: an empty mount point looks like a directory whose files are all gone."`
+	Directory sdk.Template `json:"directory" destination:"path" jsonschema:"required,minLength=1" jsonschema_description:"Directory to write to. Must be an absolute path that refers to the same directory on every node that can own the host. May contain {{now:2006/01}} and context properties; a property's value cannot add path elements or escape the directory."`
+	Name      sdk.Template `json:"name" destination:"true" jsonschema:"default={{fairlead.id}}" jsonschema_description:"File name. May contain {{filename}} (the original file name), {{fairlead.id}}, {{now:20060102T150405Z}} (when the message was received) and context properties. Including {{fairlead.id}} makes the name unique, which is the most reliable way for the port to tell whether a message has arrived."`
+	Marker    string       `json:"marker,omitempty" jsonschema_description:"Name of a file that must exist in directory, or in the part of directory before its first placeholder. If it is missing, the endpoint waits. Use it to guard against an unmounted file system, whose mount point looks like an empty directory."`
 }
 
 var (
@@ -34,24 +34,24 @@ var (
 	_ sdk.Properties = sendProperties{}
 )
 
-// Validate finds what the schema cannot say.
+// Validate checks the constraints that the schema cannot express.
 func (p receiveProperties) Validate() error {
 	errs := slices.Concat(p.Selection.Problems(), p.Taking.Problems(p.Directory))
 	errs = append(errs, checkDirectory(p.Directory), checkMarker(p.Marker))
 	return errors.Join(errs...)
 }
 
-// Validate finds what the schema cannot say.
+// Validate checks the constraints that the schema cannot express.
 func (p sendProperties) Validate() error {
 	errs := append(p.Placement.Problems(), checkDirectory(p.Directory.String()), files.DirectoryProblem("directory", p.Directory), checkMarker(p.Marker))
 	if strings.ContainsAny(p.Name.String(), "/\\\x00") {
-		errs = append(errs, files.Problem("name", "%q contains a slash, a backslash or a NUL; name the directory under directory", p.Name))
+		errs = append(errs, files.Problem("name", "%q contains a slash, a backslash or a NUL; put the path in the directory property", p.Name))
 	}
 	if strings.HasPrefix(p.Name.String(), files.TemporaryPrefix) {
-		errs = append(errs, files.Problem("name", "begins with %s, which marks files that are being written", files.TemporaryPrefix))
+		errs = append(errs, files.Problem("name", "starts with %s, which is reserved for temporary files", files.TemporaryPrefix))
 	}
 	if p.Marker != "" && p.CreateDirectories && !p.Directory.Varies() {
-		errs = append(errs, files.Problem("create_directories", "has no effect with marker, which must be in a directory that is there; take one of them away"))
+		errs = append(errs, files.Problem("create_directories", "has no effect with marker, which requires the directory to exist; remove one of them"))
 	}
 	return errors.Join(errs...)
 }
@@ -59,7 +59,7 @@ func (p sendProperties) Validate() error {
 func checkDirectory(directory string) error {
 	switch {
 	case !filepath.IsAbs(directory):
-		return files.Problem("directory", "%q is not an absolute path; a relative one would mean another place on every node", directory)
+		return files.Problem("directory", "%q is not an absolute path; a relative path could resolve differently on each node", directory)
 	case strings.ContainsRune(directory, 0):
 		return files.Problem("directory", "contains a NUL")
 	}
@@ -68,7 +68,7 @@ func checkDirectory(directory string) error {
 
 func checkMarker(name string) error {
 	if strings.ContainsAny(name, "/\\\x00") || name == "." || name == ".." {
-		return files.Problem("marker", "%q is not the name of a file in directory", name)
+		return files.Problem("marker", "%q is not a plain file name; the marker must be directly in directory", name)
 	}
 	return nil
 }

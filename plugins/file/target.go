@@ -15,20 +15,20 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// target is the file system of a send port. A message's properties cannot lead out of its base
-// directory, whatever links exist there.
+// target is the file system of a send port. A message's properties cannot escape the base
+// directory, even through symbolic links.
 type target struct {
 	// base is the part of the directory that is the same for all messages.
 	base  string
 	mount *mount
-	// shared is the base, while sends use it.
+	// shared keeps base open while sends use it.
 	shared sharedDirectory
-	// contents and names make files last, those of several sends together.
+	// contents and names are the two stages of the group commit.
 	contents *together[*os.File]
 	names    *together[naming]
 
 	log *slog.Logger
-	// unsynced and noModes limit warnings about missing abilities of a share to one each.
+	// unsynced and noModes limit the warnings about unsupported fsync and chmod to one each.
 	unsynced, noModes sync.Once
 }
 
@@ -46,7 +46,7 @@ func newTarget(base string, log *slog.Logger) *target {
 	return &target{base: base, mount: newMount(base), log: log, contents: newTogether(syncContents), names: newTogether(nameFiles)}
 }
 
-// below is a directory's path from the base; ok is false for the base itself and what is above.
+// below returns dir relative to base. ok is false unless dir is strictly inside base.
 func (t *target) below(dir string) (path string, ok bool) {
 	path, err := filepath.Rel(t.base, dir)
 	return path, err == nil && path != "." && filepath.IsLocal(path)
@@ -77,7 +77,7 @@ func (t *target) open(dir string) (*opened, error) {
 	return &opened{Root: root}, nil
 }
 
-// in does something with a name in its directory.
+// in opens the parent directory of path and calls do with it and the base name.
 func (t *target) in(path string, do func(dir *os.Root, name string) error) error {
 	dir, err := t.open(filepath.Dir(path))
 	if err != nil {
@@ -146,7 +146,7 @@ func (t *target) Open(ctx context.Context, path string, offset int64) (io.ReadCl
 	return &checked{file, ctx}, nil
 }
 
-// checked is a file whose reading ends with the context.
+// contextReader is a file whose reads fail once the context is canceled.
 type checked struct {
 	*os.File
 	ctx context.Context
@@ -170,22 +170,23 @@ func (t *target) Append(ctx context.Context, path string, _ int64) (io.WriteClos
 	return t.write(ctx, path, os.O_WRONLY|os.O_CREATE|os.O_APPEND)
 }
 
-// Rename implements [files.FileSystem]: within one directory, as the port has no other for
-// temporary files.
+// Rename implements [files.FileSystem]. It renames within one directory, because this adapter
+// has no temporary_directory.
 func (t *target) Rename(_ context.Context, from, to string, replace bool) error {
 	return t.in(from, func(dir *os.Root, name string) error {
 		return t.names.do(naming{root: dir, from: name, to: filepath.Base(to), mayReplace: replace})
 	})
 }
 
-// Remove implements [files.FileSystem]. What comes back after a failure of this machine is a
-// temporary file.
+// Remove implements [files.FileSystem]. It does not sync, because at worst a temporary file
+// reappears after a crash.
 func (t *target) Remove(_ context.Context, path string) error {
 	return t.in(path, func(dir *os.Root, name string) error { return files.Refused(dir.Remove(name)) })
 }
 
-// Mkdir creates a directory and syncs its parent, because files in the directory would be lost with
-// it. A directory that another process has just created may not be synced.
+// Mkdir creates a directory and syncs its parent; otherwise a crash could lose the directory
+// with its files. It also syncs if the directory exists, because another process may have only
+// just created it.
 func (t *target) Mkdir(_ context.Context, path string) error {
 	return t.in(path, func(dir *os.Root, name string) error {
 		if err := dir.Mkdir(name, directoryMode); err != nil && !errors.Is(err, fs.ErrExist) {
@@ -205,32 +206,31 @@ func (t *target) SyncDirectory(_ context.Context, path string) error {
 	return files.Refused(syncRoot(dir.Root))
 }
 
-// MayRead implements [files.RightsTeller].
+// MayRead implements [files.PermissionChecker].
 func (t *target) MayRead(path string) error { return mayRead(path) }
 
-// MayWrite implements [files.RightsTeller].
+// MayWrite implements [files.PermissionChecker].
 func (t *target) MayWrite(dir string) error { return explainReadOnly(mayWrite(dir), t.base) }
 
-// writeBackEvery is the size of the pieces of a large file that are written back to the disk while
-// the file is still being written, which leaves little to do for the final sync. At most two pieces
-// wait for the disk: otherwise the ledger, whose entries renew the leases, would wait for the whole
-// file.
+// writeBackEvery is the chunk size in which a large file is flushed to disk while it is being
+// written, which leaves little for the final sync. At most two chunks are queued. Otherwise the
+// ledger's writes, which renew leases, would wait behind the whole file.
 const writeBackEvery = 8 << 20
 
-// copyPiece is how much of a large file is copied at once.
+// copyPiece is the buffer size for copying large files.
 const copyPiece = 1 << 20
 
-// writer is a file that is written.
+// writer is a file open for writing.
 type writer struct {
 	*os.File
 	ctx     context.Context
 	target  *target
 	dir     *opened
 	name    string
-	isNew   bool  // it was not there, and is appended to
-	created bool  // by Create
-	size    int64 // how much was written
-	begun   int64 // up to where the disk was set to work
+	isNew   bool  // created by Append
+	created bool  // created by Create
+	size    int64 // bytes written
+	begun   int64 // offset up to which write-back has started
 	piece   []byte
 }
 
@@ -263,9 +263,8 @@ func (w *writer) Write(p []byte) (int, error) {
 	return n, files.Refused(err)
 }
 
-// ReadFrom implements [io.ReaderFrom]. A part of another file is not copied where the file system can
-// share blocks between two files, or write directly. Later changes of one file do not change the other
-// file.
+// ReadFrom implements [io.ReaderFrom]. It avoids copying a section of another file if the file
+// system supports reflinks or direct I/O. Later changes to either file do not affect the other.
 func (w *writer) ReadFrom(r io.Reader) (written int64, err error) {
 	if part, ok := r.(*io.LimitedReader); ok {
 		if source, isFile := part.R.(*os.File); isFile {
@@ -282,8 +281,8 @@ func (w *writer) ReadFrom(r io.Reader) (written int64, err error) {
 	return written + n, err
 }
 
-// pass adds size bytes of another file without copying them. If the error is errors.ErrUnsupported,
-// the rest has to be copied.
+// pass appends size bytes of another file without copying them. If it returns
+// errors.ErrUnsupported, the caller must copy the rest.
 func (w *writer) pass(source *os.File, size int64) (written int64, err error) {
 	passPiece := writeDirect
 	if sharesBlocks(source, w.File) {
@@ -323,7 +322,7 @@ func (w *writer) SetFileMode(mode fs.FileMode) error {
 	}
 	if info, err := w.Stat(); err == nil && info.Mode().Perm() != mode {
 		w.target.noModes.Do(func() {
-			w.target.log.Warn("files do not keep their mode here: the file system has its own rules", "directory", w.dir.Name(), "mode", mode, "is", info.Mode().Perm())
+			w.target.log.Warn("the file system ignores the configured mode", "directory", w.dir.Name(), "mode", mode, "is", info.Mode().Perm())
 		})
 	}
 	return nil
@@ -351,7 +350,7 @@ func (w *writer) Close() error {
 	}
 	if errors.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported) {
 		w.target.unsynced.Do(func() {
-			w.target.log.Warn("files cannot be synced here: what was sent may be lost if the server of this share fails", "directory", w.dir.Name(), "error", err)
+			w.target.log.Warn("the file system does not support fsync; sent files may be lost if the file server crashes", "directory", w.dir.Name(), "error", err)
 		})
 		err = nil
 	}

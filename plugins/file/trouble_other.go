@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// What Windows answers when another program has a file open, or a part of it locked.
+// Windows errors for a file that another program has open or partly locked.
 const (
 	sharingViolation = syscall.Errno(32)
 	lockViolation    = syscall.Errno(33)

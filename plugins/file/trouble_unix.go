@@ -7,19 +7,18 @@ import (
 	"syscall"
 )
 
-// heldErrors are the errors for a file that another program has open: sharing violations of Windows
-// shares.
+// inUseErrors mean that another program has the file open. SMB mounts report sharing violations
+// this way.
 var heldErrors = []error{syscall.EBUSY, syscall.ETXTBSY}
 
-// awayErrors are the errors of a share that is out of reach, or whose server has restarted
-// (ESTALE).
+// unreachableErrors mean that a share is unreachable or that its server has restarted (ESTALE).
 var awayErrors = []error{
 	syscall.ESTALE, syscall.ETIMEDOUT, syscall.EHOSTDOWN, syscall.EHOSTUNREACH, syscall.ENETDOWN, syscall.ENETUNREACH,
 	syscall.ECONNRESET, syscall.ECONNABORTED, syscall.ECONNREFUSED, syscall.ENOTCONN, syscall.ESHUTDOWN,
 }
 
-// isPassing reports whether a reading error is temporary and not caused by the file. EIO is the
-// error of a share that is out of reach, but also of a broken disk.
+// isTransient reports whether a read error is temporary and not caused by the file. EIO counts
+// only on a share, because on a local disk it means hardware failure.
 func isPassing(err error, directory string) bool {
 	return isOneOf(err, heldErrors) || isOneOf(err, awayErrors) || errors.Is(err, syscall.EIO) && onShare(directory)
 }

@@ -13,17 +13,17 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// Who makes the data connections: the values of the property data_mode.
+// Values of the data_mode property.
 const (
 	modePassive = "passive"
 	modeActive  = "active"
 )
 
-// activeMode says how the server gets to us where it makes the data connections.
+// activeMode holds the properties for active mode, in which the server opens the data connections.
 type activeMode struct {
-	Mode    string `json:"data_mode" jsonschema:"enum=passive,enum=active,default=passive" jsonschema_description:"Who makes the data connections: passive (we do, to the server) or active (the server does, to us; EPRT, or PORT where the server does not know it)."`
-	Ports   string `json:"active_ports,omitempty" jsonschema_description:"With data_mode: active, the local ports for data connections, such as 40000-40100: at least as many as connections. Default: any free port."`
-	Address string `json:"active_address,omitempty" jsonschema_description:"With data_mode: active, the IP address that the server is told to connect to, where it sees us under another than our own (NAT)."`
+	Mode    string `json:"data_mode" jsonschema:"enum=passive,enum=active,default=passive" jsonschema_description:"Which side opens data connections: passive (this node connects to the server) or active (the server connects to this node, using EPRT or PORT)."`
+	Ports   string `json:"active_ports,omitempty" jsonschema_description:"With data_mode: active, the local port range for data connections, such as 40000-40100. It must contain at least as many ports as connections. By default, any free port is used."`
+	Address string `json:"active_address,omitempty" jsonschema_description:"With data_mode: active, the IP address that the server should connect to. Set it if this node is behind NAT."`
 }
 
 func (a activeMode) problems(connections int) []error {
@@ -31,7 +31,7 @@ func (a activeMode) problems(connections int) []error {
 	if a.Mode != modeActive {
 		for property, value := range map[string]string{"active_ports": a.Ports, "active_address": a.Address} {
 			if value != "" {
-				errs = append(errs, files.Problem(property, "has no effect with data_mode: %s; want data_mode: active", a.Mode))
+				errs = append(errs, files.Problem(property, "has no effect with data_mode: %s; set data_mode: active", a.Mode))
 			}
 		}
 		return errs
@@ -41,15 +41,15 @@ func (a activeMode) problems(connections int) []error {
 	case err != nil:
 		errs = append(errs, files.Problem("active_ports", "%v", err))
 	case first > 0 && last-first+1 < connections:
-		errs = append(errs, files.Problem("active_ports", "%s are %d ports, fewer than connections, %d", a.Ports, last-first+1, connections))
+		errs = append(errs, files.Problem("active_ports", "%s contains %d ports, fewer than connections (%d)", a.Ports, last-first+1, connections))
 	}
 	if addr, err := netip.ParseAddr(a.Address); a.Address != "" && (err != nil || addr.Zone() != "" || addr.IsUnspecified()) {
-		errs = append(errs, files.Problem("active_address", "%q is not an IP address that a server can connect to; want one such as 203.0.113.7", a.Address))
+		errs = append(errs, files.Problem("active_address", "%q is not an IP address that a server can connect to; use an address such as 203.0.113.7", a.Address))
 	}
 	return errs
 }
 
-// ports returns the range, 0 and 0 for any.
+// ports returns the port range, or 0, 0 for any port.
 func (a activeMode) ports() (first, last int, err error) {
 	if a.Ports == "" {
 		return 0, 0, nil
@@ -61,22 +61,22 @@ func (a activeMode) ports() (first, last int, err error) {
 	low, err := strconv.ParseUint(strings.TrimSpace(from), 10, 16)
 	high, err2 := strconv.ParseUint(strings.TrimSpace(to), 10, 16)
 	if err != nil || err2 != nil || low == 0 || high < low {
-		return 0, 0, fmt.Errorf("%q is not a range of ports; want one such as 40000-40100", a.Ports)
+		return 0, 0, fmt.Errorf("%q is not a port range; use a range such as 40000-40100", a.Ports)
 	}
 	return int(low), int(high), nil
 }
 
-// activeState is what all sessions of an endpoint share.
+// activeState is shared by all sessions of an endpoint.
 type activeState struct {
-	// noEPRT is set when the server has refused EPRT and taken PORT.
+	// noEPRT is set once the server has refused EPRT and accepted PORT.
 	noEPRT atomic.Bool
-	// turn spreads the listeners over the ports.
+	// turn rotates listeners through the port range.
 	turn atomic.Uint32
 }
 
-// goActive answers the library's PASV in the server's place: it opens a listener, has the
-// server told of it, and returns the reply of a server that listens there. The library
-// then dials, and dial hands it the connection that is awaited.
+// goActive implements active mode by intercepting the library's PASV. It opens a listener,
+// announces it to the server, and returns a fake PASV reply. When the library then dials, dial
+// hands it the pending activeConn.
 func (s *session) goActive() (reply string, err error) {
 	s.dropAwaited()
 	a, err := s.listen()
@@ -92,14 +92,14 @@ func (s *session) goActive() (reply string, err error) {
 		if !isRefusal(err) {
 			return "", err
 		}
-		// Any other code might be taken for a refusal of what follows.
+		// Any other code could be mistaken for a refusal of the transfer command.
 		return fmt.Sprintf("425 %v; set data_mode: passive", err), nil
 	}
 	s.awaited = raw
 	return "227 (0,0,0,0,0,1)", nil
 }
 
-// dropAwaited closes the listener of a transfer that did not come about.
+// dropAwaited closes the listener of a transfer that never started.
 func (s *session) dropAwaited() {
 	if s.awaited != nil {
 		_ = s.awaited.Close()
@@ -107,7 +107,7 @@ func (s *session) dropAwaited() {
 	}
 }
 
-// listen opens a listener at the address that the server sees us under, if there is no NAT.
+// listen opens a listener on the local address of the control connection.
 func (s *session) listen() (*awaited, error) {
 	local, err := netip.ParseAddrPort(s.control.LocalAddr().String())
 	if err != nil {
@@ -125,7 +125,7 @@ func (s *session) listen() (*awaited, error) {
 	start := int(s.end.active.turn.Add(1))
 	for i := range n {
 		port := first + (start+i)%n
-		l, err := (&net.ListenConfig{}).Listen(s.opCtx, "tcp", netip.AddrPortFrom(local.Addr(), uint16(port)).String()) // a port
+		l, err := (&net.ListenConfig{}).Listen(s.opCtx, "tcp", netip.AddrPortFrom(local.Addr(), uint16(port)).String()) // a valid port
 		if err == nil {
 			return &awaited{listener: l.(*net.TCPListener), from: peer.Addr().Unmap(), ctx: s.opCtx, timeout: s.end.props.Timeout.D()}, nil
 		}
@@ -133,14 +133,14 @@ func (s *session) listen() (*awaited, error) {
 			return nil, fmt.Errorf("data_mode: active: %w", err)
 		}
 	}
-	return nil, fmt.Errorf("data_mode: active: all ports of active_ports, %s, are in use; name more of them", s.end.props.Ports)
+	return nil, fmt.Errorf("data_mode: active: all ports in active_ports (%s) are in use; widen the range", s.end.props.Ports)
 }
 
-// announce tells the server where to connect to.
+// announce sends the listener's address to the server with EPRT or PORT.
 func (s *session) announce(at *net.TCPAddr) error {
 	addr := at.AddrPort().Addr().Unmap().WithZone("")
 	if told := s.end.props.activeMode.Address; told != "" {
-		addr, _ = netip.ParseAddr(told) // Validate has seen it
+		addr, _ = netip.ParseAddr(told) // checked by Validate
 		addr = addr.Unmap()
 	}
 	family := 1

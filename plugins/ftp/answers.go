@@ -9,9 +9,9 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// answer says what an error means to package files: what the server has answered, so that nothing
-// was done; that it is closing the connection, because it shuts down or has too much to do (421);
-// or that the connection broke. That counts as an attempt, since the file may be the reason.
+// classify maps an error for package files. An error reply is a refusal, except for 421
+// (shutting down or overloaded), which makes the endpoint wait. A broken connection uses up an
+// attempt, because the file may be the cause.
 func answer(err error) error {
 	switch {
 	case err == nil, sdk.IsDisconnected(err), sdk.IsBusy(err), sdk.IsGone(err):
@@ -26,8 +26,8 @@ func answer(err error) error {
 	return files.Refused(err)
 }
 
-// answerOfTransfer is answer for the error of an upload. A server that gives a transfer up may
-// do so because of the file.
+// classifyTransfer is classify for uploads. An aborted transfer uses up an attempt, because the
+// file may be the cause.
 func answerOfTransfer(err error) error {
 	switch replyCode(err) {
 	case ftpclient.StatusTransfertAborted, ftpclient.StatusActionAborted:
@@ -36,11 +36,11 @@ func answerOfTransfer(err error) error {
 	return answer(err)
 }
 
-// missing is the answer for a file that is not there. Servers give it also for files that they do
-// not hand out.
+// missingError is the reply for a file that does not exist. Servers also send it when they deny
+// access.
 type missing struct{ error }
 
-// Unwrap lets the reply be found.
+// Unwrap returns the server's reply.
 func (m *missing) Unwrap() error { return m.error }
 
 // Is implements the interface of [errors.Is].

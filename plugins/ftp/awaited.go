@@ -11,11 +11,11 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// awaited is a data connection that the server is to make. The first Read or Write of
-// the rollingConn around it waits for it.
+// activeConn is an active-mode data connection that the server has yet to open. The first Read
+// or Write on the enclosing rollingConn waits for it.
 type awaited struct {
 	listener *net.TCPListener
-	from     netip.Addr // who may connect
+	from     netip.Addr // the only address allowed to connect
 	ctx      context.Context
 	timeout  time.Duration
 
@@ -27,17 +27,17 @@ type awaited struct {
 	closed bool
 }
 
-// arrive waits for the connection, once.
+// waitForServer waits for the server to connect. Later calls return the same result.
 func (a *awaited) arrive() error {
 	a.once.Do(func() {
 		a.err = a.accept()
-		_ = a.listener.Close() // one connection is all that is wanted
+		_ = a.listener.Close() // only one connection is needed
 	})
 	return a.err
 }
 
-// accept takes the first connection from the server. Others, who found the port by
-// chance or want to get at the file, are closed.
+// accept accepts the first connection from the server's address. Connections from other
+// addresses are closed, since they may be attempts to steal the file.
 func (a *awaited) accept() error {
 	if err := a.listener.SetDeadline(time.Now().Add(a.timeout)); err != nil {
 		return fmt.Errorf("data_mode: active: %w", err)
@@ -46,7 +46,7 @@ func (a *awaited) accept() error {
 	for {
 		conn, err := a.listener.AcceptTCP()
 		if err != nil {
-			return fmt.Errorf("data_mode: active: the server did not connect to %s within %s (connections from elsewhere: %d); check active_address, active_ports and the firewall, or set data_mode: passive: %w", a.listener.Addr(), a.timeout, strangers, err)
+			return fmt.Errorf("data_mode: active: the server did not connect to %s within %s (connections from other addresses: %d); check active_address, active_ports and the firewall, or set data_mode: passive: %w", a.listener.Addr(), a.timeout, strangers, err)
 		}
 		if conn.RemoteAddr().(*net.TCPAddr).AddrPort().Addr().Unmap() != a.from {
 			strangers++
@@ -77,7 +77,7 @@ func (a *awaited) arrived() (net.Conn, error) {
 	return a.conn, nil
 }
 
-// Close implements net.Conn. It ends a wait for the connection.
+// Close implements net.Conn. It unblocks waitForServer.
 func (a *awaited) Close() error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -92,7 +92,7 @@ func (a *awaited) Close() error {
 	return err
 }
 
-// CloseWrite ends the writing side.
+// CloseWrite shuts down the writing side.
 func (a *awaited) CloseWrite() error {
 	conn, err := a.arrived()
 	if err != nil {
@@ -125,7 +125,7 @@ func (a *awaited) Write(p []byte) (int, error) {
 // LocalAddr implements net.Conn.
 func (a *awaited) LocalAddr() net.Addr { return a.listener.Addr() }
 
-// RemoteAddr implements net.Conn. It is where the connection will come from.
+// RemoteAddr implements net.Conn. It returns the address that is expected to connect.
 func (a *awaited) RemoteAddr() net.Addr {
 	return net.TCPAddrFromAddrPort(netip.AddrPortFrom(a.from, 0))
 }

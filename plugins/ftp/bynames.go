@@ -10,7 +10,7 @@ import (
 	ftpclient "github.com/jlaffaye/ftp"
 )
 
-// How directories are listed: the values of the property listing.
+// Values of the listing property.
 const (
 	listingAuto = "auto"
 	listingMLSD = "mlsd"
@@ -18,12 +18,12 @@ const (
 	listingNLST = "nlst"
 )
 
-// errOtherListing ends a session whose command for listing the server does not understand. New
-// sessions list by another command.
-var errOtherListing = errors.New("the server's way to list is not understood, and will be replaced by another")
+// errOtherListing ends a session whose listing command does not work with this server. New
+// sessions use a different command.
+var errOtherListing = errors.New("the listing command does not work with this server; switching to another")
 
-// byNames reports whether directories are listed by NLST, SIZE and MDTM, because LIST is
-// not understood or not wanted.
+// byNames reports whether directories are listed with NLST, SIZE and MDTM, either by
+// configuration or because LIST cannot be parsed.
 func (e *endpoint) byNames() bool {
 	return e.props.Listing == listingNLST || e.nlst.Load()
 }
@@ -32,16 +32,16 @@ func (e *endpoint) withoutMLSD() bool {
 	return e.props.Listing == listingLIST || e.byNames() || e.props.Listing != listingMLSD && e.noMLSD()
 }
 
-// useNames makes new sessions list by names.
+// useNames switches new sessions to NLST.
 func (s *session) useNames(line string) error {
 	if !s.end.nlst.Swap(true) {
-		s.end.log.Warn("the server's LIST is in no known format: files are listed by NLST, SIZE and MDTM; listing: nlst saves the attempt", "line", printable(line))
+		s.end.log.Warn("cannot parse the server's LIST format; using NLST, SIZE and MDTM instead; set listing: nlst to skip this check", "line", printable(line))
 	}
 	return found("%w", errOtherListing)
 }
 
-// features answers the library's FEAT with what the server says and a line of ours: an old
-// server may know commands that it does not name, or may not know FEAT.
+// features intercepts the library's FEAT and adds the feature that the listing mode needs. An
+// old server may support commands that it does not advertise, or may not support FEAT at all.
 func (s *session) features() (reply string, err error) {
 	ours := ""
 	switch {
@@ -80,11 +80,11 @@ func (s *session) bareNames() ([]string, error) {
 	return names, nil
 }
 
-// listNames is listBoth by names, in the current directory.
+// listNames implements listBoth with NLST in the current directory.
 func (s *session) listNames(dir string) (entries []entry, below []string, err error) {
 	names, err := s.bareNames()
 	if code := replyCode(err); code == ftpclient.StatusFileUnavailable || code == ftpclient.StatusFileActionIgnored {
-		return nil, nil, nil // the way in which several servers say that there is none
+		return nil, nil, nil // several servers report an empty directory this way
 	}
 	if err != nil {
 		return nil, nil, err
@@ -92,9 +92,9 @@ func (s *session) listNames(dir string) (entries []entry, below []string, err er
 	return s.askAbout(dir, names)
 }
 
-// askAbout finds out what some names of the current directory are. What has no size may be a
-// directory: then it can be entered. Else it counts as a file, about which the server says
-// nothing more, rather than as missing.
+// statNames determines the type and size of names in the current directory. A name without a
+// size is a directory if it can be entered. Otherwise it is returned as a file of unknown size,
+// so that it is not considered missing.
 func (s *session) askAbout(dir string, names []string) (entries []entry, below []string, err error) {
 	sizes, err := s.sizes(dir, names)
 	if err != nil {
@@ -116,8 +116,7 @@ func (s *session) askAbout(dir string, names []string) (entries []entry, below [
 	return entries, below, nil
 }
 
-// sizes asks for the sizes of many files, whose questions travel together. One that the
-// server does not tell is -1.
+// sizes requests the sizes of many files with pipelined commands. An unknown size is -1.
 func (s *session) sizes(dir string, names []string) ([]int64, error) {
 	sizes := make([]int64, len(names))
 	err := s.pipelined(len(names), func(i int) exchange {
@@ -135,7 +134,7 @@ func (s *session) sizes(dir string, names []string) ([]int64, error) {
 					sizes[i] = -1
 				}
 				if isUnknownCommand(err) {
-					return found("the server does not know SIZE (%v): nothing would tell a file from the next one of its name; it needs listing: list or mlsd", err)
+					return found("the server does not support SIZE (%v), which is needed to distinguish versions of a file; set listing to list or mlsd", err)
 				}
 				return err
 			},

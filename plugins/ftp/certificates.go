@@ -22,7 +22,7 @@ type pin [sha256.Size]byte
 
 const pinPrefix = "SHA256:"
 
-// String is how openssl x509 -fingerprint -sha256 prints it.
+// String formats the pin like openssl x509 -fingerprint -sha256.
 func (p pin) String() string {
 	digits := strings.ToUpper(hex.EncodeToString(p[:]))
 	pairs := slices.Collect(slices.Chunk([]byte(digits), 2))
@@ -39,12 +39,12 @@ func parsePin(text string) (p pin, err error) {
 		sum, err = base64.RawStdEncoding.DecodeString(strings.TrimRight(digest, "="))
 	}
 	if err != nil || len(sum) != len(p) {
-		return p, fmt.Errorf("%q is not a SHA-256 in 64 hex digits or in base64; openssl x509 -in CERTIFICATE -noout -fingerprint -sha256 prints it", text)
+		return p, fmt.Errorf("%q is not a SHA-256 fingerprint (64 hex digits or base64); get it with openssl x509 -in CERTIFICATE -noout -fingerprint -sha256", text)
 	}
 	return pin(sum), nil
 }
 
-// wrongCertificate is the error of a server whose certificate is not pinned.
+// wrongCertificate reports that the server's certificate does not match any pin.
 type wrongCertificate struct{ is pin }
 
 func (e *wrongCertificate) Error() string {
@@ -78,7 +78,7 @@ func (c connection) pins() ([]pin, error) {
 	return pins, errors.Join(errs...)
 }
 
-// clientCertificate returns nil if none is given.
+// clientCertificate returns the client certificate, or nil if none is configured.
 func (c connection) clientCertificate() (*tls.Certificate, error) {
 	certificate, key := []byte(c.ClientCertificate), []byte(c.ClientKey.Reveal())
 	switch {
@@ -87,14 +87,14 @@ func (c connection) clientCertificate() (*tls.Certificate, error) {
 	case len(certificate) == 0:
 		return nil, files.Problem("client_certificate", "is missing; client_key has no effect without it")
 	case len(key) == 0:
-		return nil, files.Problem("client_key", "is missing; a certificate is of no use without its private key")
+		return nil, files.Problem("client_key", "is missing; client_certificate requires its private key")
 	}
 	first, _ := pem.Decode(certificate)
 	if first == nil {
-		return nil, files.Problem("client_certificate", "holds no PEM certificate; it wants the content of a file, as ${file:/etc/fairlead/partner.crt}")
+		return nil, files.Problem("client_certificate", "does not contain a PEM certificate; use the file's content, such as ${file:/etc/fairlead/partner.crt}")
 	}
 	if block, _ := pem.Decode(key); block != nil && (block.Type == "ENCRYPTED PRIVATE KEY" || block.Headers["DEK-Info"] != "") {
-		return nil, files.Problem("client_key", "is encrypted; openssl pkey -in KEY -out PLAIN decrypts it")
+		return nil, files.Problem("client_key", "is encrypted; decrypt it with openssl pkey -in KEY -out PLAIN")
 	}
 	pair, err := tls.X509KeyPair(certificate, key)
 	if err != nil {
@@ -108,12 +108,12 @@ func (c connection) certificateProblems() []error {
 	_, certificateErr := c.clientCertificate()
 	errs := []error{pinErr, certificateErr}
 	if len(c.TLSPins) > 0 && c.InsecureSkipVerify {
-		errs = append(errs, files.Problem("insecure_skip_verify", "contradicts tls_pins; take it away"))
+		errs = append(errs, files.Problem("insecure_skip_verify", "conflicts with tls_pins; remove it"))
 	}
 	return errs
 }
 
-// tlsConfig returns the settings that every session clones, nil without TLS.
+// tlsConfig returns the configuration that every session clones, or nil without TLS.
 func (c connection) tlsConfig() (*tls.Config, error) {
 	if c.TLS == tlsNone {
 		return nil, nil
@@ -123,8 +123,8 @@ func (c connection) tlsConfig() (*tls.Config, error) {
 		return nil, err
 	}
 	cfg := &tls.Config{
-		// The client library derives it neither in explicit mode nor for data
-		// connections; it is also the key of the session cache.
+		// The client library does not set ServerName in explicit mode or for data connections.
+		// It is also the key of the session cache.
 		ServerName:         host,
 		InsecureSkipVerify: c.InsecureSkipVerify,
 		MinVersion:         tls.VersionTLS12,
@@ -145,20 +145,20 @@ func (c connection) tlsConfig() (*tls.Config, error) {
 	}
 	cfg.RootCAs = x509.NewCertPool()
 	if !cfg.RootCAs.AppendCertsFromPEM(authorities) {
-		return nil, files.Problem("ca_file", "%s holds no PEM certificate", c.CAFile)
+		return nil, files.Problem("ca_file", "%s does not contain a PEM certificate", c.CAFile)
 	}
 	return cfg, nil
 }
 
-// useCertificates sets our own certificate, and the pins of the server's.
+// useCertificates configures the client certificate and the server pins.
 func (c connection) useCertificates(cfg *tls.Config) error {
 	own, err := c.clientCertificate()
 	if err != nil {
 		return err
 	}
 	if own != nil {
-		// Also if the server names other authorities than ours: it then says so, instead
-		// of missing a certificate.
+		// Send it even if the server lists other CAs, so that the server rejects the certificate
+		// explicitly instead of reporting a missing one.
 		cfg.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return own, nil }
 	}
 	pins, err := c.pins()
@@ -167,7 +167,7 @@ func (c connection) useCertificates(cfg *tls.Config) error {
 	}
 	if len(pins) > 0 {
 		cfg.VerifyConnection = pinned(pins)
-		cfg.InsecureSkipVerify = c.CAFile == "" // the pins are in its place
+		cfg.InsecureSkipVerify = c.CAFile == "" // the pins replace CA verification
 	}
 	return nil
 }

@@ -6,18 +6,18 @@ import (
 	"strings"
 )
 
-// command sends a command that the library does not have, and returns the reply. The
-// error of one that refuses is a [textproto.Error], as the library's.
+// command sends a command that the library lacks and returns the reply. Like the library, it
+// returns a [textproto.Error] for a refusal.
 //
-// The session must be in step: then the library's own reader holds nothing back, and
-// what comes next on the connection is the reply. Of commands that were sent ahead, either
-// all or none may be sent by command, for the same reason.
+// The session must be in sync, so that the library's reader has nothing buffered and the next
+// data on the connection is this reply. For the same reason, a pipelined batch must send either
+// all or none of its commands through command.
 func (s *session) command(format string, args ...any) (code int, text string, err error) {
 	line := fmt.Sprintf(format, args...)
 	if unsendable(line) {
 		return 0, "", found("a command must not contain a line break or a NUL: %q", line)
 	}
-	// Not by Write: what answers the library's commands may be our caller.
+	// Bypass Write, because the caller may be the interceptor that Write invokes.
 	if err := s.control.send([]byte(line + "\r\n")); err != nil {
 		return 0, "", fmt.Errorf("send command: %w", err)
 	}
@@ -27,7 +27,7 @@ func (s *session) command(format string, args ...any) (code int, text string, er
 	}
 	if code < 200 {
 		// Another reply will follow at an unknown time.
-		return 0, "", fmt.Errorf("the server answers %q with %d %q, as if it began a transfer", line, code, text)
+		return 0, "", fmt.Errorf("the server answered %q with %d %q, as if starting a transfer", line, code, text)
 	}
 	if code >= 400 {
 		return code, text, &textproto.Error{Code: code, Msg: text}
@@ -35,7 +35,7 @@ func (s *session) command(format string, args ...any) (code int, text string, er
 	return code, text, nil
 }
 
-// unsendable reports whether a name cannot be part of a command. Such a file is listed without
-// asking the server about it, so that it does not hold up other files, and reading it returns the
-// reason.
+// unsendable reports whether a name cannot appear in a command. Such a file is listed without
+// querying the server, so it does not block other files; reading it returns an error that
+// explains why.
 func unsendable(text string) bool { return strings.ContainsAny(text, "\r\n\x00") }

@@ -13,28 +13,28 @@ import (
 )
 
 const (
-	// listingMax bounds the memory that a listing may take.
+	// listingMax limits the size of a listing in memory.
 	listingMax = 64 << 20
-	// drainMax bounds how long an upload waits for the server to close its side.
+	// drainMax limits how long an upload waits for the server to close its side.
 	drainMax = 5 * time.Second
-	// copyBuffer is what an upload writes at once.
+	// copyBuffer is the buffer size for uploads.
 	copyBuffer = 128 << 10
-	// sendPiece is what the system sends by itself under one deadline.
+	// sendPiece is the amount that the kernel sends under one deadline in a zero-copy upload.
 	sendPiece = 256 << 10
-	// deadlineSlack is the part of the time-out by which a deadline is set too late.
+	// A deadline is extended by an extra 1/deadlineSlack of the timeout.
 	deadlineSlack = 8
 )
 
-// rollingConn gives every read and write the full time-out, so that a transfer may take hours but
-// must make progress. Deadlines set by the library or by crypto/tls are ignored: they set none for
-// some replies, and shorten or clear ours elsewhere.
+// rollingConn gives every read and write the full timeout, so a transfer may take hours but must
+// make progress. It ignores deadlines set by the library or crypto/tls, which set none for some
+// replies and would shorten or clear ours elsewhere.
 //
-// A deadline is set slightly later than necessary and kept until it is too close, so that most
-// connections need only one for each direction.
+// A deadline is set slightly later than necessary and reused until it gets too close, so most
+// connections need only one per direction.
 type rollingConn struct {
 	net.Conn
 	timeout time.Duration
-	// Until when reads and writes may now take.
+	// The current read and write deadlines.
 	readUntil, writeUntil time.Time
 	// closed is called by the first Close.
 	closed func()
@@ -42,7 +42,7 @@ type rollingConn struct {
 	err    error
 }
 
-// arrive waits until the server has connected, in active mode.
+// waitForServer waits for the server to connect, in active mode.
 func (c *rollingConn) arrive() error {
 	if a, ok := c.Conn.(*awaited); ok {
 		return a.arrive()
@@ -50,7 +50,7 @@ func (c *rollingConn) arrive() error {
 	return nil
 }
 
-// roll makes sure that there is the full timeout until the deadline.
+// roll extends the deadline if less than the full timeout remains.
 func (c *rollingConn) roll(until *time.Time, set func(time.Time) error) error {
 	now := time.Now()
 	if until.Sub(now) >= c.timeout {
@@ -80,8 +80,8 @@ func (c *rollingConn) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
-// sendPart has the system send a part of a file, piece by piece. ok is false if it cannot, and then
-// nothing was sent.
+// sendPart sends a section of a file with zero-copy I/O, in chunks. If that is unsupported, it
+// sends nothing and ok is false.
 func (c *rollingConn) sendPart(part *io.LimitedReader) (sent int64, ok bool, err error) {
 	to, ok := c.Conn.(io.ReaderFrom)
 	for ok && part.N > 0 {
@@ -105,8 +105,8 @@ func (c *rollingConn) Close() error {
 	return c.err
 }
 
-// CloseWrite ends the writing side, which the server reads as end of file. It does not
-// wait for a connection that the server is to make: it may have refused to.
+// CloseWrite shuts down the writing side, which the server reads as EOF. In active mode it does
+// not wait for the server to connect, because the server may have refused to.
 func (c *rollingConn) CloseWrite() error {
 	if half, ok := c.Conn.(interface{ CloseWrite() error }); ok {
 		return half.CloseWrite()
@@ -121,7 +121,7 @@ func (c *rollingConn) SetWriteDeadline(time.Time) error { return nil }
 // dataConn is a data connection as the client library sees it.
 type dataConn struct {
 	net.Conn              // raw, or tls over raw
-	listing  io.Reader    // what comes, in UTF-8; nil: as it comes
+	listing  io.Reader    // decodes a listing to UTF-8; nil if no decoding is needed
 	raw      *rollingConn // the socket
 	tls      *tls.Conn    // nil without TLS
 	record   *bytes.Buffer
@@ -134,8 +134,7 @@ type dataConn struct {
 	sent, received int64
 }
 
-// Read also keeps what a listing says: the library drops lines that it cannot
-// parse without a word.
+// Read also records the raw listing, because the library silently drops lines that it cannot parse.
 func (c *dataConn) Read(p []byte) (int, error) {
 	from := io.Reader(c.Conn)
 	if c.listing != nil {
@@ -159,11 +158,11 @@ func (c *dataConn) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// copyBuffers are larger than most files.
+// copyBuffers pools the upload buffers, which are larger than most files.
 var copyBuffers = sync.Pool{New: func() any { return new([copyBuffer]byte) }}
 
-// ReadFrom copies in larger pieces than io.Copy does, each under a deadline of
-// its own. A part of a file is sent by the system, unless TLS has to see the bytes.
+// ReadFrom copies in larger chunks than io.Copy, each with its own deadline. Without TLS, a
+// section of a file is sent with zero-copy I/O.
 func (c *dataConn) ReadFrom(r io.Reader) (int64, error) {
 	if part, ok := partOfFile(r); ok && c.tls == nil {
 		if n, ok, err := c.raw.sendPart(part); ok {
@@ -208,10 +207,9 @@ func (c *dataConn) Handshake() error {
 	return c.tls.Handshake()
 }
 
-// Close of an upload ends the writing side first and reads to the end before it
-// closes. Closing at once, with session tickets of the server unread, resets the
-// connection under TLS 1.3, and some servers then keep a short file and report
-// success.
+// Close closes the connection. For an upload, it first shuts down the writing side and reads to
+// EOF. Under TLS 1.3, closing with unread session tickets resets the connection, and some
+// servers then keep a truncated file and report success.
 func (c *dataConn) Close() error {
 	c.once.Do(func() {
 		defer c.trace.data(c)
@@ -231,8 +229,8 @@ func (c *dataConn) Close() error {
 }
 
 // closesWithReply reports whether an upload is so small that the server's reply follows
-// immediately, and no other data is expected. Then session.send closes the connection after the
-// reply: until then, the process's end would also end the transfer.
+// immediately and no other data is expected. session.send then closes the connection after the
+// reply; if the process dies before that, the transfer ends too.
 func (c *dataConn) closesWithReply() bool { return c.tls == nil && c.sent <= copyBuffer }
 
 func (c *dataConn) finishUpload() error {
@@ -247,8 +245,8 @@ func (c *dataConn) finishUpload() error {
 	if c.closesWithReply() {
 		return nil
 	}
-	// What comes now is of no interest, and neither is how it ends: the reply on
-	// the control connection and the file's size decide.
+	// Ignore the data and any error. The reply on the control connection and the file's size
+	// determine the outcome.
 	c.raw.timeout, c.raw.readUntil = min(c.raw.timeout, drainMax), time.Time{}
 	_, _ = io.Copy(io.Discard, c.Conn)
 	return nil

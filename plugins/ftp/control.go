@@ -15,40 +15,41 @@ import (
 )
 
 var (
-	// errOutOfStep is a mistake of ours: the library sent another command than the one
-	// that was announced to the server.
-	errOutOfStep = errors.New("ftp: a command differs from the one that was sent ahead")
-	// errTooMuchSaid ends a reply that has no end: the library would read it for ever,
-	// and keep all of it.
+	// errOutOfSync indicates a bug in this adapter: the library sent a different command from
+	// the one that was pipelined.
+	errOutOfStep = errors.New("ftp: internal error: a command differs from the one that was pipelined")
+	// errReplyTooLong stops an endless reply, which the library would buffer forever.
 	errTooMuchSaid = fmt.Errorf("the server's reply has more than %d bytes; is it an FTP server?", replyMax)
-	// errUnasked keeps one reply from being taken for the next command's.
-	errUnasked = errors.New("the server has said more than the reply to the last command; what it says next cannot be told apart, and the connection is given up")
+	// errUnexpectedReply prevents a stray reply from being attributed to the next command.
+	errUnasked = errors.New("the server sent unexpected data after its reply; closing the connection because later replies cannot be matched to commands")
 )
 
-// controlConn is a control connection as the client library sees it: above TLS, and with
-// replies of the codes that the library knows (see reply.go).
+// controlConn is the control connection as the client library sees it: already decrypted, and
+// with reply codes normalized to the ones that the library expects (see reply.go).
 //
-// The library sends a command and waits for its reply before it sends the next. To
-// have many commands on their way at once, they are sent ahead, in one piece; when
-// the library then comes to each of them, it is not sent a second time, and the
-// library finds its reply. RFC 959 has the server answer in order. One goroutine uses
-// a controlConn.
+// The library waits for each reply before it sends the next command. To pipeline, controlConn
+// sends a batch of commands ahead in one write. When the library later issues each of them, the
+// write is suppressed and the library reads the reply. RFC 959 requires the server to reply in
+// order.
+//
+// A controlConn is not safe for concurrent use.
 type controlConn struct {
 	net.Conn
-	// in reads one reply at a time from the server: what was not asked for stays there, and
-	// is seen. from bounds how much that is for each command.
+	// in reads one reply at a time, so unexpected data stays buffered and can be detected. from
+	// limits the bytes read per command.
 	in   *textproto.Reader
 	from io.LimitedReader
 	// awaited is the verb of the command whose reply comes next, or greeting, or transferEnd.
 	awaited string
-	// midCommand: of the last command only a piece was sent. The library does so with long ones.
+	// midCommand means that only part of the last command was sent. The library splits long
+	// commands.
 	midCommand bool
-	// said is for the library to read: the rest of a reply, or our own answer to a command.
+	// pending is data for the library to read: the rest of a reply, or a reply from intercept.
 	said []byte
-	// answer, if there is one, may answer a command of the library in the server's place:
-	// then the reply is not empty. It may send commands of its own meanwhile.
+	// intercept, if set, may handle a library command in place of the server by returning a
+	// non-empty reply. It may send commands of its own.
 	answer func(line string) (reply string, err error)
-	// ahead was sent already, and the library has not come to it yet.
+	// ahead holds pipelined commands that the library has not issued yet.
 	ahead []byte
 	names names
 }
@@ -75,8 +76,7 @@ func (c *controlConn) Read(p []byte) (int, error) {
 
 func (c *controlConn) say(reply string) { c.said = append(c.said, reply+"\r\n"...) }
 
-// inStep returns an error if the server's next line would be taken for the reply to another
-// command.
+// checkSync returns an error if the server's next line would be attributed to the wrong command.
 func (c *controlConn) inStep() error {
 	switch {
 	case c.from.N <= 0:
@@ -89,7 +89,7 @@ func (c *controlConn) inStep() error {
 	return nil
 }
 
-// Write sends a command of the library, or answers it.
+// Write sends or intercepts a command from the library.
 func (c *controlConn) Write(p []byte) (int, error) {
 	if c.answer != nil && len(c.ahead) == 0 && !c.midCommand {
 		reply, err := c.answer(strings.TrimRight(string(p), "\r\n"))
@@ -107,7 +107,7 @@ func (c *controlConn) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// send sends a command, or a piece of one, unless it is the next of those sent ahead.
+// send sends all or part of a command, unless it was already pipelined.
 func (c *controlConn) send(p []byte) error {
 	if err := c.inStep(); err != nil {
 		return err
@@ -130,7 +130,7 @@ func (c *controlConn) send(p []byte) error {
 	return err
 }
 
-// sendAhead sends commands whose replies the library will ask for one by one.
+// sendAhead pipelines commands that the library will then issue one by one.
 func (c *controlConn) sendAhead(lines []byte) error {
 	if len(c.ahead) > 0 {
 		return errOutOfStep
@@ -146,8 +146,8 @@ func (c *controlConn) sendAhead(lines []byte) error {
 	return nil
 }
 
-// startTLS does what AUTH TLS asks for (RFC 4217, section 4) and hides it from the
-// library, which would put TLS above the controlConn.
+// startTLS performs AUTH TLS (RFC 4217, section 4) and hides it from the library, which would
+// layer TLS on top of the controlConn.
 func startTLS(conn net.Conn, cfg *tls.Config, told *trace) (*controlConn, error) {
 	plain := newControl(told.wrap(conn))
 	text, err := plain.replyOf(ftpclient.StatusReady)
@@ -160,9 +160,9 @@ func startTLS(conn net.Conn, cfg *tls.Config, told *trace) (*controlConn, error)
 	if _, err := plain.replyOf(ftpclient.StatusAuthOK); err != nil {
 		return nil, err
 	}
-	// These bytes were not protected by TLS, and anybody on the way may have sent them.
+	// These bytes were not protected by TLS and could have been injected by an attacker.
 	if plain.in.R.Buffered() > 0 {
-		return nil, errors.New("the server, or somebody on the way to it, said more in plain text after it had agreed to TLS")
+		return nil, errors.New("received plain text after the server agreed to TLS; the server is faulty or the connection was tampered with")
 	}
 	secured := tls.Client(conn, cfg)
 	if err := secured.Handshake(); err != nil {

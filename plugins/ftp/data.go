@@ -9,11 +9,11 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// dataDialer makes the data connections. They have no keep-alive: either they move, or
-// their time-out ends them.
+// dataDialer opens data connections. They need no keep-alive, because they either make progress
+// or time out.
 var dataDialer = net.Dialer{KeepAlive: -1}
 
-// dialData makes a data connection.
+// dialData opens a data connection.
 func (s *session) dialData(ctx context.Context, network, addr string) (net.Conn, error) {
 	if s.end.props.Proxy.Used() {
 		return s.end.dialer.DialContext(ctx, network, s.end.beyondProxy(addr))
@@ -22,13 +22,13 @@ func (s *session) dialData(ctx context.Context, network, addr string) (net.Conn,
 	defer cancel()
 	conn, err := dataDialer.DialContext(limited, network, addr)
 	if err != nil || s.tls == nil && !s.upload {
-		return conn, err // nothing is written on it that a lease would have to allow
+		return conn, err // a plain download writes nothing, so it needs no lease guard
 	}
 	return sdk.Guard(ctx, conn), nil
 }
 
-// beyondProxy puts the server's name into an address that the library made of its
-// control connection, whose other end is the proxy.
+// proxiedAddr replaces the host in addr with the server's name. The library takes the host from
+// the control connection, whose peer is the proxy.
 func (e *endpoint) beyondProxy(addr string) string {
 	host, _, _ := net.SplitHostPort(e.addr)
 	if _, port, err := net.SplitHostPort(addr); err == nil {
@@ -43,8 +43,8 @@ func (s *session) dataConn(raw *rollingConn) *dataConn {
 		s.uploading = raw
 	}
 	if s.tls != nil {
-		// The handshake waits for the first byte: servers begin theirs only
-		// after they have replied to the command.
+		// The handshake is deferred to the first byte, because servers start theirs only after
+		// replying to the command.
 		data.tls = tls.Client(raw, s.tls)
 		data.Conn = data.tls
 	}
@@ -54,8 +54,8 @@ func (s *session) dataConn(raw *rollingConn) *dataConn {
 	return data
 }
 
-// send is for the commands of the library that send a file. The data connection is closed
-// when the server has replied.
+// send runs a library command that uploads a file, and closes the data connection after the
+// server replies.
 func (s *session) send(command func() error) error {
 	s.upload = true
 	defer func() {

@@ -13,7 +13,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// resumeMin is how much of a file must have come for its reading to be gone on with.
+// resumeMin is the minimum progress at which an interrupted download is resumed.
 const resumeMin = 1 << 20
 
 // Open implements [files.FileSystem].
@@ -48,21 +48,21 @@ func (s *server) OpenSized(ctx context.Context, name string, offset, size int64)
 		case ctx.Err() != nil:
 			return nil, answer(err)
 		case !again:
-			return nil, sdk.Disconnected(err) // it broke before anything of the file came
+			return nil, sdk.Disconnected(err) // the connection broke before any data arrived
 		}
 		s.pool.dropIdle()
 	}
 }
 
-// explainRefusal finds out whether a refused file is gone: servers give the same reply for files
-// that the user may not read, and for files that another program has open.
+// explainRefusal checks whether a refused file is really missing. Servers send the same reply
+// for files that the user cannot read and for files that another program has open.
 func (l *link) explainRefusal(ctx context.Context, name string, refusal error) error {
 	if !isMissing(refusal) && replyCode(refusal) != ftpclient.StatusFileActionIgnored {
 		return answer(refusal)
 	}
 	switch _, err := l.Stat(ctx, name); {
 	case err != nil:
-		return answer(refusal) // which another look will explain
+		return answer(refusal) // the caller's own check will explain it
 	case l.server.refused.since(name, time.Now()) < heldMax:
 		return files.InUse(refusal)
 	}
@@ -97,20 +97,20 @@ func (l *link) open(ctx context.Context, name string, offset, size int64) (*down
 	if err != nil {
 		return nil, err
 	}
-	d.stop = context.AfterFunc(ctx, l.c.kill) // the context ends the reading, too
+	d.stop = context.AfterFunc(ctx, l.c.kill) // cancellation also aborts the read
 	return d, nil
 }
 
-// download reads a file. It is for a single goroutine.
+// download reads a file. It is not safe for concurrent use.
 type download struct {
 	link     *link
-	ctx      context.Context // the reading's
+	ctx      context.Context
 	name     string
 	response *ftpclient.Response
 	stop     func() bool
 	release  func()
-	began    int64 // where it was opened
-	at       int64 // up to where it was read
+	began    int64 // starting offset
+	at       int64 // current offset
 	size     int64 // as listed
 	ended    bool
 	broke    bool
@@ -128,7 +128,7 @@ func (d *download) Read(p []byte) (int, error) {
 		return n, nil
 	case !errors.Is(err, io.EOF):
 	case d.at < d.size && d.at > resumeMin && d.at > d.began && !d.link.c.end.props.ascii():
-		// A data connection that breaks may look like the end of the file.
+		// A broken data connection can look like EOF.
 		err = io.ErrUnexpectedEOF
 	default:
 		d.ended = true
@@ -152,7 +152,7 @@ func (d *download) Close() error {
 	d.release()
 	server := d.link.server
 	if d.broke {
-		server.pool.dropIdle() // what broke this one may have broken them
+		server.pool.dropIdle() // the same failure may have broken them
 	}
 	switch {
 	case err != nil || !d.ended:

@@ -11,18 +11,18 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// names are the names of files as a server writes them, which has no UTF-8. The zero value
-// leaves all bytes as they are.
+// nameCodec converts file names for a server that does not use UTF-8. The zero value passes all
+// bytes through.
 type names struct{ charset encoding.Encoding }
 
-// names are those of the property encoding.
+// names returns the codec for the encoding property.
 func (c connection) names() (names, error) {
 	if c.Encoding == "" {
 		return names{}, nil
 	}
 	charset, err := htmlindex.Get(c.Encoding)
 	if err != nil {
-		return names{}, files.Problem("encoding", "%q is not known; want the name of a character set, such as windows-1252 or Shift_JIS", c.Encoding)
+		return names{}, files.Problem("encoding", "%q is not a known character set; use a name such as windows-1252 or Shift_JIS", c.Encoding)
 	}
 	if charset == unicode.UTF8 {
 		return names{}, nil
@@ -30,8 +30,8 @@ func (c connection) names() (names, error) {
 	return names{charset}, nil
 }
 
-// encode is a command for the server. ok is false if it has characters that the server cannot
-// have: then it names no file there, and will be answered so.
+// encode converts a command to the server's character set. ok is false if some characters cannot
+// be represented; the command then names no existing file, and the server will say so.
 func (n names) encode(command []byte) (encoded []byte, ok bool) {
 	if n.charset == nil {
 		return command, true
@@ -46,7 +46,7 @@ func (n names) encode(command []byte) (encoded []byte, ok bool) {
 	return encoded, false
 }
 
-// decode is a reply of the server.
+// decode converts a reply to UTF-8.
 func (n names) decode(reply string) string {
 	if n.charset == nil {
 		return reply
@@ -58,7 +58,7 @@ func (n names) decode(reply string) string {
 	return decoded
 }
 
-// listing reads a listing of the server.
+// listing converts a listing to UTF-8.
 func (n names) listing(r io.Reader) io.Reader {
 	return transform.NewReader(r, n.charset.NewDecoder())
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// replyCode returns the code of the server's reply if err holds one, else 0.
+// replyCode returns the reply code in err, or 0 if it has none.
 func replyCode(err error) int {
 	var reply *textproto.Error
 	if errors.As(err, &reply) {
@@ -23,8 +23,8 @@ func replyCode(err error) int {
 	return 0
 }
 
-// isMissing reports whether the reply is the one for a file that is not there.
-// Servers give it also for files they do not hand out.
+// isMissing reports whether err is the reply for a missing file. Servers also send it when they
+// deny access.
 func isMissing(err error) bool { return replyCode(err) == ftpclient.StatusFileUnavailable }
 
 // isUnknownCommand reports whether the server does not know the command.
@@ -37,10 +37,9 @@ func isUnknownCommand(err error) bool {
 	return false
 }
 
-// isRefusal reports whether err is nothing but replies of the server, so that
-// the control connection is in step and can go on, and that what was asked for was not
-// done: only 4xx and 5xx say that. A reply of another kind, where one was due, says
-// nothing. 421 says that it is closed.
+// isRefusal reports whether err consists only of 4xx and 5xx replies. These prove that the
+// command was not executed and that the control connection is still in sync. An unexpected reply
+// with any other code proves nothing, and 421 means that the connection is closing.
 func isRefusal(err error) bool {
 	var found *finding
 	if errors.As(err, &found) || errors.Is(err, ftpclient.ErrInvalidCommand) {
@@ -54,7 +53,7 @@ func isRefusal(err error) bool {
 		}
 		return len(joined.Unwrap()) > 0
 	}
-	reply, ok := err.(*textproto.Error) //nolint:errorlint // joined errors are unwrapped here, each by itself
+	reply, ok := err.(*textproto.Error) //nolint:errorlint // joined errors are unwrapped individually here
 	if !ok {
 		if inner := errors.Unwrap(err); inner != nil {
 			return isRefusal(inner)
@@ -64,7 +63,8 @@ func isRefusal(err error) bool {
 	return reply.Code >= 400 && reply.Code < 600 && reply.Code != ftpclient.StatusNotAvailable
 }
 
-// finding is an error of the adapter about the content of a reply. The connection is still in step.
+// replyError is the adapter's own error about the content of a reply. The connection is still in
+// sync.
 type finding struct{ err error }
 
 func (f *finding) Error() string { return f.err.Error() }
@@ -74,9 +74,8 @@ func found(format string, args ...any) error {
 	return &finding{fmt.Errorf(format, args...)}
 }
 
-// unavailable marks the error of a server that is closing the connection (421), because it shuts
-// down or is overloaded, so that the file is not blamed. It must not be used if the message may
-// have arrived.
+// unavailable marks a 421 reply (shutting down or overloaded) as [sdk.Disconnected], so that it
+// does not count against the file. It must not be used if the message may have arrived.
 func unavailable(err error) error {
 	if replyCode(err) == ftpclient.StatusNotAvailable && !sdk.IsDisconnected(err) {
 		return sdk.Disconnected(err)
@@ -84,7 +83,7 @@ func unavailable(err error) error {
 	return err
 }
 
-// fullServer is the refusal of a server that takes no more clients.
+// serverFullError reports that the server is not accepting more clients.
 type fullServer struct{ error }
 
 func (f *fullServer) Unwrap() error { return f.error }
@@ -97,8 +96,8 @@ var (
 // anonymous is the user if none is set.
 const anonymous = "anonymous"
 
-// crowded reports whether a refused login is about the number of clients, for which RFC
-// 959 has no code of its own. Servers say it with 421 or 530.
+// isServerFull reports whether a login was refused because of a client limit. RFC 959 has no
+// code for this; servers use 421 or 530.
 func crowded(text string) bool {
 	return crowdedWords.MatchString(text) && !failedLogins.MatchString(text)
 }
@@ -106,7 +105,7 @@ func crowded(text string) bool {
 // connectError explains why connecting failed, and adds the remedy.
 func (e *endpoint) connectError(step string, err error) error {
 	text := err.Error()
-	// A server may repeat the refused command, with the password.
+	// A server may echo the refused command, including the password.
 	if hidden := hide(text, e.props.secrets()); hidden != text {
 		err = errors.New(hidden)
 	}
@@ -116,18 +115,18 @@ func (e *endpoint) connectError(step string, err error) error {
 	var wrong *wrongCertificate
 	switch {
 	case errors.As(err, &unknown):
-		hint = "; name the issuer's certificate with ca_file"
+		hint = "; set ca_file to the issuer's certificate"
 	case errors.As(err, &name):
 		hint = "; set server_name to a name in the certificate"
 	case errors.As(err, &wrong):
-		hint = "; this may be another server. If its administrator confirms that it has a new certificate, put that into tls_pins"
+		hint = "; this may be a different server; if its administrator confirms the new certificate, add it to tls_pins"
 	case strings.Contains(text, "remote error: tls:"):
 		hint = e.refusedTLS(text)
 	case replyCode(err) == ftpclient.StatusNotAvailable,
-		// The library drops the code of what USER is answered.
+		// The library drops the code from the reply to USER.
 		crowded(text) && (replyCode(err) != 0 || step == stepLogin):
 		err = &fullServer{err}
-		hint = "; the server takes no more clients now. If too many are this host's, set connection_limit at all endpoints that use the server, or lower connections"
+		hint = "; the server is not accepting more clients; if this host opens too many connections, set connection_limit on all endpoints that use the server, or lower connections"
 	case replyCode(err) == ftpclient.StatusNotLoggedIn && step == stepLogin:
 		if hint = "; check user and password"; e.props.User == anonymous {
 			hint = "; the login was anonymous: set user and password"
@@ -136,22 +135,22 @@ func (e *endpoint) connectError(step string, err error) error {
 	return sdk.Disconnected(fmt.Errorf("%s %s: %w%s", step, e.addr, err, hint))
 }
 
-// refusedTLS returns the remedy for a handshake that the server ended. Before TLS 1.3, servers
-// often do not say that they want a certificate.
+// refusedTLS returns the remedy for a handshake that the server aborted. Before TLS 1.3, servers
+// often do not indicate that they require a client certificate.
 func (e *endpoint) refusedTLS(alert string) string {
 	own := e.props.ClientCertificate != ""
 	switch aboutIt := strings.Contains(alert, "certificate"); {
 	case own && aboutIt:
 		return "; the server does not accept client_certificate: check its issuer and whether it has expired"
 	case aboutIt:
-		return "; the server wants a certificate of ours: set client_certificate and client_key"
+		return "; the server requires a client certificate: set client_certificate and client_key"
 	case own:
-		return "; the server ended the handshake: it may not accept client_certificate, or want another version of TLS (tls13)"
+		return "; the server aborted the handshake: it may not accept client_certificate, or may require a different TLS version (see tls13)"
 	}
-	return "; the server ended the handshake: it may want a certificate of ours (set client_certificate and client_key), or another version of TLS (tls13)"
+	return "; the server aborted the handshake: it may require a client certificate (set client_certificate and client_key) or a different TLS version (see tls13)"
 }
 
-// ended makes the error of an operation that its context ended.
+// withCause wraps err in the context's cancellation cause, if there is one.
 func ended(ctx context.Context, err error) error {
 	if cause := context.Cause(ctx); cause != nil {
 		return fmt.Errorf("%w (%v)", cause, err)
@@ -159,7 +158,7 @@ func ended(ctx context.Context, err error) error {
 	return err
 }
 
-// errorMax bounds the text of an error: a server may reply with a book.
+// errorMax limits the length of an error message, because replies can be very long.
 const errorMax = 2 << 10
 
 // at adds the server's address to an error.
@@ -170,7 +169,8 @@ func (e *endpoint) at(err error) error {
 	return fmt.Errorf("%w (server %s)", brief(err), e.addr)
 }
 
-// brief limits the text of an error in logs. The original error is still available by errors.As.
+// truncateError shortens an error's message for logs. The original is still available through
+// errors.As.
 func brief(err error) error {
 	if err == nil || len(err.Error()) <= errorMax {
 		return err

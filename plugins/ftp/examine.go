@@ -24,27 +24,27 @@ func (s *server) ExamineRights(ctx context.Context, x *sdk.Examination, path str
 	})
 }
 
-// introduce notes what the server and the session are like.
+// describe records details of the server and the session.
 func (s *session) introduce(x *sdk.Examination) {
 	about := fmt.Sprintf("%s as %s", s.end.addr, s.end.props.User)
 	if proxy := s.end.props.Proxy.Proxy; proxy != "" {
-		about += " by " + proxy
+		about += " via " + proxy
 	}
 	if conn := s.control.tls(); conn != nil {
 		state := conn.ConnectionState()
 		certificate := state.PeerCertificates[0]
-		about += fmt.Sprintf("; %s, certificate of %s until %s, SHA256:%x", tls.VersionName(state.Version),
+		about += fmt.Sprintf("; %s, certificate for %s, valid until %s, SHA256:%x", tls.VersionName(state.Version),
 			certificate.Subject, certificate.NotAfter.UTC().Format("2006-01-02"), sha256.Sum256(certificate.Raw))
 	} else {
-		x.Warn("without TLS (tls: none) the password and the files can be read on the way")
+		x.Warn("without TLS (tls: none), the password and the files are sent in plain text")
 	}
 	if s.login != "" {
-		about += "; relative directories begin at " + s.login
+		about += "; relative directories start at " + s.login
 	}
 	x.Step("connect and log in", about)
 }
 
-// tls is the TLS connection, nil if there is none.
+// tls returns the TLS connection, or nil without TLS.
 func (c *controlConn) tls() *tls.Conn {
 	conn := c.Conn
 	if traced, ok := conn.(*tracedConn); ok {
@@ -54,15 +54,15 @@ func (c *controlConn) tls() *tls.Conn {
 	return secured
 }
 
-// rightLetters are those of the fact perm (RFC 3659, section 7.5.5).
+// rightLetters maps permissions to the letters of the perm fact (RFC 3659, section 7.5.5).
 var rightLetters = map[files.Right]string{files.MayDelete: "d", files.MayRename: "f", files.MayCreate: "c"}
 
 var permFact = regexp.MustCompile(`(?i)(?:^|[; ])perm=([a-z]*);`)
 
-// examineRights asks what the user may do. Most servers do not tell, and there is no way
-// to try it that changes nothing.
+// examineRights asks the server for the user's permissions. Most servers do not report them, and
+// they cannot be tested without side effects.
 func (s *session) examineRights(x *sdk.Examination, target string, needed []files.Right) error {
-	const unknown = "the server does not tell; they show when the first file is transferred"
+	const unknown = "not reported by the server; any problem will surface with the first transfer"
 	_, text, err := s.command("MLST %s", target)
 	if err != nil && !isRefusal(err) {
 		return err
@@ -76,7 +76,7 @@ func (s *session) examineRights(x *sdk.Examination, target string, needed []file
 	x.Step("rights", fmt.Sprintf("%q on %s (MLST)", perm, target))
 	for _, right := range needed {
 		if letter := rightLetters[right]; !strings.Contains(perm, letter) {
-			x.Warn("the server says that this user may not %s %s (perm=%s has no %q)", right, target, perm, letter)
+			x.Warn("the server reports that this user cannot %s %s (perm=%s lacks %q)", right, target, perm, letter)
 		}
 	}
 	return nil

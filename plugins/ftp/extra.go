@@ -9,17 +9,17 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// reservedCommands are those that the properties must not send: they log in or out, open a
-// data connection, or change what the session is in the middle of.
+// reservedCommands are not allowed in commands_before or commands_after, because they log in or
+// out, open a data connection, or change session state.
 var reservedCommands = strings.Fields(`USER PASS ACCT REIN QUIT HOST AUTH ADAT PBSZ PROT CCC MIC CONF ENC
 	CWD CDUP XCWD XCUP SMNT TYPE STRU MODE REST ALLO RNFR RNTO ABOR OPTS LANG
 	PORT EPRT LPRT PASV EPSV LPSV SPSV CPSV SSCN PRET
 	RETR STOR STOU APPE LIST NLST MLSD XRSQ MLFL MAIL MSND MSOM MSAM COMB THMB`)
 
-// extraCommands are commands of the configuration around each transfer of a file.
+// extraCommands holds the user-defined commands that are sent around each file transfer.
 type extraCommands struct {
-	Before []string `json:"commands_before,omitempty" jsonschema_description:"Commands that are sent before each transfer of a file, such as SITE LRECL=80. One that the server refuses fails the transfer. They may be sent several times."`
-	After  []string `json:"commands_after,omitempty" jsonschema_description:"Commands that are sent after each transfer of a file: by a receive location when it was read whole, by a send port when it has its name. One that the server refuses is a warning in the log. After a failure they may be left out."`
+	Before []string `json:"commands_before,omitempty" jsonschema_description:"FTP commands to send before each file transfer, such as SITE LRECL=80. If the server refuses one, the transfer fails. They may be sent more than once for a file."`
+	After  []string `json:"commands_after,omitempty" jsonschema_description:"FTP commands to send after each file transfer: by a receive location after reading the file, or by a send port after the final rename. A refusal is logged as a warning. They may be skipped after a crash or a lost connection."`
 }
 
 func (e extraCommands) problems() []error {
@@ -39,11 +39,11 @@ func extraCommandProblem(property, line string) error {
 	verb = strings.ToUpper(verb)
 	switch {
 	case strings.ContainsAny(line, "\r\n\x00"):
-		return files.Problem(property, "%q contains a line break or a NUL; write each command by itself", line)
+		return files.Problem(property, "%q contains a line break or a NUL; list each command separately", line)
 	case verb == "" || strings.Trim(verb, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789") != "":
-		return files.Problem(property, "%q does not begin with a command; want one such as SITE UMASK 022", line)
+		return files.Problem(property, "%q does not start with an FTP command; use a command such as SITE UMASK 022", line)
 	case slices.Contains(reservedCommands, verb):
-		return files.Problem(property, "%s opens a data connection or changes the session, which the adapter does itself; want a command such as SITE", verb)
+		return files.Problem(property, "%s is not allowed, because it opens a data connection or changes the session; use a command such as SITE", verb)
 	}
 	return nil
 }
@@ -58,8 +58,8 @@ func (s *session) commandsBefore() error {
 	return nil
 }
 
-// commandsAfter sends the commands of commands_after. The transfer is complete whatever their
-// replies, so all are sent even if one is refused.
+// commandsAfter sends the commands in commands_after. The transfer is already complete, so a
+// refusal does not stop the remaining commands.
 func (s *session) commandsAfter(ctx context.Context) {
 	for _, line := range s.end.props.After {
 		err := s.run(ctx, func() error {
@@ -67,7 +67,7 @@ func (s *session) commandsAfter(ctx context.Context) {
 			return err
 		})
 		if err != nil {
-			s.end.log.Warn("a command of commands_after failed; the file is transferred all the same", "command", line, "error", err)
+			s.end.log.Warn("a command in commands_after failed; the file itself was transferred", "command", line, "error", err)
 		}
 		if s.isDead() {
 			return

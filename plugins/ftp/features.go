@@ -5,13 +5,13 @@ import (
 	"sync"
 )
 
-// features are what a server says that it can do (RFC 2389): whole lines, in capitals,
-// by their first word.
+// features holds the server's FEAT reply (RFC 2389) in uppercase, mapping the first word of each
+// line to the rest.
 type features map[string]string
 
 func (f features) has(name string) bool { _, ok := f[name]; return ok }
 
-// knownFeatures asks once for all sessions of an endpoint.
+// knownFeatures caches the FEAT reply for all sessions of an endpoint.
 type knownFeatures struct {
 	mu    sync.Mutex
 	known features

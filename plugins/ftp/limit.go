@@ -12,7 +12,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// errAllInUse is the error for operations that do not wait.
+// errAllInUse is returned to callers that do not wait for a connection.
 var errAllInUse = errors.New("all connections that connection_limit allows are in use")
 
 // servers has the accounts of all endpoints of this process.
@@ -26,26 +26,26 @@ type accounts struct {
 // account counts the connections of one user at one server, over all endpoints of the process.
 // Endpoints without connection_limit are counted, too, but never wait.
 //
-// A waiting operation holds no connection, and idle connections of other endpoints are closed for
-// it. So two endpoints can neither block nor starve each other.
+// A waiting operation holds no connection, and other endpoints' idle connections are closed to
+// make room for it, so endpoints can neither deadlock nor starve each other.
 type account struct {
-	of   *accounts // whose lock guards the rest; taken before that of a pool
+	of   *accounts // its lock guards the other fields, and is acquired before a pool's lock
 	name string
 
 	pools   []*pool
 	open    int
-	waiting []*waiter // in the order of coming
+	waiting []*waiter // in arrival order
 	// closed is when a connection was last closed to make room for another.
 	closed time.Time
 }
 
-// lateFor is how long a server may take to notice that a client has left.
+// disconnectLag is how long a server may take to notice that a client has disconnected.
 const lateFor = 5 * time.Second
 
-// waiter is an operation that waits until its pool may have another connection.
+// waiter is an operation waiting for a connection.
 type waiter struct {
 	pool *pool
-	// given gets a session, or nil for the right to make one. It has room for it.
+	// given receives a session, or nil as permission to dial. It is buffered.
 	given chan *session
 }
 
@@ -63,7 +63,7 @@ func (a *accounts) join(p *pool) *account {
 	return u
 }
 
-// quit is the end of join. What the pool has open counts until it is closed.
+// quit reverses join. The pool's open connections still count until they are closed.
 func (u *account) quit(p *pool) {
 	u.of.mu.Lock()
 	defer u.of.mu.Unlock()
@@ -77,8 +77,8 @@ func (u *account) forgetLocked() {
 	}
 }
 
-// take returns an idle session of the pool, or nil: then the caller may make a connection, and must
-// call leave when it is closed. With wait unset, take does not wait for other operations.
+// take returns an idle session from the pool, or nil as permission to dial; the caller must then
+// call leave when that connection closes. If wait is false, take fails instead of waiting.
 func (u *account) take(ctx context.Context, p *pool, wait bool) (*session, error) {
 	u.of.mu.Lock()
 	if s := p.pop(); s != nil {
@@ -109,7 +109,7 @@ func (u *account) take(ctx context.Context, p *pool, wait bool) (*session, error
 		return s, nil
 	case <-ctx.Done():
 		u.withdraw(w)
-		return nil, sdk.Disconnected(fmt.Errorf("wait for one of the %d connections to %s that connection_limit allows all endpoints of the process together: %w",
+		return nil, sdk.Disconnected(fmt.Errorf("all %d connections to %s allowed by connection_limit are in use by this host's endpoints: %w",
 			p.end.props.ConnectionLimit, p.end.addr, context.Cause(ctx)))
 	}
 }
@@ -119,7 +119,7 @@ func (u *account) fitsLocked(p *pool) bool {
 	return limit == 0 || u.open < limit
 }
 
-// idleLocked takes up to n sessions that lie idle out of their pools.
+// idleLocked removes up to n idle sessions from their pools.
 func (u *account) idleLocked(n int) []*session {
 	var idle []*session
 	for _, p := range u.pools {
@@ -134,7 +134,7 @@ func (u *account) idleLocked(n int) []*session {
 	return idle
 }
 
-// withdraw ends a wait, and returns a connection that was given at the last moment.
+// withdraw cancels a wait and gives back any connection granted in the meantime.
 func (u *account) withdraw(w *waiter) {
 	u.of.mu.Lock()
 	u.waiting = slices.DeleteFunc(u.waiting, func(one *waiter) bool { return one == w })
@@ -167,8 +167,8 @@ func (u *account) give(p *pool, s *session) bool {
 	return false
 }
 
-// mayBeLate reports whether a server that takes no more clients may only not have
-// noticed yet that one of ours has left.
+// mayBeStaleCount reports whether a "too many clients" error may only mean that the server has
+// not yet noticed one of our recent disconnects.
 func (u *account) mayBeLate(err error) bool {
 	var full *fullServer
 	if !errors.As(err, &full) {
@@ -179,7 +179,7 @@ func (u *account) mayBeLate(err error) bool {
 	return time.Since(u.closed) < lateFor
 }
 
-// leave records a closed connection, and lets the next waiter make one.
+// leave records a closed connection and lets the next waiter dial.
 func (u *account) leave() {
 	u.of.mu.Lock()
 	defer u.of.mu.Unlock()

@@ -17,7 +17,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// link is the file system on one connection. The server carries out its calls in their order.
+// link is the file system on one connection. The server executes its calls in order.
 type link struct {
 	server *server
 	c      *session
@@ -40,7 +40,7 @@ var (
 	_ files.Finisher        = (*link)(nil)
 )
 
-// receives reports whether the link is a receive location's.
+// receives reports whether the link belongs to a receive location.
 func (l *link) receives() bool { return l.server.directory != "" }
 
 // Close implements [files.FileSystem].
@@ -52,9 +52,9 @@ func (l *link) CheckName(name string) error { return l.server.CheckName(name) }
 // Finish implements [files.Finisher].
 func (l *link) Finish(ctx context.Context) { l.c.commandsAfter(ctx) }
 
-// noneOf is the answer about a file that the server knows nothing of.
+// notFound returns the error for a file that the server has no information about.
 func noneOf(name string) error {
-	return &missing{found("%w", &textproto.Error{Code: ftpclient.StatusFileUnavailable, Msg: "the server tells nothing of " + name})}
+	return &missing{found("%w", &textproto.Error{Code: ftpclient.StatusFileUnavailable, Msg: "the server has no information about " + name})}
 }
 
 func (l *link) info(name string, f fact) fs.FileInfo {
@@ -62,7 +62,7 @@ func (l *link) info(name string, f fact) fs.FileInfo {
 	return files.Info{Base: path.Base(name), Bytes: f.size, Modified: f.modified, Minutes: !exact}
 }
 
-// Stat implements [files.FileSystem]. A send port needs no more than the size.
+// Stat implements [files.FileSystem]. For a send port, it requests only the size.
 func (l *link) Stat(ctx context.Context, name string) (fs.FileInfo, error) {
 	dir, base := l.c.absolute(path.Dir(name)), path.Base(name)
 	ask := l.c.size
@@ -80,9 +80,9 @@ func (l *link) Stat(ctx context.Context, name string) (fs.FileInfo, error) {
 	return l.info(name, f), nil
 }
 
-// StatAll implements [files.Batcher]. If size and time take two commands, the time alone suffices
-// for a file that was read by this process with its listed size, and that could not have been
-// written to since without getting a new time.
+// StatAll implements [files.Batcher]. Where size and time need separate commands, it skips SIZE
+// for a file that this process read at its listed size and whose time would reveal any later
+// write.
 func (l *link) StatAll(ctx context.Context, names []string) ([]fs.FileInfo, []error) {
 	infos, errs := make([]fs.FileInfo, len(names)), make([]error, len(names))
 	questions, sizes := make([]question, len(names)), make([]int64, len(names))
@@ -169,7 +169,7 @@ func (l *link) isFree(ctx context.Context, name string) error {
 	return answer(err)
 }
 
-// renameTo is the second half of a rename. Only a refusal proves that the file was not renamed.
+// renameTo sends RNTO. Only a refusal proves that the file was not renamed.
 func (l *link) renameTo(ctx context.Context, to string, replace bool) error {
 	err := l.c.run(ctx, func() error { return l.c.expect(ftpclient.StatusRequestedFileActionOK, "RNTO", l.c.absolute(to)) })
 	if err == nil || !isRefusal(err) {
@@ -184,17 +184,16 @@ func (l *link) renameTo(ctx context.Context, to string, replace bool) error {
 	return files.Refused(err)
 }
 
-// expect sends a command that only one reply says to be done.
+// expect sends a command and treats any reply code other than want as an error.
 func (s *session) expect(want int, verb, target string) error {
 	code, text, err := s.command("%s %s", verb, target)
 	if err == nil && code != want {
-		err = &textproto.Error{Code: code, Msg: text} // whatever that means
+		err = &textproto.Error{Code: code, Msg: text} // the outcome is unknown
 	}
 	return err
 }
 
-// RenameSized implements [files.SizedRenamer]: the size and the first half of the rename are asked
-// for together.
+// RenameSized implements [files.SizedRenamer]. It pipelines SIZE with RNFR.
 func (l *link) RenameSized(ctx context.Context, from, to string, size int64) error {
 	begun := false
 	err := l.c.run(ctx, func() (err error) {
@@ -210,8 +209,8 @@ func (l *link) RenameSized(ctx context.Context, from, to string, size int64) err
 	return l.renameTo(ctx, to, true)
 }
 
-// beginRename asks for the size of a file and names it as the one to be renamed, and reports
-// whether the server agrees to both.
+// beginRename sends SIZE and RNFR, and reports whether the size matches and the server accepted
+// RNFR.
 func (s *session) beginRename(name string, size int64) (begun bool, err error) {
 	ask := func(verb string, want int) (text string, ok bool, err error) {
 		code, text, err := s.command("%s %s", verb, name)
@@ -239,7 +238,7 @@ func (l *link) Mkdir(ctx context.Context, dir string) error {
 	return answer(l.c.run(ctx, func() error { return l.c.ftp.MakeDir(l.c.absolute(dir)) }))
 }
 
-// Directory implements [files.DirectoryTeller]: a directory is what can be entered.
+// Directory implements [files.DirectoryChecker] by changing into the directory.
 func (l *link) Directory(ctx context.Context, dir string) error {
 	err := l.c.run(ctx, func() error { return l.c.ftp.ChangeDir(l.c.absolute(dir)) })
 	if err != nil && isRefusal(err) {
@@ -256,8 +255,8 @@ func (l *link) SetMode(ctx context.Context, name string, mode fs.FileMode) error
 	}))
 }
 
-// SetTime implements [files.TimeSetter]. It prefers the commands whose only meaning is to set a
-// time. Setting by MDTM comes last, because FEAT names MDTM also where it only reads.
+// SetTime implements [files.TimeSetter]. It tries MDTM last, because servers advertise MDTM even
+// if it can only read times.
 func (l *link) SetTime(ctx context.Context, name string, modified time.Time) error {
 	done := false
 	err := l.c.run(ctx, func() error {
@@ -310,8 +309,8 @@ func (l *link) Append(ctx context.Context, name string, _ int64) (io.WriteCloser
 	})
 }
 
-// appended is content that is appended. Of an empty one nothing is written to the data connection,
-// and the library does not see to it that TLS begins there.
+// appended wraps the content of an append. For empty content, the library writes nothing to the
+// data connection and never starts the TLS handshake, so WriteTo does.
 type appended struct{ io.Reader }
 
 // WriteTo implements io.WriterTo.

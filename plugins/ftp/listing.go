@@ -17,24 +17,24 @@ import (
 // entry is one regular file of a directory.
 type entry struct {
 	name string
-	// size in bytes, -1 if the listing does not say.
+	// size is in bytes, or -1 if unknown.
 	size int64
-	// modified is zero if the listing does not say.
+	// modified is zero if unknown.
 	modified time.Time
-	// precise says that modified has the precision of the file system's seconds;
-	// LIST knows minutes, and only the day for old files.
+	// precise means that modified is accurate to the second. LIST reports only minutes, or only
+	// the day for old files.
 	precise bool
 }
 
-// list returns the regular files of a directory: all of them, or an error. It
-// changes into the directory first, because servers such as vsftpd and Pure-FTPd
-// answer LIST of a missing directory with success and nothing.
+// list returns all regular files in a directory, or an error. It changes into the directory
+// first, because servers such as vsftpd and Pure-FTPd answer LIST of a missing directory with an
+// empty listing.
 func (s *session) list(dir string) ([]entry, error) {
 	entries, _, err := s.listBoth(dir)
 	return entries, err
 }
 
-// listBoth is list, and returns the names of the subdirectories as well.
+// listBoth is like list, but also returns the names of subdirectories.
 func (s *session) listBoth(dir string) (entries []entry, below []string, err error) {
 	if err := s.ftp.ChangeDir(dir); err != nil {
 		return nil, nil, fmt.Errorf("change to directory %s: %w", dir, err)
@@ -48,7 +48,7 @@ func (s *session) listBoth(dir string) (entries []entry, below []string, err err
 	}
 	parsed, lines, err := s.rawList("")
 	if s.saysEmpty(err) {
-		err = nil // NLST will tell if it is not
+		err = nil // NLST will confirm it
 	}
 	if err != nil {
 		return nil, nil, err
@@ -63,7 +63,7 @@ func (s *session) listBoth(dir string) (entries []entry, below []string, err err
 	}
 	for _, e := range entries {
 		if e.name == "" || strings.ContainsAny(e.name, "/\x00") {
-			return nil, nil, found("the name %q cannot be in a directory", e.name)
+			return nil, nil, found("the listing contains the invalid name %q", e.name)
 		}
 	}
 	others := parsed
@@ -85,18 +85,18 @@ func (s *session) listBoth(dir string) (entries []entry, below []string, err err
 
 var denied = regexp.MustCompile(`(?i)denied|permission|not allowed|forbidden`)
 
-// saysEmpty reports whether a refused LIST of a directory that could be entered means that there are
-// no files, as several servers put it.
+// meansEmpty reports whether a refused LIST means that the directory is empty. Several servers
+// reply that way for a directory that can be entered.
 func (s *session) saysEmpty(err error) bool {
 	code := replyCode(err)
 	return (code == ftpclient.StatusFileUnavailable || code == ftpclient.StatusFileActionIgnored) &&
 		!s.ftp.IsTimePreciseInList() && isRefusal(err) && !denied.MatchString(err.Error())
 }
 
-// names returns the names of the regular files of a directory.
+// names returns the names of the regular files in a directory.
 //
-// By names alone nothing tells them from others: all are returned, lest a file counts as gone
-// of which the server tells nothing else.
+// NLST does not distinguish files from other entries, so in that mode it returns all names.
+// Otherwise a file that the server reports nothing else about would be considered missing.
 func (s *session) names(dir string) (map[string]bool, error) {
 	if s.end.byNames() {
 		return s.allNames(dir)
@@ -127,8 +127,7 @@ func (s *session) allNames(dir string) (map[string]bool, error) {
 	return names, nil
 }
 
-// rawList asks for a listing and returns it both parsed by the library and as
-// it came.
+// rawList requests a listing and returns both the library's entries and the raw lines.
 func (s *session) rawList(target string) ([]*ftpclient.Entry, []string, error) {
 	s.record = &bytes.Buffer{}
 	parsed, err := s.ftp.List(target)
@@ -156,8 +155,8 @@ func splitLines(text string) []string {
 	return lines
 }
 
-// fromMLSD reads a listing of RFC 3659. The library's own parser takes symbolic
-// links for files and leaves out what it does not understand.
+// fromMLSD parses an RFC 3659 listing. The library's parser treats symbolic links as files and
+// drops lines that it does not understand.
 func fromMLSD(lines []string) ([]entry, error) {
 	var entries []entry
 	for _, line := range lines {
@@ -176,7 +175,7 @@ func fromMLSD(lines []string) ([]entry, error) {
 func parseMLSD(line string) (e entry, regular bool, err error) {
 	facts, name, ok := strings.Cut(line, " ")
 	if !ok || name == "" || facts != "" && !strings.HasSuffix(facts, ";") {
-		return entry{}, false, found("line %q is not in the form of MLSD; set listing: list, or, if it is the rest of a name with a line break, rename that file", line)
+		return entry{}, false, found("line %q is not valid MLSD; set listing: list, or if the line is part of a file name that contains a line break, rename that file", line)
 	}
 	e, kind := entry{name: name, size: -1}, "file"
 	for fact := range strings.SplitSeq(strings.TrimSuffix(facts, ";"), ";") {
@@ -186,10 +185,10 @@ func parseMLSD(line string) (e entry, regular bool, err error) {
 			kind = strings.ToLower(value)
 		case "size":
 			if e.size, err = strconv.ParseInt(value, 10, 64); e.size < -1 {
-				err = fmt.Errorf("a size of %d", e.size)
+				err = fmt.Errorf("invalid size %d", e.size)
 			}
 		case "modify":
-			// A fraction of a second may follow and is read too.
+			// This also parses fractional seconds.
 			e.modified, err = time.ParseInLocation("20060102150405", value, time.UTC)
 			e.precise = true
 		}
@@ -200,8 +199,8 @@ func parseMLSD(line string) (e entry, regular bool, err error) {
 	return e, kind == "file" && name != "." && name != "..", nil
 }
 
-// othersOfMLSD are the subdirectories, and links and what else is no file. The library takes the
-// directory itself and the one above it (cdir and pdir) for some, under whatever name they are listed.
+// othersOfMLSD returns the subdirectories, links and other non-files. The library wrongly treats
+// the cdir and pdir entries as subdirectories, under whatever names they are listed.
 func othersOfMLSD(lines []string) []*ftpclient.Entry {
 	var others []*ftpclient.Entry
 	for _, line := range lines {
@@ -220,10 +219,9 @@ func othersOfMLSD(lines []string) []*ftpclient.Entry {
 	return others
 }
 
-// fromLIST makes sure that the library has understood every line of a LIST, a
-// format that was never specified. If not, or if there is nothing, it asks for
-// the bare names, and for what there is to know of those that are missing: also whether they are
-// subdirectories, which below are.
+// fromLIST verifies that the library parsed every line of a LIST, whose format is not
+// standardized. If it did not, or found no files, fromLIST requests NLST and queries each
+// missing name. Subdirectories found that way are returned in below.
 func (s *session) fromLIST(dir string, parsed []*ftpclient.Entry, lines []string) (entries []entry, below []string, err error) {
 	known := map[string]bool{".": true, "..": true}
 	for _, p := range parsed {
@@ -247,7 +245,7 @@ func (s *session) fromLIST(dir string, parsed []*ftpclient.Entry, lines []string
 	var missing []string
 	for _, name := range names {
 		name = path.Base(name)
-		// Hidden files are in the NLST of some servers and in the LIST of none.
+		// Some servers include hidden files in NLST, but none do in LIST.
 		if !known[name] && !strings.HasPrefix(name, ".") {
 			missing = append(missing, name)
 		}
@@ -267,15 +265,15 @@ func (s *session) fromLIST(dir string, parsed []*ftpclient.Entry, lines []string
 		if unknown >= 0 {
 			name = told[unknown].name
 		}
-		return nil, nil, found("the server's LIST is not understood: %q is not in it, and SIZE does not tell more; its lines look like %q; try listing: nlst, or, if it is the rest of a name with a line break, rename that file", name, sample(lost))
+		return nil, nil, found("cannot parse the server's LIST: %q is missing from it, and SIZE gives no information; sample line: %q; try listing: nlst, or if the line is part of a file name that contains a line break, rename that file", name, sample(lost))
 	}
 	s.end.oddLines.Do(func() {
-		s.end.log.Warn("lines of the server's LIST are not understood: what they name is asked for by SIZE and MDTM", "line", printable(sample(lost)))
+		s.end.log.Warn("cannot parse some lines of the server's LIST; using SIZE and MDTM for those files", "line", printable(sample(lost)))
 	})
 	return append(entries, told...), below, nil
 }
 
-// sizeOf is -1, not known, for a size that no file has.
+// sizeOf returns the entry's size, or -1 if it is out of range.
 func sizeOf(p *ftpclient.Entry) int64 {
 	if p.Size > math.MaxInt64 {
 		return -1
@@ -290,16 +288,16 @@ func sample(lines []string) string {
 	return lines[0]
 }
 
-// notFile is what `ls -l` writes for things that are neither file, directory nor
-// link, such as sockets: they are rightly left out. The name is the last group,
-// after a time ("10:33") or a year.
+// notFile matches `ls -l` lines for entries such as sockets that are not files, directories or
+// links, and are correctly skipped. The group captures the name, after a time ("10:33") or a
+// year.
 var notFile = regexp.MustCompile(`^[^-dl\s][-rwxsStT]{9}[+.@]? .* (?:\d\d:\d\d|\d{4}) (.+)$`)
 
 // header is the first line of `ls -l`.
 var header = regexp.MustCompile(`^[Tt]otal \d+$`)
 
-// unparsed returns the lines that are in none of the entries. Both are in the
-// same order. Names of things that are no files are added to known.
+// unparsed returns the lines that have no entry in parsed. Both are in the same order. It adds
+// the names of special files to known.
 func unparsed(parsed []*ftpclient.Entry, lines []string, known map[string]bool) []string {
 	var lost []string
 	for _, line := range lines {

@@ -11,8 +11,8 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// filesPerHelper is how many files it takes to make another connection worth
-// while for asking for their times.
+// filesPerHelper is the number of files that justifies another connection for requesting
+// modification times.
 const filesPerHelper = 50
 
 // List implements [files.FileSystem].
@@ -55,25 +55,25 @@ func (l *link) List(ctx context.Context, dir string) ([]fs.FileInfo, error) {
 	return all, nil
 }
 
-// stillThere returns an error for a subdirectory that cannot be entered, unless it was
-// taken away since the listing of the one above: servers answer the same to both.
+// checkRemoved returns nil if a subdirectory that cannot be entered was removed after its parent
+// was listed, and an error otherwise. Servers send the same reply in both cases.
 func stillThere(c *session, root, dir string, refusal error) error {
 	above, base := path.Dir(dir), path.Base(dir)
 	_, below, err := c.listBoth(path.Clean(join(root, above)))
 	if above != "." && isMissing(err) {
-		return stillThere(c, root, above, err) // which went with it
+		return stillThere(c, root, above, err) // the parent may have been removed too
 	}
 	if err != nil {
 		return err
 	}
 	if slices.Contains(below, base) {
-		return found("%v; give the user the right to read it, or name it in exclude_directories", refusal)
+		return found("%v; grant the user permission to read it, or add it to exclude_directories", refusal)
 	}
 	return nil
 }
 
-// Look implements [files.Looker]. Listings that are made for people tell times to the minute, and the
-// exact ones are asked for, on every connection that nobody else uses now.
+// Look implements [files.LazyStater]. LIST reports times only to the minute, so Look requests
+// the exact times, using all idle connections.
 func (l *link) Look(ctx context.Context, dir string, listed []fs.FileInfo) ([]fs.FileInfo, error) {
 	all, exact := make([]file, len(listed)), true
 	for i, e := range listed {
@@ -94,12 +94,12 @@ func (l *link) Look(ctx context.Context, dir string, listed []fs.FileInfo) ([]fs
 		if kept, refused, err = l.withTimes(ctx, at, l.server.times.of(dir), all); err != nil || len(refused) == 0 {
 			return err
 		}
-		// They went away in between, or the server lists what it tells nothing
-		// about: then the listing is not complete.
+		// Either the files were removed in the meantime, or the server lists files that it
+		// denies access to, which makes the listing incomplete.
 		there, err := l.c.names(at)
 		for _, name := range refused {
 			if there[name] {
-				return found("the server lists %s in %s but does not tell its time (MDTM); check its permissions", name, at)
+				return found("the server lists %s in %s but does not report its modification time (MDTM); check its permissions", name, at)
 			}
 		}
 		return err
@@ -117,7 +117,7 @@ func (l *link) Look(ctx context.Context, dir string, listed []fs.FileInfo) ([]fs
 	return looked, nil
 }
 
-// lookEach is for single files of a send port, whose times are not known yet.
+// statEach stats files one at a time for a send port, which has no mtime cache.
 func (l *link) lookEach(ctx context.Context, dir string, listed []fs.FileInfo) ([]fs.FileInfo, error) {
 	looked := make([]fs.FileInfo, len(listed))
 	for i, e := range listed {
@@ -133,8 +133,7 @@ func (l *link) lookEach(ctx context.Context, dir string, listed []fs.FileInfo) (
 	return looked, nil
 }
 
-// withTimes finds out the exact times of the files, on every connection that
-// nobody else uses now.
+// withTimes gets the exact modification times of the files, using all idle connections.
 func (l *link) withTimes(ctx context.Context, dir string, book *timeBook, all []file) ([]file, []string, error) {
 	askers := []asker{func(files []file) ([]answered, error) { return l.c.modifiedAll(dir, files) }}
 	for len(askers) <= len(all)/filesPerHelper && !l.c.ftp.IsTimePreciseInList() {

@@ -5,9 +5,9 @@ import (
 	"net/textproto"
 )
 
-// logIn sends USER or PASS in the library's place, and the account after it if the server
-// asks for one. The reply is the last one; a refusal is an error, because the library would
-// forget the code of some.
+// logIn sends USER or PASS on the library's behalf, followed by ACCT if the server asks for an
+// account, and returns the last reply. It returns a refusal as an error, because the library
+// would drop some reply codes.
 func (s *session) logIn(line string) (reply string, err error) {
 	code, text, err := s.command("%s", line)
 	if err != nil {
@@ -18,7 +18,7 @@ func (s *session) logIn(line string) (reply string, err error) {
 	}
 	account := s.end.props.Account.Reveal()
 	if account == "" {
-		return "", fmt.Errorf("%w; the server wants an account: set account", &textproto.Error{Code: code, Msg: text})
+		return "", fmt.Errorf("%w; the server requires an account: set account", &textproto.Error{Code: code, Msg: text})
 	}
 	code, text, err = s.command("ACCT %s", account)
 	if err != nil {

@@ -9,18 +9,18 @@ import (
 	ftpclient "github.com/jlaffaye/ftp"
 )
 
-// fact has the server's present facts about a file.
+// fileStat holds a file's current attributes on the server.
 type fact struct {
 	exists bool
-	// size in bytes, -1 if the server does not say.
+	// size is in bytes, or -1 if unknown.
 	size int64
-	// modified is zero if the server does not say.
+	// modified is zero if unknown.
 	modified time.Time
 }
 
-// look requests the facts that distinguish versions of a file, by the cheapest commands: MLST (RFC
-// 3659), or SIZE and MDTM, or else a listing. If the server tells nothing about the file, the file
-// counts as missing, and package files finds out whether it is.
+// stat requests the attributes that identify a file's version, using the cheapest commands
+// available: MLST (RFC 3659), SIZE and MDTM, or a listing. A file that the server has no
+// information about is reported as missing, and package files verifies that.
 func (s *session) look(dir, name string) (fact, error) {
 	target := join(dir, name)
 	if s.ftp.IsTimePreciseInList() {
@@ -46,8 +46,8 @@ func (s *session) look(dir, name string) (fact, error) {
 	return f, err
 }
 
-// modified asks for the exact time of a file. It is zero if the server does not
-// know the command MDTM.
+// modified requests a file's exact modification time. The time is zero if the server does not
+// support MDTM.
 func (s *session) modified(dir, name string) (t time.Time, exists bool, err error) {
 	if !s.ftp.IsGetTimeSupported() || unsendable(name) {
 		return time.Time{}, true, nil
@@ -62,10 +62,10 @@ func (s *session) modified(dir, name string) (t time.Time, exists bool, err erro
 	case isUnknownCommand(err):
 		return time.Time{}, true, nil
 	}
-	return time.Time{}, false, fmt.Errorf("ask for the time of %s: %w", target, err)
+	return time.Time{}, false, fmt.Errorf("get modification time of %s: %w", target, err)
 }
 
-// modifiedAll is modified for many files, whose questions travel together.
+// modifiedAll is like modified for many files, with pipelined commands.
 func (s *session) modifiedAll(dir string, files []file) ([]answered, error) {
 	answers := make([]answered, len(files))
 	if !s.ftp.IsGetTimeSupported() {
@@ -86,17 +86,17 @@ func (s *session) modifiedAll(dir string, files []file) ([]answered, error) {
 	return answers, err
 }
 
-// question asks for the present facts of one file.
+// statRequest requests the current attributes of one file.
 type question struct {
-	name string // its path in the directory
-	// timeOnly: size is not needed.
+	name string // relative to the directory
+	// timeOnly means that the size is not needed.
 	timeOnly bool
 }
 
-// lookAll is look for many files. Their commands are pipelined where one or two commands suffice.
+// statAll is like stat for many files. It pipelines the commands if one or two per file suffice.
 func (s *session) lookAll(dir string, questions []question) ([]fact, error) {
 	facts := make([]fact, len(questions))
-	open := make([]bool, len(questions)) // not answered by these commands
+	open := make([]bool, len(questions)) // still unresolved after the pipelined commands
 	ask := s.askFacts
 	if s.ftp.IsTimePreciseInList() {
 		ask = s.askMLST
@@ -140,8 +140,8 @@ func (s *session) askMLST(dir string, q question, f *fact, open *bool) exchange 
 	}
 }
 
-// askFacts asks by SIZE and MDTM. Both are sent before the first is answered, so
-// both are read whatever the first says.
+// askFacts requests SIZE and MDTM. Both are sent before the first reply arrives, so both replies
+// must be read even if the first is a refusal.
 func (s *session) askFacts(dir string, q question, f *fact, open *bool) exchange {
 	target := join(dir, q.name)
 	e := exchange{lines: []string{"MDTM " + target}}
@@ -166,25 +166,25 @@ func (s *session) askFacts(dir string, q question, f *fact, open *bool) exchange
 	return e
 }
 
-// lookMLST does without the library's MLST, which reads its time in the time zone of
-// listings; RFC 3659 says UTC.
+// statMLST bypasses the library's MLST, which parses the time in the time zone of listings
+// although RFC 3659 specifies UTC.
 func (s *session) lookMLST(target string) (fact, error) {
 	_, text, err := s.command("MLST %s", target)
 	if isMissing(err) {
 		return fact{}, nil
 	}
 	if err != nil {
-		return fact{}, fmt.Errorf("look at %s: %w", target, err)
+		return fact{}, fmt.Errorf("stat %s: %w", target, err)
 	}
 	e, regular, err := parseMLST(text)
 	if err != nil {
-		return fact{}, fmt.Errorf("look at %s: %w", target, err)
+		return fact{}, fmt.Errorf("stat %s: %w", target, err)
 	}
 	return fact{exists: regular, size: e.size, modified: e.modified}, nil
 }
 
-// parseMLST reads the lines between the first and the last of a reply. Some servers
-// spread the facts over several lines, each with the name.
+// parseMLST parses the lines between the first and last of a reply. Some servers spread the
+// facts over several lines and repeat the name on each.
 func parseMLST(text string) (e entry, regular bool, err error) {
 	lines := strings.Split(text, "\n")
 	facts, name := "", ""
@@ -195,26 +195,26 @@ func parseMLST(text string) (e entry, regular bool, err error) {
 		}
 	}
 	if name == "" {
-		return entry{}, false, found("the reply %q to MLST is not understood; set listing: list", text)
+		return entry{}, false, found("cannot parse the MLST reply %q; set listing: list", text)
 	}
 	return parseMLSD(facts + " " + name)
 }
 
-// lookSIZE asks for the size alone. The session is in binary mode since login,
-// in which the size is that of the content.
+// statSIZE requests only the size. The session is in binary mode, so the result is the true size
+// of the content.
 func (s *session) lookSIZE(target string) (fact, error) {
 	size, err := s.ftp.FileSize(target)
 	if isMissing(err) {
 		return fact{}, nil
 	}
 	if err != nil {
-		return fact{}, fmt.Errorf("ask for the size of %s: %w", target, err)
+		return fact{}, fmt.Errorf("get size of %s: %w", target, err)
 	}
 	return fact{exists: true, size: size}, nil
 }
 
-// lookLIST finds the file in a listing: its own if the server makes one of a
-// single file, else the directory's.
+// statLIST finds the file in a listing: of the file alone if the server supports that, and
+// otherwise of its directory.
 func (s *session) lookLIST(dir, name string) (fact, error) {
 	if s.end.byNames() {
 		f, err := s.lookSIZE(join(dir, name))

@@ -1,10 +1,9 @@
 // Command fairlead-adapter-ftp receives files from FTP servers and sends files to them, in plain
 // text or over TLS (RFC 959, 2428, 3659, 4217).
 //
-// It is a file system to package sdk/files, which chooses, takes, places and probes. What is its
-// own: replies as servers have them, put right before the client library reads them; many commands on
-// their way at once; the exact times and sizes of files whose listing is made for people; and never
-// waiting longer for a server than its time-out says.
+// Package sdk/files selects, claims, writes and probes the files. This adapter normalizes
+// nonstandard replies before the client library reads them, pipelines commands, obtains exact
+// times and sizes where LIST lacks them, and applies a timeout to every wait.
 package main
 
 import (
@@ -17,7 +16,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// version of the adapter, set at build time.
+// version is set at build time.
 var version = "0.1.0"
 
 func adapter() sdk.Adapter {
@@ -26,7 +25,7 @@ func adapter() sdk.Adapter {
 		Context: sdk.FileContext("ftp"),
 		Version: version,
 		Summary: "Receives files from FTP and FTPS servers and sends files to them.",
-		// FTP has no locks: two readers of a directory both take every file.
+		// FTP has no locks, so two readers of a directory would both pick up every file.
 		Receive: sdk.Polled(openSource, sdk.Exclusive(), sdk.SuspendedAt(files.SuspendedAt)),
 		Send:    sdk.Sends(openSink, sdk.Probes(), sdk.OnePart()),
 	}
@@ -48,13 +47,13 @@ func (p receiveProperties) server(env sdk.Env) (*server, error) {
 func (p receiveProperties) location() files.Location {
 	return files.Location{
 		Protocol: "ftp", Directory: p.Directory, Selection: p.Selection, Taking: p.Taking,
-		SizeIs: p.sizeKind(), Far: true, TimePrecision: time.Second, // which is what servers tell
+		SizeIs: p.sizeKind(), Far: true, TimePrecision: time.Second, // the resolution of FTP timestamps
 		Keys: files.Keys{Path: files.Quoted, Version: versionText},
 	}
 }
 
-// versionText tells one version of a file from the next. It must stay as it is: the ledger knows
-// delivered files by it.
+// versionText identifies one version of a file. The format must never change, because the ledger
+// identifies delivered files by it.
 func versionText(path string, size int64, modified time.Time) string {
 	text := ""
 	if !modified.IsZero() {

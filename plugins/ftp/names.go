@@ -6,9 +6,8 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// join makes the path of a name in a directory that begins with a slash. Such a
-// path protects names that begin with a dash or a space, and spares every command
-// the question which directory its connection is in.
+// join joins an absolute directory and a name. Absolute paths protect names that start with a
+// dash or a space, and make commands independent of the connection's current directory.
 func join(dir, name string) string {
 	if strings.HasSuffix(dir, "/") {
 		return dir + name
@@ -16,6 +15,6 @@ func join(dir, name string) string {
 	return dir + "/" + name
 }
 
-// printable returns a UTF-8 text that distinguishes names with other bytes. It must not change,
-// because the ledger knows delivered files by keys with this text.
+// printable encodes text as valid UTF-8, keeping different names different. The encoding must
+// never change, because the ledger identifies delivered files by keys that use it.
 func printable(text string) string { return files.Quoted(text) }

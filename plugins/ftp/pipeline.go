@@ -6,33 +6,33 @@ import (
 )
 
 const (
-	// aheadMax is how many commands are on their way at once. Few are enough to hide
-	// the way there and back, and few replies fit into any buffer, so that neither
-	// side ever waits for the other to read.
+	// aheadMax is the maximum number of commands in flight. That is enough to hide the round
+	// trip, and the replies fit in any socket buffer, so neither side blocks waiting for the
+	// other to read.
 	aheadMax = 32
-	// aheadBytes bounds them in bytes, unless a single one is longer: servers read
+	// aheadBytes limits their total size, unless a single command is longer. Servers read
 	// commands into buffers of a few kilobytes.
 	aheadBytes = 2 << 10
 )
 
-// pipelining is what is known of a server's way with several commands at once. RFC
-// 959 neither forbids nor promises it, and some servers throw away what comes with
-// a command. Only commands without a data connection are sent so: firewalls that
-// watch for the reply to EPSV or PASV may miss it between others.
+// pipelining tracks whether a server handles pipelined commands. RFC 959 neither forbids nor
+// guarantees it, and some servers discard input that follows a command. Only commands without a
+// data connection are pipelined, because firewalls that watch for the reply to EPSV or PASV may
+// miss it among others.
 type pipelining struct{ state atomic.Int32 }
 
 const (
 	pipeliningUnproven int32 = iota
-	pipeliningProven         // many commands have had their replies
-	pipeliningOff            // the first attempt broke the connection, or it is not wanted
+	pipeliningProven         // a pipelined batch has succeeded
+	pipeliningOff            // the first attempt broke the connection, or disable_pipelining is set
 )
 
 func (p *pipelining) off() bool { return p.state.Load() == pipeliningOff }
 
 func (p *pipelining) worked() { p.state.CompareAndSwap(pipeliningUnproven, pipeliningProven) }
 
-// broke records that a connection broke while several commands were on their way. It returns true
-// if commands should now be sent one at a time. Once pipelining has worked, a broken connection has
+// broke records that a connection broke with pipelined commands in flight, and reports whether
+// that disabled pipelining. Once pipelining has worked, a broken connection is assumed to have
 // another cause.
 func (p *pipelining) broke() bool {
 	return p.state.CompareAndSwap(pipeliningUnproven, pipeliningOff)
@@ -45,9 +45,9 @@ type exchange struct {
 	run   func() error
 }
 
-// pipelined carries out n exchanges in order, with many commands on their way at the same time.
-// Their results are valid only if it returns nil: before all replies have arrived, a missing reply
-// would go unnoticed, and later replies would be taken for earlier ones.
+// pipelined runs n exchanges in order, with many commands in flight. The results are valid only
+// if it returns nil, because a missing reply goes unnoticed until the end and shifts later
+// replies onto earlier commands.
 func (s *session) pipelined(n int, at func(i int) exchange) error {
 	for begin := 0; begin < n; {
 		window := s.window(begin, n, at)
@@ -59,7 +59,7 @@ func (s *session) pipelined(n int, at func(i int) exchange) error {
 	return nil
 }
 
-// window collects the exchanges from begin that go together: at least one.
+// window returns the next batch of exchanges, starting at begin. The batch is never empty.
 func (s *session) window(begin, n int, at func(i int) exchange) []exchange {
 	var window []exchange
 	commands, size := 0, 0

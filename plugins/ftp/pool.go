@@ -16,17 +16,16 @@ import (
 )
 
 const (
-	// idleMax is how long an unused connection is kept. It is less than the idle time-outs of
-	// servers, so that the adapter closes the connection first.
+	// idleMax is how long an idle connection is kept. It is shorter than typical server idle
+	// timeouts, so the adapter closes the connection first.
 	idleMax = 60 * time.Second
-	// idleTrusted is how long an unused connection is taken to be alive without
-	// asking.
+	// idleTrusted is how long an idle connection is assumed to be alive without a check.
 	idleTrusted = 5 * time.Second
 )
 
-// A server may still count a connection just after it was closed (vsftpd: until its process has
-// ended). If a connection was closed to make room under connection_limit, connecting is therefore
-// tried again after pauses that double from lateFirst to lateMax.
+// A server may still count a connection just after it was closed (vsftpd does until its process
+// exits). After a connection is closed to make room under connection_limit, dialing is therefore
+// retried with exponential backoff from lateFirst to lateMax.
 const (
 	lateFirst = 25 * time.Millisecond
 	lateMax   = 800 * time.Millisecond
@@ -45,11 +44,11 @@ type pool struct {
 	idle   []*session // oldest first
 	closed bool
 	reaper *time.Timer
-	// reaping waits for a reaper that is at work when the pool is closed.
+	// reaping lets close wait for a running reaper.
 	reaping sync.WaitGroup
 }
 
-// newPool makes the pool of an endpoint that works in the directories.
+// newPool returns the pool for an endpoint that uses the given directories.
 func newPool(props connection, log *slog.Logger, directories ...string) (*pool, error) {
 	host, port, err := props.hostPort()
 	if err != nil {
@@ -83,15 +82,15 @@ func newPool(props connection, log *slog.Logger, directories ...string) (*pool, 
 	return p, nil
 }
 
-// acquire waits for a slot, and for what connection_limit allows, and returns a session that was alive a moment ago.
-// release must be called with it. Errors of connecting are [sdk.Disconnected].
+// acquire waits for a slot and for room under connection_limit, and returns a session that was
+// recently alive. The caller must release it. Dial errors are [sdk.Disconnected].
 func (p *pool) acquire(ctx context.Context) (*session, error) { return p.acquireWithin(ctx, nil) }
 
-// patience is how long a listing waits for a connection while others transfer files: what
-// is new would have to wait for them anyway, and they may take hours.
+// listingWait is how long a listing waits for a connection while others transfer files. Those
+// transfers may take hours, and new files would have to wait for them anyway.
 const patience = 200 * time.Millisecond
 
-var errAllAtWork = errors.New("all connections are at work")
+var errAllAtWork = errors.New("all connections are busy")
 
 // acquireSoon is like acquire, but returns [sdk.Busy] if no connection becomes free soon. It is for
 // listings, which are repeated anyway.
@@ -176,7 +175,7 @@ func (p *pool) pop() *session {
 	return s
 }
 
-// release gives a session back; a dead one only makes room.
+// release returns a session to the pool. For a dead session, it only frees the slot.
 func (p *pool) release(s *session) {
 	defer func() { <-p.slots }()
 	if s.isDead() {
@@ -198,7 +197,7 @@ func (p *pool) put(s *session) {
 		s.quit()
 		return
 	}
-	s.quitAndWait() // somebody is to have the connection's place
+	s.quitAndWait() // a waiter needs this connection's slot on the server
 }
 
 // push keeps an idle session. It reports false if the pool is closed.
@@ -213,20 +212,19 @@ func (p *pool) push(s *session) bool {
 	return true
 }
 
-// with does something on a session that needs no state of an earlier one and may
-// be done twice.
+// with runs do on a session. do must be idempotent and must not depend on session state.
 func (p *pool) with(ctx context.Context, do func(s *session) error) error {
 	return p.session(ctx, p.acquire, func(s *session) (bool, error) {
 		return true, s.run(ctx, func() error { return do(s) })
 	})
 }
 
-// acquiring is how a session is got.
+// acquiring is a function that acquires a session.
 type acquiring func(ctx context.Context) (*session, error)
 
 // session calls do with a session. If an idle connection turns out to be broken, or the server
-// cannot take several commands at once, do is called again with a new session, provided that do has
-// returned again as true.
+// cannot handle pipelining, it retries on a new session, provided that do returned again as
+// true.
 func (p *pool) session(ctx context.Context, acquire acquiring, do func(s *session) (again bool, err error)) error {
 	for {
 		again, err := p.once(ctx, acquire, do)
@@ -236,8 +234,8 @@ func (p *pool) session(ctx context.Context, acquire acquiring, do func(s *sessio
 	}
 }
 
-// once returns again as true if the session is dead and a new one may succeed, or will list in
-// another way.
+// once makes one attempt. again is true if the session is dead and a new one may succeed or will
+// use a different listing command.
 func (p *pool) once(ctx context.Context, acquire acquiring, do func(s *session) (again bool, err error)) (again bool, err error) {
 	s, err := acquire(ctx)
 	if err != nil {
@@ -293,7 +291,7 @@ func (p *pool) reap() {
 	}
 }
 
-// dropIdle ends the idle sessions, because they may have broken as well.
+// dropIdle closes the idle sessions, because they may be broken too.
 func (p *pool) dropIdle() {
 	p.mu.Lock()
 	idle := p.idle
@@ -304,7 +302,7 @@ func (p *pool) dropIdle() {
 	}
 }
 
-// close ends the idle sessions; those in use end when they are released.
+// close closes the idle sessions. Busy sessions are closed when they are released.
 func (p *pool) close() {
 	p.mu.Lock()
 	p.closed = true

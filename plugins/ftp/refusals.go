@@ -5,21 +5,21 @@ import (
 	"time"
 )
 
-// heldMax is how long a refusal may mean that another program, such as the file's writer, has the
-// file open. FTP has the same reply for files that the user may not read, and later refusals count
-// as those.
+// heldMax is how long a refused download is attributed to another program, such as the file's
+// writer, having the file open. FTP uses the same reply for "permission denied", which is
+// assumed after this time.
 const heldMax = time.Hour
 
-// refusalsMax bounds the record. A forgotten file counts as refused for the first time.
+// refusalsMax limits the size of refusals. Eviction restarts a file's clock.
 const refusalsMax = 10_000
 
-// refusals records since when files have been refused. The zero value is ready.
+// refusals records when each file was first refused. The zero value is ready to use.
 type refusals struct {
 	mu    sync.Mutex
 	first map[string]time.Time
 }
 
-// since notes a refusal, and returns how long ago the first one was.
+// since records a refusal and returns the time since the first one.
 func (r *refusals) since(name string, now time.Time) time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -34,7 +34,7 @@ func (r *refusals) since(name string, now time.Time) time.Duration {
 	return now.Sub(first)
 }
 
-// forget is called when the file is handed out.
+// forget clears the record after the file was opened successfully.
 func (r *refusals) forget(name string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

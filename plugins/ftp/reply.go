@@ -9,23 +9,23 @@ import (
 	ftpclient "github.com/jlaffaye/ftp"
 )
 
-// replyMax bounds a reply, in bytes.
+// replyMax is the maximum size of a reply, in bytes.
 const replyMax = 256 << 10
 
-// What is replied to besides commands.
+// Events other than commands that the server replies to.
 const (
 	greeting    = "" // the connection itself
 	transferEnd = "end of transfer"
 )
 
-// The replies of RFC 959 that the library has no use for.
+// RFC 959 reply codes that the library does not handle.
 const (
 	statusSuperfluous = 202
 	statusNeedAccount = 332
 )
 
-// codes are the reply codes that the client library knows for one command: begun for 1yz, done
-// for 2yz, more for 3yz, and refused for 4yz and 5yz where a refusal does no harm.
+// codes are the reply codes that the client library expects for one command: begun for 1yz, done
+// for 2yz, more for 3yz, and refused for 4yz and 5yz if a refusal is harmless.
 type codes struct{ begun, done, more, refused int }
 
 var (
@@ -57,16 +57,16 @@ var knownCodes = map[string]codes{
 	"REST": pendingCodes, "RNFR": pendingCodes,
 }
 
-// knownCode is the code that the library knows for a reply to the command. Servers choose
-// among codes of the same first digit as they like, and by that digit alone a client has to
-// decide (RFC 1123, section 4.1.2.11).
+// knownCode maps a reply code to the one that the library expects for the command. Servers may
+// use any code with the right first digit, and clients must decide by that digit alone (RFC
+// 1123, section 4.1.2.11).
 func knownCode(command string, code int) int {
 	known, usual := knownCodes[command], 0
 	switch {
 	case code == statusNeedAccount, code == ftpclient.StatusNotAvailable:
-		// They say more than their first digit.
+		// These codes mean more than their first digit.
 	case code == statusSuperfluous && known.done != ftpclient.StatusCommandOK && known.done != ftpclient.StatusLoggedIn:
-		// It was not done, which is as good for a setting or a login alone.
+		// 202 means "not executed", which counts as success only for a setting or a login.
 	case code < 200:
 		usual = known.begun
 	case code < 300:
@@ -83,15 +83,15 @@ func knownCode(command string, code int) int {
 }
 
 var (
-	// passiveAddress is where a server listens by its reply to PASV. Brackets are usual, and no more
-	// than that: a client has to look for the digits (RFC 1123, section 4.1.2.6).
+	// passiveAddress matches the address in a PASV reply. The parentheses are only a convention,
+	// so a client must scan for the digits (RFC 1123, section 4.1.2.6).
 	passiveAddress = regexp.MustCompile(`\d{1,3}(?:,\d{1,3}){5}`)
-	// passivePort is the port by the reply to EPSV, between delimiters that the server chooses (RFC
-	// 2428, section 3).
+	// passivePort matches the port in an EPSV reply, between delimiters that the server chooses
+	// (RFC 2428, section 3).
 	passivePort = regexp.MustCompile(`\(([!-~])([!-~])([!-~])(\d{1,5})([!-~])\)`)
 )
 
-// knownText is the text of a reply in the form that the library reads.
+// knownText rewrites the text of a reply into the form that the library parses.
 func knownText(command, text string) string {
 	switch command {
 	case "PASV":
@@ -107,7 +107,8 @@ func knownText(command, text string) string {
 	return text
 }
 
-// reply reads the whole reply to the last command, with a code and a text that the library knows.
+// reply reads the complete reply to the last command, and normalizes its code and text for the
+// library.
 func (c *controlConn) reply() (code int, text string, err error) {
 	for {
 		code, text, err = c.in.ReadResponse(0)
@@ -117,8 +118,8 @@ func (c *controlConn) reply() (code int, text string, err error) {
 			}
 			return 0, "", err
 		}
-		// A server that will be ready soon (120), or marks in a transfer (110): the reply
-		// that counts is still to come.
+		// Skip preliminary replies: "ready soon" (120) before the greeting, and restart markers
+		// (110) during a transfer.
 		if code >= 200 || c.awaited != greeting && c.awaited != transferEnd {
 			break
 		}
@@ -133,7 +134,7 @@ func (c *controlConn) reply() (code int, text string, err error) {
 	return code, text, nil
 }
 
-// replyOf is reply where only one code will do.
+// replyOf is like reply, but treats any code other than want as an error.
 func (c *controlConn) replyOf(want int) (text string, err error) {
 	code, text, err := c.reply()
 	if err == nil && code != want {
@@ -142,7 +143,7 @@ func (c *controlConn) replyOf(want int) (text string, err error) {
 	return text, err
 }
 
-// replyText is a reply as a server writes it, but for the end of its last line.
+// replyText formats a reply for the wire, without the final line ending.
 func replyText(code int, text string) string {
 	lines := strings.Split(text, "\n")
 	var b strings.Builder

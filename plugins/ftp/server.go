@@ -12,18 +12,18 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// server is the file system of an endpoint. Each call uses a connection by itself; a link makes
-// several calls on the same connection.
+// server is the file system of an endpoint. Each call acquires its own connection; a link makes
+// several calls on the same one.
 type server struct {
 	pool *pool
-	// directory is that of a receive location, "" for a send port.
+	// directory is the receive location's directory, or "" for a send port.
 	directory string
 	// keeps means that files stay on the server after delivery.
 	keeps bool
 	times timeBooks
-	// refused records since when the server has refused files, by path.
+	// refused records when the server first refused each file, by path.
 	refused refusals
-	// features are asked for when they are needed first.
+	// features are requested on first use.
 	features knownFeatures
 }
 
@@ -80,12 +80,12 @@ func (s *server) Stat(ctx context.Context, name string) (info fs.FileInfo, err e
 func (s *server) Create(ctx context.Context, name string) (io.WriteCloser, error) {
 	return create(ctx, s, name, func(content io.Reader) error {
 		return s.pool.session(ctx, s.pool.acquire, func(c *session) (bool, error) {
-			return false, (&link{s, c}).Put(ctx, name, content, 0) // the content comes once
+			return false, (&link{s, c}).Put(ctx, name, content, 0) // the content can be read only once
 		})
 	})
 }
 
-// create is for a name that must be free: FTP has no command that makes sure of that.
+// create checks that name does not exist and starts the upload. FTP has no exclusive create.
 func create(ctx context.Context, on files.FileSystem, name string, put func(content io.Reader) error) (io.WriteCloser, error) {
 	switch _, err := on.Stat(ctx, name); {
 	case err == nil:
@@ -96,8 +96,8 @@ func create(ctx context.Context, on files.FileSystem, name string, put func(cont
 	return files.Piped(put)
 }
 
-// Rename implements [files.FileSystem]. It is not repeated, because the reply to a second attempt
-// would not tell which attempt succeeded.
+// Rename implements [files.FileSystem]. It is not retried once it may have been executed,
+// because the second reply would not show whether the first attempt succeeded.
 func (s *server) Rename(ctx context.Context, from, to string, replace bool) error {
 	return s.pool.session(ctx, s.pool.acquire, func(c *session) (bool, error) {
 		err := (&link{s, c}).Rename(ctx, from, to, replace)
@@ -115,7 +115,7 @@ func (s *server) Mkdir(ctx context.Context, dir string) error {
 	return s.one(ctx, func(l *link) error { return l.Mkdir(ctx, dir) })
 }
 
-// Directory implements [files.DirectoryTeller].
+// Directory implements [files.DirectoryChecker].
 func (s *server) Directory(ctx context.Context, dir string) error {
 	return s.one(ctx, func(l *link) error { return l.Directory(ctx, dir) })
 }
@@ -128,10 +128,10 @@ func (s *server) Measure(ctx context.Context, name string, listed, read int64) e
 // CheckName implements [files.NameChecker].
 func (s *server) CheckName(name string) error {
 	if unsendable(name) {
-		return sdk.Permanent(fmt.Errorf("the name %q has a line break or a NUL, which no FTP command can carry; rename the file", path.Base(name)))
+		return sdk.Permanent(fmt.Errorf("the name %q contains a line break or a NUL, which FTP commands cannot carry; rename the file", path.Base(name)))
 	}
 	if _, ok := s.pool.end.names.encode([]byte(name)); !ok {
-		return sdk.Permanent(fmt.Errorf("the name %q has characters that encoding: %s lacks", name, s.pool.end.props.Encoding))
+		return sdk.Permanent(fmt.Errorf("the name %q contains characters that cannot be represented in encoding: %s", name, s.pool.end.props.Encoding))
 	}
 	return nil
 }

@@ -20,13 +20,13 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/proxy"
 )
 
-// The steps of connecting, as they stand in errors.
+// The steps of connecting, as they appear in errors.
 const (
 	stepConnect = "connect to"
-	stepLogin   = "log in at"
+	stepLogin   = "log in to"
 )
 
-// leaveMax bounds how long a server is waited for when it is left.
+// leaveMax limits the wait for the server to close the connection after QUIT.
 const leaveMax = 2 * time.Second
 
 // endpoint is shared by all sessions of one receive location or send port. Its configuration does
@@ -36,19 +36,19 @@ type endpoint struct {
 	addr  string
 	tls   *tls.Config // nil without TLS
 	log   *slog.Logger
-	zone  *time.Location // of LIST
+	zone  *time.Location // of LIST output
 	names names
-	// sessions counts the sessions made, to number them in the trace.
+	// sessions counts sessions, to number them in the trace.
 	sessions atomic.Int64
-	// dialer also makes the data connections.
+	// dialer also opens data connections through a proxy.
 	dialer *proxy.Dialer
-	// relative says that some directory counts from the login directory.
+	// relative means that some directory is relative to the login directory.
 	relative bool
-	// noMLSD is set when the server offers MLSD and then does not know it.
+	// noMLSD reports whether the server advertised MLSD but then rejected it.
 	noMLSD func() bool
-	// nlst is set when LIST turned out not to be understood.
+	// nlst is set once LIST has proved unusable.
 	nlst atomic.Bool
-	// oddLines warns once of lines of LIST that are not understood.
+	// oddLines limits the warning about unparsable LIST lines to one.
 	oddLines sync.Once
 	// pipelining is learned by the first session that tries.
 	pipelining pipelining
@@ -62,28 +62,29 @@ type session struct {
 	ftp     *ftpclient.ServerConn
 	control *controlConn
 	trace   *trace
-	tls     *tls.Config // with the session cache of this control connection alone
-	// login is the directory after login, if the endpoint has relative ones.
+	tls     *tls.Config // has its own session cache
+	// login is the login directory. It is set only if the endpoint uses relative directories.
 	login string
 	// idleSince is when the session was last released; used means that it has been released before.
 	idleSince time.Time
 	used      bool
-	// loggedIn means that errors do not name the server yet, unlike errors of connecting.
+	// loggedIn makes run add the server's address to errors. Errors from connecting already
+	// include it.
 	loggedIn bool
-	// pipelining: several commands were sent and not all replies have come.
+	// pipelining means that replies to pipelined commands are outstanding.
 	pipelining bool
 
-	// For the dial function, which the library calls without arguments of ours.
+	// State for the dial function, to which the library cannot pass our arguments.
 	opCtx  context.Context
 	record *bytes.Buffer // set while a listing is read
-	links  []string      // and other things that are no files, of the last listing
+	links  []string      // links and other non-files in the last listing
 	upload bool          // set while a file is sent
-	// uploading is the data connection of the file that is sent.
+	// uploading is the data connection of the current upload.
 	uploading *rollingConn
-	// awaited is the data connection that the server was told to make.
+	// awaited is the pending active-mode data connection.
 	awaited *rollingConn
 
-	// left says that the sockets are closed.
+	// left is called when the sockets have been closed.
 	left func()
 
 	mu   sync.Mutex
@@ -91,8 +92,8 @@ type session struct {
 	dead bool
 }
 
-// connect dials, encrypts and logs in. All its errors are [sdk.Disconnected], because nothing else
-// has happened.
+// connect dials, starts TLS and logs in. All errors are [sdk.Disconnected], because no file has
+// been touched yet.
 //
 // left is called once at the end of the session, also if connecting fails.
 func (e *endpoint) connect(ctx context.Context, left func()) (*session, error) {
@@ -106,8 +107,8 @@ func (e *endpoint) connect(ctx context.Context, left func()) (*session, error) {
 	}
 	if e.tls != nil {
 		s.tls = e.tls.Clone()
-		// A data connection has to resume the session of its own control
-		// connection. A cache that several share would offer another's.
+		// A data connection must resume the TLS session of its own control connection. A shared
+		// cache could offer another's.
 		s.tls.ClientSessionCache = tls.NewLRUClientSessionCache(1)
 		options = append(options, ftpclient.DialWithTLS(s.tls))
 	}
@@ -164,8 +165,8 @@ func (s *session) dial(network, addr string) (net.Conn, error) {
 	return control, nil
 }
 
-// track makes a socket one of the session's, to be closed with it. It returns nil, and
-// closes the socket, if the session is dead already.
+// track registers a socket to be closed with the session. If the session is already dead, it
+// closes the socket and returns nil.
 func (s *session) track(conn net.Conn) *rollingConn {
 	raw := &rollingConn{Conn: conn, timeout: s.end.props.Timeout.D()}
 	raw.closed = func() { s.forget(raw) }
@@ -176,8 +177,7 @@ func (s *session) track(conn net.Conn) *rollingConn {
 	return raw
 }
 
-// answer carries out commands of the library for which the server needs other commands: see
-// [controlConn].
+// intercept handles the library commands that must be replaced or extended; see [controlConn].
 func (s *session) answer(line string) (reply string, err error) {
 	if line == "PASV" && s.end.props.Mode == modeActive {
 		return s.goActive()
@@ -191,7 +191,7 @@ func (s *session) answer(line string) (reply string, err error) {
 	return "", nil
 }
 
-// secure makes the control connection of a socket.
+// secure wraps a socket as a control connection, with TLS if configured.
 func (s *session) secure(raw net.Conn) (*controlConn, error) {
 	switch s.end.props.TLS {
 	case tlsExplicit:
@@ -219,8 +219,8 @@ func (s *session) forget(c *rollingConn) {
 	delete(s.raw, c)
 }
 
-// kill closes the sockets at once, which ends every wait on them. It may be
-// called from any goroutine and several times.
+// kill closes the sockets immediately, which unblocks every call on them. It is idempotent and
+// safe to call from any goroutine.
 func (s *session) kill() {
 	s.mu.Lock()
 	s.dead = true
@@ -230,7 +230,7 @@ func (s *session) kill() {
 	}
 	s.mu.Unlock()
 	for _, c := range open {
-		_ = c.Close() // whatever it says, the connection is given up
+		_ = c.Close()
 	}
 	s.left()
 }
@@ -256,15 +256,14 @@ func (s *session) quitAndWait() {
 	defer limit.Stop()
 	if !s.isDead() {
 		if _, _, err := s.command("QUIT"); err == nil {
-			_, _ = io.Copy(io.Discard, s.control) // it ends with the connection
+			_, _ = io.Copy(io.Discard, s.control) // returns when the server closes the connection
 		}
 	}
 	s.kill()
 }
 
-// run calls do under a context. When the context ends, the sockets are closed, so that run returns
-// soon. After any error other than a plain refusal the session is dead, because replies may still
-// be on their way.
+// run calls do, and closes the sockets if ctx is canceled so that do returns promptly. Any error
+// other than a plain refusal kills the session, because replies may still be in flight.
 func (s *session) run(ctx context.Context, do func() error) error {
 	if err := context.Cause(ctx); err != nil {
 		return err
@@ -278,7 +277,7 @@ func (s *session) run(ctx context.Context, do func() error) error {
 	if !stop() {
 		s.kill()
 		if err == nil {
-			// It was done before the context ended.
+			// do finished before the cancellation.
 			return nil
 		}
 		return ended(ctx, err)
@@ -289,12 +288,12 @@ func (s *session) run(ctx context.Context, do func() error) error {
 	return err
 }
 
-// unpanicked converts a panic into an error. The library panics on some malformed replies, and a
-// session that is not released would occupy its place for ever.
+// recoverPanic converts a panic into an error. The library panics on some malformed replies, and
+// an unreleased session would hold its slot forever.
 func unpanicked(do func() error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			err = fmt.Errorf("a reply of the server makes no sense, or this adapter has a fault: panic: %v, %s", p, panicPlace())
+			err = fmt.Errorf("malformed server reply, or a bug in this adapter: panic: %v, %s", p, panicPlace())
 		}
 	}()
 	return do()
@@ -313,26 +312,26 @@ func panicPlace() string {
 	return "in " + strings.Join(names[min(2, len(names)):min(6, len(names))], ", ")
 }
 
-// askLogin records the login directory, from which relative directories count. It must precede the
-// first CWD.
+// askLogin records the login directory, against which relative directories are resolved. It must
+// run before the first CWD.
 func (s *session) askLogin() error {
 	if !s.end.relative {
 		return nil
 	}
 	login, err := s.ftp.CurrentDir()
 	if err != nil {
-		return fmt.Errorf("ask for the login directory: %w", err)
+		return fmt.Errorf("get login directory: %w", err)
 	}
 	// RFC 959: a quote in the name is doubled.
 	login = strings.ReplaceAll(login, `""`, `"`)
 	if !strings.HasPrefix(login, "/") {
-		return fmt.Errorf("the login directory is %q; write directories with a leading slash", login)
+		return fmt.Errorf("the login directory %q is not an absolute path; configure directories with a leading slash", login)
 	}
 	s.login = login
 	return nil
 }
 
-// absolute makes a path that begins with a slash from a directory property.
+// absolute resolves dir against the login directory.
 func (s *session) absolute(dir string) string {
 	if strings.HasPrefix(dir, "/") {
 		return path.Clean(dir)

@@ -13,10 +13,9 @@ func (l *link) Measure(ctx context.Context, name string, listed, read int64) err
 	return l.measure(ctx, name, listed, read)
 }
 
-// measure says what it means that a file that was read, and confirmed by the server, has not the
-// size that was listed: it has changed since, it came in part, or the listing tells wrong sizes.
-// Where SIZE tells the right ones, directories are from now on listed by names, and the file is
-// another item.
+// measure diagnoses a confirmed download whose length differs from the listed size: the file
+// changed, the transfer was truncated, or the listing reports wrong sizes. If SIZE reports the
+// right size, the endpoint switches to NLST, and the file is listed again as a new item.
 func (l *link) measure(ctx context.Context, name string, was, read int64) error {
 	var listed, asked fact
 	target := l.c.absolute(name)
@@ -27,20 +26,20 @@ func (l *link) measure(ctx context.Context, name string, was, read int64) error 
 		asked, err = l.c.lookSIZE(target)
 		return ignoreRefusal(err)
 	})
-	said := fmt.Sprintf("the server lists %d bytes and sends %d", was, read)
+	said := fmt.Sprintf("the server listed %d bytes but sent %d", was, read)
 	switch end := l.c.end; {
 	case err != nil:
 		return answer(fmt.Errorf("%s: %w", said, err))
 	case !listed.exists || listed.size != was:
-		return sdk.Gone(found("%s; it has changed since it was listed", said))
+		return sdk.Gone(found("%s; the file has changed since it was listed", said))
 	case asked.size != read:
-		return found("%s; it broke off, or the file is still being written, or the server tells wrong sizes", said)
+		return found("%s; the transfer was interrupted, the file is still being written, or the server reports wrong sizes", said)
 	case end.props.Listing != listingAuto || l.c.ftp.IsTimePreciseInList() || !l.c.ftp.IsGetTimeSupported():
-		return found("%s; SIZE tells the right size: set listing: nlst", said)
+		return found("%s; SIZE reports the correct size, so set listing: nlst", said)
 	case !end.nlst.Swap(true):
-		end.log.Warn("the server's LIST tells wrong sizes: files are listed by NLST, SIZE and MDTM; listing: nlst saves the attempt", "name", printable(name), "listed", was, "bytes", read)
+		end.log.Warn("the server's LIST reports wrong sizes; using NLST, SIZE and MDTM instead; set listing: nlst to skip this check", "name", printable(name), "listed", was, "bytes", read)
 	}
-	return sdk.Gone(found("%s; it is listed anew", said))
+	return sdk.Gone(found("%s; the file will be listed again", said))
 }
 
 func ignoreRefusal(err error) error {

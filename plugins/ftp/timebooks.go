@@ -6,16 +6,17 @@ import (
 	"time"
 )
 
-// timeBooks are those of the directories that a location reads, by path. Files are named by theirs.
+// mtimeCaches holds one mtimeCache per directory that a location reads. Its methods take full
+// file paths.
 type timeBooks struct {
-	stableFor time.Duration // the location's
+	stableFor time.Duration // the location's stable_for
 
 	mu    sync.Mutex
 	books map[string]*timeBook
-	read  map[string]bool // since the last listing
+	read  map[string]bool // directories read since the last completed listing
 }
 
-// of is the book of a directory that is being listed.
+// of returns the cache for a directory that is being listed.
 func (t *timeBooks) of(dir string) *timeBook {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -29,7 +30,7 @@ func (t *timeBooks) of(dir string) *timeBook {
 	return t.books[dir]
 }
 
-// listed forgets the directories that the listing has not come to.
+// listed evicts the directories that the completed listing did not visit.
 func (t *timeBooks) listed() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -41,7 +42,7 @@ func (t *timeBooks) listed() {
 	clear(t.read)
 }
 
-// in does something with a file in the book of its directory, if there is one.
+// in calls do with the cache for a file's directory, if there is one.
 func (t *timeBooks) in(name string, do func(b *timeBook, base string)) {
 	t.mu.Lock()
 	book := t.books[path.Dir(name)]
@@ -51,7 +52,7 @@ func (t *timeBooks) in(name string, do func(b *timeBook, base string)) {
 	}
 }
 
-// take says that the file is being read.
+// take records that the file is being read.
 func (t *timeBooks) take(name string) {
 	t.in(name, func(b *timeBook, base string) {
 		if f, known := b.file(base); known {
@@ -67,7 +68,7 @@ func (t *timeBooks) readWhole(name string) {
 func (t *timeBooks) untake(name string) { t.in(name, (*timeBook).untake) }
 func (t *timeBooks) forget(name string) { t.in(name, (*timeBook).forget) }
 
-// compare forgets what is known of a file that turns out to be another version by now.
+// compare evicts a file whose current attributes show that it has changed.
 func (t *timeBooks) compare(name string, now fact) {
 	t.in(name, func(b *timeBook, base string) {
 		f, known := b.file(base)
@@ -77,8 +78,8 @@ func (t *timeBooks) compare(name string, now fact) {
 	})
 }
 
-// timeTells reports whether the time alone tells if the file is still the version that was read
-// here, and which size that had.
+// mtimeSuffices reports whether the modification time alone shows if the file is still the
+// version that this process read, and returns that version's size.
 func (t *timeBooks) timeTells(name string) (size int64, tells bool) {
 	t.in(name, func(b *timeBook, base string) {
 		b.mu.Lock()

@@ -8,48 +8,47 @@ import (
 )
 
 const (
-	// settledAfter is how long after a file was first seen the answer about its
-	// time is trusted without asking again: LIST cannot show a change within the
-	// minute that it names, and after this time that minute is over.
+	// settledAfter is how long after a file is first seen its MDTM reply becomes final. LIST
+	// cannot show a change within the listed minute, and by then that minute has passed.
 	settledAfter = 90 * time.Second
-	// oldEnough is the age by LIST beyond which that minute is over whatever the
-	// time zone of the server's listings.
+	// oldEnough is the age according to LIST at which the listed minute has passed in every time
+	// zone.
 	oldEnough = 26 * time.Hour
-	// queueTrust is how long the answer about a stable file is trusted while others are being read.
-	// Such a file waits for its turn, and is compared again when it is settled.
+	// queueTrust is how long the cached time of a stable file is trusted while other files are
+	// being read. Such a file is only waiting its turn, and is checked again when it is settled.
 	queueTrust = 5 * time.Second
-	// coldAfter is more than the second that MDTM is precise to.
+	// coldAfter exceeds the one-second resolution of MDTM.
 	coldAfter = 2 * time.Second
 )
 
-// file is one of a listing, by its name in the directory.
+// file is an entry in a listing. name is relative to the directory.
 type file struct {
 	name     string
-	size     int64     // -1: not known
-	modified time.Time // zero: not known
-	// precise is whether modified is good to the second.
+	size     int64     // -1 if unknown
+	modified time.Time // zero if unknown
+	// precise means that modified is accurate to the second.
 	precise bool
 }
 
-// timeBook has the exact times of a directory's files, for servers whose listings have only the
-// minute, or only the day of files older than half a year. Keys need the exact time, which must be
-// the same on every node and at every age of the file. MDTM returns it, at the cost of one command
-// per file, so each version (name, size and listed time) is requested once, and again only while a
-// change could be hidden by the same listing.
+// mtimeCache caches the exact modification times of a directory's files, for servers whose
+// listings show only the minute, or only the day for files older than six months. Keys need the
+// exact time, which must be the same on every node and at every age of the file. MDTM returns it
+// at the cost of one command per file, so each version (name, size and listed time) is requested
+// once, and again only while the listing could hide a change.
 //
-// Where the server has neither MLSD nor MDTM the listed time stays.
+// If the server supports neither MLSD nor MDTM, the listed time is used.
 type timeBook struct {
 	now func() time.Time
-	// stableFor is the location's: for so long a file must not have changed before it is read.
+	// stableFor is the location's stable_for.
 	stableFor time.Duration
 
 	mu    sync.Mutex
-	round int                  // counts the listings
+	round int                  // counts listings
 	known map[string]knownTime // by name
-	taken map[string]taking    // files being read or settled: looked at again then anyway
+	taken map[string]taking    // files being read or settled, which are checked again anyway
 }
 
-// taking has the facts of a file that was opened.
+// openedFile holds the attributes of a file at the time it was opened.
 type taking struct {
 	size  int64
 	exact time.Time
@@ -64,10 +63,10 @@ type knownTime struct {
 	size   int64
 	listed time.Time
 	exact  time.Time
-	// Times of this machine's clock: when the file was first seen with this size and listed time,
-	// when its exact time was first reported, and when it was last requested.
+	// Local clock times: when the file was first seen with this size and listed time, when its
+	// exact time was first reported, and when that was last requested.
 	since, exactSince, asked time.Time
-	round                    int // of the last listing that had it
+	round                    int // the last listing that included the file
 }
 
 func newTimeBook(stableFor time.Duration) *timeBook {
@@ -81,16 +80,16 @@ type answered struct {
 	exists   bool
 }
 
-// asker tells the times of files, in their order. It is called from a goroutine of
-// its own, several times.
+// mtimeFetcher returns the modification times of files, in order. Each fetcher is called
+// repeatedly from its own goroutine.
 type asker func(files []file) ([]answered, error)
 
-// askChunk is how many files an asker is given at once.
+// askChunk is the maximum number of files per call to a fetcher.
 const askChunk = 50
 
-// complete replaces the imprecise times of the files by exact ones. It returns the files, and the
-// names of those that the server tells nothing about. It costs one command for each new file; the
-// askers share the work.
+// complete replaces imprecise times with exact ones. It returns the files, and separately the
+// names that the server has no information about. Each new file costs one command, and the
+// fetchers share the work.
 func (b *timeBook) complete(askers []asker, files []file) (kept []file, refused []string, err error) {
 	now := b.now()
 	var unknown []int
@@ -134,8 +133,8 @@ func (b *timeBook) ask(askers []asker, files []file, unknown []int, now time.Tim
 	}
 	var workers errgroup.Group
 	for _, ask := range askers {
-		// Give each asker its first share before any begins. Otherwise a fast one could finish the
-		// work before the others start.
+		// Give each fetcher its first share up front. Otherwise a fast one could finish the work
+		// before the others start.
 		first := draw()
 		workers.Go(func() error {
 			for chunk := first; len(chunk) > 0; chunk = draw() {
@@ -155,7 +154,7 @@ func (b *timeBook) ask(askers []asker, files []file, unknown []int, now time.Tim
 	return missing, workers.Wait()
 }
 
-// askOne asks one asker for some of the files, and returns which are not there.
+// askOne fetches the times of one chunk and returns the indexes of missing files.
 func (b *timeBook) askOne(ask asker, files []file, chunk []int, now time.Time) (missing []int, err error) {
 	asked := make([]file, len(chunk))
 	for at, i := range chunk {
@@ -190,8 +189,8 @@ func (b *timeBook) lookup(f file) (time.Time, bool) {
 	if !ok || k.size != f.size || !k.listed.Equal(f.modified) {
 		return time.Time{}, false
 	}
-	// The last answer counts for good if the minute that the listing names was
-	// over when it was given. (A listing without any time shows no change at all.)
+	// The last reply is final if the listed minute had already passed when it arrived. A listing
+	// without times can never show a change.
 	over := !k.listed.IsZero() && (k.asked.Sub(k.since) >= settledAfter || k.asked.Sub(k.listed) >= oldEnough)
 	if _, taken := b.taken[f.name]; !over && !taken && !b.waitsLocked(k) {
 		return time.Time{}, false
@@ -201,13 +200,13 @@ func (b *timeBook) lookup(f file) (time.Time, bool) {
 	return k.exact, true
 }
 
-// waitsLocked reports whether a file waits until others were read: its last answer came when it had
-// been stable for long enough to be read, too.
+// waitsLocked reports whether a file is only waiting for other files to be read: at its last,
+// recent reply, it had already been stable long enough to be picked up.
 func (b *timeBook) waitsLocked(k knownTime) bool {
 	return len(b.taken) > 0 && k.asked.Sub(k.exactSince) >= b.stableFor && b.now().Sub(k.asked) < queueTrust
 }
 
-// file is what is known of a file.
+// file returns the cached attributes of a file.
 func (b *timeBook) file(name string) (f file, known bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -228,7 +227,7 @@ func (b *timeBook) learn(f file, exact, now time.Time) {
 	b.known[f.name] = knownTime{size: f.size, listed: f.modified, exact: exact, since: since, exactSince: exactSince, asked: now, round: b.round}
 }
 
-// prune forgets what the last listing did not have.
+// prune evicts the files that were not in the last listing.
 func (b *timeBook) prune() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -264,7 +263,8 @@ func (b *timeBook) readWhole(f *file) {
 	}
 }
 
-// timeTells reports whether the time alone shows if the file is still the version that was read.
+// mtimeSuffices reports whether the time alone shows if the file is still the version that was
+// read.
 func (b *timeBook) timeTells(f *file) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

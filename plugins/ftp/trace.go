@@ -11,19 +11,17 @@ import (
 	"time"
 )
 
-// traceLineMax bounds a line of the trace, in bytes.
+// traceLineMax is the maximum length of a trace line, in bytes.
 const traceLineMax = 8 << 10
 
-// trace writes what one session and its server say to each other to the log of the
-// endpoint. A nil trace writes nothing.
+// trace logs the commands and replies of one session. A nil trace logs nothing.
 type trace struct {
 	log *slog.Logger
-	// secrets are hidden in every line, because servers repeat the commands that they refuse.
+	// secrets are redacted in every line, because servers echo the commands that they refuse.
 	secrets []string
 }
 
-// newTrace returns nil if no trace is wanted. The session's number distinguishes the lines of
-// different sessions in the log.
+// newTrace returns nil if tracing is disabled. Each session logs with its own number.
 func (e *endpoint) newTrace() *trace {
 	if !e.props.Trace {
 		return nil
@@ -31,10 +29,10 @@ func (e *endpoint) newTrace() *trace {
 	return &trace{log: e.log.With("session", e.sessions.Add(1)), secrets: e.props.secrets()}
 }
 
-// secrets are the properties that no log and no error may show.
+// secrets returns the values that must never appear in logs or errors.
 func (c connection) secrets() []string { return []string{c.Password.Reveal(), c.Account.Reveal()} }
 
-// hide replaces secrets in a text, also as they stand in quotes.
+// redact replaces secrets in text, including their Go-quoted forms.
 func hide(text string, secrets []string) string {
 	for _, secret := range secrets {
 		if secret == "" {
@@ -59,7 +57,7 @@ func (t *trace) received(line string) {
 	t.log.Info("trace: reply", "received", printable(hide(line, t.secrets)))
 }
 
-// wrap returns the connection with every line on it in the trace.
+// wrap returns a connection that traces every line.
 func (t *trace) wrap(conn net.Conn) net.Conn {
 	if t == nil {
 		return conn
@@ -74,7 +72,7 @@ func (t *trace) data(c *dataConn) {
 	}
 	about := []any{"sent", c.sent, "received", c.received, "duration", time.Since(c.begun).Round(time.Millisecond), "tls", "none"}
 	if c.tls != nil {
-		about[len(about)-1] = "not begun"
+		about[len(about)-1] = "not started"
 		if state := c.tls.ConnectionState(); state.HandshakeComplete {
 			about[len(about)-1] = tls.VersionName(state.Version)
 			about = append(about, "resumed", state.DidResume)
@@ -83,7 +81,7 @@ func (t *trace) data(c *dataConn) {
 	t.log.Info("trace: data connection closed", about...)
 }
 
-// tracedConn is a control connection, in plain text, that keeps a trace.
+// tracedConn traces a decrypted control connection.
 type tracedConn struct {
 	net.Conn
 	in, out traceLines
@@ -96,19 +94,19 @@ func (c *tracedConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Write implements io.Writer. A command is in the trace before it is sent: what the
-// server does not take is of interest, too.
+// Write implements io.Writer. It traces a command before sending it, so failed writes are logged
+// too.
 func (c *tracedConn) Write(p []byte) (int, error) {
 	c.out.add(p)
 	return c.Conn.Write(p)
 }
 
-// traceLines makes lines of what comes in pieces.
+// traceLines splits a byte stream into lines.
 type traceLines struct {
 	tell func(line string)
 	line []byte
-	// skipped is how much of a line that is too long was thrown away. Nothing of such
-	// a line is told: half a secret at its end would not be found.
+	// skipped counts the discarded bytes of an overlong line. No part of such a line is logged,
+	// because a secret cut off at its end would escape redaction.
 	skipped int
 }
 

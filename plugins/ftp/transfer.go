@@ -10,7 +10,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// How files travel: the values of the property transfer.
+// Values of the transfer property.
 const (
 	transferBinary = "binary"
 	transferASCII  = "ascii"
@@ -18,8 +18,8 @@ const (
 
 func (c connection) ascii() bool { return c.Transfer == transferASCII }
 
-// sizeKind returns how reliable listed sizes are: servers tell the size of the stored bytes, which
-// differs from the transferred size in ASCII mode.
+// sizeKind returns how reliable listed sizes are. Servers report the stored size, which differs
+// from the transferred size in ASCII mode.
 func (c connection) sizeKind() sdk.SizeKind {
 	if c.ascii() {
 		return sdk.Estimated
@@ -27,7 +27,7 @@ func (c connection) sizeKind() sdk.SizeKind {
 	return sdk.Listed
 }
 
-// asciiProblems are the properties that compare bytes, which a server changes with ASCII.
+// asciiProblems rejects properties that depend on exact bytes, which ASCII mode changes.
 func (p sendProperties) asciiProblems() []error {
 	if !p.ascii() {
 		return nil
@@ -38,16 +38,16 @@ func (p sendProperties) asciiProblems() []error {
 		"if_exists": p.IfExists == files.ExistsAppend,
 	} {
 		if set {
-			errs = append(errs, files.Problem(property, "counts on the bytes at the server, which change with transfer: ascii; set transfer: binary, or take %s away", property))
+			errs = append(errs, files.Problem(property, "depends on the exact bytes on the server, which transfer: ascii changes; set transfer: binary, or remove %s", property))
 		}
 	}
 	if p.IfExists != files.ExistsReplace && !p.Name.Unique() {
-		errs = append(errs, files.Problem("name", "lacks {{fairlead.id}}: with transfer: ascii nothing else tells whether a file that is there is the message's, which if_exists: %s needs to know", p.IfExists))
+		errs = append(errs, files.Problem("name", "must contain {{fairlead.id}} with transfer: ascii and if_exists: %s, because nothing else shows whether an existing file belongs to the message", p.IfExists))
 	}
 	return errs
 }
 
-// retrieve begins to read a file. If it succeeds, endTransfer must be called at its end.
+// retrieve starts a download. On success, the caller must call endTransfer when it finishes.
 func (s *session) retrieve(path string, offset int64) (*ftpclient.Response, error) {
 	if err := s.beginTransfer(); err != nil {
 		return nil, err
@@ -76,7 +76,7 @@ func (s *session) endTransfer() {
 	}
 }
 
-// storeFrom uploads a file from the offset on, under the same name at any offset.
+// storeFrom uploads a file starting at offset.
 func (s *session) storeFrom(target string, r io.Reader, offset int64) error {
 	if err := s.beginTransfer(); err != nil {
 		return err
@@ -93,8 +93,8 @@ func (s *session) storeFrom(target string, r io.Reader, offset int64) error {
 	return err
 }
 
-// lineEnds makes every line end with CR and LF, as RFC 959 has it for ASCII: servers with
-// records take nothing else for the end of a line.
+// lineEnds converts line endings to CRLF, as RFC 959 requires for ASCII mode. Record-oriented
+// servers recognize no other line ending.
 type lineEnds struct{ cr bool } // the last byte was a CR
 
 // Reset implements transform.Transformer.

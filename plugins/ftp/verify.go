@@ -9,15 +9,15 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// hashCommand is a way to have the server take a checksum of a file.
+// hashCommand is a command that asks the server for a file's checksum.
 type hashCommand struct {
-	sum string // as sdk/files calls it
-	// feature is the command's name in FEAT, or the algorithm's in the line HASH.
+	sum string // the algorithm's name in sdk/files
+	// feature is the command's name in FEAT, or the algorithm's name in the HASH line.
 	feature string
-	draft   bool // the command HASH of draft-bryan-ftpext-hash
+	draft   bool // uses the HASH command from draft-bryan-ftpext-hash
 }
 
-// hashCommands are all that we know, strongest first.
+// hashCommands lists the supported commands in order of preference.
 var hashCommands = []hashCommand{
 	{files.SumSHA256, "SHA-256", true}, {files.SumSHA256, "XSHA256", false},
 	{files.SumSHA512, "SHA-512", true}, {files.SumSHA512, "XSHA512", false},
@@ -51,7 +51,7 @@ func (l *link) Hashes(ctx context.Context) ([]string, error) {
 	return sums, nil
 }
 
-// offered are the commands that the server has.
+// offered returns the hash commands that the server advertises.
 func (l *link) offered(ctx context.Context) (all []hashCommand, err error) {
 	err = l.c.run(ctx, func() error {
 		has, err := l.server.features.of(l.c)
@@ -70,7 +70,7 @@ func (l *link) Hash(ctx context.Context, name, algorithm string) (sum []byte, er
 	offered, err := l.offered(ctx)
 	at := slices.IndexFunc(offered, func(h hashCommand) bool { return h.sum == algorithm })
 	if err == nil && at < 0 {
-		err = found("the server takes no %s of files", algorithm)
+		err = found("the server does not support %s checksums", algorithm)
 	}
 	if err == nil {
 		err = l.c.run(ctx, func() (err error) {
@@ -81,7 +81,7 @@ func (l *link) Hash(ctx context.Context, name, algorithm string) (sum []byte, er
 	return sum, answer(err)
 }
 
-// serverSum has the server take the checksum of a file.
+// serverSum asks the server for a file's checksum.
 func (s *session) serverSum(h hashCommand, path string) (sum []byte, err error) {
 	if h.draft {
 		if _, _, err := s.command("OPTS HASH %s", h.feature); err != nil {
@@ -94,7 +94,7 @@ func (s *session) serverSum(h hashCommand, path string) (sum []byte, err error) 
 		return readDraftSum(text, h.feature)
 	}
 	if strings.Contains(path, " ") {
-		path = `"` + path + `"` // a start and an end may follow the name
+		path = `"` + path + `"` // quote it, because a byte range may follow the name
 	}
 	_, text, err := s.command("%s %s", h.feature, path)
 	if err != nil {
@@ -116,8 +116,8 @@ func readDraftSum(text, algorithm string) ([]byte, error) {
 	return nil, found("no checksum in the reply %q", text)
 }
 
-// readSum finds a checksum of the size in a reply of no fixed form: it is a word by
-// itself. Names of temporary files are none.
+// readSum finds a checksum of the given size in a free-form reply. It must be a whole word, so
+// temporary file names never match.
 func readSum(text string, size int) ([]byte, error) {
 	for _, word := range strings.Fields(text) {
 		if sum, err := hex.DecodeString(strings.Trim(word, ".,;=\"'")); err == nil && len(sum) == size {

@@ -8,8 +8,8 @@ import (
 	ftpclient "github.com/jlaffaye/ftp"
 )
 
-// setSizes gives the entries of a LIST the sizes that begin with zeros, as some mainframes write
-// them: the library reads those as octal numbers.
+// setSizes corrects zero-padded sizes in a LIST, which some mainframes send and the library
+// parses as octal.
 func setSizes(parsed []*ftpclient.Entry, lines []string) {
 	for _, line := range lines {
 		if len(parsed) == 0 {
@@ -29,10 +29,10 @@ func setSizes(parsed []*ftpclient.Entry, lines []string) {
 	}
 }
 
-// setYears gives the entries of a LIST their years where it names none ("Aug 31 10:33"), as it does
-// for files of the last half year. The library takes this year, unless that is half a year ahead:
-// around that age, and around New Year in another time zone, a file would get another time from one
-// listing to the next, and count as another file.
+// setYears sets the year of LIST entries that omit it ("Aug 31 10:33"), as entries from the last
+// six months do. The library assumes the current year unless that is six months ahead. Near that
+// age, or near New Year in another time zone, a file's time would change between listings and it
+// would count as a new file.
 func setYears(parsed []*ftpclient.Entry, lines []string, now time.Time) {
 	for _, line := range lines {
 		if len(parsed) == 0 {
@@ -42,7 +42,7 @@ func setYears(parsed []*ftpclient.Entry, lines []string, now time.Time) {
 		if !ok {
 			continue
 		}
-		// A year, if there is one, comes last, and so does the size in the format of DOS.
+		// The last word is a year for old files, and the size in DOS format.
 		if words := strings.Fields(before); len(words) > 0 && strings.Contains(words[len(words)-1], ":") {
 			parsed[0].Time = latest(parsed[0].Time, now)
 		}
@@ -50,8 +50,8 @@ func setYears(parsed []*ftpclient.Entry, lines []string, now time.Time) {
 	}
 }
 
-// latest is the last time of this day and hour that is not more than a day ahead: the server's clock
-// may be ahead, and its time zone another one than was configured.
+// latest returns the most recent occurrence of t's date and time that is at most a day after
+// now. The margin covers clock skew and a misconfigured time zone.
 func latest(t, now time.Time) time.Time {
 	limit := now.Add(24 * time.Hour)
 	inYear := func(year int) time.Time {
@@ -64,7 +64,7 @@ func latest(t, now time.Time) time.Time {
 	return inYear(year - 1)
 }
 
-// listedName is how a line of LIST ends that the library has made an entry of.
+// listedName returns the text that ends the LIST line for an entry.
 func listedName(p *ftpclient.Entry) string {
 	if p.Type == ftpclient.EntryTypeLink && p.Target != "" {
 		return p.Name + " -> " + p.Target

@@ -12,8 +12,8 @@ import (
 	"golang.org/x/crypto/ssh"
 )
 
-// watched is a connection on which the server must send something within the time-out while
-// requests are unanswered. Otherwise the server may be silent.
+// deadlineConn is a connection that times out if the server sends nothing while requests are
+// pending. Without pending requests, it may stay idle indefinitely.
 type watched struct {
 	net.Conn
 	timeout time.Duration
@@ -22,7 +22,7 @@ type watched struct {
 	owes bool
 }
 
-// expect says whether the server owes an answer.
+// expect sets whether a reply is pending.
 func (w *watched) expect(answer bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -35,10 +35,10 @@ func (w *watched) deadlineLocked() {
 	if w.owes {
 		at = time.Now().Add(w.timeout)
 	}
-	_ = w.Conn.SetReadDeadline(at) // fails on a closed connection, where Read does as well
+	_ = w.Conn.SetReadDeadline(at) // fails only on a closed connection, where Read fails too
 }
 
-// Read implements net.Conn. It runs in a goroutine of the SSH client all the time.
+// Read implements net.Conn. The SSH client calls it continuously from its own goroutine.
 func (w *watched) Read(p []byte) (int, error) {
 	n, err := w.Conn.Read(p)
 	if n > 0 {
@@ -66,39 +66,39 @@ func openChannel(conn *ssh.Client, wire *watched) (*sftp.Client, error) {
 		return nil, err
 	}
 	go ssh.DiscardRequests(requests)
-	go func() { _, _ = io.Copy(io.Discard, channel.Stderr()) }() // or its window would be used up
+	go func() { _, _ = io.Copy(io.Discard, channel.Stderr()) }() // otherwise stderr would exhaust the channel's window
 	ok, err := channel.SendRequest("subsystem", true, ssh.Marshal(struct{ Name string }{"sftp"}))
 	if err == nil && !ok {
 		err = errNoSubsystem
 	}
 	if err != nil {
-		_ = channel.Close() // it is of no use
+		_ = channel.Close()
 		return nil, err
 	}
 	a := &answers{Channel: channel, wire: wire, asked: map[uint32]time.Time{}}
 	return sftp.NewClientPipe(a, a)
 }
 
-// togetherMax is the size of an SSH packet that every side takes (RFC 4253, section 6.1).
+// coalesceMax is the SSH packet size that every implementation must accept (RFC 4253, section 6.1).
 const togetherMax = 32 << 10
 
-// answers is an SFTP channel that tracks unanswered requests. Several operations share the channel,
-// so bytes for one operation say nothing about another: if the server answers requests that are
-// later by the time-out, and not an earlier one, it has lost the earlier one.
+// requestTracker is an SFTP channel that tracks pending requests. Several operations share the
+// channel, so traffic for one does not prove progress for another. A request is considered lost
+// if the server answers one that was sent more than the timeout later.
 type answers struct {
 	ssh.Channel
 	wire *watched
 
-	out, in packets // used by the one who writes, and the one who reads
-	// begun is the beginning of a packet whose rest the library writes next.
+	out, in packets // used only by the writer and the reader, respectively
+	// begun buffers the start of a packet whose remainder the library writes next.
 	begun []byte
 
 	mu    sync.Mutex
 	asked map[uint32]time.Time
 }
 
-// Write implements io.Writer. The library writes the head of a packet and its data by themselves. Up
-// to togetherMax they are sent together, which saves both sides a packet of SSH.
+// Write implements io.Writer. The library writes a packet's header and data separately. Write
+// combines them, up to coalesceMax, which saves an SSH packet.
 func (a *answers) Write(p []byte) (int, error) {
 	a.out.read(p, a.ask)
 	if a.out.rest > 0 && a.out.rest <= togetherMax-len(p) && len(a.begun) == 0 {
@@ -142,18 +142,18 @@ func (a *answers) answered(id uint32) {
 	}
 	for _, earlier := range a.asked {
 		if at.Sub(earlier) > a.wire.timeout {
-			_ = a.wire.Close() // whatever it says, the connection is given up
+			_ = a.wire.Close()
 			return
 		}
 	}
 }
 
-// packets finds the packets of the protocol in one direction of a channel: four bytes of length,
-// one of type, and usually an ID in the next four.
+// packetScanner finds SFTP packets in one direction of a channel. A packet starts with a
+// four-byte length, a one-byte type and usually a four-byte request ID.
 type packets struct {
 	head [9]byte
-	have int // of head
-	rest int // of the packet, behind head
+	have int // bytes of head filled
+	rest int // bytes of the packet remaining after head
 }
 
 func (f *packets) read(p []byte, each func(id uint32)) {

@@ -5,33 +5,32 @@ import "io"
 const (
 	// packetSize is the data size that every server supports in one packet.
 	packetSize = 32 << 10
-	// pieceSize is the size that is requested by one call of the library, which sends the requests
-	// for a piece in order. Separate calls would overtake each other, and the server would read its
-	// disk in random order.
+	// pieceSize is the size of one read call to the library, which sends the requests for that
+	// call in order. Smaller concurrent calls would be reordered and make the server read its
+	// disk randomly.
 	pieceSize = 8 * packetSize
-	// beyondSize is how much is asked for behind the listed size, to see whether the file ends
-	// there.
+	// beyondSize is how much is requested past the listed size, to check that the file ends there.
 	beyondSize = 4 << 10
-	// readAhead is how much is requested at once, so that the latency is shared. It is the window
-	// that the SSH library grants the server.
+	// readAhead is the amount of data in flight, which hides latency. It equals the window that
+	// the SSH library grants the server.
 	readAhead = 8 * pieceSize
 )
 
-// download reads a file, with requests for later parts on their way. It is for a single goroutine.
+// download reads a file with read-ahead. It is not safe for concurrent use.
 type download struct {
 	*file
 	size   int64    // as listed
-	coming []*piece // in order; the first may have been read in part
-	asked  int64    // up to where pieces were asked for
-	n      int64    // up to where the file was read
-	ended  bool     // the server said that there is no more
+	coming []*piece // in order; the first may be partly consumed
+	asked  int64    // offset up to which data was requested
+	n      int64    // offset up to which data was consumed
+	ended  bool     // the server reported EOF
 }
 
 // piece is a requested part of the file.
 type piece struct {
-	done chan struct{} // closed when the others are set
+	done chan struct{} // closed once the other fields are set
 	data []byte
-	last bool // the file ends with it
+	last bool // the file ends in this piece
 	err  error
 }
 
@@ -56,8 +55,8 @@ func (d *download) Read(p []byte) (n int, err error) {
 	return n, nil
 }
 
-// ask requests pieces ahead of the reading: up to the listed size, then one piece behind it, and
-// further ones only when that piece has shown that the file continues.
+// ask issues read-ahead requests up to the listed size, plus one beyond it. It requests more
+// only after that one shows that the file is longer.
 func (d *download) ask() {
 	for d.asked-d.n < readAhead {
 		length := int64(pieceSize)
@@ -79,8 +78,7 @@ func (d *download) ask() {
 	}
 }
 
-// read fills the piece from there, or to the end of the file. Servers may give less than
-// they are asked for.
+// read fills the piece from offset at, stopping at EOF. Servers may return short reads.
 func (p *piece) read(f io.ReaderAt, at int64) error {
 	for have := 0; have < len(p.data); {
 		n, err := f.ReadAt(p.data[have:], at+int64(have))
@@ -96,10 +94,10 @@ func (p *piece) read(f io.ReaderAt, at int64) error {
 	return nil
 }
 
-// isEndOfFile reports whether the server has signalled the end of the file. If the connection
-// breaks, the error contains an io.EOF as well, but the file may continue.
+// isEndOfFile reports whether the server signaled EOF. The error from a broken connection also
+// wraps io.EOF, but does not mean that the file has ended.
 func isEndOfFile(err error) bool {
-	return err == io.EOF //nolint:errorlint // an io.EOF inside another error says something else
+	return err == io.EOF //nolint:errorlint // a wrapped io.EOF means a broken connection
 }
 
 // Close waits for all requested pieces, because a request on a closed file would end the connection

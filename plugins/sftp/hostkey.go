@@ -38,7 +38,7 @@ func parseHostKey(text string) (hostKey, error) {
 		encoded = strings.TrimRight(encoded, "=")
 		sum, err := base64.RawStdEncoding.DecodeString(encoded)
 		if err != nil || len(sum) != 32 {
-			return hostKey{}, fmt.Errorf("%q is not a SHA-256 fingerprint, which is SHA256: and 43 characters", text)
+			return hostKey{}, fmt.Errorf("%q is not a SHA-256 fingerprint; expected SHA256: followed by 43 characters", text)
 		}
 		return hostKey{fingerprint: fingerprintPrefix + encoded}, nil
 	}
@@ -49,14 +49,13 @@ func parseHostKey(text string) (hostKey, error) {
 	return hostKey{key: key.Marshal()}, nil
 }
 
-// errHostKey is part of the error for a server with a host key that is not configured.
-var errHostKey = errors.New("the host key is not the one that is configured")
+// errHostKey reports that the server presented a host key that is not configured.
+var errHostKey = errors.New("the server's host key does not match any configured key")
 
-// checkHostKey returns the check of the server's host key. It never accepts an unknown key just
-// because it is the first one.
+// checkHostKey returns the host key callback. It never trusts a key on first use.
 func (c connection) checkHostKey() (ssh.HostKeyCallback, error) {
 	if c.InsecureIgnoreHostKey {
-		return ssh.InsecureIgnoreHostKey(), nil // asked for by name, and warned of at every start
+		return ssh.InsecureIgnoreHostKey(), nil // explicitly requested, and logged as a warning at every start
 	}
 	var keys []hostKey
 	for _, text := range c.HostKeys {
@@ -76,7 +75,7 @@ func (c connection) checkHostKey() (ssh.HostKeyCallback, error) {
 	return func(address string, remote net.Addr, shown ssh.PublicKey) error {
 		key := shown
 		if certificate, ok := shown.(*ssh.Certificate); ok {
-			key = certificate.Key // which signs for the server all the same
+			key = certificate.Key // the server still proves possession of this key
 		}
 		for _, k := range keys {
 			if k.is(key) {
@@ -90,22 +89,22 @@ func (c connection) checkHostKey() (ssh.HostKeyCallback, error) {
 	}, nil
 }
 
-// otherKey is the error for a host key that is not configured.
+// unknownHostKeyError is errHostKey with the key that the server presented.
 type otherKey struct{ key ssh.PublicKey }
 
 // Error implements error.
 func (o *otherKey) Error() string {
-	return fmt.Sprintf("%v: it is %s (%s)", errHostKey, ssh.FingerprintSHA256(o.key), o.key.Type())
+	return fmt.Sprintf("%v: it presented %s (%s)", errHostKey, ssh.FingerprintSHA256(o.key), o.key.Type())
 }
 
 func (o *otherKey) Unwrap() error { return errHostKey }
 
-// withoutKind returns the algorithms for other kinds of host key.
+// withoutKind returns algorithms without those for the given key type.
 func withoutKind(algorithms []string, kind string) []string {
 	return slices.DeleteFunc(slices.Clone(algorithms), func(algorithm string) bool { return kindOf(algorithm) == kind })
 }
 
-// kindOf returns the kind of key that an algorithm uses.
+// kindOf returns the key type that an algorithm uses.
 func kindOf(algorithm string) string {
 	algorithm = strings.TrimSuffix(algorithm, "-cert-v01@openssh.com")
 	if strings.HasPrefix(algorithm, "rsa-sha2-") {

@@ -45,10 +45,10 @@ func (l *link) enter(ctx context.Context) *channel {
 	if !another {
 		return c
 	}
-	// Only one operation at a time asks for another channel. None asks again if the server refuses,
-	// or ends the connection because of the request, as some servers do.
+	// Only one operation at a time requests another channel. No more are requested if the server
+	// refuses, or drops the connection in response, as some do.
 	client, err := l.openAnother()
-	if err == nil || ctx.Err() != nil { // nobody waits for it any more: that says nothing of the server
+	if err == nil || ctx.Err() != nil { // a canceled request says nothing about the server
 		l.end.another.Store(true)
 	}
 	l.mu.Lock()
@@ -68,7 +68,7 @@ func (l *link) leave(c *channel) {
 }
 
 func (l *link) openAnother() (*sftp.Client, error) {
-	defer time.AfterFunc(l.wire.timeout, func() { _ = l.Close() }).Stop() // which ends the wait
+	defer time.AfterFunc(l.wire.timeout, func() { _ = l.Close() }).Stop() // closing unblocks openChannel
 	return openChannel(l.conn, l.wire)
 }
 
@@ -76,7 +76,7 @@ func (l *link) openAnother() (*sftp.Client, error) {
 func (l *link) Describe(context.Context) (string, error) {
 	about := fmt.Sprintf("%s as %s; %s", l.end.addr, l.end.props.User, l.conn.ServerVersion())
 	if proxy := l.end.props.Proxy.Proxy; proxy != "" {
-		about += "; by " + proxy
+		about += "; via " + proxy
 	}
 	return about, nil
 }

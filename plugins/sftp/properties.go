@@ -15,24 +15,24 @@ import (
 
 const defaultPort = "22"
 
-// connection is what receive locations and send ports have in common.
+// connection holds the properties common to receive locations and send ports.
 type connection struct {
-	Address               string       `json:"address" reach:"22" jsonschema:"required,minLength=1" jsonschema_description:"Server, as host or host:port. Without a port 22 is used."`
-	User                  string       `json:"user" destination:"true" jsonschema:"required,minLength=1" jsonschema_description:"Name to log in with."`
-	Password              sdk.Secret   `json:"password,omitempty" jsonschema_description:"Password, for the methods password and keyboard-interactive. With private_key it is the second factor of servers that want both."`
-	PrivateKey            sdk.Secret   `json:"private_key,omitempty" jsonschema_description:"Private key in OpenSSH or PEM format: the content of the file, as ${file:/etc/fairlead/partner.key}."`
-	Passphrase            sdk.Secret   `json:"passphrase,omitempty" jsonschema_description:"Passphrase of private_key."`
-	Agent                 string       `json:"agent,omitempty" jsonschema_description:"Socket of an SSH agent on the node whose keys are offered."`
-	HostKeys              []string     `json:"host_keys,omitempty" jsonschema_description:"The server's host keys: fingerprints as ssh-keygen -l prints them (SHA256:...), or public keys (ssh-ed25519 AAAA...). One of them must be the server's."`
-	KnownHosts            string       `json:"known_hosts,omitempty" jsonschema_description:"File with host keys in the format of OpenSSH, the same on every node that may own the host."`
-	InsecureIgnoreHostKey bool         `json:"insecure_ignore_host_key" jsonschema:"default=false" jsonschema_description:"Talk to any server. For tests only: anybody on the way can take the password and the files."`
-	Ciphers               []string     `json:"ciphers,omitempty" jsonschema_description:"Ciphers to offer, best first. Default: the secure ones."`
-	KeyExchanges          []string     `json:"key_exchanges,omitempty" jsonschema_description:"Key exchange methods to offer, best first. Default: the secure ones."`
-	MACs                  []string     `json:"macs,omitempty" jsonschema_description:"Message authentication codes to offer, best first. Default: the secure ones."`
-	HostKeyAlgorithms     []string     `json:"host_key_algorithms,omitempty" jsonschema_description:"Kinds of host key to accept, best first. Default: the secure ones."`
-	Connections           int          `json:"connections" jsonschema:"minimum=1,maximum=64,default=2" jsonschema_description:"Most connections to the server at the same time."`
-	MaxConnectionAge      sdk.Duration `json:"max_connection_age" jsonschema:"default=0s" jsonschema_description:"How long a connection is used again before a new one is made, for servers that want it. 0s: for ever."`
-	Timeout               sdk.Duration `json:"timeout" jsonschema:"default=30s" jsonschema_description:"How long a connect, a login, a reply or a transfer may go without any progress."`
+	Address               string       `json:"address" reach:"22" jsonschema:"required,minLength=1" jsonschema_description:"Server address, as host or host:port. The default port is 22."`
+	User                  string       `json:"user" destination:"true" jsonschema:"required,minLength=1" jsonschema_description:"User name to log in with."`
+	Password              sdk.Secret   `json:"password,omitempty" jsonschema_description:"Password for password and keyboard-interactive authentication. Together with private_key, it is the second factor for servers that require both."`
+	PrivateKey            sdk.Secret   `json:"private_key,omitempty" jsonschema_description:"Private key in OpenSSH or PEM format. This is the key itself, not a path; use a reference such as ${file:/etc/fairlead/partner.key}."`
+	Passphrase            sdk.Secret   `json:"passphrase,omitempty" jsonschema_description:"Passphrase for an encrypted private_key."`
+	Agent                 string       `json:"agent,omitempty" jsonschema_description:"Path of an SSH agent's socket on the node. The agent's keys are offered at login."`
+	HostKeys              []string     `json:"host_keys,omitempty" jsonschema_description:"Accepted host keys, as fingerprints from ssh-keygen -l (SHA256:...) or as public keys (ssh-ed25519 AAAA...). Either host_keys or known_hosts is required."`
+	KnownHosts            string       `json:"known_hosts,omitempty" jsonschema_description:"Path of an OpenSSH known_hosts file. It must exist on every node that can own the host."`
+	InsecureIgnoreHostKey bool         `json:"insecure_ignore_host_key" jsonschema:"default=false" jsonschema_description:"Skip host key verification. For testing only: an attacker on the network can steal the password and the files."`
+	Ciphers               []string     `json:"ciphers,omitempty" jsonschema_description:"Ciphers to offer, in order of preference. Defaults to all supported secure ciphers."`
+	KeyExchanges          []string     `json:"key_exchanges,omitempty" jsonschema_description:"Key exchange methods to offer, in order of preference. Defaults to all supported secure methods."`
+	MACs                  []string     `json:"macs,omitempty" jsonschema_description:"Message authentication codes to offer, in order of preference. Defaults to all supported secure MACs."`
+	HostKeyAlgorithms     []string     `json:"host_key_algorithms,omitempty" jsonschema_description:"Host key algorithms to accept, in order of preference. Defaults to all supported secure algorithms."`
+	Connections           int          `json:"connections" jsonschema:"minimum=1,maximum=64,default=2" jsonschema_description:"Maximum number of concurrent connections to the server. Each carries up to 16 operations at a time."`
+	MaxConnectionAge      sdk.Duration `json:"max_connection_age" jsonschema:"default=0s" jsonschema_description:"Maximum time for which a connection is reused, for servers that limit session length. 0s means no limit."`
+	Timeout               sdk.Duration `json:"timeout" jsonschema:"default=30s" jsonschema_description:"Maximum time that connecting, logging in, a request or a transfer may go without progress."`
 	proxy.Proxy
 }
 
@@ -41,8 +41,8 @@ type receiveProperties struct {
 	connection
 	files.Selection
 	files.Taking
-	Directory   string `json:"directory" jsonschema:"default=." jsonschema_description:"Directory to read; relative to the login directory unless it begins with a slash."`
-	IgnoreSizes bool   `json:"ignore_sizes" jsonschema:"default=false" jsonschema_description:"Take files also if they have less than the size that the server lists: for servers whose sizes are always wrong, such as some mainframes'. A transfer that the server ends early looks the same."`
+	Directory   string `json:"directory" jsonschema:"default=." jsonschema_description:"Directory to read. A relative path is resolved against the login directory."`
+	IgnoreSizes bool   `json:"ignore_sizes" jsonschema:"default=false" jsonschema_description:"Accept files that are shorter than their listed size. Use it only for servers that always report wrong sizes, such as some mainframes, because truncated transfers then go undetected."`
 }
 
 // Reads declares which files a location reads.
@@ -52,10 +52,10 @@ func (receiveProperties) Reads() sdk.Reads { return files.Reads() }
 type sendProperties struct {
 	connection
 	files.Placement
-	Directory          sdk.Template `json:"directory" destination:"path" jsonschema:"default=." jsonschema_description:"Directory to write to; relative to the login directory unless it begins with a slash. May use {{now:2006/01}}, {{sftp.name}} and other context properties, whose values fill one element and cannot lead elsewhere."`
-	Name               sdk.Template `json:"name" destination:"true" jsonschema:"default={{fairlead.id}}" jsonschema_description:"Name of the file. May use {{fairlead.id}}, {{sftp.name}}, {{now:20060102T150405Z}} and other context properties; now is the time at which the message was taken in. A name with {{fairlead.id}} lets the port tell best whether a message has arrived."`
-	TemporaryDirectory string       `json:"temporary_directory,omitempty" jsonschema_description:"Directory for files that are being uploaded, on the same file system as directory; relative to the login directory unless it begins with a slash. Default: directory."`
-	Resume             bool         `json:"resume" jsonschema:"default=false" jsonschema_description:"Go on with an upload that broke off where it ended, if more than 1 MiB is there. What is there is taken as it is: not for servers that may lose written data in a crash."`
+	Directory          sdk.Template `json:"directory" destination:"path" jsonschema:"default=." jsonschema_description:"Directory to write to. A relative path is resolved against the login directory. May contain {{now:2006/01}} and context properties; a property's value cannot add path elements or escape the directory."`
+	Name               sdk.Template `json:"name" destination:"true" jsonschema:"default={{fairlead.id}}" jsonschema_description:"File name. May contain {{filename}} (the original file name), {{fairlead.id}}, {{now:20060102T150405Z}} (when the message was received) and context properties. Including {{fairlead.id}} makes the name unique, which is the most reliable way for the port to tell whether a message has arrived."`
+	TemporaryDirectory string       `json:"temporary_directory,omitempty" jsonschema_description:"Directory for uploads in progress, on the same file system as directory. A relative path is resolved against the login directory. Defaults to directory."`
+	Resume             bool         `json:"resume" jsonschema:"default=false" jsonschema_description:"Resume an interrupted upload if more than 1 MiB has been written. The existing data is not verified, so do not use this with servers that can lose written data in a crash."`
 }
 
 var (
@@ -63,19 +63,19 @@ var (
 	_ sdk.Properties = sendProperties{}
 )
 
-// Validate finds what the schema cannot say.
+// Validate checks the constraints that the schema cannot express.
 func (p receiveProperties) Validate() error {
 	errs := slices.Concat(p.connection.problems(), p.Selection.Problems(), p.Taking.Problems(p.Directory))
 	errs = append(errs, checkDirectory("directory", p.Directory), checkDirectory("move_to", p.MoveTo.String()))
 	return errors.Join(errs...)
 }
 
-// Validate finds what the schema cannot say.
+// Validate checks the constraints that the schema cannot express.
 func (p sendProperties) Validate() error {
 	errs := append(p.connection.problems(), p.Placement.Problems()...)
 	errs = append(errs, files.DirectoryProblem("directory", p.Directory), checkDirectory("temporary_directory", p.TemporaryDirectory))
 	if strings.ContainsAny(p.Name.String(), "/\\\x00") {
-		errs = append(errs, files.Problem("name", "%q contains a slash, a backslash or a NUL; name the directory under directory", p.Name))
+		errs = append(errs, files.Problem("name", "%q contains a slash, a backslash or a NUL; put the path in the directory property", p.Name))
 	}
 	errs = append(errs, p.appendProblems()...)
 	return errors.Join(errs...)
@@ -101,10 +101,10 @@ func checkDirectory(property, dir string) error {
 func (c connection) problems() []error {
 	errs := c.Proxy.Problems()
 	if _, err := c.hostPort(); err != nil {
-		errs = append(errs, files.Problem("address", "%v; want host or host:port", err))
+		errs = append(errs, files.Problem("address", "%v; use host or host:port", err))
 	}
 	if c.Password.Reveal() == "" && c.PrivateKey.Reveal() == "" && c.Agent == "" {
-		errs = append(errs, files.Problem("password", "is missing, and so are private_key and agent; one of them is needed to log in"))
+		errs = append(errs, files.Problem("password", "is missing; set password, private_key or agent to log in"))
 	}
 	if c.Passphrase.Reveal() != "" && c.PrivateKey.Reveal() == "" {
 		errs = append(errs, files.Problem("passphrase", "has no effect without private_key"))
@@ -116,10 +116,10 @@ func (c connection) problems() []error {
 	}
 	errs = append(errs, c.hostKeyProblems()...)
 	if c.Timeout.D() <= 0 {
-		errs = append(errs, files.Problem("timeout", "must be more than 0s"))
+		errs = append(errs, files.Problem("timeout", "must be greater than 0s"))
 	}
 	if c.MaxConnectionAge.D() < 0 {
-		errs = append(errs, files.Problem("max_connection_age", "is %v, want 0s (for ever) or more", c.MaxConnectionAge.D()))
+		errs = append(errs, files.Problem("max_connection_age", "is %v; must be 0s (no limit) or greater", c.MaxConnectionAge.D()))
 	}
 	supported, insecure := ssh.SupportedAlgorithms(), ssh.InsecureAlgorithms()
 	return append(errs, errors.Join(
@@ -134,7 +134,7 @@ func unknownAlgorithm(property string, given, supported, insecure []string) erro
 	var errs []error
 	for i, name := range given {
 		if !slices.Contains(supported, name) && !slices.Contains(insecure, name) {
-			errs = append(errs, files.Problem(fmt.Sprintf("%s.%d", property, i), "%q is not known; known are %s, and the insecure %s",
+			errs = append(errs, files.Problem(fmt.Sprintf("%s.%d", property, i), "%q is not supported; choose from %s, or the insecure %s",
 				name, strings.Join(supported, ", "), strings.Join(insecure, ", ")))
 		}
 	}
@@ -151,15 +151,15 @@ func (c connection) hostKeyProblems() []error {
 	known := len(c.HostKeys) > 0 || c.KnownHosts != ""
 	switch {
 	case !known && !c.InsecureIgnoreHostKey:
-		errs = append(errs, files.Problem("host_keys", "is missing, and so is known_hosts: nothing says which server is the right one; "+
-			"ssh-keyscan HOST | ssh-keygen -lf - prints the fingerprints of the one that answers: compare them with the administrator's"))
+		errs = append(errs, files.Problem("host_keys", "is missing; set host_keys or known_hosts so that the server can be verified; "+
+			"get the fingerprints with ssh-keyscan HOST | ssh-keygen -lf - and confirm them with the server's administrator"))
 	case known && c.InsecureIgnoreHostKey:
-		errs = append(errs, files.Problem("insecure_ignore_host_key", "contradicts host_keys and known_hosts; take it away"))
+		errs = append(errs, files.Problem("insecure_ignore_host_key", "conflicts with host_keys and known_hosts; remove it"))
 	}
 	return errs
 }
 
-// hostPort fills in the port.
+// hostPort returns the address, adding the default port if necessary.
 func (c connection) hostPort() (string, error) { return proxy.HostPort(c.Address, defaultPort) }
 
 // signer reads the private key.
@@ -173,9 +173,9 @@ func (c connection) signer() (ssh.Signer, error) {
 	var locked *ssh.PassphraseMissingError
 	switch {
 	case errors.As(err, &locked):
-		return nil, files.Problem("private_key", "is encrypted; give its passphrase in passphrase")
+		return nil, files.Problem("private_key", "is encrypted; set passphrase")
 	case strings.HasPrefix(string(key), "PuTTY-User-Key-File"):
-		return nil, files.Problem("private_key", "is in PuTTY's format; puttygen KEY.ppk -O private-openssh converts it")
+		return nil, files.Problem("private_key", "is in PuTTY format; convert it with puttygen KEY.ppk -O private-openssh")
 	case err != nil:
 		return nil, files.Problem("private_key", "cannot be read as an OpenSSH or PEM private key: %v", err)
 	}

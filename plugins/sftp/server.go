@@ -18,7 +18,7 @@ import (
 
 // Extensions of the protocol, supported by OpenSSH and other servers.
 const (
-	extRename = "posix-rename@openssh.com" // replaces, in one step
+	extRename = "posix-rename@openssh.com" // overwrites atomically
 	extSync   = "fsync@openssh.com"
 )
 
@@ -31,13 +31,13 @@ var (
 	_ files.Describer   = (*link)(nil)
 )
 
-// answer marks errors that are the server's replies. Errors of the connection stay unmarked.
+// classify marks error replies from the server as refusals. Connection errors stay unmarked.
 func answer(err error) error {
 	var status *sftp.StatusError
 	if errors.As(err, &status) {
 		return files.Refused(err)
 	}
-	return err // fs.ErrNotExist and its kin are answers by themselves
+	return err // errors such as fs.ErrNotExist already count as refusals
 }
 
 func (l *link) on(ctx context.Context, do func(c *channel) error) error {
@@ -72,12 +72,12 @@ func hasType(info fs.FileInfo) bool {
 	return !ok || stat.Mode&0o170000 != 0
 }
 
-// typed requests an entry's type, which the listing lacks. An entry that can be read as a directory
-// is a directory.
+// typed determines the type of an entry whose listing lacks it. An entry that can be listed is a
+// directory.
 func (c *channel) typed(name string, listed fs.FileInfo) (fs.FileInfo, error) {
 	info, err := c.Lstat(name)
 	if errors.Is(err, fs.ErrNotExist) {
-		return listed, nil // taken away since
+		return listed, nil // removed since the listing
 	}
 	if err == nil && hasType(info) {
 		return info, nil
@@ -118,7 +118,7 @@ type owned struct{ fs.FileInfo }
 func (o owned) Owner() string {
 	stat, ok := o.Sys().(*sftp.FileStat)
 	if !ok {
-		return "nobody that the server tells"
+		return "an unknown user"
 	}
 	return fmt.Sprintf("user %d and group %d", stat.UID, stat.GID)
 }
@@ -138,7 +138,7 @@ func (l *link) Rename(ctx context.Context, from, to string, replace bool) error 
 		}
 		err := c.Rename(from, to)
 		if err != nil && isAnswer(err) && errors.Is(c.isFree(to), fs.ErrExist) {
-			return fs.ErrExist // by somebody between the look and the rename
+			return fs.ErrExist // created between the check and the rename
 		}
 		return err
 	})
@@ -216,8 +216,8 @@ func (l *link) Resume(ctx context.Context, name string, offset int64) (io.WriteC
 	return &upload{file: f}, nil
 }
 
-// Append implements [files.Appender]. Servers that support the flag append to the end whatever the
-// offset; others write at the offset.
+// Append implements [files.Appender]. Servers that support the append flag ignore the offset;
+// others write at the offset.
 func (l *link) Append(ctx context.Context, name string, size int64) (io.WriteCloser, error) {
 	f, err := l.open(ctx, name, os.O_WRONLY|os.O_CREATE|os.O_APPEND, size)
 	if err != nil {
@@ -239,15 +239,15 @@ func (f *file) Close() error {
 	return answer(f.File.Close())
 }
 
-// upload is a file that is written.
+// upload is a file open for writing.
 type upload struct {
 	*file
-	// inOrder sends one request at a time. The server may carry out several requests in any order,
-	// and each appends to the end.
+	// inOrder sends one request at a time. Appends need this, because the server may execute
+	// concurrent requests in any order.
 	inOrder bool
 }
 
-// writeAhead is how many requests of an upload are on their way at once.
+// writeAhead is the number of write requests in flight per upload.
 const writeAhead = 32
 
 // Write implements [io.Writer].
@@ -266,7 +266,7 @@ func (u *upload) SetFileMode(mode fs.FileMode) error { return answer(u.Chmod(mod
 // CloseUnsynced implements [files.UnsyncedCloser].
 func (u *upload) CloseUnsynced() error { return u.file.Close() }
 
-// Close asks the server to write the file to its disk, if it supports that.
+// Close syncs the file, if the server supports that, and closes it.
 func (u *upload) Close() error {
 	var err error
 	if _, ok := u.channel.HasExtension(extSync); ok {

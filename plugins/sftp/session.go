@@ -19,15 +19,15 @@ import (
 // endpoint is shared by all connections of one receive location or send port.
 type endpoint struct {
 	props connection
-	// channels is the largest number of SFTP channels on a connection. another means that the
-	// server may be asked for a further channel.
+	// channels is the maximum number of SFTP channels per connection. another means that the
+	// server may be asked for one more.
 	channels int
 	another  atomic.Bool
 	addr     string
 	check    ssh.HostKeyCallback
-	keys     []ssh.Signer // of private_key
+	keys     []ssh.Signer // from private_key
 	dial     *proxy.Dialer
-	// hostKeys are the algorithms of host keys that are asked for, best first.
+	// hostKeys are the host key algorithms to offer, in order of preference.
 	hostKeys atomic.Pointer[[]string]
 }
 
@@ -59,9 +59,9 @@ func newEndpoint(props connection, channels int) (*endpoint, error) {
 	return e, nil
 }
 
-// connect dials, checks the server's host key, and logs in. A server with several host keys shows
-// the key for the first algorithm that it supports. If that key is not configured, connect asks for
-// a key of another kind.
+// connect dials, verifies the host key and logs in. A server with several host keys presents the
+// one for the first algorithm that it supports. If that key is not configured, connect retries
+// with the remaining key types.
 func (e *endpoint) connect(ctx context.Context) (files.FileSystem, error) {
 	algorithms := *e.hostKeys.Load()
 	l, err := e.connectWith(ctx, algorithms)
@@ -90,11 +90,11 @@ func (e *endpoint) connectWith(ctx context.Context, hostKeys []string) (*link, e
 		return nil, fmt.Errorf("connect to %s: %w", e.addr, err)
 	}
 	l := &link{end: e, wire: &watched{Conn: tcp, timeout: e.props.Timeout.D()}}
-	defer context.AfterFunc(ctx, func() { _ = l.Close() })() // which ends every wait
+	defer context.AfterFunc(ctx, func() { _ = l.Close() })() // closing unblocks every call
 	// Bound the whole handshake, because a server could prolong it byte by byte.
 	defer time.AfterFunc(e.props.Timeout.D(), func() { _ = l.Close() }).Stop()
 	if err := e.logIn(l, hostKeys); err != nil {
-		_ = l.Close() // it is of no use
+		_ = l.Close()
 		return nil, err
 	}
 	return l, nil
@@ -114,12 +114,12 @@ func (e *endpoint) logIn(l *link, hostKeys []string) error {
 		ClientVersion:     "SSH-2.0-Fairlead",
 	})
 	if err != nil {
-		return fmt.Errorf("log in at %s: %w", e.addr, err)
+		return fmt.Errorf("log in to %s: %w", e.addr, err)
 	}
 	l.conn = ssh.NewClient(conn, channels, requests)
 	first, err := openChannel(l.conn, l.wire)
 	if err != nil {
-		return fmt.Errorf("open the SFTP channel at %s: %w", e.addr, err)
+		return fmt.Errorf("open SFTP channel to %s: %w", e.addr, err)
 	}
 	l.channels = []*channel{{Client: first}}
 	return nil
@@ -156,12 +156,13 @@ func (e *endpoint) methods() (methods []ssh.AuthMethod, done func()) {
 	}
 	if password := e.props.Password.Reveal(); password != "" {
 		methods = append(methods, ssh.Password(password), ssh.KeyboardInteractive(
-			// A single hidden question asks for the password. No property answers other questions.
+			// A single hidden prompt is assumed to ask for the password. Other prompts cannot be
+			// answered.
 			func(_, _ string, questions []string, echos []bool) ([]string, error) {
 				answers := make([]string, len(questions))
 				for i := range questions {
 					if echos[i] || len(questions) > 1 {
-						return nil, fmt.Errorf("the server asks %q, which no property answers", questions[i])
+						return nil, fmt.Errorf("cannot answer the server's prompt %q: only a single password prompt is supported", questions[i])
 					}
 					answers[i] = password
 				}
@@ -178,11 +179,11 @@ func (e *endpoint) explain(err error) error {
 	hint := ""
 	switch {
 	case errors.Is(err, errHostKey):
-		hint = "; this may be another server. If its administrator confirms the new key, put it into host_keys"
+		hint = "; this may be a different server; if its administrator confirms the new key, add it to host_keys"
 	case strings.Contains(text, "unable to authenticate"):
-		hint = "; check user, password, private_key and what the server allows this user"
+		hint = "; check user, password and private_key, and which login methods the server allows"
 	case errors.As(err, &negotiation):
-		hint = "; choose what it offers by ciphers, key_exchanges, macs or host_key_algorithms"
+		hint = "; enable an algorithm that the server offers with ciphers, key_exchanges, macs or host_key_algorithms"
 	case errors.Is(err, errNoSubsystem):
 		hint = "; the server does not offer SFTP to this user"
 	}

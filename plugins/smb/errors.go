@@ -11,8 +11,8 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// Replies of servers ([MS-ERREF], section 2.3.1) that mean more than a refusal. The library itself
-// recognizes existing and missing names, and missing rights.
+// Status codes ([MS-ERREF], section 2.3.1) that need special handling. The library already maps
+// the codes for existing names, missing names and denied access.
 const (
 	notImplemented     = 0xC0000002
 	invalidRequest     = 0xC0000010
@@ -33,11 +33,11 @@ const (
 	sessionExpired     = 0xC000035C
 )
 
-// answer marks errors that are the server's replies. Errors of the connection stay unmarked.
+// classify marks error replies from the server as refusals. Connection errors stay unmarked.
 func answer(err error) error {
 	var response *smb2.ResponseError
 	if !errors.As(err, &response) {
-		return err // fs.ErrNotExist and its kin are answers by themselves
+		return err // errors such as fs.ErrNotExist already count as refusals
 	}
 	switch response.Code {
 	case sharingViolation, lockConflict, deletePending:
@@ -45,19 +45,19 @@ func answer(err error) error {
 	case notImplemented, invalidRequest, notSupported:
 		return fmt.Errorf("%w: %w", errors.ErrUnsupported, err)
 	case shareGone, sessionGone, sessionExpired, fileClosed:
-		return err // another connection may do
+		return err // a new connection may succeed
 	}
 	return files.Refused(explain(err))
 }
 
 func isInUse(err error) bool { return sdk.IsBusy(err) }
 
-// explain adds what to do.
+// explain adds the remedy to an error.
 func explain(err error) error {
 	var response *smb2.ResponseError
 	if !errors.As(err, &response) {
 		if errors.Is(err, fs.ErrPermission) {
-			return fmt.Errorf("%w; check what the share allows this user", err)
+			return fmt.Errorf("%w; check this user's permissions on the share", err)
 		}
 		return err
 	}
@@ -66,11 +66,11 @@ func explain(err error) error {
 	case logonFailure:
 		hint = "; check user, domain and password"
 	case accountRestriction, accountDisabled, accountLocked, passwordExpired:
-		hint = "; have the account looked at: the password may be right"
+		hint = "; the account is locked, disabled or restricted, or its password has expired; contact the server's administrator"
 	case noSuchShare:
-		hint = "; check share"
+		hint = "; check the share property"
 	case notCovered:
-		hint = "; this path is elsewhere (DFS), and is not followed: name the server and share that hold it"
+		hint = "; this path is a DFS referral, which is not followed; set address and share to the server and share that hold it"
 	}
 	return fmt.Errorf("%w%s", err, hint)
 }

@@ -9,7 +9,8 @@ import (
 )
 
 // sourceShare is the share of a receive location. It treats a file that another client has open
-// as in use: its size and time say nothing yet, because the writer may pause or cache its writes.
+// as in use. The size and time of such a file are unreliable, because the writer may pause or
+// cache its writes.
 type sourceShare struct{ *share }
 
 // Open implements [files.FileSystem].

@@ -1,8 +1,8 @@
-// Command fairlead-adapter-smb receives files from Windows shares and sends files to them, by
-// SMB 2 and 3 ([MS-SMB2]), with nothing mounted on the node.
+// Command fairlead-adapter-smb receives files from Windows shares and sends files to them over
+// SMB 2 and 3 ([MS-SMB2]), without mounting anything on the node.
 //
-// It is a file system to package sdk/files, which chooses, takes, places and probes. What is
-// its own: connections, and what the server's answers mean.
+// Package sdk/files selects, claims, writes and probes the files. This adapter adds connections
+// and the mapping of SMB status codes.
 package main
 
 import (
@@ -12,11 +12,11 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// version of the adapter, set at build time.
+// version is set at build time.
 var version = "0.1.0"
 
-// operations is the number of operations that share a connection. The protocol numbers the
-// requests, so replies are told apart.
+// operations is the number of operations that share a connection. SMB matches replies to
+// requests by ID.
 const operations = 8
 
 func adapter() sdk.Adapter {
@@ -25,8 +25,8 @@ func adapter() sdk.Adapter {
 		Context: sdk.FileContext("smb"),
 		Version: version,
 		Summary: "Receives files from Windows shares (SMB) and sends files to them, without a mount.",
-		// Windows does not let two programs have a file open at the same time, but both could read
-		// it one after the other.
+		// Share modes prevent only simultaneous access, so two readers could still pick up the
+		// same file in turn.
 		Receive: sdk.Polled(openSource, sdk.Exclusive(), sdk.SuspendedAt(files.SuspendedAt)),
 		Send:    sdk.Sends(openSink, sdk.Probes(), sdk.OnePart()),
 	}

@@ -12,15 +12,15 @@ import (
 
 const defaultPort = "445"
 
-// connection is what receive locations and send ports have in common.
+// connection holds the properties common to receive locations and send ports.
 type connection struct {
-	Address     string       `json:"address" reach:"445" source:"true" jsonschema:"required,minLength=1" jsonschema_description:"Server, as host or host:port. Without a port 445 is used."`
-	Share       string       `json:"share" destination:"true" source:"true" jsonschema:"required,minLength=1" jsonschema_description:"Name of the share, as orders in \\\\server\\orders."`
-	User        string       `json:"user" source:"true" jsonschema:"required,minLength=1" jsonschema_description:"Name to log in with."`
-	Domain      string       `json:"domain,omitempty" jsonschema_description:"Windows domain of the user. Empty: an account of the server itself."`
-	Password    sdk.Secret   `json:"password,omitempty" jsonschema_description:"Password of the user."`
-	Connections int          `json:"connections" jsonschema:"minimum=1,maximum=16,default=2" jsonschema_description:"Most connections to the server at the same time. Up to 8 files are read or written on one."`
-	Timeout     sdk.Duration `json:"timeout" jsonschema:"default=30s" jsonschema_description:"How long a connect, a login, an answer or a transfer may go without any progress."`
+	Address     string       `json:"address" reach:"445" source:"true" jsonschema:"required,minLength=1" jsonschema_description:"Server address, as host or host:port. The default port is 445."`
+	Share       string       `json:"share" destination:"true" source:"true" jsonschema:"required,minLength=1" jsonschema_description:"Name of the share, such as orders for \\\\server\\orders."`
+	User        string       `json:"user" source:"true" jsonschema:"required,minLength=1" jsonschema_description:"User name to log in with, without the domain."`
+	Domain      string       `json:"domain,omitempty" jsonschema_description:"Windows domain of the user. Omit it for a local account on the server."`
+	Password    sdk.Secret   `json:"password,omitempty" jsonschema_description:"Password to log in with."`
+	Connections int          `json:"connections" jsonschema:"minimum=1,maximum=16,default=2" jsonschema_description:"Maximum number of concurrent connections to the server. Each carries up to 8 operations at a time."`
+	Timeout     sdk.Duration `json:"timeout" jsonschema:"default=30s" jsonschema_description:"Maximum time that connecting, logging in, a request or a transfer may go without progress."`
 	proxy.Proxy
 }
 
@@ -29,7 +29,7 @@ type receiveProperties struct {
 	connection
 	files.Selection
 	files.Taking
-	Directory string `json:"directory" jsonschema:"default=." jsonschema_description:"Directory to read, in the share, with slashes."`
+	Directory string `json:"directory" jsonschema:"default=." jsonschema_description:"Directory to read, relative to the root of the share and written with forward slashes."`
 }
 
 // Reads declares which files a location reads.
@@ -39,9 +39,9 @@ func (receiveProperties) Reads() sdk.Reads { return files.Reads() }
 type sendProperties struct {
 	connection
 	files.Placement
-	Directory          sdk.Template `json:"directory" destination:"path" jsonschema:"default=." jsonschema_description:"Directory to write to, in the share, with slashes. May use {{now:2006/01}}, {{smb.name}} and other context properties, whose values fill one element and cannot lead elsewhere."`
-	Name               sdk.Template `json:"name" destination:"true" jsonschema:"default={{fairlead.id}}" jsonschema_description:"Name of the file. May use {{fairlead.id}}, {{smb.name}}, {{now:20060102T150405Z}} and other context properties; now is the time at which the message was taken in. A name with {{fairlead.id}} lets the port tell best whether a message has arrived."`
-	TemporaryDirectory string       `json:"temporary_directory,omitempty" jsonschema_description:"Directory for files that are being written, in the share. Default: directory."`
+	Directory          sdk.Template `json:"directory" destination:"path" jsonschema:"default=." jsonschema_description:"Directory to write to, relative to the root of the share and written with forward slashes. May contain {{now:2006/01}} and context properties; a property's value cannot add path elements or escape the directory."`
+	Name               sdk.Template `json:"name" destination:"true" jsonschema:"default={{fairlead.id}}" jsonschema_description:"File name. May contain {{filename}} (the original file name), {{fairlead.id}}, {{now:20060102T150405Z}} (when the message was received) and context properties. Including {{fairlead.id}} makes the name unique, which is the most reliable way for the port to tell whether a message has arrived."`
+	TemporaryDirectory string       `json:"temporary_directory,omitempty" jsonschema_description:"Directory for uploads in progress, relative to the root of the share and written with forward slashes. Defaults to directory."`
 }
 
 var (
@@ -49,23 +49,23 @@ var (
 	_ sdk.Properties = sendProperties{}
 )
 
-// Validate finds what the schema cannot say.
+// Validate checks the constraints that the schema cannot express.
 func (p receiveProperties) Validate() error {
 	errs := slices.Concat(p.connection.problems(), p.Selection.Problems(), p.Taking.Problems(p.Directory))
 	errs = append(errs, checkPath("directory", p.Directory), checkPath("move_to", p.MoveTo.String()))
 	return errors.Join(errs...)
 }
 
-// Validate finds what the schema cannot say.
+// Validate checks the constraints that the schema cannot express.
 func (p sendProperties) Validate() error {
 	errs := append(p.connection.problems(), p.Placement.Problems()...)
 	errs = append(errs, files.DirectoryProblem("directory", p.Directory),
 		checkPath("directory", p.Directory.String()), checkPath("temporary_directory", p.TemporaryDirectory))
 	if strings.ContainsAny(p.Name.String(), "/\\\x00") {
-		errs = append(errs, files.Problem("name", "%q contains a slash, a backslash or a NUL; name the directory under directory", p.Name))
+		errs = append(errs, files.Problem("name", "%q contains a slash, a backslash or a NUL; put the path in the directory property", p.Name))
 	}
 	if p.Mode != "" {
-		errs = append(errs, files.Problem("mode", "has no meaning on a Windows share, whose files take their permissions from the directory; take it away"))
+		errs = append(errs, files.Problem("mode", "is not supported on a Windows share, where files inherit permissions from the directory; remove it"))
 	}
 	if p.TemporaryDirectory != "" {
 		errs = append(errs, p.WithAppend("temporary_directory"))
@@ -73,13 +73,13 @@ func (p sendProperties) Validate() error {
 	return errors.Join(errs...)
 }
 
-// checkPath refuses what people copy from Windows.
+// checkPath rejects NULs and Windows-style paths.
 func checkPath(property, path string) error {
 	switch {
 	case strings.ContainsRune(path, 0):
 		return files.Problem(property, "contains a NUL")
 	case strings.Contains(path, `\`):
-		return files.Problem(property, "%q has backslashes; write it with slashes, without server and share", path)
+		return files.Problem(property, "%q contains backslashes; use forward slashes, and omit the server and share", path)
 	}
 	return nil
 }
@@ -87,19 +87,19 @@ func checkPath(property, path string) error {
 func (c connection) problems() []error {
 	errs := c.Proxy.Problems()
 	if _, err := c.hostPort(); err != nil {
-		errs = append(errs, files.Problem("address", "%v; want host or host:port", err))
+		errs = append(errs, files.Problem("address", "%v; use host or host:port", err))
 	}
 	if strings.ContainsAny(c.Share, "/\\\x00") {
-		errs = append(errs, files.Problem("share", "%q is more than the name of a share; want the server in address, the path in directory", c.Share))
+		errs = append(errs, files.Problem("share", "%q is not a plain share name; put the server in address and the path in directory", c.Share))
 	}
 	if strings.ContainsAny(c.User, `\`) {
-		errs = append(errs, files.Problem("user", "%q has a backslash; want the part before it in domain", c.User))
+		errs = append(errs, files.Problem("user", "%q contains a backslash; put the part before it in domain", c.User))
 	}
 	if c.Timeout.D() <= 0 {
-		errs = append(errs, files.Problem("timeout", "must be more than 0s"))
+		errs = append(errs, files.Problem("timeout", "must be greater than 0s"))
 	}
 	return errs
 }
 
-// hostPort fills in the port.
+// hostPort returns the address, adding the default port if necessary.
 func (c connection) hostPort() (string, error) { return proxy.HostPort(c.Address, defaultPort) }

@@ -21,7 +21,7 @@ import (
 type share struct {
 	*smb2.Share
 	tcp   net.Conn
-	about string // for people
+	about string // returned by Describe
 }
 
 var (
@@ -51,13 +51,13 @@ func (c connection) connect(ctx context.Context, dialer *proxy.Dialer) (*share, 
 	}
 	session, err := client.DialConn(ctx, tcp, host)
 	if err != nil {
-		_ = tcp.Close() // it is of no use
-		return nil, fmt.Errorf("log in at %s as %s: %w", address, c.User, explain(err))
+		_ = tcp.Close()
+		return nil, fmt.Errorf("log in to %s as %s: %w", address, c.User, explain(err))
 	}
 	mounted, err := session.WithContext(ctx).Mount(c.Share)
 	if err != nil {
-		_ = tcp.Close() // it is of no use
-		return nil, fmt.Errorf("open share %s of %s: %w", c.Share, address, explain(err))
+		_ = tcp.Close()
+		return nil, fmt.Errorf("open share %s on %s: %w", c.Share, address, explain(err))
 	}
 	return &share{mounted, tcp, fmt.Sprintf("%s as %s, share %s", address, c.User, c.Share)}, nil
 }
@@ -112,7 +112,7 @@ func (s *share) open(ctx context.Context, name string, flag int, begin func(*smb
 	return &file{f, flag != os.O_RDONLY}, nil
 }
 
-// Rename implements [files.FileSystem]. The library always has the server replace.
+// Rename implements [files.FileSystem]. The library's rename always overwrites.
 func (s *share) Rename(ctx context.Context, from, to string, replace bool) error {
 	if !replace {
 		return errors.ErrUnsupported
@@ -146,8 +146,7 @@ func (s *share) SetTime(ctx context.Context, name string, modified time.Time) er
 	return answer(s.WithContext(ctx).Chtimes(inShare(name), modified, modified))
 }
 
-// inShare is a path as the protocol wants it: the share itself is empty, and nothing begins
-// with a slash.
+// inShare converts a path to SMB form: no leading slash, and "" for the root of the share.
 func inShare(name string) string {
 	if name = path.Clean("/" + name); name == "/" {
 		return ""
@@ -164,7 +163,7 @@ type file struct {
 // Read implements [io.Reader].
 func (f *file) Read(p []byte) (int, error) {
 	n, err := f.File.Read(p)
-	if err == io.EOF { //nolint:errorlint // an io.EOF inside another error says something else
+	if err == io.EOF { //nolint:errorlint // a wrapped io.EOF means a broken connection
 		return n, err
 	}
 	return n, answer(err)
@@ -179,7 +178,7 @@ func (f *file) Write(p []byte) (int, error) {
 // CloseUnsynced implements [files.UnsyncedCloser].
 func (f *file) CloseUnsynced() error { return answer(f.File.Close()) }
 
-// Close asks the server to write the file to its disk. Some servers do not support that.
+// Close syncs a written file, if the server supports that, and closes it.
 func (f *file) Close() error {
 	var err error
 	if f.written {

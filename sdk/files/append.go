@@ -9,13 +9,14 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// appending are the turns of all send ports of the process.
+// appendLocks serializes appends to the same file across all send ports in the process.
 var appending Turns
 
-// appendTo adds the content to the file. Nothing marks what was added, so that once the first
-// byte is on its way no look at the file can tell whether the message has arrived: errors say
-// that it may have. Those of before are marked. A name with the message's ID is another matter:
-// this is the way to send where nothing can be renamed.
+// appendTo appends the content to target. Appended data is not labeled, so after the first byte
+// is sent a probe cannot tell whether the message arrived, and any error leaves it in doubt.
+// Earlier errors are marked as safe to retry. The exception is a name that contains the message
+// ID: that file holds only this message, which makes append usable on servers that cannot
+// rename.
 func (k *sink) appendTo(ctx context.Context, m *sdk.Message, target string) error {
 	if err := CheckContent(m.Body()); err != nil {
 		return err
@@ -30,23 +31,24 @@ func (k *sink) appendTo(ctx context.Context, m *sdk.Message, target string) erro
 		return sdk.Disconnected(fmt.Errorf("open content: %w", err))
 	}
 	defer content.Close()
-	var size int64 // before
+	var size int64 // before the append
 	info, err := k.server.Stat(ctx, target)
 	switch {
 	case err == nil && !info.Mode().IsRegular():
-		return sdk.Permanent(fmt.Errorf("append to %s: it is no regular file", target))
+		return sdk.Permanent(fmt.Errorf("append to %s: not a regular file", target))
 	case err == nil:
-		size = k.sizeOf(ctx, target, info, -1) // more than is told would be written over
+		size = k.sizeOf(ctx, target, info, -1) // the reported size may be too small, and appending there would overwrite data
 	case !errors.Is(err, fs.ErrNotExist):
 		return before(fmt.Errorf("append to %s: %w", target, err))
 	}
 	if err == nil && k.Name.Unique() {
-		// The file is this message's alone, by an earlier attempt. What was written in order and has its size is whole.
+		// An earlier attempt created this message's file. Writes are sequential, so the right
+		// size means it is complete.
 		if size == m.Body().Size {
 			return nil
 		}
 		if err := removeIfThere(ctx, k.server, target); err != nil {
-			return fmt.Errorf("take away what an earlier attempt has written to %s: %w", target, err)
+			return fmt.Errorf("remove %s, left by an earlier attempt: %w", target, err)
 		}
 		size = 0
 	}
@@ -55,7 +57,7 @@ func (k *sink) appendTo(ctx context.Context, m *sdk.Message, target string) erro
 		return before(fmt.Errorf("append to %s: %w%s", target, err, remedy(err)))
 	}
 	if err := copyAll(file, content, m.Body().Size); err != nil {
-		_ = file.Close() // it is given up
+		_ = file.Close() // the write error matters more
 		return partly(target, err)
 	}
 	if err := file.Close(); err != nil {
@@ -63,9 +65,9 @@ func (k *sink) appendTo(ctx context.Context, m *sdk.Message, target string) erro
 	}
 	info, err = k.server.Stat(ctx, target)
 	if err == nil {
-		// Others may have appended as well.
+		// The file may be larger than expected if another writer also appended.
 		if has := k.sizeOf(ctx, target, info, size+m.Body().Size); has < size+m.Body().Size {
-			err = fmt.Errorf("the file had %d bytes, and after %d more it has %d", size, m.Body().Size, has)
+			err = fmt.Errorf("the file had %d bytes, %d were appended, and it now has %d", size, m.Body().Size, has)
 		}
 	}
 	if err != nil {
@@ -74,8 +76,8 @@ func (k *sink) appendTo(ctx context.Context, m *sdk.Message, target string) erro
 	return nil
 }
 
-// partly is an error after which part of the message, or all of it, may be in the file. It
-// takes away the mark of copyAll, which says that nothing is.
+// partialAppendError reports that some or all of the message may be in the file. It flattens err
+// to drop the mark from copyAll, which claims that nothing arrived.
 func partly(target string, err error) error {
-	return inDoubt(fmt.Errorf("append to %s: %v; part of the message may be in it", target, err))
+	return inDoubt(fmt.Errorf("append to %s: %v; the file may contain part of the message", target, err))
 }

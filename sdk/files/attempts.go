@@ -12,10 +12,10 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// cleanUpMax bounds the time for removing the temporary file of a broken connection.
+// cleanUpMax is the timeout for removing a temporary file after a connection breaks.
 const cleanUpMax = 10 * time.Second
 
-// temporaryName is what a message's file is called while it is written.
+// temporaryName returns the name of a message's file while it is being written.
 func (k *sink) temporaryName(id string) string {
 	if k.OneTemporary {
 		return sharedName(id)
@@ -23,8 +23,8 @@ func (k *sink) temporaryName(id string) string {
 	return AttemptName(id)
 }
 
-// temporarySidecar returns the temporary name of the checksum file. If all attempts share one name,
-// this file proves nothing, because a probe does not look for it.
+// temporarySidecar returns the temporary name of the checksum file. If all attempts share one
+// name, probes ignore this file, so it is not evidence of anything.
 func (k *sink) temporarySidecar(id string) string {
 	if k.OneTemporary {
 		return TemporaryPrefix + id + ".sum" + temporarySuffix
@@ -32,9 +32,9 @@ func (k *sink) temporarySidecar(id string) string {
 	return AttemptName(id)
 }
 
-// cleanUp removes the temporary file of an attempt whose connection broke, if that is quick.
-// Otherwise the next attempt overwrites the file, if all attempts share one name. Other names would
-// have to be listed first.
+// cleanUp makes a brief attempt to remove the temporary file of an upload whose connection
+// broke. It applies only when all attempts share one name, because other names need a listing to
+// find. If it fails, the next attempt overwrites the file.
 func (k *sink) cleanUp(ctx context.Context, at place, id string) {
 	if !k.OneTemporary || k.Resume || !k.hasLeft(id) || ctx.Err() != nil {
 		return
@@ -46,7 +46,7 @@ func (k *sink) cleanUp(ctx context.Context, at place, id string) {
 			continue
 		}
 		if err := removeIfThere(ctx, k.server, path.Join(at.temporary, name)); err != nil {
-			k.env.Log.Debug("the temporary file of a failed upload is not removed", "name", name, "error", err)
+			k.env.Log.Debug("cannot remove the temporary file of a failed upload", "name", name, "error", err)
 			return
 		}
 	}
@@ -55,9 +55,9 @@ func (k *sink) cleanUp(ctx context.Context, at place, id string) {
 	}
 }
 
-// removeSharedStaging removes what earlier calls of Stage left at a port whose attempts all use the
-// same names, the markers first. Unless always is set, it does so only if it finds the marker, which
-// costs plain sends a single request.
+// removeSharedStaging removes files left by earlier calls to Stage, markers first, on a port
+// whose attempts all use the same names. Unless always is set, it first checks for the marker,
+// so a plain send pays for only one request.
 func (k *sink) removeSharedStaging(ctx context.Context, at place, id string, always bool) error {
 	if !k.Stages() {
 		return nil
@@ -67,7 +67,7 @@ func (k *sink) removeSharedStaging(ctx context.Context, at place, id string, alw
 	if !always {
 		info, err := k.server.Stat(ctx, s.marker())
 		if err != nil && !isAnswer(err) {
-			return fmt.Errorf("look for %s: %w", s.marker(), err)
+			return fmt.Errorf("stat %s: %w", s.marker(), err)
 		}
 		if err != nil || info.Size() > 0 {
 			return nil
@@ -80,20 +80,22 @@ func (k *sink) removeSharedStaging(ctx context.Context, at place, id string, alw
 	return k.removeLeftovers(ctx, names...)
 }
 
-// removeLeftovers removes files in order, and ignores refusals: none of them can be published.
+// removeLeftovers removes files in order. It ignores refusals, because none of these files can
+// be published.
 func (k *sink) removeLeftovers(ctx context.Context, names ...string) error {
 	for _, name := range names {
 		if err := sdk.CheckLease(ctx); err != nil {
 			return err
 		}
 		if err := k.server.Remove(ctx, name); err != nil && !isAnswer(err) {
-			return fmt.Errorf("remove what an earlier attempt left: %w", err)
+			return fmt.Errorf("clean up after an earlier attempt: %w", err)
 		}
 	}
 	return nil
 }
 
-// discard takes away the temporary file of an attempt that failed, now or before the next.
+// discard removes the temporary file of a failed attempt. If that fails, the next attempt
+// removes it.
 func (k *sink) discard(ctx context.Context, temp, id string) {
 	if removeIfThere(ctx, k.server, temp) != nil {
 		k.setLeft(id, true)
@@ -122,8 +124,8 @@ type attempt struct {
 	size int64
 }
 
-// temps lists the temporary files of a message that hold content, and the paths of its markers and
-// other auxiliary files. If all attempts use the same names, it only looks for the shared upload.
+// temps returns a message's temporary content files, and the paths of its markers and other
+// auxiliary files. If all attempts use the same names, it checks only for the shared upload.
 func (k *sink) temps(ctx context.Context, at place, id string) (all []attempt, companions []string, err error) {
 	if k.OneTemporary {
 		temp := path.Join(at.temporary, sharedName(id))
@@ -132,13 +134,13 @@ func (k *sink) temps(ctx context.Context, at place, id string) (all []attempt, c
 			return nil, nil, nil
 		}
 		if err != nil {
-			return nil, nil, fmt.Errorf("look for %s: %w", temp, err)
+			return nil, nil, fmt.Errorf("stat %s: %w", temp, err)
 		}
 		return []attempt{{temp, info.Size()}}, nil, nil
 	}
 	entries, err := k.server.List(ctx, at.temporary)
 	if k.Placement.CreateDirectories && errors.Is(err, fs.ErrNotExist) {
-		return nil, nil, nil // not even the directory, which Send makes
+		return nil, nil, nil // Send will create the directory
 	}
 	if err != nil {
 		return nil, nil, fmt.Errorf("list %s: %w", at.temporary, err)
@@ -154,12 +156,12 @@ func (k *sink) temps(ctx context.Context, at place, id string) (all []attempt, c
 	return all, companions, nil
 }
 
-// unmarkedTemps removes the markers of earlier attempts, and then returns their temporary files. A
-// marker whose staged file was removed first would say that the message was published.
+// unmarkedTemps removes the markers of earlier attempts and returns their temporary files. The
+// order matters: a marker without its staged file means that the message was published.
 func (k *sink) unmarkedTemps(ctx context.Context, at place, id string) ([]attempt, error) {
 	temps, companions, err := k.temps(ctx, at, id)
 	if err == nil {
-		err = sdk.CheckLease(ctx) // the listing may already have a successor's files
+		err = sdk.CheckLease(ctx) // the listing may already include a successor's files
 	}
 	if err == nil {
 		err = k.removeLeftovers(ctx, companions...)
@@ -167,8 +169,8 @@ func (k *sink) unmarkedTemps(ctx context.Context, at place, id string) ([]attemp
 	return temps, err
 }
 
-// removeTemps removes the temporary files of earlier attempts, and gives files back their names
-// that an attempt was about to replace.
+// removeTemps removes the temporary files of earlier attempts and restores any file that they
+// moved aside to replace.
 func (k *sink) removeTemps(ctx context.Context, at place, id string) error {
 	if k.OneTemporary {
 		if err := k.removeSharedStaging(ctx, at, id, false); err != nil {
@@ -189,19 +191,19 @@ func (k *sink) removeTemps(ctx context.Context, at place, id string) error {
 func (k *sink) removeAll(ctx context.Context, at place, id string, temps []attempt) error {
 	for _, t := range temps {
 		if err := removeIfThere(ctx, k.server, t.path); err != nil {
-			return fmt.Errorf("remove what an earlier attempt left: %w", err)
+			return fmt.Errorf("clean up after an earlier attempt: %w", err)
 		}
 	}
 	return k.putAllBack(ctx, at, id)
 }
 
-// takeOver makes the best of the earlier attempts' files the next attempt's, if a broken upload
-// is to be gone on with, and removes the others; it returns how much of the file is good, 0 if
-// there is none.
+// adoptUpload cleans up after earlier attempts. If resume is enabled, it renames the most
+// complete earlier upload to temp and returns the number of bytes that can be kept; otherwise it
+// returns 0.
 //
-// The new name fences the earlier attempt, as removing the file does: nothing is left to rename
-// under the old name. A frozen attempt that still has the file open writes the same bytes to the
-// same positions when it continues.
+// Renaming fences the earlier attempt just as removal does, because that attempt has nothing
+// left to rename. If it was frozen with the file still open, it can only write the same bytes at
+// the same offsets.
 func (k *sink) takeOver(ctx context.Context, at place, temp string, m *sdk.Message) (good int64, err error) {
 	if k.OneTemporary && (m.Redelivered || k.hasLeft(m.ID)) {
 		if err := k.putAllBack(ctx, at, m.ID); err != nil {
@@ -210,7 +212,7 @@ func (k *sink) takeOver(ctx context.Context, at place, temp string, m *sdk.Messa
 	}
 	switch {
 	case k.OneTemporary && (!k.Resume || m.Body().Size <= resumeFrom):
-		return 0, nil // it is written over
+		return 0, nil // the upload overwrites the file
 	case !k.Resume:
 		return 0, k.removeTemps(ctx, at, m.ID)
 	}
@@ -248,13 +250,13 @@ func (k *sink) takeOver(ctx context.Context, at place, temp string, m *sdk.Messa
 	return good, nil
 }
 
-// whole returns how many bytes of a file with this size have certainly been written. The requests
-// of a piece may be carried out in any order, so the last piece may have holes.
+// resumableBytes returns how many bytes of a file of this size are known to be written. The
+// server may execute the writes of one chunk in any order, so the last chunk may have holes.
 func whole(size int64) int64 { return max(0, size-1) / writeBuffer * writeBuffer }
 
 func (k *sink) putAllBack(ctx context.Context, at place, id string) error {
 	for _, name := range at.Names() {
-		// Others than these are never replaced.
+		// Only these files are ever replaced.
 		names := []string{name, k.Placement.SidecarName(name)}
 		if k.Placement.IfExists != ExistsReplace {
 			names = names[1:]

@@ -16,7 +16,8 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// Checksums: the values of the property checksum, and two that only servers use.
+// Checksum algorithms. SumSHA1 and SumCRC32 are used only for server-side hashes; the others are
+// values of the checksum property.
 const (
 	SumNone   = "none"
 	SumSHA256 = "sha256"
@@ -24,7 +25,7 @@ const (
 	SumMD5    = "md5"
 	SumSHA1   = "sha1"
 	SumCRC32  = "crc32"
-	// sidecarMax is the longest suffix of a checksum file.
+	// sidecarMax is the length of the longest checksum file suffix.
 	sidecarMax = len(".sha512")
 )
 
@@ -35,8 +36,8 @@ var hashes = map[string]func() hash.Hash{
 	SumCRC32: func() hash.Hash { return crc32.NewIEEE() },
 }
 
-// Sums computes the checksums of a content that is written to it, always including SHA-256, which
-// messages have.
+// Sums computes checksums of the data written to it. By default these include SHA-256, which
+// messages carry.
 type Sums struct {
 	size int64
 	by   map[string]hash.Hash
@@ -53,9 +54,9 @@ func NewSums(algorithms ...string) *Sums {
 	return s
 }
 
-// SumsOf returns Sums for a part that is being sent, with the named checksums. SHA-256 is omitted
-// for a part that is still growing: its bytes come from memory just after their checksum was
-// computed, and computing it again would cost as much as sending them.
+// SumsOf returns Sums with the named checksums for a part that is being sent. It omits SHA-256
+// for a part that is still growing: those bytes come from memory and were just hashed, and
+// hashing them again would cost as much as sending them.
 func SumsOf(part *sdk.MessagePart, algorithms ...string) *Sums {
 	s := NewSums(algorithms...)
 	if part.Growing() && !slices.Contains(algorithms, SumSHA256) {
@@ -73,10 +74,10 @@ func (s *Sums) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Size is how much was written.
+// Size returns the number of bytes written.
 func (s *Sums) Size() int64 { return s.size }
 
-// Sum is the checksum of what was written, nil for one that was not asked for.
+// Sum returns the checksum of the data written, or nil if the algorithm was not requested.
 func (s *Sums) Sum(algorithm string) []byte {
 	if h := s.by[algorithm]; h != nil {
 		return h.Sum(nil)
@@ -84,20 +85,19 @@ func (s *Sums) Sum(algorithm string) []byte {
 	return nil
 }
 
-// Check compares what was written with what the message says of the part.
+// Check compares the data written with the part's size and checksum.
 func (s *Sums) Check(part *sdk.MessagePart) error {
 	if s.size != part.Size {
-		return fmt.Errorf("content has %d bytes and should have %d", s.size, part.Size)
+		return fmt.Errorf("content has %d bytes, expected %d", s.size, part.Size)
 	}
 	if sum := s.Sum(SumSHA256); sum != nil && len(part.SHA256) == sha256.Size && !bytes.Equal(sum, part.SHA256) {
-		return fmt.Errorf("content of %d bytes is damaged: its checksum is wrong", s.size)
+		return fmt.Errorf("content of %d bytes is corrupt: checksum mismatch", s.size)
 	}
 	return nil
 }
 
-// CheckContent reads a part's content and compares it with what the message says of it:
-// before the first byte goes to where it cannot be taken back. Its errors are
-// [sdk.Permanent] if the content is not the one it should be, else [sdk.Disconnected].
+// CheckContent reads a part and verifies its size and checksum. Call it before a write that
+// cannot be undone. A mismatch is [sdk.Permanent]; other errors are [sdk.Disconnected].
 func CheckContent(part *sdk.MessagePart) error {
 	content, err := part.Open()
 	if err != nil {
@@ -111,8 +111,7 @@ func CheckContent(part *sdk.MessagePart) error {
 	return sdk.Permanent(sums.Check(part))
 }
 
-// SidecarName is the name of the file that holds the checksum of the file of this name,
-// "" if there is to be none.
+// SidecarName returns the name of the checksum file for name, or "" if checksums are disabled.
 func (p Placement) SidecarName(name string) string {
 	if p.Checksum == "" || p.Checksum == SumNone {
 		return ""
@@ -120,8 +119,8 @@ func (p Placement) SidecarName(name string) string {
 	return name + "." + p.Checksum
 }
 
-// Sidecar is the content of that file, as sha256sum and its kin write and check it
-// (final names have no characters that they would escape).
+// Sidecar returns the content of the checksum file, in the format of sha256sum and similar
+// tools. Final names never contain characters that those tools escape.
 func (p Placement) Sidecar(name string, sums *Sums) []byte {
 	return sidecarLine(name, sums.Sum(p.Checksum))
 }

@@ -14,53 +14,54 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// claimPrefix and claimSuffix are around the names of claimed files. They do not begin
-// with a dot: FTP servers such as vsftpd do not list names that do, and a dead owner's
-// claims would never be seen again. The suffix keeps them out of other programs' patterns.
+// claimPrefix and claimSuffix surround the name of a claimed file. The prefix has no leading dot
+// because FTP servers such as vsftpd hide dotfiles, so a dead owner's claims would never be
+// found. The suffix keeps claimed files from matching other programs' patterns.
 const (
 	claimPrefix = "fairlead-claim-"
 	claimSuffix = ".claim"
 )
 
-// Claims takes files by renaming them, in their directory, to a name that is unique to
+// Claims takes exclusive ownership of files by renaming them in place. The new name is unique to
 // the location, the owner's epoch and the version of the file:
 //
 //	fairlead-claim-LOCATION-EPOCH-VERSION-NAME.claim
 //
-// Of two who rename the same file one finds it gone, whatever the protocol. A writer
-// that writes to the old name makes a new file and does not touch the one that is
-// read. And a former owner that wakes up late can delete only what bears its own epoch,
-// while its successor has adopted the file: renamed it to a name with a later one.
+// In every protocol, only one of two concurrent renames of a file succeeds. A writer that reuses
+// the old name creates a new file and does not touch the one being read. The epoch fences a
+// former owner that wakes up late: it can delete only names with its own epoch, and its
+// successor has already adopted the file by renaming it to a later one.
 //
-// A location whose settings no longer select a file that it has claimed gives the claim up: it
-// renames the file to a claim without a location, which any location of the cluster may adopt. The
-// original name would not do, because a partner may write to it at that moment.
+// If a location's settings no longer select a file that it claimed, it releases the claim by
+// renaming the file to a claim without a location, which any location in the cluster may adopt.
+// Restoring the original name would be unsafe, because a partner may be writing to that name.
 //
-// The last command of a former owner may reach the server after its successor has listed the
-// directory. So a file does not count as gone while a claim of the location has its name (see
-// [Claims.Hold]). A listing that lacks earlier files is made twice, and so is the first one (see
-// [Steady]).
+// A former owner's last command may reach the server after its successor has listed the
+// directory. A file is therefore not considered missing while one of the location's claims names
+// it (see [Claims.Hold]). The first listing, and any listing that lacks previously seen files,
+// is repeated (see [ListConsistently]).
 //
-// The zero value is of no use. Its methods may be called by several goroutines.
+// Create Claims with [NewClaims]. It is safe for concurrent use.
 type Claims struct {
 	location string
 	// former are the location's tags under its earlier names. Their claims are adopted at any
 	// epoch, because the epochs may be those of another group.
 	former []string
-	// vacant is the tag of the cluster's claims that a location has given up.
+	// vacant is the cluster's tag for released claims.
 	vacant string
 	epoch  uint64
 
 	mu sync.Mutex
-	// made are claims of this process that are not settled: whoever has an older listing
-	// in hand knows the file by its former name.
+	// made holds this process's unsettled claims. A caller with an older listing still knows
+	// those files by their previous names.
 	made map[string]bool
-	// seen are the paths in the last listing that were not settled since; nil before it.
+	// seen holds the paths in the last listing that have not been settled since. It is nil
+	// before the first listing.
 	seen map[string]bool
 }
 
-// claimsMax bounds the record of claimed files, some of which may never be settled because another
-// program has removed them. The next listing finds forgotten ones.
+// claimsMax limits the number of remembered claims. Some are never settled because another
+// program removed the file. The next listing rediscovers evicted claims.
 const claimsMax = 100_000
 
 // NewClaims returns the claims of one receive location under one owner.
@@ -83,8 +84,8 @@ func (c *Claims) owns(made claim) bool {
 	return made.location == c.location || made.location == c.vacant || slices.Contains(c.former, made.location)
 }
 
-// vacated returns the name under which a rejected file's claim is given up, or "" if the file has no
-// claim of this location.
+// releasedName returns the name that releases the claim on a rejected file, or "" if this
+// location has no claim on it.
 func (c *Claims) vacated(n Name) string {
 	dir, base := path.Split(n.At)
 	made, ok := parse(base)
@@ -94,13 +95,14 @@ func (c *Claims) vacated(n Name) string {
 	return dir + claim{c.vacant, 0, made.version, made.name}.String()
 }
 
-// Path is where a file has to be before it is read: name is its path in the location's
-// directory, key what tells this version of it from others. Errors are [sdk.Permanent].
+// Path returns the path that a file must be renamed to before it is read. name is its path
+// relative to the location's directory, and key identifies its version. Errors are
+// [sdk.Permanent].
 func (c *Claims) Path(name, key string) (string, error) {
 	dir, base := path.Split(name)
 	claimed := claim{c.location, c.epoch, versionOf(key), base}.String()
 	if len(claimed) > nameMax {
-		return "", sdk.Permanent(fmt.Errorf("the name %q is %d bytes too long to be claimed by a rename: give the file a shorter one, or set claim: false", base, len(claimed)-nameMax))
+		return "", sdk.Permanent(fmt.Errorf("file name %q is %d bytes too long to claim; shorten the name or set claim: false", base, len(claimed)-nameMax))
 	}
 	return dir + claimed, nil
 }
@@ -118,20 +120,20 @@ func (c *Claims) Made(claimed string) {
 	c.made[claimed] = true
 }
 
-// Forget notes that the file is settled, or gone.
+// Forget records that the file was settled or no longer exists.
 func (c *Claims) Forget(name, key string) {
 	claimed, err := c.Path(name, key)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if err == nil { // else it cannot have been claimed
+	if err == nil { // otherwise it cannot have been claimed
 		delete(c.made, claimed)
 	}
 	delete(c.seen, name)
 }
 
-// Hold reports whether this version of a file is among the names of its directory under
-// a claim of this location, whoever made it: then it is not gone, whatever an earlier
-// look has said, and has to be looked for again. name is the file's path.
+// Hold reports whether names, a directory listing, contains this version of a file under a claim
+// of this location from any epoch. If so, the file still exists even if an earlier stat missed
+// it, and the caller must look it up again. name is the file's path.
 func (c *Claims) Hold(names iter.Seq[string], name, key string) bool {
 	for there := range names {
 		made, ok := parse(there)
@@ -142,9 +144,9 @@ func (c *Claims) Hold(names iter.Seq[string], name, key string) bool {
 	return false
 }
 
-// Steady returns what list returns, which it calls once more if files are missing that
-// were there before, or nothing is known of before: a directory that is read while a
-// file in it is renamed may show neither of its names.
+// ListConsistently calls list, and merges in a second call if this is the first listing or
+// previously seen files are missing. A listing that races with a rename may contain neither the
+// old name nor the new one.
 func Steady[T any](c *Claims, list func() ([]T, error), of func(T) File) ([]T, error) {
 	listed, err := list()
 	if err != nil || !c.misses(pathsOf(listed, of)) {
@@ -167,7 +169,7 @@ func Steady[T any](c *Claims, list func() ([]T, error), of func(T) File) ([]T, e
 	return again, nil
 }
 
-// identity is a file without where it is.
+// identity normalizes f so that it compares equal whether or not it is claimed.
 func identity(f File) File {
 	f.Claimed, f.Modified = false, f.Modified.UTC().Round(0)
 	return f
@@ -181,7 +183,7 @@ func pathsOf[T any](listed []T, of func(T) File) map[string]bool {
 	return paths
 }
 
-// misses reports whether the listing lacks earlier files, and remembers the listing.
+// misses records the listing and reports whether it is the first or lacks previously seen files.
 func (c *Claims) misses(paths map[string]bool) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -195,8 +197,8 @@ func (c *Claims) misses(paths map[string]bool) bool {
 	return before == nil
 }
 
-// Now returns the present path of a file that was listed at the path at: this process may have
-// renamed it since.
+// Now returns the current path of a file that was listed under the path at. This process may
+// have claimed it since.
 func (c *Claims) Now(name, at, key string) string {
 	claimed, err := c.Path(name, key)
 	if err != nil {
@@ -210,7 +212,7 @@ func (c *Claims) Now(name, at, key string) string {
 	return at
 }
 
-// claim is what a claimed file's name says.
+// claim is the parsed name of a claimed file.
 type claim struct {
 	location string
 	epoch    uint64
@@ -227,7 +229,7 @@ func (c claim) String() string {
 	return fmt.Sprintf("%s%s-%d-%s-%s%s", claimPrefix, c.location, c.epoch, c.version, c.name, claimSuffix)
 }
 
-// parse reads a claimed file's name; ok is false if it is none.
+// parseClaim parses the name of a claimed file. ok is false for any other name.
 func parse(base string) (c claim, ok bool) {
 	rest, begins := strings.CutPrefix(base, claimPrefix)
 	rest, ends := strings.CutSuffix(rest, claimSuffix)
@@ -239,18 +241,17 @@ func parse(base string) (c claim, ok bool) {
 	return claim{fields[0], epoch, fields[2], fields[3]}, err == nil
 }
 
-// original returns the name that a file of the given name had before it was claimed,
-// or says why it is not this location's to take. A file that is not claimed keeps its
-// name.
+// original returns a file's name before it was claimed, or the reason why this location must not
+// pick it up. The name of an unclaimed file is returned unchanged.
 func (c *Claims) original(base string) (name, why string) {
 	made, ok := parse(base)
 	switch {
 	case !ok:
 		return base, ""
 	case c == nil || !c.owns(made):
-		return base, "it is claimed by another receive location, or by another cluster"
+		return base, "claimed by another receive location or another cluster"
 	case made.location == c.location && made.epoch > c.epoch:
-		return base, fmt.Sprintf("it is claimed under epoch %d, and this owner's is %d: there is a later owner", made.epoch, c.epoch)
+		return base, fmt.Sprintf("claimed under epoch %d by a later owner; this owner's epoch is %d", made.epoch, c.epoch)
 	}
 	return made.name, ""
 }

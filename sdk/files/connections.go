@@ -12,58 +12,58 @@ import (
 )
 
 const (
-	// idleMax is how long an unused connection is kept. It is less than the idle time-outs of
-	// servers, so that the adapter closes the connection first.
+	// idleMax is how long an idle connection is kept. It is shorter than typical server idle
+	// timeouts, so the adapter closes the connection first.
 	idleMax = time.Minute
-	// idleTrusted is how long an unused connection is taken to be alive without asking.
+	// idleTrusted is how long an idle connection is assumed to be alive without a check.
 	idleTrusted = 5 * time.Second
 )
 
-// errSilent is the cause when a server does not answer within the time-out.
-var errSilent = errors.New("the server has said nothing for as long as timeout allows")
+// errTimeout is the cancellation cause when the server does not respond in time.
+var errSilent = errors.New("the server did not respond within the timeout")
 
-// Limits are those of [Connections].
+// Limits configures [Connections].
 type Limits struct {
-	// Connections is how many there may be at the same time, Shared how many operations may
-	// use one of them at the same time.
+	// Connections is the maximum number of open connections. Shared is the maximum number of
+	// concurrent operations on each.
 	Connections, Shared int
-	// Timeout is how long connecting, a call, or a part of a transfer may take. 0: the
-	// connections end by themselves when there is no progress.
+	// Timeout limits connecting, each call, and each chunk of a transfer. Use 0 if connections
+	// enforce their own progress timeout.
 	Timeout time.Duration
-	// Age is how old a connection may be when something new is begun on it. 0: any age.
+	// Age is the maximum age of a connection on which a new operation starts. 0 means no limit.
 	Age time.Duration
 }
 
-// Connections is a [FileSystem] for protocols with connections. It makes connections when they are
-// needed, reuses them, and closes unused ones after a while. A request that fails because its
-// connection had broken earlier is repeated once on another connection, if repeating is safe.
+// Connections is a [FileSystem] backed by a connection pool. It dials on demand, reuses
+// connections and closes idle ones. A request that fails on a stale connection is retried once
+// on another, if that is safe.
 type Connections struct {
 	dial   func(context.Context) (FileSystem, error)
 	limits Limits
-	// places are those of all operations.
+	// slots is a semaphore that limits concurrent operations.
 	places chan struct{}
 
 	mu     sync.Mutex
-	all    []*connection // that can be used, and that are being made
+	all    []*connection // usable or still connecting
 	closed bool
-	reaper *time.Timer // nil: nothing to close
+	reaper *time.Timer // nil if no sweep is scheduled
 }
 
-// connection is one that operations share.
+// connection is a pooled connection that operations share.
 type connection struct {
-	FileSystem // set before ready is closed, unless it failed
+	FileSystem // set before ready is closed, unless dialing failed
 	made       time.Time
 	ready      chan struct{}
 	failed     error
-	over       chan struct{} // closed when it is out of use
+	over       chan struct{} // closed when the connection leaves the pool
 
-	// The lock of Connections guards these.
+	// Guarded by Connections.mu.
 	users   int
-	idle    time.Time // when it was used last
+	idle    time.Time // time of last use
 	dropped bool
 }
 
-// NewConnections makes none yet. dial makes one, within the time-out.
+// NewConnections returns an empty pool. dial opens one connection and is subject to the timeout.
 func NewConnections(dial func(context.Context) (FileSystem, error), l Limits) *Connections {
 	return &Connections{dial: dial, limits: l, places: make(chan struct{}, l.Connections*l.Shared)}
 }
@@ -91,23 +91,23 @@ func (c *Connections) enter(ctx context.Context) (*operation, error) {
 			<-c.places
 			return nil, err
 		}
-		// Another operation gave up connecting, which says nothing about the server.
+		// Another operation canceled its dial, which does not mean that the server is down.
 	}
 }
 
-// standing is what a chosen connection is like.
+// connState is the state of a connection returned by choose.
 type standing int
 
 const (
 	awake  standing = iota
-	dozing          // it was not used for a while, and may have died since
-	fresh           // it has to be made
-	ending          // it is too old, and there is no room for another before it ends
+	dozing          // idle for a while, and may have died since
+	fresh           // must be dialed
+	ending          // too old, and must close before there is room for another
 )
 
-// choose returns the connection with the fewest users; among unused ones, the most recently used.
-// It returns a new connection if all are in use and another is allowed. The caller counts as a user
-// unless the connection is ending.
+// choose returns the connection with the fewest users, preferring the most recently used. If all
+// are busy and the limit allows, it returns a new one. The caller is counted as a user unless
+// the connection is expiring.
 func (c *Connections) choose() (on *connection, is standing) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -138,9 +138,9 @@ func (c *Connections) isOld(on *connection) bool {
 	return c.limits.Age > 0 && time.Since(on.made) > c.limits.Age
 }
 
-// prepare waits until the connection is made, by this operation or another, or until an ending
-// connection has ended. If the operation that makes the connection gives up, prepare returns nil
-// and the connection has no FileSystem.
+// prepare waits until the connection has been dialed, by this operation or another, or until an
+// expiring connection has closed. If the dialing operation is canceled, prepare returns nil and
+// the connection has no FileSystem.
 func (c *Connections) prepare(ctx context.Context, on *connection, is standing) error {
 	if is == fresh {
 		return c.connect(ctx, on)
@@ -181,7 +181,7 @@ func (c *Connections) connect(ctx context.Context, on *connection) error {
 	return err
 }
 
-// drop takes a connection out of use, and reports whether it was still in use.
+// drop removes a connection from the pool and reports whether it was still there.
 func (c *Connections) drop(on *connection) bool {
 	c.mu.Lock()
 	was := c.takeOutLocked(on)
@@ -199,11 +199,11 @@ func (c *Connections) takeOutLocked(on *connection) bool {
 	return was
 }
 
-// end closes a connection that is out of use.
+// end closes a connection that has been removed from the pool.
 func (on *connection) end() {
 	close(on.over)
 	if on.FileSystem != nil {
-		_ = on.FileSystem.Close() // whatever it says, it is given up
+		_ = on.FileSystem.Close()
 	}
 }
 
@@ -221,8 +221,8 @@ func (c *Connections) leave(on *connection) {
 	}
 }
 
-// sweep closes unused connections that are too old for new operations, and those last used before
-// the time broken: the cause that broke one connection may have broken them, too.
+// sweep closes idle connections that have expired or were last used before broken. The failure
+// that broke one connection has probably broken those too.
 func (c *Connections) sweep(broken time.Time) {
 	var over []*connection
 	c.mu.Lock()
@@ -249,7 +249,7 @@ func (c *Connections) reap() {
 	}
 }
 
-// Close implements [FileSystem]. Connections in use end when they are not.
+// Close implements [FileSystem]. Busy connections are closed when their operations finish.
 func (c *Connections) Close() error {
 	c.mu.Lock()
 	c.closed = true

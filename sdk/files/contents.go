@@ -5,7 +5,7 @@ import (
 	"io"
 )
 
-// summed is a content whose checksums are computed while it is read.
+// hashingReader computes checksums of the content as it is read.
 type summed struct {
 	io.Reader
 	sums *Sums
@@ -18,8 +18,8 @@ func (s *summed) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// passing reports whether the system may copy the content to the file by itself: no checksum needs
-// its bytes, and both sides can.
+// canZeroCopy reports whether the kernel can copy the content directly to the file: both sides
+// must support it, and no checksum may need the bytes.
 func passing(content io.Reader, file io.Writer) (from *summed, ok bool) {
 	from, ok = content.(*summed)
 	if !ok || len(from.sums.by) > 0 {
@@ -30,8 +30,8 @@ func passing(content io.Reader, file io.Writer) (from *summed, ok bool) {
 	return from, gives && takes
 }
 
-// passTo writes the content to a file that it passes to. Errors of the file are told apart from the
-// content's.
+// zeroCopyTo copies the content to a file accepted by canZeroCopy. It returns read and write
+// errors separately.
 func (s *summed) passTo(file io.Writer) (n int64, ofContent, ofFile error) {
 	to := &receiver{Writer: file}
 	n, err := s.Reader.(io.WriterTo).WriteTo(to)
@@ -42,7 +42,7 @@ func (s *summed) passTo(file io.Writer) (n int64, ofContent, ofFile error) {
 	return n, nil, to.err
 }
 
-// receiver keeps the error of the file that it writes to.
+// errorWriter records the last error from the underlying file.
 type receiver struct {
 	io.Writer // also an io.ReaderFrom
 	err       error

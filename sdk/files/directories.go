@@ -21,7 +21,7 @@ func makeDirectory(ctx context.Context, server FileSystem, dir string) error {
 	}, func(dir string) error { return server.Mkdir(ctx, dir) })
 }
 
-// directory looks at a directory, which may be a link to one.
+// statDirectory stats a directory or a symbolic link to one.
 func directory(ctx context.Context, server FileSystem, dir string) (fs.FileInfo, error) {
 	if d, ok := server.(DirectoryTeller); ok {
 		return Info{Base: path.Base(dir), Type: fs.ModeDir}, d.Directory(ctx, dir)
@@ -35,21 +35,21 @@ func directory(ctx context.Context, server FileSystem, dir string) (fs.FileInfo,
 			return info, err
 		}
 	}
-	return info, Refused(fmt.Errorf("%s is no directory", Text(dir)))
+	return info, Refused(fmt.Errorf("%s is not a directory", Text(dir)))
 }
 
-// reachable looks for a directory, and for the marker in it if there is to be one. Its errors are
+// checkReachable verifies that dir exists and, if marker is set, contains that file. Errors are
 // [sdk.Disconnected].
 func reachable(ctx context.Context, server FileSystem, dir, marker string) error {
 	if _, err := directory(ctx, server, dir); err != nil {
-		return outOfReach(fmt.Errorf("look at %s: %w", Text(dir), err))
+		return outOfReach(fmt.Errorf("stat %s: %w", Text(dir), err))
 	}
 	if marker == "" {
 		return nil
 	}
 	_, err := server.Stat(ctx, path.Join(dir, marker))
 	if errors.Is(err, fs.ErrNotExist) {
-		err = fmt.Errorf("directory %s has no marker %q; is its file system mounted?", Text(dir), marker)
+		err = fmt.Errorf("directory %s does not contain the marker file %q; check that its file system is mounted", Text(dir), marker)
 	}
 	return sdk.Disconnected(err)
 }

@@ -11,17 +11,18 @@ const (
 	doneStem = "{{stem}}"
 )
 
-// done is the property done_file, parsed.
+// doneFiles is the parsed done_file property.
 type done struct {
 	text string
-	// own: every file has one of its own, whose name lies around the placeholder.
+	// own means that each file has its own done file. before and behind are the text around the
+	// placeholder.
 	own            bool
 	before, behind string
 	ignoreCase     bool
 
 	mu sync.Mutex
-	// spelled are the own done files whose letter case is another than the property's, by
-	// directory and file, as the last listing had them.
+	// spelled holds, by directory and file, the done files in the last listing whose case
+	// differs from the property's.
 	spelled map[string]map[string]string
 }
 
@@ -38,13 +39,13 @@ func parseDone(text string, ignoreCase bool) *done {
 	return d
 }
 
-// of is the name of a file's done file, in the property's letter case.
+// of returns the name of a file's done file, in the case that the property uses.
 func (d *done) of(base string) string {
 	stem := strings.TrimSuffix(base, path.Ext(base))
 	return strings.NewReplacer(doneName, base, doneStem, stem).Replace(d.text)
 }
 
-// is reports whether a name is that of a done file, whether its file is there or not.
+// is reports whether base names a done file, whether or not the matching data file exists.
 func (d *done) is(base string) bool {
 	text, before, behind := d.text, d.before, d.behind
 	if d.ignoreCase {
@@ -56,11 +57,11 @@ func (d *done) is(base string) bool {
 	return len(base) > len(before)+len(behind) && strings.HasPrefix(base, before) && strings.HasSuffix(base, behind)
 }
 
-// released knows the done files of one directory.
+// doneIndex indexes the done files of one directory.
 type released struct {
 	done *done
-	// names are all that are there; folded are the same by their small letters, without
-	// those that release a file of their own letter case. folded is nil unless ignore_case.
+	// names holds every name in the directory. folded maps lowercase names to done files,
+	// omitting those that already match a file exactly. It is nil unless ignore_case is set.
 	names  map[string]bool
 	folded map[string]string
 }
@@ -97,8 +98,8 @@ func (r released) by(base string) (string, bool) {
 	return other, ok
 }
 
-// remember notes how the done files of a directory are spelled, so that they can be taken
-// away after their files.
+// remember records the spelling of a directory's done files so that they can be deleted after
+// delivery.
 func (d *done) remember(dir string, r released, files []Name) {
 	if !d.own || !d.ignoreCase {
 		return
@@ -119,8 +120,8 @@ func (d *done) remember(dir string, r released, files []Name) {
 	}
 }
 
-// DoneFile returns the path of the done file that belongs to the file of this path
-// alone, and goes with it; "" if there is none.
+// DoneFile returns the path of the per-file done file to delete along with name, or "" if there
+// is none.
 func (f *Filter) DoneFile(name string) string {
 	if f.done == nil || !f.done.own {
 		return ""

@@ -14,17 +14,17 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// Some servers tell no sizes, or wrong ones: the size of a mainframe's records, or the size
-// before the last write. So a listed size is a hint, and a file ends where the server says so
-// when it is read.
+// Some servers report no sizes or wrong ones, such as a mainframe's record size or the size
+// before the last write. A listed size is therefore only a hint, and a file ends where a read
+// returns EOF.
 
-// confirmMax bounds how long a reading waits to see whether the file goes on.
+// confirmMax limits how long a reader waits to see whether a file is still growing.
 const confirmMax = time.Minute
 
-// endOf finds the end of a file by asking for single bytes, first around the hint. has reports
-// whether there is one behind so many others.
+// endOf finds the size of a file by probing single bytes, starting at hint. has reports whether
+// a byte exists at an offset.
 func endOf(has func(at int64) (bool, error), hint int64) (int64, error) {
-	low, high := int64(0), int64(-1) // the file has at least low bytes, and at most high; -1: not known
+	low, high := int64(0), int64(-1) // the size is in [low, high]; high is -1 if unknown
 	if hint > 0 {
 		there, err := has(hint - 1)
 		if err != nil {
@@ -41,7 +41,7 @@ func endOf(has func(at int64) (bool, error), hint int64) (int64, error) {
 		if high >= 0 {
 			at = low + (high-low)/2
 		} else if at < low {
-			return 0, Refused(errors.New("the file has no end"))
+			return 0, Refused(errors.New("the server never reports the end of the file"))
 		}
 		there, err := has(at)
 		switch {
@@ -56,7 +56,7 @@ func endOf(has func(at int64) (bool, error), hint int64) (int64, error) {
 	return low, nil
 }
 
-// findEnd finds the end of the file of this name.
+// findEnd returns the true size of the named file.
 func findEnd(ctx context.Context, server FileSystem, name string, hint int64) (int64, error) {
 	return endOf(func(at int64) (bool, error) {
 		file, err := openSized(ctx, server, name, at, at+1)
@@ -71,8 +71,8 @@ func findEnd(ctx context.Context, server FileSystem, name string, hint int64) (i
 	}, hint)
 }
 
-// sizeOf returns a file's size. If the server tells another size than expected, the end of the file
-// is read, provided the user may read.
+// sizeOf returns a file's size. If the server reports a size other than want, sizeOf finds the
+// true size by reading, provided that the user has read permission.
 func (k *sink) sizeOf(ctx context.Context, name string, info fs.FileInfo, want int64) int64 {
 	if info.Size() == want || k.SizeIs == sdk.Exact {
 		return info.Size()
@@ -84,7 +84,7 @@ func (k *sink) sizeOf(ctx context.Context, name string, info fs.FileInfo, want i
 	return end
 }
 
-// ends has the true sizes of files whose listed size is wrong, by file version.
+// sizeCache holds the true sizes of files whose listed size is wrong, by file version.
 type ends struct {
 	mu        sync.Mutex
 	byVersion map[string]int64
@@ -112,7 +112,7 @@ func (e *ends) set(version string, end int64) {
 	e.byVersion[version] = end
 }
 
-// keep forgets all but the files of a listing.
+// keep evicts the files that are not in the listing.
 func (e *ends) keep(listed []listed, version func(listed) string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -128,7 +128,7 @@ func (e *ends) keep(listed []listed, version func(listed) string) {
 	e.byVersion = kept
 }
 
-// sizeOf is the size that a file is expected to have, -1 if it is not known.
+// sizeOf returns a file's expected size, or -1 if it is unknown.
 func (s *source) sizeOf(l listed, version string) int64 {
 	if end, known := s.ends.of(version); known {
 		return end
@@ -139,12 +139,12 @@ func (s *source) sizeOf(l listed, version string) int64 {
 	return l.size
 }
 
-// check returns an error unless one version of the file was read whole.
+// check returns an error unless a single version of the file was read completely.
 func (r *reading) check() error {
 	s, l := r.source, r.listed
 	asListed := r.n == l.size || l.size < 0 || s.SizeIs == sdk.Estimated
 	if s.Far && asListed && r.resumedAt == 0 && s.Taking.AfterDelivery != AfterKeep {
-		return nil // it is looked at when it is settled
+		return nil // Settle checks the file
 	}
 	if m, ok := s.server.(Measurer); ok && !asListed {
 		return m.Measure(r.ctx, s.path(l), l.size, r.n)
@@ -157,7 +157,7 @@ func (r *reading) check() error {
 		return err // the SDK compares exact sizes
 	}
 	if r.n < r.listed.size && !r.source.IgnoreSizes {
-		return errors.New("the file ends there: it broke off, or the server tells wrong sizes; if it always does, set ignore_sizes: true")
+		return errors.New("the file is shorter than listed: the transfer was interrupted or the server reports wrong sizes; if its sizes are always wrong, set ignore_sizes: true")
 	}
 	return r.confirmEnd()
 }
@@ -167,14 +167,14 @@ func (r *reading) check() error {
 func (r *reading) confirmEnd() error {
 	s, version := r.source, r.source.versioned(r.listed)
 	if end, known := s.ends.of(version); known && end == r.n {
-		return nil // as at an earlier attempt
+		return nil // an earlier attempt found the same size
 	}
 	if !pause.For(r.ctx, min(s.Taking.StableFor.D(), confirmMax)) {
 		return context.Cause(r.ctx)
 	}
 	end, err := findEnd(r.ctx, s.server, s.path(r.listed), r.n)
 	if err == nil && end != r.n {
-		err = fmt.Errorf("it has %d bytes by now", end)
+		err = fmt.Errorf("the file now has %d bytes", end)
 	}
 	if err = cmp.Or(err, s.same(r.ctx, r.listed)); err == nil {
 		s.ends.set(version, r.n)
@@ -182,7 +182,7 @@ func (r *reading) confirmEnd() error {
 	return err
 }
 
-// sameEnd looks at the end of a file whose size says nothing.
+// sameEnd verifies the true size of a file whose listed size is unreliable.
 func (s *source) sameEnd(ctx context.Context, l listed) error {
 	was, known := s.ends.of(s.versioned(l))
 	if !known {

@@ -11,11 +11,11 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// Examine notes in x which of the items from list a source would take, in their order, and why the
-// filter rejects the others. prefix is the prefix of the items' context properties, such as ftp. It
-// returns the items.
+// Examine records in x, in order, the items from list that a source would pick up, and why the
+// filter rejects the other files. prefix is the prefix of the items' context properties, such as
+// "ftp". It returns the items.
 //
-// Call it in [sdk.Examiner] alone: from then on the filter remembers all that it rejects.
+// Call it only from [sdk.Examiner], because the filter remembers every rejection from then on.
 func (f *Filter) Examine(ctx context.Context, x *sdk.Examination, prefix string, list func(context.Context) ([]sdk.Item, error)) ([]sdk.Item, error) {
 	seen := map[string]bool{} // a directory may be listed twice
 	f.told = func(name, reason string) {
@@ -28,7 +28,7 @@ func (f *Filter) Examine(ctx context.Context, x *sdk.Examination, prefix string,
 	if err != nil {
 		return nil, err
 	}
-	x.Step("list", fmt.Sprintf("%d of %d files would be taken", len(items), len(items)+len(seen)))
+	x.Step("list", fmt.Sprintf("%d of %d files would be picked up", len(items), len(items)+len(seen)))
 	held := time.Duration(0)
 	for _, item := range items {
 		modified, _ := time.Parse(time.RFC3339Nano, item.Context[prefix+".modified"])
@@ -36,15 +36,15 @@ func (f *Filter) Examine(ctx context.Context, x *sdk.Examination, prefix string,
 		held = max(held, item.StableFor)
 	}
 	if held > 0 {
-		x.Warn("each file is held back until it has not changed for %v (stable_for)", held)
+		x.Warn("each file is picked up only after it has been unchanged for %v (stable_for)", held)
 	}
 	return items, nil
 }
 
-// Skip reports an entry that is never taken, with the reason, such as an entry that is no file.
+// Skip reports an entry that is never picked up, such as one that is not a regular file.
 func (f *Filter) Skip(name, reason string) { f.tell(name, reason) }
 
-// tell notes what is rejected, if somebody wants to know, and returns the reason.
+// reject records a rejection, unless reason is empty, and returns reason.
 func (f *Filter) tell(name, reason string) string {
 	if reason != "" {
 		f.left.add(name, reason)
@@ -55,8 +55,8 @@ func (f *Filter) tell(name, reason string) string {
 	return reason
 }
 
-// Fixed is the part of a directory's path before the first element with a placeholder,
-// which can be looked at without a message.
+// Fixed returns the part of a directory path that precedes the first element with a placeholder.
+// That part is the same for every message.
 func Fixed(directory sdk.Template) string {
 	fixed, _, varies := strings.Cut(directory.String(), "{{")
 	if varies {
@@ -65,9 +65,9 @@ func Fixed(directory sdk.Template) string {
 	return path.Clean(fixed)
 }
 
-// WriteTest writes a small file to the directory of uploads, renames it into the final
-// one and removes it, if the operator allows that. The functions get paths. Both names
-// are those of files that are being written, which no receive location takes.
+// WriteTest writes a small file to the uploads directory, renames it into the final directory
+// and removes it, if the operator requested a write test. The callbacks receive full paths. Both
+// names are temporary names, which receive locations ignore.
 func WriteTest(x *sdk.Examination, uploads, final string, write func(path string) error, rename func(from, to string) error, remove func(path string) error) error {
 	if !x.WriteTest() {
 		return nil
@@ -80,7 +80,7 @@ func WriteTest(x *sdk.Examination, uploads, final string, write func(path string
 		return errors.Join(fmt.Errorf("write test: rename %s to %s: %w", from, to, err), remove(from))
 	}
 	if err := remove(to); err != nil {
-		x.Warn("the write test's file %s stays behind, since it cannot be removed: %v", to, err)
+		x.Warn("cannot remove the write test file %s: %v", to, err)
 	}
 	x.Step("write test", fmt.Sprintf("wrote %s, renamed it to %s, removed it", from, to))
 	return nil

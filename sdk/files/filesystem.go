@@ -10,67 +10,64 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// FileSystem accesses the files of a server by some protocol. An adapter implements it, and gets a
-// receive location from [NewSource] and a send port from [NewSink].
+// FileSystem provides access to the files on a server. An adapter implements it for its
+// protocol, then gets a receive location from [NewSource] and a send port from [NewSink].
 //
-// Paths have slashes. Methods may be called from several goroutines, and end with their
-// context: for Open and Create it lasts until the result is closed.
+// Paths use forward slashes. Methods must be safe for concurrent use and must return when their
+// context is canceled. For Open and Create, the context applies until the result is closed. A
+// connection managed by [Connections] may ignore the context, because the pool closes the
+// connection on cancellation.
 //
-// Methods of a connection need not look at their context where it is one of [Connections],
-// which closes a connection when the context of a call on it ends.
-//
-// Errors say whether something has happened. [fs.ErrNotExist], [fs.ErrExist],
-// [fs.ErrPermission], [errors.ErrUnsupported] and what [Refused] and [InUse] mark are answers
-// of the server: it has done nothing. After any other error nobody knows, and the connection
-// is not used again.
+// An error must show whether the request had an effect. [fs.ErrNotExist], [fs.ErrExist],
+// [fs.ErrPermission], [errors.ErrUnsupported] and errors marked by [Refused] or [InUse] are
+// refusals: the server replied and did nothing. After any other error the outcome is unknown,
+// and the connection is not reused.
 type FileSystem interface {
-	// List returns all that is in a directory, links and devices too, or an error.
+	// List returns every entry of a directory, including links and devices, or an error.
 	List(ctx context.Context, dir string) ([]fs.FileInfo, error)
-	// Stat says what the server has under a name now. It does not follow links.
+	// Stat returns the current attributes of path, bypassing any cache. It does not follow links.
 	Stat(ctx context.Context, path string) (fs.FileInfo, error)
-	// Open reads a file, from so many bytes behind its beginning to its end.
+	// Open reads a file from offset to its end.
 	Open(ctx context.Context, path string, offset int64) (io.ReadCloser, error)
-	// Create writes a new file. If there is one of the name, the error is fs.ErrExist. Close
-	// returns nil when the server has all that was written: on its disk, if it can be asked
-	// for that.
+	// Create writes a new file, or returns fs.ErrExist if the name exists. Close returns nil
+	// only after the server has all the data, and has synced it to disk if the protocol allows.
 	Create(ctx context.Context, path string) (io.WriteCloser, error)
-	// Rename gives a file another name, in one step. If another file has the name, that file
-	// is replaced, or without replace the error is fs.ErrExist. A protocol that can do only
-	// one of both returns errors.ErrUnsupported for the other.
+	// Rename renames a file atomically. If the target exists, Rename overwrites it when replace
+	// is set and returns fs.ErrExist otherwise. A protocol that supports only one of the two
+	// returns errors.ErrUnsupported for the other.
 	Rename(ctx context.Context, from, to string, replace bool) error
 	// Remove deletes a file.
 	Remove(ctx context.Context, path string) error
-	// Mkdir makes one directory.
+	// Mkdir creates a single directory.
 	Mkdir(ctx context.Context, dir string) error
-	// Close ends the connection at once, without waiting for the server.
+	// Close closes the connection immediately, without waiting for the server.
 	Close() error
 }
 
-// Appender is a [FileSystem] that can add to a file, for if_exists: append.
+// Appender is a [FileSystem] that supports if_exists: append.
 type Appender interface {
-	// Append writes to the end of a file, which it makes if there is none. size is how long
-	// the file was a moment ago, for protocols that want to know where to write. Close is
-	// that of Create.
+	// Append writes to the end of a file, creating it if necessary. size is the file's last
+	// known size, for protocols that need a write offset. Close behaves as for Create.
 	Append(ctx context.Context, path string, size int64) (io.WriteCloser, error)
 }
 
-// Resumer is a [FileSystem] that can go on with a file that broke off, for resume.
+// Resumer is a [FileSystem] that can resume an interrupted upload, for the resume property.
 type Resumer interface {
-	// Resume writes over what a file has behind so many bytes, and to its end. Close is that
-	// of Create.
+	// Resume writes to an existing file starting at offset. Close behaves as for Create.
 	Resume(ctx context.Context, path string, offset int64) (io.WriteCloser, error)
 }
 
 // SizedOpener is a [FileSystem] that reads a file faster if the size is known.
 type SizedOpener interface {
-	// OpenSized is Open. The listing had so many bytes for the whole file, which may be wrong.
+	// OpenSized is like Open. size is the listed size of the whole file, which may be wrong.
 	OpenSized(ctx context.Context, path string, offset, size int64) (io.ReadCloser, error)
 }
 
-// Looker is a [FileSystem] whose listings have only names and types. Size and time are requested
-// only for files that a location may take.
+// LazyStater is a [FileSystem] whose listings contain only names and types. Size and
+// modification time are requested only for files that a location might pick up.
 type Looker interface {
-	// Look returns the facts of files from a listing, in their order; nil for a file that is gone.
+	// Look returns the attributes of listed files, in order. The entry for a file that no longer
+	// exists is nil.
 	Look(ctx context.Context, dir string, listed []fs.FileInfo) ([]fs.FileInfo, error)
 }
 
@@ -80,13 +77,14 @@ type DirectoryComparer interface {
 	SameDirectory(ctx context.Context, a, b string) (bool, error)
 }
 
-// RightsTeller is a [FileSystem] that can look up its user's rights without a trial.
+// PermissionChecker is a [FileSystem] that can check the user's permissions without attempting
+// the operation.
 type RightsTeller interface {
 	MayRead(path string) error
 	MayWrite(dir string) error
 }
 
-// Describer is a [FileSystem] that can describe its server to people who examine an endpoint.
+// Describer is a [FileSystem] that can describe its server when an operator examines an endpoint.
 type Describer interface {
 	Describe(ctx context.Context) (string, error)
 }
@@ -94,11 +92,11 @@ type Describer interface {
 // Owned is an [fs.FileInfo] of a server whose files have owners and permissions.
 type Owned interface {
 	fs.FileInfo
-	// Owner is a text such as "user 1000 and group 100".
+	// Owner returns a description such as "user 1000 and group 100".
 	Owner() string
 }
 
-// TimeSetter is a [FileSystem] that can set the time of a file, for keep_time.
+// TimeSetter is a [FileSystem] that can set a file's modification time, for keep_time.
 type TimeSetter interface {
 	SetTime(ctx context.Context, path string, modified time.Time) error
 }
@@ -108,19 +106,22 @@ type ModeSetter interface {
 	SetMode(ctx context.Context, path string, mode fs.FileMode) error
 }
 
-// FileModeSetter is what Create of a [FileSystem] may return, in place of being a [ModeSetter].
+// FileModeSetter may be implemented by the result of [FileSystem.Create], as an alternative to
+// [ModeSetter].
 type FileModeSetter interface {
 	SetFileMode(mode fs.FileMode) error
 }
 
-// FileTimeSetter is what Create of a [FileSystem] may return, in place of being a [TimeSetter].
+// FileTimeSetter may be implemented by the result of [FileSystem.Create], as an alternative to
+// [TimeSetter].
 type FileTimeSetter interface {
 	SetFileTime(modified time.Time) error
 }
 
-// UnsyncedCloser is what Create of a [FileSystem] may return if Close waits for the disk.
+// UnsyncedCloser may be implemented by the result of [FileSystem.Create] if its Close syncs to
+// disk.
 type UnsyncedCloser interface {
-	// CloseUnsynced closes a file that need not survive a failure of the server.
+	// CloseUnsynced closes a file that does not need to survive a server crash.
 	CloseUnsynced() error
 }
 
@@ -131,7 +132,7 @@ type DirectorySyncer interface {
 	SyncDirectory(ctx context.Context, dir string) error
 }
 
-// Refused marks an error as the server's answer: it has done nothing.
+// Refused marks err as a refusal: the server replied and did nothing.
 func Refused(err error) error {
 	if err == nil {
 		return nil
@@ -139,8 +140,8 @@ func Refused(err error) error {
 	return &refusal{err}
 }
 
-// InUse marks the server's answer that another program has the file open. The file is tried again
-// later, without counting attempts, and other files continue.
+// InUse marks err as a refusal caused by another program having the file open. The file is
+// retried later without using up an attempt, and other files are not delayed.
 func InUse(err error) error { return Refused(sdk.Busy(err)) }
 
 type refusal struct{ err error }
@@ -148,7 +149,7 @@ type refusal struct{ err error }
 func (r *refusal) Error() string { return r.err.Error() }
 func (r *refusal) Unwrap() error { return r.err }
 
-// isAnswer reports whether the server has said that it has done nothing.
+// isRefusal reports whether the server replied that it did nothing.
 func isAnswer(err error) bool {
 	var r *refusal
 	return errors.As(err, &r) || errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrExist) ||
@@ -158,10 +159,10 @@ func isAnswer(err error) bool {
 // Info is an [fs.FileInfo] for protocols whose library has none.
 type Info struct {
 	Base     string    // the last element of the path
-	Bytes    int64     // -1: not known
-	Modified time.Time // zero: not known
-	// Minutes means that Modified is precise only to the minute, and for an old file to the day, as
-	// in listings for people.
+	Bytes    int64     // -1 if unknown
+	Modified time.Time // zero if unknown
+	// Minutes means that Modified is accurate only to the minute, or to the day for an old file,
+	// as in the output of ls -l.
 	Minutes bool
 	// Type is 0 for a regular file, else fs.ModeDir, fs.ModeSymlink or another one.
 	Type fs.FileMode

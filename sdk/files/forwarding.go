@@ -106,8 +106,8 @@ func (c *Connections) SyncDirectory(ctx context.Context, dir string) error {
 	return c.do(ctx, true, func(ctx context.Context, on FileSystem) error { return syncDirectory(ctx, on, dir) })
 }
 
-// What a file system need not be able to do is asked for by these, which return
-// errors.ErrUnsupported where it is not.
+// The following helpers call optional interfaces. If the file system lacks one, they fall back
+// to a default or return errors.ErrUnsupported.
 
 func openSized(ctx context.Context, on FileSystem, path string, offset, size int64) (io.ReadCloser, error) {
 	if s, ok := on.(SizedOpener); ok {
@@ -116,7 +116,7 @@ func openSized(ctx context.Context, on FileSystem, path string, offset, size int
 	return on.Open(ctx, path, offset)
 }
 
-// look returns what a server knows of files of a listing, which may have said all.
+// statListed fills in the attributes of listed files, unless the listing already has them.
 func look(ctx context.Context, on FileSystem, dir string, listed []fs.FileInfo) ([]fs.FileInfo, error) {
 	if l, ok := on.(Looker); ok && len(listed) > 0 {
 		return l.Look(ctx, dir, listed)

@@ -12,10 +12,10 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// leftOutMax bounds the names that a filter remembers of one listing.
+// maxRejections limits the number of rejected names that a filter remembers per listing.
 const leftOutMax = 10_000
 
-// leftOut are the names that the filter has rejected since they were asked for, with why.
+// rejections holds the names rejected since the last call to Omitted, with the reasons.
 type leftOut struct {
 	mu    sync.Mutex
 	names map[string]string
@@ -32,8 +32,8 @@ func (l *leftOut) add(name, reason string) {
 	}
 }
 
-// Omitted is the method of [sdk.Omitter] for sources that ask the filter about each name:
-// what it has rejected since the last call.
+// Omitted implements [sdk.Omitter] for sources that pass every name through the filter. It
+// returns the files rejected since the last call.
 func (f *Filter) Omitted() iter.Seq[sdk.Omission] {
 	f.left.mu.Lock()
 	names := f.left.names
@@ -52,8 +52,8 @@ func (f *Filter) Omitted() iter.Seq[sdk.Omission] {
 	}
 }
 
-// excludes reports whether the settings name a file as one that is not meant: there is
-// nothing to be told of it.
+// excludes reports whether the exclude property matches a file. Such files are ignored on
+// purpose and are not reported.
 func (f *Filter) excludes(name string) bool {
 	base := f.folded(name)
 	return slices.ContainsFunc(f.exclude, func(pattern string) bool { return matches(pattern, base) })
@@ -66,27 +66,27 @@ func (f *Filter) folded(name string) string {
 	return strings.ToLower(path.Base(name))
 }
 
-// kind says why a file is left out in words that are the same for all files with that
-// reason, and whether the settings do not want it at all.
+// kind rewrites a rejection reason without per-file details, so that files can be grouped by
+// reason. unwanted reports whether the settings reject the file permanently. It matches on the
+// text of the reasons.
 func (f *Filter) kind(name, reason string) (same string, unwanted bool) {
 	base := f.folded(name)
 	for _, suffix := range underWay {
 		if whole, ok := strings.CutSuffix(base, suffix); ok && strings.Contains(reason, "being written") {
-			// Who writes a.edi.part means a.edi.
-			return "still being written, or given up by its writer (" + suffix + ")", !matches(f.pattern, whole)
+			// a.edi.part is wanted if a.edi would be.
+			return "still being written, or abandoned by its writer (" + suffix + ")", !matches(f.pattern, whole)
 		}
 	}
 	switch {
-	case strings.HasPrefix(reason, "done_file") && strings.HasSuffix(reason, "is not there"):
-		return fmt.Sprintf("the done file (done_file %q) is not there", f.selection.DoneFile), false
+	case strings.HasPrefix(reason, "done_file") && strings.HasSuffix(reason, "is missing"):
+		return fmt.Sprintf("waiting for the done file (done_file %q)", f.selection.DoneFile), false
 	case strings.Contains(reason, "max_size is"):
-		return fmt.Sprintf("larger than max_size, %d bytes", f.selection.MaxSize), false
+		return fmt.Sprintf("larger than max_size (%d bytes)", f.selection.MaxSize), false
 	case strings.Contains(reason, "min_age is"):
-		return fmt.Sprintf("written less than min_age (%v) ago by the server's time, or at an unknown time", f.selection.MinAge.D()), false
-	case strings.HasPrefix(reason, "it is claimed under epoch"):
-		// A former owner stops within its lease. If this lasts, the ledger has gone back in time.
-		return "claimed under a later epoch than the ledger knows, which happens after restoring older data: " +
-			"check the destination, then delete the file or give it its original name", false
+		return fmt.Sprintf("newer than min_age (%v) according to the server, or modification time unknown", f.selection.MinAge.D()), false
+	case strings.HasPrefix(reason, "claimed under epoch"):
+		// A former owner stops within its lease, so if this persists, the ledger was rolled back.
+		return "claimed under a later epoch than the ledger's, which happens after a restore from backup; check the destination, then delete the file or restore its original name", false
 	case strings.Contains(reason, "cannot be read"), strings.HasPrefix(reason, "claimed under earlier settings"):
 		return reason, false
 	}

@@ -29,23 +29,24 @@ func (s *source) Examine(ctx context.Context, x *sdk.Examination) error {
 		return err
 	}
 	if s.Taking.AfterDelivery == AfterMove {
-		x.Step("move_to", s.Taking.Archive(s.Directory)+" is used, and made when missing")
+		x.Step("move_to", s.Taking.Archive(s.Directory)+" (created if missing)")
 	}
 	return s.examineRights(ctx, x, items)
 }
 
 const (
-	// lookAgain is the pause between two listings of an examination: longer than the second that
-	// servers tell times to.
+	// relistDelay is the pause between the two listings of an examination. It exceeds the
+	// one-second resolution of server timestamps.
 	lookAgain = 1100 * time.Millisecond
-	// present is how far apart the times of files are that a server has read from its clock for one
-	// listing, and zoneMax how far its clock may be from this machine's, time zones included.
+	// clockSpread is the maximum spread of modification times that a server takes from its clock
+	// during one listing. zoneMax is the maximum offset between that clock and ours, including
+	// time zones.
 	present, zoneMax = 2 * time.Second, 26 * time.Hour
 )
 
-// examineChanges warns of files that change from one listing to the next, because they are never
-// taken. Some servers show the present time as that of every file. The second listing is made only
-// if the times of the first look like that.
+// examineChanges warns about files that change between two listings, because they are never
+// picked up. Some servers report the current time as every file's modification time. The second
+// listing happens only if the first suggests such a server.
 func (s *source) examineChanges(ctx context.Context, x *sdk.Examination, items []sdk.Item) error {
 	var first, last time.Time
 	before := make(map[string]listed, len(items))
@@ -75,17 +76,17 @@ func (s *source) examineChanges(ctx context.Context, x *sdk.Examination, items [
 			return err
 		}
 		if was, known := before[l.name]; known && was != l {
-			x.Warn("%s has another time or size at each listing: either it is being written, or the server shows the present time as that of its files, and then none is ever taken; stable_for: 0s takes them at once", Text(l.name))
+			x.Warn("%s has a different time or size in each listing: either it is being written, or the server reports the current time for every file, in which case no file is ever picked up; set stable_for: 0s for such a server", Text(l.name))
 			break
 		}
 	}
 	return nil
 }
 
-// readable bounds the files whose readability is checked.
+// maxReadChecks limits the number of files checked for read permission.
 const readable = 100
 
-// examineRights checks that the files can be read, and can be treated as after_delivery says.
+// examineRights checks for permission to read the files and to apply after_delivery.
 func (s *source) examineRights(ctx context.Context, x *sdk.Examination, items []sdk.Item) error {
 	taken := make([]listed, min(len(items), readable))
 	for i := range taken {
@@ -120,7 +121,8 @@ func (s *source) examineRights(ctx context.Context, x *sdk.Examination, items []
 	return nil
 }
 
-// examineRights notes what the user may do with a path, if the server tells without a trial.
+// examineRights records the user's permissions on a path, if the server can report them without
+// a trial operation.
 func examineRights(ctx context.Context, server FileSystem, x *sdk.Examination, path string, needed []Right) error {
 	if e, ok := server.(SelfExaminer); ok {
 		return e.ExamineRights(ctx, x, path, needed)
@@ -130,9 +132,9 @@ func examineRights(ctx context.Context, server FileSystem, x *sdk.Examination, p
 		return nil
 	}
 	if err := rights.MayWrite(path); err != nil {
-		x.Warn("this user may not write to %s: %v", path, err)
+		x.Warn("this user cannot write to %s: %v", path, err)
 	} else {
-		x.Step("rights", "this user may write to "+path)
+		x.Step("rights", "this user can write to "+path)
 	}
 	return nil
 }
@@ -155,7 +157,7 @@ func (k *sink) Examine(ctx context.Context, x *sdk.Examination) error {
 	for _, dir := range []string{final, uploads} {
 		missing, err := examineDirectory(ctx, k.server, x, dir, true)
 		if missing && k.Placement.CreateDirectories {
-			x.Step("directory", dir+" is not there; it would be made")
+			x.Step("directory", dir+" does not exist and would be created")
 			return nil
 		}
 		if missing {
@@ -183,7 +185,7 @@ func (k *sink) Examine(ctx context.Context, x *sdk.Examination) error {
 	}, func(path string) error { return k.server.Remove(ctx, path) })
 }
 
-// introduce notes what the endpoint is connected to.
+// examineServer records which server the endpoint is connected to.
 func introduce(ctx context.Context, server FileSystem, x *sdk.Examination) error {
 	if e, ok := server.(SelfExaminer); ok {
 		return e.ExamineServer(ctx, x)
@@ -195,21 +197,21 @@ func introduce(ctx context.Context, server FileSystem, x *sdk.Examination) error
 	return err
 }
 
-// examineDirectory notes a directory's facts. Only writing shows whether the user may write:
-// servers tell the owner of a directory, but not who the user is.
+// examineDirectory records a directory's attributes. Only a write proves write permission:
+// servers report the directory's owner but not the identity of the user.
 func examineDirectory(ctx context.Context, server FileSystem, x *sdk.Examination, dir string, writes bool) (missing bool, err error) {
 	info, err := directory(ctx, server, dir)
 	if err != nil {
-		return errors.Is(err, fs.ErrNotExist), outOfReach(fmt.Errorf("look at %s: %w", Text(dir), err))
+		return errors.Is(err, fs.ErrNotExist), outOfReach(fmt.Errorf("stat %s: %w", Text(dir), err))
 	}
 	owned, ok := info.(Owned)
 	if !ok {
-		x.Step("directory", Text(dir)+" is there")
+		x.Step("directory", Text(dir)+" exists")
 		return false, nil
 	}
-	x.Step("directory", fmt.Sprintf("%s, %v, of %s", Text(dir), info.Mode(), owned.Owner()))
+	x.Step("directory", fmt.Sprintf("%s, %v, owned by %s", Text(dir), info.Mode(), owned.Owner()))
 	if writes && info.Mode().Perm()&0o222 == 0 {
-		x.Warn("%s may be written to by nobody (%v)", Text(dir), info.Mode())
+		x.Warn("%s is not writable by any user (%v)", Text(dir), info.Mode())
 	}
 	return false, nil
 }

@@ -2,17 +2,17 @@ package files
 
 import "sync"
 
-// madeMax bounds the memory of Made. Forgotten directories are checked again.
+// dirCacheMax limits the size of a DirCache. Evicted directories are checked again.
 const madeMax = 1000
 
-// Made remembers the directories that a send port has found or made, so that not every
-// message asks for them. The zero value is ready; several goroutines may use it.
+// DirCache caches directories known to exist, so that they are not checked for every message.
+// The zero value is ready to use and safe for concurrent use.
 type Made struct {
 	mu    sync.Mutex
 	known map[string]bool
 }
 
-// Ensure calls ensure unless the directory is known.
+// Ensure calls ensure unless dir is cached, and caches dir on success.
 func (k *Made) Ensure(dir string, ensure func() error) error {
 	k.mu.Lock()
 	known := k.known[dir]
@@ -32,7 +32,7 @@ func (k *Made) Ensure(dir string, ensure func() error) error {
 	return nil
 }
 
-// Forget has the directories looked for again: something went wrong in them.
+// Forget evicts directories, typically after an error, so that they are checked again.
 func (k *Made) Forget(dirs ...string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -14,22 +14,22 @@ import (
 )
 
 const (
-	// TemporaryPrefix begins the names of files that an adapter is writing. They are
-	// never received, so that a directory can be written to and read.
+	// TemporaryPrefix starts the name of a file that an adapter is writing. Receive locations
+	// ignore such files, so one directory can be both written and read.
 	TemporaryPrefix = ".fairlead-"
 	temporarySuffix = ".part"
-	// nameMax is the longest name in bytes that usual file systems take.
+	// nameMax is the maximum length of a file name on common file systems, in bytes.
 	nameMax = 255
 )
 
-// IsTemporary reports whether an adapter gave the name to a file that it was writing.
+// IsTemporary reports whether name is one of the hidden temporary names that adapters write to.
 func IsTemporary(name string) bool {
 	return strings.HasPrefix(name, TemporaryPrefix) && strings.HasSuffix(name, temporarySuffix)
 }
 
-// AttemptName is the name of one attempt to write a message. Attempts differ, so that
-// a new one can take the file of an old one away: whoever wrote that, and was frozen
-// just before its rename, will find nothing to rename.
+// AttemptName returns a unique temporary name for one attempt to write a message. A later
+// attempt fences an earlier one by removing its file, so a process that was frozen just before
+// its rename has nothing to rename.
 func AttemptName(id string) string { return TemporaryPrefix + id + "." + newSalt() + temporarySuffix }
 
 func newSalt() string {
@@ -41,31 +41,29 @@ func newSalt() string {
 // sharedName is the temporary name at ports whose attempts all use the same one.
 func sharedName(id string) string { return TemporaryPrefix + id + temporarySuffix }
 
-// linkingSuffix ends the name of a temporary file that may have its final name as well.
+// linkingSuffix marks a temporary file that may also be linked under its final name.
 const linkingSuffix = ".linking" + temporarySuffix
 
-// LinkingName is the temporary file's name while the file gets its final name by a link. For a
-// moment the file has both names, and a plain temporary name would then wrongly prove that the
-// message has not arrived.
+// LinkingName returns the name of a temporary file while it is being hard-linked to its final
+// name. The file briefly has both names, and an ordinary temporary name would wrongly prove that
+// the message has not arrived.
 func LinkingName(temp string) string {
 	return strings.TrimSuffix(temp, temporarySuffix) + linkingSuffix
 }
 
-// IsAttemptOf reports whether name is one that AttemptName makes for the ID.
+// IsAttemptOf reports whether name has the form that AttemptName returns for id.
 func IsAttemptOf(name, id string) bool {
 	return strings.HasPrefix(name, TemporaryPrefix+id+".") && strings.HasSuffix(name, temporarySuffix)
 }
 
-// TakenAway is the error of an upload that the server has confirmed and does not have any more. Its
-// consumer takes files whatever they are called, so that the message may well have arrived.
+// TakenAway returns the error for a confirmed upload that disappeared before its rename. The
+// consumer probably picks up files regardless of their names, so the message may have arrived.
 func TakenAway(temp string) error {
-	return fmt.Errorf("%s was uploaded completely and taken away before its rename, so the receiver may already have it: "+
-		"have the receiver and cleanup jobs ignore names that begin with %s, or set temporary_directory; "+
-		"if this user cannot see uploaded files, set write_only", temp, TemporaryPrefix)
+	return fmt.Errorf("%s was uploaded completely but disappeared before its rename, so the receiver may already have it; make the receiver and cleanup jobs ignore names that start with %s, or set temporary_directory; if this user cannot see uploaded files, set write_only", temp, TemporaryPrefix)
 }
 
-// FinalName is the name for a message. It is the same at every attempt: `now` is the
-// time in the message's ID. Errors are [sdk.Permanent].
+// FinalName returns the file name for a message. It is the same on every attempt, because `now`
+// is the timestamp in the message ID. Errors are [sdk.Permanent].
 func FinalName(t sdk.Template, m *sdk.Message) (string, error) {
 	made, err := IDTime(m.ID)
 	if err != nil {
@@ -81,26 +79,25 @@ func FinalName(t sdk.Template, m *sdk.Message) (string, error) {
 	return name, nil
 }
 
-// CheckName refuses final names that would leave the directory, break a protocol's
-// command, or look like a file that is being written. A sender far away may have
-// chosen part of the name.
+// CheckName rejects final names that would escape the directory, break a protocol command, or
+// look like a temporary file. Part of the name may come from an untrusted sender.
 func CheckName(name string) error {
 	switch {
 	case name == "" || name == "." || name == "..":
-		return errors.New("is no name of a file")
+		return errors.New("is not a valid file name")
 	case strings.ContainsAny(name, "/\\"):
-		return errors.New("contains a slash or backslash, and files are written to one directory only")
+		return errors.New("contains a slash or backslash; a file name cannot include a directory")
 	case strings.ContainsFunc(name, func(r rune) bool { return r < ' ' || r == 0x7f }):
 		return errors.New("contains a control character")
 	case strings.HasPrefix(name, TemporaryPrefix):
-		return fmt.Errorf("begins with %s, which marks files that are being written", TemporaryPrefix)
+		return fmt.Errorf("starts with %s, which is reserved for temporary files", TemporaryPrefix)
 	case len(name) > nameMax:
-		return fmt.Errorf("is %d bytes long and file systems take %d", len(name), nameMax)
+		return fmt.Errorf("is %d bytes long; the limit is %d", len(name), nameMax)
 	}
 	return nil
 }
 
-// IDTime is when a message's ID was made, to the millisecond: it is a UUIDv7 (RFC
+// IDTime returns the creation time of a message ID, to the millisecond. IDs are UUIDv7 (RFC
 // 9562, section 5.7).
 func IDTime(id string) (time.Time, error) {
 	u, err := uuid.Parse(id)

@@ -12,20 +12,20 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// measuresLater reports whether, between upload and rename, only the file's size has to be checked,
-// as for most plain sends. A [SizedRenamer] does both at once. A receipt is only issued for a file
-// that was measured.
+// defersSizeCheck reports whether the size check can be combined with the rename by a
+// [SizedRenamer]. That holds for most plain sends. It never holds for a staged send, because a
+// receipt is issued only for a verified file.
 func (k *sink) measuresLater(s *staged) bool {
 	_, can := k.server.(SizedRenamer)
 	return can && !s.hasReceipt() && k.SizeIs != sdk.Estimated && !k.Placement.WriteOnly &&
 		k.Placement.IfExists == ExistsReplace && s.checksum == ""
 }
 
-// name gives the complete file its final name.
+// renameToFinal gives the complete file its final name.
 func (k *sink) name(ctx context.Context, s *staged, m *sdk.Message, repeated bool) error {
 	for _, name := range s.Names() {
 		if name == s.Second && m.Redelivered && !s.hasReceipt() {
-			// The rename of an earlier attempt may have been carried out since the last look.
+			// An earlier attempt's rename may have been executed since the last check.
 			there, err := k.holds(ctx, path.Join(s.Directory, s.Name), k.Name.Unique(), m)
 			if there {
 				k.discard(ctx, s.path, m.ID)
@@ -76,19 +76,20 @@ func (k *sink) isOwnFile(ctx context.Context, s *staged, name string, m *sdk.Mes
 	return false, before(err)
 }
 
-// explainTaken adds the remedy for a name that is taken. The message is tried again by the port's
-// policy, and does not hold up others.
+// explainTaken adds the remedy to an error about an existing name. The message is retried under
+// the port's policy and does not block others.
 func (k *sink) explainTaken(at place, err error) error {
 	switch {
 	case !errors.Is(err, fs.ErrExist):
 		return err
 	case at.Second != "":
-		return fmt.Errorf("files %s and %s exist already in %s; take one of them away", at.Name, at.Second, at.Directory)
+		return fmt.Errorf("files %s and %s already exist in %s; remove one of them", at.Name, at.Second, at.Directory)
 	}
-	return fmt.Errorf("file %s exists already in %s; take it away, or set if_exists: replace or rename", at.Name, at.Directory)
+	return fmt.Errorf("file %s already exists in %s; remove it, or set if_exists to replace or rename", at.Name, at.Directory)
 }
 
-// nameOnce fails with fs.ErrExist if the name is taken and the file there is to stay.
+// tryRename renames the file to one candidate name. It returns fs.ErrExist if that name exists
+// and must not be replaced.
 func (k *sink) nameOnce(ctx context.Context, s *staged, name string, m *sdk.Message) error {
 	target := path.Join(s.Directory, name)
 	if k.measuresLater(s) {
@@ -116,28 +117,29 @@ func (k *sink) outcome(ctx context.Context, s *staged, err error) error {
 	case err == nil, errors.Is(err, fs.ErrExist), sdk.IsBusy(err), sdk.IsPermanent(err), sdk.IsDisconnected(err), isCounted(err):
 		return err
 	case !isAnswer(err):
-		k.setLeft(s.id, true) // the temporary file, if it is there, will prove that nothing has arrived
+		k.setLeft(s.id, true) // if the temporary file still exists, it proves that nothing arrived
 		return inDoubt(err)
 	}
 	return k.refused(ctx, s, err)
 }
 
-// replace is replaceFile. That an old file cannot be deleted is no error: the new one is there.
+// replace calls replaceFile, but only logs a failure to delete the old file, since the new one
+// is in place.
 func (k *sink) replace(ctx context.Context, from, to, id string) error {
 	err := replaceFile(ctx, k.server, from, to, id)
 	var stays *staying
 	if errors.As(err, &stays) {
-		k.env.Log.Warn("a file was replaced, and the old one cannot be deleted: it stays under another name", "file", Text(to), "now", Text(stays.name), "error", err)
+		k.env.Log.Warn("cannot delete a replaced file; it remains under a temporary name", "file", Text(to), "now", Text(stays.name), "error", err)
 		return nil
 	}
 	return err
 }
 
-// mayRename is for errors of servers that refuse to rename.
-const mayRename = "give the user the right to rename files, or set if_exists: append and a name with {{fairlead.id}}, with which readers may see a file that is not whole yet"
+// renameRemedy is appended to errors from servers that refuse renames.
+const mayRename = "grant the user permission to rename files, or set if_exists: append with {{fairlead.id}} in the name (readers may then see incomplete files)"
 
-// refused finds out whether the server permits no renames at all. Then the port waits until the
-// server or the port is configured differently. Otherwise the refusal concerns only this name.
+// refused checks whether the server forbids all renames. If so, the port waits until the server
+// or the port is reconfigured. Otherwise the refusal applies only to this name.
 func (k *sink) refused(ctx context.Context, s *staged, err error) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		if isFree(ctx, k.server, s.path) == nil {
@@ -160,12 +162,12 @@ func (k *sink) refused(ctx context.Context, s *staged, err error) error {
 	if !strings.Contains(err.Error(), mayRename) {
 		err = fmt.Errorf("%w; %s", err, mayRename)
 	}
-	return sdk.Disconnected(fmt.Errorf("the server does not let this user rename files, which gives an upload its name when it is whole: %w", err))
+	return sdk.Disconnected(fmt.Errorf("the server does not allow this user to rename files, which is required to publish an upload: %w", err))
 }
 
-// writeSidecar writes the checksum file for this name. It comes before the file itself, which must
-// not be there without its checksum. It must not replace the checksum of another message's file:
-// then the error is fs.ErrExist. All errors occur before the rename of the file.
+// writeSidecar writes the checksum file for name. It runs before the rename, so the file never
+// appears without its checksum and no error here leaves the message in doubt. It returns
+// fs.ErrExist rather than replace the checksum of another message's file.
 func (k *sink) writeSidecar(ctx context.Context, s *staged, name string) error {
 	at, id, sidecar := s.place, s.id, s.sidecarName(name)
 	if sidecar == "" {
@@ -176,11 +178,11 @@ func (k *sink) writeSidecar(ctx context.Context, s *staged, name string) error {
 			return taken(err)
 		}
 	}
-	// The checksum file has a temporary name of the attempt. So it is removed with the attempt's
-	// other files, and proves as they do that the attempt has not been completed.
+	// The checksum file uses one of the attempt's temporary names. It is therefore cleaned up
+	// with the attempt's other files and, like them, proves that the attempt did not complete.
 	temp := path.Join(at.temporary, k.temporarySidecar(id))
 	if s.hasReceipt() {
-		temp = s.scratch() // which a repeated Publish finds without a listing
+		temp = s.scratch() // a repeated Publish finds this name without a listing
 	}
 	line := sidecarLine(name, s.sum)
 	err := k.upload(ctx, upload{temp: temp, size: int64(len(line)), content: bytes.NewReader(line), check: func() error { return nil }})
@@ -194,7 +196,7 @@ func (k *sink) writeSidecar(ctx context.Context, s *staged, name string) error {
 	return nil
 }
 
-// taken returns fs.ErrExist unchanged, and marks all other errors by before.
+// existsOrOutage returns fs.ErrExist unchanged and passes other errors to beforeArrival.
 func taken(err error) error {
 	if errors.Is(err, fs.ErrExist) {
 		return err
@@ -202,7 +204,7 @@ func taken(err error) error {
 	return before(err)
 }
 
-// isFree returns fs.ErrExist if the name is taken.
+// isFree returns fs.ErrExist if name exists.
 func isFree(ctx context.Context, server FileSystem, name string) error {
 	_, err := server.Stat(ctx, name)
 	if errors.Is(err, fs.ErrNotExist) {

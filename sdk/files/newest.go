@@ -9,12 +9,12 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// newestMax bounds the memory of newest. Under a name that is forgotten an older message may take
-// the place of a newer one.
+// latestWritersMax limits the size of latestWriters. Once a name is evicted, an older message
+// may overwrite a newer one.
 const newestMax = 10_000
 
-// newest knows the latest message under each name that several messages write. Of those that wait
-// until a server is back, an older one may have its turn after a newer one. The zero value is ready.
+// latestWriters tracks the newest message written to each shared name. After an outage, an older
+// message may be retried after a newer one. The zero value is ready to use.
 type newest struct {
 	turns Turns
 
@@ -22,11 +22,11 @@ type newest struct {
 	ids map[string]string
 }
 
-// after reports whether a message that was received later has the name.
+// after reports whether a newer message than id has been written to target.
 func (n *newest) after(target, id string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.ids[target] > id // IDs begin with their time
+	return n.ids[target] > id // IDs sort by time
 }
 
 func (n *newest) note(target, id string) {
@@ -38,8 +38,8 @@ func (n *newest) note(target, id string) {
 	n.ids[target] = max(n.ids[target], id)
 }
 
-// naming serializes the renames of this process to a name that must be free. FTP can only check the
-// name first, and then overwrites.
+// renameLocks serializes this process's renames to a name that must not exist. FTP can only
+// check first and then rename, and the rename overwrites.
 var naming Turns
 
 // inOrder renames a file that may replace another, and reports the replacement. If the other file is
@@ -84,7 +84,7 @@ func (k *sink) inOrder(ctx context.Context, s *staged, target string, m *sdk.Mes
 
 // drop removes the file of a message that a newer one has superseded.
 func (k *sink) drop(ctx context.Context, s *staged, target string) error {
-	k.env.Log.Info("a newer message has the name already; this one counts as replaced by it", "file", Text(target), "message", s.id)
+	k.env.Log.Info("dropping a message because a newer one was already written to the same file; it counts as replaced", "file", Text(target), "message", s.id)
 	if !s.hasReceipt() {
 		k.discard(ctx, s.path, s.id)
 		return nil

@@ -10,11 +10,11 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// Some servers give each file once: a mailbox whose files can be extracted one time has no
-// file any more when it has been read. A file that its writer renames meanwhile is gone in
-// the same way, but is there under its new name, and would be delivered twice.
+// Some servers hand out each file only once: in such a mailbox, a file disappears after it is
+// downloaded. A file that its writer renames during the download also disappears, but it
+// reappears under the new name and would be delivered twice.
 
-// firstSeen is when each name of a directory was listed first.
+// firstSeen records when each name in a directory was first listed.
 type firstSeen struct {
 	mu    sync.Mutex
 	byDir map[string]map[string]time.Time
@@ -44,8 +44,8 @@ func (f *firstSeen) before(dir, name string, t time.Time) bool {
 	return ok && at.Before(t)
 }
 
-// givenOnce decides about a file that was read to its end and is gone now: its server has given it
-// once, unless a similar file has appeared since the file was opened.
+// givenOnce classifies a file that disappeared after it was read completely. It counts as a
+// one-time download unless a matching file has appeared since it was opened.
 func (r *reading) givenOnce(gone error) error {
 	s, l := r.source, r.listed
 	if size := s.sizeOf(l, s.versioned(l)); size >= 0 && size != r.n {

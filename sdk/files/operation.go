@@ -11,21 +11,21 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// operation is a place on a connection.
+// operation holds a slot on a connection.
 type operation struct {
 	c      *Connections
 	on     *connection
-	ctx    context.Context // the operation's, until end
+	ctx    context.Context // valid until end
 	cancel context.CancelCauseFunc
-	fresh  bool // the connection was made for this operation
-	dozed  bool // the connection was not used for a while before
-	// broke is set when the connection has broken, othersDoing when another operation had
-	// noticed that before, unasked when the server has not been asked for anything since.
+	fresh  bool // the connection was dialed for this operation
+	dozed  bool // the connection had been idle for a while
+	// broke means that the connection failed. brokenByOther means that another operation noticed
+	// first. notSent means that the request never reached the server.
 	broke, othersDoing, unasked bool
 }
 
-// begin calls do on a connection and keeps the place on it until end. If do fails, the place has
-// been given back. Errors of connecting are [sdk.Disconnected].
+// begin calls do on a connection and holds the slot until end. If do fails, the slot is
+// released. Dial errors are [sdk.Disconnected].
 func (c *Connections) begin(ctx context.Context, mayRepeat bool, do func(context.Context, FileSystem) error) (*operation, error) {
 	for first := true; ; first = false {
 		o, err := c.enter(ctx)
@@ -49,16 +49,16 @@ func (c *Connections) begin(ctx context.Context, mayRepeat bool, do func(context
 	}
 }
 
-// wake checks that the connection is alive, before a request that must not be repeated.
+// ping checks that the connection is alive before a request that must not be retried.
 func (o *operation) wake() {
-	_ = o.step(func() error { // what it answers is of no interest
+	_ = o.step(func() error { // any reply will do
 		_, err := o.on.Stat(o.ctx, ".")
 		return err
 	})
 	o.unasked = o.broke
 }
 
-// do is begin and end.
+// do runs a complete operation.
 func (c *Connections) do(ctx context.Context, mayRepeat bool, do func(context.Context, FileSystem) error) error {
 	o, err := c.begin(ctx, mayRepeat, do)
 	if err == nil {
@@ -67,14 +67,14 @@ func (c *Connections) do(ctx context.Context, mayRepeat bool, do func(context.Co
 	return err
 }
 
-// errBroken is the error for a connection that broke before the server was asked.
+// errBroken reports that the connection failed before the request was sent.
 var errBroken = errors.New("the connection broke")
 
-// step runs a part of an operation that must end within the time-out. If the context ends first,
-// the connection is closed, which ends every wait on it.
+// step runs one part of an operation under the timeout. If the context is canceled first, step
+// closes the connection, which unblocks every call on it.
 func (o *operation) step(do func() error) error {
 	select {
-	case <-o.on.over: // by another operation, since this one has its place
+	case <-o.on.over: // another operation dropped the connection after this one acquired it
 		o.unasked = o.unasked || !o.broke
 		o.broke, o.othersDoing = true, true
 		return errBroken
@@ -103,7 +103,7 @@ func (o *operation) end() {
 	<-o.c.places
 }
 
-// pieceMax is how much of a file has to come or go within the time-out.
+// pieceMax is the amount of data that must be transferred within the timeout.
 const pieceMax = 256 << 10
 
 // piece returns how many of the bytes to transfer in one step.
@@ -114,7 +114,7 @@ func (o *operation) piece(length int) int {
 	return length
 }
 
-// transfer reads or writes a file. It occupies its place on the connection until Close.
+// transfer reads or writes a file. It holds its slot on the connection until Close.
 type transfer struct {
 	*operation
 	reader io.Reader
@@ -122,7 +122,7 @@ type transfer struct {
 	closer io.Closer
 }
 
-// read begins to read a file.
+// read opens a file for reading.
 func (c *Connections) read(ctx context.Context, open func(context.Context, FileSystem) (io.ReadCloser, error)) (io.ReadCloser, error) {
 	t := &transfer{}
 	var err error
@@ -137,7 +137,7 @@ func (c *Connections) read(ctx context.Context, open func(context.Context, FileS
 	return t, nil
 }
 
-// write begins to write a file.
+// write opens a file for writing.
 func (c *Connections) write(ctx context.Context, open func(context.Context, FileSystem) (io.WriteCloser, error)) (io.WriteCloser, error) {
 	t := &transfer{}
 	var err error

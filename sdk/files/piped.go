@@ -6,17 +6,17 @@ import (
 	"sync"
 )
 
-// Piped returns the result of Create or Append for a client that reads its content by itself, as
-// HTTP and FTP clients do. send receives a reader of everything that is written. Piped returns when
-// the client begins to read, or with the error that prevented it.
+// Piped adapts a client that uploads from an io.Reader, as HTTP and FTP clients do, for use in
+// Create or Append. send receives a reader of everything written to the result. Piped returns
+// when the client starts reading, or with the error that prevented it.
 func Piped(send func(content io.Reader) error) (io.WriteCloser, error) {
 	reader, writer := io.Pipe()
 	begun := make(chan struct{})
 	p := &piped{PipeWriter: writer, ended: make(chan struct{})}
-	go func() { // until Close, at the latest
+	go func() { // exits by Close at the latest
 		defer close(p.ended)
 		p.err = send(&noticed{reader, sync.OnceFunc(func() { close(begun) })})
-		_ = reader.CloseWithError(errNotRead) // which ends every write, and never fails
+		_ = reader.CloseWithError(errNotRead) // unblocks writers; never fails
 	}()
 	select {
 	case <-begun:
@@ -28,7 +28,7 @@ func Piped(send func(content io.Reader) error) (io.WriteCloser, error) {
 	return p, nil
 }
 
-var errNotRead = errors.New("the client has ended before it had read everything")
+var errNotRead = errors.New("the upload ended before all content was read")
 
 type piped struct {
 	*io.PipeWriter
@@ -36,14 +36,15 @@ type piped struct {
 	err   error // set when ended is closed
 }
 
-// Close implements [io.Closer]. It returns what the client says of the whole.
+// Close implements [io.Closer]. It returns the result of the upload.
 func (p *piped) Close() error {
 	_ = p.PipeWriter.Close() // never fails
 	<-p.ended
 	return p.err
 }
 
-// Write implements [io.Writer]. Of a client that has ended the own error says more.
+// Write implements [io.Writer]. If the upload has ended, it returns the client's more specific
+// error.
 func (p *piped) Write(b []byte) (int, error) {
 	n, err := p.PipeWriter.Write(b)
 	if errors.Is(err, errNotRead) {
@@ -54,7 +55,7 @@ func (p *piped) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// noticed tells when it is read first.
+// notifyingReader calls begun before each read.
 type noticed struct {
 	io.Reader
 	begun func()

@@ -15,21 +15,20 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// Probe tells whether the message has been written.
+// Probe reports whether the message has been written.
 //
-//   - A file of the final name with the message's size and content is proof of arrival. If the
-//     name contains the message's ID, the size is enough.
-//   - A temporary file of the message without the final one is proof of absence, since arriving
-//     is the renaming of the last temporary file. One that was just given its final name by a link
-//     proves nothing.
-//   - Nothing of either is Unknown: either nothing was written, or the file has arrived and was
-//     taken by its consumer.
-//   - What was appended to a file leaves no trace of its own: Unknown. If the name contains the
-//     message's ID, its size tells.
+//   - A file with the final name and the message's size and content proves arrival. If the name
+//     contains the message ID, the size is enough.
+//   - A temporary file without the final file proves absence, because a message arrives when its
+//     last temporary file is renamed. A file that is being hard-linked proves nothing.
+//   - If neither exists, the result is Unknown: either nothing was written, or a consumer has
+//     already taken the file.
+//   - An append leaves no evidence, so the result is Unknown, unless the name contains the message
+//     ID. Then the file's size decides.
 func (k *sink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, error) {
 	at, err := k.placeOf(m)
 	if err != nil || k.OneTemporary && k.sent.knownAbsent(m) {
-		return sdk.Absent, nil // Send refuses it, and says why; or every attempt has failed before it could arrive
+		return sdk.Absent, nil // either Send rejects the message with a reason, or every attempt failed before it could arrive
 	}
 	if k.Placement.IfExists != ExistsAppend && k.Placement.WriteOnly {
 		return sdk.Unknown, nil
@@ -62,19 +61,19 @@ func (k *sink) probeAppended(ctx context.Context, target string, m *sdk.Message)
 	case k.sizeOf(ctx, target, info, m.Body().Size) == m.Body().Size:
 		return sdk.Arrived, nil
 	}
-	return sdk.Absent, nil // the next attempt begins anew
+	return sdk.Absent, nil // the next attempt starts over
 }
 
 func (k *sink) probe(ctx context.Context, at place, m *sdk.Message) (sdk.Arrival, error) {
-	// Look for temporary files first: a file that is renamed between the two looks is then found by
-	// the second.
+	// Check temporary files first, so that a file renamed between the two checks is found by the
+	// second.
 	temps, _, err := k.temps(ctx, at, m.ID)
 	if err != nil {
 		return sdk.Unknown, err
 	}
-	// If all attempts share one temporary name and the file is there, the last attempt has not
-	// renamed it. Then a file under a final name that other messages use, too, is not this
-	// message's.
+	// If all attempts share one temporary name and that file exists, the last attempt did not
+	// rename it. A file under a final name that other messages also use then belongs to another
+	// message.
 	there, err := k.arrived(ctx, at, m, !k.OneTemporary || len(temps) == 0)
 	switch {
 	case err != nil:
@@ -88,11 +87,11 @@ func (k *sink) probe(ctx context.Context, at place, m *sdk.Message) (sdk.Arrival
 	if slices.ContainsFunc(temps, func(t attempt) bool { return strings.HasSuffix(t.path, linkingSuffix) }) {
 		return sdk.Unknown, nil
 	}
-	return sdk.Absent, k.putAllBack(ctx, at, m.ID) // it may never be sent again
+	return sdk.Absent, k.putAllBack(ctx, at, m.ID) // restore now, because the message may never be retried
 }
 
-// arrived looks for the message's file under all its possible final names. Names that other
-// messages use, too, are included only if shared is set.
+// arrived checks each possible final name for the message's file. Names that other messages also
+// use are checked only if shared is set.
 func (k *sink) arrived(ctx context.Context, at place, m *sdk.Message, shared bool) (bool, error) {
 	for _, name := range at.Names() {
 		unique := k.Name.Unique() || name == at.Second
@@ -106,9 +105,8 @@ func (k *sink) arrived(ctx context.Context, at place, m *sdk.Message, shared boo
 	return false, nil
 }
 
-// holds reports whether the final name belongs to a file with the message's content. Where files
-// are replaced, any file with this name and content counts, because writing it again would change
-// nothing.
+// hasContent reports whether target is a file with the message's content. If the port replaces
+// files, any such file counts, because rewriting it would change nothing.
 func (k *sink) holds(ctx context.Context, target string, unique bool, m *sdk.Message) (bool, error) {
 	info, err := k.server.Stat(ctx, target)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -13,8 +13,9 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// Publish implements [sdk.StagingSink]. It renames the staged file. If that is gone and the call is
-// repeated, the marker tells a rename from a cleanup job, which would have removed both files.
+// Publish implements [sdk.StagingSink]. It renames the staged file. If a repeated call finds
+// that file missing, the marker distinguishes an earlier rename from a cleanup job, which would
+// have removed both files.
 func (k *sink) Publish(ctx context.Context, m *sdk.Message, receipt string, repeated bool) (sdk.Publication, error) {
 	s, err := k.parseReceipt(receipt)
 	if err != nil {
@@ -50,7 +51,8 @@ func (k *sink) publishReceipt(ctx context.Context, s *staged, m *sdk.Message, re
 		return sdk.Publication{Arrival: sdk.Arrived}, nil
 	}
 	interrupted := repeated || k.hasLeft(s.id)
-	// A checksum file must not appear for a file that is gone. Otherwise the rename is the check.
+	// A checksum file must not be written for a missing file. Without one, the rename itself
+	// detects a missing file.
 	if interrupted || s.checksum != "" {
 		found, err := k.locate(ctx, s)
 		if err != nil {
@@ -86,14 +88,14 @@ func (k *sink) publish(ctx context.Context, s *staged, m *sdk.Message, repeated 
 	found, err := k.locate(ctx, s)
 	switch {
 	case err != nil:
-		return sdk.Publication{}, inDoubt(fmt.Errorf("%s has disappeared, and checking why failed: %v", s.path, err))
+		return sdk.Publication{}, inDoubt(fmt.Errorf("%s disappeared, and the follow-up check failed: %v", s.path, err))
 	case found == foundStaged:
-		return sdk.Publication{}, Counted(fmt.Errorf("the server reported %s as missing, but it is there", s.path))
+		return sdk.Publication{}, Counted(fmt.Errorf("the server reported %s as missing, but it exists", s.path))
 	}
 	return k.explainGone(ctx, s, m, found, repeated)
 }
 
-// evidence is what the temporary directory holds of a receipt.
+// evidence describes which of a receipt's files are in the temporary directory.
 type evidence int
 
 const (
@@ -104,10 +106,10 @@ const (
 	foundReplaced          // only the marker, under its second name
 )
 
-// locate looks for the files of a receipt. A staged file that is wrongly taken for gone would be
-// lost, and "not found" is also the answer of an unmounted share, and of an FTP server about a file
-// that it cannot open. So the directory must be there, its listing must lack the file, and the file
-// must still be missing after the marker was seen.
+// locate finds the files of a receipt. Wrongly concluding that the staged file is missing would
+// lose the message, and "not found" is also what an unmounted share returns, or an FTP server
+// that cannot open the file. The file therefore counts as missing only if the directory exists,
+// its listing lacks the file, and the file is still absent after the marker was seen.
 func (k *sink) locate(ctx context.Context, s *staged) (evidence, error) {
 	if there, err := k.exists(ctx, s.path); there || err != nil {
 		return foundStaged, err
@@ -143,8 +145,8 @@ func (k *sink) locate(ctx context.Context, s *staged) (evidence, error) {
 	return found, nil
 }
 
-// mayLink reports whether to look for a file's [LinkingName]. A server that needs short names may
-// reject the question, and only a local file system renames by link.
+// mayLink reports whether to check for a file's [LinkingName]. A server that needs short names
+// may reject that name, and only local file systems rename by hard link.
 func (k *sink) mayLink(names string) bool { return names != NamesShort || k.Near }
 
 // checkUnlisted returns an error if the directory's listing has the staged file.
@@ -167,12 +169,12 @@ func (k *sink) exists(ctx context.Context, name string) (bool, error) {
 		return true, nil
 	}
 	if err != nil {
-		err = fmt.Errorf("look for %s: %w", name, err)
+		err = fmt.Errorf("stat %s: %w", name, err)
 	}
 	return false, err
 }
 
-// explainGone decides about a message whose staged file is gone.
+// explainGone determines the outcome for a message whose staged file is missing.
 func (k *sink) explainGone(ctx context.Context, s *staged, m *sdk.Message, found evidence, repeated bool) (sdk.Publication, error) {
 	there, err := k.isPublished(ctx, s, m, found)
 	if err != nil && !isAnswer(err) { // the account may be unable to read final files
@@ -180,7 +182,7 @@ func (k *sink) explainGone(ctx context.Context, s *staged, m *sdk.Message, found
 	}
 	switch {
 	case !there && !repeated:
-		// The marker must not pass for evidence later. If it stays, Abort tries again.
+		// The marker must not be mistaken for evidence later. If removal fails, Abort retries it.
 		if err := k.removeMarkers(ctx, s); err != nil {
 			k.env.Log.Warn("cannot remove the marker of a staged file that has disappeared", "error", err)
 		}
@@ -215,7 +217,7 @@ func (k *sink) isPublished(ctx context.Context, s *staged, m *sdk.Message, found
 	return k.arrived(ctx, s.place, m, false)
 }
 
-// completeRename does what an interrupted Publish had left to do after its rename.
+// completeRename finishes the steps that follow the rename in an interrupted Publish.
 func (k *sink) completeRename(ctx context.Context, s *staged, found evidence) error {
 	if found == foundLinking {
 		if err := removeIfThere(ctx, k.server, s.linking()); err != nil {
@@ -228,8 +230,8 @@ func (k *sink) completeRename(ctx context.Context, s *staged, found evidence) er
 	return syncDirectory(ctx, k.server, s.Directory)
 }
 
-// tidy removes what an interrupted Publish left. A file that it had moved aside is deleted if the
-// message was published, and otherwise gets its name back.
+// cleanUpPublish cleans up after an interrupted Publish. A file that was moved aside is deleted
+// if the message was published, and restored otherwise.
 func (k *sink) tidy(ctx context.Context, s *staged, published bool) error {
 	if !s.hasReceipt() {
 		return nil
@@ -284,13 +286,14 @@ func (k *sink) abort(ctx context.Context, s *staged) (sdk.Arrival, error) {
 		if err := k.completeRename(ctx, s, found); err != nil {
 			return sdk.Unknown, err
 		}
-		_ = k.removeMarkers(ctx, s) // the answer matters more, and Release removes them, too
+		_ = k.removeMarkers(ctx, s) // the result matters more, and Release also removes markers
 		return sdk.Arrived, nil
 	}
 	if err := k.tidy(ctx, s, false); err != nil {
 		return sdk.Unknown, err
 	}
-	// The marker goes first: without the staged file, it would say that the message was published.
+	// Remove the marker first: a marker without its staged file means that the message was
+	// published.
 	if err := k.removeMarkers(ctx, s); err != nil {
 		return sdk.Unknown, err
 	}
@@ -330,8 +333,8 @@ func (k *sink) Release(ctx context.Context, receipt string) error {
 	case sdk.IsDisconnected(err) || !isAnswer(err):
 		k.unreleased.add(s)
 	case errors.Is(err, fs.ErrPermission) && k.refusedReleases.Add(1) == maxRefusedReleases:
-		k.env.Note("the server does not let this user delete marker files, so the port no longer creates them, and after a crash a message " +
-			"that a consumer has already taken is in doubt; allow deleting in " + Text(s.temporary) + ", then restart the host")
+		k.env.Note("the server does not allow this user to delete marker files, so the port has stopped creating them; after a crash, a message " +
+			"that a consumer has already taken will be in doubt; allow deletes in " + Text(s.temporary) + ", then restart the host")
 	}
 	return explainRemoval("release", s, err)
 }

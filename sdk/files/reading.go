@@ -12,16 +12,16 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// resumeFrom is how much of a file is worth going on with when the connection breaks. Less is
-// read again, by the next attempt.
+// resumeFrom is the minimum progress at which an interrupted transfer is resumed. Below it, the
+// next attempt starts over.
 const resumeFrom = 1 << 20
 
-// resumePauses are the pauses before the attempts to go on. There is none before the first, because
-// often only the connection broke.
+// resumePauses are the delays before each attempt to resume. The first is zero because often
+// only the connection failed.
 var resumePauses = []time.Duration{0, time.Second, 2 * time.Second, 4 * time.Second, 8 * time.Second}
 
-// Open reads a file to its end, and compares the file with its listing before and after, so that no
-// file is delivered that was written to or replaced meanwhile.
+// Open reads a file and compares it with its listing before and after, so that a file modified
+// or replaced during the read is never delivered.
 func (s *source) Open(ctx context.Context, item sdk.Item) (*sdk.Content, error) {
 	l, err := listedOf(item)
 	if err == nil {
@@ -40,23 +40,23 @@ func (s *source) Open(ctx context.Context, item sdk.Item) (*sdk.Content, error) 
 	return sdk.Body(r), nil
 }
 
-// reading reads one file. It is for a single goroutine.
+// fileReader reads one file. It is not safe for concurrent use.
 type reading struct {
 	source *source
 	listed listed
 	ctx    context.Context
 	opened time.Time
-	path   string        // under which it was opened last
-	file   io.ReadCloser // nil if it broke off and could not be opened again
-	n      int64         // how much was read
+	path   string        // the path last opened
+	file   io.ReadCloser // nil if the transfer failed and could not be resumed
+	n      int64         // bytes read
 	ended  bool
 	failed error
 
-	resumedAt int64 // where it went on last
-	attempts  int   // to go on, since there was progress
+	resumedAt int64 // offset of the last resume
+	attempts  int   // resume attempts since the last progress
 }
 
-// open opens the file at the position of the reading.
+// open opens the file at the current offset.
 func (r *reading) open() error {
 	s, l := r.source, r.listed
 	if s.Taking.Claim {
@@ -64,7 +64,7 @@ func (r *reading) open() error {
 			return err
 		}
 	}
-	// Of a small file the look at the end is enough.
+	// For a small file, the check after reading is enough.
 	if s.Near || !s.Far && l.size > resumeFrom || r.n > 0 || s.Far && s.Taking.Claim {
 		if err := s.same(r.ctx, l); err != nil {
 			return err
@@ -93,7 +93,7 @@ func (r *reading) Read(p []byte) (n int, err error) {
 			r.failed = r.goOn(err)
 		}
 		if limit := r.source.filter.Limit(); limit > 0 && r.n > limit {
-			r.failed = sdk.Permanent(fmt.Errorf("it has more than max_size, %d bytes; it stays where it is", limit))
+			r.failed = sdk.Permanent(fmt.Errorf("the file is larger than max_size (%d bytes) and was left in place", limit))
 			return 0, r.explain(r.failed)
 		}
 		if n > 0 || len(p) == 0 {
@@ -106,15 +106,15 @@ func (r *reading) Read(p []byte) (n int, err error) {
 	return 0, io.EOF
 }
 
-// goOn reopens the file where the reading broke off, if enough had been read. It returns the reason
-// if it does not. By now the name may belong to another version, and two versions must not be put
-// together.
+// resume reopens the file where the transfer was interrupted, if enough has been read, and
+// otherwise returns the error. The name may refer to a new version by now, and two versions must
+// never be spliced.
 func (r *reading) goOn(broke error) error {
 	changesUnseen := r.listed.coarse || r.source.Taking.StableFor.D() < 2*r.source.TimePrecision
 	if isAnswer(broke) || r.n < resumeFrom || changesUnseen {
 		return broke
 	}
-	_ = r.file.Close() // it broke
+	_ = r.file.Close() // already failed
 	r.file = nil
 	if r.n-r.resumedAt >= resumeFrom {
 		r.resumedAt, r.attempts = r.n, 0
@@ -136,7 +136,7 @@ func (r *reading) goOn(broke error) error {
 	return broke
 }
 
-// Close returns an error unless one whole version of the file was read.
+// Close returns an error unless a single version of the file was read completely.
 func (r *reading) Close() error {
 	var err error
 	if r.file != nil {
@@ -144,7 +144,7 @@ func (r *reading) Close() error {
 	}
 	if r.failed == nil && !r.ended {
 		r.measure()
-		r.failed = errors.New("given up")
+		r.failed = errors.New("read aborted")
 	}
 	if r.failed != nil {
 		return r.explain(r.failed)

@@ -12,9 +12,9 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// staged is a message's complete file under a temporary name. For a two-step send, it is also the
-// content of the receipt, so that publishing depends neither on the process nor on the directory
-// and name that the port has by then.
+// staged is a message's complete file under a temporary name. In a two-step send it is also
+// encoded in the receipt, so publishing depends neither on this process nor on the port's
+// current directory and name.
 type staged struct {
 	place
 	id string
@@ -49,9 +49,8 @@ func (s *staged) stagedPath() string {
 	return path.Join(s.temporary, TemporaryPrefix+s.id+"."+s.attempt+temporarySuffix)
 }
 
-// companion is the path of an auxiliary file. The dash after the ID keeps it from matching
-// [IsAttemptOf], so that no probe, of any version, takes it for proof that the message has not
-// arrived.
+// companion returns the path of an auxiliary file. The dash after the ID keeps it from matching
+// [IsAttemptOf], so no probe of any version treats it as proof that the message has not arrived.
 func (s *staged) companion(role string) string {
 	return path.Join(s.temporary, TemporaryPrefix+s.id+"-"+s.attempt+"."+role+temporarySuffix)
 }
@@ -68,7 +67,7 @@ func (s *staged) replacedMarker() string { return s.companion("replaced") }
 
 func (s *staged) markers() []string { return []string{s.marker(), s.replacedMarker()} }
 
-// scratch is the temporary name of whatever Publish writes.
+// scratch is the temporary name for any file that Publish writes.
 func (s *staged) scratch() string { return s.companion("scratch") }
 
 // linking is the staged file's name in the middle of a rename by link; see [LinkingName].

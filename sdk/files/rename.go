@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// renameFree gives a file a name that must be free: else it returns fs.ErrExist. Where the
-// protocol always replaces, a lock keeps Fairlead's own files apart.
+// renameFree renames a file without overwriting, and returns fs.ErrExist if the target exists.
+// If the protocol always overwrites, a lock file prevents collisions between Fairlead processes.
 func renameFree(ctx context.Context, server FileSystem, from, to string) error {
 	err := server.Rename(ctx, from, to, false)
 	if !errors.Is(err, errors.ErrUnsupported) {
@@ -23,13 +23,13 @@ func renameFree(ctx context.Context, server FileSystem, from, to string) error {
 	return underLock(ctx, server, to, func() error { return server.Rename(ctx, from, to, true) })
 }
 
-// lockMax is how old the lock of a process that lives can be: it is held for a look and a
-// rename, and a process that is frozen for longer is ended before it goes on.
+// lockMax is the age at which a lock is stale. A lock is held only for a stat and a rename, and
+// a process frozen for longer than this is killed before it can continue.
 const lockMax = 5 * time.Minute
 
-// underLock calls place if the name is free and no other Fairlead process is making the same name.
-// Otherwise it returns fs.ErrExist. The lock is a file, which only one process can create. Other
-// programs can still take the name between the check and place.
+// underLock calls place if name does not exist and no other Fairlead process is creating it.
+// Otherwise it returns fs.ErrExist. The lock is an exclusively created file. Other programs can
+// still create name between the check and place.
 func underLock(ctx context.Context, server FileSystem, name string, place func() error) error {
 	lock := lockName(name)
 	err := createEmpty(ctx, server, lock)
@@ -39,15 +39,16 @@ func underLock(ctx context.Context, server FileSystem, name string, place func()
 	if err != nil {
 		return err
 	}
-	defer func() { _ = server.Remove(ctx, lock) }() // what stays behind is removed as a dead one
+	defer func() { _ = server.Remove(ctx, lock) }() // a leftover lock is eventually removed as stale
 	if err := isFree(ctx, server, name); err != nil {
 		return err
 	}
 	return place()
 }
 
-// lockName is the same for all names that a server may take for one, wherever a node has the
-// directory: letter case does not count. No receive location takes such a file.
+// lockName returns the lock file for name. The lock's base name ignores case, as some servers
+// do, and does not depend on where a node mounts the directory. Receive locations ignore such
+// files.
 func lockName(name string) string {
 	sum := sha256.Sum256([]byte(strings.ToLower(path.Base(name))))
 	return path.Join(path.Dir(name), TemporaryPrefix+"lock-"+hex.EncodeToString(sum[:8])+temporarySuffix)
@@ -61,8 +62,9 @@ func createEmpty(ctx context.Context, server FileSystem, name string) error {
 	return file.Close()
 }
 
-// removeDead removes the lock of a process that has died, and reports whether it did. Only one
-// process does so at a time: a second one could remove a new lock that the first has just made.
+// removeStaleLock removes a dead process's lock and reports whether it did. A second lock guards
+// the removal, because a concurrent remover could otherwise delete the lock that the first has
+// just recreated.
 func removeDead(ctx context.Context, server FileSystem, lock string) bool {
 	removing := lockName(lock)
 	if createEmpty(ctx, server, removing) != nil {
@@ -78,9 +80,9 @@ func removeDead(ctx context.Context, server FileSystem, lock string) bool {
 	return err == nil && now.ModTime().Sub(held.ModTime()) > lockMax && server.Remove(ctx, lock) == nil
 }
 
-// replaceFile gives a file a name that another one may have, which is then gone. Where the
-// protocol refuses to replace, the old file is renamed first and deleted last: if that cannot
-// be done, it stays as it is.
+// replaceFile renames a file, overwriting the target if it exists. If the protocol cannot
+// overwrite, the old file is moved aside first and deleted last. If it cannot be moved, it is
+// left unchanged.
 func replaceFile(ctx context.Context, server FileSystem, from, to, id string) error {
 	err := server.Rename(ctx, from, to, true)
 	if !errors.Is(err, errors.ErrUnsupported) {
@@ -91,14 +93,14 @@ func replaceFile(ctx context.Context, server FileSystem, from, to, id string) er
 	}
 	info, err := server.Stat(ctx, to)
 	if err == nil && !info.Mode().IsRegular() {
-		err = Refused(errors.New("what has the name is no regular file"))
+		err = Refused(errors.New("the target exists and is not a regular file"))
 	}
 	if err != nil {
-		return fmt.Errorf("look at what is to be replaced: %w", err)
+		return fmt.Errorf("stat the file to be replaced: %w", err)
 	}
 	old := asideName(to, id)
 	if err := server.Rename(ctx, to, old, false); err != nil {
-		return fmt.Errorf("the file that is there stays as it is, since it cannot be renamed: %w; %s", err, mayRename)
+		return fmt.Errorf("cannot move the existing file aside, so it was not replaced: %w; %s", err, mayRename)
 	}
 	if err := server.Rename(ctx, from, to, false); err != nil {
 		if isAnswer(err) {
@@ -112,8 +114,7 @@ func replaceFile(ctx context.Context, server FileSystem, from, to, id string) er
 	return nil
 }
 
-// staying is the error for an old file that was replaced but cannot be deleted, and keeps another
-// name.
+// leftoverError reports that a replaced file could not be deleted and remains under another name.
 type staying struct {
 	name string
 	err  error
@@ -122,7 +123,7 @@ type staying struct {
 func (s *staying) Error() string { return s.err.Error() }
 func (s *staying) Unwrap() error { return s.err }
 
-// renameAside gives a file a name that no other program uses.
+// renameAside renames a file to a name that no other program uses.
 func renameAside(ctx context.Context, server FileSystem, from, to string) error {
 	err := server.Rename(ctx, from, to, true)
 	if errors.Is(err, errors.ErrUnsupported) {
@@ -131,8 +132,8 @@ func renameAside(ctx context.Context, server FileSystem, from, to string) error 
 	return err
 }
 
-// asideName returns the old file's name while a message's file replaces it. The name is the same
-// for every attempt, so that the next attempt finds the file.
+// asideName returns the name that an existing file is moved to while a message replaces it. The
+// name is the same on every attempt, so the next attempt can find the file.
 func asideName(target, id string) string {
 	dir, name := path.Split(target)
 	sum := fnv.New32a()
@@ -140,19 +141,19 @@ func asideName(target, id string) string {
 	return path.Join(dir, fmt.Sprintf("%s%s.%08x.old", TemporaryPrefix, id, sum.Sum32()))
 }
 
-// putBack gives an old file back its name, after an attempt that ended before its own file had that
-// name. If a new file has the name by now, the old one is deleted.
+// restoreOriginal restores a file that an interrupted attempt moved aside. If a new file has
+// taken its name, the old one is deleted instead.
 func putBack(ctx context.Context, server FileSystem, target, id string) error {
 	old := asideName(target, id)
 	if err := isFree(ctx, server, old); !errors.Is(err, fs.ErrExist) {
-		return err // nil: there is none
+		return err // nil if nothing was moved aside
 	}
 	err := server.Rename(ctx, old, target, false)
 	if errors.Is(err, fs.ErrExist) {
 		err = removeIfThere(ctx, server, old)
 	}
 	if err != nil {
-		return fmt.Errorf("%s is %s now, and cannot get back its name: %w", target, old, err)
+		return fmt.Errorf("%s was moved aside to %s and cannot be restored: %w", target, old, err)
 	}
 	return nil
 }

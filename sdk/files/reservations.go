@@ -10,12 +10,12 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// reservationLimit ends a reservation whose receipt was never resolved in this process. It exceeds
-// the time limits of Stage and Publish together.
+// reservationLimit expires a reservation whose receipt was never resolved in this process. It
+// exceeds the combined timeouts of Stage and Publish.
 const reservationLimit = 3 * time.Hour
 
-// reservations keeps messages apart whose short temporary names collide. The names have only 30
-// bits, and a staged file outlives the call that wrote it. The zero value is ready.
+// reservations serializes messages whose short temporary names collide. The names have only 30
+// bits, and a staged file outlives the call that wrote it. The zero value is ready to use.
 type reservations struct {
 	mu     sync.Mutex
 	byName map[string]reservation

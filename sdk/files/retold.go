@@ -7,12 +7,13 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// retold finds the items of files that are kept and have not changed, although the server tells of
-// them in other words than at the last listing: the clocks were changed and the times are an hour
-// off, they have lost their fractions, or letter case is another one. Such files would be sent again.
+// unchangedItems finds kept files that have not changed although the server now describes them
+// differently: the time shifted by an hour for daylight saving, lost its fractional seconds, or
+// the name changed case. Without this check, such files would be sent again.
 //
-// The result is by the names that the files have now. What was said before this process began is not
-// known here; the runtime compares the contents where most files seem to be others.
+// The result is keyed by current name. Listings from before this process started are not
+// available here; in that case the runtime compares content if most files appear to have
+// changed.
 func (s *source) retold(taken []listed) map[string]sdk.Item {
 	if s.Taking.AfterDelivery != AfterKeep || len(s.last) == 0 {
 		return nil
@@ -21,7 +22,7 @@ func (s *source) retold(taken []listed) map[string]sdk.Item {
 	for _, l := range taken {
 		there[l.name] = true
 	}
-	var renamed map[string]sdk.Item // by their small letters
+	var renamed map[string]sdk.Item // by lowercase name
 	found := map[string]sdk.Item{}
 	for _, l := range taken {
 		item, known := s.last[l.name]
@@ -47,8 +48,9 @@ func (s *source) retold(taken []listed) map[string]sdk.Item {
 	return found
 }
 
-// sameMoment reports whether two times can be the same one in other words. Nobody writes a file in
-// the past, nor an hour later to the fraction of a second.
+// sameMoment reports whether two timestamps can be different representations of the same time. A
+// real write does not move the time backward, nor forward by exactly one hour to the fraction of
+// a second.
 func sameMoment(was, now time.Time) bool {
 	for _, shift := range []time.Duration{0, -time.Hour, time.Hour} {
 		then := was.Add(shift)

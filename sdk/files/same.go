@@ -22,19 +22,19 @@ func (s *source) claim(ctx context.Context, l listed) error {
 	if from == to {
 		return nil
 	}
-	// Only this owner uses the claimed name, so checking whether it is free is enough. Claiming by
-	// a link would not be safe: two processes that claim the file would both have one.
+	// Only this owner uses the claimed name, so a simple existence check is enough. A hard link
+	// would be unsafe, because two processes could both link the file.
 	if err = isFree(ctx, s.server, to); err == nil {
 		err = renameAside(ctx, s.server, from, to)
 	}
 	switch {
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, fs.ErrExist):
 		if info, lookErr := s.server.Stat(ctx, to); lookErr != nil || !l.is(info) {
-			return cmp.Or(s.same(ctx, l), err) // which says that it is gone, or that all is
+			return cmp.Or(s.same(ctx, l), err) // reports whether the file or the whole directory is missing
 		}
-		// By an attempt whose answer got lost.
+		// An earlier attempt renamed the file, but its reply was lost.
 	case errors.Is(err, fs.ErrPermission):
-		return fmt.Errorf("claim %q: %w; check the user's rights on the directory, or set claim: false", Text(l.name), err)
+		return fmt.Errorf("claim %q: %w; check the user's permissions on the directory, or set claim: false", Text(l.name), err)
 	case err != nil:
 		return fmt.Errorf("claim %q: %w", Text(l.name), err)
 	}
@@ -42,7 +42,7 @@ func (s *source) claim(ctx context.Context, l listed) error {
 	return nil
 }
 
-// giveUpClaim lets other locations adopt a file that this one has claimed and no longer selects.
+// releaseClaim lets other locations adopt a file that this one has claimed and no longer selects.
 func (s *source) giveUpClaim(ctx context.Context, rejected Name) error {
 	to := s.claims.vacated(rejected)
 	if to == "" {
@@ -57,8 +57,8 @@ func (s *source) giveUpClaim(ctx context.Context, rejected Name) error {
 	return renameAside(ctx, s.server, s.join(rejected.At), s.join(to))
 }
 
-// same compares a file with its listing. It returns [sdk.Gone] if the name is free or belongs to
-// another version.
+// checkUnchanged compares a file with its listing. It returns [sdk.Gone] if the file is missing
+// or has changed.
 func (s *source) same(ctx context.Context, l listed) (err error) {
 	defer func() {
 		if sdk.IsGone(err) {
@@ -69,21 +69,21 @@ func (s *source) same(ctx context.Context, l listed) (err error) {
 	return s.judge(ctx, l, info, err)
 }
 
-// judge interprets the result of Stat for a listed file.
+// compareStat interprets the result of Stat for a listed file.
 func (s *source) judge(ctx context.Context, l listed, info fs.FileInfo, err error) error {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return s.missing(ctx, l, err)
 	case err != nil:
-		return fmt.Errorf("look at %q: %w", Text(l.name), err)
+		return fmt.Errorf("stat %q: %w", Text(l.name), err)
 	case !l.is(info):
 		return sdk.Gone(fmt.Errorf("file %q has changed since it was listed", Text(l.name)))
 	}
 	return nil
 }
 
-// missing decides what it means that a file was not found: it is gone, unless the directory itself
-// is out of reach or the file has been renamed by a claim.
+// missing interprets a "not found" error. The file is [sdk.Gone] unless the directory is
+// unreachable, the server still lists the file, or a claim has renamed it.
 func (s *source) missing(ctx context.Context, l listed, err error) error {
 	dir := path.Dir(s.join(l.name))
 	entries, known := s.found[dir]
@@ -93,16 +93,16 @@ func (s *source) missing(ctx context.Context, l listed, err error) error {
 		}
 		var listErr error
 		if entries, listErr = s.server.List(ctx, dir); listErr != nil && !errors.Is(listErr, fs.ErrNotExist) {
-			return fmt.Errorf("look for %q: %w", Text(l.name), listErr)
+			return fmt.Errorf("list the directory of %q: %w", Text(l.name), listErr)
 		}
 		if s.found != nil {
 			s.found[dir] = entries
 		}
 	}
-	// Some servers answer the same to "no such file" and to "not allowed".
+	// Some servers use the same reply for "not found" and "permission denied".
 	at := path.Base(s.path(l))
 	if slices.ContainsFunc(entries, func(e fs.FileInfo) bool { return e.Name() == at && e.Mode().IsRegular() }) {
-		return Refused(fmt.Errorf("the server lists %q in %s and tells nothing else of it; check its permissions: %v", Text(at), Text(dir), err))
+		return Refused(fmt.Errorf("the server lists %q in %s but denies access to it; check its permissions: %v", Text(at), Text(dir), err))
 	}
 	names := func(yield func(string) bool) {
 		for _, e := range entries {
@@ -112,7 +112,7 @@ func (s *source) missing(ctx context.Context, l listed, err error) error {
 		}
 	}
 	if s.claims.Hold(names, l.name, s.versioned(l)) {
-		return fmt.Errorf("file %q is claimed under another name, and is looked for again: %w", Text(l.name), err)
+		return fmt.Errorf("file %q is claimed under another name and will be looked up again: %w", Text(l.name), err)
 	}
-	return sdk.Gone(fmt.Errorf("file %q is not there any more", Text(l.name)))
+	return sdk.Gone(fmt.Errorf("file %q no longer exists", Text(l.name)))
 }

@@ -1,6 +1,7 @@
-// Package files is the common part of adapters for files. An adapter implements [FileSystem] for
-// its protocol; this package chooses the files, claims, reads and settles them, and writes the
-// files of send ports so that they appear whole. ftp, sftp, file and smb are built on it.
+// Package files implements the behavior shared by file-based adapters. An adapter implements
+// [FileSystem] for its protocol. This package selects, claims, reads and settles files for
+// receive locations, and writes files atomically for send ports. The file, ftp, sftp and smb
+// adapters are built on it.
 package files
 
 import (
@@ -16,64 +17,63 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// Orders in which files are taken: the values of the property sort.
+// Values of the sort property.
 const (
 	SortModified = "modified"
 	SortName     = "name"
 	SortSize     = "size"
 )
 
-// Selection is the part of a receive location's endpoint properties that says which
-// files of its directory are taken. Embed it in the properties' struct, and call
-// Problems from its Validate.
+// Selection holds the endpoint properties that select which files a receive location picks up.
+// Embed it in the properties struct and call Problems from Validate.
 type Selection struct {
-	Pattern    string       `json:"pattern" jsonschema:"default=*" jsonschema_description:"Names to take: * matches any characters, ? one, [a-z] a range. Names that begin with a dot, and names of files under way (.part, .tmp, .filepart), are taken only if the pattern begins or ends so too."`
-	Regexp     string       `json:"regexp,omitempty" jsonschema_description:"Regular expression (RE2) that the whole name has to match as well."`
-	Exclude    []string     `json:"exclude,omitempty" jsonschema_description:"Patterns of names that are not taken, whatever pattern and regexp say."`
-	IgnoreCase bool         `json:"ignore_case" jsonschema:"default=false" jsonschema_description:"Capitals and small letters are the same in pattern, regexp, exclude and done_file."`
-	MinAge     sdk.Duration `json:"min_age" jsonschema:"default=0s" jsonschema_description:"How long ago a file must have been written, by its time and this node's clock. Files whose time is not known are not taken."`
-	MaxSize    int64        `json:"max_size" jsonschema:"minimum=0,default=0" jsonschema_description:"Size in bytes of the largest files that are taken; larger ones stay where they are. 0: any size."`
-	Sort       string       `json:"sort" jsonschema:"enum=modified,enum=name,enum=size,default=modified" jsonschema_description:"Order in which files are taken: by modified (oldest first), name, or size (smallest first). Equals go by name."`
-	Descending bool         `json:"descending" jsonschema:"default=false" jsonschema_description:"Turn the order round."`
+	Pattern    string       `json:"pattern" jsonschema:"default=*" jsonschema_description:"Glob for the file names to pick up: * matches any characters, ? one character, and [a-z] a range. Names that start with a dot or end in .part, .tmp or .filepart are skipped unless the pattern starts or ends the same way."`
+	Regexp     string       `json:"regexp,omitempty" jsonschema_description:"Regular expression (RE2) that the whole file name must match, in addition to pattern."`
+	Exclude    []string     `json:"exclude,omitempty" jsonschema_description:"Globs for file names to skip, even if they match pattern and regexp."`
+	IgnoreCase bool         `json:"ignore_case" jsonschema:"default=false" jsonschema_description:"Match pattern, regexp, exclude, exclude_directories and done_file case-insensitively."`
+	MinAge     sdk.Duration `json:"min_age" jsonschema:"default=0s" jsonschema_description:"Minimum age of a file before it is picked up, comparing its modification time with this node's clock. If set, files with an unknown modification time are skipped."`
+	MaxSize    int64        `json:"max_size" jsonschema:"minimum=0,default=0" jsonschema_description:"Maximum file size in bytes. Larger files are left in place. 0 means no limit."`
+	Sort       string       `json:"sort" jsonschema:"enum=modified,enum=name,enum=size,default=modified" jsonschema_description:"Order in which files are picked up: modified (oldest first), name, or size (smallest first). Ties are broken by name."`
+	Descending bool         `json:"descending" jsonschema:"default=false" jsonschema_description:"Reverse the order set by sort."`
 
-	MaxDepth           int      `json:"max_depth" jsonschema:"minimum=0,maximum=32,default=0" jsonschema_description:"How many levels of subdirectories are read, too. 0: none. Symbolic links, and directories whose names begin with a dot, are not entered."`
-	ExcludeDirectories []string `json:"exclude_directories,omitempty" jsonschema_description:"Patterns of names of subdirectories that are not read."`
-	DoneFile           string   `json:"done_file,omitempty" jsonschema:"example={{name}}.done" jsonschema_description:"Name of a file that must be there, too, before a file is taken: {{name}}.done (a.edi needs a.edi.done), {{stem}}.ok (a.ok), deleted after the file; or one for the directory, such as READY, which is left. Done files are not taken themselves."`
+	MaxDepth           int      `json:"max_depth" jsonschema:"minimum=0,maximum=32,default=0" jsonschema_description:"Number of subdirectory levels to read. 0 reads only the directory itself. Symbolic links and directories whose names start with a dot are skipped."`
+	ExcludeDirectories []string `json:"exclude_directories,omitempty" jsonschema_description:"Globs for the names of subdirectories to skip. Requires max_depth."`
+	DoneFile           string   `json:"done_file,omitempty" jsonschema:"example={{name}}.done" jsonschema_description:"Name of a file that must exist before a data file is picked up. With {{name}}.done, a.edi waits for a.edi.done; with {{stem}}.ok, it waits for a.ok. Such a done file is deleted after its data file. A fixed name such as READY releases the whole directory and is left in place. Done files are never delivered."`
 }
 
-// File is what a listing says of a file.
+// File describes a file in a listing.
 type File struct {
-	// Name is its path in the location's directory. Patterns are about the last part.
+	// Name is the path relative to the location's directory. Patterns match its last element.
 	Name string
-	// Size in bytes, -1 if the listing does not say.
+	// Size is the size in bytes, or -1 if unknown.
 	Size int64
-	// Modified is when it was written last, zero if the listing does not say.
+	// Modified is the modification time, or zero if unknown.
 	Modified time.Time
-	// Claimed means that the file has another name now (see [Claims]).
+	// Claimed means that the file has been renamed by a claim (see [Claims]).
 	Claimed bool
 }
 
-// underWay has the endings of names that programs give to unfinished files.
+// partialSuffixes are the suffixes that programs give to incomplete files.
 var underWay = []string{".part", ".tmp", ".filepart"}
 
-// Filter decides about files. It is made by Selection.Filter, and may be used by
-// several goroutines.
+// Filter applies a Selection to files. Create one with [Selection.Filter]. It is safe for
+// concurrent use.
 type Filter struct {
 	selection Selection
 	pattern   string
 	exclude   []string
-	regexp    *regexp.Regexp // nil: any name
-	done      *done          // nil: none is needed
+	regexp    *regexp.Regexp // nil matches any name
+	done      *done          // nil if no done file is required
 
 	excludeDirectories []string
 
 	left leftOut // for [Filter.Omitted]
 
-	// told is set while somebody examines the source.
+	// onReject is set while an operator examines the source.
 	told func(name, reason string)
 }
 
-// Problems are the findings of Validate, one [sdk.PropertyError] each.
+// Problems returns the validation errors, each an [sdk.PropertyError].
 func (s Selection) Problems() []error {
 	var errs []error
 	problem := func(property, format string, args ...any) {
@@ -82,11 +82,11 @@ func (s Selection) Problems() []error {
 	check := func(property, pattern string) {
 		switch _, err := path.Match(pattern, ""); {
 		case pattern == "":
-			problem(property, "is empty and matches nothing; want * for every name")
+			problem(property, "is empty and matches nothing; use * to match every name")
 		case err != nil:
-			problem(property, "%q is not a pattern: a [ without ], or a trailing backslash", pattern)
+			problem(property, "%q is not a valid pattern: it has an unclosed [ or a trailing backslash", pattern)
 		case strings.Contains(pattern, "/"):
-			problem(property, "%q contains a slash; name the directory under directory", pattern)
+			problem(property, "%q contains a slash; put the path in the directory property", pattern)
 		}
 	}
 	check("pattern", s.Pattern)
@@ -97,22 +97,22 @@ func (s Selection) Problems() []error {
 		check(fmt.Sprintf("exclude_directories.%d", i), pattern)
 	}
 	if len(s.ExcludeDirectories) > 0 && s.MaxDepth == 0 {
-		problem("exclude_directories", "has no effect with max_depth: 0, which reads no subdirectory")
+		problem("exclude_directories", "has no effect with max_depth: 0, which skips all subdirectories")
 	}
 	if s.MaxDepth < 0 {
-		problem("max_depth", "is %d, want 0 (no subdirectories) or more", s.MaxDepth)
+		problem("max_depth", "is %d; must be 0 (no subdirectories) or greater", s.MaxDepth)
 	}
 	if why := s.doneProblem(); why != "" {
 		problem("done_file", "%s", why)
 	}
 	if _, err := s.compile(); err != nil {
-		problem("regexp", "is no regular expression of RE2: %v", errors.Unwrap(err))
+		problem("regexp", "is not a valid RE2 regular expression: %v", errors.Unwrap(err))
 	}
 	if s.MinAge.D() < 0 {
-		problem("min_age", "is %v, want 0s or more", s.MinAge.D())
+		problem("min_age", "is %v; must be 0s or greater", s.MinAge.D())
 	}
 	if s.MaxSize < 0 {
-		problem("max_size", "is %d, want 0 (any size) or more", s.MaxSize)
+		problem("max_size", "is %d; must be 0 (no limit) or greater", s.MaxSize)
 	}
 	return errs
 }
@@ -123,11 +123,11 @@ func (s Selection) doneProblem() string {
 	case s.DoneFile == "":
 		return ""
 	case rest == "":
-		return "is the file's own name; want more, such as {{name}}.done"
+		return "is the same as the file's own name; add a suffix, such as {{name}}.done"
 	case strings.ContainsAny(rest, "/{}"):
-		return fmt.Sprintf("%q contains a slash or a brace besides one {{name}} or {{stem}}; want a name in the same directory, such as {{name}}.done", s.DoneFile)
+		return fmt.Sprintf("%q contains a slash, or braces other than a single {{name}} or {{stem}}; use a name in the same directory, such as {{name}}.done", s.DoneFile)
 	case strings.Contains(s.DoneFile, doneName) && strings.Contains(s.DoneFile, doneStem):
-		return fmt.Sprintf("%q has {{name}} and {{stem}}; want one of them", s.DoneFile)
+		return fmt.Sprintf("%q contains both {{name}} and {{stem}}; use only one", s.DoneFile)
 	}
 	return ""
 }
@@ -137,7 +137,7 @@ func (s Selection) compile() (*regexp.Regexp, error) {
 	if s.Regexp == "" {
 		return nil, nil
 	}
-	// By itself first: one with an odd parenthesis could match the frame's.
+	// Compile it alone first: an unbalanced parenthesis could pair with one in the wrapper.
 	if _, err := regexp.Compile(s.Regexp); err != nil {
 		return nil, fmt.Errorf("regexp: %w", err)
 	}
@@ -152,7 +152,7 @@ func (s Selection) compile() (*regexp.Regexp, error) {
 	return re, nil
 }
 
-// Filter returns an error for a Selection that has Problems.
+// Filter compiles the selection. It fails if Problems reports any errors.
 func (s Selection) Filter() (*Filter, error) {
 	if err := errors.Join(s.Problems()...); err != nil {
 		return nil, err
@@ -172,8 +172,9 @@ func (s Selection) Filter() (*Filter, error) {
 	return f, err
 }
 
-// RejectsName says in words why no file of this name is taken, or "" if the name is
-// no reason. It is for those to whom size and time cost a question each.
+// RejectsName returns the reason why a file is rejected by name alone, or "" if the name is
+// acceptable. Use it to avoid requesting the size and time of files that will be rejected
+// anyway.
 func (f *Filter) RejectsName(name string) string {
 	given := path.Base(name)
 	folded := given
@@ -181,20 +182,20 @@ func (f *Filter) RejectsName(name string) string {
 		folded = strings.ToLower(given)
 	}
 	if strings.HasPrefix(given, TemporaryPrefix) {
-		return "its name begins with " + TemporaryPrefix + ": Fairlead is writing it"
+		return "temporary file that Fairlead is writing (name starts with " + TemporaryPrefix + ")"
 	}
 	if short.MatchString(given) {
-		return "its name is one that Fairlead gives to files that it is writing (temporary_names: short)"
+		return "temporary file that Fairlead is writing (temporary_names: short)"
 	}
 	if isWritten(given) {
-		return "its name begins with " + visiblePrefix + " and ends in " + temporarySuffix + ": Fairlead is writing it"
+		return "temporary file that Fairlead is writing (name starts with " + visiblePrefix + " and ends in " + temporarySuffix + ")"
 	}
 	if strings.HasPrefix(folded, ".") && !strings.HasPrefix(f.pattern, ".") {
-		return "its name begins with a dot, and pattern does not"
+		return "name starts with a dot, but pattern does not"
 	}
 	for _, suffix := range underWay {
 		if strings.HasSuffix(folded, suffix) && !strings.HasSuffix(f.pattern, suffix) {
-			return "its name ends in " + suffix + ", and pattern does not: it is being written"
+			return "still being written: name ends in " + suffix + ", but pattern does not"
 		}
 	}
 	if !matches(f.pattern, folded) {
@@ -204,7 +205,7 @@ func (f *Filter) RejectsName(name string) string {
 		return fmt.Sprintf("regexp %q", f.selection.Regexp)
 	}
 	if f.done != nil && f.done.is(given) {
-		return fmt.Sprintf("done_file %q: it releases others", f.selection.DoneFile)
+		return fmt.Sprintf("done_file %q: this is a done file, not a message", f.selection.DoneFile)
 	}
 	for i, pattern := range f.exclude {
 		if matches(pattern, folded) {
@@ -219,7 +220,7 @@ func matches(pattern, name string) bool {
 	return ok && err == nil
 }
 
-// Rejects says in words why the file is not taken now, or "" if it is.
+// Rejects returns the reason why a file is not picked up now, or "" if it is accepted.
 func (f *Filter) Rejects(file File, now time.Time) string {
 	return f.tell(file.Name, f.rejects(file, now))
 }
@@ -229,27 +230,27 @@ func (f *Filter) rejects(file File, now time.Time) string {
 		return why
 	}
 	if most := f.selection.MaxSize; most > 0 && file.Size > most {
-		return fmt.Sprintf("it has %d bytes, and max_size is %d", file.Size, most)
+		return fmt.Sprintf("size is %d bytes, and max_size is %d", file.Size, most)
 	}
 	least := f.selection.MinAge.D()
 	if least == 0 {
 		return ""
 	}
 	if file.Modified.IsZero() {
-		return fmt.Sprintf("its time is not known, and min_age is %v", least)
+		return fmt.Sprintf("modification time is unknown, and min_age is %v", least)
 	}
 	if age := now.Sub(file.Modified); age < least {
-		return fmt.Sprintf("it was written %v ago, and min_age is %v", age.Round(time.Second), least)
+		return fmt.Sprintf("modified %v ago, and min_age is %v", age.Round(time.Second), least)
 	}
 	return ""
 }
 
-// Limit returns the most bytes that may be read of one file, 0 if any number.
+// Limit returns the maximum number of bytes to read from one file, or 0 for no limit.
 func (f *Filter) Limit() int64 { return f.selection.MaxSize }
 
-// Sort puts the listed into the order in which they are taken; of says what each is. Of
-// two that differ by nothing the claimed one comes first, as it has to be gone before
-// the other can be claimed.
+// Sort sorts listed into pickup order; of returns the File for an element. If two files are
+// otherwise equal, the claimed one comes first, because it must be removed before the other can
+// be claimed.
 func Sort[T any](f *Filter, listed []T, of func(T) File) {
 	slices.SortStableFunc(listed, func(x, y T) int {
 		a, b := of(x), of(y)

@@ -17,7 +17,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// What a send does when the final name is taken: the values of if_exists.
+// Values of the if_exists property.
 const (
 	ExistsReplace = "replace"
 	ExistsFail    = "fail"
@@ -25,28 +25,27 @@ const (
 	ExistsAppend  = "append"
 )
 
-// Placement is the part of a send port's endpoint properties that says how a file is
-// put into its directory. Embed it in the properties' struct, and call Problems from
-// its Validate.
+// Placement holds the endpoint properties that control how a send port writes files. Embed it in
+// the properties struct and call Problems from Validate.
 type Placement struct {
-	IfExists          string `json:"if_exists" jsonschema:"enum=replace,enum=fail,enum=rename,enum=append,default=replace" jsonschema_description:"When the name is taken: replace the file; fail and try again later; rename: leave it, and put a mark made from the message's ID before the new file's extension; or append to it. Appending is not atomic: after a failure in its middle nobody can tell what has arrived, and in_doubt of the port decides."`
-	LatestOnly        bool   `json:"latest_only" jsonschema:"default=false" jsonschema_extras:"x-fairlead-latest-only=name if_exists=replace" jsonschema_description:"Only the latest message is wanted: with if_exists: replace each one may replace the one before. A name that is the same for all messages needs it."`
-	TemporaryNames    string `json:"temporary_names" jsonschema:"enum=hidden,enum=visible,enum=short,default=hidden" jsonschema_description:"Names of files while they are written: hidden ones, .fairlead-ID.part; visible ones, fairlead-ID.part, for servers that have no names with a dot at the beginning; or short ones, FLXXXXXX.TMP, for servers whose names have eight characters and three. Then whoever reads the directory has to leave *.part or *.TMP alone."`
-	WriteOnly         bool   `json:"write_only" jsonschema:"default=false" jsonschema_description:"The user may write files there and see none. Then no size is compared, and after a failure nobody can tell whether a message has arrived: in_doubt of the port decides."`
-	CreateDirectories bool   `json:"create_directories" jsonschema:"default=false" jsonschema_description:"Make the directories that are missing, with their parents."`
-	Mode              string `json:"mode,omitempty" jsonschema_description:"Permissions of the file in octal digits, as \"0640\", set before it gets its name. Default: what the system gives it."`
-	KeepTime          bool   `json:"keep_time" jsonschema:"default=false" jsonschema_description:"Give the file the time of the file that the message came from (ftp.modified and its kin). A message that came otherwise gets the usual time."`
-	Checksum          string `json:"checksum" jsonschema:"enum=none,enum=sha256,enum=sha512,enum=md5,default=none" jsonschema_description:"Write a second file with the checksum, before the file gets its name: NAME.sha256 in the format of sha256sum, or .sha512, .md5."`
+	IfExists          string `json:"if_exists" jsonschema:"enum=replace,enum=fail,enum=rename,enum=append,default=replace" jsonschema_description:"What to do if the file already exists. replace overwrites it. fail retries the message later. rename keeps it and adds a suffix derived from the message ID before the new file's extension. append adds to it; appending is not atomic, so after a failure the port's in_doubt setting decides."`
+	LatestOnly        bool   `json:"latest_only" jsonschema:"default=false" jsonschema_extras:"x-fairlead-latest-only=name if_exists=replace" jsonschema_description:"Confirm that only the latest message is wanted, so each message may overwrite the previous one. Required with if_exists: replace if name is the same for all messages."`
+	TemporaryNames    string `json:"temporary_names" jsonschema:"enum=hidden,enum=visible,enum=short,default=hidden" jsonschema_description:"Naming of files while they are being written: hidden (.fairlead-ID.part), visible (fairlead-ID.part) for servers that reject a leading dot, or short (FLXXXXXX.TMP) for servers limited to 8.3 names. With visible or short, consumers must ignore *.part or *.TMP."`
+	WriteOnly         bool   `json:"write_only" jsonschema:"default=false" jsonschema_description:"Set if the user can write files but cannot see them. Sizes are then not verified and arrival cannot be checked after a failure, so the port's in_doubt setting decides. Requires if_exists: replace."`
+	CreateDirectories bool   `json:"create_directories" jsonschema:"default=false" jsonschema_description:"Create missing directories, including their parents."`
+	Mode              string `json:"mode,omitempty" jsonschema_description:"File permissions in octal, such as \"0640\", set before the file gets its final name. By default, the destination decides. Not supported by smb."`
+	KeepTime          bool   `json:"keep_time" jsonschema:"default=false" jsonschema_description:"Give the file the modification time of the source file, from a context property such as ftp.modified. Has no effect on messages that did not come from a file."`
+	Checksum          string `json:"checksum" jsonschema:"enum=none,enum=sha256,enum=sha512,enum=md5,default=none" jsonschema_description:"Write a checksum file in sha256sum format before the file gets its final name. It is named NAME.sha256, NAME.sha512 or NAME.md5, according to the algorithm."`
 }
 
-// Problems are the findings of Validate, one [sdk.PropertyError] each.
+// Problems returns the validation errors, each an [sdk.PropertyError].
 func (p Placement) Problems() []error {
 	var errs []error
 	if _, err := ParseMode(p.Mode); p.Mode != "" && err != nil {
 		errs = append(errs, Problem("mode", "%v", err))
 	}
 	if p.WriteOnly && p.IfExists != ExistsReplace {
-		errs = append(errs, Problem("write_only", "contradicts if_exists: %s, which has to see what is there; take one of them away", p.IfExists))
+		errs = append(errs, Problem("write_only", "conflicts with if_exists: %s, which needs to see existing files; remove one of them", p.IfExists))
 	}
 	for property, set := range map[string]bool{"mode": p.Mode != "", "keep_time": p.KeepTime, "checksum": p.SidecarName("") != ""} {
 		if set {
@@ -56,40 +55,39 @@ func (p Placement) Problems() []error {
 	return errs
 }
 
-// WithAppend is the finding about a property that is set and has no meaning for a file
-// that is appended to, nil if files are not.
+// WithAppend returns the validation error for a property that cannot be combined with if_exists:
+// append, or nil if the port does not append.
 func (p Placement) WithAppend(property string) error {
 	if p.IfExists != ExistsAppend {
 		return nil
 	}
-	return Problem(property, "contradicts if_exists: append, which adds to a file that is there; take one of them away")
+	return Problem(property, "conflicts with if_exists: append, which writes directly to the final file; remove one of them")
 }
 
-// FileMode is the mode that files get; set is false if the property is not there.
+// FileMode returns the value of the mode property. set is false if it is not configured.
 func (p Placement) FileMode() (mode fs.FileMode, set bool) {
 	mode, err := ParseMode(p.Mode)
 	return mode, p.Mode != "" && err == nil
 }
 
-// TimeFor is the time that the message's file gets; set is false if it is to have the
-// usual one.
+// TimeFor returns the modification time for the message's file. set is false if the file should
+// keep the time at which it is written.
 func (p Placement) TimeFor(m *sdk.Message) (t time.Time, set bool) {
 	if !p.KeepTime {
 		return time.Time{}, false
 	}
 	text, _ := itemcontext.Find(m.Context, "modified")
-	// What is there and no time was set by somebody else: it is none for us.
+	// A value that is not a timestamp was not set by a file adapter, so ignore it.
 	t, err := time.Parse(time.RFC3339, text)
 	return t, err == nil
 }
 
-// Problem returns the finding of a Validate about one property.
+// Problem returns a validation error for one property.
 func Problem(property, format string, args ...any) error {
 	return &sdk.PropertyError{Property: property, Problem: fmt.Sprintf(format, args...)}
 }
 
-// DirectoryProblem is the finding of Validate about a directory that may have
-// placeholders.
+// DirectoryProblem validates a directory property that may contain placeholders.
 func DirectoryProblem(property string, t sdk.Template) error {
 	text := t.String()
 	switch {
@@ -98,13 +96,13 @@ func DirectoryProblem(property string, t sdk.Template) error {
 	case !t.Varies():
 		return nil
 	case slices.ContainsFunc(strings.Split(text, "/"), func(e string) bool { return e == "." || e == ".." }):
-		return Problem(property, "%q has placeholders and . or .. as an element; write the directory without", text)
+		return Problem(property, "%q combines placeholders with a . or .. element; remove that element", text)
 	}
 	return nil
 }
 
-// FinalDirectory is the directory for a message, the same at every attempt. Errors are
-// [sdk.Permanent].
+// FinalDirectory returns the directory for a message, which is the same on every attempt. Errors
+// are [sdk.Permanent].
 func FinalDirectory(t sdk.Template, m *sdk.Message) (string, error) {
 	made, err := IDTime(m.ID)
 	if err != nil {
@@ -113,21 +111,21 @@ func FinalDirectory(t sdk.Template, m *sdk.Message) (string, error) {
 	return t.ExpandPath(m, made)
 }
 
-// Target is the place of one message: the same at every attempt and on every node, so
-// that a probe looks for what an earlier owner wrote.
+// Target is the destination of one message. It is the same on every attempt and every node, so a
+// probe can find what an earlier owner wrote.
 type Target struct {
 	Directory string
 	Name      string
-	// Second is the name if the first is taken, empty unless if_exists: rename. Only
-	// this message has it.
+	// Second is the fallback name if Name exists. It is unique to the message, and empty unless
+	// if_exists is rename.
 	Second string
 }
 
-// Target expands the templates. It refuses a message with several parts, of which a file would
-// hold the first alone. Errors are [sdk.Permanent].
+// Target expands the templates. It rejects a multipart message, because a file would hold only
+// the first part. Errors are [sdk.Permanent].
 func (p Placement) Target(directory, name sdk.Template, m *sdk.Message) (Target, error) {
 	if n := len(m.Parts); n > 1 {
-		return Target{}, sdk.Permanent(fmt.Errorf("message has %d parts and a file holds one; a mail comes whole, in one part, with content: raw at its receive location", n))
+		return Target{}, sdk.Permanent(fmt.Errorf("message has %d parts, but a file holds only one; to receive a mail as a single part, set content: raw on its receive location", n))
 	}
 	var t Target
 	var err error
@@ -156,9 +154,9 @@ func (t Target) Names() []string {
 	return []string{t.Name, t.Second}
 }
 
-// MarkedName is the name of a message's file when the usual one is taken: with a mark
-// made from the message's ID, so that it is the same at every attempt and no other
-// message has it. orders.csv becomes orders-3f0a9c1b72de.csv.
+// MarkedName returns the fallback name for a message whose usual name exists. It inserts a
+// suffix derived from the message ID, so the result is unique to the message and the same on
+// every attempt. For example, orders.csv becomes orders-3f0a9c1b72de.csv.
 func MarkedName(name, id string) string {
 	sum := sha256.Sum256([]byte(id))
 	mark := "-" + hex.EncodeToString(sum[:6])
@@ -174,17 +172,17 @@ func MarkedName(name, id string) string {
 	return stem + mark + extension
 }
 
-// clockLag is how far the time that a system gives a file may be behind its own clock:
-// kernels look at the clock a few hundred times a second.
+// clockLag is how far a file's timestamp may lag the system clock. Kernels update the time they
+// use for files only a few hundred times a second.
 const clockLag = 20 * time.Millisecond
 
-// timePrecision is that of the coarsest file system in use (FAT).
+// timePrecision is the timestamp resolution of the coarsest common file system (FAT).
 const timePrecision = 2 * time.Second
 
-// MadeFor reports whether a file that has this time can have been written for the
-// message: it is not older than the message's ID, or has the time that the message's
-// file gets. Another message of the same content may have been first, and what was
-// there before is not this one. precision is that of the time.
+// MadeFor reports whether a file with this modification time can have been written for the
+// message: it is not older than the message ID, or it has the time that keep_time sets. An older
+// file with the same content belongs to an earlier message. precision is the resolution of
+// modified.
 func (p Placement) MadeFor(m *sdk.Message, modified time.Time, precision time.Duration) bool {
 	if kept, ok := p.TimeFor(m); ok && modified.Sub(kept).Abs() < timePrecision {
 		return true
@@ -193,16 +191,16 @@ func (p Placement) MadeFor(m *sdk.Message, modified time.Time, precision time.Du
 	return err == nil && !modified.Before(made.Add(-clockLag).Truncate(precision))
 }
 
-// MakeDirectory makes a directory and the parents that it lacks, by a protocol's own
-// means: is reports whether there is a directory of this path, mk makes one. Somebody
-// may make the same at the same time; what is there then will do.
+// MakeDirectory creates a directory and its missing parents using a protocol's own operations:
+// is reports whether a directory exists, and mk creates one. It tolerates other processes
+// creating the same directories concurrently.
 func MakeDirectory(dir string, is func(dir string) (bool, error), mk func(dir string) error) error {
 	var missing []string
-	// From the end: the account may not be allowed to see where its directory lies.
+	// Start at the leaf, because the account may not be allowed to see the parents.
 	for at := path.Clean(dir); ; at = path.Dir(at) {
 		there, err := is(at)
 		if err != nil {
-			return fmt.Errorf("look for directory %s: %w", at, err)
+			return fmt.Errorf("check directory %s: %w", at, err)
 		}
 		if there || at == path.Dir(at) {
 			break
@@ -214,17 +212,17 @@ func MakeDirectory(dir string, is func(dir string) (bool, error), mk func(dir st
 			if there, lookErr := is(at); lookErr == nil && there {
 				continue
 			}
-			return fmt.Errorf("make directory %s: %w; make it, or give the account the right to", at, err)
+			return fmt.Errorf("create directory %s: %w; create it manually, or grant the user permission to create it", at, err)
 		}
 	}
 	return nil
 }
 
-// ParseMode reads permissions as chmod(1) takes them, in octal digits.
+// ParseMode parses octal permissions, as accepted by chmod(1).
 func ParseMode(text string) (fs.FileMode, error) {
 	mode, err := strconv.ParseUint(text, 8, 32)
 	if err != nil || mode > 0o777 {
-		return 0, fmt.Errorf("%q is not a mode; write it in octal digits up to 0777, as \"0640\"", text)
+		return 0, fmt.Errorf("%q is not a valid mode; use octal digits up to 0777, such as \"0640\"", text)
 	}
 	return fs.FileMode(mode), nil
 }

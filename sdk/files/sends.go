@@ -7,27 +7,28 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// sendsMax bounds the memory of sends. What is forgotten is merely not known.
+// sendHistoryMax limits the size of sendHistory. Eviction is safe: the outcome just becomes
+// unknown.
 const sendsMax = 10_000
 
-// sends remembers, for messages whose last send failed in this process, whether they can have
-// arrived. A probe can then answer after failures that have left no trace at the server.
+// sendHistory records whether messages whose last send failed in this process may have arrived.
+// It lets a probe answer after failures that left no trace on the server.
 type sends struct {
 	mu sync.Mutex
-	// known are the messages that were begun and are not known to have arrived, by ID.
+	// known holds, by ID, the messages that were attempted and are not known to have arrived.
 	known map[string]sending
 }
 
 type sending struct {
-	// open: some attempt may have made it arrive.
+	// open means that some attempt may have delivered the message.
 	open bool
-	// underWay: the last attempt has not returned.
+	// inFlight means that the last attempt has not returned.
 	underWay bool
-	// begun is how many attempts there were.
+	// begun is the number of attempts.
 	begun int
 }
 
-// begin notes an attempt, which end ends.
+// begin records the start of an attempt. The caller must call end.
 func (s *sends) begin(m *sdk.Message) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -48,8 +49,9 @@ func (s *sends) begin(m *sdk.Message) {
 	s.known[m.ID] = was
 }
 
-// end notes how the attempt ended: the message has arrived or is staged, or it may have arrived (open),
-// or this attempt had no effect, which does not change what an earlier one may have done.
+// end records the outcome of an attempt. arrived means delivered or staged, and open means in
+// doubt. If neither is set, the attempt had no effect, and any doubt from an earlier attempt
+// remains.
 func (s *sends) end(m *sdk.Message, arrived, open bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -58,18 +60,18 @@ func (s *sends) end(m *sdk.Message, arrived, open bool) {
 		return
 	}
 	was, ok := s.known[m.ID]
-	// Forgotten meanwhile: then earlier attempts are not known either.
+	// If the entry was evicted, the outcome of earlier attempts is unknown.
 	s.known[m.ID] = sending{open: was.open || open || !ok, begun: was.begun}
 }
 
-// forget drops what is known of a message that may have been staged by another process.
+// forget drops the history of a message that another process may have staged.
 func (s *sends) forget(id string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.known, id)
 }
 
-// isFirst reports whether the attempt that is under way is the first by this process.
+// isFirst reports whether the current attempt is this process's first.
 func (s *sends) isFirst(m *sdk.Message) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -85,8 +87,8 @@ func (s *sends) knownAbsent(m *sdk.Message) bool {
 	return ok && !was.open && !was.underWay
 }
 
-// doubtful is an error after which a message may have arrived. No other error of a send leaves that
-// open.
+// inDoubtError marks an error after which the message may have arrived. Any other send error
+// means that it did not.
 type doubtful struct{ err error }
 
 func (d *doubtful) Error() string { return d.err.Error() }

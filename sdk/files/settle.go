@@ -29,12 +29,13 @@ func (s *source) Settle(ctx context.Context, item sdk.Item) error {
 	return outcomes[0]
 }
 
-// broke reports whether an error concerns the connection or the server, and not only one file.
+// isConnectionError reports whether err affects the connection or the server rather than a
+// single file.
 func broke(err error) bool {
 	return err != nil && !isAnswer(err) && !sdk.IsGone(err) && !sdk.IsBusy(err) && !sdk.IsPermanent(err)
 }
 
-// settle returns the outcome for each file, or an error that leaves all of them open.
+// settle returns the outcome for each file, or an error that applies to all of them.
 func (s *source) settle(ctx context.Context, work []*settlement) ([]error, error) {
 	paths := make([]string, len(work))
 	for i, w := range work {
@@ -95,7 +96,7 @@ func (s *source) deleteAll(ctx context.Context, paths []string, work []*settleme
 		if broke(err) {
 			return outcomes[i]
 		}
-		if errors.Is(err, fs.ErrNotExist) { // in this very moment, or it is not allowed
+		if errors.Is(err, fs.ErrNotExist) { // either just deleted, or permission denied
 			if missing := s.missing(ctx, work[i].listed, err); sdk.IsGone(missing) {
 				outcomes[i] = missing
 			}
@@ -113,15 +114,16 @@ func (s *source) moveAll(ctx context.Context, paths []string, work []*settlement
 	return nil
 }
 
-// removeDone deletes the file's own done file after the file: without the done file, the file would
-// not be listed and would count as gone. A leftover done file is not taken as an item.
+// removeDone deletes a file's done file. It must run after the file is removed, because a file
+// without its done file is not listed and would be considered missing. A leftover done file is
+// never picked up as an item.
 func (s *source) removeDone(ctx context.Context, l listed) {
 	done := s.filter.DoneFile(l.name)
 	if done == "" {
 		return
 	}
 	if err := s.server.Remove(ctx, s.join(done)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		s.env.Log.Warn("a file was delivered and its done file stays behind: take it away before a file of that name comes again", "done_file", Text(done), "error", err)
+		s.env.Log.Warn("cannot delete the done file of a delivered file; delete it before another file with the same name arrives", "done_file", Text(done), "error", err)
 	}
 }
 
@@ -132,9 +134,9 @@ func (s *source) move(ctx context.Context, l listed, from string, item sdk.Item)
 		return fmt.Errorf("move %q: move_to: %w%s", Text(l.name), err, keepInstead(err))
 	}
 	if same, err := s.sameDirectory(ctx, path.Dir(from), to); err != nil {
-		return fmt.Errorf("look for move_to: %w", err)
+		return fmt.Errorf("check move_to: %w", err)
 	} else if same {
-		return fmt.Errorf("move %q: move_to leads to the directory where the file is", Text(l.name))
+		return fmt.Errorf("move %q: move_to resolves to the directory that already contains the file", Text(l.name))
 	}
 	for _, name := range []string{base, Marked(base, item.Key)} {
 		err := renameFree(ctx, s.server, from, path.Join(to, name))
@@ -151,7 +153,7 @@ func (s *source) move(ctx context.Context, l listed, from string, item sdk.Item)
 
 func keepInstead(err error) string {
 	if errors.Is(err, fs.ErrPermission) {
-		return "; check the user's rights on the directory, or use after_delivery: keep"
+		return "; check the user's permissions on the directory, or set after_delivery: keep"
 	}
 	return ""
 }

@@ -10,20 +10,20 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// settleMax bounds the files that are settled at once. All of them are looked at before the first
-// is deleted: with few files that takes about as long as for a single one.
+// settleMax limits the size of a settle batch. Every file is checked before the first is
+// deleted, and a small batch keeps that window about as short as for a single file.
 const settleMax = 64
 
-// settlement is a waiting call of Settle.
+// settlement is a pending call to Settle.
 type settlement struct {
 	listed listed
 	item   sdk.Item
-	// done gets the outcome, once.
+	// done receives the outcome exactly once.
 	done chan error
 }
 
-// settleQueue gathers the calls of Settle that wait for a connection. The call that gets the
-// connection settles the files of all, so that their commands travel together.
+// settleQueue batches the Settle calls that are waiting for a connection. The call that gets the
+// connection settles the whole batch, so the commands can be pipelined.
 type settleQueue struct {
 	// turnCh holds a token while a call waits for a connection on behalf of all.
 	turnCh chan struct{}
@@ -65,9 +65,9 @@ func (q *settleQueue) waits(w *settlement) bool {
 	return slices.Contains(q.waiting, w)
 }
 
-// errLeaderEnded is the error of settlements whose files were settled by a call that ended early.
-// The next attempt shows whether they are settled.
-var errLeaderEnded = errors.New("the call that settled this file with others was ended; it is tried again")
+// errLeaderEnded is returned to the calls in a batch whose leader was canceled. The next attempt
+// determines whether their files were settled.
+var errLeaderEnded = errors.New("the batch that was settling this file was canceled; the file will be retried")
 
 func (s *source) settleAmongOthers(ctx context.Context, w *settlement) error {
 	s.settling.add(w)
@@ -85,13 +85,13 @@ func (s *source) settleAmongOthers(ctx context.Context, w *settlement) error {
 	select {
 	case err := <-w.done:
 		return err
-	case <-ctx.Done(): // another call has taken it, and lasts longer than this one
+	case <-ctx.Done(): // another call took over this settlement and is still running
 		return context.Cause(ctx)
 	}
 }
 
-// settleWaiting is called with the turn, and releases the turn once it has a connection and its
-// settlements. It does nothing if another call has taken w.
+// settleWaiting is called with the turn held, and releases it once it has a connection and a
+// batch. It does nothing if another call has taken w.
 func (s *source) settleWaiting(ctx context.Context, w *settlement) {
 	giveBack := sync.OnceFunc(func() { <-s.settling.turnCh })
 	defer giveBack()
@@ -99,14 +99,14 @@ func (s *source) settleWaiting(ctx context.Context, w *settlement) {
 		return
 	}
 	var work []*settlement
-	outcome := errLeaderEnded // if it panics
+	outcome := errLeaderEnded // in case of a panic
 	defer func() {
 		switch {
 		case work != nil:
-		case ctx.Err() != nil: // our own end; the others go on waiting
+		case ctx.Err() != nil: // only this call was canceled; the others keep waiting
 			s.settling.withdraw(w)
 			work = []*settlement{w}
-		default: // there is no connection to be had, for nobody
+		default: // no connection is available, so fail the whole batch
 			work = s.settling.take(settleMax)
 		}
 		for _, w := range work {

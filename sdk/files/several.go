@@ -9,16 +9,16 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// In protocols such as FTP, a call is a command and its reply, and a connection does one thing at a
-// time. The following optional interfaces let such a [FileSystem] do more at once. Without them,
-// files are transferred one at a time.
+// In protocols such as FTP, each call is a command and a reply, and a connection handles one
+// call at a time. The optional interfaces in this file let such a [FileSystem] save round trips.
+// Without them, files are transferred one at a time.
 
-// Sessions is a [FileSystem] that can run several calls on one connection, in their order.
+// Sessions is a [FileSystem] that can run a sequence of calls on one connection.
 type Sessions interface {
-	// Session calls do with a connection that nobody else uses until do returns. If the connection
-	// breaks and do has returned again as true, do is called again with another connection. A
-	// listing does not wait long for a busy connection: Session returns an error that is
-	// [sdk.Busy], and the listing is repeated soon.
+	// Session calls do with exclusive use of a connection. If the connection breaks and do
+	// returned again as true, Session retries do on another connection. If listing is set and no
+	// connection becomes free quickly, Session returns an [sdk.Busy] error, and the listing is
+	// retried soon.
 	Session(ctx context.Context, listing bool, do func(on FileSystem) (again bool, err error)) error
 }
 
@@ -31,17 +31,16 @@ func session(ctx context.Context, server FileSystem, listing bool, do func(on Fi
 	return err
 }
 
-// Batcher is a [FileSystem] that can be asked for many files at once. Both methods return an
-// error for each path, in their order. If one of them is no answer of the server, nobody knows
-// about any of the files.
+// Batcher is a [FileSystem] that can operate on many files in one call. Both methods return one
+// error per path, in order. If any error is not a refusal, the outcome is unknown for all files.
 type Batcher interface {
-	// StatAll is Stat of several files.
+	// StatAll is Stat for several files.
 	StatAll(ctx context.Context, paths []string) ([]fs.FileInfo, []error)
-	// RemoveAll is Remove of several files.
+	// RemoveAll is Remove for several files.
 	RemoveAll(ctx context.Context, paths []string) []error
 }
 
-// statAll is Stat of several files, one at a time where the server does no more.
+// statAll stats several files, one at a time unless the server is a Batcher.
 func statAll(ctx context.Context, on FileSystem, paths []string) ([]fs.FileInfo, []error) {
 	if b, ok := on.(Batcher); ok {
 		return b.StatAll(ctx, paths)
@@ -53,7 +52,7 @@ func statAll(ctx context.Context, on FileSystem, paths []string) ([]fs.FileInfo,
 	return infos, errs
 }
 
-// removeAll is Remove of several files.
+// removeAll removes several files, one at a time unless the server is a Batcher.
 func removeAll(ctx context.Context, on FileSystem, paths []string) []error {
 	if b, ok := on.(Batcher); ok {
 		return b.RemoveAll(ctx, paths)
@@ -65,16 +64,15 @@ func removeAll(ctx context.Context, on FileSystem, paths []string) []error {
 	return errs
 }
 
-// SizedRenamer is a [FileSystem] that can look at a file and rename it in one go.
+// SizedRenamer is a [FileSystem] that can combine a size check with a rename.
 type SizedRenamer interface {
-	// RenameSized is Rename with replace, if the file has so many bytes. Else the error is
-	// [ErrOtherSize], and nothing has happened.
+	// RenameSized is Rename with replace, provided that the file has the given size. Otherwise
+	// it does nothing and returns [ErrOtherSize].
 	RenameSized(ctx context.Context, from, to string, size int64) error
 }
 
-// ErrOtherSize says that a file was not renamed, because it has another size than it should have,
-// or because the server does not tell.
-var ErrOtherSize = errors.New("the file has another size")
+// ErrOtherSize reports that a file was not renamed because its size is wrong or unknown.
+var ErrOtherSize = errors.New("the file does not have the expected size")
 
 func renameSized(ctx context.Context, on FileSystem, from, to string, size int64) error {
 	if r, ok := on.(SizedRenamer); ok {
@@ -83,11 +81,11 @@ func renameSized(ctx context.Context, on FileSystem, from, to string, size int64
 	return ErrOtherSize
 }
 
-// Putter is a [FileSystem] whose client reads by itself what it sends.
+// Putter is a [FileSystem] whose client uploads from an io.Reader.
 type Putter interface {
-	// Put writes all of the content to a file, from so many bytes behind its beginning, and
-	// replaces the file if offset is 0. It returns nil when the server has all of it, as Close of
-	// what Create returns.
+	// Put writes all of content to a file starting at offset, and replaces the file if offset is
+	// 0. Like Close on the result of Create, it returns nil only after the server has all the
+	// data.
 	Put(ctx context.Context, path string, content io.Reader, offset int64) error
 }
 
@@ -98,23 +96,23 @@ func put(ctx context.Context, on FileSystem, path string, content io.Reader, off
 	return errors.ErrUnsupported
 }
 
-// Hasher is a [FileSystem] whose server takes checksums of its files.
+// Hasher is a [FileSystem] whose server can compute checksums of its files.
 type Hasher interface {
-	// Hashes are the checksums that the server takes, best first: SumSHA256 and its kin.
+	// Hashes returns the algorithms that the server supports, such as SumSHA256, strongest first.
 	Hashes(ctx context.Context) ([]string, error)
-	// Hash has the server take the checksum of a file.
+	// Hash asks the server for the checksum of a file.
 	Hash(ctx context.Context, path, algorithm string) ([]byte, error)
 }
 
-// DirectoryTeller is a [FileSystem] whose Stat finds files alone.
+// DirectoryChecker is a [FileSystem] whose Stat works only for files.
 type DirectoryTeller interface {
 	// Directory returns nil for a directory, or for a link to one.
 	Directory(ctx context.Context, path string) error
 }
 
-// NameChecker is a [FileSystem] that knows names which no call can be made with.
+// NameChecker is a [FileSystem] whose protocol cannot express some names.
 type NameChecker interface {
-	// CheckName returns an error that is [sdk.Permanent] for such a path.
+	// CheckName returns an [sdk.Permanent] error if the protocol cannot express path.
 	CheckName(path string) error
 }
 
@@ -125,16 +123,16 @@ func checkName(on FileSystem, path string) error {
 	return nil
 }
 
-// Measurer is a [FileSystem] that knows more about sizes than its listings say.
+// Measurer is a [FileSystem] that can determine sizes more accurately than its listings do.
 type Measurer interface {
-	// Measure is asked about a file that was read to its end and had another size than was
-	// listed. It returns nil only if the file is whole.
+	// Measure is called when the number of bytes read from a file differs from its listed size.
+	// It returns nil only if the file was read completely.
 	Measure(ctx context.Context, path string, listed, read int64) error
 }
 
 // Finisher is a [FileSystem] that needs to know when a message's file has its final name.
 type Finisher interface {
-	// Finish cannot fail: the message has arrived.
+	// Finish cannot fail, because the message has already arrived.
 	Finish(ctx context.Context)
 }
 
@@ -144,28 +142,28 @@ func finish(ctx context.Context, on FileSystem) {
 	}
 }
 
-// SelfExaminer is a [FileSystem] that says more about itself to people who examine an endpoint
-// than a [Describer].
+// SelfExaminer is a [FileSystem] that reports more detail than a [Describer] when an operator
+// examines an endpoint.
 type SelfExaminer interface {
-	// ExamineServer notes what the endpoint is connected to.
+	// ExamineServer records which server the endpoint is connected to.
 	ExamineServer(ctx context.Context, x *sdk.Examination) error
-	// ExamineRights notes whether the user may do all of this with a path.
+	// ExamineRights records whether the user has the given permissions on path.
 	ExamineRights(ctx context.Context, x *sdk.Examination, path string, rights []Right) error
 }
 
-// Right is something that a user may or may not do.
+// Right is a permission that a user may have.
 type Right string
 
-// The rights that endpoints need.
+// The permissions that endpoints need.
 const (
 	MayDelete Right = "delete"
 	MayRename Right = "rename"
 	MayCreate Right = "create files in"
 )
 
-// Counted marks an error that counts as an attempt at the message although the message has not
-// arrived, because the file may be the cause. Without the mark, a port waits for its server and
-// counts no attempts.
+// Counted marks an error that uses up a delivery attempt even though the message did not arrive,
+// because the file itself may be the cause. For unmarked errors, the port waits for its server
+// without using up attempts.
 func Counted(err error) error {
 	if err == nil {
 		return nil

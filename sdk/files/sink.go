@@ -13,35 +13,35 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// Port is a send port of an adapter that has a [FileSystem].
+// Port configures a send port backed by a [FileSystem].
 type Port struct {
-	// Directory and Name are where the files go.
+	// Directory and Name determine the path of each file.
 	Directory, Name sdk.Template
 	Placement       Placement
 	// TemporaryDirectory is for files that are being written. Default: Directory.
 	TemporaryDirectory string
-	// Resume goes on with a file that broke off, at the next attempt. The server has to be a
-	// [Resumer].
+	// Resume makes the next attempt continue an interrupted upload. The server must be a [Resumer].
 	Resume bool
-	// Server names the server, for the ports of a process that append to the same file.
+	// Server identifies the server, so that ports in one process can serialize writes to the
+	// same file.
 	Server string
-	// SizeIs says how far the sizes that the server tells can be relied on.
+	// SizeIs describes how reliable the sizes reported by the server are.
 	SizeIs sdk.SizeKind
-	// Marker is the name of a file that must be in the part of Directory that is the same for all
-	// messages, if it is set: a guard against a file system that is not mounted.
+	// Marker, if set, names a file that must exist in the fixed part of Directory. It guards
+	// against an unmounted file system.
 	Marker string
-	// Near says that looks cost next to nothing. A name that only one message has is looked at
-	// before it is written then, also at the first attempt.
+	// Near means that Stat is nearly free. The port then checks a message's unique name before
+	// writing, even on the first attempt.
 	Near bool
 	// TimePrecision is the precision of the server's file times.
 	TimePrecision time.Duration
-	// OneTemporary has all attempts at a message write to the same temporary name, so that what
-	// an earlier one has left is found without a listing. It is for servers to which nothing of a
-	// former owner gets through any more when the next one begins: see [sdk.Guard]. A probe then
-	// also answers from memory, where every attempt has failed before it could arrive.
+	// OneTemporary makes all attempts for a message use the same temporary name, so leftovers
+	// can be found without a listing. Set it only if no request from a former owner can reach
+	// the server after its successor starts; see [sdk.Guard]. It also lets a probe answer from
+	// memory when every attempt failed before the message could arrive.
 	OneTemporary bool
-	// Verify says how a file is compared with the content before it gets its name: VerifySize,
-	// which is the default, VerifyHash or VerifyAuto. The server has to be a [Hasher].
+	// Verify selects how an upload is checked before its rename: VerifySize (the default),
+	// VerifyHash or VerifyAuto. Hash verification requires a [Hasher].
 	Verify string
 }
 
@@ -61,8 +61,8 @@ type port struct {
 	sent sends
 	// newest orders the messages that have the same file name.
 	newest newest
-	// noTimes and noSums warn once of a server that takes no times or checksums. noHash is set
-	// when one did not answer in time.
+	// noTimes and noSums limit the warnings about unsupported timestamps and checksums to one
+	// each. noHash is set after a checksum request times out.
 	noTimes, noSums sync.Once
 	noHash          atomic.Bool
 	// markerRefused is set while the server refuses to create markers. refusedReleases counts the
@@ -73,8 +73,8 @@ type port struct {
 	unreleased      unreleased
 
 	mu sync.Mutex
-	// left has the IDs of messages that may have temporary files of earlier attempts. Finding these
-	// files takes a listing, which other messages are spared.
+	// leftovers holds the IDs of messages that may have temporary files from earlier attempts.
+	// Finding those files takes a listing, which other messages skip.
 	left map[string]bool
 }
 
@@ -85,8 +85,8 @@ var (
 	_ sdk.Examiner      = (*sink)(nil)
 )
 
-// NewSink makes the port's sink. What it sends appears whole, under its final name, or not at
-// all. It closes the server.
+// NewSink returns a sink for the port. Files appear under their final names complete or not at
+// all. Closing the sink closes server.
 func NewSink(p Port, server FileSystem, env sdk.Env) sdk.Sink {
 	p.TimePrecision = max(p.TimePrecision, 1)
 	if p.Placement.TemporaryNames == NamesShort {
@@ -97,14 +97,14 @@ func NewSink(p Port, server FileSystem, env sdk.Env) sdk.Sink {
 	return &sink{&port{Port: p, env: env, raw: server, left: map[string]bool{}}, withNames(server, p.Placement.TemporaryNames)}
 }
 
-// on is the port on one connection.
+// on returns a view of the port that uses a single connection.
 func (k *sink) on(server FileSystem) *sink { return &sink{k.port, server} }
 
 // Close implements [sdk.Sink].
 func (k *sink) Close() error { return k.server.Close() }
 
-// Follows implements [sdk.StreamingSink]. What is appended cannot be taken back, and what is to be
-// resumed stays behind when the source breaks off.
+// Follows implements [sdk.StreamingSink]. It is false for appends, which cannot be undone, and for
+// resumable uploads, which would be left behind if the source failed.
 func (k *sink) Follows() bool { return k.Placement.IfExists != ExistsAppend && !k.Resume }
 
 // place is the destination of one message.
@@ -123,9 +123,9 @@ func (k *sink) placeOf(m *sdk.Message) (place, error) {
 	return place{target, cmp.Or(k.TemporaryDirectory, target.Directory)}, err
 }
 
-// Send stages the content and publishes it in one call, without a marker. Until the rename is
-// requested the message cannot have arrived, so that a server failure makes the port wait and uses
-// up no attempt.
+// Send stages and publishes the content in one call, without a marker. The message cannot arrive
+// before the rename is requested, so an earlier server failure makes the port wait and does not
+// use up an attempt.
 func (k *sink) Send(ctx context.Context, m *sdk.Message) error {
 	return k.attempt(ctx, m, func(k *sink, at place) (err error) {
 		if k.Placement.IfExists == ExistsAppend {
@@ -147,7 +147,7 @@ func (k *sink) attempt(ctx context.Context, m *sdk.Message, do func(k *sink, at 
 		return err
 	}
 	k.sent.begin(m)
-	open := true // also if what follows panics
+	open := true // stays set if the code below panics
 	defer func() { k.sent.end(m, err == nil, open) }()
 	err = session(ctx, k.server, false, func(on FileSystem) (bool, error) {
 		k := k.on(on)
@@ -169,8 +169,9 @@ func (k *sink) attempt(ctx context.Context, m *sdk.Message, do func(k *sink, at 
 	return err
 }
 
-// before marks an error that occurred before the message could arrive: the port waits for its
-// server, unless only this file is concerned. Errors of the content are left unmarked.
+// beforeArrival marks an error that occurred before the message could arrive. The port then
+// waits for its server, unless the error affects only this file. Do not use it for errors from
+// reading the content.
 func before(err error) error {
 	if err == nil || sdk.IsBusy(err) || sdk.IsPermanent(err) || isCounted(err) {
 		return err
@@ -215,9 +216,9 @@ func (k *sink) put(ctx context.Context, m *sdk.Message, at place) error {
 func remedy(err error) string {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return "; make the directory, or set create_directories: true"
+		return "; create the directory, or set create_directories: true"
 	case errors.Is(err, fs.ErrPermission):
-		return "; check the user's rights on the directory"
+		return "; check the user's permissions on the directory"
 	}
 	return ""
 }

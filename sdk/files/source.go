@@ -14,51 +14,53 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// Location is a receive location of an adapter that has a [FileSystem].
+// Location configures a receive location backed by a [FileSystem].
 type Location struct {
-	// Protocol begins the names of the context properties: smb that of smb.name.
+	// Protocol is the prefix of the context properties, such as "smb" for smb.name.
 	Protocol string
 	// Directory to read.
 	Directory string
 	Selection Selection
 	Taking    Taking
-	// IgnoresCase: the server takes two names for one that differ in letter case alone.
+	// IgnoresCase means that file names on the server are case-insensitive.
 	IgnoresCase bool
-	// SizeIs says how far the sizes of listings can be relied on. [sdk.Listed], the default, is
-	// for servers that may tell none or wrong ones: a file is read to its end, and where that
-	// is not the listed one, the end is looked for again before the file is delivered.
+	// SizeIs describes how reliable listed sizes are. The default, [sdk.Listed], is for servers
+	// that may report wrong sizes or none. Each file is then read to EOF, and if its length
+	// differs from the listing, the length is confirmed before delivery.
 	SizeIs sdk.SizeKind
-	// IgnoreSizes takes files also that have less than the listed size.
+	// IgnoreSizes accepts files that are shorter than their listed size.
 	IgnoreSizes bool
-	// GivesOnce says that the server may be a mailbox that gives each file once: a file that is
-	// gone when it was read whole is delivered.
+	// GivesOnce means that the server may be a mailbox that hands out each file only once. A
+	// file that disappears after it was read completely is still delivered.
 	GivesOnce bool
-	// Near says that looks cost next to nothing. A file is looked at before each reading then,
-	// and not before the long ones alone.
+	// Near means that Stat is nearly free. Every file is then checked before it is read, not
+	// just large ones.
 	Near bool
-	// Far says that a look costs about as much as a small file. One that was read whole, and had
-	// its listed size, is then looked at once more only, when it is settled.
+	// Far means that Stat costs about as much as reading a small file. A file that was read
+	// completely and matched its listed size is then checked only once more, when it is settled.
 	Far bool
-	// TimePrecision is that of the times that the server tells, if it matters: a file whose time was
-	// another one not long before may have two versions of the same size and time. A reading that
-	// breaks off is then gone on with only where stable_for rules that out.
+	// TimePrecision is the resolution of the server's timestamps, if it is coarse. A recently
+	// modified file can then have two versions with the same size and time, so an interrupted
+	// read is resumed only if stable_for rules that out.
 	TimePrecision time.Duration
-	// Marker is the name of a file that must be in Directory, if it is set: a guard against a
-	// file system that is not mounted.
+	// Marker, if set, names a file that must exist in Directory. It guards against an unmounted
+	// file system.
 	Marker string
-	// Keys makes the item keys of an adapter whose released versions made keys of another form.
+	// Keys overrides the item key format, for adapters whose released versions used a different
+	// one.
 	Keys Keys
 }
 
-// SuspendedAt is where a suspended file lies: see [sdk.SuspendedAt].
+// SuspendedAt describes where a suspended file is kept; see [sdk.SuspendedAt].
 const SuspendedAt = "at its source, untouched: {{item.key}}"
 
-// Keys makes the keys of files. The ledger knows delivered files by them, so they have to stay.
+// Keys builds the item keys of files. The ledger identifies delivered files by key, so the
+// format must never change.
 type Keys struct {
-	// Path is the text of a path. Default: [Text].
+	// Path encodes a path as text. The default is [Text].
 	Path func(path string) string
-	// Version tells one version of a file from others: path is a text already. Default: path,
-	// size and time with bars between.
+	// Version identifies one version of a file; path is already encoded. The default joins path,
+	// size and time with "|".
 	Version func(path string, size int64, modified time.Time) string
 }
 
@@ -71,19 +73,20 @@ func versionText(path string, size int64, modified time.Time) string {
 type source struct {
 	*location
 	server FileSystem
-	// found caches the directories that were listed to find missing files. It is nil where each
-	// file is looked for separately.
+	// found caches the directories that were listed to search for missing files. It is nil
+	// outside a settle batch.
 	found map[string][]fs.FileInfo
 }
 
-// location is shared by all connections of a receive location: claims, and what the server's
-// replies have shown of its behaviour.
+// location is the state shared by all connections of a receive location, including its claims
+// and what it has learned about the server.
 type location struct {
 	Location
 	env    sdk.Env
 	filter *Filter
 	claims *Claims
-	// sized is set once the server has told the size of a file. Else 0 says nothing.
+	// sized is set once the server has reported a nonzero size. Until then, a size of 0 may mean
+	// unknown.
 	sized   atomic.Bool
 	ends    ends
 	seen    firstSeen
@@ -101,9 +104,9 @@ var (
 	_ sdk.Examiner     = (*source)(nil)
 )
 
-// NewSource makes the location's source. It takes files that have stopped growing, makes sure
-// that one version of each was read whole, and deletes or moves none but that. It closes the
-// server.
+// NewSource returns a source for the location. It picks up files that have stopped changing,
+// ensures that a single version of each is read completely, and deletes or moves only that
+// version. Closing the source closes server.
 func NewSource(l Location, server FileSystem, env sdk.Env) (sdk.PolledSource, error) {
 	filter, err := l.Selection.Filter()
 	if err != nil {
@@ -122,28 +125,28 @@ func NewSource(l Location, server FileSystem, env sdk.Env) (sdk.PolledSource, er
 	return s, nil
 }
 
-// on is the location on one connection.
+// on returns a view of the location that uses a single connection.
 func (s *source) on(server FileSystem) *source { return &source{location: s.location, server: server} }
 
 // Close implements [sdk.PolledSource].
 func (s *source) Close() error { return s.server.Close() }
 
-// listed is the version of a file that was in a listing: the Handle of its item.
+// listed is the version of a file seen in a listing. It is the Handle of the file's item.
 type listed struct {
-	name     string    // its path in the directory
-	at       string    // the path where it is, another one if it is claimed
-	size     int64     // -1: not known
-	modified time.Time // zero: not known
-	coarse   bool      // modified is known to the minute alone, or to the day
+	name     string    // original path, relative to the directory
+	at       string    // actual path, which differs if the file is claimed
+	size     int64     // -1 if unknown
+	modified time.Time // zero if unknown
+	coarse   bool      // modified is accurate only to the minute or day
 }
 
-// file is what the filter wants to know.
+// file converts l for the filter.
 func (l listed) file() File {
 	return File{Name: l.name, Size: l.size, Modified: l.modified, Claimed: l.at != l.name}
 }
 
-// is reports whether the server's file is still this version. Facts that the server does not tell
-// are not compared.
+// is reports whether info still describes this version. Attributes that the server does not
+// report are ignored.
 func (l listed) is(info fs.FileInfo) bool {
 	if !info.Mode().IsRegular() || info.Size() != l.size && info.Size() >= 0 && l.size >= 0 {
 		return false
@@ -157,26 +160,27 @@ func (l listed) is(info fs.FileInfo) bool {
 
 func (s *source) join(name string) string { return path.Join(s.Directory, name) }
 
-// versioned returns the file's path together with the facts that distinguish its versions.
+// versioned returns the file's path together with the attributes that identify its version.
 //
-// The result must not depend on how the server words the time. LIST omits the hour for files older
-// than half a year, so the key of a file that is kept has only the day. A file that is deleted or
-// moved does not get that old here, and the minute distinguishes it from its successor.
+// The result must not depend on how the server formats the time. LIST omits the time of day for
+// files older than six months, so the key of a kept file contains only the date. A file that is
+// deleted or moved never gets that old, and the minute distinguishes it from the next file with
+// its name.
 func (s *source) versioned(l listed) string {
 	modified := l.modified
 	if l.coarse && !modified.IsZero() && s.Taking.AfterDelivery == AfterKeep {
-		// The day in the server's time zone: a time that is told without the hour is midnight there.
+		// Use the date in the server's time zone, because a bare date parses as midnight there.
 		year, month, day := modified.Date()
 		modified = time.Date(year, month, day, 0, 0, 0, 0, time.UTC)
 	}
 	return s.Keys.Version(s.Keys.Path(s.join(l.name)), l.size, modified)
 }
 
-// path is where the file is now.
+// path returns the file's current path.
 func (s *source) path(l listed) string { return s.join(s.claims.Now(l.name, l.at, s.versioned(l))) }
 
-// List returns the regular files that the filter takes. Links are left alone: they may point
-// anywhere, and deleting one does not delete what was delivered.
+// List returns the regular files that pass the filter. It skips symbolic links, which can point
+// anywhere; deleting one would also not delete the delivered file.
 func (s *source) List(ctx context.Context) (items []sdk.Item, err error) {
 	err = session(ctx, s.server, true, func(on FileSystem) (bool, error) {
 		items, err = s.on(on).list(ctx)
@@ -214,8 +218,8 @@ func (s *source) list(ctx context.Context) ([]sdk.Item, error) {
 	return items, nil
 }
 
-// again returns the file's item from the last listing if the file has not changed, as most files of
-// a directory that keeps its files. Otherwise it returns a new item.
+// cachedItem returns the file's item from the last listing if the file is unchanged, which is
+// the common case with after_delivery: keep. Otherwise it builds a new item.
 func (s *source) again(l listed, now time.Time) sdk.Item {
 	if item, ok := s.last[l.name]; ok && item.Handle == l && s.Taking.RetakeInterval == 0 && item.Size == l.size && !s.ends.any() {
 		return item
@@ -223,7 +227,7 @@ func (s *source) again(l listed, now time.Time) sdk.Item {
 	return s.item(l, now)
 }
 
-// walk returns the files that the filter takes from the directory and its subdirectories.
+// walk returns the files in the directory and its subdirectories that pass the filter.
 func (s *source) walk(ctx context.Context, now time.Time) (taken []listed, err error) {
 	err = s.filter.Walk(ctx, func(ctx context.Context, dir string) ([]string, error) {
 		if archive, err := s.isArchive(ctx, dir); archive || err != nil {
@@ -240,8 +244,8 @@ func (s *source) walk(ctx context.Context, now time.Time) (taken []listed, err e
 	return taken, err
 }
 
-// isArchive reports whether the directory is the one of move_to, however that is called: what
-// lies there has been delivered.
+// isArchive reports whether dir is the move_to directory under any of its names. Files there
+// have already been delivered.
 func (s *source) isArchive(ctx context.Context, dir string) (bool, error) {
 	archive := s.Taking.Archive(s.Directory)
 	if archive == "" {
@@ -250,9 +254,9 @@ func (s *source) isArchive(ctx context.Context, dir string) (bool, error) {
 	same, err := s.sameDirectory(ctx, s.join(dir), archive)
 	switch {
 	case err != nil:
-		return false, outOfReach(fmt.Errorf("look for move_to: %w", err))
+		return false, outOfReach(fmt.Errorf("check move_to: %w", err))
 	case same && dir == "":
-		return false, sdk.Disconnected(fmt.Errorf("move_to leads to %s, which is the directory that is read: files would be taken again; name another one", archive))
+		return false, sdk.Disconnected(fmt.Errorf("move_to resolves to %s, the directory being read, so files would be picked up again; choose a different directory", archive))
 	}
 	return same, nil
 }
@@ -264,7 +268,7 @@ func (s *source) sameDirectory(ctx context.Context, a, b string) (bool, error) {
 	return a == b || s.IgnoresCase && strings.EqualFold(a, b), nil
 }
 
-// read returns what a directory holds.
+// read lists one directory.
 func (s *source) read(ctx context.Context, dir string) ([]fs.FileInfo, error) {
 	if dir == "" && s.Marker != "" {
 		if err := reachable(ctx, s.server, s.Directory, s.Marker); err != nil {
@@ -273,8 +277,8 @@ func (s *source) read(ctx context.Context, dir string) ([]fs.FileInfo, error) {
 	}
 	entries, err := s.server.List(ctx, s.join(dir))
 	if dir != "" && errors.Is(err, fs.ErrNotExist) {
-		// The subdirectory was removed since its parent was listed, unless the whole directory is
-		// out of reach.
+		// Either the subdirectory was removed after its parent was listed, or the whole
+		// directory is unreachable.
 		return nil, reachable(ctx, s.server, s.Directory, s.Marker)
 	}
 	if err != nil {
@@ -283,14 +287,14 @@ func (s *source) read(ctx context.Context, dir string) ([]fs.FileInfo, error) {
 	return entries, nil
 }
 
-// sift returns the files of one directory that the location takes, and the subdirectories.
+// sift returns the accepted files and the subdirectories of one directory.
 func (s *source) sift(ctx context.Context, dir string, entries []fs.FileInfo, now time.Time) (taken []listed, below []string, err error) {
 	if s.GivesOnce {
 		s.seen.list(path.Clean(dir), entries, now)
 	}
-	left := "it is a link, or no regular file"
+	left := "not a regular file"
 	if s.Marker != "" {
-		left = "it is the marker, a link, or no regular file"
+		left = "the marker file, or not a regular file"
 	}
 	var names []string
 	var regular []fs.FileInfo
@@ -310,8 +314,8 @@ func (s *source) sift(ctx context.Context, dir string, entries []fs.FileInfo, no
 		if n.Rejected == "" {
 			possible, infos = append(possible, n), append(infos, regular[i])
 		} else if err := s.giveUpClaim(ctx, n); err != nil {
-			s.filter.Skip(n.Path, "claimed under earlier settings, and the claim cannot be given up; rename the file back by hand")
-			s.env.Log.Debug("claim not given up", "file", Text(n.At), "error", err)
+			s.filter.Skip(n.Path, "claimed under earlier settings, and the claim cannot be released; restore the file's original name manually")
+			s.env.Log.Debug("cannot release claim", "file", Text(n.At), "error", err)
 		}
 	}
 	if infos, err = look(ctx, s.server, s.join(dir), infos); err != nil {
@@ -320,7 +324,7 @@ func (s *source) sift(ctx context.Context, dir string, entries []fs.FileInfo, no
 	for i, n := range possible {
 		info := infos[i]
 		if info == nil || !info.Mode().IsRegular() {
-			continue // it is gone, or something else by now
+			continue // removed or replaced since the listing
 		}
 		if info.Size() > 0 {
 			s.sized.Store(true)
@@ -333,13 +337,13 @@ func (s *source) sift(ctx context.Context, dir string, entries []fs.FileInfo, no
 	return taken, below, nil
 }
 
-// outOfReach marks an error of the directory as a whole.
+// unreachable marks an error that affects the whole directory.
 func outOfReach(err error) error {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		err = fmt.Errorf("%w; check directory", err)
+		err = fmt.Errorf("%w; check the directory property", err)
 	case errors.Is(err, fs.ErrPermission):
-		err = fmt.Errorf("%w; check the user's rights on it", err)
+		err = fmt.Errorf("%w; check the user's permissions on the directory", err)
 	case isCounted(err):
 		return err
 	}
@@ -373,8 +377,8 @@ func (s *source) item(l listed, now time.Time) sdk.Item {
 	}
 }
 
-// minuteHold is how long a file is held back if its time is known only to the minute. A later file
-// with the same name and size then has another key.
+// minuteHold is the minimum wait for a file whose time is accurate only to the minute. It
+// ensures that a later file with the same name and size gets a different key.
 const minuteHold = 61 * time.Second
 
 func (s *source) stableFor(l listed) time.Duration {

@@ -91,14 +91,14 @@ func (k *sink) stage(ctx context.Context, s *staged, m *sdk.Message) error {
 	return err
 }
 
-// prepare deals with what earlier attempts left, and returns how many bytes of s.path can be kept.
+// prepare cleans up after earlier attempts and returns how many bytes of s.path can be kept.
 func (k *sink) prepare(ctx context.Context, s *staged, m *sdk.Message) (offset int64, err error) {
 	if k.Placement.WriteOnly {
 		return 0, nil
 	}
-	// Remove earlier attempts before looking for an arrived file, so that this check is final: an
-	// attempt that was frozen before its rename then has nothing to rename. A leftover temporary
-	// file would also pass for proof that the message has not arrived.
+	// Remove earlier attempts before checking for an arrived file, so that the check is final:
+	// an attempt that was frozen before its rename then has nothing to rename. A leftover
+	// temporary file would also be mistaken for proof that the message has not arrived.
 	again := m.Redelivered || m.Attempted && (s.hasReceipt() || k.sent.isFirst(m)) || k.hasLeft(m.ID)
 	if again && k.OneTemporary {
 		if err := k.removeSharedStaging(ctx, s.place, m.ID, s.hasReceipt()); err != nil {
@@ -110,8 +110,8 @@ func (k *sink) prepare(ctx context.Context, s *staged, m *sdk.Message) (offset i
 			return 0, before(err)
 		}
 	}
-	// A name with the message's ID belongs to this message alone, and earlier attempts gave it only
-	// to complete files. Any other name may belong to another message's file.
+	// A name that contains the message ID belongs to this message, and earlier attempts gave it
+	// only to complete files. Any other name may belong to another message.
 	if m.Redelivered || k.Near && k.Name.Unique() {
 		there, err := k.arrived(ctx, s.place, m, true)
 		if there && (offset > 0 || k.OneTemporary) {
@@ -123,7 +123,7 @@ func (k *sink) prepare(ctx context.Context, s *staged, m *sdk.Message) (offset i
 		}
 	}
 	if k.Placement.IfExists == ExistsFail {
-		// Check this before writing the whole file in vain.
+		// Check now to avoid a wasted upload.
 		if err := isFree(ctx, k.server, path.Join(s.Directory, s.Name)); err != nil {
 			return 0, k.explainTaken(s.place, taken(err))
 		}
@@ -135,7 +135,7 @@ func (k *sink) prepare(ctx context.Context, s *staged, m *sdk.Message) (offset i
 // so a cleanup job that selects the staged file by name or age selects the marker, too. It needs no
 // sync of its own: a lost marker only makes the outcome unknown.
 //
-// If the server refuses the marker, the message goes on without one.
+// If the server refuses the marker, the message is staged without one.
 func (k *sink) mark(ctx context.Context, s *staged, m *sdk.Message) error {
 	if k.refusedReleases.Load() >= maxRefusedReleases {
 		return nil
@@ -214,14 +214,14 @@ func (k *sink) noteMarker(s *staged) {
 	switch {
 	case s.markerErr != nil:
 		k.markerRefused.Store(true)
-		k.env.Note("the server refuses empty marker files, so after a crash a message that a consumer has already taken is in doubt; allow empty files for this user")
+		k.env.Note("the server refuses empty marker files, so after a crash, a message that a consumer has already taken will be in doubt; allow this user to create empty files")
 		k.env.Log.Debug("marker refused", "error", s.markerErr)
 	case s.state == stateMarked && k.markerRefused.CompareAndSwap(true, false):
 		k.env.Note("")
 	}
 }
 
-// goneError says that a complete temporary file has disappeared.
+// goneError reports that a complete temporary file has disappeared.
 type goneError struct{ path string }
 
 func (e *goneError) Error() string { return TakenAway(e.path).Error() }
@@ -248,7 +248,7 @@ func (k *sink) checkDirectory(ctx context.Context, dir string) error {
 	return sdk.Disconnected(fmt.Errorf("check directory %s: %w%s", Text(dir), err, remedy(err)))
 }
 
-// checkMounted looks for the file that the port's marker property names.
+// checkMounted checks for the file named by the port's marker property.
 func (k *sink) checkMounted(ctx context.Context) error {
 	if k.Marker == "" {
 		return nil

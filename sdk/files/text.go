@@ -8,19 +8,20 @@ import (
 	"unicode/utf8"
 )
 
-// escaped is a byte that is not UTF-8 as %XX, or what makes room for one: 25 after the %.
+// escaped matches a non-UTF-8 byte written as %XX, or a literal %XX that was escaped by
+// inserting 25 after the %.
 var escaped = regexp.MustCompile(`%(?:25)*[89A-F][0-9A-F]`)
 
-// Text is a file's name or path in valid UTF-8: different names have different texts. Bytes
-// that are not UTF-8 become %XX. A name in UTF-8 stays as it is, unless that is the text of
-// another name: M%FCller, which a file called M\xfcller has, becomes M%25FCller.
+// Text encodes a file name or path as valid UTF-8, so that different names stay different.
+// Invalid bytes become %XX. A valid name is unchanged unless it collides with the encoding of
+// another: M\xfcller becomes M%FCller, so a file really named M%FCller becomes M%25FCller.
 //
-// It is for the raw name, once: the text of a text may be another one.
+// Text is not idempotent. Apply it once, to the raw name.
 func Text(name string) string {
 	if !utf8.ValidString(name) {
 		return escape(name)
 	}
-	// The texts of texts have a row of 25 more each.
+	// Each level of encoding inserts one more 25.
 	rows := len(name)
 	for _, e := range escaped.FindAllString(name, -1) {
 		rows = min(rows, (len(e)-len("%FC"))/len("25"))
@@ -47,20 +48,20 @@ func escape(name string) string {
 	return b.String()
 }
 
-// unescape gives back what escape was given.
+// unescape reverses escape.
 func unescape(text string) string {
 	return escaped.ReplaceAllStringFunc(text, func(e string) string {
 		if rest, more := strings.CutPrefix(e, "%25"); more {
 			return "%" + rest
 		}
 		var b byte
-		_, _ = fmt.Sscanf(e, "%%%02X", &b) // the expression lets nothing else through
+		_, _ = fmt.Sscanf(e, "%%%02X", &b) // the pattern guarantees a match
 		return string([]byte{b})
 	})
 }
 
-// Quoted is another text of a path, with which some adapters have always made the keys of their
-// items: bytes that are not UTF-8 have it quoted, as Go does.
+// Quoted is an older path encoding that some adapters still use for item keys. A path that is
+// not valid UTF-8 becomes a Go string literal.
 func Quoted(path string) string {
 	if utf8.ValidString(path) {
 		return path

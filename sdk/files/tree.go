@@ -7,24 +7,24 @@ import (
 	"strings"
 )
 
-// directoriesMax bounds how many directories one listing reads: a tree without an end,
-// such as one that contains itself, is an error and not a listing that never ends.
+// directoriesMax limits the number of directories in one listing, so that a cyclic tree causes
+// an error instead of an endless listing.
 const directoriesMax = 10_000
 
-// Name is one name of a directory that Sift has looked at.
+// Name is the result of [Filter.Sift] for one file.
 type Name struct {
 	// Path is the file's original path in the location's directory.
 	Path string
 	// At is the file's present path, which differs from Path if the file is claimed.
 	At string
-	// Rejected is the reason why the file is not taken, or "".
+	// Rejected is the reason why the file is not picked up, or "".
 	Rejected string
 }
 
-// Sift looks at the names of all regular files of one directory. dir is the directory's path in the
-// location's directory, "" for the location's directory itself. The result has the order of the
-// names. Files that are rejected by name need no question for size and time. claims may be nil for
-// a location that has never claimed files.
+// Sift filters the regular files of one directory by name, and returns the results in the same
+// order. dir is relative to the location's directory, or "" for that directory itself. The
+// caller can skip requesting the size and time of rejected files. claims may be nil for a
+// location that has never claimed files.
 func (f *Filter) Sift(dir string, names []string, claims *Claims) []Name {
 	var released released
 	if f.done != nil {
@@ -41,10 +41,10 @@ func (f *Filter) Sift(dir string, names []string, claims *Claims) []Name {
 		if why == "" {
 			n.Rejected = f.RejectsName(original)
 		}
-		// A claimed file was released when it was claimed.
+		// A claimed file had its done file when it was claimed.
 		if n.Rejected == "" && f.done != nil && original == base {
 			if _, ok := released.by(base); !ok {
-				n.Rejected = fmt.Sprintf("done_file %q is not there", f.done.of(base))
+				n.Rejected = fmt.Sprintf("done_file %q is missing", f.done.of(base))
 			}
 		}
 		f.tell(n.Path, n.Rejected)
@@ -59,13 +59,13 @@ func (f *Filter) Sift(dir string, names []string, claims *Claims) []Name {
 // Recursive reports whether subdirectories are read.
 func (f *Filter) Recursive() bool { return f.selection.MaxDepth > 0 }
 
-// Walk reads a location's directory and those below it, down to max_depth. read gets
-// the path of a directory in the location's, "" for that itself, and returns the names
-// of its subdirectories. skip names paths that are not entered, besides those that
-// exclude_directories or a leading dot rule out.
+// Walk reads a location's directory and its subdirectories, down to max_depth. read receives a
+// path relative to the location's directory ("" for the root) and returns the names of its
+// subdirectories. skip excludes directories in addition to hidden ones and those in
+// exclude_directories.
 //
-// An error of read ends the walk: without the files of an unread directory, the listing would say
-// that these files are gone. read itself has to judge [fs.ErrNotExist] of a subdirectory.
+// An error from read aborts the walk, because a partial listing would imply that the unread
+// files no longer exist. read must handle [fs.ErrNotExist] for a subdirectory itself.
 func (f *Filter) Walk(ctx context.Context, read func(ctx context.Context, dir string) ([]string, error), skip func(dir string) bool) error {
 	type level struct {
 		dir   string
@@ -87,7 +87,7 @@ func (f *Filter) Walk(ctx context.Context, read func(ctx context.Context, dir st
 				continue
 			}
 			if seen++; seen > directoriesMax {
-				return fmt.Errorf("there are more than %d directories; lower max_depth, or name some in exclude_directories", directoriesMax)
+				return fmt.Errorf("more than %d directories to read; lower max_depth or add some to exclude_directories", directoriesMax)
 			}
 			open = append(open, level{dir, at.depth + 1})
 		}

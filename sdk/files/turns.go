@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// Turns makes operations on the same file run one after another. The zero value is ready. Safe for
+// KeyedMutex serializes operations on the same file. The zero value is ready to use and safe for
 // concurrent use.
 type Turns struct {
 	mu    sync.Mutex
@@ -13,11 +13,12 @@ type Turns struct {
 }
 
 type turn struct {
-	token chan struct{} // holds the token while nobody has the turn
-	users int           // have the turn or wait for it
+	token chan struct{} // holds a token while unlocked
+	users int           // the holder plus waiters
 }
 
-// Take waits for the turn at a file, or for the end of ctx. The caller must call done afterwards.
+// Lock waits until it acquires the lock for file or ctx is canceled. On success, the caller must
+// call done to unlock.
 func (t *Turns) Take(ctx context.Context, file string) (done func(), err error) {
 	at := t.join(file)
 	select {

@@ -6,8 +6,8 @@ import (
 )
 
 const (
-	// maxUnreleased bounds the markers that a port remembers, and releasesPerCall how many of them
-	// one Release removes besides its own.
+	// maxUnreleased limits the number of markers that a port remembers. releasesPerCall limits
+	// how many of them one Release removes in addition to its own.
 	maxUnreleased   = 4096
 	releasesPerCall = 64
 )
@@ -47,8 +47,8 @@ func (u *unreleased) pop() *staged {
 	return nil
 }
 
-// releaseOverdue tries once more to remove markers that an outage has left, now that the server
-// answers again.
+// releaseOverdue retries removing markers left by an outage, now that the server is responding
+// again.
 func (k *sink) releaseOverdue(ctx context.Context) {
 	for range releasesPerCall {
 		s := k.unreleased.pop()

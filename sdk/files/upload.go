@@ -12,18 +12,18 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// writeBuffer is how much of the content is read and written at once. Uploads are resumed at
-// multiples of it, also by other versions: it is not to be changed.
+// writeBuffer is the upload chunk size. It must never change, because all versions resume
+// uploads at multiples of it.
 const writeBuffer = 1 << 20
 
-// upload is a file that is written under a temporary name.
+// upload describes a file to write under a temporary name.
 type upload struct {
 	temp    string
-	offset  int64 // how much of the file is there already
+	offset  int64 // bytes already on the server
 	size    int64
 	content io.Reader
-	check   func() error // judges the content when all was read
-	// modified is the time that the file gets, zero if it is to have the usual one.
+	check   func() error // verifies the content after it has been read
+	// modified is the modification time to set, or zero for the default.
 	modified time.Time
 	// unmeasured means that the size is checked together with the rename.
 	unmeasured bool
@@ -31,8 +31,8 @@ type upload struct {
 	unsynced bool
 }
 
-// upload writes the file and compares sizes. Errors that are not the content's are marked by
-// before.
+// upload writes the file and verifies its size. Errors other than content errors are marked by
+// beforeArrival.
 func (k *sink) upload(ctx context.Context, u upload) error {
 	err := k.hand(ctx, u)
 	if errors.Is(err, errors.ErrUnsupported) {
@@ -44,8 +44,7 @@ func (k *sink) upload(ctx context.Context, u upload) error {
 	return k.measure(ctx, u.temp, u.size)
 }
 
-// measure compares the size of a file that was written: some servers confirm an upload that broke
-// off.
+// measure verifies the size of an uploaded file. Some servers confirm a truncated upload.
 func (k *sink) measure(ctx context.Context, temp string, size int64) error {
 	if k.Placement.WriteOnly {
 		return nil
@@ -62,8 +61,8 @@ func (k *sink) measure(ctx context.Context, temp string, size int64) error {
 	return before(err)
 }
 
-// hand passes the content to a client that reads by itself. If the protocol has no such client, the
-// error is errors.ErrUnsupported, and nothing was read.
+// uploadByPut uploads through a [Putter]. If the server is not one, it returns
+// errors.ErrUnsupported without reading any content.
 func (k *sink) hand(ctx context.Context, u upload) error {
 	content := &handed{from: u.content, skip: u.offset}
 	err := put(ctx, k.server, u.temp, content, u.offset)
@@ -89,13 +88,13 @@ func (k *sink) hand(ctx context.Context, u upload) error {
 	return before(attributed(k.attributes(ctx, u, nil)))
 }
 
-// handed is a content without its first bytes. They are read and discarded only when the rest is
-// first requested: until then the server may still refuse the file.
+// putReader skips the first bytes of the content. It discards them only on the first read,
+// because until then the server may still refuse to resume.
 type handed struct {
 	from  io.Reader
 	skip  int64
 	begun bool
-	err   error // of the content
+	err   error // from reading the content
 }
 
 // Read implements [io.Reader].
@@ -142,7 +141,7 @@ func (k *sink) store(ctx context.Context, u upload) error {
 		err = u.check()
 	}
 	if err != nil {
-		_ = file.Close() // it is given up
+		_ = file.Close() // the earlier error matters more
 		return err
 	}
 	return before(k.close(ctx, u, file))
@@ -161,7 +160,7 @@ func (k *sink) create(ctx context.Context, u upload) (file io.WriteCloser, offse
 		}
 	}
 	file, err = k.server.Create(ctx, u.temp)
-	if errors.Is(err, fs.ErrExist) && k.OneTemporary { // by an earlier attempt
+	if errors.Is(err, fs.ErrExist) && k.OneTemporary { // left by an earlier attempt
 		if err = removeIfThere(ctx, k.server, u.temp); err == nil {
 			file, err = k.server.Create(ctx, u.temp)
 		}
@@ -169,14 +168,14 @@ func (k *sink) create(ctx context.Context, u upload) (file io.WriteCloser, offse
 	return file, 0, err
 }
 
-// copyAll copies the content, so many bytes if it is whole. Errors of the file are marked by
-// before, the content's are not.
+// copyAll copies the content, whose expected length is size. Write errors are marked by
+// beforeArrival; read errors are not.
 func copyAll(file io.Writer, content io.Reader, size int64) error {
 	if from, ok := passing(content, file); ok {
 		_, ofContent, ofFile := from.passTo(file)
 		return cmp.Or(ofContent, before(ofFile))
 	}
-	piece := make([]byte, min(size+1, writeBuffer)) // one more, to see the end at once
+	piece := make([]byte, min(size+1, writeBuffer)) // the extra byte lets the first read see EOF
 	for {
 		n, readErr := io.ReadFull(content, piece)
 		if n > 0 {
@@ -229,7 +228,7 @@ func (k *sink) attributes(ctx context.Context, u upload, file io.Writer) (all []
 	return all
 }
 
-// close ends a file that was written whole.
+// close sets the attributes of a completely written file and closes it.
 func (k *sink) close(ctx context.Context, u upload, file io.WriteCloser) error {
 	var later []attribute
 	for _, a := range k.attributes(ctx, u, file) {
@@ -250,7 +249,7 @@ func (k *sink) close(ctx context.Context, u upload, file io.WriteCloser) error {
 	return attributed(later)
 }
 
-// attributed gives a closed file the rest of what it is to have.
+// applyAttributes sets the attributes that require a closed file.
 func attributed(all []attribute) error {
 	for _, a := range all {
 		if err := a.judge(a.closed()); err != nil {
@@ -264,16 +263,16 @@ func (k *sink) explainMode(err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("set mode %s: %w; if the server does not let users do that, take mode away", k.Placement.Mode, err)
+	return fmt.Errorf("set mode %s: %w; if the server does not allow changing permissions, remove the mode property", k.Placement.Mode, err)
 }
 
-// withoutTime ignores the error if the server has refused to set the file's time.
+// ignoreTimeRefusal ignores the server's refusal to set the file's time.
 func (k *sink) withoutTime(err error) error {
 	if err == nil || !isAnswer(err) {
 		return err
 	}
 	k.noTimes.Do(func() {
-		k.env.Log.Warn("the server does not let files have the time of their source; they are sent without", "error", err)
+		k.env.Log.Warn("the server does not allow setting modification times; keep_time has no effect", "error", err)
 	})
 	return nil
 }

@@ -12,15 +12,15 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// How an upload is compared with the content: the values of the property verify.
+// Values of the verify property.
 const (
 	VerifySize = "size"
 	VerifyHash = "hash"
 	VerifyAuto = "auto"
 )
 
-// proofs are the checksums that are strong enough to prove that a file is the message's. The others
-// tell a damaged transfer well enough.
+// strongHashes are strong enough to prove that a file holds a given message. The others only
+// detect corrupt transfers.
 var proofs = []string{SumSHA256, SumSHA512}
 
 func hashesOf(ctx context.Context, on FileSystem) ([]string, error) {
@@ -30,8 +30,9 @@ func hashesOf(ctx context.Context, on FileSystem) ([]string, error) {
 	return nil, nil
 }
 
-// hashFor is the checksum by which the next upload is verified, "" for none. One that was resumed is
-// always verified where the server takes any: what was there is not of this connection.
+// hashFor returns the algorithm for verifying the next upload, or "" for none. A resumed upload
+// is always verified if the server supports it, because its first part came from another
+// connection.
 func (k *sink) hashFor(ctx context.Context, resumed bool) (string, error) {
 	must := k.Verify == VerifyHash
 	if !must && (k.Verify != VerifyAuto && !resumed || k.noHash.Load()) {
@@ -44,7 +45,7 @@ func (k *sink) hashFor(ctx context.Context, resumed bool) (string, error) {
 	case len(hashes) > 0:
 		return hashes[0], nil
 	case must:
-		return "", Counted(errors.New("the server takes no checksum of files (it offers neither HASH nor XSHA256 and its kin); set verify: auto or size"))
+		return "", Counted(errors.New("the server cannot compute checksums (it supports neither HASH nor commands such as XSHA256); set verify to auto or size"))
 	}
 	return "", nil
 }
@@ -55,29 +56,29 @@ func (k *sink) verify(ctx context.Context, temp, algorithm string, sums *Sums) e
 	switch {
 	case err != nil && isAnswer(err) && k.Verify != VerifyHash:
 		k.noSums.Do(func() {
-			k.env.Log.Warn("the server offers checksums of files and refuses them; uploads are verified by their size", "error", err)
+			k.env.Log.Warn("the server advertises checksums but refuses to compute them; verifying uploads by size instead", "error", err)
 		})
 		return nil
 	case err != nil:
 		return before(fmt.Errorf("ask the server for the checksum: %w", err))
 	case !bytes.Equal(got, sums.Sum(algorithm)):
-		return Counted(Refused(fmt.Errorf("the file at the server is damaged: its %s is %x and should be %x", algorithm, got, sums.Sum(algorithm))))
+		return Counted(Refused(fmt.Errorf("the uploaded file is corrupt: its %s is %x, expected %x", algorithm, got, sums.Sum(algorithm))))
 	}
 	return nil
 }
 
-// hash requests a file's checksum from the server, which may take long. A server that has not
-// answered in time once is not asked again.
+// hash requests a file's checksum from the server, which can be slow. After one timeout,
+// optional checksums are no longer requested.
 func (k *sink) hash(ctx context.Context, path, algorithm string) ([]byte, error) {
 	sum, err := k.server.(Hasher).Hash(ctx, path, algorithm)
 	if errors.Is(err, os.ErrDeadlineExceeded) && !k.noHash.Swap(true) {
-		k.env.Log.Warn("the server took longer for the checksum of a file than timeout allows; it is not asked again", "error", err)
+		k.env.Log.Warn("a checksum request timed out; no longer requesting optional checksums from this server", "error", err)
 	}
 	return sum, err
 }
 
-// sameByServer compares a file with the message by the server's checksum. known is false if the
-// server has no checksum that is proof.
+// sameByServer compares a file with the message using a server-side checksum. known is false if
+// the server has no strong algorithm.
 func (k *sink) sameByServer(ctx context.Context, path string, m *sdk.Message) (same, known bool, err error) {
 	if k.noHash.Load() {
 		return false, false, nil
@@ -102,7 +103,7 @@ func (k *sink) sameByServer(ctx context.Context, path string, m *sdk.Message) (s
 	}
 	got, err := k.hash(ctx, path, hashes[at])
 	if isAnswer(err) {
-		return false, false, nil // it may let us read the file all the same
+		return false, false, nil // reading the file may still be allowed
 	}
 	return err == nil && bytes.Equal(got, want), err == nil, err
 }

@@ -16,21 +16,21 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// Kinds of temporary names: the values of temporary_names.
+// Values of the temporary_names property.
 const (
 	NamesHidden  = "hidden"
 	NamesVisible = "visible"
 	NamesShort   = "short"
 )
 
-// visible is a server that accepts no names with a leading dot, or no long names. Fairlead's own
-// files have other names there.
+// nameMapper translates Fairlead's temporary names for a server that rejects leading dots or
+// long names.
 type visible struct {
 	FileSystem
 	as func(name string) string
 }
 
-// withNames translates temporary names as temporary_names says.
+// withNames wraps server to translate temporary names according to temporary_names.
 func withNames(server FileSystem, names string) FileSystem {
 	if names != NamesVisible && names != NamesShort {
 		return server
@@ -49,13 +49,12 @@ func serverName(names, name string) string {
 	return name
 }
 
-// idLength is that of a message's ID.
+// idLength is the length of a message ID.
 const idLength = 36
 
 var visiblePrefix = strings.TrimPrefix(TemporaryPrefix, ".")
 
-// isWritten reports whether an adapter gave the name to a file that it was writing, with a dot
-// at the beginning or without.
+// isWritten reports whether name is a message's temporary name, with or without the leading dot.
 func isWritten(name string) bool {
 	rest, ok := strings.CutPrefix(strings.TrimPrefix(name, "."), visiblePrefix)
 	if !ok || len(rest) < idLength || !strings.HasSuffix(rest, temporarySuffix) {
@@ -65,11 +64,11 @@ func isWritten(name string) bool {
 	return err == nil
 }
 
-// short are the names that [Short] makes.
+// short matches the names that [Short] returns.
 var short = regexp.MustCompile(`^FL[A-Z2-7]{6}\.TMP$`)
 
-// Short is the name that a file has where names have eight characters and an extension of three, as
-// on mainframes: made from the usual one, so that all attempts at a message have the same.
+// Short converts a temporary name to an 8.3 name, for servers such as mainframes. The result is
+// a hash of the input, so all attempts for a message get the same name.
 func Short(name string) string {
 	dir, base := path.Split(name)
 	if !strings.HasPrefix(base, TemporaryPrefix) {
@@ -79,7 +78,7 @@ func Short(name string) string {
 	return dir + "FL" + base32.StdEncoding.EncodeToString(sum[:])[:6] + ".TMP"
 }
 
-// Visible is the name that a file has where names with a dot at the beginning are not to be had.
+// Visible removes the leading dot from a temporary name, for servers that reject dotfiles.
 func Visible(name string) string {
 	dir, base := path.Split(name)
 	if strings.HasPrefix(base, TemporaryPrefix) {
@@ -99,7 +98,7 @@ func (v visible) List(ctx context.Context, dir string) ([]fs.FileInfo, error) {
 	return entries, err
 }
 
-// hidden has its dot back.
+// hiddenInfo restores the leading dot of a temporary name.
 type hidden struct{ fs.FileInfo }
 
 // Name implements [fs.FileInfo].
@@ -183,7 +182,7 @@ func (v visible) Hashes(ctx context.Context) ([]string, error) { return hashesOf
 
 // Hash implements [Hasher].
 func (v visible) Hash(ctx context.Context, name, algorithm string) ([]byte, error) {
-	return v.FileSystem.(Hasher).Hash(ctx, v.as(name), algorithm) // which has said what it takes
+	return v.FileSystem.(Hasher).Hash(ctx, v.as(name), algorithm) // Hashes has shown that it is a Hasher
 }
 
 // Directory implements [DirectoryTeller].
