@@ -24,7 +24,7 @@ const syncAlone = 1 << 20
 
 // maxConcurrentSyncs limits concurrent fsyncs within a batch. The disk merges their flushes, so
 // more would only use more threads.
-const syncsAtOnce = 4
+const maxConcurrentSyncs = 4
 
 // Group commit
 //
@@ -44,29 +44,29 @@ const syncsAtOnce = 4
 
 // groupCommit batches concurrent calls so that one of them does the work for all. Calls that
 // arrive during a round wait for the next.
-type together[T any] struct {
+type groupCommit[T any] struct {
 	// work returns one result per input.
 	work func([]T) []error
 	// turnCh holds a token while a round is running.
 	turnCh chan struct{}
 
 	mu      sync.Mutex
-	waiting []*turn[T]
+	waiting []*commitRequest[T]
 }
 
-type turn[T any] struct {
+type commitRequest[T any] struct {
 	what T
 	done chan error // receives the result exactly once
 }
 
-func newTogether[T any](work func([]T) []error) *together[T] {
-	return &together[T]{work: work, turnCh: make(chan struct{}, 1)}
+func newGroupCommit[T any](work func([]T) []error) *groupCommit[T] {
+	return &groupCommit[T]{work: work, turnCh: make(chan struct{}, 1)}
 }
 
 // do submits one value and returns its result. Unless the queue exceeds commitMax, it waits at
 // most for the current round and the next.
-func (t *together[T]) do(what T) error {
-	own := &turn[T]{what: what, done: make(chan error, 1)}
+func (t *groupCommit[T]) do(what T) error {
+	own := &commitRequest[T]{what: what, done: make(chan error, 1)}
 	t.mu.Lock()
 	t.waiting = append(t.waiting, own)
 	t.mu.Unlock()
@@ -83,20 +83,20 @@ func (t *together[T]) do(what T) error {
 
 // gather yields the processor for as long as more sends keep joining the round. Sends arrive in
 // bursts, and on a single processor no other send can join while this one waits for the disk.
-func (t *together[T]) gather() {
+func (t *groupCommit[T]) gather() {
 	for before, now := -1, t.count(); now > before && now < commitMax; before, now = now, t.count() {
 		runtime.Gosched()
 	}
 }
 
-func (t *together[T]) count() int {
+func (t *groupCommit[T]) count() int {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return len(t.waiting)
 }
 
 // round processes the oldest waiting calls and releases the turn.
-func (t *together[T]) round() {
+func (t *groupCommit[T]) round() {
 	defer func() { <-t.turnCh }()
 	t.mu.Lock()
 	n := min(commitMax, len(t.waiting))
@@ -125,7 +125,7 @@ func syncContents(all []*os.File) []error {
 	errs := make([]error, len(all))
 	var next atomic.Int64
 	var syncing sync.WaitGroup
-	for range min(syncsAtOnce, len(all)) {
+	for range min(maxConcurrentSyncs, len(all)) {
 		syncing.Go(func() {
 			for i := next.Add(1) - 1; i < int64(len(all)); i = next.Add(1) - 1 {
 				errs[i] = syncContent(all[i])
@@ -144,7 +144,7 @@ func syncContent(f *os.File) error {
 }
 
 // pendingRename is a complete, synced file that is waiting for its final name.
-type naming struct {
+type pendingRename struct {
 	root       *os.Root
 	from, to   string
 	mayReplace bool
@@ -152,7 +152,7 @@ type naming struct {
 
 // rename gives the file its final name. It returns fs.ErrExist if the name exists and must not
 // be replaced.
-func (n naming) rename() error {
+func (n pendingRename) rename() error {
 	rename := n.root.Rename
 	if !n.mayReplace {
 		rename = func(from, to string) error { return renameNoReplace(n.root, from, to) }
@@ -161,10 +161,10 @@ func (n naming) rename() error {
 }
 
 // explain classifies the error of a rename.
-func (n naming) explain(err error) error {
-	var open *notSynced
+func (n pendingRename) explain(err error) error {
+	var open *notSyncedError
 	switch {
-	case isHeld(err):
+	case isInUse(err):
 		return files.InUse(fmt.Errorf("another program has the old file open: %w", err))
 	case errors.As(err, &open), errors.Is(err, errors.ErrUnsupported):
 		return err
@@ -176,13 +176,13 @@ func (n naming) explain(err error) error {
 
 // notSyncedError is an error after the rename, so the file may have arrived. It deliberately
 // does not unwrap, because the system error could be mistaken for a refusal.
-type notSynced struct{ err error }
+type notSyncedError struct{ err error }
 
-func (e *notSynced) Error() string { return "sync directory: " + e.err.Error() }
+func (e *notSyncedError) Error() string { return "sync directory: " + e.err.Error() }
 
 // renameAndSync renames the files and then syncs each directory once. Sends open their
 // directories separately, but usually they are all the same one.
-func nameFiles(all []naming) []error {
+func renameAndSync(all []pendingRename) []error {
 	errs := make([]error, len(all))
 	var synced directories
 	for i, f := range all {
@@ -211,7 +211,7 @@ func (d *directories) sync(root *os.Root) error {
 	}
 	info, err := root.Stat(".")
 	if err != nil {
-		return &notSynced{err}
+		return &notSyncedError{err}
 	}
 	for _, known := range *d {
 		if os.SameFile(known.info, info) {
@@ -219,7 +219,7 @@ func (d *directories) sync(root *os.Root) error {
 		}
 	}
 	if err = syncRoot(root); err != nil {
-		err = &notSynced{err}
+		err = &notSyncedError{err}
 	}
 	*d = append(*d, struct {
 		root *os.Root
@@ -236,7 +236,7 @@ func syncPaths(dirs []string) []error {
 		err, ok := synced[dir]
 		if !ok {
 			if err = syncPath(dir); err != nil {
-				err = &notSynced{err}
+				err = &notSyncedError{err}
 			}
 			synced[dir] = err
 		}

@@ -19,7 +19,7 @@ import (
 func TestCallsOfOneBurstAreDoneTogetherByOneProcessor(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	rounds := 0
-	group := newTogether(func(what []int) []error { rounds++; return make([]error, len(what)) })
+	group := newGroupCommit(func(what []int) []error { rounds++; return make([]error, len(what)) })
 	var calls sync.WaitGroup
 	for n := range 40 {
 		calls.Go(func() {
@@ -41,7 +41,7 @@ func TestCallsThatWaitAreDoneTogether(t *testing.T) {
 		release := make(chan struct{})
 		var rounds []int
 		var working atomic.Int64
-		group := newTogether(func(what []int) []error {
+		group := newGroupCommit(func(what []int) []error {
 			if working.Add(1) > 1 {
 				t.Error("two rounds at the same time")
 			}
@@ -94,7 +94,7 @@ func TestFilesNamedTogetherHaveEachItsOwnOutcome(t *testing.T) {
 	write(t, one, "b.part", "b")
 	write(t, one, "b", "somebody else's")
 	write(t, two, "c.part", "c")
-	errs := nameFiles([]naming{
+	errs := renameAndSync([]pendingRename{
 		{root: roots[0], from: "a.part", to: "a"},
 		{root: roots[1], from: "b.part", to: "b"},
 		{root: roots[2], from: "c.part", to: "c", mayReplace: true},
@@ -126,7 +126,7 @@ func TestDirectoryThatCannotBeSyncedFailsAllThatWasRenamedInIt(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	broken := &notSynced{errors.New("disk is broken")}
+	broken := &notSyncedError{errors.New("disk is broken")}
 	synced := directories{{nil, info, broken}}
 	for range 2 {
 		err := synced.sync(root)

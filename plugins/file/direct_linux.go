@@ -12,7 +12,7 @@ import (
 const directUnit = 64 << 10
 
 // supportsDirectIO reports whether f is on a local file system known to support O_DIRECT.
-func takesDirect(f *os.File) bool {
+func supportsDirectIO(f *os.File) bool {
 	var system unix.Statfs_t
 	if unix.Fstatfs(int(f.Fd()), &system) != nil {
 		return false

@@ -67,7 +67,7 @@ func TestALargeFileIsNotInMemoryTwice(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	if !takesDirect(f) {
+	if !supportsDirectIO(f) {
 		t.Skip("the temporary directory is not on ext4 or XFS")
 	}
 	pages, err := unix.Mmap(int(f.Fd()), 0, size, unix.PROT_READ, unix.MAP_SHARED)

@@ -7,6 +7,6 @@ import (
 	"os"
 )
 
-func takesDirect(*os.File) bool { return false }
+func supportsDirectIO(*os.File) bool { return false }
 
 func writeDirect(_, _ *os.File, _ int64) (int64, error) { return 0, errors.ErrUnsupported }

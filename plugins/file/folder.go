@@ -30,27 +30,27 @@ type folder struct {
 	stableFor time.Duration
 	log       *slog.Logger
 	// cacheWarned limits the warning about a long attribute cache to one.
-	cacheTold sync.Once
-	mount     *mount
+	cacheWarned sync.Once
+	mount       *mount
 	// removals batches the directory syncs that make removals durable.
-	removals *together[string]
+	removals *groupCommit[string]
 }
 
 var (
 	_ files.FileSystem        = (*folder)(nil)
-	_ files.Looker            = (*folder)(nil)
+	_ files.LazyStater        = (*folder)(nil)
 	_ files.DirectoryComparer = (*folder)(nil)
-	_ files.RightsTeller      = (*folder)(nil)
+	_ files.PermissionChecker = (*folder)(nil)
 )
 
 func newFolder(directory string, stableFor time.Duration, log *slog.Logger) *folder {
-	return &folder{directory: directory, stableFor: stableFor, log: log, mount: newMount(directory), removals: newTogether(syncPaths)}
+	return &folder{directory: directory, stableFor: stableFor, log: log, mount: newMount(directory), removals: newGroupCommit(syncPaths)}
 }
 
 // classify marks err as a refusal. If another program has the file open or the share is
 // unreachable, the file is retried later without using up an attempt.
-func (f *folder) answer(err error) error {
-	if err != nil && isPassing(err, f.directory) {
+func (f *folder) classify(err error) error {
+	if err != nil && isTransient(err, f.directory) {
 		return files.InUse(err)
 	}
 	return files.Refused(explainReadOnly(err, f.directory))
@@ -65,7 +65,7 @@ func (f *folder) List(ctx context.Context, dir string) ([]fs.FileInfo, error) {
 		if err := f.mount.check(); err != nil {
 			return nil, err
 		}
-		f.cacheTold.Do(func() {
+		f.cacheWarned.Do(func() {
 			if warning := cacheWarning(dir, f.stableFor, cacheOf(dir)); warning != "" {
 				f.log.Warn("stable_for is too short for this share", "reason", warning)
 			}
@@ -73,11 +73,11 @@ func (f *folder) List(ctx context.Context, dir string) ([]fs.FileInfo, error) {
 	}
 	open, err := os.Open(dir)
 	if err != nil {
-		return nil, f.answer(err)
+		return nil, f.classify(err)
 	}
 	defer open.Close()
 	entries, err := listAll(ctx, open)
-	return entries, f.answer(err)
+	return entries, f.classify(err)
 }
 
 func listAll(ctx context.Context, dir *os.File) (all []fs.FileInfo, err error) {
@@ -98,7 +98,7 @@ func listAll(ctx context.Context, dir *os.File) (all []fs.FileInfo, err error) {
 	}
 }
 
-// Look implements [files.Looker].
+// Look implements [files.LazyStater].
 func (f *folder) Look(ctx context.Context, dir string, listed []fs.FileInfo) ([]fs.FileInfo, error) {
 	all := make([]fs.FileInfo, len(listed))
 	for i, l := range listed {
@@ -110,7 +110,7 @@ func (f *folder) Look(ctx context.Context, dir string, listed []fs.FileInfo) ([]
 			continue
 		}
 		if err != nil {
-			return nil, f.answer(err)
+			return nil, f.classify(err)
 		}
 		all[i] = info
 	}
@@ -128,7 +128,7 @@ func (f *folder) Stat(ctx context.Context, path string) (fs.FileInfo, error) {
 		}
 	}
 	info, err := freshStat(path)
-	return info, f.answer(err)
+	return info, f.classify(err)
 }
 
 // Open implements [files.FileSystem].
@@ -139,9 +139,9 @@ func (f *folder) Open(ctx context.Context, path string, offset int64) (io.ReadCl
 		_, err = file.Seek(offset, io.SeekStart)
 	}
 	if err != nil {
-		return nil, f.answer(err)
+		return nil, f.classify(err)
 	}
-	return &reader{ctx: ctx, folder: f, path: path, file: file, told: isAt(file, path)}, nil
+	return &reader{ctx: ctx, folder: f, path: path, file: file, stableInode: isAt(file, path)}, nil
 }
 
 // isAt reports whether path still refers to the open file.
@@ -162,7 +162,7 @@ type reader struct {
 	file   *os.File
 	// stableInode means that inode numbers identify files. Some shares return a different number
 	// for every stat.
-	told bool
+	stableInode bool
 }
 
 // Read implements [io.Reader].
@@ -174,14 +174,14 @@ func (r *reader) Read(p []byte) (int, error) {
 	if err == io.EOF {
 		return n, err
 	}
-	return n, r.folder.answer(err)
+	return n, r.folder.classify(err)
 }
 
 // Close returns an error if the path now refers to a different file, even one with the same size
 // and time.
 func (r *reader) Close() error {
 	defer r.file.Close()
-	if !r.told {
+	if !r.stableInode {
 		return nil
 	}
 	there, err := freshStat(r.path)
@@ -189,7 +189,7 @@ func (r *reader) Close() error {
 		return nil // the next stat reports the reason
 	}
 	if err != nil {
-		return r.folder.answer(err)
+		return r.folder.classify(err)
 	}
 	if opened, err := r.file.Stat(); err != nil || !os.SameFile(there, opened) {
 		return sdk.Gone(errors.New("the file was replaced while it was being read"))
@@ -201,7 +201,7 @@ func (r *reader) Close() error {
 func (f *folder) Create(_ context.Context, path string) (io.WriteCloser, error) {
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileMode)
 	if err != nil {
-		return nil, f.answer(err)
+		return nil, f.classify(err)
 	}
 	return file, nil
 }
@@ -220,7 +220,7 @@ func (f *folder) Rename(_ context.Context, from, to string, replace bool) error 
 	case errors.Is(err, syscall.EXDEV):
 		return files.Refused(fmt.Errorf("%w; move_to must be on the same file system as directory", err))
 	case err != nil:
-		return f.answer(err)
+		return f.classify(err)
 	case filepath.Dir(from) == filepath.Dir(to):
 		return nil
 	}
@@ -230,14 +230,14 @@ func (f *folder) Rename(_ context.Context, from, to string, replace bool) error 
 // Remove implements [files.FileSystem].
 func (f *folder) Remove(_ context.Context, path string) error {
 	if err := os.Remove(path); err != nil {
-		return f.answer(err)
+		return f.classify(err)
 	}
 	return f.removals.do(filepath.Dir(path))
 }
 
 // Mkdir implements [files.FileSystem].
 func (f *folder) Mkdir(_ context.Context, dir string) error {
-	return f.answer(os.Mkdir(dir, 0o755))
+	return f.classify(os.Mkdir(dir, 0o755))
 }
 
 // SameDirectory implements [files.DirectoryComparer]. A directory may have several paths because of
@@ -253,7 +253,7 @@ func (f *folder) SameDirectory(_ context.Context, a, b string) (bool, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		err = nil
 	}
-	return false, f.answer(err)
+	return false, f.classify(err)
 }
 
 // MayRead implements [files.PermissionChecker].

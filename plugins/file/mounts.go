@@ -55,8 +55,8 @@ func (m *mount) check() error {
 		return nil //nolint:nilerr // as above
 	}
 	at += strings.TrimPrefix(m.directory, there)
-	point, want := holding(at, pointsIn(m.mountinfo, 4)), m.point
-	if configured := holding(at, pointsIn(m.fstab, 1)); len(configured) > len(want) {
+	point, want := mountPointOf(at, mountPoints(m.mountinfo, 4)), m.point
+	if configured := mountPointOf(at, mountPoints(m.fstab, 1)); len(configured) > len(want) {
 		want = configured
 	}
 	if len(want) > len(point) {
@@ -67,7 +67,7 @@ func (m *mount) check() error {
 }
 
 // mountPointOf returns the innermost mount point that contains path.
-func holding(path string, points []string) (innermost string) {
+func mountPointOf(path string, points []string) (innermost string) {
 	for _, point := range points {
 		inside := path == point || strings.HasPrefix(path, strings.TrimSuffix(point, "/")+"/")
 		if inside && len(point) > len(innermost) {
@@ -79,7 +79,7 @@ func holding(path string, points []string) (innermost string) {
 
 // mountPoints returns the mount points in the given field of a mount table. It omits noauto
 // entries, which are allowed to be unmounted.
-func pointsIn(name string, field int) (points []string) {
+func mountPoints(name string, field int) (points []string) {
 	file, err := os.Open(name)
 	if err != nil {
 		return nil // the file does not exist on every system

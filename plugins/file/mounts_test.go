@@ -78,7 +78,7 @@ func TestMountPointsMayHaveBlanks(t *testing.T) {
 	if got := unescapePoint(`/mnt/in\040coming\x`); got != `/mnt/in coming\x` {
 		t.Errorf("got %q", got)
 	}
-	if got := holding("/mnt/a b/c", []string{"/", "/mnt/a", "/mnt/a b"}); got != "/mnt/a b" {
+	if got := mountPointOf("/mnt/a b/c", []string{"/", "/mnt/a", "/mnt/a b"}); got != "/mnt/a b" {
 		t.Errorf("on %q", got)
 	}
 }

@@ -24,8 +24,8 @@ type target struct {
 	// shared keeps base open while sends use it.
 	shared sharedDirectory
 	// contents and names are the two stages of the group commit.
-	contents *together[*os.File]
-	names    *together[naming]
+	contents *groupCommit[*os.File]
+	names    *groupCommit[pendingRename]
 
 	log *slog.Logger
 	// unsynced and noModes limit the warnings about unsupported fsync and chmod to one each.
@@ -33,17 +33,17 @@ type target struct {
 }
 
 var (
-	_ files.FileSystem      = (*target)(nil)
-	_ files.Appender        = (*target)(nil)
-	_ files.RightsTeller    = (*target)(nil)
-	_ files.DirectorySyncer = (*target)(nil)
-	_ files.UnsyncedCloser  = (*writer)(nil)
-	_ files.FileModeSetter  = (*writer)(nil)
-	_ files.FileTimeSetter  = (*writer)(nil)
+	_ files.FileSystem        = (*target)(nil)
+	_ files.Appender          = (*target)(nil)
+	_ files.PermissionChecker = (*target)(nil)
+	_ files.DirectorySyncer   = (*target)(nil)
+	_ files.UnsyncedCloser    = (*writer)(nil)
+	_ files.FileModeSetter    = (*writer)(nil)
+	_ files.FileTimeSetter    = (*writer)(nil)
 )
 
 func newTarget(base string, log *slog.Logger) *target {
-	return &target{base: base, mount: newMount(base), log: log, contents: newTogether(syncContents), names: newTogether(nameFiles)}
+	return &target{base: base, mount: newMount(base), log: log, contents: newGroupCommit(syncContents), names: newGroupCommit(renameAndSync)}
 }
 
 // below returns dir relative to base. ok is false unless dir is strictly inside base.
@@ -53,7 +53,7 @@ func (t *target) below(dir string) (path string, ok bool) {
 }
 
 // open opens a directory.
-func (t *target) open(dir string) (*opened, error) {
+func (t *target) open(dir string) (*openDir, error) {
 	if err := t.mount.check(); err != nil {
 		return nil, err
 	}
@@ -63,7 +63,7 @@ func (t *target) open(dir string) (*opened, error) {
 		if err != nil {
 			return nil, files.Refused(err)
 		}
-		return &opened{Root: root}, nil
+		return &openDir{Root: root}, nil
 	}
 	base, err := t.shared.open(t.base)
 	if err != nil || !ok {
@@ -74,7 +74,7 @@ func (t *target) open(dir string) (*opened, error) {
 	if err != nil {
 		return nil, files.Refused(err)
 	}
-	return &opened{Root: root}, nil
+	return &openDir{Root: root}, nil
 }
 
 // in opens the parent directory of path and calls do with it and the base name.
@@ -93,7 +93,7 @@ func (t *target) Close() error { return nil }
 // List implements [files.FileSystem]. The entries have only names and types.
 func (t *target) List(ctx context.Context, path string) ([]fs.FileInfo, error) {
 	// An earlier owner may have written here from another node.
-	askServer(path)
+	refreshAttributes(path)
 	root, err := t.open(path)
 	if err != nil {
 		return nil, err
@@ -143,17 +143,17 @@ func (t *target) Open(ctx context.Context, path string, offset int64) (io.ReadCl
 	if err != nil {
 		return nil, err
 	}
-	return &checked{file, ctx}, nil
+	return &contextReader{file, ctx}, nil
 }
 
 // contextReader is a file whose reads fail once the context is canceled.
-type checked struct {
+type contextReader struct {
 	*os.File
 	ctx context.Context
 }
 
 // Read implements [io.Reader].
-func (c *checked) Read(p []byte) (int, error) {
+func (c *contextReader) Read(p []byte) (int, error) {
 	if err := c.ctx.Err(); err != nil {
 		return 0, err
 	}
@@ -174,7 +174,7 @@ func (t *target) Append(ctx context.Context, path string, _ int64) (io.WriteClos
 // has no temporary_directory.
 func (t *target) Rename(_ context.Context, from, to string, replace bool) error {
 	return t.in(from, func(dir *os.Root, name string) error {
-		return t.names.do(naming{root: dir, from: name, to: filepath.Base(to), mayReplace: replace})
+		return t.names.do(pendingRename{root: dir, from: name, to: filepath.Base(to), mayReplace: replace})
 	})
 }
 
@@ -225,7 +225,7 @@ type writer struct {
 	*os.File
 	ctx     context.Context
 	target  *target
-	dir     *opened
+	dir     *openDir
 	name    string
 	isNew   bool  // created by Append
 	created bool  // created by Create
@@ -287,7 +287,7 @@ func (w *writer) pass(source *os.File, size int64) (written int64, err error) {
 	passPiece := writeDirect
 	if sharesBlocks(source, w.File) {
 		passPiece = func(to, from *os.File, n int64) (int64, error) { return to.ReadFrom(io.LimitReader(from, n)) }
-	} else if !takesDirect(w.File) {
+	} else if !supportsDirectIO(w.File) {
 		return 0, errors.ErrUnsupported
 	}
 	for written < size {

@@ -108,7 +108,7 @@ func (s *session) dropAwaited() {
 }
 
 // listen opens a listener on the local address of the control connection.
-func (s *session) listen() (*awaited, error) {
+func (s *session) listen() (*activeConn, error) {
 	local, err := netip.ParseAddrPort(s.control.LocalAddr().String())
 	if err != nil {
 		return nil, fmt.Errorf("data_mode: active: the control connection has no address: %w", err)
@@ -127,7 +127,7 @@ func (s *session) listen() (*awaited, error) {
 		port := first + (start+i)%n
 		l, err := (&net.ListenConfig{}).Listen(s.opCtx, "tcp", netip.AddrPortFrom(local.Addr(), uint16(port)).String()) // a valid port
 		if err == nil {
-			return &awaited{listener: l.(*net.TCPListener), from: peer.Addr().Unmap(), ctx: s.opCtx, timeout: s.end.props.Timeout.D()}, nil
+			return &activeConn{listener: l.(*net.TCPListener), from: peer.Addr().Unmap(), ctx: s.opCtx, timeout: s.end.props.Timeout.D()}, nil
 		}
 		if !errors.Is(err, syscall.EADDRINUSE) {
 			return nil, fmt.Errorf("data_mode: active: %w", err)

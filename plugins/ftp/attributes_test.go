@@ -226,7 +226,7 @@ func TestCommandLeavesTheConnectionInStep(t *testing.T) {
 			}
 			return next(c)
 		})
-		if !errors.Is(err, errUnasked) || isRefusal(err) {
+		if !errors.Is(err, errUnexpectedReply) || isRefusal(err) {
 			t.Errorf("%s, after a reply that nobody asked for: %v", what, err)
 		}
 	}

@@ -15,7 +15,7 @@ import (
 func (s *session) command(format string, args ...any) (code int, text string, err error) {
 	line := fmt.Sprintf(format, args...)
 	if unsendable(line) {
-		return 0, "", found("a command must not contain a line break or a NUL: %q", line)
+		return 0, "", replyErrorf("a command must not contain a line break or a NUL: %q", line)
 	}
 	// Bypass Write, because the caller may be the interceptor that Write invokes.
 	if err := s.control.send([]byte(line + "\r\n")); err != nil {

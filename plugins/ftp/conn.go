@@ -43,9 +43,9 @@ type rollingConn struct {
 }
 
 // waitForServer waits for the server to connect, in active mode.
-func (c *rollingConn) arrive() error {
-	if a, ok := c.Conn.(*awaited); ok {
-		return a.arrive()
+func (c *rollingConn) waitForServer() error {
+	if a, ok := c.Conn.(*activeConn); ok {
+		return a.waitForServer()
 	}
 	return nil
 }
@@ -61,7 +61,7 @@ func (c *rollingConn) roll(until *time.Time, set func(time.Time) error) error {
 }
 
 func (c *rollingConn) Read(p []byte) (int, error) {
-	if err := c.arrive(); err != nil {
+	if err := c.waitForServer(); err != nil {
 		return 0, err
 	}
 	if err := c.roll(&c.readUntil, c.Conn.SetReadDeadline); err != nil {
@@ -71,7 +71,7 @@ func (c *rollingConn) Read(p []byte) (int, error) {
 }
 
 func (c *rollingConn) Write(p []byte) (int, error) {
-	if err := c.arrive(); err != nil {
+	if err := c.waitForServer(); err != nil {
 		return 0, err
 	}
 	if err := c.roll(&c.writeUntil, c.Conn.SetWriteDeadline); err != nil {
@@ -202,7 +202,7 @@ func partOfFile(r io.Reader) (part *io.LimitedReader, ok bool) {
 // Handshake is called by the library for empty uploads, which never write.
 func (c *dataConn) Handshake() error {
 	if c.tls == nil {
-		return c.raw.arrive()
+		return c.raw.waitForServer()
 	}
 	return c.tls.Handshake()
 }

@@ -17,11 +17,11 @@ import (
 var (
 	// errOutOfSync indicates a bug in this adapter: the library sent a different command from
 	// the one that was pipelined.
-	errOutOfStep = errors.New("ftp: internal error: a command differs from the one that was pipelined")
+	errOutOfSync = errors.New("ftp: internal error: a command differs from the one that was pipelined")
 	// errReplyTooLong stops an endless reply, which the library would buffer forever.
-	errTooMuchSaid = fmt.Errorf("the server's reply has more than %d bytes; is it an FTP server?", replyMax)
+	errReplyTooLong = fmt.Errorf("the server's reply has more than %d bytes; is it an FTP server?", replyMax)
 	// errUnexpectedReply prevents a stray reply from being attributed to the next command.
-	errUnasked = errors.New("the server sent unexpected data after its reply; closing the connection because later replies cannot be matched to commands")
+	errUnexpectedReply = errors.New("the server sent unexpected data after its reply; closing the connection because later replies cannot be matched to commands")
 )
 
 // controlConn is the control connection as the client library sees it: already decrypted, and
@@ -45,13 +45,13 @@ type controlConn struct {
 	// commands.
 	midCommand bool
 	// pending is data for the library to read: the rest of a reply, or a reply from intercept.
-	said []byte
+	pending []byte
 	// intercept, if set, may handle a library command in place of the server by returning a
 	// non-empty reply. It may send commands of its own.
-	answer func(line string) (reply string, err error)
+	intercept func(line string) (reply string, err error)
 	// ahead holds pipelined commands that the library has not issued yet.
 	ahead []byte
-	names names
+	names nameCodec
 }
 
 func newControl(conn net.Conn) *controlConn {
@@ -62,42 +62,42 @@ func newControl(conn net.Conn) *controlConn {
 
 // Read implements io.Reader.
 func (c *controlConn) Read(p []byte) (int, error) {
-	if len(c.said) == 0 {
+	if len(c.pending) == 0 {
 		code, text, err := c.reply()
 		if err != nil {
 			return 0, err
 		}
-		c.say(replyText(code, text))
+		c.queueReply(replyText(code, text))
 	}
-	n := copy(p, c.said)
-	c.said = c.said[n:]
+	n := copy(p, c.pending)
+	c.pending = c.pending[n:]
 	return n, nil
 }
 
-func (c *controlConn) say(reply string) { c.said = append(c.said, reply+"\r\n"...) }
+func (c *controlConn) queueReply(reply string) { c.pending = append(c.pending, reply+"\r\n"...) }
 
 // checkSync returns an error if the server's next line would be attributed to the wrong command.
-func (c *controlConn) inStep() error {
+func (c *controlConn) checkSync() error {
 	switch {
 	case c.from.N <= 0:
-		return errTooMuchSaid
-	case len(c.said) > 0:
-		return errOutOfStep
+		return errReplyTooLong
+	case len(c.pending) > 0:
+		return errOutOfSync
 	case len(c.ahead) == 0 && c.in.R.Buffered() > 0:
-		return errUnasked
+		return errUnexpectedReply
 	}
 	return nil
 }
 
 // Write sends or intercepts a command from the library.
 func (c *controlConn) Write(p []byte) (int, error) {
-	if c.answer != nil && len(c.ahead) == 0 && !c.midCommand {
-		reply, err := c.answer(strings.TrimRight(string(p), "\r\n"))
+	if c.intercept != nil && len(c.ahead) == 0 && !c.midCommand {
+		reply, err := c.intercept(strings.TrimRight(string(p), "\r\n"))
 		if err != nil {
 			return 0, err
 		}
 		if reply != "" {
-			c.say(reply)
+			c.queueReply(reply)
 			return len(p), nil
 		}
 	}
@@ -109,12 +109,12 @@ func (c *controlConn) Write(p []byte) (int, error) {
 
 // send sends all or part of a command, unless it was already pipelined.
 func (c *controlConn) send(p []byte) error {
-	if err := c.inStep(); err != nil {
+	if err := c.checkSync(); err != nil {
 		return err
 	}
 	sent := len(c.ahead) > 0
 	if sent && !bytes.HasPrefix(c.ahead, p) {
-		return errOutOfStep
+		return errOutOfSync
 	}
 	if !c.midCommand {
 		verb, _, _ := strings.Cut(strings.TrimRight(string(p), "\r\n"), " ")
@@ -133,9 +133,9 @@ func (c *controlConn) send(p []byte) error {
 // sendAhead pipelines commands that the library will then issue one by one.
 func (c *controlConn) sendAhead(lines []byte) error {
 	if len(c.ahead) > 0 {
-		return errOutOfStep
+		return errOutOfSync
 	}
-	if err := c.inStep(); err != nil {
+	if err := c.checkSync(); err != nil {
 		return err
 	}
 	encoded, _ := c.names.encode(lines)
@@ -169,6 +169,6 @@ func startTLS(conn net.Conn, cfg *tls.Config, told *trace) (*controlConn, error)
 		return nil, err
 	}
 	c := newControl(told.wrap(secured))
-	c.say(replyText(ftpclient.StatusReady, text))
+	c.queueReply(replyText(ftpclient.StatusReady, text))
 	return c, nil
 }

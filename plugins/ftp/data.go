@@ -16,7 +16,7 @@ var dataDialer = net.Dialer{KeepAlive: -1}
 // dialData opens a data connection.
 func (s *session) dialData(ctx context.Context, network, addr string) (net.Conn, error) {
 	if s.end.props.Proxy.Used() {
-		return s.end.dialer.DialContext(ctx, network, s.end.beyondProxy(addr))
+		return s.end.dialer.DialContext(ctx, network, s.end.proxiedAddr(addr))
 	}
 	limited, cancel := context.WithTimeout(ctx, s.end.props.Timeout.D())
 	defer cancel()
@@ -29,7 +29,7 @@ func (s *session) dialData(ctx context.Context, network, addr string) (net.Conn,
 
 // proxiedAddr replaces the host in addr with the server's name. The library takes the host from
 // the control connection, whose peer is the proxy.
-func (e *endpoint) beyondProxy(addr string) string {
+func (e *endpoint) proxiedAddr(addr string) string {
 	host, _, _ := net.SplitHostPort(e.addr)
 	if _, port, err := net.SplitHostPort(addr); err == nil {
 		return net.JoinHostPort(host, port)

@@ -46,7 +46,7 @@ func (s *server) OpenSized(ctx context.Context, name string, offset, size int64)
 		case !gone:
 			return nil, err
 		case ctx.Err() != nil:
-			return nil, answer(err)
+			return nil, classify(err)
 		case !again:
 			return nil, sdk.Disconnected(err) // the connection broke before any data arrived
 		}
@@ -58,11 +58,11 @@ func (s *server) OpenSized(ctx context.Context, name string, offset, size int64)
 // for files that the user cannot read and for files that another program has open.
 func (l *link) explainRefusal(ctx context.Context, name string, refusal error) error {
 	if !isMissing(refusal) && replyCode(refusal) != ftpclient.StatusFileActionIgnored {
-		return answer(refusal)
+		return classify(refusal)
 	}
 	switch _, err := l.Stat(ctx, name); {
 	case err != nil:
-		return answer(refusal) // the caller's own check will explain it
+		return classify(refusal) // the caller's own check will explain it
 	case l.server.refused.since(name, time.Now()) < heldMax:
 		return files.InUse(refusal)
 	}
@@ -78,7 +78,7 @@ func (l *link) Open(ctx context.Context, name string, offset int64) (io.ReadClos
 func (l *link) OpenSized(ctx context.Context, name string, offset, size int64) (io.ReadCloser, error) {
 	d, err := l.open(ctx, name, offset, size)
 	if err != nil {
-		return nil, answer(err)
+		return nil, classify(err)
 	}
 	return d, nil
 }
@@ -135,7 +135,7 @@ func (d *download) Read(p []byte) (int, error) {
 		return n, io.EOF
 	}
 	d.broke = true
-	return n, ended(d.ctx, d.link.c.end.at(err))
+	return n, withCause(d.ctx, d.link.c.end.at(err))
 }
 
 // Close implements [io.Closer]. The server must confirm the transfer. If the file was not read to
@@ -180,5 +180,5 @@ func (d *download) finish() error {
 	if !isRefusal(err) {
 		d.link.c.kill()
 	}
-	return unavailable(ended(d.ctx, fmt.Errorf("the server did not confirm the transfer: %w", d.link.c.end.at(err))))
+	return unavailable(withCause(d.ctx, fmt.Errorf("the server did not confirm the transfer: %w", d.link.c.end.at(err))))
 }

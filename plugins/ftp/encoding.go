@@ -11,28 +11,28 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// nameCodec converts file names for a server that does not use UTF-8. The zero value passes all
+// nameCodec converts file nameCodec for a server that does not use UTF-8. The zero value passes all
 // bytes through.
-type names struct{ charset encoding.Encoding }
+type nameCodec struct{ charset encoding.Encoding }
 
 // names returns the codec for the encoding property.
-func (c connection) names() (names, error) {
+func (c connection) names() (nameCodec, error) {
 	if c.Encoding == "" {
-		return names{}, nil
+		return nameCodec{}, nil
 	}
 	charset, err := htmlindex.Get(c.Encoding)
 	if err != nil {
-		return names{}, files.Problem("encoding", "%q is not a known character set; use a name such as windows-1252 or Shift_JIS", c.Encoding)
+		return nameCodec{}, files.Problem("encoding", "%q is not a known character set; use a name such as windows-1252 or Shift_JIS", c.Encoding)
 	}
 	if charset == unicode.UTF8 {
-		return names{}, nil
+		return nameCodec{}, nil
 	}
-	return names{charset}, nil
+	return nameCodec{charset}, nil
 }
 
 // encode converts a command to the server's character set. ok is false if some characters cannot
 // be represented; the command then names no existing file, and the server will say so.
-func (n names) encode(command []byte) (encoded []byte, ok bool) {
+func (n nameCodec) encode(command []byte) (encoded []byte, ok bool) {
 	if n.charset == nil {
 		return command, true
 	}
@@ -47,7 +47,7 @@ func (n names) encode(command []byte) (encoded []byte, ok bool) {
 }
 
 // decode converts a reply to UTF-8.
-func (n names) decode(reply string) string {
+func (n nameCodec) decode(reply string) string {
 	if n.charset == nil {
 		return reply
 	}
@@ -59,6 +59,6 @@ func (n names) decode(reply string) string {
 }
 
 // listing converts a listing to UTF-8.
-func (n names) listing(r io.Reader) io.Reader {
+func (n nameCodec) listing(r io.Reader) io.Reader {
 	return transform.NewReader(r, n.charset.NewDecoder())
 }

@@ -41,7 +41,7 @@ func isUnknownCommand(err error) bool {
 // command was not executed and that the control connection is still in sync. An unexpected reply
 // with any other code proves nothing, and 421 means that the connection is closing.
 func isRefusal(err error) bool {
-	var found *finding
+	var found *replyError
 	if errors.As(err, &found) || errors.Is(err, ftpclient.ErrInvalidCommand) {
 		return true
 	}
@@ -65,13 +65,13 @@ func isRefusal(err error) bool {
 
 // replyError is the adapter's own error about the content of a reply. The connection is still in
 // sync.
-type finding struct{ err error }
+type replyError struct{ err error }
 
-func (f *finding) Error() string { return f.err.Error() }
-func (f *finding) Unwrap() error { return f.err }
+func (f *replyError) Error() string { return f.err.Error() }
+func (f *replyError) Unwrap() error { return f.err }
 
-func found(format string, args ...any) error {
-	return &finding{fmt.Errorf(format, args...)}
+func replyErrorf(format string, args ...any) error {
+	return &replyError{fmt.Errorf(format, args...)}
 }
 
 // unavailable marks a 421 reply (shutting down or overloaded) as [sdk.Disconnected], so that it
@@ -84,13 +84,13 @@ func unavailable(err error) error {
 }
 
 // serverFullError reports that the server is not accepting more clients.
-type fullServer struct{ error }
+type serverFullError struct{ error }
 
-func (f *fullServer) Unwrap() error { return f.error }
+func (f *serverFullError) Unwrap() error { return f.error }
 
 var (
-	crowdedWords = regexp.MustCompile(`(?i)\b(too many|max|maximum|limit|already connected|try (again )?later)\b`)
-	failedLogins = regexp.MustCompile(`(?i)fail|attempt|password|incorrect|locked`)
+	clientLimitWords = regexp.MustCompile(`(?i)\b(too many|max|maximum|limit|already connected|try (again )?later)\b`)
+	failedLogins     = regexp.MustCompile(`(?i)fail|attempt|password|incorrect|locked`)
 )
 
 // anonymous is the user if none is set.
@@ -98,15 +98,15 @@ const anonymous = "anonymous"
 
 // isServerFull reports whether a login was refused because of a client limit. RFC 959 has no
 // code for this; servers use 421 or 530.
-func crowded(text string) bool {
-	return crowdedWords.MatchString(text) && !failedLogins.MatchString(text)
+func isServerFull(text string) bool {
+	return clientLimitWords.MatchString(text) && !failedLogins.MatchString(text)
 }
 
 // connectError explains why connecting failed, and adds the remedy.
 func (e *endpoint) connectError(step string, err error) error {
 	text := err.Error()
 	// A server may echo the refused command, including the password.
-	if hidden := hide(text, e.props.secrets()); hidden != text {
+	if hidden := redact(text, e.props.secrets()); hidden != text {
 		err = errors.New(hidden)
 	}
 	hint := ""
@@ -124,8 +124,8 @@ func (e *endpoint) connectError(step string, err error) error {
 		hint = e.refusedTLS(text)
 	case replyCode(err) == ftpclient.StatusNotAvailable,
 		// The library drops the code from the reply to USER.
-		crowded(text) && (replyCode(err) != 0 || step == stepLogin):
-		err = &fullServer{err}
+		isServerFull(text) && (replyCode(err) != 0 || step == stepLogin):
+		err = &serverFullError{err}
 		hint = "; the server is not accepting more clients; if this host opens too many connections, set connection_limit on all endpoints that use the server, or lower connections"
 	case replyCode(err) == ftpclient.StatusNotLoggedIn && step == stepLogin:
 		if hint = "; check user and password"; e.props.User == anonymous {
@@ -151,7 +151,7 @@ func (e *endpoint) refusedTLS(alert string) string {
 }
 
 // withCause wraps err in the context's cancellation cause, if there is one.
-func ended(ctx context.Context, err error) error {
+func withCause(ctx context.Context, err error) error {
 	if cause := context.Cause(ctx); cause != nil {
 		return fmt.Errorf("%w (%v)", cause, err)
 	}
@@ -166,19 +166,21 @@ func (e *endpoint) at(err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("%w (server %s)", brief(err), e.addr)
+	return fmt.Errorf("%w (server %s)", truncateError(err), e.addr)
 }
 
 // truncateError shortens an error's message for logs. The original is still available through
 // errors.As.
-func brief(err error) error {
+func truncateError(err error) error {
 	if err == nil || len(err.Error()) <= errorMax {
 		return err
 	}
-	return &briefly{err}
+	return &truncatedError{err}
 }
 
-type briefly struct{ err error }
+type truncatedError struct{ err error }
 
-func (b *briefly) Error() string { return strings.ToValidUTF8(b.err.Error()[:errorMax], "") + "..." }
-func (b *briefly) Unwrap() error { return b.err }
+func (b *truncatedError) Error() string {
+	return strings.ToValidUTF8(b.err.Error()[:errorMax], "") + "..."
+}
+func (b *truncatedError) Unwrap() error { return b.err }

@@ -14,18 +14,18 @@ import (
 
 // ExamineServer implements [files.SelfExaminer].
 func (s *server) ExamineServer(ctx context.Context, x *sdk.Examination) error {
-	return s.one(ctx, func(l *link) error { l.c.introduce(x); return nil })
+	return s.one(ctx, func(l *link) error { l.c.describe(x); return nil })
 }
 
 // ExamineRights implements [files.SelfExaminer].
 func (s *server) ExamineRights(ctx context.Context, x *sdk.Examination, path string, rights []files.Right) error {
 	return s.one(ctx, func(l *link) error {
-		return answer(l.c.run(ctx, func() error { return l.c.examineRights(x, l.c.absolute(path), rights) }))
+		return classify(l.c.run(ctx, func() error { return l.c.examineRights(x, l.c.absolute(path), rights) }))
 	})
 }
 
 // describe records details of the server and the session.
-func (s *session) introduce(x *sdk.Examination) {
+func (s *session) describe(x *sdk.Examination) {
 	about := fmt.Sprintf("%s as %s", s.end.addr, s.end.props.User)
 	if proxy := s.end.props.Proxy.Proxy; proxy != "" {
 		about += " via " + proxy

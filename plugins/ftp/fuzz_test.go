@@ -188,7 +188,7 @@ func FuzzLIST(f *testing.F) {
 	f.Fuzz(func(t *testing.T, list, nlst string) {
 		entries, below, err := listInMemory(t, list, nlst)
 		if err != nil {
-			if errors.Is(err, errOutOfStep) {
+			if errors.Is(err, errOutOfSync) {
 				t.Errorf("out of step: %v", err)
 			}
 			return

@@ -40,7 +40,7 @@ type account struct {
 }
 
 // disconnectLag is how long a server may take to notice that a client has disconnected.
-const lateFor = 5 * time.Second
+const disconnectLag = 5 * time.Second
 
 // waiter is an operation waiting for a connection.
 type waiter struct {
@@ -169,14 +169,14 @@ func (u *account) give(p *pool, s *session) bool {
 
 // mayBeStaleCount reports whether a "too many clients" error may only mean that the server has
 // not yet noticed one of our recent disconnects.
-func (u *account) mayBeLate(err error) bool {
-	var full *fullServer
+func (u *account) mayBeStaleCount(err error) bool {
+	var full *serverFullError
 	if !errors.As(err, &full) {
 		return false
 	}
 	u.of.mu.Lock()
 	defer u.of.mu.Unlock()
-	return time.Since(u.closed) < lateFor
+	return time.Since(u.closed) < disconnectLag
 }
 
 // leave records a closed connection and lets the next waiter dial.

@@ -24,20 +24,20 @@ type link struct {
 }
 
 var (
-	_ files.FileSystem      = (*link)(nil)
-	_ files.Batcher         = (*link)(nil)
-	_ files.SizedRenamer    = (*link)(nil)
-	_ files.SizedOpener     = (*link)(nil)
-	_ files.Putter          = (*link)(nil)
-	_ files.Appender        = (*link)(nil)
-	_ files.Looker          = (*link)(nil)
-	_ files.DirectoryTeller = (*link)(nil)
-	_ files.TimeSetter      = (*link)(nil)
-	_ files.ModeSetter      = (*link)(nil)
-	_ files.Hasher          = (*link)(nil)
-	_ files.NameChecker     = (*link)(nil)
-	_ files.Measurer        = (*link)(nil)
-	_ files.Finisher        = (*link)(nil)
+	_ files.FileSystem       = (*link)(nil)
+	_ files.Batcher          = (*link)(nil)
+	_ files.SizedRenamer     = (*link)(nil)
+	_ files.SizedOpener      = (*link)(nil)
+	_ files.Putter           = (*link)(nil)
+	_ files.Appender         = (*link)(nil)
+	_ files.LazyStater       = (*link)(nil)
+	_ files.DirectoryChecker = (*link)(nil)
+	_ files.TimeSetter       = (*link)(nil)
+	_ files.ModeSetter       = (*link)(nil)
+	_ files.Hasher           = (*link)(nil)
+	_ files.NameChecker      = (*link)(nil)
+	_ files.Measurer         = (*link)(nil)
+	_ files.Finisher         = (*link)(nil)
 )
 
 // receives reports whether the link belongs to a receive location.
@@ -53,11 +53,11 @@ func (l *link) CheckName(name string) error { return l.server.CheckName(name) }
 func (l *link) Finish(ctx context.Context) { l.c.commandsAfter(ctx) }
 
 // notFound returns the error for a file that the server has no information about.
-func noneOf(name string) error {
-	return &missing{found("%w", &textproto.Error{Code: ftpclient.StatusFileUnavailable, Msg: "the server has no information about " + name})}
+func notFound(name string) error {
+	return &missingError{replyErrorf("%w", &textproto.Error{Code: ftpclient.StatusFileUnavailable, Msg: "the server has no information about " + name})}
 }
 
-func (l *link) info(name string, f fact) fs.FileInfo {
+func (l *link) info(name string, f fileStat) fs.FileInfo {
 	exact := l.c.ftp.IsTimePreciseInList() || l.c.ftp.IsGetTimeSupported()
 	return files.Info{Base: path.Base(name), Bytes: f.size, Modified: f.modified, Minutes: !exact}
 }
@@ -67,15 +67,15 @@ func (l *link) Stat(ctx context.Context, name string) (fs.FileInfo, error) {
 	dir, base := l.c.absolute(path.Dir(name)), path.Base(name)
 	ask := l.c.size
 	if l.receives() {
-		ask = l.c.look
+		ask = l.c.stat
 	}
-	var f fact
+	var f fileStat
 	err := l.c.run(ctx, func() (err error) { f, err = ask(dir, base); return err })
 	if err != nil {
-		return nil, answer(err)
+		return nil, classify(err)
 	}
 	if !f.exists {
-		return nil, noneOf(name)
+		return nil, notFound(name)
 	}
 	return l.info(name, f), nil
 }
@@ -85,20 +85,20 @@ func (l *link) Stat(ctx context.Context, name string) (fs.FileInfo, error) {
 // write.
 func (l *link) StatAll(ctx context.Context, names []string) ([]fs.FileInfo, []error) {
 	infos, errs := make([]fs.FileInfo, len(names)), make([]error, len(names))
-	questions, sizes := make([]question, len(names)), make([]int64, len(names))
+	questions, sizes := make([]statRequest, len(names)), make([]int64, len(names))
 	for i, name := range names {
 		questions[i].name = strings.TrimPrefix(l.c.absolute(name), "/")
-		sizes[i], questions[i].timeOnly = l.server.times.timeTells(name)
+		sizes[i], questions[i].timeOnly = l.server.times.mtimeSuffices(name)
 	}
-	var facts []fact
-	err := l.c.run(ctx, func() (err error) { facts, err = l.c.lookAll("/", questions); return err })
+	var facts []fileStat
+	err := l.c.run(ctx, func() (err error) { facts, err = l.c.statAll("/", questions); return err })
 	for i, name := range names {
 		switch {
 		case err != nil:
-			errs[i] = answer(err)
+			errs[i] = classify(err)
 		case !facts[i].exists:
 			l.server.times.forget(name)
-			errs[i] = noneOf(name)
+			errs[i] = notFound(name)
 		default:
 			if questions[i].timeOnly {
 				facts[i].size = sizes[i]
@@ -112,7 +112,7 @@ func (l *link) StatAll(ctx context.Context, names []string) ([]fs.FileInfo, []er
 
 // Remove implements [files.FileSystem].
 func (l *link) Remove(ctx context.Context, name string) error {
-	return answer(l.c.run(ctx, func() error { return l.c.ftp.Delete(l.c.absolute(name)) }))
+	return classify(l.c.run(ctx, func() error { return l.c.ftp.Delete(l.c.absolute(name)) }))
 }
 
 // RemoveAll implements [files.Batcher].
@@ -135,7 +135,7 @@ func (l *link) RemoveAll(ctx context.Context, names []string) []error {
 		if err != nil {
 			errs[i] = err
 		}
-		if errs[i] = answer(errs[i]); errs[i] == nil {
+		if errs[i] = classify(errs[i]); errs[i] == nil {
 			l.server.times.untake(name)
 		}
 	}
@@ -152,7 +152,7 @@ func (l *link) Rename(ctx context.Context, from, to string, replace bool) error 
 	}
 	err := l.c.run(ctx, func() error { return l.c.expect(ftpclient.StatusRequestFilePending, "RNFR", l.c.absolute(from)) })
 	if err != nil {
-		return answer(err)
+		return classify(err)
 	}
 	if err = l.renameTo(ctx, to, replace); err == nil {
 		l.server.times.untake(from)
@@ -161,12 +161,12 @@ func (l *link) Rename(ctx context.Context, from, to string, replace bool) error 
 }
 
 func (l *link) isFree(ctx context.Context, name string) error {
-	var there fact
+	var there fileStat
 	err := l.c.run(ctx, func() (err error) { there, err = l.c.size(l.c.absolute(path.Dir(name)), path.Base(name)); return err })
 	if err == nil && there.exists {
 		return fs.ErrExist
 	}
-	return answer(err)
+	return classify(err)
 }
 
 // renameTo sends RNTO. Only a refusal proves that the file was not renamed.
@@ -201,7 +201,7 @@ func (l *link) RenameSized(ctx context.Context, from, to string, size int64) err
 		return err
 	})
 	if err != nil {
-		return answer(err)
+		return classify(err)
 	}
 	if !begun {
 		return files.ErrOtherSize
@@ -235,21 +235,21 @@ func (s *session) beginRename(name string, size int64) (begun bool, err error) {
 
 // Mkdir implements [files.FileSystem].
 func (l *link) Mkdir(ctx context.Context, dir string) error {
-	return answer(l.c.run(ctx, func() error { return l.c.ftp.MakeDir(l.c.absolute(dir)) }))
+	return classify(l.c.run(ctx, func() error { return l.c.ftp.MakeDir(l.c.absolute(dir)) }))
 }
 
 // Directory implements [files.DirectoryChecker] by changing into the directory.
 func (l *link) Directory(ctx context.Context, dir string) error {
 	err := l.c.run(ctx, func() error { return l.c.ftp.ChangeDir(l.c.absolute(dir)) })
 	if err != nil && isRefusal(err) {
-		return &missing{err}
+		return &missingError{err}
 	}
-	return answer(err)
+	return classify(err)
 }
 
 // SetMode implements [files.ModeSetter].
 func (l *link) SetMode(ctx context.Context, name string, mode fs.FileMode) error {
-	return answer(l.c.run(ctx, func() error {
+	return classify(l.c.run(ctx, func() error {
 		_, _, err := l.c.command("SITE CHMOD %03o %s", mode, l.c.absolute(name))
 		return err
 	}))
@@ -279,7 +279,7 @@ func (l *link) SetTime(ctx context.Context, name string, modified time.Time) err
 	if err == nil && !done {
 		return errors.ErrUnsupported
 	}
-	return answer(err)
+	return classify(err)
 }
 
 // Create implements [files.FileSystem].
@@ -289,7 +289,7 @@ func (l *link) Create(ctx context.Context, name string) (io.WriteCloser, error) 
 
 // Put implements [files.Putter].
 func (l *link) Put(ctx context.Context, name string, content io.Reader, offset int64) error {
-	return answerOfTransfer(l.c.run(ctx, func() error {
+	return classifyTransfer(l.c.run(ctx, func() error {
 		if err := l.c.commandsBefore(); err != nil {
 			return err
 		}
@@ -300,7 +300,7 @@ func (l *link) Put(ctx context.Context, name string, content io.Reader, offset i
 // Append implements [files.Appender].
 func (l *link) Append(ctx context.Context, name string, _ int64) (io.WriteCloser, error) {
 	return files.Piped(func(content io.Reader) error {
-		return answer(l.c.run(ctx, func() error {
+		return classify(l.c.run(ctx, func() error {
 			if err := l.c.commandsBefore(); err != nil {
 				return err
 			}

@@ -47,7 +47,7 @@ func (s *session) listBoth(dir string) (entries []entry, below []string, err err
 		return entries, below, nil
 	}
 	parsed, lines, err := s.rawList("")
-	if s.saysEmpty(err) {
+	if s.meansEmpty(err) {
 		err = nil // NLST will confirm it
 	}
 	if err != nil {
@@ -63,7 +63,7 @@ func (s *session) listBoth(dir string) (entries []entry, below []string, err err
 	}
 	for _, e := range entries {
 		if e.name == "" || strings.ContainsAny(e.name, "/\x00") {
-			return nil, nil, found("the listing contains the invalid name %q", e.name)
+			return nil, nil, replyErrorf("the listing contains the invalid name %q", e.name)
 		}
 	}
 	others := parsed
@@ -87,7 +87,7 @@ var denied = regexp.MustCompile(`(?i)denied|permission|not allowed|forbidden`)
 
 // meansEmpty reports whether a refused LIST means that the directory is empty. Several servers
 // reply that way for a directory that can be entered.
-func (s *session) saysEmpty(err error) bool {
+func (s *session) meansEmpty(err error) bool {
 	code := replyCode(err)
 	return (code == ftpclient.StatusFileUnavailable || code == ftpclient.StatusFileActionIgnored) &&
 		!s.ftp.IsTimePreciseInList() && isRefusal(err) && !denied.MatchString(err.Error())
@@ -175,7 +175,7 @@ func fromMLSD(lines []string) ([]entry, error) {
 func parseMLSD(line string) (e entry, regular bool, err error) {
 	facts, name, ok := strings.Cut(line, " ")
 	if !ok || name == "" || facts != "" && !strings.HasSuffix(facts, ";") {
-		return entry{}, false, found("line %q is not valid MLSD; set listing: list, or if the line is part of a file name that contains a line break, rename that file", line)
+		return entry{}, false, replyErrorf("line %q is not valid MLSD; set listing: list, or if the line is part of a file name that contains a line break, rename that file", line)
 	}
 	e, kind := entry{name: name, size: -1}, "file"
 	for fact := range strings.SplitSeq(strings.TrimSuffix(facts, ";"), ";") {
@@ -193,7 +193,7 @@ func parseMLSD(line string) (e entry, regular bool, err error) {
 			e.precise = true
 		}
 		if err != nil {
-			return entry{}, false, found("line %q of MLSD: %w", line, err)
+			return entry{}, false, replyErrorf("line %q of MLSD: %w", line, err)
 		}
 	}
 	return e, kind == "file" && name != "." && name != "..", nil
@@ -256,7 +256,7 @@ func (s *session) fromLIST(dir string, parsed []*ftpclient.Entry, lines []string
 	if len(parsed) == 0 && len(lost) > 0 && s.end.props.Listing != listingLIST {
 		return nil, nil, s.useNames(sample(lost))
 	}
-	told, below, err := s.askAbout(dir, missing)
+	told, below, err := s.statNames(dir, missing)
 	if err != nil && !isRefusal(err) {
 		return nil, nil, err
 	}
@@ -265,7 +265,7 @@ func (s *session) fromLIST(dir string, parsed []*ftpclient.Entry, lines []string
 		if unknown >= 0 {
 			name = told[unknown].name
 		}
-		return nil, nil, found("cannot parse the server's LIST: %q is missing from it, and SIZE gives no information; sample line: %q; try listing: nlst, or if the line is part of a file name that contains a line break, rename that file", name, sample(lost))
+		return nil, nil, replyErrorf("cannot parse the server's LIST: %q is missing from it, and SIZE gives no information; sample line: %q; try listing: nlst, or if the line is part of a file name that contains a line break, rename that file", name, sample(lost))
 	}
 	s.end.oddLines.Do(func() {
 		s.end.log.Warn("cannot parse some lines of the server's LIST; using SIZE and MDTM for those files", "line", printable(sample(lost)))

@@ -41,7 +41,7 @@ func openSource(_ context.Context, p receiveProperties, env sdk.Env) (sdk.Polled
 
 func (p receiveProperties) server(env sdk.Env) (*server, error) {
 	connections, err := newPool(p.connection, env.Log, p.Directory)
-	return &server{pool: connections, directory: p.Directory, keeps: p.AfterDelivery == files.AfterKeep, times: timeBooks{stableFor: p.StableFor.D()}}, err
+	return &server{pool: connections, directory: p.Directory, keeps: p.AfterDelivery == files.AfterKeep, times: mtimeCaches{stableFor: p.StableFor.D()}}, err
 }
 
 func (p receiveProperties) location() files.Location {

@@ -88,14 +88,14 @@ func (p *pool) acquire(ctx context.Context) (*session, error) { return p.acquire
 
 // listingWait is how long a listing waits for a connection while others transfer files. Those
 // transfers may take hours, and new files would have to wait for them anyway.
-const patience = 200 * time.Millisecond
+const listingWait = 200 * time.Millisecond
 
-var errAllAtWork = errors.New("all connections are busy")
+var errAllBusy = errors.New("all connections are busy")
 
 // acquireSoon is like acquire, but returns [sdk.Busy] if no connection becomes free soon. It is for
 // listings, which are repeated anyway.
 func (p *pool) acquireSoon(ctx context.Context) (*session, error) {
-	enough := time.NewTimer(patience)
+	enough := time.NewTimer(listingWait)
 	defer enough.Stop()
 	return p.acquireWithin(ctx, enough.C)
 }
@@ -106,7 +106,7 @@ func (p *pool) acquireWithin(ctx context.Context, enough <-chan time.Time) (*ses
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	case <-enough:
-		return nil, sdk.Busy(errAllAtWork)
+		return nil, sdk.Busy(errAllBusy)
 	}
 	s, err := p.take(ctx, true)
 	if err != nil {
@@ -140,7 +140,7 @@ func (p *pool) take(ctx context.Context, wait bool) (*session, error) {
 		}
 		if s == nil {
 			s, err = p.end.connect(ctx, p.account.leave)
-			if err == nil || !wait || late > lateMax || !p.account.mayBeLate(err) || !pause.For(ctx, late) {
+			if err == nil || !wait || late > lateMax || !p.account.mayBeStaleCount(err) || !pause.For(ctx, late) {
 				return s, err
 			}
 			late *= 2

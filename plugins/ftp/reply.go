@@ -114,7 +114,7 @@ func (c *controlConn) reply() (code int, text string, err error) {
 		code, text, err = c.in.ReadResponse(0)
 		if err != nil {
 			if c.from.N <= 0 {
-				err = errTooMuchSaid
+				err = errReplyTooLong
 			}
 			return 0, "", err
 		}

@@ -20,7 +20,7 @@ type server struct {
 	directory string
 	// keeps means that files stay on the server after delivery.
 	keeps bool
-	times timeBooks
+	times mtimeCaches
 	// refused records when the server first refused each file, by path.
 	refused refusals
 	// features are requested on first use.
@@ -28,13 +28,13 @@ type server struct {
 }
 
 var (
-	_ files.FileSystem      = (*server)(nil)
-	_ files.Sessions        = (*server)(nil)
-	_ files.SizedOpener     = (*server)(nil)
-	_ files.DirectoryTeller = (*server)(nil)
-	_ files.NameChecker     = (*server)(nil)
-	_ files.Measurer        = (*server)(nil)
-	_ files.SelfExaminer    = (*server)(nil)
+	_ files.FileSystem       = (*server)(nil)
+	_ files.Sessions         = (*server)(nil)
+	_ files.SizedOpener      = (*server)(nil)
+	_ files.DirectoryChecker = (*server)(nil)
+	_ files.NameChecker      = (*server)(nil)
+	_ files.Measurer         = (*server)(nil)
+	_ files.SelfExaminer     = (*server)(nil)
 )
 
 // Close implements [files.FileSystem].

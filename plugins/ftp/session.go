@@ -37,7 +37,7 @@ type endpoint struct {
 	tls   *tls.Config // nil without TLS
 	log   *slog.Logger
 	zone  *time.Location // of LIST output
-	names names
+	names nameCodec
 	// sessions counts sessions, to number them in the trace.
 	sessions atomic.Int64
 	// dialer also opens data connections through a proxy.
@@ -160,7 +160,7 @@ func (s *session) dial(network, addr string) (net.Conn, error) {
 		_ = raw.Close()
 		return nil, err
 	}
-	control.answer, control.names = s.answer, s.end.names
+	control.intercept, control.names = s.intercept, s.end.names
 	s.control = control
 	return control, nil
 }
@@ -178,7 +178,7 @@ func (s *session) track(conn net.Conn) *rollingConn {
 }
 
 // intercept handles the library commands that must be replaced or extended; see [controlConn].
-func (s *session) answer(line string) (reply string, err error) {
+func (s *session) intercept(line string) (reply string, err error) {
 	if line == "PASV" && s.end.props.Mode == modeActive {
 		return s.goActive()
 	}
@@ -270,7 +270,7 @@ func (s *session) run(ctx context.Context, do func() error) error {
 	}
 	s.opCtx = ctx
 	stop := context.AfterFunc(ctx, s.kill)
-	err := brief(unpanicked(do))
+	err := truncateError(recoverPanic(do))
 	if s.loggedIn {
 		err = s.end.at(err)
 	}
@@ -280,7 +280,7 @@ func (s *session) run(ctx context.Context, do func() error) error {
 			// do finished before the cancellation.
 			return nil
 		}
-		return ended(ctx, err)
+		return withCause(ctx, err)
 	}
 	if err != nil && (!isRefusal(err) || s.pipelining) {
 		s.kill()
@@ -290,7 +290,7 @@ func (s *session) run(ctx context.Context, do func() error) error {
 
 // recoverPanic converts a panic into an error. The library panics on some malformed replies, and
 // an unreleased session would hold its slot forever.
-func unpanicked(do func() error) (err error) {
+func recoverPanic(do func() error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("malformed server reply, or a bug in this adapter: panic: %v, %s", p, panicPlace())

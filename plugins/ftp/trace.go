@@ -33,7 +33,7 @@ func (e *endpoint) newTrace() *trace {
 func (c connection) secrets() []string { return []string{c.Password.Reveal(), c.Account.Reveal()} }
 
 // redact replaces secrets in text, including their Go-quoted forms.
-func hide(text string, secrets []string) string {
+func redact(text string, secrets []string) string {
 	for _, secret := range secrets {
 		if secret == "" {
 			continue
@@ -50,11 +50,11 @@ func (t *trace) sent(line string) {
 	if upper := strings.ToUpper(verb); more && (upper == "PASS" || upper == "ACCT") {
 		line = verb + " ***"
 	}
-	t.log.Info("trace: command", "sent", printable(hide(line, t.secrets)))
+	t.log.Info("trace: command", "sent", printable(redact(line, t.secrets)))
 }
 
 func (t *trace) received(line string) {
-	t.log.Info("trace: reply", "received", printable(hide(line, t.secrets)))
+	t.log.Info("trace: reply", "received", printable(redact(line, t.secrets)))
 }
 
 // wrap returns a connection that traces every line.

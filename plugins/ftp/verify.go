@@ -42,7 +42,7 @@ func (f features) offers(h hashCommand) bool {
 func (l *link) Hashes(ctx context.Context) ([]string, error) {
 	offered, err := l.offered(ctx)
 	if err != nil {
-		return nil, answer(err)
+		return nil, classify(err)
 	}
 	var sums []string
 	for _, h := range offered {
@@ -70,7 +70,7 @@ func (l *link) Hash(ctx context.Context, name, algorithm string) (sum []byte, er
 	offered, err := l.offered(ctx)
 	at := slices.IndexFunc(offered, func(h hashCommand) bool { return h.sum == algorithm })
 	if err == nil && at < 0 {
-		err = found("the server does not support %s checksums", algorithm)
+		err = replyErrorf("the server does not support %s checksums", algorithm)
 	}
 	if err == nil {
 		err = l.c.run(ctx, func() (err error) {
@@ -78,7 +78,7 @@ func (l *link) Hash(ctx context.Context, name, algorithm string) (sum []byte, er
 			return err
 		})
 	}
-	return sum, answer(err)
+	return sum, classify(err)
 }
 
 // serverSum asks the server for a file's checksum.
@@ -113,7 +113,7 @@ func readDraftSum(text, algorithm string) ([]byte, error) {
 			}
 		}
 	}
-	return nil, found("no checksum in the reply %q", text)
+	return nil, replyErrorf("no checksum in the reply %q", text)
 }
 
 // readSum finds a checksum of the given size in a free-form reply. It must be a whole word, so
@@ -124,7 +124,7 @@ func readSum(text string, size int) ([]byte, error) {
 			return sum, nil
 		}
 	}
-	return nil, found("no checksum in the reply %q", text)
+	return nil, replyErrorf("no checksum in the reply %q", text)
 }
 
 func sumSize(sum string) int { return len(files.NewSums(sum).Sum(sum)) }

@@ -44,7 +44,7 @@ func (d *download) Read(p []byte) (n int, err error) {
 		first := d.coming[0]
 		<-first.done
 		if first.err != nil {
-			return 0, answer(first.err)
+			return 0, classify(first.err)
 		}
 		n = copy(p, first.data)
 		d.n += int64(n)

@@ -85,19 +85,19 @@ func (c connection) checkHostKey() (ssh.HostKeyCallback, error) {
 		if file != nil && (file(address, remote, shown) == nil || file(address, remote, key) == nil) {
 			return nil
 		}
-		return &otherKey{key}
+		return &unknownHostKeyError{key}
 	}, nil
 }
 
 // unknownHostKeyError is errHostKey with the key that the server presented.
-type otherKey struct{ key ssh.PublicKey }
+type unknownHostKeyError struct{ key ssh.PublicKey }
 
 // Error implements error.
-func (o *otherKey) Error() string {
+func (o *unknownHostKeyError) Error() string {
 	return fmt.Sprintf("%v: it presented %s (%s)", errHostKey, ssh.FingerprintSHA256(o.key), o.key.Type())
 }
 
-func (o *otherKey) Unwrap() error { return errHostKey }
+func (o *unknownHostKeyError) Unwrap() error { return errHostKey }
 
 // withoutKind returns algorithms without those for the given key type.
 func withoutKind(algorithms []string, kind string) []string {

@@ -16,7 +16,7 @@ import (
 type link struct {
 	end  *endpoint
 	conn *ssh.Client
-	wire *watched
+	wire *deadlineConn
 
 	mu       sync.Mutex
 	channels []*channel

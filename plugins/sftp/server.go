@@ -32,7 +32,7 @@ var (
 )
 
 // classify marks error replies from the server as refusals. Connection errors stay unmarked.
-func answer(err error) error {
+func classify(err error) error {
 	var status *sftp.StatusError
 	if errors.As(err, &status) {
 		return files.Refused(err)
@@ -43,7 +43,7 @@ func answer(err error) error {
 func (l *link) on(ctx context.Context, do func(c *channel) error) error {
 	c := l.enter(ctx)
 	defer l.leave(c)
-	return answer(do(c))
+	return classify(do(c))
 }
 
 // List implements [files.FileSystem].
@@ -82,11 +82,11 @@ func (c *channel) typed(name string, listed fs.FileInfo) (fs.FileInfo, error) {
 	if err == nil && hasType(info) {
 		return info, nil
 	}
-	if err != nil && !isAnswer(err) {
+	if err != nil && !isRefusal(err) {
 		return nil, err
 	}
 	if _, err = c.ReadDir(name); err != nil {
-		if isAnswer(err) {
+		if isRefusal(err) {
 			return listed, nil
 		}
 		return nil, err
@@ -94,7 +94,7 @@ func (c *channel) typed(name string, listed fs.FileInfo) (fs.FileInfo, error) {
 	return files.Info{Base: listed.Name(), Modified: listed.ModTime(), Type: fs.ModeDir}, nil
 }
 
-func isAnswer(err error) bool {
+func isRefusal(err error) bool {
 	var status *sftp.StatusError
 	return errors.As(err, &status) || errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission)
 }
@@ -137,7 +137,7 @@ func (l *link) Rename(ctx context.Context, from, to string, replace bool) error 
 			return err
 		}
 		err := c.Rename(from, to)
-		if err != nil && isAnswer(err) && errors.Is(c.isFree(to), fs.ErrExist) {
+		if err != nil && isRefusal(err) && errors.Is(c.isFree(to), fs.ErrExist) {
 			return fs.ErrExist // created between the check and the rename
 		}
 		return err
@@ -179,7 +179,7 @@ func (l *link) open(ctx context.Context, name string, flags int, offset int64) (
 	}
 	if err != nil {
 		l.leave(f.channel)
-		return nil, answer(err)
+		return nil, classify(err)
 	}
 	return f, nil
 }
@@ -236,7 +236,7 @@ type file struct {
 // Close implements [io.Closer].
 func (f *file) Close() error {
 	defer f.link.leave(f.channel)
-	return answer(f.File.Close())
+	return classify(f.File.Close())
 }
 
 // upload is a file open for writing.
@@ -254,14 +254,14 @@ const writeAhead = 32
 func (u *upload) Write(p []byte) (n int, err error) {
 	if u.inOrder || len(p) <= packetSize {
 		n, err = u.File.Write(p) // one request at a time, which needs no goroutines
-		return n, answer(err)
+		return n, classify(err)
 	}
 	written, err := u.ReadFromWithConcurrency(bytes.NewReader(p), writeAhead)
-	return int(written), answer(err)
+	return int(written), classify(err)
 }
 
 // SetFileMode implements [files.FileModeSetter].
-func (u *upload) SetFileMode(mode fs.FileMode) error { return answer(u.Chmod(mode)) }
+func (u *upload) SetFileMode(mode fs.FileMode) error { return classify(u.Chmod(mode)) }
 
 // CloseUnsynced implements [files.UnsyncedCloser].
 func (u *upload) CloseUnsynced() error { return u.file.Close() }
@@ -270,7 +270,7 @@ func (u *upload) CloseUnsynced() error { return u.file.Close() }
 func (u *upload) Close() error {
 	var err error
 	if _, ok := u.channel.HasExtension(extSync); ok {
-		err = answer(u.Sync())
+		err = classify(u.Sync())
 	}
 	return errors.Join(err, u.file.Close())
 }

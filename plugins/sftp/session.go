@@ -66,7 +66,7 @@ func (e *endpoint) connect(ctx context.Context) (files.FileSystem, error) {
 	algorithms := *e.hostKeys.Load()
 	l, err := e.connectWith(ctx, algorithms)
 	wrong := err
-	for other := (*otherKey)(nil); errors.As(err, &other); {
+	for other := (*unknownHostKeyError)(nil); errors.As(err, &other); {
 		if algorithms = withoutKind(algorithms, other.key.Type()); len(algorithms) == 0 {
 			break
 		}
@@ -89,7 +89,7 @@ func (e *endpoint) connectWith(ctx context.Context, hostKeys []string) (*link, e
 	if err != nil {
 		return nil, fmt.Errorf("connect to %s: %w", e.addr, err)
 	}
-	l := &link{end: e, wire: &watched{Conn: tcp, timeout: e.props.Timeout.D()}}
+	l := &link{end: e, wire: &deadlineConn{Conn: tcp, timeout: e.props.Timeout.D()}}
 	defer context.AfterFunc(ctx, func() { _ = l.Close() })() // closing unblocks every call
 	// Bound the whole handshake, because a server could prolong it byte by byte.
 	defer time.AfterFunc(e.props.Timeout.D(), func() { _ = l.Close() }).Stop()

@@ -34,7 +34,7 @@ const (
 )
 
 // classify marks error replies from the server as refusals. Connection errors stay unmarked.
-func answer(err error) error {
+func classify(err error) error {
 	var response *smb2.ResponseError
 	if !errors.As(err, &response) {
 		return err // errors such as fs.ErrNotExist already count as refusals

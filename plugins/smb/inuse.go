@@ -41,7 +41,7 @@ func (s sourceShare) Stat(ctx context.Context, name string) (fs.FileInfo, error)
 // are left for the next call to report. A user who may not delete the file cannot make this check.
 func (s sourceShare) checkClosed(ctx context.Context, name string) error {
 	nowhere := path.Join(path.Dir(name), "fairlead-"+rand.Text(), "x")
-	if err := answer(s.WithContext(ctx).Rename(inShare(name), inShare(nowhere))); isInUse(err) {
+	if err := classify(s.WithContext(ctx).Rename(inShare(name), inShare(nowhere))); isInUse(err) {
 		return err
 	}
 	return nil

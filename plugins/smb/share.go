@@ -71,13 +71,13 @@ func (s *share) Close() error { return s.tcp.Close() }
 // List implements [files.FileSystem].
 func (s *share) List(ctx context.Context, dir string) ([]fs.FileInfo, error) {
 	entries, err := s.WithContext(ctx).ReadDir(inShare(dir))
-	return entries, answer(err)
+	return entries, classify(err)
 }
 
 // Stat implements [files.FileSystem].
 func (s *share) Stat(ctx context.Context, name string) (fs.FileInfo, error) {
 	info, err := s.WithContext(ctx).Lstat(inShare(name))
-	return info, answer(err)
+	return info, classify(err)
 }
 
 // Open implements [files.FileSystem].
@@ -104,10 +104,10 @@ func (s *share) Append(ctx context.Context, name string, _ int64) (io.WriteClose
 func (s *share) open(ctx context.Context, name string, flag int, begin func(*smb2.File) error) (*file, error) {
 	f, err := s.WithContext(ctx).OpenFile(inShare(name), flag, 0o666)
 	if err != nil {
-		return nil, answer(err)
+		return nil, classify(err)
 	}
 	if err := begin(f); err != nil {
-		return nil, answer(errors.Join(err, f.Close()))
+		return nil, classify(errors.Join(err, f.Close()))
 	}
 	return &file{f, flag != os.O_RDONLY}, nil
 }
@@ -117,11 +117,11 @@ func (s *share) Rename(ctx context.Context, from, to string, replace bool) error
 	if !replace {
 		return errors.ErrUnsupported
 	}
-	err := answer(s.WithContext(ctx).Rename(inShare(from), inShare(to)))
+	err := classify(s.WithContext(ctx).Rename(inShare(from), inShare(to)))
 	if errors.Is(err, fs.ErrPermission) {
 		// Windows gives the same reply when another program has the old file open.
 		if f, openErr := s.WithContext(ctx).OpenFile(inShare(to), os.O_RDWR, 0); openErr != nil {
-			if openErr = answer(openErr); isInUse(openErr) {
+			if openErr = classify(openErr); isInUse(openErr) {
 				return openErr
 			}
 		} else {
@@ -133,17 +133,17 @@ func (s *share) Rename(ctx context.Context, from, to string, replace bool) error
 
 // Remove implements [files.FileSystem].
 func (s *share) Remove(ctx context.Context, name string) error {
-	return answer(s.WithContext(ctx).Remove(inShare(name)))
+	return classify(s.WithContext(ctx).Remove(inShare(name)))
 }
 
 // Mkdir implements [files.FileSystem].
 func (s *share) Mkdir(ctx context.Context, dir string) error {
-	return answer(s.WithContext(ctx).Mkdir(inShare(dir), 0o777))
+	return classify(s.WithContext(ctx).Mkdir(inShare(dir), 0o777))
 }
 
 // SetTime implements [files.TimeSetter].
 func (s *share) SetTime(ctx context.Context, name string, modified time.Time) error {
-	return answer(s.WithContext(ctx).Chtimes(inShare(name), modified, modified))
+	return classify(s.WithContext(ctx).Chtimes(inShare(name), modified, modified))
 }
 
 // inShare converts a path to SMB form: no leading slash, and "" for the root of the share.
@@ -166,25 +166,25 @@ func (f *file) Read(p []byte) (int, error) {
 	if err == io.EOF { //nolint:errorlint // a wrapped io.EOF means a broken connection
 		return n, err
 	}
-	return n, answer(err)
+	return n, classify(err)
 }
 
 // Write implements [io.Writer].
 func (f *file) Write(p []byte) (int, error) {
 	n, err := f.File.Write(p)
-	return n, answer(err)
+	return n, classify(err)
 }
 
 // CloseUnsynced implements [files.UnsyncedCloser].
-func (f *file) CloseUnsynced() error { return answer(f.File.Close()) }
+func (f *file) CloseUnsynced() error { return classify(f.File.Close()) }
 
 // Close syncs a written file, if the server supports that, and closes it.
 func (f *file) Close() error {
 	var err error
 	if f.written {
-		if err = answer(f.Sync()); errors.Is(err, errors.ErrUnsupported) {
+		if err = classify(f.Sync()); errors.Is(err, errors.ErrUnsupported) {
 			err = nil
 		}
 	}
-	return errors.Join(err, answer(f.File.Close()))
+	return errors.Join(err, classify(f.File.Close()))
 }

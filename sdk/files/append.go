@@ -10,7 +10,7 @@ import (
 )
 
 // appendLocks serializes appends to the same file across all send ports in the process.
-var appending Turns
+var appendLocks KeyedMutex
 
 // appendTo appends the content to target. Appended data is not labeled, so after the first byte
 // is sent a probe cannot tell whether the message arrived, and any error leaves it in doubt.
@@ -21,7 +21,7 @@ func (k *sink) appendTo(ctx context.Context, m *sdk.Message, target string) erro
 	if err := CheckContent(m.Body()); err != nil {
 		return err
 	}
-	done, err := appending.Take(ctx, k.Server+" "+target)
+	done, err := appendLocks.Lock(ctx, k.Server+" "+target)
 	if err != nil {
 		return sdk.Disconnected(err)
 	}
@@ -39,7 +39,7 @@ func (k *sink) appendTo(ctx context.Context, m *sdk.Message, target string) erro
 	case err == nil:
 		size = k.sizeOf(ctx, target, info, -1) // the reported size may be too small, and appending there would overwrite data
 	case !errors.Is(err, fs.ErrNotExist):
-		return before(fmt.Errorf("append to %s: %w", target, err))
+		return beforeArrival(fmt.Errorf("append to %s: %w", target, err))
 	}
 	if err == nil && k.Name.Unique() {
 		// An earlier attempt created this message's file. Writes are sequential, so the right
@@ -54,14 +54,14 @@ func (k *sink) appendTo(ctx context.Context, m *sdk.Message, target string) erro
 	}
 	file, err := openToAppend(ctx, k.server, target, size)
 	if err != nil {
-		return before(fmt.Errorf("append to %s: %w%s", target, err, remedy(err)))
+		return beforeArrival(fmt.Errorf("append to %s: %w%s", target, err, remedy(err)))
 	}
 	if err := copyAll(file, content, m.Body().Size); err != nil {
 		_ = file.Close() // the write error matters more
-		return partly(target, err)
+		return partialAppendError(target, err)
 	}
 	if err := file.Close(); err != nil {
-		return partly(target, err)
+		return partialAppendError(target, err)
 	}
 	info, err = k.server.Stat(ctx, target)
 	if err == nil {
@@ -71,13 +71,13 @@ func (k *sink) appendTo(ctx context.Context, m *sdk.Message, target string) erro
 		}
 	}
 	if err != nil {
-		return partly(target, err)
+		return partialAppendError(target, err)
 	}
 	return nil
 }
 
 // partialAppendError reports that some or all of the message may be in the file. It flattens err
 // to drop the mark from copyAll, which claims that nothing arrived.
-func partly(target string, err error) error {
+func partialAppendError(target string, err error) error {
 	return inDoubt(fmt.Errorf("append to %s: %v; the file may contain part of the message", target, err))
 }

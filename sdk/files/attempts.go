@@ -36,7 +36,7 @@ func (k *sink) temporarySidecar(id string) string {
 // broke. It applies only when all attempts share one name, because other names need a listing to
 // find. If it fails, the next attempt overwrites the file.
 func (k *sink) cleanUp(ctx context.Context, at place, id string) {
-	if !k.OneTemporary || k.Resume || !k.hasLeft(id) || ctx.Err() != nil {
+	if !k.OneTemporary || k.Resume || !k.hasLeftovers(id) || ctx.Err() != nil {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, cleanUpMax)
@@ -51,7 +51,7 @@ func (k *sink) cleanUp(ctx context.Context, at place, id string) {
 		}
 	}
 	if k.removeSharedStaging(ctx, at, id, false) == nil {
-		k.setLeft(id, false)
+		k.setLeftovers(id, false)
 	}
 }
 
@@ -66,7 +66,7 @@ func (k *sink) removeSharedStaging(ctx context.Context, at place, id string, alw
 	s.path = s.stagedPath()
 	if !always {
 		info, err := k.server.Stat(ctx, s.marker())
-		if err != nil && !isAnswer(err) {
+		if err != nil && !isRefusal(err) {
 			return fmt.Errorf("stat %s: %w", s.marker(), err)
 		}
 		if err != nil || info.Size() > 0 {
@@ -87,7 +87,7 @@ func (k *sink) removeLeftovers(ctx context.Context, names ...string) error {
 		if err := sdk.CheckLease(ctx); err != nil {
 			return err
 		}
-		if err := k.server.Remove(ctx, name); err != nil && !isAnswer(err) {
+		if err := k.server.Remove(ctx, name); err != nil && !isRefusal(err) {
 			return fmt.Errorf("clean up after an earlier attempt: %w", err)
 		}
 	}
@@ -98,23 +98,23 @@ func (k *sink) removeLeftovers(ctx context.Context, names ...string) error {
 // removes it.
 func (k *sink) discard(ctx context.Context, temp, id string) {
 	if removeIfThere(ctx, k.server, temp) != nil {
-		k.setLeft(id, true)
+		k.setLeftovers(id, true)
 	}
 }
 
-func (k *sink) hasLeft(id string) bool {
+func (k *sink) hasLeftovers(id string) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.left[id]
+	return k.leftovers[id]
 }
 
-func (k *sink) setLeft(id string, left bool) {
+func (k *sink) setLeftovers(id string, left bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if left {
-		k.left[id] = true
+		k.leftovers[id] = true
 	} else {
-		delete(k.left, id)
+		delete(k.leftovers, id)
 	}
 }
 
@@ -184,7 +184,7 @@ func (k *sink) removeTemps(ctx context.Context, at place, id string) error {
 	if err := k.removeAll(ctx, at, id, temps); err != nil {
 		return err
 	}
-	k.setLeft(id, false)
+	k.setLeftovers(id, false)
 	return nil
 }
 
@@ -194,7 +194,7 @@ func (k *sink) removeAll(ctx context.Context, at place, id string, temps []attem
 			return fmt.Errorf("clean up after an earlier attempt: %w", err)
 		}
 	}
-	return k.putAllBack(ctx, at, id)
+	return k.restoreOriginals(ctx, at, id)
 }
 
 // adoptUpload cleans up after earlier attempts. If resume is enabled, it renames the most
@@ -204,9 +204,9 @@ func (k *sink) removeAll(ctx context.Context, at place, id string, temps []attem
 // Renaming fences the earlier attempt just as removal does, because that attempt has nothing
 // left to rename. If it was frozen with the file still open, it can only write the same bytes at
 // the same offsets.
-func (k *sink) takeOver(ctx context.Context, at place, temp string, m *sdk.Message) (good int64, err error) {
-	if k.OneTemporary && (m.Redelivered || k.hasLeft(m.ID)) {
-		if err := k.putAllBack(ctx, at, m.ID); err != nil {
+func (k *sink) adoptUpload(ctx context.Context, at place, temp string, m *sdk.Message) (good int64, err error) {
+	if k.OneTemporary && (m.Redelivered || k.hasLeftovers(m.ID)) {
+		if err := k.restoreOriginals(ctx, at, m.ID); err != nil {
 			return 0, err
 		}
 	}
@@ -222,13 +222,13 @@ func (k *sink) takeOver(ctx context.Context, at place, temp string, m *sdk.Messa
 	}
 	if k.OneTemporary {
 		if len(temps) == 1 && temps[0].size <= m.Body().Size {
-			good = whole(temps[0].size)
+			good = resumableBytes(temps[0].size)
 		}
 		return good, nil
 	}
 	best := -1
 	for i, t := range temps {
-		if g := whole(t.size); t.size <= m.Body().Size && g > good {
+		if g := resumableBytes(t.size); t.size <= m.Body().Size && g > good {
 			best, good = i, g
 		}
 	}
@@ -237,7 +237,7 @@ func (k *sink) takeOver(ctx context.Context, at place, temp string, m *sdk.Messa
 		switch {
 		case err == nil:
 			temps = slices.Delete(temps, best, best+1)
-		case !isAnswer(err):
+		case !isRefusal(err):
 			return 0, err
 		default:
 			good = 0
@@ -246,15 +246,15 @@ func (k *sink) takeOver(ctx context.Context, at place, temp string, m *sdk.Messa
 	if err := k.removeAll(ctx, at, m.ID, temps); err != nil {
 		return 0, err
 	}
-	k.setLeft(m.ID, good > 0)
+	k.setLeftovers(m.ID, good > 0)
 	return good, nil
 }
 
 // resumableBytes returns how many bytes of a file of this size are known to be written. The
 // server may execute the writes of one chunk in any order, so the last chunk may have holes.
-func whole(size int64) int64 { return max(0, size-1) / writeBuffer * writeBuffer }
+func resumableBytes(size int64) int64 { return max(0, size-1) / writeBuffer * writeBuffer }
 
-func (k *sink) putAllBack(ctx context.Context, at place, id string) error {
+func (k *sink) restoreOriginals(ctx context.Context, at place, id string) error {
 	for _, name := range at.Names() {
 		// Only these files are ever replaced.
 		names := []string{name, k.Placement.SidecarName(name)}
@@ -265,7 +265,7 @@ func (k *sink) putAllBack(ctx context.Context, at place, id string) error {
 			if name == "" {
 				continue
 			}
-			if err := putBack(ctx, k.server, path.Join(at.Directory, name), id); err != nil {
+			if err := restoreOriginal(ctx, k.server, path.Join(at.Directory, name), id); err != nil {
 				return err
 			}
 		}

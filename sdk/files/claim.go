@@ -86,9 +86,9 @@ func (c *Claims) owns(made claim) bool {
 
 // releasedName returns the name that releases the claim on a rejected file, or "" if this
 // location has no claim on it.
-func (c *Claims) vacated(n Name) string {
+func (c *Claims) releasedName(n Name) string {
 	dir, base := path.Split(n.At)
-	made, ok := parse(base)
+	made, ok := parseClaim(base)
 	if !ok || n.At == n.Path || made.location == c.vacant {
 		return ""
 	}
@@ -136,7 +136,7 @@ func (c *Claims) Forget(name, key string) {
 // it, and the caller must look it up again. name is the file's path.
 func (c *Claims) Hold(names iter.Seq[string], name, key string) bool {
 	for there := range names {
-		made, ok := parse(there)
+		made, ok := parseClaim(there)
 		if ok && c.owns(made) && made.version == versionOf(key) && made.name == path.Base(name) {
 			return true
 		}
@@ -147,7 +147,7 @@ func (c *Claims) Hold(names iter.Seq[string], name, key string) bool {
 // ListConsistently calls list, and merges in a second call if this is the first listing or
 // previously seen files are missing. A listing that races with a rename may contain neither the
 // old name nor the new one.
-func Steady[T any](c *Claims, list func() ([]T, error), of func(T) File) ([]T, error) {
+func ListConsistently[T any](c *Claims, list func() ([]T, error), of func(T) File) ([]T, error) {
 	listed, err := list()
 	if err != nil || !c.misses(pathsOf(listed, of)) {
 		return listed, err
@@ -230,7 +230,7 @@ func (c claim) String() string {
 }
 
 // parseClaim parses the name of a claimed file. ok is false for any other name.
-func parse(base string) (c claim, ok bool) {
+func parseClaim(base string) (c claim, ok bool) {
 	rest, begins := strings.CutPrefix(base, claimPrefix)
 	rest, ends := strings.CutSuffix(rest, claimSuffix)
 	fields := strings.SplitN(rest, "-", 4)
@@ -244,7 +244,7 @@ func parse(base string) (c claim, ok bool) {
 // original returns a file's name before it was claimed, or the reason why this location must not
 // pick it up. The name of an unclaimed file is returned unchanged.
 func (c *Claims) original(base string) (name, why string) {
-	made, ok := parse(base)
+	made, ok := parseClaim(base)
 	switch {
 	case !ok:
 		return base, ""

@@ -147,7 +147,7 @@ func TestAListingThatLacksWhatWasThereIsMadeTwice(t *testing.T) {
 			}
 			listings = append(listings, listed)
 		}
-		listed, err := Steady(c, list, func(f File) File { return f })
+		listed, err := ListConsistently(c, list, func(f File) File { return f })
 		if err != nil {
 			t.Fatal(err)
 		}

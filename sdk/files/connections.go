@@ -20,7 +20,7 @@ const (
 )
 
 // errTimeout is the cancellation cause when the server does not respond in time.
-var errSilent = errors.New("the server did not respond within the timeout")
+var errTimeout = errors.New("the server did not respond within the timeout")
 
 // Limits configures [Connections].
 type Limits struct {
@@ -41,7 +41,7 @@ type Connections struct {
 	dial   func(context.Context) (FileSystem, error)
 	limits Limits
 	// slots is a semaphore that limits concurrent operations.
-	places chan struct{}
+	slots chan struct{}
 
 	mu     sync.Mutex
 	all    []*connection // usable or still connecting
@@ -65,13 +65,13 @@ type connection struct {
 
 // NewConnections returns an empty pool. dial opens one connection and is subject to the timeout.
 func NewConnections(dial func(context.Context) (FileSystem, error), l Limits) *Connections {
-	return &Connections{dial: dial, limits: l, places: make(chan struct{}, l.Connections*l.Shared)}
+	return &Connections{dial: dial, limits: l, slots: make(chan struct{}, l.Connections*l.Shared)}
 }
 
 // enter waits until the operation may use a connection. Its errors are [sdk.Disconnected].
 func (c *Connections) enter(ctx context.Context) (*operation, error) {
 	select {
-	case c.places <- struct{}{}:
+	case c.slots <- struct{}{}:
 	case <-ctx.Done():
 		return nil, sdk.Disconnected(context.Cause(ctx))
 	}
@@ -79,16 +79,16 @@ func (c *Connections) enter(ctx context.Context) (*operation, error) {
 		c.sweep(time.Time{})
 		on, is := c.choose()
 		err := c.prepare(ctx, on, is)
-		if err == nil && is != ending && on.FileSystem != nil {
-			o := &operation{c: c, on: on, fresh: is == fresh, dozed: is == dozing}
+		if err == nil && is != connExpiring && on.FileSystem != nil {
+			o := &operation{c: c, on: on, fresh: is == connNew, wasIdle: is == connIdle}
 			o.ctx, o.cancel = context.WithCancelCause(ctx)
 			return o, nil
 		}
-		if is != ending {
+		if is != connExpiring {
 			c.leave(on)
 		}
 		if err != nil {
-			<-c.places
+			<-c.slots
 			return nil, err
 		}
 		// Another operation canceled its dial, which does not mean that the server is down.
@@ -96,19 +96,19 @@ func (c *Connections) enter(ctx context.Context) (*operation, error) {
 }
 
 // connState is the state of a connection returned by choose.
-type standing int
+type connState int
 
 const (
-	awake  standing = iota
-	dozing          // idle for a while, and may have died since
-	fresh           // must be dialed
-	ending          // too old, and must close before there is room for another
+	connReady    connState = iota
+	connIdle               // idle for a while, and may have died since
+	connNew                // must be dialed
+	connExpiring           // too old, and must close before there is room for another
 )
 
 // choose returns the connection with the fewest users, preferring the most recently used. If all
 // are busy and the limit allows, it returns a new one. The caller is counted as a user unless
 // the connection is expiring.
-func (c *Connections) choose() (on *connection, is standing) {
+func (c *Connections) choose() (on *connection, is connState) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var old *connection
@@ -123,12 +123,12 @@ func (c *Connections) choose() (on *connection, is standing) {
 	}
 	switch {
 	case (on == nil || on.users > 0) && len(c.all) < c.limits.Connections:
-		on, is = &connection{made: time.Now(), ready: make(chan struct{}), over: make(chan struct{})}, fresh
+		on, is = &connection{made: time.Now(), ready: make(chan struct{}), over: make(chan struct{})}, connNew
 		c.all = append(c.all, on)
 	case on == nil:
-		return old, ending
+		return old, connExpiring
 	case on.users == 0 && time.Since(on.idle) > idleTrusted:
-		is = dozing
+		is = connIdle
 	}
 	on.users++
 	return on, is
@@ -141,12 +141,12 @@ func (c *Connections) isOld(on *connection) bool {
 // prepare waits until the connection has been dialed, by this operation or another, or until an
 // expiring connection has closed. If the dialing operation is canceled, prepare returns nil and
 // the connection has no FileSystem.
-func (c *Connections) prepare(ctx context.Context, on *connection, is standing) error {
-	if is == fresh {
+func (c *Connections) prepare(ctx context.Context, on *connection, is connState) error {
+	if is == connNew {
 		return c.connect(ctx, on)
 	}
 	done := on.ready
-	if is == ending {
+	if is == connExpiring {
 		done = on.over
 	}
 	select {
@@ -160,7 +160,7 @@ func (c *Connections) prepare(ctx context.Context, on *connection, is standing) 
 func (c *Connections) connect(ctx context.Context, on *connection) error {
 	dialing, cancel := ctx, context.CancelFunc(func() {})
 	if c.limits.Timeout > 0 {
-		dialing, cancel = context.WithTimeoutCause(ctx, c.limits.Timeout, errSilent)
+		dialing, cancel = context.WithTimeoutCause(ctx, c.limits.Timeout, errTimeout)
 	}
 	defer cancel()
 	made, err := c.dial(dialing)

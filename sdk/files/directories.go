@@ -13,7 +13,7 @@ import (
 // makeDirectory creates a directory with its missing parents.
 func makeDirectory(ctx context.Context, server FileSystem, dir string) error {
 	return MakeDirectory(dir, func(dir string) (bool, error) {
-		_, err := directory(ctx, server, dir)
+		_, err := statDirectory(ctx, server, dir)
 		if errors.Is(err, fs.ErrNotExist) {
 			return false, nil
 		}
@@ -21,9 +21,9 @@ func makeDirectory(ctx context.Context, server FileSystem, dir string) error {
 	}, func(dir string) error { return server.Mkdir(ctx, dir) })
 }
 
-// statDirectory stats a directory or a symbolic link to one.
-func directory(ctx context.Context, server FileSystem, dir string) (fs.FileInfo, error) {
-	if d, ok := server.(DirectoryTeller); ok {
+// statDirectory stats a statDirectory or a symbolic link to one.
+func statDirectory(ctx context.Context, server FileSystem, dir string) (fs.FileInfo, error) {
+	if d, ok := server.(DirectoryChecker); ok {
 		return Info{Base: path.Base(dir), Type: fs.ModeDir}, d.Directory(ctx, dir)
 	}
 	info, err := server.Stat(ctx, dir)
@@ -31,7 +31,7 @@ func directory(ctx context.Context, server FileSystem, dir string) (fs.FileInfo,
 		return info, err
 	}
 	if info.Mode()&fs.ModeSymlink != 0 {
-		if _, err := server.List(ctx, dir); err == nil || !isAnswer(err) {
+		if _, err := server.List(ctx, dir); err == nil || !isRefusal(err) {
 			return info, err
 		}
 	}
@@ -40,9 +40,9 @@ func directory(ctx context.Context, server FileSystem, dir string) (fs.FileInfo,
 
 // checkReachable verifies that dir exists and, if marker is set, contains that file. Errors are
 // [sdk.Disconnected].
-func reachable(ctx context.Context, server FileSystem, dir, marker string) error {
-	if _, err := directory(ctx, server, dir); err != nil {
-		return outOfReach(fmt.Errorf("stat %s: %w", Text(dir), err))
+func checkReachable(ctx context.Context, server FileSystem, dir, marker string) error {
+	if _, err := statDirectory(ctx, server, dir); err != nil {
+		return unreachable(fmt.Errorf("stat %s: %w", Text(dir), err))
 	}
 	if marker == "" {
 		return nil

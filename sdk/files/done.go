@@ -12,7 +12,7 @@ const (
 )
 
 // doneFiles is the parsed done_file property.
-type done struct {
+type doneFiles struct {
 	text string
 	// own means that each file has its own done file. before and behind are the text around the
 	// placeholder.
@@ -26,11 +26,11 @@ type done struct {
 	spelled map[string]map[string]string
 }
 
-func parseDone(text string, ignoreCase bool) *done {
+func parseDone(text string, ignoreCase bool) *doneFiles {
 	if text == "" {
 		return nil
 	}
-	d := &done{text: text, ignoreCase: ignoreCase, spelled: map[string]map[string]string{}}
+	d := &doneFiles{text: text, ignoreCase: ignoreCase, spelled: map[string]map[string]string{}}
 	for _, placeholder := range []string{doneName, doneStem} {
 		if before, after, ok := strings.Cut(text, placeholder); ok {
 			d.own, d.before, d.behind = true, before, after
@@ -40,13 +40,13 @@ func parseDone(text string, ignoreCase bool) *done {
 }
 
 // of returns the name of a file's done file, in the case that the property uses.
-func (d *done) of(base string) string {
+func (d *doneFiles) of(base string) string {
 	stem := strings.TrimSuffix(base, path.Ext(base))
 	return strings.NewReplacer(doneName, base, doneStem, stem).Replace(d.text)
 }
 
 // is reports whether base names a done file, whether or not the matching data file exists.
-func (d *done) is(base string) bool {
+func (d *doneFiles) is(base string) bool {
 	text, before, behind := d.text, d.before, d.behind
 	if d.ignoreCase {
 		base, text, before, behind = strings.ToLower(base), strings.ToLower(text), strings.ToLower(before), strings.ToLower(behind)
@@ -58,16 +58,16 @@ func (d *done) is(base string) bool {
 }
 
 // doneIndex indexes the done files of one directory.
-type released struct {
-	done *done
+type doneIndex struct {
+	done *doneFiles
 	// names holds every name in the directory. folded maps lowercase names to done files,
 	// omitting those that already match a file exactly. It is nil unless ignore_case is set.
 	names  map[string]bool
 	folded map[string]string
 }
 
-func (d *done) among(names []string) released {
-	r := released{done: d, names: make(map[string]bool, len(names))}
+func (d *doneFiles) among(names []string) doneIndex {
+	r := doneIndex{done: d, names: make(map[string]bool, len(names))}
 	for _, base := range names {
 		r.names[base] = true
 	}
@@ -89,7 +89,7 @@ func (d *done) among(names []string) released {
 }
 
 // by returns the name of the done file that releases a file, spelled as in the listing.
-func (r released) by(base string) (string, bool) {
+func (r doneIndex) by(base string) (string, bool) {
 	exact := r.done.of(base)
 	if r.names[exact] {
 		return exact, true
@@ -100,7 +100,7 @@ func (r released) by(base string) (string, bool) {
 
 // remember records the spelling of a directory's done files so that they can be deleted after
 // delivery.
-func (d *done) remember(dir string, r released, files []Name) {
+func (d *doneFiles) remember(dir string, r doneIndex, files []Name) {
 	if !d.own || !d.ignoreCase {
 		return
 	}

@@ -18,7 +18,7 @@ import (
 // Call it only from [sdk.Examiner], because the filter remembers every rejection from then on.
 func (f *Filter) Examine(ctx context.Context, x *sdk.Examination, prefix string, list func(context.Context) ([]sdk.Item, error)) ([]sdk.Item, error) {
 	seen := map[string]bool{} // a directory may be listed twice
-	f.told = func(name, reason string) {
+	f.onReject = func(name, reason string) {
 		if !seen[name] {
 			seen[name] = true
 			x.Reject(name, reason)
@@ -42,15 +42,15 @@ func (f *Filter) Examine(ctx context.Context, x *sdk.Examination, prefix string,
 }
 
 // Skip reports an entry that is never picked up, such as one that is not a regular file.
-func (f *Filter) Skip(name, reason string) { f.tell(name, reason) }
+func (f *Filter) Skip(name, reason string) { f.reject(name, reason) }
 
 // reject records a rejection, unless reason is empty, and returns reason.
-func (f *Filter) tell(name, reason string) string {
+func (f *Filter) reject(name, reason string) string {
 	if reason != "" {
-		f.left.add(name, reason)
+		f.rejected.add(name, reason)
 	}
-	if f.told != nil && reason != "" {
-		f.told(name, reason)
+	if f.onReject != nil && reason != "" {
+		f.onReject(name, reason)
 	}
 	return reason
 }

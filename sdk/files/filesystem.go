@@ -65,7 +65,7 @@ type SizedOpener interface {
 
 // LazyStater is a [FileSystem] whose listings contain only names and types. Size and
 // modification time are requested only for files that a location might pick up.
-type Looker interface {
+type LazyStater interface {
 	// Look returns the attributes of listed files, in order. The entry for a file that no longer
 	// exists is nil.
 	Look(ctx context.Context, dir string, listed []fs.FileInfo) ([]fs.FileInfo, error)
@@ -79,7 +79,7 @@ type DirectoryComparer interface {
 
 // PermissionChecker is a [FileSystem] that can check the user's permissions without attempting
 // the operation.
-type RightsTeller interface {
+type PermissionChecker interface {
 	MayRead(path string) error
 	MayWrite(dir string) error
 }
@@ -150,7 +150,7 @@ func (r *refusal) Error() string { return r.err.Error() }
 func (r *refusal) Unwrap() error { return r.err }
 
 // isRefusal reports whether the server replied that it did nothing.
-func isAnswer(err error) bool {
+func isRefusal(err error) bool {
 	var r *refusal
 	return errors.As(err, &r) || errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrExist) ||
 		errors.Is(err, fs.ErrPermission) || errors.Is(err, errors.ErrUnsupported)

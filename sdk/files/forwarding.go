@@ -117,8 +117,8 @@ func openSized(ctx context.Context, on FileSystem, path string, offset, size int
 }
 
 // statListed fills in the attributes of listed files, unless the listing already has them.
-func look(ctx context.Context, on FileSystem, dir string, listed []fs.FileInfo) ([]fs.FileInfo, error) {
-	if l, ok := on.(Looker); ok && len(listed) > 0 {
+func statListed(ctx context.Context, on FileSystem, dir string, listed []fs.FileInfo) ([]fs.FileInfo, error) {
+	if l, ok := on.(LazyStater); ok && len(listed) > 0 {
 		return l.Look(ctx, dir, listed)
 	}
 	return listed, nil

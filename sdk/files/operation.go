@@ -13,15 +13,15 @@ import (
 
 // operation holds a slot on a connection.
 type operation struct {
-	c      *Connections
-	on     *connection
-	ctx    context.Context // valid until end
-	cancel context.CancelCauseFunc
-	fresh  bool // the connection was dialed for this operation
-	dozed  bool // the connection had been idle for a while
+	c       *Connections
+	on      *connection
+	ctx     context.Context // valid until end
+	cancel  context.CancelCauseFunc
+	fresh   bool // the connection was dialed for this operation
+	wasIdle bool // the connection had been idle for a while
 	// broke means that the connection failed. brokenByOther means that another operation noticed
 	// first. notSent means that the request never reached the server.
-	broke, othersDoing, unasked bool
+	broke, brokenByOther, notSent bool
 }
 
 // begin calls do on a connection and holds the slot until end. If do fails, the slot is
@@ -32,17 +32,17 @@ func (c *Connections) begin(ctx context.Context, mayRepeat bool, do func(context
 		if err != nil {
 			return nil, err
 		}
-		if !mayRepeat && o.dozed {
-			o.wake()
+		if !mayRepeat && o.wasIdle {
+			o.ping()
 		}
 		if err = o.step(func() error { return do(o.ctx, o.on.FileSystem) }); err == nil {
 			return o, nil
 		}
 		o.end()
-		if o.unasked {
+		if o.notSent {
 			err = sdk.Disconnected(err)
 		}
-		if !o.broke || !first || !mayRepeat && !o.unasked || o.fresh && !o.othersDoing || ctx.Err() != nil {
+		if !o.broke || !first || !mayRepeat && !o.notSent || o.fresh && !o.brokenByOther || ctx.Err() != nil {
 			return nil, err
 		}
 		c.sweep(time.Now())
@@ -50,12 +50,12 @@ func (c *Connections) begin(ctx context.Context, mayRepeat bool, do func(context
 }
 
 // ping checks that the connection is alive before a request that must not be retried.
-func (o *operation) wake() {
+func (o *operation) ping() {
 	_ = o.step(func() error { // any reply will do
 		_, err := o.on.Stat(o.ctx, ".")
 		return err
 	})
-	o.unasked = o.broke
+	o.notSent = o.broke
 }
 
 // do runs a complete operation.
@@ -75,17 +75,17 @@ var errBroken = errors.New("the connection broke")
 func (o *operation) step(do func() error) error {
 	select {
 	case <-o.on.over: // another operation dropped the connection after this one acquired it
-		o.unasked = o.unasked || !o.broke
-		o.broke, o.othersDoing = true, true
+		o.notSent = o.notSent || !o.broke
+		o.broke, o.brokenByOther = true, true
 		return errBroken
 	default:
 	}
 	if t := o.c.limits.Timeout; t > 0 {
-		defer time.AfterFunc(t, func() { o.cancel(errSilent) }).Stop()
+		defer time.AfterFunc(t, func() { o.cancel(errTimeout) }).Stop()
 	}
 	stop := context.AfterFunc(o.ctx, func() { o.c.drop(o.on) })
 	err := do()
-	if stop() && (err == nil || isAnswer(err)) {
+	if stop() && (err == nil || isRefusal(err)) {
 		return err
 	}
 	o.broke = true
@@ -93,14 +93,14 @@ func (o *operation) step(do func() error) error {
 	if cause := context.Cause(o.ctx); cause != nil && err != nil {
 		return fmt.Errorf("%w (%w)", cause, err)
 	}
-	o.othersDoing = !was
+	o.brokenByOther = !was
 	return err
 }
 
 func (o *operation) end() {
 	o.cancel(nil)
 	o.c.leave(o.on)
-	<-o.c.places
+	<-o.c.slots
 }
 
 // pieceMax is the amount of data that must be transferred within the timeout.

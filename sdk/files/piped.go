@@ -15,7 +15,7 @@ func Piped(send func(content io.Reader) error) (io.WriteCloser, error) {
 	p := &piped{PipeWriter: writer, ended: make(chan struct{})}
 	go func() { // exits by Close at the latest
 		defer close(p.ended)
-		p.err = send(&noticed{reader, sync.OnceFunc(func() { close(begun) })})
+		p.err = send(&notifyingReader{reader, sync.OnceFunc(func() { close(begun) })})
 		_ = reader.CloseWithError(errNotRead) // unblocks writers; never fails
 	}()
 	select {
@@ -56,13 +56,13 @@ func (p *piped) Write(b []byte) (int, error) {
 }
 
 // notifyingReader calls begun before each read.
-type noticed struct {
+type notifyingReader struct {
 	io.Reader
 	begun func()
 }
 
 // Read implements [io.Reader].
-func (n *noticed) Read(p []byte) (int, error) {
+func (n *notifyingReader) Read(p []byte) (int, error) {
 	n.begun()
 	return n.Reader.Read(p)
 }

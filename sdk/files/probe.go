@@ -43,7 +43,7 @@ func (k *sink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, error) {
 		return true, err
 	})
 	if err != nil {
-		return sdk.Unknown, before(fmt.Errorf("probe %s: %w", at.Name, err))
+		return sdk.Unknown, beforeArrival(fmt.Errorf("probe %s: %w", at.Name, err))
 	}
 	return arrival, nil
 }
@@ -83,11 +83,11 @@ func (k *sink) probe(ctx context.Context, at place, m *sdk.Message) (sdk.Arrival
 	case len(temps) == 0:
 		return sdk.Unknown, nil
 	}
-	k.setLeft(m.ID, true)
+	k.setLeftovers(m.ID, true)
 	if slices.ContainsFunc(temps, func(t attempt) bool { return strings.HasSuffix(t.path, linkingSuffix) }) {
 		return sdk.Unknown, nil
 	}
-	return sdk.Absent, k.putAllBack(ctx, at, m.ID) // restore now, because the message may never be retried
+	return sdk.Absent, k.restoreOriginals(ctx, at, m.ID) // restore now, because the message may never be retried
 }
 
 // arrived checks each possible final name for the message's file. Names that other messages also
@@ -98,7 +98,7 @@ func (k *sink) arrived(ctx context.Context, at place, m *sdk.Message, shared boo
 		if !unique && !shared {
 			continue
 		}
-		if there, err := k.holds(ctx, path.Join(at.Directory, name), unique, m); there || err != nil {
+		if there, err := k.hasContent(ctx, path.Join(at.Directory, name), unique, m); there || err != nil {
 			return there, err
 		}
 	}
@@ -107,7 +107,7 @@ func (k *sink) arrived(ctx context.Context, at place, m *sdk.Message, shared boo
 
 // hasContent reports whether target is a file with the message's content. If the port replaces
 // files, any such file counts, because rewriting it would change nothing.
-func (k *sink) holds(ctx context.Context, target string, unique bool, m *sdk.Message) (bool, error) {
+func (k *sink) hasContent(ctx context.Context, target string, unique bool, m *sdk.Message) (bool, error) {
 	info, err := k.server.Stat(ctx, target)
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
@@ -151,7 +151,7 @@ func (k *sink) holds(ctx context.Context, target string, unique bool, m *sdk.Mes
 
 // madeFor reports whether the file is at least as new as the message.
 func (k *sink) madeFor(ctx context.Context, m *sdk.Message, target string, info fs.FileInfo) (bool, error) {
-	known, err := look(ctx, k.server, path.Dir(target), []fs.FileInfo{info})
+	known, err := statListed(ctx, k.server, path.Dir(target), []fs.FileInfo{info})
 	if err != nil || known[0] == nil {
 		return false, err
 	}

@@ -28,11 +28,11 @@ func (k *sink) Publish(ctx context.Context, m *sdk.Message, receipt string, repe
 	var result sdk.Publication
 	err = k.withReceipt(ctx, s, func(k *sink) (err error) {
 		if result, err = k.publishReceipt(ctx, s, m, repeated); err != nil {
-			k.made.Forget(s.temporary, s.Directory)
+			k.dirs.Forget(s.temporary, s.Directory)
 		} else if result.Arrival == sdk.Arrived {
 			finish(ctx, k.server)
 		}
-		k.setLeft(s.id, err != nil)
+		k.setLeftovers(s.id, err != nil)
 		return err
 	})
 	return result, err
@@ -42,7 +42,7 @@ func (k *sink) Publish(ctx context.Context, m *sdk.Message, receipt string, repe
 func (k *sink) withReceipt(ctx context.Context, s *staged, do func(k *sink) error) error {
 	return session(ctx, withNames(k.raw, s.names), false, func(on FileSystem) (bool, error) {
 		err := do(k.on(on))
-		return !isDoubtful(err), err
+		return !isInDoubt(err), err
 	})
 }
 
@@ -50,26 +50,26 @@ func (k *sink) publishReceipt(ctx context.Context, s *staged, m *sdk.Message, re
 	if s.state == stateArrived {
 		return sdk.Publication{Arrival: sdk.Arrived}, nil
 	}
-	interrupted := repeated || k.hasLeft(s.id)
+	interrupted := repeated || k.hasLeftovers(s.id)
 	// A checksum file must not be written for a missing file. Without one, the rename itself
 	// detects a missing file.
 	if interrupted || s.checksum != "" {
 		found, err := k.locate(ctx, s)
 		if err != nil {
-			return sdk.Publication{}, before(err)
+			return sdk.Publication{}, beforeArrival(err)
 		}
 		if found != foundStaged {
 			return k.explainGone(ctx, s, m, found, repeated)
 		}
 	}
 	if interrupted {
-		if err := k.tidy(ctx, s, false); err != nil {
-			return sdk.Publication{}, before(err)
+		if err := k.cleanUpPublish(ctx, s, false); err != nil {
+			return sdk.Publication{}, beforeArrival(err)
 		}
 	}
 	if s.temporary != s.Directory {
 		if err := k.makeDirectories(ctx, s.place); err != nil {
-			return sdk.Publication{}, before(err)
+			return sdk.Publication{}, beforeArrival(err)
 		}
 	}
 	return k.publish(ctx, s, m, repeated)
@@ -77,7 +77,7 @@ func (k *sink) publishReceipt(ctx context.Context, s *staged, m *sdk.Message, re
 
 // publish is the second half of every send that does not append.
 func (k *sink) publish(ctx context.Context, s *staged, m *sdk.Message, repeated bool) (sdk.Publication, error) {
-	err := k.name(ctx, s, m, repeated)
+	err := k.renameToFinal(ctx, s, m, repeated)
 	var gone *goneError
 	switch {
 	case err == nil:
@@ -152,7 +152,7 @@ func (k *sink) mayLink(names string) bool { return names != NamesShort || k.Near
 // checkUnlisted returns an error if the directory's listing has the staged file.
 func (k *sink) checkUnlisted(ctx context.Context, s *staged) error {
 	entries, err := k.server.List(ctx, s.temporary)
-	if err != nil && !isAnswer(err) { // some accounts may not list
+	if err != nil && !isRefusal(err) { // some accounts may not list
 		return fmt.Errorf("list %s: %w", s.temporary, err)
 	}
 	for _, e := range entries {
@@ -177,7 +177,7 @@ func (k *sink) exists(ctx context.Context, name string) (bool, error) {
 // explainGone determines the outcome for a message whose staged file is missing.
 func (k *sink) explainGone(ctx context.Context, s *staged, m *sdk.Message, found evidence, repeated bool) (sdk.Publication, error) {
 	there, err := k.isPublished(ctx, s, m, found)
-	if err != nil && !isAnswer(err) { // the account may be unable to read final files
+	if err != nil && !isRefusal(err) { // the account may be unable to read final files
 		return sdk.Publication{}, inDoubt(fmt.Errorf("staged file %s not found, and the check for the final file failed: %v", s.path, err))
 	}
 	switch {
@@ -188,7 +188,7 @@ func (k *sink) explainGone(ctx context.Context, s *staged, m *sdk.Message, found
 		}
 		return sdk.Publication{}, sdk.Permanent(inDoubt(&goneError{s.path}))
 	case !there && found != foundMarker && found != foundReplaced:
-		return sdk.Publication{Arrival: sdk.Unknown}, before(k.tidy(ctx, s, false))
+		return sdk.Publication{Arrival: sdk.Unknown}, beforeArrival(k.cleanUpPublish(ctx, s, false))
 	}
 	if found == foundReplaced {
 		m.ReportReplaced(path.Join(s.Directory, s.Name))
@@ -224,7 +224,7 @@ func (k *sink) completeRename(ctx context.Context, s *staged, found evidence) er
 			return err
 		}
 	}
-	if err := k.tidy(ctx, s, true); err != nil {
+	if err := k.cleanUpPublish(ctx, s, true); err != nil {
 		return err
 	}
 	return syncDirectory(ctx, k.server, s.Directory)
@@ -232,7 +232,7 @@ func (k *sink) completeRename(ctx context.Context, s *staged, found evidence) er
 
 // cleanUpPublish cleans up after an interrupted Publish. A file that was moved aside is deleted
 // if the message was published, and restored otherwise.
-func (k *sink) tidy(ctx context.Context, s *staged, published bool) error {
+func (k *sink) cleanUpPublish(ctx context.Context, s *staged, published bool) error {
 	if !s.hasReceipt() {
 		return nil
 	}
@@ -249,7 +249,7 @@ func (k *sink) tidy(ctx context.Context, s *staged, published bool) error {
 	if err := k.removeLeftovers(ctx, leftovers...); err != nil || published {
 		return err
 	}
-	return k.putAllBack(ctx, s.place, s.id)
+	return k.restoreOriginals(ctx, s.place, s.id)
 }
 
 // Abort implements [sdk.StagingSink].
@@ -259,7 +259,7 @@ func (k *sink) Abort(ctx context.Context, receipt string) (sdk.Arrival, error) {
 		return sdk.Unknown, err
 	}
 	defer k.unreserve(s)
-	k.setLeft(s.id, false)
+	k.setLeftovers(s.id, false)
 	if s.state == stateArrived {
 		return sdk.Arrived, nil
 	}
@@ -289,7 +289,7 @@ func (k *sink) abort(ctx context.Context, s *staged) (sdk.Arrival, error) {
 		_ = k.removeMarkers(ctx, s) // the result matters more, and Release also removes markers
 		return sdk.Arrived, nil
 	}
-	if err := k.tidy(ctx, s, false); err != nil {
+	if err := k.cleanUpPublish(ctx, s, false); err != nil {
 		return sdk.Unknown, err
 	}
 	// Remove the marker first: a marker without its staged file means that the message was
@@ -330,7 +330,7 @@ func (k *sink) Release(ctx context.Context, receipt string) error {
 			k.env.Note("")
 		}
 		return nil
-	case sdk.IsDisconnected(err) || !isAnswer(err):
+	case sdk.IsDisconnected(err) || !isRefusal(err):
 		k.unreleased.add(s)
 	case errors.Is(err, fs.ErrPermission) && k.refusedReleases.Add(1) == maxRefusedReleases:
 		k.env.Note("the server does not allow this user to delete marker files, so the port has stopped creating them; after a crash, a message " +
@@ -343,10 +343,10 @@ func (k *sink) Release(ctx context.Context, receipt string) error {
 // not make the port back off.
 func explainRemoval(what string, s *staged, err error) error {
 	err = fmt.Errorf("%s %s: %w", what, s.Name, err)
-	if isAnswer(err) {
+	if isRefusal(err) {
 		return err
 	}
-	return before(err)
+	return beforeArrival(err)
 }
 
 // removeMarkers returns nil only if the receipt has no marker anymore.

@@ -33,7 +33,7 @@ const lockMax = 5 * time.Minute
 func underLock(ctx context.Context, server FileSystem, name string, place func() error) error {
 	lock := lockName(name)
 	err := createEmpty(ctx, server, lock)
-	if errors.Is(err, fs.ErrExist) && removeDead(ctx, server, lock) {
+	if errors.Is(err, fs.ErrExist) && removeStaleLock(ctx, server, lock) {
 		err = createEmpty(ctx, server, lock)
 	}
 	if err != nil {
@@ -65,7 +65,7 @@ func createEmpty(ctx context.Context, server FileSystem, name string) error {
 // removeStaleLock removes a dead process's lock and reports whether it did. A second lock guards
 // the removal, because a concurrent remover could otherwise delete the lock that the first has
 // just recreated.
-func removeDead(ctx context.Context, server FileSystem, lock string) bool {
+func removeStaleLock(ctx context.Context, server FileSystem, lock string) bool {
 	removing := lockName(lock)
 	if createEmpty(ctx, server, removing) != nil {
 		return false
@@ -100,28 +100,28 @@ func replaceFile(ctx context.Context, server FileSystem, from, to, id string) er
 	}
 	old := asideName(to, id)
 	if err := server.Rename(ctx, to, old, false); err != nil {
-		return fmt.Errorf("cannot move the existing file aside, so it was not replaced: %w; %s", err, mayRename)
+		return fmt.Errorf("cannot move the existing file aside, so it was not replaced: %w; %s", err, renameRemedy)
 	}
 	if err := server.Rename(ctx, from, to, false); err != nil {
-		if isAnswer(err) {
-			err = errors.Join(err, putBack(ctx, server, to, id))
+		if isRefusal(err) {
+			err = errors.Join(err, restoreOriginal(ctx, server, to, id))
 		}
 		return err
 	}
 	if err := removeIfThere(ctx, server, old); err != nil {
-		return &staying{old, err}
+		return &leftoverError{old, err}
 	}
 	return nil
 }
 
 // leftoverError reports that a replaced file could not be deleted and remains under another name.
-type staying struct {
+type leftoverError struct {
 	name string
 	err  error
 }
 
-func (s *staying) Error() string { return s.err.Error() }
-func (s *staying) Unwrap() error { return s.err }
+func (s *leftoverError) Error() string { return s.err.Error() }
+func (s *leftoverError) Unwrap() error { return s.err }
 
 // renameAside renames a file to a name that no other program uses.
 func renameAside(ctx context.Context, server FileSystem, from, to string) error {
@@ -143,7 +143,7 @@ func asideName(target, id string) string {
 
 // restoreOriginal restores a file that an interrupted attempt moved aside. If a new file has
 // taken its name, the old one is deleted instead.
-func putBack(ctx context.Context, server FileSystem, target, id string) error {
+func restoreOriginal(ctx context.Context, server FileSystem, target, id string) error {
 	old := asideName(target, id)
 	if err := isFree(ctx, server, old); !errors.Is(err, fs.ErrExist) {
 		return err // nil if nothing was moved aside

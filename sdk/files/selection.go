@@ -54,7 +54,7 @@ type File struct {
 }
 
 // partialSuffixes are the suffixes that programs give to incomplete files.
-var underWay = []string{".part", ".tmp", ".filepart"}
+var partialSuffixes = []string{".part", ".tmp", ".filepart"}
 
 // Filter applies a Selection to files. Create one with [Selection.Filter]. It is safe for
 // concurrent use.
@@ -63,14 +63,14 @@ type Filter struct {
 	pattern   string
 	exclude   []string
 	regexp    *regexp.Regexp // nil matches any name
-	done      *done          // nil if no done file is required
+	done      *doneFiles     // nil if no done file is required
 
 	excludeDirectories []string
 
-	left leftOut // for [Filter.Omitted]
+	rejected rejections // for [Filter.Omitted]
 
 	// onReject is set while an operator examines the source.
-	told func(name, reason string)
+	onReject func(name, reason string)
 }
 
 // Problems returns the validation errors, each an [sdk.PropertyError].
@@ -193,7 +193,7 @@ func (f *Filter) RejectsName(name string) string {
 	if strings.HasPrefix(folded, ".") && !strings.HasPrefix(f.pattern, ".") {
 		return "name starts with a dot, but pattern does not"
 	}
-	for _, suffix := range underWay {
+	for _, suffix := range partialSuffixes {
 		if strings.HasSuffix(folded, suffix) && !strings.HasSuffix(f.pattern, suffix) {
 			return "still being written: name ends in " + suffix + ", but pattern does not"
 		}
@@ -222,7 +222,7 @@ func matches(pattern, name string) bool {
 
 // Rejects returns the reason why a file is not picked up now, or "" if it is accepted.
 func (f *Filter) Rejects(file File, now time.Time) string {
-	return f.tell(file.Name, f.rejects(file, now))
+	return f.reject(file.Name, f.rejects(file, now))
 }
 
 func (f *Filter) rejects(file File, now time.Time) string {

@@ -65,7 +65,7 @@ func TestDirectoriesAreMadeFromTheLastThatIsThere(t *testing.T) {
 }
 
 func TestMadeAsksOncePerDirectoryUntilItIsForgotten(t *testing.T) {
-	var k Made
+	var k DirCache
 	n := 0
 	count := func() error { n++; return nil }
 	for range 3 {
@@ -80,10 +80,10 @@ func TestMadeAsksOncePerDirectoryUntilItIsForgotten(t *testing.T) {
 	if n != 3 {
 		t.Errorf("asked %d times, want 3", n)
 	}
-	for i := range 3 * madeMax {
+	for i := range 3 * dirCacheMax {
 		_ = k.Ensure(fmt.Sprint(i), count)
 	}
-	if len(k.known) > madeMax {
+	if len(k.known) > dirCacheMax {
 		t.Errorf("%d directories are remembered", len(k.known))
 	}
 }

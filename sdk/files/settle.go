@@ -20,7 +20,7 @@ func (s *source) Settle(ctx context.Context, item sdk.Item) error {
 	}
 	w := &settlement{listed: l, item: item, done: make(chan error, 1)}
 	if s.settling != nil {
-		return s.settleAmongOthers(ctx, w)
+		return s.settleInBatch(ctx, w)
 	}
 	outcomes, err := s.settle(ctx, []*settlement{w})
 	if err != nil {
@@ -31,8 +31,8 @@ func (s *source) Settle(ctx context.Context, item sdk.Item) error {
 
 // isConnectionError reports whether err affects the connection or the server rather than a
 // single file.
-func broke(err error) bool {
-	return err != nil && !isAnswer(err) && !sdk.IsGone(err) && !sdk.IsBusy(err) && !sdk.IsPermanent(err)
+func isConnectionError(err error) bool {
+	return err != nil && !isRefusal(err) && !sdk.IsGone(err) && !sdk.IsBusy(err) && !sdk.IsPermanent(err)
 }
 
 // settle returns the outcome for each file, or an error that applies to all of them.
@@ -48,11 +48,11 @@ func (s *source) settle(ctx context.Context, work []*settlement) ([]error, error
 	outcomes := make([]error, len(work))
 	var unchanged []int
 	for i, w := range work {
-		err := s.judge(ctx, w.listed, infos[i], errs[i])
+		err := s.compareStat(ctx, w.listed, infos[i], errs[i])
 		if err == nil {
 			err = s.sameEnd(ctx, w.listed)
 		}
-		if broke(err) {
+		if isConnectionError(err) {
 			return nil, err
 		}
 		if outcomes[i] = err; err == nil {
@@ -92,8 +92,8 @@ func (s *source) deleteAll(ctx context.Context, paths []string, work []*settleme
 			continue
 		}
 		i := indexes[at]
-		outcomes[i] = fmt.Errorf("delete %s: %w%s", Text(paths[i]), err, keepInstead(err))
-		if broke(err) {
+		outcomes[i] = fmt.Errorf("delete %s: %w%s", Text(paths[i]), err, permissionHint(err))
+		if isConnectionError(err) {
 			return outcomes[i]
 		}
 		if errors.Is(err, fs.ErrNotExist) { // either just deleted, or permission denied
@@ -107,7 +107,7 @@ func (s *source) deleteAll(ctx context.Context, paths []string, work []*settleme
 
 func (s *source) moveAll(ctx context.Context, paths []string, work []*settlement, indexes []int, outcomes []error) error {
 	for _, i := range indexes {
-		if outcomes[i] = s.move(ctx, work[i].listed, paths[i], work[i].item); broke(outcomes[i]) {
+		if outcomes[i] = s.move(ctx, work[i].listed, paths[i], work[i].item); isConnectionError(outcomes[i]) {
 			return outcomes[i]
 		}
 	}
@@ -131,7 +131,7 @@ func (s *source) removeDone(ctx context.Context, l listed) {
 func (s *source) move(ctx context.Context, l listed, from string, item sdk.Item) error {
 	to, base := s.Taking.Target(s.Directory, l.name, item, time.Now())
 	if err := s.archive.Ensure(to, func() error { return makeDirectory(ctx, s.server, to) }); err != nil {
-		return fmt.Errorf("move %q: move_to: %w%s", Text(l.name), err, keepInstead(err))
+		return fmt.Errorf("move %q: move_to: %w%s", Text(l.name), err, permissionHint(err))
 	}
 	if same, err := s.sameDirectory(ctx, path.Dir(from), to); err != nil {
 		return fmt.Errorf("check move_to: %w", err)
@@ -145,13 +145,13 @@ func (s *source) move(ctx context.Context, l listed, from string, item sdk.Item)
 		}
 		if !errors.Is(err, fs.ErrExist) {
 			s.archive.Forget(to)
-			return fmt.Errorf("move %s to %s: %w%s", Text(from), Text(path.Join(to, name)), err, keepInstead(err))
+			return fmt.Errorf("move %s to %s: %w%s", Text(from), Text(path.Join(to, name)), err, permissionHint(err))
 		}
 	}
 	return fmt.Errorf("move %s to %s: %w", Text(s.join(l.name)), Text(to), ErrTaken)
 }
 
-func keepInstead(err error) string {
+func permissionHint(err error) string {
 	if errors.Is(err, fs.ErrPermission) {
 		return "; check the user's permissions on the directory, or set after_delivery: keep"
 	}

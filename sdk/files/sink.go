@@ -57,10 +57,10 @@ type port struct {
 	env sdk.Env
 	// raw is the server without the translation of temporary names.
 	raw  FileSystem
-	made Made
-	sent sends
+	dirs DirCache
+	sent sendHistory
 	// newest orders the messages that have the same file name.
-	newest newest
+	newest latestWriters
 	// noTimes and noSums limit the warnings about unsupported timestamps and checksums to one
 	// each. noHash is set after a checksum request times out.
 	noTimes, noSums sync.Once
@@ -75,7 +75,7 @@ type port struct {
 	mu sync.Mutex
 	// leftovers holds the IDs of messages that may have temporary files from earlier attempts.
 	// Finding those files takes a listing, which other messages skip.
-	left map[string]bool
+	leftovers map[string]bool
 }
 
 var (
@@ -94,7 +94,7 @@ func NewSink(p Port, server FileSystem, env sdk.Env) sdk.Sink {
 		// same name to find its file.
 		p.OneTemporary = true
 	}
-	return &sink{&port{Port: p, env: env, raw: server, left: map[string]bool{}}, withNames(server, p.Placement.TemporaryNames)}
+	return &sink{&port{Port: p, env: env, raw: server, leftovers: map[string]bool{}}, withNames(server, p.Placement.TemporaryNames)}
 }
 
 // on returns a view of the port that uses a single connection.
@@ -153,26 +153,26 @@ func (k *sink) attempt(ctx context.Context, m *sdk.Message, do func(k *sink, at 
 		k := k.on(on)
 		err := k.checkMounted(ctx)
 		if err == nil {
-			err = before(k.makeDirectories(ctx, at))
+			err = beforeArrival(k.makeDirectories(ctx, at))
 		}
 		if err == nil {
 			err = do(k, at)
 		}
 		if err != nil {
-			k.made.Forget(at.temporary, at.Directory)
+			k.dirs.Forget(at.temporary, at.Directory)
 		}
-		return !isDoubtful(err), err
+		return !isInDoubt(err), err
 	})
-	if open = isDoubtful(err); err != nil && !open {
+	if open = isInDoubt(err); err != nil && !open {
 		k.cleanUp(ctx, at, m.ID)
 	}
 	return err
 }
 
-// beforeArrival marks an error that occurred before the message could arrive. The port then
+// beforeArrival marks an error that occurred beforeArrival the message could arrive. The port then
 // waits for its server, unless the error affects only this file. Do not use it for errors from
 // reading the content.
-func before(err error) error {
+func beforeArrival(err error) error {
 	if err == nil || sdk.IsBusy(err) || sdk.IsPermanent(err) || isCounted(err) {
 		return err
 	}
@@ -184,7 +184,7 @@ func (k *sink) makeDirectories(ctx context.Context, at place) error {
 		return nil
 	}
 	for _, dir := range []string{at.temporary, at.Directory} {
-		if err := k.made.Ensure(dir, func() error { return makeDirectory(ctx, k.server, dir) }); err != nil {
+		if err := k.dirs.Ensure(dir, func() error { return makeDirectory(ctx, k.server, dir) }); err != nil {
 			return err
 		}
 	}
@@ -195,7 +195,7 @@ func (k *sink) put(ctx context.Context, m *sdk.Message, at place) error {
 	s := k.newStaged(m, at, false)
 	if s.names == NamesShort {
 		// Two messages may have the same short name.
-		done, err := k.newest.turns.Take(ctx, Short(s.path))
+		done, err := k.newest.locks.Lock(ctx, Short(s.path))
 		if err != nil {
 			return sdk.Disconnected(err)
 		}

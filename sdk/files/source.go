@@ -88,7 +88,7 @@ type location struct {
 	// sized is set once the server has reported a nonzero size. Until then, a size of 0 may mean
 	// unknown.
 	sized   atomic.Bool
-	ends    ends
+	sizes   sizeCache
 	seen    firstSeen
 	retakes retakeOrder
 	// last has the items of the last listing, by name.
@@ -96,7 +96,7 @@ type location struct {
 	// settling has the files that are to be settled together, or nil.
 	settling *settleQueue
 	// archive has the known directories of move_to.
-	archive Made
+	archive DirCache
 }
 
 var (
@@ -194,23 +194,23 @@ func (s *source) list(ctx context.Context) ([]sdk.Item, error) {
 	list := func() ([]listed, error) { return s.walk(ctx, now) }
 	if s.Taking.Claim {
 		once := list
-		list = func() ([]listed, error) { return Steady(s.claims, once, listed.file) }
+		list = func() ([]listed, error) { return ListConsistently(s.claims, once, listed.file) }
 	}
 	taken, err := list()
 	if err != nil {
 		return nil, err
 	}
-	s.ends.keep(taken, s.versioned)
+	s.sizes.keep(taken, s.versioned)
 	Sort(s.filter, taken, listed.file)
 	if interval := s.Taking.RetakeInterval.D(); interval > 0 {
 		s.retakes.sort(taken, now, interval)
 	}
 	items, last := make([]sdk.Item, len(taken)), make(map[string]sdk.Item, len(taken))
-	retold := s.retold(taken)
+	retold := s.unchangedItems(taken)
 	for i, l := range taken {
 		var same bool
 		if items[i], same = retold[l.name]; !same {
-			items[i] = s.again(l, now)
+			items[i] = s.cachedItem(l, now)
 		}
 		last[l.name] = items[i]
 	}
@@ -220,8 +220,8 @@ func (s *source) list(ctx context.Context) ([]sdk.Item, error) {
 
 // cachedItem returns the file's item from the last listing if the file is unchanged, which is
 // the common case with after_delivery: keep. Otherwise it builds a new item.
-func (s *source) again(l listed, now time.Time) sdk.Item {
-	if item, ok := s.last[l.name]; ok && item.Handle == l && s.Taking.RetakeInterval == 0 && item.Size == l.size && !s.ends.any() {
+func (s *source) cachedItem(l listed, now time.Time) sdk.Item {
+	if item, ok := s.last[l.name]; ok && item.Handle == l && s.Taking.RetakeInterval == 0 && item.Size == l.size && !s.sizes.any() {
 		return item
 	}
 	return s.item(l, now)
@@ -254,7 +254,7 @@ func (s *source) isArchive(ctx context.Context, dir string) (bool, error) {
 	same, err := s.sameDirectory(ctx, s.join(dir), archive)
 	switch {
 	case err != nil:
-		return false, outOfReach(fmt.Errorf("check move_to: %w", err))
+		return false, unreachable(fmt.Errorf("check move_to: %w", err))
 	case same && dir == "":
 		return false, sdk.Disconnected(fmt.Errorf("move_to resolves to %s, the directory being read, so files would be picked up again; choose a different directory", archive))
 	}
@@ -271,7 +271,7 @@ func (s *source) sameDirectory(ctx context.Context, a, b string) (bool, error) {
 // read lists one directory.
 func (s *source) read(ctx context.Context, dir string) ([]fs.FileInfo, error) {
 	if dir == "" && s.Marker != "" {
-		if err := reachable(ctx, s.server, s.Directory, s.Marker); err != nil {
+		if err := checkReachable(ctx, s.server, s.Directory, s.Marker); err != nil {
 			return nil, err
 		}
 	}
@@ -279,10 +279,10 @@ func (s *source) read(ctx context.Context, dir string) ([]fs.FileInfo, error) {
 	if dir != "" && errors.Is(err, fs.ErrNotExist) {
 		// Either the subdirectory was removed after its parent was listed, or the whole
 		// directory is unreachable.
-		return nil, reachable(ctx, s.server, s.Directory, s.Marker)
+		return nil, checkReachable(ctx, s.server, s.Directory, s.Marker)
 	}
 	if err != nil {
-		return nil, outOfReach(fmt.Errorf("list %s: %w", Text(s.join(dir)), err))
+		return nil, unreachable(fmt.Errorf("list %s: %w", Text(s.join(dir)), err))
 	}
 	return entries, nil
 }
@@ -313,13 +313,13 @@ func (s *source) sift(ctx context.Context, dir string, entries []fs.FileInfo, no
 	for i, n := range s.filter.Sift(dir, names, s.claims) {
 		if n.Rejected == "" {
 			possible, infos = append(possible, n), append(infos, regular[i])
-		} else if err := s.giveUpClaim(ctx, n); err != nil {
+		} else if err := s.releaseClaim(ctx, n); err != nil {
 			s.filter.Skip(n.Path, "claimed under earlier settings, and the claim cannot be released; restore the file's original name manually")
 			s.env.Log.Debug("cannot release claim", "file", Text(n.At), "error", err)
 		}
 	}
-	if infos, err = look(ctx, s.server, s.join(dir), infos); err != nil {
-		return nil, nil, outOfReach(fmt.Errorf("list %s: %w", Text(s.join(dir)), err))
+	if infos, err = statListed(ctx, s.server, s.join(dir), infos); err != nil {
+		return nil, nil, unreachable(fmt.Errorf("list %s: %w", Text(s.join(dir)), err))
 	}
 	for i, n := range possible {
 		info := infos[i]
@@ -338,7 +338,7 @@ func (s *source) sift(ctx context.Context, dir string, entries []fs.FileInfo, no
 }
 
 // unreachable marks an error that affects the whole directory.
-func outOfReach(err error) error {
+func unreachable(err error) error {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		err = fmt.Errorf("%w; check the directory property", err)

@@ -79,7 +79,7 @@ func (k *sink) stage(ctx context.Context, s *staged, m *sdk.Message) error {
 		err = k.write(ctx, s, offset, m)
 	}
 	if err == nil && s.hasReceipt() && s.path != s.stagedPath() {
-		if err = before(renameAside(ctx, k.server, s.path, s.stagedPath())); err == nil {
+		if err = beforeArrival(renameAside(ctx, k.server, s.path, s.stagedPath())); err == nil {
 			s.path = s.stagedPath()
 		} else if errors.Is(err, fs.ErrNotExist) && isFree(ctx, k.server, s.path) == nil {
 			err = k.takenAway(ctx, s.path)
@@ -99,15 +99,15 @@ func (k *sink) prepare(ctx context.Context, s *staged, m *sdk.Message) (offset i
 	// Remove earlier attempts before checking for an arrived file, so that the check is final:
 	// an attempt that was frozen before its rename then has nothing to rename. A leftover
 	// temporary file would also be mistaken for proof that the message has not arrived.
-	again := m.Redelivered || m.Attempted && (s.hasReceipt() || k.sent.isFirst(m)) || k.hasLeft(m.ID)
+	again := m.Redelivered || m.Attempted && (s.hasReceipt() || k.sent.isFirst(m)) || k.hasLeftovers(m.ID)
 	if again && k.OneTemporary {
 		if err := k.removeSharedStaging(ctx, s.place, m.ID, s.hasReceipt()); err != nil {
-			return 0, before(err)
+			return 0, beforeArrival(err)
 		}
 	}
 	if again || k.OneTemporary && k.Resume {
-		if offset, err = k.takeOver(ctx, s.place, s.path, m); err != nil {
-			return 0, before(err)
+		if offset, err = k.adoptUpload(ctx, s.place, s.path, m); err != nil {
+			return 0, beforeArrival(err)
 		}
 	}
 	// A name that contains the message ID belongs to this message, and earlier attempts gave it
@@ -119,13 +119,13 @@ func (k *sink) prepare(ctx context.Context, s *staged, m *sdk.Message) (offset i
 		}
 		if there || err != nil {
 			s.state = stateArrived
-			return 0, before(err)
+			return 0, beforeArrival(err)
 		}
 	}
 	if k.Placement.IfExists == ExistsFail {
 		// Check now to avoid a wasted upload.
 		if err := isFree(ctx, k.server, path.Join(s.Directory, s.Name)); err != nil {
-			return 0, k.explainTaken(s.place, taken(err))
+			return 0, k.explainTaken(s.place, existsOrOutage(err))
 		}
 	}
 	return offset, nil
@@ -149,7 +149,7 @@ func (k *sink) mark(ctx context.Context, s *staged, m *sdk.Message) error {
 	switch {
 	case err == nil:
 		return nil
-	case !isAnswer(err), sdk.IsBusy(err):
+	case !isRefusal(err), sdk.IsBusy(err):
 		return fmt.Errorf("upload to %s: %w", s.temporary, err)
 	}
 	s.state, s.markerErr = stateUnmarked, err
@@ -171,9 +171,9 @@ func (k *sink) write(ctx context.Context, s *staged, offset int64, m *sdk.Messag
 	defer content.Close()
 	sums := SumsOf(m.Body(), k.Placement.Checksum, hash)
 	up := upload{
-		temp: s.path, offset: offset, size: m.Body().Size, content: &summed{content, sums},
+		temp: s.path, offset: offset, size: m.Body().Size, content: &hashingReader{content, sums},
 		check:      func() error { return sums.Check(m.Body()) },
-		unmeasured: hash == "" && k.measuresLater(s),
+		unmeasured: hash == "" && k.defersSizeCheck(s),
 	}
 	if t, ok := k.Placement.TimeFor(m); ok {
 		up.modified = t
@@ -193,13 +193,13 @@ func (k *sink) endAttempt(ctx context.Context, s *staged, err error) {
 	switch {
 	case err == nil:
 		if k.Resume || s.hasReceipt() {
-			k.setLeft(s.id, false)
+			k.setLeftovers(s.id, false)
 		}
 		k.noteMarker(s)
-	case (sdk.IsDisconnected(err) || isCounted(err)) && !isAnswer(err):
-		k.setLeft(s.id, true) // the server is unreachable
+	case (sdk.IsDisconnected(err) || isCounted(err)) && !isRefusal(err):
+		k.setLeftovers(s.id, true) // the server is unreachable
 	default:
-		keep := k.hasLeft(s.id)
+		keep := k.hasLeftovers(s.id)
 		if s.state == stateMarked {
 			k.discard(ctx, s.marker(), s.id)
 		}
@@ -241,7 +241,7 @@ func (k *sink) checkDirectory(ctx context.Context, dir string) error {
 	if err := k.checkMounted(ctx); err != nil {
 		return err
 	}
-	_, err := directory(ctx, k.server, dir)
+	_, err := statDirectory(ctx, k.server, dir)
 	if err == nil || k.Placement.CreateDirectories && errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -253,5 +253,5 @@ func (k *sink) checkMounted(ctx context.Context) error {
 	if k.Marker == "" {
 		return nil
 	}
-	return reachable(ctx, k.server, Fixed(k.Directory), k.Marker)
+	return checkReachable(ctx, k.server, Fixed(k.Directory), k.Marker)
 }

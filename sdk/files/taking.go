@@ -108,11 +108,11 @@ func (t Taking) Archive(directory string) string {
 	if fixed, _, changing := strings.Cut(to, "{{"); changing {
 		to = fixed[:strings.LastIndexByte(fixed, '/')+1]
 	}
-	return from(directory, to)
+	return resolvePath(directory, to)
 }
 
 // resolvePath resolves to against directory, unless to is absolute.
-func from(directory, to string) string {
+func resolvePath(directory, to string) string {
 	if path.IsAbs(to) {
 		return path.Clean(to)
 	}
@@ -137,7 +137,7 @@ func (t Taking) Target(directory, name string, item sdk.Item, now time.Time) (di
 	if err != nil {
 		to = t.Archive(directory) // unreachable: Problems allows only {{now}}, which always expands
 	}
-	return path.Join(from(directory, to), below), base
+	return path.Join(resolvePath(directory, to), below), base
 }
 
 func usable(r rune) rune {

@@ -26,7 +26,7 @@ type Name struct {
 // caller can skip requesting the size and time of rejected files. claims may be nil for a
 // location that has never claimed files.
 func (f *Filter) Sift(dir string, names []string, claims *Claims) []Name {
-	var released released
+	var released doneIndex
 	if f.done != nil {
 		released = f.done.among(names)
 	}
@@ -47,7 +47,7 @@ func (f *Filter) Sift(dir string, names []string, claims *Claims) []Name {
 				n.Rejected = fmt.Sprintf("done_file %q is missing", f.done.of(base))
 			}
 		}
-		f.tell(n.Path, n.Rejected)
+		f.reject(n.Path, n.Rejected)
 		sifted[i] = n
 	}
 	if f.done != nil {

@@ -34,7 +34,7 @@ type upload struct {
 // upload writes the file and verifies its size. Errors other than content errors are marked by
 // beforeArrival.
 func (k *sink) upload(ctx context.Context, u upload) error {
-	err := k.hand(ctx, u)
+	err := k.uploadByPut(ctx, u)
 	if errors.Is(err, errors.ErrUnsupported) {
 		err = k.store(ctx, u)
 	}
@@ -58,13 +58,13 @@ func (k *sink) measure(ctx context.Context, temp string, size int64) error {
 			err = Refused(fmt.Errorf("the server has %d of %d bytes", has, size))
 		}
 	}
-	return before(err)
+	return beforeArrival(err)
 }
 
 // uploadByPut uploads through a [Putter]. If the server is not one, it returns
 // errors.ErrUnsupported without reading any content.
-func (k *sink) hand(ctx context.Context, u upload) error {
-	content := &handed{from: u.content, skip: u.offset}
+func (k *sink) uploadByPut(ctx context.Context, u upload) error {
+	content := &putReader{from: u.content, skip: u.offset}
 	err := put(ctx, k.server, u.temp, content, u.offset)
 	if errors.Is(err, errors.ErrUnsupported) {
 		return err
@@ -80,17 +80,17 @@ func (k *sink) hand(ctx context.Context, u upload) error {
 	case content.err != nil:
 		return fmt.Errorf("read content: %w", content.err)
 	case err != nil:
-		return before(fmt.Errorf("%w%s", err, remedy(err)))
+		return beforeArrival(fmt.Errorf("%w%s", err, remedy(err)))
 	}
 	if err := u.check(); err != nil {
 		return err
 	}
-	return before(attributed(k.attributes(ctx, u, nil)))
+	return beforeArrival(applyAttributes(k.attributes(ctx, u, nil)))
 }
 
 // putReader skips the first bytes of the content. It discards them only on the first read,
 // because until then the server may still refuse to resume.
-type handed struct {
+type putReader struct {
 	from  io.Reader
 	skip  int64
 	begun bool
@@ -98,7 +98,7 @@ type handed struct {
 }
 
 // Read implements [io.Reader].
-func (h *handed) Read(p []byte) (n int, err error) {
+func (h *putReader) Read(p []byte) (n int, err error) {
 	h.begun = true
 	if h.skip > 0 {
 		if _, err = io.CopyN(io.Discard, h.from, h.skip); err != nil {
@@ -115,13 +115,13 @@ func (h *handed) Read(p []byte) (n int, err error) {
 }
 
 // WriteTo implements [io.WriterTo].
-func (h *handed) WriteTo(w io.Writer) (n int64, err error) {
-	from, ok := passing(h.from, w)
+func (h *putReader) WriteTo(w io.Writer) (n int64, err error) {
+	from, ok := canZeroCopy(h.from, w)
 	if !ok || h.skip > 0 {
 		return io.Copy(w, struct{ io.Reader }{h})
 	}
 	h.begun = true
-	n, h.err, err = from.passTo(w)
+	n, h.err, err = from.zeroCopyTo(w)
 	return n, cmp.Or(h.err, err)
 }
 
@@ -129,7 +129,7 @@ func (h *handed) WriteTo(w io.Writer) (n int64, err error) {
 func (k *sink) store(ctx context.Context, u upload) error {
 	file, offset, err := k.create(ctx, u)
 	if err != nil {
-		return before(fmt.Errorf("create: %w%s", err, remedy(err)))
+		return beforeArrival(fmt.Errorf("create: %w%s", err, remedy(err)))
 	}
 	if _, err = io.CopyN(io.Discard, u.content, offset); err != nil {
 		err = fmt.Errorf("read content: %w", err)
@@ -144,7 +144,7 @@ func (k *sink) store(ctx context.Context, u upload) error {
 		_ = file.Close() // the earlier error matters more
 		return err
 	}
-	return before(k.close(ctx, u, file))
+	return beforeArrival(k.close(ctx, u, file))
 }
 
 // create opens a new file, or resumes one with offset bytes. A file that cannot be resumed is
@@ -152,7 +152,7 @@ func (k *sink) store(ctx context.Context, u upload) error {
 func (k *sink) create(ctx context.Context, u upload) (file io.WriteCloser, offset int64, err error) {
 	if u.offset > 0 {
 		file, err = openToResume(ctx, k.server, u.temp, u.offset)
-		if err == nil || !isAnswer(err) {
+		if err == nil || !isRefusal(err) {
 			return file, u.offset, err
 		}
 		if err := removeIfThere(ctx, k.server, u.temp); err != nil {
@@ -171,16 +171,16 @@ func (k *sink) create(ctx context.Context, u upload) (file io.WriteCloser, offse
 // copyAll copies the content, whose expected length is size. Write errors are marked by
 // beforeArrival; read errors are not.
 func copyAll(file io.Writer, content io.Reader, size int64) error {
-	if from, ok := passing(content, file); ok {
-		_, ofContent, ofFile := from.passTo(file)
-		return cmp.Or(ofContent, before(ofFile))
+	if from, ok := canZeroCopy(content, file); ok {
+		_, ofContent, ofFile := from.zeroCopyTo(file)
+		return cmp.Or(ofContent, beforeArrival(ofFile))
 	}
 	piece := make([]byte, min(size+1, writeBuffer)) // the extra byte lets the first read see EOF
 	for {
 		n, readErr := io.ReadFull(content, piece)
 		if n > 0 {
 			if _, err := file.Write(piece[:n]); err != nil {
-				return before(err)
+				return beforeArrival(err)
 			}
 		}
 		switch {
@@ -222,7 +222,7 @@ func (k *sink) attributes(ctx context.Context, u upload, file io.Writer) (all []
 				return errors.ErrUnsupported
 			},
 			closed: func() error { return setTime(ctx, k.server, u.temp, u.modified) },
-			judge:  k.withoutTime,
+			judge:  k.ignoreTimeRefusal,
 		})
 	}
 	return all
@@ -246,11 +246,11 @@ func (k *sink) close(ctx context.Context, u upload, file io.WriteCloser) error {
 	if err := closeFile(); err != nil {
 		return err
 	}
-	return attributed(later)
+	return applyAttributes(later)
 }
 
 // applyAttributes sets the attributes that require a closed file.
-func attributed(all []attribute) error {
+func applyAttributes(all []attribute) error {
 	for _, a := range all {
 		if err := a.judge(a.closed()); err != nil {
 			return err
@@ -267,8 +267,8 @@ func (k *sink) explainMode(err error) error {
 }
 
 // ignoreTimeRefusal ignores the server's refusal to set the file's time.
-func (k *sink) withoutTime(err error) error {
-	if err == nil || !isAnswer(err) {
+func (k *sink) ignoreTimeRefusal(err error) error {
+	if err == nil || !isRefusal(err) {
 		return err
 	}
 	k.noTimes.Do(func() {

@@ -21,7 +21,7 @@ const (
 
 // strongHashes are strong enough to prove that a file holds a given message. The others only
 // detect corrupt transfers.
-var proofs = []string{SumSHA256, SumSHA512}
+var strongHashes = []string{SumSHA256, SumSHA512}
 
 func hashesOf(ctx context.Context, on FileSystem) ([]string, error) {
 	if h, ok := on.(Hasher); ok {
@@ -41,7 +41,7 @@ func (k *sink) hashFor(ctx context.Context, resumed bool) (string, error) {
 	hashes, err := hashesOf(ctx, k.server)
 	switch {
 	case err != nil:
-		return "", before(err)
+		return "", beforeArrival(err)
 	case len(hashes) > 0:
 		return hashes[0], nil
 	case must:
@@ -54,13 +54,13 @@ func (k *sink) hashFor(ctx context.Context, resumed bool) (string, error) {
 func (k *sink) verify(ctx context.Context, temp, algorithm string, sums *Sums) error {
 	got, err := k.hash(ctx, temp, algorithm)
 	switch {
-	case err != nil && isAnswer(err) && k.Verify != VerifyHash:
+	case err != nil && isRefusal(err) && k.Verify != VerifyHash:
 		k.noSums.Do(func() {
 			k.env.Log.Warn("the server advertises checksums but refuses to compute them; verifying uploads by size instead", "error", err)
 		})
 		return nil
 	case err != nil:
-		return before(fmt.Errorf("ask the server for the checksum: %w", err))
+		return beforeArrival(fmt.Errorf("ask the server for the checksum: %w", err))
 	case !bytes.Equal(got, sums.Sum(algorithm)):
 		return Counted(Refused(fmt.Errorf("the uploaded file is corrupt: its %s is %x, expected %x", algorithm, got, sums.Sum(algorithm))))
 	}
@@ -84,7 +84,7 @@ func (k *sink) sameByServer(ctx context.Context, path string, m *sdk.Message) (s
 		return false, false, nil
 	}
 	hashes, err := hashesOf(ctx, k.server)
-	at := slices.IndexFunc(hashes, func(h string) bool { return slices.Contains(proofs, h) })
+	at := slices.IndexFunc(hashes, func(h string) bool { return slices.Contains(strongHashes, h) })
 	if err != nil || at < 0 {
 		return false, false, err
 	}
@@ -102,7 +102,7 @@ func (k *sink) sameByServer(ctx context.Context, path string, m *sdk.Message) (s
 		want = sums.Sum(hashes[at])
 	}
 	got, err := k.hash(ctx, path, hashes[at])
-	if isAnswer(err) {
+	if isRefusal(err) {
 		return false, false, nil // reading the file may still be allowed
 	}
 	return err == nil && bytes.Equal(got, want), err == nil, err

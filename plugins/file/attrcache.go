@@ -1,0 +1,85 @@
+package main
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+)
+
+// Network file system clients cache sizes, times and names: NFS for up to a minute, SMB for a
+// second, others for arbitrary periods. Decisions about deleting a file or whether a message
+// arrived must bypass that cache.
+
+// freshStat is os.Lstat without the attribute cache.
+func freshStat(path string) (os.FileInfo, error) { return fresh(path, os.Lstat) }
+
+// fresh stats a path. Unless the file is on a local disk, it refreshes the attribute cache and
+// stats again.
+func fresh(path string, look func(path string) (os.FileInfo, error)) (os.FileInfo, error) {
+	if info, err := look(path); err == nil && onDisk(info) {
+		return info, nil
+	}
+	// Refresh the directory first, which revalidates its cached names.
+	refreshAttributes(filepath.Dir(path))
+	refreshAttributes(path)
+	return look(path)
+}
+
+// cacheWarning returns a warning if a share caches file sizes for longer than stable_for, or ""
+// otherwise.
+func cacheWarning(directory string, held, cached time.Duration) string {
+	if held == 0 || held >= cached {
+		return ""
+	}
+	return fmt.Sprintf("the mount of %s caches file sizes for %v, but stable_for is %v, so a file that is still being written can look complete; set stable_for to %v or more, or mount with a shorter actimeo",
+		directory, cached, held, cached)
+}
+
+// nfsCache is the default time for which NFS caches the attributes of a changing file (acregmin
+// in nfs(5)).
+const nfsCache = 3 * time.Second
+
+// attributeCache returns how long the mount with this device number (major:minor) caches the
+// size of a changing file, according to a mountinfo file (proc(5)). It returns 0 for anything
+// but NFS and SMB.
+func attributeCache(mountinfo io.Reader, device string) time.Duration {
+	lines := bufio.NewScanner(mountinfo)
+	for lines.Scan() {
+		mount, share, _ := strings.Cut(lines.Text(), " - ")
+		if fields := strings.Fields(mount); len(fields) < 3 || fields[2] != device {
+			continue
+		}
+		fields := strings.Fields(share)
+		if len(fields) < 3 {
+			return 0
+		}
+		switch fields[0] {
+		case "nfs", "nfs4":
+			return cacheOption(fields[2], nfsCache, "acregmin")
+		case "cifs", "smb3":
+			return cacheOption(fields[2], 0, "actimeo", "acregmax")
+		}
+		return 0
+	}
+	return 0
+}
+
+// cacheOption returns the duration of the first mount option with one of the names.
+func cacheOption(options string, otherwise time.Duration, names ...string) time.Duration {
+	for option := range strings.SplitSeq(options, ",") {
+		name, value, _ := strings.Cut(option, "=")
+		if name == "noac" {
+			return 0
+		}
+		for _, want := range names {
+			if seconds, err := time.ParseDuration(value + "s"); name == want && err == nil {
+				return seconds
+			}
+		}
+	}
+	return otherwise
+}

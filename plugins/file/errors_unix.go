@@ -1,0 +1,35 @@
+//go:build unix
+
+package main
+
+import (
+	"errors"
+	"syscall"
+)
+
+// inUseErrors mean that another program has the file open. SMB mounts report sharing violations
+// this way.
+var inUseErrors = []error{syscall.EBUSY, syscall.ETXTBSY}
+
+// unreachableErrors mean that a share is unreachable or that its server has restarted (ESTALE).
+var unreachableErrors = []error{
+	syscall.ESTALE, syscall.ETIMEDOUT, syscall.EHOSTDOWN, syscall.EHOSTUNREACH, syscall.ENETDOWN, syscall.ENETUNREACH,
+	syscall.ECONNRESET, syscall.ECONNABORTED, syscall.ECONNREFUSED, syscall.ENOTCONN, syscall.ESHUTDOWN,
+}
+
+// isTransient reports whether a read error is temporary and not caused by the file. EIO counts
+// only on a share, because on a local disk it means hardware failure.
+func isTransient(err error, directory string) bool {
+	return isOneOf(err, inUseErrors) || isOneOf(err, unreachableErrors) || errors.Is(err, syscall.EIO) && onShare(directory)
+}
+
+func isInUse(err error) bool { return isOneOf(err, inUseErrors) }
+
+func isOneOf(err error, those []error) bool {
+	for _, one := range those {
+		if errors.Is(err, one) {
+			return true
+		}
+	}
+	return false
+}

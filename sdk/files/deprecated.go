@@ -1,0 +1,42 @@
+package files
+
+import "context"
+
+// Looker is the former name of [LazyStater].
+//
+// Deprecated: Use [LazyStater].
+type Looker = LazyStater
+
+// RightsTeller is the former name of [PermissionChecker].
+//
+// Deprecated: Use [PermissionChecker].
+type RightsTeller = PermissionChecker
+
+// DirectoryTeller is the former name of [DirectoryChecker].
+//
+// Deprecated: Use [DirectoryChecker].
+type DirectoryTeller = DirectoryChecker
+
+// Made is the former name of [DirCache].
+//
+// Deprecated: Use [DirCache].
+type Made = DirCache
+
+// Turns is the former name of [KeyedMutex].
+//
+// Deprecated: Use [KeyedMutex].
+type Turns = KeyedMutex
+
+// Take is the former name of [KeyedMutex.Lock].
+//
+// Deprecated: Use [KeyedMutex.Lock].
+func (t *KeyedMutex) Take(ctx context.Context, file string) (done func(), err error) {
+	return t.Lock(ctx, file)
+}
+
+// Steady is the former name of [ListConsistently].
+//
+// Deprecated: Use [ListConsistently].
+func Steady[T any](c *Claims, list func() ([]T, error), of func(T) File) ([]T, error) {
+	return ListConsistently(c, list, of)
+}

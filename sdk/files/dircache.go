@@ -1,0 +1,42 @@
+package files
+
+import "sync"
+
+// dirCacheMax limits the size of a DirCache. Evicted directories are checked again.
+const dirCacheMax = 1000
+
+// DirCache caches directories known to exist, so that they are not checked for every message.
+// The zero value is ready to use and safe for concurrent use.
+type DirCache struct {
+	mu    sync.Mutex
+	known map[string]bool
+}
+
+// Ensure calls ensure unless dir is cached, and caches dir on success.
+func (k *DirCache) Ensure(dir string, ensure func() error) error {
+	k.mu.Lock()
+	known := k.known[dir]
+	k.mu.Unlock()
+	if known {
+		return nil
+	}
+	if err := ensure(); err != nil {
+		return err
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.known == nil || len(k.known) >= dirCacheMax {
+		k.known = map[string]bool{}
+	}
+	k.known[dir] = true
+	return nil
+}
+
+// Forget evicts directories, typically after an error, so that they are checked again.
+func (k *DirCache) Forget(dirs ...string) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for _, dir := range dirs {
+		delete(k.known, dir)
+	}
+}

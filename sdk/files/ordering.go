@@ -1,0 +1,96 @@
+package files
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// latestWritersMax limits the size of latestWriters. Once a name is evicted, an older message
+// may overwrite a newer one.
+const latestWritersMax = 10_000
+
+// latestWriters tracks the latestWriters message written to each shared name. After an outage, an older
+// message may be retried after a newer one. The zero value is ready to use.
+type latestWriters struct {
+	locks KeyedMutex
+
+	mu  sync.Mutex
+	ids map[string]string
+}
+
+// after reports whether a newer message than id has been written to target.
+func (n *latestWriters) after(target, id string) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.ids[target] > id // IDs sort by time
+}
+
+func (n *latestWriters) note(target, id string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.ids == nil || len(n.ids) >= latestWritersMax {
+		n.ids = map[string]string{}
+	}
+	n.ids[target] = max(n.ids[target], id)
+}
+
+// renameLocks serializes this process's renames to a name that must not exist. FTP can only
+// check first and then rename, and the rename overwrites.
+var renameLocks KeyedMutex
+
+// inOrder renames a file that may replace another, and reports the replacement. If the other file is
+// from a newer message, the older message is dropped and counts as replaced.
+func (k *sink) inOrder(ctx context.Context, s *staged, target string, m *sdk.Message, rename func() error) error {
+	if k.Name.Unique() || k.Placement.WriteOnly {
+		return rename()
+	}
+	if k.Placement.IfExists != ExistsReplace {
+		done, err := renameLocks.Lock(ctx, k.Server+"\x00"+strings.ToLower(target))
+		if err != nil {
+			return sdk.Disconnected(err)
+		}
+		defer done()
+		return rename()
+	}
+	done, err := k.newest.locks.Lock(ctx, target)
+	if err != nil {
+		return sdk.Disconnected(err)
+	}
+	defer done()
+	replaces, err := k.exists(ctx, target)
+	if err != nil && !isRefusal(err) {
+		return beforeArrival(err)
+	}
+	if replaces && s.state == stateMarked {
+		// The marker's second name lets a successor report the replacement after a crash.
+		if err := renameAside(ctx, k.server, s.marker(), s.replacedMarker()); err != nil && !isRefusal(err) {
+			return beforeArrival(err)
+		}
+	}
+	if replaces && k.newest.after(target, m.ID) {
+		err = k.drop(ctx, s, target)
+	} else if err = rename(); err == nil {
+		k.newest.note(target, m.ID)
+	}
+	if replaces && err == nil {
+		m.ReportReplaced(target)
+	}
+	return err
+}
+
+// drop removes the file of a message that a newer one has superseded.
+func (k *sink) drop(ctx context.Context, s *staged, target string) error {
+	k.env.Log.Info("dropping a message because a newer one was already written to the same file; it counts as replaced", "file", Text(target), "message", s.id)
+	if !s.hasReceipt() {
+		k.discard(ctx, s.path, s.id)
+		return nil
+	}
+	if err := k.server.Remove(ctx, s.path); err != nil && !isRefusal(err) {
+		return inDoubt(fmt.Errorf("remove the superseded file %s: %v", s.path, err))
+	}
+	return nil
+}
