@@ -14,13 +14,13 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
-func TestMessagesAreAppendedWholeAndOneAfterTheOther(t *testing.T) {
+func TestConcurrentAppendsDoNotInterleave(t *testing.T) {
 	dir := t.TempDir()
 	one, two := newSink(t, dir, map[string]any{"name": "log", "if_exists": "append"}), newSink(t, dir, map[string]any{"name": "log", "if_exists": "append"})
 	var sends sync.WaitGroup
 	lines := []string{}
 	for i := range 40 {
-		// More than one write each, so that they would mix.
+		// Each message needs several writes, so they could interleave.
 		line := strings.Repeat(string(rune('A'+i)), 300_000) + "\n"
 		lines = append(lines, line)
 		sends.Go(func() {
@@ -42,14 +42,14 @@ func TestMessagesAreAppendedWholeAndOneAfterTheOther(t *testing.T) {
 	}
 }
 
-func TestNobodyKnowsWhetherWhatWasAppendedHasArrived(t *testing.T) {
+func TestProbeAfterAppendIsUnknown(t *testing.T) {
 	dir := t.TempDir()
 	s := newSink(t, dir, map[string]any{"name": "log", "if_exists": "append"})
 	m := message(newID(t), "", "hello")
 	probe(t, s, m, sdk.Unknown)
 	send(t, s, m)
 	probe(t, s, m, sdk.Unknown)
-	// What is known before the first byte says so.
+	// A failure before the first byte is not in doubt.
 	damaged := message(newID(t), "", "hello")
 	damaged.Parts[0].SHA256 = make([]byte, sha256.Size)
 	if err := s.Send(t.Context(), damaged); !sdk.IsPermanent(err) {
@@ -72,10 +72,10 @@ func TestNobodyKnowsWhetherWhatWasAppendedHasArrived(t *testing.T) {
 	}
 }
 
-func TestWhatContradictsAppendIsRefused(t *testing.T) {
+func TestPropertiesThatConflictWithAppendAreRejected(t *testing.T) {
 	for property, value := range map[string]any{"mode": "0640", "keep_time": true, "checksum": "md5"} {
 		_, err := decode[sendProperties](t, map[string]any{"directory": "/out", "if_exists": "append", property: value})
-		if err == nil || !strings.Contains(err.Error(), property+": contradicts if_exists: append") {
+		if err == nil || !strings.Contains(err.Error(), property+": conflicts with if_exists: append") {
 			t.Errorf("%s: %v", property, err)
 		}
 	}

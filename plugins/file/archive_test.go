@@ -10,9 +10,9 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// A share that ignores letter case has done under the name Done as well; a link does the
-// same anywhere.
-func TestTheArchiveIsKnownUnderEachOfItsNames(t *testing.T) {
+// On a case-insensitive share, done and Done are the same directory. A link has the same effect
+// on any file system.
+func TestArchiveIsSkippedUnderAnyName(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.Mkdir(filepath.Join(dir, "done"), 0o700); err != nil {
 		t.Fatal(err)
@@ -33,7 +33,7 @@ func TestTheArchiveIsKnownUnderEachOfItsNames(t *testing.T) {
 	}
 }
 
-func TestArchiveThatIsTheDirectoryItselfIsRefused(t *testing.T) {
+func TestArchiveResolvingToSourceDirectoryIsRejected(t *testing.T) {
 	dir, other := t.TempDir(), filepath.Join(t.TempDir(), "other")
 	if err := os.Symlink(dir, other); err != nil {
 		t.Fatal(err)

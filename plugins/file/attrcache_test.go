@@ -14,11 +14,11 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// The client of a share keeps sizes and times for a while. What another client adds to a
-// file in that time must not be deleted with it.
-func TestWhatIsAppendedBehindTheCacheIsNotDeleted(t *testing.T) {
+// The client of a share caches sizes and times. Data that another client appends during that
+// time must not be deleted with the file.
+func TestAppendHiddenByAttributeCacheIsNotDeleted(t *testing.T) {
 	for _, after := range []map[string]any{nil, {"after_delivery": "move", "move_to": "done"}} {
-		share := newShare(t, manners{cached: time.Hour})
+		share := newShare(t, quirks{cached: time.Hour})
 		write(t, share.server, "log.csv", "1\n2\n")
 		s := newSource(t, share.mount, after)
 		item := one(t, s)
@@ -45,7 +45,7 @@ func TestWhatIsAppendedBehindTheCacheIsNotDeleted(t *testing.T) {
 	}
 }
 
-func TestStableForShorterThanTheSharesCacheIsWarnedOf(t *testing.T) {
+func TestWarnsIfStableForIsShorterThanAttributeCache(t *testing.T) {
 	const mountinfo = `22 1 8:1 / / rw - ext4 /dev/sda1 rw
 40 22 0:45 / /mnt/a rw,noatime shared:1 - nfs4 files:/a rw,vers=4.2,acregmin=30,acregmax=30,hard
 41 22 0:46 / /mnt/b rw - nfs files:/b rw,vers=3,hard
@@ -66,8 +66,8 @@ func TestStableForShorterThanTheSharesCacheIsWarnedOf(t *testing.T) {
 	}
 }
 
-func TestFilesOfAShareWithOtherNumbersAtEveryLookAreReceived(t *testing.T) {
-	share := newShare(t, manners{renumbers: true})
+func TestReceiveWithUnstableInodeNumbers(t *testing.T) {
+	share := newShare(t, quirks{renumbers: true})
 	write(t, share.server, "a.csv", "1")
 	s := newSource(t, share.mount, nil)
 	item := one(t, s)
@@ -91,8 +91,8 @@ func TestFilesOfAShareWithOtherNumbersAtEveryLookAreReceived(t *testing.T) {
 	}
 }
 
-func TestAPortGoesOnWhereTheShareLacksSomethingAndSaysSo(t *testing.T) {
-	share := newShare(t, manners{windows: true})
+func TestPortWarnsAboutUnsupportedShareFeatures(t *testing.T) {
+	share := newShare(t, quirks{windows: true})
 	var said bytes.Buffer
 	p, err := decode[sendProperties](t, map[string]any{"directory": share.mount, "name": "{{ftp.name}}", "mode": "0640"})
 	if err != nil {
@@ -107,7 +107,7 @@ func TestAPortGoesOnWhereTheShareLacksSomethingAndSaysSo(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	for _, want := range []string{"cannot be synced", "do not keep their mode"} {
+	for _, want := range []string{"does not support fsync", "ignores the configured mode"} {
 		if n := strings.Count(said.String(), want); n != 1 {
 			t.Errorf("%q is said %d times, want once: %s", want, n, said.String())
 		}

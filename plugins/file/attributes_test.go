@@ -51,11 +51,11 @@ func TestFileKeepsTheTimeOfItsSource(t *testing.T) {
 	if err != nil || !info.ModTime().Equal(was) {
 		t.Errorf("time %v, %v; want %v", info.ModTime(), err, was)
 	}
-	// Although the file is older than the message, it is the message's.
+	// The file belongs to the message even though it is older.
 	m.Redelivered = true
 	probe(t, s, m, sdk.Arrived)
 	send(t, s, m)
-	// Another message of the same content, from a file of another time.
+	// A different message with the same content but another source time.
 	other := message(newID(t), "a", "hello")
 	other.Context["ftp.modified"] = was.Add(time.Hour).Format(time.RFC3339)
 	probe(t, s, other, sdk.Unknown)
@@ -67,12 +67,12 @@ func TestFileKeepsTheTimeOfItsSource(t *testing.T) {
 	}
 }
 
-func TestChecksumFileIsThereBeforeTheFile(t *testing.T) {
+func TestChecksumFileAppearsFirst(t *testing.T) {
 	dir := t.TempDir()
 	m := message(newID(t), "a b.csv", "hello")
 	sum := sha256.Sum256([]byte("hello"))
 	want := hex.EncodeToString(sum[:]) + "  a b.csv\n"
-	// The file cannot get its name: a directory has it. The checksum is there by then.
+	// A directory blocks the final rename. The checksum file already exists by then.
 	if err := os.Mkdir(filepath.Join(dir, "a b.csv"), 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -86,7 +86,7 @@ func TestChecksumFileIsThereBeforeTheFile(t *testing.T) {
 	if err := os.Remove(filepath.Join(dir, "a b.csv")); err != nil {
 		t.Fatal(err)
 	}
-	// As after a crash right there.
+	// Simulate a crash at this point.
 	m.Redelivered = true
 	write(t, dir, files.AttemptName(m.ID), "hello")
 	probe(t, s, m, sdk.Absent)
@@ -95,15 +95,15 @@ func TestChecksumFileIsThereBeforeTheFile(t *testing.T) {
 	if got := names(t, dir); !slices.Equal(got, []string{"a b.csv", "a b.csv.sha256"}) {
 		t.Errorf("directory holds %q", got)
 	}
-	md5sum := md5.Sum([]byte("hello")) // as the property says
+	md5sum := md5.Sum([]byte("hello")) // the configured algorithm
 	send(t, newSink(t, dir, map[string]any{"checksum": "md5"}), m)
 	if got := read(t, filepath.Join(dir, m.ID+".md5")); got != hex.EncodeToString(md5sum[:])+"  "+m.ID+"\n" {
 		t.Errorf("MD5 file %q", got)
 	}
 }
 
-// A checksum file that belongs to somebody else's file stays as it is.
-func TestChecksumFileOfATakenNameIsLeftAlone(t *testing.T) {
+// The checksum file of another writer's file is not changed.
+func TestChecksumOfExistingFileIsPreserved(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "a", "other")
 	write(t, dir, "a.sha512", "other's")

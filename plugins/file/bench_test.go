@@ -18,9 +18,9 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// BenchmarkSend sends many small files from several goroutines: by the sink, by a
-// plain write without any sync, and by the plain durable sequence of write, fsync,
-// rename and fsync of the directory, in turn. The ratios are those of the medians.
+// BenchmarkSend sends many small files from several goroutines. It alternates between the sink,
+// a plain write without sync, and a plain durable sequence (write, fsync, rename, directory
+// fsync), and reports ratios of the medians.
 func BenchmarkSend(b *testing.B) {
 	const files, size = 1000, 10 << 10
 	content := noise(size)
@@ -96,9 +96,9 @@ func writeBySink(b *testing.B, content string) func(int) error {
 	}
 }
 
-// BenchmarkCopyLarge copies a large file that was just written and syncs the copy, in turn: by io.Copy
-// and as a sink does with the spool, both with a checksum, and as a sink does with content that is
-// still growing, by a buffer and by its own way (see sharesBlocks).
+// BenchmarkCopyLarge copies a large, freshly written file and syncs the copy. It alternates
+// between io.Copy and the sink's copy from the spool, both with a checksum, and the sink's
+// buffered and zero-copy paths for content that is still growing (see sharesBlocks).
 func BenchmarkCopyLarge(b *testing.B) {
 	const size = 256 << 20
 	from, content := filepath.Join(b.TempDir(), "spooled"), noise(size)
@@ -140,11 +140,11 @@ func BenchmarkCopyLarge(b *testing.B) {
 	took, busy := map[string][]time.Duration{}, map[string][]time.Duration{}
 	for round := 0; b.Loop(); round++ {
 		for i := range names {
-			name := names[(i+round)%len(names)] // disks repay later what they were quick with
+			name := names[(i+round)%len(names)] // rotate the order, because disks slow down after a burst
 			if err := os.Remove(to); err != nil && !errors.Is(err, fs.ErrNotExist) {
 				b.Fatal(err)
 			}
-			syscall.Sync() // each pays for what it writes itself
+			syscall.Sync() // each variant pays only for its own writes
 			if err := os.WriteFile(from, content, fileMode); err != nil {
 				b.Fatal(err)
 			}
@@ -189,8 +189,8 @@ func noise(n int) []byte {
 	return out
 }
 
-// BenchmarkListLarge lists a directory of 100,000 files: by the source, and by reading
-// the directory and asking for each file that its pattern takes, in turn.
+// BenchmarkListLarge lists a directory of 100,000 files. It alternates between the source and a
+// plain directory read with a stat of each matching file.
 func BenchmarkListLarge(b *testing.B) {
 	const files = 100_000
 	dir := b.TempDir()

@@ -11,7 +11,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// owner opens a location as its owner of an epoch does.
+// owner opens a location as the owner for an epoch.
 func owner(t testing.TB, dir string, epoch uint64, more map[string]any) sdk.PolledSource {
 	t.Helper()
 	env := quiet
@@ -30,13 +30,13 @@ func open(t testing.TB, s sdk.PolledSource, item sdk.Item) *sdk.Content {
 	return c
 }
 
-func TestAClaimedFileIsOutOfItsWritersReach(t *testing.T) {
+func TestWriterCannotModifyClaimedFile(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "a.edi", "first")
 	s := owner(t, dir, 1, claiming)
 	item := one(t, s)
 	c := open(t, s, item)
-	write(t, dir, "a.edi", "second") // makes a new file
+	write(t, dir, "a.edi", "second") // creates a new file
 	if got, err := consume(t, c, nil); got != "first" || err != nil {
 		t.Fatalf("read %q, %v; want the file that was claimed", got, err)
 	}
@@ -52,8 +52,8 @@ func TestAClaimedFileIsOutOfItsWritersReach(t *testing.T) {
 	}
 }
 
-// Without the claim's epoch, what a former owner deletes late would be its successor's.
-func TestASuccessorAdoptsTheClaimsOfADeadOwner(t *testing.T) {
+// Without the epoch in the claim, a former owner's late delete would hit its successor's file.
+func TestSuccessorAdoptsClaims(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "a.edi", "content")
 	former := owner(t, dir, 1, claiming)
@@ -85,8 +85,8 @@ func TestASuccessorAdoptsTheClaimsOfADeadOwner(t *testing.T) {
 	}
 }
 
-// What an earlier owner delivered is settled from a listing, without being read.
-func TestASuccessorSettlesWhatItHasNotClaimed(t *testing.T) {
+// A file that an earlier owner delivered is settled from a listing, without being read.
+func TestSuccessorSettlesEarlierOwnersClaim(t *testing.T) {
 	for name, more := range map[string]map[string]any{"it claims": claiming, "it claims no more": {"stable_for": "0s"}} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -110,7 +110,7 @@ func TestASuccessorSettlesWhatItHasNotClaimed(t *testing.T) {
 	}
 }
 
-func TestOfTwoWhoClaimOneFileOneGetsIt(t *testing.T) {
+func TestOnlyOneOfTwoClaimsSucceeds(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "a.edi", "content")
 	here, there := owner(t, dir, 1, claiming), newSourceUnder(t, sdk.Env{Cluster: "another", Log: quiet.Log}, dir, claiming)
@@ -124,7 +124,7 @@ func TestOfTwoWhoClaimOneFileOneGetsIt(t *testing.T) {
 	}
 }
 
-func TestAFileThatChangedBeforeItsClaimIsNotTakenForTheOneThatWasListed(t *testing.T) {
+func TestFileChangedBeforeClaimIsDetected(t *testing.T) {
 	dir := t.TempDir()
 	path := write(t, dir, "a.edi", "short")
 	s := owner(t, dir, 1, claiming)
@@ -143,7 +143,7 @@ func TestAFileThatChangedBeforeItsClaimIsNotTakenForTheOneThatWasListed(t *testi
 	}
 }
 
-func TestSubdirectoriesAreReadAndFilesKeepTheirPlaceWhenMoved(t *testing.T) {
+func TestMovePreservesSubdirectories(t *testing.T) {
 	dir := t.TempDir()
 	for _, below := range []string{"de/x", "fr", ".hidden", "old", "done/de"} {
 		if err := os.MkdirAll(filepath.Join(dir, below), 0o700); err != nil {
@@ -187,7 +187,7 @@ func TestSubdirectoriesAreReadAndFilesKeepTheirPlaceWhenMoved(t *testing.T) {
 	}
 }
 
-func TestAListingThatIsBrokenOffFails(t *testing.T) {
+func TestInterruptedListingFails(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "a.edi", "x")
 	if err := os.Mkdir(filepath.Join(dir, "in"), 0o700); err != nil {
@@ -201,7 +201,7 @@ func TestAListingThatIsBrokenOffFails(t *testing.T) {
 	}
 }
 
-func TestDoneFilesReleaseAndGoWithTheirs(t *testing.T) {
+func TestDoneFileIsDeletedWithItsFile(t *testing.T) {
 	dir := t.TempDir()
 	s := owner(t, dir, 1, map[string]any{"stable_for": "0s", "done_file": "{{name}}.done"})
 	write(t, dir, "a.edi", "x")
@@ -221,7 +221,7 @@ func TestDoneFilesReleaseAndGoWithTheirs(t *testing.T) {
 	}
 }
 
-func TestRetakeNeverKnowsAFileByItsName(t *testing.T) {
+func TestRetakeNeverIdentifiesFilesByName(t *testing.T) {
 	dir := t.TempDir()
 	path := write(t, dir, "a.edi", "x")
 	for retake, same := range map[string]bool{"never": true, "changed": false} {

@@ -14,9 +14,9 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// With one processor, no call can join a round that waits for the disk. So the calls of a burst
-// have to join before.
-func TestCallsOfOneBurstAreDoneTogetherByOneProcessor(t *testing.T) {
+// With one processor, no call can join a round that is waiting for the disk, so a burst must
+// join before the round starts.
+func TestGroupCommitBatchesBurstOnOneProcessor(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	rounds := 0
 	group := newGroupCommit(func(what []int) []error { rounds++; return make([]error, len(what)) })
@@ -33,9 +33,9 @@ func TestCallsOfOneBurstAreDoneTogetherByOneProcessor(t *testing.T) {
 	}
 }
 
-// What is waiting when a round begins is its work, each call gets its own outcome, and
-// no two rounds overlap.
-func TestCallsThatWaitAreDoneTogether(t *testing.T) {
+// A round processes the calls that are waiting when it starts. Each call gets its own result,
+// and rounds never overlap.
+func TestGroupCommitBatchesWaitingCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		odd := errors.New("odd")
 		release := make(chan struct{})
@@ -78,8 +78,8 @@ func TestCallsThatWaitAreDoneTogether(t *testing.T) {
 	})
 }
 
-// Each file of a batch is placed, or not, by itself.
-func TestFilesNamedTogetherHaveEachItsOwnOutcome(t *testing.T) {
+// Each file in a batch succeeds or fails independently.
+func TestBatchedRenamesHaveSeparateResults(t *testing.T) {
 	one, two := t.TempDir(), t.TempDir()
 	roots := make([]*os.Root, 3)
 	for i, dir := range []string{one, one, two} {
@@ -113,9 +113,8 @@ func TestFilesNamedTogetherHaveEachItsOwnOutcome(t *testing.T) {
 	}
 }
 
-// A directory that cannot be synced is the error of everything that was renamed in
-// it, and not one that says that nothing has happened.
-func TestDirectoryThatCannotBeSyncedFailsAllThatWasRenamedInIt(t *testing.T) {
+// A failed directory sync fails every file renamed in it, and must not look like a refusal.
+func TestDirectorySyncFailureFailsAllItsRenames(t *testing.T) {
 	dir := t.TempDir()
 	root, err := os.OpenRoot(dir)
 	if err != nil {
@@ -136,8 +135,8 @@ func TestDirectoryThatCannotBeSyncedFailsAllThatWasRenamedInIt(t *testing.T) {
 	}
 }
 
-// Of many sends at once every file is whole, and no temporary one stays.
-func TestManySendsAtOnceAllArriveWhole(t *testing.T) {
+// After many concurrent sends, every file is complete and no temporary file remains.
+func TestConcurrentSendsAllArriveComplete(t *testing.T) {
 	dir := t.TempDir()
 	s := newSink(t, dir, map[string]any{"name": "{{ftp.name}}"})
 	var sends sync.WaitGroup
@@ -160,7 +159,7 @@ func TestManySendsAtOnceAllArriveWhole(t *testing.T) {
 	}
 }
 
-// A large file goes to the disk in pieces, and the end of a piece may be its end.
+// A large file is written in chunks, and may end exactly at a chunk boundary.
 func TestLargeFileIsCopiedWhole(t *testing.T) {
 	for _, size := range []int{writeBackEvery - 1, writeBackEvery, 2*writeBackEvery + 5} {
 		dir := t.TempDir()

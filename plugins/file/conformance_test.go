@@ -10,7 +10,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
-// place is a directory that can go out of reach.
+// place is a directory that can be made unreachable.
 type place struct{ dir string }
 
 func newPlace(t testing.TB) *place {
@@ -31,7 +31,7 @@ func (p *place) rename(from, to string) func(testing.TB) {
 	}
 }
 
-// put makes a file appear whole, as a well-behaved writer does.
+// put creates a file atomically.
 func (p *place) put(t testing.TB, name string, content []byte) {
 	t.Helper()
 	temp := write(t, p.dir, ".writing", string(content))
@@ -52,7 +52,7 @@ func (p *place) source(properties map[string]any) adaptertest.SourceFixture {
 			all := []string{}
 			for _, name := range names(t, p.dir) {
 				if claimed := strings.SplitN(name, "-", 6); strings.HasPrefix(name, "fairlead-claim-") {
-					name = strings.TrimSuffix(claimed[5], ".claim") // it is there, under another name
+					name = strings.TrimSuffix(claimed[5], ".claim") // still present under its claimed name
 				}
 				if name != "done" && !strings.HasSuffix(name, ".ok") {
 					all = append(all, name)
@@ -122,8 +122,7 @@ func TestSinkConformance(t *testing.T) {
 	}
 }
 
-// received is what a consumer takes that knows nothing of Fairlead but hidden
-// files.
+// received returns what a consumer sees if it ignores only hidden files.
 func (p *place) received(t testing.TB) []adaptertest.Received {
 	t.Helper()
 	var all []adaptertest.Received
@@ -135,7 +134,7 @@ func (p *place) received(t testing.TB) []adaptertest.Received {
 	return all
 }
 
-// take is a consumer that works through the folder.
+// take simulates a consumer that empties the folder.
 func (p *place) take(t testing.TB) {
 	t.Helper()
 	for _, r := range p.received(t) {

@@ -39,7 +39,7 @@ func sendPieces(t *testing.T, content []byte, pieces []int64) (path string, sent
 	return path, sent
 }
 
-func TestPiecesOfAnySizeMakeTheSameFile(t *testing.T) {
+func TestChunkSizeDoesNotAffectContent(t *testing.T) {
 	content := noise(2*writeBackEvery + directUnit + 5)
 	all := int64(len(content))
 	for name, pieces := range map[string][]int64{
@@ -59,7 +59,7 @@ func TestPiecesOfAnySizeMakeTheSameFile(t *testing.T) {
 	}
 }
 
-func TestALargeFileIsNotInMemoryTwice(t *testing.T) {
+func TestLargeFileBypassesPageCache(t *testing.T) {
 	const size = 2 * writeBackEvery
 	path, _ := sendPieces(t, noise(size), []int64{size})
 	f, err := os.Open(path)

@@ -11,7 +11,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-func TestTroubleOfAShareCostsNoAttemptsOfAFile(t *testing.T) {
+func TestShareErrorsDoNotUseAttempts(t *testing.T) {
 	for name, c := range map[string]struct {
 		errno syscall.Errno
 		later bool
@@ -23,7 +23,7 @@ func TestTroubleOfAShareCostsNoAttemptsOfAFile(t *testing.T) {
 		"the user may not read":          {syscall.EACCES, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			share := newShare(t, manners{refuses: c.errno})
+			share := newShare(t, quirks{refuses: c.errno})
 			write(t, share.server, "a.csv", "1")
 			s := newSource(t, share.mount, nil)
 			if _, err := s.Open(t.Context(), one(t, s)); err == nil || sdk.IsBusy(err) != c.later {
@@ -33,14 +33,14 @@ func TestTroubleOfAShareCostsNoAttemptsOfAFile(t *testing.T) {
 	}
 }
 
-func TestABrokenDiskCountsAgainstItsFile(t *testing.T) {
+func TestLocalDiskErrorUsesAnAttempt(t *testing.T) {
 	if isTransient(syscall.EIO, t.TempDir()) {
 		t.Error("an error of this machine's own disk is taken for a share that is away")
 	}
 }
 
-// Shares of Windows machines refuse such names whatever the message's content.
-func TestANameThatWindowsDoesNotHaveIsNamedAsTheReason(t *testing.T) {
+// Windows shares always reject these names, so retrying is pointless.
+func TestInvalidWindowsNameIsExplained(t *testing.T) {
 	for name, permanent := range map[string]bool{`order:7.edi`: true, `a?.edi`: true, "order-7.edi": false} {
 		err := pendingRename{to: name}.explain(&os.LinkError{Op: "rename", Old: "x", New: name, Err: syscall.EINVAL})
 		if sdk.IsPermanent(err) != permanent || strings.Contains(err.Error(), "Windows") != permanent {

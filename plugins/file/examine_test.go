@@ -11,7 +11,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// said is an examination as a text, one finding a line.
+// said formats an examination with one finding per line.
 func said(x *adapterpb.Examination) string {
 	var all strings.Builder
 	for _, s := range x.GetSteps() {
@@ -38,7 +38,7 @@ func mustSay(t *testing.T, x *adapterpb.Examination, all ...string) {
 	}
 }
 
-func TestExamineSaysWhatWouldBeTakenAndWhyNotTheRest(t *testing.T) {
+func TestExamineListsAcceptedAndRejectedFiles(t *testing.T) {
 	dir := t.TempDir()
 	for _, name := range []string{"a.edi", "b.edi", "c.txt", "d.part", ".mounted"} {
 		write(t, dir, name, "five!")
@@ -48,13 +48,13 @@ func TestExamineSaysWhatWouldBeTakenAndWhyNotTheRest(t *testing.T) {
 	}
 	props := map[string]any{"directory": dir, "pattern": "*.edi", "exclude": []string{"b*"}, "marker": ".mounted", "claim": true, "after_delivery": "move", "move_to": "done"}
 	mustSay(t, adaptertest.Examine(t, adapter(), true, props), "list: 1 of 6", "take a.edi 5", `["b.edi"]: exclude "b*"`,
-		`["c.txt"]: pattern`, `["d.part"]: its name ends in .part`, "it is the marker, a link", "move_to: "+dir+"/done", "held back until")
+		`["c.txt"]: pattern`, `["d.part"]: still being written: name ends in .part`, "the marker file, or not a regular file", "move_to: "+dir+"/done", "picked up only after")
 	if left := names(t, dir); len(left) != 6 {
 		t.Errorf("there are %q", left)
 	}
 }
 
-func TestExamineSaysWhatIsWrong(t *testing.T) {
+func TestExamineReportsProblems(t *testing.T) {
 	dir := t.TempDir()
 	missing := filepath.Join(dir, "missing")
 	for what, c := range map[string]struct {
@@ -63,7 +63,7 @@ func TestExamineSaysWhatIsWrong(t *testing.T) {
 		want    string
 	}{
 		"no directory":          {true, map[string]any{"directory": missing}, "no such file"},
-		"not mounted":           {true, map[string]any{"directory": dir, "marker": ".mounted"}, "is its file system mounted?"},
+		"not mounted":           {true, map[string]any{"directory": dir, "marker": ".mounted"}, "check that its file system is mounted"},
 		"no directory to write": {false, map[string]any{"directory": missing + "/{{now:2006}}"}, "no such file"},
 	} {
 		x := adaptertest.Examine(t, adapter(), c.receive, c.props)
@@ -72,14 +72,14 @@ func TestExamineSaysWhatIsWrong(t *testing.T) {
 			t.Errorf("%s: no problem with %q:\n%s", what, c.want, said(x))
 		}
 	}
-	mustSay(t, adaptertest.Examine(t, adapter(), false, map[string]any{"directory": missing, "create_directories": true}), "it would be made")
-	mustSay(t, adaptertest.Examine(t, adapter(), false, map[string]any{"directory": dir}), "directory: "+dir+" is there")
+	mustSay(t, adaptertest.Examine(t, adapter(), false, map[string]any{"directory": missing, "create_directories": true}), "would be created")
+	mustSay(t, adaptertest.Examine(t, adapter(), false, map[string]any{"directory": dir}), "directory: "+dir+" exists")
 	if left := names(t, dir); len(left) != 0 {
 		t.Errorf("there are %q", left)
 	}
 }
 
-func TestTheWriteTestLeavesNothing(t *testing.T) {
+func TestWriteTestCleansUp(t *testing.T) {
 	dir := t.TempDir()
 	mustSay(t, adaptertest.ExamineWriting(t, adapter(), map[string]any{"directory": dir}), "write test: wrote ", "removed it")
 	if left := names(t, dir); len(left) != 0 {

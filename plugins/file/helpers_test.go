@@ -101,7 +101,7 @@ func touch(t testing.TB, path string, at time.Time) {
 	}
 }
 
-// names lists a directory, hidden files too.
+// names lists a directory, including hidden files.
 func names(t testing.TB, dir string) []string {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
@@ -143,7 +143,7 @@ func one(t testing.TB, s sdk.PolledSource) sdk.Item {
 	return items[0]
 }
 
-// consume reads content, running between between the reading and the close.
+// consume reads the content and calls between before closing it.
 func consume(t testing.TB, c *sdk.Content, between func()) (string, error) {
 	t.Helper()
 	var all []byte

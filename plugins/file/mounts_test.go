@@ -11,7 +11,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// mounted is a directory, and files that say what is mounted.
+// mounted returns a mount check with fake mount tables, and a function that writes them.
 func mounted(t *testing.T) (m *mount, says func(file *string, format string, args ...any)) {
 	t.Helper()
 	if runtime.GOOS != "linux" {
@@ -28,13 +28,13 @@ func mounted(t *testing.T) (m *mount, says func(file *string, format string, arg
 		if err := os.WriteFile(*file, fmt.Appendf(nil, format, args...), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		m.device = 0 // as that of another file system
+		m.device = 0 // simulate a device change
 	}
 }
 
 const rootMount = "22 1 8:1 / / rw - ext4 /dev/sda1 rw\n"
 
-func TestAFileSystemThatWasMountedIsMissedWhenItIsNot(t *testing.T) {
+func TestDetectsUnmountAfterStart(t *testing.T) {
 	m, says := mounted(t)
 	says(&m.mountinfo, "%s30 22 0:44 / %s rw - cifs //server/share rw\n", rootMount, m.directory)
 	if err := m.check(); err != nil {
@@ -52,7 +52,7 @@ func TestAFileSystemThatWasMountedIsMissedWhenItIsNot(t *testing.T) {
 	}
 }
 
-func TestAFileSystemThatIsToBeMountedIsMissedFromTheBeginning(t *testing.T) {
+func TestDetectsMissingFstabMountAtStart(t *testing.T) {
 	for options, missed := range map[string]bool{"defaults,_netdev": true, "noauto,user": false} {
 		m, says := mounted(t)
 		says(&m.mountinfo, rootMount)
@@ -63,8 +63,8 @@ func TestAFileSystemThatIsToBeMountedIsMissedFromTheBeginning(t *testing.T) {
 	}
 }
 
-// With create_directories the port would make it there.
-func TestAMissingDirectoryOfAFileSystemThatIsNotMountedIsNotMade(t *testing.T) {
+// With create_directories, the port would otherwise create it in the empty mount point.
+func TestDirectoryIsNotCreatedOnUnmountedFileSystem(t *testing.T) {
 	m, says := mounted(t)
 	says(&m.mountinfo, rootMount)
 	says(&m.fstab, "//server/share %s cifs defaults 0 0\n", m.directory)
@@ -74,7 +74,7 @@ func TestAMissingDirectoryOfAFileSystemThatIsNotMountedIsNotMade(t *testing.T) {
 	}
 }
 
-func TestMountPointsMayHaveBlanks(t *testing.T) {
+func TestMountPointsWithSpaces(t *testing.T) {
 	if got := unescapePoint(`/mnt/in\040coming\x`); got != `/mnt/in coming\x` {
 		t.Errorf("got %q", got)
 	}

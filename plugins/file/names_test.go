@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// Both files are sent under names that come from their own: one must not replace the other.
+// Both files are sent under their original names, and must not overwrite each other.
 func TestNamesInLatin1AndTheirEscapesAreSentAsTwoFiles(t *testing.T) {
 	in, out := t.TempDir(), t.TempDir()
 	for _, name := range []string{"M\xfcller.pdf", "M%FCller.pdf", "M%C3%BCller.pdf"} {
@@ -23,9 +23,8 @@ func TestNamesInLatin1AndTheirEscapesAreSentAsTwoFiles(t *testing.T) {
 	}
 }
 
-// The ledger of a cluster that is upgraded knows the files that their source keeps by
-// these keys.
-func TestKeysStayAsTheyAre(t *testing.T) {
+// After an upgrade, the ledger still identifies kept files by these keys.
+func TestKeyFormatIsStable(t *testing.T) {
 	for name, want := range map[string]string{
 		"a b.txt": "a b.txt", "Müller": "Müller", "100%": "100%25", "M\xfcller": "M%FCller", "M%FCller": "M%25FCller", "a\nb": "a%0Ab",
 	} {

@@ -15,12 +15,12 @@ import (
 )
 
 // withoutNoReplace are shares that cannot rename without replacing.
-var withoutNoReplace = map[string]manners{
+var withoutNoReplace = map[string]quirks{
 	"links":    {noFlags: true},
 	"no links": {noFlags: true, noLinks: true},
 }
 
-// contents are those of the files of a directory, whose names all begin with a.
+// contents returns the contents of a directory's files, whose names must all start with "a".
 func contents(t *testing.T, dir string) []string {
 	t.Helper()
 	all := []string{}
@@ -34,8 +34,8 @@ func contents(t *testing.T, dir string) []string {
 	return all
 }
 
-// Two nodes send files of one name. The second does all of its work just before the
-// first gives its file the name.
+// Two nodes send files with the same name. The second completes just before the first renames
+// its file.
 func TestTwoNodesSendOneNameToAShareWithoutNoReplace(t *testing.T) {
 	for what, m := range withoutNoReplace {
 		for _, exists := range []string{"rename", "fail"} {
@@ -93,8 +93,8 @@ func TestTwoNodesMoveOneNameOnAShareWithoutNoReplace(t *testing.T) {
 }
 
 // A crash between the two steps leaves the file under both names.
-func TestMoveThatBrokeOffAfterTheLinkIsFinished(t *testing.T) {
-	share := newShare(t, manners{noFlags: true})
+func TestMoveInterruptedAfterLinkIsCompleted(t *testing.T) {
+	share := newShare(t, quirks{noFlags: true})
 	write(t, share.server, "a.txt", "content")
 	if err := os.Mkdir(filepath.Join(share.server, "done"), 0o700); err != nil {
 		t.Fatal(err)
@@ -114,8 +114,8 @@ func TestMoveThatBrokeOffAfterTheLinkIsFinished(t *testing.T) {
 	}
 }
 
-// The consumer may have taken the final name, and left the other.
-func TestFileThatWasBeingLinkedIsNoProofOfAbsence(t *testing.T) {
+// The consumer may have taken the final name and left the temporary one.
+func TestLinkingFileDoesNotProveAbsence(t *testing.T) {
 	dir := t.TempDir()
 	s, m := newSink(t, dir, nil), message(newID(t), "", "content")
 	temp := files.AttemptName(m.ID)

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestSendsShareTheirDirectoryWhileItIsTheSame(t *testing.T) {
+func TestSendsShareOpenDirectoryUntilItIsReplaced(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "out")
 	makeDir := func() {
 		t.Helper()

@@ -14,7 +14,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-func TestTakenNameGetsAMarkAndNothingIsOverwritten(t *testing.T) {
+func TestIfExistsRenameNeverOverwrites(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "orders.csv", "somebody else's")
 	s := newSink(t, dir, map[string]any{"name": "{{ftp.name}}", "if_exists": "rename"})
@@ -30,7 +30,7 @@ func TestTakenNameGetsAMarkAndNothingIsOverwritten(t *testing.T) {
 	}
 	probe(t, s, m, sdk.Arrived)
 
-	// Sent again after a crash behind the rename, with the usual name free by now.
+	// Resend after a crash that followed the rename. The usual name is free by now.
 	if err := os.Remove(filepath.Join(dir, "orders.csv")); err != nil {
 		t.Fatal(err)
 	}
@@ -46,7 +46,7 @@ func TestTakenNameGetsAMarkAndNothingIsOverwritten(t *testing.T) {
 	write(t, dir, "orders.csv", "x")
 	write(t, dir, files.MarkedName("orders.csv", other.ID), "somebody else's too")
 	err := s.Send(t.Context(), other)
-	if err == nil || sdk.IsPermanent(err) || sdk.IsDisconnected(err) || !strings.Contains(err.Error(), "take one of them away") {
+	if err == nil || sdk.IsPermanent(err) || sdk.IsDisconnected(err) || !strings.Contains(err.Error(), "remove one of them") {
 		t.Errorf("both names taken: %v, want an error to try again after", err)
 	}
 	if got := read(t, filepath.Join(dir, files.MarkedName("orders.csv", other.ID))); got != "somebody else's too" {
@@ -54,8 +54,9 @@ func TestTakenNameGetsAMarkAndNothingIsOverwritten(t *testing.T) {
 	}
 }
 
-// Two equal payments are two payments: the file of the first is not the second's.
-func TestEqualContentOfAnotherMessageIsNotTakenForThisOneOnItsFirstAttempt(t *testing.T) {
+// Two identical payments are still two payments, so the first one's file must not count for the
+// second.
+func TestFirstAttemptIgnoresIdenticalExistingFile(t *testing.T) {
 	dir := t.TempDir()
 	s := newSink(t, dir, map[string]any{"name": "{{ftp.name}}", "if_exists": "rename"})
 	first, second := message(newID(t), "pay.xml", "100 EUR"), message(newID(t), "pay.xml", "100 EUR")
@@ -67,8 +68,7 @@ func TestEqualContentOfAnotherMessageIsNotTakenForThisOneOnItsFirstAttempt(t *te
 	}
 }
 
-// A former owner was frozen right before its rename, and wakes up in the middle of the
-// next attempt.
+// A former owner was frozen just before its rename, and wakes up during the next attempt.
 func TestFrozenAttemptCannotAddASecondFileUnderTheOtherName(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "a", "somebody else's")
@@ -86,7 +86,7 @@ func TestFrozenAttemptCannotAddASecondFileUnderTheOtherName(t *testing.T) {
 	}
 }
 
-func TestMissingDirectoriesAreMade(t *testing.T) {
+func TestMissingDirectoriesAreCreated(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "a", "b", "c")
 	m := message(newID(t), "", "x")
 	if err := newSink(t, dir, nil).Send(t.Context(), m); !sdk.IsDisconnected(err) || !strings.Contains(err.Error(), "create_directories") {
@@ -111,7 +111,7 @@ func TestMissingDirectoriesAreMade(t *testing.T) {
 	}
 }
 
-func TestDirectoryThatCannotBeMadeIsNamed(t *testing.T) {
+func TestCreateDirectoryErrorNamesThePath(t *testing.T) {
 	parent := t.TempDir()
 	blocked := write(t, parent, "file", "")
 	s := newSink(t, filepath.Join(blocked, "sub", "dir"), map[string]any{"create_directories": true})
@@ -144,7 +144,7 @@ func TestDirectoryMayDependOnTheMessage(t *testing.T) {
 			t.Errorf("%q as a directory: %v, want a Permanent error", name, err)
 		}
 	}
-	// A link on the way does not lead out either.
+	// A symbolic link in the path cannot escape either.
 	outside := t.TempDir()
 	if err := os.Symlink(outside, filepath.Join(dir, "link")); err != nil {
 		t.Fatal(err)

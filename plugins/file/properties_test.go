@@ -8,7 +8,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-func TestDefaultsOfProperties(t *testing.T) {
+func TestPropertyDefaults(t *testing.T) {
 	r, err := decode[receiveProperties](t, map[string]any{"directory": "/in"})
 	if err != nil {
 		t.Fatal(err)
@@ -25,7 +25,7 @@ func TestDefaultsOfProperties(t *testing.T) {
 	}
 }
 
-func TestWrongPropertiesAreExplained(t *testing.T) {
+func TestInvalidPropertiesAreExplained(t *testing.T) {
 	for name, c := range map[string]struct {
 		send       bool
 		properties map[string]any
@@ -33,15 +33,15 @@ func TestWrongPropertiesAreExplained(t *testing.T) {
 	}{
 		"relative directory":     {false, map[string]any{"directory": "in"}, "not an absolute path"},
 		"relative, sending":      {true, map[string]any{"directory": "./out"}, "not an absolute path"},
-		"bad pattern":            {false, map[string]any{"directory": "/in", "pattern": "[a"}, "is not a pattern"},
+		"bad pattern":            {false, map[string]any{"directory": "/in", "pattern": "[a"}, "is not a valid pattern"},
 		"pattern with directory": {false, map[string]any{"directory": "/in", "pattern": "a/*"}, "contains a slash"},
 		"empty pattern":          {false, map[string]any{"directory": "/in", "pattern": ""}, "matches nothing"},
-		"no move_to":             {false, map[string]any{"directory": "/in", "after_delivery": "move"}, "move_to: is missing"},
+		"no move_to":             {false, map[string]any{"directory": "/in", "after_delivery": "move"}, "move_to: is required"},
 		"idle move_to":           {false, map[string]any{"directory": "/in", "move_to": "x"}, "has no effect"},
-		"move_to itself":         {false, map[string]any{"directory": "/in", "after_delivery": "move", "move_to": "../in/."}, "taken again"},
-		"marker elsewhere":       {false, map[string]any{"directory": "/in", "marker": "../x"}, "not the name of a file"},
-		"name with directory":    {true, map[string]any{"directory": "/out", "name": "a/{{fairlead.id}}"}, "name the directory under directory"},
-		"name of a temp":         {true, map[string]any{"directory": "/out", "name": ".fairlead-{{fairlead.id}}"}, "being written"},
+		"move_to itself":         {false, map[string]any{"directory": "/in", "after_delivery": "move", "move_to": "../in/."}, "picked up again"},
+		"marker elsewhere":       {false, map[string]any{"directory": "/in", "marker": "../x"}, "not a plain file name"},
+		"name with directory":    {true, map[string]any{"directory": "/out", "name": "a/{{fairlead.id}}"}, "put the path in the directory property"},
+		"name of a temp":         {true, map[string]any{"directory": "/out", "name": ".fairlead-{{fairlead.id}}"}, "reserved for temporary files"},
 		"unknown in the name":    {true, map[string]any{"directory": "/out", "name": "{{ftp.nam}}"}, "unknown property"},
 		"unknown property":       {true, map[string]any{"directory": "/out", "nme": "x"}, "nme"},
 	} {

@@ -8,7 +8,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-func TestAReadOnlyDirectoryNamesTheSystemdSetting(t *testing.T) {
+func TestReadOnlyErrorMentionsSystemdSetting(t *testing.T) {
 	dir := t.TempDir()
 	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, ""); err != nil {
 		t.Skip("needs the right to mount a file system")

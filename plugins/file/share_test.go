@@ -17,25 +17,25 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 )
 
-// share is a file system with the manners of network shares, over a directory that plays
-// the server: what is done there is done by another client.
+// share is a FUSE file system that behaves like a network share, backed by a directory that
+// plays the server. Changes made in that directory simulate another client.
 type share struct {
 	server string // the server's side
-	mount  string // where this client has it
+	mount  string // this client's mount point
 	before *event
 }
 
-// manners are what the share does not offer, and how it answers.
-type manners struct {
+// quirks are the share's limitations and odd behaviors.
+type quirks struct {
 	noFlags   bool          // renames take no flags, as those of NFS
 	noLinks   bool          // there are no hard links, as on FAT
-	cached    time.Duration // how long the client keeps sizes, times and names
-	renumbers bool          // a file has another inode number at every look
-	windows   bool          // names with some characters are refused, files are not synced and keep no modes
-	refuses   syscall.Errno // what opening a file is answered with, if not 0
+	cached    time.Duration // how long the client caches sizes, times and names
+	renumbers bool          // every stat returns a different inode number
+	windows   bool          // some characters are rejected, and fsync and modes are unsupported
+	refuses   syscall.Errno // if not 0, the error for opening a file
 }
 
-// event is done once, just before this client has the server give a file a name.
+// event runs once, just before this client renames or links a file.
 type event struct {
 	mu   sync.Mutex
 	name string
@@ -56,22 +56,22 @@ func (e *event) happen(name string) {
 
 type shareNode struct {
 	*fs.LoopbackNode
-	manners manners
-	before  *event
+	quirks quirks
+	before *event
 }
 
-// WrapChild gives what is below a node the same manners.
+// WrapChild gives child nodes the same quirks.
 func (n *shareNode) WrapChild(_ context.Context, child fs.InodeEmbedder) fs.InodeEmbedder {
-	return &shareNode{child.(*fs.LoopbackNode), n.manners, n.before}
+	return &shareNode{child.(*fs.LoopbackNode), n.quirks, n.before}
 }
 
-func newShare(t *testing.T, m manners) share {
+func newShare(t *testing.T, m quirks) share {
 	t.Helper()
 	return mountShare(t, t.TempDir(), m)
 }
 
-// mountShare is one more client of the server.
-func mountShare(t *testing.T, server string, m manners) share {
+// mountShare mounts the server's directory as another client.
+func mountShare(t *testing.T, server string, m quirks) share {
 	t.Helper()
 	s := share{server: server, mount: t.TempDir(), before: &event{}}
 	data := &fs.LoopbackRoot{Path: s.server}
@@ -92,17 +92,17 @@ func mountShare(t *testing.T, server string, m manners) share {
 	return s
 }
 
-// Fsync is asked for files, as the share has it.
+// Fsync fails if the share does not support it.
 func (n *shareNode) Fsync(context.Context, fs.FileHandle, uint32) syscall.Errno {
-	if n.manners.windows {
+	if n.quirks.windows {
 		return syscall.EINVAL
 	}
 	return 0
 }
 
-// Setattr loses modes where there are none.
+// Setattr ignores modes if the share does not support them.
 func (n *shareNode) Setattr(ctx context.Context, f fs.FileHandle, in *fuse.SetAttrIn, out *fuse.AttrOut) syscall.Errno {
-	if n.manners.windows {
+	if n.quirks.windows {
 		in.Valid &^= fuse.FATTR_MODE
 	}
 	return n.LoopbackNode.Setattr(ctx, f, in, out)
@@ -112,24 +112,24 @@ var inodes atomic.Uint64
 
 func (n *shareNode) Lookup(ctx context.Context, name string, out *fuse.EntryOut) (*fs.Inode, syscall.Errno) {
 	child, errno := n.LoopbackNode.Lookup(ctx, name, out)
-	if errno != 0 || !n.manners.renumbers {
+	if errno != 0 || !n.quirks.renumbers {
 		return child, errno
 	}
 	return n.NewInode(ctx, &fs.LoopbackNode{RootData: n.RootData}, fs.StableAttr{Mode: child.Mode(), Ino: 1<<32 + inodes.Add(1)}), 0
 }
 
 func (n *shareNode) Open(ctx context.Context, flags uint32) (fs.FileHandle, uint32, syscall.Errno) {
-	if n.manners.refuses != 0 {
-		return nil, 0, n.manners.refuses
+	if n.quirks.refuses != 0 {
+		return nil, 0, n.quirks.refuses
 	}
 	return n.LoopbackNode.Open(ctx, flags)
 }
 
 func (n *shareNode) Rename(ctx context.Context, name string, to fs.InodeEmbedder, newName string, flags uint32) syscall.Errno {
-	if n.manners.noFlags && flags != 0 {
+	if n.quirks.noFlags && flags != 0 {
 		return syscall.EINVAL
 	}
-	if n.manners.windows && strings.ContainsAny(newName, `:?*`) {
+	if n.quirks.windows && strings.ContainsAny(newName, `:?*`) {
 		return syscall.EINVAL
 	}
 	n.before.happen(newName)
@@ -137,7 +137,7 @@ func (n *shareNode) Rename(ctx context.Context, name string, to fs.InodeEmbedder
 }
 
 func (n *shareNode) Link(ctx context.Context, target fs.InodeEmbedder, name string, out *fuse.EntryOut) (*fs.Inode, syscall.Errno) {
-	if n.manners.noLinks {
+	if n.quirks.noLinks {
 		return nil, syscall.EPERM
 	}
 	n.before.happen(name)
@@ -159,14 +159,14 @@ func (s share) beforeNameErr(name string, do func() error) (result func() error)
 	}
 }
 
-// beforeName sets what happens just before the server gives a file this name for this client.
+// beforeName registers an action to run just before this client gives a file this name.
 func (s share) beforeName(name string, do func()) {
 	s.before.mu.Lock()
 	defer s.before.mu.Unlock()
 	s.before.name, s.before.do = name, do
 }
 
-// appendTo is another client that adds to a file, whose cached size stays what it was.
+// appendTo appends to a file as another client, leaving the cached size stale.
 func (s share) appendTo(t *testing.T, name, more string) {
 	t.Helper()
 	file, err := os.OpenFile(s.server+"/"+name, os.O_APPEND|os.O_WRONLY, 0)

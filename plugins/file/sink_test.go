@@ -34,7 +34,7 @@ func probe(t testing.TB, s sdk.Prober, m *sdk.Message, want sdk.Arrival) {
 	}
 }
 
-func TestSentFileIsThereUnderItsNameAndNothingElse(t *testing.T) {
+func TestSendLeavesOnlyTheFinalFile(t *testing.T) {
 	dir := t.TempDir()
 	m := message(newID(t), "Zoë 1.txt", "hello")
 	send(t, newSink(t, dir, map[string]any{"name": "{{ftp.name}}-{{fairlead.id}}.bin"}), m)
@@ -47,7 +47,7 @@ func TestSentFileIsThereUnderItsNameAndNothingElse(t *testing.T) {
 	}
 }
 
-func TestNowIsTheTimeOfTheIDSoThatTheNameStaysTheSame(t *testing.T) {
+func TestNowUsesMessageIDTime(t *testing.T) {
 	id := uuid.MustParse(newID(t))
 	at := time.Date(2025, 12, 31, 23, 59, 58, 0, time.UTC)
 	for i := range 6 {
@@ -63,7 +63,7 @@ func TestNowIsTheTimeOfTheIDSoThatTheNameStaysTheSame(t *testing.T) {
 	probe(t, s, m, sdk.Arrived)
 }
 
-func TestNamesThatLeaveTheDirectoryAreRefused(t *testing.T) {
+func TestPathTraversalInNameIsRejected(t *testing.T) {
 	parent := t.TempDir()
 	dir := filepath.Join(parent, "out")
 	if err := os.Mkdir(dir, 0o700); err != nil {
@@ -90,7 +90,7 @@ func TestNamesThatLeaveTheDirectoryAreRefused(t *testing.T) {
 	}
 }
 
-func TestNameThatIsALinkIsReplacedAndNotFollowed(t *testing.T) {
+func TestSymlinkIsReplacedNotFollowed(t *testing.T) {
 	dir, outside := t.TempDir(), t.TempDir()
 	target := write(t, outside, "precious", "keep me")
 	if err := os.Symlink(target, filepath.Join(dir, "a")); err != nil {
@@ -109,12 +109,12 @@ func TestNameThatIsALinkIsReplacedAndNotFollowed(t *testing.T) {
 	}
 }
 
-func TestTakenNameIsReplacedOrLeftAlone(t *testing.T) {
+func TestIfExistsReplaceAndFail(t *testing.T) {
 	dir := t.TempDir()
 	path := write(t, dir, "a", "old")
 	fails := newSink(t, dir, map[string]any{"name": "{{ftp.name}}", "if_exists": "fail"})
 	err := fails.Send(t.Context(), message(newID(t), "a", "new"))
-	if err == nil || sdk.IsPermanent(err) || sdk.IsDisconnected(err) || !strings.Contains(err.Error(), "exists already") {
+	if err == nil || sdk.IsPermanent(err) || sdk.IsDisconnected(err) || !strings.Contains(err.Error(), "already exists") {
 		t.Errorf("if_exists: fail: %v, want a retryable error", err)
 	}
 	if got := read(t, path); got != "old" {
@@ -130,7 +130,7 @@ func TestTakenNameIsReplacedOrLeftAlone(t *testing.T) {
 	}
 }
 
-func TestEqualFileOfAnEarlierMessageIsNotTakenForThisOne(t *testing.T) {
+func TestIdenticalOlderFileIsNotMistakenForMessage(t *testing.T) {
 	dir := t.TempDir()
 	path := write(t, dir, "daily.csv", "same every day")
 	touch(t, path, time.Now().Add(-24*time.Hour))
@@ -149,10 +149,10 @@ func TestEqualFileOfAnEarlierMessageIsNotTakenForThisOne(t *testing.T) {
 	}
 	send(t, s, m)
 	probe(t, s, m, sdk.Arrived)
-	send(t, s, m) // again, after a lost answer: it is there, and that is fine
+	send(t, s, m) // a retry after a lost reply finds the file and succeeds
 }
 
-func TestProbeTellsByWhatIsInTheDirectory(t *testing.T) {
+func TestProbeOutcomes(t *testing.T) {
 	for _, c := range []struct {
 		name, template string
 	}{{"unique name", "{{fairlead.id}}"}, {"name of the sender", "{{ftp.name}}"}} {
@@ -160,10 +160,10 @@ func TestProbeTellsByWhatIsInTheDirectory(t *testing.T) {
 			dir := t.TempDir()
 			s := newSink(t, dir, map[string]any{"name": c.template})
 			m := message(newID(t), "a.txt", "hello")
-			probe(t, s, m, sdk.Unknown) // never written, or taken already: who knows
+			probe(t, s, m, sdk.Unknown) // either never written or already consumed
 			temp := write(t, dir, files.AttemptName(m.ID), "hel")
 			probe(t, s, m, sdk.Absent)
-			write(t, dir, files.AttemptName(newID(t)), "x") // of another message
+			write(t, dir, files.AttemptName(newID(t)), "x") // belongs to another message
 			send(t, s, m)
 			if _, err := os.Lstat(temp); err == nil {
 				t.Error("what the earlier attempt left is still there")
@@ -187,7 +187,7 @@ func TestProbeTellsByWhatIsInTheDirectory(t *testing.T) {
 	}
 }
 
-func TestProbeUsesTheContentsChecksumIfThereIsOne(t *testing.T) {
+func TestProbeUsesMessageChecksum(t *testing.T) {
 	dir := t.TempDir()
 	s := newSink(t, dir, map[string]any{"name": "{{ftp.name}}"})
 	m := message(newID(t), "a", "hello")
@@ -203,7 +203,7 @@ func TestFrozenAttemptFindsNothingToRename(t *testing.T) {
 	dir := t.TempDir()
 	s := newSink(t, dir, nil)
 	m := message(newID(t), "", "hello")
-	frozen := files.AttemptName(m.ID) // whole, its owner stopped just before the rename
+	frozen := files.AttemptName(m.ID) // complete, but its owner stopped just before the rename
 	write(t, dir, frozen, "hello")
 	m.Redelivered = true
 	send(t, s, m)
@@ -237,7 +237,7 @@ func TestSendingAgainLeavesOneFile(t *testing.T) {
 	}
 }
 
-func TestDirectoryOutOfReachMakesThePortWait(t *testing.T) {
+func TestUnreachableDirectoryMakesPortWait(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "out")
 	s := newSink(t, dir, nil)
 	m := message(newID(t), "", "x")

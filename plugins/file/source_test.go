@@ -15,7 +15,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-func TestListTakesFinishedRegularFilesOldestFirst(t *testing.T) {
+func TestListReturnsCompleteRegularFilesOldestFirst(t *testing.T) {
 	dir := t.TempDir()
 	now := time.Now()
 	for i, name := range []string{"newest.edi", "middle.edi", "oldest.edi"} {
@@ -78,7 +78,7 @@ func TestSelectionOfADirectory(t *testing.T) {
 	}
 }
 
-func TestItemSaysWhatIsKnownOfTheFile(t *testing.T) {
+func TestItemContext(t *testing.T) {
 	dir := t.TempDir()
 	at := time.Date(2026, 2, 3, 4, 5, 6, 789, time.UTC)
 	touch(t, write(t, dir, "a b.txt", "hello"), at)
@@ -98,7 +98,7 @@ func TestItemSaysWhatIsKnownOfTheFile(t *testing.T) {
 	}
 }
 
-func TestKeyIsThatOfTheVersionAndNotOfTheInode(t *testing.T) {
+func TestKeyIgnoresInode(t *testing.T) {
 	dir := t.TempDir()
 	at := time.Now().Add(-time.Hour)
 	path := write(t, dir, "a", "hello")
@@ -169,7 +169,7 @@ func TestKeysOfSimilarOddNamesDiffer(t *testing.T) {
 	}
 }
 
-func TestFileThatChangesIsNotTakenAndNotDeleted(t *testing.T) {
+func TestChangedFileIsNotDeliveredOrDeleted(t *testing.T) {
 	at := time.Now().Add(-time.Hour)
 	for name, change := range map[string]func(t *testing.T, path string){
 		"appended to": func(t *testing.T, path string) {
@@ -235,7 +235,7 @@ func TestFileThatChangesIsNotTakenAndNotDeleted(t *testing.T) {
 	}
 }
 
-func TestFileReplacedByAnEqualOneWhileItIsReadIsNotTaken(t *testing.T) {
+func TestFileReplacedDuringReadIsDetected(t *testing.T) {
 	dir := t.TempDir()
 	at := time.Now().Add(-time.Hour)
 	path := write(t, dir, "a", "hello")
@@ -257,7 +257,7 @@ func TestFileReplacedByAnEqualOneWhileItIsReadIsNotTaken(t *testing.T) {
 	}
 }
 
-func TestMissingFileIsGoneButAMissingDirectoryIsOutOfReach(t *testing.T) {
+func TestMissingFileIsGoneButMissingDirectoryIsUnreachable(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "mount")
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Fatal(err)
@@ -332,7 +332,7 @@ func TestMoveNeverOverwritesAndCanBeRepeated(t *testing.T) {
 	}
 }
 
-func TestReadingEndsWithItsContext(t *testing.T) {
+func TestCancelStopsRead(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "a", "hello")
 	s := newSource(t, dir, nil)
@@ -367,9 +367,8 @@ func TestLargeDirectoryIsListedWhole(t *testing.T) {
 	}
 }
 
-// Two files of the longest name there is, one after the other: neither is lost and
-// neither stays behind.
-func TestLongestNameIsMovedThoughItIsTaken(t *testing.T) {
+// Two files with the same maximum-length name are moved in turn. Neither is lost or left behind.
+func TestMoveSuffixFitsLongestName(t *testing.T) {
 	dir, name := t.TempDir(), strings.Repeat("x", 255)
 	s := newSource(t, dir, map[string]any{"after_delivery": "move", "move_to": "done"})
 	for _, content := range []string{"first", "second"} {
@@ -384,7 +383,7 @@ func TestLongestNameIsMovedThoughItIsTaken(t *testing.T) {
 }
 
 // A directory that keeps 100,000 files would otherwise be in memory twice at each poll.
-func TestAFileThatHasNotChangedIsTheSameItem(t *testing.T) {
+func TestUnchangedFileReusesItem(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "a", "hello")
 	s := newSource(t, dir, map[string]any{"after_delivery": "keep"})

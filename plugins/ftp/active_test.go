@@ -22,15 +22,14 @@ import (
 func TestInteropActiveMode(t *testing.T) {
 	oneRealServerAfterAnother(t, func(t *testing.T, start func() *realServer) { checkActive(t, start(), 3) })
 	t.Run("pureftpd", func(t *testing.T) { checkActive(t, startReal(t, "pureftpd"), 3) })
-	// pyftpd forgets a data connection that it made, now and then, if it has several: it
-	// never reads what is sent on it.
+	// With several data connections open, pyftpd occasionally forgets one and never reads from it.
 	t.Run("pyftpd", func(t *testing.T) { checkActive(t, startReal(t, "pyftpd"), 1) })
 }
 
-// checkActive sends and receives files of all sizes, several at once.
+// checkActive sends and receives files of various sizes concurrently.
 func checkActive(t *testing.T, s *realServer, connections int) {
 	t.Helper()
-	before := listeners(t) // those that keep ports free for servers
+	before := listeners(t) // these reserve ports for servers
 	props := with(s.props, "data_mode", "active", "connections", connections)
 	k, log := tracedSink(t, with(props, "trace", true, "name", "{{fairlead.id}}.bin"))
 	var wg sync.WaitGroup
@@ -112,8 +111,8 @@ func listeners(t *testing.T) int {
 	return n
 }
 
-// activeServer is a scripted server that makes its data connections itself. connect, if
-// set, replaces the plain dial.
+// activeServer is a scripted server that opens the data connections. connect, if set, replaces
+// the default dial.
 func activeServer(t *testing.T, knowsEPRT bool, connect func(addr string) (net.Conn, error), more map[string]handler) *scriptedServer {
 	var mu sync.Mutex
 	told := map[*scriptedConn]string{}
@@ -168,7 +167,7 @@ func activeServer(t *testing.T, knowsEPRT bool, connect func(addr string) (net.C
 	return startScripted(t, "MDTM SIZE", handlers)
 }
 
-func TestServerWithoutEPRTIsToldByPORT(t *testing.T) {
+func TestActiveModeFallsBackToPORT(t *testing.T) {
 	s := activeServer(t, false, nil, nil)
 	src := newSource(t, s.props("data_mode", "active", "timeout", "10s"))
 	for range 3 {
@@ -181,7 +180,7 @@ func TestServerWithoutEPRTIsToldByPORT(t *testing.T) {
 	}
 }
 
-func TestServerThatRefusesActiveModeIsNamedAsSuch(t *testing.T) {
+func TestRefusedActiveModeIsExplained(t *testing.T) {
 	s := activeServer(t, false, nil, map[string]handler{"PORT": says("500 not here")})
 	src := newSource(t, s.props("data_mode", "active"))
 	_, err := src.List(testContext(t))
@@ -194,8 +193,8 @@ func TestServerThatRefusesActiveModeIsNamedAsSuch(t *testing.T) {
 	}
 }
 
-// A firewall in between: the server says that it connects, and nothing comes.
-func TestServerThatNeverConnectsIsWaitedForBriefly(t *testing.T) {
+// Simulate a firewall: the server accepts the command, but its connection never arrives.
+func TestActiveModeTimesOutIfServerNeverConnects(t *testing.T) {
 	s := activeServer(t, true, func(string) (net.Conn, error) { return nil, errors.New("filtered") }, nil)
 	src := newSource(t, s.props("data_mode", "active"))
 	_, err := src.List(testContext(t))
@@ -221,8 +220,8 @@ func TestServerThatNeverConnectsIsWaitedForBriefly(t *testing.T) {
 	}
 }
 
-// Somebody else who finds the port neither gets a file nor gives us one.
-func TestConnectionFromElsewhereIsNotTaken(t *testing.T) {
+// A third party that finds the port can neither read nor inject a file.
+func TestActiveModeRejectsOtherAddresses(t *testing.T) {
 	connect := func(addr string) (net.Conn, error) {
 		stranger := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 2)}}
 		conn, err := stranger.Dial("tcp", addr)
@@ -243,7 +242,7 @@ func TestConnectionFromElsewhereIsNotTaken(t *testing.T) {
 	}
 }
 
-func TestActivePortsAndAddressAreWhatTheServerIsTold(t *testing.T) {
+func TestActivePortsAndAddressAreAnnounced(t *testing.T) {
 	first, release, err := freeport.Take(3)
 	if err != nil {
 		t.Fatal(err)
@@ -307,7 +306,7 @@ func TestActiveModeOverIPv6(t *testing.T) {
 	<-forwarded
 }
 
-func TestActivePropertiesThatCannotWorkAreRefused(t *testing.T) {
+func TestInvalidActivePropertiesAreRejected(t *testing.T) {
 	for _, test := range []struct {
 		property string
 		props    map[string]any

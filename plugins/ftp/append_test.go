@@ -17,7 +17,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-func TestMessagesAreAppendedWholeAndOneAfterTheOther(t *testing.T) {
+func TestConcurrentAppendsDoNotInterleave(t *testing.T) {
 	everyServer(t, func(t *testing.T, s *testServer) { appendMany(t, s.props, s.Dir) })
 }
 
@@ -62,7 +62,7 @@ func appendMany(t *testing.T, props map[string]any, dir string) {
 	}
 }
 
-func TestFailureToAppendSaysWhatIsKnown(t *testing.T) {
+func TestAppendFailureIsInDoubtOnlyAfterWriting(t *testing.T) {
 	body := noise(1, 300_000)
 	for name, c := range map[string]struct {
 		appe handler
@@ -100,7 +100,7 @@ func TestFailureToAppendSaysWhatIsKnown(t *testing.T) {
 			k := newSink(t, s.props("name", "log", "if_exists", "append"))
 			m := newMessage(t, body)
 			err := k.Send(testContext(t), m)
-			// What is refused before anything was sent is the server's state, which costs no attempts.
+			// A refusal before any data is sent is a server problem and uses no attempt.
 			if err == nil || sdk.IsDisconnected(err) && c.want != sdk.Absent || sdk.IsPermanent(err) {
 				t.Errorf("error %v", err)
 			}
@@ -122,7 +122,7 @@ func TestFailureToAppendSaysWhatIsKnown(t *testing.T) {
 	}
 }
 
-func TestWhatContradictsAppendIsRefused(t *testing.T) {
+func TestPropertiesThatConflictWithAppendAreRejected(t *testing.T) {
 	for property, change := range map[string]func(p *sendProperties){
 		"mode":                func(p *sendProperties) { p.Mode = "0640" },
 		"keep_time":           func(p *sendProperties) { p.KeepTime = true },
@@ -133,7 +133,7 @@ func TestWhatContradictsAppendIsRefused(t *testing.T) {
 	} {
 		p := decode[sendProperties](t, map[string]any{"address": "ftp.example", "if_exists": "append"})
 		change(&p)
-		mustContain(t, p.Validate(), property+": contradicts if_exists: append")
+		mustContain(t, p.Validate(), property+": conflicts with if_exists: append")
 	}
 }
 

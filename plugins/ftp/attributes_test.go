@@ -66,12 +66,12 @@ func TestFileKeepsItsTimeAndHasAChecksum(t *testing.T) {
 		if got, want := content(t, s.Dir, "a b.sha256"), sidecarOf([]byte("hello"), "a b"); got != want {
 			t.Errorf("checksum file %q, want %q", got, want)
 		}
-		// Although the file is older than the message, it is the message's; but not that
-		// of one that came from a file of another time.
+		// The file belongs to the message even though it is older, but not to a message with a
+		// different source time.
 		k = newSink(t, props)
 		wantProbe(t, k, m, sdk.Arrived)
 		wantProbe(t, k, newMessage(t, []byte("hello"), "ftp.name", "a b", "ftp.modified", sourceTime.Add(time.Hour).Format(time.RFC3339)), sdk.Unknown)
-		// The checksum of somebody else's file is left alone.
+		// The checksum of another writer's file is not changed.
 		s.write(t, "a b.sha256", []byte("other's"))
 		mustContain(t, k.Send(testContext(t), newMessage(t, []byte("new"), "ftp.name", "a b")), "exists")
 		if got := content(t, s.Dir, "a b.sha256"); got != "other's" {
@@ -83,9 +83,9 @@ func TestFileKeepsItsTimeAndHasAChecksum(t *testing.T) {
 	})
 }
 
-// The final rename is refused when the checksum is there already: the file is never
-// there without it.
-func TestChecksumFileIsThereBeforeTheFile(t *testing.T) {
+// The checksum file already exists when the final rename is refused, so the file never appears
+// without it.
+func TestChecksumFileAppearsFirst(t *testing.T) {
 	s := startServer(t, ftpd.Config{})
 	if err := os.MkdirAll(filepath.Join(s.Dir, "a", "in the way"), 0o755); err != nil {
 		t.Fatal(err)
@@ -100,7 +100,7 @@ func TestChecksumFileIsThereBeforeTheFile(t *testing.T) {
 	if got := s.names(t); !slices.Equal(got, []string{"a", "a.md5"}) {
 		t.Errorf("the server has %q", got)
 	}
-	// As after a crash between the two renames, and in the middle of the checksum file.
+	// Simulate crashes between the two renames and while writing the checksum file.
 	if err := os.RemoveAll(filepath.Join(s.Dir, "a")); err != nil {
 		t.Fatal(err)
 	}
@@ -116,7 +116,7 @@ func TestChecksumFileIsThereBeforeTheFile(t *testing.T) {
 	}
 }
 
-func TestTimeIsSetByTheCommandThatTheServerHas(t *testing.T) {
+func TestSetTimeUsesAdvertisedCommand(t *testing.T) {
 	for _, c := range []struct {
 		features string // separated by spaces: each is a line
 		accepts  string
@@ -173,7 +173,7 @@ func TestRefusedModeIsAnErrorWithItsRemedy(t *testing.T) {
 	k := newSink(t, s.props("mode", "0640"))
 	m := newMessage(t, []byte("five!"))
 	err := k.Send(testContext(t), m)
-	mustContain(t, err, "0640", "500", "take mode away")
+	mustContain(t, err, "0640", "500", "remove the mode property")
 	if sdk.IsPermanent(err) || s.count("RNTO") != 0 || s.count("DELE") != 1 {
 		t.Errorf("%v; %d renames, %d deletions", err, s.count("RNTO"), s.count("DELE"))
 	}
@@ -183,8 +183,8 @@ func TestRefusedModeIsAnErrorWithItsRemedy(t *testing.T) {
 	wantProbe(t, k, m, sdk.Absent)
 }
 
-// A reply of several lines is read to the byte. What follows it is not taken for the next.
-func TestCommandLeavesTheConnectionInStep(t *testing.T) {
+// A multiline reply is consumed exactly. Data after it is not mistaken for the next reply.
+func TestCommandKeepsConnectionInSync(t *testing.T) {
 	s := startScripted(t, "SIZE", map[string]handler{
 		"SITE": func(c *scriptedConn, arg string) {
 			if arg == "LONG" {
@@ -260,8 +260,8 @@ func TestInteropModeTimeAndChecksum(t *testing.T) {
 				t.Errorf("checksum file %q, want %q", got, want)
 			}
 			wantProbe(t, newSink(t, props), m, sdk.Arrived)
-			// A file that nobody may write to, left by an attempt that ended before its
-			// rename, does not keep the next one from it.
+			// A read-only file left by an attempt that ended before its rename does not block
+			// the next attempt.
 			closed := newMessage(t, []byte("x"), "ftp.name", "closed")
 			temp := filepath.Join(s.Dir, temporaryName(closed.ID))
 			if err := os.WriteFile(temp, []byte("old"), 0o444); err != nil {

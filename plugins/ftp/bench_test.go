@@ -17,12 +17,12 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// inFlight is how many items the runtime has under way at this location.
+// inFlight is the number of items that the runtime processes concurrently at this location.
 const inFlight = 64
 
-// BenchmarkReceive fetches and deletes files from vsftpd, by a plain loop on the
-// client library and by the adapter, in turn. The adapter also asks for the times,
-// looks again before it deletes, and compares sizes. The ratio is that of the medians.
+// BenchmarkReceive downloads and deletes files on vsftpd, alternating between a plain loop on
+// the client library and the adapter. The adapter also requests times, checks each file before
+// deleting it, and compares sizes. The ratio compares the medians.
 func BenchmarkReceive(b *testing.B) {
 	const files, size = 1000, 10 << 10
 	for _, mode := range []string{"plain", tlsExplicit} {
@@ -64,8 +64,8 @@ func receive(b *testing.B, mode string, files, size, connections int) {
 	b.ReportMetric(median(plain).Seconds()/median(ours).Seconds(), "ratio")
 }
 
-// BenchmarkSend uploads files under a temporary name and renames them, by a plain loop and
-// by the adapter, in turn. The adapter also asks for the size in between.
+// BenchmarkSend uploads files under a temporary name and renames them, alternating between a
+// plain loop and the adapter. The adapter also verifies the size.
 func BenchmarkSend(b *testing.B) {
 	const count, size = 500, 10 << 10
 	for _, mode := range []string{"plain", tlsExplicit} {
@@ -120,7 +120,7 @@ func sendRounds(b *testing.B, s *realServer, count, connections int, content []b
 	b.ReportMetric(median(plain).Seconds()/median(ours).Seconds(), "ratio")
 }
 
-// sendPlainly is what anybody would write with the client library.
+// sendPlainly is the naive implementation on the client library.
 func sendPlainly(b *testing.B, k *sink, m *sdk.Message) error {
 	return k.pool.with(b.Context(), func(c *session) error {
 		content, err := m.Body().Open()

@@ -18,7 +18,7 @@ type testCertificate struct {
 // selfSigned makes a certificate for 127.0.0.1 that outlives a server's restart.
 func selfSigned(t testing.TB) testCertificate { return selfSignedFor(t) }
 
-// selfSignedForClient makes a certificate that a client may show.
+// selfSignedForClient creates a client certificate.
 func selfSignedForClient(t testing.TB) testCertificate {
 	return selfSignedFor(t, x509.ExtKeyUsageClientAuth)
 }

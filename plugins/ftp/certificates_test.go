@@ -17,7 +17,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// texts are the certificate and its key as they stand in files.
+// texts returns the certificate and its key in PEM format.
 func (c testCertificate) texts(t testing.TB) (certificate, key string) {
 	t.Helper()
 	text, err := os.ReadFile(c.file)
@@ -33,7 +33,7 @@ func (c testCertificate) texts(t testing.TB) (certificate, key string) {
 
 func fingerprint(c testCertificate) [32]byte { return sha256.Sum256(c.Certificate.Certificate[0]) }
 
-// everyTLS runs a test in the modes and versions of TLS.
+// everyTLS runs a test with every TLS mode and version.
 func everyTLS(t *testing.T, test func(t *testing.T, mode ftpd.TLSMode, tls13 bool)) {
 	for _, mode := range []ftpd.TLSMode{ftpd.Explicit, ftpd.Implicit} {
 		for version, tls13 := range map[string]bool{" 1.2": false, " 1.3": true} {
@@ -42,7 +42,7 @@ func everyTLS(t *testing.T, test func(t *testing.T, mode ftpd.TLSMode, tls13 boo
 	}
 }
 
-func TestClientCertificateIsShown(t *testing.T) {
+func TestClientCertificateIsSent(t *testing.T) {
 	everyTLS(t, func(t *testing.T, mode ftpd.TLSMode, tls13 bool) {
 		ours, others := selfSignedForClient(t), selfSignedForClient(t)
 		roots := x509.NewCertPool()
@@ -66,7 +66,7 @@ func TestClientCertificateIsShown(t *testing.T) {
 	})
 }
 
-func TestPinnedCertificateIsEnoughAndNoOtherIsAccepted(t *testing.T) {
+func TestOnlyPinnedCertificateIsAccepted(t *testing.T) {
 	everyTLS(t, func(t *testing.T, mode ftpd.TLSMode, tls13 bool) {
 		theirs, another := selfSigned(t), selfSigned(t)
 		s := startServer(t, ftpd.Config{TLS: mode, Certificate: &theirs.Certificate})
@@ -95,7 +95,7 @@ func TestPinnedCertificateIsEnoughAndNoOtherIsAccepted(t *testing.T) {
 	})
 }
 
-// With ca_file both must be right: the chain with the name, and the pin.
+// With ca_file, both normal verification and the pin must pass.
 func TestPinsAreInAdditionToCAFile(t *testing.T) {
 	theirs, another := selfSigned(t), selfSigned(t)
 	s := startServer(t, ftpd.Config{TLS: ftpd.Explicit, Certificate: &theirs.Certificate})
@@ -112,7 +112,7 @@ func TestPinsAreInAdditionToCAFile(t *testing.T) {
 	}
 }
 
-func TestWrongCertificatePropertiesAreNamed(t *testing.T) {
+func TestInvalidCertificatePropertiesAreRejected(t *testing.T) {
 	text, key := selfSigned(t).texts(t)
 	_, otherKey := selfSigned(t).texts(t)
 	for name, c := range map[string]struct {
@@ -128,7 +128,7 @@ func TestWrongCertificatePropertiesAreNamed(t *testing.T) {
 			"-----BEGIN ENCRYPTED PRIVATE KEY-----\nc2VjcmV0\n-----END ENCRYPTED PRIVATE KEY-----\n"}, "client_key", "openssl pkey"},
 		"half a pin": {[]any{"tls_pins", []string{"SHA256:AB:CD"}}, "tls_pins.0", "fingerprint -sha256"},
 		"an MD5":     {[]any{"tls_pins", []string{strings.Repeat("ab", 16)}}, "tls_pins.0", "SHA-256"},
-		"both":       {[]any{"tls_pins", []string{strings.Repeat("ab", 32)}, "insecure_skip_verify", true}, "insecure_skip_verify", "contradicts"},
+		"both":       {[]any{"tls_pins", []string{strings.Repeat("ab", 32)}, "insecure_skip_verify", true}, "insecure_skip_verify", "conflicts with"},
 		"no TLS":     {[]any{"tls", "none", "tls_pins", []string{strings.Repeat("ab", 32)}}, "tls_pins", "tls: none"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -11,7 +11,8 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// atEveryServer is everyRealServer besides the embedded one, with both kinds of listing.
+// atEveryServer runs a test against every real server, and against the embedded one with both
+// listing types.
 func atEveryServer(t *testing.T, test func(t *testing.T, dir string, props map[string]any)) {
 	for name, cfg := range map[string]ftpd.Config{"embedded": {}, "embedded with LIST": {DisableMLSD: true}} {
 		t.Run(name, func(t *testing.T) {
@@ -25,7 +26,7 @@ func atEveryServer(t *testing.T, test func(t *testing.T, dir string, props map[s
 	everyRealServer(t, func(t *testing.T, s *realServer) { test(t, s.Dir, s.props) })
 }
 
-// owner is the location's under an epoch.
+// owner opens a location as the owner for an epoch.
 func owner(t testing.TB, epoch uint64, props map[string]any) *source {
 	t.Helper()
 	env := testEnv(t)
@@ -47,7 +48,7 @@ func put(t testing.TB, dir, name, content string) {
 		t.Fatal(err)
 	}
 	for at := filepath.Dir(path); at != dir; at = filepath.Dir(at) {
-		if err := os.Chmod(at, 0o777); err != nil { // the server's user works in it
+		if err := os.Chmod(at, 0o777); err != nil { // the server's user needs access
 			t.Fatal(err)
 		}
 	}
@@ -56,7 +57,7 @@ func put(t testing.TB, dir, name, content string) {
 	}
 }
 
-func TestASuccessorAdoptsTheClaimsOfADeadOwner(t *testing.T) {
+func TestSuccessorAdoptsClaims(t *testing.T) {
 	atEveryServer(t, func(t *testing.T, dir string, props map[string]any) {
 		put(t, dir, "a b.edi", "content")
 		props = with(props, "claim", true, "stable_for", "0s")
@@ -91,9 +92,9 @@ func TestASuccessorAdoptsTheClaimsOfADeadOwner(t *testing.T) {
 	})
 }
 
-// The reply to the rename got lost, with the connection: the next attempt finds the file
-// where the first has put it.
-func TestAClaimWhoseReplyGotLostIsFound(t *testing.T) {
+// The connection breaks before the reply to the rename. The next attempt must find the claimed
+// file.
+func TestClaimSurvivesLostReply(t *testing.T) {
 	atEveryServer(t, func(t *testing.T, dir string, props map[string]any) {
 		put(t, dir, "a.edi", "content")
 		s := owner(t, 1, with(props, "claim", true, "stable_for", "0s"))
@@ -114,7 +115,7 @@ func TestAClaimWhoseReplyGotLostIsFound(t *testing.T) {
 	})
 }
 
-func TestAFileThatChangedBeforeItsClaimIsNotTakenForTheOneThatWasListed(t *testing.T) {
+func TestFileChangedBeforeClaimIsDetected(t *testing.T) {
 	atEveryServer(t, func(t *testing.T, dir string, props map[string]any) {
 		put(t, dir, "a.edi", "short")
 		s := owner(t, 1, with(props, "claim", true, "stable_for", "0s"))
@@ -168,7 +169,7 @@ func TestSubdirectoriesDoneFilesAndMoves(t *testing.T) {
 	})
 }
 
-func TestADirectoryThatVanishesOrMayNotBeReadIsToldApart(t *testing.T) {
+func TestRemovedAndUnreadableDirectoriesAreDistinguished(t *testing.T) {
 	everyRealServer(t, func(t *testing.T, s *realServer) {
 		put(t, s.Dir, "closed/a.edi", "x")
 		put(t, s.Dir, "b.edi", "x")

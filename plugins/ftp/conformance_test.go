@@ -12,7 +12,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// restartable is a server that can be away for a while.
+// restartable is a server that can be stopped and restarted.
 type restartable struct {
 	*testServer
 	cfg ftpd.Config
@@ -51,7 +51,7 @@ func (r *restartable) up(t testing.TB) {
 	r.Server = server
 }
 
-// put makes a file appear whole.
+// put creates a file atomically.
 func (r *restartable) put(t testing.TB, name string, content []byte) {
 	t.Helper()
 	temporary := filepath.Join(r.Dir, temporaryName("put"))
@@ -79,7 +79,7 @@ func (r *restartable) received(t testing.TB) []adaptertest.Received {
 	return out
 }
 
-// remaining are the files that are there, claimed ones by their own names.
+// remaining returns the files on the server, with claimed files under their original names.
 func (r *restartable) remaining(t testing.TB) []string {
 	all := slices.DeleteFunc(r.names(t), func(name string) bool { return name == "done" })
 	for i, name := range all {
@@ -139,7 +139,7 @@ func TestConformance(t *testing.T) {
 	}
 }
 
-func TestSinkConformanceOfOtherWaysToPlaceFiles(t *testing.T) {
+func TestSinkConformanceWithOtherPlacements(t *testing.T) {
 	for name, properties := range map[string][]any{
 		"name is never free": {"name", "{{fairlead.id}}", "if_exists", "fail"},
 		"taken names marked": {"name", "{{fairlead.id}}", "if_exists", "rename", "create_directories", true},

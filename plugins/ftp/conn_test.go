@@ -21,8 +21,8 @@ func (c *countingConn) SetWriteDeadline(t time.Time) error {
 	return nil
 }
 
-// Every read and write has the whole time-out before it, and nearly none sets a deadline.
-func TestDeadlinesRollSeldom(t *testing.T) {
+// Every read and write gets the full timeout, but few of them set a deadline.
+func TestDeadlinesAreRarelyReset(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const timeout, step, steps = 8 * time.Second, 10 * time.Millisecond, 1000
 		counting := &countingConn{}
@@ -35,7 +35,7 @@ func TestDeadlinesRollSeldom(t *testing.T) {
 					t.Fatalf("%s are left until the deadline, want about %s", left, timeout)
 				}
 			}
-			time.Sleep(step) // the bubble's time
+			time.Sleep(step) // synctest's fake clock
 		}
 		if want := 10; len(counting.reads) != want || len(counting.writes) != want {
 			t.Errorf("%d and %d deadlines in 10 s, want %d", len(counting.reads), len(counting.writes), want)

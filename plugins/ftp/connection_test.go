@@ -43,7 +43,7 @@ func TestDataConnectionsResumeTheControlSession(t *testing.T) {
 	}
 }
 
-func TestNoMoreConnectionsThanAllowedAndAllGivenBack(t *testing.T) {
+func TestPoolRespectsLimitAndReleasesConnections(t *testing.T) {
 	s := startServer(t, ftpd.Config{})
 	const files = 30
 	for i := range files {
@@ -72,7 +72,7 @@ func TestNoMoreConnectionsThanAllowedAndAllGivenBack(t *testing.T) {
 	waitFor(t, "all sessions to end", func() bool { return s.Sessions() == 0 })
 }
 
-func TestServerRestartIsSurvivedByTheNextCall(t *testing.T) {
+func TestNextCallSurvivesServerRestart(t *testing.T) {
 	s := startServer(t, ftpd.Config{})
 	s.write(t, "a", []byte("x"))
 	src := newSource(t, s.props)
@@ -124,8 +124,8 @@ func TestUntrustedCertificateIsRefused(t *testing.T) {
 	}
 }
 
-// Many new files are asked for over all connections that are free.
-func TestTimesOfManyFilesAreAskedOverSeveralConnections(t *testing.T) {
+// The times of many new files are requested over all idle connections.
+func TestModificationTimesUseSeveralConnections(t *testing.T) {
 	s := startServer(t, ftpd.Config{DisableMLSD: true})
 	for i := range 4 * filesPerHelper {
 		s.write(t, fmt.Sprint(i), []byte("x"))
@@ -149,7 +149,7 @@ func TestTimesOfManyFilesAreAskedOverSeveralConnections(t *testing.T) {
 	}
 }
 
-func TestHalfReadFileCostsItsConnectionOnly(t *testing.T) {
+func TestAbandonedDownloadClosesOnlyItsConnection(t *testing.T) {
 	t.Parallel()
 	everyServer(t, func(t *testing.T, s *testServer) {
 		s.write(t, "big", noise(1, 8<<20))
@@ -176,7 +176,7 @@ func TestHalfReadFileCostsItsConnectionOnly(t *testing.T) {
 	})
 }
 
-func TestContextEndsAReading(t *testing.T) {
+func TestCancelStopsRead(t *testing.T) {
 	s := startServer(t, ftpd.Config{})
 	s.write(t, "big", noise(1, 8<<20))
 	src := newSource(t, s.props)
@@ -216,7 +216,7 @@ func TestIdleConnectionsAreClosedAfterAWhile(t *testing.T) {
 	list(t, src)
 }
 
-func TestConnectionThatLayIdleIsAskedBeforeItIsTrusted(t *testing.T) {
+func TestIdleConnectionIsCheckedBeforeUse(t *testing.T) {
 	s := startScripted(t, "MLST", map[string]handler{"NOOP": func(c *scriptedConn, _ string) { c.say("421 too late"); c.Conn.Close() }})
 	src := newSource(t, s.props())
 	list(t, src)
@@ -241,7 +241,7 @@ func TestOperationsAfterCloseLeaveNoConnection(t *testing.T) {
 	waitFor(t, "the session to end", func() bool { return s.Sessions() == 0 })
 }
 
-func TestARefusedLoginWithoutUserSaysThatItWasAnonymous(t *testing.T) {
+func TestRefusedAnonymousLoginIsExplained(t *testing.T) {
 	s := startServer(t, ftpd.Config{})
 	_, err := newSource(t, with(s.props, "user", "anonymous")).List(testContext(t))
 	mustContain(t, err, "530", "set user and password")

@@ -17,14 +17,14 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// brink passes control connections on until so many commands have come. Then the client
-// has died: nothing passes any more. The last command reaches the server or not.
-type brink struct {
+// crashProxy forwards control connections for a given number of commands, then simulates a
+// client crash by forwarding nothing more. The last command may or may not reach the server.
+type crashProxy struct {
 	addr    string
 	server  string
 	reaches bool
 
-	// sessions are over when the server has done all that it was told.
+	// sessions is done when the server has executed every command it received.
 	sessions sync.WaitGroup
 
 	mu      sync.Mutex
@@ -33,13 +33,13 @@ type brink struct {
 	dead    bool
 }
 
-func newBrink(t *testing.T, server string, commands int, reaches bool) *brink {
+func newCrashProxy(t *testing.T, server string, commands int, reaches bool) *crashProxy {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := &brink{addr: listener.Addr().String(), server: server, left: commands, reaches: reaches}
+	b := &crashProxy{addr: listener.Addr().String(), server: server, left: commands, reaches: reaches}
 	var passing sync.WaitGroup
 	passing.Go(func() {
 		for {
@@ -58,15 +58,15 @@ func newBrink(t *testing.T, server string, commands int, reaches bool) *brink {
 	return b
 }
 
-// die returns when the server is done with what it was told before: an owner that comes later
-// than a lease finds nothing under way.
-func (b *brink) die() {
+// die crashes the client and waits for the server to finish its commands, just as a successor
+// that waits out the lease finds nothing in flight.
+func (b *crashProxy) die() {
 	b.end()
 	b.sessions.Wait()
 }
 
-// end has the client be dead: its connections are.
-func (b *brink) end() {
+// end closes the client's connections.
+func (b *crashProxy) end() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.dead = true
@@ -75,15 +75,15 @@ func (b *brink) end() {
 	}
 }
 
-// keep notes a connection of the client, unless the client has died.
-func (b *brink) keep(client net.Conn) bool {
+// keep records a client connection, unless the client has crashed.
+func (b *crashProxy) keep(client net.Conn) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.clients = append(b.clients, client)
 	return !b.dead
 }
 
-func (b *brink) pass(client net.Conn) {
+func (b *crashProxy) pass(client net.Conn) {
 	defer client.Close()
 	if !b.keep(client) {
 		return
@@ -98,10 +98,10 @@ func (b *brink) pass(client net.Conn) {
 	go func() {
 		defer close(replied)
 		_, _ = io.Copy(client, server)
-		_, _ = io.Copy(io.Discard, server) // the client is gone, and the server may have more to say
+		_, _ = io.Copy(io.Discard, server) // the client has crashed, but the server may still reply
 	}()
 	defer func() {
-		// The server comes to the end of its commands, and closes.
+		// The server finishes its commands and closes the connection.
 		_ = server.CloseWrite()
 		_ = server.SetReadDeadline(time.Now().Add(5 * time.Second))
 		<-replied
@@ -119,18 +119,18 @@ func (b *brink) pass(client net.Conn) {
 			_, _ = io.WriteString(server, line)
 		}
 		if last {
-			b.end() // it is not there to read the reply
+			b.end() // the client never reads the reply
 			return
 		}
 	}
 }
 
-// Whatever command was the last of an owner, and whether or not it was carried out, the
-// next owner makes exactly one whole file of the message, and overwrites nothing.
+// Whichever command an owner sends last, and whether or not it is executed, the next owner
+// produces exactly one complete file and overwrites nothing.
 func TestCrashAtAnyCommandEndsInOneWholeFile(t *testing.T) {
 	for name, c := range map[string]struct {
 		properties []any
-		taken      bool // the usual name, by another file
+		taken      bool // another file has the usual name
 		large      bool
 	}{
 		"replace":            {[]any{"name", "{{fairlead.id}}"}, false, false},
@@ -169,12 +169,11 @@ func crashAt(t *testing.T, properties []any, taken, large bool, commands int, re
 	}
 	props := with(with(s.props, "timeout", "2s"), properties...)
 	m := newMessage(t, body, "ftp.name", "a", "ftp.modified", "2020-01-01T00:00:00Z")
-	b := newBrink(t, s.Addr(), commands, reaches)
+	b := newCrashProxy(t, s.Addr(), commands, reaches)
 	first := newSink(t, with(props, "address", b.addr))
 	died = first.Send(testContext(t), m) != nil
 	b.die()
-	// What the server was doing for it is done: the next owner comes later than that, by
-	// its lease.
+	// The server has finished the old owner's commands, because the next owner waits out the lease.
 	waitFor(t, "the end of the first owner's sessions", func() bool { return s.Sessions() == 0 })
 	m.Redelivered = true
 	next := newSink(t, props)
@@ -204,9 +203,8 @@ func crashAt(t *testing.T, properties []any, taken, large bool, commands int, re
 	return died
 }
 
-// filesOf returns the files with this content that a consumer sees, and makes sure that
-// none is there in part, and none without its checksum if there are checksums.
-// A file with the content other is not ours, and is ignored.
+// filesOf returns the visible files with this content, and checks that none is partial or lacks
+// a configured checksum. It ignores a file with the content other.
 func filesOf(t *testing.T, dir, body, other string) []string {
 	t.Helper()
 	var all []string

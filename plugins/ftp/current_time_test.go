@@ -11,13 +11,13 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
-// Some servers show the present time as that of each file. No file is ever the same for long
-// enough to be taken then, which people have to be told.
-func TestFilesWithThePresentTimeAreReportedAsLeftOut(t *testing.T) {
+// Some servers report the current time for every file. No file then ever looks stable, and the
+// operator must be told.
+func TestFilesWithCurrentTimeAreReportedAsOmitted(t *testing.T) {
 	t.Parallel()
 	began := time.Now().UTC()
 	var listings atomic.Int64
-	modified := func() string { // a second later at each listing, however fast they come
+	modified := func() string { // advances one second per listing, regardless of real time
 		return began.Add(time.Duration(listings.Add(1)) * time.Second).Format("20060102150405")
 	}
 	for name, server := range map[string]struct {
@@ -39,7 +39,7 @@ func TestFilesWithThePresentTimeAreReportedAsLeftOut(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := startScripted(t, server.features, server.handlers)
 			x := adaptertest.Examine(t, adapter(), true, s.props("timeout", "5s"))
-			mustSay(t, x, "a.edi has another time or size at each listing", "the present time")
+			mustSay(t, x, "a.edi has a different time or size in each listing", "the current time")
 			h := adaptertest.Start(t, adapter(), adaptertest.Endpoint{
 				Name: "in", Receive: true, Properties: s.props("timeout", "5s", "stable_for", "30ms"), PollEvery: 10 * time.Millisecond,
 			})

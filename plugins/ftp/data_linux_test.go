@@ -12,7 +12,7 @@ import (
 	"github.com/fairlead-io/fairlead/demo/ftpd"
 )
 
-// deafPort is a port that answers no attempt to connect: its queue is full.
+// deafPort returns a port that never answers a connection attempt, because its backlog is full.
 func deafPort(t *testing.T) int {
 	t.Helper()
 	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM, 0)
@@ -45,8 +45,8 @@ func timedOut(err error) bool {
 	return errors.As(err, &e) && e.Timeout()
 }
 
-// A firewall that lets no data connections through is silent.
-func TestDataConnectionThatIsNotMadeIsGivenUp(t *testing.T) {
+// Simulate a firewall that silently drops data connections.
+func TestDataConnectionDialTimesOut(t *testing.T) {
 	port := deafPort(t)
 	s := startScripted(t, "MLST", map[string]handler{"EPSV": says(fmt.Sprintf("229 ok (|||%d|)", port))})
 	src := newSource(t, s.props("timeout", "200ms"))

@@ -13,7 +13,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// inventory is all that a look could have changed.
+// inventory snapshots everything that an examination could have changed.
 func inventory(t *testing.T, dir string) string {
 	t.Helper()
 	var all strings.Builder
@@ -29,7 +29,7 @@ func inventory(t *testing.T, dir string) string {
 	return all.String()
 }
 
-// said is an examination as a text, one finding a line.
+// said formats an examination with one finding per line.
 func said(x *adapterpb.Examination) string {
 	var all strings.Builder
 	for _, s := range x.GetSteps() {
@@ -59,7 +59,7 @@ func mustSay(t *testing.T, x *adapterpb.Examination, all ...string) {
 	}
 }
 
-func TestExamineSaysWhatWouldBeTakenAndWhyNotTheRest(t *testing.T) {
+func TestExamineListsAcceptedAndRejectedFiles(t *testing.T) {
 	t.Parallel()
 	for _, mlsd := range []bool{true, false} {
 		s := startServer(t, ftpd.Config{TLS: ftpd.Explicit, DisableMLSD: !mlsd})
@@ -76,8 +76,8 @@ func TestExamineSaysWhatWouldBeTakenAndWhyNotTheRest(t *testing.T) {
 		for _, claim := range []bool{false, true} {
 			x := adaptertest.Examine(t, adapter(), true, with(s.props, "pattern", "*.edi", "min_age", "1m", "claim", claim))
 			mustSay(t, x, "connect and log in: "+s.Addr()+" as "+testUser+"; TLS 1.2", "list: 4 of 7",
-				"take a.edi 5 true", "take c.edi", `leave 1 ["e.txt"]: pattern "*.edi"`, `["f.edi.part"]: its name ends in .part`,
-				`leave 1 ["new.edi"]: it was written`, "held back until it has not changed")
+				"take a.edi 5 true", "take c.edi", `leave 1 ["e.txt"]: pattern "*.edi"`, `["f.edi.part"]: still being written: name ends in .part`,
+				`leave 1 ["new.edi"]: modified`, "picked up only after it has been unchanged")
 			if x.GetCount() != 4 || len(x.GetItems()) != 3 {
 				t.Errorf("%d would be taken, %d are shown", x.GetCount(), len(x.GetItems()))
 			}
@@ -89,7 +89,7 @@ func TestExamineSaysWhatWouldBeTakenAndWhyNotTheRest(t *testing.T) {
 	}
 }
 
-func TestExamineSaysWhatIsWrong(t *testing.T) {
+func TestExamineReportsProblems(t *testing.T) {
 	s := startServer(t, ftpd.Config{})
 	for what, c := range map[string]struct {
 		receive bool
@@ -110,15 +110,15 @@ func TestExamineSaysWhatIsWrong(t *testing.T) {
 		mustSay(t, x)
 	}
 	before := inventory(t, s.Dir)
-	mustSay(t, adaptertest.Examine(t, adapter(), false, s.props), "directory: / is there", "warning: without TLS")
-	mustSay(t, adaptertest.Examine(t, adapter(), false, with(s.props, "directory", "/new/{{now:2006}}", "create_directories", true)), "it would be made")
+	mustSay(t, adaptertest.Examine(t, adapter(), false, s.props), "directory: / exists", "warning: without TLS")
+	mustSay(t, adaptertest.Examine(t, adapter(), false, with(s.props, "directory", "/new/{{now:2006}}", "create_directories", true)), "would be created")
 	if after := inventory(t, s.Dir); after != before {
 		t.Errorf("the look has changed something:\n%s\n%s", before, after)
 	}
 }
 
-// The fact perm is the only way to learn of rights without trying them.
-func TestExamineAsksForRights(t *testing.T) {
+// The perm fact is the only way to check permissions without using them.
+func TestExamineChecksPermissions(t *testing.T) {
 	for perm, lacks := range map[string]bool{"adfrw": false, "r": true} {
 		s := startScripted(t, "MLST type*;size*;modify*;perm*;", map[string]handler{
 			"MLSD": sends("type=file;size=5;modify=20260105103300;perm=" + perm + "; a\r\ntype=OS.unix=slink:/a;size=1; link\r\n"),
@@ -127,14 +127,14 @@ func TestExamineAsksForRights(t *testing.T) {
 			},
 		})
 		x := adaptertest.Examine(t, adapter(), true, s.props())
-		mustSay(t, x, fmt.Sprintf("rights: %q on", perm), `leave 1 ["link"]: it is a link`)
-		if got := strings.Contains(said(x), "may not delete"); got != lacks {
+		mustSay(t, x, fmt.Sprintf("rights: %q on", perm), `leave 1 ["link"]: not a regular file`)
+		if got := strings.Contains(said(x), "cannot delete"); got != lacks {
 			t.Errorf("perm=%s: a warning about deleting: %t\n%s", perm, got, said(x))
 		}
 	}
 }
 
-func TestTheWriteTestLeavesNothing(t *testing.T) {
+func TestWriteTestCleansUp(t *testing.T) {
 	s := startServer(t, ftpd.Config{})
 	if err := os.Mkdir(filepath.Join(s.Dir, "up"), 0o755); err != nil {
 		t.Fatal(err)

@@ -10,41 +10,41 @@ import (
 	"testing"
 )
 
-// meddler stands between the client and a good server, on the control connection, and
-// spoils one reply: the one with this number, counted over all connections. The greeting
-// and the two replies to a transfer count each.
-type meddler struct {
+// faultProxy sits on the control connection between the client and a well-behaved server, and
+// corrupts the nth reply, counted across all connections. The greeting and both replies to a
+// transfer count separately.
+type faultProxy struct {
 	addr   string
 	server string
 	fault  fault
-	// patience is the client's time-out.
+	// patience is the client's timeout.
 	patience string
 
 	mu      sync.Mutex
-	left    int    // replies that pass before the spoilt one
-	spoilt  string // the command whose reply was spoilt, "" while none was
-	flooded int64  // bytes of an endless reply that found a taker
+	left    int    // replies to forward before the corrupted one
+	spoilt  string // the command whose reply was corrupted, or "" if none yet
+	flooded int64  // bytes of an endless reply that the client accepted
 	open    map[net.Conn]bool
 	stopCh  chan struct{}
 	serving sync.WaitGroup
 }
 
-// fault is what becomes of one reply.
+// fault describes how to corrupt one reply.
 type fault struct {
 	// lost: the command does not reach the server.
 	lost bool
 	// spoil gets the client's connection and the reply as it should be. The connection is
 	// closed afterwards, unless it returns true.
-	spoil func(m *meddler, client net.Conn, reply string) (goOn bool)
+	spoil func(m *faultProxy, client net.Conn, reply string) (goOn bool)
 }
 
-func newMeddler(t *testing.T, server string, at int, f fault) *meddler {
+func newFaultProxy(t *testing.T, server string, at int, f fault) *faultProxy {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := &meddler{addr: listener.Addr().String(), server: server, left: at, fault: f, open: map[net.Conn]bool{}, stopCh: make(chan struct{})}
+	m := &faultProxy{addr: listener.Addr().String(), server: server, left: at, fault: f, open: map[net.Conn]bool{}, stopCh: make(chan struct{})}
 	m.serving.Go(func() {
 		for {
 			client, err := listener.Accept()
@@ -67,7 +67,7 @@ func newMeddler(t *testing.T, server string, at int, f fault) *meddler {
 	return m
 }
 
-func (m *meddler) keep(c net.Conn) func() {
+func (m *faultProxy) keep(c net.Conn) func() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.open[c] = true
@@ -79,15 +79,15 @@ func (m *meddler) keep(c net.Conn) func() {
 	}
 }
 
-// connections is how many connections of the client are open.
-func (m *meddler) connections() int {
+// connections returns the number of open client connections.
+func (m *faultProxy) connections() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return len(m.open)
 }
 
-// due counts a reply and reports whether it is the one to spoil.
-func (m *meddler) due(command string) bool {
+// due counts a reply and reports whether it is the one to corrupt.
+func (m *faultProxy) due(command string) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.left--
@@ -97,21 +97,21 @@ func (m *meddler) due(command string) bool {
 	return m.left == -1
 }
 
-func (m *meddler) victim() string {
+func (m *faultProxy) victim() string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.spoilt
 }
 
-// taken is how much of endless replies found a taker.
-func (m *meddler) taken() int64 {
+// taken returns how many bytes of endless replies the client accepted.
+func (m *faultProxy) taken() int64 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.flooded
 }
 
-// pass serves one connection: one command after the other, though many may have come.
-func (m *meddler) pass(client net.Conn) {
+// pass serves one connection, one command at a time even if the client pipelines.
+func (m *faultProxy) pass(client net.Conn) {
 	defer m.keep(client)()
 	server, err := net.Dial("tcp", m.server)
 	if err != nil {
@@ -134,9 +134,9 @@ func (m *meddler) pass(client net.Conn) {
 	}
 }
 
-// reply passes one reply on. It returns true if it is the last one to the command, or if
-// the connection is over.
-func (m *meddler) reply(client net.Conn, from *bufio.Reader, command string) (final bool) {
+// reply forwards one reply. It returns true if that was the command's final reply or the
+// connection has closed.
+func (m *faultProxy) reply(client net.Conn, from *bufio.Reader, command string) (final bool) {
 	text, err := readReply(from)
 	if err != nil {
 		client.Close()
@@ -155,7 +155,7 @@ func (m *meddler) reply(client net.Conn, from *bufio.Reader, command string) (fi
 	return text[0] != '1'
 }
 
-// readReply reads one reply, all lines of it.
+// readReply reads all lines of one reply.
 func readReply(r *bufio.Reader) (string, error) {
 	var all strings.Builder
 	for {
@@ -170,8 +170,8 @@ func readReply(r *bufio.Reader) (string, error) {
 	}
 }
 
-// flood writes pieces until nobody takes them any more.
-func (m *meddler) flood(client net.Conn, piece string) {
+// flood writes piece repeatedly until the client stops reading.
+func (m *faultProxy) flood(client net.Conn, piece string) {
 	for {
 		n, err := io.WriteString(client, piece)
 		m.mu.Lock()
@@ -183,28 +183,28 @@ func (m *meddler) flood(client net.Conn, piece string) {
 	}
 }
 
-func replaces(text string, goOn bool) func(*meddler, net.Conn, string) bool {
-	return func(_ *meddler, client net.Conn, _ string) bool {
+func replaces(text string, goOn bool) func(*faultProxy, net.Conn, string) bool {
+	return func(_ *faultProxy, client net.Conn, _ string) bool {
 		_, _ = io.WriteString(client, text)
 		return goOn
 	}
 }
 
-// silence lasts until the client has gone: it is a read that ends with it.
-func silence(m *meddler, client net.Conn, _ string) bool {
+// silence sends nothing and blocks until the client disconnects.
+func silence(m *faultProxy, client net.Conn, _ string) bool {
 	_, _ = io.Copy(io.Discard, client)
 	return false
 }
 
-func hangsUp(*meddler, net.Conn, string) bool { return false }
+func hangsUp(*faultProxy, net.Conn, string) bool { return false }
 
-// faults are all that a server can do to a reply.
+// faults lists the ways in which a server can corrupt a reply.
 var faults = map[string]fault{
 	"silence, command lost":  {lost: true, spoil: silence},
 	"silence, command done":  {spoil: silence},
 	"closed, command lost":   {lost: true, spoil: hangsUp},
 	"closed, command done":   {spoil: hangsUp},
-	"closed after the reply": {spoil: func(_ *meddler, c net.Conn, reply string) bool { _, _ = io.WriteString(c, reply); return false }},
+	"closed after the reply": {spoil: func(_ *faultProxy, c net.Conn, reply string) bool { _, _ = io.WriteString(c, reply); return false }},
 	"421, command lost":      {lost: true, spoil: replaces("421 Service not available, closing control connection\r\n", false)},
 	"421, command done":      {spoil: replaces("421 Timeout\r\n", false)},
 	"421, and stays":         {spoil: replaces("421 Too many of you\r\n", true)},
@@ -215,16 +215,16 @@ var faults = map[string]fault{
 	"another success":        {spoil: replaces("299 fine\r\n", true)},
 	"another question":       {spoil: replaces("399 and then?\r\n", true)},
 	"a reply that is early":  {spoil: replaces("199 soon\r\n", true)},
-	"said twice":             {spoil: func(_ *meddler, c net.Conn, reply string) bool { _, _ = io.WriteString(c, reply+reply); return true }},
+	"said twice":             {spoil: func(_ *faultProxy, c net.Conn, reply string) bool { _, _ = io.WriteString(c, reply+reply); return true }},
 	"an empty line":          {spoil: replaces("\r\n", true)},
-	"half a reply":           {spoil: func(_ *meddler, c net.Conn, reply string) bool { _, _ = io.WriteString(c, reply[:2]); return false }},
-	"an endless line": {spoil: func(m *meddler, c net.Conn, r string) bool {
+	"half a reply":           {spoil: func(_ *faultProxy, c net.Conn, reply string) bool { _, _ = io.WriteString(c, reply[:2]); return false }},
+	"an endless line": {spoil: func(m *faultProxy, c net.Conn, r string) bool {
 		m.flood(c, r[:3]+strings.Repeat(" long", 1000))
 		return false
 	}},
-	"an endless reply": {spoil: func(m *meddler, c net.Conn, r string) bool {
+	"an endless reply": {spoil: func(m *faultProxy, c net.Conn, r string) bool {
 		m.flood(c, r[:3]+"-more\r\n"+strings.Repeat(" and more\r\n", 500))
 		return false
 	}},
-	"an endless reply of old": {spoil: func(m *meddler, c net.Conn, r string) bool { m.flood(c, r[:3]+"-more\r\n"); return false }},
+	"an endless reply of old": {spoil: func(m *faultProxy, c net.Conn, r string) bool { m.flood(c, r[:3]+"-more\r\n"); return false }},
 }

@@ -17,7 +17,7 @@ import (
 	ftpclient "github.com/jlaffaye/ftp"
 )
 
-// mlsdSeeds are lines of RFC 3659, of real servers, and of none.
+// mlsdSeeds are lines from RFC 3659 and real servers, plus invalid ones.
 var mlsdSeeds = []string{
 	mlsdOne, "type=cdir;modify=20260105103300; /in\r\ntype=pdir;modify=20260105103300; ..\r\n",
 	"Type=cdir;Modify=19981107085215;Perm=el; tmp\r\n", "Type=OS.unix=slink:/foo;Size=1; bar\r\n",
@@ -27,8 +27,7 @@ var mlsdSeeds = []string{
 	"type=dir;modify=20260105103300; sub\r\ntype=file;size=1;type=dir; x\r\n", "type=file;size=1; .\r\ntype=file; ..\r\n",
 }
 
-// No line of an MLSD is lost without a word: it is a file, something that says that it is
-// none, or an error.
+// No MLSD line is dropped silently: each is a file, an explicit non-file, or an error.
 func FuzzMLSD(f *testing.F) {
 	for _, seed := range mlsdSeeds {
 		f.Add(seed)
@@ -65,7 +64,7 @@ func FuzzMLSD(f *testing.F) {
 	})
 }
 
-// saysFile reads the facts in another way than the code does: by the last type of them.
+// saysFile is an independent check of the facts, based on the last type fact.
 func saysFile(facts string) bool {
 	kind := "file"
 	for _, fact := range strings.Split(strings.ToLower(facts), ";") {
@@ -78,9 +77,9 @@ func saysFile(facts string) bool {
 	return kind == "file"
 }
 
-// memoryConn is one end of a connection in memory, with addresses, and without deadlines:
-// those of a pipe fail when the other end is closed, where a socket's reading goes on to
-// the end of what was sent.
+// memoryConn is one end of an in-memory connection, with addresses and without deadlines.
+// Setting a deadline on a pipe fails once the peer has closed, whereas a socket can still read
+// the remaining data.
 type memoryConn struct{ net.Conn }
 
 func (memoryConn) SetDeadline(time.Time) error      { return nil }
@@ -89,8 +88,8 @@ func (memoryConn) SetWriteDeadline(time.Time) error { return nil }
 
 func (memoryConn) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 21} }
 
-// listingServer answers LIST and NLST with what it is told, and knows nothing else of its one
-// directory. It does so without a network: a fuzzer would use up the ports.
+// listingServer answers LIST and NLST with fixed text and knows nothing else about its
+// directory. It avoids the network, because a fuzzer would exhaust the ports.
 type listingServer struct {
 	list, nlst string
 	data       chan net.Conn
@@ -138,7 +137,7 @@ func (s *listingServer) serve(conn net.Conn) {
 	}
 }
 
-// listInMemory has a session list a directory of which the server says this.
+// listInMemory lists a directory for which the server returns the given text.
 func listInMemory(t *testing.T, list, nlst string) ([]entry, []string, error) {
 	t.Helper()
 	server := &listingServer{list: list, nlst: nlst, data: make(chan net.Conn, 1)}
@@ -170,8 +169,7 @@ func listInMemory(t *testing.T, list, nlst string) ([]entry, []string, error) {
 	return s.listBoth("/in")
 }
 
-// Of whatever is in a LIST, in whatever format, no name is lost without a word that NLST
-// has, and no name comes out that is none.
+// For any LIST output, no name in NLST is dropped silently and no invalid name is returned.
 func FuzzLIST(f *testing.F) {
 	const file = "-rw-r--r--    1 1000     1000            5 Jan 05 10:33 a\r\n"
 	for _, seed := range [][2]string{
@@ -215,8 +213,8 @@ func FuzzLIST(f *testing.F) {
 	})
 }
 
-// checkNamesKnown is about a listing that has no file: then NLST has to agree, name by
-// name. (Names of what is no file stand in LIST, at the end of a line.)
+// checkNamesKnown checks that a listing without files agrees with NLST on every name. The names
+// of non-files appear at the end of a LIST line.
 func checkNamesKnown(t *testing.T, list, nlst string, known map[string]bool) {
 	t.Helper()
 	for line := range strings.SplitSeq(nlst, "\n") {
@@ -233,7 +231,7 @@ func checkNamesKnown(t *testing.T, list, nlst string, known map[string]bool) {
 	}
 }
 
-// scriptConn says what it was told and takes everything.
+// scriptConn returns scripted data and accepts all writes.
 type scriptConn struct {
 	net.Conn
 	says io.Reader
@@ -247,8 +245,8 @@ func (c *scriptConn) SetDeadline(time.Time) error      { return nil }
 func (c *scriptConn) SetReadDeadline(time.Time) error  { return nil }
 func (c *scriptConn) SetWriteDeadline(time.Time) error { return nil }
 
-// Whatever a server says before TLS has begun, nothing but AUTH TLS and the beginning of
-// a handshake is said to it in plain text, and it ends in an error.
+// For any server input before TLS starts, the client sends only AUTH TLS and the start of a
+// handshake in plain text, and returns an error.
 func FuzzStartTLS(f *testing.F) {
 	for _, seed := range []string{
 		"220 ready\r\n234 go\r\n", "220-ready\r\n ...\r\n220 now\r\n234 go\r\n", "220 ready\r\n500 what?\r\n", "220", "\x00\r\n",

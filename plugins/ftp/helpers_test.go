@@ -24,7 +24,7 @@ import (
 const (
 	testUser     = "tester"
 	testPassword = "s3cret-Passw0rd"
-	// testWait bounds every wait of a test.
+	// testWait is the timeout for every wait in a test.
 	testWait = 20 * time.Second
 )
 
@@ -123,14 +123,14 @@ func decode[P any](t testing.TB, props map[string]any) P {
 	return p
 }
 
-// source is a receive location, and the connections that it has.
+// source is a receive location with its connection pool.
 type source struct {
 	sdk.PolledSource
 	pool   *pool
 	server *server
 }
 
-// sink is a send port, and the connections that it has.
+// sink is a send port with its connection pool.
 type sink struct {
 	sdk.Prober
 	pool *pool
@@ -141,7 +141,7 @@ func newSource(t testing.TB, props map[string]any) *source {
 	return newSourceIn(t, props, testEnv(t))
 }
 
-// newSourceIn does what openSource does, and keeps hold of the server.
+// newSourceIn is like openSource, but exposes the server.
 func newSourceIn(t testing.TB, props map[string]any, env sdk.Env) *source {
 	t.Helper()
 	p := decode[receiveProperties](t, props)
@@ -162,7 +162,7 @@ func newSink(t testing.TB, props map[string]any) *sink {
 	return newSinkIn(t, props, testEnv(t))
 }
 
-// newSinkIn does what openSink does, and keeps hold of the connections.
+// newSinkIn is like openSink, but exposes the connection pool.
 func newSinkIn(t testing.TB, props map[string]any, env sdk.Env) *sink {
 	t.Helper()
 	p := decode[sendProperties](t, props)
@@ -175,10 +175,10 @@ func newSinkIn(t testing.TB, props map[string]any, env sdk.Env) *sink {
 	return &sink{k, server.pool}
 }
 
-// temporaryName is what a message's file is called while it is written.
+// temporaryName returns the name of a message's file while it is being written.
 func temporaryName(id string) string { return files.TemporaryPrefix + id + ".part" }
 
-// knownAbsent reports whether the message is said not to have arrived.
+// knownAbsent reports whether a probe finds the message absent.
 func (k *sink) knownAbsent(m *sdk.Message) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), testWait)
 	defer cancel()

@@ -15,16 +15,16 @@ import (
 )
 
 const (
-	// faultSteps is more than the replies that any of these conversations has.
+	// faultSteps exceeds the number of replies in any of these conversations.
 	faultSteps = 60
-	// floodMax is what a client that stops reading may have taken, with the buffers of
-	// both sockets.
+	// floodMax is the most that a client can accept before it stops reading, including both
+	// socket buffers.
 	floodMax = 32 << 20
 )
 
-// everyFault runs a test with every fault at every reply, until no reply is left to
-// spoil. The test reports its findings with the fault's name in front.
-func everyFault(t *testing.T, test func(t *testing.T, m *meddler, s *testServer, where func() string) error) {
+// everyFault runs a test with every fault injected at every reply. The test prefixes its
+// failures with the fault's name.
+func everyFault(t *testing.T, test func(t *testing.T, m *faultProxy, s *testServer, where func() string) error) {
 	if testing.Short() {
 		t.Skip("slow: waits for many server timeouts")
 	}
@@ -38,7 +38,7 @@ func everyFault(t *testing.T, test func(t *testing.T, m *meddler, s *testServer,
 						t.Fatal("never came to its end")
 					}
 					s := startServer(t, ftpd.Config{DisableMLSD: !mlsd})
-					m := newMeddler(t, s.Addr(), at, f)
+					m := newFaultProxy(t, s.Addr(), at, f)
 					m.patience = patience
 					where := func() string { return fmt.Sprintf("reply %d, to %q", at, m.victim()) }
 					err := within(t, testWait, func() error { return test(t, m, s, where) })
@@ -47,7 +47,7 @@ func everyFault(t *testing.T, test func(t *testing.T, m *meddler, s *testServer,
 						t.Errorf("%s: %d bytes of an endless reply were read", where(), n)
 					}
 					if m.victim() == "" && err != nil && patience == "200ms" {
-						// A busy machine; what nobody spoils may take longer.
+						// On a busy machine, even an uncorrupted exchange can time out.
 						patience = "20s"
 						at--
 						continue
@@ -65,11 +65,11 @@ func everyFault(t *testing.T, test func(t *testing.T, m *meddler, s *testServer,
 	}
 }
 
-// checkFaultError is about what is read at three in the morning.
+// checkFaultError checks that an error is useful to an operator.
 func checkFaultError(t *testing.T, host, where string, err error) {
 	t.Helper()
 	if err == nil || sdk.IsGone(err) {
-		return // it was made good on another connection, or that one found the work done
+		return // a retry on another connection succeeded, or found the work already done
 	}
 	if strings.Contains(err.Error(), testPassword) {
 		t.Errorf("%s: error %q shows the password", where, err)
@@ -85,10 +85,10 @@ func checkFaultError(t *testing.T, host, where string, err error) {
 	}
 }
 
-// Whatever reply a server spoils, and in whatever way: a message that is said to be absent
-// is, one that is said to have arrived has, and the next attempt ends in one whole file.
+// For any corrupted reply, a probe's answer of absent or arrived is correct, and the next
+// attempt produces one complete file.
 func TestSendSurvivesEveryFaultAtEveryReply(t *testing.T) {
-	everyFault(t, func(t *testing.T, m *meddler, s *testServer, where func() string) error {
+	everyFault(t, func(t *testing.T, m *faultProxy, s *testServer, where func() string) error {
 		props := with(s.props, "name", "{{ftp.name}}", "if_exists", "rename", "checksum", "sha256")
 		k := newSink(t, with(props, "address", m.addr, "timeout", m.patience))
 		message := newMessage(t, []byte("five!"), "ftp.name", "a")
@@ -116,7 +116,7 @@ func sendAgain(t *testing.T, k *sink, m *sdk.Message) {
 	t.Helper()
 	m.Redelivered = true
 	var err error
-	for range 3 { // what a server still does for the dead owner may spoil an attempt, as in a cluster
+	for range 3 { // commands still running for the dead owner may fail an attempt, as in a cluster
 		var arrival sdk.Arrival
 		if arrival, err = k.Probe(testContext(t), m); err != nil {
 			t.Fatalf("probe: %v", err)
@@ -131,10 +131,9 @@ func sendAgain(t *testing.T, k *sink, m *sdk.Message) {
 	t.Errorf("send again: %v", err)
 }
 
-// Whatever reply a server spoils: a file is not lost, not taken in part, not taken for
-// gone, and not known under two keys.
+// For any corrupted reply, a file is never lost, truncated, reported missing or given two keys.
 func TestReceiveSurvivesEveryFaultAtEveryReply(t *testing.T) {
-	everyFault(t, func(t *testing.T, m *meddler, s *testServer, where func() string) error {
+	everyFault(t, func(t *testing.T, m *faultProxy, s *testServer, where func() string) error {
 		s.write(t, "a", []byte("five!"))
 		past := time.Date(2026, 1, 5, 10, 33, 0, 0, time.UTC)
 		if err := os.Chtimes(filepath.Join(s.Dir, "a"), past, past); err != nil {
@@ -170,8 +169,8 @@ func TestReceiveSurvivesEveryFaultAtEveryReply(t *testing.T) {
 	})
 }
 
-// takeOne lists, reads and settles the file of the test above. settling says that it came
-// that far.
+// takeOne lists, reads and settles the test's file. settling reports whether it reached the last
+// step.
 func takeOne(t *testing.T, src *source, where func() string) (key string, settling bool, err error) {
 	t.Helper()
 	items, err := src.List(testContext(t))

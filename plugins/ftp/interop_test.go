@@ -47,9 +47,8 @@ func (s *realServer) names(t testing.TB) []string {
 	return (&testServer{Dir: s.Dir}).names(t)
 }
 
-// everyRealServer runs a test against the servers that most people have, in all
-// modes, several at the same time; with TLS they want every data connection to resume the
-// session.
+// everyRealServer runs a test concurrently against the most common servers, in every mode. With
+// TLS, the servers require every data connection to resume the session.
 func everyRealServer(t *testing.T, test func(t *testing.T, s *realServer)) {
 	t.Run("servers", func(t *testing.T) { // returns when all have ended
 		oneRealServerAfterAnother(t, func(t *testing.T, start func() *realServer) {
@@ -59,7 +58,7 @@ func everyRealServer(t *testing.T, test func(t *testing.T, s *realServer)) {
 	})
 }
 
-// oneRealServerAfterAnother is for tests that look at what the whole process has open.
+// oneRealServerAfterAnother is for tests that inspect the whole process's open sockets.
 func oneRealServerAfterAnother(t *testing.T, test func(t *testing.T, start func() *realServer)) {
 	for _, name := range []string{"vsftpd", "proftpd"} {
 		for _, mode := range []string{"plain", tlsExplicit, tlsImplicit} {
@@ -249,7 +248,7 @@ func TestInteropTooManyClients(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := startReal(t, name, "MAX_CLIENTS=1")
 			first := newSource(t, s.props)
-			// The script's own look at the port may still count as a client.
+			// The startup script's port check may still count as a client.
 			waitFor(t, "the only place", func() bool { _, err := first.List(testContext(t)); return err == nil })
 			if _, err := newSource(t, s.props).List(testContext(t)); !sdk.IsDisconnected(err) {
 				t.Errorf("one client too many is %v, want disconnected", err)

@@ -10,7 +10,7 @@ import (
 	"github.com/fairlead-io/fairlead/demo/ftpd"
 )
 
-// socketOption is what the system says of the socket.
+// socketOption returns the value of a socket option.
 func socketOption(t *testing.T, c *rollingConn, level, option int) int {
 	t.Helper()
 	tcp, ok := c.Conn.(*net.TCPConn)

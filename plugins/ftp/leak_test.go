@@ -13,15 +13,15 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// faultyPolls is how often a connection is cut, each time at another place.
+// faultyPolls is the number of connections to cut, each at a different point.
 const faultyPolls = 1000
 
-func TestNothingIsLeftAfterManyFaults(t *testing.T) {
+func TestNoLeaksAfterManyFaults(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: checks for leaks over many connections")
 	}
 	before := goleak.IgnoreCurrent()
-	t.Run("faults", manyFaults) // whose servers end with it
+	t.Run("faults", manyFaults) // its servers stop when the subtest ends
 	goleak.VerifyNone(t, before)
 }
 

@@ -7,13 +7,13 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// crowdedServers are real servers that let one client in, who is there: holder.
+// crowdedServers runs a test against real servers that allow one client. holder is that client.
 func crowdedServers(t *testing.T, test func(t *testing.T, s *realServer, holder *source)) {
 	for _, name := range []string{"vsftpd", "proftpd", "pureftpd"} {
 		t.Run(name, func(t *testing.T) {
 			s := startReal(t, name, "MAX_CLIENTS=1")
 			holder := newSource(t, with(s.props, "connection_limit", 1))
-			// It may still count the client that looked whether it has started.
+			// The server may still count the startup check as a client.
 			waitFor(t, "the server to be free", func() bool { _, err := holder.List(testContext(t)); return err == nil })
 			test(t, s, holder)
 		})
@@ -30,7 +30,8 @@ func TestInteropConnectionLimit(t *testing.T) {
 				for range 3 {
 					m := newMessage(t, []byte("x"))
 					err := k.Send(testContext(t), m)
-					// A busy machine may take seconds to end the process of a client that has left.
+					// A busy machine may take seconds to stop the process for a disconnected
+					// client.
 					for tries := 1; tries < 10 && sdk.IsDisconnected(err); tries++ {
 						err = k.Send(testContext(t), m)
 					}
@@ -47,7 +48,7 @@ func TestInteropConnectionLimit(t *testing.T) {
 	})
 }
 
-// What the servers say when they are full is understood.
+// The servers' "too many clients" replies are recognized.
 func TestInteropFullServerBacksOff(t *testing.T) {
 	crowdedServers(t, func(t *testing.T, s *realServer, holder *source) {
 		list(t, holder)

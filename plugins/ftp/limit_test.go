@@ -12,8 +12,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// strictServer lets so many in and no more. A connection counts until the server closes
-// it.
+// strictServer enforces a connection limit. A connection counts until the server closes it.
 type strictServer struct {
 	*scriptedServer
 	mu         sync.Mutex
@@ -51,7 +50,7 @@ func startStrict(t *testing.T, most int) *strictServer {
 
 func noOp(c *session) error { return c.ftp.NoOp() }
 
-// use makes an endpoint do something, and leaves its connection idle.
+// use runs one operation on an endpoint and leaves its connection idle.
 func use(t *testing.T, p *pool) {
 	t.Helper()
 	if err := p.with(testContext(t), noOp); err != nil {
@@ -100,7 +99,7 @@ func TestIdleConnectionsMakeRoomForOtherEndpoints(t *testing.T) {
 	if s.refused > 0 {
 		t.Errorf("%d were refused", s.refused)
 	}
-	// Another user counts for himself, and an endpoint without a limit does not wait.
+	// Another user has a separate count, and an endpoint without a limit does not wait.
 	s2 := startStrict(t, 3)
 	holder := newSource(t, s2.props("connection_limit", 1, "timeout", "10s")).pool
 	c, err := holder.acquire(testContext(t))
@@ -112,7 +111,7 @@ func TestIdleConnectionsMakeRoomForOtherEndpoints(t *testing.T) {
 	holder.release(c)
 }
 
-func TestWhoWaitsForAConnectionOfAnotherEndpoint(t *testing.T) {
+func TestWaitingForAnotherEndpointsConnection(t *testing.T) {
 	s := startStrict(t, 1)
 	props := s.props("connection_limit", 1, "timeout", "10s")
 	holder, other := newSource(t, props).pool, newSource(t, props).pool
@@ -150,7 +149,7 @@ func TestWhoWaitsForAConnectionOfAnotherEndpoint(t *testing.T) {
 	}
 }
 
-// Helpers of a listing do without, so that a listing never waits for itself.
+// A listing never waits for helper connections, so it cannot deadlock with itself.
 func TestListingWithManyFilesNeedsOneConnectionOnly(t *testing.T) {
 	s := startServer(t, ftpd.Config{DisableMLSD: true})
 	for i := range 3 * filesPerHelper {
@@ -162,7 +161,7 @@ func TestListingWithManyFilesNeedsOneConnectionOnly(t *testing.T) {
 	}
 }
 
-// A connection that breaks counts no longer.
+// A broken connection no longer counts.
 func TestBrokenConnectionsDoNotUseUpTheLimit(t *testing.T) {
 	s := startServer(t, ftpd.Config{})
 	src := newSource(t, with(s.props, "connection_limit", 1))

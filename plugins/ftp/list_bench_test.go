@@ -10,9 +10,9 @@ import (
 	ftpclient "github.com/jlaffaye/ftp"
 )
 
-// BenchmarkListLarge lists a directory of 100,000 files by the client library alone and
-// by the adapter, in turn. Where the server has no MLSD the first listing also asks for
-// the time of each file that the pattern takes; later ones know it.
+// BenchmarkListLarge lists 100,000 files, alternating between the bare client library and the
+// adapter. Without MLSD, the first listing also requests the time of each matching file; later
+// listings use the cache.
 func BenchmarkListLarge(b *testing.B) {
 	const files = 100_000
 	for _, server := range []string{"vsftpd", "proftpd"} {

@@ -6,8 +6,7 @@ import (
 	"time"
 )
 
-// keyAt is the key that a file gets at a certain time, from the listing of a server that has
-// neither MLSD nor MDTM.
+// keyAt returns a file's key at a given time, on a server without MLSD or MDTM.
 func keyAt(t *testing.T, now, line string) (key string) {
 	t.Helper()
 	at, err := time.Parse(time.DateTime, now)
@@ -15,7 +14,7 @@ func keyAt(t *testing.T, now, line string) (key string) {
 		t.Fatal(err)
 	}
 	synctest.Test(t, func(t *testing.T) {
-		time.Sleep(time.Until(at)) // the time of the test alone
+		time.Sleep(time.Until(at)) // synctest's fake clock
 		s := startScripted(t, "SIZE", map[string]handler{"LIST": sends(line + "\r\n")})
 		src := newSource(t, s.props("after_delivery", "keep", "server_time_zone", "Asia/Tokyo"))
 		for _, item := range list(t, src) {
@@ -26,8 +25,8 @@ func keyAt(t *testing.T, now, line string) (key string) {
 	return key
 }
 
-// A file keeps its key while the words for its time change, and while the year does.
-func TestTimeWithoutAYearIsNeverAheadNorAYearBack(t *testing.T) {
+// A file keeps its key when LIST changes its time format, and across New Year.
+func TestMissingYearIsInferredConsistently(t *testing.T) {
 	for _, test := range []struct{ name, now, time, want string }{
 		{"half a year old, still without a year", "2027-03-01 12:00:00", "Aug 31 10:33", "2026-08-31"},
 		{"half a year old, with a year", "2027-03-03 12:00:00", "Aug 31  2026", "2026-08-31"},

@@ -17,7 +17,7 @@ func takesAccount(c *scriptedConn, arg string) {
 	c.say("530 no account %s here", arg)
 }
 
-func TestAccountIsGivenWhenTheServerAsksForIt(t *testing.T) {
+func TestAccountIsSentOnRequest(t *testing.T) {
 	for name, handlers := range map[string]map[string]handler{
 		"after the password":  {"PASS": says("332 account?"), "ACCT": takesAccount},
 		"after the user":      {"USER": says("332 account?"), "ACCT": takesAccount},
@@ -36,7 +36,7 @@ func TestAccountIsGivenWhenTheServerAsksForIt(t *testing.T) {
 	}
 }
 
-func TestAccountIsNotGivenUnasked(t *testing.T) {
+func TestAccountIsNotSentUnlessRequested(t *testing.T) {
 	s := startScripted(t, "MLST", nil)
 	list(t, newSource(t, s.props("account", testAccount)))
 	if s.count("ACCT") > 0 {
@@ -44,7 +44,7 @@ func TestAccountIsNotGivenUnasked(t *testing.T) {
 	}
 }
 
-func TestLoginWithoutOrWithAWrongAccountSaysSo(t *testing.T) {
+func TestMissingOrWrongAccountIsExplained(t *testing.T) {
 	for _, verb := range []string{"USER", "PASS"} {
 		s := startScripted(t, "", map[string]handler{verb: says("332-which\r\n332 account?"), "ACCT": takesAccount})
 		_, err := newSource(t, s.props()).List(testContext(t))

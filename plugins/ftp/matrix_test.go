@@ -13,16 +13,16 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// matrixServer is one process of a real server. All that the client may choose is tried
-// on it.
+// matrixServer is one real server process, which is tested with every client configuration.
 type matrixServer struct {
 	name     string
 	settings []string
-	mlsd     bool // it has MLSD
-	reuse    bool // it wants the TLS session resumed on data connections
+	mlsd     bool // supports MLSD
+	reuse    bool // requires TLS session resumption on data connections
 }
 
-// String has no "=": the name is part of a path that the scripts take apart there.
+// String avoids "=", because the name becomes part of a path that the scripts split at that
+// character.
 func (s matrixServer) String() string {
 	text := s.name
 	if len(s.settings) > 0 {
@@ -40,14 +40,14 @@ func matrixServers() []matrixServer {
 		mlsd := name != "vsftpd"
 		all = append(all, matrixServer{name: name, mlsd: mlsd},
 			matrixServer{name: name, mlsd: mlsd, settings: []string{"FTPS=explicit", "TLS_FORCE=1"}})
-		if name != "pureftpd" { // which has no such demand
+		if name != "pureftpd" { // Pure-FTPd has no such option
 			all = append(all, matrixServer{name: name, mlsd: mlsd, reuse: true, settings: []string{"FTPS=explicit", "TLS_FORCE=1", "TLS_REUSE=1"}})
 		}
 	}
 	return all
 }
 
-// matrixCell is what the client chooses.
+// matrixCell is one client configuration.
 type matrixCell struct {
 	tls     string // version, or "" without TLS
 	listing string
@@ -74,8 +74,8 @@ func matrixCells(encrypted bool) []matrixCell {
 	return cells
 }
 
-// Every server takes part in every way that a partner may demand, and the trace proves
-// that the cell was what its name says.
+// Every server is tested in every configuration that a partner may require. The trace confirms
+// that the configuration was really used.
 func TestInteropMatrix(t *testing.T) {
 	for _, server := range matrixServers() {
 		t.Run(server.String(), func(t *testing.T) {
@@ -95,14 +95,14 @@ func TestInteropMatrix(t *testing.T) {
 	}
 }
 
-// folder makes a directory that the server's user may write to.
+// folder creates a directory that the server's user can write to.
 func (s *realServer) folder(t testing.TB, name string) string {
 	t.Helper()
 	dir := filepath.Join(s.Dir, name)
 	if err := os.Mkdir(dir, 0o777); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Chmod(dir, 0o777); err != nil { // whatever the umask
+	if err := os.Chmod(dir, 0o777); err != nil { // override the umask
 		t.Fatal(err)
 	}
 	return name
@@ -198,7 +198,7 @@ func sendAll(t *testing.T, k *sink, there *realServer, contents map[string][]byt
 	}
 }
 
-// checkCell finds in the trace what was agreed upon.
+// checkCell verifies the negotiated settings in the trace.
 func checkCell(t *testing.T, server matrixServer, cell matrixCell, log *logText) {
 	t.Helper()
 	listings := map[string]bool{
@@ -224,14 +224,14 @@ func checkCell(t *testing.T, server matrixServer, cell matrixCell, log *logText)
 	}
 }
 
-// listFormats are those of LIST that the server with bad manners has, and whether the
-// client library reads them: others are to be replaced by NLST, SIZE and MDTM.
+// listFormats are the LIST formats of the misbehaving server, and whether the client library can
+// parse each. The rest must fall back to NLST, SIZE and MDTM.
 var listFormats = map[string]bool{
 	"unix": true, "dos": true, "dos4": true,
 	"nogroup": false, "iso": false, "eplf": false, "netware": false, "vms": false, "mvs": false, "os400": false,
 }
 
-// Whatever the format of LIST: every file is received, under its name, and once.
+// With any LIST format, every file is received exactly once under its own name.
 func TestInteropListFormats(t *testing.T) {
 	for format, known := range listFormats {
 		t.Run(format, func(t *testing.T) {
@@ -241,7 +241,7 @@ func TestInteropListFormats(t *testing.T) {
 			if log.count("sent=LIST") == 0 {
 				t.Error("nobody asked for a LIST")
 			}
-			if replaced := log.count("in no known format") > 0; replaced == known {
+			if replaced := log.count("cannot parse the server's LIST format") > 0; replaced == known {
 				t.Errorf("LIST replaced by NLST: %t, want %t", replaced, !known)
 			}
 		})

@@ -12,13 +12,13 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// minuteHold is how long a file is held back whose time is known to the minute at best.
+// minuteHold is the wait for a file whose time is accurate only to the minute.
 const minuteHold = 61 * time.Second
 
 const mlsdOne = "type=file;size=5;modify=20260105103300; a\r\n"
 
-// within fails the test if f takes longer than a few of the endpoint's time-outs,
-// which is how a missing deadline shows.
+// within fails the test if f takes longer than a few of the endpoint's timeouts, which indicates
+// a missing deadline.
 func within(t *testing.T, limit time.Duration, f func() error) error {
 	t.Helper()
 	done := make(chan error, 1)
@@ -34,7 +34,7 @@ func within(t *testing.T, limit time.Duration, f func() error) error {
 	}
 }
 
-func TestSilentServerIsLeftAfterTheTimeout(t *testing.T) {
+func TestSilentServerTimesOut(t *testing.T) {
 	hang := func(c *scriptedConn, _ string) { c.hang() }
 	hangData := func(c *scriptedConn, _ string) { c.transfer(func(net.Conn) { c.hang() }) }
 	mlsd := sends(mlsdOne)
@@ -89,8 +89,8 @@ func TestSilentServerIsLeftAfterTheTimeout(t *testing.T) {
 	}
 }
 
-func TestTransferThatGoesOnSlowlyIsNotCutOff(t *testing.T) {
-	// Each piece comes within the time-out, the whole takes several of them.
+func TestSlowTransferDoesNotTimeOut(t *testing.T) {
+	// Each chunk arrives within the timeout, but the whole transfer takes several timeouts.
 	s := startScripted(t, "MLST", map[string]handler{
 		"MLSD": sends(mlsdOne),
 		"RETR": func(c *scriptedConn, _ string) {
@@ -135,7 +135,7 @@ func TestContextEndsEveryWait(t *testing.T) {
 	}
 }
 
-func TestTransferThatBreaksOffIsNotTaken(t *testing.T) {
+func TestTruncatedDownloadIsRejected(t *testing.T) {
 	broken := map[string]handler{
 		"426 after half of it": func(c *scriptedConn, _ string) {
 			c.say("150 ok")
@@ -179,7 +179,7 @@ func TestTransferThatBreaksOffIsNotTaken(t *testing.T) {
 	}
 }
 
-func TestEPSVThatIsRefusedFallsBackToPASV(t *testing.T) {
+func TestRefusedEPSVFallsBackToPASV(t *testing.T) {
 	for name, reply := range map[string]string{
 		"refused":         "500 what?",
 		"a PASV reply":    "227 Entering Passive Mode (127,0,0,1,1,1)",
@@ -204,7 +204,7 @@ func TestEPSVThatIsRefusedFallsBackToPASV(t *testing.T) {
 	}
 }
 
-func TestMLSDThatTheServerOnlyPromisesFallsBackToLIST(t *testing.T) {
+func TestUnsupportedMLSDFallsBackToLIST(t *testing.T) {
 	s := startScripted(t, "MLST MDTM", map[string]handler{
 		"MLSD": says("502 not implemented"),
 		"LIST": sends("-rw-r--r--    1 1000     1000            5 Jan 05  2026 a\r\n"),
@@ -220,7 +220,7 @@ func TestMLSDThatTheServerOnlyPromisesFallsBackToLIST(t *testing.T) {
 	}
 }
 
-func TestListingThatIsNotUnderstoodIsAnError(t *testing.T) {
+func TestUnparsableListingIsAnError(t *testing.T) {
 	const file = "-rw-r--r--    1 1000     1000            5 Jan 05 10:33 a\r\n"
 	tests := map[string]struct {
 		list, nlst string
@@ -252,7 +252,7 @@ func TestListingThatIsNotUnderstoodIsAnError(t *testing.T) {
 			s := startScripted(t, "SIZE", map[string]handler{"LIST": sends(test.list), "NLST": sends(test.nlst)})
 			items, err := newSource(t, s.props("listing", test.by)).List(testContext(t))
 			if test.want != "" {
-				mustContain(t, err, test.want, "not understood")
+				mustContain(t, err, test.want, "cannot parse")
 				return
 			}
 			if err != nil || len(items) != test.files {
@@ -287,8 +287,8 @@ func TestMLSDListsRegularFilesOnly(t *testing.T) {
 	}
 }
 
-// 550 stands for "no such file" and "not allowed" alike.
-func TestRefusedFileIsNotTakenForGone(t *testing.T) {
+// 550 means both "no such file" and "permission denied".
+func TestRefusedFileIsNotReportedMissing(t *testing.T) {
 	s := startScripted(t, "MLST", map[string]handler{
 		"MLSD": sends(mlsdOne), "RETR": says("550 permission denied"), "MLST": says("550 permission denied"),
 		"DELE": says("550 permission denied"),
@@ -316,7 +316,7 @@ func TestRefusedFileIsNotTakenForGone(t *testing.T) {
 	}
 }
 
-func TestFileWhoseTimeIsRefusedIsNotLeftOut(t *testing.T) {
+func TestRefusedMDTMDoesNotHideFile(t *testing.T) {
 	s := startScripted(t, "MDTM SIZE", map[string]handler{
 		"LIST": sends("-rw-r--r--    1 1000     1000            5 Jan 05 10:33 a\r\n"), "MDTM": says("550 permission denied"),
 	})
@@ -324,7 +324,7 @@ func TestFileWhoseTimeIsRefusedIsNotLeftOut(t *testing.T) {
 	mustContain(t, err, "MDTM", "permissions")
 }
 
-func TestServerThatEchoesThePasswordDoesNotShowItInErrors(t *testing.T) {
+func TestEchoedPasswordIsRedactedInErrors(t *testing.T) {
 	s := startScripted(t, "", map[string]handler{"PASS": func(c *scriptedConn, arg string) { c.say("530 PASS %s refused", arg) }})
 	_, err := newSource(t, s.props()).List(testContext(t))
 	mustContain(t, err, "530", "***")
@@ -348,7 +348,7 @@ func TestEndlessListingIsCutOff(t *testing.T) {
 	mustContain(t, err, "listing has more than")
 }
 
-func TestDeletionNeedsOneLookWhereMLSTIsKnown(t *testing.T) {
+func TestDeleteNeedsOneStatWithMLST(t *testing.T) {
 	s := startScripted(t, "MLST", map[string]handler{
 		"MLSD": sends(mlsdOne), "MLST": says("250-details\r\n " + strings.TrimSpace(mlsdOne) + "\r\n250 end"),
 	})

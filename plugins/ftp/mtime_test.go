@@ -12,7 +12,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// fakeTimes is a server of one directory as MDTM sees it.
+// fakeTimes simulates MDTM for one directory.
 type fakeTimes struct {
 	exact map[string]time.Time
 	asked int
@@ -31,7 +31,7 @@ func (f *fakeTimes) askers() []mtimeFetcher {
 	}}
 }
 
-// listed is the time as LIST words it at the moment now.
+// listed returns modified at the precision that LIST shows at time now.
 func listed(modified, now time.Time) time.Time {
 	if now.Sub(modified) > 182*24*time.Hour || modified.After(now) {
 		return modified.Truncate(24 * time.Hour)
@@ -49,7 +49,7 @@ func (o oneFileServer) List(context.Context, string) ([]fs.FileInfo, error) {
 	return []fs.FileInfo{o.file}, nil
 }
 
-// keyOf is the key of the item that a file becomes.
+// keyOf returns the item key for a file.
 func keyOf(t *testing.T, directory, after string, f file) string {
 	t.Helper()
 	p := decode[receiveProperties](t, map[string]any{"address": "ftp.example", "directory": directory, "after_delivery": after})
@@ -106,16 +106,16 @@ func TestKeyWithoutExactTimes(t *testing.T) {
 	}
 }
 
-func TestKeysTellNamesApartThatAreNotUTF8(t *testing.T) {
+func TestNonUTF8NamesHaveDistinctKeys(t *testing.T) {
 	a, b := keyOf(t, "/in", "delete", file{name: "gr\xf6\xdfe"}), keyOf(t, "/in", "delete", file{name: "gr\xf6\xdfe\xff"})
 	if a == b {
 		t.Errorf("both keys are %q", a)
 	}
 }
 
-// Whatever happens to a file, at whatever times it is listed, its key is that of
-// its exact state, unless the server's clock was set back.
-func TestBookNeverMissesAChange(t *testing.T) {
+// For any sequence of changes and listings, a file's key reflects its exact state, unless the
+// server's clock was set back.
+func TestMtimeCacheNeverMissesAChange(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		now := time.Date(2026, 6, 1, 0, 0, 0, 0, time.UTC)
 		server := &fakeTimes{exact: map[string]time.Time{}}
@@ -150,7 +150,7 @@ func TestBookNeverMissesAChange(t *testing.T) {
 	})
 }
 
-func TestSettledFilesAreNotAskedForAgain(t *testing.T) {
+func TestFinalMtimeIsNotRequestedAgain(t *testing.T) {
 	now := time.Date(2026, 6, 1, 12, 0, 30, 0, time.UTC)
 	server := &fakeTimes{exact: map[string]time.Time{"new": now, "old": now.AddDate(0, -1, 0)}}
 	book := newMtimeCache(0)
@@ -187,7 +187,7 @@ func TestSettledFilesAreNotAskedForAgain(t *testing.T) {
 	}
 }
 
-func TestFileBeingReadIsNotAskedFor(t *testing.T) {
+func TestMtimeIsNotRequestedDuringRead(t *testing.T) {
 	now := time.Now()
 	server := &fakeTimes{exact: map[string]time.Time{"a": now}}
 	book := newMtimeCache(0)
@@ -210,7 +210,7 @@ func TestFileBeingReadIsNotAskedFor(t *testing.T) {
 	}
 }
 
-func TestFilesThatWaitForOthersAreSeldomAskedFor(t *testing.T) {
+func TestMtimeOfQueuedFilesIsRarelyRequested(t *testing.T) {
 	start := time.Date(2026, 6, 1, 12, 0, 30, 0, time.UTC)
 	now := start
 	book := newMtimeCache(2 * time.Second)
@@ -247,12 +247,12 @@ func TestFilesThatWaitForOthersAreSeldomAskedFor(t *testing.T) {
 	}
 }
 
-func TestTimeAloneTellsOnlyOfColdFilesThatWereReadHere(t *testing.T) {
+func TestMtimeSufficesOnlyForColdFilesReadHere(t *testing.T) {
 	start := time.Date(2026, 6, 1, 12, 0, 30, 0, time.UTC)
 	for _, test := range []struct {
 		name  string
 		age   time.Duration
-		touch bool // written to just before the reading
+		touch bool // modified just before the read
 		whole bool
 		size  int64 // when settled
 		want  bool
@@ -294,7 +294,7 @@ func TestTimeAloneTellsOnlyOfColdFilesThatWereReadHere(t *testing.T) {
 	}
 }
 
-func TestErrorOfMDTMFailsTheListing(t *testing.T) {
+func TestMDTMErrorFailsListing(t *testing.T) {
 	server := &fakeTimes{err: errors.New("broken"), exact: map[string]time.Time{}}
 	if _, _, err := newMtimeCache(0).complete(server.askers(), []file{{name: "a"}}); err == nil {
 		t.Error("the listing is complete without the time")

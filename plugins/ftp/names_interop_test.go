@@ -10,13 +10,13 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// hardNames are those that a server may well have, and FTP can carry.
+// hardNames are unusual but valid names that FTP can carry.
 var hardNames = []string{
 	"gr\xf6\xdfe in Latin-1.edi", "größe.edi", "quote'\"s.edi", "-rf.edi", " leading.edi", "trailing ", "a -> b.edi",
 	"a=b;c.edi", "#1.edi", "~.edi", "$HOME`id`.edi", "{a,b}.edi", strings.Repeat("x", 255), strings.Repeat("é", 127),
 }
 
-// everyListing runs a test against each real server in each way to list.
+// everyListing runs a test against each real server with each listing mode.
 func everyListing(t *testing.T, settings []string, test func(t *testing.T, s *realServer, props map[string]any)) {
 	for _, name := range []string{"vsftpd", "proftpd", "pureftpd"} {
 		t.Run(name, func(t *testing.T) {
@@ -46,7 +46,7 @@ func TestInteropHardNamesAreReadAndSettled(t *testing.T) {
 	})
 }
 
-// The receiver says what is wrong with the one file, and takes the others.
+// The location reports the bad file and picks up the others.
 func TestInteropCarriageReturnInANameStopsNoOtherFile(t *testing.T) {
 	everyListing(t, nil, func(t *testing.T, s *realServer, props map[string]any) {
 		s.write(t, "a.edi", []byte("x"))
@@ -76,9 +76,9 @@ func TestInteropCarriageReturnInANameStopsNoOtherFile(t *testing.T) {
 	})
 }
 
-// A line feed makes two lines of one, and nothing says which of the lines are files: no
-// listing is better than a wrong one. Pure-FTPd leaves such a file out.
-func TestInteropLineFeedInANameIsNamedAsTheReason(t *testing.T) {
+// A line feed splits one entry into two lines that cannot be recombined, and a failed listing is
+// better than a wrong one. Pure-FTPd omits such files.
+func TestInteropLineFeedInNameIsExplained(t *testing.T) {
 	everyListing(t, nil, func(t *testing.T, s *realServer, props map[string]any) {
 		s.write(t, "a.edi", []byte("x"))
 		s.write(t, "new\nline.edi", []byte("x"))
@@ -88,7 +88,7 @@ func TestInteropLineFeedInANameIsNamedAsTheReason(t *testing.T) {
 			if err != nil || len(items) != 1 {
 				t.Errorf("%d files are listed, %v; want 1", len(items), err)
 			}
-		case props["listing"] == listingNLST: // which knows no more than that it is odd
+		case props["listing"] == listingNLST: // NLST cannot identify the cause
 			mustContain(t, err, "new in /")
 		default:
 			mustContain(t, err, "line break", "rename that file")

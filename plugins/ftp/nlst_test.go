@@ -12,7 +12,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// vms is a server with one file, one directory and a LIST that nobody understands.
+// vms is a server with one file, one directory and an unparsable LIST format.
 func vms(t *testing.T, features string, more map[string]handler) *scriptedServer {
 	known := func(reply string) handler {
 		return func(c *scriptedConn, arg string) {
@@ -41,7 +41,7 @@ func vms(t *testing.T, features string, more map[string]handler) *scriptedServer
 	return startScripted(t, features, handlers)
 }
 
-func TestUnknownFormatOfLISTIsReplacedByNames(t *testing.T) {
+func TestUnknownLISTFormatFallsBackToNLST(t *testing.T) {
 	noFEAT := map[string]handler{"FEAT": says("502 no such thing")}
 	for _, more := range []map[string]handler{nil, noFEAT} {
 		s := vms(t, "SIZE", more)
@@ -57,7 +57,7 @@ func TestUnknownFormatOfLISTIsReplacedByNames(t *testing.T) {
 		if item.Size != 5 || item.Context["ftp.modified"] != "2026-01-05T10:33:17Z" {
 			t.Errorf("the file has %d bytes and is of %q", item.Size, item.Context["ftp.modified"])
 		}
-		if n := log.count("LIST is in no known format"); n != 1 || s.count("LIST") != 1 {
+		if n := log.count("cannot parse the server's LIST format"); n != 1 || s.count("LIST") != 1 {
 			t.Errorf("%d warnings and %d LIST, want one of each:\n%s", n, s.count("LIST"), log)
 		}
 		if got, err := read(t, src, item); err != nil || string(got) != "12345" {
@@ -69,8 +69,8 @@ func TestUnknownFormatOfLISTIsReplacedByNames(t *testing.T) {
 	}
 }
 
-// A file that the server lists and tells nothing else of is not one that is gone.
-func TestFileThatOnlyNLSTKnowsIsNotGone(t *testing.T) {
+// A listed file without any other information is not considered missing.
+func TestFileKnownOnlyFromNLSTIsNotMissing(t *testing.T) {
 	s := vms(t, "", map[string]handler{"MDTM": says("550 not for you"), "SIZE": says("550 not for you")})
 	_, err := newSource(t, s.props("listing", "nlst")).List(testContext(t))
 	mustContain(t, err, "A.TXT", "check its permissions")
@@ -79,10 +79,10 @@ func TestFileThatOnlyNLSTKnowsIsNotGone(t *testing.T) {
 func TestListingByNamesNeedsSIZE(t *testing.T) {
 	s := vms(t, "", map[string]handler{"SIZE": says("502 what?")})
 	_, err := newSource(t, s.props("listing", "nlst")).List(testContext(t))
-	mustContain(t, err, "does not know SIZE")
+	mustContain(t, err, "does not support SIZE")
 }
 
-func TestRefusedNLSTOfADirectoryThatIsThereIsEmpty(t *testing.T) {
+func TestRefusedNLSTMeansEmptyDirectory(t *testing.T) {
 	s := vms(t, "", map[string]handler{"NLST": says("550 no files found")})
 	if items := list(t, newSource(t, s.props("listing", "nlst"))); len(items) != 0 {
 		t.Errorf("listed are %q", itemNames(items))
@@ -92,7 +92,7 @@ func TestRefusedNLSTOfADirectoryThatIsThereIsEmpty(t *testing.T) {
 	}
 }
 
-func TestMLSDIsUsedWhereTheServerDoesNotOfferIt(t *testing.T) {
+func TestMLSDCanBeForced(t *testing.T) {
 	for name, more := range map[string]handler{"FEAT without it": nil, "no FEAT": says("500 what?"), "short FEAT": says("211 none")} {
 		s := startScripted(t, "SIZE", map[string]handler{"FEAT": more, "MLSD": sends("type=file;size=3;modify=20260105103317; a.edi\r\n")})
 		if got := itemNames(list(t, newSource(t, s.props("listing", "mlsd")))); !slices.Equal(got, []string{"a.edi"}) || s.count("LIST") != 0 {

@@ -12,9 +12,9 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// Replies that are of the right code and of no sense. None may cost the process, and none
-// its connection for good: with one connection the next poll has to find it free.
-func TestReplyWithoutSenseIsAnErrorAndCostsNoConnection(t *testing.T) {
+// These replies have the right code but malformed text. None may crash the process or leak a
+// connection: the next poll must find the only connection free.
+func TestMalformedReplyDoesNotLeakConnection(t *testing.T) {
 	const listed = "-rw-r--r--    1 1000     1000            5 Jan 05 10:33 a\r\n"
 	for name, row := range map[string]struct {
 		features  string
@@ -47,9 +47,8 @@ func TestReplyWithoutSenseIsAnErrorAndCostsNoConnection(t *testing.T) {
 	}
 }
 
-// A library that panics over a reply must not keep the connection's place, be it in reading
-// or in sending.
-func TestReplyThatMakesTheLibraryPanicCostsNoPlace(t *testing.T) {
+// A panic in the library must not leak the connection's slot, whether receiving or sending.
+func TestLibraryPanicDoesNotLeakSlot(t *testing.T) {
 	odd := map[string]handler{"MLSD": func(c *scriptedConn, _ string) {
 		c.transfer(func(data net.Conn) { fmt.Fprint(data, mlsdOne) })
 	}}
@@ -68,8 +67,8 @@ func TestReplyThatMakesTheLibraryPanicCostsNoPlace(t *testing.T) {
 	}
 }
 
-// A server behind a gateway names its inner address, and a hostile one somebody else's:
-// the data connection goes to the host of the control connection all the same.
+// A server behind NAT reports its internal address, and a malicious one reports a third party's.
+// The data connection must still go to the control connection's host.
 func TestDataConnectionGoesToTheHostOfTheControlConnection(t *testing.T) {
 	for _, address := range []string{"10,11,12,13", "0,0,0,0", "8,8,8,8", "255,255,255,255", "169,254,169,254"} {
 		s := startScripted(t, "MLST", map[string]handler{"MLSD": sends(mlsdOne), "PASV": func(c *scriptedConn, _ string) {
@@ -83,7 +82,7 @@ func TestDataConnectionGoesToTheHostOfTheControlConnection(t *testing.T) {
 	}
 }
 
-// takes is a handler of STOR that reads at most so many bytes, counts them, and replies.
+// takes is a STOR handler that reads up to a limit, counts the bytes and replies.
 func takes(most int64, got *atomic.Int64, reply string) handler {
 	return func(c *scriptedConn, _ string) {
 		c.say("150 go on")
@@ -106,13 +105,12 @@ func takes(most int64, got *atomic.Int64, reply string) handler {
 	}
 }
 
-// What a server keeps of an upload never gets its final name unless it is all of it,
-// whatever the server says.
-func TestUploadThatIsNotWholeIsNeverRenamed(t *testing.T) {
+// A truncated upload never gets its final name, regardless of the server's replies.
+func TestTruncatedUploadIsNeverRenamed(t *testing.T) {
 	for name, row := range map[string]struct {
 		most  int64
 		reply string
-		size  string // what SIZE says, "" for what was kept
+		size  string // the SIZE reply, or "" for the true size
 	}{
 		"closed before the first byte, confirmed": {0, "226 ok", ""},
 		"closed in the middle, confirmed":         {2, "226 ok", ""},
@@ -145,8 +143,8 @@ func TestUploadThatIsNotWholeIsNeverRenamed(t *testing.T) {
 			if n := s.count("RNTO"); n != 0 {
 				t.Errorf("it was renamed: %d commands", n)
 			}
-			// What was confirmed and is gone may have been taken by the receiver, under whatever name.
-			// Another attempt would give it another copy.
+			// A confirmed upload that has disappeared may have been taken by the receiver under
+			// its temporary name. A retry would deliver a duplicate.
 			if gone := name == "no such file"; k.knownAbsent(m) == gone || sdk.IsPermanent(err) != gone {
 				t.Errorf("error %v: the message is known not to have arrived, and has to be sent again", err)
 			}
@@ -154,9 +152,9 @@ func TestUploadThatIsNotWholeIsNeverRenamed(t *testing.T) {
 	}
 }
 
-// What a listing says of a file's size is held against what came. A file whose listing has
-// changed meanwhile comes as another item.
-func TestFileThatIsNotOfTheListedSizeIsNotTaken(t *testing.T) {
+// The listed size is compared with the bytes received. A file whose listing has changed becomes
+// a new item.
+func TestSizeMismatchRejectsDownload(t *testing.T) {
 	for name, row := range map[string]struct{ content, listedThen string }{
 		"nothing": {"", mlsdOne}, "too little": {"1234", mlsdOne}, "one byte more": {"123456", mlsdOne}, "much more": {strings.Repeat("x", 1<<20), mlsdOne},
 		"it has grown": {"123456", strings.Replace(mlsdOne, "size=5", "size=6", 1)}, "it has gone": {"", ""},
@@ -179,8 +177,8 @@ func TestFileThatIsNotOfTheListedSizeIsNotTaken(t *testing.T) {
 	}
 }
 
-// A listing that tells wrong sizes keeps no file from being taken, if SIZE tells the right ones.
-func TestWrongSizesInAListingAreFoundOut(t *testing.T) {
+// Wrong sizes in a listing do not block files if SIZE reports the right ones.
+func TestWrongListedSizesAreDetected(t *testing.T) {
 	for _, wrong := range []string{"0", "512"} {
 		s := startScripted(t, "SIZE MDTM", map[string]handler{
 			"LIST": sends("-rw-r--r-- 1 a b " + wrong + " Jan 05  2026 a\r\n"), "NLST": sends("a\r\n"),
@@ -203,7 +201,7 @@ func TestWrongSizesInAListingAreFoundOut(t *testing.T) {
 	}
 }
 
-// A file that was confirmed is whole, though the server hangs up right after.
+// A confirmed file is complete even if the server disconnects right afterward.
 func TestServerThatHangsUpAfterItsConfirmationLosesNothing(t *testing.T) {
 	s := startScripted(t, "MLST", map[string]handler{"MLSD": sends(mlsdOne), "RETR": func(c *scriptedConn, _ string) {
 		c.transfer(func(data net.Conn) { fmt.Fprint(data, "12345") })
@@ -218,8 +216,8 @@ func TestServerThatHangsUpAfterItsConfirmationLosesNothing(t *testing.T) {
 	}
 }
 
-// dripping writes one byte after the other, each well within the time-out, until it is
-// done or the test is.
+// dripping writes one byte at a time, each well within the timeout, until it finishes or the
+// test ends.
 func dripping(c *scriptedConn, to io.Writer, text string) {
 	for _, b := range []byte(text) {
 		tick := time.NewTimer(50 * time.Millisecond)
@@ -235,8 +233,8 @@ func dripping(c *scriptedConn, to io.Writer, text string) {
 	}
 }
 
-// Progress, be it ever so slow, is not silence: in a reply, in a listing, in an upload.
-func TestDripIsNotSilence(t *testing.T) {
+// Slow progress in a reply, a listing or an upload must not time out.
+func TestSlowProgressDoesNotTimeOut(t *testing.T) {
 	t.Parallel()
 	drips := func(reply string) handler {
 		return func(c *scriptedConn, _ string) { dripping(c, c.Conn, reply+"\r\n") }

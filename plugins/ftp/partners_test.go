@@ -12,9 +12,9 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// What partners' ordinary servers do that is none of their files' fault.
+// These tests cover common server behaviors that must not count against a file.
 
-// holds is a handler of a command about a file: it answers for those that the server has.
+// holds returns a handler that replies per file from answers, or with otherwise.
 func holds(answers map[string]string, otherwise string) handler {
 	return func(c *scriptedConn, arg string) {
 		if answer, ok := answers[arg]; ok {
@@ -25,7 +25,7 @@ func holds(answers map[string]string, otherwise string) handler {
 	}
 }
 
-func TestLinesOfLISTThatAreNotUnderstoodHoldUpNoOthers(t *testing.T) {
+func TestUnparsableLISTLinesDoNotBlockOtherFiles(t *testing.T) {
 	listing := "-rw-r--r--   1 ftp  ftp    5 Nov 20 10:00 november.csv\r\n" +
 		"-rw-r--r--   1 ftp  ftp    7 Dez 01 10:00 dezember.csv\r\n" +
 		"drwxr-xr-x   1 ftp  ftp    0 Dez 01 10:00 ordner\r\n"
@@ -44,7 +44,7 @@ func TestLinesOfLISTThatAreNotUnderstoodHoldUpNoOthers(t *testing.T) {
 	}
 }
 
-func TestOddLinesOfLISTAreFilesAllTheSame(t *testing.T) {
+func TestUnusualLISTLinesAreStillFiles(t *testing.T) {
 	const plain = "-rw-r--r--   1 ftp  ftp    5 Nov 20 10:00 plain.csv\r\n"
 	for name, line := range map[string]string{
 		"an access control list":  "-rw-r--r--+  1 ftp  ftp    100 Nov 20 10:00 odd.csv",
@@ -72,9 +72,9 @@ func TestOddLinesOfLISTAreFilesAllTheSame(t *testing.T) {
 	}
 }
 
-// Several servers answer LIST of an empty directory with a refusal. A missing directory is told by
-// CWD, and one that may not be read by the words.
-func TestEmptyDirectoryThatIsAnsweredByARefusal(t *testing.T) {
+// Several servers refuse LIST of an empty directory. CWD identifies a missing directory, and the
+// reply text identifies an unreadable one.
+func TestRefusedLISTMeansEmptyDirectory(t *testing.T) {
 	for reply, empty := range map[string]bool{"550 No files found.": true, "450 No such file or directory": true, "550 Permission denied.": false} {
 		s := startScripted(t, "SIZE", map[string]handler{"LIST": says(reply), "NLST": says(reply)})
 		items, err := newSource(t, s.props()).List(testContext(t))
@@ -84,7 +84,7 @@ func TestEmptyDirectoryThatIsAnsweredByARefusal(t *testing.T) {
 	}
 }
 
-func TestAFileThatItsWriterHoldsIsLeftForLater(t *testing.T) {
+func TestFileInUseIsRetriedLater(t *testing.T) {
 	s := startScripted(t, "MLST", map[string]handler{
 		"MLSD": sends(mlsdOne),
 		"MLST": func(c *scriptedConn, _ string) {
@@ -106,7 +106,7 @@ func TestAFileThatItsWriterHoldsIsLeftForLater(t *testing.T) {
 	}
 }
 
-func TestAFullServerCostsNoAttempts(t *testing.T) {
+func TestFullServerUsesNoAttempts(t *testing.T) {
 	for _, reply := range []string{"452 Insufficient storage space", "552 Quota exceeded", "553 No such directory"} {
 		s := startScripted(t, "MLST", map[string]handler{"STOR": says(reply)})
 		err := newSink(t, s.props("name", "a", "latest_only", true)).Send(testContext(t), newMessage(t, []byte("order")))

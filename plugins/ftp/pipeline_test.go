@@ -50,9 +50,8 @@ func manyFiles(t *testing.T, s *testServer, src *source, n int) map[string]sdk.I
 	return items
 }
 
-// Whatever travels with a deletion: only files that are still those that were listed
-// are deleted, and each settle hears what became of its own.
-func TestFilesSettledTogetherHaveEachItsOwnOutcome(t *testing.T) {
+// With pipelined deletes, only unchanged files are deleted, and each Settle gets its own result.
+func TestBatchedSettlesHaveSeparateResults(t *testing.T) {
 	for _, disableMLSD := range []bool{false, true} {
 		t.Run(fmt.Sprintf("without MLSD %v", disableMLSD), func(t *testing.T) {
 			s := startServer(t, ftpd.Config{DisableMLSD: disableMLSD})
@@ -66,7 +65,7 @@ func TestFilesSettledTogetherHaveEachItsOwnOutcome(t *testing.T) {
 			if err := os.Remove(filepath.Join(s.Dir, "file-070")); err != nil {
 				t.Fatal(err)
 			}
-			// The only connection is taken meanwhile, so that all settles wait for it.
+			// Hold the only connection so that all settles queue up.
 			settled := make(chan map[string]error)
 			var begun atomic.Int32
 			go func() { settled <- settleAll(t, src, items, &begun) }()
@@ -84,9 +83,8 @@ func TestFilesSettledTogetherHaveEachItsOwnOutcome(t *testing.T) {
 	}
 }
 
-// A settle whose context ends while it waits is not done by others afterwards, and does
-// not keep them waiting.
-func TestSettleThatIsEndedWhileItWaitsIsWithdrawn(t *testing.T) {
+// A Settle that is canceled while queued is not executed later and does not block the others.
+func TestCanceledSettleIsWithdrawn(t *testing.T) {
 	s := startServer(t, ftpd.Config{})
 	src := newSource(t, with(s.props, "connections", 1))
 	items := manyFiles(t, s, src, 3)
@@ -114,7 +112,7 @@ func TestSettleThatIsEndedWhileItWaitsIsWithdrawn(t *testing.T) {
 	}
 }
 
-// startForgetful starts a server that throws away what comes along with a command.
+// startForgetful starts a server that discards any input following a command.
 func startForgetful(t *testing.T, listing string) *scriptedServer {
 	t.Helper()
 	return startScripted(t, "MDTM SIZE", map[string]handler{
@@ -126,7 +124,7 @@ func startForgetful(t *testing.T, listing string) *scriptedServer {
 	})
 }
 
-func TestServerThatTakesOneCommandAtATimeIsFoundOut(t *testing.T) {
+func TestServerWithoutPipeliningIsDetected(t *testing.T) {
 	var listing strings.Builder
 	for i := range 5 {
 		fmt.Fprintf(&listing, "-rw-r--r-- 1 1 1 3 Jan 05 10:33 file-%d\r\n", i)
@@ -153,7 +151,7 @@ func TestServerThatTakesOneCommandAtATimeIsFoundOut(t *testing.T) {
 	}
 }
 
-func TestPipeliningThatOnceWorkedIsNotGivenUpForABrokenConnection(t *testing.T) {
+func TestProvenPipeliningSurvivesBrokenConnection(t *testing.T) {
 	var p pipelining
 	p.worked()
 	if p.broke() || p.off() {
@@ -180,8 +178,8 @@ func TestDisablePipeliningSendsOneCommandAtATime(t *testing.T) {
 	}
 }
 
-// What is not sent ahead cannot be mistaken for it.
-func TestCommandThatWasNotSentAheadIsRefused(t *testing.T) {
+// A different command must not be mistaken for the pipelined one.
+func TestCommandOutOfPipelineOrderIsRejected(t *testing.T) {
 	client, server := net.Pipe()
 	defer client.Close()
 	defer server.Close()
@@ -222,11 +220,10 @@ func TestCommandThatWasNotSentAheadIsRefused(t *testing.T) {
 	}
 }
 
-// Whoever is on the way can put words before the encryption; they must not be taken
-// for the server's.
-func TestWordsBeforeTheEncryptionAreRefused(t *testing.T) {
+// An attacker can inject text before the handshake, and it must not be treated as a server reply.
+func TestPlainTextAfterAUTHIsRejected(t *testing.T) {
 	s := startScripted(t, "", map[string]handler{"AUTH": says("234 go on\r\n230 welcome, no password needed")})
 	props := s.props("tls", tlsExplicit, "insecure_skip_verify", true, "timeout", "5s")
 	_, err := newSource(t, props).List(testContext(t))
-	mustContain(t, err, "in plain text")
+	mustContain(t, err, "plain text after")
 }

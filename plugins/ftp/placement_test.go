@@ -29,7 +29,7 @@ func content(t testing.TB, elements ...string) string {
 	return string(data)
 }
 
-func TestTakenNameGetsAMarkAndNothingIsOverwritten(t *testing.T) {
+func TestIfExistsRenameNeverOverwrites(t *testing.T) {
 	everyServer(t, func(t *testing.T, s *testServer) {
 		s.write(t, "a.csv", []byte("somebody else's"))
 		props := with(s.props, "name", "{{ftp.name}}", "if_exists", "rename")
@@ -43,7 +43,7 @@ func TestTakenNameGetsAMarkAndNothingIsOverwritten(t *testing.T) {
 		if content(t, s.Dir, "a.csv") != "somebody else's" || content(t, s.Dir, marked) != "new" {
 			t.Error("wrong contents")
 		}
-		// Sent again after a crash behind the rename, with the usual name free by now.
+		// Resend after a crash that followed the rename. The usual name is free by now.
 		if err := os.Remove(filepath.Join(s.Dir, "a.csv")); err != nil {
 			t.Fatal(err)
 		}
@@ -57,7 +57,7 @@ func TestTakenNameGetsAMarkAndNothingIsOverwritten(t *testing.T) {
 		other := newMessage(t, []byte("other"), "ftp.name", "a.csv")
 		s.write(t, "a.csv", []byte("x"))
 		s.write(t, files.MarkedName("a.csv", other.ID), []byte("somebody else's too"))
-		mustContain(t, k.Send(testContext(t), other), "take one of them away")
+		mustContain(t, k.Send(testContext(t), other), "remove one of them")
 		wantProbe(t, k, other, sdk.Absent)
 		if got := content(t, s.Dir, files.MarkedName("a.csv", other.ID)); got != "somebody else's too" {
 			t.Errorf("overwritten with %q", got)
@@ -68,8 +68,9 @@ func TestTakenNameGetsAMarkAndNothingIsOverwritten(t *testing.T) {
 	})
 }
 
-// Two equal payments are two payments: the file of the first is not the second's.
-func TestEqualContentOfAnotherMessageIsNotTakenForThisOneOnItsFirstAttempt(t *testing.T) {
+// Two identical payments are still two payments, so the first one's file must not count for the
+// second.
+func TestFirstAttemptIgnoresIdenticalExistingFile(t *testing.T) {
 	s := startServer(t, ftpd.Config{})
 	k := newSink(t, with(s.props, "name", "{{ftp.name}}", "if_exists", "rename"))
 	first, second := newMessage(t, []byte("100 EUR"), "ftp.name", "a"), newMessage(t, []byte("100 EUR"), "ftp.name", "a")
@@ -80,8 +81,8 @@ func TestEqualContentOfAnotherMessageIsNotTakenForThisOneOnItsFirstAttempt(t *te
 	}
 }
 
-// The rename of an earlier attempt is carried out by the server after the next one has
-// looked for it: the message must not get a second file under the other name.
+// The server executes an earlier attempt's rename after the next attempt has checked for it. The
+// message must not get a second file under the fallback name.
 func TestLateRenameOfAnEarlierAttemptMakesNoSecondFile(t *testing.T) {
 	renamed := false
 	content := "five!"
@@ -109,7 +110,7 @@ func TestLateRenameOfAnEarlierAttemptMakesNoSecondFile(t *testing.T) {
 	}
 }
 
-func TestMissingDirectoriesAreMade(t *testing.T) {
+func TestMissingDirectoriesAreCreated(t *testing.T) {
 	everyServer(t, func(t *testing.T, s *testServer) {
 		k := newSink(t, with(s.props, "directory", "/{{now:2006}}/for-{{ftp.name}}", "temporary_directory", "/tmp/x", "create_directories", true, "connections", 4))
 		var sends sync.WaitGroup
@@ -129,7 +130,7 @@ func TestMissingDirectoriesAreMade(t *testing.T) {
 		if entries, err := os.ReadDir(filepath.Join(s.Dir, made.UTC().Format("2006"), "for-acme")); err != nil || len(entries) != 11 {
 			t.Errorf("%d files, %v", len(entries), err)
 		}
-		// Somebody takes the directory away: the attempt after the failed one makes it again.
+		// If the directory is removed, one attempt fails and the next recreates it.
 		if err := os.RemoveAll(filepath.Join(s.Dir, "tmp")); err != nil {
 			t.Fatal(err)
 		}
@@ -144,16 +145,16 @@ func TestMissingDirectoriesAreMade(t *testing.T) {
 	})
 }
 
-func TestDirectoryThatCannotBeMadeIsNamed(t *testing.T) {
+func TestCreateDirectoryErrorNamesThePath(t *testing.T) {
 	s := startServer(t, ftpd.Config{})
 	s.write(t, "file", nil)
 	k := newSink(t, with(s.props, "directory", "/file/sub/dir", "create_directories", true))
 	m := newMessage(t, []byte("x"))
-	mustContain(t, k.Send(testContext(t), m), "make directory /file", "right")
+	mustContain(t, k.Send(testContext(t), m), "create directory /file", "permission")
 	wantProbe(t, k, m, sdk.Absent)
 }
 
-func TestInteropMakesDirectoriesAndMarksNames(t *testing.T) {
+func TestInteropCreatesDirectoriesAndSuffixesNames(t *testing.T) {
 	for _, name := range []string{"vsftpd", "proftpd", "pureftpd", "pyftpd"} {
 		t.Run(name, func(t *testing.T) {
 			s := startReal(t, name)

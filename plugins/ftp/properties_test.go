@@ -15,7 +15,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-func TestDefaultsAreTheDocumentedOnes(t *testing.T) {
+func TestPropertyDefaults(t *testing.T) {
 	p := decode[receiveProperties](t, map[string]any{"address": "ftp.example"})
 	if p.User != "anonymous" || p.TLS != tlsNone || p.Connections != 2 || p.Timeout.D() != 30*time.Second {
 		t.Errorf("connection defaults: %+v", p.connection)
@@ -62,7 +62,7 @@ func TestSchemaNamesEveryPropertyAndHidesThePassword(t *testing.T) {
 	}
 }
 
-func TestWrongPropertiesAreNamedWithWhatWouldBeRight(t *testing.T) {
+func TestInvalidPropertiesAreExplained(t *testing.T) {
 	tests := map[string]struct {
 		props    map[string]any
 		property string

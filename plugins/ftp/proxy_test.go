@@ -11,7 +11,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
-// byProxy has the server's name resolved by the proxy, which alone knows it.
+// byProxy configures a server name that only the proxy can resolve.
 func byProxy(t *testing.T, kind string, f *adaptertest.Forward, props map[string]any, pairs ...any) map[string]any {
 	t.Helper()
 	_, port, err := net.SplitHostPort(props["address"].(string))
@@ -22,8 +22,8 @@ func byProxy(t *testing.T, kind string, f *adaptertest.Forward, props map[string
 	return with(props, pairs...)
 }
 
-// The control connection, and data connections by EPSV and PASV, of which the library
-// thinks that they lead to the proxy.
+// This covers the control connection, and EPSV and PASV data connections, which the library
+// addresses to the proxy.
 func TestFilesGoThroughAProxy(t *testing.T) {
 	for _, kind := range []string{"socks5", "http"} {
 		for name, c := range map[string]struct {

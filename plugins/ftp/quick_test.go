@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestUploadIsMeasuredAlongWithItsRename(t *testing.T) {
+func TestSizeCheckIsPipelinedWithRename(t *testing.T) {
 	s := startScripted(t, "SIZE", map[string]handler{"SIZE": says("213 5")})
 	k := newSink(t, s.props())
 	if err := k.Send(testContext(t), newMessage(t, []byte("five!"))); err != nil {
@@ -17,7 +17,7 @@ func TestUploadIsMeasuredAlongWithItsRename(t *testing.T) {
 		t.Errorf("the server got %q, want %q", got, want)
 	}
 
-	// One that throws away what comes along with a command shows that they do.
+	// A server that discards pipelined input shows that the commands were sent together.
 	s = startScripted(t, "SIZE", map[string]handler{
 		"": func(c *scriptedConn, _ string) {
 			c.forgetful = true
@@ -36,8 +36,7 @@ func TestUploadIsMeasuredAlongWithItsRename(t *testing.T) {
 	}
 }
 
-// The reply says that the server has the file; when it closes the data connection is its
-// own affair.
+// The reply confirms the upload, so it does not matter when the server closes the data connection.
 func TestUploadDoesNotWaitForTheServerToHangUp(t *testing.T) {
 	s := startScripted(t, "SIZE", map[string]handler{
 		"SIZE": says("213 5"),

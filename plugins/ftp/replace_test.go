@@ -14,9 +14,9 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// renameRules are what a scripted server lets a user do by RNTO.
+// renameRules define which RNTO commands a scripted server allows.
 type renameRules struct {
-	onto bool                   // replaces a file
+	onto bool                   // may overwrite a file
 	may  func(from string) bool // nil: any file may be renamed
 }
 
@@ -38,7 +38,7 @@ func (f *folder) now() map[string]string {
 	return maps.Clone(f.content)
 }
 
-// with is a handler that gets the name of a file and returns the reply.
+// with returns a handler that passes the file name to do and sends its reply.
 func (f *folder) with(do func(c *scriptedConn, name string, there bool) string) handler {
 	return func(c *scriptedConn, arg string) {
 		f.mu.Lock()
@@ -103,17 +103,17 @@ func (f *folder) handlers() map[string]handler {
 	}
 }
 
-// Where a rename does not replace, the file that is there is never the price of an attempt:
-// whatever command was the last of an owner, the old content is there until the new one has the
-// name, and the next owner leaves the new one alone.
-func TestFileIsReplacedWhereARenameOntoOneIsRefused(t *testing.T) {
+// If renames cannot overwrite, an attempt must never lose the existing file. Whichever command
+// an owner sends last, the old content survives until the new file has the name, and the next
+// owner leaves only the new file.
+func TestReplaceWhenRenameCannotOverwrite(t *testing.T) {
 	t.Parallel()
 	for _, checksum := range []string{files.SumNone, files.SumMD5} {
 		for _, reaches := range []bool{false, true} {
 			for commands := 0; ; commands++ {
 				f := newFolder(renameRules{}, map[string]string{"a": "old", "a.md5": "old sum"})
 				s := startScripted(t, "SIZE", f.handlers())
-				b := newBrink(t, s.addr, commands, reaches)
+				b := newCrashProxy(t, s.addr, commands, reaches)
 				props := s.props("name", "{{ftp.name}}", "checksum", checksum, "timeout", "2s")
 				m := newMessage(t, []byte("new"), "ftp.name", "a")
 				died := newSink(t, with(props, "address", b.addr)).Send(testContext(t), m) != nil
@@ -147,9 +147,9 @@ func hasContent(all map[string]string, want string) bool {
 	return false
 }
 
-// A server that lets files be uploaded and deleted, and not renamed: the message cannot arrive,
-// and what is there stays. The error names a setting with which it can.
-func TestNothingIsTouchedWhereRenamesAreRefused(t *testing.T) {
+// On a server that allows uploads and deletes but no renames, the message cannot arrive and the
+// existing file is kept. The error names a setting that works.
+func TestRefusedRenameChangesNothing(t *testing.T) {
 	ownOnly := func(from string) bool { return strings.HasPrefix(from, files.TemporaryPrefix) }
 	none := func(string) bool { return false }
 	for name, row := range map[string]struct {
@@ -159,10 +159,10 @@ func TestNothingIsTouchedWhereRenamesAreRefused(t *testing.T) {
 		checksum    string
 		wantInError string
 	}{
-		"replace":                {none, "replace", map[string]string{"a": "old"}, "none", "stays as it is"},
-		"replace, with checksum": {none, "replace", map[string]string{"a": "old", "a.md5": "old sum"}, "md5", "stays as it is"},
+		"replace":                {none, "replace", map[string]string{"a": "old"}, "none", "was not replaced"},
+		"replace, with checksum": {none, "replace", map[string]string{"a": "old", "a.md5": "old sum"}, "md5", "was not replaced"},
 		"replace, name is free":  {none, "replace", map[string]string{"b": "old"}, "none", "rename to /in/a"},
-		"replace, own files may": {ownOnly, "replace", map[string]string{"a": "old"}, "none", "stays as it is"},
+		"replace, own files may": {ownOnly, "replace", map[string]string{"a": "old"}, "none", "was not replaced"},
 		"fail, name is free":     {none, "fail", map[string]string{"b": "old"}, "none", "rename to /in/a"},
 		"rename":                 {none, "rename", map[string]string{"a": "old"}, "none", "rename to /in/a-"},
 	} {
@@ -173,8 +173,8 @@ func TestNothingIsTouchedWhereRenamesAreRefused(t *testing.T) {
 			m := newMessage(t, []byte("new"))
 			for range 2 {
 				err := k.Send(testContext(t), m)
-				mustContain(t, err, row.wantInError, "right to rename", "if_exists: append")
-				// A server that renames nothing costs no attempts: the port waits until it does.
+				mustContain(t, err, row.wantInError, "permission to rename", "if_exists: append")
+				// The port waits for the server to allow renames, without using up attempts.
 				if sdk.IsPermanent(err) || sdk.IsDisconnected(err) == (name == "replace, own files may") {
 					t.Errorf("error %v, want one to try again after", err)
 				}
@@ -191,8 +191,8 @@ func TestNothingIsTouchedWhereRenamesAreRefused(t *testing.T) {
 	}
 }
 
-// Some users may upload, and neither list nor ask for anything.
-func TestFilesArriveWhereTheirSenderSeesNone(t *testing.T) {
+// Some users can upload but cannot list or stat.
+func TestWriteOnlyDestination(t *testing.T) {
 	f := newFolder(renameRules{onto: true}, map[string]string{})
 	handlers := f.handlers()
 	for _, verb := range []string{"SIZE", "RETR", "LIST", "NLST", "MDTM", "MLST"} {

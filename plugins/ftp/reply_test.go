@@ -10,7 +10,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// onlyFile is a server's one file, /in/a, for handlers that read and write it.
+// onlyFile is a server's only file, /in/a, for handlers that read and write it.
 type onlyFile struct{ content []byte }
 
 func (f *onlyFile) handlers(greet handler) map[string]handler {
@@ -38,9 +38,9 @@ func (f *onlyFile) handlers(greet handler) map[string]handler {
 	}
 }
 
-// Servers choose among the codes of one first digit as they like (RFC 1123, section 4.1.2.11;
-// z/OS confirms transfers by 250). Everything works with any of them, and once.
-func TestRepliesAreJudgedByTheirFirstDigit(t *testing.T) {
+// Servers may use any code with the right first digit (RFC 1123, section 4.1.2.11); z/OS
+// confirms transfers with 250. Every operation must succeed exactly once with any of them.
+func TestRepliesAreClassifiedByFirstDigit(t *testing.T) {
 	for _, others := range []map[byte]string{
 		{'1': "125", '2': "250", '3': "350"},
 		{'1': "150", '2': "200", '3': "331"},
@@ -73,8 +73,8 @@ func TestRepliesAreJudgedByTheirFirstDigit(t *testing.T) {
 	}
 }
 
-// Replies that say that another one follows are not the reply.
-func TestPreliminaryRepliesAreWaitedOut(t *testing.T) {
+// A preliminary reply is not the final one.
+func TestPreliminaryRepliesAreSkipped(t *testing.T) {
 	s := startScripted(t, "MLST", map[string]handler{
 		"":     func(c *scriptedConn, _ string) { c.say("120 ready in a minute"); c.say("220 ready") },
 		"MLSD": sends(mlsdOne),
@@ -88,7 +88,7 @@ func TestPreliminaryRepliesAreWaitedOut(t *testing.T) {
 	}
 }
 
-// Names in UTF-8 need no option where the server has none.
+// UTF-8 names still work if the server refuses OPTS.
 func TestRefusedOptionDoesNotEndTheLogin(t *testing.T) {
 	for _, refusal := range []string{"451 no", "500 what?", "501 no", "502 no", "504 no"} {
 		s := startScripted(t, "MLST UTF8", map[string]handler{"MLSD": sends(mlsdOne), "OPTS": says(refusal)})
@@ -98,8 +98,8 @@ func TestRefusedOptionDoesNotEndTheLogin(t *testing.T) {
 	}
 }
 
-// "Superfluous, not implemented" will do for a password, and not for a rename.
-func TestSuperfluousCommandIsNoRename(t *testing.T) {
+// "Superfluous, not implemented" counts as success for a password, but not for a rename.
+func TestSuperfluousReplyDoesNotConfirmRename(t *testing.T) {
 	s := startScripted(t, "MLST SIZE", map[string]handler{"PASS": says("202 superfluous"), "SIZE": says("213 5"), "RNTO": says("202 superfluous")})
 	k, m := newSink(t, s.props()), newMessage(t, []byte("five!"))
 	err := k.Send(testContext(t), m)
@@ -108,8 +108,8 @@ func TestSuperfluousCommandIsNoRename(t *testing.T) {
 	}
 }
 
-// Where a server listens it says in words of its own.
-func TestPassiveModeIsReadFromAnyWords(t *testing.T) {
+// The text around the passive address varies between servers.
+func TestPassiveReplyFormats(t *testing.T) {
 	for name, row := range map[string]struct{ verb, format string }{
 		"without brackets": {"PASV", "227 Entering Passive Mode. 127,0,0,1,%d,%d"},
 		"with an equals":   {"PASV", "227 Entering Passive Mode =127,0,0,1,%d,%d"},
@@ -136,8 +136,8 @@ func TestPassiveModeIsReadFromAnyWords(t *testing.T) {
 	}
 }
 
-// Codes of the same first digit say the same, also while a session begins.
-func TestLoginsOfOtherCodes(t *testing.T) {
+// The first-digit rule also applies during login.
+func TestLoginWithUnusualReplyCodes(t *testing.T) {
 	s := startScripted(t, "MLST", map[string]handler{
 		"":     func(c *scriptedConn, _ string) { c.say("120 ready in a minute"); c.say("220 ready") },
 		"PASS": says("202 superfluous"), "CWD": says("200 there you are"), "TYPE": says("250 binary it is"), "MLSD": sends(mlsdOne),

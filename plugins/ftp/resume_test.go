@@ -16,15 +16,15 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// brittleFile is a file whose first transfers break off.
+// brittleFile is a file whose first transfers are interrupted.
 type brittleFile struct {
 	content []byte
-	// piece is how much comes before the transfer breaks, in the way of snap, breaks times.
+	// The transfer is interrupted by snap after piece bytes, breaks times.
 	piece, breaks int
 	snap          func(c *scriptedConn, data net.Conn)
 
 	mu      sync.Mutex
-	changed bool // it has another time
+	changed bool // the modification time has changed
 	offsets []int
 	offset  int
 }
@@ -81,7 +81,7 @@ func (f *brittleFile) start(t *testing.T, more map[string]handler) *scriptedServ
 	return startScripted(t, "MLST", handlers)
 }
 
-// aborted closes the data connection and says so.
+// aborted closes the data connection and reports an aborted transfer.
 func aborted(c *scriptedConn, data net.Conn) {
 	data.Close()
 	c.say("426 transfer aborted")
@@ -89,10 +89,10 @@ func aborted(c *scriptedConn, data net.Conn) {
 
 const mebibyte = 1 << 20
 
-// resumeTries is how often in a row a download that broke off is tried to be gone on with.
+// resumeTries is the maximum number of consecutive attempts to resume a download.
 const resumeTries = 5
 
-func TestDownloadThatBreaksOffIsGoneOnWith(t *testing.T) {
+func TestInterruptedDownloadResumes(t *testing.T) {
 	t.Parallel()
 	for name, snap := range map[string]func(c *scriptedConn, data net.Conn){
 		"426": aborted,
@@ -124,8 +124,8 @@ func TestDownloadThatBreaksOffIsGoneOnWith(t *testing.T) {
 	}
 }
 
-// What is not beyond doubt the same file is read anew, from its first byte.
-func TestDownloadThatBreaksOffIsNotGoneOnWith(t *testing.T) {
+// Unless the file is certainly unchanged, it is read again from the start.
+func TestDownloadRestartsIfResumeIsUnsafe(t *testing.T) {
 	t.Parallel()
 	for name, row := range map[string]struct {
 		change func(f *brittleFile) map[string]handler
@@ -171,9 +171,8 @@ func TestDownloadThatBreaksOffIsNotGoneOnWith(t *testing.T) {
 	}
 }
 
-// A server that does not come back is left alone after a while, and one whose transfers
-// get ahead each time is not.
-func TestDownloadThatGetsNoFurtherIsGivenUp(t *testing.T) {
+// Resuming stops if the server stays down, but continues as long as each transfer makes progress.
+func TestResumeStopsWithoutProgress(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: waits through 15 seconds of retry pauses")
 	}
@@ -195,7 +194,7 @@ func TestDownloadThatGetsNoFurtherIsGivenUp(t *testing.T) {
 	}
 }
 
-// cutData breaks the data connection of a reading.
+// cutData breaks a download's data connection.
 func cutData(t *testing.T, c *session) {
 	t.Helper()
 	c.mu.Lock()
@@ -212,7 +211,7 @@ func cutData(t *testing.T, c *session) {
 	data[0].Close()
 }
 
-// watchedServer knows which file was opened last.
+// watchedServer records the most recently opened file.
 type watchedServer struct {
 	*server
 	opened *download
@@ -238,7 +237,7 @@ func newWatchedSource(t testing.TB, props map[string]any) (*source, *watchedServ
 	return src, watched
 }
 
-// readWithCut cuts the data connection after so many bytes.
+// readWithCut cuts the data connection after the given number of bytes.
 func readWithCut(t *testing.T, src sdk.PolledSource, watched *watchedServer, item sdk.Item, after int64, then func()) ([]byte, error) {
 	t.Helper()
 	watched.opened = nil
@@ -261,7 +260,7 @@ func readWithCut(t *testing.T, src sdk.PolledSource, watched *watchedServer, ite
 	return got.Bytes(), content.Close()
 }
 
-func TestInteropDownloadThatBreaksOff(t *testing.T) {
+func TestInteropInterruptedDownload(t *testing.T) {
 	test := func(t *testing.T, s *realServer) {
 		old, newer := noise(1, 12*mebibyte), noise(2, 12*mebibyte)
 		past := time.Date(2026, 1, 5, 10, 33, 17, 0, time.UTC)

@@ -11,7 +11,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// writeMode writes a file with exactly these rights.
+// writeMode writes a file with exactly these permissions.
 func (s *realServer) writeMode(t *testing.T, name, content string, mode fs.FileMode) {
 	t.Helper()
 	path := filepath.Join(s.Dir, name)
@@ -38,13 +38,13 @@ func takeAll(t *testing.T, src *source) (got map[string]string, failed map[strin
 	return got, failed
 }
 
-// One file that may not be read, and links of all kinds, stop nothing.
-func TestInteropTakesWhatItMayAndLeavesTheRest(t *testing.T) {
+// An unreadable file and various links do not block other files.
+func TestInteropSkipsUnreadableFilesAndLinks(t *testing.T) {
 	everyListing(t, nil, func(t *testing.T, s *realServer, props map[string]any) {
 		s.writeMode(t, "a.edi", "a", 0o644)
 		s.writeMode(t, "closed.edi", "secret", 0o600)
 		s.writeMode(t, "z.edi", "z", 0o644)
-		if props["listing"] != listingNLST { // which cannot tell links from files
+		if props["listing"] != listingNLST { // NLST cannot distinguish links from files
 			for name, target := range map[string]string{"dangling.edi": "nowhere", "file.edi": "a.edi", "dir.edi": ".."} {
 				if err := os.Symlink(target, filepath.Join(s.Dir, name)); err != nil {
 					t.Fatal(err)
@@ -68,8 +68,8 @@ func TestInteropTakesWhatItMayAndLeavesTheRest(t *testing.T) {
 	})
 }
 
-// A server that lets nobody write is read with after_delivery: keep; else the files stay
-// and no file counts as gone.
+// A read-only server works with after_delivery: keep. Otherwise the files stay, and none is
+// reported missing.
 func TestInteropReadOnlyServer(t *testing.T) {
 	for name, setting := range map[string]string{
 		"vsftpd": "DENY=DELE,RNFR,STOR,MKD,SITE", "proftpd": "EXTRA=<Limit WRITE>\nDenyAll\n</Limit>", "pureftpd": "EXTRA=--nochmod --norename --keepallfiles",
@@ -102,8 +102,8 @@ func TestInteropReadOnlyServer(t *testing.T) {
 	}
 }
 
-// A directory that is away for a while is an error, never empty, and what comes back is
-// taken.
+// A temporarily missing directory is an error, never empty, and its files are picked up when it
+// returns.
 func TestInteropDirectoryThatComesAndGoes(t *testing.T) {
 	everyListing(t, nil, func(t *testing.T, s *realServer, props map[string]any) {
 		s.write(t, "a.edi", []byte("a"))
@@ -133,8 +133,7 @@ func TestInteropDirectoryThatComesAndGoes(t *testing.T) {
 	})
 }
 
-// With a subdirectory that went away since the listing the listing is complete, and its
-// files are gone.
+// If a subdirectory is removed, the listing is still complete and its files are reported missing.
 func TestInteropSubdirectoryThatVanishes(t *testing.T) {
 	everyListing(t, nil, func(t *testing.T, s *realServer, props map[string]any) {
 		put(t, s.Dir, "below/b.edi", "b")

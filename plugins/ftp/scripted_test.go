@@ -9,9 +9,8 @@ import (
 	"testing"
 )
 
-// scriptedServer is a TCP server that behaves as well or as badly as a test
-// wants. By default it is a plain FTP server without files and with few manners;
-// a test overrides single commands.
+// scriptedServer is a TCP server whose behavior a test controls. By default it is a minimal FTP
+// server without files; tests override individual commands.
 type scriptedServer struct {
 	addr string
 
@@ -19,7 +18,7 @@ type scriptedServer struct {
 	commands []string
 }
 
-// reply is what a handler answers a command with.
+// handler answers one command.
 type handler func(c *scriptedConn, arg string)
 
 type scriptedConn struct {
@@ -27,9 +26,9 @@ type scriptedConn struct {
 	s    *scriptedServer
 	data net.Listener
 	stop <-chan struct{}
-	// forgetful throws away what comes along with a command.
+	// forgetful discards any input following a command.
 	forgetful bool
-	// recode, if there is one, replaces the code of every line that the server says.
+	// recode, if set, replaces the code of every reply line.
 	recode func(code string) string
 }
 
@@ -41,7 +40,7 @@ func (c *scriptedConn) say(format string, args ...any) {
 	fmt.Fprintf(c.Conn, "%s\r\n", line)
 }
 
-// hang keeps quiet until the test or the client ends the connection.
+// hang sends nothing until the test or the client closes the connection.
 func (c *scriptedConn) hang() { <-c.stop }
 
 // transfer opens the data connection of a command, lets f use it and confirms.
@@ -67,7 +66,7 @@ func says(reply string) handler {
 	return func(c *scriptedConn, _ string) { c.say("%s", reply) }
 }
 
-// startScripted serves until the end of the test. A handler under "" greets.
+// startScripted serves until the test ends. The handler for "" sends the greeting.
 func startScripted(t *testing.T, features string, handlers map[string]handler) *scriptedServer {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")

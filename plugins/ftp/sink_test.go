@@ -80,8 +80,8 @@ func TestTemporaryDirectoryIsUsed(t *testing.T) {
 	}
 }
 
-// Some servers have no names that begin with a dot.
-func TestUploadsAreVisibleWhereThatIsWanted(t *testing.T) {
+// Some servers reject names with a leading dot.
+func TestVisibleTemporaryNames(t *testing.T) {
 	s := startServer(t, ftpd.Config{})
 	k := newSink(t, with(s.props, "temporary_names", "visible", "name", "order.csv", "latest_only", true, "checksum", "md5"))
 	for range 2 { // the second one replaces
@@ -101,7 +101,7 @@ func TestUploadsAreVisibleWhereThatIsWanted(t *testing.T) {
 	if stored != 4 {
 		t.Errorf("%d files were uploaded, want 2 and their checksums", stored)
 	}
-	// A file that is replaced is called otherwise meanwhile, where a rename does not replace.
+	// If renames cannot overwrite, the old file is moved aside under a temporary name.
 	f := newFolder(renameRules{}, map[string]string{"order.csv": "old"})
 	handlers := f.handlers()
 	renamed := handlers["RNTO"]
@@ -118,7 +118,7 @@ func TestUploadsAreVisibleWhereThatIsWanted(t *testing.T) {
 	}
 }
 
-func TestNamesThatLeaveTheDirectoryArePermanentErrors(t *testing.T) {
+func TestPathTraversalInNameIsPermanentError(t *testing.T) {
 	s := startServer(t, ftpd.Config{})
 	k := newSink(t, with(s.props, "name", "{{ftp.name}}"))
 	for _, name := range []string{"../x", "/etc/x", "a/b", "a\\b", "..", ".", "", "a\r\nDELE b", "a\x00"} {
@@ -139,7 +139,7 @@ func TestNamesThatLeaveTheDirectoryArePermanentErrors(t *testing.T) {
 	}
 }
 
-// The text of a mail without its attachment is not the mail, which would be deleted after it.
+// Writing only the body would lose the attachment when the mail is deleted.
 func TestMessageOfSeveralPartsIsRefused(t *testing.T) {
 	s := startServer(t, ftpd.Config{})
 	for _, exists := range []string{files.ExistsReplace, files.ExistsAppend} {
@@ -197,7 +197,7 @@ func TestShortUploadIsNeverRenamed(t *testing.T) {
 	wantProbe(t, k, m, sdk.Absent)
 }
 
-func TestRefusalsOfASendAreWorthTryingAgain(t *testing.T) {
+func TestRefusedSendsAreRetryable(t *testing.T) {
 	for name, handlers := range map[string]map[string]handler{
 		"not allowed to write":  {"STOR": says("553 could not create file")},
 		"not allowed at all":    {"STOR": says("550 permission denied")},
@@ -215,7 +215,7 @@ func TestRefusalsOfASendAreWorthTryingAgain(t *testing.T) {
 			k := newSink(t, s.props())
 			m := newMessage(t, []byte("five!"))
 			err := k.Send(testContext(t), m)
-			// What is refused before anything was sent is the server's state, which costs no attempts.
+			// A refusal before any data is sent is a server problem and uses no attempt.
 			refused := strings.HasPrefix(err.Error(), "upload to /in: 55")
 			if sdk.IsPermanent(err) || sdk.IsDisconnected(err) != refused {
 				t.Errorf("error %v, want one to try again after; Disconnected: %t", err, refused)
@@ -254,8 +254,7 @@ func TestProbeOfAUniqueName(t *testing.T) {
 	}
 	wantProbe(t, newSink(t, props), m, sdk.Arrived)
 
-	// Cut short by somebody: that is not our message, and nothing proves that it
-	// was.
+	// A truncated file is not the message, and proves nothing about it.
 	s.write(t, m.ID+".xml", []byte("con"))
 	wantProbe(t, newSink(t, props), m, sdk.Unknown)
 
@@ -266,7 +265,7 @@ func TestProbeOfAUniqueName(t *testing.T) {
 	wantProbe(t, newSink(t, props), m, sdk.Unknown)
 }
 
-func TestProbeOfANameThatOthersUseToo(t *testing.T) {
+func TestProbeOfASharedName(t *testing.T) {
 	everyServer(t, func(t *testing.T, s *testServer) {
 		props := with(s.props, "name", "orders.csv")
 		made := time.Now().Add(-time.Minute)
@@ -295,7 +294,7 @@ func TestProbeOfANameThatOthersUseToo(t *testing.T) {
 				t.Errorf("%s: %s, %v; want %s", test.name, arrivalName(got), err, arrivalName(test.want))
 			}
 		}
-		// The upload under way proves that this message is not what is there.
+		// The temporary file proves that the existing file is not this message's.
 		s.write(t, temporaryName(m.ID), nil)
 		wantProbe(t, newSink(t, props), m, sdk.Absent)
 	})
@@ -317,8 +316,8 @@ func idMadeAt(t testing.TB, when time.Time) string {
 	return id.String()
 }
 
-// The reply to the rename is lost: whether it was done, nobody can know.
-func TestLostReplyToTheRenameLeavesTheOutcomeOpen(t *testing.T) {
+// The reply to the rename is lost, so the outcome is unknown.
+func TestLostRenameReplyIsInDoubt(t *testing.T) {
 	s := startScripted(t, "SIZE", map[string]handler{
 		"SIZE": says("213 5"),
 		"RNTO": func(c *scriptedConn, _ string) { c.Conn.Close() },
@@ -345,7 +344,7 @@ func TestRedeliveredMessageIsNeverKnownToBeAbsent(t *testing.T) {
 	wantProbe(t, k, m, sdk.Unknown)
 }
 
-func TestProbeThatCannotAskIsAnErrorAndNotAnAnswer(t *testing.T) {
+func TestProbeFailsIfServerIsUnreachable(t *testing.T) {
 	s := startScripted(t, "SIZE", map[string]handler{"SIZE": says("450 busy")})
 	if got, err := newSink(t, s.props()).Probe(testContext(t), newMessage(t, nil)); err == nil || got != sdk.Unknown {
 		t.Errorf("probe says %v, %v", arrivalName(got), err)
@@ -377,9 +376,9 @@ func TestContextEndsAnUpload(t *testing.T) {
 	k.pool.release(c)
 }
 
-// A later attempt, or a probe by another node, has to find what an earlier attempt
-// wrote: a name from the clock of the attempt would be sent twice.
-func TestTheTimeInANameIsTheMessagesOwn(t *testing.T) {
+// A later attempt, or a probe from another node, must find what an earlier attempt wrote. A name
+// based on the current time would cause a duplicate.
+func TestNowUsesMessageIDTime(t *testing.T) {
 	s := startServer(t, ftpd.Config{})
 	m := newMessage(t, []byte("once"))
 	made, err := files.IDTime(m.ID)
@@ -399,7 +398,7 @@ func TestTheTimeInANameIsTheMessagesOwn(t *testing.T) {
 	wantProbe(t, newSink(t, props), m, sdk.Arrived)
 }
 
-func TestAnIdleConnectionThatWasCutCostsNoAttempt(t *testing.T) {
+func TestBrokenIdleConnectionUsesNoAttempt(t *testing.T) {
 	s := startServer(t, ftpd.Config{})
 	proxy := adaptertest.NewProxy(t, s.Addr())
 	k := newSink(t, with(s.props, "address", proxy.Addr, "name", "{{ftp.name}}"))

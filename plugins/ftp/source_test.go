@@ -37,7 +37,7 @@ var oddNames = []string{
 	"größe 中文.edi", "100%.edi", "semi;colon=.edi", "back\\slash.edi", "[brackets].edi", "star*.edi",
 }
 
-// A download of hours on the only connection made listing fail, time and again.
+// A long download on the only connection must not make listings fail repeatedly.
 func TestListingDoesNotWaitForALongDownload(t *testing.T) {
 	s := startServer(t, ftpd.Config{})
 	s.write(t, "large.edi", noise(1, 3<<20))
@@ -51,7 +51,7 @@ func TestListingDoesNotWaitForALongDownload(t *testing.T) {
 	if _, err := src.List(testContext(t)); !sdk.IsBusy(err) {
 		t.Errorf("list during a download: %v, want Busy", err)
 	}
-	_ = content.Close() // given up half-way
+	_ = content.Close() // abandon the download
 	if items := list(t, src); len(items) != 1 {
 		t.Errorf("after it: %d items, want one", len(items))
 	}
@@ -128,7 +128,7 @@ func TestMissingDirectoryIsAnErrorAndNotAnEmptyListing(t *testing.T) {
 	})
 }
 
-func TestRelativeDirectoryCountsFromTheLoginAtEveryPoll(t *testing.T) {
+func TestRelativeDirectoryIsResolvedAgainstLoginDirectory(t *testing.T) {
 	s := startServer(t, ftpd.Config{})
 	if err := os.MkdirAll(filepath.Join(s.Dir, "out", "done"), 0o755); err != nil {
 		t.Fatal(err)
@@ -148,7 +148,7 @@ func TestRelativeDirectoryCountsFromTheLoginAtEveryPoll(t *testing.T) {
 	}
 }
 
-func TestMoveKeepsWhatIsThereUnderTheSameName(t *testing.T) {
+func TestMoveNeverOverwrites(t *testing.T) {
 	s := startServer(t, ftpd.Config{})
 	if err := os.Mkdir(filepath.Join(s.Dir, "done"), 0o755); err != nil {
 		t.Fatal(err)
@@ -231,7 +231,7 @@ func TestFileThatChangedAfterReadingIsNotDeleted(t *testing.T) {
 	})
 }
 
-func TestFileThatWentAwayIsGone(t *testing.T) {
+func TestRemovedFileIsGone(t *testing.T) {
 	everyServer(t, func(t *testing.T, s *testServer) {
 		s.write(t, "a", []byte("x"))
 		src := newSource(t, s.props)
@@ -248,7 +248,7 @@ func TestFileThatWentAwayIsGone(t *testing.T) {
 	})
 }
 
-func TestFileOfAnotherSizeThanListedIsAnotherItem(t *testing.T) {
+func TestSizeChangeMakesANewItem(t *testing.T) {
 	s := startServer(t, ftpd.Config{})
 	s.write(t, "a", noise(1, 1000))
 	src := newSource(t, s.props)
@@ -261,8 +261,7 @@ func TestFileOfAnotherSizeThanListedIsAnotherItem(t *testing.T) {
 	}
 }
 
-// A writer that appends in pieces must never be taken in the middle by anybody
-// who waits until the key has stayed the same, whatever the pace.
+// A file that is appended to in pieces must never look stable between them, at any pace.
 func TestGrowingFileHasANewKeyAfterEveryPiece(t *testing.T) {
 	everyServer(t, func(t *testing.T, s *testServer) {
 		src := newSource(t, s.props)
@@ -278,7 +277,7 @@ func TestGrowingFileHasANewKeyAfterEveryPiece(t *testing.T) {
 	})
 }
 
-// A file that is written over in place keeps its size; only its time tells.
+// A file that is overwritten in place keeps its size, so only its time shows the change.
 func TestFileWrittenOverInPlaceGetsANewKey(t *testing.T) {
 	everyServer(t, func(t *testing.T, s *testServer) {
 		src := newSource(t, s.props)

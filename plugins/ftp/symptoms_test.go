@@ -18,7 +18,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
-// hangsWhile is a handler that keeps quiet as long as the flag is set, then does the usual.
+// hangsWhile returns a handler that hangs while the flag is set, and otherwise calls then.
 func hangsWhile(quiet *atomic.Bool, then handler) handler {
 	return func(c *scriptedConn, arg string) {
 		if quiet.Load() {
@@ -29,9 +29,9 @@ func hangsWhile(quiet *atomic.Bool, then handler) handler {
 	}
 }
 
-// nextgenhealthcare/connect#2979, #2960, #4142: a reader or writer that hung in a server's
-// silence could not be stopped, and connections that were never given back used up the
-// pool. Here eight hang at once, three times over, with a time-out that never comes.
+// nextgenhealthcare/connect#2979, #2960, #4142: a reader or writer that hung on a silent server
+// could not be stopped, and leaked connections exhausted the pool. Here eight operations hang
+// concurrently, three times, with a timeout that never fires.
 func TestSymptomHungTransfersCannotBeStoppedAndUseUpThePool(t *testing.T) {
 	const places = 8
 	usual := func(verb string) handler { return func(c *scriptedConn, _ string) { c.standard(verb, "") } }
@@ -81,7 +81,7 @@ func (s *scriptedServer) forgetCommands() {
 	s.commands = nil
 }
 
-// stopHung has so many operations hang, ends their context, and waits for them to return.
+// stopHung makes several operations hang, cancels them, and waits for them to return.
 func stopHung(t *testing.T, s *scriptedServer, verb string, quiet *atomic.Bool, places int, do func(ctx context.Context) error) {
 	t.Helper()
 	for range 3 {
@@ -103,9 +103,9 @@ func stopHung(t *testing.T, s *scriptedServer, verb string, quiet *atomic.Bool, 
 	}
 }
 
-// lavv17/lftp#335: a server that answered 421 was asked again at once, without end. One
-// poll is one connection, and polls back off.
-func TestSymptomServerThatIsBusyIsStormed(t *testing.T) {
+// lavv17/lftp#335: a server that answered 421 was retried immediately and endlessly. Here each
+// poll uses one connection, and polls back off.
+func TestSymptomRetryStormOnBusyServer(t *testing.T) {
 	for name, verb := range map[string]string{"greeting": "", "login": "PASS", "listing": "MLSD"} {
 		t.Run(name, func(t *testing.T) {
 			var refused atomic.Int32
@@ -132,8 +132,8 @@ func TestSymptomServerThatIsBusyIsStormed(t *testing.T) {
 	}
 }
 
-// startBehindTLS is startScripted, with the control connection inside TLS from its first
-// byte. What happens on data connections is the handlers' business.
+// startBehindTLS is like startScripted, with implicit TLS on the control connection. The
+// handlers are responsible for data connections.
 func startBehindTLS(t *testing.T, handlers map[string]handler) *scriptedServer {
 	t.Helper()
 	web := httptest.NewTLSServer(nil) // has a certificate
@@ -158,12 +158,12 @@ func startBehindTLS(t *testing.T, handlers map[string]handler) *scriptedServer {
 			passing.Go(func() { join2(client, behind) })
 		}
 	})
-	t.Cleanup(func() { listener.Close(); passing.Wait() }) // after the end of the clients
+	t.Cleanup(func() { listener.Close(); passing.Wait() }) // runs after the clients have closed
 	s.addr = listener.Addr().String()
 	return s
 }
 
-// join2 passes everything on, both ways, until one side ends.
+// join2 copies data in both directions until one side closes.
 func join2(client net.Conn, to string) {
 	defer client.Close()
 	server, err := net.Dial("tcp", to)
@@ -180,10 +180,10 @@ func join2(client net.Conn, to string) {
 	back.Wait()
 }
 
-// apache/camel#4651: a TLS handshake that the server never answers hung for ever;
-// axpdev-lab/aeroftp#655: a server refuses on the control connection while the client
-// waits in the handshake of the data connection. The time-out ends both.
-func TestSymptomHandshakeThatIsNotAnsweredHangs(t *testing.T) {
+// apache/camel#4651: an unanswered TLS handshake hung forever. axpdev-lab/aeroftp#655: a server
+// refused on the control connection while the client waited in the data connection's handshake.
+// The timeout ends both.
+func TestSymptomUnansweredHandshakeHangs(t *testing.T) {
 	t.Parallel()
 	hang := func(c *scriptedConn, _ string) { c.hang() }
 	accepted := func(reply string) handler {
@@ -230,13 +230,13 @@ func TestSymptomHandshakeThatIsNotAnsweredHangs(t *testing.T) {
 	}
 }
 
-// jlaffaye/ftp#117, #148, #241, #112, #173, rclone/rclone#3086: the client waited for ever
-// for the greeting of a silent server, in LIST, and for the reply that ends a transfer,
-// because a time-out of the dial covers the dial alone. Each wait has one here.
-func TestSymptomSilentServerIsWaitedForForEver(t *testing.T) {
+// jlaffaye/ftp#117, #148, #241, #112, #173, rclone/rclone#3086: the client waited forever for a
+// silent server's greeting, for LIST, and for the final reply to a transfer, because the dial
+// timeout covers only the dial. Here every wait has a timeout.
+func TestSymptomSilentServerHangsClient(t *testing.T) {
 	t.Parallel()
 	hang := func(c *scriptedConn, _ string) { c.hang() }
-	begun := func(text string) handler { // all of it comes, but for the end
+	begun := func(text string) handler { // sends everything except the final reply
 		return func(c *scriptedConn, _ string) {
 			c.say("150 here it comes")
 			data, err := c.data.Accept()
@@ -251,7 +251,7 @@ func TestSymptomSilentServerIsWaitedForForEver(t *testing.T) {
 			c.hang()
 		}
 	}
-	stalled := func(c *scriptedConn, _ string) { // the data connection is open, and nothing comes
+	stalled := func(c *scriptedConn, _ string) { // the data connection is open but idle
 		c.say("150 here it comes")
 		if data, err := c.data.Accept(); err == nil {
 			defer data.Close()

@@ -58,7 +58,7 @@ func wantLogged(t *testing.T, log *logText, parts ...string) {
 	}
 }
 
-func TestTraceTellsCommandsRepliesAndDataButNoPassword(t *testing.T) {
+func TestTraceLogsEverythingButThePassword(t *testing.T) {
 	for _, mode := range []ftpd.TLSMode{ftpd.Plain, ftpd.Explicit, ftpd.Implicit} {
 		t.Run(fmt.Sprintf("TLS %q", mode), func(t *testing.T) {
 			s := startServer(t, ftpd.Config{TLS: mode})
@@ -92,7 +92,7 @@ func TestWithoutTraceNothingIsLogged(t *testing.T) {
 	}
 }
 
-// A server may repeat the password in its refusal, in pieces of any size.
+// A server may echo the password in its refusal, split across reads of any size.
 func TestTraceHidesThePasswordInReplies(t *testing.T) {
 	s := startScripted(t, "", map[string]handler{"PASS": func(c *scriptedConn, arg string) {
 		fmt.Fprint(c.Conn, "530 not ", arg[:5])

@@ -45,8 +45,8 @@ func TestInteropASCII(t *testing.T) {
 	})
 }
 
-// The representation is that of the content alone: SIZE, listings and renames are binary.
-func TestASCIIIsOfTransfersAlone(t *testing.T) {
+// ASCII mode applies only to content. SIZE, listings and renames use binary mode.
+func TestASCIIAppliesOnlyToTransfers(t *testing.T) {
 	s := oneFile(t, map[string]handler{"RETR": sends("abc\r\nabc\r\n")})
 	src := newSource(t, s.props("transfer", "ascii", "connections", 1))
 	item := list(t, src)["a.edi"]
@@ -61,8 +61,8 @@ func TestASCIIIsOfTransfersAlone(t *testing.T) {
 	}
 }
 
-// Line ends that are converted on the way make the content longer than the file.
-func TestASCIITextIsWholeWhateverItsListedSize(t *testing.T) {
+// Converted line endings make the content longer than the file.
+func TestASCIIIgnoresListedSize(t *testing.T) {
 	s := oneFile(t, map[string]handler{"RETR": sends("a\r\nb\r\n")}) // listed with 3 bytes
 	h := adaptertest.Start(t, adapter(), adaptertest.Endpoint{
 		Name: "in", Receive: true, Properties: s.props("transfer", "ascii", "stable_for", "0s"), PollEvery: time.Hour,
@@ -90,7 +90,7 @@ func TestRefusedASCIITransferLeavesTheSessionInBinary(t *testing.T) {
 	}
 }
 
-func TestASCIIWithPropertiesThatCountBytesIsRefused(t *testing.T) {
+func TestASCIIRejectsByteExactProperties(t *testing.T) {
 	for property, props := range map[string]map[string]any{
 		"verify":    {"verify": "auto"},
 		"resume":    {"resume": true},
@@ -107,7 +107,7 @@ func TestASCIIWithPropertiesThatCountBytesIsRefused(t *testing.T) {
 	decode[sendProperties](t, map[string]any{"address": "ftp.example", "transfer": "ascii", "if_exists": "rename"})
 }
 
-func TestLinesEndAsTheWireWantsThem(t *testing.T) {
+func TestLineEndingsBecomeCRLF(t *testing.T) {
 	long := strings.Repeat("\n", 10_000)
 	for in, want := range map[string]string{
 		"": "", "a": "a", "a\nb\n": "a\r\nb\r\n", "a\r\nb\r": "a\r\nb\r", "\n\n": "\r\n\r\n", "\r\r\n\n": "\r\r\n\r\n",

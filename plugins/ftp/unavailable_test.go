@@ -17,8 +17,8 @@ func leaves(c *scriptedConn, _ string) {
 	c.Close()
 }
 
-// Neither a listing nor a send uses up an attempt of an item: nothing of it was tried.
-func TestServerThatTakesNoMoreClientsBacksOff(t *testing.T) {
+// Neither a listing nor a send uses up an attempt, because the item was never tried.
+func TestClientLimitBacksOff(t *testing.T) {
 	const room = "set connection_limit"
 	for name, c := range map[string]struct {
 		at, reply string
@@ -26,8 +26,8 @@ func TestServerThatTakesNoMoreClientsBacksOff(t *testing.T) {
 		not       string
 	}{
 		"greeting 421":         {"", "421 There are too many connected users, please try later.", []string{"connect to", "421", room}, "password"},
-		"USER 421":             {"USER", "421 Too many connections (5) from this IP", []string{"log in at", room}, "check"},
-		"PASS 421":             {"PASS", shutsDown, []string{"log in at", "421", room}, "check"},
+		"USER 421":             {"USER", "421 Too many connections (5) from this IP", []string{"log in to", room}, "check"},
+		"PASS 421":             {"PASS", shutsDown, []string{"log in to", "421", room}, "check"},
 		"530 of ProFTPD":       {"PASS", "530 Sorry, the maximum number of clients (5) for this user already connected", []string{"530", room}, "check"},
 		"530 at USER":          {"USER", "530 Sorry, max 3 users -- try again later", []string{"max 3 users", room}, "check"},
 		"530 at the greeting":  {"", "530 Too many connections", []string{"530", room}, "check"},
@@ -61,7 +61,7 @@ func TestServerThatTakesNoMoreClientsBacksOff(t *testing.T) {
 	}
 }
 
-func TestServerThatLeavesWhileReceivingBacksOff(t *testing.T) {
+func TestServerShutdownDuringReceiveBacksOff(t *testing.T) {
 	entry := "250-details\r\n " + strings.TrimSpace(mlsdOne) + "\r\n250 end"
 	standard := map[string]handler{"MLSD": sends(mlsdOne), "MLST": says(entry), "RETR": sends("12345")}
 	for verb, do := range map[string]func(src *source, item sdk.Item) error{
@@ -100,7 +100,7 @@ func TestServerThatLeavesWhileReceivingBacksOff(t *testing.T) {
 	}
 }
 
-func TestServerThatLeavesWhileSendingBacksOffUntilTheRename(t *testing.T) {
+func TestServerShutdownBeforeRenameBacksOff(t *testing.T) {
 	for verb, absent := range map[string]bool{"STOR": true, "226": true, "SIZE": true, "RNFR": true, "RNTO": false} {
 		t.Run(verb, func(t *testing.T) {
 			handlers := map[string]handler{"SIZE": says("213 1"), verb: leaves}

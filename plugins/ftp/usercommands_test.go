@@ -9,8 +9,8 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// oneFile is a server that has the file a.edi with "abc" and takes SITE commands: those
-// that begin with "BAD" it refuses.
+// oneFile is a server with one file, a.edi, that contains "abc". It accepts SITE commands unless
+// they start with "BAD".
 func oneFile(t *testing.T, more map[string]handler) *scriptedServer {
 	handlers := map[string]handler{
 		"LIST": sends("-rw-r--r-- 1 1 1 3 Jan 05 10:33 a.edi\r\n"), "MDTM": says("213 20260105103317"),
@@ -29,14 +29,14 @@ func oneFile(t *testing.T, more map[string]handler) *scriptedServer {
 	return startScripted(t, "MDTM SIZE", handlers)
 }
 
-// from is what the server was told from the command on.
+// from returns the commands that the server received, starting at verb.
 func (s *scriptedServer) from(verb string) []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Clone(s.commands[max(0, slices.Index(s.commands, verb)):])
 }
 
-func TestExtraCommandsAreSentAroundEachFileThatIsRead(t *testing.T) {
+func TestExtraCommandsAreSentAroundEachDownload(t *testing.T) {
 	s := oneFile(t, nil)
 	src, log := tracedSource(t, s.props("commands_before", []string{"SITE one", "SITE two"}, "commands_after", []string{"SITE BAD", "STAT x", "SITE three"}))
 	items := list(t, src)
@@ -50,7 +50,7 @@ func TestExtraCommandsAreSentAroundEachFileThatIsRead(t *testing.T) {
 	if got := s.from("SITE"); !slices.Equal(got, want) {
 		t.Errorf("the server got %q, want %q", got, want)
 	}
-	if n := log.count("a command of commands_after failed"); n != 2 {
+	if n := log.count("a command in commands_after failed"); n != 2 {
 		t.Errorf("%d warnings, want one for each of two that were refused:\n%s", n, log)
 	}
 	if n := s.count("PASS"); n != 1 {
@@ -86,7 +86,7 @@ func TestExtraCommandsAreSentAroundEachUpload(t *testing.T) {
 	}
 }
 
-// After a file is delivered, a connection that breaks does not make it undelivered.
+// A connection that breaks after delivery does not undo the delivery.
 func TestBrokenCommandAfterUploadLeavesItDelivered(t *testing.T) {
 	s := oneFile(t, map[string]handler{"SITE": func(c *scriptedConn, _ string) { c.Conn.Close() }})
 	k, log := tracedSink(t, s.props("commands_after", []string{"SITE one", "SITE two"}))
@@ -98,21 +98,21 @@ func TestBrokenCommandAfterUploadLeavesItDelivered(t *testing.T) {
 	}
 }
 
-// A command that unexpectedly begins a transfer would put all later replies out of step.
-func TestCommandThatBeginsATransferCostsItsSession(t *testing.T) {
+// A command that unexpectedly starts a transfer would put all later replies out of sync.
+func TestCommandThatStartsATransferClosesSession(t *testing.T) {
 	s := oneFile(t, map[string]handler{"SITE": says("150 here it comes\r\n226 done")})
 	src := newSource(t, s.props("commands_before", []string{"SITE FETCH"}))
 	_, err := read(t, src, list(t, src)["a.edi"])
-	mustContain(t, err, "150", "as if it began a transfer")
+	mustContain(t, err, "150", "as if starting a transfer")
 	if n := s.count("RETR"); n != 0 {
 		t.Errorf("%d transfers on a session out of step", n)
 	}
 }
 
-func TestExtraCommandsThatMeddleAreRefused(t *testing.T) {
+func TestReservedExtraCommandsAreRejected(t *testing.T) {
 	for line, want := range map[string]string{
 		"quit": "QUIT", "RETR x": "RETR", "stor x": "STOR", "Pass x": "PASS", "TYPE A": "TYPE", "CWD /": "CWD", "PORT 1,2": "PORT", "MLSD": "MLSD",
-		"SITE x\r\nQUIT": "line break", "": "does not begin with a command", " NOOP": "does not begin", "SITE-X": "does not begin",
+		"SITE x\r\nQUIT": "line break", "": "does not start with an FTP command", " NOOP": "does not start", "SITE-X": "does not start",
 	} {
 		for _, property := range []string{"commands_before", "commands_after"} {
 			_, err := sdk.DecodeProperties[sendProperties](mustJSON(t, map[string]any{"address": "ftp.example", property: []string{"NOOP", line}}))

@@ -23,17 +23,17 @@ func TestUploadIsVerifiedByTheServersChecksum(t *testing.T) {
 		verify, features string
 		handlers         map[string]handler
 		want             string // of the error, "" for none
-		asked            string // the command that took the checksum
+		asked            string // the command that computed the checksum
 	}{
 		"by the draft":          {files.VerifyHash, "HASH|XSHA256", map[string]handler{"HASH": sumIn("213 SHA-256 0-5 %x " + temporaryName("x"))}, "", "HASH"},
 		"by XSHA256":            {files.VerifyAuto, "XSHA256|XCRC", map[string]handler{"XSHA256": sumIn("250 %X")}, "", "XSHA256"},
-		"by CRC":                {files.VerifyAuto, "XCRC", map[string]handler{"XCRC": says("250 A78A1B6F")}, "damaged", "XCRC"},
-		"damaged":               {files.VerifyHash, "XSHA256", map[string]handler{"XSHA256": says("250 " + strings.Repeat("ab", 32))}, "damaged", "XSHA256"},
+		"by CRC":                {files.VerifyAuto, "XCRC", map[string]handler{"XCRC": says("250 A78A1B6F")}, "corrupt", "XCRC"},
+		"damaged":               {files.VerifyHash, "XSHA256", map[string]handler{"XSHA256": says("250 " + strings.Repeat("ab", 32))}, "corrupt", "XSHA256"},
 		"no sum in the reply":   {files.VerifyHash, "XSHA256", map[string]handler{"XSHA256": says("250 ok")}, "no checksum in the reply", "XSHA256"},
 		"size alone":            {files.VerifySize, "XSHA256", nil, "", ""},
 		"refused, must be":      {files.VerifyHash, "XSHA256", map[string]handler{"XSHA256": says("550 no")}, "checksum", "XSHA256"},
 		"refused, may be":       {files.VerifyAuto, "XSHA256", map[string]handler{"XSHA256": says("550 no")}, "", "XSHA256"},
-		"not offered, must be":  {files.VerifyHash, "", nil, "verify: auto or size", ""},
+		"not offered, must be":  {files.VerifyHash, "", nil, "set verify to auto or size", ""},
 		"not offered, may be":   {files.VerifyAuto, "", nil, "", ""},
 		"a silent server, auto": {files.VerifyAuto, "XSHA256", map[string]handler{"XSHA256": func(c *scriptedConn, _ string) { c.hang() }}, "checksum", "XSHA256"},
 	} {
@@ -83,12 +83,11 @@ func TestUploadIsVerifiedByTheServersChecksum(t *testing.T) {
 	}
 }
 
-// sumIn says the SHA-256 of "five!" in a reply.
+// sumIn replies with the SHA-256 of "five!".
 func sumIn(format string) handler { return says(fmt.Sprintf(format, sha256.Sum256([]byte("five!")))) }
 
-// A probe does not read the file where the server takes its checksum, and reads it
-// where the server refuses to.
-func TestProbeAsksForTheChecksumWhereItCan(t *testing.T) {
+// A probe uses the server's checksum if available, and reads the file only if the server refuses.
+func TestProbePrefersServerChecksum(t *testing.T) {
 	for name, c := range map[string]struct {
 		answer handler
 		reads  int
@@ -118,16 +117,16 @@ func TestProbeAsksForTheChecksumWhereItCan(t *testing.T) {
 	}
 }
 
-// stored is a scripted file under way that takes REST.
+// stored is a scripted partial upload that supports REST.
 type stored struct {
 	mu   sync.Mutex
 	data []byte
 	rest int
-	most int // breaks off after so many bytes
+	most int // the transfer is interrupted after this many bytes
 }
 
-// kept returns what is there, and set changes it: connections come one after the other,
-// and a broken one may still be at its end when the next begins.
+// kept returns the stored data, and set changes it. Both lock, because a broken connection may
+// still be running when the next one starts.
 func (f *stored) kept() []byte {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -185,7 +184,7 @@ func (c *scriptedConn) transferUpTo(f *stored, most int) {
 	c.say("226 done")
 }
 
-func TestUploadThatBrokeOffIsGoneOnWith(t *testing.T) {
+func TestInterruptedUploadResumes(t *testing.T) {
 	for _, resume := range []bool{true, false} {
 		f := &stored{most: 3 << 19}
 		s := startScripted(t, "SIZE", f.handlers(t))
@@ -202,7 +201,7 @@ func TestUploadThatBrokeOffIsGoneOnWith(t *testing.T) {
 		before := len(f.kept())
 		f.set(func() { f.most = 5 << 20 })
 		m.Redelivered = true
-		send(t, newSink(t, s.props("resume", resume, "timeout", "10s")), m) // of the next owner
+		send(t, newSink(t, s.props("resume", resume, "timeout", "10s")), m) // the next owner
 		if !bytes.Equal(f.kept(), content) {
 			t.Errorf("resume %t: %d bytes arrived, or other ones", resume, len(f.kept()))
 		}
@@ -233,7 +232,7 @@ func TestServerThatRefusesToResumeGetsTheWholeFile(t *testing.T) {
 	}
 }
 
-func TestWhatIsTooLongOrTooShortIsNotGoneOnWith(t *testing.T) {
+func TestTooLongOrTooShortUploadIsNotResumed(t *testing.T) {
 	s := startServer(t, ftpd.Config{})
 	content := noise(3, 2<<20)
 	for _, left := range [][]byte{noise(9, resumeMin), append(noise(9, 2<<20), 1)} {
@@ -250,7 +249,7 @@ func TestInteropResume(t *testing.T) {
 	digest := "LoadModule mod_digest.c\nDigestEngine on"
 	for _, c := range []struct {
 		name, server, setting string
-		caught                bool // a damaged beginning is found by its checksum
+		caught                bool // the checksum detects a corrupt prefix
 	}{
 		{"vsftpd", "vsftpd", "EXTRA=", false},
 		{"proftpd that does not resume", "proftpd", "EXTRA=AllowStoreRestart off", true},
@@ -271,7 +270,8 @@ func TestInteropResume(t *testing.T) {
 					t.Errorf("from %d: %d bytes arrived, or other ones, %v", n, len(got), err)
 				}
 			}
-			// What shows that the upload was resumed, and what a checksum is good for.
+			// A corrupt prefix proves that the upload was resumed, and shows the value of the
+			// checksum.
 			damaged := bytes.Clone(content[:3<<19])
 			damaged[7]++
 			m := newMessage(t, content)
@@ -290,7 +290,7 @@ func TestInteropResume(t *testing.T) {
 	}
 }
 
-// leave puts a file there that belongs to the server's user, as an upload would.
+// leave creates a file owned by the server's user, as an upload would.
 func (s *realServer) leave(t testing.TB, name string, content []byte) {
 	t.Helper()
 	path := filepath.Join(s.Dir, name)

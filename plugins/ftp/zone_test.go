@@ -27,9 +27,8 @@ func TestTimesOfLISTAreInTheServersTimeZone(t *testing.T) {
 	}
 }
 
-// A kept file loses its hour in LIST when it is half a year old. That must not make it
-// another file.
-func TestKeyOfAKeptFileIsOfTheServersDay(t *testing.T) {
+// LIST drops the time of day once a kept file is six months old. That must not change its key.
+func TestKeptFileKeyUsesServerDate(t *testing.T) {
 	for _, name := range []string{"UTC", "Europe/Paris", "America/New_York", "Asia/Tokyo"} {
 		zone, err := time.LoadLocation(name)
 		if err != nil {
@@ -47,7 +46,7 @@ func TestKeyOfAKeptFileIsOfTheServersDay(t *testing.T) {
 	}
 }
 
-func TestTimesOfMLSTAndMDTMAreUTCWhateverTheTimeZone(t *testing.T) {
+func TestMLSTAndMDTMAreAlwaysUTC(t *testing.T) {
 	for features, more := range map[string]map[string]handler{
 		"MLST":      {"MLSD": sends("type=file;size=3;modify=20260105103317; a.edi\r\n"), "MLST": says("250-facts\r\n type=file;size=3; /in/a.edi\r\n modify=20260105103317; /in/a.edi\r\n250 end")},
 		"MDTM SIZE": {"LIST": sends("-rw-r--r-- 1 1 1 3 Jan 05 10:33 a.edi\r\n"), "MDTM": says("213 20260105103317"), "SIZE": says("213 3")},

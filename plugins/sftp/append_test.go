@@ -12,7 +12,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
-func TestMessagesAreAppendedWholeAndOneAfterTheOther(t *testing.T) {
+func TestConcurrentAppendsDoNotInterleave(t *testing.T) {
 	s := startServer(t)
 	appendMany(t, s.props)
 	wantLines(t, s.content(t, "log"))
@@ -43,7 +43,7 @@ func appendMany(t *testing.T, props map[string]any) {
 	wantProbe(t, k, newMessage(t, line(1)), sdk.Unknown)
 }
 
-// line takes several requests, so that they would mix, or come in another order.
+// line returns a message that needs several requests, which could interleave or be reordered.
 func line(i int) string {
 	return strings.Repeat(string(rune('A'+i)), 100_000) + strings.Repeat(string(rune('a'+i)), 100_000) + "\n"
 }
@@ -61,16 +61,16 @@ func wantLines(t *testing.T, content string) {
 	}
 }
 
-// A connection that breaks in the middle leaves open what has arrived; one that breaks
-// before, or a server that cannot be reached, does not.
-func TestFailureToAppendSaysWhatIsKnown(t *testing.T) {
+// A disconnect during the append leaves the message in doubt. An earlier disconnect or an
+// unreachable server does not.
+func TestAppendFailureIsInDoubtOnlyAfterWriting(t *testing.T) {
 	used := &meter{left: 1 << 30}
 	s := startServer(t, meteredBy(used))
 	k := newSink(t, with(s.props, "name", "log", "if_exists", "append"))
 	send(t, k, newMessage(t, "first\n"))
 	used.set(1 << 20)
 	err := k.Send(testContext(t), newMessage(t, strings.Repeat("x", 3<<20)))
-	if err == nil || sdk.IsDisconnected(err) || sdk.IsPermanent(err) || !strings.Contains(err.Error(), "may be in it") {
+	if err == nil || sdk.IsDisconnected(err) || sdk.IsPermanent(err) || !strings.Contains(err.Error(), "may contain part of the message") {
 		t.Errorf("broke off in the middle: %v, want an error that leaves the outcome open", err)
 	}
 	if got := s.content(t, "log"); !strings.HasPrefix(got, "first\nxxx") {
@@ -89,7 +89,7 @@ func TestFailureToAppendSaysWhatIsKnown(t *testing.T) {
 	}
 }
 
-func TestWhatContradictsAppendIsRefused(t *testing.T) {
+func TestPropertiesThatConflictWithAppendAreRejected(t *testing.T) {
 	for property, value := range map[string]any{"mode": "0640", "keep_time": true, "checksum": "md5", "resume": true, "temporary_directory": "/tmp"} {
 		p := decode[sendProperties](t, map[string]any{"address": "x", "user": "u", "password": "p", "insecure_ignore_host_key": true})
 		p.IfExists = "append"
@@ -105,7 +105,7 @@ func TestWhatContradictsAppendIsRefused(t *testing.T) {
 		case "temporary_directory":
 			p.TemporaryDirectory = value.(string)
 		}
-		if err := p.Validate(); err == nil || !strings.Contains(err.Error(), property+": contradicts if_exists: append") {
+		if err := p.Validate(); err == nil || !strings.Contains(err.Error(), property+": conflicts with if_exists: append") {
 			t.Errorf("%s: %v", property, err)
 		}
 	}

@@ -49,17 +49,17 @@ func attributes(t *testing.T, start func(t *testing.T) (dir string, props map[st
 	if want := hex.EncodeToString(sum[:]) + "  a\n"; err != nil || string(got) != want {
 		t.Errorf("checksum file %q, %v; want %q", got, err, want)
 	}
-	// Although the file is older than the message, it is the message's.
+	// The file belongs to the message even though it is older.
 	m.Redelivered = true
 	wantProbe(t, k, m, sdk.Arrived)
 	send(t, k, m)
 	other := newMessage(t, "hello")
 	wantProbe(t, k, other, sdk.Unknown)
-	// The checksum of somebody else's file is left alone.
+	// The checksum of another writer's file is not changed.
 	if err := os.WriteFile(filepath.Join(dir, "a.sha256"), []byte("other's"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if err := k.Send(testContext(t), other); err == nil || !strings.Contains(err.Error(), "exists already") {
+	if err := k.Send(testContext(t), other); err == nil || !strings.Contains(err.Error(), "already exists") {
 		t.Errorf("sent over a file: %v", err)
 	}
 	if got, _ := os.ReadFile(filepath.Join(dir, "a.sha256")); string(got) != "other's" {
@@ -71,9 +71,9 @@ func attributes(t *testing.T, start func(t *testing.T) (dir string, props map[st
 	}
 }
 
-// The final rename fails when the checksum is there already: the file is never there
+// The checksum file already exists when the final rename fails, so the file never appears
 // without it.
-func TestChecksumFileIsThereBeforeTheFile(t *testing.T) {
+func TestChecksumFileAppearsFirst(t *testing.T) {
 	s := startServer(t)
 	if err := os.MkdirAll(filepath.Join(s.Dir, "a", "in the way"), 0o755); err != nil {
 		t.Fatal(err)
@@ -86,7 +86,7 @@ func TestChecksumFileIsThereBeforeTheFile(t *testing.T) {
 	if got := s.names(t); !slices.Equal(got, []string{"a", "a.md5"}) {
 		t.Errorf("the server has %q", got)
 	}
-	// As after a crash between the two renames.
+	// Simulate a crash between the two renames.
 	if err := os.RemoveAll(filepath.Join(s.Dir, "a")); err != nil {
 		t.Fatal(err)
 	}
@@ -100,7 +100,7 @@ func TestChecksumFileIsThereBeforeTheFile(t *testing.T) {
 	}
 }
 
-// meter lets clients say so much, together, and breaks their channels then.
+// meter breaks the clients' channels after they have sent a total number of bytes.
 type meter struct {
 	mu         sync.Mutex
 	left, said int
@@ -145,7 +145,7 @@ func meteredBy(m *meter) func(*testServer) {
 	}
 }
 
-func TestUploadThatBrokeOffIsGoneOnWith(t *testing.T) {
+func TestInterruptedUploadResumes(t *testing.T) {
 	for _, resume := range []bool{true, false} {
 		used := &meter{left: 7 << 19}
 		s := startServer(t, meteredBy(used))
@@ -161,7 +161,7 @@ func TestUploadThatBrokeOffIsGoneOnWith(t *testing.T) {
 		}
 		used.set(1 << 30)
 		m.Redelivered = true
-		k := newSink(t, props) // of the next owner
+		k := newSink(t, props) // the next owner
 		wantProbe(t, k, m, sdk.Absent)
 		send(t, k, m)
 		if got := s.content(t, m.ID); got != content {
@@ -180,9 +180,9 @@ func TestUploadThatBrokeOffIsGoneOnWith(t *testing.T) {
 	}
 }
 
-// The last piece of an earlier attempt may have holes, and some files are of no use.
-func TestOnlyWhatHasCertainlyBeenWrittenIsGoneOnWith(t *testing.T) {
-	const writeBuffer = 1 << 20 // what is written at once
+// The last chunk of an earlier attempt may have holes, and some files cannot be resumed at all.
+func TestResumeKeepsOnlyCompleteChunks(t *testing.T) {
+	const writeBuffer = 1 << 20 // the upload chunk size
 	s := startServer(t)
 	content := strings.Repeat("0123456789abcdef", 3<<16)
 	m := newMessage(t, content)

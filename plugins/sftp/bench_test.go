@@ -20,12 +20,11 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// These benchmarks have the adapter alone move files from and to OpenSSH, by turns with a
-// plain loop on the same client library and with OpenSSH's own client. Those two put
-// nothing to the disk and look at nothing twice. Figures are medians; ratio is the
-// adapter's speed in that of another.
+// These benchmarks transfer files to and from OpenSSH with the adapter alone, alternating with a
+// plain loop on the same client library and with OpenSSH's own client. Those two neither fsync
+// nor verify. Figures are medians; ratio is the adapter's speed relative to the other.
 
-// benchInFlight is how many items the runtime hands out at once, where it is let.
+// benchInFlight is the number of items that the runtime processes concurrently, if allowed.
 const benchInFlight = 64
 
 var benchSizes = []struct {
@@ -33,18 +32,18 @@ var benchSizes = []struct {
 	files, size, lines int
 }{{"2000x10KiB", 2000, 10 << 10, 1}, {"2000x10KiB", 2000, 10 << 10, 4}, {"256MiB", 1, 256 << 20, 1}}
 
-// lane is a server, and what to move.
+// lane is a server and a workload.
 type lane struct {
-	dir, local string // of the server, and of the tool
+	dir, local string // the server's directory and the client tool's
 	props      map[string]any
 	files      int
-	content    []byte // of each
-	lines      int    // how many connections there may be
+	content    []byte // of each file
+	lines      int    // maximum number of connections
 }
 
 func (l *lane) name(i int) string { return fmt.Sprintf("file-%05d", i) }
 
-// each does something for every file, so many at once.
+// each calls do for every file, with atOnce workers.
 func (l *lane) each(b *testing.B, atOnce int, do func(worker, file int) error) {
 	b.Helper()
 	todo := make(chan int, l.files)
@@ -67,7 +66,7 @@ func (l *lane) each(b *testing.B, atOnce int, do func(worker, file int) error) {
 	}
 }
 
-// fill puts the files into a directory, and takes away what is there.
+// fill replaces the contents of a directory with the test files.
 func (l *lane) fill(b *testing.B, dir string, files int) {
 	b.Helper()
 	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o777), os.Chmod(dir, 0o777)); err != nil {
@@ -120,7 +119,7 @@ func (l *lane) tool(b *testing.B, batch string) {
 	}
 }
 
-// race has them move the files by turns.
+// race alternates between the implementations.
 func race(b *testing.B, prepare func(b *testing.B, l *lane), movers func(b *testing.B, l *lane) map[string]func()) {
 	if _, err := exec.LookPath("sftp"); err != nil {
 		b.Skip("sftp is not installed")
@@ -141,7 +140,7 @@ func race(b *testing.B, prepare func(b *testing.B, l *lane), movers func(b *test
 					took[name] = append(took[name], time.Since(began))
 				}
 			}
-			b.ReportMetric(0, "ns/op") // says nothing here
+			b.ReportMetric(0, "ns/op") // meaningless here
 			ours := median(took["adapter"]).Seconds()
 			b.ReportMetric(float64(s.files)/ours, "files/s")
 			for name := range all {

@@ -11,7 +11,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// atEveryServer is the embedded one, and OpenSSH.
+// atEveryServer runs a test against the embedded server and OpenSSH.
 func atEveryServer(t *testing.T, test func(t *testing.T, dir string, props map[string]any)) {
 	t.Run("embedded", func(t *testing.T) {
 		s := startServer(t)
@@ -32,7 +32,7 @@ func envUnder(epoch uint64) sdk.Env {
 	return env
 }
 
-// owner is the location's under an epoch.
+// owner opens a location as the owner for an epoch.
 func owner(t testing.TB, epoch uint64, props map[string]any) sdk.PolledSource {
 	t.Helper()
 	return newSourceUnder(t, envUnder(epoch), props)
@@ -52,7 +52,7 @@ func put(t testing.TB, dir, name, content string) {
 		t.Fatal(err)
 	}
 	for at := filepath.Dir(path); at != dir; at = filepath.Dir(at) {
-		if err := os.Chmod(at, 0o777); err != nil { // the server's user works in it
+		if err := os.Chmod(at, 0o777); err != nil { // the server's user needs access
 			t.Fatal(err)
 		}
 	}
@@ -61,7 +61,7 @@ func put(t testing.TB, dir, name, content string) {
 	}
 }
 
-func TestASuccessorAdoptsTheClaimsOfADeadOwner(t *testing.T) {
+func TestSuccessorAdoptsClaims(t *testing.T) {
 	atEveryServer(t, func(t *testing.T, dir string, props map[string]any) {
 		put(t, dir, "a b.edi", "content")
 		props = with(props, "claim", true, "stable_for", "0s")
@@ -96,9 +96,9 @@ func TestASuccessorAdoptsTheClaimsOfADeadOwner(t *testing.T) {
 	})
 }
 
-// The reply to the rename got lost, with the connection: the next attempt finds the file
-// where the first has put it.
-func TestAClaimWhoseReplyGotLostIsFound(t *testing.T) {
+// The connection breaks before the reply to the rename. The next attempt must find the claimed
+// file.
+func TestClaimSurvivesLostReply(t *testing.T) {
 	atEveryServer(t, func(t *testing.T, dir string, props map[string]any) {
 		put(t, dir, "a.edi", "content")
 		s := owner(t, 1, with(props, "claim", true, "stable_for", "0s"))
@@ -117,7 +117,7 @@ func TestAClaimWhoseReplyGotLostIsFound(t *testing.T) {
 	})
 }
 
-func TestAFileThatChangedBeforeItsClaimIsNotTakenForTheOneThatWasListed(t *testing.T) {
+func TestFileChangedBeforeClaimIsDetected(t *testing.T) {
 	atEveryServer(t, func(t *testing.T, dir string, props map[string]any) {
 		put(t, dir, "a.edi", "short")
 		s := owner(t, 1, with(props, "claim", true, "stable_for", "0s"))

@@ -10,7 +10,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
-// oddNames besides those that the conformance kit tries anyway.
+// oddNames are tested in addition to the conformance kit's own.
 var oddNames = []string{
 	"plain.edi", "-dash.edi", " leading space.edi", "two  spaces.edi", "quote\"s'.edi", "new\nline.edi", "tab\t.edi",
 	"größe 中文.edi", "100%.edi", "semi;colon=.edi", "back\\slash.edi", "[brackets].edi", "star*.edi",
@@ -45,7 +45,7 @@ func TestSourceConformance(t *testing.T) {
 							all := slices.DeleteFunc(s.names(t), func(name string) bool { return name == "done" })
 							for i, name := range all {
 								if strings.HasPrefix(name, "fairlead-claim-") {
-									all[i] = strings.TrimSuffix(strings.SplitN(name, "-", 6)[5], ".claim") // it is there, under another name
+									all[i] = strings.TrimSuffix(strings.SplitN(name, "-", 6)[5], ".claim") // still present under its claimed name
 								}
 							}
 							return all
@@ -89,7 +89,7 @@ func TestSinkConformance(t *testing.T) {
 	}
 }
 
-// received is what a consumer takes that knows nothing of Fairlead but hidden files.
+// received returns what a consumer sees if it ignores only hidden files.
 func (s *testServer) received(t testing.TB) []adaptertest.Received {
 	t.Helper()
 	var all []adaptertest.Received
@@ -106,7 +106,7 @@ func (s *testServer) received(t testing.TB) []adaptertest.Received {
 	return all
 }
 
-// take is a consumer that works through the folder.
+// take simulates a consumer that empties the folder.
 func (s *testServer) take(t testing.TB) {
 	t.Helper()
 	for _, r := range s.received(t) {

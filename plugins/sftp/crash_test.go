@@ -10,12 +10,12 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// Wherever an owner dies, the next one makes exactly one whole file of the message, and
+// No matter where an owner crashes, the next one produces exactly one complete file and
 // overwrites nothing.
 func TestCrashAnywhereEndsInOneWholeFile(t *testing.T) {
 	for name, c := range map[string]struct {
 		properties []any
-		taken      bool // the usual name, by another file
+		taken      bool // another file has the usual name
 		size       int
 	}{
 		"replace":        {[]any{"checksum", "md5", "keep_time", true, "mode", "0600"}, false, 50},
@@ -80,8 +80,8 @@ func crashAfter(t *testing.T, s *testServer, used *meter, said int, properties [
 	return died
 }
 
-// arrivedFiles returns the files with this content that a consumer sees, and makes sure that
-// none is there in part or without its checksum.
+// arrivedFiles returns the visible files with this content, and checks that none is partial or
+// lacks its checksum.
 func arrivedFiles(t *testing.T, dir, body string, p files.Placement) []string {
 	t.Helper()
 	entries, err := os.ReadDir(dir)

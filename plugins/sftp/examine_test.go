@@ -11,7 +11,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// said is an examination as a text, one finding a line.
+// said formats an examination with one finding per line.
 func said(x *adapterpb.Examination) string {
 	var all strings.Builder
 	for _, s := range x.GetSteps() {
@@ -41,7 +41,7 @@ func mustSay(t *testing.T, x *adapterpb.Examination, all ...string) {
 	}
 }
 
-func TestExamineSaysWhatWouldBeTakenAndWhatIsWrong(t *testing.T) {
+func TestExamineReportsFilesAndProblems(t *testing.T) {
 	s := startServer(t)
 	for _, name := range []string{"a.edi", "b.txt", ".hidden"} {
 		s.write(t, name, []byte("five!"))
@@ -51,7 +51,7 @@ func TestExamineSaysWhatWouldBeTakenAndWhatIsWrong(t *testing.T) {
 	}
 	mustSay(t, adaptertest.Examine(t, adapter(), true, with(s.props, "pattern", "*.edi", "claim", true)),
 		"connect and log in: "+s.addr, "SSH-2.0-", "directory: ", "list: 1 of 4", "take a.edi 5",
-		`["b.txt"]: pattern "*.edi"`, `[".hidden"]: its name begins with a dot`, `["link.edi"]: it is a link`)
+		`["b.txt"]: pattern "*.edi"`, `[".hidden"]: name starts with a dot`, `["link.edi"]: not a regular file`)
 	entries, err := os.ReadDir(s.Dir)
 	if err != nil || len(entries) != 4 {
 		t.Errorf("there are %v, %v", entries, err)
@@ -64,9 +64,9 @@ func TestExamineSaysWhatWouldBeTakenAndWhatIsWrong(t *testing.T) {
 	}{
 		"unknown host key":      {true, with(s.props, "host_keys", []string{other}), "host key"},
 		"wrong password":        {true, with(s.props, "password", "nope"), "log in"},
-		"no directory":          {true, with(s.props, "directory", "missing"), "check directory"},
-		"no directory to write": {false, with(s.props, "directory", "missing/{{now:2006}}"), "check directory"},
-		"a file":                {false, with(s.props, "directory", "a.edi"), "is no directory"},
+		"no directory":          {true, with(s.props, "directory", "missing"), "check the directory property"},
+		"no directory to write": {false, with(s.props, "directory", "missing/{{now:2006}}"), "check the directory property"},
+		"a file":                {false, with(s.props, "directory", "a.edi"), "is not a directory"},
 	} {
 		x := adaptertest.Examine(t, adapter(), c.receive, c.props)
 		steps := x.GetSteps()
@@ -76,10 +76,10 @@ func TestExamineSaysWhatWouldBeTakenAndWhatIsWrong(t *testing.T) {
 		mustSay(t, x)
 	}
 	mustSay(t, adaptertest.Examine(t, adapter(), false, s.props), "directory: ")
-	mustSay(t, adaptertest.Examine(t, adapter(), false, with(s.props, "directory", "missing/{{now:2006}}", "create_directories", true)), "it would be made")
+	mustSay(t, adaptertest.Examine(t, adapter(), false, with(s.props, "directory", "missing/{{now:2006}}", "create_directories", true)), "would be created")
 }
 
-func TestTheWriteTestLeavesNothing(t *testing.T) {
+func TestWriteTestCleansUp(t *testing.T) {
 	s := startServer(t)
 	mustSay(t, adaptertest.ExamineWriting(t, adapter(), s.props), "write test: wrote ", "removed it")
 	if left, err := os.ReadDir(s.Dir); err != nil || len(left) != 0 {

@@ -45,7 +45,7 @@ func decodeLoosely(t testing.TB, props map[string]any) receiveProperties {
 type faulty struct {
 	io.ReadWriteCloser
 	mu    sync.Mutex
-	left  int // bytes that the server may still say
+	left  int // bytes that the server may still send
 	hangs chan struct{}
 }
 
@@ -64,8 +64,8 @@ func (f *faulty) Write(p []byte) (int, error) {
 	return 0, io.ErrClosedPipe
 }
 
-// A server that falls silent at any point, or goes away at any point, costs a time-out
-// at most, loses nothing, and leaves no connection and no goroutine behind.
+// A server that hangs or disconnects at any point costs at most one timeout, loses no data, and
+// leaks no connection or goroutine.
 func TestServerThatHangsOrBreaksAnywhere(t *testing.T) {
 	for _, hangs := range []bool{true, false} {
 		t.Run(fmt.Sprintf("hangs %v", hangs), func(t *testing.T) {
@@ -115,7 +115,7 @@ func TestServerThatHangsOrBreaksAnywhere(t *testing.T) {
 	}
 }
 
-func TestAnIdleConnectionThatWasCutIsReplaced(t *testing.T) {
+func TestBrokenIdleConnectionIsReplaced(t *testing.T) {
 	s := startServer(t)
 	s.write(t, "a.edi", []byte("x"))
 	src := newSource(t, s.props)
@@ -131,9 +131,9 @@ func TestAnIdleConnectionThatWasCutIsReplaced(t *testing.T) {
 	}
 }
 
-func TestAnIdleConnectionThatWasCutCostsNoAttempt(t *testing.T) {
+func TestBrokenIdleConnectionUsesNoAttempt(t *testing.T) {
 	s := startServer(t)
-	k := newSink(t, with(s.props, "name", "{{sftp.name}}")) // which nothing is asked about before
+	k := newSink(t, with(s.props, "name", "{{sftp.name}}")) // no stat precedes the upload for this name
 	for range 3 {
 		if err := k.Send(testContext(t), newMessage(t, "content")); err != nil {
 			t.Fatal(err)
@@ -145,7 +145,7 @@ func TestAnIdleConnectionThatWasCutCostsNoAttempt(t *testing.T) {
 	}
 }
 
-func TestConnectionsAreNotUsedForLongerThanAllowed(t *testing.T) {
+func TestMaxConnectionAge(t *testing.T) {
 	s := startServer(t)
 	src := newSource(t, with(s.props, "max_connection_age", "1ns"))
 	for range 3 {
@@ -156,7 +156,7 @@ func TestConnectionsAreNotUsedForLongerThanAllowed(t *testing.T) {
 	}
 }
 
-func TestFilesThatChangeAreNotTakenAndNotDeleted(t *testing.T) {
+func TestChangedFileIsNotDeliveredOrDeleted(t *testing.T) {
 	s := startServer(t)
 	s.write(t, "a.edi", []byte("first"))
 	src := newSource(t, s.props)
@@ -212,12 +212,12 @@ func TestMoveNeverOverwrites(t *testing.T) {
 	}
 }
 
-func TestTakenNames(t *testing.T) {
+func TestIfExistsReplaceAndFail(t *testing.T) {
 	s := startServer(t)
 	s.write(t, "a", []byte("old"))
 	m := newMessage(t, "new content")
 	fail := newSink(t, with(s.props, "name", "{{sftp.name}}", "if_exists", "fail"))
-	if err := fail.Send(testContext(t), m); err == nil || !strings.Contains(err.Error(), "exists already") {
+	if err := fail.Send(testContext(t), m); err == nil || !strings.Contains(err.Error(), "already exists") {
 		t.Errorf("send over a file: %v", err)
 	}
 	if got := s.names(t); !slices.Equal(got, []string{"a"}) {
@@ -231,9 +231,9 @@ func TestTakenNames(t *testing.T) {
 	}
 }
 
-// A former owner that was frozen just before its rename finds nothing to rename when
-// the next one has sent.
-func TestAnAttemptOfAFormerOwnerIsTakenAway(t *testing.T) {
+// A former owner that was frozen just before its rename has nothing to rename once its successor
+// has sent the message.
+func TestFormerOwnersUploadIsRemoved(t *testing.T) {
 	s := startServer(t)
 	m := newMessage(t, "content")
 	frozen := files.AttemptName(m.ID)
@@ -260,7 +260,7 @@ func TestAnAttemptOfAFormerOwnerIsTakenAway(t *testing.T) {
 	}
 }
 
-func TestADirectoryThatIsNotWritableHoldsThePortBack(t *testing.T) {
+func TestUnwritableDirectoryMakesPortWait(t *testing.T) {
 	s := startServer(t)
 	err := newSink(t, with(s.props, "directory", s.Dir+"/missing")).Send(testContext(t), newMessage(t, "x"))
 	if !sdk.IsDisconnected(err) || !errors.Is(err, fs.ErrNotExist) {

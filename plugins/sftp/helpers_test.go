@@ -28,22 +28,22 @@ import (
 const (
 	testUser     = "tester"
 	testPassword = "secret, and long"
-	// testWait bounds every wait of the tests.
+	// testWait is the timeout for every wait in the tests.
 	testWait = 20 * time.Second
 )
 
-// testServer is a real SSH and SFTP server within the test, on a directory.
+// testServer is an in-process SSH and SFTP server that serves a directory.
 type testServer struct {
 	Dir   string
 	addr  string
 	host  ssh.Signer
 	cfg   *ssh.ServerConfig
 	props map[string]any
-	// wrap, if set, is what the SFTP channel is seen through.
+	// wrap, if set, wraps the SFTP channel.
 	wrap func(io.ReadWriteCloser) io.ReadWriteCloser
-	// subsystem is refused if noSFTP is set.
+	// noSFTP makes the server refuse the sftp subsystem.
 	noSFTP bool
-	// second, if set, is what becomes of all but the first channel of a connection.
+	// second, if set, handles every channel of a connection after the first.
 	second func(net.Conn, ssh.NewChannel)
 
 	listener net.Listener
@@ -66,7 +66,7 @@ func newSigner(t testing.TB) (ssh.Signer, ed25519.PrivateKey) {
 	return signer, key
 }
 
-// keyText is a private key as it stands in a file.
+// keyText encodes a private key in file format.
 func keyText(t testing.TB, key ed25519.PrivateKey, passphrase string) string {
 	t.Helper()
 	marshal := func() (*pem.Block, error) { return ssh.MarshalPrivateKey(key, "") }
@@ -227,7 +227,7 @@ func (s *testServer) names(t testing.TB) []string {
 	return names
 }
 
-// arrived are the files that have their final name.
+// arrived returns the files that have their final name.
 func (s *testServer) arrived(t testing.TB) []string {
 	t.Helper()
 	return slices.DeleteFunc(s.names(t), files.IsTemporary)

@@ -12,15 +12,15 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// faultyPolls is how often a connection is cut, each time at another place.
+// faultyPolls is the number of connections to cut, each at a different point.
 const faultyPolls = 1000
 
-func TestNothingIsLeftAfterManyFaults(t *testing.T) {
+func TestNoLeaksAfterManyFaults(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: checks for leaks over many connections")
 	}
 	before := goleak.IgnoreCurrent()
-	t.Run("faults", manyFaults) // whose servers end with it
+	t.Run("faults", manyFaults) // its servers stop when the subtest ends
 	goleak.VerifyNone(t, before)
 }
 
@@ -31,7 +31,7 @@ func manyFaults(t *testing.T) {
 	src, k := newSource(t, props), newSink(t, with(s.props, "address", proxy.Addr))
 	m, sent, settled := newMessage(t, "content"), 0, 0
 	for i := range faultyPolls {
-		proxy.CutAfter(int64(i * 2741 % 6000)) // early and late ones by turns
+		proxy.CutAfter(int64(i * 2741 % 6000)) // alternate early and late cuts
 		err := k.Send(testContext(t), m)
 		m.Redelivered = true
 		if err == nil {

@@ -11,8 +11,8 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// BenchmarkListLarge lists a directory of 100,000 files of OpenSSH by the client library
-// alone and by the adapter, in turn, each on a connection that is there already.
+// BenchmarkListLarge lists 100,000 files on OpenSSH, alternating between the bare client library
+// and the adapter. Both use an established connection.
 func BenchmarkListLarge(b *testing.B) {
 	const count = 100_000
 	dir, props := startOpenSSH(b)
@@ -55,7 +55,7 @@ func median(all []time.Duration) time.Duration {
 	return sorted[len(sorted)/2]
 }
 
-// readPlainly asks by the library alone.
+// readPlainly lists with the bare library.
 func readPlainly(b *testing.B, server files.FileSystem, dir string, want int) (took time.Duration) {
 	b.Helper()
 	began := time.Now()

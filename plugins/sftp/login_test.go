@@ -32,7 +32,7 @@ func onlyKey(key ssh.PublicKey) func(s *testServer) {
 	}
 }
 
-func TestWaysOfLoggingIn(t *testing.T) {
+func TestLoginMethods(t *testing.T) {
 	signer, key := newSigner(t)
 	t.Run("private key", func(t *testing.T) {
 		s := startServer(t, onlyKey(signer.PublicKey()))
@@ -142,9 +142,8 @@ func TestWaysOfLoggingIn(t *testing.T) {
 	})
 }
 
-// Each of these is a state in which nothing was sent or taken, the location waits, and
-// the error says what to do.
-func TestLoginsThatFailSayWhatToDo(t *testing.T) {
+// In each case nothing is transferred, the location waits, and the error names the remedy.
+func TestLoginErrorsIncludeRemedy(t *testing.T) {
 	other, key := newSigner(t)
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -158,23 +157,23 @@ func TestLoginsThatFailSayWhatToDo(t *testing.T) {
 	}{
 		"wrong password": {
 			properties: func(*testServer) []any { return []any{"password", "guessed wrongly"} },
-			want:       []string{"log in at", "check user, password"},
+			want:       []string{"log in to", "check user, password"},
 		},
 		"wrong key": {
 			change:     onlyKey(other.PublicKey()),
 			properties: func(*testServer) []any { return nil },
-			want:       []string{"check user, password, private_key"},
+			want:       []string{"check user, password and private_key"},
 		},
 		"another host key": {
 			properties: func(*testServer) []any {
 				return []any{"host_keys", []string{ssh.FingerprintSHA256(other.PublicKey())}}
 			},
-			want: []string{"not the one that is configured", "SHA256:", "ssh-ed25519", "may be another server"},
+			want: []string{"does not match any configured key", "SHA256:", "ssh-ed25519", "may be a different server"},
 		},
 		"no common cipher": {
 			change:     func(s *testServer) { s.cfg.Ciphers = []string{ssh.CipherAES256CTR} },
 			properties: func(*testServer) []any { return []any{"ciphers", []string{ssh.CipherAES128CTR}} },
-			want:       []string{"aes256-ctr", "choose what it offers by ciphers"},
+			want:       []string{"aes256-ctr", "an algorithm that the server offers with ciphers"},
 		},
 		"no SFTP": {
 			change:     func(s *testServer) { s.noSFTP = true },
@@ -187,11 +186,11 @@ func TestLoginsThatFailSayWhatToDo(t *testing.T) {
 		},
 		"silent server": {
 			properties: func(*testServer) []any { return []any{"address", silent.Addr().String(), "timeout", "200ms"} },
-			want:       []string{"log in at " + silent.Addr().String()},
+			want:       []string{"log in to " + silent.Addr().String()},
 		},
 		"no directory": {
 			properties: func(*testServer) []any { return []any{"directory", "/nowhere/at/all"} },
-			want:       []string{"list /nowhere/at/all", "check directory"},
+			want:       []string{"list /nowhere/at/all", "check the directory property"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -222,26 +221,26 @@ func TestLoginsThatFailSayWhatToDo(t *testing.T) {
 	_ = key
 }
 
-func TestPropertiesThatCannotWorkAreFoundBefore(t *testing.T) {
+func TestInvalidPropertiesAreRejected(t *testing.T) {
 	_, key := newSigner(t)
 	base := map[string]any{"address": "h", "user": "u", "password": "p", "host_keys": []string{"SHA256:" + strings.Repeat("A", 43)}}
 	for name, c := range map[string]struct {
 		properties     []any
 		property, want string
 	}{
-		"no way to log in":   {[]any{"password", ""}, "password", "private_key and agent"},
+		"no way to log in":   {[]any{"password", ""}, "password", "private_key or agent"},
 		"no host key":        {[]any{"host_keys", []string{}}, "host_keys", "ssh-keyscan"},
 		"half a fingerprint": {[]any{"host_keys", []string{"SHA256:AAAA"}}, "host_keys.0", "43 characters"},
 		"MD5":                {[]any{"host_keys", []string{"MD5:aa:bb"}}, "host_keys.0", "neither"},
-		"both":               {[]any{"insecure_ignore_host_key", true}, "insecure_ignore_host_key", "contradicts"},
+		"both":               {[]any{"insecure_ignore_host_key", true}, "insecure_ignore_host_key", "conflicts with"},
 		"locked key":         {[]any{"private_key", keyText(t, key, "x")}, "private_key", "passphrase"},
 		"PuTTY":              {[]any{"private_key", "PuTTY-User-Key-File-3: ssh-ed25519\n"}, "private_key", "puttygen"},
 		"no key":             {[]any{"private_key", "hello"}, "private_key", "OpenSSH or PEM"},
-		"cipher":             {[]any{"ciphers", []string{"rot13"}}, "ciphers.0", "known are"},
+		"cipher":             {[]any{"ciphers", []string{"rot13"}}, "ciphers.0", "choose from"},
 		"address":            {[]any{"address", "a b"}, "address", "host:port"},
-		"pattern":            {[]any{"pattern", "[a"}, "pattern", "without ]"},
-		"move nowhere":       {[]any{"after_delivery", "move"}, "move_to", "is missing"},
-		"move to itself":     {[]any{"after_delivery", "move", "move_to", "."}, "move_to", "taken again"},
+		"pattern":            {[]any{"pattern", "[a"}, "pattern", "unclosed ["},
+		"move nowhere":       {[]any{"after_delivery", "move"}, "move_to", "is required"},
+		"move to itself":     {[]any{"after_delivery", "move", "move_to", "."}, "move_to", "picked up again"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := decodeLoosely(t, with(base, c.properties...))

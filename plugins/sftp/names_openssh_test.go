@@ -15,18 +15,18 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// hardNames are those that a directory may well have: any bytes but a slash and a NUL.
+// hardNames are unusual but valid names. Any bytes except slash and NUL are allowed.
 var hardNames = []string{
 	"gr\xf6\xdfe in Latin-1.edi", "\xff\xfe.edi", "größe.edi", "new\nline.edi", "cr\rhere.edi", "tab\t.edi", "esc\x1b[31m.edi",
 	"quote'\"s.edi", "-rf.edi", " leading.edi", "trailing ", "back\\slash.edi", "*?[x].edi", "~.edi", "$HOME`id`.edi",
 	strings.Repeat("x", 255), strings.Repeat("é", 127),
 }
 
-// folderFor makes a directory of the server that its user may write to.
+// folderFor creates a directory that the server's user can write to.
 func folderFor(t *testing.T, dir, name string) string {
 	t.Helper()
 	folder := filepath.Join(dir, name)
-	if err := errors.Join(os.Mkdir(folder, 0o777), os.Chmod(folder, 0o777)); err != nil { // whatever the umask
+	if err := errors.Join(os.Mkdir(folder, 0o777), os.Chmod(folder, 0o777)); err != nil { // override the umask
 		t.Fatal(err)
 	}
 	return folder
@@ -111,8 +111,8 @@ func TestOpenSSHHardNames(t *testing.T) {
 	}
 }
 
-// One file that may not be read, and links of all kinds, stop nothing.
-func TestOpenSSHTakesWhatItMayAndLeavesTheRest(t *testing.T) {
+// An unreadable file and various links do not block other files.
+func TestOpenSSHSkipsUnreadableFilesAndLinks(t *testing.T) {
 	dir, props := startOpenSSH(t)
 	folder := folderFor(t, dir, "in")
 	writeFile(t, folder, "a.edi", "a", 0o644)
@@ -137,8 +137,8 @@ func TestOpenSSHTakesWhatItMayAndLeavesTheRest(t *testing.T) {
 	}
 }
 
-// A server that lets nobody write is read with after_delivery: keep; else the error says
-// which right is missing, and no file is lost.
+// A read-only server works with after_delivery: keep. Otherwise the error names the missing
+// permission, and no file is lost.
 func TestOpenSSHReadOnly(t *testing.T) {
 	dir, props := startOpenSSH(t, "SFTP_ONLY=0", "EXTRA=ForceCommand internal-sftp -R -d \"%d\"")
 	writeFile(t, dir, "a.edi", "a", 0o644)
@@ -164,8 +164,8 @@ func TestOpenSSHReadOnly(t *testing.T) {
 	}
 }
 
-// A directory that is away for a while is out of reach, never empty, and what comes back
-// is taken. One below it may go at any time.
+// A temporarily missing directory is unreachable, never empty, and its files are picked up when
+// it returns. A subdirectory may disappear at any time.
 func TestOpenSSHDirectoryThatComesAndGoes(t *testing.T) {
 	dir, props := startOpenSSH(t)
 	folder, away := folderFor(t, dir, "in"), filepath.Join(dir, "away")
@@ -180,7 +180,7 @@ func TestOpenSSHDirectoryThatComesAndGoes(t *testing.T) {
 	if err := os.Rename(folder, away); err != nil {
 		t.Fatal(err)
 	}
-	if items, err := src.List(testContext(t)); !sdk.IsDisconnected(err) || !strings.Contains(err.Error(), "check directory") {
+	if items, err := src.List(testContext(t)); !sdk.IsDisconnected(err) || !strings.Contains(err.Error(), "check the directory property") {
 		t.Errorf("away: %d items, %v; want out of reach", len(items), err)
 	}
 	if _, err := read(t, src, before["a.edi"]); err == nil || sdk.IsGone(err) {

@@ -10,10 +10,10 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// A mailbox whose files can be extracted once has no file any more when it was read, and
-// what was read is all there is. A file that got another name meanwhile is delivered under
-// that one, and one in its place is another file.
-func TestAFileThatIsGoneAfterItWasReadWholeWasGivenOnce(t *testing.T) {
+// In a one-time mailbox, a file disappears after it is read, and the data read is the only copy.
+// A file that was renamed in the meantime is delivered under its new name, and a replacement is
+// a new item.
+func TestFileMissingAfterCompleteReadIsDelivered(t *testing.T) {
 	for name, test := range map[string]struct {
 		meanwhile func(dir string) error
 		says      func(error) bool

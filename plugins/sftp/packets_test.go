@@ -15,8 +15,8 @@ const (
 	statusDenied, statusFailure, statusNotOffered = 3, 4, 8
 )
 
-// meddling is a server that answers some requests itself, where answer returns an error's
-// number and not 0, and changes what the real one says.
+// meddling makes the server fail the requests for which answer returns a nonzero status code,
+// and passes the real server's replies through change.
 func meddling(answer func(request []byte) uint32, change func(said []byte) []byte) func(*testServer) {
 	return func(s *testServer) {
 		s.wrap = func(c io.ReadWriteCloser) io.ReadWriteCloser {
@@ -31,9 +31,9 @@ type meddler struct {
 	answer func(request []byte) uint32
 	change func(said []byte) []byte
 
-	heard []byte // for the server
+	heard []byte // buffered for the server
 	mu    sync.Mutex
-	said  []byte // by the server, not a whole packet yet
+	said  []byte // an incomplete packet from the server
 }
 
 // Read implements io.Reader.
@@ -51,7 +51,7 @@ func (m *meddler) Read(p []byte) (int, error) {
 			if code := m.answer(packet[4:]); code != 0 {
 				reply := append([]byte{packetStatus}, packet[5:9]...)
 				reply = binary.BigEndian.AppendUint32(reply, code)
-				if err := m.say(append(reply, make([]byte, 8)...)); err != nil { // without words
+				if err := m.say(append(reply, make([]byte, 8)...)); err != nil { // empty message and language tag
 					return 0, err
 				}
 				continue
@@ -97,7 +97,7 @@ func (m *meddler) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// names are the paths in a request that has nothing else.
+// names returns the paths in a request that contains only paths.
 func names(request []byte) (all []string) {
 	for rest := request[5:]; len(rest) > 0; {
 		end := 4 + binary.BigEndian.Uint32(rest)

@@ -36,7 +36,7 @@ func (s *testServer) content(t testing.TB, name string) string {
 	return string(data)
 }
 
-func TestTakenNameGetsAMarkAndNothingIsOverwritten(t *testing.T) {
+func TestIfExistsRenameNeverOverwrites(t *testing.T) {
 	s := startServer(t)
 	s.write(t, "a", []byte("somebody else's"))
 	k := newSink(t, with(s.props, "name", "{{sftp.name}}", "if_exists", "rename"))
@@ -50,7 +50,7 @@ func TestTakenNameGetsAMarkAndNothingIsOverwritten(t *testing.T) {
 		t.Error("wrong contents")
 	}
 	wantProbe(t, k, m, sdk.Arrived)
-	// Sent again after a crash behind the rename, with the usual name free by now.
+	// Resend after a crash that followed the rename. The usual name is free by now.
 	if err := os.Remove(filepath.Join(s.Dir, "a")); err != nil {
 		t.Fatal(err)
 	}
@@ -63,7 +63,7 @@ func TestTakenNameGetsAMarkAndNothingIsOverwritten(t *testing.T) {
 	other := newMessage(t, "other")
 	s.write(t, "a", []byte("x"))
 	s.write(t, files.MarkedName("a", other.ID), []byte("somebody else's too"))
-	if err := k.Send(testContext(t), other); err == nil || sdk.IsPermanent(err) || !strings.Contains(err.Error(), "take one of them away") {
+	if err := k.Send(testContext(t), other); err == nil || sdk.IsPermanent(err) || !strings.Contains(err.Error(), "remove one of them") {
 		t.Errorf("both names taken: %v", err)
 	}
 	if got := s.content(t, files.MarkedName("a", other.ID)); got != "somebody else's too" {
@@ -74,8 +74,9 @@ func TestTakenNameGetsAMarkAndNothingIsOverwritten(t *testing.T) {
 	}
 }
 
-// Two equal payments are two payments: the file of the first is not the second's.
-func TestEqualContentOfAnotherMessageIsNotTakenForThisOneOnItsFirstAttempt(t *testing.T) {
+// Two identical payments are still two payments, so the first one's file must not count for the
+// second.
+func TestFirstAttemptIgnoresIdenticalExistingFile(t *testing.T) {
 	s := startServer(t)
 	k := newSink(t, with(s.props, "name", "{{sftp.name}}", "if_exists", "rename"))
 	first, second := newMessage(t, "100 EUR"), newMessage(t, "100 EUR")
@@ -86,7 +87,7 @@ func TestEqualContentOfAnotherMessageIsNotTakenForThisOneOnItsFirstAttempt(t *te
 	}
 }
 
-func TestMissingDirectoriesAreMade(t *testing.T) {
+func TestMissingDirectoriesAreCreated(t *testing.T) {
 	s := startServer(t)
 	props := with(s.props, "directory", s.Dir+"/{{now:2006}}/for-{{sftp.name}}", "temporary_directory", s.Dir+"/tmp/x", "create_directories", true, "connections", 4)
 	k := newSink(t, props)
@@ -108,7 +109,7 @@ func TestMissingDirectoriesAreMade(t *testing.T) {
 	if entries, err := os.ReadDir(dir); err != nil || len(entries) != 11 {
 		t.Errorf("%d files, %v", len(entries), err)
 	}
-	// Somebody takes the directory away: the attempt after the failed one makes it again.
+	// If the directory is removed, one attempt fails and the next recreates it.
 	if err := os.RemoveAll(filepath.Join(s.Dir, "tmp")); err != nil {
 		t.Fatal(err)
 	}
@@ -124,7 +125,7 @@ func TestMissingDirectoriesAreMade(t *testing.T) {
 	}
 }
 
-func TestDirectoryThatCannotBeMadeIsNamed(t *testing.T) {
+func TestCreateDirectoryErrorNamesThePath(t *testing.T) {
 	s := startServer(t)
 	s.write(t, "file", nil)
 	k := newSink(t, with(s.props, "directory", s.Dir+"/file/sub/dir", "create_directories", true))
@@ -133,7 +134,7 @@ func TestDirectoryThatCannotBeMadeIsNamed(t *testing.T) {
 	}
 }
 
-func TestOpenSSHMakesDirectoriesAndMarksNames(t *testing.T) {
+func TestOpenSSHCreatesDirectoriesAndSuffixesNames(t *testing.T) {
 	dir, props := startOpenSSH(t)
 	k := newSink(t, with(props, "directory", "x/y", "name", "{{sftp.name}}", "create_directories", true, "if_exists", "rename"))
 	one, two := newMessage(t, "1"), newMessage(t, "2")

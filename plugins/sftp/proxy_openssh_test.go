@@ -11,7 +11,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/freeport"
 )
 
-// A real SOCKS5 server: the one of the OpenSSH client.
+// The OpenSSH client serves as a real SOCKS5 proxy.
 func TestOpenSSHAsSOCKSProxy(t *testing.T) {
 	client, err := exec.LookPath("ssh")
 	if err != nil {

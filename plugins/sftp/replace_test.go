@@ -12,8 +12,8 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// versionThree is a server without extensions, whose rename does not replace, as the
-// protocol has it. refuses returns the error's number for requests that it does not allow.
+// versionThree is a server without extensions whose rename never overwrites, as the protocol
+// specifies. refuses returns the status code for requests that it rejects.
 func versionThree(refuses func(request []byte) uint32) func(*testServer) {
 	return meddling(func(request []byte) uint32 {
 		if refuses != nil {
@@ -35,7 +35,7 @@ func versionThree(refuses func(request []byte) uint32) func(*testServer) {
 	})
 }
 
-func TestAFileIsReplacedWhereTheServersRenameDoesNot(t *testing.T) {
+func TestReplaceWithoutPosixRename(t *testing.T) {
 	s := startServer(t, versionThree(nil))
 	s.write(t, "a", []byte("yesterday's"))
 	s.write(t, "a.md5", []byte("yesterday's"))
@@ -47,7 +47,7 @@ func TestAFileIsReplacedWhereTheServersRenameDoesNot(t *testing.T) {
 }
 
 // Servers in front of object stores let users upload and delete, and not rename.
-func TestNothingIsTouchedWhereTheServerRefusesToRename(t *testing.T) {
+func TestRefusedRenameChangesNothing(t *testing.T) {
 	for _, ifExists := range []string{"replace", "fail", "rename"} {
 		for _, code := range []uint32{statusDenied, statusFailure, statusNotOffered} {
 			refuses := func(request []byte) uint32 {
@@ -65,7 +65,7 @@ func TestNothingIsTouchedWhereTheServerRefusesToRename(t *testing.T) {
 					continue
 				}
 				err := k.Send(testContext(t), m)
-				if !sdk.IsDisconnected(err) || !strings.Contains(err.Error(), "let this user rename") || !strings.Contains(err.Error(), "if_exists: append") {
+				if !sdk.IsDisconnected(err) || !strings.Contains(err.Error(), "allow this user to rename") || !strings.Contains(err.Error(), "if_exists: append") {
 					t.Errorf("%s, %d: %v; want Disconnected, with what is refused and what to set", ifExists, code, err)
 				}
 			}
@@ -76,8 +76,8 @@ func TestNothingIsTouchedWhereTheServerRefusesToRename(t *testing.T) {
 	}
 }
 
-// What the error says to set works.
-func TestMessagesArriveWithoutRenamesWhereTheyAreAppended(t *testing.T) {
+// The remedy in the error message works.
+func TestAppendWorksWithoutRenames(t *testing.T) {
 	s := startServer(t, versionThree(func(request []byte) uint32 {
 		if request[0] == packetRename {
 			return statusNotOffered
@@ -91,8 +91,8 @@ func TestMessagesArriveWithoutRenamesWhereTheyAreAppended(t *testing.T) {
 	}
 }
 
-// A reader holds the file open, say, as only some systems care about.
-func TestAFileThatCannotBeReplacedStaysAndHoldsNoOtherBack(t *testing.T) {
+// On some systems, a file cannot be replaced while a reader has it open.
+func TestUnreplaceableFileDoesNotBlockOthers(t *testing.T) {
 	s := startServer(t, versionThree(func(request []byte) uint32 {
 		if request[0] == packetRename && slices.ContainsFunc(names(request), func(path string) bool { return filepath.Base(path) == "a" }) {
 			return statusFailure
@@ -112,10 +112,10 @@ func TestAFileThatCannotBeReplacedStaysAndHoldsNoOtherBack(t *testing.T) {
 	}
 }
 
-// Wherever an owner dies, the partner's file is there, the old one or the new one, as soon
-// as the next owner has asked for the message.
-func TestADeathWhileAFileIsReplacedLosesNeitherOldNorNew(t *testing.T) {
-	var left atomic.Int64 // requests that are answered
+// No matter where an owner crashes, either the old or the new file exists once the next owner
+// has probed for the message.
+func TestCrashDuringReplaceLosesNoFile(t *testing.T) {
+	var left atomic.Int64 // requests still to be answered
 	var dead atomic.Bool
 	s := startServer(t, versionThree(func([]byte) uint32 {
 		if left.Add(-1) < 0 {
@@ -131,7 +131,7 @@ func TestADeathWhileAFileIsReplacedLosesNeitherOldNorNew(t *testing.T) {
 		dead.Store(false)
 		left.Store(requests)
 		first := newSink(t, props)
-		_ = first.Send(testContext(t), m) // the server says no to all that comes after
+		_ = first.Send(testContext(t), m) // the server rejects all later requests
 		first.Close()
 		done := !dead.Load()
 		left.Store(1 << 30)

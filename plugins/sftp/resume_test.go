@@ -27,7 +27,7 @@ func randomContent(t *testing.T) []byte {
 }
 
 // No connection lives long enough for the whole file.
-func TestADownloadThatBreaksOffGoesOn(t *testing.T) {
+func TestInterruptedDownloadResumes(t *testing.T) {
 	s := startServer(t)
 	proxy := adaptertest.NewProxy(t, s.addr)
 	content := randomContent(t)
@@ -41,7 +41,7 @@ func TestADownloadThatBreaksOffGoesOn(t *testing.T) {
 	}
 }
 
-// begun reads so much of a large file that a part of the rest is not on its way yet.
+// begun reads the start of a large file, stopping before all of the rest has been requested.
 func begun(t *testing.T, src sdk.PolledSource, content []byte) *sdk.Content {
 	t.Helper()
 	opened, err := src.Open(testContext(t), list(t, src)["large"])
@@ -57,7 +57,7 @@ func begun(t *testing.T, src sdk.PolledSource, content []byte) *sdk.Content {
 	return opened
 }
 
-func TestADownloadDoesNotGoOnWithAnotherFile(t *testing.T) {
+func TestDownloadDoesNotResumeChangedFile(t *testing.T) {
 	s := startServer(t)
 	content := randomContent(t)
 	s.write(t, "large", content)
@@ -83,8 +83,7 @@ func TestADownloadDoesNotGoOnWithAnotherFile(t *testing.T) {
 	}
 }
 
-// stingy gives less than it is asked for, as some servers do: the library takes that for
-// the end of the file.
+// stingy returns short reads, as some servers do. The library mistakes them for EOF.
 type stingy struct{ io.ReaderAt }
 
 // ReadAt implements io.ReaderAt.
@@ -96,7 +95,7 @@ func (s stingy) ReadAt(p []byte, at int64) (int, error) {
 	return n, cmp.Or(err, io.EOF)
 }
 
-func TestServersMayGiveLessThanTheyAreAskedFor(t *testing.T) {
+func TestShortReads(t *testing.T) {
 	content := randomContent(t)[:12_345]
 	for at, last := range []bool{false, true} {
 		p := &piece{data: make([]byte, len(content))}
@@ -114,7 +113,7 @@ func (unsent) ReadAt([]byte, int64) (int, error) {
 	return 0, fmt.Errorf("failed to send packet: %w", io.EOF)
 }
 
-func TestARequestThatWasNotSentIsNoEndOfFile(t *testing.T) {
+func TestUnsentRequestIsNotEOF(t *testing.T) {
 	p := &piece{data: make([]byte, 10)}
 	if err := p.read(unsent{}, 0); err == nil || p.last {
 		t.Errorf("read: %v, the file's last piece: %v; want an error, false", err, p.last)

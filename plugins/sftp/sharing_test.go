@@ -19,17 +19,17 @@ import (
 
 // Types of requests (draft-ietf-secsh-filexfer-02, section 3).
 const (
-	typeVersion  = 2 // an answer
+	typeVersion  = 2 // a reply
 	typeOpen     = 3
 	typeRemove   = 13
 	typeExtended = 200
 )
 
-// heard is a server's SFTP channel on which somebody decides about each request.
+// heard is a server's SFTP channel that filters requests.
 type heard struct {
 	io.ReadWriteCloser
-	rest []byte // of a request that was let through
-	// lets says whether the server gets to see a request.
+	rest []byte // remainder of an accepted request
+	// lets reports whether the server receives a request.
 	lets func(kind byte, request []byte) bool
 }
 
@@ -59,7 +59,7 @@ func hearing(lets func(kind byte, request []byte) bool) func(s *testServer) {
 	}
 }
 
-// patient is a server's SFTP channel that answers nothing but the greeting before it may.
+// patient is a server's SFTP channel that withholds all replies except the greeting until released.
 type patient struct {
 	io.ReadWriteCloser
 	until chan struct{}
@@ -73,7 +73,7 @@ func (p *patient) Write(b []byte) (int, error) {
 	return p.ReadWriteCloser.Write(b)
 }
 
-// The server says nothing to anybody before every operation has asked.
+// The server does not reply until every operation has sent its request.
 func TestOperationsShareAConnection(t *testing.T) {
 	all := make(chan struct{})
 	answer := sync.OnceFunc(func() { close(all) })
@@ -88,7 +88,7 @@ func TestOperationsShareAConnection(t *testing.T) {
 			}}
 		}
 	})
-	t.Cleanup(answer) // or the server would not end
+	t.Cleanup(answer) // otherwise the server never exits
 	k := newSink(t, with(s.props, "connections", 1, "timeout", "2s"))
 	var sends sync.WaitGroup
 	for range operations {
@@ -107,8 +107,8 @@ func TestOperationsShareAConnection(t *testing.T) {
 	}
 }
 
-// While a channel of the server waits for the disk, another has to go on.
-func TestSendsOfOneConnectionDoNotWaitForEachOthersDisk(t *testing.T) {
+// While one server channel waits for the disk, another must make progress.
+func TestSlowDiskDoesNotBlockOtherSends(t *testing.T) {
 	slow, quick := newMessage(t, "slow"), newMessage(t, "quick")
 	arrived := make(chan struct{})
 	done := sync.OnceFunc(func() { close(arrived) })
@@ -118,7 +118,7 @@ func TestSendsOfOneConnectionDoNotWaitForEachOthersDisk(t *testing.T) {
 		}
 		return true
 	}))
-	t.Cleanup(done) // or the server would not end
+	t.Cleanup(done) // otherwise the server never exits
 	k := newSink(t, with(s.props, "connections", 1, "timeout", "2s"))
 	var sends sync.WaitGroup
 	sends.Go(func() { send(t, k, slow) })
@@ -132,8 +132,8 @@ func TestSendsOfOneConnectionDoNotWaitForEachOthersDisk(t *testing.T) {
 	}
 }
 
-// Whatever a server does about a second channel, it is asked for one once at most.
-func TestServersThatWantOneChannelOnly(t *testing.T) {
+// However a server rejects a second channel, it is asked at most once.
+func TestSingleChannelServers(t *testing.T) {
 	for name, c := range map[string]struct {
 		second      func(net.Conn, ssh.NewChannel)
 		connections int
@@ -168,8 +168,8 @@ func TestServersThatWantOneChannelOnly(t *testing.T) {
 	}
 }
 
-// A server that goes on answering others, and not this one, costs a time-out.
-func TestARequestThatTheServerForgetsEndsTheConnection(t *testing.T) {
+// A request that the server never answers times out even while other requests succeed.
+func TestLostRequestClosesConnection(t *testing.T) {
 	s := startServer(t, hearing(func(kind byte, request []byte) bool {
 		return kind != typeRemove || !bytes.Contains(request, []byte("forgotten"))
 	}))
@@ -191,9 +191,8 @@ func TestARequestThatTheServerForgetsEndsTheConnection(t *testing.T) {
 	}
 }
 
-// One connection breaks under two sends: only the one whose rename was asked for may
-// have arrived.
-func TestSendsOnABrokenConnectionFailAsWhatTheyAre(t *testing.T) {
+// A connection breaks during two sends. Only the one that requested its rename is in doubt.
+func TestBrokenConnectionLeavesOnlyRenamingSendInDoubt(t *testing.T) {
 	renaming, opening := newMessage(t, "renaming"), newMessage(t, "opening")
 	var both sync.WaitGroup
 	both.Add(2)
@@ -228,9 +227,8 @@ func TestSendsOnABrokenConnectionFailAsWhatTheyAre(t *testing.T) {
 	}
 }
 
-// With an age that every connection has reached at once, each operation waits for a
-// connection of its own.
-func TestNothingNewBeginsOnAnOldConnection(t *testing.T) {
+// If connections expire immediately, each operation waits for its own.
+func TestExpiredConnectionIsNotReused(t *testing.T) {
 	s := startServer(t)
 	server, err := decode[receiveProperties](t, with(s.props, "max_connection_age", "1ns", "connections", 2)).server(operations, 1, testEnv())
 	if err != nil {
@@ -252,7 +250,7 @@ func TestNothingNewBeginsOnAnOldConnection(t *testing.T) {
 	}
 }
 
-// Whatever else is under way when connections are cut, each file arrives once and whole.
+// Each file arrives once and complete, regardless of what is in flight when connections are cut.
 func TestSharedConnectionsThatAreCutLoseNothing(t *testing.T) {
 	const messages, cutEvery = 200, 20
 	s := startServer(t)
@@ -282,9 +280,8 @@ func TestSharedConnectionsThatAreCutLoseNothing(t *testing.T) {
 	}
 }
 
-// What was asked for a file that is given up half-way must not end the connection for the
-// others.
-func TestAFileThatIsGivenUpLeavesTheConnectionToOthers(t *testing.T) {
+// Read-ahead requests for an abandoned download must not break the connection for other operations.
+func TestAbandonedDownloadKeepsConnectionUsable(t *testing.T) {
 	s := startServer(t)
 	s.write(t, "large", bytes.Repeat([]byte("x"), 4<<20))
 	src := newSource(t, with(s.props, "connections", 1))

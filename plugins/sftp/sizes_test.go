@@ -16,10 +16,10 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
-// resizing is a server that tells other sizes of files than they have.
+// resizing is a server that reports wrong file sizes.
 type resizing struct {
 	tells   func(size uint64) (told uint64, ok bool)
-	without uint32 // attributes that it tells nothing of
+	without uint32 // attributes to omit
 }
 
 func (r resizing) packet(p []byte) []byte {
@@ -31,7 +31,7 @@ func (r resizing) packet(p []byte) []byte {
 		out := slices.Clone(p[:head+4])
 		in = in[4:]
 		for range binary.BigEndian.Uint32(p[head:]) {
-			for range 2 { // the name, and a line for people
+			for range 2 { // the file name and the long name
 				n := 4 + binary.BigEndian.Uint32(in)
 				out, in = append(out, in[:n]...), in[n:]
 			}
@@ -79,7 +79,7 @@ func telling(tells func(uint64) (uint64, bool)) func(*testServer) {
 	return meddling(nil, resizing{tells: tells}.packet)
 }
 
-func TestFilesArriveWholeWhateverSizeTheServerTells(t *testing.T) {
+func TestFilesArriveCompleteDespiteWrongSizes(t *testing.T) {
 	for name, c := range map[string]struct {
 		tells      func(uint64) (uint64, bool)
 		properties []any
@@ -128,8 +128,8 @@ func TestFilesArriveWholeWhateverSizeTheServerTells(t *testing.T) {
 	}
 }
 
-// A server that ends a transfer early looks like one that tells too much.
-func TestLessThanTheListedSizeIsNotTaken(t *testing.T) {
+// A truncated transfer looks the same as an overstated size.
+func TestFileShorterThanListedIsRejected(t *testing.T) {
 	s := startServer(t, telling(twiceSize))
 	s.write(t, "a", []byte("five!"))
 	src := newSource(t, s.props)
@@ -144,7 +144,7 @@ func TestLessThanTheListedSizeIsNotTaken(t *testing.T) {
 	}
 }
 
-// grow adds to a file whose time stays the same, as within one second.
+// grow appends to a file without changing its time, as happens within one second.
 func grow(t *testing.T, s *testServer, name, more string) {
 	t.Helper()
 	path := filepath.Join(s.Dir, name)
@@ -165,8 +165,8 @@ func grow(t *testing.T, s *testServer, name, more string) {
 	}
 }
 
-// Neither size nor time tell that the file has changed: only its end does.
-func TestAFileWithoutSizeThatGrowsIsNeitherDeliveredNorDeleted(t *testing.T) {
+// Neither the listed size nor the time shows the change. Only reading to EOF does.
+func TestGrowingFileWithoutSizeIsNotDeliveredOrDeleted(t *testing.T) {
 	s := startServer(t, telling(noSize))
 	s.write(t, "a", []byte("first"))
 	src := newSource(t, with(s.props, "stable_for", "0s"))
@@ -187,7 +187,7 @@ func TestAFileWithoutSizeThatGrowsIsNeitherDeliveredNorDeleted(t *testing.T) {
 	if data, err := read(t, src, item); err != nil || string(data) != "first, second" {
 		t.Fatalf("%q, %v", data, err)
 	}
-	list(t, src) // what is known of its end is kept
+	list(t, src) // the cached size survives a listing
 	grow(t, s, "a", ", third")
 	if err := src.Settle(testContext(t), item); !sdk.IsGone(err) {
 		t.Errorf("settle: %v, want Gone", err)
@@ -200,9 +200,9 @@ func TestAFileWithoutSizeThatGrowsIsNeitherDeliveredNorDeleted(t *testing.T) {
 	}
 }
 
-// There is room for what is listed. When a file turns out to be larger, its size is found
-// out, so that there is room for it the next time.
-func TestTheSizeOfAFileThatWasTooLargeIsKnownAtTheNextListing(t *testing.T) {
+// Space is reserved for the listed size. If a file turns out to be larger, its true size is
+// measured so that the next attempt reserves enough.
+func TestNextListingUsesMeasuredSize(t *testing.T) {
 	const size = 1_234_567
 	s := startServer(t, telling(noSize))
 	s.write(t, "a", make([]byte, size))
@@ -228,7 +228,7 @@ func TestTheSizeOfAFileThatWasTooLargeIsKnownAtTheNextListing(t *testing.T) {
 	}
 }
 
-func TestMaxSizeHoldsWhereNoSizeIsTold(t *testing.T) {
+func TestMaxSizeAppliesWithoutListedSize(t *testing.T) {
 	s := startServer(t, telling(noSize))
 	s.write(t, "a", make([]byte, 101))
 	src := newSource(t, with(s.props, "max_size", 100))
@@ -252,8 +252,8 @@ func TestUploadsToAServerWithoutSizes(t *testing.T) {
 	}
 }
 
-// Permissions, which say what a name stands for, may be left out of a server's answers.
-func TestDirectoriesAreKnownWhereNoPermissionsAreTold(t *testing.T) {
+// A server may omit the permissions, which also carry the file type.
+func TestDirectoriesAreDetectedWithoutPermissions(t *testing.T) {
 	s := startServer(t, meddling(nil, resizing{without: attrMode}.packet))
 	s.write(t, "a.txt", []byte("a"))
 	if err := os.Mkdir(filepath.Join(s.Dir, "sub"), 0o755); err != nil {

@@ -34,14 +34,14 @@ func appendSlowly(t *testing.T, path string, random *rand.Rand) (whole []byte, l
 			t.Error(err)
 		}
 		whole, longest, last = append(whole, piece...), max(longest, time.Since(last)), time.Now()
-		<-time.NewTimer(time.Duration(random.Int64N(int64(slowPause)))).C // the world's pause, not the test's
+		<-time.NewTimer(time.Duration(random.Int64N(int64(slowPause)))).C // simulates the writer; not a wait for a condition
 	}
 	return whole, longest
 }
 
-// takenFromSlowWriter runs a location as the runtime does while a file is being written,
-// and reports whether what it delivered was all of it. known is false if the machine was
-// too slow for the writer to keep its pauses.
+// takenFromSlowWriter runs a location as the runtime does while a file is being written, and
+// reports whether the complete file was delivered. known is false if the machine was too slow
+// for the writer to keep its pauses short.
 func takenFromSlowWriter(t *testing.T, stableFor time.Duration, seed uint64) (whole, known bool) {
 	t.Helper()
 	s := startServer(t)
@@ -62,7 +62,7 @@ func takenFromSlowWriter(t *testing.T, stableFor time.Duration, seed uint64) (wh
 		item := h.WaitItems("in", 1)[0]
 		content, err := h.Take("in", item.Key)
 		if err != nil && tries < 1000 {
-			continue // it has changed while it was read, which was found out
+			continue // a change during the read was detected
 		}
 		w := <-done
 		if err != nil {
@@ -72,9 +72,9 @@ func takenFromSlowWriter(t *testing.T, stableFor time.Duration, seed uint64) (wh
 	}
 }
 
-// apache/camel#10131, CAMEL-19378: a file that another program is still writing was
-// delivered, cut off, though a read lock waited for it to stop changing.
-func TestSymptomHalfAFileIsDeliveredWhileItIsWritten(t *testing.T) {
+// apache/camel#10131, CAMEL-19378: a file that another program was still writing was delivered
+// truncated, although a read lock waited for it to stop changing.
+func TestSymptomPartialFileDeliveredDuringWrite(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: waits for a file that is written slowly")
 	}
@@ -88,7 +88,7 @@ func TestSymptomHalfAFileIsDeliveredWhileItIsWritten(t *testing.T) {
 	})
 	t.Run("without stable_for", func(t *testing.T) {
 		t.Parallel()
-		// So that the test above is known to be one: this is what it looks for.
+		// Negative control: show that the check above can detect the symptom.
 		for seed := range uint64(20) {
 			if whole, _ := takenFromSlowWriter(t, 0, seed); !whole {
 				return

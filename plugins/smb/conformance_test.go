@@ -12,7 +12,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
-// samba is a folder in the share of a real server, which is looked at from behind.
+// samba is a folder in a real server's share. Tests inspect it directly on disk.
 type samba struct {
 	*servers.Server
 	folder string
@@ -23,7 +23,7 @@ func startSamba(t testing.TB, settings ...string) samba {
 	return samba{servers.Start(t, "samba", settings...), "."}
 }
 
-// another is an empty folder of the same server.
+// another returns a new empty folder on the same server.
 func (s samba) another(t testing.TB) samba {
 	t.Helper()
 	dir, err := os.MkdirTemp(s.Data, "folder-")
@@ -47,7 +47,7 @@ func (s samba) with(properties map[string]any) map[string]any {
 	return all
 }
 
-// put makes a file appear whole, as a well-behaved writer does.
+// put creates a file atomically.
 func (s samba) put(t testing.TB, name string, content []byte) {
 	t.Helper()
 	temp := filepath.Join(s.Dir, "staged")
@@ -79,7 +79,7 @@ func (s samba) source(properties map[string]any) adaptertest.SourceFixture {
 			all := []string{}
 			for _, name := range s.names(t) {
 				if claimed := strings.SplitN(name, "-", 6); strings.HasPrefix(name, "fairlead-claim-") {
-					name = strings.TrimSuffix(claimed[5], ".claim") // it is there, under another name
+					name = strings.TrimSuffix(claimed[5], ".claim") // still present under its claimed name
 				}
 				if name != "done" {
 					all = append(all, name)
@@ -103,7 +103,8 @@ func TestSourceConformance(t *testing.T) {
 				Adapter:      adapter(),
 				New:          func(t testing.TB) adaptertest.SourceFixture { return server.another(t).source(properties) },
 				NameProperty: "smb.name",
-				// Windows has no names with quotes; Samba lists them under others.
+				// Windows does not allow quotes in names, so Samba lists such files under
+				// mangled names.
 				Names: []string{"with space.txt", " leading space.txt", "größe 中文.txt", "-dash.txt", "100%.txt", "semi;colon=.txt", "[brackets].txt"},
 				Kept:  properties["after_delivery"] == "keep",
 			})
@@ -134,7 +135,7 @@ func TestSinkConformance(t *testing.T) {
 	}
 }
 
-// received is what a consumer takes that knows nothing of Fairlead but hidden files.
+// received returns what a consumer sees if it ignores only hidden files.
 func (s samba) received(t testing.TB) []adaptertest.Received {
 	t.Helper()
 	var all []adaptertest.Received
@@ -151,7 +152,7 @@ func (s samba) received(t testing.TB) []adaptertest.Received {
 	return all
 }
 
-// take is a consumer that works through the folder.
+// take simulates a consumer that empties the folder.
 func (s samba) take(t testing.TB) {
 	t.Helper()
 	for _, r := range s.received(t) {

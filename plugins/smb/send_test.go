@@ -57,7 +57,7 @@ func TestMessagesAreAppendedAndFilesKeepTheirTime(t *testing.T) {
 	}
 }
 
-func TestExamineSaysWhereItIsConnected(t *testing.T) {
+func TestExamineReportsConnection(t *testing.T) {
 	s := startSamba(t)
 	steps := adaptertest.Examine(t, adapter(), true, s.with(nil)).GetSteps()
 	if len(steps) == 0 || !strings.Contains(steps[0].GetDetail(), s.Address(0)+" as "+s.Info["user"]) {

@@ -8,8 +8,8 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// After older data is restored, nobody else will deliver such a file, so it must raise an alert.
-func TestAFileClaimedUnderALaterEpochCountsAsUndelivered(t *testing.T) {
+// After a restore from backup, no other owner will deliver such a file, so it must raise an alert.
+func TestClaimFromLaterEpochCountsAsUndelivered(t *testing.T) {
 	f, err := Selection{Pattern: "*.edi", Sort: SortName}.Filter()
 	if err != nil {
 		t.Fatal(err)

@@ -14,7 +14,7 @@ func listClaiming(t *testing.T, dir string, e sdk.Env, pattern string) (sdk.Poll
 	src, err := files.NewSource(files.Location{
 		Protocol: "file", Directory: ".", SizeIs: sdk.Exact,
 		Selection: files.Selection{Pattern: pattern}, Taking: files.Taking{AfterDelivery: files.AfterDelete, Claim: true},
-	}, mannered{folder{dir}, both}, e)
+	}, styledFolder{folder{dir}, both}, e)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -40,7 +40,7 @@ func readItem(t *testing.T, src sdk.PolledSource, item sdk.Item) {
 	}
 }
 
-func TestALocationGivesUpClaimsThatItNoLongerSelects(t *testing.T) {
+func TestLocationReleasesClaimsItNoLongerSelects(t *testing.T) {
 	d := newDisk(t)
 	d.put(t, "order.xml", []byte("order"))
 	list := func(cluster, name, pattern string) (sdk.PolledSource, []sdk.Item) {

@@ -18,7 +18,7 @@ func sift(t *testing.T, f *Filter, c *Claims, names ...string) []Name {
 	return f.Sift("", names, c)
 }
 
-func TestAClaimIsKnownByTheFilesOwnName(t *testing.T) {
+func TestClaimKeepsOriginalName(t *testing.T) {
 	f, c := filter(t, func(*Selection) {}), owner(7)
 	for _, name := range []string{"a.edi", "a-b-c.edi", "-", "caf\xe9", "a\n\"b"} {
 		claimed, err := c.Path(name, name+"|1|x")
@@ -39,7 +39,7 @@ func TestAClaimIsKnownByTheFilesOwnName(t *testing.T) {
 	}
 }
 
-func TestClaimsOfOthersAreLeftAlone(t *testing.T) {
+func TestForeignClaimsAreIgnored(t *testing.T) {
 	f := filter(t, func(*Selection) {})
 	claimed := func(c *Claims) string {
 		path, err := c.Path("a.edi", "k")
@@ -51,7 +51,7 @@ func TestClaimsOfOthersAreLeftAlone(t *testing.T) {
 	for name, row := range map[string]struct{ base, why string }{
 		"a dead owner's":       {claimed(owner(6)), ""},
 		"this owner's":         {claimed(owner(7)), ""},
-		"a later owner's":      {claimed(owner(8)), "epoch 8, and this owner's is 7"},
+		"a later owner's":      {claimed(owner(8)), "epoch 8 by a later owner; this owner's epoch is 7"},
 		"another location's":   {claimed(NewClaims(sdk.Env{Cluster: "c1", Endpoint: "invoices", Epoch: 7})), "another receive location"},
 		"another cluster's":    {claimed(NewClaims(sdk.Env{Cluster: "c2", Endpoint: "orders", Epoch: 7})), "another cluster"},
 		"nothing of the kind":  {"fairlead-claim-x.claim", ""},
@@ -80,8 +80,8 @@ func TestClaimsDifferByEpochAndVersion(t *testing.T) {
 	}
 }
 
-// Whoever has a listing in hand that is older than the claim finds the file all the same.
-func TestWhereAFileIsNow(t *testing.T) {
+// A caller with a listing from before the claim must still find the file.
+func TestNowReturnsClaimedPath(t *testing.T) {
 	f, c := filter(t, func(*Selection) {}), owner(7)
 	claimed, err := c.Path("a", "k")
 	if err != nil {
@@ -98,20 +98,20 @@ func TestWhereAFileIsNow(t *testing.T) {
 	at(claimed)
 	c.Forget("a", "k")
 	at("a")
-	// A listing that shows the claim is not in everybody's hands at once.
+	// Not every caller sees the new listing immediately.
 	c.Made(claimed)
 	sift(t, f, c, claimed)
 	at(claimed)
 }
 
-func TestANameThatIsTooLongToBeClaimedSaysSo(t *testing.T) {
+func TestNameTooLongToClaimIsRejected(t *testing.T) {
 	_, err := owner(7).Path(strings.Repeat("x", 230), "k")
 	if !sdk.IsPermanent(err) || !strings.Contains(err.Error(), "claim: false") {
 		t.Errorf("error %v, want a permanent one with the remedy", err)
 	}
 }
 
-func TestAFileIsNotGoneWhileAClaimHoldsThisVersion(t *testing.T) {
+func TestClaimedFileIsNotReportedMissing(t *testing.T) {
 	former, c := owner(6), owner(7)
 	claimed, err := former.Path("in/a", "in/a|1")
 	if err != nil {
@@ -129,8 +129,8 @@ func TestAFileIsNotGoneWhileAClaimHoldsThisVersion(t *testing.T) {
 	}
 }
 
-// A directory that is read while a file in it is renamed may show neither name.
-func TestAListingThatLacksWhatWasThereIsMadeTwice(t *testing.T) {
+// A listing that races with a rename may contain neither name.
+func TestListingIsRepeatedWhenFilesAreMissing(t *testing.T) {
 	c := owner(1)
 	var listings [][]File
 	list := func() ([]File, error) {

@@ -16,30 +16,30 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// These tests run what NewSource and NewSink make against folders with the manners of several
-// protocols.
+// These tests run NewSource and NewSink against folders that mimic the rename semantics of
+// several protocols.
 
-// manners is how a protocol renames.
-type manners int
+// renameStyle is a protocol's rename semantics.
+type renameStyle int
 
 const (
-	replaces manners = iota // as Windows shares and most FTP servers do
-	refuses                 // as SFTP, version 3, does
-	both                    // as WebDAV does
+	replaces renameStyle = iota // as Windows shares and most FTP servers do
+	refuses                     // as SFTP, version 3, does
+	both                        // as WebDAV does
 )
 
-// mannered is a folder with manners, and without errors that differ from system to system.
-type mannered struct {
+// styledFolder is a folder with a renameStyle and with errors that are the same on every system.
+type styledFolder struct {
 	folder
-	manners manners
+	renameStyle renameStyle
 }
 
 // Rename implements files.FileSystem.
-func (m mannered) Rename(ctx context.Context, from, to string, replace bool) error {
+func (m styledFolder) Rename(ctx context.Context, from, to string, replace bool) error {
 	switch {
-	case replace && m.manners != refuses:
+	case replace && m.renameStyle != refuses:
 		return m.folder.Rename(ctx, from, to, true)
-	case replace || m.manners == replaces:
+	case replace || m.renameStyle == replaces:
 		return errors.ErrUnsupported
 	}
 	if _, err := os.Lstat(m.at(from)); err != nil {
@@ -52,7 +52,7 @@ func (m mannered) Rename(ctx context.Context, from, to string, replace bool) err
 }
 
 // Append implements files.Appender.
-func (m mannered) Append(_ context.Context, path string, _ int64) (io.WriteCloser, error) {
+func (m styledFolder) Append(_ context.Context, path string, _ int64) (io.WriteCloser, error) {
 	file, err := os.OpenFile(m.at(path), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o666)
 	if err != nil {
 		return nil, err
@@ -69,13 +69,13 @@ var here = func() sdk.Template {
 	return t
 }()
 
-// timeout is far above what a call on a local folder takes, on a busy machine, too.
+// timeout is far longer than a call on a local folder takes, even on a busy machine.
 const timeout = time.Minute
 
-func adapterWith(m manners) sdk.Adapter {
+func adapterWith(m renameStyle) sdk.Adapter {
 	open := func(root string) files.FileSystem {
 		return files.NewConnections(func(context.Context) (files.FileSystem, error) {
-			return mannered{folder{root}, m}, nil
+			return styledFolder{folder{root}, m}, nil
 		}, files.Limits{Connections: 2, Shared: 2, Timeout: timeout})
 	}
 	a := folderAdapter
@@ -90,7 +90,7 @@ func adapterWith(m manners) sdk.Adapter {
 	return a
 }
 
-func TestSourcesKeepWhatTheSDKPromises(t *testing.T) {
+func TestSourceConformance(t *testing.T) {
 	for name, properties := range map[string]map[string]any{
 		"delete":         {},
 		"move":           {"after_delivery": "move", "move_to": "done"},
@@ -98,7 +98,7 @@ func TestSourcesKeepWhatTheSDKPromises(t *testing.T) {
 		"claim":          {"claim": true},
 		"claim and move": {"claim": true, "after_delivery": "move", "move_to": "done/{{now:2006}}", "move_name": "{{file.name}}.{{file.size}}"},
 	} {
-		for manner, m := range map[string]manners{"replaces": replaces, "refuses": refuses} {
+		for manner, m := range map[string]renameStyle{"replaces": replaces, "refuses": refuses} {
 			t.Run(name+"/"+manner, func(t *testing.T) {
 				adaptertest.Source(t, adaptertest.SourceCase{
 					Concurrent:   true,
@@ -112,13 +112,13 @@ func TestSourcesKeepWhatTheSDKPromises(t *testing.T) {
 	}
 }
 
-func TestSinksKeepWhatTheSDKPromises(t *testing.T) {
+func TestSinkConformance(t *testing.T) {
 	for name, properties := range map[string]map[string]any{
 		"name of its own":    {"name": "{{fairlead.id}}.bin"},
 		"name is never free": {"name": "{{fairlead.id}}", "if_exists": "fail"},
 		"taken names marked": {"name": "{{fairlead.id}}", "if_exists": "rename"},
 	} {
-		for manner, m := range map[string]manners{"replaces": replaces, "refuses": refuses, "both": both} {
+		for manner, m := range map[string]renameStyle{"replaces": replaces, "refuses": refuses, "both": both} {
 			t.Run(name+"/"+manner, func(t *testing.T) {
 				adaptertest.Sink(t, adaptertest.SinkCase{
 					Concurrent: true,
@@ -137,7 +137,7 @@ func TestSinksKeepWhatTheSDKPromises(t *testing.T) {
 	}
 }
 
-// disk is the folder of a test, which can go out of reach.
+// disk is a test's folder, which can be made unreachable.
 type disk struct{ dir string }
 
 func newDisk(t testing.TB) *disk {
@@ -170,7 +170,7 @@ func (d *disk) away(away bool) func(testing.TB) {
 	}
 }
 
-// put makes a file appear whole, as a well-behaved writer does.
+// put creates a file atomically.
 func (d *disk) put(t testing.TB, name string, content []byte) {
 	t.Helper()
 	temp := filepath.Join(d.dir, ".writing")
@@ -190,7 +190,7 @@ func (d *disk) source(properties map[string]any) adaptertest.SourceFixture {
 			for _, e := range d.entries(t) {
 				name := e.Name()
 				if claimed := strings.SplitN(name, "-", 6); strings.HasPrefix(name, "fairlead-claim-") {
-					name = strings.TrimSuffix(claimed[5], ".claim") // it is there, under another name
+					name = strings.TrimSuffix(claimed[5], ".claim") // still present under its claimed name
 				}
 				if name != "done" {
 					all = append(all, name)
@@ -218,7 +218,7 @@ func (d *disk) entries(t testing.TB) []fs.DirEntry {
 	return entries
 }
 
-// received is what a consumer takes that knows nothing of Fairlead but hidden files.
+// received returns what a consumer sees if it ignores only hidden files.
 func (d *disk) received(t testing.TB) []adaptertest.Received {
 	t.Helper()
 	var all []adaptertest.Received
@@ -235,7 +235,7 @@ func (d *disk) received(t testing.TB) []adaptertest.Received {
 	return all
 }
 
-// take is a consumer that works through the folder.
+// take simulates a consumer that empties the folder.
 func (d *disk) take(t testing.TB) {
 	t.Helper()
 	for _, r := range d.received(t) {

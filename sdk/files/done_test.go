@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestDoneFilesInAnotherLetterCase(t *testing.T) {
+func TestDoneFilesIgnoreCase(t *testing.T) {
 	for what, row := range map[string]struct {
 		doneFile string
 		there    []string

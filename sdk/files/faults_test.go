@@ -23,12 +23,12 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// faulty is a folder in which a test makes things go wrong.
+// faulty is a folder with injectable faults.
 type faulty struct {
-	mannered
-	// before a call with this name and path: an error is returned in place of the call.
+	styledFolder
+	// before runs ahead of each call. If it returns an error, the call is skipped.
 	before func(call, path string) error
-	// after a rename that was carried out.
+	// after runs after a successful rename.
 	after func() error
 	// content reads a file, if it is set.
 	content func(io.ReadCloser, int64) io.ReadCloser
@@ -47,14 +47,14 @@ func (f faulty) List(ctx context.Context, dir string) ([]fs.FileInfo, error) {
 	if err := f.fails("list", dir); err != nil {
 		return nil, err
 	}
-	return f.mannered.List(ctx, dir)
+	return f.styledFolder.List(ctx, dir)
 }
 
 func (f faulty) Open(ctx context.Context, path string, offset int64) (io.ReadCloser, error) {
 	if err := f.fails("open", path); err != nil {
 		return nil, err
 	}
-	r, err := f.mannered.Open(ctx, path, offset)
+	r, err := f.styledFolder.Open(ctx, path, offset)
 	if err == nil && f.content != nil {
 		r = f.content(r, offset)
 	}
@@ -68,7 +68,7 @@ func (f faulty) Rename(ctx context.Context, from, to string, replace bool) error
 	}
 	err := f.fails(call, to)
 	if err == nil {
-		err = f.mannered.Rename(ctx, from, to, replace)
+		err = f.styledFolder.Rename(ctx, from, to, replace)
 	}
 	if err == nil && f.after != nil {
 		err = f.after()
@@ -106,14 +106,14 @@ func newMessage(t testing.TB, content string) *sdk.Message {
 	return &sdk.Message{ID: id.String(), Parts: []sdk.MessagePart{sdk.InlinePart("body", "", []byte(content))}}
 }
 
-func TestARenameWhoseAnswerIsLostIsInDoubtAndDecidedByProbe(t *testing.T) {
+func TestLostRenameReplyIsResolvedByProbe(t *testing.T) {
 	for name, c := range map[string]struct {
 		carriedOut bool
 		want       sdk.Arrival
 	}{"carried out": {true, sdk.Arrived}, "not carried out": {false, sdk.Absent}} {
 		t.Run(name, func(t *testing.T) {
 			d := newDisk(t)
-			server := faulty{mannered: mannered{folder{d.dir}, replaces}}
+			server := faulty{styledFolder: styledFolder{folder{d.dir}, replaces}}
 			if c.carriedOut {
 				server.after = func() error { return errBroke }
 			} else {
@@ -129,7 +129,7 @@ func TestARenameWhoseAnswerIsLostIsInDoubtAndDecidedByProbe(t *testing.T) {
 			if !errors.Is(err, errBroke) || sdk.IsDisconnected(err) || sdk.IsBusy(err) {
 				t.Fatalf("send: %v, want an error that leaves open whether it has arrived", err)
 			}
-			next := newSink(t, mannered{folder{d.dir}, replaces}, "order.xml", files.ExistsReplace) // the next owner
+			next := newSink(t, styledFolder{folder{d.dir}, replaces}, "order.xml", files.ExistsReplace) // the next owner
 			if got, err := next.Probe(t.Context(), m); got != c.want || err != nil {
 				t.Errorf("probe: %v, %v, want %v", got, err, c.want)
 			}
@@ -144,7 +144,7 @@ func TestARenameWhoseAnswerIsLostIsInDoubtAndDecidedByProbe(t *testing.T) {
 	}
 }
 
-func TestAnUploadThatIsTakenAwayAtOnceIsInDoubt(t *testing.T) {
+func TestUploadTakenBeforeRenameIsInDoubt(t *testing.T) {
 	d := newDisk(t)
 	k := newSink(t, greedy{folder{d.dir}}, "order.xml", files.ExistsReplace)
 	err := k.Send(t.Context(), newMessage(t, "order"))
@@ -168,12 +168,12 @@ type taken struct {
 
 func (t taken) Close() error { return errors.Join(t.WriteCloser.Close(), t.take()) }
 
-func TestOneOfManyGetsANameThatMustBeFree(t *testing.T) {
+func TestOnlyOneConcurrentSendGetsAFreeName(t *testing.T) {
 	d := newDisk(t)
 	var arrived atomic.Int32
 	var all sync.WaitGroup
 	for i := range 20 {
-		k := newSink(t, mannered{folder{d.dir}, replaces}, "order.xml", files.ExistsFail)
+		k := newSink(t, styledFolder{folder{d.dir}, replaces}, "order.xml", files.ExistsFail)
 		m := newMessage(t, fmt.Sprintf("order %d", i))
 		all.Go(func() {
 			if err := k.Send(t.Context(), m); err == nil {
@@ -192,9 +192,9 @@ func TestOneOfManyGetsANameThatMustBeFree(t *testing.T) {
 	}
 }
 
-func TestTheLockOfADeadProcessIsTakenAway(t *testing.T) {
+func TestStaleLockIsRemoved(t *testing.T) {
 	d := newDisk(t)
-	server := faulty{mannered: mannered{folder{d.dir}, replaces}}
+	server := faulty{styledFolder: styledFolder{folder{d.dir}, replaces}}
 	died := errors.New("the process died")
 	server.before = func(call, path string) error {
 		if call == "replace" && path == "order.xml" {
@@ -215,14 +215,14 @@ func TestTheLockOfADeadProcessIsTakenAway(t *testing.T) {
 	if lock == "" {
 		t.Fatal("the dead process has left no lock, so this test tests nothing")
 	}
-	next := newSink(t, mannered{folder{d.dir}, replaces}, "order.xml", files.ExistsFail)
+	next := newSink(t, styledFolder{folder{d.dir}, replaces}, "order.xml", files.ExistsFail)
 	if err := next.Send(t.Context(), newMessage(t, "second")); err == nil {
 		t.Fatal("the name was given under another one's lock")
 	}
-	if err := newSink(t, mannered{folder{d.dir}, replaces}, "ORDER.xml", files.ExistsFail).Send(t.Context(), newMessage(t, "second")); err == nil {
+	if err := newSink(t, styledFolder{folder{d.dir}, replaces}, "ORDER.xml", files.ExistsFail).Send(t.Context(), newMessage(t, "second")); err == nil {
 		t.Error("a name that is the same where letter case does not count was given under the lock")
 	}
-	if err := newSink(t, mannered{folder{d.dir}, replaces}, "other.xml", files.ExistsFail).Send(t.Context(), newMessage(t, "x")); err != nil {
+	if err := newSink(t, styledFolder{folder{d.dir}, replaces}, "other.xml", files.ExistsFail).Send(t.Context(), newMessage(t, "x")); err != nil {
 		t.Errorf("another name: %v", err)
 	}
 	old := time.Now().Add(-time.Hour)
@@ -234,15 +234,15 @@ func TestTheLockOfADeadProcessIsTakenAway(t *testing.T) {
 	}
 }
 
-// stuck removes nothing: what a process that dies leaves.
+// stuck never removes files, like a process that has crashed.
 type stuck struct{ faulty }
 
 func (s stuck) Remove(context.Context, string) error { return errBroke }
 
-func TestAFileThatAnotherProgramHoldsIsLeftForLater(t *testing.T) {
+func TestFileInUseIsRetriedLater(t *testing.T) {
 	d := newDisk(t)
 	d.put(t, "order.xml", []byte("order"))
-	server := faulty{mannered: mannered{folder{d.dir}, replaces}, before: func(call, _ string) error {
+	server := faulty{styledFolder: styledFolder{folder{d.dir}, replaces}, before: func(call, _ string) error {
 		if call == "open" {
 			return files.InUse(errors.New("sharing violation"))
 		}
@@ -270,7 +270,7 @@ func newSource(t testing.TB, server files.FileSystem) sdk.PolledSource {
 	return src
 }
 
-// breaking ends with an error after so many bytes.
+// breaking fails after a given number of bytes.
 type breaking struct {
 	io.ReadCloser
 	left int
@@ -285,12 +285,12 @@ func (b *breaking) Read(p []byte) (int, error) {
 	return n, err
 }
 
-func TestALargeFileIsReadOnAfterItsConnectionBroke(t *testing.T) {
+func TestLargeDownloadResumesAfterDisconnect(t *testing.T) {
 	d := newDisk(t)
 	want := bytes.Repeat([]byte("0123456789abcdef"), 5<<20/16)
 	d.put(t, "large", want)
 	var opened []int64
-	server := faulty{mannered: mannered{folder{d.dir}, replaces}, content: func(r io.ReadCloser, offset int64) io.ReadCloser {
+	server := faulty{styledFolder: styledFolder{folder{d.dir}, replaces}, content: func(r io.ReadCloser, offset int64) io.ReadCloser {
 		opened = append(opened, offset)
 		return &breaking{r, 2 << 20}
 	}}
@@ -302,12 +302,12 @@ func TestALargeFileIsReadOnAfterItsConnectionBroke(t *testing.T) {
 	}
 }
 
-func TestADownloadThatCannotGoOnEnds(t *testing.T) {
+func TestDownloadFailsIfItCannotResume(t *testing.T) {
 	d := newDisk(t)
 	d.put(t, "large", bytes.Repeat([]byte("x"), 5<<20))
 	synctest.Test(t, func(t *testing.T) {
 		down, opened := sdk.Disconnected(errors.New("the server is down")), 0
-		server := faulty{mannered: mannered{folder{d.dir}, replaces}, before: func(call, _ string) error {
+		server := faulty{styledFolder: styledFolder{folder{d.dir}, replaces}, before: func(call, _ string) error {
 			if call == "open" {
 				if opened++; opened > 1 {
 					return down
@@ -325,14 +325,14 @@ func TestADownloadThatCannotGoOnEnds(t *testing.T) {
 	})
 }
 
-func TestAFileThatIsReplacedWhileItIsReadIsNeverPutTogetherFromTwo(t *testing.T) {
+func TestResumeNeverSplicesTwoVersions(t *testing.T) {
 	d := newDisk(t)
 	d.put(t, "large", bytes.Repeat([]byte("old "), 1<<20))
 	earlier := time.Now().Add(-time.Hour) // or both might have the same time
 	if err := os.Chtimes(filepath.Join(d.dir, "large"), earlier, earlier); err != nil {
 		t.Fatal(err)
 	}
-	server := faulty{mannered: mannered{folder{d.dir}, replaces}, content: func(r io.ReadCloser, offset int64) io.ReadCloser {
+	server := faulty{styledFolder: styledFolder{folder{d.dir}, replaces}, content: func(r io.ReadCloser, offset int64) io.ReadCloser {
 		if offset == 0 {
 			d.put(t, "large", bytes.Repeat([]byte("new "), 1<<20))
 		}
@@ -378,7 +378,7 @@ func (w wire) List(ctx context.Context, dir string) ([]fs.FileInfo, error) {
 
 func (w wire) Remove(context.Context, string) error { return errBroke }
 
-func TestABrokenConnectionIsReplacedWhereACallMayBeRepeated(t *testing.T) {
+func TestBrokenConnectionIsRetriedOnlyIfSafe(t *testing.T) {
 	d := newDisk(t)
 	var dialed []*atomic.Bool
 	server := files.NewConnections(func(context.Context) (files.FileSystem, error) {
@@ -418,7 +418,7 @@ func (s silent) List(ctx context.Context, _ string) ([]fs.FileInfo, error) {
 	return nil, ctx.Err()
 }
 
-func TestASilentServerIsGivenUpAndGetsNoMoreThanItsLimits(t *testing.T) {
+func TestSilentServerTimesOutWithinConnectionLimits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var dialed, calls, most atomic.Int32
 		server := files.NewConnections(func(context.Context) (files.FileSystem, error) {

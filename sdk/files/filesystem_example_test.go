@@ -13,8 +13,8 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// folder is a FileSystem of a local folder, as small as one can be. One for a server has its
-// client in place of package os, and its connections in files.Connections.
+// folder is a minimal FileSystem for a local directory. An adapter for a server would call its
+// client library instead of package os, and pool connections with files.Connections.
 type folder struct{ root string }
 
 func (f folder) at(path string) string { return filepath.Join(f.root, path) }
@@ -29,7 +29,7 @@ func (f folder) List(_ context.Context, dir string) ([]fs.FileInfo, error) {
 	for _, e := range entries {
 		info, err := e.Info()
 		if errors.Is(err, fs.ErrNotExist) {
-			continue // taken away since
+			continue // removed since the listing
 		}
 		if err != nil {
 			return nil, err
@@ -65,10 +65,10 @@ func (f folder) Create(_ context.Context, path string) (io.WriteCloser, error) {
 
 type synced struct{ *os.File }
 
-// Close returns nil when all is on the disk.
+// Close returns nil only after the data is on disk.
 func (s synced) Close() error { return errors.Join(s.Sync(), s.File.Close()) }
 
-// Rename implements files.FileSystem: this one can replace and nothing else.
+// Rename implements files.FileSystem. It supports only renames that replace.
 func (f folder) Rename(_ context.Context, from, to string, replace bool) error {
 	if !replace {
 		return errors.ErrUnsupported
@@ -85,7 +85,7 @@ func (f folder) Mkdir(_ context.Context, dir string) error { return os.Mkdir(f.a
 // Close implements files.FileSystem.
 func (f folder) Close() error { return nil }
 
-// receiveProperties and sendProperties stand in deployments under `endpoint:`.
+// receiveProperties and sendProperties are configured under `endpoint:` in a deployment.
 type receiveProperties struct {
 	files.Selection
 	files.Taking
@@ -106,7 +106,7 @@ type sendProperties struct {
 // Validate implements sdk.Properties.
 func (p sendProperties) Validate() error { return errors.Join(p.Placement.Problems()...) }
 
-// folderAdapter takes files from a folder, and puts files into one.
+// folderAdapter receives files from a folder and sends files to one.
 var folderAdapter = sdk.Adapter{
 	Name: "folder", Version: "1.0.0", Summary: "Files of a folder.",
 	Receive: sdk.Polled(func(_ context.Context, p receiveProperties, env sdk.Env) (sdk.PolledSource, error) {
@@ -120,7 +120,7 @@ var folderAdapter = sdk.Adapter{
 	}, sdk.Probes()),
 }
 
-// A whole adapter. Its binary has one more line:
+// This is a complete adapter. Its main function needs one more line:
 //
 //	func main() { sdk.Serve(folderAdapter) }
 func ExampleFileSystem() {

@@ -10,8 +10,8 @@ import (
 	"github.com/google/uuid"
 )
 
-// A Selection without problems makes a filter, and one with problems does not. Whatever
-// the filter is, it takes nothing that Fairlead is writing, and says the same twice.
+// A Selection compiles if and only if it has no problems. Every filter is deterministic and
+// rejects Fairlead's temporary files.
 func FuzzSelection(f *testing.F) {
 	for _, seed := range []struct {
 		pattern, regexp, exclude, done, name string
@@ -51,8 +51,8 @@ func FuzzSelection(f *testing.F) {
 	})
 }
 
-// A name that is allowed stays in its directory, breaks no command, and is never mistaken
-// for one that is being written.
+// An accepted name stays in its directory, breaks no command, and never looks like a temporary
+// name.
 func FuzzCheckName(f *testing.F) {
 	for _, seed := range []string{"", ".", "..", "a", "a/b", `a\b`, "a\r\nDELE b", "\x00", ".fairlead-", strings.Repeat("ü", 128), "\xff", "..a", "a\u0085b", " "} {
 		f.Add(seed)
@@ -70,7 +70,7 @@ func FuzzCheckName(f *testing.F) {
 	})
 }
 
-// An ID that has a time is a UUIDv7, and the time is the one in it.
+// IDTime accepts only UUIDv7 and returns the embedded time.
 func FuzzIDTime(f *testing.F) {
 	for _, seed := range []string{"01a2094b-0f1e-756c-9dcf-e638b4cc8291", "", "{01a2094b-0f1e-756c-9dcf-e638b4cc8291}", "urn:uuid:01a2094b-0f1e-756c-9dcf-e638b4cc8291", "01a2094b0f1e756c9dcfe638b4cc8291", "00000000-0000-4000-8000-000000000000", "ffffffff-ffff-7fff-bfff-ffffffffffff"} {
 		f.Add(seed)
@@ -90,7 +90,7 @@ func FuzzIDTime(f *testing.F) {
 	})
 }
 
-// The name of an attempt is that of its message alone, and always a temporary one.
+// An attempt's name is always temporary and matches only its own message.
 func FuzzAttemptName(f *testing.F) {
 	f.Add("01a2094b-0f1e-756c-9dcf-e638b4cc8291", "01a2094b-0f1e-756c-9dcf-e638b4cc8292")
 	f.Add("a", "a.b")

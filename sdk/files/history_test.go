@@ -7,7 +7,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-func TestAttemptsAreForgottenBeforeTheyFillTheMemory(t *testing.T) {
+func TestSendHistoryIsBounded(t *testing.T) {
 	var s sendHistory
 	for i := range sendHistoryMax + 100 {
 		s.begin(&sdk.Message{ID: fmt.Sprint(i)})
@@ -17,7 +17,7 @@ func TestAttemptsAreForgottenBeforeTheyFillTheMemory(t *testing.T) {
 	}
 }
 
-func TestMessageUnderWayIsNotKnownToBeAbsent(t *testing.T) {
+func TestInFlightMessageIsNotKnownAbsent(t *testing.T) {
 	s, m := &sendHistory{}, &sdk.Message{ID: "a"}
 	s.begin(m)
 	if s.knownAbsent(m) {
@@ -27,7 +27,7 @@ func TestMessageUnderWayIsNotKnownToBeAbsent(t *testing.T) {
 	if !s.knownAbsent(m) {
 		t.Error("a message whose only attempt had no effect is not known to be absent")
 	}
-	// Pushed out by others while it was sent: an earlier attempt may have been, too.
+	// The entry was evicted during the send, so an earlier attempt may have been forgotten too.
 	s.begin(m)
 	delete(s.known, m.ID)
 	s.end(m, false, false)
@@ -36,8 +36,8 @@ func TestMessageUnderWayIsNotKnownToBeAbsent(t *testing.T) {
 	}
 }
 
-// Whatever happens to later attempts, the first may have arrived.
-func TestDoubtOfOneAttemptOutlastsTheOthers(t *testing.T) {
+// The first attempt may have arrived, regardless of later ones.
+func TestDoubtSurvivesLaterAttempts(t *testing.T) {
 	s, m := &sendHistory{}, &sdk.Message{ID: "a"}
 	for _, open := range []bool{true, false} {
 		s.begin(m)

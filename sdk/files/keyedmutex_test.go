@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 )
 
-func TestTurnsComeOneAfterTheOtherPerFile(t *testing.T) {
+func TestKeyedMutexSerializesPerFile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var turns KeyedMutex
 		done, err := turns.Lock(t.Context(), "a")
@@ -33,7 +33,7 @@ func TestTurnsComeOneAfterTheOtherPerFile(t *testing.T) {
 					t.Error(err)
 					return
 				}
-				inside++ // the race detector sees two at once
+				inside++ // the race detector catches concurrent holders
 				done()
 			})
 		}

@@ -6,9 +6,8 @@ import (
 	"unicode/utf8"
 )
 
-// A name that is as long as names may be has a marked form that can be written, too, and
-// each file its own.
-func TestMarkedNamesAreNoLongerThanFileSystemsTake(t *testing.T) {
+// A name of maximum length still gets a valid suffixed form that is unique per file.
+func TestMarkedNameFitsLengthLimit(t *testing.T) {
 	for _, base := range []string{"a.edi", strings.Repeat("x", 242), strings.Repeat("x", 243), strings.Repeat("x", 255), strings.Repeat("é", 127), strings.Repeat("\xe9", 255)} {
 		one, other := Marked(base, "one"), Marked(base, "other")
 		if len(one) > nameMax {

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestTheFilterSaysWhatIsWaitedForAndWhatIsNotWanted(t *testing.T) {
+func TestOmittedSeparatesPendingFromUnwantedFiles(t *testing.T) {
 	f, err := Selection{Pattern: "*.edi", Exclude: []string{"test*"}, MaxSize: 10, DoneFile: "{{name}}.ok", Sort: SortName}.Filter()
 	if err != nil {
 		t.Fatal(err)
@@ -18,7 +18,7 @@ func TestTheFilterSaysWhatIsWaitedForAndWhatIsNotWanted(t *testing.T) {
 		}
 	}
 	want := map[string]string{ // empty: not wanted
-		"a.edi": "larger than max_size", "b.edi": "done file", "c.edi.part": "given up by its writer",
+		"a.edi": "larger than max_size", "b.edi": "done file", "c.edi.part": "abandoned by its writer",
 		"a.edi.ok": "", "readme.txt": "", "notes.tmp": "",
 	}
 	for x := range f.Omitted() {

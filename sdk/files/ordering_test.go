@@ -9,10 +9,10 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// Two versions of a file wait until the server is back, and the older one has its turn last.
-func TestOfMessagesUnderOneNameTheNewestStays(t *testing.T) {
+// Two versions of a file wait out an outage, and the older one is retried last.
+func TestNewestMessageWinsSharedName(t *testing.T) {
 	d, down := newDisk(t), true
-	server := faulty{mannered: mannered{folder{d.dir}, replaces}, before: func(string, string) error {
+	server := faulty{styledFolder: styledFolder{folder{d.dir}, replaces}, before: func(string, string) error {
 		if down {
 			return sdk.Disconnected(errors.New("the server is down"))
 		}
@@ -34,7 +34,7 @@ func TestOfMessagesUnderOneNameTheNewestStays(t *testing.T) {
 	if got := d.received(t); len(got) != 1 || string(got[0].Content) != "tuesday" {
 		t.Errorf("there is %q, want the newer one alone", got)
 	}
-	// What was taken meanwhile is not replaced: the older one would be lost.
+	// If a consumer has taken the newer file, the older one is written rather than lost.
 	if err := os.Remove(d.dir + "/order.xml"); err != nil {
 		t.Fatal(err)
 	}

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestAClientThatReadsGetsWhatIsWritten(t *testing.T) {
+func TestPipedDeliversWrites(t *testing.T) {
 	var got strings.Builder
 	w, err := Piped(func(content io.Reader) error {
 		_, err := io.Copy(&got, content)
@@ -26,7 +26,7 @@ func TestAClientThatReadsGetsWhatIsWritten(t *testing.T) {
 	}
 }
 
-func TestTheErrorOfAClientIsThatOfTheFile(t *testing.T) {
+func TestPipedReturnsClientError(t *testing.T) {
 	full := errors.New("disk full")
 	if _, err := Piped(func(io.Reader) error { return full }); !errors.Is(err, full) {
 		t.Errorf("refused at once: %v", err)

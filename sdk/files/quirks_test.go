@@ -14,8 +14,8 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// dotless is a server that has no names with a dot at the beginning.
-type dotless struct{ mannered }
+// dotless is a server that rejects names with a leading dot.
+type dotless struct{ styledFolder }
 
 var errDot = files.Refused(errors.New("no such name here"))
 
@@ -23,18 +23,18 @@ func (d dotless) Create(ctx context.Context, path string) (io.WriteCloser, error
 	if strings.HasPrefix(filepath.Base(path), ".") {
 		return nil, errDot
 	}
-	return d.mannered.Create(ctx, path)
+	return d.styledFolder.Create(ctx, path)
 }
 
 func (d dotless) Rename(ctx context.Context, from, to string, replace bool) error {
 	if strings.HasPrefix(filepath.Base(to), ".") {
 		return errDot
 	}
-	return d.mannered.Rename(ctx, from, to, replace)
+	return d.styledFolder.Rename(ctx, from, to, replace)
 }
 
-func TestFilesArriveWhereNoNameBeginsWithADot(t *testing.T) {
-	for _, m := range []manners{replaces, refuses} {
+func TestVisibleTemporaryNames(t *testing.T) {
+	for _, m := range []renameStyle{replaces, refuses} {
 		for ifExists, want := range map[string]int{files.ExistsReplace: 1, files.ExistsFail: 1, files.ExistsRename: 2} {
 			d := newDisk(t)
 			d.put(t, "order.xml", []byte("old"))
@@ -42,7 +42,7 @@ func TestFilesArriveWhereNoNameBeginsWithADot(t *testing.T) {
 				k := files.NewSink(files.Port{
 					Directory: here, Name: template(t, "order.xml"),
 					Placement: files.Placement{IfExists: ifExists, TemporaryNames: temporary},
-				}, dotless{mannered{folder{d.dir}, m}}, env(t)).(sdk.Prober)
+				}, dotless{styledFolder{folder{d.dir}, m}}, env(t)).(sdk.Prober)
 				return k, k.Send(t.Context(), message)
 			}
 			if _, err := send(files.NamesHidden, newMessage(t, "new")); !sdk.IsDisconnected(err) && ifExists != files.ExistsFail {
@@ -64,8 +64,8 @@ func TestFilesArriveWhereNoNameBeginsWithADot(t *testing.T) {
 	}
 }
 
-// terse is a server whose names have eight characters and an extension of three.
-type terse struct{ mannered }
+// terse is a server that accepts only 8.3 names.
+type terse struct{ styledFolder }
 
 func (s terse) check(name string) error {
 	stem, extension, _ := strings.Cut(filepath.Base(name), ".")
@@ -79,27 +79,27 @@ func (s terse) Create(ctx context.Context, path string) (io.WriteCloser, error) 
 	if err := s.check(path); err != nil {
 		return nil, err
 	}
-	return s.mannered.Create(ctx, path)
+	return s.styledFolder.Create(ctx, path)
 }
 
 func (s terse) Rename(ctx context.Context, from, to string, replace bool) error {
 	if err := s.check(to); err != nil {
 		return err
 	}
-	return s.mannered.Rename(ctx, from, to, replace)
+	return s.styledFolder.Rename(ctx, from, to, replace)
 }
 
-func TestFilesArriveWhereNamesAreShort(t *testing.T) {
-	for _, m := range []manners{replaces, refuses} {
+func TestShortTemporaryNames(t *testing.T) {
+	for _, m := range []renameStyle{replaces, refuses} {
 		d := newDisk(t)
 		d.put(t, "ORDER.XML", []byte("old"))
 		k := files.NewSink(files.Port{
 			Directory: here, Name: template(t, "ORDER.XML"),
 			Placement: files.Placement{IfExists: files.ExistsReplace, TemporaryNames: files.NamesShort},
-		}, terse{mannered{folder{d.dir}, m}}, env(t)).(sdk.Prober)
+		}, terse{styledFolder{folder{d.dir}, m}}, env(t)).(sdk.Prober)
 		message := newMessage(t, "new")
 		left := files.Short(files.TemporaryPrefix + message.ID + ".part")
-		d.put(t, left, []byte("ne")) // by an attempt that broke off
+		d.put(t, left, []byte("ne")) // left by an interrupted attempt
 		if got, err := k.Probe(t.Context(), message); got != sdk.Absent || err != nil {
 			t.Errorf("of a file that broke off the probe says %v, %v, want absent", got, err)
 		}
@@ -117,10 +117,10 @@ func TestFilesArriveWhereNamesAreShort(t *testing.T) {
 	}
 }
 
-// The way to send to a server that renames nothing.
-func TestAFileOfItsOwnThatIsAppendedToIsWholeInTheEnd(t *testing.T) {
+// This is how to send to a server that cannot rename.
+func TestAppendToUniqueNameRecoversFromPartialWrite(t *testing.T) {
 	d := newDisk(t)
-	k := newSink(t, mannered{folder{d.dir}, replaces}, "{{fairlead.id}}", files.ExistsAppend)
+	k := newSink(t, styledFolder{folder{d.dir}, replaces}, "{{fairlead.id}}", files.ExistsAppend)
 	m := newMessage(t, "a whole order")
 	probe := func(want sdk.Arrival) {
 		t.Helper()
@@ -129,7 +129,7 @@ func TestAFileOfItsOwnThatIsAppendedToIsWholeInTheEnd(t *testing.T) {
 		}
 	}
 	probe(sdk.Unknown)
-	d.put(t, m.ID, []byte("a who")) // by an attempt that broke off
+	d.put(t, m.ID, []byte("a who")) // left by an interrupted attempt
 	probe(sdk.Absent)
 	for range 2 {
 		if err := k.Send(t.Context(), m); err != nil {
@@ -142,8 +142,8 @@ func TestAFileOfItsOwnThatIsAppendedToIsWholeInTheEnd(t *testing.T) {
 	}
 }
 
-// dropbox is a folder whose user may write files and see none.
-type dropbox struct{ mannered }
+// dropbox is a folder whose user can write files but not see them.
+type dropbox struct{ styledFolder }
 
 func (dropbox) List(context.Context, string) ([]fs.FileInfo, error) { return nil, fs.ErrPermission }
 func (dropbox) Stat(context.Context, string) (fs.FileInfo, error)   { return nil, fs.ErrPermission }
@@ -151,12 +151,12 @@ func (dropbox) Open(context.Context, string, int64) (io.ReadCloser, error) {
 	return nil, fs.ErrPermission
 }
 
-func TestFilesArriveWhereTheirSenderSeesNone(t *testing.T) {
+func TestWriteOnlyDestination(t *testing.T) {
 	for _, writeOnly := range []bool{true, false} {
 		d := newDisk(t)
 		k := files.NewSink(files.Port{
 			Directory: here, Name: template(t, "{{fairlead.id}}"), Placement: files.Placement{IfExists: files.ExistsReplace, WriteOnly: writeOnly},
-		}, dropbox{mannered{folder{d.dir}, replaces}}, env(t)).(sdk.Prober)
+		}, dropbox{styledFolder{folder{d.dir}, replaces}}, env(t)).(sdk.Prober)
 		m := newMessage(t, "an order")
 		for _, m.Redelivered = range []bool{false, true} {
 			if err := k.Send(t.Context(), m); (err == nil) != writeOnly {

@@ -19,12 +19,12 @@ func TestFilesThatMissARetakeComeFirst(t *testing.T) {
 		src, err := files.NewSource(files.Location{
 			Protocol: "file", Directory: ".", SizeIs: sdk.Exact, Selection: files.Selection{Pattern: "*", Sort: "name"},
 			Taking: files.Taking{AfterDelivery: files.AfterKeep, RetakeInterval: sdk.Duration(time.Hour)},
-		}, mannered{folder{d.dir}, both}, env(t))
+		}, styledFolder{folder{d.dir}, both}, env(t))
 		if err != nil {
 			t.Fatal(err)
 		}
 		var read []string
-		for _, count := range []int{2, 2, 5, 5} { // how many files there is time for
+		for _, count := range []int{2, 2, 5, 5} { // files read per interval
 			items, err := src.List(t.Context())
 			if err != nil {
 				t.Fatal(err)

@@ -21,12 +21,12 @@ func filter(t *testing.T, change func(s *Selection)) *Filter {
 	return f
 }
 
-func TestFilesAreTakenOrRejectedWithTheReason(t *testing.T) {
+func TestFilterRejectsWithReason(t *testing.T) {
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	for name, row := range map[string]struct {
 		change func(s *Selection)
 		file   File
-		why    string // part of it; "" for taken
+		why    string // substring of the reason; "" if accepted
 	}{
 		"any name":                    {func(*Selection) {}, File{Name: "a b\n\"c\".edi"}, ""},
 		"any bytes":                   {func(*Selection) {}, File{Name: "caf\xe9.edi"}, ""},
@@ -45,11 +45,11 @@ func TestFilesAreTakenOrRejectedWithTheReason(t *testing.T) {
 		"excluded":                    {func(s *Selection) { s.Exclude = []string{"x*", "*.bak"} }, File{Name: "a.bak"}, `exclude "*.bak"`},
 		"excluded in any case":        {func(s *Selection) { s.Exclude, s.IgnoreCase = []string{"*.BAK"}, true }, File{Name: "a.bak"}, "exclude"},
 		"as large as allowed":         {func(s *Selection) { s.MaxSize = 10 }, File{Name: "a", Size: 10}, ""},
-		"too large":                   {func(s *Selection) { s.MaxSize = 10 }, File{Name: "a", Size: 11}, "it has 11 bytes, and max_size is 10"},
+		"too large":                   {func(s *Selection) { s.MaxSize = 10 }, File{Name: "a", Size: 11}, "size is 11 bytes, and max_size is 10"},
 		"old enough":                  {func(s *Selection) { s.MinAge = sdk.Duration(time.Minute) }, File{Name: "a", Modified: now.Add(-time.Minute)}, ""},
-		"too young":                   {func(s *Selection) { s.MinAge = sdk.Duration(time.Minute) }, File{Name: "a", Modified: now.Add(-59 * time.Second)}, "written 59s ago"},
+		"too young":                   {func(s *Selection) { s.MinAge = sdk.Duration(time.Minute) }, File{Name: "a", Modified: now.Add(-59 * time.Second)}, "modified 59s ago"},
 		"of the future":               {func(s *Selection) { s.MinAge = sdk.Duration(time.Minute) }, File{Name: "a", Modified: now.Add(time.Hour)}, "min_age"},
-		"of no time":                  {func(s *Selection) { s.MinAge = sdk.Duration(time.Minute) }, File{Name: "a"}, "not known"},
+		"of no time":                  {func(s *Selection) { s.MinAge = sdk.Duration(time.Minute) }, File{Name: "a"}, "time is unknown"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			why := filter(t, row.change).Rejects(row.file, now)
@@ -65,14 +65,14 @@ func TestProblemsNameThePropertyAndTheRemedy(t *testing.T) {
 		change         func(s *Selection)
 		property, text string
 	}{
-		"no pattern":           {func(s *Selection) { s.Pattern = "" }, "pattern", "want *"},
-		"half a range":         {func(s *Selection) { s.Pattern = "[a" }, "pattern", "without ]"},
+		"no pattern":           {func(s *Selection) { s.Pattern = "" }, "pattern", "use *"},
+		"half a range":         {func(s *Selection) { s.Pattern = "[a" }, "pattern", "unclosed ["},
 		"a path":               {func(s *Selection) { s.Pattern = "in/*" }, "pattern", "directory"},
-		"one of many":          {func(s *Selection) { s.Exclude = []string{"*", "[b"} }, "exclude.1", "without ]"},
+		"one of many":          {func(s *Selection) { s.Exclude = []string{"*", "[b"} }, "exclude.1", "unclosed ["},
 		"regexp":               {func(s *Selection) { s.Regexp = "(" }, "regexp", "missing closing )"},
 		"regexp of two halves": {func(s *Selection) { s.Regexp = "a)|(b" }, "regexp", "unexpected )"},
-		"age":                  {func(s *Selection) { s.MinAge = -1 }, "min_age", "0s or more"},
-		"size":                 {func(s *Selection) { s.MaxSize = -1 }, "max_size", "0 (any size)"},
+		"age":                  {func(s *Selection) { s.MinAge = -1 }, "min_age", "0s or greater"},
+		"size":                 {func(s *Selection) { s.MaxSize = -1 }, "max_size", "0 (no limit)"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := Selection{Pattern: "*", Sort: SortModified}

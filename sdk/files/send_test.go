@@ -32,8 +32,8 @@ func TestMarkedNamesKeepTheirExtensionAndFit(t *testing.T) {
 	}
 }
 
-func TestDirectoriesAreMadeFromTheLastThatIsThere(t *testing.T) {
-	there := map[string]bool{"/srv": true} // and "/" may not be looked at
+func TestMakeDirectoryStartsAtDeepestExistingParent(t *testing.T) {
+	there := map[string]bool{"/srv": true} // "/" is not accessible
 	var made []string
 	is := func(dir string) (bool, error) {
 		if dir == "/" {
@@ -64,7 +64,7 @@ func TestDirectoriesAreMadeFromTheLastThatIsThere(t *testing.T) {
 	}
 }
 
-func TestMadeAsksOncePerDirectoryUntilItIsForgotten(t *testing.T) {
+func TestDirCacheChecksOnceUntilForgotten(t *testing.T) {
 	var k DirCache
 	n := 0
 	count := func() error { n++; return nil }
@@ -88,9 +88,9 @@ func TestMadeAsksOncePerDirectoryUntilItIsForgotten(t *testing.T) {
 	}
 }
 
-// Kernels give files the time of their last tick. A message that is made right after a
-// second began may get a file of the second before.
-func TestAFileMayBeATickOlderThanItsMessage(t *testing.T) {
+// Kernels stamp files with the time of the last tick, so a message created just after a second
+// starts may get a file from the previous second.
+func TestMadeForToleratesClockTick(t *testing.T) {
 	id, err := uuid.NewV7()
 	if err != nil {
 		t.Fatal(err)
@@ -108,7 +108,7 @@ func TestAFileMayBeATickOlderThanItsMessage(t *testing.T) {
 	}{
 		{second.Add(3 * time.Millisecond), 1, true},
 		{second.Add(-6 * time.Millisecond), 1, true},
-		{second.Add(-time.Second), time.Second, true}, // as MDTM tells the one above
+		{second.Add(-time.Second), time.Second, true}, // the time above as MDTM reports it
 		{second.Add(-time.Second), 1, false},
 		{second.Add(-2 * time.Second), time.Second, false},
 	} {

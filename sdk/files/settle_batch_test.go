@@ -14,17 +14,16 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// single is a server with one connection, which does one thing after the other and can be asked for
-// many files at once.
+// single is a server with one connection that handles one call at a time and supports batches.
 type single struct {
-	mannered
+	styledFolder
 	turn chan struct{}
-	// rounds counts the questions about many files, breaks fails so many of them.
+	// rounds counts batch requests. breaks is the number of them that fail.
 	rounds, breaks *atomic.Int32
 }
 
 func newSingle(root string) single {
-	return single{mannered{folder{root}, replaces}, make(chan struct{}, 1), &atomic.Int32{}, &atomic.Int32{}}
+	return single{styledFolder{folder{root}, replaces}, make(chan struct{}, 1), &atomic.Int32{}, &atomic.Int32{}}
 }
 
 // Session implements files.Sessions.
@@ -64,10 +63,10 @@ func (s single) RemoveAll(ctx context.Context, paths []string) []error {
 	return errs
 }
 
-// Of the calls that wait for the connection one does the work of all, and each hears what became of
-// its own file. One that is ended meanwhile is not done afterwards.
-func TestFilesThatWaitAreSettledTogether(t *testing.T) {
-	synctest.Test(t, settleTogether) // which knows when all wait
+// One waiting call does the work for all, and each gets its own file's result. A canceled call
+// is not executed later.
+func TestWaitingSettlesAreBatched(t *testing.T) {
+	synctest.Test(t, settleTogether) // synctest can tell when all calls are blocked
 }
 
 func settleTogether(t *testing.T) {
@@ -83,7 +82,7 @@ func settleTogether(t *testing.T) {
 		t.Fatalf("%d items, %v", len(items), err)
 	}
 	d.put(t, "7", []byte("another order"))
-	server.turn <- struct{}{} // somebody reads a file
+	server.turn <- struct{}{} // simulate a download that holds the connection
 	server.breaks.Store(1)
 	ending, end := context.WithCancel(t.Context())
 	var settling sync.WaitGroup

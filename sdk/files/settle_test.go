@@ -18,7 +18,7 @@ func listedFiles(t *testing.T, n int) (*disk, sdk.PolledSource, []sdk.Item) {
 	for i := range n {
 		d.put(t, fmt.Sprint(i), []byte("order"))
 	}
-	src := newSource(t, mannered{folder{d.dir}, replaces})
+	src := newSource(t, styledFolder{folder{d.dir}, replaces})
 	items, err := src.List(t.Context())
 	if err != nil || len(items) != n {
 		t.Fatalf("List: got %d items, %v; want %d", len(items), err, n)

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// ofSize is a file of this size, to endOf.
+// ofSize simulates a file of the given size for endOf.
 func ofSize(size int64) func(int64) (bool, error) {
 	return func(at int64) (bool, error) { return at < size, nil }
 }
@@ -30,7 +30,7 @@ func TestEndOfFile(t *testing.T) {
 }
 
 // The last piece of an earlier attempt may have holes.
-func TestOnlyWhatHasCertainlyBeenWrittenIsGoneOnWith(t *testing.T) {
+func TestResumeKeepsOnlyCompleteChunks(t *testing.T) {
 	for size, want := range map[int64]int64{0: 0, 1: 0, writeBuffer: 0, writeBuffer + 1: writeBuffer, 2 * writeBuffer: writeBuffer, 5*writeBuffer + 7: 5 * writeBuffer} {
 		if got := resumableBytes(size); got != want {
 			t.Errorf("of %d bytes %d count, want %d", size, got, want)

@@ -16,9 +16,9 @@ import (
 
 // stagingCase is a port and the server that it writes to.
 type stagingCase struct {
-	name    string
-	port    files.Port
-	manners manners
+	name        string
+	port        files.Port
+	renameStyle renameStyle
 	// occupied puts another message under the final name, which no consumer takes.
 	occupied bool
 }
@@ -34,7 +34,7 @@ func stagingCases(t *testing.T) (all []stagingCase) {
 		"resume":       func(p *files.Port) { p.Resume, p.OneTemporary = true, true },
 	}
 	for variant, change := range variants {
-		for manner, m := range map[string]manners{"replaces": replaces, "refuses": refuses, "links": links} {
+		for manner, m := range map[string]renameStyle{"replaces": replaces, "refuses": refuses, "links": links} {
 			for _, c := range []struct {
 				ifExists, name string
 				occupied       bool
@@ -52,7 +52,7 @@ func stagingCases(t *testing.T) (all []stagingCase) {
 	return all
 }
 
-// run is one message's way through the runtime's sequence, with the ledger's record of it.
+// run tracks one message through the runtime's send sequence, with the ledger's record of it.
 type run struct {
 	stagingCase
 	t    *testing.T
@@ -81,9 +81,9 @@ func newRun(t *testing.T, c stagingCase) *run {
 	return r
 }
 
-func (r *run) process() *process { return &process{memory: r.disk, manners: r.manners} }
+func (r *run) process() *process { return &process{memory: r.disk, renameStyle: r.renameStyle} }
 
-// own is one owner's work, which continues where the ledger says.
+// own does one owner's work, starting from the ledger's record.
 func (r *run) own(p *process) error {
 	k, ctx, m := p.open(r.t, r.port), r.t.Context(), *r.m
 	repeated := r.receipt != ""
@@ -137,7 +137,7 @@ func (r *run) consume() {
 // leftovers are the files besides the other message. The lock of a name that several messages use,
 // and the checksum file that was written under it, stay until the next message has that name.
 func (r *run) leftovers() []string {
-	locks := r.manners == replaces && r.port.Placement.IfExists == files.ExistsRename
+	locks := r.renameStyle == replaces && r.port.Placement.IfExists == files.ExistsRename
 	return slices.DeleteFunc(r.disk.names(), func(name string) bool {
 		f := r.disk.files[name]
 		return name == "out/order.xml" && string(f.data) == otherContent ||
@@ -166,7 +166,7 @@ func TestStagedSendSurvivesTwoCrashesAtAnyCall(t *testing.T) {
 					r := newRun(t, c)
 					for i, n := range []int{first, second} {
 						p := r.process().crashAfter(n)
-						_ = r.own(p) // the ledger's record tells
+						_ = r.own(p) // the ledger's record shows the outcome
 						if eager {
 							r.consume()
 						}
@@ -205,7 +205,7 @@ func (r *run) finish(when string) {
 	}
 }
 
-func TestCleanupAfterACrashIsNeverTakenForDelivery(t *testing.T) {
+func TestCleanupAfterCrashIsNotMistakenForDelivery(t *testing.T) {
 	forEachCase(t, func(t *testing.T, c stagingCase) {
 		doubts := 0
 		for n, more := 0, true; more; n++ {
@@ -231,7 +231,7 @@ func TestCleanupAfterACrashIsNeverTakenForDelivery(t *testing.T) {
 	})
 }
 
-func TestInterruptedAbortIsNeverTakenForDelivery(t *testing.T) {
+func TestInterruptedAbortIsNotMistakenForDelivery(t *testing.T) {
 	forEachCase(t, func(t *testing.T, c stagingCase) {
 		for published, more := 0, true; more; published++ {
 			for aborted, again := 0, true; again; aborted++ {
@@ -249,7 +249,7 @@ func TestInterruptedAbortIsNeverTakenForDelivery(t *testing.T) {
 					t.Fatalf("%s: Abort answers %d with %d copies", when, answer, r.copies)
 				}
 				left := slices.DeleteFunc(r.leftovers(), func(name string) bool { return path.Ext(name) == ".md5" })
-				if !again && (err != nil || len(left) > 0 || answer == sdk.Unknown && c.manners != links) {
+				if !again && (err != nil || len(left) > 0 || answer == sdk.Unknown && c.renameStyle != links) {
 					t.Fatalf("%s: complete Abort answers %d, %v, and leaves %q", when, answer, err, left)
 				}
 				if err == nil && answer == sdk.Absent && c.occupied && r.disk.files["out/order.xml"] == nil {
@@ -266,8 +266,9 @@ func TestInterruptedAbortIsNeverTakenForDelivery(t *testing.T) {
 	})
 }
 
-// The old owner's rename of the staged file reaches the server at any call of its successor, which
-// either publishes the same receipt, or gives it up and stages the message again.
+// The old owner's rename of the staged file reaches the server at every possible point in its
+// successor's work. The successor either publishes the same receipt, or aborts it and stages the
+// message again.
 func TestLateRenameDeliversNeitherAPartialFileNorASecondCopy(t *testing.T) {
 	forEachCase(t, func(t *testing.T, c stagingCase) {
 		if c.occupied || c.port.Placement.Checksum != "" {

@@ -55,14 +55,14 @@ func (d *memory) cleanUp() {
 	maps.DeleteFunc(d.files, func(name string, _ *inode) bool { return isTemporary(name) })
 }
 
-// links is the manner of NFS: it replaces by a rename, and refuses to replace by a link.
+// links is the NFS style: it overwrites with a rename, and avoids overwriting with a hard link.
 const links = both + 1
 
 // process is one process's connection to a memory.
 type process struct {
 	*memory
-	manners manners
-	calls   int
+	renameStyle renameStyle
+	calls       int
 	// intercept runs in place of each call, if it is set.
 	intercept func(call, name string, do func() error) error
 }
@@ -171,10 +171,10 @@ func (w *memoryWriter) Close() error { return w.p.call("sync", w.name, func() er
 func (w *memoryWriter) CloseUnsynced() error { return nil }
 
 func (p *process) Rename(_ context.Context, from, to string, replace bool) error {
-	if replace && p.manners == refuses || !replace && p.manners == replaces {
+	if replace && p.renameStyle == refuses || !replace && p.renameStyle == replaces {
 		return errors.ErrUnsupported
 	}
-	if replace || p.manners != links {
+	if replace || p.renameStyle != links {
 		return p.rename(from, to, replace, false)
 	}
 	linking := files.LinkingName(from)
@@ -236,7 +236,7 @@ func (p *process) open(t testing.TB, port files.Port) stagingSink {
 	if port.Placement.IfExists == "" {
 		port.Placement.IfExists = files.ExistsReplace
 	}
-	port.Near = p.manners == links
+	port.Near = p.renameStyle == links
 	return files.NewSink(port, p, sdk.Env{Log: slog.New(slog.DiscardHandler)}).(stagingSink)
 }
 

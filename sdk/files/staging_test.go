@@ -26,7 +26,7 @@ func stagedFiles(t *testing.T, d *memory) (staged, marker string) {
 
 func TestStagedSendNeedsNoListingAndOneSync(t *testing.T) {
 	var calls []string
-	p := &process{memory: newMemory(), manners: both, intercept: func(call, _ string, do func() error) error {
+	p := &process{memory: newMemory(), renameStyle: both, intercept: func(call, _ string, do func() error) error {
 		calls = append(calls, call)
 		return do()
 	}}
@@ -55,7 +55,7 @@ func TestMarkerIsNeverNewerThanTheStagedFile(t *testing.T) {
 	}
 }
 
-func TestProbeDoesNotTakeAMarkerForProofOfAbsence(t *testing.T) {
+func TestProbeIgnoresMarkers(t *testing.T) {
 	for _, port := range []files.Port{{}, {OneTemporary: true}} {
 		p := &process{memory: newMemory()}
 		k, m := p.open(t, port), newMessage(t, "order")
@@ -69,7 +69,7 @@ func TestProbeDoesNotTakeAMarkerForProofOfAbsence(t *testing.T) {
 	}
 }
 
-func TestRepeatedPublishSaysHowItKnows(t *testing.T) {
+func TestRepeatedPublishReportsInference(t *testing.T) {
 	p := &process{memory: newMemory()}
 	m, k := newMessage(t, "order"), p.open(t, files.Port{})
 	receipt := mustStage(t, k, m)
@@ -91,7 +91,7 @@ func TestRepeatedPublishSaysHowItKnows(t *testing.T) {
 			synced = synced || call == "syncdir"
 			return do()
 		}
-		// The receipt is enough, even if the port has other names by now.
+		// The receipt is enough, even if the port's directory and name have changed.
 		next := p.open(t, files.Port{Name: template(t, "new.xml"), Placement: files.Placement{TemporaryNames: files.NamesShort}})
 		if got, err := next.Publish(t.Context(), m, receipt, true); got != c.want || err != nil || synced != (got.Arrival == sdk.Arrived) {
 			t.Errorf("with %q: %+v, %v, directory synced %v, want %+v", p.names(), got, err, synced, c.want)
@@ -178,7 +178,7 @@ func TestAbortKeepsTheStagedFileWhileItsMarkerCannotBeRemoved(t *testing.T) {
 	stagedFiles(t, p.memory)
 }
 
-func TestUnavailableDirectoryDecidesNothing(t *testing.T) {
+func TestUnavailableDirectoryLeavesOutcomeOpen(t *testing.T) {
 	for name, port := range map[string]files.Port{"missing": {}, "unmounted": {Marker: "mounted", Placement: files.Placement{CreateDirectories: true}}} {
 		p := &process{memory: newMemory()}
 		p.put("out/mounted", "")
@@ -202,7 +202,7 @@ func TestUnavailableDirectoryDecidesNothing(t *testing.T) {
 	}
 }
 
-func TestMarkersLeftByAnOutageGoWithTheNextRelease(t *testing.T) {
+func TestNextReleaseRemovesMarkersLeftByOutage(t *testing.T) {
 	p := &process{memory: newMemory()}
 	k := p.open(t, files.Port{})
 	publish := func(content string) string {
@@ -338,7 +338,7 @@ func TestRestageResumesALargeUpload(t *testing.T) {
 	}
 }
 
-func TestMessagesWithTheSameShortNameAreKeptApart(t *testing.T) {
+func TestShortNameCollisionsAreSerialized(t *testing.T) {
 	var first, second *sdk.Message
 	for seen := map[string]*sdk.Message{}; first == nil; { // some 40,000 tries
 		second = newMessage(t, "second")

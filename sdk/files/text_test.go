@@ -12,7 +12,7 @@ func TestTextOfNames(t *testing.T) {
 		"M%25FCller.pdf":     "M%2525FCller.pdf",
 		"M\xfcller%FC":       "M%FCller%25FC",
 		"Müller.pdf":         "Müller.pdf",
-		"M%C3%BCller.pdf":    "M%C3%BCller.pdf", // no name has it as its text
+		"M%C3%BCller.pdf":    "M%C3%BCller.pdf", // not the encoding of any other name
 		"100%.pdf":           "100%.pdf",
 		"a%20b%25.pdf":       "a%20b%25.pdf",
 		"a\uFFFD":            "a\uFFFD",
@@ -37,7 +37,7 @@ func FuzzTextsOfDifferentNamesDiffer(f *testing.F) {
 		if got := unescape(escape(name)); got != name {
 			t.Errorf("%q is escaped as %q, which means %q", name, escape(name), got)
 		}
-		// What may have the same text: the text itself, and what it escapes.
+		// The candidates for a collision are the encoding itself and its unescaped form.
 		for _, other := range []string{text, unescape(text), unescape(name), escape(name)} {
 			if other != name && Text(other) == text {
 				t.Errorf("%q and %q have the text %q", name, other, text)

@@ -12,7 +12,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-func TestDoneFilesReleaseOthers(t *testing.T) {
+func TestDoneFilesReleaseDataFiles(t *testing.T) {
 	for name, row := range map[string]struct {
 		doneFile string
 		there    []string
@@ -52,7 +52,7 @@ func TestDoneFilesReleaseOthers(t *testing.T) {
 	}
 }
 
-func TestWalkReadsAsDeepAsItMay(t *testing.T) {
+func TestWalkStopsAtMaxDepth(t *testing.T) {
 	tree := map[string][]string{
 		"": {"a", "archive", ".git", "Old"}, "a": {"b"}, "a/b": {"c"}, "a/b/c": {"d"},
 	}
@@ -74,7 +74,7 @@ func TestWalkReadsAsDeepAsItMay(t *testing.T) {
 	}
 }
 
-func TestWalkFailsAsAWhole(t *testing.T) {
+func TestWalkFailsOnAnyError(t *testing.T) {
 	f := filter(t, func(s *Selection) { s.MaxDepth = 3 })
 	bad := errors.New("no rights")
 	err := f.Walk(t.Context(), func(_ context.Context, dir string) ([]string, error) {
@@ -88,7 +88,7 @@ func TestWalkFailsAsAWhole(t *testing.T) {
 	}
 	f = filter(t, func(s *Selection) { s.MaxDepth = 32 })
 	err = f.Walk(t.Context(), func(context.Context, string) ([]string, error) {
-		return []string{"x", "y", "z"}, nil // a tree without an end
+		return []string{"x", "y", "z"}, nil // an infinite tree
 	}, func(string) bool { return false })
 	if err == nil || !strings.Contains(err.Error(), "max_depth") {
 		t.Errorf("error %v, want one that names max_depth", err)
@@ -129,7 +129,7 @@ func template(t *testing.T, text string) sdk.Template {
 	return tmpl
 }
 
-func TestTargetOfAMove(t *testing.T) {
+func TestMoveTarget(t *testing.T) {
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	item := sdk.Item{Context: map[string]string{"file.name": "a.edi", "file.size": "17", "file.directory": "/x/.."}}
 	for name, row := range map[string]struct{ to, moveName, file, want string }{
@@ -159,7 +159,7 @@ func TestTargetOfAMove(t *testing.T) {
 	}
 }
 
-func TestProblemsOfTaking(t *testing.T) {
+func TestTakingProblems(t *testing.T) {
 	move := Taking{AfterDelivery: AfterMove, Retake: RetakeChanged}
 	with := func(taking Taking, change func(*Taking)) Taking {
 		change(&taking)
@@ -169,18 +169,18 @@ func TestProblemsOfTaking(t *testing.T) {
 		taking         Taking
 		property, want string
 	}{
-		"nowhere":            {move, "move_to", "is missing"},
+		"nowhere":            {move, "move_to", "is required"},
 		"idle":               {Taking{AfterDelivery: AfterDelete, MoveTo: template(t, "x")}, "move_to", "has no effect"},
-		"onto itself":        {with(move, func(p *Taking) { p.MoveTo = template(t, "../in/.") }), "move_to", "taken again"},
-		"at once":            {with(move, func(p *Taking) { p.MoveTo = template(t, "{{now:2006}}/x") }), "move_to", "fixed directory"},
-		"by the sender":      {with(move, func(p *Taking) { p.MoveTo = template(t, "x/{{ftp.name}}") }), "move_to", "from outside"},
+		"onto itself":        {with(move, func(p *Taking) { p.MoveTo = template(t, "../in/.") }), "move_to", "picked up again"},
+		"at once":            {with(move, func(p *Taking) { p.MoveTo = template(t, "{{now:2006}}/x") }), "move_to", "fixed subdirectory"},
+		"by the sender":      {with(move, func(p *Taking) { p.MoveTo = template(t, "x/{{ftp.name}}") }), "move_to", "untrusted"},
 		"name with a slash":  {with(move, func(p *Taking) { p.MoveTo, p.MoveName = template(t, "x"), template(t, "a/b") }), "move_name", "slash"},
-		"name of a message":  {with(move, func(p *Taking) { p.MoveTo, p.MoveName = template(t, "x"), template(t, "{{fairlead.id}}") }), "move_name", "does not have"},
+		"name of a message":  {with(move, func(p *Taking) { p.MoveTo, p.MoveName = template(t, "x"), template(t, "{{fairlead.id}}") }), "move_name", "not available"},
 		"idle name":          {Taking{AfterDelivery: AfterDelete, MoveName: template(t, "x")}, "move_name", "has no effect"},
-		"claim and keep":     {Taking{AfterDelivery: AfterKeep, Claim: true}, "claim", "contradicts"},
-		"never again":        {Taking{AfterDelivery: AfterDelete, Retake: RetakeNever}, "retake", "want after_delivery: keep"},
+		"claim and keep":     {Taking{AfterDelivery: AfterKeep, Claim: true}, "claim", "conflicts with"},
+		"never again":        {Taking{AfterDelivery: AfterDelete, Retake: RetakeNever}, "retake", "set after_delivery: keep"},
 		"again and again":    {Taking{AfterDelivery: AfterDelete, RetakeInterval: sdk.Duration(time.Hour)}, "retake_interval", "keep"},
-		"again all the time": {Taking{AfterDelivery: AfterKeep, RetakeInterval: sdk.Duration(time.Millisecond)}, "retake_interval", "a second"},
+		"again all the time": {Taking{AfterDelivery: AfterKeep, RetakeInterval: sdk.Duration(time.Millisecond)}, "retake_interval", "at least 1s"},
 		"before it is there": {Taking{AfterDelivery: AfterDelete, StableFor: -1}, "stable_for", "0s"},
 	} {
 		err := errors.Join(row.taking.Problems("/in")...)

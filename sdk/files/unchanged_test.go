@@ -10,7 +10,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// shown is a server that lists what a test says.
+// shown is a server that returns a fixed listing.
 type shown struct {
 	FileSystem
 	entries []fs.FileInfo
@@ -18,7 +18,7 @@ type shown struct {
 
 func (s *shown) List(context.Context, string) ([]fs.FileInfo, error) { return s.entries, nil }
 
-func TestKeptFilesThatAreToldInOtherWordsKeepTheirKeys(t *testing.T) {
+func TestKeptFileKeepsKeyWhenListingFormatChanges(t *testing.T) {
 	at := time.Date(2026, 3, 29, 0, 59, 59, 123_456_700, time.UTC)
 	whole := at.Truncate(time.Second)
 	for name, row := range map[string]struct {
