@@ -218,7 +218,7 @@ func filesIn(dir string) (files []string) {
 	return files
 }
 
-// temporary matches the names that docs/files.md tells consumers to leave alone.
+// temporary matches the names that docs/reference/files.md tells consumers to leave alone.
 var temporary = regexp.MustCompile(`^\.|\.part$|\.TMP$`)
 
 func (f *folder) take() (got []taken, err error) {

@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// openDir is an open directory. Paths openDir through it cannot escape it.
+// openDir is an open directory. Paths opened through it cannot escape it.
 type openDir struct {
 	*os.Root
 	// shared is nil if the directory is open for a single send.

@@ -43,7 +43,7 @@ func TestFilesWithCurrentTimeAreReportedAsOmitted(t *testing.T) {
 			h := adaptertest.Start(t, adapter(), adaptertest.Endpoint{
 				Name: "in", Receive: true, Properties: s.props("timeout", "5s", "stable_for", "30ms"), PollEvery: 10 * time.Millisecond,
 			})
-			if reason := h.WaitLeftOut("in", "a.edi"); !strings.Contains(reason, "changes with each listing") {
+			if reason := h.WaitLeftOut("in", "a.edi"); !strings.Contains(reason, "changes on every poll") {
 				t.Errorf("it is left out because it is %q", reason)
 			}
 			seen := listings.Load()

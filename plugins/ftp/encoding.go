@@ -11,7 +11,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// nameCodec converts file nameCodec for a server that does not use UTF-8. The zero value passes all
+// nameCodec converts file names for a server that does not use UTF-8. The zero value passes all
 // bytes through.
 type nameCodec struct{ charset encoding.Encoding }
 

@@ -35,7 +35,7 @@ type fault struct {
 	lost bool
 	// spoil gets the client's connection and the reply as it should be. The connection is
 	// closed afterwards, unless it returns true.
-	spoil func(m *faultProxy, client net.Conn, reply string) (goOn bool)
+	spoil func(m *faultProxy, client net.Conn, reply string) (keepOpen bool)
 }
 
 func newFaultProxy(t *testing.T, server string, at int, f fault) *faultProxy {
@@ -183,10 +183,10 @@ func (m *faultProxy) flood(client net.Conn, piece string) {
 	}
 }
 
-func replaces(text string, goOn bool) func(*faultProxy, net.Conn, string) bool {
+func replaces(text string, keepOpen bool) func(*faultProxy, net.Conn, string) bool {
 	return func(_ *faultProxy, client net.Conn, _ string) bool {
 		_, _ = io.WriteString(client, text)
-		return goOn
+		return keepOpen
 	}
 }
 

@@ -68,7 +68,7 @@ func TestRefusingProxyBacksOff(t *testing.T) {
 	if !sdk.IsDisconnected(err) {
 		t.Errorf("%v is not Disconnected", err)
 	}
-	mustContain(t, err, "connect to server.test:", "ask the proxy "+f.Addr, "407", "check proxy_user and proxy_password")
+	mustContain(t, err, "connect to server.test:", "through the proxy "+f.Addr, "407", "check proxy_user and proxy_password")
 	if strings.Contains(err.Error(), "pr0xy-secret") {
 		t.Errorf("error %q shows the password", err)
 	}

@@ -278,7 +278,7 @@ func TestInteropResume(t *testing.T) {
 			s.leave(t, temporaryName(m.ID), damaged)
 			k := newSink(t, props)
 			if err := k.Send(testContext(t), m); err != nil {
-				mustContain(t, err, "damaged")
+				mustContain(t, err, "corrupt")
 				wantProbe(t, k, m, sdk.Absent)
 				send(t, k, m)
 			}

@@ -43,17 +43,17 @@ type lane struct {
 
 func (l *lane) name(i int) string { return fmt.Sprintf("file-%05d", i) }
 
-// each calls do for every file, with atOnce workers.
-func (l *lane) each(b *testing.B, atOnce int, do func(worker, file int) error) {
+// each calls do for every file, with the given concurrency.
+func (l *lane) each(b *testing.B, workers int, do func(worker, file int) error) {
 	b.Helper()
 	todo := make(chan int, l.files)
 	for i := range l.files {
 		todo <- i
 	}
 	close(todo)
-	errs := make([]error, atOnce)
+	errs := make([]error, workers)
 	var workers sync.WaitGroup
-	for w := range atOnce {
+	for w := range workers {
 		workers.Go(func() {
 			for i := range todo {
 				errs[w] = errors.Join(errs[w], do(w, i))

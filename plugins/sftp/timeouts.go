@@ -84,7 +84,7 @@ const coalesceMax = 32 << 10
 
 // requestTracker is an SFTP channel that tracks pending requests. Several operations share the
 // channel, so traffic for one does not prove progress for another. A request is considered lost
-// if the server requestTracker one that was sent more than the timeout later.
+// if the server answers one that was sent more than the timeout later.
 type requestTracker struct {
 	ssh.Channel
 	wire *deadlineConn
@@ -148,7 +148,7 @@ func (a *requestTracker) answered(id uint32) {
 	}
 }
 
-// packetScanner finds SFTP packetScanner in one direction of a channel. A packet starts with a
+// packetScanner finds SFTP packets in one direction of a channel. A packet starts with a
 // four-byte length, a one-byte type and usually a four-byte request ID.
 type packetScanner struct {
 	head [9]byte

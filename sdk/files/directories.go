@@ -21,7 +21,7 @@ func makeDirectory(ctx context.Context, server FileSystem, dir string) error {
 	}, func(dir string) error { return server.Mkdir(ctx, dir) })
 }
 
-// statDirectory stats a statDirectory or a symbolic link to one.
+// statDirectory stats a directory or a symbolic link to one.
 func statDirectory(ctx context.Context, server FileSystem, dir string) (fs.FileInfo, error) {
 	if d, ok := server.(DirectoryChecker); ok {
 		return Info{Base: path.Base(dir), Type: fs.ModeDir}, d.Directory(ctx, dir)

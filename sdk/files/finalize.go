@@ -21,7 +21,7 @@ func (k *sink) defersSizeCheck(s *staged) bool {
 		k.Placement.IfExists == ExistsReplace && s.checksum == ""
 }
 
-// renameToFinal gives the complete file its final renameToFinal.
+// renameToFinal gives the complete file its final name.
 func (k *sink) renameToFinal(ctx context.Context, s *staged, m *sdk.Message, repeated bool) error {
 	for _, name := range s.Names() {
 		if name == s.Second && m.Redelivered && !s.hasReceipt() {

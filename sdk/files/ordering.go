@@ -13,7 +13,7 @@ import (
 // may overwrite a newer one.
 const latestWritersMax = 10_000
 
-// latestWriters tracks the latestWriters message written to each shared name. After an outage, an older
+// latestWriters tracks the newest message written to each shared name. After an outage, an older
 // message may be retried after a newer one. The zero value is ready to use.
 type latestWriters struct {
 	locks KeyedMutex

@@ -169,7 +169,7 @@ func (k *sink) attempt(ctx context.Context, m *sdk.Message, do func(k *sink, at 
 	return err
 }
 
-// beforeArrival marks an error that occurred beforeArrival the message could arrive. The port then
+// beforeArrival marks an error that occurred before the message could arrive. The port then
 // waits for its server, unless the error affects only this file. Do not use it for errors from
 // reading the content.
 func beforeArrival(err error) error {
