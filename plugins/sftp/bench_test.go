@@ -44,16 +44,16 @@ type lane struct {
 func (l *lane) name(i int) string { return fmt.Sprintf("file-%05d", i) }
 
 // each calls do for every file, with the given concurrency.
-func (l *lane) each(b *testing.B, workers int, do func(worker, file int) error) {
+func (l *lane) each(b *testing.B, concurrency int, do func(worker, file int) error) {
 	b.Helper()
 	todo := make(chan int, l.files)
 	for i := range l.files {
 		todo <- i
 	}
 	close(todo)
-	errs := make([]error, workers)
+	errs := make([]error, concurrency)
 	var workers sync.WaitGroup
-	for w := range workers {
+	for w := range concurrency {
 		workers.Go(func() {
 			for i := range todo {
 				errs[w] = errors.Join(errs[w], do(w, i))

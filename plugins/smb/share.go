@@ -93,7 +93,7 @@ func (s *share) Create(ctx context.Context, name string) (io.WriteCloser, error)
 	return s.open(ctx, name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, func(*smb2.File) error { return nil })
 }
 
-// Append implements [files.Appender]. Finding the end of the file needs the right to read it.
+// Append implements [files.Appender]. Finding the end of the file needs read permission.
 func (s *share) Append(ctx context.Context, name string, _ int64) (io.WriteCloser, error) {
 	return s.open(ctx, name, os.O_RDWR|os.O_CREATE, func(f *smb2.File) error {
 		_, err := f.Seek(0, io.SeekEnd)

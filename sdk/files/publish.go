@@ -308,7 +308,7 @@ func (k *sink) abort(ctx context.Context, s *staged) (sdk.Arrival, error) {
 }
 
 // maxRefusedReleases is the number of consecutive markers that the server may refuse to delete
-// before the port stops creating them. An account without that right would otherwise leave one
+// before the port stops creating them. An account without permission would otherwise leave one
 // behind for every message.
 const maxRefusedReleases = 3
 
