@@ -26,7 +26,7 @@ func TestArchiveIsSkippedUnderAnyName(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := list(t, s); len(got) != 0 {
-		t.Errorf("what was delivered is listed again: %v", got[0].Key)
+		t.Errorf("a delivered file is listed again: %v", got[0].Key)
 	}
 	if got := names(t, filepath.Join(dir, "done")); !slices.Equal(got, []string{"a.csv"}) {
 		t.Errorf("moved are %q", got)

@@ -61,7 +61,7 @@ func TestWarnsIfStableForIsShorterThanAttributeCache(t *testing.T) {
 			t.Errorf("the mount %s keeps sizes for %v, want %v", device, got, want)
 		}
 		if warned := strings.Contains(cacheWarning("/mnt", 2*time.Second, got), "set stable_for to "+want.String()); warned != (want > 2*time.Second) {
-			t.Errorf("of %v it is said: %q", want, cacheWarning("/mnt", 2*time.Second, got))
+			t.Errorf("cache time %v: warning %q", want, cacheWarning("/mnt", 2*time.Second, got))
 		}
 	}
 }
@@ -109,11 +109,11 @@ func TestPortWarnsAboutUnsupportedShareFeatures(t *testing.T) {
 	}
 	for _, want := range []string{"does not support fsync", "ignores the configured mode"} {
 		if n := strings.Count(said.String(), want); n != 1 {
-			t.Errorf("%q is said %d times, want once: %s", want, n, said.String())
+			t.Errorf("%q was logged %d times, want once: %s", want, n, said.String())
 		}
 	}
 	if err := k.Send(t.Context(), message(newID(t), "10:30.csv", "x")); !sdk.IsPermanent(err) || !strings.Contains(err.Error(), "Windows") {
-		t.Errorf("a name that is none there: %v, want a Permanent error that says why", err)
+		t.Errorf("invalid name: %v, want a Permanent error with the reason", err)
 	}
 	if got := names(t, share.server); len(got) != 2 {
 		t.Errorf("there are %q", got)

@@ -233,7 +233,7 @@ func TestRetakeNeverIdentifiesFilesByName(t *testing.T) {
 			t.Errorf("retake: %s: key %q, and when the file has changed %q", retake, before.Key, after.Key)
 		}
 		if same && before.Version == after.Version {
-			t.Error("a file that grows is not told from one that is stable")
+			t.Error("a growing file looks the same as a stable one")
 		}
 	}
 }

@@ -17,9 +17,9 @@ func TestShareErrorsDoNotUseAttempts(t *testing.T) {
 		later bool
 	}{
 		"another program holds the file": {syscall.EBUSY, true},
-		"the share is away":              {syscall.EIO, true},
+		"the share is unreachable":       {syscall.EIO, true},
 		"its server does not answer":     {syscall.ETIMEDOUT, true},
-		"its server has begun anew":      {syscall.ESTALE, true},
+		"its server has restarted":       {syscall.ESTALE, true},
 		"the user may not read":          {syscall.EACCES, false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -35,7 +35,7 @@ func TestShareErrorsDoNotUseAttempts(t *testing.T) {
 
 func TestLocalDiskErrorUsesAnAttempt(t *testing.T) {
 	if isTransient(syscall.EIO, t.TempDir()) {
-		t.Error("an error of this machine's own disk is taken for a share that is away")
+		t.Error("a local disk error is treated as an unreachable share")
 	}
 }
 

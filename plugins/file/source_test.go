@@ -390,7 +390,7 @@ func TestUnchangedFileReusesItem(t *testing.T) {
 	context := func() uintptr { return reflect.ValueOf(one(t, s).Context).Pointer() }
 	first := context()
 	if context() != first {
-		t.Error("an unchanged file is made anew")
+		t.Error("an unchanged file got a new item")
 	}
 	write(t, dir, "a", "hello!")
 	if context() == first || one(t, s).Context["file.size"] != "6" {

@@ -186,7 +186,7 @@ func TestRefusedActiveModeIsExplained(t *testing.T) {
 	_, err := src.List(testContext(t))
 	mustContain(t, err, "EPRT and PORT", "not here", "set data_mode: passive")
 	if sdk.IsDisconnected(err) || s.count("PASS") != 1 || s.count("PASV") != 0 {
-		t.Errorf("%v, %d logins: want the refusal on one session in step", err, s.count("PASS"))
+		t.Errorf("%v, %d logins: want a refusal that keeps the session usable", err, s.count("PASS"))
 	}
 	if n := listeners(t); n != 1 { // the test server's own
 		t.Errorf("%d listeners are left beside the server's", n-1)
@@ -210,7 +210,7 @@ func TestActiveModeTimesOutIfServerNeverConnects(t *testing.T) {
 	select {
 	case err := <-ended:
 		if !errors.Is(err, context.Canceled) {
-			t.Errorf("an ended listing says %v", err)
+			t.Errorf("a canceled listing returned %v", err)
 		}
 	case <-time.After(testWait):
 		t.Fatal("the end of the context does not end the wait for the server")
@@ -231,14 +231,14 @@ func TestActiveModeRejectsOtherAddresses(t *testing.T) {
 		defer conn.Close()
 		fmt.Fprint(conn, "-rw-r--r-- 1 1 1 3 Jan 05 10:33 forged\r\n")
 		if _, err := conn.Read(make([]byte, 1)); err == nil {
-			return nil, errors.New("the stranger was told something")
+			return nil, errors.New("data was sent to the wrong peer")
 		}
 		return net.DialTimeout("tcp", addr, testWait)
 	}
 	s := activeServer(t, true, connect, nil)
 	src := newSource(t, s.props("data_mode", "active", "timeout", "10s"))
 	if got := itemNames(list(t, src)); len(got) != 1 || got[0] != "a.edi" {
-		t.Errorf("listed are %q, want what the server says", got)
+		t.Errorf("listed %q, want the server's listing", got)
 	}
 }
 
@@ -262,7 +262,7 @@ func TestActivePortsAndAddressAreAnnounced(t *testing.T) {
 	}
 	at := func(n int) int { return log.count(fmt.Sprintf("EPRT |1|203.0.113.7|%d|", first+n)) }
 	if at(0)+at(2) != 4 || at(0) == 0 || at(2) == 0 || at(1) != 0 {
-		t.Errorf("told were %d, %d and %d times of the three ports, the second of which is taken:\n%s", at(0), at(1), at(2), log)
+		t.Errorf("the three ports were announced %d, %d and %d times, and the second is in use:\n%s", at(0), at(1), at(2), log)
 	}
 	for _, n := range []int{0, 2} {
 		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", first+n))

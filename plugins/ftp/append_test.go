@@ -71,7 +71,7 @@ func TestAppendFailureIsInDoubtOnlyAfterWriting(t *testing.T) {
 	}{
 		"refused":              {says("553 no"), says("213 5"), sdk.Absent},
 		"gone before":          {func(c *scriptedConn, _ string) { c.Conn.Close() }, says("213 5"), sdk.Absent},
-		"size is not told":     {says("553 no"), says("450 busy"), sdk.Absent},
+		"size is not reported": {says("553 no"), says("450 busy"), sdk.Absent},
 		"confirmed, but short": {func(c *scriptedConn, _ string) { c.standard("STOR", "") }, says("213 5"), sdk.Unknown},
 		"aborted": {func(c *scriptedConn, _ string) {
 			c.say("150 go")

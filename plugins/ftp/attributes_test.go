@@ -227,7 +227,7 @@ func TestCommandKeepsConnectionInSync(t *testing.T) {
 			return next(c)
 		})
 		if !errors.Is(err, errUnexpectedReply) || isRefusal(err) {
-			t.Errorf("%s, after a reply that nobody asked for: %v", what, err)
+			t.Errorf("%s, after an unsolicited reply: %v", what, err)
 		}
 	}
 	err = k.pool.with(testContext(t), func(c *session) error { _, _, err := c.command("SITE LONG"); return err })

@@ -219,7 +219,7 @@ func filesOf(t *testing.T, dir, body, other string) []string {
 		case string(data) == body:
 			all = append(all, e.Name())
 		case ext != ".sha256" && ext != ".md5" && string(data) != other:
-			return fmt.Errorf("%s has %d bytes that nobody sent", path, len(data))
+			return fmt.Errorf("%s has %d bytes of unexpected content", path, len(data))
 		}
 		return nil
 	})

@@ -52,7 +52,7 @@ func TestDataConnectionDialTimesOut(t *testing.T) {
 	src := newSource(t, s.props("timeout", "200ms"))
 	err := within(t, testWait, func() error { _, err := src.List(testContext(t)); return err })
 	if !timedOut(err) {
-		t.Errorf("error %v, want that of the time-out", err)
+		t.Errorf("error %v, want a timeout", err)
 	}
 
 	src = newSource(t, s.props("timeout", "1h"))

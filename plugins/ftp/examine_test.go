@@ -51,7 +51,7 @@ func mustSay(t *testing.T, x *adapterpb.Examination, all ...string) {
 	t.Helper()
 	for _, want := range all {
 		if !strings.Contains(said(x), want) {
-			t.Errorf("nothing says %q:\n%s", want, said(x))
+			t.Errorf("no finding contains %q:\n%s", want, said(x))
 		}
 	}
 	if strings.Contains(said(x), testPassword) {
@@ -97,7 +97,7 @@ func TestExamineReportsProblems(t *testing.T) {
 		want    string
 	}{
 		"wrong password":        {true, with(s.props, "password", "nope"), "530"},
-		"nobody there":          {true, with(s.props, "address", "127.0.0.1:1"), "connection refused"},
+		"connection refused":    {true, with(s.props, "address", "127.0.0.1:1"), "connection refused"},
 		"no directory":          {true, with(s.props, "directory", "/missing"), "550"},
 		"no directory to write": {false, with(s.props, "directory", "/missing/{{now:2006}}"), "set create_directories"},
 		"no temporary one":      {false, with(s.props, "temporary_directory", "/missing"), "set create_directories"},

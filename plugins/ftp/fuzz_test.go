@@ -270,7 +270,7 @@ func FuzzStartTLS(f *testing.F) {
 		}
 		hello, ok := strings.CutPrefix(got, auth)
 		if !ok || hello[0] != 0x16 && hello[0] != 0x15 { // a handshake, or an alert
-			t.Errorf("after %q was said in plain text: %q", said, got)
+			t.Errorf("after %q, the client sent in plain text: %q", said, got)
 		}
 	})
 }

@@ -81,7 +81,7 @@ func checkFaultError(t *testing.T, host, where string, err error) {
 		t.Errorf("%s: the error has %d bytes", where, len(err.Error()))
 	}
 	if errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("%s: it was not the time-out that ended it: %v", where, err)
+		t.Errorf("%s: the endpoint's timeout did not fire: %v", where, err)
 	}
 }
 
@@ -98,7 +98,7 @@ func TestSendSurvivesEveryFaultAtEveryReply(t *testing.T) {
 			t.Errorf("%s: sent, and there are %d files", where(), there)
 		}
 		if first != nil && there != 0 && (k.knownAbsent(message) || sdk.IsDisconnected(first) || sdk.IsPermanent(first)) {
-			t.Errorf("%s: it is said not to have arrived, and it is there: %v", where(), first)
+			t.Errorf("%s: reported as absent, but the file exists: %v", where(), first)
 		}
 		k.Close()
 		if first != nil {
@@ -152,7 +152,7 @@ func TestReceiveSurvivesEveryFaultAtEveryReply(t *testing.T) {
 			t.Errorf("%s: settled, and it is still there", where())
 		}
 		if settling && there && sdk.IsGone(err) {
-			t.Errorf("%s: said to be gone, and it is there: %v", where(), err)
+			t.Errorf("%s: reported as gone, but the file exists: %v", where(), err)
 		}
 		if there {
 			next := newSource(t, with(s.props, "stable_for", "0s"))
@@ -184,7 +184,7 @@ func takeOne(t *testing.T, src *source, where func() string) (key string, settli
 	got, err := readContext(testContext(t), src, items[0])
 	if err != nil {
 		if sdk.IsGone(err) || sdk.IsPermanent(err) {
-			t.Errorf("%s: given up for good: %v", where(), err)
+			t.Errorf("%s: permanent error: %v", where(), err)
 		}
 		return items[0].Key, false, err
 	}

@@ -122,7 +122,7 @@ func TestWaitingForAnotherEndpointsConnection(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Millisecond)
 	defer cancel()
 	if err := other.with(ctx, noOp); !sdk.IsDisconnected(err) || !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("waited in vain: %v, want Disconnected and the time-out", err)
+		t.Errorf("got %v, want Disconnected with a timeout", err)
 	} else {
 		mustContain(t, err, "connection_limit", s.addr)
 	}

@@ -239,7 +239,7 @@ func TestInteropListFormats(t *testing.T) {
 			directory := s.folder(t, "in")
 			log := roundTrip(t, s, directory, with(s.props, "directory", directory, "trace", true))
 			if log.count("sent=LIST") == 0 {
-				t.Error("nobody asked for a LIST")
+				t.Error("the client did not send LIST")
 			}
 			if replaced := log.count("cannot parse the server's LIST format") > 0; replaced == known {
 				t.Errorf("LIST replaced by NLST: %t, want %t", replaced, !known)

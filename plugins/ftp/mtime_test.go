@@ -290,7 +290,7 @@ func TestMtimeSufficesOnlyForColdFilesReadHere(t *testing.T) {
 		}
 	}
 	if newMtimeCache(0).mtimeSuffices(&file{name: "a"}) {
-		t.Error("of a file that was never read the time alone tells")
+		t.Error("the time alone is trusted for a file that was never read")
 	}
 }
 

@@ -26,7 +26,7 @@ func TestMalformedReplyDoesNotLeakConnection(t *testing.T) {
 		"too few numbers":              {"MLST", map[string]handler{"PASV": says("227 (127,0,0,1,4)")}, "/in"},
 		"a port out of range":          {"MLST", map[string]handler{"PASV": says("227 (127,0,0,1,999,999)")}, "/in"},
 		"a negative port":              {"MLST", map[string]handler{"PASV": says("227 (127,0,0,1,-9,-9)")}, "/in"},
-		"a port where nobody listens":  {"MLST", map[string]handler{"PASV": says("227 (127,0,0,1,0,1)")}, "/in"},
+		"a closed port":                {"MLST", map[string]handler{"PASV": says("227 (127,0,0,1,0,1)")}, "/in"},
 		"one quote":                    {"MLST", map[string]handler{"PWD": says(`257 "`)}, "in"},
 		"no quotes":                    {"MLST", map[string]handler{"PWD": says(`257 /`)}, "in"},
 		"no directory":                 {"MLST", map[string]handler{"PWD": says(`257 ""`)}, "in"},
@@ -171,7 +171,7 @@ func TestSizeMismatchRejectsDownload(t *testing.T) {
 			}
 			list(t, src)
 			if n := s.count("PASS"); n != 1 {
-				t.Errorf("%d logins: the connection was in step", n)
+				t.Errorf("%d logins, but the connection was still in sync", n)
 			}
 		})
 	}
@@ -186,11 +186,11 @@ func TestWrongListedSizesAreDetected(t *testing.T) {
 		})
 		src := newSource(t, s.props())
 		if _, err := read(t, src, list(t, src)["a"]); !sdk.IsGone(err) {
-			t.Errorf("listed with %s bytes: %v, want an error after which it is listed anew", wrong, err)
+			t.Errorf("listed with %s bytes: %v, want an error that causes a new listing", wrong, err)
 		}
 		item := list(t, src)["a"]
 		if got, err := read(t, src, item); err != nil || string(got) != "five!" || item.Size != 5 {
-			t.Errorf("listed anew with %d bytes: read %q, %v", item.Size, got, err)
+			t.Errorf("listed again with %d bytes: read %q, %v", item.Size, got, err)
 		}
 		if err := src.Settle(testContext(t), item); err != nil {
 			t.Errorf("settle: %v", err)

@@ -47,13 +47,13 @@ func TestUnparsableLISTLinesDoNotBlockOtherFiles(t *testing.T) {
 func TestUnusualLISTLinesAreStillFiles(t *testing.T) {
 	const plain = "-rw-r--r--   1 ftp  ftp    5 Nov 20 10:00 plain.csv\r\n"
 	for name, line := range map[string]string{
-		"an access control list":  "-rw-r--r--+  1 ftp  ftp    100 Nov 20 10:00 odd.csv",
-		"a security context":      "-rw-r--r--.  1 ftp  ftp    100 Nov 20 10:00 odd.csv",
-		"an owner with a blank":   "-rw-r--r--   1 John Doe  staff  100 Nov 20 10:00 odd.csv",
-		"no group":                "-rw-r--r--   1 ftp    100 Nov 20 10:00 odd.csv",
-		"29 February, no year":    "-rw-r--r--   1 ftp  ftp    100 Feb 29 10:00 odd.csv",
-		"a size with zeros":       "-rw-r--r--   1 ftp  ftp    0000000100 Nov 20 10:00 odd.csv",
-		"a size that is no octal": "-rw-r--r--   1 ftp  ftp    0000000089 Nov 20 10:00 odd.csv",
+		"an access control list":   "-rw-r--r--+  1 ftp  ftp    100 Nov 20 10:00 odd.csv",
+		"a security context":       "-rw-r--r--.  1 ftp  ftp    100 Nov 20 10:00 odd.csv",
+		"an owner with a blank":    "-rw-r--r--   1 John Doe  staff  100 Nov 20 10:00 odd.csv",
+		"no group":                 "-rw-r--r--   1 ftp    100 Nov 20 10:00 odd.csv",
+		"29 February, no year":     "-rw-r--r--   1 ftp  ftp    100 Feb 29 10:00 odd.csv",
+		"a size with zeros":        "-rw-r--r--   1 ftp  ftp    0000000100 Nov 20 10:00 odd.csv",
+		"a size that is not octal": "-rw-r--r--   1 ftp  ftp    0000000089 Nov 20 10:00 odd.csv",
 	} {
 		t.Run(name, func(t *testing.T) {
 			want := int64(100)

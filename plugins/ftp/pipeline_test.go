@@ -101,7 +101,7 @@ func TestCanceledSettleIsWithdrawn(t *testing.T) {
 	waitFor(t, "the second to begin", func() bool { return begun.Load() == 2 })
 	cancel()
 	if err := <-ended; err == nil {
-		t.Error("a settle that was ended says it is done")
+		t.Error("a canceled settle reported success")
 	}
 	holder.Close()
 	if err := <-settled; err != nil {
@@ -136,7 +136,7 @@ func TestServerWithoutPipeliningIsDetected(t *testing.T) {
 		t.Fatalf("%d files are listed, want 5", len(items))
 	}
 	if !src.pool.end.pipelining.off() {
-		t.Error("several commands would be sent at once again")
+		t.Error("pipelining is still enabled")
 	}
 	for name, err := range settleAll(t, src, items, &atomic.Int32{}) {
 		if err != nil {

@@ -32,7 +32,7 @@ func TestSizeCheckIsPipelinedWithRename(t *testing.T) {
 		}
 	}
 	if logins, renames := s.count("PASS"), s.count("RNTO"); logins != 2 || renames != 2 || !k.pool.end.pipelining.off() {
-		t.Errorf("%d logins and %d renames, want 2: one attempt with several commands at once, then none", logins, renames)
+		t.Errorf("%d logins and %d renames, want 2: one pipelined attempt, then one without pipelining", logins, renames)
 	}
 }
 

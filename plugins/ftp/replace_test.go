@@ -185,7 +185,7 @@ func TestRefusedRenameChangesNothing(t *testing.T) {
 			wantProbe(t, k, m, sdk.Absent)
 			send(t, newSink(t, s.props("name", "{{fairlead.id}}", "if_exists", "append")), m)
 			if got := f.now()[m.ID]; got != "new" {
-				t.Errorf("with what the error says the server has %q, want the message", got)
+				t.Errorf("with the suggested settings the server has %q, want the message", got)
 			}
 		})
 	}

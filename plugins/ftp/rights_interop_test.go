@@ -113,15 +113,15 @@ func TestInteropDirectoryThatComesAndGoes(t *testing.T) {
 			t.Fatal(err)
 		}
 		if items, err := src.List(testContext(t)); err == nil {
-			t.Errorf("away: %d items; want an error", len(items))
+			t.Errorf("missing directory: %d items; want an error", len(items))
 		} else {
 			mustContain(t, err, filepath.Base(s.Dir))
 		}
 		if _, err := read(t, src, before["a.edi"]); err == nil || sdk.IsGone(err) {
-			t.Errorf("a file of a directory that is away: %v; nothing says that it is gone", err)
+			t.Errorf("file in a missing directory: %v; want an error other than gone", err)
 		}
 		if err := src.Settle(testContext(t), before["a.edi"]); err == nil || sdk.IsGone(err) {
-			t.Errorf("settle in a directory that is away: %v; nothing says that the file is gone", err)
+			t.Errorf("settle in a missing directory: %v; want an error other than gone", err)
 		}
 		if err := os.Rename(s.Dir+"-away", s.Dir); err != nil {
 			t.Fatal(err)

@@ -329,7 +329,7 @@ func TestLostRenameReplyIsInDoubt(t *testing.T) {
 		t.Errorf("error %v, want one that leaves the outcome open", err)
 	}
 	if n := s.count("DELE"); n != 0 {
-		t.Error("the temporary file, which tells that the rename was not done, was deleted")
+		t.Error("the temporary file, which proves that the rename did not happen, was deleted")
 	}
 }
 

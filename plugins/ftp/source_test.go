@@ -94,7 +94,7 @@ func TestFilesAreListedReadAndDeleted(t *testing.T) {
 			t.Errorf("listed are %q, want %d files", itemNames(items), len(want))
 		}
 		if left := s.names(t); len(left) != 2 {
-			t.Errorf("left are %q, want the directory and the upload under way", left)
+			t.Errorf("remaining: %q, want the directory and the upload in progress", left)
 		}
 	})
 }

@@ -224,7 +224,7 @@ func TestSymptomUnansweredHandshakeHangs(t *testing.T) {
 			err = within(t, 5*time.Second, func() error { return k.Send(testContext(t), m) })
 			mustContain(t, err, "upload to /in", s.addr)
 			if !k.knownAbsent(m) {
-				t.Errorf("the message may have arrived, says %v", err)
+				t.Errorf("the message is in doubt: %v", err)
 			}
 		})
 	}

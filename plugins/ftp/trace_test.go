@@ -88,7 +88,7 @@ func TestWithoutTraceNothingIsLogged(t *testing.T) {
 	src, log := tracedSource(t, s.props)
 	list(t, src)
 	if log.count("trace") > 0 {
-		t.Errorf("a trace that nobody asked for:\n%s", log)
+		t.Errorf("unexpected trace:\n%s", log)
 	}
 }
 

@@ -41,7 +41,7 @@ func TestExtraCommandsAreSentAroundEachDownload(t *testing.T) {
 	src, log := tracedSource(t, s.props("commands_before", []string{"SITE one", "SITE two"}, "commands_after", []string{"SITE BAD", "STAT x", "SITE three"}))
 	items := list(t, src)
 	if s.count("SITE") != 0 {
-		t.Error("a listing is no transfer")
+		t.Error("a listing must not count as a transfer")
 	}
 	if got, err := read(t, src, items["a.edi"]); err != nil || string(got) != "abc" {
 		t.Fatalf("read %q, %v", got, err)
@@ -54,7 +54,7 @@ func TestExtraCommandsAreSentAroundEachDownload(t *testing.T) {
 		t.Errorf("%d warnings, want one for each of two that were refused:\n%s", n, log)
 	}
 	if n := s.count("PASS"); n != 1 {
-		t.Errorf("%d logins, want 1: a refusal leaves the session in step", n)
+		t.Errorf("%d logins, want 1: a refusal leaves the session in sync", n)
 	}
 }
 

@@ -103,7 +103,7 @@ func arrivedFiles(t *testing.T, dir, body string, p files.Placement) []string {
 				}
 			}
 		case string(data) != strings.ToUpper(body):
-			t.Errorf("%s has %d bytes that nobody sent", e.Name(), len(data))
+			t.Errorf("%s has %d bytes of unexpected content", e.Name(), len(data))
 		}
 	}
 	return all

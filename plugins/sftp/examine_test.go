@@ -33,7 +33,7 @@ func mustSay(t *testing.T, x *adapterpb.Examination, all ...string) {
 	t.Helper()
 	for _, want := range all {
 		if !strings.Contains(said(x), want) {
-			t.Errorf("nothing says %q:\n%s", want, said(x))
+			t.Errorf("no finding contains %q:\n%s", want, said(x))
 		}
 	}
 	if strings.Contains(said(x), testPassword) {

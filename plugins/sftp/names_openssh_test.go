@@ -94,7 +94,7 @@ func TestOpenSSHHardNames(t *testing.T) {
 			}
 			for name := range got {
 				if !utf8.ValidString(name) {
-					t.Errorf("%q is told as no UTF-8", name)
+					t.Errorf("%q is not reported as valid UTF-8", name)
 				}
 			}
 			left := slices.DeleteFunc(namesIn(t, folder), func(name string) bool { return name == "done" })
@@ -181,16 +181,16 @@ func TestOpenSSHDirectoryThatComesAndGoes(t *testing.T) {
 		t.Fatal(err)
 	}
 	if items, err := src.List(testContext(t)); !sdk.IsDisconnected(err) || !strings.Contains(err.Error(), "check the directory property") {
-		t.Errorf("away: %d items, %v; want out of reach", len(items), err)
+		t.Errorf("missing directory: %d items, %v; want Disconnected", len(items), err)
 	}
 	if _, err := read(t, src, before["a.edi"]); err == nil || sdk.IsGone(err) {
-		t.Errorf("a file of a directory that is away: %v; nothing says that it is gone", err)
+		t.Errorf("file in a missing directory: %v; want an error other than gone", err)
 	}
 	if err := errors.Join(os.Rename(away, folder), os.RemoveAll(below)); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := read(t, src, before["b.edi"]); !sdk.IsGone(err) {
-		t.Errorf("a file of a directory below that is away: %v, want gone", err)
+		t.Errorf("file in a removed subdirectory: %v, want gone", err)
 	}
 	got, failed := takeAll(t, src)
 	if len(got) != 1 || got["a.edi"] != "a" || len(failed) != 0 {

@@ -182,7 +182,7 @@ func TestLostRequestClosesConnection(t *testing.T) {
 		select {
 		case err := <-settled:
 			if err == nil || errors.Is(err, testContext(t).Err()) || strings.Contains(err.Error(), "deadline") {
-				t.Errorf("%v, want that the connection was given up", err)
+				t.Errorf("%v, want the connection to be closed", err)
 			}
 			return
 		default:

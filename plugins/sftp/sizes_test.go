@@ -209,7 +209,7 @@ func TestNextListingUsesMeasuredSize(t *testing.T) {
 	src := newSource(t, s.props)
 	item := list(t, src)["a"]
 	if item.Size != -1 {
-		t.Errorf("size %d of a file whose size is not told, want -1", item.Size)
+		t.Errorf("size is %d for a file without a listed size, want -1", item.Size)
 	}
 	content, err := src.Open(testContext(t), item)
 	if err != nil {

@@ -49,13 +49,13 @@ func TestForeignClaimsAreIgnored(t *testing.T) {
 		return path
 	}
 	for name, row := range map[string]struct{ base, why string }{
-		"a dead owner's":       {claimed(owner(6)), ""},
-		"this owner's":         {claimed(owner(7)), ""},
-		"a later owner's":      {claimed(owner(8)), "epoch 8 by a later owner; this owner's epoch is 7"},
-		"another location's":   {claimed(NewClaims(sdk.Env{Cluster: "c1", Endpoint: "invoices", Epoch: 7})), "another receive location"},
-		"another cluster's":    {claimed(NewClaims(sdk.Env{Cluster: "c2", Endpoint: "orders", Epoch: 7})), "another cluster"},
-		"nothing of the kind":  {"fairlead-claim-x.claim", ""},
-		"an epoch of no sense": {"fairlead-claim-x-y-z-a.edi.claim", ""},
+		"a dead owner's":      {claimed(owner(6)), ""},
+		"this owner's":        {claimed(owner(7)), ""},
+		"a later owner's":     {claimed(owner(8)), "epoch 8 by a later owner; this owner's epoch is 7"},
+		"another location's":  {claimed(NewClaims(sdk.Env{Cluster: "c1", Endpoint: "invoices", Epoch: 7})), "another receive location"},
+		"another cluster's":   {claimed(NewClaims(sdk.Env{Cluster: "c2", Endpoint: "orders", Epoch: 7})), "another cluster"},
+		"nothing of the kind": {"fairlead-claim-x.claim", ""},
+		"a malformed epoch":   {"fairlead-claim-x-y-z-a.edi.claim", ""},
 	} {
 		why := sift(t, f, owner(7), row.base)[0].Rejected
 		if (why == "") != (row.why == "") || !strings.Contains(why, row.why) {

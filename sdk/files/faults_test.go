@@ -431,7 +431,7 @@ func TestSilentServerTimesOutWithinConnectionLimits(t *testing.T) {
 		for range 10 {
 			all.Go(func() {
 				if _, err := server.List(t.Context(), "."); err == nil || !strings.Contains(err.Error(), "timeout") {
-					t.Errorf("list: %v, want the time-out", err)
+					t.Errorf("list: %v, want a timeout", err)
 				}
 			})
 		}
@@ -441,7 +441,7 @@ func TestSilentServerTimesOutWithinConnectionLimits(t *testing.T) {
 		}
 		all.Wait()
 		if took := time.Since(began); took > 5*time.Minute || most.Load() != 6 {
-			t.Errorf("ten calls took %v, %d of them at once", took, most.Load())
+			t.Errorf("ten calls took %v, with %d running concurrently", took, most.Load())
 		}
 	})
 }

@@ -82,7 +82,7 @@ func FuzzIDTime(f *testing.F) {
 		}
 		u, parseErr := uuid.Parse(id)
 		if parseErr != nil || u.Version() != 7 {
-			t.Fatalf("%q has the time %v and is no UUIDv7", id, made)
+			t.Fatalf("%q has the time %v but is not a UUIDv7", id, made)
 		}
 		if sec, nsec := u.Time().UnixTime(); !time.Unix(sec, nsec).Truncate(time.Millisecond).Equal(made) {
 			t.Errorf("%q was made at %v, and not at %v", id, time.Unix(sec, nsec), made)

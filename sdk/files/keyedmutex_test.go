@@ -39,7 +39,7 @@ func TestKeyedMutexSerializesPerFile(t *testing.T) {
 		}
 		synctest.Wait()
 		if inside != 0 {
-			t.Error("somebody else's turn came before the first was over")
+			t.Error("the lock was acquired before its holder released it")
 		}
 		cancel(reason)
 		if err := <-gaveUp; !errors.Is(err, reason) {

@@ -29,9 +29,9 @@ func TestOmittedSeparatesPendingFromUnwantedFiles(t *testing.T) {
 		delete(want, x.Name)
 	}
 	if len(want) > 0 {
-		t.Errorf("nothing is told of %v", want)
+		t.Errorf("not reported: %v", want)
 	}
 	for x := range f.Omitted() {
-		t.Errorf("told again without another listing: %+v", x)
+		t.Errorf("reported again without another listing: %+v", x)
 	}
 }

@@ -29,7 +29,7 @@ func TestPipedDeliversWrites(t *testing.T) {
 func TestPipedReturnsClientError(t *testing.T) {
 	full := errors.New("disk full")
 	if _, err := Piped(func(io.Reader) error { return full }); !errors.Is(err, full) {
-		t.Errorf("refused at once: %v", err)
+		t.Errorf("immediate refusal: %v", err)
 	}
 	w, err := Piped(func(content io.Reader) error {
 		_, _ = io.ReadFull(content, make([]byte, 3))

@@ -55,7 +55,7 @@ func TestVisibleTemporaryNames(t *testing.T) {
 				t.Errorf("%s: %v", ifExists, err)
 			}
 			if got, err := k.Probe(t.Context(), message); got != sdk.Absent || err != nil {
-				t.Errorf("%s: of a file that broke off the probe says %v, %v, want absent", ifExists, got, err)
+				t.Errorf("%s: probe of a partial file returned %v, %v, want absent", ifExists, got, err)
 			}
 			if names := d.names(t); len(names) != want+1 {
 				t.Errorf("%s: there are %q, want %d files and one that broke off", ifExists, names, want)
@@ -101,7 +101,7 @@ func TestShortTemporaryNames(t *testing.T) {
 		left := files.Short(files.TemporaryPrefix + message.ID + ".part")
 		d.put(t, left, []byte("ne")) // left by an interrupted attempt
 		if got, err := k.Probe(t.Context(), message); got != sdk.Absent || err != nil {
-			t.Errorf("of a file that broke off the probe says %v, %v, want absent", got, err)
+			t.Errorf("probe of a partial file returned %v, %v, want absent", got, err)
 		}
 		items, err := newSource(t, folder{d.dir}).List(t.Context())
 		if err != nil || len(items) != 1 {

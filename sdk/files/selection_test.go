@@ -33,8 +33,8 @@ func TestFilterRejectsWithReason(t *testing.T) {
 		"no hidden ones":              {func(*Selection) {}, File{Name: ".hidden"}, "dot"},
 		"hidden ones":                 {func(s *Selection) { s.Pattern = ".h*" }, File{Name: ".hidden"}, ""},
 		"a part by the same hand":     {func(s *Selection) { s.Pattern = ".*.part" }, File{Name: AttemptName("x")}, "Fairlead"},
-		"a file under way":            {func(*Selection) {}, File{Name: "a.edi.filepart"}, ".filepart"},
-		"a file under way in CAPITAL": {func(s *Selection) { s.IgnoreCase = true }, File{Name: "A.TMP"}, ".tmp"},
+		"a partial file":              {func(*Selection) {}, File{Name: "a.edi.filepart"}, ".filepart"},
+		"a partial file in uppercase": {func(s *Selection) { s.IgnoreCase = true }, File{Name: "A.TMP"}, ".tmp"},
 		"tmp is wanted":               {func(s *Selection) { s.Pattern = "*.tmp" }, File{Name: "a.tmp"}, ""},
 		"pattern":                     {func(s *Selection) { s.Pattern = "*.edi" }, File{Name: "a.EDI"}, `pattern "*.edi"`},
 		"pattern in any case":         {func(s *Selection) { s.Pattern, s.IgnoreCase = "*.Edi", true }, File{Name: "a.EDI"}, ""},
@@ -49,7 +49,7 @@ func TestFilterRejectsWithReason(t *testing.T) {
 		"old enough":                  {func(s *Selection) { s.MinAge = sdk.Duration(time.Minute) }, File{Name: "a", Modified: now.Add(-time.Minute)}, ""},
 		"too young":                   {func(s *Selection) { s.MinAge = sdk.Duration(time.Minute) }, File{Name: "a", Modified: now.Add(-59 * time.Second)}, "modified 59s ago"},
 		"of the future":               {func(s *Selection) { s.MinAge = sdk.Duration(time.Minute) }, File{Name: "a", Modified: now.Add(time.Hour)}, "min_age"},
-		"of no time":                  {func(s *Selection) { s.MinAge = sdk.Duration(time.Minute) }, File{Name: "a"}, "time is unknown"},
+		"unknown time":                {func(s *Selection) { s.MinAge = sdk.Duration(time.Minute) }, File{Name: "a"}, "time is unknown"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			why := filter(t, row.change).Rejects(row.file, now)

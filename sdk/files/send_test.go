@@ -48,7 +48,7 @@ func TestMakeDirectoryStartsAtDeepestExistingParent(t *testing.T) {
 			return fmt.Errorf("mkdir: %w", fs.ErrExist)
 		}
 		if dir == "/srv/a/b/c" {
-			return errors.New("made by another, and the server does not say so")
+			return errors.New("created concurrently, with an unspecific error")
 		}
 		return nil
 	}

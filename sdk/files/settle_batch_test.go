@@ -104,7 +104,7 @@ func settleTogether(t *testing.T) {
 	<-server.turn
 	settling.Wait()
 	if names := d.names(t); len(names) != 2 || names[0] != "7" || names[1] != "8" {
-		t.Errorf("left are %q, want the file that changed and the one that was given up", names)
+		t.Errorf("remaining: %q, want the changed file and the canceled one", names)
 	}
 	if n := server.rounds.Load(); n > 4 {
 		t.Errorf("the server was asked %d times about %d files", n, count)

@@ -25,18 +25,18 @@ func TestKeptFileKeepsKeyWhenListingFormatChanges(t *testing.T) {
 		was, now Info
 		same     bool
 	}{
-		"unchanged":                          {Info{Base: "a", Modified: at}, Info{Base: "a", Modified: at}, true},
-		"an hour later, to the fraction":     {Info{Base: "a", Modified: at}, Info{Base: "a", Modified: at.Add(time.Hour)}, true},
-		"an hour earlier":                    {Info{Base: "a", Modified: whole}, Info{Base: "a", Modified: whole.Add(-time.Hour)}, true},
-		"without fractions":                  {Info{Base: "a", Modified: at}, Info{Base: "a", Modified: whole}, true},
-		"to two seconds":                     {Info{Base: "a", Modified: at}, Info{Base: "a", Modified: at.Truncate(2 * time.Second)}, true},
-		"in other letter case":               {Info{Base: "a.csv", Modified: at}, Info{Base: "A.CSV", Modified: at}, true},
-		"written every hour, in whole ones":  {Info{Base: "a", Modified: whole}, Info{Base: "a", Modified: whole.Add(time.Hour)}, false},
-		"written a second later":             {Info{Base: "a", Modified: whole}, Info{Base: "a", Modified: whole.Add(time.Second)}, false},
-		"of another size, and an hour off":   {Info{Base: "a", Modified: at}, Info{Base: "a", Bytes: 1, Modified: at.Add(time.Hour)}, false},
-		"another name, at the same moment":   {Info{Base: "a", Modified: at}, Info{Base: "b", Modified: at}, false},
-		"of another size, in other letters":  {Info{Base: "a", Modified: at}, Info{Base: "A", Bytes: 1, Modified: at}, false},
-		"in other letters, and written anew": {Info{Base: "a", Modified: at}, Info{Base: "A", Modified: at.Add(time.Minute)}, false},
+		"unchanged":                         {Info{Base: "a", Modified: at}, Info{Base: "a", Modified: at}, true},
+		"an hour later, to the fraction":    {Info{Base: "a", Modified: at}, Info{Base: "a", Modified: at.Add(time.Hour)}, true},
+		"an hour earlier":                   {Info{Base: "a", Modified: whole}, Info{Base: "a", Modified: whole.Add(-time.Hour)}, true},
+		"without fractions":                 {Info{Base: "a", Modified: at}, Info{Base: "a", Modified: whole}, true},
+		"to two seconds":                    {Info{Base: "a", Modified: at}, Info{Base: "a", Modified: at.Truncate(2 * time.Second)}, true},
+		"in other letter case":              {Info{Base: "a.csv", Modified: at}, Info{Base: "A.CSV", Modified: at}, true},
+		"written every hour, in whole ones": {Info{Base: "a", Modified: whole}, Info{Base: "a", Modified: whole.Add(time.Hour)}, false},
+		"written a second later":            {Info{Base: "a", Modified: whole}, Info{Base: "a", Modified: whole.Add(time.Second)}, false},
+		"of another size, and an hour off":  {Info{Base: "a", Modified: at}, Info{Base: "a", Bytes: 1, Modified: at.Add(time.Hour)}, false},
+		"another name, at the same moment":  {Info{Base: "a", Modified: at}, Info{Base: "b", Modified: at}, false},
+		"of another size, in other letters": {Info{Base: "a", Modified: at}, Info{Base: "A", Bytes: 1, Modified: at}, false},
+		"different case, and rewritten":     {Info{Base: "a", Modified: at}, Info{Base: "A", Modified: at.Add(time.Minute)}, false},
 	} {
 		server := &shown{entries: []fs.FileInfo{row.was}}
 		s, err := NewSource(Location{
