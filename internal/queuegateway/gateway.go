@@ -77,8 +77,8 @@ func New(cfg Config) *Gateway {
 	return &Gateway{cfg: cfg, sessions: map[*session]bool{}}
 }
 
-// Apply opens or closes the port, and closes the connections of tokens that are gone. It returns the
-// port's address, or "" if no port is needed. After an error, call it again to retry.
+// Apply opens or closes the port, and disconnects clients whose tokens were revoked. It returns
+// the port's address, or "" if no port is needed. After an error, call it again to retry.
 func (g *Gateway) Apply(s Settings) (address string, err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

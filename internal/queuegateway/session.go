@@ -28,7 +28,7 @@ type session struct {
 	g      *Gateway
 	cancel context.CancelFunc // closes the connection
 	token  *Token             // set once, under g.mu
-	// prepared has the queues that exist, and whether their reader does, too.
+	// prepared holds the queues known to exist. The value is true if the reader exists too.
 	prepared map[string]bool
 
 	fromClient, fromServer *bufio.Reader
@@ -101,7 +101,7 @@ func (s *session) logIn(conn net.Conn, secured *tls.Config) (l login, err error)
 	return l, conn.SetDeadline(time.Time{})
 }
 
-// refuse sends an error in the words of a NATS server, which clients recognize.
+// refuse sends an error worded like a NATS server's, so that clients recognize it.
 func (s *session) refuse(format string, args ...any) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -158,8 +158,8 @@ func (s *session) publish(ctx context.Context, op operation) error {
 	return op.relay(s.toServer, header, s.fromClient)
 }
 
-// prepare creates a queue or its reader at the first use. If that fails, the client gets the
-// server's own answer, and its next request tries again.
+// prepare creates a queue or its reader on first use. If that fails, the client gets the
+// server's own response, and its next request tries again.
 func (s *session) prepare(ctx context.Context, to target) {
 	if reader, queue := s.prepared[to.queue]; to.queue == "" || queue && (reader || !to.reader) {
 		return
@@ -173,7 +173,7 @@ func (s *session) prepare(ctx context.Context, to target) {
 	s.prepared[to.queue] = to.reader
 }
 
-// relayReplies passes everything but the server's description of itself on to the client.
+// relayReplies forwards everything except the server's INFO to the client.
 func (s *session) relayReplies() error {
 	for {
 		op, err := readOperation(s.fromServer)

@@ -31,7 +31,8 @@ type operation struct {
 	header, size int
 }
 
-// shapes has the minimum and maximum number of arguments of each verb, and how many sizes follow them.
+// shapes gives the minimum and maximum number of arguments of each verb, and how many sizes
+// follow them.
 var shapes = map[string]struct{ least, most, sizes int }{
 	"PUB": {1, 2, 1}, "HPUB": {1, 2, 2}, "MSG": {2, 3, 1}, "HMSG": {2, 3, 2},
 	"SUB": {2, 3, 0}, "UNSUB": {1, 2, 0}, "PING": {}, "PONG": {}, "+OK": {},
@@ -94,7 +95,7 @@ func (op operation) relay(w io.Writer, header []byte, r *bufio.Reader) error {
 			return err
 		}
 		left -= len(chunk)
-		_, _ = r.Discard(len(chunk)) // they are buffered
+		_, _ = r.Discard(len(chunk)) // cannot fail, since the bytes are buffered
 	}
 	if end, err := r.ReadSlice('\n'); err != nil || string(end) != "\r\n" {
 		return fmt.Errorf("%w: payload does not match its size", errProtocol)

@@ -1,6 +1,6 @@
-// Package queuestore defines how embedded queues are laid out in JetStream, and what a token may do
-// with them. The node and the queue server share it. Adapters that use the embedded queue server
-// follow the same layout, which docs/queue-server.md describes.
+// Package queuestore defines how embedded queues are laid out in JetStream, and what a token may
+// do with them. The node and the queue server share it. Adapters that use the embedded queue
+// server follow the same layout, which docs/how-to/queues.md describes.
 package queuestore
 
 import (
@@ -18,16 +18,16 @@ import (
 const (
 	// SubjectPrefix, followed by a queue's name, is the subject of its messages.
 	SubjectPrefix = "queue."
-	// DeadSuffix, after a queue's name, names the stream with its dead letters.
+	// DeadSuffix is appended to a queue's name to name its dead-letter stream.
 	DeadSuffix = "~dead"
-	// DefaultReader is the consumer of receive locations that name none.
+	// DefaultReader is the consumer for receive locations that do not name one.
 	DefaultReader = "fairlead"
 	// AppReader is the consumer that all applications of a queue share.
 	AppReader = "app"
 
 	// duplicateWindow is how long a queue remembers message IDs.
 	duplicateWindow = 2 * time.Minute
-	// appAckWait is how long an application may hold a message before it is offered again.
+	// appAckWait is how long an application may hold a message before it is redelivered.
 	appAckWait = time.Minute
 )
 

@@ -10,20 +10,19 @@ import (
 	"github.com/emersion/go-imap/v2"
 )
 
-// access is what a server allows with a mailbox, by the codes in its answer to SELECT.
+// access describes what the server allows in a mailbox, based on the response codes of SELECT.
 type access struct {
-	// readOnly: nothing can be removed, and flags only as far as they are this user's own
-	// (RFC 3501, 6.3.1).
+	// readOnly means that nothing can be deleted, and only per-user flags can be changed (RFC
+	// 3501, 6.3.1).
 	readOnly bool
-	// told says that permanent has the flags that are kept. A server that does not tell
-	// them keeps all.
+	// announced is true if the server sent PERMANENTFLAGS. If it did not, all flags are permanent.
 	told      bool
 	permanent []imap.Flag
-	// fleeting: the UIDs hold for one connection only (RFC 4315, 3).
+	// unstableUIDs means that UIDs are valid for one connection only (RFC 4315, 3).
 	fleeting bool
 }
 
-// statusCode finds the codes of answers such as "* OK [UIDNEXT 7] next".
+// statusCode matches response codes, as in "* OK [UIDNEXT 7] next".
 var statusCode = regexp.MustCompile(`(?im)^(?:\*|T\d+) (?:OK|NO) \[([^\]\r\n]*)\]`)
 
 func parseAccess(answers []byte) access {
@@ -45,17 +44,17 @@ func parseAccess(answers []byte) access {
 	return a
 }
 
-// keeps reports whether a flag is still there at the next login.
+// keeps reports whether a flag persists across sessions.
 func (a access) keeps(flag imap.Flag) bool {
 	if !a.told {
 		return !a.readOnly
 	}
-	// \* allows new keywords, and says nothing of the flags that IMAP knows; but a server
-	// that lists it alone has left those out.
+	// \* allows new keywords and implies nothing about system flags. However, a server that
+	// lists only \* has just omitted them.
 	return hasFlag(a.permanent, flag) || len(a.permanent) == 1 && a.permanent[0] == imap.FlagWildcard
 }
 
-// allows reports whether a delivered mail can be treated so.
+// allows reports whether the mailbox supports an after_delivery value.
 func (a access) allows(afterDelivery string) bool {
 	switch afterDelivery {
 	case afterMark:
@@ -66,19 +65,19 @@ func (a access) allows(afterDelivery string) bool {
 	return true
 }
 
-// check says why a location with these properties would deliver the same mails again and
-// again, and what helps.
+// check returns an error if a location with these properties would deliver the same emails
+// repeatedly.
 func (a access) check(p receiveProperties) error {
 	if a.fleeting {
-		return errors.New("the server gives its mails new UIDs at each login (UIDNOTSTICKY): they would be delivered again after each; read another mailbox, or use the pop3 adapter")
+		return errors.New("the server assigns new UIDs at every login (UIDNOTSTICKY), so emails would be delivered repeatedly; read a different mailbox, or use the pop3 adapter")
 	}
 	if a.allows(p.AfterDelivery) {
 		return nil
 	}
-	reason := "the mailbox can only be read"
+	reason := "the mailbox is read-only"
 	if !a.readOnly {
 		flag := map[string]imap.Flag{afterMark: imap.FlagSeen, afterDelete: imap.FlagDeleted, afterMove: imap.FlagDeleted}[p.AfterDelivery]
-		reason = fmt.Sprintf("the mailbox does not keep the flag %s", flag)
+		reason = fmt.Sprintf("the mailbox does not store the flag %s", flag)
 	}
 	help := "after_delivery: keep"
 	for _, other := range []string{afterMark, afterDelete} {
@@ -86,21 +85,22 @@ func (a access) check(p receiveProperties) error {
 			help += " or " + other
 		}
 	}
-	return fmt.Errorf("%s: after_delivery: %s has no effect, and delivered mails would be taken again; set %s, or have %s given more rights", reason, p.AfterDelivery, help, p.User)
+	return fmt.Errorf("%s, so after_delivery: %s has no effect and delivered emails would be received again; set %s, or grant %s more permissions", reason, p.AfterDelivery, help, p.User)
 }
 
-// transcriptMax bounds what is kept of the answers to one command.
+// transcriptMax limits the bytes recorded for one command.
 const transcriptMax = 64 << 10
 
-// transcript keeps what the server says while a mailbox is selected: the client library
-// does not tell READ-ONLY and UIDNOTSTICKY, nor an empty PERMANENTFLAGS from none.
+// transcript records the server's responses to SELECT. The client library does not expose
+// READ-ONLY or UIDNOTSTICKY, and does not distinguish an empty PERMANENTFLAGS from a missing
+// one.
 type transcript struct {
 	mu   sync.Mutex
 	on   bool
 	text []byte
 }
 
-// Write implements [io.Writer]. It is given everything that passes the connection.
+// Write implements [io.Writer]. It receives all traffic on the connection.
 func (t *transcript) Write(p []byte) (int, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -110,7 +110,7 @@ func (t *transcript) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// during returns what was said while do ran.
+// during returns the traffic recorded while do ran.
 func (t *transcript) during(do func() error) ([]byte, error) {
 	t.set(true)
 	err := do()

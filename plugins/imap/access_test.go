@@ -8,26 +8,26 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-func TestAfterDeliveryIsRefusedWhereTheMailboxCannotDoIt(t *testing.T) {
+func TestUnsupportedAfterDeliveryIsRejected(t *testing.T) {
 	const readWrite, readOnly = "OK [READ-WRITE] selected", "OK [READ-ONLY] selected"
 	const works = ""
 	for _, c := range []struct {
 		name, done string
 		selected   []string
-		// What the error names as a remedy, or works.
+		// The remedy expected in the error, or works.
 		mark, remove, keep string
 	}{
 		{"all flags kept", readWrite, []string{`OK [PERMANENTFLAGS (\Seen \Deleted \*)] kept`}, works, works, works},
-		{"not told", readWrite, nil, works, works, works},
-		{"only new keywords told", readWrite, []string{`OK [PERMANENTFLAGS (\*)] kept`}, works, works, works},
+		{"not announced", readWrite, nil, works, works, works},
+		{"only new keywords announced", readWrite, []string{`OK [PERMANENTFLAGS (\*)] kept`}, works, works, works},
 		{"no flags kept", readWrite, []string{`OK [PERMANENTFLAGS ()] none`}, "set after_delivery: keep,", "set after_delivery: keep,", works},
 		{"others kept", readWrite, []string{`OK [PERMANENTFLAGS (\Answered \*)] some`}, "keep,", "keep,", works},
 		{"seen kept", readWrite, []string{`OK [permanentflags (\seen)] one`}, works, "keep or mark,", works},
 		{"deleted kept", readWrite, []string{`OK [PERMANENTFLAGS (\Deleted)] one`}, "keep or delete,", works, works},
 		{"read-only", readOnly, nil, "keep,", "keep,", works},
-		{"read-only, no flags kept", readOnly, []string{`OK [PERMANENTFLAGS ()] none`}, "can only be read", "can only be read", works},
+		{"read-only, no flags kept", readOnly, []string{`OK [PERMANENTFLAGS ()] none`}, "is read-only", "is read-only", works},
 		{"read-only, the user's own seen", readOnly, []string{`OK [PERMANENTFLAGS (\Seen)] yours`}, works, "keep or mark,", works},
-		{"fleeting UIDs", readWrite, []string{"NO [UIDNOTSTICKY] Non-persistent UIDs"}, "pop3 adapter", "pop3 adapter", "pop3 adapter"},
+		{"unstable UIDs", readWrite, []string{"NO [UIDNOTSTICKY] Non-persistent UIDs"}, "pop3 adapter", "pop3 adapter", "pop3 adapter"},
 	} {
 		for after, remedy := range map[string]string{afterMark: c.mark, afterDelete: c.remove, afterKeep: c.keep} {
 			t.Run(c.name+", "+after, func(t *testing.T) {
@@ -51,13 +51,13 @@ func TestAfterDeliveryIsRefusedWhereTheMailboxCannotDoIt(t *testing.T) {
 	}
 }
 
-// Else the mail is listed again, and delivered again, at every poll.
-func TestFlagThatTheServerIgnoresFailsTheSettle(t *testing.T) {
+// Otherwise the email would be listed and delivered again on every poll.
+func TestIgnoredFlagFailsSettle(t *testing.T) {
 	for _, after := range []string{afterMark, afterDelete} {
 		server := startScripted(t, func(s *scriptedServer) { s.forgetful = true })
 		s := newTestSource(t, mailtest.With(server.props, "after_delivery", after))
 		err := s.Settle(testContext(t), mustList(t, s, 2)[0])
-		mailtest.Contains(t, err, "is not kept", "after_delivery: keep")
+		mailtest.Contains(t, err, "did not store the flag", "after_delivery: keep")
 		if sdk.IsGone(err) {
 			t.Errorf("%s: %v counts as gone", after, err)
 		}

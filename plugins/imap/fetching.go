@@ -14,17 +14,17 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// fetching is a mail that is being read. Until Close it holds the connection:
-// the client's reading goroutine waits for the reader of the literal.
+// fetchReader reads one email. It holds the connection until Close, because the client's read
+// goroutine blocks until the literal is consumed.
 type fetching struct {
 	s       *source
-	ctx     context.Context // of the reading
+	ctx     context.Context // context of the read
 	uid     imap.UID
 	command *imapclient.FetchCommand
 	response
-	// assigned is closed when nobody reads the command's own responses any more.
+	// assigned is closed once the goroutine that reads the command's responses has exited.
 	assigned <-chan struct{}
-	// left is what is still to come, by the server's own word.
+	// left is the number of bytes remaining, according to the server.
 	left    int64
 	ended   bool
 	failed  error
@@ -32,14 +32,14 @@ type fetching struct {
 	once    sync.Once
 }
 
-// response is an answer to FETCH that has been read as far as a mail's content.
+// response is a FETCH response that has been read up to the email's content.
 type response struct {
 	data    *imapclient.FetchMessageData
-	literal imap.LiteralReader // nil: there was no content
-	uid     imap.UID           // 0 if it has not come yet
+	literal imap.LiteralReader // nil if there was no content
+	uid     imap.UID           // 0 if not received yet
 }
 
-// toContent reads a response as far as a mail's content, or to its end.
+// toContent reads a response up to the email's content, or to its end.
 func toContent(data *imapclient.FetchMessageData) response {
 	r := response{data: data}
 	for item := data.Next(); item != nil; item = data.Next() {
@@ -56,7 +56,7 @@ func toContent(data *imapclient.FetchMessageData) response {
 	return r
 }
 
-// rest reads what follows the content, and returns the mail's UID.
+// rest reads the items after the content and returns the email's UID.
 func (r response) rest() imap.UID {
 	uid := r.uid
 	for item := r.data.Next(); item != nil; item = r.data.Next() {
@@ -67,9 +67,9 @@ func (r response) rest() imap.UID {
 	return uid
 }
 
-// unassigned takes the responses that the client library cannot assign to a command: it
-// wants the UID before the content, while a server may send them in any order, and one
-// response for each UID, while a server may tell a change of flags before the answer.
+// unassigned handles responses that the client library cannot match to a command. The library
+// expects the UID before the content, but servers may use any order. It also expects one
+// response per UID, but servers may first report a flag change.
 func (se *session) unassigned(data *imapclient.FetchMessageData) {
 	r := toContent(data)
 	if r.literal == nil {
@@ -77,14 +77,14 @@ func (se *session) unassigned(data *imapclient.FetchMessageData) {
 	}
 	contentCh := se.expect(nil)
 	if contentCh == nil {
-		r.rest() // nobody has asked for it, and the library waits until it was read
+		r.rest() // unsolicited, but the library blocks until it is read
 		return
 	}
 	contentCh <- r
 }
 
-// expect sets where the next content goes that the library cannot assign, and returns
-// what was set before. It must have room for it.
+// expect sets the channel that receives the next unmatched content, and returns the previous
+// channel. The channel must have buffer space.
 func (se *session) expect(contentCh chan<- response) (before chan<- response) {
 	se.mu.Lock()
 	defer se.mu.Unlock()
@@ -92,8 +92,7 @@ func (se *session) expect(contentCh chan<- response) (before chan<- response) {
 	return before
 }
 
-// fetch asks for a mail, without marking it as seen, and goes as far as the
-// beginning of its content.
+// fetch requests an email without marking it as seen, and reads up to the start of its content.
 func (s *source) fetch(ctx context.Context, se *session, r ref) (*fetching, error) {
 	if err := se.open(s.props, r.mailbox); err != nil {
 		return nil, err
@@ -101,7 +100,7 @@ func (s *source) fetch(ctx context.Context, se *session, r ref) (*fetching, erro
 	if se.validity != r.validity {
 		return nil, s.gone(r)
 	}
-	contentCh := make(chan response, 2) // one from each side
+	contentCh := make(chan response, 2) // one from the goroutine below, one from unassigned
 	se.expect(contentCh)
 	defer se.expect(nil)
 	command := se.client.Fetch(imap.UIDSetNum(r.uid), &imap.FetchOptions{
@@ -110,7 +109,7 @@ func (s *source) fetch(ctx context.Context, se *session, r ref) (*fetching, erro
 	})
 	assigned := make(chan struct{})
 	listed := false
-	go func() { // until the content comes, or the command ends
+	go func() { // runs until the content arrives or the command ends
 		defer close(assigned)
 		var found response
 		for found.literal == nil {
@@ -139,8 +138,8 @@ func (s *source) fetch(ctx context.Context, se *session, r ref) (*fetching, erro
 	return nil, &imap.Error{Type: imap.StatusResponseTypeNo, Text: fmt.Sprintf("no content for UID %d", r.uid)}
 }
 
-// Read never touches the literal again after an error: from then on the client's
-// reading goroutine uses what is beneath it.
+// Read never touches the literal after an error, because the client's read goroutine then takes
+// over the underlying reader.
 func (f *fetching) Read(p []byte) (int, error) {
 	if f.failed != nil {
 		return 0, f.failed
@@ -148,7 +147,7 @@ func (f *fetching) Read(p []byte) (int, error) {
 	n, err := f.literal.Read(p)
 	f.left -= int64(n)
 	if n > 0 {
-		sdk.Progressed(f.ctx) // the mail may be read whole before its parts are known
+		sdk.Progressed(f.ctx) // the email may be read in full before any part is produced
 	}
 	switch {
 	case err == nil:
@@ -159,12 +158,12 @@ func (f *fetching) Read(p []byte) (int, error) {
 	case errors.Is(err, io.EOF):
 		err = io.ErrUnexpectedEOF
 	}
-	f.failed = fmt.Errorf("mail broke off: %w", mail.Ended(f.ctx, err))
+	f.failed = fmt.Errorf("email transfer interrupted: %w", mail.Ended(f.ctx, err))
 	return n, f.failed
 }
 
-// Close fails if the mail was not read to its end, or if the server says at the
-// end that something was wrong.
+// Close returns an error if the email was not read to the end, or if the server reports an error
+// afterward.
 func (f *fetching) Close() error {
 	f.once.Do(func() {
 		if f.ended {
@@ -172,10 +171,10 @@ func (f *fetching) Close() error {
 			<-f.assigned
 			err := f.command.Close()
 			if err == nil && uid != f.uid {
-				err = fmt.Errorf("the server sent the mail with UID %d instead of %d", uid, f.uid)
+				err = fmt.Errorf("the server sent the email with UID %d instead of %d", uid, f.uid)
 			}
 			if err != nil {
-				f.failed = fmt.Errorf("end of mail: %w", cleaned(f.s.props, mail.Ended(f.ctx, err)))
+				f.failed = fmt.Errorf("finish reading email: %w", cleaned(f.s.props, mail.Ended(f.ctx, err)))
 				if !said(err) {
 					f.s.drop()
 				}
@@ -183,13 +182,13 @@ func (f *fetching) Close() error {
 			f.leave()
 			return
 		}
-		// First the socket: the rest of a long mail is not waited for. Then what is
-		// left of the literal, which the client's reading goroutine waits for. The
-		// command itself ends with the client; closing it would read the literal.
+		// Close the socket first, to avoid waiting for the rest of a large email. Then drain the
+		// literal, which the client's read goroutine is waiting for. The command ends with the
+		// client; closing it here would read the literal.
 		_ = f.s.session.conn.Close()
 		if f.failed == nil {
 			_, _ = io.Copy(io.Discard, f.literal)
-			f.failed = errors.New("mail was not read to its end")
+			f.failed = errors.New("email was not read to the end")
 		}
 		f.s.drop()
 		f.leave()

@@ -8,7 +8,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-func TestOrderOfTheItemsInAnAnswerDoesNotMatter(t *testing.T) {
+func TestFetchItemOrderDoesNotMatter(t *testing.T) {
 	for name, content := range map[string]func(uid int, mail string) string{
 		"UID first": func(uid int, mail string) string { return fmt.Sprintf("UID %d %s", uid, literalOf(mail)) },
 		"UID last":  func(uid int, mail string) string { return fmt.Sprintf("%s UID %d", literalOf(mail), uid) },
@@ -43,7 +43,7 @@ func TestOrderOfTheItemsInAnAnswerDoesNotMatter(t *testing.T) {
 	}
 }
 
-func TestContentOfAnotherMailIsNotTaken(t *testing.T) {
+func TestContentWithWrongUIDIsRejected(t *testing.T) {
 	for name, content := range map[string]func(uid int, mail string) string{
 		"other UID": func(_ int, mail string) string { return literalOf(mail) + " UID 99" },
 		"no UID":    func(_ int, mail string) string { return literalOf(mail) },
@@ -59,7 +59,7 @@ func TestContentOfAnotherMailIsNotTaken(t *testing.T) {
 	}
 }
 
-func TestUIDLastContentClosedEarlyDoesNotBlockTheNext(t *testing.T) {
+func TestEarlyCloseWithUIDLastDoesNotBlockNextRead(t *testing.T) {
 	server := startScripted(t, func(s *scriptedServer) {
 		s.content = func(uid int, mail string) string { return fmt.Sprintf("%s UID %d", literalOf(mail), uid) }
 	})
@@ -70,14 +70,14 @@ func TestUIDLastContentClosedEarlyDoesNotBlockTheNext(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := content.Close(); err == nil {
-		t.Error("close reports a mail as whole that was not read")
+		t.Error("Close succeeded for an email that was not read")
 	}
 	if got := mustRead(t, s, items[1]); got != scriptedMail(12) {
 		t.Errorf("next mail reads %q", got)
 	}
 }
 
-func TestPassingTroubleOfTheServerIsNotTheMails(t *testing.T) {
+func TestTemporaryServerFailureIsDisconnected(t *testing.T) {
 	for refusal, passes := range map[string]bool{
 		"NO [UNAVAILABLE] temporary failure": true,
 		"NO [INUSE] locked":                  true,

@@ -22,7 +22,7 @@ func (s *testServer) deliverTo(t testing.TB, mailbox, mail string, flags ...imap
 	}
 }
 
-// subjects reads all that a source lists.
+// subjects reads every listed email and returns the subjects.
 func subjects(t testing.TB, s *source) string {
 	t.Helper()
 	items, err := s.List(testContext(t))
@@ -59,12 +59,12 @@ func TestSeveralMailboxesAreRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := subjects(t, s); got != "two" {
-		t.Errorf("left are %s", got)
+		t.Errorf("remaining emails: %s", got)
 	}
 }
 
-// Regression: with Inbox in the settings beside the default INBOX, every mail was delivered twice.
-func TestTheInboxIsReadOnceHoweverItIsSpelled(t *testing.T) {
+// Regression: listing Inbox in addition to the default INBOX delivered every email twice.
+func TestInboxIsCaseInsensitive(t *testing.T) {
 	server := startServer(t, imap.CapUIDPlus)
 	server.deliverTo(t, "INBOX", "Subject: one\r\n\r\n")
 	s := newTestSource(t, mailtest.With(server.props, "mailboxes", []string{"Inbox"}))
@@ -72,10 +72,10 @@ func TestTheInboxIsReadOnceHoweverItIsSpelled(t *testing.T) {
 		t.Errorf("mails %s", got)
 	}
 	_, err := sdk.DecodeProperties[receiveProperties]([]byte(`{"address": "a", "user": "u", "password": "p", "after_delivery": "move", "move_to": "Inbox"}`))
-	mailtest.Contains(t, err, "move_to: is a mailbox that is read")
+	mailtest.Contains(t, err, "move_to: is a mailbox that this location reads")
 }
 
-func TestMailsAreSearchedFor(t *testing.T) {
+func TestSearchFilters(t *testing.T) {
 	server := startServer(t, imap.CapUIDPlus)
 	server.deliverTo(t, "INBOX", "From: Ada <ada@kontor.example>\r\nSubject: order 1\r\n\r\n")
 	server.deliverTo(t, "INBOX", "From: Bob <bob@werft.example>\r\nSubject: order 2\r\n\r\n", imap.FlagFlagged)
@@ -118,14 +118,14 @@ func TestDeliveredMailsAreMovedOrCopied(t *testing.T) {
 				t.Errorf("Done has %q", got)
 			}
 			if n := len(server.mails(t)); n != c.left {
-				t.Errorf("%d mails are left, want the one that somebody else has marked", n)
+				t.Errorf("%d emails remain, want only the one that another client marked", n)
 			}
 		})
 	}
 }
 
-// Regression: a delivered mail that the server did not let be marked was copied again every minute.
-func TestTheCopyOfAMailIsMadeOnce(t *testing.T) {
+// Regression: a delivered email that could not be marked was copied again every minute.
+func TestEmailIsCopiedOnce(t *testing.T) {
 	for _, props := range [][]any{{"copy_to", "Done"}, {"after_delivery", "move", "move_to", "Done"}} {
 		server := startScripted(t, func(s *scriptedServer) { s.refusals = map[string]string{"STORE": "NO [NOPERM] not allowed"} })
 		s := newTestSource(t, mailtest.With(server.props, props...))
@@ -141,8 +141,8 @@ func TestTheCopyOfAMailIsMadeOnce(t *testing.T) {
 	}
 }
 
-// The figure is a second from arrival to delivery; here it is enough that no poll is needed.
-func TestTheServerTellsOfNewMails(t *testing.T) {
+// The goal is one second from arrival to delivery. This test only checks that no poll is needed.
+func TestIdleReportsNewEmails(t *testing.T) {
 	server := startServer(t, imap.CapUIDPlus, imap.CapIdle)
 	told := make(chan struct{}, 10)
 	data, err := json.Marshal(mailtest.With(server.props, "search", "all", "after_delivery", "keep"))
@@ -162,7 +162,7 @@ func TestTheServerTellsOfNewMails(t *testing.T) {
 	s.news = func() { told <- struct{}{} }
 	for i := range 3 {
 		mustList(t, s, i)
-		mailtest.WaitFor(t, "the server to be asked", func() bool { return server.Commands("IDLE") == i+1 })
+		mailtest.WaitFor(t, "the IDLE command", func() bool { return server.Commands("IDLE") == i+1 })
 		for len(told) > 0 {
 			<-told
 		}
@@ -170,13 +170,13 @@ func TestTheServerTellsOfNewMails(t *testing.T) {
 		select {
 		case <-told:
 		case <-time.After(testWait):
-			t.Fatal("nobody was told of a new mail")
+			t.Fatal("no notification for a new email")
 		}
 	}
 }
 
-// Regression: one mail with a wrong size in its file's name stopped the whole mailbox.
-func TestAMailWhoseSizeBreaksTheConnectionDoesNotStopTheOthers(t *testing.T) {
+// Regression: one email with a wrong size in its file name blocked the whole mailbox.
+func TestBadEmailSizeDoesNotBlockListing(t *testing.T) {
 	server := startScripted(t, func(s *scriptedServer) { s.breaks = "RFC822.SIZE 12" })
 	s := newTestSource(t, server.props)
 	var items []sdk.Item

@@ -20,17 +20,17 @@ import (
 const (
 	testUser     = "tester"
 	testPassword = "s3cret-Passw0rd"
-	// testWait bounds every wait of a test.
+	// testWait limits every wait in a test.
 	testWait = mailtest.Within
 )
 
 func TestMain(m *testing.M) {
-	// The test server's own: it leaves a lock held when a client goes away in the
-	// middle of a mail, and its session then waits for that lock.
+	// The test server leaks this goroutine: when a client disconnects in the middle of an email,
+	// the server keeps holding a lock that its session then waits for.
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/emersion/go-imap/v2/imapserver.(*Conn).serve"))
 }
 
-// testServer is a server with the properties of an endpoint at it.
+// testServer is a server and the properties of an endpoint that uses it.
 type testServer struct {
 	*imapd.Server
 	props map[string]any
@@ -55,14 +55,14 @@ func (s *testServer) deliver(t testing.TB, mail []byte, flags ...imap.Flag) imap
 	return uid
 }
 
-// stored is a mail as the server has it.
+// stored is an email as stored on the server.
 type stored struct {
 	uid     imap.UID
 	flags   []imap.Flag
 	content []byte
 }
 
-// mails looks into the mailbox with a source of its own.
+// mails reads the mailbox through a separate source.
 func (s *testServer) mails(t testing.TB) []stored {
 	t.Helper()
 	src := newTestSource(t, mailtest.With(s.props, "after_delivery", "keep", "search", "all"))
@@ -151,7 +151,7 @@ func mustRead(t testing.TB, s *source, item sdk.Item) string {
 	return string(data)
 }
 
-// plainMail is an ordinary mail.
+// plainMail returns an ordinary email.
 func plainMail(n int) []byte {
 	return fmt.Appendf(nil, "From: Ann <ann@example.org>\r\nTo: edi@example.org\r\nSubject: Order %d\r\nMessage-ID: <%d@example.org>\r\n\r\nbody %d\r\n", n, n, n)
 }

@@ -8,20 +8,19 @@ import (
 	"github.com/emersion/go-imap/v2"
 )
 
-// While nobody needs the connection the server tells of new mails on it (RFC 2177), so that
-// they are taken before the next poll. Polling goes on: some servers forget to tell.
+// While the connection is unused, IDLE (RFC 2177) reports new emails so that they are picked up
+// before the next poll. Polling continues, because some servers miss notifications.
 
-// restTime is how long the connection must have been unused.
+// idleDelay is how long the connection must be unused before IDLE starts.
 const restTime = 100 * time.Millisecond
 
-// watch is the goroutine that waits for news.
+// watch holds the state of the goroutine that runs IDLE.
 type watch struct {
 	usedCh  chan struct{} // the connection was used
-	wantCh  chan struct{} // somebody wants it
+	wantCh  chan struct{} // a caller is waiting for the connection
 	running sync.WaitGroup
-	// lasting is the shortest wait for news after which a broken connection is replaced at once.
-	// Without this limit, a server that ends each connection quickly would get connections without
-	// a pause.
+	// minLifetime is how long IDLE must have run for a dropped connection to be replaced
+	// immediately. It prevents a tight reconnect loop if the server keeps closing connections.
 	lasting time.Duration
 }
 
@@ -38,7 +37,7 @@ func nudge(ch chan struct{}) {
 
 func (s *source) watchForNews() {
 	timer := time.NewTimer(restTime)
-	timer.Stop() // until the connection was used for the first time
+	timer.Stop() // armed after the connection's first use
 	defer timer.Stop()
 	for {
 		select {
@@ -47,23 +46,22 @@ func (s *source) watchForNews() {
 		case <-s.watch.usedCh:
 			timer.Reset(restTime)
 		case <-timer.C:
-			// Requests for the connection are watched from before it is taken, so that no request
-			// is missed.
+			// Clear stale requests before taking the connection, so that no new request is missed.
 			select {
-			case <-s.watch.wantCh: // of somebody who has had it since
+			case <-s.watch.wantCh: // from a caller that has already had the connection
 			default:
 			}
 			select {
 			case s.busyCh <- struct{}{}:
 				s.rest()
 				<-s.busyCh
-			default: // in use; its end tells
+			default: // in use; free will signal usedCh
 			}
 		}
 	}
 }
 
-// rest has the server tell of news until somebody wants the connection.
+// idle runs IDLE until a caller needs the connection.
 func (s *source) rest() {
 	se := s.session
 	if se == nil || !se.client.Caps().Has(imap.CapIdle) {
@@ -71,7 +69,7 @@ func (s *source) rest() {
 	}
 	if len(s.props.mailboxes()) > 1 && se.mailbox != s.props.Mailbox {
 		if err := se.during(s.ctx, func() error { return se.open(s.props, s.props.Mailbox) }); err != nil {
-			s.log.Debug("the first mailbox cannot be watched", "error", err)
+			s.log.Debug("cannot select the first mailbox for IDLE", "error", err)
 			return
 		}
 	}
@@ -79,7 +77,7 @@ func (s *source) rest() {
 	idle, err := se.client.Idle()
 	release()
 	if err != nil {
-		s.log.Debug("the server does not tell of new mails", "error", err)
+		s.log.Debug("cannot start IDLE", "error", err)
 		if !said(err) {
 			s.drop()
 		}
@@ -91,7 +89,7 @@ func (s *source) rest() {
 	case <-s.ctx.Done():
 	case <-se.client.Closed():
 		if time.Since(began) >= s.watch.lasting {
-			s.news() // perhaps: the listing looks, and makes a new connection
+			s.news() // trigger a listing, which reconnects and finds any new emails
 		}
 	}
 	defer se.bind(context.WithoutCancel(s.ctx))()

@@ -12,8 +12,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// newWatched returns a source that has listed its mailbox, and whose connection the test itself lets
-// rest.
+// newWatched returns a source that has listed its mailbox. The test starts IDLE itself.
 func newWatched(t *testing.T, server *testServer) *source {
 	t.Helper()
 	s := newTestSource(t, mailtest.With(server.props, "idle", false))
@@ -23,17 +22,17 @@ func newWatched(t *testing.T, server *testServer) *source {
 	return s
 }
 
-// Regression: a listing that requested the connection at the moment when the watch took it waited
-// for five minutes.
-func TestTheWatchGivesTheConnectionBackWhenItIsWantedAtOnce(t *testing.T) {
+// Regression: a listing that requested the connection just as the watcher took it waited five
+// minutes.
+func TestIdleYieldsToConcurrentRequest(t *testing.T) {
 	s := newWatched(t, startServer(t, imap.CapUIDPlus, imap.CapIdle))
-	s.busyCh <- struct{}{} // the watch has taken the connection, and does not wait for news yet
+	s.busyCh <- struct{}{} // the watcher has taken the connection but has not started IDLE
 	listed := make(chan error, 1)
 	go func() {
 		_, err := s.List(testContext(t))
 		listed <- err
 	}()
-	mailtest.WaitFor(t, "somebody to want the connection", func() bool { return len(s.watch.wantCh) > 0 })
+	mailtest.WaitFor(t, "a request for the connection", func() bool { return len(s.watch.wantCh) > 0 })
 	rested := make(chan struct{})
 	go func() {
 		defer close(rested)
@@ -43,13 +42,13 @@ func TestTheWatchGivesTheConnectionBackWhenItIsWantedAtOnce(t *testing.T) {
 	if err := <-listed; err != nil {
 		t.Error(err)
 	}
-	nudge(s.watch.wantCh) // if it still rests
+	nudge(s.watch.wantCh) // in case IDLE is still running
 	<-rested
 }
 
-// Regression: when a connection that waited for news broke, new mails were found only by the next
-// poll, which may be hours away.
-func TestALostWatchHasTheMailboxListed(t *testing.T) {
+// Regression: after the connection dropped during IDLE, new emails waited for the next poll,
+// which can be hours away.
+func TestLostIdleConnectionTriggersListing(t *testing.T) {
 	server := startServer(t, imap.CapUIDPlus, imap.CapIdle)
 	s := newWatched(t, server)
 	told := make(chan struct{}, 10)
@@ -59,25 +58,25 @@ func TestALostWatchHasTheMailboxListed(t *testing.T) {
 		defer close(rested)
 		s.rest()
 	}()
-	mailtest.WaitFor(t, "the server to be asked", func() bool { return server.Commands("IDLE") == 1 })
+	mailtest.WaitFor(t, "the IDLE command", func() bool { return server.Commands("IDLE") == 1 })
 	server.DropSessions()
 	<-rested
 	select {
 	case <-told:
 	default:
-		t.Error("the mailbox is not listed anew")
+		t.Error("no listing was triggered")
 	}
 	mustList(t, s, 0)
 }
 
-// Regression: mails that waited two minutes for a large one were suspended after five attempts.
-func TestWaitingForTheConnectionIsNoFailureOfAMail(t *testing.T) {
+// Regression: emails that waited two minutes behind a large one were suspended after five attempts.
+func TestWaitingForConnectionIsBusy(t *testing.T) {
 	server := startServer(t)
 	server.deliver(t, plainMail(1))
 	server.deliver(t, plainMail(2))
 	s := newTestSource(t, server.props)
 	items := mustList(t, s, 2)
-	content, err := s.Open(testContext(t), items[0]) // and takes long to read it
+	content, err := s.Open(testContext(t), items[0]) // holds the connection
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,9 +84,9 @@ func TestWaitingForTheConnectionIsNoFailureOfAMail(t *testing.T) {
 	ctx, cancel := context.WithTimeoutCause(t.Context(), time.Millisecond, errors.New("no progress"))
 	defer cancel()
 	if _, err := s.Open(ctx, items[1]); !sdk.IsBusy(err) {
-		t.Errorf("a mail that has to wait: %v, want it to be tried again without counting", err)
+		t.Errorf("blocked read: got %v, want a Busy error", err)
 	}
 	if _, err := s.List(ctx); !sdk.IsBusy(err) {
-		t.Errorf("a listing that has to wait: %v, want it to be no error", err)
+		t.Errorf("blocked listing: got %v, want a Busy error", err)
 	}
 }

@@ -1,12 +1,10 @@
-// Command fairlead-adapter-imap receives mails from IMAP mailboxes, in plain text
-// or over TLS (RFC 3501, RFC 9051, RFC 4315).
+// Command fairlead-adapter-imap receives emails from IMAP mailboxes, in plain text or over TLS
+// (RFC 3501, RFC 9051, RFC 4315).
 //
-// It answers for knowing every mail by its mailbox, UIDVALIDITY and UID, for
-// reading it without marking it as seen, for looking at it again before it is
-// marked or deleted, for removing no other mail than that, and for never waiting
-// longer for a server than its time-out says. It leaves to the SDK and the
-// runtime when to poll, what was delivered already, and what to do after an
-// error. It does not use IDLE, does not move mails and does not send.
+// It identifies each email by mailbox, UIDVALIDITY and UID, and reads it without marking it as
+// seen. It checks that the email still exists before marking, moving or deleting it, and deletes
+// no other email. Every wait for the server has a timeout. The SDK and the runtime decide when
+// to poll, track what was delivered, and handle retries. The adapter does not send.
 package main
 
 import "github.com/fairlead-io/fairlead/sdk"
@@ -18,8 +16,8 @@ func adapter() sdk.Adapter {
 	return sdk.Adapter{
 		Name:    "imap",
 		Version: version,
-		Summary: "Receives mails from IMAP mailboxes, marking, deleting or keeping them after delivery.",
-		// Mailboxes have no lock: two readers both take every mail.
+		Summary: "Receives emails from IMAP mailboxes, and marks, moves, deletes or keeps them after delivery.",
+		// Mailboxes cannot be locked, so two readers would both receive every email.
 		Receive: sdk.Polled(openSource, sdk.Exclusive(), sdk.SuspendedAt("in the mailbox, untouched")),
 	}
 }

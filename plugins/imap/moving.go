@@ -7,8 +7,8 @@ import (
 	"github.com/emersion/go-imap/v2"
 )
 
-// copy puts a copy of a mail into another mailbox, unless an earlier attempt has, and makes the mailbox
-// if it is not there.
+// copy copies an email to another mailbox, unless an earlier attempt already did. It creates the
+// mailbox if necessary.
 func (s *source) copy(se *session, r ref, to string) error {
 	if s.copied[r] {
 		return nil
@@ -23,8 +23,8 @@ func (s *source) copy(se *session, r ref, to string) error {
 	return err
 }
 
-// move takes a mail to another mailbox. A server without MOVE (RFC 6851) gets a copy made and
-// the mail deleted: a connection that breaks between the two leaves both.
+// move moves an email to the move_to mailbox. If the server lacks MOVE (RFC 6851), it copies and
+// then deletes, so a connection failure in between leaves both emails.
 func (s *source) move(se *session, r ref) error {
 	if !se.client.Caps().Has(imap.CapMove) {
 		if err := s.copy(se, r, s.props.MoveTo); err != nil {
@@ -38,7 +38,8 @@ func (s *source) move(se *session, r ref) error {
 	})
 }
 
-// into makes a mailbox if the server says that it is missing.
+// withMailbox runs do. If the server reports that the mailbox is missing, it creates the mailbox
+// and retries.
 func (se *session) into(mailbox string, do func() error) error {
 	err := do()
 	var missing *imap.Error
@@ -46,7 +47,7 @@ func (se *session) into(mailbox string, do func() error) error {
 		return err
 	}
 	if err := se.client.Create(mailbox, nil).Wait(); err != nil {
-		return fmt.Errorf("make mailbox %s: %w", mailbox, err)
+		return fmt.Errorf("create mailbox %s: %w", mailbox, err)
 	}
 	return do()
 }

@@ -7,23 +7,24 @@ import (
 	"github.com/emersion/go-imap/v2/imapclient"
 )
 
-// doneFlag is a keyword of the mails that were delivered and are being deleted. When the connection
-// breaks between the mark and the deletion, it tells them from those that other clients marked.
+// doneFlag is the keyword set on delivered emails that are being deleted. If the connection
+// fails before the expunge, it distinguishes them from emails that other clients marked as
+// deleted.
 const doneFlag = imap.Flag("$FairleadDelivered")
 
-// markDeleted marks a mail as deleted by us, if the mailbox takes new keywords.
+// markDeleted marks an email as deleted, and adds doneFlag if the mailbox accepts new keywords.
 func (se *session) markDeleted(uid imap.UID) error {
 	if se.keywords {
 		err := se.flag(uid, imap.FlagDeleted, doneFlag)
 		if !said(err) {
 			return err
 		}
-		se.keywords = false // some servers take so many and no more
+		se.keywords = false // some servers limit the number of keywords
 	}
 	return se.flag(uid, imap.FlagDeleted)
 }
 
-// finishRemovals deletes the mails that an earlier session marked and did not come to delete.
+// finishRemovals expunges the emails that an earlier session marked but did not expunge.
 func (se *session) finishRemovals() error {
 	if !se.keywords || !se.uidExpunge {
 		return nil
@@ -38,8 +39,8 @@ func (se *session) finishRemovals() error {
 	return nil
 }
 
-// flag marks a mail. It fails if the server answers that the mail lacks the flag: some
-// say OK to a change that they ignore.
+// flag sets flags on an email. It fails if the response lacks the flag, because some servers
+// reply OK to changes that they ignore.
 func (se *session) flag(uid imap.UID, flag imap.Flag, more ...imap.Flag) error {
 	command := se.client.Store(imap.UIDSetNum(uid), &imap.StoreFlags{Op: imap.StoreFlagsAdd, Flags: append(more, flag)}, nil)
 	ignored := false
@@ -52,14 +53,14 @@ func (se *session) flag(uid imap.UID, flag imap.Flag, more ...imap.Flag) error {
 	}
 	err := command.Close()
 	if err == nil && ignored {
-		return &imap.Error{Type: imap.StatusResponseTypeNo, Text: fmt.Sprintf("the flag %s is not kept; set after_delivery: keep", flag)}
+		return &imap.Error{Type: imap.StatusResponseTypeNo, Text: fmt.Sprintf("the server did not store the flag %s; set after_delivery: keep", flag)}
 	}
 	return err
 }
 
-// remove deletes one mail and no other. A server without UIDPLUS can only remove
-// everything that is marked as deleted: that is done if it is this mail alone,
-// else it stays marked, and whoever marked the others removes it with them.
+// remove deletes one email and no other. Without UIDPLUS, a server can only expunge everything
+// that is marked as deleted, so remove does that only if no other email is marked. Otherwise the
+// email stays marked until another client expunges the mailbox.
 func (s *source) remove(se *session, uid imap.UID) error {
 	if err := se.markDeleted(uid); err != nil {
 		return err
@@ -75,7 +76,7 @@ func (s *source) remove(se *session, uid imap.UID) error {
 	case len(marked) == 1 && marked[0] == uid:
 		return se.client.Expunge().Close()
 	case len(marked) > 0:
-		s.log.Info("mail stays marked as deleted: the server lacks UIDPLUS, and other mails are marked", "uid", uint32(uid))
+		s.log.Info("email is marked as deleted but not expunged, because the server lacks UIDPLUS and other emails are also marked", "uid", uint32(uid))
 	}
 	return nil
 }

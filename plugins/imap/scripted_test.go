@@ -11,25 +11,25 @@ import (
 	"testing"
 )
 
-// scriptedServer answers as a test says, where the server in memory always answers in one
-// way. It has the mails 11 and 12, which stay.
+// scriptedServer returns responses chosen by the test, which the in-memory server cannot do. It
+// always holds the emails with UIDs 11 and 12.
 type scriptedServer struct {
 	props map[string]any
-	// content is the answer to FETCH of a mail, without the line's beginning and end.
+	// content returns the items of a FETCH response.
 	content func(uid int, mail string) string
-	// selected are the untagged lines that follow SELECT, done is the tagged one.
+	// selected holds the untagged responses to SELECT, and done the tagged one.
 	selected []string
 	done     string
-	// refusals are what commands with these words are answered with.
+	// refusals maps a substring of a command to its response.
 	refusals map[string]string
-	// forgetful: flags are taken and not kept.
+	// ignoresFlags makes STORE succeed without storing anything.
 	forgetful bool
-	// breaks ends the connection when a mail is asked for this: an item and the UID.
+	// breaks is a fetch item and a UID. Requesting them closes the connection.
 	breaks string
 
 	mu     sync.Mutex
 	flags  map[int]string
-	copies int // that were made
+	copies int // number of COPY commands
 }
 
 func scriptedMail(uid int) string { return string(plainMail(uid)) }
@@ -63,7 +63,7 @@ func startScripted(t testing.TB, change func(*scriptedServer)) *scriptedServer {
 			})
 		}
 	})
-	t.Cleanup(func() { // after the sources were closed, which come later
+	t.Cleanup(func() { // runs after the sources, which are created later, are closed
 		l.Close()
 		running.Wait()
 	})
@@ -85,7 +85,7 @@ func (s *scriptedServer) serve(conn net.Conn) {
 	}
 }
 
-// asksFor reports whether a command is about one of the two mails.
+// asksFor reports whether a command refers to the given UID.
 func asksFor(command, uid string) bool {
 	set := strings.Fields(command)[2]
 	return set == "11:12" || slices.Contains(strings.Split(set, ","), uid)

@@ -20,27 +20,26 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// session is a login with the mailbox selected. Only one goroutine uses it at a
-// time, inside during or between bind and its release: outside of them a silent
-// server is nothing unusual, inside it is an error after the time-out. The client
-// library itself would wait for ever.
+// session is an authenticated connection with a mailbox selected. One goroutine uses it at a
+// time, inside during or between bind and its release. The timeout applies only then, since an
+// idle server is expected to be silent. The client library has no timeouts of its own.
 type session struct {
 	conn    *mail.Conn
 	client  *imapclient.Client
-	mailbox string // that is selected
-	// validity is the mailbox's UIDVALIDITY: UIDs mean nothing without it.
+	mailbox string // currently selected
+	// validity is the mailbox's UIDVALIDITY, without which UIDs are meaningless.
 	validity uint32
-	// uidExpunge says that the server can remove a single mail (RFC 4315).
+	// uidExpunge is true if the server supports UID EXPUNGE (RFC 4315).
 	uidExpunge bool
-	// keywords says that the selected mailbox takes new ones.
+	// keywords is true if the selected mailbox accepts new keywords.
 	keywords bool
-	news     func() // the server tells of new mails
-	// said is what the server says, while somebody listens.
+	news     func() // called when the server reports new emails
+	// transcript records the server's responses on demand.
 	said transcript
 
 	mu sync.Mutex
-	// contentCh takes the content that is waited for, if the client library cannot
-	// assign it; nil while there is none.
+	// contentCh receives content that the client library cannot match to a command. It is nil if
+	// no fetch is waiting.
 	contentCh chan<- response
 }
 
@@ -68,8 +67,8 @@ func connect(ctx context.Context, p receiveProperties, cfg *tls.Config, news fun
 	return se, nil
 }
 
-// during carries out commands: the connection is closed when ctx ends or the
-// server is silent for the time-out.
+// during runs commands. It closes the connection if ctx is done or the server is silent for
+// longer than the timeout.
 func (se *session) during(ctx context.Context, do func() error) error {
 	release := se.bind(ctx)
 	defer release()
@@ -77,7 +76,7 @@ func (se *session) during(ctx context.Context, do func() error) error {
 }
 
 func (se *session) bind(ctx context.Context) (release func()) {
-	_ = se.conn.SetIdle(false) // fails only if it is closed, which the command will tell
+	_ = se.conn.SetIdle(false) // fails only on a closed connection, which the next command reports
 	stop := context.AfterFunc(ctx, func() { _ = se.conn.Close() })
 	return func() {
 		stop()
@@ -85,8 +84,8 @@ func (se *session) bind(ctx context.Context) (release func()) {
 	}
 }
 
-// close ends the connection and waits for the client's reading goroutine, which
-// must not be waiting for the reader of a mail.
+// close closes the connection and waits for the client's read goroutine, which must not be
+// blocked on an unread email.
 func (se *session) close() {
 	_ = se.conn.Close()
 	if se.client != nil {
@@ -110,7 +109,7 @@ func (se *session) greet(ctx context.Context, p receiveProperties, cfg *tls.Conf
 	}
 	switch p.TLS {
 	case mail.TLSStart:
-		// There is no way on without it.
+		// Never fall back to plain text.
 		se.client, err = imapclient.NewStartTLS(se.conn, opts)
 		if err != nil {
 			return fmt.Errorf("STARTTLS: %w", err)
@@ -133,12 +132,12 @@ func (se *session) login(ctx context.Context, p receiveProperties) error {
 	}
 	caps := se.client.Caps()
 	mechanism := p.Mechanism(p.Auth, func(name string) bool {
-		return caps.Has(imap.AuthCap(name)) && name != "LOGIN" // the command is the same
+		return caps.Has(imap.AuthCap(name)) && name != "LOGIN" // equivalent to the LOGIN command
 	})
 	var err error
 	switch {
 	case caps == nil:
-		return errors.New("the server does not tell its capabilities")
+		return errors.New("the server did not report its capabilities")
 	case mechanism != "":
 		var client sasl.Client
 		if client, err = p.SASL(ctx, mechanism); err != nil {
@@ -146,7 +145,7 @@ func (se *session) login(ctx context.Context, p receiveProperties) error {
 		}
 		err = se.client.Authenticate(client)
 	case caps.Has(imap.CapLoginDisabled):
-		return errors.New("the server takes no password without TLS; set tls")
+		return errors.New("the server does not accept passwords without TLS; set tls")
 	default:
 		err = se.client.Login(p.User, p.Password.Reveal()).Wait()
 	}
@@ -162,18 +161,19 @@ func (se *session) login(ctx context.Context, p receiveProperties) error {
 	return err
 }
 
-// choose selects the first mailbox.
+// selectFirst selects the first mailbox.
 func (se *session) choose(_ context.Context, p receiveProperties) error {
 	return se.open(p, p.Mailbox)
 }
 
-// open selects a mailbox unless it is selected, for reading only if nothing is to be changed.
+// open selects a mailbox unless it is already selected. With after_delivery: keep, it opens the
+// mailbox read-only.
 func (se *session) open(p receiveProperties, mailbox string) error {
 	if se.mailbox == mailbox {
 		return nil
 	}
 	se.mailbox = ""
-	caps := se.client.Caps() // before SELECT: the library may still be asking for them
+	caps := se.client.Caps() // before SELECT, because the library may still be requesting them
 	se.uidExpunge = caps.Has(imap.CapUIDPlus) || caps.Has(imap.CapIMAP4rev2)
 	var data *imap.SelectData
 	answers, err := se.said.during(func() (err error) {
@@ -184,7 +184,7 @@ func (se *session) open(p receiveProperties, mailbox string) error {
 		return err
 	}
 	if data.UIDValidity == 0 {
-		return errors.New("the mailbox has no UIDVALIDITY: its mails cannot be told apart")
+		return errors.New("the mailbox has no UIDVALIDITY, so its emails cannot be identified")
 	}
 	allowed := parseAccess(answers)
 	if err := allowed.check(p); err != nil {
@@ -193,29 +193,27 @@ func (se *session) open(p receiveProperties, mailbox string) error {
 	se.keywords = slices.Contains(allowed.permanent, imap.FlagWildcard)
 	if p.AfterDelivery == afterDelete || p.AfterDelivery == afterMove {
 		if err := se.finishRemovals(); err != nil {
-			return fmt.Errorf("delete what was delivered before: %w", err)
+			return fmt.Errorf("delete previously delivered emails: %w", err)
 		}
 	}
 	se.mailbox, se.validity = mailbox, data.UIDValidity
 	return nil
 }
 
-// hasFlag compares as IMAP does, without regard to case.
+// hasFlag compares flags case-insensitively, as IMAP does.
 func hasFlag(flags []imap.Flag, wanted imap.Flag) bool {
 	return slices.ContainsFunc(flags, func(f imap.Flag) bool { return strings.EqualFold(string(f), string(wanted)) })
 }
 
-// said reports whether err is an answer of the server that leaves the connection
-// usable.
+// isServerReply reports whether err is a server response that leaves the connection usable.
 func said(err error) bool {
 	var e *imap.Error
 	return errors.As(err, &e) && e.Type != imap.StatusResponseTypeBye
 }
 
-// cleaned keeps what the server said out of errors as far as it is secret or
-// endless. Errors that are not the server's words stay what they are. What the server
-// says of its own passing trouble (RFC 5530) is marked as [sdk.Disconnected]: the mail
-// that was asked for is not at fault.
+// sanitize removes secrets from a server response and truncates it. Other errors are returned
+// unchanged. Temporary server failures (RFC 5530) are marked as [sdk.Disconnected], because the
+// requested email is not at fault.
 func cleaned(p receiveProperties, err error) error {
 	var e *imap.Error
 	if !errors.As(err, &e) {

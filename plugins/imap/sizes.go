@@ -4,12 +4,12 @@ import (
 	"github.com/emersion/go-imap/v2"
 )
 
-// measure adds the sizes of mails, as far as the server tells them. It asks for those that the
-// listing before did not have.
+// measure adds the sizes of emails to sizes. It fetches only those that the previous listing did
+// not have.
 //
-// One mail whose size is wrong in its file's name has Dovecot end the connection. Then fewer are
-// asked about at once, until that one is found; its size is not asked for any more, and the
-// others go on.
+// Dovecot closes the connection if an email's file name records the wrong size. In that case
+// measure shrinks the batch until it has isolated that email, and then skips it so that the
+// others can proceed.
 func (s *source) measure(se *session, refs []ref, sizes map[ref]int64) error {
 	var unknown []imap.UID
 	for _, r := range refs {
@@ -34,7 +34,7 @@ func (s *source) measure(se *session, refs []ref, sizes map[ref]int64) error {
 	return nil
 }
 
-// noteSize also has the next attempt know it, if this one fails.
+// noteSize records a size, and caches it in case this listing fails.
 func (s *source) noteSize(sizes map[ref]int64, r ref, size int64) {
 	sizes[r] = size
 	if s.sizes == nil {
@@ -43,7 +43,7 @@ func (s *source) noteSize(sizes map[ref]int64, r ref, size int64) {
 	s.sizes[r] = size
 }
 
-// narrow looks for the mail that breaks the connection.
+// narrow shrinks the batch size to isolate an email whose size cannot be fetched.
 func (s *source) narrow(se *session, asked []imap.UID, err error) {
 	if said(err) && len(asked) > 1 || !said(err) && s.measured > 1 {
 		s.measured = max(1, min(s.measured, len(asked))/8)
@@ -51,7 +51,7 @@ func (s *source) narrow(se *session, asked []imap.UID, err error) {
 	}
 	if len(asked) == 1 {
 		r := ref{se.mailbox, se.validity, asked[0]}
-		s.log.Warn("the server cannot tell a mail's size", "mailbox", r.mailbox, "uid", uint32(r.uid), "error", err)
+		s.log.Warn("cannot fetch the size of an email", "mailbox", r.mailbox, "uid", uint32(r.uid), "error", err)
 		s.noteSize(map[ref]int64{}, r, 0)
 		s.measured = fetchMax
 	}

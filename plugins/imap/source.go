@@ -17,37 +17,37 @@ import (
 )
 
 const (
-	// fetchMax is how many mails are asked about in one command, which keeps it
-	// short enough for every server.
+	// fetchMax is the maximum number of emails per command, which keeps the command short enough
+	// for every server.
 	fetchMax = 500
-	// closeTime bounds the farewell.
+	// closeTime limits the logout.
 	closeTime = 2 * time.Second
 )
 
-// source is one mailbox, over at most one connection at a time. The connection
-// stays between polls: nobody is kept out by it.
+// source reads mailboxes over at most one connection. The connection stays open between polls,
+// since it does not lock out other clients.
 type source struct {
 	props receiveProperties
 	tls   *tls.Config // nil without TLS
 	log   *slog.Logger
 
-	// busyCh holds a token while somebody uses the session and what follows it.
+	// busyCh is a semaphore that guards session and the fields after it.
 	busyCh  chan struct{}
-	session *session // nil while there is none
-	// sizes of the latest listing. They cannot change under a UID.
+	session *session // nil if not connected
+	// sizes holds the sizes from the latest listing. The size for a UID never changes.
 	sizes map[ref]int64
-	// measured is how many mails are asked for their size at once.
+	// sizeBatch is the number of sizes to fetch per command.
 	measured int
-	// copied are mails that have their copy elsewhere, and could not be marked or deleted yet.
+	// copied holds the emails that have been copied but not yet marked or deleted.
 	copied map[ref]bool
 
-	watch *watch // nil: nobody is told of new mails
+	watch *watch // nil if IDLE is disabled
 	news  func()
-	ctx   context.Context // of the watching; ends with Close
+	ctx   context.Context // for the IDLE goroutine; canceled by Close
 	stop  context.CancelFunc
 }
 
-// ref names a mail in the mailbox for ever (RFC 3501, 2.3.1.1).
+// ref permanently identifies an email (RFC 3501, 2.3.1.1).
 type ref struct {
 	mailbox  string
 	validity uint32
@@ -87,7 +87,7 @@ func (s *source) acquire(ctx context.Context) error {
 	}
 }
 
-// free ends acquire.
+// free releases the connection.
 func (s *source) free() {
 	<-s.busyCh
 	if s.watch != nil {
@@ -95,12 +95,11 @@ func (s *source) free() {
 	}
 }
 
-// begin makes sure that there is a session. Its errors are marked as
-// [sdk.Disconnected].
+// begin connects if necessary. Its errors are marked as [sdk.Disconnected].
 func (s *source) begin(ctx context.Context) error {
 	if s.session != nil {
 		select {
-		case <-s.session.client.Closed(): // ended by the server since
+		case <-s.session.client.Closed(): // closed by the server
 			s.drop()
 		default:
 			return nil
@@ -119,9 +118,8 @@ func (s *source) drop() {
 	s.session = nil
 }
 
-// attempt carries out commands that may be repeated. If a session that was there
-// before fails, they are tried once more in a new one. The caller holds the
-// connection.
+// attempt runs idempotent commands. If they fail on an existing session, it retries once on a
+// new one. The caller must hold the connection.
 func (s *source) attempt(ctx context.Context, do func(*session) error) error {
 	for {
 		before := s.session
@@ -179,9 +177,9 @@ func (s *source) list(se *session) ([]sdk.Item, error) {
 	return items, nil
 }
 
-// search finds the mails that are wanted in the selected mailbox.
+// search finds the matching emails in the selected mailbox.
 func (s *source) search(se *session) ([]ref, error) {
-	// A server may leave out of a search what it has not told us about before.
+	// A server may omit emails that it has not yet announced to this session.
 	if err := se.client.Noop().Wait(); err != nil {
 		return nil, err
 	}
@@ -229,12 +227,12 @@ func (s *source) item(r ref, sizes map[ref]int64) sdk.Item {
 	}
 }
 
-// gone says that a mail is not there any more, under its UIDVALIDITY.
+// gone returns the error for an email that no longer exists under its UIDVALIDITY.
 func (s *source) gone(r ref) error {
-	return sdk.Gone(fmt.Errorf("mail with UID %d is not in mailbox %s any more", r.uid, r.mailbox))
+	return sdk.Gone(fmt.Errorf("email with UID %d is no longer in mailbox %s", r.uid, r.mailbox))
 }
 
-// Open makes a message of a mail. The connection belongs to it until its content is closed.
+// Open converts an email to a message. It holds the connection until the content is closed.
 func (s *source) Open(ctx context.Context, item sdk.Item) (*sdk.Content, error) {
 	r, err := s.Read(ctx, item)
 	if err != nil {
@@ -262,7 +260,7 @@ func (s *source) Read(ctx context.Context, item sdk.Item) (io.ReadCloser, error)
 	return f, nil
 }
 
-// Settle marks or deletes a mail, after it has looked at it again.
+// Settle checks that the email still exists, then marks, moves or deletes it.
 func (s *source) Settle(ctx context.Context, item sdk.Item) error {
 	r := item.Handle.(ref)
 	if err := s.acquire(ctx); err != nil {
@@ -312,7 +310,7 @@ func (s *source) Close() error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), closeTime)
 	defer cancel()
-	_ = s.session.during(ctx, func() error { return s.session.client.Logout().Wait() }) // nothing depends on it
+	_ = s.session.during(ctx, func() error { return s.session.client.Logout().Wait() }) // best effort
 	s.drop()
 	return nil
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-func TestUnseenMailIsReadWithoutMarkingAndMarkedBySettle(t *testing.T) {
+func TestReadDoesNotMarkButSettleDoes(t *testing.T) {
 	server := startServer(t)
 	server.deliver(t, plainMail(1), imap.FlagSeen)
 	uid := server.deliver(t, plainMail(2))
@@ -32,7 +32,7 @@ func TestUnseenMailIsReadWithoutMarkingAndMarkedBySettle(t *testing.T) {
 	if got := content.Context["mail.subject"]; got != "Order 2" {
 		t.Errorf("mail.subject is %q", got)
 	}
-	mustList(t, s, 1) // reading marks nothing
+	mustList(t, s, 1) // reading does not mark the email
 	if err := s.Settle(testContext(t), item); err != nil {
 		t.Fatal(err)
 	}
@@ -42,7 +42,7 @@ func TestUnseenMailIsReadWithoutMarkingAndMarkedBySettle(t *testing.T) {
 	}
 }
 
-func TestDeleteRemovesThisMailAndNoOther(t *testing.T) {
+func TestDeleteRemovesOnlyThisEmail(t *testing.T) {
 	for name, caps := range map[string][]imap.Cap{"with UIDPLUS": {imap.CapUIDPlus}, "without UIDPLUS": nil} {
 		t.Run(name, func(t *testing.T) {
 			server := startServer(t, caps...)
@@ -56,7 +56,7 @@ func TestDeleteRemovesThisMailAndNoOther(t *testing.T) {
 			}
 			left := server.mails(t)
 			if len(left) != 2 || left[0].uid != 1 || left[1].uid != 3 {
-				t.Errorf("left are %v, want UIDs 1 and 3", left)
+				t.Errorf("remaining emails are %v, want UIDs 1 and 3", left)
 			}
 			if err := s.Settle(testContext(t), items[1]); !sdk.IsGone(err) {
 				t.Errorf("second settle: %v, want gone", err)
@@ -68,9 +68,9 @@ func TestDeleteRemovesThisMailAndNoOther(t *testing.T) {
 	}
 }
 
-func TestWithoutUIDPLUSMailsMarkedByOthersAreSpared(t *testing.T) {
+func TestDeleteWithoutUIDPLUSSparesOtherMarkedEmails(t *testing.T) {
 	server := startServer(t)
-	server.deliver(t, plainMail(1), imap.FlagDeleted) // by somebody else
+	server.deliver(t, plainMail(1), imap.FlagDeleted) // marked by another client
 	server.deliver(t, plainMail(2))
 	s := newTestSource(t, mailtest.With(server.props, "after_delivery", "delete", "search", "all"))
 	if err := s.Settle(testContext(t), mustList(t, s, 1)[0]); err != nil {
@@ -103,12 +103,12 @@ func TestKeptMailsStayUntouched(t *testing.T) {
 	}
 }
 
-func TestOtherUIDValidityIsAnotherMail(t *testing.T) {
+func TestNewUIDValidityChangesKeys(t *testing.T) {
 	server := startServer(t)
 	server.deliver(t, plainMail(1))
 	s := newTestSource(t, server.props)
 	item := mustList(t, s, 1)[0]
-	// The mailbox is made anew, and its first mail has the same UID.
+	// Recreate the mailbox, so that its first email has the same UID.
 	if err := server.Account.Delete("INBOX"); err != nil {
 		t.Fatal(err)
 	}
@@ -139,7 +139,7 @@ func TestNewMailsAreSeenOverTheSameConnection(t *testing.T) {
 	}
 }
 
-func TestConnectionEndedByTheServerIsReplaced(t *testing.T) {
+func TestReconnectsAfterServerCloses(t *testing.T) {
 	server := startServer(t)
 	server.deliver(t, plainMail(1))
 	s := newTestSource(t, server.props)
@@ -156,7 +156,7 @@ func TestConnectionEndedByTheServerIsReplaced(t *testing.T) {
 	mustList(t, s, 0)
 }
 
-func TestTimeoutCountsOnceAndNotForEveryAttemptToRead(t *testing.T) {
+func TestTimeoutAppliesOncePerCommand(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0") // never accepts
 	if err != nil {
 		t.Fatal(err)
@@ -173,8 +173,8 @@ func TestTimeoutCountsOnceAndNotForEveryAttemptToRead(t *testing.T) {
 	}
 }
 
-// Regression: the client library waits for ever on a server that goes silent.
-func TestSilentServerIsLeftAfterTheTimeout(t *testing.T) {
+// Regression: the client library waits forever for an unresponsive server.
+func TestUnresponsiveServerTimesOut(t *testing.T) {
 	for _, at := range []string{"GREETING", "AUTHENTICATE", "SELECT", "NOOP", "UID SEARCH", "RFC822.SIZE"} {
 		t.Run(at, func(t *testing.T) {
 			t.Parallel()
@@ -190,7 +190,7 @@ func TestSilentServerIsLeftAfterTheTimeout(t *testing.T) {
 	}
 }
 
-func TestReusedConnectionThatFellSilentIsReplaced(t *testing.T) {
+func TestUnresponsiveReusedConnectionIsReplaced(t *testing.T) {
 	server := startServer(t)
 	server.deliver(t, plainMail(1))
 	s := newTestSource(t, mailtest.With(server.props, "timeout", "1s"))
@@ -205,7 +205,7 @@ func TestReusedConnectionThatFellSilentIsReplaced(t *testing.T) {
 	}
 }
 
-func TestContextEndsAWaitAtOnce(t *testing.T) {
+func TestCancellationInterruptsRead(t *testing.T) {
 	server := startServer(t)
 	server.deliver(t, plainMail(1))
 	s := newTestSource(t, mailtest.With(server.props, "timeout", "1h"))
@@ -223,7 +223,7 @@ func TestContextEndsAWaitAtOnce(t *testing.T) {
 	mustList(t, s, 1)
 }
 
-func TestMailThatBreaksOffIsNotTakenForWhole(t *testing.T) {
+func TestTruncatedTransferIsAnError(t *testing.T) {
 	server := startServer(t)
 	big := append(plainMail(1), bytes.Repeat([]byte("0123456789\r\n"), 50000)...)
 	server.deliver(t, big)
@@ -232,7 +232,7 @@ func TestMailThatBreaksOffIsNotTakenForWhole(t *testing.T) {
 		item := mustList(t, s, 1)[0]
 		server.CutAfter(100_000)
 		_, _, err := read(testContext(t), s, item)
-		mailtest.Contains(t, err, "broke off")
+		mailtest.Contains(t, err, "transfer interrupted")
 		server.CutAfter(0)
 		if got := mustRead(t, s, item); content == "raw" && got != string(big) {
 			t.Errorf("second attempt reads %d bytes, want %d", len(got), len(big))
@@ -240,7 +240,7 @@ func TestMailThatBreaksOffIsNotTakenForWhole(t *testing.T) {
 	}
 }
 
-func TestContentClosedEarlyDoesNotBlockTheNext(t *testing.T) {
+func TestEarlyCloseDoesNotBlockNextRead(t *testing.T) {
 	server := startServer(t)
 	server.deliver(t, append(plainMail(1), bytes.Repeat([]byte("0123456789\r\n"), 500_000)...))
 	server.deliver(t, plainMail(2))
@@ -251,14 +251,14 @@ func TestContentClosedEarlyDoesNotBlockTheNext(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := content.Close(); err == nil {
-		t.Error("close reports a mail as whole that was not read")
+		t.Error("Close succeeded for an email that was not read")
 	}
 	if got := mustRead(t, s, items[1]); got != string(plainMail(2)) {
 		t.Errorf("next mail reads %.60q", got)
 	}
 }
 
-func TestWrongPasswordIsClearAndKeepsTheSecret(t *testing.T) {
+func TestWrongPasswordErrorIsClearAndRedacted(t *testing.T) {
 	server := startServer(t)
 	s := newTestSource(t, mailtest.With(server.props, "password", "wr0ng-Secret"))
 	_, err := s.List(testContext(t))
@@ -278,7 +278,7 @@ func TestMissingMailboxIsAClearError(t *testing.T) {
 	mailtest.Contains(t, err, "select mailbox Orders")
 }
 
-func TestMalformedMailTravelsRaw(t *testing.T) {
+func TestMalformedEmailIsDeliveredRaw(t *testing.T) {
 	server := startServer(t)
 	broken := "Content-Type: multipart/mixed\r\n\r\n--x\r\nno header\x00\r\n"
 	server.deliver(t, []byte(broken))
@@ -294,7 +294,7 @@ func TestMalformedMailTravelsRaw(t *testing.T) {
 	}
 }
 
-func TestManyMailsAreMeasuredOnce(t *testing.T) {
+func TestSizesAreFetchedOnce(t *testing.T) {
 	server := startServer(t)
 	for i := range fetchMax + 10 {
 		server.deliver(t, plainMail(i))
@@ -311,7 +311,7 @@ func TestManyMailsAreMeasuredOnce(t *testing.T) {
 	}
 }
 
-func TestPropertiesThatContradictAreFound(t *testing.T) {
+func TestInvalidPropertiesAreRejected(t *testing.T) {
 	base := receiveProperties{Mailbox: "INBOX", Search: "unseen", AfterDelivery: "mark", Content: "raw"}
 	base.Address, base.User, base.Password, base.TLS, base.Timeout = "mail.example", "u", "p", "none", 1
 	if err := base.Validate(); err != nil {
@@ -333,9 +333,9 @@ func TestPropertiesThatContradictAreFound(t *testing.T) {
 	}
 }
 
-// The connection breaks between the mark and the deletion: the next session deletes the mail, and
-// leaves one alone that somebody else has marked.
-func TestAMailThatWasMarkedAsDeletedIsDeletedByTheNextSession(t *testing.T) {
+// The connection fails between the mark and the expunge. The next session deletes the email, but
+// not one that another client marked.
+func TestNextSessionFinishesDeletion(t *testing.T) {
 	server := startServer(t, imap.CapUIDPlus)
 	server.deliver(t, plainMail(1), imap.FlagDeleted)
 	server.deliver(t, plainMail(2))
@@ -349,6 +349,6 @@ func TestAMailThatWasMarkedAsDeletedIsDeletedByTheNextSession(t *testing.T) {
 	server.Watch(nil)
 	mustList(t, newTestSource(t, props), 0)
 	if left := server.mails(t); len(left) != 1 || string(left[0].content) != string(plainMail(1)) {
-		t.Errorf("%d mails are left, want the one that somebody else marked", len(left))
+		t.Errorf("%d emails remain, want only the one that another client marked", len(left))
 	}
 }

@@ -8,24 +8,24 @@ import (
 	"strings"
 )
 
-// A server that takes several commands at once (RFC 2449, 6.6) is asked for the mails that wait to be
-// read together: one at a time, most of the time for small mails goes into waiting for each other.
+// If the server supports pipelining (RFC 2449, 6.6), the emails that are waiting to be read are
+// requested together. Otherwise round trips would dominate the time for small emails.
 
 const (
-	// aheadMails and aheadBytes bound what is asked for at once, and kept until it is wanted.
+	// aheadMails and aheadBytes limit how much is requested and buffered at a time.
 	aheadMails = 32
 	aheadBytes = 1 << 20
-	// aheadSize is the size of the largest mails that are read so; larger ones are streamed.
+	// aheadSize is the maximum size of an email that is read ahead. Larger ones are streamed.
 	aheadSize = 64 << 10
 )
 
-// pipelines reports whether commands may be sent before the earlier ones are answered.
+// pipelines reports whether the server supports pipelining.
 func (c *client) pipelines() bool {
 	_, announced := c.caps["PIPELINING"]
 	return announced
 }
 
-// want notes that somebody waits to read a mail, until done is called.
+// want registers that a caller is waiting to read an email, until done is called.
 func (s *source) want(uidl string) (done func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -39,8 +39,8 @@ func (s *source) want(uidl string) (done func()) {
 	}
 }
 
-// takeAhead returns a mail that was read ahead, or is now, together with others that wait. It is nil
-// if the mail has to be read by itself.
+// takeAhead returns an email from the read-ahead buffer, first fetching it together with other
+// waiting emails if necessary. It returns nil if the email must be read on its own.
 func (s *source) takeAhead(ctx context.Context, uidl string) io.ReadCloser {
 	if s.session == nil || s.settled[uidl] {
 		return nil
@@ -52,7 +52,7 @@ func (s *source) takeAhead(ctx context.Context, uidl string) io.ReadCloser {
 			err := se.readAhead(batch)
 			release()
 			if err != nil {
-				s.log.Debug("mails that were asked for together broke off", "error", err)
+				s.log.Debug("pipelined read failed", "error", err)
 				s.drop()
 			}
 		}
@@ -65,7 +65,7 @@ func (s *source) takeAhead(ctx context.Context, uidl string) io.ReadCloser {
 	return io.NopCloser(bytes.NewReader(mail))
 }
 
-// together chooses the mails to ask for with this one.
+// batchWith chooses the emails to request together with this one.
 func (s *source) together(uidl string) []string {
 	total := s.session.sizeOf(uidl)
 	if total <= 0 || total > aheadSize {
@@ -87,11 +87,11 @@ func (s *source) together(uidl string) []string {
 	return batch
 }
 
-// sizeOf is what the server says, 0 if it does not know, or has no such mail.
+// sizeOf returns the size that the server listed, or 0 if the size or the email is unknown.
 func (se *session) sizeOf(uidl string) int64 { return se.sizes[se.numbers[uidl]] }
 
-// readAhead asks for mails at once and keeps them. What the server refuses is left out: asked for by
-// itself, it shows the reason. After an error the session is of no use.
+// readAhead requests several emails at once and buffers them. It skips emails that the server
+// refuses; reading them individually reports the reason. After an error the session is unusable.
 func (se *session) readAhead(uidls []string) error {
 	var commands strings.Builder
 	for _, uidl := range uidls {
@@ -115,7 +115,7 @@ func (se *session) readAhead(uidls []string) error {
 			return err
 		}
 		if n > aheadBytes {
-			return fmt.Errorf("a mail of %d bytes by the server's listing has more than %d", se.sizeOf(uidl), aheadBytes)
+			return fmt.Errorf("an email listed as %d bytes is larger than %d bytes", se.sizeOf(uidl), aheadBytes)
 		}
 		se.ahead[uidl] = mail.Bytes()
 	}

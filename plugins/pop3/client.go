@@ -21,20 +21,20 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/internal/mail"
 )
 
-// partingTime is how long the end of the connection is waited for after ours: a
-// server that has closed it has released the maildrop, too.
+// disconnectTimeout is how long to wait for the server to close its side of the connection. Once
+// it has, it has also released the maildrop.
 const partingTime = time.Second
 
-// client is a connection to a POP3 server. Only one goroutine uses it at a time.
-// Every read and write ends after the time-out; bind adds a context.
+// client is a connection to a POP3 server. One goroutine uses it at a time. Every read and write
+// has a timeout, and bind adds cancellation.
 type client struct {
 	props receiveProperties
 	raw   *mail.Conn
 	conn  net.Conn // raw, or TLS over it
 	r     *bufio.Reader
-	stamp string // of the greeting, for APOP
-	// caps are the capabilities, upper case, with their arguments; nil if the
-	// server does not tell.
+	stamp string // timestamp from the greeting, for APOP
+	// caps maps upper-case capability names to their arguments. It is nil if the server does not
+	// support CAPA.
 	caps map[string][]string
 }
 
@@ -47,9 +47,9 @@ func dial(ctx context.Context, props receiveProperties, cfg *tls.Config) (*clien
 	return c, err
 }
 
-// errHungUp: the server has closed the connection when it was asked for its capabilities, as
-// some old ones do.
-var errHungUp = errors.New("it closed the connection when it was asked for its capabilities")
+// errHungUp means that the server closed the connection in response to CAPA, as some old servers
+// do.
+var errHungUp = errors.New("the server closed the connection in response to CAPA")
 
 func dialOnce(ctx context.Context, props receiveProperties, cfg *tls.Config, ask bool) (*client, error) {
 	raw, err := props.Dial(ctx, ports)
@@ -64,16 +64,16 @@ func dialOnce(ctx context.Context, props receiveProperties, cfg *tls.Config, ask
 		name string
 		do   func() error
 	}{
-		{"TLS with", func() error { return c.implicitTLS(ctx, cfg) }},
-		{"greeting of", c.greet},
+		{"TLS handshake with", func() error { return c.implicitTLS(ctx, cfg) }},
+		{"read greeting from", c.greet},
 		{"STLS with", func() error { return c.startTLS(ctx, cfg) }},
-		{"capabilities of", func() error {
+		{"read capabilities from", func() error {
 			if !ask {
 				return nil
 			}
 			return c.capabilities()
 		}},
-		{"UTF8 with", c.utf8},
+		{"enable UTF8 on", c.utf8},
 		{"log in to", func() error { return c.login(ctx) }},
 	} {
 		if err := step.do(); err != nil {
@@ -89,7 +89,7 @@ func (c *client) use(conn net.Conn) {
 	c.r = bufio.NewReaderSize(conn, lineMax)
 }
 
-// bind closes the connection when ctx ends, until release is called.
+// bind closes the connection if ctx is done before release is called.
 func (c *client) bind(ctx context.Context) (release func()) {
 	stop := context.AfterFunc(ctx, c.close)
 	return func() { stop() }
@@ -98,7 +98,7 @@ func (c *client) bind(ctx context.Context) (release func()) {
 // close may be called at any time, from any goroutine.
 func (c *client) close() { _ = c.raw.Close() }
 
-// encrypt lets TLS close the socket too; its own farewell is not waited for.
+// encrypt runs the TLS handshake. close still closes the raw socket, without a TLS shutdown.
 func (c *client) encrypt(ctx context.Context, cfg *tls.Config) error {
 	t := tls.Client(c.raw, cfg)
 	if err := t.HandshakeContext(ctx); err != nil {
@@ -128,22 +128,22 @@ func (c *client) greet() error {
 	return nil
 }
 
-// startTLS is STLS (RFC 2595). There is no way on without it.
+// startTLS runs STLS (RFC 2595). It never falls back to plain text.
 func (c *client) startTLS(ctx context.Context, cfg *tls.Config) error {
 	if c.props.TLS != mail.TLSStart {
 		return nil
 	}
 	if _, err := c.command("STLS"); err != nil {
-		return fmt.Errorf("%w; the server may want tls: implicit", err)
+		return fmt.Errorf("%w; the server may require tls: implicit", err)
 	}
 	if c.r.Buffered() > 0 {
-		// Somebody put it there who is not the server, or nobody who can be trusted.
-		return errors.New("more came in plain text after the answer to STLS")
+		// This data was sent before encryption started, so an attacker may have injected it.
+		return errors.New("received unexpected plain text after the STLS response")
 	}
 	return c.encrypt(ctx, cfg)
 }
 
-// capabilities is CAPA (RFC 2449). Servers without it are taken for the oldest.
+// capabilities runs CAPA (RFC 2449). A server without it is assumed to have no extensions.
 func (c *client) capabilities() error {
 	if _, err := c.command("CAPA"); err != nil {
 		switch {
@@ -163,8 +163,8 @@ func (c *client) capabilities() error {
 	})
 }
 
-// utf8 is UTF8 (RFC 6856): without it some servers give a notice of their own in the place of
-// mails that have other characters than ASCII in their headers.
+// utf8 runs UTF8 (RFC 6856). Without it, some servers replace emails that have non-ASCII headers
+// with a notice.
 func (c *client) utf8() error {
 	if _, offered := c.caps["UTF8"]; !offered {
 		return nil
@@ -175,12 +175,12 @@ func (c *client) utf8() error {
 	return nil
 }
 
-// forever is the retention of a server that deletes nothing by itself.
+// forever is the retention of a server that never expires emails.
 const forever = math.MaxInt
 
-// retention is how many days the server says that it keeps mails at least (RFC 2449, 6.7),
-// 0 if it does not say. A value that depends on the user (EXPIRE 5 USER) is the smallest
-// of all users', and good enough.
+// retention returns the minimum number of days for which the server keeps emails (RFC 2449,
+// 6.7), or 0 if not announced. A per-user value (EXPIRE 5 USER) is the minimum across users,
+// which is good enough.
 func (c *client) retention() int {
 	expire := c.caps["EXPIRE"]
 	if len(expire) == 0 {
@@ -196,7 +196,7 @@ func (c *client) retention() int {
 	return days
 }
 
-// command sends one line and reads the status of the answer.
+// command sends one line and reads the status line of the response.
 func (c *client) command(line string) (string, error) {
 	if _, err := c.conn.Write([]byte(line + "\r\n")); err != nil {
 		return "", err
@@ -212,7 +212,7 @@ func (c *client) answer() (string, error) {
 	return c.parse(line)
 }
 
-// parse takes a status line apart. What the server says may hold the password.
+// parse parses a status line. It redacts errors, because the server may echo the password.
 func (c *client) parse(line string) (string, error) {
 	text, err := parseReply(line)
 	var r *refusal
@@ -232,7 +232,7 @@ func (c *client) login(ctx context.Context) error {
 	}
 	switch {
 	case r.locked():
-		return fmt.Errorf("maildrop of %s is in use by another session: %w", c.props.User, err)
+		return fmt.Errorf("mailbox of %s is locked by another session: %w", c.props.User, err)
 	case r.code == "LOGIN-DELAY":
 		return fmt.Errorf("%w; poll less often", err)
 	case strings.HasPrefix(r.code, "SYS/"):
@@ -247,15 +247,15 @@ func (c *client) authenticate(ctx context.Context) error {
 	switch c.props.Auth {
 	case authAPOP:
 		if c.stamp == "" {
-			return errors.New("the server does not offer APOP; choose another auth")
+			return errors.New("the server does not support APOP; choose a different auth method")
 		}
-		sum := md5.Sum([]byte(c.stamp + password)) // APOP is made of it
+		sum := md5.Sum([]byte(c.stamp + password)) // APOP requires MD5
 		_, err := c.command("APOP " + user + " " + hex.EncodeToString(sum[:]))
 		return err
 	case authUser:
 	default:
 		mechanism := c.props.Mechanism(c.props.Auth, func(name string) bool {
-			return slices.Contains(c.caps["SASL"], name) && name != "LOGIN" // USER is the same, and every server has it
+			return slices.Contains(c.caps["SASL"], name) && name != "LOGIN" // equivalent to USER, which every server supports
 		})
 		if mechanism != "" {
 			return c.sasl(ctx, mechanism)
@@ -268,7 +268,7 @@ func (c *client) authenticate(ctx context.Context) error {
 	return err
 }
 
-// sasl is AUTH (RFC 5034), without an initial response, which servers of RFC 1734 do not know.
+// sasl runs AUTH (RFC 5034). It sends no initial response, which RFC 1734 servers do not support.
 func (c *client) sasl(ctx context.Context, mechanism string) error {
 	client, err := c.props.SASL(ctx, mechanism)
 	if err != nil {
@@ -286,19 +286,20 @@ func (c *client) sasl(ctx context.Context, mechanism string) error {
 		}
 		if next == nil {
 			if next, err = client.Next(question); err != nil {
-				_, refused := c.command("*") // takes it back
+				_, refused := c.command("*") // cancels the exchange
 				return errors.Join(err, refused)
 			}
 		}
 		line, next = base64.StdEncoding.EncodeToString(next), nil
 	}
-	return fmt.Errorf("the server goes on asking in AUTH %s", mechanism)
+	return fmt.Errorf("too many challenges from the server in AUTH %s", mechanism)
 }
 
-// saslSteps bounds the questions of a login.
+// saslSteps is the maximum number of challenges in a login.
 const saslSteps = 10
 
-// exchange sends one line of a login and reads the answer: a question, or that all is well.
+// exchange sends one line of a SASL exchange and reads the reply, which is a challenge or the
+// final status.
 func (c *client) exchange(line string) (question []byte, asked bool, err error) {
 	if _, err := c.conn.Write([]byte(line + "\r\n")); err != nil {
 		return nil, false, err
@@ -308,39 +309,38 @@ func (c *client) exchange(line string) (question []byte, asked bool, err error) 
 		return nil, false, err
 	}
 	if answer == "+" || strings.HasPrefix(answer, "+ ") {
-		question, _ = base64.StdEncoding.DecodeString(strings.TrimSpace(answer[1:])) // some ask in words
+		question, _ = base64.StdEncoding.DecodeString(strings.TrimSpace(answer[1:])) // some servers send challenges as plain text
 		return question, true, nil
 	}
 	_, err = c.parse(answer)
 	return nil, false, err
 }
 
-// quit ends the session; nil means that the server has carried out the deletions.
-// The connection is closed in any case.
+// quit ends the session. A nil error means that the server has applied the deletions. The
+// connection is always closed.
 func (c *client) quit() error {
 	defer c.close()
 	if _, err := c.command("QUIT"); err != nil {
-		return fmt.Errorf("end of session not confirmed: %w", err)
+		return fmt.Errorf("the server did not confirm QUIT: %w", err)
 	}
 	c.awaitEnd()
 	return nil
 }
 
-// leave ends the session without QUIT: nothing is deleted.
+// leave ends the session without QUIT, so nothing is deleted.
 func (c *client) leave() {
 	defer c.close()
 	if t, ok := c.conn.(*tls.Conn); ok {
-		_ = t.CloseWrite() // a server that does not hear it sees the end of the connection
+		_ = t.CloseWrite() // if this is lost, the server still sees the TCP close
 	}
 	if c.raw.CloseWrite() == nil {
 		c.awaitEnd()
 	}
 }
 
-// awaitEnd waits, for partingTime at most, until the server has closed the connection.
+// awaitEnd waits up to disconnectTimeout for the server to close the connection.
 func (c *client) awaitEnd() {
-	// Past the rolling time-out: this wait has a shorter one, and how it ends does
-	// not matter.
+	// Bypass the rolling timeout. This wait is shorter, and its outcome does not matter.
 	_ = c.raw.Conn.SetReadDeadline(time.Now().Add(partingTime))
 	var sink [512]byte
 	for {

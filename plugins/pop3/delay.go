@@ -9,28 +9,29 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// Some servers want time between two logins (RFC 2449, 6.5), and with thousands of mails in it a
-// maildrop takes long to open. So one session does for many mails: it stays while there is
-// work, and the mails that were delivered meanwhile are deleted at its end, all together. Until then
-// their settling says [sdk.Busy], so that nothing waits for it.
+// Some servers require a delay between logins (RFC 2449, 6.5), and a maildrop with thousands of
+// emails is slow to open. In those cases one session handles many emails. It stays open while
+// there is work, and all delivered emails are deleted together when it ends. Until then,
+// settling them returns [sdk.Busy], so that nothing blocks.
 
 const (
-	// shortestDelay is assumed of a server that refuses a login for its delay without having
-	// announced one, longestDelay the most that is believed.
+	// shortestDelay is assumed if the server rejects a login with LOGIN-DELAY without having
+	// announced a delay. longestDelay caps the delay.
 	shortestDelay = 5 * time.Second
 	longestDelay  = 15 * time.Minute
-	// delayWait is how long a mail waits for the next login before the location backs off.
+	// delayWait is the longest that a call waits for the next login. Beyond it, the location
+	// backs off.
 	delayWait = 40 * time.Second
-	// holdTime bounds how long a session is held for mails that were read in it and are not
-	// delivered yet.
+	// holdTime limits how long a session stays open for emails that were read but not yet
+	// delivered.
 	holdTime = time.Minute
-	// manyLeft is how many mails there must be left for the others to wait for them.
+	// manyLeft is the number of remaining emails at which deletions are postponed.
 	manyLeft = 100
 )
 
-// logins is when the next login is welcome.
+// loginLimiter tracks when the server allows the next login.
 type logins struct {
-	last  time.Time // that succeeded
+	last  time.Time // last successful login
 	delay time.Duration
 }
 
@@ -41,7 +42,7 @@ func (l *logins) until() time.Duration {
 	return time.Until(l.last.Add(l.delay))
 }
 
-// note learns from a login.
+// note updates the delay from the result of a login.
 func (l *logins) note(c *session, err error) {
 	now := time.Now()
 	if err == nil {
@@ -55,13 +56,13 @@ func (l *logins) note(c *session, err error) {
 		return
 	}
 	if l.last.IsZero() {
-		l.last = now // somebody else was there, or an earlier process
+		l.last = now // another client or an earlier process logged in recently
 	}
-	// It was not enough; nobody says how much is.
+	// The delay was too short, and the server does not say by how much.
 	l.delay = min(longestDelay, max(shortestDelay, l.delay+l.delay/2, now.Sub(l.last)+time.Second))
 }
 
-// loginDelay is what the server announces.
+// loginDelay returns the delay that the server announces.
 func (c *client) loginDelay() time.Duration {
 	if announced := c.caps["LOGIN-DELAY"]; len(announced) > 0 {
 		if d, err := time.ParseDuration(announced[0] + "s"); err == nil && d > 0 {
@@ -71,7 +72,7 @@ func (c *client) loginDelay() time.Duration {
 	return 0
 }
 
-// awaitLogin waits until the server lets somebody in.
+// awaitLogin waits until the server allows another login.
 func (s *source) awaitLogin(ctx context.Context) error {
 	wait := s.logins.until()
 	if wait <= 0 {
@@ -91,27 +92,28 @@ func (s *source) awaitLogin(ctx context.Context) error {
 }
 
 func (s *source) notYet() error {
-	return fmt.Errorf("%s wants %v between two logins", s.props.Address, s.logins.delay.Round(time.Second))
+	return fmt.Errorf("%s requires %v between logins", s.props.Address, s.logins.delay.Round(time.Second))
 }
 
-// postpone reports whether a mail that was delivered waits for others to be deleted with it.
+// postpone returns an [sdk.Busy] error if a delivered email should be deleted later, together
+// with others.
 func (s *source) postpone() error {
 	var why error
 	switch {
 	case s.logins.delay > 0:
 		why = s.notYet()
 	case s.left() >= manyLeft:
-		why = errors.New("there are many more")
+		why = errors.New("many more emails remain")
 	case s.awaitsOthers():
-		why = errors.New("others that were read in it are on their way")
+		why = errors.New("other emails from this session are still in flight")
 	default:
 		return nil
 	}
 	s.later.Store(true)
-	return sdk.Busy(fmt.Errorf("it is deleted at the end of the session: %w", why))
+	return sdk.Busy(fmt.Errorf("deletion is postponed until the session ends: %w", why))
 }
 
-// left is how many mails of the session are not settled.
+// left returns the number of unsettled emails in the session.
 func (s *source) left() int {
 	if s.session == nil {
 		return 0
@@ -119,11 +121,11 @@ func (s *source) left() int {
 	return len(s.session.mails) - len(s.settled)
 }
 
-// errHeld says that the session goes on, and that a listing would have nothing new.
-var errHeld = sdk.Busy(errors.New("the mails of the present session come first"))
+// errHeld means that the session is still open, so a listing would show nothing new.
+var errHeld = sdk.Busy(errors.New("still processing the emails of the current session"))
 
-// isHeld reports whether the session has to stay: mails of it are on their way, and can be
-// deleted in it soon.
+// isHeld reports whether the session must stay open, because emails read in it are in flight and
+// can be deleted soon.
 func (s *source) isHeld() bool {
 	if s.session == nil || time.Since(s.logins.last) >= holdTime {
 		return false
@@ -131,13 +133,14 @@ func (s *source) isHeld() bool {
 	return s.awaitsOthers() || s.later.Load() && s.left() >= manyLeft
 }
 
-// awaitsOthers reports whether the session has to last until more of what was read in it is delivered:
-// else other locations would take that, or a large maildrop would be opened anew to delete the rest.
+// awaitsOthers reports whether the session should last until more of the emails read in it are
+// delivered. Otherwise other locations would receive them, or a large maildrop would have to be
+// reopened to delete them.
 func (s *source) awaitsOthers() bool {
 	return (s.props.SessionLock || s.later.Load()) && s.session != nil && !s.session.mayQuit(s.settled)
 }
 
-// catchUp deletes in a session of its own what could not be deleted in the one before.
+// catchUp opens a new session for deletions that the previous one could not apply.
 func (s *source) catchUp(ctx context.Context) {
 	if !s.later.Load() || len(s.settled) == 0 || s.logins.until() > 0 {
 		return
@@ -145,7 +148,7 @@ func (s *source) catchUp(ctx context.Context) {
 	s.removeEarly(ctx)
 }
 
-// finish ends the session, and with it deletes what was settled and no Flush will delete.
+// finish ends the session, and applies the postponed deletions, for which no Flush is coming.
 func (s *source) finish(ctx context.Context) {
 	if !s.later.Load() || len(s.settled) == 0 || s.session == nil || !s.session.mayQuit(s.settled) {
 		s.end(ctx)
@@ -154,12 +157,12 @@ func (s *source) finish(ctx context.Context) {
 	s.removeEarly(ctx)
 }
 
-// removeEarly deletes before a Flush asks for it. If it fails, the next Flush says so: what was
-// settled for it may still be there.
+// removeEarly deletes settled emails without waiting for Flush. The next Flush reports any
+// failure, since the emails settled for it may still exist.
 func (s *source) removeEarly(ctx context.Context) {
 	if err := s.remove(ctx); err != nil {
-		s.log.Warn("delivered mails are not deleted yet", "error", err)
+		s.log.Warn("cannot delete delivered emails yet", "error", err)
 		s.unsaid = err
 	}
-	s.changed() // the time that this took is no reason to list later
+	s.changed() // do not let the time spent here delay the next listing
 }

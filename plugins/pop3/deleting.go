@@ -13,11 +13,11 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// markTime bounds how long a Flush marks mails as deleted, so that of its minute there is
-// enough left for QUIT, which deletes them.
+// markTime limits how long Flush spends on DELE, so that enough of its one-minute deadline
+// remains for QUIT, which applies the deletions.
 const markTime = 30 * time.Second
 
-// Settle looks whether the mail is still there. Flush deletes it.
+// Settle checks that the email still exists. Flush deletes it.
 func (s *source) Settle(ctx context.Context, item sdk.Item) error {
 	if err := s.acquire(ctx); err != nil {
 		return err
@@ -41,8 +41,8 @@ func (s *source) Settle(ctx context.Context, item sdk.Item) error {
 	return s.postpone()
 }
 
-// Flush deletes what was settled, in the present session if its end deletes nothing else,
-// or in a new one.
+// Flush deletes the settled emails. It uses the current session, unless QUIT would delete other
+// emails too.
 func (s *source) Flush(ctx context.Context) error {
 	if err := s.acquire(ctx); err != nil {
 		return err
@@ -50,7 +50,7 @@ func (s *source) Flush(ctx context.Context) error {
 	defer s.free()
 	defer func(began time.Time) {
 		if time.Since(began) > time.Second {
-			s.changed() // a listing that had to wait for it puts off the next one
+			s.changed() // a listing that waited for this flush would otherwise delay the next one
 		}
 	}(time.Now())
 	unsaid := s.unsaid
@@ -58,11 +58,11 @@ func (s *source) Flush(ctx context.Context) error {
 	return errors.Join(unsaid, s.remove(ctx))
 }
 
-// remove does it for whoever has the session.
+// remove implements Flush. The caller must hold the session.
 func (s *source) remove(ctx context.Context) error {
 	if s.awaitsOthers() && s.isHeld() {
 		s.later.Store(true)
-		return sdk.Busy(errors.New("others that were read in the session are on their way"))
+		return sdk.Busy(errors.New("other emails from this session are still in flight"))
 	}
 	settled := s.settled
 	s.settled = map[string]bool{}
@@ -76,7 +76,7 @@ func (s *source) remove(ctx context.Context) error {
 	before := s.session
 	err := s.mark(ctx, settled)
 	if before != nil && s.session == nil && ctx.Err() == nil {
-		err = s.mark(ctx, settled) // the server had ended the old session, with nothing deleted
+		err = s.mark(ctx, settled) // the server had closed the old session without deleting anything
 	}
 	if s.session == nil {
 		return err
@@ -85,24 +85,24 @@ func (s *source) remove(ctx context.Context) error {
 	release := se.bind(ctx)
 	defer release()
 	if quitErr := se.quit(); quitErr != nil {
-		return fmt.Errorf("%d deletions: %w", len(settled), mail.Ended(ctx, quitErr))
+		return fmt.Errorf("delete %d emails: %w", len(settled), mail.Ended(ctx, quitErr))
 	}
 	return err
 }
 
-// marksAtOnce is how many mails are marked with one look at the clock, and sent to a server that takes
-// several commands at once.
+// marksAtOnce is the number of DELE commands between deadline checks. They are pipelined if the
+// server supports it.
 const marksAtOnce = 64
 
-// mark marks mails as deleted, for the session's end to delete them. There is no session
-// afterwards if it broke, and the marks are void; other errors concern single mails.
+// mark marks emails for deletion at QUIT. If the connection fails, the marks are lost and
+// s.session is nil afterward. Other errors concern individual emails.
 func (s *source) mark(ctx context.Context, settled map[string]bool) error {
 	if err := s.begin(ctx); err != nil {
 		return err
 	}
 	release := s.session.bind(ctx)
 	defer release()
-	var there []string // somebody else may have deleted some
+	var there []string // another client may have deleted some
 	for uidl := range settled {
 		if _, ok := s.session.numbers[uidl]; ok {
 			there = append(there, uidl)
@@ -112,7 +112,7 @@ func (s *source) mark(ctx context.Context, settled map[string]bool) error {
 	began := time.Now()
 	for some := range slices.Chunk(there, marksAtOnce) {
 		if time.Since(began) > markTime {
-			return errors.Join(append(errs, errors.New("the server is slow to delete: the rest follows"))...)
+			return errors.Join(append(errs, errors.New("the server is deleting slowly; the remaining emails will be deleted later"))...)
 		}
 		refused, err := s.session.markDeleted(some)
 		for uidl, reason := range refused {
@@ -133,8 +133,8 @@ func (s *source) mark(ctx context.Context, settled map[string]bool) error {
 	return errors.Join(errs...)
 }
 
-// markDeleted sends DELE for each mail, all at once if the server takes that. refused has the mails that
-// the server does not mark; after an error the session is of no use.
+// markDeleted sends DELE for each email, pipelined if possible. refused holds the emails that
+// the server would not mark. After an error the session is unusable.
 func (se *session) markDeleted(uidls []string) (refused map[string]error, err error) {
 	refused = map[string]error{}
 	atOnce := 1

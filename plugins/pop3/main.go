@@ -1,12 +1,10 @@
-// Command fairlead-adapter-pop3 receives mails from POP3 maildrops, in plain text
-// or over TLS (RFC 1939, 1734, 2449, 2595, 5034).
+// Command fairlead-adapter-pop3 receives emails from POP3 maildrops, in plain text or over TLS
+// (RFC 1939, 1734, 2449, 2595, 5034).
 //
-// It answers for knowing every mail by its UIDL and nothing else, for reading it
-// to its very last byte unchanged, for counting a mail as deleted only when the
-// server has confirmed the session's end, for holding the maildrop's lock only
-// while there is something to do, and for never waiting longer for a server than
-// its time-out says. It leaves to the SDK and the runtime when to poll, what was
-// delivered already, and what to do after an error. It does not send.
+// It identifies each email by its UIDL alone and reads it byte for byte. An email counts as
+// deleted only after the server confirms QUIT. The adapter holds the maildrop's lock only while
+// it has work, and every wait for the server has a timeout. The SDK and the runtime decide when
+// to poll, track what was delivered, and handle retries. The adapter does not send.
 package main
 
 import "github.com/fairlead-io/fairlead/sdk"
@@ -18,9 +16,9 @@ func adapter() sdk.Adapter {
 	return sdk.Adapter{
 		Name:    "pop3",
 		Version: version,
-		Summary: "Receives mails from POP3 servers, deleting them after delivery or leaving them there.",
-		// The lock of RFC 1939 is off by default in widespread servers, and leaving
-		// mails on the server needs one reader in any case.
+		Summary: "Receives emails from POP3 servers, and deletes or keeps them after delivery.",
+		// Popular servers disable the RFC 1939 lock by default, and keeping emails on the server
+		// requires a single reader anyway.
 		Receive: sdk.Polled(openSource, sdk.Exclusive(), sdk.SuspendedAt("in the mailbox, untouched")),
 	}
 }

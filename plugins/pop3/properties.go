@@ -7,30 +7,30 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// How to log in: the values of the property auth.
+// POP3-specific values of the auth property.
 const (
 	authUser = "user"
 	authAPOP = "apop"
 )
 
-// What becomes of a mail after delivery: the values of after_delivery.
+// Values of the after_delivery property.
 const (
 	afterDelete = "delete"
 	afterKeep   = "keep"
 )
 
-// ports of POP3 (RFC 1939, RFC 8314).
+// ports are the default POP3 ports (RFC 1939, RFC 8314).
 var ports = mail.Ports{Plain: "110", Implicit: "995"}
 
 // receiveProperties are the endpoint properties of a receive location.
 type receiveProperties struct {
 	mail.Server   `reach:"address:110,tls=implicit:995"`
-	Auth          string `json:"auth" jsonschema:"enum=auto,enum=user,enum=plain,enum=login,enum=apop,enum=xoauth2,enum=oauthbearer,default=auto" jsonschema_description:"How to log in: user (USER and PASS), plain or login (SASL), apop (a digest instead of the password; the server has to know the password itself), xoauth2 or oauthbearer (both with an access token), or auto: what the server offers."`
-	AfterDelivery string `json:"after_delivery" jsonschema:"enum=delete,enum=keep,default=delete" jsonschema_description:"What happens to a delivered mail: delete it, or keep it on the server. A kept mail is known by its UIDL for as long as it is there."`
-	KeepDays      int    `json:"keep_days" jsonschema:"minimum=0,default=0" jsonschema_description:"With after_delivery: keep, how many days a mail stays after it came; then it is deleted, if it was delivered. 0: for ever."`
-	KeepLatest    int    `json:"keep_latest" jsonschema:"minimum=0,default=0" jsonschema_description:"With after_delivery: keep, how many of the latest mails stay; older ones are deleted when they were delivered. 0: all."`
-	SessionLock   bool   `json:"session_lock" jsonschema:"default=false" jsonschema_description:"The server lets one session at a time into the maildrop, and other locations read it, too. A mail is then deleted in the session that has read it."`
-	Content       string `json:"content" several:"parts" several_refused_with:"body_index,body_type,text_charset" jsonschema:"enum=raw,enum=parts,enum=body,default=raw" jsonschema_description:"What a message consists of: raw (the mail as it is, header and all), parts (the decoded MIME parts, the body first) or body (the body alone). A mail that cannot be read travels raw in any case."`
+	Auth          string `json:"auth" jsonschema:"enum=auto,enum=user,enum=plain,enum=login,enum=apop,enum=xoauth2,enum=oauthbearer,default=auto" jsonschema_description:"Authentication method: user (USER and PASS), plain or login (SASL), apop (sends a digest; the server must store the password in plain text), xoauth2, oauthbearer, or auto to choose from those that the server offers. xoauth2 and oauthbearer require an access token."`
+	AfterDelivery string `json:"after_delivery" jsonschema:"enum=delete,enum=keep,default=delete" jsonschema_description:"What to do with an email after delivery: delete it, or keep it on the server. A kept email is recognized by its UIDL and is not delivered again."`
+	KeepDays      int    `json:"keep_days" jsonschema:"minimum=0,default=0" jsonschema_description:"Delete delivered emails this many days after they arrived. 0 keeps them forever. Requires after_delivery: keep."`
+	KeepLatest    int    `json:"keep_latest" jsonschema:"minimum=0,default=0" jsonschema_description:"Keep only this many of the newest emails, and delete older ones once they are delivered. 0 keeps all. Requires after_delivery: keep."`
+	SessionLock   bool   `json:"session_lock" jsonschema:"default=false" jsonschema_description:"Set to true if several locations read this mailbox and the server allows only one session at a time. Each email is then deleted in the session that read it, so that only one location receives it."`
+	Content       string `json:"content" several:"parts" several_refused_with:"body_index,body_type,text_charset" jsonschema:"enum=raw,enum=parts,enum=body,default=raw" jsonschema_description:"Form of the message: raw (the whole email, byte for byte), parts (its decoded MIME parts, body first) or body (only the body). An email that cannot be parsed is always delivered raw."`
 	mail.Division
 }
 
@@ -38,14 +38,14 @@ type receiveProperties struct {
 func (receiveProperties) Reads() sdk.Reads {
 	return sdk.Reads{
 		Lock:    "session_lock=true",
-		Problem: "reads the same mailbox as {{other}}: both may deliver each mail",
-		Remedy:  "read it with one location that has all ports in to, or set session_lock: true at both if the server lets in one session at a time",
+		Problem: "reads the same mailbox as {{other}}, so emails may be delivered twice",
+		Remedy:  "use a single location that lists all send ports in to, or set session_lock: true on both if the server allows only one session at a time",
 	}
 }
 
 var _ sdk.Properties = receiveProperties{}
 
-// Validate finds what the schema cannot say.
+// Validate returns the errors that the schema cannot express.
 func (p receiveProperties) Validate() error {
 	errs := append(p.Server.Problems(), p.Division.Problems(p.Content)...)
 	errs = append(errs, p.AuthProblems(p.Auth, authUser, authAPOP)...)
@@ -53,7 +53,7 @@ func (p receiveProperties) Validate() error {
 		mail.OneOf("after_delivery", p.AfterDelivery, afterDelete, afterKeep),
 	)
 	if p.SessionLock && p.AfterDelivery == afterKeep {
-		errs = append(errs, mail.Problem("session_lock", "has no effect with after_delivery: keep: every location that reads the maildrop delivers what is kept"))
+		errs = append(errs, mail.Problem("session_lock", "has no effect with after_delivery: keep, because every location that reads the mailbox delivers the kept emails"))
 	}
 	if p.AfterDelivery != afterKeep && (p.KeepDays > 0 || p.KeepLatest > 0) {
 		errs = append(errs, mail.Problem("keep_days", "keep_days and keep_latest have no effect without after_delivery: keep"))

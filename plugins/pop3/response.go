@@ -13,15 +13,16 @@ import (
 )
 
 const (
-	// lineMax bounds one line of an answer that is not a mail. RFC 2449 allows 512.
+	// lineMax is the maximum length of a response line, excluding email content. RFC 2449 allows
+	// 512.
 	lineMax = 8 << 10
-	// linesMax bounds a listing.
+	// linesMax is the maximum number of lines in a listing.
 	linesMax = 2_000_000
-	// uidlMax bounds a UIDL. RFC 1939 allows 70.
+	// uidlMax is the maximum length of a UIDL. RFC 1939 allows 70.
 	uidlMax = 512
 )
 
-// refusal is the server's -ERR.
+// refusal is a -ERR response.
 type refusal struct {
 	// code is the response code (RFC 2449, RFC 3206) in upper case, such as IN-USE,
 	// or empty.
@@ -31,28 +32,29 @@ type refusal struct {
 
 func (r *refusal) Error() string {
 	if r.code != "" {
-		return fmt.Sprintf("server says [%s] %s", r.code, r.text)
+		return fmt.Sprintf("server replied [%s] %s", r.code, r.text)
 	}
 	if r.text == "" {
-		return "server refuses without a reason"
+		return "server replied -ERR without a reason"
 	}
-	return "server says " + r.text
+	return "server replied " + r.text
 }
 
-// locked reports whether another session holds the maildrop. Servers without
-// response codes say it in words.
+// locked reports whether another session holds the maildrop. For servers without response codes,
+// it matches the text.
 func (r *refusal) locked() bool {
 	text := strings.ToLower(r.text)
 	return r.code == "IN-USE" || r.code == "" && (strings.Contains(text, "lock") || strings.Contains(text, "in use"))
 }
 
-// passing reports whether the server says that its trouble passes (RFC 3206, RFC 2449, 8).
+// temporary reports whether the response code indicates a temporary failure (RFC 3206, RFC 2449,
+// 8).
 func (r *refusal) passing() bool {
 	return r.code == "SYS/TEMP" || strings.HasPrefix(r.code, "SYS/TEMP/") || r.code == "IN-USE" || r.code == "LOGIN-DELAY"
 }
 
-// withTrouble marks what a server says of its own passing trouble as [sdk.Disconnected]:
-// the mail that was asked for is not at fault.
+// markTemporary marks temporary server failures as [sdk.Disconnected], because the requested
+// email is not at fault.
 func withTrouble(err error) error {
 	var r *refusal
 	if errors.As(err, &r) && r.passing() {
@@ -61,15 +63,14 @@ func withTrouble(err error) error {
 	return err
 }
 
-// isRefusal reports whether err is an answer of the server: the connection is in
-// step and can go on.
+// isRefusal reports whether err is a -ERR response, which leaves the connection usable.
 func isRefusal(err error) bool {
 	var r *refusal
 	return errors.As(err, &r)
 }
 
-// parseReply takes a status line apart. A refusal is returned as *refusal; a line
-// that is neither is an error, too.
+// parseReply parses a status line. It returns a *refusal for -ERR, and another error for a
+// malformed line.
 func parseReply(line string) (text string, err error) {
 	switch {
 	case line == "+OK" || strings.HasPrefix(line, "+OK "):
@@ -83,15 +84,15 @@ func parseReply(line string) (text string, err error) {
 		}
 		return "", r
 	}
-	return "", fmt.Errorf("no POP3 answer: %.80q", line)
+	return "", fmt.Errorf("invalid POP3 response: %.80q", line)
 }
 
-// readLine reads a line of at most lineMax bytes, without its end.
+// readLine reads a line of at most lineMax bytes and strips the line ending.
 func readLine(r *bufio.Reader) (string, error) {
 	line, err := r.ReadSlice('\n')
 	switch {
 	case errors.Is(err, bufio.ErrBufferFull):
-		return "", fmt.Errorf("line of more than %d bytes in an answer", lineMax)
+		return "", fmt.Errorf("response line is longer than %d bytes", lineMax)
 	case errors.Is(err, io.EOF):
 		return "", io.ErrUnexpectedEOF
 	case err != nil:
@@ -100,7 +101,7 @@ func readLine(r *bufio.Reader) (string, error) {
 	return strings.TrimSuffix(strings.TrimSuffix(string(line), "\n"), "\r"), nil
 }
 
-// readLines reads a multi-line answer after its status line.
+// readLines reads the lines of a multi-line response that follow the status line.
 func readLines(r *bufio.Reader, each func(line string) error) error {
 	for range linesMax {
 		line, err := readLine(r)
@@ -114,10 +115,10 @@ func readLines(r *bufio.Reader, each func(line string) error) error {
 			return err
 		}
 	}
-	return fmt.Errorf("more than %d lines in an answer", linesMax)
+	return fmt.Errorf("response has more than %d lines", linesMax)
 }
 
-// parseEntry takes a line of LIST or UIDL apart.
+// parseEntry parses a line of a LIST or UIDL response.
 func parseEntry(line string) (number int, value string, err error) {
 	first := line
 	if end := strings.IndexAny(line, " \t"); end >= 0 {
@@ -125,16 +126,16 @@ func parseEntry(line string) (number int, value string, err error) {
 	}
 	number, err = strconv.Atoi(first)
 	if err != nil || number < 1 || value == "" {
-		return 0, "", fmt.Errorf("listing has a line %.80q", line)
+		return 0, "", fmt.Errorf("invalid line in listing: %.80q", line)
 	}
 	return number, value, nil
 }
 
-// checkUIDL refuses what cannot be an identity. Blanks are against the rules, and some servers
-// have them.
+// checkUIDL returns an error if uidl cannot serve as a key. It allows spaces, which RFC 1939
+// forbids but some servers use.
 func checkUIDL(uidl string) error {
 	if len(uidl) > uidlMax {
-		return fmt.Errorf("UIDL of %d bytes", len(uidl))
+		return fmt.Errorf("UIDL is too long (%d bytes)", len(uidl))
 	}
 	for i := range len(uidl) {
 		if uidl[i] < ' ' || uidl[i] > '~' {
@@ -144,14 +145,14 @@ func checkUIDL(uidl string) error {
 	return nil
 }
 
-// mailReader undoes the dot-stuffing of a mail and leaves every other byte as it
-// is, also line feeds and carriage returns that stand alone. Only "\r\n" ends a
-// line here: a mail could end itself early with anything more lenient.
+// mailReader reverses dot-stuffing and preserves every other byte, including bare CRs and LFs.
+// Only "\r\n" ends a line, because a more lenient parser would let an email's content terminate
+// the response early.
 type mailReader struct {
 	r *bufio.Reader
-	// state: what was seen of a line's end or beginning.
+	// state is the position within the current line.
 	state lineState
-	// done: the end was seen.
+	// done is set once the terminating line was read.
 	done bool
 }
 
@@ -161,14 +162,14 @@ const (
 	lineBegin lineState = iota // at the beginning of a line
 	lineInner
 	lineCR    // after a CR
-	lineDot   // after a dot at the beginning, which is not handed out
-	lineDotCR // after that and a CR, which is not handed out either
+	lineDot   // after a leading dot, which is withheld
+	lineDotCR // after a leading dot and a CR, both withheld
 )
 
 func (m *mailReader) Read(p []byte) (int, error) {
 	n := 0
 	for n < len(p) && !m.done {
-		// What is there is taken without waiting for more once there is something.
+		// Return what we have instead of blocking for more.
 		if n > 0 && m.r.Buffered() == 0 {
 			break
 		}
@@ -191,7 +192,7 @@ func (m *mailReader) Read(p []byte) (int, error) {
 				m.done = true
 				continue
 			}
-			// It was no end: the CR belongs to the line, and so does c.
+			// Not the terminator: the CR and c both belong to the line.
 			p[n] = '\r'
 			n++
 			m.state = lineCR
@@ -218,7 +219,7 @@ func (m *mailReader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// inner hands out what is there of a line, up to what may be its end.
+// inner copies buffered bytes up to the next CR.
 func (m *mailReader) inner(p []byte) int {
 	there, _ := m.r.Peek(min(m.r.Buffered(), len(p))) // does not read, so it cannot fail
 	if end := bytes.IndexByte(there, '\r'); end >= 0 {
@@ -229,7 +230,7 @@ func (m *mailReader) inner(p []byte) int {
 	return len(there)
 }
 
-// after is the state after a byte that was handed out.
+// after returns the state that follows the output byte c.
 func (m *mailReader) after(c byte) lineState {
 	switch {
 	case c == '\r':

@@ -12,11 +12,11 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// datesMax bounds how many mails one listing asks for their date.
+// datesMax is the maximum number of dates fetched per listing.
 const datesMax = 300
 
-// expire gives up the mails that were kept long enough: an item that is not kept any more is
-// settled once it was delivered, and so deleted.
+// expire clears Kept on emails that are past their retention. Such an item is settled, and
+// therefore deleted, once it has been delivered.
 func (s *source) expire(ctx context.Context, items []sdk.Item) {
 	if n := s.props.KeepLatest; n > 0 {
 		for i := range items[:max(0, len(items)-n)] {
@@ -35,8 +35,8 @@ func (s *source) expire(ctx context.Context, items []sdk.Item) {
 	}
 }
 
-// learnDates asks for the headers of mails whose date is not known, as far as the time allows.
-// POP3 does not tell when a mail came.
+// learnDates fetches the headers of up to datesMax emails whose date is unknown. POP3 has no
+// other way to find out when an email arrived.
 func (s *source) learnDates(ctx context.Context, items []sdk.Item) {
 	dates, asked := make(map[string]time.Time, len(items)), 0
 	defer func() { s.dates = dates }()
@@ -46,7 +46,7 @@ func (s *source) learnDates(ctx context.Context, items []sdk.Item) {
 			asked++
 			var err error
 			if came, err = s.session.date(ctx, item.Key); err != nil {
-				s.log.Warn("the age of a mail is not known, so it is kept", "mail", item.Key, "error", err)
+				s.log.Warn("keeping email because its age is unknown", "mail", item.Key, "error", err)
 				if !isRefusal(err) {
 					s.drop()
 					continue
@@ -60,7 +60,8 @@ func (s *source) learnDates(ctx context.Context, items []sdk.Item) {
 	}
 }
 
-// date is when a mail came, by its header; zero if that does not say.
+// date returns an email's arrival time according to its header, or the zero time if the header
+// has none.
 func (se *session) date(ctx context.Context, uidl string) (time.Time, error) {
 	defer se.bind(ctx)()
 	if _, err := se.command(fmt.Sprintf("TOP %d 0", se.numbers[uidl])); err != nil {
@@ -77,7 +78,7 @@ func (se *session) date(ctx context.Context, uidl string) (time.Time, error) {
 		return time.Time{}, err
 	}
 	header := parts.ParseHeader(head.Bytes())
-	received := header.Get("Received") // the first one is the last server's
+	received := header.Get("Received") // the first one was added by the last server
 	if _, date, found := strings.Cut(received, ";"); found {
 		if came, err := netmail.ParseDate(strings.TrimSpace(date)); err == nil {
 			return came, nil
@@ -85,7 +86,7 @@ func (se *session) date(ctx context.Context, uidl string) (time.Time, error) {
 	}
 	came, err := netmail.ParseDate(header.Get("Date"))
 	if err != nil {
-		return time.Time{}, nil //nolint:nilerr // such a mail has no age, and is kept
+		return time.Time{}, nil //nolint:nilerr // an email without a date is kept
 	}
 	return came, nil
 }

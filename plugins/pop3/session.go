@@ -12,20 +12,20 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// session is a login and what it sees: a POP3 session never sees mails that come
-// after its beginning, and its message numbers hold until its end.
+// session is a login and its snapshot of the maildrop. A POP3 session never sees emails that
+// arrive after it starts, and its message numbers stay fixed until it ends.
 type session struct {
 	*client
 	mails []listed
-	// numbers are the message numbers by UIDL, in this session and no other.
+	// numbers maps UIDLs to message numbers, which are valid only in this session.
 	numbers map[string]int
-	// read are the UIDLs of the mails that were asked for with RETR.
+	// read holds the UIDLs of the emails requested with RETR.
 	read map[string]bool
-	// sizes are those of the mails by number, as the server tells them.
+	// sizes maps message numbers to the sizes that the server listed.
 	sizes map[int]int64
-	// ahead are mails that were read before somebody asked for them.
+	// ahead holds the emails that were read ahead.
 	ahead map[string][]byte
-	// copies counts the mails whose UIDL an earlier mail of the listing has.
+	// copies counts the emails that have the same UIDL as an earlier one.
 	copies int
 }
 
@@ -34,8 +34,8 @@ type listed struct {
 	octets int64
 }
 
-// openSession logs in and lists. Its errors are marked as [sdk.Disconnected]: no single
-// mail is at fault.
+// openSession logs in and lists the maildrop. Its errors are marked as [sdk.Disconnected],
+// because no single email is at fault.
 func (s *source) openSession(ctx context.Context) (*session, error) {
 	c, err := dial(ctx, s.props, s.tls)
 	if err != nil {
@@ -51,11 +51,11 @@ func (s *source) openSession(ctx context.Context) (*session, error) {
 	return se, nil
 }
 
-// mayQuit reports whether QUIT deletes nothing but the mails with the given UIDLs, once
-// these are marked. With a retention of 0 days the server may also delete what was read
-// (RFC 2449, 6.7), and so may one that says nothing (RFC 1939, 8). It does so at QUIT only:
-// when the connection just ends everything stays. With session_lock whoever comes next would
-// take what was read.
+// mayQuit reports whether QUIT would delete only the settled emails. A server that announces a
+// retention of 0 days may also delete every email that was read (RFC 2449, 6.7), and so may one
+// that announces nothing (RFC 1939, 8). That happens only on QUIT, not when the connection is
+// just closed. With session_lock, the next session would receive the emails that were read but
+// not deleted.
 func (se *session) mayQuit(settled map[string]bool) bool {
 	if se.retention() > 0 && !se.props.SessionLock {
 		return true
@@ -68,8 +68,8 @@ func (se *session) mayQuit(settled map[string]bool) bool {
 	return true
 }
 
-// list asks for UIDLs and sizes. Both have to agree: a listing that is not
-// complete would make mails look gone.
+// list fetches the UIDLs and sizes. The two listings must agree, because an incomplete one would
+// make emails appear deleted.
 func (se *session) list() error {
 	octets, err := se.octets()
 	if err != nil {
@@ -81,7 +81,7 @@ func (se *session) list() error {
 	}
 	if _, err := se.command("UIDL"); err != nil {
 		if isRefusal(err) {
-			return fmt.Errorf("list UIDLs: %w; without UIDL mails cannot be told apart: use the imap adapter or another server", err)
+			return fmt.Errorf("list UIDLs: %w; emails cannot be identified without UIDL, so use the imap adapter or a different server", err)
 		}
 		return fmt.Errorf("list UIDLs: %w", err)
 	}
@@ -97,13 +97,13 @@ func (se *session) list() error {
 		}
 		size, ok := octets[number]
 		if !ok {
-			return fmt.Errorf("message %d has a UIDL and is not in LIST", number)
+			return fmt.Errorf("message %d is in UIDL but not in LIST", number)
 		}
 		seen++
 		if _, twice := se.numbers[uidl]; twice {
 			se.copies++
 			if se.props.AfterDelivery == afterDelete {
-				return nil // when the first one is gone it has its turn
+				return nil // it is listed once the first one is deleted
 			}
 			uidl = copyKey(uidl, se.numbers)
 		}
@@ -112,7 +112,7 @@ func (se *session) list() error {
 		return nil
 	})
 	if err == nil && seen != len(octets) {
-		err = fmt.Errorf("%d mails in LIST, %d in UIDL", len(octets), seen)
+		err = fmt.Errorf("%d emails in LIST, but %d in UIDL", len(octets), seen)
 	}
 	if err != nil {
 		return fmt.Errorf("list UIDLs: %s", se.props.Clean(err.Error()))
@@ -120,8 +120,8 @@ func (se *session) list() error {
 	return nil
 }
 
-// copyKey tells equal copies of a mail apart to which the server has given one UIDL, as RFC 1939
-// allows. None of them is deleted, so that their order says which is which.
+// copyKey returns a unique key for identical emails that share a UIDL, as RFC 1939 allows. None
+// of them is deleted, so their order identifies them.
 func copyKey(uidl string, taken map[string]int) string {
 	for n := 2; ; n++ {
 		if key := fmt.Sprintf("%s copy %d", uidl, n); taken[key] == 0 {
@@ -130,7 +130,7 @@ func copyKey(uidl string, taken map[string]int) string {
 	}
 }
 
-// nothingThere is how servers refuse to list an empty maildrop.
+// emptyMaildrop matches the errors that some servers return when listing an empty maildrop.
 var nothingThere = regexp.MustCompile(`(?i)^(there (is|are) )?no (new )?(mails?|messages?)\b|\bempty\b`)
 
 func (se *session) octets() (map[int]int64, error) {
@@ -146,10 +146,10 @@ func (se *session) octets() (map[int]int64, error) {
 		if err != nil {
 			return err
 		}
-		value, _, _ = strings.Cut(value, " ") // some servers say more
+		value, _, _ = strings.Cut(value, " ") // some servers append extra fields
 		size, err := strconv.ParseInt(value, 10, 64)
 		if err != nil || size < 0 {
-			return fmt.Errorf("message %d has a size of %.40q", number, value)
+			return fmt.Errorf("message %d has invalid size %.40q", number, value)
 		}
 		octets[number] = size
 		return nil
@@ -160,19 +160,19 @@ func (se *session) octets() (map[int]int64, error) {
 	return octets, nil
 }
 
-// items makes the source's listing of it.
+// items returns the session's emails as items.
 func (se *session) items(p receiveProperties) []sdk.Item {
 	items := make([]sdk.Item, len(se.mails))
 	for i, m := range se.mails {
 		size := m.octets
 		if size == 0 {
-			size = -1 // a mail has a header: the server does not know
+			size = -1 // every email has a header, so 0 means unknown
 		}
 		items[i] = sdk.Item{
 			Key:     m.uidl,
 			Context: map[string]string{"mail.uid": m.uidl},
 			Size:    size,
-			SizeIs:  sdk.Estimated, // servers differ in how they count line ends
+			SizeIs:  sdk.Estimated, // servers count line endings differently
 			Kept:    p.AfterDelivery == afterKeep,
 		}
 	}

@@ -17,52 +17,52 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// idleEnd is how long a session without work lasts. It holds the maildrop's lock,
-// which keeps others out: other clients, and the next owner.
+// idleTimeout is how long an idle session stays open. It is short because the session's lock
+// blocks other clients and the next owner.
 const idleEnd = 2 * time.Second
 
-// closeTime bounds the farewell to a session that has nothing left to do.
+// closeTime limits the time to end a session that has no pending work.
 const closeTime = 2 * time.Second
 
-// source is one maildrop. It has at most one session at a time, which it begins
-// when needed and ends when a listing, a flush or idleness asks for it.
+// source reads one maildrop, with at most one session at a time. It opens a session on demand,
+// and ends it for a new listing, for a flush, or when idle.
 type source struct {
 	props   receiveProperties
 	tls     *tls.Config // nil without TLS
 	log     *slog.Logger
 	note    func(text string) // shown in the status
-	changed func()            // has the SDK list at once
+	changed func()            // makes the SDK list immediately
 	idleEnd time.Duration
 
-	// busyCh holds a token while somebody uses the session and what follows it.
+	// busyCh is a semaphore that guards session and the fields after it.
 	busyCh chan struct{}
-	// session is nil while there is none.
+	// session is nil if not connected.
 	session *session
-	// settled are the UIDLs that the next Flush deletes. No session has marked them yet:
-	// one in which other mails were read may have to end without deleting anything.
+	// settled holds the UIDLs that the next Flush deletes. They are not marked with DELE yet,
+	// because a session in which other emails were read may have to end without QUIT.
 	settled map[string]bool
-	// later: some of them were told to wait for the session's end.
+	// postponed is true if some deletions are waiting for the session to end.
 	later atomic.Bool
-	// unsaid is the error of a deletion that no Flush has told of.
+	// unreported is a deletion error that Flush has not returned yet.
 	unsaid error
-	// refused says why a mail could not be deleted, until the next Settle of it tells.
+	// refused holds each email's deletion error until its next Settle returns it.
 	refused map[string]error
-	// known are the UIDLs of the latest listing.
+	// known holds the UIDLs from the latest listing.
 	known map[string]bool
-	// warned: it was told that the server deletes mails by itself.
+	// warned is set once the warning about server-side expiry was logged.
 	warned bool
 	logins logins
-	// dates are when the mails came, as far as that was asked for; zero: they do not say.
+	// dates holds the arrival times fetched so far. Zero means that the header has no date.
 	dates map[string]time.Time
-	// copies were told of.
+	// copies is the last reported number of duplicate UIDLs.
 	copies int
 
 	mu sync.Mutex
-	// view is what the session lists; nil without one.
+	// view is the session's listing, or nil without a session.
 	view []sdk.Item
-	// opens counts the mails that are being read or wait for it.
+	// opens counts the reads that are running or waiting.
 	opens int
-	// wanted are the mails that wait to be read.
+	// wanted holds the emails that are waiting to be read.
 	wanted map[string]int
 
 	touchCh chan struct{} // the session was used
@@ -103,7 +103,7 @@ func (s *source) acquire(ctx context.Context) error {
 	}
 }
 
-// free ends acquire.
+// free releases the session.
 func (s *source) free() {
 	<-s.busyCh
 	select {
@@ -112,8 +112,8 @@ func (s *source) free() {
 	}
 }
 
-// List begins a new session, since only that sees new mails. While mails of the
-// present one are being read it says again what that session holds.
+// List opens a new session, since an existing one does not see new emails. While emails are
+// being read, it returns the current session's listing instead.
 func (s *source) List(ctx context.Context) ([]sdk.Item, error) {
 	if items, err := s.viewWhileReading(); items != nil || err != nil {
 		return items, err
@@ -150,7 +150,7 @@ func (s *source) List(ctx context.Context) ([]sdk.Item, error) {
 	return items, nil
 }
 
-// viewWhileReading is nil unless a mail of a session is being read.
+// viewWhileReading returns the current listing if an email is being read, and nil otherwise.
 func (s *source) viewWhileReading() ([]sdk.Item, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -158,12 +158,12 @@ func (s *source) viewWhileReading() ([]sdk.Item, error) {
 	case s.opens == 0:
 		return nil, nil
 	case s.later.Load():
-		return nil, errHeld // everything that is not deleted yet would be settled once more
+		return nil, errHeld // the listing would cause postponed emails to be settled again
 	}
 	return s.view, nil
 }
 
-// learn reports whether the listing has anything that the one before had not.
+// learn records a listing and reports whether it contains new emails.
 func (s *source) learn(items []sdk.Item) (news bool) {
 	known := make(map[string]bool, len(items))
 	for _, item := range items {
@@ -175,7 +175,7 @@ func (s *source) learn(items []sdk.Item) (news bool) {
 	return news
 }
 
-// begin makes sure that there is a session.
+// begin opens a session if necessary.
 func (s *source) begin(ctx context.Context) error {
 	if s.session != nil {
 		return nil
@@ -196,7 +196,7 @@ func (s *source) begin(ctx context.Context) error {
 	return nil
 }
 
-// warnOfExpiry tells once that mails do not wait for ever.
+// warnOfExpiry logs a warning, once, if the server expires emails.
 func (s *source) warnOfExpiry(se *session) {
 	days := se.retention()
 	announced := len(se.caps["EXPIRE"]) > 0 && days < forever
@@ -204,33 +204,33 @@ func (s *source) warnOfExpiry(se *session) {
 		return
 	}
 	s.warned = true
-	s.log.Warn("the server deletes mails by itself: what is not delivered by then is lost", "days", days)
+	s.log.Warn("the server deletes emails after a retention period; emails not delivered by then are lost", "days", days)
 }
 
-// tellOfCopies tells of mails that cannot be told from others.
+// reportCopies reports emails with duplicate UIDLs and updates the status note.
 func (s *source) tellOfCopies() {
 	if s.session != nil && s.session.copies != s.copies {
 		if s.copies = s.session.copies; s.copies > 0 {
-			s.log.Warn("the server gives several mails one UIDL: those after the first are delivered when it is deleted", "mails", s.copies)
+			s.log.Warn("several emails have the same UIDL; each is delivered after the previous one is deleted", "mails", s.copies)
 		}
 	}
 	s.note(s.notes())
 }
 
-// notes is what people should know of a maildrop that works.
+// notes returns the status note for a working maildrop.
 func (s *source) notes() string {
 	var all []string
 	if s.copies > 0 && s.props.AfterDelivery == afterDelete {
-		all = append(all, fmt.Sprintf("%d mails have the UIDL of another one and wait until that is deleted", s.copies))
+		all = append(all, fmt.Sprintf("%d emails have a duplicate UIDL and are waiting for the first one to be deleted", s.copies))
 	}
 	if s.logins.delay > 0 {
-		all = append(all, fmt.Sprintf("the server wants %v between two logins", s.logins.delay.Round(time.Second)))
+		all = append(all, fmt.Sprintf("the server requires %v between logins", s.logins.delay.Round(time.Second)))
 	}
 	return strings.Join(all, "; ")
 }
 
-// end ends the session, if there is one, without deleting anything: with QUIT, unless
-// that would delete what was read in it.
+// end ends the session, if any, without deleting anything. It sends QUIT unless that would
+// delete emails that were read.
 func (s *source) end(ctx context.Context) {
 	if s.session == nil {
 		return
@@ -241,11 +241,11 @@ func (s *source) end(ctx context.Context) {
 	if !se.mayQuit(nil) {
 		se.leave()
 	} else if err := se.quit(); err != nil {
-		s.log.Debug("end of a session in which nothing was deleted", "error", err)
+		s.log.Debug("cannot cleanly end a session that had no deletions", "error", err)
 	}
 }
 
-// drop ends a session that is of no use any more.
+// drop closes a broken session.
 func (s *source) drop() { s.forget().close() }
 
 func (s *source) forget() *session {
@@ -257,9 +257,9 @@ func (s *source) forget() *session {
 	return se
 }
 
-// retrieve asks for a mail, by the number that it has in the present session. If that
-// session was there before and fails, a new one gets the command again: the server may
-// have ended the old one, or another client may have removed the mail.
+// retrieve sends RETR for an email. If that fails on an existing session, it retries once on a
+// new one, because the server may have closed the old session or another client may have deleted
+// the email.
 func (s *source) retrieve(ctx context.Context, uidl string) error {
 	for {
 		fresh := s.session == nil
@@ -290,10 +290,10 @@ func (s *source) retrieve(ctx context.Context, uidl string) error {
 }
 
 func (s *source) gone(uidl string) error {
-	return sdk.Gone(fmt.Errorf("mail with UIDL %s is not in the maildrop any more", uidl))
+	return sdk.Gone(fmt.Errorf("email with UIDL %s is no longer in the mailbox", uidl))
 }
 
-// Open makes a message of a mail. The session belongs to it until its content is closed.
+// Open converts an email to a message. It holds the session until the content is closed.
 func (s *source) Open(ctx context.Context, item sdk.Item) (*sdk.Content, error) {
 	r, err := s.Read(ctx, item)
 	if err != nil {
@@ -335,11 +335,11 @@ func (s *source) reading(n int) {
 	s.opens += n
 }
 
-// retrieval is a mail that is being read. Until Close it holds the session.
+// retrieval reads one email. It holds the session until Close.
 type retrieval struct {
 	mailReader
 	s       *source
-	ctx     context.Context // of the reading
+	ctx     context.Context // context of the read
 	release func()
 	failed  error
 	once    sync.Once
@@ -348,23 +348,23 @@ type retrieval struct {
 func (r *retrieval) Read(p []byte) (int, error) {
 	n, err := r.mailReader.Read(p)
 	if n > 0 {
-		sdk.Progressed(r.ctx) // the mail may be read whole before its parts are known
+		sdk.Progressed(r.ctx) // the email may be read in full before any part is produced
 	}
 	if err != nil && !r.done {
-		r.failed = fmt.Errorf("mail broke off: %w", mail.Ended(r.ctx, err))
+		r.failed = fmt.Errorf("email transfer interrupted: %w", mail.Ended(r.ctx, err))
 		return n, r.failed
 	}
 	return n, err
 }
 
-// Close fails if the mail was not read to its end. Then the rest of it is still
-// to come and the session of no use.
+// Close returns an error if the email was not read to the end. In that case it drops the
+// session, because unread data is still pending.
 func (r *retrieval) Close() error {
 	r.once.Do(func() {
 		r.release()
 		if !r.done {
 			if r.failed == nil {
-				r.failed = errors.New("mail was not read to its end")
+				r.failed = errors.New("email was not read to the end")
 			}
 			r.s.drop()
 		}
@@ -394,10 +394,10 @@ func (s *source) endIdle() {
 	select {
 	case s.busyCh <- struct{}{}:
 	default:
-		return // in use; its end touches
+		return // in use; free will signal touchCh
 	}
 	if s.props.SessionLock && s.awaitsOthers() && s.isHeld() {
-		s.free() // and look again when it was idle for as long once more
+		s.free() // restarts the idle timer
 		return
 	}
 	defer func() { <-s.busyCh }()
@@ -410,7 +410,7 @@ func (s *source) endIdle() {
 	s.finish(ctx)
 }
 
-// Close ends the session. What no Flush has deleted stays.
+// Close ends the session. Emails that Flush has not deleted stay on the server.
 func (s *source) Close() error {
 	close(s.endCh)
 	s.running.Wait()

@@ -14,17 +14,17 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// queues is the driver for AMQP 0-9-1 and AMQP 1.0.
+// amqpDriver is the driver for AMQP 0-9-1 and AMQP 1.0.
 type queues struct {
-	// connect returns the broker, which connects at its first use.
+	// connect returns a broker that connects on first use.
 	connect func(c connection, servers mq.Servers, u use) mq.Broker
-	// exchanges means that the broker has exchanges.
+	// exchanges is true if the protocol supports exchanges.
 	exchanges bool
 }
 
 var _ driver = (*queues)(nil)
 
-// rabbitMQ speaks AMQP 0-9-1.
+// amqp091Driver is the driver for AMQP 0-9-1.
 var rabbitMQ = &queues{exchanges: true, connect: func(c connection, servers mq.Servers, u use) mq.Broker {
 	host := c.VirtualHost
 	if host == "" {
@@ -36,7 +36,7 @@ var rabbitMQ = &queues{exchanges: true, connect: func(c connection, servers mq.S
 	})
 }}
 
-// anyAMQP speaks AMQP 1.0.
+// amqp10Driver is the driver for AMQP 1.0.
 var anyAMQP = &queues{connect: func(c connection, servers mq.Servers, u use) mq.Broker {
 	return amqp10.New(amqp10.Config{
 		Servers: servers, VirtualHost: c.VirtualHost, User: c.User, Password: c.Password.Reveal(),
@@ -44,14 +44,14 @@ var anyAMQP = &queues{connect: func(c connection, servers mq.Servers, u use) mq.
 	})
 }}
 
-// use is an endpoint's use of a broker.
+// brokerOptions holds the broker settings that depend on the endpoint.
 type use struct {
 	// name identifies the connections in the broker's tools.
 	name string
-	// note is sdk.Env.Note for a port, and does nothing for a location.
+	// note is sdk.Env.Note for a send port and a no-op for a receive location.
 	note func(text string)
-	// sessions is how many sessions of the queue are received from at a time; idle is how long one
-	// without messages is kept.
+	// sessions is the number of sessions to receive from concurrently. idle is how long to hold
+	// a session that has no messages.
 	sessions int
 	idle     time.Duration
 }
@@ -65,13 +65,13 @@ func (q *queues) checkReceive(p *receiveProperties) []error {
 		errs = append(errs, problem("queue", "is required"))
 	}
 	if p.SessionIdle.D() <= 0 {
-		errs = append(errs, problem("session_idle", "must be more than 0s"))
+		errs = append(errs, problem("session_idle", "must be greater than 0s"))
 	}
 	switch {
 	case p.DeadLetterQueue == "" && !p.AllowLoss:
-		errs = append(errs, problem("dead_letter_queue", "is required: a suspended message would be lost where the broker has no rule for it; allow_loss: true leaves it to the broker"))
+		errs = append(errs, problem("dead_letter_queue", "is required, because suspended messages are lost unless the broker dead-letters them; to rely on the broker, set allow_loss: true"))
 	case p.DeadLetterQueue != "" && p.DeadLetterQueue == p.Queue:
-		errs = append(errs, problem("dead_letter_queue", "leads back to this location; use another queue"))
+		errs = append(errs, problem("dead_letter_queue", "is the queue that this location reads; use a different queue"))
 	}
 	return errs
 }
@@ -80,18 +80,18 @@ func (q *queues) checkReceive(p *receiveProperties) []error {
 func (q *queues) checkSend(p *sendProperties) []error {
 	errs := append(q.problems(p.connection), unfit(p.Broker, map[string]string{"subject": p.Subject})...)
 	if p.Create {
-		errs = append(errs, problem("create", "is for JetStream; make the queue in the broker, where its kind can be chosen"))
+		errs = append(errs, problem("create", "is only supported by JetStream; create the queue on the broker, where you can choose its type"))
 	}
 	if !q.exchanges {
 		errs = append(errs, unfit(p.Broker, map[string]string{"exchange": p.Exchange, "routing_key": p.RoutingKey})...)
 	}
 	switch {
 	case p.Exchange != "" && p.Queue != "":
-		errs = append(errs, problem("exchange", "excludes queue: a message goes to a queue, or to an exchange by routing_key"))
+		errs = append(errs, problem("exchange", "cannot be combined with queue; set either queue, or exchange and routing_key"))
 	case p.Exchange == "" && p.Queue == "":
 		errs = append(errs, problem("queue", "is required"))
 	case p.Exchange == "" && p.RoutingKey != "":
-		errs = append(errs, problem("exchange", "is missing; routing_key needs one"))
+		errs = append(errs, problem("exchange", "is required when routing_key is set"))
 	}
 	return errs
 }
@@ -131,7 +131,7 @@ func (q *queues) openSink(_ context.Context, p sendProperties, env sdk.Env) (sdk
 	}
 	if p.GroupID.String() != "" {
 		cfg.Group = func(m *sdk.Message) (string, error) {
-			id, err := uuid.Parse(m.ID) // has the time, so that every attempt gives the same
+			id, err := uuid.Parse(m.ID) // the ID's timestamp makes the result the same on every attempt
 			if err != nil {
 				return "", err
 			}
@@ -141,12 +141,12 @@ func (q *queues) openSink(_ context.Context, p sendProperties, env sdk.Env) (sdk
 	return mq.NewSink(b, cfg), nil
 }
 
-// unfit returns errors for properties that the driver does not support.
+// unsupported returns an error for each of the given properties that is set.
 func unfit(broker string, given map[string]string) []error {
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		if given[name] != "" {
-			errs = append(errs, problem(name, "means nothing to %s; remove it", schemeText(schemeOf(broker))))
+			errs = append(errs, problem(name, "is not supported by %s; remove it", schemeText(schemeOf(broker))))
 		}
 	}
 	return errs

@@ -12,43 +12,43 @@ import (
 	amqp10 "github.com/Azure/go-amqp"
 )
 
-// sessionBroker is a scripted peer that speaks AMQP 1.0 as Azure Service Bus does for a queue with
-// sessions: a receiver gets the lock of one session, and its messages one after the other.
+// sessionBroker is a scripted AMQP 1.0 peer that behaves like an Azure Service Bus queue with
+// sessions: a receiver locks one session and receives its messages in order.
 type sessionBroker struct {
 	t testing.TB
 	l net.Listener
-	// plain: the queue has no sessions, and filters are ignored. Its messages are those of session
-	// plainSession, and have a lock each.
+	// plain disables sessions, so filters are ignored. All messages belong to plainSession, and
+	// each has its own lock.
 	plain bool
-	// lockFor is how long locks are said to last, wait how long a receiver waits for a free session.
+	// lockFor is the announced lock duration. wait is how long a receiver waits for a free session.
 	lockFor, wait time.Duration
-	// credit and window are what senders get. The answer to their messages is said by outcome, and
-	// their link ends with the error detach; nil: messages are accepted.
+	// credit and window are granted to senders. outcome is the response to their messages, and
+	// detach the error that ends their link. If both are nil, messages are accepted.
 	credit, window  uint32
 	outcome, detach *described
-	// rabbit is the version of RabbitMQ that the peer passes for; the queue is plain then.
+	// rabbit is the RabbitMQ version to impersonate. It requires plain.
 	rabbit string
 	wg     sync.WaitGroup
 
 	mu       sync.Mutex
 	conns    []*peerConn
-	order    []string // sessions, the oldest first
+	order    []string // sessions, oldest first
 	messages map[string][]*peerMessage
 	locks    map[string]*peerLink
 	waiting  []*peerLink
 	renewals int
-	// alarm is closed when its memory is not short any more; nil: it is not short.
+	// alarm is non-nil during a memory alarm, and is closed when the alarm clears.
 	alarm    chan struct{}
-	detached int // links whose end by the peer the client has confirmed
+	detached int // number of peer-initiated detaches that the client has confirmed
 }
 
-// plainSession is the session of messages without one.
+// plainSession holds the messages that have no session.
 const plainSession = "plain"
 
 type peerMessage struct {
 	data []byte
 	out  bool
-	id   uint32 // of its delivery, while it is out
+	id   uint32 // delivery ID, while out is true
 }
 
 type peerConn struct {
@@ -56,7 +56,7 @@ type peerConn struct {
 	c          net.Conn
 	links      []*peerLink
 	deliveries map[uint16]uint32 // by channel
-	// neverEnds: the ends of sessions are not answered.
+	// neverEnds suppresses the replies to session ends.
 	neverEnds bool
 }
 
@@ -67,7 +67,7 @@ type peerLink struct {
 	session string
 	// sent counts deliveries, up to limit.
 	sent, limit uint32
-	// answers wait for credit, of a link from the management node.
+	// answers holds the management replies that are waiting for credit.
 	answers [][]byte
 }
 
@@ -127,7 +127,7 @@ func (b *sessionBroker) putLocked(session string, data []byte) {
 	b.grant()
 }
 
-// loseMessage hands a message without a session out again, as when its lock was not renewed.
+// loseMessage redelivers a message without a session, as if its lock had expired.
 func (b *sessionBroker) loseMessage(i int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -135,15 +135,15 @@ func (b *sessionBroker) loseMessage(i int) {
 	b.locks[plainSession].pump()
 }
 
-// shorten has the peer do as RabbitMQ 3.13 when its memory is short: after a message it reads nothing
-// more from the connection.
+// raiseAlarm imitates a RabbitMQ 3.13 memory alarm: the peer stops reading a connection after
+// its next message.
 func (b *sessionBroker) shorten() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.alarm = make(chan struct{})
 }
 
-// free ends the shortage.
+// clearAlarm ends the memory alarm.
 func (b *sessionBroker) free() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -153,14 +153,14 @@ func (b *sessionBroker) free() {
 	}
 }
 
-// takeAll ends every refusal.
+// acceptAll makes the peer accept messages again.
 func (b *sessionBroker) takeAll() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.credit, b.window, b.outcome, b.detach = 1000, 5000, nil, nil
 }
 
-// detachAll ends all links, and waits until the clients know.
+// detachAll detaches all links and waits for the clients to confirm.
 func (b *sessionBroker) detachAll(condition, text string) {
 	b.mu.Lock()
 	want := b.detached
@@ -179,7 +179,7 @@ func (b *sessionBroker) detachAll(condition, text string) {
 	})
 }
 
-// left counts the messages that are not settled.
+// left counts the unsettled messages.
 func (b *sessionBroker) left() (n int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -189,7 +189,7 @@ func (b *sessionBroker) left() (n int) {
 	return n
 }
 
-// grant gives free sessions with messages to the receivers that wait.
+// grant assigns free, non-empty sessions to waiting receivers.
 func (b *sessionBroker) grant() {
 	for _, session := range b.order {
 		if len(b.waiting) == 0 {
@@ -206,7 +206,7 @@ func (b *sessionBroker) grant() {
 	}
 }
 
-// loseLock takes a session away from its receiver, as when the lock has not been renewed.
+// loseLock takes a session from its receiver, as if the lock had expired.
 func (b *sessionBroker) loseLock(session string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -348,7 +348,8 @@ func (c *peerConn) handle(f *wireFrame) {
 	}
 }
 
-// settle removes an accepted message, and puts another back. It reports whether the message was out.
+// settle removes an accepted message or requeues a released one. It reports whether the message
+// was in flight.
 func (c *peerConn) settle(f *wireFrame, id uint32) bool {
 	state, _ := f.field(4).(described)
 	for _, link := range c.links {
@@ -433,7 +434,7 @@ func (l *peerLink) confirm(filter, properties pairs) {
 	l.write(0x12, nil, fields...)
 }
 
-// refuse ends a link with an error, whether or not its attach was answered.
+// refuse detaches a link with an error, whether or not its attach was answered.
 func (l *peerLink) refuse(condition, text string) {
 	if l.session == "" {
 		l.write(0x12, nil, l.attach.field(0), l.attach.number(1), false, nil, nil, nil, nil, nil, nil, uint32(0))
@@ -442,7 +443,7 @@ func (l *peerLink) refuse(condition, text string) {
 	l.conn.links = slices.DeleteFunc(l.conn.links, func(one *peerLink) bool { return one == l }) // its detach needs no answer
 }
 
-// release frees the link's session and puts back what it held.
+// release unlocks the link's session and requeues its messages.
 func (l *peerLink) release() {
 	l.conn.b.waiting = slices.DeleteFunc(l.conn.b.waiting, func(w *peerLink) bool { return w == l })
 	if l.session == "" {
@@ -456,7 +457,7 @@ func (l *peerLink) release() {
 	l.conn.b.grant()
 }
 
-// pump sends as much as there is credit for.
+// pump sends as many messages as the credit allows.
 func (l *peerLink) pump() {
 	send := func(data []byte) uint32 {
 		id := l.conn.deliveries[l.attach.channel]
@@ -479,10 +480,10 @@ func (l *peerLink) pump() {
 	}
 }
 
-// lockTag is a delivery's tag, which is its lock token as well.
+// lockTag returns a delivery tag, which doubles as the lock token.
 func lockTag(id uint32) []byte { return append(make([]byte, 15), byte(id)) }
 
-// renew answers whether these locks are held.
+// renew returns the status code for a request to renew these locks.
 func (b *sessionBroker) renew(tokens []amqp10.UUID) (code int32) {
 	for _, token := range tokens {
 		held := func(m *peerMessage) bool { return m.out && byte(m.id) == token[15] }
@@ -493,7 +494,7 @@ func (b *sessionBroker) renew(tokens []amqp10.UUID) (code int32) {
 	return 200
 }
 
-// take is told of a message from the client: to the queue, or a request.
+// take handles a message from the client, either for the queue or for the management node.
 func (l *peerLink) take(f *wireFrame) {
 	var m amqp10.Message
 	if err := m.UnmarshalBinary(f.payload); err != nil {

@@ -6,7 +6,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// refusal is the error that a peer of AMQP 1.0 gives with a refused message, or the end of a link.
+// refusal builds the AMQP 1.0 error for a rejected message or a detached link.
 func refusal(condition, text string) described {
 	return described{0x1d, []any{symbol(condition), text}}
 }
@@ -15,9 +15,9 @@ func rejected(condition, text string) *described {
 	return &described{0x25, []any{refusal(condition, text)}}
 }
 
-// A message that the broker has refused has not arrived: the port waits, or the message is
-// suspended, but is never in doubt. When the broker takes messages again, the port sends.
-func TestWhatABrokerRefusesHasNotArrived(t *testing.T) {
+// A message that the broker refuses is never in doubt: the port waits, or the message is
+// suspended. The port resumes once the broker accepts messages again.
+func TestRefusedMessageIsNotInDoubt(t *testing.T) {
 	full := refusal("amqp:resource-limit-exceeded", "no room")
 	for name, c := range map[string]struct {
 		script  func(b *sessionBroker)
@@ -28,13 +28,13 @@ func TestWhatABrokerRefusesHasNotArrived(t *testing.T) {
 		"no room in the session":       {func(b *sessionBroker) { b.window = 0 }, sdk.IsDisconnected, false}, // RabbitMQ 4 with an alarm
 		"released":                     {func(b *sessionBroker) { b.outcome = &described{0x26, []any{}} }, sdk.IsDisconnected, false},
 		"modified":                     {func(b *sessionBroker) { b.outcome = &described{0x27, []any{true}} }, sdk.IsDisconnected, false}, // Artemis, full
-		"modified for good":            {func(b *sessionBroker) { b.outcome = &described{0x27, []any{true, true}} }, sdk.IsPermanent, false},
+		"modified, undeliverable":      {func(b *sessionBroker) { b.outcome = &described{0x27, []any{true, true}} }, sdk.IsPermanent, false},
 		"rejected without a reason":    {func(b *sessionBroker) { b.outcome = &described{0x25, []any{}} }, sdk.IsDisconnected, false}, // RabbitMQ 4, full
-		"rejected for want of room":    {func(b *sessionBroker) { b.outcome = &described{0x25, []any{full}} }, sdk.IsDisconnected, false},
+		"rejected, no room":            {func(b *sessionBroker) { b.outcome = &described{0x25, []any{full}} }, sdk.IsDisconnected, false},
 		"rejected by a busy server":    {func(b *sessionBroker) { b.outcome = rejected("com.microsoft:server-busy", "") }, sdk.IsDisconnected, false},
 		"rejected by a full Artemis":   {func(b *sessionBroker) { b.outcome = rejected("failed", `Address "orders" is full.`) }, sdk.IsDisconnected, false},
-		"rejected for what it is":      {func(b *sessionBroker) { b.outcome = rejected("amqp:invalid-field", "") }, sdk.IsPermanent, false},
-		"rejected after a time-out":    {func(b *sessionBroker) { b.outcome = rejected("com.microsoft:timeout", "") }, nil, true},
+		"rejected as invalid":          {func(b *sessionBroker) { b.outcome = rejected("amqp:invalid-field", "") }, sdk.IsPermanent, false},
+		"rejected after a timeout":     {func(b *sessionBroker) { b.outcome = rejected("com.microsoft:timeout", "") }, nil, true},
 		"the link ends with no answer": {func(b *sessionBroker) { b.detach = &full }, nil, true},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -48,7 +48,7 @@ func TestWhatABrokerRefusesHasNotArrived(t *testing.T) {
 			defer s.Close()
 			err = s.Send(t.Context(), message(newID(t), "refused"))
 			if err == nil || c.is != nil && !c.is(err) || c.counted && (sdk.IsDisconnected(err) || sdk.IsPermanent(err) || sdk.IsBusy(err)) {
-				t.Errorf("the port says %v", err)
+				t.Errorf("got error %v", err)
 			}
 			if n := b.left(); n != 0 {
 				t.Errorf("the queue has %d messages", n)
@@ -62,8 +62,8 @@ func TestWhatABrokerRefusesHasNotArrived(t *testing.T) {
 	}
 }
 
-// A link that the broker has ended while nothing was sent costs no message an attempt.
-func TestALinkThatEndedBeforeTheMessageTookNothing(t *testing.T) {
+// A link that the broker detached while idle must not cost the next message an attempt.
+func TestDetachedIdleLinkIsDisconnected(t *testing.T) {
 	b := newSessionBroker(t)
 	s, err := openSink(t.Context(), decode[sendProperties](t, b.properties(nil)), quiet)
 	if err != nil {
@@ -78,7 +78,7 @@ func TestALinkThatEndedBeforeTheMessageTookNothing(t *testing.T) {
 	waitFor(t, "the next message to be sent", func() bool {
 		err := s.Send(t.Context(), message(id, "second"))
 		if err != nil && !sdk.IsDisconnected(err) {
-			t.Errorf("the port says %v, want that nothing has arrived", err)
+			t.Errorf("got %v, want a Disconnected error", err)
 		}
 		return err == nil
 	})

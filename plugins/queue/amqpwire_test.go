@@ -8,12 +8,13 @@ import (
 	"math"
 )
 
-// What the scripted peer of AMQP 1.0 needs of the protocol's types (part 1 of its specification).
+// The subset of the AMQP 1.0 type system (part 1 of the specification) that the scripted peer
+// needs.
 
 type (
-	// symbol is the protocol's type for words of its own.
+	// symbol is an AMQP symbol.
 	symbol string
-	// described is a value with the number of its type.
+	// described is a value with a numeric descriptor.
 	described struct {
 		code  uint64
 		value any
@@ -86,7 +87,7 @@ func appendValue(b []byte, v any) []byte {
 	panic(fmt.Sprintf("no AMQP type for %T", v))
 }
 
-// fixed are the sizes of numbers and other values without a length, by their codes.
+// fixed maps type codes to the sizes of fixed-width values.
 var fixed = map[byte]int{
 	0x56: 1, 0x50: 1, 0x51: 1, 0x52: 1, 0x53: 1, 0x54: 1, 0x55: 1, 0x60: 2, 0x61: 2,
 	0x70: 4, 0x71: 4, 0x72: 4, 0x73: 4, 0x80: 8, 0x81: 8, 0x82: 8, 0x83: 8, 0x98: 16,
@@ -94,8 +95,8 @@ var fixed = map[byte]int{
 
 var errShort = errors.New("AMQP value is cut off")
 
-// readValue returns the first value of b, and what follows it. Whole numbers without a sign become
-// uint64, others int64.
+// readValue returns the first value in b and the remaining bytes. Unsigned integers become
+// uint64, and signed ones int64.
 func readValue(b []byte) (v any, rest []byte, err error) {
 	if len(b) == 0 {
 		return nil, nil, errShort
@@ -176,12 +177,12 @@ func compoundValue(code byte, width int, b []byte) (any, error) {
 	case 0xa3:
 		return symbol(b), nil
 	case 0xe0:
-		return nil, nil // arrays hold nothing that the peer looks at
+		return nil, nil // the peer does not need arrays
 	}
 	if len(b) < width {
 		return nil, errShort
 	}
-	b = b[width:] // how many there are follows from the size
+	b = b[width:] // skip the count, which the size implies
 	var items []any
 	for len(b) > 0 {
 		item, rest, err := readValue(b)
@@ -200,7 +201,7 @@ func compoundValue(code byte, width int, b []byte) (any, error) {
 	return m, nil
 }
 
-// wireFrame is one frame. Its performative is a described list, and what follows it is a message.
+// wireFrame is one frame: a performative, which is a described list, followed by a message.
 type wireFrame struct {
 	sasl    bool
 	channel uint16
@@ -209,7 +210,7 @@ type wireFrame struct {
 	payload []byte
 }
 
-// field is one of the performative's, nil if it is left out.
+// field returns a field of the performative, or nil if it is omitted.
 func (f *wireFrame) field(i int) any {
 	if i < len(f.fields) {
 		return f.fields[i]
@@ -242,7 +243,7 @@ func readFrame(r io.Reader) (*wireFrame, error) {
 	}
 	f := &wireFrame{sasl: head[5] == 1, channel: binary.BigEndian.Uint16(head[6:])}
 	if len(body) == 0 {
-		return f, nil // a sign of life
+		return f, nil // a heartbeat
 	}
 	v, rest, err := readValue(body)
 	if err != nil {

@@ -11,35 +11,36 @@ import (
 	"github.com/nats-io/nats.go"
 )
 
-// asker makes requests to the broker of which many are under way at once. The client's own way
-// costs a good deal more for each: contexts, and what it takes to end a request together with
-// the connection. Requests are bounded by those who make them: the endpoint's max_in_flight.
+// requestMux multiplexes concurrent requests over one reply subscription. It is much cheaper
+// than the nats.go request API, which would need extra contexts to cancel each request when the
+// connection drops. The endpoint's max_in_flight limits the number of pending requests.
 type asker struct {
 	nc     *nats.Conn
-	prefix string // of the subjects that answers go to
+	prefix string // prefix of the reply subjects
 
 	mu      sync.Mutex
 	last    uint64
-	waiting map[string]openRequest // by the subject of the answer
-	queue   []*nats.Msg            // requests that are about to be published; see publishTogether
-	timer   *time.Timer            // of endOverdue; nil: it does not run
+	waiting map[string]openRequest // keyed by reply subject
+	queue   []*nats.Msg            // requests not yet published; see publishQueued
+	timer   *time.Timer            // runs expireOverdue; nil if not scheduled
 }
 
-// openRequest is one that is under way. done is called once, and does not wait.
+// pendingRequest is a request in flight. done is called once and must not block.
 type openRequest struct {
 	done func(*nats.Msg, error)
-	// until bounds the wait for an answer; zero: a goroutine waits, which does so itself.
+	// until is the reply deadline. It is zero for synchronous requests, which handle their own
+	// timeout.
 	until time.Time
 }
 
-// newAsker subscribes to the answers, until the connection is closed.
+// newRequestMux subscribes to replies for the lifetime of the connection.
 func newAsker(nc *nats.Conn) (*asker, error) {
 	a := &asker{nc: nc, prefix: nc.NewInbox() + ".", waiting: map[string]openRequest{}}
 	sub, err := nc.Subscribe(a.prefix+"*", a.answered)
 	if err != nil {
 		return nil, err
 	}
-	return a, sub.SetPendingLimits(-1, -1) // there is one answer to each request
+	return a, sub.SetPendingLimits(-1, -1) // each request gets only one reply
 }
 
 func (a *asker) answered(m *nats.Msg) {
@@ -50,7 +51,7 @@ func (a *asker) answered(m *nats.Msg) {
 	a.end(m.Subject, m, nil)
 }
 
-// end ends a request, unless nobody waits for it any more.
+// complete finishes a request, if it is still pending.
 func (a *asker) end(reply string, answer *nats.Msg, err error) {
 	a.mu.Lock()
 	r, ok := a.waiting[reply]
@@ -67,8 +68,9 @@ func (a *asker) registerLocked(m *nats.Msg, r openRequest) {
 	a.waiting[m.Reply] = r
 }
 
-// start makes a request and calls done with the answer, from any goroutine; done must not wait. After
-// limit the error is context.DeadlineExceeded, and errLost when the connection is lost.
+// start sends a request asynchronously. done may be called from any goroutine and must not
+// block. It receives the reply, context.DeadlineExceeded after limit, or errLost if the
+// connection drops.
 func (a *asker) start(m *nats.Msg, limit time.Duration, done func(*nats.Msg, error)) {
 	a.mu.Lock()
 	a.registerLocked(m, openRequest{done, time.Now().Add(limit)})
@@ -81,17 +83,17 @@ func (a *asker) start(m *nats.Msg, limit time.Duration, done func(*nats.Msg, err
 	}
 }
 
-// overdueEvery is how late the end of a request's time may be noticed.
+// overdueEvery is the interval between checks for expired requests.
 const overdueEvery = time.Second
 
-// endOverdue runs again and again while there are requests of start.
+// expireOverdue fails expired asynchronous requests, and reschedules itself while any remain.
 func (a *asker) endOverdue() {
 	now := time.Now()
 	a.endStarted(context.DeadlineExceeded, func(r openRequest) bool { return !now.Before(r.until) })
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.timer = nil
-	for _, r := range a.waiting { // also those that have begun since
+	for _, r := range a.waiting { // includes requests started since the check above
 		if !r.until.IsZero() {
 			a.timer = time.AfterFunc(overdueEvery, a.endOverdue)
 			return
@@ -99,10 +101,10 @@ func (a *asker) endOverdue() {
 	}
 }
 
-// lost ends the requests of start, whose answers cannot come any more.
+// lost fails all asynchronous requests after the connection has dropped.
 func (a *asker) lost() { a.endStarted(errLost, func(openRequest) bool { return true }) }
 
-// endStarted ends the requests that start has made and matches selects.
+// failAsync fails the asynchronous requests for which matches returns true.
 func (a *asker) endStarted(err error, matches func(openRequest) bool) {
 	a.mu.Lock()
 	var ended []openRequest
@@ -118,8 +120,8 @@ func (a *asker) endStarted(err error, matches func(openRequest) bool) {
 	}
 }
 
-// ask makes a request and waits for the answer. It ends with ctx, or with up, the connection, and
-// then errLost.
+// request sends a request and waits for the reply or for ctx to be done. It returns errLost if
+// up, the connection's context, is done first.
 func (a *asker) ask(ctx, up context.Context, m *nats.Msg) (*nats.Msg, error) {
 	type result struct {
 		answer *nats.Msg
@@ -146,13 +148,13 @@ func (a *asker) ask(ctx, up context.Context, m *nats.Msg) (*nats.Msg, error) {
 	}
 }
 
-// turns is how often other goroutines get their turn before their requests are published.
+// yields is how many times publishQueued yields to other goroutines before it publishes.
 const turns = 2
 
-// publishTogether publishes the queued requests. They come in bursts, from goroutines that one frame
-// of the runtime has released. The client writes to its connection when a goroutine has published
-// and waits, and a write costs both sides more than the message in it. So the first goroutine of a
-// burst lets the others queue theirs, and publishes all of them.
+// publishQueued publishes the queued requests together. Requests arrive in bursts, because one
+// frame from the runtime releases many goroutines. nats.go flushes whenever a publisher blocks,
+// and the write costs both sides more than the message itself. So the first goroutine of a burst
+// lets the others enqueue their requests, then publishes them all.
 func (a *asker) publishTogether() {
 	for range turns {
 		runtime.Gosched()
@@ -180,7 +182,7 @@ func (a *asker) forget(reply string) {
 	delete(a.waiting, reply)
 }
 
-// ask makes a request that ends with ctx or with the connection.
+// request sends a request that is canceled by ctx or by the loss of the connection.
 func (c *conn) ask(ctx context.Context, m *nats.Msg) (*nats.Msg, error) {
 	return c.asker.Load().ask(ctx, c.upContext(), m)
 }

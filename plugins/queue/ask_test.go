@@ -11,9 +11,9 @@ import (
 	"github.com/fairlead-io/fairlead/demo/natsd"
 )
 
-// Regression: while a queue had no leader, a message that was sent again as soon as the time of the
-// attempt before was over waited for its confirmation for ever.
-func TestARequestThatFollowsAnOverdueOneHasItsTimeToo(t *testing.T) {
+// Regression: while a queue had no leader, a message that was retried right after a timeout
+// waited forever for its confirmation.
+func TestRequestStartedFromTimeoutCallbackAlsoTimesOut(t *testing.T) {
 	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	if _, err := b.nc.SubscribeSync("silent"); err != nil {

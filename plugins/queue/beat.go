@@ -7,11 +7,11 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/bootclock"
 )
 
-// beatsPerAckWait is the minimum number of progress messages during one ack_wait.
+// beatsPerAckWait is the minimum number of heartbeats per ack_wait.
 const beatsPerAckWait = 3
 
-// beats has the messages for which the broker needs progress messages, or it would deliver them to
-// another consumer.
+// heartbeats is the set of messages that need heartbeats (in-progress acks), without which the
+// broker would redeliver them.
 type beats struct {
 	mu   sync.Mutex
 	held map[*delivery]struct{}
@@ -32,7 +32,7 @@ func (b *beats) remove(d *delivery) {
 	delete(b.held, d)
 }
 
-// silent returns the messages whose last progress message is that old.
+// due returns the messages whose last heartbeat is at least d old.
 func (b *beats) silent(now bootclock.Time, d time.Duration) []*delivery {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -45,9 +45,9 @@ func (b *beats) silent(now bootclock.Time, d time.Duration) []*delivery {
 	return out
 }
 
-// beat sends progress messages for all messages of the session until the session ends.
+// beat sends heartbeats for the session's messages until the session ends.
 func (ses *session) beat() {
-	// The interval is half of what a message needs, because messages arrive between ticks.
+	// Tick twice as often as needed, because messages arrive between ticks.
 	every := max(ses.ackWait/beatsPerAckWait/2, time.Millisecond)
 	ticker := time.NewTicker(every)
 	defer ticker.Stop()
@@ -63,7 +63,7 @@ func (ses *session) beat() {
 	}
 }
 
-// beat sends one progress message, unless stopBeat was called.
+// beat sends one heartbeat, unless stopBeat was called.
 func (d *delivery) beat() {
 	d.beatMu.Lock()
 	defer d.beatMu.Unlock()
@@ -71,13 +71,13 @@ func (d *delivery) beat() {
 		return
 	}
 	now := bootclock.Now()
-	// While the connection is down, publishing fails at once and is not repeated.
+	// While the connection is down, the publish fails immediately and is not retried.
 	if err := d.ses.c.nc.Publish(d.reply, []byte(answerProgress)); err == nil {
 		d.beaten.Store(int64(now))
 	}
 }
 
-// stopBeat ends the progress messages and waits for the last one. It may be called repeatedly.
+// stopBeat stops the heartbeats and waits for one in progress. It is idempotent.
 func (d *delivery) stopBeat() {
 	d.beatMu.Lock()
 	d.quiet = true

@@ -73,16 +73,15 @@ func BenchmarkReceiveAndAcknowledge(b *testing.B) {
 	}
 }
 
-// figureWindow is how many messages both sides of BenchmarkConsumePublish work on at
-// once. Messages have 1 KiB, storage is files, synced as the broker does by default; each
-// message is acknowledged when its copy is confirmed, and that is confirmed too. The
-// sides differ in what they buffer beyond the window (plain: 256 more, adapter: 128),
-// in connections (one, two) and in headers (the adapter's copies have the context).
+// figureWindow is the number of messages in flight in both variants of BenchmarkConsumePublish.
+// Messages are 1 KiB, with file storage and the broker's default sync. Each message is
+// acknowledged after its copy is confirmed, and the ack is confirmed too. The variants differ in
+// extra buffering (plain: 256, adapter: 128), in connections (one and two), and in headers (the
+// adapter's copies carry the context).
 const figureWindow = 256
 
-// BenchmarkConsumePublish moves messages from one stream to another, in plain Go with
-// the broker's own client, and through this adapter's source and sink without a runtime
-// between them.
+// BenchmarkConsumePublish moves messages between two streams, once with nats.go directly and
+// once through this adapter's source and sink, without a runtime.
 func BenchmarkConsumePublish(b *testing.B) {
 	for _, way := range []struct {
 		name string
@@ -126,7 +125,7 @@ func (b *broker) fill(t testing.TB, n, size int) {
 	}
 }
 
-// movePlainly is what somebody would write who needs just this.
+// movePlainly is the baseline: a minimal hand-written copy loop.
 func movePlainly(b *testing.B, br *broker, done func()) {
 	nc, err := nats.Connect(br.s.URL())
 	if err != nil {
@@ -166,7 +165,7 @@ func movePlainly(b *testing.B, br *broker, done func()) {
 	b.Cleanup(func() { in.Stop(); <-in.Closed() })
 }
 
-// moveByAdapter plays the SDK between source and sink.
+// moveByAdapter stands in for the SDK between source and sink.
 func moveByAdapter(b *testing.B, br *broker, done func()) {
 	src, err := openSource(b.Context(), decode[receiveProperties](b, map[string]any{
 		"broker": br.s.URL(), "stream": "ORDERS", "consumer": "adapter",

@@ -22,14 +22,14 @@ func TestSourceConformance(t *testing.T) {
 	})
 }
 
-// newSourceFixture makes a work queue, which holds what is not acknowledged.
+// newSourceFixture creates a work queue, which holds only unacknowledged messages.
 func newSourceFixture(t testing.TB) adaptertest.SourceFixture {
 	t.Helper()
 	b := newBroker(t, natsd.Config{MaxPayload: 8 << 20})
 	s := b.stream(t, jetstream.StreamConfig{Retention: jetstream.WorkQueuePolicy, Storage: jetstream.FileStorage})
 	b.stream(t, jetstream.StreamConfig{Name: "DEAD", Subjects: []string{"dead"}, Storage: jetstream.FileStorage})
-	// Made here and not by the adapter, whose handler would seem to leak what the
-	// broker runs in this process for a consumer.
+	// Create the consumer here. If the adapter did, the in-process broker's goroutines for it
+	// would look like a leak in the handler.
 	consumer := jetstream.ConsumerConfig{Durable: "fairlead", AckWait: time.Second}
 	_, err := s.CreateConsumer(t.Context(), consumer)
 	if err != nil {
@@ -65,14 +65,14 @@ func newSourceFixture(t testing.TB) adaptertest.SourceFixture {
 			return all
 		},
 	}
-	// The fixture's properties name the broker's address: it keeps it.
+	// The broker restarts on the same address, so the properties stay valid.
 	f.Down = func(testing.TB) { b.stop() }
 	f.Up = b.start
 	return f
 }
 
-// The kit's check of Probe wants Arrived at once after a send. This adapter says
-// Absent as long as the broker drops what is sent again; see probe_test.go.
+// The kit's Probe check expects Arrived right after a send. This adapter returns Absent while
+// the broker would deduplicate a resend; see probe_test.go.
 func TestSinkConformance(t *testing.T) {
 	adaptertest.Sink(t, adaptertest.SinkCase{
 		Concurrent: true,

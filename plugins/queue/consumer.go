@@ -16,7 +16,7 @@ func (s *source) openConsumer(ctx context.Context, stream jetstream.Stream) (jet
 	case errors.Is(err, jetstream.ErrConsumerNotFound):
 		return s.createConsumer(ctx, stream)
 	case errors.Is(err, jetstream.ErrNotPullConsumer):
-		return nil, errors.New("is a push consumer; want a durable pull consumer")
+		return nil, errors.New("is a push consumer; use a durable pull consumer")
 	case err != nil:
 		return nil, err
 	}
@@ -29,46 +29,46 @@ func (s *source) openConsumer(ctx context.Context, stream jetstream.Stream) (jet
 	return s.keepConsumer(ctx, stream, consumer)
 }
 
-// createConsumer creates the consumer, starting with the stream's first message. A consumer that
-// has disappeared while in use is not recreated, because its messages were delivered before. A new
-// process cannot know about an earlier consumer, since neither the broker nor the ledger stores its
-// position; the property create decides then.
+// createConsumer creates the consumer, starting at the stream's first message. It does not
+// recreate a consumer that was deleted while in use, because that would deliver old messages
+// again. A new process cannot know that a consumer existed, since neither the broker nor the
+// ledger stores its position, so in that case the create property decides.
 func (s *source) createConsumer(ctx context.Context, stream jetstream.Stream) (jetstream.Consumer, error) {
 	in := stream.CachedInfo()
 	if s.streamSeen.Equal(in.Created) {
-		return nil, errors.New("was deleted while in use; create it so that it starts where it should go on, and the location goes on too; restarted before that, it could begin with the stream's first message")
+		return nil, errors.New("was deleted while in use; recreate it at the position where the location should continue (if the location restarts first, it may start again from the stream's first message)")
 	}
 	if err := forgets(in.Config, s.p.AllowLoss); err != nil {
 		return nil, err
 	}
 	if !s.p.Create {
-		return nil, errors.New("does not exist; create it so that it starts where the location should go on, or set create: true to begin with the stream's first message")
+		return nil, errors.New("does not exist; create it at the position where the location should start, or set create: true to start from the stream's first message")
 	}
 	if limit := in.Config.ConsumerLimits.InactiveThreshold; limit > 0 && in.Config.Retention != jetstream.WorkQueuePolicy {
 		return nil, deletedUnread(limit)
 	}
 	consumer, err := stream.CreateConsumer(ctx, s.consumerConfig())
 	if err == nil && in.State.Msgs > 0 {
-		s.env.Log.Warn("consumer did not exist and was made: it begins with the stream's first message", "stream", s.p.Stream, "consumer", s.p.Consumer, "messages", in.State.Msgs)
+		s.env.Log.Warn("created missing consumer, starting from the stream's first message", "stream", s.p.Stream, "consumer", s.p.Consumer, "messages", in.State.Msgs)
 	}
 	return consumer, err
 }
 
-// deletedUnread returns an error if the stream deletes inactive consumers. The broker applies the
-// stream's limit to consumers without an inactive_threshold.
+// inactiveThresholdError returns the error for a stream that deletes inactive consumers. The
+// broker applies the stream's limit to every consumer that has no inactive_threshold of its own.
 func deletedUnread(limit time.Duration) error {
-	return fmt.Errorf("would be deleted after %s without a reader, and everything delivered again; remove consumer_limits.inactive_threshold from the stream", limit)
+	return fmt.Errorf("would be deleted after %s of inactivity, and all messages would be redelivered; remove consumer_limits.inactive_threshold from the stream", limit)
 }
 
 func inMemory(info *jetstream.ConsumerInfo) error {
-	return fmt.Errorf("is kept in memory (mem_storage), so that everything would be delivered again after a restart of the broker; delete it and create it on disk, starting with message %d", info.AckFloor.Stream+1)
+	return fmt.Errorf("uses memory storage (mem_storage), so all messages would be redelivered after a broker restart; recreate it with file storage, starting at message %d", info.AckFloor.Stream+1)
 }
 
-// keepConsumer prevents the broker from deleting the consumer while the host is stopped or when the
-// broker restarts: a new consumer would deliver everything again. In a work queue this is harmless,
-// because delivered messages are deleted.
+// keepConsumer makes sure that the consumer survives a stopped host or a broker restart, because
+// a new consumer would redeliver everything. Work queues are exempt, since they delete
+// acknowledged messages.
 func (s *source) keepConsumer(ctx context.Context, stream jetstream.Stream, consumer jetstream.Consumer) (jetstream.Consumer, error) {
-	s.streamSeen = stream.CachedInfo().Created // refused or not, it may have delivered something
+	s.streamSeen = stream.CachedInfo().Created // even a consumer that we reject may have delivered messages
 	in, info := stream.CachedInfo().Config, consumer.CachedInfo()
 	cfg := info.Config
 	threshold := cfg.InactiveThreshold
@@ -85,9 +85,9 @@ func (s *source) keepConsumer(ctx context.Context, stream jetstream.Stream, cons
 	cfg.InactiveThreshold = 0
 	kept, err := stream.UpdateConsumer(ctx, cfg)
 	if err != nil {
-		return nil, fmt.Errorf("is deleted after %s without a reader, and everything delivered again; its inactive_threshold has to be 0, and could not be changed: %w", threshold, err)
+		return nil, fmt.Errorf("is deleted after %s of inactivity, which would redeliver all messages; set its inactive_threshold to 0 (the automatic update failed): %w", threshold, err)
 	}
-	s.env.Log.Warn("consumer would have been deleted when nobody reads from it; its inactive_threshold was removed", "stream", s.p.Stream, "consumer", s.p.Consumer, "inactive_threshold", threshold)
+	s.env.Log.Warn("removed the consumer's inactive_threshold so that the broker does not delete it when idle", "stream", s.p.Stream, "consumer", s.p.Consumer, "inactive_threshold", threshold)
 	return kept, nil
 }
 
@@ -106,23 +106,23 @@ func (s *source) consumerConfig() jetstream.ConsumerConfig {
 	return cfg
 }
 
-// checkConsumer returns an error if an existing consumer would lose messages, or deliver other
-// messages than the location wants.
+// checkConsumer returns an error if an existing consumer could lose messages or does not match
+// the location's settings.
 func (s *source) checkConsumer(cfg jetstream.ConsumerConfig) error {
 	filters := filtersOf(cfg)
 	switch {
 	case cfg.Durable == "":
-		return errors.New("is not durable; the broker would forget what was delivered")
+		return errors.New("is not durable, so the broker would forget which messages were delivered; use a durable consumer")
 	case cfg.AckPolicy != jetstream.AckExplicitPolicy:
-		return fmt.Errorf("has the acknowledgement policy %s, want explicit", cfg.AckPolicy)
+		return fmt.Errorf("has ack policy %s; it must be explicit", cfg.AckPolicy)
 	case cfg.MaxDeliver > 0:
-		return fmt.Errorf("gives a message up after %d deliveries (max_deliver), settled or not; want no limit, -1", cfg.MaxDeliver)
+		return fmt.Errorf("stops redelivering a message after %d attempts, even if it is not settled; set max_deliver to -1", cfg.MaxDeliver)
 	case cfg.HeadersOnly:
-		return errors.New("delivers headers only; want the content too")
+		return errors.New("delivers headers only; disable headers_only")
 	case s.env.Ordered && cfg.MaxAckPending != 1:
-		return fmt.Errorf("hands out %s messages at a time (max_ack_pending), so their order gets lost; set it to 1 (`nats consumer edit %s %s --max-pending=1`), or the location's ordered to false", pendingText(cfg.MaxAckPending), s.p.Stream, s.p.Consumer)
+		return fmt.Errorf("allows %s messages in flight (max_ack_pending), which breaks ordering; run `nats consumer edit %s %s --max-pending=1`, or set ordered: false on the location", pendingText(cfg.MaxAckPending), s.p.Stream, s.p.Consumer)
 	case s.p.Subject != "" && (len(filters) != 1 || filters[0] != s.p.Subject):
-		return fmt.Errorf("is filtered by %q, but the location's subject is %q; change one of them", filters, s.p.Subject)
+		return fmt.Errorf("has subject filter %q, but the location's subject is %q; change one of them", filters, s.p.Subject)
 	}
 	return nil
 }
@@ -130,7 +130,7 @@ func (s *source) checkConsumer(cfg jetstream.ConsumerConfig) error {
 // filtersOf returns the consumer's subject filters.
 func filtersOf(cfg jetstream.ConsumerConfig) []string {
 	if cfg.FilterSubject != "" {
-		return []string{cfg.FilterSubject} // the broker takes one or the other
+		return []string{cfg.FilterSubject} // the broker allows only one of the two fields
 	}
 	return cfg.FilterSubjects
 }

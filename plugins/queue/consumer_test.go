@@ -11,7 +11,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-func TestConsumerIsKeptThoughNobodyReadsFromIt(t *testing.T) {
+func TestInactiveThresholdIsRemoved(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	stream := b.stream(t, jetstream.StreamConfig{})
 	made, err := stream.CreateConsumer(t.Context(), jetstream.ConsumerConfig{Durable: "fairlead", InactiveThreshold: time.Hour, MaxAckPending: 7})
@@ -25,11 +25,11 @@ func TestConsumerIsKeptThoughNobodyReadsFromIt(t *testing.T) {
 		t.Errorf("the broker deletes it after %s without a reader", info.Config.InactiveThreshold)
 	}
 	if !info.Created.Equal(want.Created) || info.Config.MaxAckPending != 7 || info.AckFloor.Stream != 1 {
-		t.Errorf("more was changed: %+v, made as %+v", info, want)
+		t.Errorf("other settings changed: got %+v, created as %+v", info, want)
 	}
 }
 
-func TestConsumerThatTheStreamWouldDropIsRefused(t *testing.T) {
+func TestStreamWithInactiveThresholdIsRejected(t *testing.T) {
 	limits := jetstream.StreamConsumerLimits{InactiveThreshold: time.Hour}
 	for name, exists := range map[string]bool{"new": false, "existing": true} {
 		t.Run(name, func(t *testing.T) {
@@ -56,7 +56,7 @@ func TestConsumerThatTheStreamWouldDropIsRefused(t *testing.T) {
 			}
 		})
 	}
-	t.Run("work queue, where nothing comes twice", func(t *testing.T) {
+	t.Run("work queue is exempt", func(t *testing.T) {
 		b := withDeadLetters(t, jetstream.StreamConfig{})
 		cfg := jetstream.StreamConfig{Name: "ORDERS", Subjects: []string{"orders.>"}, Retention: jetstream.WorkQueuePolicy, ConsumerLimits: limits}
 		if _, err := b.js.UpdateStream(t.Context(), cfg); err != nil {
@@ -67,7 +67,7 @@ func TestConsumerThatTheStreamWouldDropIsRefused(t *testing.T) {
 	})
 }
 
-func TestConsumerInMemoryIsRefusedWhereMessagesOutliveIt(t *testing.T) {
+func TestMemoryConsumerOnFileStreamIsRejected(t *testing.T) {
 	for _, storage := range []jetstream.StorageType{jetstream.FileStorage, jetstream.MemoryStorage} {
 		t.Run(storage.String(), func(t *testing.T) {
 			b := newBroker(t, natsd.Config{})
@@ -81,10 +81,10 @@ func TestConsumerInMemoryIsRefusedWhereMessagesOutliveIt(t *testing.T) {
 				r.next().settle(t, sdk.Delivered)
 				return
 			}
-			if err := r.ended(); !sdk.IsDisconnected(err) || !strings.Contains(err.Error(), "create it on disk, starting with message 1") {
+			if err := r.ended(); !sdk.IsDisconnected(err) || !strings.Contains(err.Error(), "recreate it with file storage, starting at message 1") {
 				t.Errorf("Run ended with %v", err)
 			}
-			if err := stream.DeleteConsumer(t.Context(), "fairlead"); err != nil { // as a restart of the broker does
+			if err := stream.DeleteConsumer(t.Context(), "fairlead"); err != nil { // like a broker restart
 				t.Fatal(err)
 			}
 			r.run()
@@ -95,7 +95,7 @@ func TestConsumerInMemoryIsRefusedWhereMessagesOutliveIt(t *testing.T) {
 	}
 }
 
-func TestMissingConsumerIsNotMadeWhereTheOperatorSaysSo(t *testing.T) {
+func TestCreateFalseWaitsForConsumer(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	stream := b.stream(t, jetstream.StreamConfig{})
 	b.put(t, "orders.a", "delivered long ago")
@@ -111,7 +111,7 @@ func TestMissingConsumerIsNotMadeWhereTheOperatorSaysSo(t *testing.T) {
 	r.run()
 	h := r.next()
 	if got := readContent(t, h); got != "next" {
-		t.Errorf("delivered %q, want what follows where the consumer starts", got)
+		t.Errorf("delivered %q, want the message at the consumer's start", got)
 	}
 	h.settle(t, sdk.Delivered)
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/bootclock"
 )
 
-// Answers to a delivered message (NATS ADR-13).
+// Acknowledgment types (NATS ADR-13).
 const (
 	answerAck      = "+ACK"
 	answerNak      = "-NAK"
@@ -24,12 +24,12 @@ const (
 	answerProgress = "+WPI"
 )
 
-// drainDelay is how soon a message is offered to others that a draining node gives
-// back. Not at once: the broker may not know yet that this node's last pull is over,
-// and would answer that one, and wait for ack_wait then.
+// drainDelay is the redelivery delay for messages that a draining node returns. It is not zero,
+// because the broker may not know yet that this node's last pull request has ended. It would
+// then send the message here again and wait for ack_wait.
 const drainDelay = 250 * time.Millisecond
 
-// Headers of a dead letter that say where it comes from.
+// Headers that record the origin of a dead letter.
 const (
 	headerDeadStream   = "Fairlead-Dead-Letter-Stream"
 	headerDeadSubject  = "Fairlead-Dead-Letter-Subject"
@@ -37,24 +37,24 @@ const (
 	headerDeadID       = "Fairlead-Dead-Letter-Message-Id"
 )
 
-// delivery is one message that is under way.
+// delivery is a message in flight.
 type delivery struct {
 	letter
 	ses   *session
-	reply string // where answers go
+	reply string // subject for acknowledgments
 
-	// settling is set when Settle was called: from then on only Settle answers.
+	// settling is set once Settle is called. After that, only Settle responds to the broker.
 	settling atomic.Bool
-	// beaten is the boot clock at the last sign of life.
+	// lastBeat is the boot clock time of the last heartbeat.
 	beaten atomic.Int64
 
-	// beatMu is held while a sign of life is published, so that none goes out after
-	// an answer that it would undo.
+	// beatMu is held while a heartbeat is published, so that a heartbeat cannot follow a NAK and
+	// cancel its delay.
 	beatMu sync.Mutex
 	quiet  bool
 }
 
-// deliveryOf returns the delivery of a message, nil if the message is none.
+// deliveryOf wraps msg in a delivery. It returns nil if msg has no JetStream metadata.
 func (ses *session) deliveryOf(msg *nats.Msg) *delivery {
 	meta, err := msg.Metadata()
 	if err != nil {
@@ -73,8 +73,8 @@ func (ses *session) deliveryOf(msg *nats.Msg) *delivery {
 	return d
 }
 
-// take delivers one message, unless the message is a copy of a known one. It does not wait: work
-// runs what has to. release is called when the session is done with the message.
+// take delivers a message, unless it is a redelivery of a known one. It does not block: blocking
+// steps are passed to work. release is called when the session is done with the message.
 func (ses *session) take(ctx context.Context, msg *nats.Msg, deliver sdk.Deliver, work func(func()), release func()) {
 	d := ses.deliveryOf(msg)
 	if d == nil {
@@ -85,7 +85,7 @@ func (ses *session) take(ctx context.Context, msg *nats.Msg, deliver sdk.Deliver
 		work(func() {
 			defer release()
 			if err := d.answer(context.WithoutCancel(ctx), answerAck); err != nil {
-				ses.env.Log.Debug("delete marker not acknowledged", "key", d.key(), "error", err)
+				ses.env.Log.Debug("cannot acknowledge delete marker", "key", d.key(), "error", err)
 			}
 		})
 		return
@@ -101,9 +101,10 @@ func (ses *session) take(ctx context.Context, msg *nats.Msg, deliver sdk.Deliver
 	case is == offerAnswered:
 		work(func() {
 			defer release()
-			// Most such copies were sent before the answer was there, and need none.
+			// Usually the redelivery crossed the original acknowledgment, and this one is
+			// redundant.
 			if err := d.answer(context.WithoutCancel(ctx), answer); err != nil {
-				ses.env.Log.Debug("copy of a settled message not answered", "key", d.key(), "error", err)
+				ses.env.Log.Debug("cannot acknowledge redelivery of a settled message", "key", d.key(), "error", err)
 			}
 		})
 	default:
@@ -111,7 +112,7 @@ func (ses *session) take(ctx context.Context, msg *nats.Msg, deliver sdk.Deliver
 	}
 }
 
-// start hands the message to the runtime as deliver does, and does not wait for its end.
+// start is the asynchronous form of deliver.
 func (d *delivery) start(ctx context.Context, work func(func()), release func()) (started bool) {
 	ses := d.ses
 	ses.beats.add(d)
@@ -130,7 +131,7 @@ func (d *delivery) start(ctx context.Context, work func(func()), release func())
 	})
 }
 
-// acknowledge is settle for a delivered message, without the wait.
+// acknowledge is the asynchronous form of settle for a delivered message.
 func (d *delivery) acknowledge(done func(error)) (started bool) {
 	c := d.ses.c
 	if !c.connected() || !d.ses.isVerified(verifyEvery) {
@@ -148,47 +149,46 @@ func (d *delivery) acknowledge(done func(error)) (started bool) {
 	return true
 }
 
-// deliver hands the message to the runtime and, if that does not settle it, gives it back.
+// deliver passes the message to the runtime, and requeues it if the runtime does not settle it.
 func (d *delivery) deliver(ctx context.Context, deliver sdk.Deliver) {
 	ses := d.ses
 	ses.beats.add(d)
 	defer d.stopBeat()
-	// A delivery outlives the end of receiving: the SDK ends it in time.
+	// The delivery continues after receiving stops. The SDK enforces its deadline.
 	_, err := deliver(context.WithoutCancel(ctx), sdk.Delivery{Item: d.item(), Open: d.open, Settle: d.settle})
 	if d.mayBeGivenBack(err) {
 		d.giveBack(ctx)
 	}
 }
 
-// mayBeGivenBack reports whether a delivery that ended with err leaves the message to the source.
+// shouldRequeue reports whether to requeue the message after its delivery returned err.
 func (d *delivery) mayBeGivenBack(err error) bool {
 	return err != nil && !d.settling.Load() && !d.stale()
 }
 
-// giveBack has the broker offer the message again.
+// requeue asks the broker to redeliver the message.
 func (d *delivery) giveBack(ctx context.Context) {
 	ses := d.ses
 	d.stopBeat()
 	delay := ses.p.RetryDelay.D()
 	if ctx.Err() != nil {
-		delay = min(delay, drainDelay) // this node stops: another one may have it
+		delay = min(delay, drainDelay) // this node is stopping, so let another one take over soon
 	}
 	ses.offers.release(d)
-	// Nothing depends on it: without it the broker offers the message again after
-	// ack_wait.
+	// Best effort: if the NAK is lost, the broker redelivers after ack_wait.
 	if err := d.answer(context.WithoutCancel(ctx), nak(delay)); err != nil {
-		ses.env.Log.Debug("message not given back", "key", d.key(), "error", err)
+		ses.env.Log.Debug("cannot requeue message", "key", d.key(), "error", err)
 	}
 }
 
-// stale reports whether the broker may have given the message to somebody else.
+// stale reports whether the broker may have redelivered the message to another client.
 func (d *delivery) stale() bool {
 	return bootclock.Now().Sub(bootclock.Time(d.beaten.Load())) >= d.ses.ackWait
 }
 
-// settle answers the broker and returns nil only when the broker has confirmed it.
-// An acknowledgement is right even if the message was offered again meanwhile: it
-// is about the stored message, whose fate is committed.
+// settle reports the verdict to the broker and returns nil only after the broker confirms it.
+// Acknowledging is correct even if the message was redelivered in the meantime, because the ack
+// applies to the stored message, whose fate is committed.
 func (d *delivery) settle(ctx context.Context, v sdk.Verdict) error {
 	d.settling.Store(true)
 	switch v {
@@ -197,7 +197,7 @@ func (d *delivery) settle(ctx context.Context, v sdk.Verdict) error {
 	case sdk.Suspended:
 		return d.suspend(ctx)
 	case sdk.Retry:
-		d.stopBeat() // a sign of life would undo the delay
+		d.stopBeat() // a heartbeat would cancel the delay
 		d.ses.offers.release(d)
 		return d.answer(ctx, nak(d.ses.p.RetryDelay.D()))
 	}
@@ -211,8 +211,8 @@ func nak(delay time.Duration) string {
 	return fmt.Sprintf("%s {\"delay\": %d}", answerNak, delay.Nanoseconds())
 }
 
-// answer sends an answer and waits for the broker's confirmation. It waits out a
-// reconnect first.
+// respond sends an acknowledgment of any type and waits for the broker to confirm it. If the
+// client is reconnecting, it waits for that first.
 func (d *delivery) answer(ctx context.Context, text string) error {
 	ctx, cancel := context.WithTimeout(ctx, d.ses.p.Timeout.D())
 	defer cancel()
@@ -230,11 +230,11 @@ func (d *delivery) answer(ctx context.Context, text string) error {
 
 func (d *delivery) unconfirmed(answer string, err error) error {
 	word, _, _ := strings.Cut(answer, " ")
-	return fmt.Errorf("%s of message %s: no confirmation by the broker: %w", word, d.key(), err)
+	return fmt.Errorf("%s for message %s was not confirmed by the broker: %w", word, d.key(), err)
 }
 
-// suspend puts the message where it can be found: into the dead-letter queue, or
-// aside in its own stream.
+// suspend dead-letters the message or, without a dead-letter subject, terminates it so that it
+// stays in its stream.
 func (d *delivery) suspend(ctx context.Context) error {
 	if d.ses.p.DeadLetterSubject == "" {
 		return d.finish(ctx, answerTerm)
@@ -245,7 +245,7 @@ func (d *delivery) suspend(ctx context.Context) error {
 	return d.finish(ctx, answerAck)
 }
 
-// finish gives the last answer to a message.
+// finish sends the final acknowledgment for a message.
 func (d *delivery) finish(ctx context.Context, text string) error {
 	err := d.answer(ctx, text)
 	if err == nil {
@@ -254,12 +254,12 @@ func (d *delivery) finish(ctx context.Context, text string) error {
 	return err
 }
 
-// deadID is the message ID of the dead letter of a message with this key.
+// deadID returns the message ID of the dead letter for the given key.
 func deadID(key string) string { return "dead:" + key }
 
-// publishDeadLetter copies the message. The copy's ID is made from the key, so that
-// a second attempt adds nothing, and a dead-letter subject in the message's own
-// stream does not take the copy for the message itself and drop it.
+// publishDeadLetter publishes a copy of the message. The copy's ID is derived from the key. This
+// makes retries idempotent, and keeps the broker from dropping the copy as a duplicate if the
+// dead-letter subject is in the same stream.
 func (d *delivery) publishDeadLetter(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, d.ses.p.Timeout.D())
 	defer cancel()
@@ -276,7 +276,7 @@ func (d *delivery) publishDeadLetter(ctx context.Context) error {
 	}
 	msg := &nats.Msg{Subject: subject, Data: d.data, Header: nats.Header{}}
 	for key, values := range d.header {
-		// Nats- headers are orders to the broker (expiry, roll-up, expectations).
+		// Nats- headers are instructions to the broker (expiry, rollup, preconditions).
 		if !strings.HasPrefix(strings.ToLower(key), "nats-") {
 			msg.Header[key] = values
 		}
@@ -290,7 +290,7 @@ func (d *delivery) publishDeadLetter(ctx context.Context) error {
 	msg.Header.Set(jetstream.MsgIDHeader, deadID(d.key()))
 	err = d.ses.c.publish(ctx, msg)
 	if errors.Is(err, nats.ErrMaxPayload) {
-		return fmt.Errorf("publish dead letter to %s: with the headers that say where it comes from it is larger than the broker's max_payload; raise it: %w", subject, err)
+		return fmt.Errorf("publish dead letter to %s: the message plus its dead-letter headers exceeds the broker's limit; raise max_payload: %w", subject, err)
 	}
 	if err != nil {
 		return fmt.Errorf("publish dead letter to %s: %w", subject, err)

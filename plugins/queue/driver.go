@@ -12,15 +12,15 @@ import (
 
 // driver implements the adapter for one kind of broker.
 type driver interface {
-	// checkReceive and checkSend return the errors in the properties, except for the addresses.
+	// checkReceive and checkSend validate all properties except the broker addresses.
 	checkReceive(p *receiveProperties) []error
 	checkSend(p *sendProperties) []error
-	// openSource and openSink return endpoints, which connect at their first use.
+	// openSource and openSink return endpoints that connect on first use.
 	openSource(ctx context.Context, p receiveProperties, env sdk.Env) (sdk.PushedSource, error)
 	openSink(ctx context.Context, p sendProperties, env sdk.Env) (sdk.Sink, error)
 }
 
-// drivers has the drivers by the URL schemes of the property broker.
+// drivers maps the URL schemes of the broker property to drivers.
 var drivers = map[string]driver{
 	"nats": jetStream{}, "tls": jetStream{},
 	"amqp": rabbitMQ, "amqps": rabbitMQ,

@@ -14,28 +14,27 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
-// embedded is the driver for the nodes' own queue server. The server speaks JetStream; the driver
-// creates missing queues.
+// embedded is the driver for the embedded queue server, which speaks JetStream. It creates
+// missing queues.
 type embedded struct{}
 
 var _ driver = embedded{}
 
-// embeddedConsumer is the default of the property consumer.
+// embeddedConsumer is the default consumer name.
 const embeddedConsumer = "fairlead"
 
-// deadSuffix is appended to a queue's name for the stream of its dead letters. Names of queues
-// cannot contain it.
+// deadSuffix is appended to a queue's name to name its dead-letter stream. Queue names cannot
+// contain it.
 const deadSuffix = "~dead"
 
-// embeddedWindow is how long a queue remembers message IDs. What every reader has settled stays in it
-// for longer.
+// embeddedWindow is a queue's duplicate window. Messages that all readers have settled are
+// retained for longer than this.
 const embeddedWindow = 2 * time.Minute
 
 const (
-	// defaultAckWait is that of the property, for brokers far away.
+	// defaultAckWait is the default of ack_wait, chosen for remote brokers.
 	defaultAckWait = time.Minute
-	// embeddedAckWait is longer than the queue servers take to agree on who leads a queue, after
-	// one of them has died.
+	// embeddedAckWait is longer than the queue servers need to elect a new leader for a queue.
 	embeddedAckWait = 15 * time.Second
 )
 
@@ -69,7 +68,7 @@ func (embedded) checkReceive(p *receiveProperties) []error {
 		"subject": p.Subject, "dead_letter_queue": p.DeadLetterQueue, "dead_letter_subject": p.DeadLetterSubject, "message_id_header": p.MessageIDHeader,
 	})...)
 	if p.AckWait.D() != defaultAckWait {
-		errs = append(errs, problem("ack_wait", "means nothing to %s, where it is %s; remove it", p.Broker, embeddedAckWait))
+		errs = append(errs, problem("ack_wait", "is not supported by %s, which always uses %s; remove it", p.Broker, embeddedAckWait))
 	}
 	return append(errs, checkName("consumer", p.Consumer))
 }
@@ -85,12 +84,13 @@ func (c connection) queueProblems() []error {
 	case c.Queue == "":
 		errs = append(errs, problem("queue", "is required"))
 	case !validQueue.MatchString(c.Queue):
-		errs = append(errs, problem("queue", "%q: want up to 100 letters, digits, dashes and underscores", c.Queue))
+		errs = append(errs, problem("queue", "%q is invalid: use up to 100 letters, digits, dashes and underscores", c.Queue))
 	}
 	return errs
 }
 
-// own marks the errors of the nodes' own queue servers, which may be asked as often as one likes.
+// markUnreached marks connection errors from the embedded queue server as sdk.Unreached, since
+// it is safe to retry often.
 func (c connection) own(err error) error {
 	if c.isEmbedded() && sdk.IsDisconnected(err) {
 		return sdk.Unreached(err)
@@ -98,24 +98,24 @@ func (c connection) own(err error) error {
 	return err
 }
 
-// isEmbedded reports whether the endpoint uses the nodes' own queue server.
+// isEmbedded reports whether the endpoint uses the embedded queue server.
 func (c connection) isEmbedded() bool { return c.Broker == protocol.EmbeddedQueue }
 
-// access are the options for a connection to the node's queue server. Address and password are read
-// for each attempt: they change when the server starts anew.
+// embeddedOptions returns the options for connecting to the embedded queue server. The address
+// and password change when the server restarts, so they are read on every attempt.
 func (d *dialer) access() []nats.Option {
 	d.address = func() (string, error) {
 		a, err := protocol.ReadQueueAccess()
 		return a.Address, err
 	}
 	return []nats.Option{nats.UserInfoHandler(func() (string, string) {
-		a, _ := protocol.ReadQueueAccess() // without it there was no connection
+		a, _ := protocol.ReadQueueAccess() // if this fails, the dial has failed too
 		return a.User, a.Password
 	})}
 }
 
-// findStream finds the stream of an endpoint. In the nodes' own queue server it creates missing
-// streams, for the queue and for its dead letters.
+// findStream returns the endpoint's stream. On the embedded queue server, it creates the queue
+// and its dead-letter stream if they are missing.
 func findStream(ctx context.Context, c *conn, p connection) (jetstream.Stream, error) {
 	stream, err := askForStream(ctx, c, p)
 	if !errors.Is(err, jetstream.ErrStreamNotFound) || !p.isEmbedded() {
@@ -128,25 +128,25 @@ func findStream(ctx context.Context, c *conn, p connection) (jetstream.Stream, e
 	if _, err := c.js.CreateStream(ctx, jetstream.StreamConfig{
 		Name: p.Queue + deadSuffix, Subjects: []string{deadSubject(p.Queue)}, Replicas: a.Replicas, Discard: jetstream.DiscardNew,
 	}); err != nil && !errors.Is(err, jetstream.ErrStreamNameAlreadyInUse) {
-		return nil, fmt.Errorf("make the dead letters of queue %s: %w", p.Queue, err)
+		return nil, fmt.Errorf("create dead-letter stream for queue %s: %w", p.Queue, err)
 	}
 	stream, err = c.js.CreateStream(ctx, jetstream.StreamConfig{
 		Name: p.Queue, Subjects: []string{queueSubject(p.Queue)}, Replicas: a.Replicas, Discard: jetstream.DiscardNew,
 		Duplicates: embeddedWindow, Metadata: map[string]string{protocol.QueueKindKey: protocol.QueueKind},
 	})
-	if errors.Is(err, jetstream.ErrStreamNameAlreadyInUse) { // another endpoint was quicker
+	if errors.Is(err, jetstream.ErrStreamNameAlreadyInUse) { // another endpoint created it first
 		return c.js.Stream(ctx, p.Stream)
 	}
 	return stream, err
 }
 
-// embeddedAnswer is how long an answer of the node's own queue server may take before the question
-// is repeated.
+// embeddedRequestTimeout is how long to wait for the embedded queue server before retrying a
+// request.
 const embeddedAnswer = 2 * time.Second
 
-// askForStream asks for an endpoint's stream. The node's own queue servers do not answer while they
-// have no leader for the queue, and forget the question: it is repeated until ctx ends, so that the
-// endpoint continues as soon as there is a leader.
+// getStream looks up the endpoint's stream. Embedded queue servers silently drop the request
+// while the queue has no leader, so it is retried until ctx is done. The endpoint then continues
+// as soon as a leader is elected.
 func askForStream(ctx context.Context, c *conn, p connection) (jetstream.Stream, error) {
 	if !p.isEmbedded() {
 		return c.js.Stream(ctx, p.Stream)
@@ -161,8 +161,8 @@ func askForStream(ctx context.Context, c *conn, p connection) (jetstream.Stream,
 	}
 }
 
-// fitConsumer has a queue's consumer hand out one message at a time if the location has order, and
-// many if it has not. Other brokers' consumers are left as they were made.
+// syncOrdering updates an embedded queue's consumer to allow one message in flight if the
+// location is ordered, and many otherwise. Consumers on other brokers are not modified.
 func (s *source) fitConsumer(ctx context.Context, stream jetstream.Stream, consumer jetstream.Consumer) (jetstream.Consumer, error) {
 	cfg, want := consumer.CachedInfo().Config, s.consumerConfig().MaxAckPending
 	if !s.p.isEmbedded() || (cfg.MaxAckPending == 1) == (want == 1) {

@@ -13,7 +13,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
-// newQueueServer is a broker in the place of the node's queue server.
+// newQueueServer starts a broker that stands in for the embedded queue server.
 func newQueueServer(t testing.TB) *broker {
 	t.Helper()
 	t.Setenv(protocol.QueueServerEnv, filepath.Join(t.TempDir(), "access.json"))
@@ -22,7 +22,7 @@ func newQueueServer(t testing.TB) *broker {
 	return b
 }
 
-// admit writes what adapters read.
+// writeAccess writes the access file that adapters read.
 func (b *broker) admit(t testing.TB) {
 	t.Helper()
 	data, err := json.Marshal(protocol.QueueAccess{Address: b.s.Addr(), User: b.cfg.User, Password: b.cfg.Password, Replicas: 1})
@@ -34,10 +34,10 @@ func (b *broker) admit(t testing.TB) {
 	}
 }
 
-// toQueue are the properties of an endpoint with a queue of the node's own server.
+// toQueue holds the properties of an endpoint that uses an embedded queue.
 var toQueue = map[string]any{"broker": protocol.EmbeddedQueue, "queue": "orders", "stream": nil, "consumer": nil, "subject": nil}
 
-func TestAQueueOfTheNodeIsMadeByWhoeverComesFirst(t *testing.T) {
+func TestEmbeddedQueueIsCreatedOnFirstUse(t *testing.T) {
 	for _, first := range []string{"port", "location"} {
 		t.Run(first, func(t *testing.T) {
 			newQueueServer(t)
@@ -60,7 +60,7 @@ func TestAQueueOfTheNodeIsMadeByWhoeverComesFirst(t *testing.T) {
 	}
 }
 
-func TestASuspendedMessageOfTheNodesQueueComesBack(t *testing.T) {
+func TestEmbeddedQueueRecallsSuspendedMessage(t *testing.T) {
 	newQueueServer(t)
 	if err := newSink(t, "", toQueue).Send(t.Context(), message(newID(t), "a bad order")); err != nil {
 		t.Fatal(err)
@@ -72,7 +72,7 @@ func TestASuspendedMessageOfTheNodesQueueComesBack(t *testing.T) {
 	}
 }
 
-func TestEndpointsFindTheQueueServerThatHasStartedAnew(t *testing.T) {
+func TestEndpointsReconnectToRestartedQueueServer(t *testing.T) {
 	b := newQueueServer(t)
 	port, r := newSink(t, "", toQueue), receive(t, "", toQueue)
 	if err := port.Send(t.Context(), message(newID(t), "before")); err != nil {
@@ -80,7 +80,7 @@ func TestEndpointsFindTheQueueServerThatHasStartedAnew(t *testing.T) {
 	}
 	r.next().settle(t, sdk.Delivered)
 	b.stop()
-	b.cfg.Addr, b.cfg.Password = "", "second" // another port, another password
+	b.cfg.Addr, b.cfg.Password = "", "second" // new port and password
 	b.start(t)
 	b.admit(t)
 	id := newID(t)
@@ -92,7 +92,7 @@ func TestEndpointsFindTheQueueServerThatHasStartedAnew(t *testing.T) {
 	h.settle(t, sdk.Delivered)
 }
 
-func TestALocationOfTheNodesQueueMayBecomeOrderedAndBack(t *testing.T) {
+func TestEmbeddedConsumerFollowsOrderedSetting(t *testing.T) {
 	b := newQueueServer(t)
 	ordered := quiet
 	ordered.Ordered = true
@@ -101,7 +101,7 @@ func TestALocationOfTheNodesQueueMayBecomeOrderedAndBack(t *testing.T) {
 		want bool // one message at a time
 	}{{quiet, false}, {ordered, true}, {quiet, false}} {
 		r := receiveAs(t, c.env, "", toQueue)
-		waitFor(t, "the consumer to be fit", func() bool {
+		waitFor(t, "the consumer to be updated", func() bool {
 			consumer, err := b.js.Consumer(t.Context(), "orders", embeddedConsumer)
 			return err == nil && (consumer.CachedInfo().Config.MaxAckPending == 1) == c.want
 		})
@@ -109,7 +109,7 @@ func TestALocationOfTheNodesQueueMayBecomeOrderedAndBack(t *testing.T) {
 	}
 }
 
-func TestWithoutAQueueServerTheRemedyIsTold(t *testing.T) {
+func TestMissingQueueServerErrorHasRemedy(t *testing.T) {
 	t.Setenv(protocol.QueueServerEnv, "")
 	err := newSink(t, "", toQueue).Send(t.Context(), message(newID(t), "x"))
 	if err == nil || !strings.Contains(err.Error(), "cluster set queue_server.enabled=true") {
@@ -126,7 +126,7 @@ func TestWithoutAQueueServerTheRemedyIsTold(t *testing.T) {
 	}
 }
 
-func TestPropertiesThatTheNodesQueueDoesNotKnowAreRefused(t *testing.T) {
+func TestEmbeddedRejectsUnsupportedProperties(t *testing.T) {
 	for property, value := range map[string]any{
 		"stream": "S", "user": "u", "queue": "a.b", "ack_wait": "5s", "dead_letter_queue": "d", "subject": "s",
 	} {

@@ -19,7 +19,7 @@ var (
 	_ sdk.Examiner = (*sink)(nil)
 )
 
-// Examine implements sdk.Examiner. It makes neither stream nor consumer.
+// Examine implements sdk.Examiner. It does not create the stream or the consumer.
 func (s *source) Examine(ctx context.Context, x *sdk.Examination) error {
 	ctx, cancel := context.WithTimeout(ctx, s.p.Timeout.D())
 	defer cancel()
@@ -36,17 +36,17 @@ func (s *source) Examine(ctx context.Context, x *sdk.Examination) error {
 	consumer, err := stream.Consumer(ctx, s.p.Consumer)
 	switch {
 	case errors.Is(err, jetstream.ErrConsumerNotFound) && !s.p.Create:
-		return fmt.Errorf("consumer %q does not exist: the location waits until somebody has made it", s.p.Consumer)
+		return fmt.Errorf("consumer %q does not exist; the location will wait until you create it", s.p.Consumer)
 	case errors.Is(err, jetstream.ErrConsumerNotFound):
-		x.Step("consumer", fmt.Sprintf("%q will be made, and gets %d messages that are there", s.p.Consumer, stream.CachedInfo().State.Msgs))
+		x.Step("consumer", fmt.Sprintf("%q will be created and will receive the %d existing messages", s.p.Consumer, stream.CachedInfo().State.Msgs))
 		return nil
 	case errors.Is(err, jetstream.ErrNotPullConsumer):
-		return fmt.Errorf("consumer %q is a push consumer; want a durable pull consumer", s.p.Consumer)
+		return fmt.Errorf("consumer %q is a push consumer; use a durable pull consumer", s.p.Consumer)
 	case err != nil:
 		return fmt.Errorf("consumer %q: %w", s.p.Consumer, err)
 	}
 	info := consumer.CachedInfo()
-	if !s.p.isEmbedded() { // those are changed to fit
+	if !s.p.isEmbedded() { // embedded consumers are updated to match the location
 		if err := s.checkConsumer(info.Config); err != nil {
 			return fmt.Errorf("consumer %q %w", s.p.Consumer, err)
 		}
@@ -54,7 +54,7 @@ func (s *source) Examine(ctx context.Context, x *sdk.Examination) error {
 	if info.Config.MemoryStorage && stream.CachedInfo().Config.Storage != jetstream.MemoryStorage && stream.CachedInfo().Config.Retention != jetstream.WorkQueuePolicy {
 		return fmt.Errorf("consumer %q %w", s.p.Consumer, inMemory(info))
 	}
-	x.Step("consumer", fmt.Sprintf("%q has %d messages to come, and %d under way", s.p.Consumer, info.NumPending, info.NumAckPending))
+	x.Step("consumer", fmt.Sprintf("%q has %d messages pending and %d in flight", s.p.Consumer, info.NumPending, info.NumAckPending))
 	return nil
 }
 
@@ -64,7 +64,7 @@ func (s *sink) Examine(ctx context.Context, x *sdk.Examination) error {
 	defer cancel()
 	c, stream, err := lookAtStream(ctx, s.link, s.p.connection, x)
 	if errors.Is(err, jetstream.ErrStreamNotFound) && s.p.Create {
-		x.Step("stream", fmt.Sprintf("%q does not exist, and will be made", s.p.Stream))
+		x.Step("stream", fmt.Sprintf("%q does not exist and will be created", s.p.Stream))
 		return nil
 	}
 	if c != nil && err != nil {
@@ -77,15 +77,15 @@ func (s *sink) Examine(ctx context.Context, x *sdk.Examination) error {
 	if err := errors.Join(forgets(cfg, s.p.AllowLoss), takesSubject(cfg, s.p.Subject), checkInterest(ctx, stream, s.p.Subject)); err != nil {
 		return err
 	}
-	x.Step("subject", fmt.Sprintf("%q is taken, messages of up to %d bytes", s.p.Subject, c.nc.MaxPayload()))
+	x.Step("subject", fmt.Sprintf("%q is accepted; maximum message size is %d bytes", s.p.Subject, c.nc.MaxPayload()))
 	return nil
 }
 
-// lookAtStream connects and finds the stream; nil if the stream will be created at its first use.
-// If there is a connection, the error is the broker's answer.
+// examineStream connects and returns the stream, or nil if it will be created on first use. If
+// the returned connection is not nil, the error came from the broker.
 func lookAtStream(ctx context.Context, l *link, p connection, x *sdk.Examination) (*conn, jetstream.Stream, error) {
 	if p.isEmbedded() && os.Getenv(protocol.QueueServerEnv) == "" {
-		x.Warn("only a node's own hosts reach its queue server; `fairlead status` says how it fares")
+		x.Warn("the embedded queue server is only reachable from the node's own hosts; check it with `fairlead status`")
 		return nil, nil, nil
 	}
 	c, err := l.connect(ctx)
@@ -95,7 +95,7 @@ func lookAtStream(ctx context.Context, l *link, p connection, x *sdk.Examination
 	x.Step("connect", fmt.Sprintf("%s, nats-server %s", c.nc.ConnectedAddr(), c.nc.ConnectedServerVersion()))
 	stream, err := c.js.Stream(ctx, p.Stream)
 	if errors.Is(err, jetstream.ErrStreamNotFound) && p.isEmbedded() {
-		x.Step("queue", fmt.Sprintf("%q does not exist, and will be made", p.Queue))
+		x.Step("queue", fmt.Sprintf("%q does not exist and will be created", p.Queue))
 		return c, nil, nil
 	}
 	if err != nil {
@@ -106,25 +106,25 @@ func lookAtStream(ctx context.Context, l *link, p connection, x *sdk.Examination
 	return c, stream, nil
 }
 
-// forgets returns an error if the stream may lose confirmed messages.
+// checkDurability returns an error if the stream can lose confirmed messages.
 func forgets(cfg jetstream.StreamConfig, allowed bool) error {
 	switch {
 	case cfg.NoAck:
-		return fmt.Errorf("stream %q confirms nothing (no_ack), so nobody can know whether it has a message; remove no_ack from it", cfg.Name)
+		return fmt.Errorf("stream %q does not acknowledge publishes, so delivery cannot be confirmed; disable no_ack on the stream", cfg.Name)
 	case allowed:
 		return nil
 	case cfg.Storage == jetstream.MemoryStorage:
-		return fmt.Errorf("stream %q is in memory, and loses its messages when the broker restarts; make it on disk, or set allow_loss: true", cfg.Name)
+		return fmt.Errorf("stream %q uses memory storage and loses its messages when the broker restarts; use file storage, or set allow_loss: true", cfg.Name)
 	case cfg.PersistMode == jetstream.AsyncPersistMode:
-		return fmt.Errorf("stream %q confirms messages before it has written them (persist_mode async); change it, or set allow_loss: true", cfg.Name)
+		return fmt.Errorf("stream %q confirms messages before writing them (persist_mode async); change the mode, or set allow_loss: true", cfg.Name)
 	}
 	return nil
 }
 
-// takesSubject returns an error if the stream does not store the subject.
+// checkStreamSubject returns an error if the stream does not store the subject.
 func takesSubject(cfg jetstream.StreamConfig, subject string) error {
 	if slices.ContainsFunc(cfg.Subjects, func(one string) bool { return subjectCovers(one, subject) }) {
 		return nil
 	}
-	return fmt.Errorf("stream %q does not take subject %q, only %s; add it to the stream", cfg.Name, subject, strings.Join(cfg.Subjects, ", "))
+	return fmt.Errorf("stream %q does not include subject %q (its subjects are %s); add the subject to the stream", cfg.Name, subject, strings.Join(cfg.Subjects, ", "))
 }

@@ -14,7 +14,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// problemOf is what `validate --live` says is wrong; empty for nothing.
+// problemOf returns the first problem that `validate --live` would report, or "".
 func problemOf(found *adapterpb.Examination) string {
 	for _, s := range found.GetSteps() {
 		if s.GetProblem() != "" {
@@ -24,30 +24,30 @@ func problemOf(found *adapterpb.Examination) string {
 	return ""
 }
 
-func TestLossIsSeenBeforeADeployment(t *testing.T) {
+func TestExamineDetectsLossySettings(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	port := map[string]any{"broker": b.s.URL(), "stream": "ORDERS", "subject": "orders.in", "timeout": "5s"}
 	location := map[string]any{"broker": b.s.URL(), "stream": "ORDERS", "consumer": "fairlead", "timeout": "5s"}
 	for name, c := range map[string]struct {
 		stream   jetstream.StreamConfig
 		consumer *jetstream.ConsumerConfig
-		port     string // what is wrong with one; empty: nothing
+		port     string // expected problem, or empty
 		location string
-		// forgiven: allow_loss takes it
+		// forgiven means that allow_loss accepts the setting.
 		forgiven bool
 	}{
-		"all is well": {consumer: &jetstream.ConsumerConfig{Durable: "fairlead", AckPolicy: jetstream.AckExplicitPolicy}},
-		"transient":   {stream: jetstream.StreamConfig{Storage: jetstream.MemoryStorage}, port: "is in memory", location: "is in memory", forgiven: true},
-		"unconfirmed": {stream: jetstream.StreamConfig{NoAck: true}, port: "confirms nothing", location: "confirms nothing"},
+		"valid":       {consumer: &jetstream.ConsumerConfig{Durable: "fairlead", AckPolicy: jetstream.AckExplicitPolicy}},
+		"transient":   {stream: jetstream.StreamConfig{Storage: jetstream.MemoryStorage}, port: "uses memory storage", location: "uses memory storage", forgiven: true},
+		"unconfirmed": {stream: jetstream.StreamConfig{NoAck: true}, port: "does not acknowledge publishes", location: "does not acknowledge publishes"},
 		"interest without a consumer": {
-			stream: jetstream.StreamConfig{Retention: jetstream.InterestPolicy}, port: "none takes subject", location: "set dead_letter_subject",
+			stream: jetstream.StreamConfig{Retention: jetstream.InterestPolicy}, port: "no consumer for subject", location: "set dead_letter_subject",
 		},
-		"acknowledged by itself": {consumer: &jetstream.ConsumerConfig{Durable: "fairlead", AckPolicy: jetstream.AckNonePolicy}, location: "want explicit"},
-		"given up after some deliveries": {
+		"no ack policy": {consumer: &jetstream.ConsumerConfig{Durable: "fairlead", AckPolicy: jetstream.AckNonePolicy}, location: "must be explicit"},
+		"delivery limit": {
 			consumer: &jetstream.ConsumerConfig{Durable: "fairlead", AckPolicy: jetstream.AckExplicitPolicy, MaxDeliver: 5}, location: "max_deliver",
 		},
-		"forgotten by the broker": {
-			consumer: &jetstream.ConsumerConfig{Durable: "fairlead", AckPolicy: jetstream.AckExplicitPolicy, MemoryStorage: true}, location: "kept in memory",
+		"memory consumer": {
+			consumer: &jetstream.ConsumerConfig{Durable: "fairlead", AckPolicy: jetstream.AckExplicitPolicy, MemoryStorage: true}, location: "(mem_storage)",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -85,13 +85,13 @@ func TestLossIsSeenBeforeADeployment(t *testing.T) {
 				t.Fatal(err)
 			}
 			if made := info.State.Consumers; made > 0 && c.consumer == nil {
-				t.Errorf("%d consumers were made by looking", made)
+				t.Errorf("Examine created %d consumers", made)
 			}
 		})
 	}
 }
 
-func TestALocationDoesNotBeginWithAStreamThatForgets(t *testing.T) {
+func TestLocationRejectsMemoryStream(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{Storage: jetstream.MemoryStorage})
 	r := receive(t, b.s.URL(), nil)
@@ -101,14 +101,14 @@ func TestALocationDoesNotBeginWithAStreamThatForgets(t *testing.T) {
 			t.Errorf("got %v", err)
 		}
 	case <-time.After(patience):
-		t.Error("it was begun")
+		t.Error("the location started")
 	}
 	r = receive(t, b.s.URL(), map[string]any{"allow_loss": true})
 	b.put(t, "orders.a", "x")
 	r.next().settle(t, sdk.Delivered)
 }
 
-func TestKafkaTopicsThatLoseMessagesAreRefused(t *testing.T) {
+func TestLossyKafkaTopicsAreRejected(t *testing.T) {
 	k := newKafka(t, 1, "good")
 	if err := k.CreateTopic("compacted", 1, map[string]string{"cleanup.policy": "compact"}); err != nil {
 		t.Fatal(err)
@@ -117,7 +117,7 @@ func TestKafkaTopicsThatLoseMessagesAreRefused(t *testing.T) {
 		topic   string
 		allowed bool
 		want    string
-	}{{"good", false, ""}, {"compacted", false, "same key"}, {"compacted", true, ""}, {"missing", false, "missing"}} {
+	}{{"good", false, ""}, {"compacted", false, "is compacted"}, {"compacted", true, ""}, {"missing", false, "missing"}} {
 		for _, receive := range []bool{true, false} {
 			properties := k.properties(map[string]any{"topic": c.topic, "allow_loss": c.allowed})
 			if receive {

@@ -13,10 +13,10 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-func TestBrokerRestartInMidWorkLosesAndDoublesNothing(t *testing.T) {
+func TestBrokerRestartCausesNoLossOrDuplicates(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{Storage: jetstream.FileStorage})
-	b.put(t, "orders.a", "under way")
+	b.put(t, "orders.a", "in flight")
 	r := receive(t, b.s.URL(), nil)
 	h := r.next()
 	b.stop()
@@ -41,7 +41,7 @@ func TestBrokerRestartInMidWorkLosesAndDoublesNothing(t *testing.T) {
 	}
 }
 
-func TestLostConfirmationOfAnAcknowledgementIsAnErrorAndCanBeRepeated(t *testing.T) {
+func TestUnconfirmedAckFailsAndCanBeRetried(t *testing.T) {
 	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
@@ -54,7 +54,7 @@ func TestLostConfirmationOfAnAcknowledgementIsAnErrorAndCanBeRepeated(t *testing
 		t.Error("settled although no confirmation came")
 	}
 	p.deaf.Store(false)
-	p.cut() // what the client missed would confuse it
+	p.cut() // the dropped bytes would desynchronize the client
 	waitFor(t, "a second acknowledgement", func() bool { return h.Settle(t.Context(), sdk.Delivered) == nil })
 	h.end(nil)
 	if info := b.consumer(t); info.NumAckPending != 0 || info.AckFloor.Stream != 1 {
@@ -62,7 +62,7 @@ func TestLostConfirmationOfAnAcknowledgementIsAnErrorAndCanBeRepeated(t *testing
 	}
 }
 
-func TestMessageWorkedOnForLongIsNotOfferedAgain(t *testing.T) {
+func TestHeartbeatsPreventRedelivery(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	b.put(t, "orders.a", "slow")
@@ -75,19 +75,19 @@ func TestMessageWorkedOnForLongIsNotOfferedAgain(t *testing.T) {
 	for range 5 { // 5/3 of ack_wait
 		m, err := beats.NextMsg(patience)
 		if err != nil {
-			t.Fatalf("no sign of life: %v", err)
+			t.Fatalf("no heartbeat: %v", err)
 		}
 		if string(m.Data) != answerProgress {
 			t.Fatalf("answered %q", m.Data)
 		}
 	}
 	if info := b.consumer(t); info.NumRedelivered != 0 {
-		t.Errorf("%d messages were offered again", info.NumRedelivered)
+		t.Errorf("%d messages were redelivered", info.NumRedelivered)
 	}
 	h.settle(t, sdk.Delivered)
 }
 
-func TestWhatADeadNodeHeldComesToAnotherAfterAckWait(t *testing.T) {
+func TestDeadNodesMessagesAreRedeliveredAfterAckWait(t *testing.T) {
 	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
@@ -96,7 +96,7 @@ func TestWhatADeadNodeHeldComesToAnotherAfterAckWait(t *testing.T) {
 	dead := receive(t, p.url(), map[string]any{"ack_wait": "1s"})
 	first := dead.next()
 	p.l.Close()
-	p.cut() // the node is off the network for good
+	p.cut() // the node is permanently off the network
 	alive := receive(t, b.s.URL(), nil)
 	second := alive.next()
 	if first.Item.Key != second.Item.Key {
@@ -109,27 +109,27 @@ func TestWhatADeadNodeHeldComesToAnotherAfterAckWait(t *testing.T) {
 	first.end(context.Canceled)
 }
 
-func TestGivenUpConnectionEndsRunWithAnError(t *testing.T) {
+func TestExhaustedReconnectsFailRun(t *testing.T) {
 	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{Storage: jetstream.FileStorage})
 	r := receive(t, b.s.URL(), nil)
-	// Until its first request, Run would end with the timeout of its start instead.
-	waitFor(t, "a request for messages", func() bool {
+	// Before its first request, Run would fail with the startup timeout instead.
+	waitFor(t, "a pull request", func() bool {
 		c, err := b.js.Consumer(t.Context(), "ORDERS", "fairlead")
 		return err == nil && c.CachedInfo().NumWaiting > 0
 	})
 	b.stop()
-	if err := r.ended(); !sdk.IsDisconnected(err) || !strings.Contains(err.Error(), "given up") {
+	if err := r.ended(); !sdk.IsDisconnected(err) || !strings.Contains(err.Error(), "cannot reconnect") {
 		t.Fatalf("Run ended with %v, want a Disconnected error for the connection", err)
 	}
 	b.start(t)
 	b.put(t, "orders.a", "x")
-	r.run() // as the SDK does after its back-off
+	r.run() // as the SDK does after its backoff
 	r.next().settle(t, sdk.Delivered)
 }
 
-func TestDrainWaitsForWhatIsUnderWayAndGivesBackTheRest(t *testing.T) {
+func TestDrainFinishesInFlightAndRequeuesRest(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	b.put(t, "orders.a", "1")
@@ -143,11 +143,11 @@ func TestDrainWaitsForWhatIsUnderWayAndGivesBackTheRest(t *testing.T) {
 	default:
 	}
 	first.settle(t, sdk.Delivered)
-	second.end(context.Canceled) // as the SDK does with what it has not taken up
+	second.end(context.Canceled) // as the SDK does with deliveries that it has not started
 	if err := r.ended(); err != nil {
 		t.Errorf("Run returned %v after a drain", err)
 	}
-	// Another node gets it now and not after an hour.
+	// Another node receives it now, not after an hour.
 	again := receive(t, b.s.URL(), nil).next()
 	if again.Item.Key != second.Item.Key {
 		t.Errorf("got %q, want %q", again.Item.Key, second.Item.Key)
@@ -155,7 +155,7 @@ func TestDrainWaitsForWhatIsUnderWayAndGivesBackTheRest(t *testing.T) {
 	again.settle(t, sdk.Delivered)
 }
 
-func TestManyMessagesThroughACutConnectionAllSettle(t *testing.T) {
+func TestAllMessagesSettleDespiteDisconnects(t *testing.T) {
 	const n = 200
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})

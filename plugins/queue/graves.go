@@ -11,26 +11,26 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// maxGraves bounds the index of dead letters; each needs about 150 bytes.
+// maxIndexed is the maximum size of the dead-letter index. Each entry takes about 150 bytes.
 const maxGraves = 100_000
 
-// graves is an index of the dead letters in the part of their stream that was searched so far, so
-// that the stream is searched only once. The search uses no consumer, which would remove messages
+// deadLetterIndex indexes the part of the dead-letter stream that has been scanned, so that the
+// stream is scanned only once. The scan does not use a consumer, which would remove messages
 // from a work queue.
 type graves struct {
-	// searching is full during a search.
+	// searching is a semaphore held during a search.
 	searching chan struct{}
 
-	// These fields require the token:
-	created time.Time // of the stream; zero: nothing is known
-	next    uint64    // the first sequence number that is not noted
+	// Guarded by searching:
+	created time.Time // when the stream was created; zero before the first search
+	next    uint64    // first sequence number not yet indexed
 	at      map[string]uint64
-	room    int // for so many
+	room    int // maximum number of entries
 }
 
 func newGraves() *graves { return &graves{searching: make(chan struct{}, 1), room: maxGraves} }
 
-// find returns the dead letter of a key, nil if there is none.
+// find returns the dead letter for key, or nil if there is none.
 func (g *graves) find(ctx context.Context, c *conn, p receiveProperties, key string) (*grave, error) {
 	select {
 	case g.searching <- struct{}{}:
@@ -62,13 +62,12 @@ func deadStream(ctx context.Context, c *conn, p receiveProperties) (jetstream.St
 	defer done()
 	name, err := c.js.StreamNameBySubject(ctx, p.DeadLetterSubject)
 	if err != nil {
-		return nil, sdk.Disconnected(fmt.Errorf("the stream of dead_letter_subject %q: %w", p.DeadLetterSubject, why(ctx, err)))
+		return nil, sdk.Disconnected(fmt.Errorf("find stream for dead_letter_subject %q: %w", p.DeadLetterSubject, why(ctx, err)))
 	}
 	return lookUp(ctx, c, p, name)
 }
 
-// look finds the message with this ID in the index, or in the part of the stream that was not
-// searched yet.
+// search finds the message with this ID in the index, or else in the unscanned part of the stream.
 func (g *graves) look(ctx context.Context, p receiveProperties, stream jetstream.Stream, id string) (*jetstream.RawStreamMsg, error) {
 	if seq, ok := g.at[id]; ok {
 		m, err := getMsg(ctx, p, stream, seq)
@@ -78,13 +77,13 @@ func (g *graves) look(ctx context.Context, p receiveProperties, stream jetstream
 		case err != nil && !errors.Is(err, jetstream.ErrMsgNotFound):
 			return nil, err
 		}
-		delete(g.at, id) // somebody has removed it
+		delete(g.at, id) // the message was deleted
 	}
 	subject := p.DeadLetterSubject
 	if stream.CachedInfo().Config.SubjectTransform != nil {
-		subject = ">" // the stored subject is another than the published one
+		subject = ">" // the stored subject differs from the published one
 	}
-	// Dead letters that do not fit into the index are searched again next time.
+	// Dead letters that do not fit in the index are scanned again next time.
 	from, noted := max(1, g.next), true
 	for {
 		m, err := getMsg(ctx, p, stream, from, jetstream.WithGetMsgSubject(subject))
@@ -92,7 +91,7 @@ func (g *graves) look(ctx context.Context, p receiveProperties, stream jetstream
 			return nil, nil
 		}
 		if err != nil {
-			return nil, err // the next search goes on from here
+			return nil, err // the next search continues from here
 		}
 		from = m.Sequence + 1
 		found := m.Header.Get(jetstream.MsgIDHeader)
@@ -105,8 +104,8 @@ func (g *graves) look(ctx context.Context, p receiveProperties, stream jetstream
 	}
 }
 
-// forget is for a dead letter that was removed. While somebody searches it stays in
-// mind, until it is looked for in vain.
+// forget removes a deleted dead letter from the index. If a search is running, the entry stays
+// until a lookup finds it stale.
 func (g *graves) forget(id string) {
 	select {
 	case g.searching <- struct{}{}:

@@ -20,7 +20,7 @@ const (
 	headerCorrelation = "Correlation-Id"
 )
 
-// maxHeaderBytes is JetStream's limit for all headers of a message together.
+// maxHeaderBytes is JetStream's limit on the total size of a message's headers.
 const maxHeaderBytes = 64<<10 - 1
 
 // Context properties of a received message.
@@ -31,7 +31,7 @@ const (
 	propHeader      = "queue.header." // followed by the header's name
 )
 
-// encodeHeaders returns the headers of a message to send, without the headers for the broker.
+// encodeHeaders returns the headers of an outgoing message, except for the Nats- headers.
 func encodeHeaders(m *sdk.Message) nats.Header {
 	h := nats.Header{}
 	for name, value := range m.Context {
@@ -53,9 +53,9 @@ func encodeHeaders(m *sdk.Message) nats.Header {
 	return h
 }
 
-// decodeHeaders returns the context of a received message. Headers that Fairlead has written become
-// the original properties, all other headers queue.header.NAME. Properties that only the runtime
-// and this adapter may set are not read from headers.
+// decodeHeaders returns the context of a received message. Fairlead-Context- headers are
+// restored to their original properties, and all others become queue.header.NAME. Headers cannot
+// set the reserved fairlead.* and queue.* properties.
 func decodeHeaders(h nats.Header) map[string]string {
 	context := map[string]string{}
 	for _, key := range sortedKeys(h) {
@@ -76,8 +76,8 @@ func decodeHeaders(h nats.Header) map[string]string {
 	return context
 }
 
-// textValue returns the value of a header that other programs write, too. It is unescaped if
-// Fairlead has sent the message.
+// textValue returns the value of a header that other programs may also set. The value is
+// unescaped only if Fairlead sent the message.
 func textValue(h nats.Header, name string) string {
 	v := headerValue(h, name)
 	if _, ours := h[headerID]; ours {
@@ -86,15 +86,15 @@ func textValue(h nats.Header, name string) string {
 	return strings.ToValidUTF8(v, "\uFFFD")
 }
 
-// headerValue finds a header regardless of the case of its name. NATS names are case-sensitive, but
-// clients differ in their spelling.
+// headerValue looks up a header case-insensitively. NATS header names are case-sensitive, but
+// clients spell them differently.
 func headerValue(h nats.Header, name string) string {
 	if v, ok := h[name]; ok && len(v) > 0 {
 		return v[0]
 	}
 	found := ""
 	for key := range h {
-		// The same one each time, should there be several.
+		// If several names match, choose deterministically.
 		if len(key) == len(name) && strings.EqualFold(key, name) && len(h[key]) > 0 && (found == "" || key < found) {
 			found = key
 		}
@@ -114,8 +114,8 @@ func sortedKeys(h nats.Header) []string {
 	return keys
 }
 
-// escapeName makes any text a header's name: letters, digits, dots, dashes and
-// underscores stay, every other byte becomes %XX.
+// escapeName encodes s as a header name. Every byte other than letters, digits, dots, dashes and
+// underscores becomes %XX.
 func escapeName(s string) string {
 	return escape(s, func(i int) bool {
 		c := s[i]
@@ -124,9 +124,8 @@ func escapeName(s string) string {
 	})
 }
 
-// escapeValue makes any text a header's value: printable ASCII stays as it is,
-// except for %; every other byte (CR, LF, UTF-8) becomes %XX, and so do spaces at
-// the ends, which the protocol trims.
+// escapeValue encodes s as a header value. Printable ASCII other than % is kept. All other bytes
+// (CR, LF, UTF-8) become %XX, as do leading and trailing spaces, which the protocol would trim.
 func escapeValue(s string) string {
 	return escape(s, func(i int) bool {
 		if s[i] == ' ' {
@@ -148,8 +147,8 @@ func escape(s string, keep func(i int) bool) string {
 	return b.String()
 }
 
-// unescape undoes both escapes. What is no escape stays as it is, and the result
-// is valid UTF-8 in any case, since the headers may come from anybody.
+// unescape reverses escapeName and escapeValue. Headers are untrusted, so it leaves invalid
+// escapes unchanged and always returns valid UTF-8.
 func unescape(s string) string {
 	var b strings.Builder
 	for i := 0; i < len(s); i++ {

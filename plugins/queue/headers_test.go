@@ -18,7 +18,7 @@ func contextMessage(context map[string]string) *sdk.Message {
 	return m
 }
 
-// carried takes headers through the wire format's rules.
+// roundTrip passes headers through the wire format.
 func carried(t interface{ Fatalf(string, ...any) }, h nats.Header) nats.Header {
 	lines := "NATS/1.0\r\n"
 	for k, vs := range h {
@@ -36,7 +36,7 @@ func carried(t interface{ Fatalf(string, ...any) }, h nats.Header) nats.Header {
 	return got
 }
 
-func TestAnyContextSurvivesTheHeaders(t *testing.T) {
+func TestContextRoundTripsThroughHeaders(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		context := rapid.MapOf(rapid.String(), rapid.String()).Draw(t, "context")
 		maps.DeleteFunc(context, func(k, _ string) bool {
@@ -50,7 +50,7 @@ func TestAnyContextSurvivesTheHeaders(t *testing.T) {
 	})
 }
 
-func TestContextWithLineBreaksAndUTF8IsOneSafeHeader(t *testing.T) {
+func TestContextCannotInjectHeaders(t *testing.T) {
 	h := encodeHeaders(contextMessage(map[string]string{
 		"ftp.name":                         "Zoë\r\nNats-Msg-Id: evil\r\n\r\n.txt",
 		"mail.header.X: a\r\nNats-Rollup:": "all",
@@ -70,14 +70,14 @@ func TestContextWithLineBreaksAndUTF8IsOneSafeHeader(t *testing.T) {
 		}
 	}
 	if v := h.Get("Nats-Msg-Id") + h.Get("Nats-Rollup"); v != "" {
-		t.Errorf("a property became an order to the broker: %q", v)
+		t.Errorf("a property became an instruction to the broker: %q", v)
 	}
 	if got, want := h.Get("Fairlead-Context-ftp.name"), "Zo%C3%AB%0D%0ANats-Msg-Id: evil%0D%0A%0D%0A.txt"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
-func TestForeignHeadersAreKeptAsTheyCame(t *testing.T) {
+func TestForeignHeadersArePreserved(t *testing.T) {
 	got := decodeHeaders(nats.Header{
 		"correlation-id":                     {"50%25"},
 		"X-Two":                              {"a", "b"},

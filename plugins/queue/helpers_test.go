@@ -29,14 +29,14 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// patience bounds every wait for a condition.
+// waitTimeout limits every wait for a condition.
 const patience = 20 * time.Second
 
-// broker is a NATS server that can be stopped and started again on its address.
+// broker is a NATS server that can be restarted on the same address.
 type broker struct {
 	cfg natsd.Config
 	s   *natsd.Server
-	nc  *nats.Conn // the test's own look at it
+	nc  *nats.Conn // the test's own connection
 	js  jetstream.JetStream
 }
 
@@ -196,7 +196,7 @@ func newID(t testing.TB) string {
 	return u.String()
 }
 
-// idAt makes an ID that looks as if made at a given time.
+// idAt returns an ID with the given timestamp.
 func idAt(t testing.TB, at time.Time) string {
 	t.Helper()
 	u := uuid.MustParse(newID(t))
@@ -209,13 +209,13 @@ func idAt(t testing.TB, at time.Time) string {
 
 var waitFor = await.Until
 
-// proxy stands between an adapter and its broker and can lose what the broker
-// answers, or break connections.
+// proxy sits between an adapter and its broker. It can drop the broker's responses or break
+// connections.
 type proxy struct {
 	l      net.Listener
 	target string
 	deaf   atomic.Bool // drops everything from broker to adapter
-	away   atomic.Bool // lets nobody through; combined with cut
+	away   atomic.Bool // refuses new connections; use together with cut
 
 	wg    sync.WaitGroup
 	mu    sync.Mutex

@@ -22,7 +22,7 @@ func checkInterest(ctx context.Context, stream jetstream.Stream, subject string)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	list, taken := stream.ListConsumers(ctx), false
-	for consumer := range list.Info() { // to the end, which the list waits for
+	for consumer := range list.Info() { // drain the channel, or the lister blocks
 		if !taken && consumerTakes(consumer.Config, stored) {
 			taken = true
 			cancel()
@@ -32,21 +32,21 @@ func checkInterest(ctx context.Context, stream jetstream.Stream, subject string)
 	case taken:
 		return nil
 	case errors.Is(err, context.DeadlineExceeded):
-		return fmt.Errorf("list the consumers of stream %q, which keeps messages only for them (retention interest): %w; is the login allowed to publish to $JS.API.CONSUMER.LIST.%s?", cfg.Name, err, cfg.Name)
+		return fmt.Errorf("list consumers of stream %q, which has interest retention: %w; check that the user may publish to $JS.API.CONSUMER.LIST.%s", cfg.Name, err, cfg.Name)
 	case err != nil:
-		return fmt.Errorf("list the consumers of stream %q: %w", cfg.Name, err)
+		return fmt.Errorf("list consumers of stream %q: %w", cfg.Name, err)
 	}
-	return fmt.Errorf("stream %q keeps messages only for its consumers (retention interest) and none takes subject %q, so the broker would drop the message; create the consumer that is to get it", cfg.Name, subject)
+	return fmt.Errorf("stream %q has interest retention and no consumer for subject %q, so the broker would drop the message; create a consumer for the subject", cfg.Name, subject)
 }
 
-// consumerTakes reports whether the consumer gets messages stored under the subject.
+// consumerMatches reports whether the consumer receives messages stored under the subject.
 func consumerTakes(cfg jetstream.ConsumerConfig, stored string) bool {
 	filters := filtersOf(cfg)
 	return len(filters) == 0 || slices.ContainsFunc(filters, func(one string) bool { return subjectsMeet(one, stored) })
 }
 
-// storedSubject is the subject under which the stream stores what is published to subject.
-// Where the stream computes a part of it, everything from there on is a wildcard.
+// storedSubject applies the stream's subject transform to subject. The first computed token and
+// everything after it become a wildcard.
 func storedSubject(transform *jetstream.SubjectTransformConfig, subject string) string {
 	if transform == nil || transform.Destination == "" || transform.Source != "" && !subjectCovers(transform.Source, subject) {
 		return subject
@@ -58,7 +58,7 @@ func storedSubject(transform *jetstream.SubjectTransformConfig, subject string) 
 	return strings.Join(tokens, ".")
 }
 
-// subjectsMeet reports whether some subject is one of both. Both may contain wildcards.
+// subjectsOverlap reports whether any subject matches both a and b, which may contain wildcards.
 func subjectsMeet(a, b string) bool {
 	as, bs := strings.Split(a, "."), strings.Split(b, ".")
 	for i := range min(len(as), len(bs)) {

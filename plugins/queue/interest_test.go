@@ -12,7 +12,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// consumerFor makes a consumer of a stream, which takes the given subjects, or all.
+// consumerFor creates a consumer for the given subjects, or for all if none are given.
 func (b *broker) consumerFor(t testing.TB, stream, name string, subjects ...string) {
 	t.Helper()
 	_, err := b.js.CreateConsumer(t.Context(), stream, jetstream.ConsumerConfig{
@@ -23,7 +23,7 @@ func (b *broker) consumerFor(t testing.TB, stream, name string, subjects ...stri
 	}
 }
 
-func TestMessageIsSentOnlyWhileAConsumerWouldGetIt(t *testing.T) {
+func TestInterestStreamRequiresMatchingConsumer(t *testing.T) {
 	t.Parallel()
 	renamed := &jetstream.SubjectTransformConfig{Source: "orders.*", Destination: "kept.{{wildcard(1)}}"}
 	for name, c := range map[string]struct {
@@ -42,7 +42,7 @@ func TestMessageIsSentOnlyWhileAConsumerWouldGetIt(t *testing.T) {
 			m := message(newID(t), "hello")
 			refused := func(when string) {
 				t.Helper()
-				if err := s.Send(t.Context(), m); !sdk.IsDisconnected(err) || !strings.Contains(err.Error(), "create the consumer") {
+				if err := s.Send(t.Context(), m); !sdk.IsDisconnected(err) || !strings.Contains(err.Error(), "create a consumer") {
 					t.Errorf("%s: %v, want it refused as long as there is no consumer", when, err)
 				}
 			}
@@ -71,7 +71,7 @@ func TestMessageIsSentOnlyWhileAConsumerWouldGetIt(t *testing.T) {
 	}
 }
 
-func TestSendAsksTheBrokerNothingButTheFirstTime(t *testing.T) {
+func TestSendCachesStreamCheck(t *testing.T) {
 	for _, retention := range []jetstream.RetentionPolicy{jetstream.LimitsPolicy, jetstream.WorkQueuePolicy, jetstream.InterestPolicy} {
 		t.Run(retention.String(), func(t *testing.T) {
 			b := newBroker(t, natsd.Config{})
@@ -95,31 +95,31 @@ func TestSendAsksTheBrokerNothingButTheFirstTime(t *testing.T) {
 				t.Fatal(err)
 			}
 			if n, _, err := questions.Pending(); n != 0 || err != nil {
-				t.Errorf("%d questions for 20 messages, %v", n, err)
+				t.Errorf("%d API requests for 20 messages, %v", n, err)
 			}
 		})
 	}
 }
 
-func TestDeadLetterThatNobodyWouldGetIsNotTakenForDelivered(t *testing.T) {
+func TestSuspendFailsIfDeadLetterWouldBeDropped(t *testing.T) {
 	t.Parallel()
 	b := withDeadLetters(t, jetstream.StreamConfig{Retention: jetstream.InterestPolicy})
 	b.put(t, "orders.a", "bad")
 	r := receive(t, b.s.URL(), map[string]any{"dead_letter_subject": "dead.orders", "ack_wait": "1s"})
 	h := r.next()
 	err := h.Settle(t.Context(), sdk.Suspended)
-	if err == nil || !strings.Contains(err.Error(), "create the consumer") {
+	if err == nil || !strings.Contains(err.Error(), "create a consumer") {
 		t.Errorf("suspended with %v, though the dead letter would be dropped", err)
 	}
 	h.end(err)
-	b.consumerFor(t, "DEAD", "undertaker")
+	b.consumerFor(t, "DEAD", "reader")
 	r.next().settle(t, sdk.Suspended)
 	if n := len(b.messages(t, "DEAD")); n != 1 {
 		t.Errorf("%d dead letters, want 1", n)
 	}
 }
 
-func TestSubjectsMeet(t *testing.T) {
+func TestSubjectsOverlap(t *testing.T) {
 	for _, c := range []struct {
 		a, b string
 		want bool

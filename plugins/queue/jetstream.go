@@ -22,7 +22,7 @@ func (jetStream) openSink(ctx context.Context, p sendProperties, env sdk.Env) (s
 	return &sink{p: p, env: env, link: newLink(ctx, p.connection, env.Log), checking: make(chan struct{}, 1)}, nil
 }
 
-// minDuplicateWindow is the smallest window that a broker takes.
+// minDuplicateWindow is the smallest window that the broker accepts.
 const minDuplicateWindow = 100 * time.Millisecond
 
 // checkSend implements driver.
@@ -34,7 +34,7 @@ func (jetStream) checkSend(p *sendProperties) []error {
 		errs = append(errs, checkSubject("subject", p.Subject, false))
 	}
 	if p.DuplicateWindow.D() < minDuplicateWindow {
-		errs = append(errs, problem("duplicate_window", "is %s, want %s or more", p.DuplicateWindow, minDuplicateWindow))
+		errs = append(errs, problem("duplicate_window", "is %s; the minimum is %s", p.DuplicateWindow, minDuplicateWindow))
 	}
 	return errs
 }
@@ -53,12 +53,12 @@ func (jetStream) checkReceive(p *receiveProperties) []error {
 		errs = append(errs, checkSubject("dead_letter_subject", p.DeadLetterSubject, false))
 	}
 	if p.AckWait.D() < minAckWait {
-		errs = append(errs, problem("ack_wait", "is %s, want %s or more", p.AckWait, minAckWait))
+		errs = append(errs, problem("ack_wait", "is %s; the minimum is %s", p.AckWait, minAckWait))
 	}
 	return errs
 }
 
-// streamProblems are those of what both sides have in common.
+// streamProblems validates the JetStream properties common to send ports and receive locations.
 func (c connection) streamProblems() []error {
 	errs := append(unfit(c.Broker, map[string]string{"queue": c.Queue, "topic": c.Topic, "virtual_host": c.VirtualHost}), checkName("stream", c.Stream))
 	if c.Stream == "" {
@@ -71,7 +71,7 @@ func (c connection) streamProblems() []error {
 		}
 	}
 	if ways > 1 {
-		errs = append(errs, problem("", "user, token and credentials_file exclude each other; give one of them"))
+		errs = append(errs, problem("", "user, token and credentials_file are mutually exclusive; set only one"))
 	}
 	return errs
 }

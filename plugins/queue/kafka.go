@@ -8,7 +8,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// kafkaTopics is the driver for Kafka.
+// kafkaDriver is the driver for Kafka.
 type kafkaTopics struct{}
 
 var _ driver = kafkaTopics{}
@@ -19,10 +19,10 @@ func (kafkaTopics) checkReceive(p *receiveProperties) []error {
 		"subject": p.Subject, "dead_letter_subject": p.DeadLetterSubject, "message_id_header": p.MessageIDHeader,
 	})...)
 	if p.Consumer == "" {
-		errs = append(errs, problem("consumer", "is required: the group of consumers whose offsets are kept"))
+		errs = append(errs, problem("consumer", "is required: it names the consumer group that stores the offsets"))
 	}
 	if p.DeadLetterQueue != "" && p.DeadLetterQueue == p.Topic {
-		errs = append(errs, problem("dead_letter_queue", "leads back to this location; use another topic"))
+		errs = append(errs, problem("dead_letter_queue", "is the topic that this location reads; use a different topic"))
 	}
 	if p.Batch != nil {
 		errs = append(errs, p.Batch.check()...)
@@ -36,7 +36,7 @@ func (kafkaTopics) checkSend(p *sendProperties) []error {
 		"subject": p.Subject, "exchange": p.Exchange, "routing_key": p.RoutingKey,
 	})...)
 	if p.Create {
-		errs = append(errs, problem("create", "is for JetStream; make the topic in the broker, where partitions and replicas can be chosen"))
+		errs = append(errs, problem("create", "is only supported by JetStream; create the topic on the broker, where you can choose partitions and replicas"))
 	}
 	if p.Split != nil {
 		errs = append(errs, checkSeparator("split", p.Split.Separator)...)
@@ -88,7 +88,7 @@ func (k kafkaTopics) openSink(_ context.Context, p sendProperties, env sdk.Env) 
 	return &topicSink{mq.NewSink(kafka.New(cfg), sink), kafka.NewSearch(cfg, env.Epoch > 0)}, nil
 }
 
-// topicSink is a port to Kafka.
+// topicSink sends to a Kafka topic.
 type topicSink struct {
 	*mq.Sink
 	search *kafka.Search
@@ -99,8 +99,8 @@ var (
 	_ sdk.AsyncSink = (*topicSink)(nil)
 )
 
-// Probe implements sdk.Prober. It connects first, which ends the transaction that an earlier process
-// has left open.
+// Probe implements sdk.Prober. It connects first, which ends any transaction left open by a
+// previous process.
 func (s *topicSink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, error) {
 	made, ok := idTime(m.ID)
 	if !ok {

@@ -29,7 +29,7 @@ func (k *kafkaBroker) putEverywhere(t *testing.T, partitions int32) {
 	}
 }
 
-// placesOf are PARTITION:OFFSET of the items, sorted.
+// placesOf returns the sorted PARTITION:OFFSET of each item.
 func placesOf(items []adaptertest.Item) []string {
 	var places []string
 	for _, item := range items {
@@ -40,8 +40,8 @@ func placesOf(items []adaptertest.Item) []string {
 	return places
 }
 
-// Offsets are kept under the group's name, so that another node goes on where one has ended.
-func TestPartitionsAreReadWithoutTheirGroup(t *testing.T) {
+// Offsets are stored under the group's name, so another node continues where the first stopped.
+func TestStandalonePartitionsUseGroupOffsets(t *testing.T) {
 	k := newKafka(t, 4, "orders")
 	k.putEverywhere(t, 4)
 	h := k.alone(t, map[string]any{"partitions": []int{0, 3}})
@@ -65,8 +65,8 @@ func TestPartitionsAreReadWithoutTheirGroup(t *testing.T) {
 	}
 }
 
-// While the brokers are away nothing is lost, and offsets follow a coordinator that has moved.
-func TestPartitionsOutliveBrokersAndCoordinators(t *testing.T) {
+// Nothing is lost during a broker outage, and commits follow a coordinator that has moved.
+func TestStandaloneSurvivesOutageAndCoordinatorMove(t *testing.T) {
 	t.Parallel()
 	k := newKafkaOf(t, 3, 2, "orders")
 	k.putEverywhere(t, 2)
@@ -102,10 +102,10 @@ func TestPartitionsOutliveBrokersAndCoordinators(t *testing.T) {
 	}
 }
 
-func TestPartitionsThatCannotBeReadAreRefused(t *testing.T) {
+func TestUnreadablePartitionsAreRejected(t *testing.T) {
 	k := newKafka(t, 2, "orders")
 	if got := k.alone(t, map[string]any{"partitions": []int{2}}).WaitBackingOff("in"); !strings.Contains(got, "has no partition 2") {
-		t.Errorf("a partition too many: %q", got)
+		t.Errorf("nonexistent partition: %q", got)
 	}
 	k.putEverywhere(t, 2)
 	member := k.alone(t, nil)
@@ -114,7 +114,7 @@ func TestPartitionsThatCannotBeReadAreRefused(t *testing.T) {
 	for _, item := range h.WaitItems("in", 2) {
 		_ = h.Settle("in", item.Key, sdk.Delivered)
 	}
-	if got := h.WaitBackingOff("in"); !strings.Contains(got, "has members") {
+	if got := h.WaitBackingOff("in"); !strings.Contains(got, "has active members") {
 		t.Errorf("a group with members: %q", got)
 	}
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
-// inBatches starts a location with batches; nil: without.
+// inBatches starts a location with the given batch settings, or without batching if nil.
 func (k *kafkaBroker) inBatches(t *testing.T, batch map[string]any, more map[string]any) *adaptertest.Handler {
 	t.Helper()
 	properties := k.properties(map[string]any{"consumer": "g", "retry_delay": "50ms", "partitions": "all"})
@@ -39,7 +39,7 @@ func (k *kafkaBroker) putTexts(t *testing.T, partition int32, texts ...string) {
 	}
 }
 
-// textsOf are the contents of all items by their offsets, such as 0-1=ab, and the keys by these texts.
+// textsOf returns each item as OFFSETS=CONTENT, such as 0-1=ab, and maps those strings to keys.
 func textsOf(t *testing.T, h *adaptertest.Handler, items []adaptertest.Item) (texts []string, keys map[string]string) {
 	t.Helper()
 	keys = map[string]string{}
@@ -65,7 +65,7 @@ func wantTexts(t *testing.T, h *adaptertest.Handler, want ...string) (keys map[s
 	return keys
 }
 
-// settleAll settles items in the order of their offsets: each waits for those before it.
+// settleAll settles items in offset order, because each waits for its predecessors.
 func settleAll(t *testing.T, h *adaptertest.Handler, keys map[string]string) {
 	t.Helper()
 	for _, text := range slices.Sorted(maps.Keys(keys)) {
@@ -75,7 +75,7 @@ func settleAll(t *testing.T, h *adaptertest.Handler, keys map[string]string) {
 	}
 }
 
-func TestConsecutiveRecordsAreOneMessage(t *testing.T) {
+func TestConsecutiveRecordsAreBatched(t *testing.T) {
 	k := newKafka(t, 1, "orders")
 	for i := range 4 {
 		k.put(t, &kgo.Record{Topic: "orders", Key: []byte("k"), Value: []byte(strconv.Itoa(i)), Headers: []kgo.RecordHeader{
@@ -99,9 +99,9 @@ func TestConsecutiveRecordsAreOneMessage(t *testing.T) {
 	}
 }
 
-// A consumer dies with a batch that was not full. The next one has more records and other settings,
-// or makes no batches any more.
-func TestBatchesStayTheSame(t *testing.T) {
+// A consumer dies holding a partial batch. The next one sees more records and has different
+// settings, or has batching off.
+func TestBatchBoundariesSurviveFailover(t *testing.T) {
 	for name, next := range map[string]map[string]any{"other settings": {"messages": 10, "wait": "200ms", "separator": ";"}, "no batches": nil} {
 		t.Run(name, func(t *testing.T) {
 			k := newKafka(t, 1, "orders")
@@ -124,8 +124,9 @@ func TestBatchesStayTheSame(t *testing.T) {
 	}
 }
 
-// Records that may have been delivered alone, before the location had batches, come alone again.
-func TestRecordsInDoubtStayAlone(t *testing.T) {
+// Records that may have been delivered individually before batching was enabled must stay
+// individual.
+func TestRecordsInDoubtStayUnbatched(t *testing.T) {
 	k := newKafka(t, 1, "orders")
 	k.putTexts(t, 0, "a", "b", "c")
 	h := k.inBatches(t, nil, nil)
@@ -144,8 +145,8 @@ func TestRecordsInDoubtStayAlone(t *testing.T) {
 	})
 }
 
-// A record with the separator would become several. Resumed, it goes alone.
-func TestRecordsWithTheSeparatorAreAsked(t *testing.T) {
+// A record that contains the separator cannot be batched. When resumed, it is delivered on its own.
+func TestRecordWithSeparatorIsSuspended(t *testing.T) {
 	k := newKafka(t, 1, "orders")
 	k.putTexts(t, 0, "a", "b\nc", "d")
 	h := k.inBatches(t, map[string]any{"wait": "200ms"}, nil)
@@ -169,7 +170,7 @@ func TestRecordsWithTheSeparatorAreAsked(t *testing.T) {
 	}
 }
 
-func TestSuspendedBatchIsReadAgain(t *testing.T) {
+func TestSuspendedBatchCanBeRecalled(t *testing.T) {
 	k := newKafka(t, 1, "orders")
 	k.putTexts(t, 0, "a", "b", "c")
 	h := k.inBatches(t, map[string]any{"messages": 2, "wait": "200ms"}, nil)
@@ -187,9 +188,9 @@ func TestSuspendedBatchIsReadAgain(t *testing.T) {
 	}
 }
 
-// Consumers of a group come and go while records arrive. Each new owner of a partition makes the
-// same batches.
-func TestBatchesOutliveRebalances(t *testing.T) {
+// Consumers join and leave the group while records arrive. Each new owner of a partition forms
+// the same batches.
+func TestBatchesSurviveRebalances(t *testing.T) {
 	t.Parallel()
 	const partitions, records = 4, 400
 	k := newKafka(t, partitions, "orders")
@@ -240,8 +241,7 @@ func TestBatchesOutliveRebalances(t *testing.T) {
 	})
 }
 
-// Records of a transaction that was aborted are no messages, and the markers of transactions are
-// none either.
+// Neither the records of aborted transactions nor transaction markers become messages.
 func TestAbortedRecordsAreNotReceived(t *testing.T) {
 	k := newKafka(t, 1, "orders")
 	c := k.client(t, kgo.TransactionalID("test"))
@@ -265,8 +265,8 @@ func TestBatchPropertiesAreChecked(t *testing.T) {
 	base := map[string]any{"broker": "kafka://h:1", "topic": "t", "consumer": "g"}
 	for text, want := range map[string]string{
 		`{}`:                     "",
-		`{"messages":0}`:         "more than 0",
-		`{"separator":""}`:       "separator has 0 bytes",
+		`{"messages":0}`:         "greater than 0",
+		`{"separator":""}`:       "separator is 0 bytes long",
 		`{"wiat":"1s"}`:          "wiat",
 		`{"wait":"soon"}`:        "not a duration",
 		`{"separator":"\r\n"}`:   "",
@@ -283,7 +283,7 @@ func TestBatchPropertiesAreChecked(t *testing.T) {
 		}
 	}
 	_, err := sdk.DecodeProperties[receiveProperties]([]byte(`{"broker":"amqp://h:1","queue":"q","dead_letter_queue":"d","batch":{}}`))
-	if err == nil || !strings.Contains(err.Error(), "batch: means nothing to amqp://") {
+	if err == nil || !strings.Contains(err.Error(), "batch: is not supported by amqp://") {
 		t.Errorf("batches of RabbitMQ: %v", err)
 	}
 }

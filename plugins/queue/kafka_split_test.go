@@ -31,7 +31,7 @@ func (k *kafkaBroker) splitter(t testing.TB, more map[string]any) sdk.Sink {
 	return s
 }
 
-// visible returns what a reader of committed transactions gets, partition by partition.
+// visible returns what a read_committed consumer sees, sorted by partition.
 func (k *kafkaBroker) visible(t testing.TB) (all []*kgo.Record) {
 	t.Helper()
 	ends := map[int32]int64{}
@@ -40,7 +40,7 @@ func (k *kafkaBroker) visible(t testing.TB) (all []*kgo.Record) {
 			ends[p.Partition] = p.HighWatermark
 		}
 	}
-	// Markers of transactions show that the end is reached.
+	// The last offset may be a transaction marker.
 	c := k.client(t, kgo.ConsumeTopics("orders"), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords())
 	defer c.Close()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), patience)
@@ -71,7 +71,7 @@ func valuesOf(records []*kgo.Record) string {
 	return strings.Join(values, "|")
 }
 
-func TestMessageBecomesSeveralRecords(t *testing.T) {
+func TestSplitSendsSeveralRecords(t *testing.T) {
 	k := newKafka(t, 4, "orders")
 	s := k.splitter(t, nil)
 	m := message(uuid.NewString(), "a\nb\n\nc\n")
@@ -94,8 +94,8 @@ func TestMessageBecomesSeveralRecords(t *testing.T) {
 	}
 }
 
-// Messages that are sent at the same time share transactions. One with a record that the topic does
-// not take is refused, and the others arrive.
+// Concurrent messages share transactions. A message with an oversized record is rejected, and
+// the others arrive.
 func TestMessagesShareTransactions(t *testing.T) {
 	k := newKafka(t, 4, "orders")
 	s := k.splitter(t, nil)
@@ -127,9 +127,9 @@ func TestMessagesShareTransactions(t *testing.T) {
 	}
 }
 
-// A message whose transaction failed before the commit has not arrived, and the error says so. The
+// If a transaction fails before the commit, the error shows that the message did not arrive. The
 // next attempt ends the open transaction.
-func TestBrokenTransactionLeavesNothing(t *testing.T) {
+func TestFailedTransactionLeavesNoRecords(t *testing.T) {
 	t.Parallel()
 	k := newKafka(t, 1, "orders")
 	s := k.splitter(t, map[string]any{"timeout": "1s"})
@@ -173,8 +173,8 @@ func TestBrokenTransactionLeavesNothing(t *testing.T) {
 	}
 }
 
-// Without an answer to the commit, the message may have arrived.
-func TestUnclearCommitIsInDoubt(t *testing.T) {
+// If the commit gets no response, the message may have arrived.
+func TestUnconfirmedCommitIsInDoubt(t *testing.T) {
 	t.Parallel()
 	k := newKafka(t, 1, "orders")
 	s := k.splitter(t, map[string]any{"timeout": "1s"})
@@ -189,7 +189,7 @@ func TestUnclearCommitIsInDoubt(t *testing.T) {
 	}
 }
 
-// probe asks a port of an owner with this epoch.
+// probe calls Probe on a new port with the given epoch.
 func (k *kafkaBroker) probe(t *testing.T, epoch uint64, more map[string]any, m *sdk.Message) sdk.Arrival {
 	t.Helper()
 	env := quiet
@@ -206,7 +206,7 @@ func (k *kafkaBroker) probe(t *testing.T, epoch uint64, more map[string]any, m *
 	return answer
 }
 
-func TestKafkaPortTellsWhatHasArrived(t *testing.T) {
+func TestKafkaProbe(t *testing.T) {
 	k := newKafka(t, 3, "orders")
 	split := map[string]any{"split": map[string]any{}}
 	for name, c := range map[string]struct {
@@ -245,7 +245,7 @@ func TestKafkaPortTellsWhatHasArrived(t *testing.T) {
 	}
 }
 
-// deleteAll removes the records of all partitions, as their retention does.
+// deleteAll deletes the records of all partitions, as retention would.
 func (k *kafkaBroker) deleteAll(t *testing.T) {
 	t.Helper()
 	c := k.client(t)
@@ -263,9 +263,9 @@ func (k *kafkaBroker) deleteAll(t *testing.T) {
 	}
 }
 
-// An owner dies before it has committed a transaction. The next owner ends the transaction, and
-// knows that the message has not arrived.
-func TestNextOwnerEndsATransaction(t *testing.T) {
+// An owner dies before committing a transaction. The next owner aborts it and knows that the
+// message did not arrive.
+func TestNextOwnerAbortsOpenTransaction(t *testing.T) {
 	k := newKafka(t, 1, "orders")
 	c := k.client(t, kgo.TransactionalID("fairlead--test"))
 	if err := c.BeginTransaction(); err != nil {

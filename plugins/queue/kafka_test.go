@@ -21,7 +21,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
-// kafkaBroker is one in the test's process, which can be out of reach.
+// kafkaBroker is an in-process broker that can be made unreachable.
 type kafkaBroker struct {
 	*kfake.Cluster
 	away atomic.Bool
@@ -59,7 +59,7 @@ func newKafkaOf(t testing.TB, brokers int, partitions int32, topics ...string) *
 	return k
 }
 
-// moodyListener closes what comes while the broker is away.
+// gatedListener closes incoming connections while the broker is down.
 type moodyListener struct {
 	net.Listener
 	k *kafkaBroker
@@ -121,7 +121,7 @@ func (k *kafkaBroker) put(t testing.TB, records ...*kgo.Record) {
 	}
 }
 
-// records returns all of a topic, partition by partition.
+// records returns all records of a topic.
 func (k *kafkaBroker) records(t testing.TB, topic string) (all []*kgo.Record) {
 	t.Helper()
 	want := int64(0)
@@ -138,7 +138,7 @@ func (k *kafkaBroker) records(t testing.TB, topic string) (all []*kgo.Record) {
 	return all
 }
 
-// uncommitted returns what the group has not dealt with.
+// uncommitted returns the records at or after the group's committed offsets.
 func (k *kafkaBroker) uncommitted(t testing.TB, group string) (left []*kgo.Record) {
 	t.Helper()
 	committed := k.committed(t, group)
@@ -188,7 +188,7 @@ func TestKafkaSourceConformance(t *testing.T) {
 		Concurrent: true,
 		Adapter:    adapter(), NameProperty: "file.name", Recalls: true, Stored: true, Ordered: true, Timeout: 30 * time.Second, MaxInFlight: 32,
 		New: func(t testing.TB) adaptertest.SourceFixture {
-			// A partition for each item: how far a group is in one is a single number.
+			// Use one partition per item, because a group stores only one offset per partition.
 			k := newKafka(t, 64, "orders")
 			next := int32(-1)
 			return adaptertest.SourceFixture{
@@ -238,9 +238,9 @@ func TestKafkaSinkConformance(t *testing.T) {
 	})
 }
 
-// Fates come in any order; what is committed has nothing undone before it, and a commit
-// without a clear answer is repeated.
-func TestKafkaOffsetsFollowTheFates(t *testing.T) {
+// Messages are settled in any order. An offset is committed only if everything before it is
+// settled, and an indeterminate commit is retried.
+func TestKafkaCommitsOnlySettledPrefix(t *testing.T) {
 	t.Parallel()
 	k := newKafka(t, 1, "orders")
 	for i := range 3 {
@@ -255,7 +255,7 @@ func TestKafkaOffsetsFollowTheFates(t *testing.T) {
 		t.Error("the second message is settled although the first is not")
 	}
 	if got := k.committed(t, "g")[0]; got > 0 {
-		t.Errorf("offset %d is committed, and the first message is not dealt with", got)
+		t.Errorf("offset %d is committed although the first message is not settled", got)
 	}
 	var refused atomic.Int32
 	k.ControlKey(int16(kmsg.OffsetCommit), func(r kmsg.Request) (kmsg.Response, error, bool) {
@@ -285,7 +285,7 @@ func TestKafkaOffsetsFollowTheFates(t *testing.T) {
 	}
 }
 
-func TestKafkaRefusesWhatTheTopicDoesNotTake(t *testing.T) {
+func TestKafkaRejectsOversizedMessageAndMissingTopic(t *testing.T) {
 	k := newKafka(t, 1, "orders")
 	open := func(more map[string]any) sdk.Sink {
 		s, err := openSink(t.Context(), decode[sendProperties](t, k.properties(more)), quiet)

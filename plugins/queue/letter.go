@@ -14,7 +14,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// letter is a stored message as it was first received, wherever it lies now.
+// storedMessage is a message as originally received, even if it is now a dead letter.
 type letter struct {
 	stream  string
 	seq     uint64
@@ -22,11 +22,11 @@ type letter struct {
 	subject string
 	header  nats.Header
 	data    []byte
-	id      string // the key, if it is known
+	id      string // cached result of key
 }
 
-// key identifies the stored message. The sequence number begins anew when a stream is
-// deleted and made again, hence the time of storing: both together never come back.
+// key uniquely identifies the stored message. It includes the timestamp, because sequence
+// numbers restart when a stream is recreated.
 func (l *letter) key() string {
 	if l.id != "" {
 		return l.id
@@ -34,12 +34,12 @@ func (l *letter) key() string {
 	return l.stream + ":" + strconv.FormatUint(l.seq, 10) + ":" + strconv.FormatInt(l.stored.UnixNano(), 10)
 }
 
-// parseKey undoes key.
+// parseKey is the inverse of key.
 func parseKey(key string) (l letter, err error) {
 	rest, nanos, ok := cutLast(key)
 	stream, seq, ok2 := cutLast(rest)
 	if !ok || !ok2 || stream == "" {
-		return l, fmt.Errorf("key %q is not one of this adapter, STREAM:SEQUENCE:TIME", key)
+		return l, fmt.Errorf("invalid key %q: expected STREAM:SEQUENCE:TIME", key)
 	}
 	at, err := strconv.ParseInt(nanos, 10, 64)
 	if err != nil {
@@ -52,7 +52,7 @@ func parseKey(key string) (l letter, err error) {
 	return l, nil
 }
 
-// cutLast cuts around the last colon: the name of a stream may contain some.
+// cutLast splits s at the last colon. Stream names may contain colons.
 func cutLast(s string) (before, after string, found bool) {
 	i := strings.LastIndexByte(s, ':')
 	if i < 0 {
@@ -61,8 +61,8 @@ func cutLast(s string) (before, after string, found bool) {
 	return s[:i], s[i+1:], true
 }
 
-// isMarker reports whether it is no message but a note that the stream puts where the last
-// message of a subject was removed (subject_delete_marker_ttl, NATS ADR-43).
+// isMarker reports whether this is a delete marker, which the stream inserts when the last
+// message of a subject is removed (subject_delete_marker_ttl, NATS ADR-43).
 func (l *letter) isMarker() bool {
 	return len(l.data) == 0 && l.header.Get("Nats-Marker-Reason") != ""
 }
@@ -78,7 +78,7 @@ func (l *letter) item() sdk.Item {
 	return sdk.Item{Key: l.key(), Context: context, Size: int64(len(l.data)), SizeIs: sdk.Exact}
 }
 
-// body is the content for a delivery that is started.
+// body returns the content for an asynchronous delivery.
 func (l *letter) body() *sdk.MessagePart {
 	part := sdk.InlinePart(textValue(l.header, headerPartName), textValue(l.header, headerContentType), l.data)
 	return &part

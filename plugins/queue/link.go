@@ -18,36 +18,36 @@ import (
 )
 
 const (
-	// A lost connection is sought again this often, per server, before it is given
-	// up; then the endpoint reports the error and starts anew after its back-off.
+	// reconnects is the number of reconnect attempts per server. After that, the endpoint
+	// reports the error and restarts with backoff.
 	reconnects    = 10
 	reconnectWait = 500 * time.Millisecond
-	// A broker that has fallen silent is noticed after pingEvery × (pingsOut + 1).
+	// An unresponsive broker is detected after pingEvery × (pingsOut + 1).
 	pingEvery = 10 * time.Second
 	pingsOut  = 2
-	// closeTimeout bounds the wait for a connection's last callback.
+	// closeTimeout limits the wait for a connection's last callback.
 	closeTimeout = 5 * time.Second
-	// statusPoll is how often a wait looks whether the connection is back.
+	// statusPoll is how often waitConnected checks the connection.
 	statusPoll = 100 * time.Millisecond
 )
 
 var (
 	// errLinkClosed is returned by connect after close.
 	errLinkClosed = errors.New("endpoint is closed")
-	// errLost is the cause of contexts that end with the connection.
+	// errLost is the cancellation cause when the connection drops.
 	errLost = errors.New("connection to broker lost")
 )
 
-// link keeps the connection of an endpoint. It connects at the first use, and again after the
-// connection was given up. Nothing is buffered while the connection is down: a publish fails at
-// once instead of taking effect later.
+// link manages an endpoint's connection. It connects on first use, and again after the client
+// has stopped reconnecting. Nothing is buffered while disconnected: a publish fails immediately
+// instead of taking effect later.
 type link struct {
 	p   connection
 	log *slog.Logger
 
-	// dialing is full during a dial.
+	// dialing is a semaphore held during a dial.
 	dialing chan struct{}
-	ctx     context.Context // ends at close
+	ctx     context.Context // canceled by close
 	cancel  context.CancelFunc
 
 	mu   sync.Mutex
@@ -58,11 +58,11 @@ type link struct {
 type conn struct {
 	nc       *nats.Conn
 	js       jetstream.JetStream
-	asker    atomic.Pointer[asker] // nil until the connection is made
+	asker    atomic.Pointer[asker] // nil until connected
 	closedCh chan struct{}         // closed after the last callback
 
 	mu   sync.Mutex
-	up   context.Context // ends when the connection is lost; a new one when it is back
+	up   context.Context // canceled on disconnect, replaced on reconnect
 	down context.CancelFunc
 }
 
@@ -101,8 +101,8 @@ func (c *conn) connected() bool {
 	return c.nc.Status() == nats.CONNECTED && c.upContext().Err() == nil
 }
 
-// whileUp returns a context for one request that also ends with the connection. Without it, nats.go
-// would wait for an answer that can no longer arrive.
+// whileUp returns a request context that is also canceled on disconnect. Otherwise nats.go would
+// wait for a reply that can no longer arrive.
 func (c *conn) whileUp(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	stop := context.AfterFunc(c.upContext(), func() { cancel(errLost) })
@@ -112,7 +112,8 @@ func (c *conn) whileUp(ctx context.Context) (context.Context, context.CancelFunc
 	}
 }
 
-// why returns the reason for a request's error; ctx is the request's context.
+// requestError returns errLost if the request with context ctx was canceled by a disconnect, and
+// err otherwise.
 func why(ctx context.Context, err error) error {
 	if errors.Is(err, context.Canceled) && errors.Is(context.Cause(ctx), errLost) {
 		return errLost
@@ -120,15 +121,14 @@ func why(ctx context.Context, err error) error {
 	return err
 }
 
-// newLink takes the context of the endpoint's opening. The context ends soon, but has the lease
-// that every write to the broker requires.
+// newLink returns a link. ctx is the context in which the endpoint is opened. Its cancellation
+// is ignored, but it carries the lease that every write to the broker requires.
 func newLink(ctx context.Context, p connection, log *slog.Logger) *link {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	return &link{p: p, log: log, dialing: make(chan struct{}, 1), ctx: ctx, cancel: cancel}
 }
 
-// connect returns the connection, dialling if there is none. Its errors are
-// sdk.Disconnected.
+// connect returns the connection, dialing if necessary. Its errors are sdk.Disconnected.
 func (l *link) connect(ctx context.Context) (*conn, error) {
 	if c := l.current(); c != nil && l.ctx.Err() == nil && c.connected() {
 		return c, nil
@@ -144,7 +144,7 @@ func (l *link) connect(ctx context.Context) (*conn, error) {
 	}
 	if c := l.current(); c != nil && !c.nc.IsClosed() {
 		if !c.connected() {
-			return nil, sdk.Unreached(fmt.Errorf("%w; it is sought again", errLost))
+			return nil, sdk.Unreached(fmt.Errorf("%w; reconnecting", errLost))
 		}
 		return c, nil
 	}
@@ -158,7 +158,7 @@ func (l *link) connect(ctx context.Context) (*conn, error) {
 	return c, nil
 }
 
-// notConnected returns the error of a failed dial.
+// dialError classifies the error from a failed dial.
 func notConnected(err error) error {
 	wrapped := fmt.Errorf("connect to broker: %w", err)
 	var dial *net.OpError
@@ -192,7 +192,7 @@ func (l *link) dial(ctx context.Context) (*conn, error) {
 		nats.ReconnectBufSize(-1),
 		nats.PingInterval(pingEvery), nats.MaxPingsOutstanding(pingsOut),
 		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) {
-			l.log.Warn("broker reports an error", "error", err)
+			l.log.Warn("broker reported an error", "error", err)
 		}),
 		nats.DisconnectErrHandler(func(_ *nats.Conn, err error) {
 			c.lost()
@@ -202,7 +202,7 @@ func (l *link) dial(ctx context.Context) (*conn, error) {
 		}),
 		nats.ReconnectHandler(func(*nats.Conn) {
 			c.back()
-			l.log.Info("connection to broker is back")
+			l.log.Info("reconnected to broker")
 		}),
 		nats.ClosedHandler(func(*nats.Conn) {
 			c.lost()
@@ -245,10 +245,10 @@ func (l *link) auth() []nats.Option {
 	return opts
 }
 
-// close ends the connection and waits a limited time for its goroutines.
+// close closes the connection and waits up to closeTimeout for its callbacks.
 func (l *link) close() {
 	l.cancel()
-	l.dialing <- struct{}{} // a dial under way ends by l.ctx
+	l.dialing <- struct{}{} // canceling l.ctx aborts a dial in progress
 	defer func() { <-l.dialing }()
 	c := l.current()
 	if c == nil {
@@ -263,7 +263,7 @@ func (l *link) close() {
 	}
 }
 
-// waitConnected waits until the connection is up, is given up, or ctx ends.
+// waitConnected waits until the connection is up or closed, or ctx is done.
 func (c *conn) waitConnected(ctx context.Context) error {
 	if c.connected() {
 		return nil
@@ -275,22 +275,22 @@ func (c *conn) waitConnected(ctx context.Context) error {
 		case c.connected():
 			return nil
 		case c.nc.IsClosed():
-			return sdk.Disconnected(fmt.Errorf("broker: connection given up after %d attempts", reconnects))
+			return sdk.Disconnected(fmt.Errorf("cannot reconnect to broker after %d attempts", reconnects))
 		}
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():
-			return sdk.Disconnected(fmt.Errorf("broker: not connected: %w", ctx.Err()))
+			return sdk.Disconnected(fmt.Errorf("not connected to broker: %w", ctx.Err()))
 		}
 	}
 }
 
-// dialer ends dials together with the endpoint, and the first dial also with the caller's context.
-// nats.go itself supports no contexts.
+// dialer adds cancellation, which nats.go lacks. Dials are canceled when the endpoint closes,
+// and the first dial also by the caller's context.
 type dialer struct {
 	life    context.Context
 	timeout time.Duration
-	// address, if not nil, replaces every dialled address.
+	// address, if set, overrides the address to dial.
 	address func() (string, error)
 
 	mu    sync.Mutex

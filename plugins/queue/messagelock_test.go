@@ -11,8 +11,8 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
-// lockedQueue is a queue without sessions, as Azure Service Bus has them, with n messages whose locks
-// last a second.
+// lockedQueue starts a Service Bus-style queue without sessions, holding n messages with
+// one-second locks.
 func lockedQueue(t *testing.T, n int) (*sessionBroker, *adaptertest.Handler) {
 	t.Helper()
 	b := newSessionBroker(t)
@@ -42,7 +42,7 @@ func (b *sessionBroker) awaitRenewals(t *testing.T, more int) {
 	})
 }
 
-func TestTheLocksOfMessagesAreRenewed(t *testing.T) {
+func TestMessageLocksAreRenewed(t *testing.T) {
 	t.Parallel()
 	b, h := lockedQueue(t, 3)
 	h.WaitItems("in", 3)
@@ -57,15 +57,14 @@ func TestTheLocksOfMessagesAreRenewed(t *testing.T) {
 	}
 }
 
-// When one lock is lost, the message with this lock comes again under its key. The other messages
-// stay held.
-func TestALostMessageLockBringsOneMessageAgain(t *testing.T) {
+// When one lock is lost, that message is redelivered under the same key. The others stay held.
+func TestLostMessageLockRedeliversOneMessage(t *testing.T) {
 	t.Parallel()
 	b, h := lockedQueue(t, 3)
 	h.WaitItems("in", 3)
 	b.awaitRenewals(t, 3)
 	b.loseMessage(1)
-	b.awaitRenewals(t, 3) // also of the others in the same request
+	b.awaitRenewals(t, 3) // includes the other locks in the same request
 	for i := range 3 {
 		key := fmt.Sprint("id:m", i)
 		if i != 1 {
@@ -80,6 +79,6 @@ func TestALostMessageLockBringsOneMessageAgain(t *testing.T) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if n := len(b.conns); n != 1 {
-		t.Errorf("%d connections, want one: a lost lock concerns its message alone", n)
+		t.Errorf("%d connections, want one: a lost lock affects only its message", n)
 	}
 }

@@ -6,29 +6,29 @@ import (
 )
 
 const (
-	// answeredLimit bounds the keys that are remembered after their answer. No more
-	// messages than that can be answered while a copy of the first is on its way from the
-	// connection to the source: those that are held, and those that arrived before the copy.
+	// ackedLimit is the number of acknowledged keys to remember. While a redelivery travels from
+	// the connection to the source, only the messages already held and those that arrived before
+	// it can be acknowledged, so this is enough.
 	answeredLimit = 2 * maxPrefetch
-	// answeredFor is how long a key is remembered, far longer than a copy takes for that
-	// way. What is offered later was meant to be: somebody has set the consumer back.
+	// ackedFor is how long a key is remembered, which is far longer than that trip takes. A
+	// later redelivery is intentional: an operator has rewound the consumer.
 	answeredFor = 10 * time.Second
 )
 
-// offers tells a message that is new from another copy of one that the source holds or has
-// just answered. The broker offers a message again if it saw no sign of life for ack_wait,
-// because it was away or the connection was. Handed to the runtime, such a copy would wait
-// for its turn, and by then, maybe long after the acknowledgement, nobody would know its key.
+// deduper detects redeliveries of messages that the source still holds or has just acknowledged.
+// The broker redelivers a message after ack_wait without a heartbeat, for example after an
+// outage. If the runtime received such a duplicate, it could sit in the backlog until long after
+// the acknowledgment, when its key has been forgotten, and be delivered twice.
 type offers struct {
 	mu       sync.Mutex
 	held     map[string]*delivery
 	answered map[string]answered
-	// order is a ring of the keys of answered; next is where the oldest stands.
+	// order is a ring buffer of the keys in acked. next is the index of the oldest.
 	order []string
 	next  int
 }
 
-// answered is the answer that settled a message and that the broker has confirmed.
+// ackRecord is the confirmed acknowledgment that settled a message.
 type answered struct {
 	text string
 	at   time.Time
@@ -38,24 +38,25 @@ func newOffers() *offers {
 	return &offers{held: map[string]*delivery{}, answered: map[string]answered{}}
 }
 
-// offer is what an arriving message turned out to be.
+// arrival classifies an incoming message.
 type offer int
 
 const (
-	offerNew      offer = iota // the source holds it from now on, until release
-	offerHeld                  // a copy of one that is held
-	offerAnswered              // a copy of one that was answered, which may have to be repeated
+	offerNew      offer = iota // held from now until release
+	offerHeld                  // redelivery of a held message
+	offerAnswered              // redelivery of an acknowledged message; the ack may need repeating
 )
 
-// arrived takes a message and says what it is, and how it was answered if it was.
+// arrived registers and classifies a message. For arrivalAcked, it also returns the
+// acknowledgment that was sent.
 func (o *offers) arrived(d *delivery) (is offer, answer string) {
 	key := d.key()
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	// The consumer of an earlier session may have been another one, whose message cannot
-	// be answered any more.
+	// An earlier session may have used a different consumer, whose messages can no longer be
+	// acknowledged.
 	if first := o.held[key]; first != nil && first.ses.created.Equal(d.ses.created) {
-		first.beaten.Store(d.beaten.Load()) // ack_wait has begun anew with the copy
+		first.beaten.Store(d.beaten.Load()) // the redelivery restarted ack_wait
 		return offerHeld, ""
 	}
 	if a, ok := o.answered[key]; ok && time.Since(a.at) < answeredFor {
@@ -65,7 +66,8 @@ func (o *offers) arrived(d *delivery) (is offer, answer string) {
 	return offerNew, ""
 }
 
-// release is called before the message is given back, and when the source is done with it.
+// release forgets a held message. It is called before a requeue, and when the source is done
+// with the message.
 func (o *offers) release(d *delivery) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -74,7 +76,7 @@ func (o *offers) release(d *delivery) {
 	}
 }
 
-// settled notes the answer that the broker has confirmed.
+// settled records an acknowledgment that the broker has confirmed.
 func (o *offers) settled(d *delivery, answer string) {
 	key := d.key()
 	o.mu.Lock()

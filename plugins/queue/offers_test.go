@@ -12,7 +12,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-func TestWhatIsOfferedAgainWhileItIsHeldIsDeliveredOnce(t *testing.T) {
+func TestRedeliveryOfHeldMessageIsDropped(t *testing.T) {
 	const n = 4
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
@@ -21,7 +21,7 @@ func TestWhatIsOfferedAgainWhileItIsHeldIsDeliveredOnce(t *testing.T) {
 	}
 	p := newProxy(t, b.s.Addr())
 	r := receive(t, p.url(), map[string]any{"ack_wait": "1s"})
-	first := r.next() // the others wait for their turn, as behind a slow port
+	first := r.next() // the others wait, as they would behind a slow port
 	waitFor(t, "all to be held", func() bool { return b.consumer(t).NumAckPending == n })
 
 	p.away.Store(true)
@@ -46,8 +46,8 @@ func TestWhatIsOfferedAgainWhileItIsHeldIsDeliveredOnce(t *testing.T) {
 	}
 }
 
-// expire returns when ack_wait is over for n messages: another client gets them, and gives
-// them back at once.
+// expire waits until ack_wait has passed for n messages. Another client receives them and
+// immediately requeues them.
 func (b *broker) expire(t testing.TB, n int) {
 	t.Helper()
 	c, err := b.js.Consumer(t.Context(), "ORDERS", "fairlead")
@@ -63,7 +63,7 @@ func (b *broker) expire(t testing.TB, n int) {
 		all = append(all, m)
 	}
 	if len(all) != n || batch.Error() != nil {
-		t.Fatalf("%d messages were offered again, want %d: %v", len(all), n, batch.Error())
+		t.Fatalf("%d messages were redelivered, want %d: %v", len(all), n, batch.Error())
 	}
 	for _, m := range all {
 		if err := m.Nak(); err != nil {
@@ -72,7 +72,7 @@ func (b *broker) expire(t testing.TB, n int) {
 	}
 }
 
-func TestCopyThatWasOnItsWayWhenTheMessageWasAcknowledgedIsAnsweredAlike(t *testing.T) {
+func TestLateRedeliveryGetsSameAck(t *testing.T) {
 	for verdict, answer := range map[sdk.Verdict]string{sdk.Delivered: answerAck, sdk.Suspended: answerTerm} {
 		t.Run(answer, func(t *testing.T) {
 			b := newBroker(t, natsd.Config{})
@@ -103,7 +103,7 @@ func TestCopyThatWasOnItsWayWhenTheMessageWasAcknowledgedIsAnsweredAlike(t *test
 	}
 }
 
-// nextAnswer returns the next answer that is no sign of life.
+// nextAnswer returns the next acknowledgment that is not a heartbeat.
 func nextAnswer(t testing.TB, answers *nats.Subscription) *nats.Msg {
 	t.Helper()
 	for {
@@ -117,20 +117,20 @@ func nextAnswer(t testing.TB, answers *nats.Subscription) *nats.Msg {
 	}
 }
 
-func TestAnsweredMessagesAreRememberedWithinALimit(t *testing.T) {
+func TestAckedKeysAreBounded(t *testing.T) {
 	o, ses := newOffers(), &session{}
 	at := func(seq uint64) *delivery { return &delivery{letter: letter{stream: "S", seq: seq}, ses: ses} }
 	for seq := range uint64(3 * answeredLimit) {
 		o.settled(at(seq), answerAck)
-		o.settled(at(seq), answerAck) // a copy that was answered
+		o.settled(at(seq), answerAck) // a redelivery, acknowledged again
 	}
 	if len(o.answered) != answeredLimit || len(o.order) != answeredLimit {
 		t.Errorf("%d keys, %d in order; want %d", len(o.answered), len(o.order), answeredLimit)
 	}
 	if is, _ := o.arrived(at(3*answeredLimit - 1)); is != offerAnswered {
-		t.Error("the last one is forgotten")
+		t.Error("the newest key was forgotten")
 	}
 	if is, _ := o.arrived(at(2*answeredLimit - 1)); is != offerNew {
-		t.Error("one from long ago is remembered")
+		t.Error("an evicted key is still remembered")
 	}
 }

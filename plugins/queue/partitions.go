@@ -7,26 +7,26 @@ import (
 	"github.com/invopop/jsonschema"
 )
 
-// allPartitions is written instead of a list.
+// allPartitions is the keyword that selects every partition.
 const allPartitions = "all"
 
-// partitions are those of a topic that a location reads without joining its group.
+// partitions lists the partitions that a location reads without joining its consumer group.
 type partitions struct {
 	all     bool
 	numbers []int32
-	// wrong means that the value has neither form. Validate reports it.
+	// invalid is set if the value is neither a list nor "all". Validate reports it.
 	wrong bool
 }
 
 // IsZero reports whether the location joins its group.
 func (p partitions) IsZero() bool { return !p.all && !p.wrong && len(p.numbers) == 0 }
 
-// JSONSchema accepts every value: the error of a schema with two forms would name neither.
+// JSONSchema accepts any value, because the validation error for a oneOf schema would be unhelpful.
 func (partitions) JSONSchema() *jsonschema.Schema { return &jsonschema.Schema{} }
 
 func (p partitions) check() error {
 	if p.wrong {
-		return problem("partitions", "want a list of numbers from 0 on, such as [0, 3], or all")
+		return problem("partitions", "must be all or a list of non-negative numbers, such as [0, 3]")
 	}
 	return nil
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-func TestPartitionsHaveTwoForms(t *testing.T) {
+func TestPartitionsAcceptListOrAll(t *testing.T) {
 	for value, right := range map[any]bool{"all": true, "some": false, 3: false, -1: false} {
 		for _, written := range []any{value, []any{value}} {
 			_, list := written.([]any)
@@ -17,7 +17,7 @@ func TestPartitionsHaveTwoForms(t *testing.T) {
 				t.Fatal(err)
 			}
 			want := right && !list || list && value == 3
-			if _, err := sdk.DecodeProperties[receiveProperties](data); (err == nil) != want || err != nil && !strings.Contains(err.Error(), "such as [0, 3], or all") {
+			if _, err := sdk.DecodeProperties[receiveProperties](data); (err == nil) != want || err != nil && !strings.Contains(err.Error(), "must be all or a list") {
 				t.Errorf("partitions: %v: %v", written, err)
 			}
 		}

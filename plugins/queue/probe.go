@@ -14,26 +14,25 @@ import (
 )
 
 const (
-	// clockSlack bounds the difference between the clocks of the broker and of the node that
-	// created an ID.
+	// clockSlack is the maximum assumed clock skew between the broker and the node that created
+	// an ID.
 	clockSlack = 5 * time.Minute
-	// scanTimeout bounds the search through a stream's headers.
+	// scanTimeout limits a scan of a stream's headers.
 	scanTimeout = time.Minute
-	// scanIdle ends the broker's side of a search that was broken off.
+	// scanIdle is how long the broker keeps the consumer of an abandoned scan.
 	scanIdle = 30 * time.Second
 )
 
-// Probe tells whether the message is in the stream.
+// Probe reports whether the message is in the stream.
 //
-// While the ID is younger than half the stream's duplicate window, and the stream
-// still holds all it took since, sending again cannot double: the broker knows the
-// ID, even after a restart, when it rebuilds what it knows from the stream. Half,
-// because time passes until the resend, and clocks differ.
+// If the ID is younger than half the duplicate window and the stream has removed nothing since,
+// a resend cannot create a duplicate. The broker remembers the ID, and after a restart it
+// rebuilds its ID table from the stream. The other half of the window allows for the delay until
+// the resend and for clock skew.
 //
-// Later the stream's headers are searched from the ID's time on. Found is proof of
-// arrival. Not found is proof of absence only if nothing was removed meanwhile, by
-// limits, by consumers (retention other than limits) or by hand. In all other
-// cases the answer is Unknown.
+// Otherwise Probe scans the stream's headers from the ID's timestamp. A match proves arrival. No
+// match proves absence only if nothing has been removed since, whether by limits, by consumers
+// (retention other than limits) or manually. In all other cases the result is Unknown.
 func (s *sink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, error) {
 	made, ok := idTime(m.ID)
 	if !ok {
@@ -49,7 +48,7 @@ func (s *sink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, error) {
 		}
 	}
 	if info.Config.Retention != jetstream.LimitsPolicy {
-		// A search would itself count as a consumer there.
+		// With this retention policy, the scan would count as a consumer.
 		return sdk.Unknown, nil
 	}
 	found, err := s.search(ctx, c, info, m.ID, made)
@@ -57,7 +56,7 @@ func (s *sink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, error) {
 	case ctx.Err() != nil:
 		return 0, ctx.Err()
 	case errors.Is(err, context.DeadlineExceeded):
-		s.env.Log.Warn("search for a message in the stream took too long", "stream", s.p.Stream, "id", m.ID, "limit", scanTimeout)
+		s.env.Log.Warn("timed out searching the stream for a message", "stream", s.p.Stream, "id", m.ID, "limit", scanTimeout)
 		return sdk.Unknown, nil
 	case err != nil:
 		return 0, fmt.Errorf("search stream %q: %w", s.p.Stream, err)
@@ -75,7 +74,7 @@ func (s *sink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, error) {
 	return sdk.Unknown, nil
 }
 
-// look connects and asks about the stream.
+// streamInfo connects and fetches the stream's current state.
 func (s *sink) look(ctx context.Context) (*conn, jetstream.Stream, *jetstream.StreamInfo, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.p.Timeout.D())
 	defer cancel()
@@ -109,8 +108,8 @@ func idTime(id string) (time.Time, bool) {
 	return time.UnixMilli(ms), true
 }
 
-// withinWindow reports whether the broker still drops a message with an ID made
-// then, with time to spare. Age is measured on the broker's clock.
+// withinWindow reports whether the broker would still deduplicate an ID created at made, with a
+// safety margin. Age is measured on the broker's clock.
 func withinWindow(info *jetstream.StreamInfo, made time.Time) bool {
 	now := info.TimeStamp
 	if now.IsZero() { // brokers before 2.10
@@ -126,15 +125,15 @@ func retained(info *jetstream.StreamInfo, made time.Time) bool {
 	since := made.Add(-clockSlack)
 	switch {
 	case info.Created.After(made):
-		return false // another stream of that name may have held it
+		return false // an earlier stream with this name may have held it
 	case st.Lost != nil:
 		return false
 	case st.LastSeq < firstEver(info):
-		return true // none ever
+		return true // the stream has never stored a message
 	case st.Msgs == 0:
 		return !st.LastTime.IsZero() && st.LastTime.Before(since)
 	case st.Msgs != st.LastSeq-st.FirstSeq+1:
-		return false // some are missing between the first and the last
+		return false // there are gaps
 	}
 	return st.FirstSeq == firstEver(info) || st.FirstTime.Before(since)
 }
@@ -145,11 +144,11 @@ func nothingSince(info *jetstream.StreamInfo, made time.Time) bool {
 	return st.LastSeq < firstEver(info) || !st.LastTime.IsZero() && st.LastTime.Before(made.Add(-clockSlack))
 }
 
-// firstEver is the sequence number of the stream's very first message.
+// firstEver returns the sequence number at which the stream started.
 func firstEver(info *jetstream.StreamInfo) uint64 { return max(1, info.Config.FirstSeq) }
 
-// search looks for the message in the part of the stream between the ID's time and the last message
-// of info. Only headers are transferred.
+// search scans for the message from the ID's timestamp up to the last message in info. It
+// transfers only headers.
 func (s *sink) search(ctx context.Context, c *conn, info *jetstream.StreamInfo, id string, made time.Time) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, scanTimeout)
 	defer cancel()
@@ -162,7 +161,7 @@ func (s *sink) search(ctx context.Context, c *conn, info *jetstream.StreamInfo, 
 		MaxResetAttempts:  3,
 	}
 	if info.Config.SubjectTransform == nil {
-		// With a transform the stored subject is another than the published one.
+		// With a transform, the stored subject differs from the published one.
 		cfg.FilterSubjects = []string{s.p.Subject}
 	}
 	consumer, err := c.js.OrderedConsumer(ctx, s.p.Stream, cfg)

@@ -18,7 +18,7 @@ func probe(t *testing.T, s *sink, m *sdk.Message, want sdk.Arrival) {
 		t.Fatal(err)
 	}
 	if got != want {
-		t.Errorf("probe says %d, want %d (1 arrived, 2 absent, 3 unknown)", got, want)
+		t.Errorf("probe returned %d, want %d (1 arrived, 2 absent, 3 unknown)", got, want)
 	}
 }
 
@@ -29,7 +29,7 @@ func send(t *testing.T, s *sink, m *sdk.Message) {
 	}
 }
 
-func TestYoungMessageMayBeSentAgainBecauseTheBrokerKnowsIt(t *testing.T) {
+func TestProbeRecentMessageReliesOnDeduplication(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	s := newSink(t, b.s.URL(), nil)
@@ -42,8 +42,8 @@ func TestYoungMessageMayBeSentAgainBecauseTheBrokerKnowsIt(t *testing.T) {
 	}
 }
 
-// laterID makes an ID that is later than everything before, by the broker's clock
-// of nanoseconds too.
+// laterID returns an ID whose timestamp is later than all previous events, even at the broker's
+// nanosecond resolution.
 func laterID(t *testing.T) string {
 	t.Helper()
 	began := time.Now()
@@ -56,7 +56,7 @@ func laterID(t *testing.T) string {
 	return id
 }
 
-// outgrow waits until a message is too old for half of a window.
+// outgrow waits until a message is older than half the window.
 func outgrow(t *testing.T, id string, window time.Duration) {
 	t.Helper()
 	made, ok := idTime(id)
@@ -66,7 +66,7 @@ func outgrow(t *testing.T, id string, window time.Duration) {
 	waitFor(t, "the window to pass", func() bool { return time.Since(made) > window/2 })
 }
 
-func TestOldMessageIsLookedForInTheStream(t *testing.T) {
+func TestProbeOldMessageScansStream(t *testing.T) {
 	const window = 100 * time.Millisecond
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{Duplicates: window})
@@ -74,11 +74,11 @@ func TestOldMessageIsLookedForInTheStream(t *testing.T) {
 	there, not := message(laterID(t), "there"), message(laterID(t), "not there")
 	outgrow(t, not.ID, window)
 
-	probe(t, s, not, sdk.Absent) // nothing ever came
+	probe(t, s, not, sdk.Absent) // the stream has never stored a message
 	b.put(t, "orders.other", "of another subject")
 	probe(t, s, not, sdk.Absent)
 	send(t, s, there)
-	for i := range 700 { // more than the client asks for at once
+	for i := range 700 { // more than one client batch
 		b.put(t, "orders.in", fmt.Sprint(i))
 	}
 	b.put(t, "orders.other", "the last one, which the search does not see")
@@ -93,10 +93,10 @@ func TestOldMessageIsLookedForInTheStream(t *testing.T) {
 		t.Fatal(err)
 	}
 	probe(t, s, there, sdk.Arrived)
-	probe(t, s, not, sdk.Unknown) // the deleted one may have been it
+	probe(t, s, not, sdk.Unknown) // it may have been the deleted one
 }
 
-func TestProbeIsUnsureAboutWhatTheStreamNoLongerHolds(t *testing.T) {
+func TestProbeIsUnknownAfterDeletions(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	stream := b.stream(t, jetstream.StreamConfig{})
 	s := newSink(t, b.s.URL(), nil)
@@ -127,12 +127,12 @@ func TestProbeIsUnsureAboutWhatTheStreamNoLongerHolds(t *testing.T) {
 		probe(t, s, m, sdk.Unknown)
 		probe(t, s, next, sdk.Arrived)
 	})
-	t.Run("work queue that was worked off", func(t *testing.T) {
+	t.Run("drained work queue", func(t *testing.T) {
 		work := b.stream(t, jetstream.StreamConfig{Name: "WORK", Subjects: []string{"work"}, Retention: jetstream.WorkQueuePolicy})
 		s := newSink(t, b.s.URL(), map[string]any{"stream": "WORK", "subject": "work"})
 		m := message(laterID(t), "x")
 		send(t, s, m)
-		probe(t, s, m, sdk.Absent) // still held, so the broker surely knows it
+		probe(t, s, m, sdk.Absent) // still stored, so the broker knows the ID
 		c, err := work.CreateConsumer(t.Context(), jetstream.ConsumerConfig{Durable: "w", AckPolicy: jetstream.AckExplicitPolicy})
 		if err != nil {
 			t.Fatal(err)
@@ -148,7 +148,7 @@ func TestProbeIsUnsureAboutWhatTheStreamNoLongerHolds(t *testing.T) {
 	})
 }
 
-func TestProbeOfAMissingStreamIsAnError(t *testing.T) {
+func TestProbeMissingStreamIsAnError(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	s := newSink(t, b.s.URL(), map[string]any{"create": true})
 	if got, err := s.Probe(t.Context(), message(newID(t), "x")); !sdk.IsDisconnected(err) {
@@ -156,7 +156,7 @@ func TestProbeOfAMissingStreamIsAnError(t *testing.T) {
 	}
 }
 
-func TestRetainedIsTrueOnlyIfNothingCanBeMissing(t *testing.T) {
+func TestRetainedOnlyIfNothingCanBeMissing(t *testing.T) {
 	made := time.Date(2026, 1, 2, 3, 0, 0, 0, time.UTC)
 	long := made.Add(-time.Hour) // before any message with that ID
 	just := made.Add(-time.Minute)
@@ -189,7 +189,7 @@ func TestRetainedIsTrueOnlyIfNothingCanBeMissing(t *testing.T) {
 	}
 }
 
-func TestWindowIsHalfUsedAndOnTheBrokersClock(t *testing.T) {
+func TestWithinWindowUsesHalfWindowAndBrokerClock(t *testing.T) {
 	made := time.Date(2026, 1, 2, 3, 0, 0, 0, time.UTC)
 	for age, want := range map[time.Duration]bool{
 		-time.Second: false, 0: true, 59 * time.Second: true, 60 * time.Second: false, 3 * time.Minute: false,

@@ -9,7 +9,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-func TestDefaultsOfProperties(t *testing.T) {
+func TestPropertyDefaults(t *testing.T) {
 	r := decode[receiveProperties](t, map[string]any{"broker": "nats://b", "stream": "S", "consumer": "C"})
 	if r.AckWait.D() != time.Minute || r.Prefetch != 0 || r.RetryDelay.D() != 5*time.Second || r.Timeout.D() != 10*time.Second {
 		t.Errorf("receive defaults: %+v", r)
@@ -20,7 +20,7 @@ func TestDefaultsOfProperties(t *testing.T) {
 	}
 }
 
-func TestWrongPropertiesAreExplained(t *testing.T) {
+func TestInvalidPropertiesAreExplained(t *testing.T) {
 	send := map[string]any{"broker": "nats://b:4222", "stream": "S", "subject": "s"}
 	receive := map[string]any{"broker": "nats://b:4222", "stream": "S", "consumer": "C"}
 	for name, c := range map[string]struct {
@@ -29,28 +29,28 @@ func TestWrongPropertiesAreExplained(t *testing.T) {
 		value    any
 		want     string
 	}{
-		"another broker":      {send, "broker", "mqtt://user:secret@h:1883", "broker: mqtt://...: not served yet; this version speaks "},
-		"second of two":       {send, "broker", "nats://h:1,mqtt://h", "mqtt://...: not served yet"},
+		"another broker":      {send, "broker", "mqtt://user:secret@h:1883", "broker: scheme mqtt:// is not supported; the supported schemes are "},
+		"second of two":       {send, "broker", "nats://h:1,mqtt://h", "mqtt:// is not supported"},
 		"no stream":           {map[string]any{"broker": "nats://b:4222"}, "subject", "s", "stream: is required"},
-		"star in the middle":  {send, "headers", []string{"ftp.*.x"}, "its beginning and a star"},
-		"no scheme":           {send, "broker", "localhost:4222", "write it as nats://host:4222"},
-		"no host":             {send, "broker", "nats://", "not an address"},
-		"bad port":            {send, "broker", "nats://h:x", "not an address"},
-		"credentials in it":   {send, "broker", "nats://u:secret@h:4222", "belong into user and password"},
-		"path":                {send, "broker", "nats://h:4222/x", "more than host and port"},
-		"stream with a dot":   {send, "stream", "A.B", "names contain no"},
+		"star in the middle":  {send, "headers", []string{"ftp.*.x"}, "a prefix followed by *"},
+		"no scheme":           {send, "broker", "localhost:4222", "use a URL such as nats://host:4222"},
+		"no host":             {send, "broker", "nats://", "not a valid address"},
+		"bad port":            {send, "broker", "nats://h:x", "not a valid address"},
+		"credentials in it":   {send, "broker", "nats://u:secret@h:4222", "must not contain credentials"},
+		"path":                {send, "broker", "nats://h:4222/x", "only a host and a port"},
+		"stream with a dot":   {send, "stream", "A.B", "names must not contain"},
 		"wildcard subject":    {send, "subject", "a.*", "wildcard"},
-		"empty token":         {send, "subject", "a..b", "empty part"},
+		"empty token":         {send, "subject", "a..b", "has an empty token"},
 		"space in subject":    {send, "subject", "a b", "space or control"},
 		"line break":          {send, "subject", "a\r\nPUB x 0", "space or control"},
-		"password, no user":   {send, "password", "secret", "a password needs one"},
-		"no timeout":          {send, "timeout", "0s", "more than 0s"},
-		"tiny window":         {send, "duplicate_window", "1ms", "100ms or more"},
+		"password, no user":   {send, "password", "secret", "required when password is set"},
+		"no timeout":          {send, "timeout", "0s", "greater than 0s"},
+		"tiny window":         {send, "duplicate_window", "1ms", "the minimum is 100ms"},
 		"unknown":             {send, "subjects", "x", "subjects"},
-		"consumer name":       {receive, "consumer", "a b", "names contain no"},
-		"> in the middle":     {receive, "subject", "a.>.b", "only at the end"},
-		"short ack_wait":      {receive, "ack_wait", "10ms", "1s or more"},
-		"negative prefetch":   {receive, "prefetch", -1, "want 0 to 1024"},
+		"consumer name":       {receive, "consumer", "a b", "names must not contain"},
+		"> in the middle":     {receive, "subject", "a.>.b", "only allowed as the last token"},
+		"short ack_wait":      {receive, "ack_wait", "10ms", "the minimum is 1s"},
+		"negative prefetch":   {receive, "prefetch", -1, "between 0 and 1024"},
 		"wildcard dead queue": {receive, "dead_letter_subject", "dead.>", "wildcard"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -73,13 +73,13 @@ func TestWrongPropertiesAreExplained(t *testing.T) {
 				t.Fatalf("error %v, want one with %q", err, c.want)
 			}
 			if strings.Contains(err.Error(), "secret") {
-				t.Errorf("error gives the secret away: %v", err)
+				t.Errorf("error leaks the secret: %v", err)
 			}
 		})
 	}
 }
 
-func TestWildcardSubjectsAreReceived(t *testing.T) {
+func TestWildcardSubjectsAreValidForReceiving(t *testing.T) {
 	for _, subject := range []string{"a", "a.*.c", "a.>", ">"} {
 		if err := checkSubject("subject", subject, true); err != nil {
 			t.Error(err)

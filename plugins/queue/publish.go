@@ -11,14 +11,14 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-// publish gives a message to the stream that takes its subject, and returns nil only
-// when a stream has confirmed it. Its errors are those of jetstream's PublishMsg, and
-// errLost. It makes one attempt. Many may be under way at once.
+// publish makes one attempt to publish a message, and returns nil only if a stream confirmed it.
+// It returns the same errors as jetstream's PublishMsg, plus errLost. It is safe for concurrent
+// use.
 func (c *conn) publish(ctx context.Context, m *nats.Msg) error {
 	return confirmation(c.ask(ctx, m))
 }
 
-// confirmation reads a stream's answer to a publish.
+// confirmation parses a stream's reply to a publish.
 func confirmation(answer *nats.Msg, err error) error {
 	switch {
 	case errors.Is(err, nats.ErrNoResponders):
@@ -43,9 +43,8 @@ func confirmation(answer *nats.Msg, err error) error {
 	return nil
 }
 
-// plainlyConfirmed recognises the answer that nearly all messages get, such as
-// {"stream":"ORDERS","seq":7}: reading it as JSON costs as much as all the rest of a
-// publish.
+// isPlainAck recognizes the usual reply, such as {"stream":"ORDERS","seq":7}. This fast path
+// matters because JSON decoding costs as much as the rest of the publish.
 func plainlyConfirmed(answer []byte) bool {
 	const head = `{"stream":"`
 	rest, ok := bytes.CutPrefix(answer, []byte(head))

@@ -16,73 +16,72 @@ import (
 )
 
 const (
-	// pullHeartbeat is how often the broker shows that a request is known to it; after
-	// two missing ones the request is made again.
+	// pullHeartbeat is the broker's heartbeat interval for a pending pull request. The request
+	// is reissued after two missed heartbeats.
 	pullHeartbeat = 2 * time.Second
-	// pullTime is how long the broker keeps a request that it has too few messages for.
-	// Between two requests the consumer is looked at.
+	// pullExpiry is how long the broker keeps an unfilled request. The consumer is verified
+	// between requests.
 	pullTime = 6 * time.Second
-	// pullLook is how often a source looks whether all is well with its requests.
+	// pullCheck is the interval between health checks of the pending requests.
 	pullLook = time.Second
-	// pullPause keeps a broker that refuses requests from being asked without end.
+	// pullPause is the delay before retrying a failed request.
 	pullPause = 250 * time.Millisecond
 
-	// maxAsked bounds the bytes that the broker may have to send at once. It drops a
-	// client that it has to buffer too much for: 64 MiB unless configured.
+	// maxRequested limits the bytes requested at one time. The broker disconnects a client for
+	// which it has to buffer too much (64 MiB by default).
 	maxAsked = 32 << 20
-	// maxHeld bounds the bytes of the messages in memory, those asked for included. One
-	// message may always be held, however large.
+	// maxHeld limits the bytes of messages in memory, including requested ones. A single message
+	// is always allowed, whatever its size.
 	maxHeld = 64 << 20
-	// frameBytes is more than subject and reply of a message have, which the broker
-	// counts.
+	// frameBytes is an upper bound on a message's subject and reply subject, which the broker
+	// counts toward its size.
 	frameBytes = 16 << 10
 )
 
-// puller has the broker send messages, as many as there is room for. It makes requests
-// as in NATS ADR-13, by itself: the client's own consumers keep messages in buffers
-// where no sign of life is given for them, and from where they are not given back.
+// puller fetches as many messages as there is room for. It implements pull requests (NATS
+// ADR-13) itself, because nats.go's consumers hold messages in buffers where they get no
+// heartbeats and cannot be requeued.
 //
-// Every request is for a number of messages and for bytes that there is room for; the
-// broker ends it at the first message that does not fit.
+// Each request has a message limit and a byte limit. The broker ends the request at the first
+// message that does not fit.
 type puller struct {
 	ses     *session
-	subject string // that requests are published to
-	// largest is the size that no message exceeds.
+	subject string // subject for pull requests
+	// largest is the maximum possible message size.
 	largest int
-	// take gets every message, in the order of the stream, and must not block. It calls
-	// release when the message is not held any more.
+	// take is called for every message, in stream order, and must not block. It must arrange for
+	// release to be called when the message is no longer held.
 	take func(m *nats.Msg)
 
-	// deliveries are the messages that were taken and not released. None is added after
-	// stop.
+	// deliveries counts messages that were taken and not yet released. None are added after stop.
 	deliveries sync.WaitGroup
-	// wakeCh says that there may be something to do.
+	// wakeCh signals that there may be work to do.
 	wakeCh chan struct{}
 
 	mu        sync.Mutex
 	inbox     *inbox
-	all       []*inbox // that are not closed yet
+	all       []*inbox // inboxes not yet closed
 	held      int
 	heldBytes int
-	// requests are those at the broker, which serves one after the other; asked and
-	// askedBytes are what may still come of all of them.
+	// requests are the pending requests, which the broker serves in order. asked and askedBytes
+	// are their total unfilled amounts.
 	requests          []request
 	asked, askedBytes int
-	// cramped: the next message does not fit before one that is held has gone.
+	// full means that the next message will not fit until a held one is released.
 	cramped bool
-	over    bool      // nothing is taken any more
-	heard   time.Time // of the broker, about requests
-	trouble error     // what the broker says against a request
+	over    bool      // no more messages are accepted
+	heard   time.Time // last time the broker responded to a request
+	trouble error     // error that the broker reported for a request
 }
 
-// request is what is left of one at the broker.
+// request is the unfilled part of a pull request.
 type request struct{ n, bytes int }
 
-// inbox is where the answers to requests arrive. What is requested after some trouble
-// goes to another one, so that answers to lost requests do not add to it.
+// inbox receives the replies to pull requests. It is replaced after an error, so that late
+// replies to abandoned requests are not counted against new ones.
 type inbox struct {
 	sub      *nats.Subscription
-	closedCh chan struct{} // after its last message was taken
+	closedCh chan struct{} // closed after the last message was taken
 }
 
 func newPuller(ses *session, take func(m *nats.Msg)) *puller {
@@ -97,13 +96,13 @@ func newPuller(ses *session, take func(m *nats.Msg)) *puller {
 	}
 }
 
-// run keeps requests at the broker until ctx ends, which is no error, or the session
-// cannot go on. It waits out reconnects, and for the time of one timeout also a broker
-// that has restarted and does not serve its streams yet.
+// run issues pull requests until ctx is done, in which case it returns nil, or until the session
+// fails. It rides out reconnects and, for up to one timeout, a restarted broker that is not
+// serving its streams yet.
 func (p *puller) run(ctx context.Context) error {
 	look := time.NewTicker(pullLook)
 	defer look.Stop()
-	var since time.Time // when the trouble began
+	var since time.Time // when the current run of errors began
 	for {
 		err := p.step(ctx)
 		switch {
@@ -124,7 +123,7 @@ func (p *puller) run(ctx context.Context) error {
 			return sdk.Disconnected(p.errorf("%w", err))
 		}
 		if err != nil {
-			p.ses.env.Log.Debug("requests for messages are made again", "reason", err)
+			p.ses.env.Log.Debug("retrying pull request", "reason", err)
 			p.leave()
 			pause(ctx, pullPause)
 			continue
@@ -144,8 +143,7 @@ func (p *puller) errorf(format string, args ...any) error {
 	return fmt.Errorf("pull from consumer %q of stream %q: %w", p.ses.p.Consumer, p.ses.p.Stream, err)
 }
 
-// step asks for messages, if there is room. It returns the trouble there is with what
-// was asked for.
+// step requests messages if there is room. It returns any error from earlier requests.
 func (p *puller) step(ctx context.Context) error {
 	if err := p.ses.c.waitConnected(ctx); err != nil {
 		return err
@@ -154,14 +152,14 @@ func (p *puller) step(ctx context.Context) error {
 	if n == 0 || err != nil {
 		return err
 	}
-	// Early, so that acknowledgements need not wait for it.
+	// Verify early, so that acknowledgments do not have to.
 	if err := p.ses.verifySince(ctx, verifyEvery/2); err != nil {
 		return err
 	}
 	return p.ask(n, bytes)
 }
 
-// room is how many messages to ask for now, and how many bytes they may have.
+// room returns how many messages and bytes to request now.
 func (p *puller) room() (n, bytes int, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -182,9 +180,9 @@ func (p *puller) room() (n, bytes int, err error) {
 	return n, bytes, nil
 }
 
-// roomLocked bounds the number of messages and their bytes. A request costs the broker
-// as much as a message, so it is one for many: when nothing is asked for, or a quarter
-// of all may come. However large a message is, one may always be held.
+// roomLocked computes the limits for the next request. A request costs the broker as much as a
+// message, so it is only issued when none is pending or a quarter of the capacity is free. A
+// single message is always allowed, whatever its size.
 func (p *puller) roomLocked() (n, bytes int) {
 	most := p.ses.prefetch
 	n, bytes = most-p.held-p.asked, min(maxAsked, maxHeld-p.heldBytes)-p.askedBytes
@@ -204,13 +202,13 @@ func (p *puller) roomLocked() (n, bytes int) {
 	return n, bytes
 }
 
-// dueLocked reports whether it is worth to ask for more.
+// dueLocked reports whether it is time for another request.
 func (p *puller) dueLocked() bool {
 	n, _ := p.roomLocked()
 	return n > 0
 }
 
-// ask publishes a request.
+// pull publishes a pull request.
 func (p *puller) ask(n, bytes int) error {
 	in, err := p.open()
 	if err != nil {
@@ -231,7 +229,7 @@ func (p *puller) ask(n, bytes int) error {
 	}
 	p.mu.Lock()
 	if p.asked == 0 {
-		p.heard = time.Now() // from now on it has to be heard of
+		p.heard = time.Now() // start the heartbeat timeout
 	}
 	p.requests = append(p.requests, request{n, bytes})
 	p.asked, p.askedBytes = p.asked+n, p.askedBytes+bytes
@@ -239,7 +237,7 @@ func (p *puller) ask(n, bytes int) error {
 	return p.ses.c.nc.PublishRequest(p.subject, in.sub.Subject, body)
 }
 
-// open returns the inbox for requests, with a new subscription if there is none.
+// open returns the current inbox, subscribing to a new one if necessary.
 func (p *puller) open() (*inbox, error) {
 	p.mu.Lock()
 	in := p.inbox
@@ -254,7 +252,7 @@ func (p *puller) open() (*inbox, error) {
 		return nil, err
 	}
 	sub.SetClosedHandler(func(string) { close(in.closedCh) })
-	if err := sub.SetPendingLimits(-1, -1); err != nil { // what is asked for bounds it
+	if err := sub.SetPendingLimits(-1, -1); err != nil { // the requests limit what is pending
 		return nil, err
 	}
 	p.mu.Lock()
@@ -264,7 +262,7 @@ func (p *puller) open() (*inbox, error) {
 	return in, nil
 }
 
-// receive takes a message or what the broker says about a request.
+// receive handles a message or a status reply.
 func (p *puller) receive(in *inbox, m *nats.Msg) {
 	status := m.Header.Get("Status")
 	if m.Reply == "" && status != "" {
@@ -272,7 +270,7 @@ func (p *puller) receive(in *inbox, m *nats.Msg) {
 		return
 	}
 	p.mu.Lock()
-	if p.over { // later than stop has waited: the broker offers it again
+	if p.over { // arrived after stop gave up waiting; the broker will redeliver it
 		p.mu.Unlock()
 		return
 	}
@@ -305,8 +303,8 @@ func (p *puller) release(m *nats.Msg) {
 	p.deliveries.Done()
 }
 
-// arrivedLocked takes a message off the first request, and that off the rest when it
-// is served: its bytes that were not needed are free then.
+// arrivedLocked counts a message against the oldest request. Once that request is filled, it is
+// removed, which frees its unused bytes.
 func (p *puller) arrivedLocked(size int) {
 	if len(p.requests) == 0 {
 		return
@@ -320,7 +318,7 @@ func (p *puller) arrivedLocked(size int) {
 	}
 }
 
-// endedLocked takes off what is left of the first request: the broker is done with it.
+// endedLocked removes the oldest request, which the broker has finished.
 func (p *puller) endedLocked() {
 	if len(p.requests) == 0 {
 		return
@@ -330,14 +328,14 @@ func (p *puller) endedLocked() {
 	p.asked, p.askedBytes = p.asked-first.n, p.askedBytes-first.bytes
 }
 
-// What a broker says of a request with a bound of bytes: that the next message has more
-// than are left of it, and, after the last message, that it is done (NATS ADR-13).
+// Status descriptions for requests with a byte limit (NATS ADR-13): the next message exceeds the
+// remaining bytes, or the last message has been sent.
 const (
 	tooLargeText  = "exceeds maxbytes"
 	completedText = "batch completed"
 )
 
-// hear takes a status: a heartbeat, or the end of a request.
+// handleStatus handles a heartbeat or the end of a request.
 func (p *puller) hear(in *inbox, m *nats.Msg, status string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -346,10 +344,10 @@ func (p *puller) hear(in *inbox, m *nats.Msg, status string) {
 	}
 	description := m.Header.Get("Description")
 	switch said := strings.ToLower(description); {
-	case status == "100", strings.Contains(said, completedText): // it waits, or all of it has come
+	case status == "100", strings.Contains(said, completedText): // heartbeat, or the request was filled
 		p.heard = time.Now()
 		return
-	case status == "404", status == "408": // its time is over
+	case status == "404", status == "408": // the request expired
 		p.heard = time.Now()
 	case p.held > 0 && strings.Contains(said, tooLargeText):
 		p.heard, p.cramped = time.Now(), true
@@ -360,7 +358,7 @@ func (p *puller) hear(in *inbox, m *nats.Msg, status string) {
 	nudge(p.wakeCh)
 }
 
-// statusError is what a status means that ends a request before its time.
+// statusError returns the error for a status that ends a request early.
 func statusError(status, description string) error {
 	text := strings.ToLower(description)
 	for part, err := range map[string]error{
@@ -378,19 +376,19 @@ func statusError(status, description string) error {
 	return fmt.Errorf("%w: %s %s", errRefused, status, description)
 }
 
-// errRefused is for requests that the broker does not take for now, such as too many
-// from too many nodes at one consumer.
-var errRefused = errors.New("broker refuses a request for messages")
+// errRefused means that the broker temporarily rejects pull requests, for example because the
+// consumer has too many waiting.
+var errRefused = errors.New("broker rejected the pull request")
 
-// heardSince reports whether the broker has given a sign since then.
+// heardSince reports whether the broker has responded without error since then.
 func (p *puller) heardSince(then time.Time) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.heard.After(then) && p.trouble == nil
 }
 
-// leave gives up what was asked for: what is on its way still arrives, what is
-// requested next goes to another inbox.
+// abandon drops the pending requests. Messages in transit still arrive, and new requests use a
+// new inbox.
 func (p *puller) leave() {
 	p.ses.doubt() // the consumer may be gone, or the broker may have just started
 	p.mu.Lock()
@@ -407,12 +405,11 @@ func (p *puller) leave() {
 	p.all = open
 	p.mu.Unlock()
 	if in != nil && (!p.ses.c.connected() || in.sub.Drain() != nil) {
-		_ = in.sub.Unsubscribe() // without a connection nothing is on its way
+		_ = in.sub.Unsubscribe() // nothing is in transit without a connection
 	}
 }
 
-// stop gives up what was asked for and waits, for closeTimeout at most, until all that
-// was on its way has been taken.
+// stop abandons the pending requests and waits up to closeTimeout for messages in transit.
 func (p *puller) stop() {
 	p.leave()
 	p.mu.Lock()

@@ -12,7 +12,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-func TestRoomForMessages(t *testing.T) {
+func TestPullRequestLimits(t *testing.T) {
 	const mib = 1 << 20
 	for name, c := range map[string]struct {
 		prefetch, largest, held, heldBytes, asked, maxBatch int
@@ -63,7 +63,7 @@ func TestPrefetchFollowsMaxInFlight(t *testing.T) {
 	}
 }
 
-func TestManyMessagesComeOnceEach(t *testing.T) {
+func TestEachMessageIsDeliveredOnce(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	const n = 500
@@ -86,7 +86,7 @@ func TestManyMessagesComeOnceEach(t *testing.T) {
 	}
 }
 
-func TestConsumerWithBoundsOfItsOwnIsServed(t *testing.T) {
+func TestConsumerRequestLimitsAreRespected(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	s := b.stream(t, jetstream.StreamConfig{})
 	_, err := s.CreateConsumer(t.Context(), jetstream.ConsumerConfig{
@@ -104,8 +104,8 @@ func TestConsumerWithBoundsOfItsOwnIsServed(t *testing.T) {
 	}
 }
 
-// A request goes round by itself: nothing comes for longer than it lasts.
-func TestMessagesStillComeAfterAnIdleTime(t *testing.T) {
+// Pull requests are reissued when they expire without a message.
+func TestReceivesAfterIdlePeriod(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	s := b.stream(t, jetstream.StreamConfig{})
 	_, err := s.CreateConsumer(t.Context(), jetstream.ConsumerConfig{Durable: "fairlead", MaxRequestExpires: 100 * time.Millisecond})
@@ -119,9 +119,9 @@ func TestMessagesStillComeAfterAnIdleTime(t *testing.T) {
 	r.next().settle(t, sdk.Delivered)
 }
 
-// More is there than may be asked for at once, and than may be held: the broker ends
-// requests for that, and the rest comes when there is room.
-func TestLargeMessagesAllCome(t *testing.T) {
+// The stream holds more than can be requested or held at once. The broker ends requests at the
+// byte limit, and the rest arrives as room frees up.
+func TestLargeMessagesAreAllDelivered(t *testing.T) {
 	const messages, size = 90, 900_000
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
@@ -130,7 +130,7 @@ func TestLargeMessagesAllCome(t *testing.T) {
 	}
 	r := receive(t, b.s.URL(), map[string]any{"prefetch": 1000})
 	var held []*held
-	for bytes := 0; bytes+size < maxAsked; bytes += size { // all of the first request
+	for bytes := 0; bytes+size < maxAsked; bytes += size { // everything in the first request
 		held = append(held, r.next())
 	}
 	for n := len(held); n < messages; n++ {
@@ -142,7 +142,7 @@ func TestLargeMessagesAllCome(t *testing.T) {
 	}
 }
 
-func TestWhatIsOnItsWayWhenReceivingEndsIsGivenBackAtOnce(t *testing.T) {
+func TestMessagesInTransitAreRequeuedOnStop(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	for i := range 50 {
@@ -166,7 +166,7 @@ func TestWhatIsOnItsWayWhenReceivingEndsIsGivenBackAtOnce(t *testing.T) {
 			missing--
 		case <-time.After(patience):
 			first.end(nil)
-			t.Fatalf("%d messages were not given back, and wait for ack_wait", missing)
+			t.Fatalf("%d messages were not requeued and are waiting for ack_wait", missing)
 		}
 	}
 	first.settle(t, sdk.Delivered) // its delivery outlived Run
@@ -175,13 +175,13 @@ func TestWhatIsOnItsWayWhenReceivingEndsIsGivenBackAtOnce(t *testing.T) {
 	}
 }
 
-func TestReceivingGoesOnWhileDeliveriesOfThePauseBeforeAreUnderWay(t *testing.T) {
+func TestResumeWhileEarlierDeliveriesAreInFlight(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	b.put(t, "orders.a", "long")
 	r := receive(t, b.s.URL(), map[string]any{"ack_wait": "1s"})
 	long := r.next()
-	r.cancel() // as for a pause
+	r.cancel() // like a pause
 	if err := r.ended(); err != nil {
 		t.Errorf("Run ended with %v", err)
 	}
@@ -196,11 +196,11 @@ func TestReceivingGoesOnWhileDeliveriesOfThePauseBeforeAreUnderWay(t *testing.T)
 	long.settle(t, sdk.Delivered)
 	next.settle(t, sdk.Delivered)
 	if info := b.consumer(t); info.NumRedelivered != 0 || info.NumAckPending != 0 {
-		t.Errorf("%d redelivered, %d pending: signs of life were missing", info.NumRedelivered, info.NumAckPending)
+		t.Errorf("%d redelivered, %d pending: heartbeats were missing", info.NumRedelivered, info.NumAckPending)
 	}
 }
 
-func TestOrderedSourceHasOneMessageUnderWay(t *testing.T) {
+func TestOrderedSourceHasOneMessageInFlight(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	for i := range 5 {
@@ -219,13 +219,13 @@ func TestOrderedSourceHasOneMessageUnderWay(t *testing.T) {
 			t.Errorf("message %d is %q", i, got)
 		}
 		if info := b.consumer(t); info.NumAckPending != 1 {
-			t.Errorf("%d messages are under way, want 1", info.NumAckPending)
+			t.Errorf("%d messages are in flight, want 1", info.NumAckPending)
 		}
 		h.settle(t, sdk.Delivered)
 	}
 }
 
-func TestOrderedSourceRefusesAConsumerThatHandsOutMany(t *testing.T) {
+func TestOrderedSourceRejectsConcurrentConsumer(t *testing.T) {
 	for _, pending := range []int{0, 2, -1} {
 		b := newBroker(t, natsd.Config{})
 		s := b.stream(t, jetstream.StreamConfig{})
@@ -242,10 +242,10 @@ func TestOrderedSourceRefusesAConsumerThatHandsOutMany(t *testing.T) {
 	}
 }
 
-func TestConfirmationsOfStreams(t *testing.T) {
+func TestIsPlainAck(t *testing.T) {
 	for answer, want := range map[string]bool{
 		`{"stream":"ORDERS","seq":7}`:                      true,
-		`{"stream":"ORDERS", "seq":7,"duplicate": true}`:   false, // read as JSON
+		`{"stream":"ORDERS", "seq":7,"duplicate": true}`:   false, // falls back to JSON decoding
 		`{"stream":"ORDERS","seq":7,"duplicate": true}`:    true,
 		`{"stream":"ORDERS","domain":"d","seq":7}`:         true,
 		`{"stream":"","seq":7}`:                            false,
@@ -262,14 +262,14 @@ func TestConfirmationsOfStreams(t *testing.T) {
 	}
 }
 
-func TestReceivingEndsAlsoWithoutABroker(t *testing.T) {
+func TestRunStopsWhileDisconnected(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{Storage: jetstream.FileStorage})
 	b.put(t, "orders.a", "x")
 	r := receive(t, b.s.URL(), nil)
 	h := r.next()
 	b.stop()
-	waitFor(t, "the connection to be missed", func() bool { return !r.s.link.current().connected() })
+	waitFor(t, "the disconnect to be noticed", func() bool { return !r.s.link.current().connected() })
 	began := time.Now()
 	r.cancel()
 	if err := r.ended(); err != nil {
@@ -281,7 +281,7 @@ func TestReceivingEndsAlsoWithoutABroker(t *testing.T) {
 	h.end(nil)
 }
 
-func TestMessageLostWithTheConnectionComesAgain(t *testing.T) {
+func TestMessageLostInTransitIsRedelivered(t *testing.T) {
 	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
@@ -290,7 +290,7 @@ func TestMessageLostWithTheConnectionComesAgain(t *testing.T) {
 	b.put(t, "orders.a", "first")
 	r.next().settle(t, sdk.Delivered)
 	p.deaf.Store(true)
-	b.put(t, "orders.a", "second") // sent, and lost on its way
+	b.put(t, "orders.a", "second") // sent, but lost in transit
 	waitFor(t, "the message to be sent", func() bool { return b.consumer(t).NumAckPending == 1 })
 	p.deaf.Store(false)
 	p.cut()

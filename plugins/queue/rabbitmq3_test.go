@@ -6,16 +6,16 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// newRabbit3 is a peer that reads no more than one message from a connection while it is short of
-// memory, as RabbitMQ 3.13 does by AMQP 1.0. Earlier versions never stop reading.
+// newRabbit3 returns a peer that, like RabbitMQ 3.13 over AMQP 1.0, reads at most one message
+// per connection during a memory alarm. Earlier versions never stop reading.
 func newRabbit3(t *testing.T) *sessionBroker {
 	b := newSessionBroker(t)
 	b.plain, b.rabbit = true, "3.13.7"
 	return b
 }
 
-// Messages on their way to a broker that stops reading are not in doubt, and arrive once.
-func TestMessagesWaitForARabbitThatStopsReading(t *testing.T) {
+// Messages in flight to a broker that stops reading are not in doubt, and arrive once.
+func TestSendWaitsForBlockedRabbit3(t *testing.T) {
 	b := newRabbit3(t)
 	s, err := openSink(t.Context(), decode[sendProperties](t, b.properties(map[string]any{"timeout": "500ms", "allow_loss": true})), quiet)
 	if err != nil {
@@ -31,9 +31,9 @@ func TestMessagesWaitForARabbitThatStopsReading(t *testing.T) {
 	}
 }
 
-// RabbitMQ has been seen to leave one request on a connection unanswered for ever, while its heartbeats
-// went on: the port stood still.
-func TestAPortLeavesAConnectionWithoutAnswers(t *testing.T) {
+// RabbitMQ has been seen to leave a request unanswered forever while still sending heartbeats,
+// which stalled the port.
+func TestPortReplacesUnresponsiveConnection(t *testing.T) {
 	t.Parallel()
 	b := newRabbit3(t)
 	s, err := openSink(t.Context(), decode[sendProperties](t, b.properties(map[string]any{"timeout": "500ms", "allow_loss": true})), quiet)
@@ -44,7 +44,7 @@ func TestAPortLeavesAConnectionWithoutAnswers(t *testing.T) {
 	send := func() error {
 		err := s.Send(t.Context(), message(newID(t), "one"))
 		if err != nil && !sdk.IsDisconnected(err) {
-			t.Errorf("the port says %v, want that nothing has arrived", err)
+			t.Errorf("got %v, want a Disconnected error", err)
 		}
 		return err
 	}

@@ -18,7 +18,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
-// sender opens a port straight to the broker.
+// sender opens a port that connects directly to the broker.
 func (r *rabbit) sender(t testing.TB, scheme string, more map[string]any) sdk.Sink {
 	t.Helper()
 	properties := map[string]any{"broker": scheme + "://" + r.s.Address(0), "user": "tester", "password": "secret", "timeout": "5s"}
@@ -37,7 +37,7 @@ func (r *rabbit) sender(t testing.TB, scheme string, more map[string]any) sdk.Si
 	return s
 }
 
-// location starts a handler with a location straight at the broker.
+// location starts a handler with a location that connects directly to the broker.
 func (r *rabbit) location(t testing.TB, scheme string, more map[string]any) *adaptertest.Handler {
 	t.Helper()
 	properties := map[string]any{
@@ -51,8 +51,7 @@ func (r *rabbit) location(t testing.TB, scheme string, more map[string]any) *ada
 	return h
 }
 
-// carriesProperties sends a message with everything that a queue's message has, and
-// receives it.
+// carriesProperties sends and receives a message with all message properties set.
 func (r *rabbit) carriesProperties(t *testing.T, scheme string) {
 	queue := r.queue(t, amqp.Table{"x-max-priority": 9})
 	m := message(newID(t), "content")
@@ -87,19 +86,22 @@ func (r *rabbit) carriesProperties(t *testing.T, scheme string) {
 	}
 }
 
-// refusesLoss goes through what would lose messages without a word.
+// refusesLoss checks the queue settings that would lose messages silently.
 func (r *rabbit) refusesLoss(t *testing.T, scheme string) {
 	ch := r.channel(t)
 	for name, c := range map[string]struct {
 		make func() error
 		want string
 	}{
-		"gone":      {func() error { return nil }, "gone"},
-		"transient": {func() error { _, err := ch.QueueDeclare("transient", false, false, false, false, nil); return err }, "make it durable"},
-		"deleted":   {func() error { _, err := ch.QueueDeclare("deleted", true, true, false, false, nil); return err }, "auto-delete"},
+		"gone": {func() error { return nil }, "gone"},
+		"transient": {func() error {
+			_, err := ch.QueueDeclare("use a durable queue", false, false, false, false, nil)
+			return err
+		}, "make it durable"},
+		"deleted": {func() error { _, err := ch.QueueDeclare("deleted", true, true, false, false, nil); return err }, "auto-delete"},
 	} {
 		if scheme != "amqp" && r.version == 3 && name == "deleted" {
-			continue // it is deleted by looking at it
+			continue // checking the queue would delete it
 		}
 		if err := c.make(); err != nil {
 			t.Fatal(err)
@@ -114,7 +116,7 @@ func (r *rabbit) refusesLoss(t *testing.T, scheme string) {
 		if receive {
 			at["dead_letter_queue"] = r.queue(t, nil)
 		}
-		if got := problemOf(adaptertest.Examine(t, adapter(), receive, at)); !strings.Contains(got, "make it durable") {
+		if got := problemOf(adaptertest.Examine(t, adapter(), receive, at)); !strings.Contains(got, "use a durable queue") {
 			t.Errorf("validate --live of a transient queue, receive %t: %q", receive, got)
 		}
 	}
@@ -123,12 +125,12 @@ func (r *rabbit) refusesLoss(t *testing.T, scheme string) {
 	}
 }
 
-// refusesUnroutable sends to exchanges that lead nowhere.
+// refusesUnroutable sends to exchanges that route to no queue.
 func (r *rabbit) refusesUnroutable(t *testing.T) {
 	const scheme = "amqp"
 	queue := r.queue(t, nil)
 	s := r.sender(t, scheme, map[string]any{"exchange": "amq.direct", "routing_key": queue})
-	if err := s.Send(t.Context(), message(newID(t), "x")); !sdk.IsDisconnected(err) || !strings.Contains(err.Error(), "no queue takes") {
+	if err := s.Send(t.Context(), message(newID(t), "x")); !sdk.IsDisconnected(err) || !strings.Contains(err.Error(), "no queue is bound") {
 		t.Errorf("without a binding: %v", err)
 	}
 	if err := r.channel(t).QueueBind(queue, queue, "amq.direct", false, nil); err != nil {
@@ -146,19 +148,19 @@ func (r *rabbit) refusesUnroutable(t *testing.T) {
 	}
 }
 
-// waitsForRoom sends to a full queue. By AMQP 1.0 RabbitMQ 3 breaks the connection instead of an
-// answer, so that nobody can tell.
+// waitsForRoom sends to a full queue. Over AMQP 1.0, RabbitMQ 3 drops the connection instead of
+// responding, so the outcome is unknown.
 func (r *rabbit) waitsForRoom(t *testing.T, scheme string) {
 	queue := r.queue(t, amqp.Table{"x-max-length": 1, "x-overflow": "reject-publish"})
 	s := r.sender(t, scheme, map[string]any{"queue": queue})
 	var err error
-	for range 3 { // the limit is not sharp
+	for range 3 { // the limit is approximate
 		if err = s.Send(t.Context(), message(newID(t), "x")); err != nil {
 			break
 		}
 	}
 	if err == nil || sdk.IsPermanent(err) || r.isNative(scheme) && !sdk.IsDisconnected(err) {
-		t.Errorf("a full queue: %v, want an error that passes", err)
+		t.Errorf("a full queue: %v, want a temporary error", err)
 	}
 	if _, err := r.channel(t).QueuePurge(queue, false); err != nil {
 		t.Fatal(err)
@@ -166,7 +168,7 @@ func (r *rabbit) waitsForRoom(t *testing.T, scheme string) {
 	waitFor(t, "a send when there is room again", func() bool { return s.Send(t.Context(), message(newID(t), "x")) == nil })
 }
 
-// putsAsideWithReason suspends a message and looks at its dead letter.
+// deadLettersWithReason suspends a message and checks its dead letter.
 func (r *rabbit) putsAsideWithReason(t *testing.T, scheme string) {
 	queue, dead := r.queue(t, nil), r.queue(t, nil)
 	r.putAs(t, scheme, queue, "m-1", "n", "5", []byte("x"))
@@ -183,7 +185,7 @@ func (r *rabbit) putsAsideWithReason(t *testing.T, scheme string) {
 		"Fairlead-Dead-Letter-Reason": "no route matches it", "Fairlead-Dead-Letter-Key": "id:m-1",
 		"Fairlead-Dead-Letter-Message-Id": "m-1", "n": "5",
 	} {
-		if !r.isNative(scheme) { // the broker keeps them together, as they were encoded
+		if !r.isNative(scheme) { // the broker exposes them as one encoded blob
 			if text := fmt.Sprint(all[0].Headers); !strings.Contains(text, name) || !strings.Contains(text, want.(string)) {
 				t.Errorf("%s with %v is not among %q", name, want, text)
 			}
@@ -198,7 +200,7 @@ func (r *rabbit) putsAsideWithReason(t *testing.T, scheme string) {
 	}
 }
 
-// tellsOfMissingIDs receives what cannot be told from a copy.
+// reportsMissingIDs receives a message that cannot be distinguished from a duplicate.
 func (r *rabbit) tellsOfMissingIDs(t *testing.T, scheme string) {
 	queue, dead := r.queue(t, nil), r.queue(t, nil)
 	r.putAs(t, scheme, queue, "", "X-Number", "17", []byte("x"))
@@ -229,11 +231,11 @@ func (r *rabbit) losesItsTarget(t *testing.T, scheme string) {
 		t.Fatal(err)
 	}
 	if err := s.Send(t.Context(), message(newID(t), "x")); err != nil {
-		t.Errorf("send to the queue of today: %v", err)
+		t.Errorf("send to the recreated queue: %v", err)
 	}
 }
 
-// survivesRestart kills the broker while messages are under way, and starts it again.
+// survivesRestart kills and restarts the broker while messages are in flight.
 func (r *rabbit) survivesRestart(t *testing.T) {
 	var wg, noticed sync.WaitGroup
 	killed, restarted := make(chan struct{}), make(chan struct{})
@@ -257,13 +259,13 @@ func (r *rabbit) survivesRestart(t *testing.T) {
 		}
 		wg.Go(func() {
 			sawIt := sync.OnceFunc(noticed.Done)
-			defer sawIt() // also when it fails
+			defer sawIt() // even if the test fails
 			<-killed
 			waitFor(t, "the port to notice that the broker is away", func() bool { return sdk.IsDisconnected(send("away")) })
 			sawIt()
 			<-restarted
 			h.WaitWorking("in")
-			for i := 1; i < 3; i++ { // offered again, under their keys
+			for i := 1; i < 3; i++ { // redelivered under the same keys
 				key := fmt.Sprint("id:", i)
 				waitFor(t, "message "+key+" to be settled", func() bool { return h.Settle("in", key, sdk.Delivered) == nil })
 			}
@@ -289,7 +291,7 @@ func (r *rabbit) survivesRestart(t *testing.T) {
 	wg.Wait()
 }
 
-// stream sends messages at a port, several at a time, until it is told to end.
+// stream keeps sending concurrent messages to a port until it is stopped.
 type stream struct {
 	ctx context.Context
 	t   *testing.T
@@ -297,12 +299,13 @@ type stream struct {
 	// sure means that no message may be in doubt.
 	sure bool
 	wg   sync.WaitGroup
-	// ending ends the stream with the next messages that are confirmed.
+	// ending stops the stream after the next confirmed messages.
 	ending atomic.Bool
 
 	mu        sync.Mutex
 	confirmed []string
-	// refused counts messages that the broker did not take, doubted messages that may have arrived.
+	// refused counts the messages that the broker did not accept, and doubted those that may
+	// have arrived.
 	refused, doubted int
 }
 
@@ -336,20 +339,20 @@ func (st *stream) send() {
 		}
 		st.mu.Unlock()
 		last = last && err == nil
-		select { // a broker has to be told of some hundred messages, not of many thousands
+		select { // throttle to hundreds of messages instead of many thousands
 		case <-time.After(10 * time.Millisecond):
 		case <-st.ctx.Done():
 		}
 	}
 }
 
-// awaitRefusal waits until a message is refused. Messages that were on their way when the broker
-// blocked wait for their confirmation, so awaitRefusal sends more.
+// awaitRefusal waits until a message is refused. Messages that were in flight when the broker
+// blocked are still waiting for confirmation, so it sends more.
 func (st *stream) awaitRefusal() {
 	st.mu.Lock()
 	before := st.refused
 	st.mu.Unlock()
-	waitFor(st.t, "the port to say that the broker takes nothing", func() bool {
+	waitFor(st.t, "the port to report that the broker is blocked", func() bool {
 		st.mu.Lock()
 		defer st.mu.Unlock()
 		if st.refused == before {
@@ -366,7 +369,7 @@ func (st *stream) end() []string {
 	return slices.Sorted(slices.Values(st.confirmed))
 }
 
-// alarm has the broker take no messages until free is called, as when its memory is short.
+// alarm raises a memory alarm, which blocks publishers until free is called.
 func (r *rabbit) alarm(t *testing.T) (free func()) {
 	r.s.Control(t, "rabbitmqctl", "set_vm_memory_high_watermark", "0.00001")
 	return sync.OnceFunc(func() { r.s.Control(t, "rabbitmqctl", "set_vm_memory_high_watermark", "0.4") })
@@ -382,8 +385,8 @@ func (r *rabbit) bodies(t *testing.T, queue string) (all []string) {
 	return all
 }
 
-// blocks has the broker take no messages. None that is sent meanwhile is in doubt: each is refused, or
-// confirmed in the end. By AMQP 1.0 only later versions refuse any; see newRabbit3.
+// blocks checks that no message sent during a memory alarm is in doubt: each is refused or
+// eventually confirmed. Over AMQP 1.0, only later versions refuse any; see newRabbit3.
 func (r *rabbit) blocks(t *testing.T, scheme string) {
 	queue, in, other, dead := r.queue(t, nil), r.queue(t, nil), r.queue(t, nil), r.queue(t, nil)
 	s := r.sender(t, scheme, map[string]any{"queue": queue, "timeout": "1s"})
@@ -399,7 +402,7 @@ func (r *rabbit) blocks(t *testing.T, scheme string) {
 	if r.isNative(scheme) {
 		sent.awaitRefusal()
 	}
-	// A node that takes over meanwhile has to empty the queue.
+	// A node that takes over during the alarm must be able to drain the queue.
 	late := r.location(t, scheme, map[string]any{"queue": other, "dead_letter_queue": dead, "timeout": "1s"})
 	late.WaitItems("in", 3)
 	for i := range 3 {
@@ -414,7 +417,7 @@ func (r *rabbit) blocks(t *testing.T, scheme string) {
 	}
 }
 
-// closesWhileBlocked ends a port whose messages the broker does not take.
+// closesWhileBlocked closes a port while the broker is blocking publishers.
 func (r *rabbit) closesWhileBlocked(t *testing.T) {
 	s := r.sender(t, "amqp", map[string]any{"queue": r.queue(t, nil), "timeout": "1s"})
 	defer r.alarm(t)()
@@ -430,7 +433,7 @@ func (r *rabbit) closesWhileBlocked(t *testing.T) {
 	}
 }
 
-// losesItsQueue deletes the queue under a location.
+// losesItsQueue deletes the queue that a location reads.
 func (r *rabbit) losesItsQueue(t *testing.T, scheme string) {
 	queue := r.queue(t, nil)
 	h := r.location(t, scheme, map[string]any{"queue": queue, "dead_letter_queue": r.queue(t, nil)})
@@ -453,7 +456,7 @@ func (r *rabbit) losesItsQueue(t *testing.T, scheme string) {
 func (r *rabbit) losesItsLogin(t *testing.T, scheme string) {
 	r.s.Control(t, "rabbitmqctl", "add_user", "partner", "first")
 	defer r.s.Control(t, "rabbitmqctl", "delete_user", "partner")
-	r.s.Control(t, "rabbitmqctl", "set_permissions", "partner", "", ".*", ".*") // not to configure anything
+	r.s.Control(t, "rabbitmqctl", "set_permissions", "partner", "", ".*", ".*") // no configure permission
 	queue := r.queue(t, nil)
 	s := r.sender(t, scheme, map[string]any{"queue": queue, "user": "partner", "password": "first"})
 	if err := s.Send(t.Context(), message(newID(t), "x")); err != nil {
@@ -470,14 +473,14 @@ func (r *rabbit) losesItsLogin(t *testing.T, scheme string) {
 	}
 }
 
-// refusesLarge sends more than the broker takes.
+// refusesLarge sends a message above the broker's size limit.
 func (r *rabbit) refusesLarge(t *testing.T, scheme string) {
 	// Version 3 reads the first setting, version 4 the second.
 	const limit = "application:set_env(rabbit, max_message_size, %[1]d), persistent_term:put(max_message_size, %[1]d)."
 	r.s.Control(t, "rabbitmqctl", "eval", fmt.Sprintf(limit, 1_000_000))
 	defer r.s.Control(t, "rabbitmqctl", "eval", fmt.Sprintf(limit, 128<<20))
 	s := r.sender(t, scheme, map[string]any{"queue": r.queue(t, nil)})
-	for range 2 { // the first time the broker says so, the second time it is known
+	for range 2 { // first the broker rejects it, then the cached limit does
 		err := s.Send(t.Context(), message(newID(t), strings.Repeat("x", 1_100_000)))
 		if !sdk.IsPermanent(err) || !strings.Contains(err.Error(), "1000000") {
 			t.Errorf("a message above the limit: %v, want a refusal with the limit", err)
@@ -488,7 +491,7 @@ func (r *rabbit) refusesLarge(t *testing.T, scheme string) {
 	}
 }
 
-// givesBackWhenPaused takes two locations: what the first holds when it stops is the other's.
+// requeuesWhenPaused checks that a location requeues the messages it holds when it stops.
 func (r *rabbit) givesBackWhenPaused(t *testing.T, scheme string) {
 	queue, dead := r.queue(t, nil), r.queue(t, nil)
 	src, err := openSource(t.Context(), decode[receiveProperties](t, map[string]any{

@@ -14,8 +14,8 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
-// hasOneActiveConsumer takes a quorum queue whose messages go to one consumer at a time: the second
-// location goes on where the first has ended.
+// hasOneActiveConsumer uses a quorum queue with single active consumer. The second location
+// continues where the first stopped.
 func (r *rabbit) hasOneActiveConsumer(t *testing.T) {
 	ordered := func(queue string) *adaptertest.Handler {
 		return adaptertest.Start(t, adapter(), adaptertest.Endpoint{Name: "in", Receive: true, Ordered: true, Properties: map[string]any{
@@ -23,7 +23,7 @@ func (r *rabbit) hasOneActiveConsumer(t *testing.T) {
 		}})
 	}
 	if got := ordered(r.queue(t, amqp.Table{"x-queue-type": "quorum"})).WaitBackingOff("in"); !strings.Contains(got, "x-single-active-consumer") {
-		t.Errorf("a quorum queue that shares out its messages: %q", got)
+		t.Errorf("a quorum queue without single active consumer: %q", got)
 	}
 	queue := r.queue(t, amqp.Table{"x-queue-type": "quorum", "x-single-active-consumer": true})
 	for _, id := range []string{"1", "2", "3"} {
@@ -49,8 +49,8 @@ func (r *rabbit) hasOneActiveConsumer(t *testing.T) {
 	}
 }
 
-// triesAgainUncounted fails more often than the queue allows deliveries: the message stays with the
-// location meanwhile, so that the broker does not count.
+// retriesWithoutRequeue fails more often than the queue's delivery limit. The location holds the
+// message between attempts, so the broker does not count them.
 func (r *rabbit) triesAgainUncounted(t *testing.T, scheme string) {
 	queue := r.queue(t, amqp.Table{"x-queue-type": "quorum", "x-delivery-limit": 1})
 	r.put(t, queue, amqp.Publishing{MessageId: uuid.NewString(), Body: []byte("x")})
@@ -83,8 +83,9 @@ func (r *rabbit) triesAgainUncounted(t *testing.T, scheme string) {
 	}
 }
 
-// keepsDeadLettersThroughSearches resumes a message more often than its queue of dead letters allows
-// deliveries. Each search also passes the dead letter in front. RabbitMQ 4 has such a limit by default.
+// keepsDeadLettersThroughSearches resumes a message more often than the dead-letter queue's
+// delivery limit, which RabbitMQ 4 sets by default. Each search also passes the dead letter
+// ahead of it.
 func (r *rabbit) keepsDeadLettersThroughSearches(t *testing.T, scheme string) {
 	if !r.isNative(scheme) {
 		t.Skip("RabbitMQ's AMQP 1.0 plugin does not report delivery counts")
@@ -116,7 +117,7 @@ func (r *rabbit) keepsDeadLettersThroughSearches(t *testing.T, scheme string) {
 	}
 }
 
-// tellsOfDeaths receives a message that expired in another queue, and sends it on.
+// handlesDeathHeaders receives a message that expired in another queue, and forwards it.
 func (r *rabbit) tellsOfDeaths(t *testing.T) {
 	after := r.queue(t, nil)
 	before := r.queue(t, amqp.Table{"x-dead-letter-exchange": "", "x-dead-letter-routing-key": after})
@@ -133,17 +134,17 @@ func (r *rabbit) tellsOfDeaths(t *testing.T) {
 		t.Fatal(err)
 	}
 	if all := r.messages(t, queue); len(all) != 1 || all[0].Headers["x-death"] != nil || all[0].Headers["x-first-death-queue"] != nil {
-		t.Errorf("sent on: %+v", all)
+		t.Errorf("forwarded: %+v", all)
 	}
 }
 
-// refusesSessions asks for what RabbitMQ would ignore.
+// refusesSessions requests sessions, which RabbitMQ would ignore.
 func (r *rabbit) refusesSessions(t *testing.T) {
 	got := problemOf(adaptertest.Examine(t, adapter(), true, map[string]any{
 		"broker": "amqp1://" + r.s.Address(0), "user": "tester", "password": "secret", "queue": r.queue(t, nil),
 		"dead_letter_queue": r.queue(t, nil), "sessions": 2,
 	}))
-	if !strings.Contains(got, "RabbitMQ has no sessions") {
+	if !strings.Contains(got, "RabbitMQ does not support sessions") {
 		t.Errorf("sessions of RabbitMQ: %q", got)
 	}
 }

@@ -14,24 +14,24 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
-// trouble is what happens to a broker while messages are at every step of their way.
+// fault is a broker failure injected while messages are at every processing step.
 type trouble struct {
 	begin func(all []*steps)
 	end   func()
 	// doubts means that a message may have arrived without a confirmation.
 	doubts bool
-	// forgets means that the broker loses acknowledgements that it has confirmed, as RabbitMQ does
-	// when it is killed. The runtime knows such messages, and confirms them again.
+	// forgets means that the broker loses confirmed acknowledgments, as RabbitMQ does when it is
+	// killed. The runtime recognizes those messages and acknowledges them again.
 	forgets bool
 }
 
-// steps has messages at every step of their way by one protocol: before they are received, under way,
-// being acknowledged, and being sent. All connections lead through a proxy.
+// steps keeps messages at every processing step for one protocol: not yet received, in flight,
+// being acknowledged, and being sent. All connections go through a proxy.
 type steps struct {
 	r      *rabbit
 	scheme string
 	p      *proxy
-	// The queues of the steps, and the one of suspended messages.
+	// One queue per step, and the dead-letter queue.
 	before, held, answered, sent, dead string
 
 	holding, answering *adaptertest.Handler
@@ -41,7 +41,7 @@ type steps struct {
 	acknowledged       []string
 }
 
-// perStep is how many messages there are at each step.
+// perStep is the number of messages at each step.
 const perStep = 4
 
 func (r *rabbit) startSteps(t *testing.T, scheme string, doubts bool) *steps {
@@ -79,7 +79,7 @@ func (s *steps) location(t *testing.T, queue string) *adaptertest.Handler {
 	return h
 }
 
-// answer acknowledges messages while the trouble begins.
+// answer acknowledges messages while the fault begins.
 func (s *steps) answer() {
 	for i := range perStep {
 		s.answers.Go(func() {
@@ -93,7 +93,7 @@ func (s *steps) answer() {
 	}
 }
 
-// finish settles and sends the rest after the trouble, and compares what is where.
+// finish settles and sends the remaining messages after the fault, and checks the queues.
 func (s *steps) finish(t *testing.T, late *adaptertest.Handler, forgets bool) {
 	for queue, h := range map[string]*adaptertest.Handler{s.before: late, s.held: s.holding} {
 		for i := range perStep {
@@ -127,7 +127,7 @@ func (s *steps) finish(t *testing.T, late *adaptertest.Handler, forgets bool) {
 	}
 }
 
-// suffers has a trouble begin and end while messages are at every step, by both protocols.
+// inject runs a fault while messages are at every step, with both protocols.
 func (r *rabbit) suffers(t *testing.T, what trouble) {
 	r.s.Control(t, "rabbitmqctl", "add_user", "partner", "first")
 	defer r.s.Control(t, "rabbitmqctl", "delete_user", "partner")
@@ -139,7 +139,7 @@ func (r *rabbit) suffers(t *testing.T, what trouble) {
 	what.begin(all)
 	late := make([]*adaptertest.Handler, len(all))
 	for i, s := range all {
-		if what.doubts || r.isNative(s.scheme) { // the plugin of 3.10 blocks no publishers
+		if what.doubts || r.isNative(s.scheme) { // the 3.10 plugin does not block publishers
 			s.sending.awaitRefusal()
 		}
 		late[i] = s.location(t, s.before)
@@ -150,13 +150,13 @@ func (r *rabbit) suffers(t *testing.T, what trouble) {
 	}
 }
 
-// isBlockedAtEveryStep has the broker short of memory.
+// isBlockedAtEveryStep raises a memory alarm.
 func (r *rabbit) isBlockedAtEveryStep(t *testing.T) {
 	var free func()
 	r.suffers(t, trouble{begin: func([]*steps) { free = r.alarm(t) }, end: func() { free() }})
 }
 
-// losesItsLoginAtEveryStep changes the password, and ends the connections with the old one.
+// losesItsLoginAtEveryStep changes the password and closes the existing connections.
 func (r *rabbit) losesItsLoginAtEveryStep(t *testing.T) {
 	r.suffers(t, trouble{
 		doubts: true,
@@ -170,7 +170,7 @@ func (r *rabbit) losesItsLoginAtEveryStep(t *testing.T) {
 	})
 }
 
-// diesAtEveryStep kills the broker, or stops it, and starts it again.
+// diesAtEveryStep kills or stops the broker, then restarts it.
 func (r *rabbit) diesAtEveryStep(t *testing.T, end func(testing.TB), forgets bool) {
 	r.suffers(t, trouble{
 		doubts: true, forgets: forgets,
@@ -179,12 +179,12 @@ func (r *rabbit) diesAtEveryStep(t *testing.T, end func(testing.TB), forgets boo
 	})
 }
 
-// isMissingAtFirst starts a location before its queue is made.
+// isMissingAtFirst starts a location before its queue exists.
 func (r *rabbit) isMissingAtFirst(t *testing.T, scheme string) {
 	queue := "late-" + scheme
 	h := r.location(t, scheme, map[string]any{"queue": queue, "dead_letter_queue": r.queue(t, nil)})
 	if why := h.WaitBackingOff("in"); !strings.Contains(why, queue) {
-		t.Errorf("the location says %q", why)
+		t.Errorf("the location reports %q", why)
 	}
 	if _, err := r.channel(t).QueueDeclare(queue, true, false, false, false, nil); err != nil {
 		t.Fatal(err)
@@ -193,23 +193,23 @@ func (r *rabbit) isMissingAtFirst(t *testing.T, scheme string) {
 	h.WaitItem("in", "id:1")
 }
 
-// keepsWhatItCannotPutAside suspends a message while the queue for it is full: the message stays where
-// it was, until there is room.
+// waitsForDeadLetterRoom suspends a message while the dead-letter queue is full. The message
+// stays in its queue until there is room.
 func (r *rabbit) keepsWhatItCannotPutAside(t *testing.T, scheme string) {
 	queue, dead := r.queue(t, nil), r.queue(t, amqp.Table{"x-max-length": 1, "x-overflow": "reject-publish"})
-	for range 3 { // the limit is not sharp
+	for range 3 { // the limit is approximate
 		_, _ = r.channel(t).PublishWithDeferredConfirm("", dead, false, false, amqp.Publishing{Body: []byte("x")})
 	}
 	r.putAs(t, scheme, queue, "1", "n", "1", []byte("x"))
 	h := r.location(t, scheme, map[string]any{"queue": queue, "dead_letter_queue": dead, "timeout": "4s"})
 	h.WaitItem("in", "id:1")
 	if err := h.Suspend("in", "id:1", "no route matches it"); err == nil {
-		t.Error("the message counts as put aside, and there is no room for it")
+		t.Error("the message was suspended although the dead-letter queue is full")
 	}
 	if _, err := r.channel(t).QueuePurge(dead, false); err != nil {
 		t.Fatal(err)
 	}
-	waitFor(t, "the message to be put aside", func() bool { return h.Suspend("in", "id:1", "no route matches it") == nil })
+	waitFor(t, "the message to be dead-lettered", func() bool { return h.Suspend("in", "id:1", "no route matches it") == nil })
 	if n := len(r.messages(t, dead)); n != 1 {
 		t.Errorf("%d dead letters, want 1", n)
 	}

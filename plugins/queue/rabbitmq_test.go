@@ -20,7 +20,8 @@ import (
 type rabbit struct {
 	s    *servers.Server
 	conn *amqp.Connection
-	// version is the major one. Version 3 speaks AMQP 1.0 by a plugin, version 4 by itself.
+	// version is the major version. Version 3 supports AMQP 1.0 through a plugin, and version 4
+	// natively.
 	version int
 }
 
@@ -35,7 +36,7 @@ func (r *rabbit) connect(t testing.TB) {
 // isNative reports whether the broker speaks the protocol without a plugin.
 func (r *rabbit) isNative(scheme string) bool { return scheme == "amqp" || r.version > 3 }
 
-// channel is one for the test.
+// channel opens a channel for the duration of the test.
 func (r *rabbit) channel(t testing.TB) *amqp.Channel {
 	t.Helper()
 	ch, err := r.conn.Channel()
@@ -46,7 +47,7 @@ func (r *rabbit) channel(t testing.TB) *amqp.Channel {
 	return ch
 }
 
-// queue makes one, and returns its name.
+// queue creates a queue and returns its name.
 func (r *rabbit) queue(t testing.TB, args amqp.Table) string {
 	t.Helper()
 	name := "queue-" + uuid.NewString()
@@ -69,7 +70,7 @@ func (r *rabbit) put(t testing.TB, queue string, m amqp.Publishing) {
 	}
 }
 
-// put10 does the same by AMQP 1.0, whose headers are others to the broker.
+// put10 is like put, but uses AMQP 1.0, whose headers the broker treats differently.
 func (r *rabbit) put10(t testing.TB, queue string, m *amqp10.Message) {
 	t.Helper()
 	c, err := amqp10.Dial(t.Context(), "amqp://"+r.s.Address(0), &amqp10.ConnOptions{SASLType: amqp10.SASLTypePlain("tester", "secret")})
@@ -105,7 +106,7 @@ func (r *rabbit) putAs(t testing.TB, scheme, queue, id, header, value string, bo
 	r.put10(t, queue, m)
 }
 
-// messages returns those that nobody holds, and leaves them where they are.
+// messages returns the messages that no consumer holds, and leaves them in the queue.
 func (r *rabbit) messages(t testing.TB, queue string) (all []amqp.Delivery) {
 	t.Helper()
 	ch, err := r.conn.Channel()
@@ -134,44 +135,44 @@ func testRabbitMQ(t *testing.T, version int) {
 	r.connect(t)
 	t.Cleanup(func() { r.conn.Close() })
 	both := map[string]func(*testing.T, string){
-		"receives":                               r.receives,
-		"sends":                                  r.sends,
-		"carries the properties of a message":    r.carriesProperties,
-		"refuses queues that lose messages":      r.refusesLoss,
-		"says when messages have no ID":          r.tellsOfMissingIDs,
-		"goes on when its queue is made anew":    r.losesItsQueue,
-		"refuses to send to a deleted queue":     r.losesItsTarget,
-		"logs in with the password of today":     r.losesItsLogin,
-		"refuses messages above the limit":       r.refusesLarge,
-		"gives back what it holds when it stops": r.givesBackWhenPaused,
-		"puts suspended messages aside":          r.putsAsideWithReason,
-		"tries again within the delivery limit":  r.triesAgainUncounted,
-		"keeps dead letters through searches":    r.keepsDeadLettersThroughSearches,
-		"waits for room in a full queue":         r.waitsForRoom,
-		"doubts nothing while the broker blocks": r.blocks,
-		"waits for its queue to be made":         r.isMissingAtFirst,
-		"keeps what it cannot put aside":         r.keepsWhatItCannotPutAside,
+		"receives":                             r.receives,
+		"sends":                                r.sends,
+		"carries the properties of a message":  r.carriesProperties,
+		"refuses queues that lose messages":    r.refusesLoss,
+		"reports messages without an ID":       r.tellsOfMissingIDs,
+		"resumes when its queue is recreated":  r.losesItsQueue,
+		"refuses to send to a deleted queue":   r.losesItsTarget,
+		"logs in with a changed password":      r.losesItsLogin,
+		"refuses messages above the limit":     r.refusesLarge,
+		"requeues held messages when it stops": r.givesBackWhenPaused,
+		"dead-letters suspended messages":      r.putsAsideWithReason,
+		"retries within the delivery limit":    r.triesAgainUncounted,
+		"keeps dead letters through searches":  r.keepsDeadLettersThroughSearches,
+		"waits for room in a full queue":       r.waitsForRoom,
+		"nothing is in doubt while blocked":    r.blocks,
+		"waits for its queue to be created":    r.isMissingAtFirst,
+		"waits for room for dead letters":      r.keepsWhatItCannotPutAside,
 	}
 	for _, scheme := range []string{"amqp", "amqp1"} {
 		for _, name := range slices.Sorted(maps.Keys(both)) {
 			t.Run(scheme+" "+name, func(t *testing.T) { both[name](t, scheme) })
 		}
 	}
-	t.Run("refuses what goes to no queue", r.refusesUnroutable)
+	t.Run("refuses unroutable messages", r.refusesUnroutable)
 	t.Run("has one active consumer", r.hasOneActiveConsumer)
-	t.Run("says where a message died before", r.tellsOfDeaths)
+	t.Run("handles x-death headers", r.tellsOfDeaths)
 	t.Run("refuses sessions", r.refusesSessions)
-	t.Run("ends while the broker blocks", r.closesWhileBlocked)
+	t.Run("closes while blocked", r.closesWhileBlocked)
 	t.Run("blocked at every step", r.isBlockedAtEveryStep)
 	t.Run("without a login at every step", r.losesItsLoginAtEveryStep)
-	t.Run("loses and doubles nothing when the broker dies", r.survivesRestart)
+	t.Run("no loss or duplicates when the broker dies", r.survivesRestart)
 	t.Run("dead at every step", func(t *testing.T) { r.diesAtEveryStep(t, r.s.Kill, true) })
 	if os.Getenv("FAIRLEAD_SOAK") != "" {
 		t.Run("restarted at every step", func(t *testing.T) { r.diesAtEveryStep(t, r.s.Stop, false) })
 	}
 }
 
-// properties of an endpoint that reaches the broker through the proxy.
+// properties returns the properties of an endpoint that connects through the proxy.
 func (r *rabbit) properties(p *proxy, scheme string, more map[string]any) map[string]any {
 	all := map[string]any{
 		"broker": strings.Replace(p.url(), "nats", scheme, 1), "user": "tester", "password": "secret", "timeout": "5s",
@@ -197,7 +198,7 @@ func (r *rabbit) receives(t *testing.T, scheme string) {
 					names[id] = name
 					r.putAs(t, scheme, queue, id, "Fairlead-Context-file.name", name, content)
 				},
-				// What the adapter holds is out of sight until it has lost its connection.
+				// Messages that the adapter holds are invisible until it disconnects.
 				Remaining: func(t testing.TB) []string {
 					t.Helper()
 					p.away.Store(true)

@@ -12,16 +12,15 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// Recall implements sdk.Recaller. A suspended message lies in the stream of dead
-// letters, where it is found by its ID, or where it always was, and there its number
-// finds it.
+// Recall implements sdk.Recaller. It looks for a suspended message by ID in the dead-letter
+// stream, then by sequence number in its original stream.
 func (s *source) Recall(ctx context.Context, key string) (sdk.Delivery, error) {
 	wanted, err := parseKey(key)
 	if err != nil {
 		return sdk.Delivery{}, sdk.Permanent(err)
 	}
 	if wanted.stream != s.p.Stream {
-		return sdk.Delivery{}, sdk.Permanent(fmt.Errorf("the message was received from stream %q, and the location reads %q now; resume it when the location reads the old stream again, or discard it", wanted.stream, s.p.Stream))
+		return sdk.Delivery{}, sdk.Permanent(fmt.Errorf("the message came from stream %q, but the location now reads %q; point the location back at the old stream to resume the message, or discard it", wanted.stream, s.p.Stream))
 	}
 	c, err := s.link.connect(ctx)
 	if err != nil {
@@ -30,18 +29,18 @@ func (s *source) Recall(ctx context.Context, key string) (sdk.Delivery, error) {
 	if s.p.DeadLetterSubject != "" {
 		found, err := s.graves.find(ctx, c, s.p, key)
 		if err != nil {
-			return sdk.Delivery{}, fmt.Errorf("look for the dead letter of message %s: %w", key, err)
+			return sdk.Delivery{}, fmt.Errorf("find dead letter for message %s: %w", key, err)
 		}
 		if found != nil {
 			return found.delivery(wanted), nil
 		}
-		// It may have been suspended before there was a dead_letter_subject.
+		// The message may have been suspended before dead_letter_subject was set.
 	}
 	return s.inPlace(ctx, c, wanted)
 }
 
-// inPlace resumes a message from its original stream. The message was acknowledged or terminated
-// when it was suspended, so no acknowledgement is left.
+// recallInPlace resumes a message from its original stream. The message was acknowledged or
+// terminated when it was suspended, so settling it is a no-op.
 func (s *source) inPlace(ctx context.Context, c *conn, wanted letter) (sdk.Delivery, error) {
 	stream, err := lookUp(ctx, c, s.p, s.p.Stream)
 	if err != nil {
@@ -49,7 +48,7 @@ func (s *source) inPlace(ctx context.Context, c *conn, wanted letter) (sdk.Deliv
 	}
 	m, err := getMsg(ctx, s.p, stream, wanted.seq)
 	if errors.Is(err, jetstream.ErrMsgNotFound) || err == nil && !m.Time.Equal(wanted.stored) {
-		return sdk.Delivery{}, sdk.Gone(fmt.Errorf("message %s is not in stream %q any more, and no dead letter is found", wanted.key(), s.p.Stream))
+		return sdk.Delivery{}, sdk.Gone(fmt.Errorf("message %s is no longer in stream %q and has no dead letter", wanted.key(), s.p.Stream))
 	}
 	if err != nil {
 		return sdk.Delivery{}, fmt.Errorf("get message %d of stream %q: %w", wanted.seq, s.p.Stream, err)
@@ -81,18 +80,18 @@ func getMsg(ctx context.Context, p receiveProperties, stream jetstream.Stream, s
 	return stream.GetMsg(ctx, seq, opts...)
 }
 
-// grave is the position of a dead letter.
+// deadLetterRef refers to a stored dead letter.
 type grave struct {
 	c       *conn
 	p       receiveProperties
 	stream  jetstream.Stream
-	created time.Time // of the stream: in another one the number is another message
+	created time.Time // identifies the stream; a recreated one reuses sequence numbers
 	msg     *jetstream.RawStreamMsg
 	forget  func()
 }
 
-// delivery returns the original message of a dead letter. The dead letter is deleted after the
-// delivery, and stays after any other verdict.
+// delivery returns a delivery of the original message. The dead letter is deleted only if the
+// verdict is Delivered.
 func (g *grave) delivery(wanted letter) sdk.Delivery {
 	wanted.data = g.msg.Data
 	wanted.subject, wanted.header = revive(g.msg.Header)
@@ -107,7 +106,7 @@ func (g *grave) delivery(wanted letter) sdk.Delivery {
 	}
 }
 
-// revive restores the headers that publishDeadLetter has changed.
+// restoreHeaders reverses the header changes made by publishDeadLetter.
 func revive(dead nats.Header) (subject string, h nats.Header) {
 	h = nats.Header{}
 	for key, values := range dead {
@@ -131,10 +130,10 @@ func (g *grave) remove(ctx context.Context) error {
 	}
 	info := stream.CachedInfo()
 	if !info.Created.Equal(g.created) {
-		return nil // it went with its stream
+		return nil // it was deleted with its stream
 	}
 	if info.Config.DenyDelete {
-		return nil // nor can anybody else remove it before its time
+		return nil // only the stream's limits can remove it
 	}
 	ctx, cancel := context.WithTimeout(ctx, g.p.Timeout.D())
 	defer cancel()
@@ -149,7 +148,7 @@ func (g *grave) remove(ctx context.Context) error {
 }
 
 // isGone reports whether a deletion failed because the dead letter does not exist. The broker's
-// answer differs between versions.
+// error for this differs between versions.
 func (g *grave) isGone(ctx context.Context, stream jetstream.Stream) bool {
 	_, err := getMsg(ctx, g.p, stream, g.msg.Sequence)
 	return errors.Is(err, jetstream.ErrMsgNotFound)

@@ -13,7 +13,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// recall brings a message back, or fails.
+// recall recalls a message or fails the test.
 func (r *receiver) recall(key string) sdk.Delivery {
 	r.t.Helper()
 	d, err := r.s.Recall(r.t.Context(), key)
@@ -23,7 +23,7 @@ func (r *receiver) recall(key string) sdk.Delivery {
 	return d
 }
 
-// suspended has the next message suspended, and returns it as it came.
+// suspended suspends the next message and returns its item.
 func (r *receiver) suspended() sdk.Item {
 	r.t.Helper()
 	h := r.next()
@@ -40,7 +40,7 @@ func contentOf(t testing.TB, d sdk.Delivery) string {
 	return readAll(t, c)
 }
 
-// withDeadLetters makes a work queue, and a stream of dead letters.
+// withDeadLetters creates a work queue and a dead-letter stream.
 func withDeadLetters(t testing.TB, dead jetstream.StreamConfig) *broker {
 	t.Helper()
 	b := newBroker(t, natsd.Config{})
@@ -52,7 +52,7 @@ func withDeadLetters(t testing.TB, dead jetstream.StreamConfig) *broker {
 
 var toDeadLetters = map[string]any{"dead_letter_subject": "dead.orders"}
 
-func TestDeadLetterComesBackAsTheMessageItWasAndGoesWhenDelivered(t *testing.T) {
+func TestRecallRestoresDeadLetterAndDeletesItOnDelivery(t *testing.T) {
 	for _, retention := range []jetstream.RetentionPolicy{jetstream.LimitsPolicy, jetstream.WorkQueuePolicy} {
 		t.Run(retention.String(), func(t *testing.T) {
 			b := withDeadLetters(t, jetstream.StreamConfig{Retention: retention})
@@ -64,7 +64,7 @@ func TestDeadLetterComesBackAsTheMessageItWasAndGoesWhenDelivered(t *testing.T) 
 			}
 			r := receive(t, b.s.URL(), toDeadLetters)
 			was := r.suspended()
-			b.put(t, "dead.others", "of somebody else")
+			b.put(t, "dead.others", "unrelated")
 
 			d := receive(t, b.s.URL(), toDeadLetters).recall(was.Key) // another node
 			if d.Item.Key != was.Key || d.Item.Size != was.Size || !maps.Equal(d.Item.Context, was.Context) {
@@ -81,7 +81,7 @@ func TestDeadLetterComesBackAsTheMessageItWasAndGoesWhenDelivered(t *testing.T) 
 			if n := len(b.messages(t, "DEAD")); n != 2 {
 				t.Fatalf("%d dead letters, want both: it was not delivered", n)
 			}
-			for range 2 { // as after a lost answer
+			for range 2 { // as after a lost response
 				if err := r.recallAgain(was.Key, d).Settle(t.Context(), sdk.Delivered); err != nil {
 					t.Errorf("settle: %v", err)
 				}
@@ -90,7 +90,7 @@ func TestDeadLetterComesBackAsTheMessageItWasAndGoesWhenDelivered(t *testing.T) 
 				t.Errorf("%d dead letters left, want the other one only", len(left))
 			}
 			if _, err := r.s.Recall(t.Context(), was.Key); !sdk.IsGone(err) {
-				t.Errorf("recall of what was delivered: %v, want Gone", err)
+				t.Errorf("recall of a delivered message: %v, want Gone", err)
 			}
 		})
 	}
@@ -104,7 +104,7 @@ func (r *receiver) recallAgain(key string, d sdk.Delivery) sdk.Delivery {
 	return d
 }
 
-func TestSuspendedAgainItStaysWhereItLiesAndIsFoundAgain(t *testing.T) {
+func TestResuspendedDeadLetterIsNotDuplicated(t *testing.T) {
 	b := withDeadLetters(t, jetstream.StreamConfig{})
 	b.put(t, "orders.a", "bad")
 	r := receive(t, b.s.URL(), toDeadLetters)
@@ -119,7 +119,7 @@ func TestSuspendedAgainItStaysWhereItLiesAndIsFoundAgain(t *testing.T) {
 	}
 }
 
-func TestManyDeadLettersAreFoundInAnyOrderAlsoWhenThereIsNoRoomToNoteThem(t *testing.T) {
+func TestRecallInAnyOrderWithLimitedIndex(t *testing.T) {
 	for _, room := range []int{maxGraves, 3, 0} {
 		t.Run(fmt.Sprint(room), func(t *testing.T) {
 			b := withDeadLetters(t, jetstream.StreamConfig{})
@@ -150,7 +150,7 @@ func TestManyDeadLettersAreFoundInAnyOrderAlsoWhenThereIsNoRoomToNoteThem(t *tes
 	}
 }
 
-func TestSuspendedMessageInItsOwnStreamIsBroughtBackFromThere(t *testing.T) {
+func TestRecallFromOriginalStream(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	b.put(t, "orders.a", "bad", jetstream.WithMsgID("m-1"))
@@ -167,13 +167,13 @@ func TestSuspendedMessageInItsOwnStreamIsBroughtBackFromThere(t *testing.T) {
 		t.Errorf("the stream has %d messages, want it untouched", n)
 	}
 
-	// A dead-letter subject that was set later hides nothing.
+	// The message is still found after a dead-letter subject is added.
 	b.stream(t, jetstream.StreamConfig{Name: "DEAD", Subjects: []string{"dead.>"}})
 	if got := contentOf(t, receive(t, b.s.URL(), toDeadLetters).recall(was.Key)); got != "bad" {
 		t.Errorf("content %q", got)
 	}
 
-	// The same number in a new stream is another message.
+	// The same sequence number in a new stream is a different message.
 	if err := b.js.DeleteStream(t.Context(), "ORDERS"); err != nil {
 		t.Fatal(err)
 	}
@@ -184,7 +184,7 @@ func TestSuspendedMessageInItsOwnStreamIsBroughtBackFromThere(t *testing.T) {
 	}
 }
 
-func TestRecallsThatCannotBeFulfilled(t *testing.T) {
+func TestRecallErrors(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	r := receive(t, b.s.URL(), nil)
@@ -200,22 +200,22 @@ func TestRecallsThatCannotBeFulfilled(t *testing.T) {
 		}
 	}
 	b.stop()
-	waitFor(t, "a recall without a broker to say so", func() bool {
+	waitFor(t, "a recall to report the disconnect", func() bool {
 		_, err := r.s.Recall(t.Context(), "ORDERS:17:17000000")
 		return sdk.IsDisconnected(err)
 	})
 }
 
-func TestDeadLetterThatNobodyMayDeleteStays(t *testing.T) {
+func TestUndeletableDeadLetterStays(t *testing.T) {
 	b := withDeadLetters(t, jetstream.StreamConfig{DenyDelete: true})
 	b.put(t, "orders.a", "bad")
 	r := receive(t, b.s.URL(), toDeadLetters)
 	if err := r.recall(r.suspended().Key).Settle(t.Context(), sdk.Delivered); err != nil {
-		t.Errorf("settle: %v; want no endless tries", err)
+		t.Errorf("settle: %v; want success, to avoid endless retries", err)
 	}
 }
 
-func TestKeysAreParsedAsTheyWereMade(t *testing.T) {
+func TestKeysRoundTrip(t *testing.T) {
 	for _, want := range []letter{
 		{stream: "ORDERS", seq: 7, stored: time.Unix(0, 1234567890123456789)},
 		{stream: "a:b:3", seq: 1 << 63, stored: time.Unix(0, 1)},

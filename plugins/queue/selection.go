@@ -7,8 +7,8 @@ import (
 	"github.com/nats-io/nats.go"
 )
 
-// selection has the names of the context properties that become headers, or prefixes followed by a
-// star. nil: all.
+// selection lists the context properties to send as headers, by name or by a prefix followed by
+// *. A nil selection matches all.
 type selection []string
 
 // selected returns the port's selection.
@@ -19,7 +19,7 @@ func (p *sendProperties) selected() selection {
 	return append(selection{}, *p.Headers...)
 }
 
-// takes reports whether the property becomes a header.
+// includes reports whether the property is sent as a header.
 func (s selection) takes(name string) bool {
 	return s == nil || slices.ContainsFunc(s, func(one string) bool {
 		start, open := strings.CutSuffix(one, "*")
@@ -27,17 +27,17 @@ func (s selection) takes(name string) bool {
 	})
 }
 
-// check returns an error for an entry that can match no property.
+// check returns an error for a malformed entry.
 func (s selection) check() error {
 	for _, one := range s {
 		if one == "" || strings.Contains(strings.TrimSuffix(one, "*"), "*") {
-			return problem("headers", "%q: write the name of a context property, such as mail.subject, or its beginning and a star, such as ftp.*", one)
+			return problem("headers", "%q is invalid: use a context property name such as mail.subject, or a prefix followed by *, such as ftp.*", one)
 		}
 	}
 	return nil
 }
 
-// leaveOut removes the headers of properties that are not selected.
+// filter removes the headers of properties that are not selected.
 func (s selection) leaveOut(h nats.Header, context map[string]string) {
 	for name := range context {
 		if !s.takes(name) {

@@ -46,7 +46,8 @@ func keysOf(items []adaptertest.Item) string {
 	return strings.Join(keys, " ")
 }
 
-// A session's next message comes when the one before is settled, and an idle session makes way.
+// A session's next message arrives after the previous one is settled, and an idle session is
+// released.
 func TestSessionsKeepTheirOrder(t *testing.T) {
 	b := newSessionBroker(t)
 	b.putSession("a", 3)
@@ -75,8 +76,9 @@ func TestSessionsKeepTheirOrder(t *testing.T) {
 	h.WaitItem("in", "id:d1")
 }
 
-// When the lock is lost, what is under way comes again under its key, before the session's next.
-func TestALostSessionLockBringsTheMessageAgain(t *testing.T) {
+// When the lock is lost, the message in flight is redelivered under the same key, before the
+// session's next message.
+func TestLostSessionLockRedeliversMessage(t *testing.T) {
 	b := newSessionBroker(t)
 	b.putSession("a", 2)
 	h := b.location(t, 1)
@@ -90,7 +92,7 @@ func TestALostSessionLockBringsTheMessageAgain(t *testing.T) {
 	waitFor(t, "the broker to have nothing left", func() bool { return b.left() == 0 })
 }
 
-func TestTheLockOfASessionIsRenewed(t *testing.T) {
+func TestSessionLockIsRenewed(t *testing.T) {
 	t.Parallel()
 	b := newSessionBroker(t)
 	b.lockFor = time.Second
@@ -113,7 +115,7 @@ func TestTwoNodesHaveDifferentSessions(t *testing.T) {
 	if first+second != "a1b1" && first+second != "b1a1" {
 		t.Errorf("one node has %s, the other %s", first, second)
 	}
-	one.Kill() // its session goes to the other, in order
+	one.Kill() // its session moves to the other node, in order
 	if err := two.Settle("in", "id:"+second, sdk.Delivered); err != nil {
 		t.Error(err)
 	}
@@ -124,7 +126,8 @@ func TestTwoNodesHaveDifferentSessions(t *testing.T) {
 	two.WaitItem("in", "id:"+first)
 }
 
-// The place in a session travels both ways, by the message's context or the port's group_id.
+// Session fields work in both directions. They come from the message's context or the port's
+// group_id.
 func TestMessagesCarryTheirSession(t *testing.T) {
 	b := newSessionBroker(t)
 	for _, more := range []map[string]any{nil, {"group_id": "{{ftp.directory}}"}} {
@@ -154,27 +157,27 @@ func TestMessagesCarryTheirSession(t *testing.T) {
 	}
 }
 
-// A broker that does not know sessions ignores the filter, and would mix their messages.
+// A broker without session support ignores the filter and would interleave messages.
 func TestQueuesWithoutSessionsAreRefused(t *testing.T) {
 	b := newSessionBroker(t)
 	examine := func(more map[string]any) string {
 		more["allow_loss"] = true
 		return problemOf(adaptertest.Examine(t, adapter(), true, b.properties(more)))
 	}
-	if got := examine(map[string]any{}); !strings.Contains(got, "set the property sessions") {
+	if got := examine(map[string]any{}); !strings.Contains(got, "set the sessions property") {
 		t.Errorf("without the property: %q", got)
 	}
 	if got := examine(map[string]any{"sessions": 2}); got != "" {
-		t.Errorf("as it should be: %q", got)
+		t.Errorf("with the property: %q", got)
 	}
 	b.mu.Lock()
 	b.plain = true
 	b.mu.Unlock()
-	if got := examine(map[string]any{"sessions": 2}); !strings.Contains(got, "has no sessions") {
+	if got := examine(map[string]any{"sessions": 2}); !strings.Contains(got, "does not use sessions") {
 		t.Errorf("a queue without sessions: %q", got)
 	}
 	h := b.location(t, 1)
-	if got := h.WaitBackingOff("in"); !strings.Contains(got, "has no sessions") {
-		t.Errorf("the location says %q", got)
+	if got := h.WaitBackingOff("in"); !strings.Contains(got, "does not use sessions") {
+		t.Errorf("the location reports %q", got)
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// Error codes of JetStream's publish answers that nats.go has no names for.
+// JetStream publish error codes that nats.go does not define.
 const (
 	codeAccountResources jetstream.ErrorCode = 10002
 	codeInsufficient     jetstream.ErrorCode = 10023
@@ -33,22 +33,22 @@ type sink struct {
 	env  sdk.Env
 	link *link
 
-	// checking holds a token while a send looks at the stream.
+	// checking is a semaphore held while a send checks the stream.
 	checking chan struct{}
 
 	mu sync.Mutex
-	// checked is the connection on which the stream was found fit, if any, and until how
-	// long that is relied on.
+	// checked is the connection on which the stream last passed its check, and until is when
+	// that result expires.
 	checked *conn
 	until   time.Time
 }
 
 const (
-	// streamFor is how long a stream is taken to be fit.
+	// streamCheckTTL is how long a successful stream check is cached.
 	streamFor = time.Minute
-	// interestFor is the same for a stream that keeps messages only for its consumers. A
-	// consumer that is deleted takes along what waits for it, so a message that follows
-	// within this time fares no worse than the one before.
+	// interestCheckTTL replaces streamCheckTTL for streams with interest retention. Deleting a
+	// consumer also deletes its pending messages, so a message sent just after the deletion is
+	// no worse off than one sent just before.
 	interestFor = time.Second
 )
 
@@ -71,7 +71,7 @@ func (s *sink) Send(ctx context.Context, m *sdk.Message) error {
 
 func (s *sink) send(ctx context.Context, m *sdk.Message) error {
 	if n := len(m.Parts); n != 1 {
-		return sdk.Permanent(fmt.Errorf("message has %d parts and a queue message holds one; route it to another adapter", n))
+		return sdk.Permanent(fmt.Errorf("message has %d parts, but a queue message can hold only one; route it to another adapter", n))
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.p.Timeout.D())
 	defer cancel()
@@ -86,16 +86,16 @@ func (s *sink) send(ctx context.Context, m *sdk.Message) error {
 	if err != nil {
 		return err
 	}
-	// The broker refuses it if it would go into another stream than the header says,
-	// and answers "duplicate" with success if it has the ID already.
+	// The broker rejects the message if the subject belongs to a different stream than the
+	// header names. If it already has the ID, it reports a duplicate, which counts as success.
 	if err := c.publish(ctx, msg); err != nil {
 		return s.publishError(err)
 	}
 	return nil
 }
 
-// Start implements sdk.Starter: it publishes like Send, if the connection is up and the stream was
-// looked at not long ago.
+// Start publishes asynchronously. It returns false unless the connection is up and the stream
+// was checked recently.
 func (s *sink) Start(_ context.Context, m *sdk.Message, done func(error)) bool {
 	c := s.link.current()
 	if len(m.Parts) != 1 || c == nil || !c.connected() || !s.fit(c) {
@@ -114,17 +114,17 @@ func (s *sink) Start(_ context.Context, m *sdk.Message, done func(error)) bool {
 	return true
 }
 
-// checkStream makes sure, now and then, that the stream is there, takes the subject and
-// keeps the message. Whatever it returns has had no effect on the message.
+// checkStream periodically verifies that the stream exists, includes the subject and will retain
+// the message. After an error, nothing has been sent.
 func (s *sink) checkStream(ctx context.Context, c *conn) error {
 	if s.fit(c) {
 		return nil
 	}
 	select {
-	case s.checking <- struct{}{}: // one asks for all that are being sent
+	case s.checking <- struct{}{}: // one check serves all concurrent sends
 		defer func() { <-s.checking }()
 	case <-ctx.Done():
-		return sdk.Disconnected(fmt.Errorf("look at stream %q: %w", s.p.Stream, ctx.Err()))
+		return sdk.Disconnected(fmt.Errorf("check stream %q: %w", s.p.Stream, ctx.Err()))
 	}
 	if s.fit(c) {
 		return nil
@@ -149,8 +149,9 @@ func (s *sink) checkStream(ctx context.Context, c *conn) error {
 		if cfg.NoAck {
 			return sdk.Disconnected(err)
 		}
-		// Earlier versions sent to such a stream without a word, and what they did goes on.
-		s.env.Log.Warn("messages may get lost", "reason", err)
+		// Earlier versions accepted such streams, so only warn to keep existing deployments
+		// working.
+		s.env.Log.Warn("stream can lose messages", "reason", err)
 	}
 	if err := checkInterest(ctx, stream, s.p.Subject); err != nil {
 		return sdk.Disconnected(err)
@@ -165,14 +166,14 @@ func (s *sink) checkStream(ctx context.Context, c *conn) error {
 	return nil
 }
 
-// fit reports whether the stream was found fit on this connection, not long ago.
+// recentlyChecked reports whether the stream passed a recent check on this connection.
 func (s *sink) fit(c *conn) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.checked == c && time.Now().Before(s.until)
 }
 
-// forgetStream makes the next send look at the stream again.
+// forgetStream makes the next send check the stream again.
 func (s *sink) forgetStream() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -182,15 +183,15 @@ func (s *sink) forgetStream() {
 func streamError(name string, err error) error {
 	switch {
 	case errors.Is(err, jetstream.ErrStreamNotFound):
-		return fmt.Errorf("stream %q does not exist on the broker; create it there, or set create: true on a send port, whose first message creates it", name)
+		return fmt.Errorf("stream %q does not exist; create it on the broker, or set create: true on a send port to create it with the first message", name)
 	case errors.Is(err, jetstream.ErrJetStreamNotEnabled), errors.Is(err, jetstream.ErrJetStreamNotEnabledForAccount), errors.Is(err, nats.ErrNoResponders):
-		return errors.New("broker answers no JetStream request; enable JetStream there for this account")
+		return errors.New("broker does not respond to JetStream requests; enable JetStream for this account")
 	}
 	return fmt.Errorf("stream %q: %w", name, err)
 }
 
-// message reads the content, if it fits. A queue message travels in one piece, so
-// it is in memory whole; the broker's limit bounds it to 64 MiB.
+// message builds the NATS message, unless it is too large. The whole content is read into
+// memory, which the broker's limit caps at 64 MiB.
 func (s *sink) message(c *conn, m *sdk.Message) (*nats.Msg, error) {
 	msg := &nats.Msg{Subject: s.p.Subject, Header: encodeHeaders(m)}
 	s.p.selected().leaveOut(msg.Header, m.Context)
@@ -198,7 +199,7 @@ func (s *sink) message(c *conn, m *sdk.Message) (*nats.Msg, error) {
 	msg.Header.Set(jetstream.ExpectedStreamHeader, s.p.Stream)
 	headers := headerBytes(msg.Header)
 	if headers > maxHeaderBytes {
-		return nil, sdk.Permanent(fmt.Errorf("message's context needs %d bytes of headers and JetStream takes %d; name those that are needed in the port's property headers", headers, maxHeaderBytes))
+		return nil, sdk.Permanent(fmt.Errorf("message context needs %d bytes of headers, but JetStream allows %d; list only the needed properties in the port's headers property", headers, maxHeaderBytes))
 	}
 	size, limit := m.Body().Size, c.nc.MaxPayload()
 	if size+int64(headers) > limit {
@@ -221,23 +222,23 @@ func (s *sink) message(c *conn, m *sdk.Message) (*nats.Msg, error) {
 }
 
 func tooLarge(size int64, headers int, limit int64) error {
-	return sdk.TooLarge(fmt.Errorf("content of %d bytes with %d bytes of headers is more than the broker takes in one message, %d bytes; raise max_payload in the broker's configuration (at most 64MB), or give the port a claim_check", size, headers, limit), limit)
+	return sdk.TooLarge(fmt.Errorf("%d bytes of content plus %d bytes of headers exceed the broker's limit of %d bytes; raise max_payload on the broker (up to 64MB), or add a claim_check to the port", size, headers, limit), limit)
 }
 
-// publishError sorts an error of a publish: what certainly had no effect is marked,
-// everything else may have arrived.
+// publishError classifies a publish error. It marks errors that prove the message was not
+// stored. After any other error, the message is in doubt.
 func (s *sink) publishError(err error) error {
 	err = fmt.Errorf("publish to %s: %w", s.p.Subject, err)
 	var api *jetstream.APIError
 	switch {
 	case errors.Is(err, nats.ErrMaxPayload):
-		// The limit has fallen since it was looked at, with a reconnect.
+		// A reconnect lowered the limit after the size check.
 		return sdk.TooLarge(fmt.Errorf("%w; raise max_payload in the broker's configuration", err), 0)
 	case errors.Is(err, nats.ErrReconnectBufExceeded):
 		return sdk.Unreached(fmt.Errorf("publish to %s: connection to broker is down", s.p.Subject))
 	case errors.Is(err, jetstream.ErrNoStreamResponse):
 		s.forgetStream()
-		return sdk.Disconnected(fmt.Errorf("%w: no stream takes the subject now", err))
+		return sdk.Disconnected(fmt.Errorf("%w: no stream is accepting this subject", err))
 	case errors.As(err, &api):
 		return s.refused(err, api)
 	case errors.Is(err, context.DeadlineExceeded):
@@ -246,21 +247,21 @@ func (s *sink) publishError(err error) error {
 	return err
 }
 
-// refused sorts what the stream itself answered.
+// classifyAPIError classifies an error returned by the stream.
 func (s *sink) refused(err error, api *jetstream.APIError) error {
 	switch api.ErrorCode {
 	case jetstream.JSErrCodeStreamMessageExceedsMaximum:
-		return sdk.TooLarge(fmt.Errorf("%w; raise max_msg_size of stream %q, or give the port a claim_check", err, s.p.Stream), 0)
+		return sdk.TooLarge(fmt.Errorf("%w; raise max_msg_size on stream %q, or add a claim_check to the port", err, s.p.Stream), 0)
 	case codeHeaderExceeds:
 		return sdk.Permanent(err)
 	case codeStreamNotMatch:
 		s.forgetStream()
-		return sdk.Disconnected(fmt.Errorf("%w: subject belongs to another stream than %q", err, s.p.Stream))
+		return sdk.Disconnected(fmt.Errorf("%w: the subject belongs to a stream other than %q", err, s.p.Stream))
 	case codeStreamSealed, codeAccountResources, codeInsufficient, codeMemoryExceeded, codeStorageExceeded,
 		jetstream.JSErrCodeJetStreamNotEnabled, jetstream.JSErrCodeJetStreamNotEnabledForAccount:
 		return sdk.Disconnected(err)
 	case codeStoreFailed:
-		// A full stream that refuses new messages (discard: new) says so in words.
+		// A full stream (discard: new) can only be recognized by the description.
 		if strings.Contains(api.Description, "exceeded") {
 			return sdk.Disconnected(err)
 		}

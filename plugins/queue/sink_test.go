@@ -13,7 +13,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-func TestSentMessageIsInTheStreamWithItsIDAndContext(t *testing.T) {
+func TestSendStoresIDAndContext(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	s := newSink(t, b.s.URL(), nil)
@@ -42,7 +42,7 @@ func TestSentMessageIsInTheStreamWithItsIDAndContext(t *testing.T) {
 	}
 }
 
-func TestMessageSentAgainIsThereOnceEvenAfterABrokerRestart(t *testing.T) {
+func TestResendIsDeduplicatedAcrossBrokerRestart(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{Storage: jetstream.FileStorage})
 	s := newSink(t, b.s.URL(), nil)
@@ -73,7 +73,7 @@ func TestMessageSentAgainIsThereOnceEvenAfterABrokerRestart(t *testing.T) {
 	}
 }
 
-func TestUnreachableBrokerIsDisconnectedFromTheStart(t *testing.T) {
+func TestUnreachableBrokerIsDisconnected(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	url := b.s.URL()
 	b.stop()
@@ -86,7 +86,7 @@ func TestUnreachableBrokerIsDisconnectedFromTheStart(t *testing.T) {
 	}
 }
 
-func TestNothingIsKeptForLaterWhileTheConnectionIsDown(t *testing.T) {
+func TestNothingIsBufferedWhileDisconnected(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	s := newSink(t, b.s.URL(), nil)
@@ -95,11 +95,11 @@ func TestNothingIsKeptForLaterWhileTheConnectionIsDown(t *testing.T) {
 	c := s.link.current()
 	waitFor(t, "the connection to be lost", func() bool { return !c.connected() })
 	if err := c.nc.Publish("orders.in", []byte("late")); err == nil {
-		t.Error("a publish without a connection was accepted; it would go out when nobody expects it")
+		t.Error("a publish was accepted while disconnected; it would be sent unexpectedly later")
 	}
 }
 
-func TestSilentBrokerEndsTheConnectInTime(t *testing.T) {
+func TestConnectToUnresponsiveBrokerTimesOut(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	p := newProxy(t, b.s.Addr())
 	p.deaf.Store(true)
@@ -113,7 +113,7 @@ func TestSilentBrokerEndsTheConnectInTime(t *testing.T) {
 	}
 }
 
-func TestLoginIsUsedAndItsFailureDoesNotShowThePassword(t *testing.T) {
+func TestLoginErrorOmitsPassword(t *testing.T) {
 	b := newBroker(t, natsd.Config{User: "u", Password: "right"})
 	b.stream(t, jetstream.StreamConfig{})
 	good := newSink(t, b.s.URL(), map[string]any{"user": "u", "password": "right"})
@@ -127,7 +127,7 @@ func TestLoginIsUsedAndItsFailureDoesNotShowThePassword(t *testing.T) {
 	}
 }
 
-func TestLostConfirmationMeansItMayHaveArrived(t *testing.T) {
+func TestLostConfirmationIsInDoubt(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	p := newProxy(t, b.s.Addr())
@@ -138,12 +138,12 @@ func TestLostConfirmationMeansItMayHaveArrived(t *testing.T) {
 	p.deaf.Store(true)
 	err := s.Send(t.Context(), message(newID(t), "second"))
 	if err == nil || sdk.IsDisconnected(err) || sdk.IsPermanent(err) {
-		t.Errorf("got %v, want an error that leaves open whether it arrived", err)
+		t.Errorf("got %v, want an error that leaves the message in doubt", err)
 	}
 	waitFor(t, "the message whose confirmation was lost", func() bool { return len(b.messages(t, "ORDERS")) == 2 })
 }
 
-func TestLargeContentGoesThroughUpToTheBrokersLimit(t *testing.T) {
+func TestContentUpToBrokerLimitIsSent(t *testing.T) {
 	b := newBroker(t, natsd.Config{MaxPayload: 9 << 20})
 	b.stream(t, jetstream.StreamConfig{})
 	s := newSink(t, b.s.URL(), nil)
@@ -158,16 +158,16 @@ func TestLargeContentGoesThroughUpToTheBrokersLimit(t *testing.T) {
 	wantPermanent(t, err, "9437184", "max_payload")
 }
 
-func TestWhatCannotFitIsPermanent(t *testing.T) {
+func TestOversizedMessagesArePermanentErrors(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{MaxMsgSize: 1000})
 	s := newSink(t, b.s.URL(), nil)
-	t.Run("larger than the broker takes", func(t *testing.T) {
-		// With its headers it is too large, alone it would not be.
+	t.Run("above the broker's limit", func(t *testing.T) {
+		// The content fits, but not together with its headers.
 		err := s.Send(t.Context(), message(newID(t), string(make([]byte, 1<<20-10))))
 		wantPermanent(t, err, "1048566", "1048576", "max_payload")
 	})
-	t.Run("larger than the stream takes", func(t *testing.T) {
+	t.Run("above the stream's limit", func(t *testing.T) {
 		wantPermanent(t, s.Send(t.Context(), message(newID(t), string(make([]byte, 2000)))), "max_msg_size")
 	})
 	t.Run("too much context", func(t *testing.T) {
@@ -197,7 +197,7 @@ func wantPermanent(t *testing.T, err error, parts ...string) {
 	}
 }
 
-func TestUnfitStreamsMakeThePortWait(t *testing.T) {
+func TestUnusableStreamsAreDisconnected(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	t.Run("missing", func(t *testing.T) {
 		s := newSink(t, b.s.URL(), nil)
@@ -207,7 +207,7 @@ func TestUnfitStreamsMakeThePortWait(t *testing.T) {
 		}
 		b.stream(t, jetstream.StreamConfig{Subjects: []string{"orders.other"}})
 		err = s.Send(t.Context(), message(newID(t), "x"))
-		if !sdk.IsDisconnected(err) || !strings.Contains(err.Error(), "does not take subject") {
+		if !sdk.IsDisconnected(err) || !strings.Contains(err.Error(), "does not include subject") {
 			t.Errorf("other subject: got %v", err)
 		}
 	})
@@ -215,10 +215,10 @@ func TestUnfitStreamsMakeThePortWait(t *testing.T) {
 		b.stream(t, jetstream.StreamConfig{Name: "OTHER", Subjects: []string{"taken"}})
 		b.stream(t, jetstream.StreamConfig{Name: "FULL", Subjects: []string{"full"}, MaxMsgs: 1, Discard: jetstream.DiscardNew})
 		s := newSink(t, b.s.URL(), map[string]any{"stream": "OTHER", "subject": "full"})
-		s.checked, _ = s.link.connect(t.Context()) // as if the subject had moved since
+		s.checked, _ = s.link.connect(t.Context()) // as if the subject had moved since the check
 		s.until = time.Now().Add(time.Hour)
 		err := s.Send(t.Context(), message(newID(t), "x"))
-		if !sdk.IsDisconnected(err) || !strings.Contains(err.Error(), "another stream") {
+		if !sdk.IsDisconnected(err) || !strings.Contains(err.Error(), "a stream other than") {
 			t.Errorf("got %v", err)
 		}
 	})
@@ -264,7 +264,7 @@ func TestMissingStreamIsCreatedOnRequest(t *testing.T) {
 	}
 }
 
-func TestPortChoosesWhichPropertiesTravel(t *testing.T) {
+func TestHeadersPropertySelectsContext(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	m := message(newID(t), "x")
@@ -272,7 +272,7 @@ func TestPortChoosesWhichPropertiesTravel(t *testing.T) {
 		"mail.subject": "Order", "ftp.name": "a", "ftp.size": "1", "mail.header.received": strings.Repeat("hop ", 20_000),
 	}
 	err := newSink(t, b.s.URL(), nil).Send(t.Context(), m)
-	if !sdk.IsPermanent(err) || !strings.Contains(err.Error(), "property headers") {
+	if !sdk.IsPermanent(err) || !strings.Contains(err.Error(), "headers property") {
 		t.Errorf("headers beyond the limit: %v, want a refusal with the remedy", err)
 	}
 	if err := newSink(t, b.s.URL(), map[string]any{"headers": []string{"mail.subject", "ftp.*"}}).Send(t.Context(), m); err != nil {

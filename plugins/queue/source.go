@@ -27,8 +27,8 @@ type source struct {
 	// sessions end with their last delivery.
 	sessions sync.WaitGroup
 
-	// streamSeen is the creation time of the stream on which the consumer has been
-	// seen. Used by Run alone.
+	// streamSeen is the creation time of the stream on which the consumer was last seen. Only
+	// Run uses it.
 	streamSeen time.Time
 }
 
@@ -36,16 +36,14 @@ var _ sdk.Recaller = (*source)(nil)
 
 // Close implements sdk.PushedSource.
 func (s *source) Close() error {
-	s.sessions.Wait() // the SDK has seen the end of every delivery
+	s.sessions.Wait() // the SDK has already waited for all deliveries
 	s.link.close()
 	return nil
 }
 
-// Run has the broker send messages, as long as fewer than prefetch are held, and
-// delivers them. It returns when ctx has ended, the
-// connection was given up, or stream or consumer are not what they must be.
-// Deliveries under way go on then: they answer in this session, which ends with the
-// last of them.
+// Run pulls and delivers messages, holding at most prefetch at a time. It returns when ctx is
+// done, the connection is closed, or the stream or consumer is unusable. Deliveries in flight
+// continue and are acknowledged through this session, which ends after the last one.
 func (s *source) Run(ctx context.Context, deliver sdk.Deliver) error {
 	ses, err := s.open(ctx)
 	if err != nil {
@@ -54,7 +52,7 @@ func (s *source) Run(ctx context.Context, deliver sdk.Deliver) error {
 	running, stop := context.WithCancel(ctx)
 	defer stop()
 	pool := workers.New()
-	work := func(job func()) { // p waits for its end
+	work := func(job func()) { // p.deliveries tracks the job
 		if !pool.Take(job) {
 			go pool.Work(running, job)
 		}
@@ -78,31 +76,31 @@ type session struct {
 	env      sdk.Env
 	c        *conn
 	consumer jetstream.Consumer
-	// created is when the consumer was made: another time means another consumer.
+	// created is the consumer's creation time, which detects a recreated consumer.
 	created time.Time
-	// ackWait is the consumer's own.
+	// ackWait is the consumer's actual setting, which may differ from the property.
 	ackWait time.Duration
 
-	// prefetch is the most messages that are held.
+	// prefetch is the maximum number of messages held.
 	prefetch int
-	// maxMsgSize is the stream's, maxBatch, maxBytes and maxExpires the consumer's bounds of
-	// requests; 0 or less: none.
+	// maxMsgSize is the stream's limit. maxBatch, maxBytes and maxExpires are the consumer's
+	// limits on pull requests. Zero or less means unlimited.
 	maxMsgSize int32
 	maxBatch   int
 	maxBytes   int
 	maxExpires time.Duration
-	// generation is that of the connection when messages were asked for.
+	// generation is the connection's generation when the current inbox was opened.
 	generation atomic.Uint64
 
 	beats  beats
-	offers *offers // of the source
+	offers *offers // shared with the source
 
 	mu         sync.Mutex
-	verified   time.Time // when consumer was last seen to be the same
-	reconnects uint64    // of the connection at that time
+	verified   time.Time // when the consumer's identity was last verified
+	reconnects uint64    // the connection's generation at that time
 
-	// over ends with expire: when the consumer is gone, and with Run. Nothing of the
-	// session may be answered any more then.
+	// over is canceled by expire, when the consumer is gone or Run has returned and the last
+	// delivery is done. After that, none of the session's messages may be acknowledged.
 	over   context.Context
 	expire context.CancelFunc
 }
@@ -129,7 +127,7 @@ func (s *source) open(ctx context.Context) (*session, error) {
 	s.streamSeen = stream.CachedInfo().Created
 	info := consumer.CachedInfo()
 	ses := &session{p: s.p, env: s.env, c: c, offers: s.offers, consumer: consumer, created: info.Created, ackWait: info.Config.AckWait}
-	for _, wait := range info.Config.BackOff { // takes the place of ack_wait
+	for _, wait := range info.Config.BackOff { // backoff overrides ack_wait
 		ses.ackWait = min(ses.ackWait, wait)
 	}
 	ses.verified, ses.reconnects = time.Now(), before
@@ -142,8 +140,7 @@ func (s *source) open(ctx context.Context) (*session, error) {
 	return ses, nil
 }
 
-// prefetch is how many messages are held at once: some more than the runtime takes,
-// so that it need not wait for the broker.
+// prefetch returns the maximum number of messages to hold.
 func (s *source) prefetch() int {
 	if s.p.Prefetch == 0 && s.env.Ordered {
 		return 1
@@ -156,24 +153,24 @@ func (s *source) checkSuspension(ctx context.Context, c *conn, info *jetstream.S
 	subject := s.p.DeadLetterSubject
 	if subject == "" {
 		if info.Config.Retention != jetstream.LimitsPolicy {
-			return fmt.Errorf("stream %q removes a message as soon as it is dealt with (retention %s), so a suspended one would be lost; set dead_letter_subject", s.p.Stream, info.Config.Retention)
+			return fmt.Errorf("stream %q deletes acknowledged messages (retention %s), so suspended messages would be lost; set dead_letter_subject", s.p.Stream, info.Config.Retention)
 		}
 		return nil
 	}
 	owner, err := c.js.StreamNameBySubject(ctx, subject)
 	if errors.Is(err, jetstream.ErrStreamNotFound) {
-		return fmt.Errorf("no stream takes dead_letter_subject %q; create one", subject)
+		return fmt.Errorf("no stream includes dead_letter_subject %q; create one", subject)
 	}
 	if err != nil {
-		return fmt.Errorf("look for the stream of dead_letter_subject %q: %w", subject, err)
+		return fmt.Errorf("find stream for dead_letter_subject %q: %w", subject, err)
 	}
 	if owner == s.p.Stream && (s.p.Subject == "" || subjectCovers(s.p.Subject, subject)) {
-		return fmt.Errorf("dead_letter_subject %q leads back to this location; use a subject of another stream", subject)
+		return fmt.Errorf("dead_letter_subject %q would be read by this location again; use a subject in a different stream", subject)
 	}
 	return nil
 }
 
-// gone reports whether err says that the consumer is not there or not the same.
+// isConsumerGone reports whether err means that the consumer was deleted or replaced.
 func gone(err error) bool {
 	for _, one := range []error{errAnew, jetstream.ErrConsumerDeleted, jetstream.ErrConsumerNotFound, jetstream.ErrStreamNotFound} {
 		if errors.Is(err, one) {
@@ -183,7 +180,7 @@ func gone(err error) bool {
 	return false
 }
 
-// passing reports whether err may be over soon.
+// isTransient reports whether err is likely to be temporary.
 func passing(err error) bool {
 	for _, one := range []error{
 		errLost, errRefused, nats.ErrNoResponders, nats.ErrReconnectBufExceeded, nats.ErrConnectionClosed, nats.ErrDisconnected,
@@ -197,19 +194,18 @@ func passing(err error) bool {
 	return false
 }
 
-// verifyEvery is how long it is taken for granted, on an unbroken connection, that
-// the consumer is still the same.
+// verifyEvery is how long a verification of the consumer stays valid, unless the client reconnects.
 const verifyEvery = time.Second
 
-// errAnew says that a session's consumer has been replaced by another one.
-var errAnew = errors.New("was made anew; what was received from the old one cannot be answered any more")
+// errRecreated means that the session's consumer was replaced.
+var errAnew = errors.New("the consumer was recreated; messages from the old consumer can no longer be acknowledged")
 
-// verify makes sure that the consumer is the one that the session was opened on. If
-// stream or consumer were deleted and made again, the same sequence number is
-// another message, and acknowledging it would lose that one.
+// verify checks that the consumer is still the one the session was opened on. If the stream or
+// consumer was recreated, the same sequence number refers to a different message, which an
+// acknowledgment would lose.
 func (ses *session) verify(ctx context.Context) error { return ses.verifySince(ctx, verifyEvery) }
 
-// isVerified reports whether the consumer was seen to be the same, not longer ago than age.
+// isVerified reports whether the consumer was verified within the last age.
 func (ses *session) isVerified(age time.Duration) bool {
 	reconnects := ses.c.generation()
 	ses.mu.Lock()
@@ -217,7 +213,7 @@ func (ses *session) isVerified(age time.Duration) bool {
 	return ses.over.Err() == nil && ses.reconnects == reconnects && time.Since(ses.verified) < age
 }
 
-// verifySince is verify, for a consumer that was seen not longer ago than age.
+// verifySince is like verify, but accepts a verification from within the last age.
 func (ses *session) verifySince(ctx context.Context, age time.Duration) error {
 	if ses.over.Err() != nil {
 		return errAnew
@@ -233,7 +229,7 @@ func (ses *session) verifySince(ctx context.Context, age time.Duration) error {
 	defer done()
 	now, err := ses.c.js.Consumer(ctx, ses.p.Stream, ses.p.Consumer)
 	if err != nil {
-		return fmt.Errorf("look for the consumer: %w", why(ctx, err))
+		return fmt.Errorf("look up consumer: %w", why(ctx, err))
 	}
 	if !now.CachedInfo().Created.Equal(ses.created) {
 		ses.expire()
@@ -245,7 +241,7 @@ func (ses *session) verifySince(ctx context.Context, age time.Duration) error {
 	return nil
 }
 
-// doubt makes the next verify ask the broker.
+// invalidate makes the next verify query the broker.
 func (ses *session) doubt() {
 	ses.mu.Lock()
 	defer ses.mu.Unlock()

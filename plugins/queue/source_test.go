@@ -15,18 +15,17 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// receiver plays the SDK: it runs a source and holds each delivery until the test
-// decides.
+// receiver stands in for the SDK. It runs a source and holds each delivery until the test ends it.
 type receiver struct {
 	t      testing.TB
 	s      *source
 	cancel context.CancelFunc
 	held   chan *held
-	// endCh gets what Run returned, and is closed then.
+	// endCh receives the result of Run and is then closed.
 	endCh chan error
 }
 
-// held is a delivery whose fate the test decides, by end.
+// held is a delivery that blocks until the test calls end.
 type held struct {
 	sdk.Delivery
 	endCh chan error
@@ -67,7 +66,7 @@ func receiveAs(t testing.TB, env sdk.Env, url string, more map[string]any) *rece
 	r.run()
 	t.Cleanup(func() {
 		r.cancel()
-		// Whatever is held is let go, or its delivery would not end.
+		// Release all held deliveries, or they would never end.
 		endedCh := make(chan struct{})
 		go func() {
 			defer close(endedCh)
@@ -177,7 +176,7 @@ func TestReceivedMessageIsAcknowledgedOnlyWhenDelivered(t *testing.T) {
 	}
 }
 
-func TestWhatFairleadSentComesBackAsItWas(t *testing.T) {
+func TestSentMessageRoundTrips(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	m := message(newID(t), "x")
@@ -204,7 +203,7 @@ func TestWhatFairleadSentComesBackAsItWas(t *testing.T) {
 	h.settle(t, sdk.Delivered)
 }
 
-func TestMessageGivenBackComesAgainUnderTheSameKey(t *testing.T) {
+func TestRequeuedMessageKeepsKey(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	b.put(t, "orders.a", "x")
@@ -215,7 +214,7 @@ func TestMessageGivenBackComesAgainUnderTheSameKey(t *testing.T) {
 	if first.Item.Key != second.Item.Key {
 		t.Errorf("keys %q and %q of one message", first.Item.Key, second.Item.Key)
 	}
-	second.end(fmt.Errorf("not handed over")) // no settle at all: given back too
+	second.end(fmt.Errorf("not handed over")) // never settled, which also requeues it
 	third := r.next()
 	if first.Item.Key != third.Item.Key {
 		t.Errorf("keys %q and %q of one message", first.Item.Key, third.Item.Key)
@@ -223,7 +222,7 @@ func TestMessageGivenBackComesAgainUnderTheSameKey(t *testing.T) {
 	third.settle(t, sdk.Delivered)
 }
 
-func TestMessageGivenBackComesAgainWhenSaidAndNotWhenItsHolderIsDone(t *testing.T) {
+func TestRetryDelayIsNotExtendedByHeartbeats(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	b.put(t, "orders.a", "x")
@@ -233,7 +232,7 @@ func TestMessageGivenBackComesAgainWhenSaidAndNotWhenItsHolderIsDone(t *testing.
 	if err := first.Settle(t.Context(), sdk.Retry); err != nil {
 		t.Fatal(err)
 	}
-	again := r.next() // a further sign of life of the first would put it off
+	again := r.next() // another heartbeat for first would postpone this
 	if took := time.Since(began); took < 500*time.Millisecond {
 		t.Errorf("came again after %s, want 600ms", took)
 	}
@@ -241,7 +240,7 @@ func TestMessageGivenBackComesAgainWhenSaidAndNotWhenItsHolderIsDone(t *testing.
 	again.settle(t, sdk.Delivered)
 }
 
-func TestSameSequenceNumberInANewStreamIsAnotherItem(t *testing.T) {
+func TestRecreatedStreamGivesNewKeys(t *testing.T) {
 	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
@@ -254,15 +253,15 @@ func TestSameSequenceNumberInANewStreamIsAnotherItem(t *testing.T) {
 	b.stream(t, jetstream.StreamConfig{})
 	b.put(t, "orders.a", "new")
 
-	// Another node consumes the new stream; its message must not be acknowledged by
-	// the answer to the old one, which has the same number.
+	// Another node consumes the new stream. The ack for the old message, which has the same
+	// sequence number, must not acknowledge the new one.
 	other := receive(t, b.s.URL(), nil)
 	young := other.next()
 	if old.Item.Key == young.Item.Key {
 		t.Errorf("both have the key %q", old.Item.Key)
 	}
 	made := time.Now()
-	waitFor(t, "the source to look again", func() bool { return time.Since(made) > verifyEvery })
+	waitFor(t, "the verification to expire", func() bool { return time.Since(made) > verifyEvery })
 	if err := old.Settle(t.Context(), sdk.Delivered); err == nil {
 		t.Error("a message of the old stream was settled")
 	}
@@ -271,12 +270,12 @@ func TestSameSequenceNumberInANewStreamIsAnotherItem(t *testing.T) {
 	}
 	old.end(context.Canceled)
 	if err := r.ended(); err == nil {
-		t.Error("Run went on although the stream was made anew")
+		t.Error("Run continued although the stream was recreated")
 	}
 	young.settle(t, sdk.Delivered)
 }
 
-func TestSuspendedMessageGoesToTheDeadLetterSubjectOnce(t *testing.T) {
+func TestSuspendedMessageIsDeadLetteredOnce(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{Retention: jetstream.WorkQueuePolicy})
 	b.stream(t, jetstream.StreamConfig{Name: "DEAD", Subjects: []string{"dead.>"}})
@@ -286,7 +285,7 @@ func TestSuspendedMessageGoesToTheDeadLetterSubjectOnce(t *testing.T) {
 	}
 	r := receive(t, b.s.URL(), map[string]any{"dead_letter_subject": "dead.orders"})
 	h := r.next()
-	for range 2 { // as after a lost answer
+	for range 2 { // as after a lost response
 		if err := h.Settle(t.Context(), sdk.Suspended); err != nil {
 			t.Fatal(err)
 		}
@@ -308,7 +307,7 @@ func TestSuspendedMessageGoesToTheDeadLetterSubjectOnce(t *testing.T) {
 	}
 }
 
-func TestDeadLetterIntoTheMessagesOwnStreamIsNotTakenForADuplicate(t *testing.T) {
+func TestDeadLetterInSameStreamIsNotDeduplicated(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	b.put(t, "orders.a", "bad", jetstream.WithMsgID("m-1"))
@@ -319,7 +318,7 @@ func TestDeadLetterIntoTheMessagesOwnStreamIsNotTakenForADuplicate(t *testing.T)
 	}
 }
 
-func TestSuspendedMessageWithoutDeadLetterSubjectStaysAndIsNotOfferedAgain(t *testing.T) {
+func TestSuspendWithoutDeadLetterSubjectTerminates(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	b.put(t, "orders.a", "bad")
@@ -327,7 +326,7 @@ func TestSuspendedMessageWithoutDeadLetterSubjectStaysAndIsNotOfferedAgain(t *te
 	r.next().settle(t, sdk.Suspended)
 	b.put(t, "orders.a", "good")
 	if h := r.next(); readContent(t, h) != "good" {
-		t.Error("the suspended message was offered again")
+		t.Error("the suspended message was redelivered")
 	} else {
 		h.settle(t, sdk.Delivered)
 	}
@@ -339,9 +338,9 @@ func TestSuspendedMessageWithoutDeadLetterSubjectStaysAndIsNotOfferedAgain(t *te
 	}
 }
 
-// Servers before 2.10.4 take the answer for a termination only without a reason: they
-// confirm any other, and offer the message again.
-func TestTerminationGivesNoReason(t *testing.T) {
+// Servers before 2.10.4 recognize +TERM only without a reason. With one, they confirm it but
+// redeliver the message.
+func TestTermHasNoReason(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	answers, err := b.nc.SubscribeSync("$JS.ACK.ORDERS.fairlead.>")
@@ -372,7 +371,7 @@ func readContent(t testing.TB, h *held) string {
 	return readAll(t, c)
 }
 
-func TestUnfitStreamsAndConsumersAreRefused(t *testing.T) {
+func TestUnusableStreamsAndConsumersAreRejected(t *testing.T) {
 	for name, c := range map[string]struct {
 		stream     *jetstream.StreamConfig
 		consumer   *jetstream.ConsumerConfig
@@ -381,13 +380,13 @@ func TestUnfitStreamsAndConsumersAreRefused(t *testing.T) {
 	}{
 		"no stream":                   {want: "does not exist"},
 		"work queue, no dead letters": {stream: &jetstream.StreamConfig{Retention: jetstream.WorkQueuePolicy}, want: "set dead_letter_subject"},
-		"dead letters to nowhere":     {stream: &jetstream.StreamConfig{}, properties: map[string]any{"dead_letter_subject": "dead"}, want: "no stream takes"},
-		"dead letters to itself":      {stream: &jetstream.StreamConfig{}, properties: map[string]any{"dead_letter_subject": "orders.dead"}, want: "leads back"},
-		"no acknowledgements":         {stream: &jetstream.StreamConfig{}, consumer: &jetstream.ConsumerConfig{AckPolicy: jetstream.AckNonePolicy}, want: "want explicit"},
-		"gives up":                    {stream: &jetstream.StreamConfig{}, consumer: &jetstream.ConsumerConfig{MaxDeliver: 3}, want: "gives a message up after 3"},
+		"dead letters to nowhere":     {stream: &jetstream.StreamConfig{}, properties: map[string]any{"dead_letter_subject": "dead"}, want: "no stream includes"},
+		"dead letters to itself":      {stream: &jetstream.StreamConfig{}, properties: map[string]any{"dead_letter_subject": "orders.dead"}, want: "read by this location again"},
+		"no acknowledgments":          {stream: &jetstream.StreamConfig{}, consumer: &jetstream.ConsumerConfig{AckPolicy: jetstream.AckNonePolicy}, want: "must be explicit"},
+		"gives up":                    {stream: &jetstream.StreamConfig{}, consumer: &jetstream.ConsumerConfig{MaxDeliver: 3}, want: "stops redelivering a message after 3"},
 		"headers only":                {stream: &jetstream.StreamConfig{}, consumer: &jetstream.ConsumerConfig{HeadersOnly: true}, want: "headers only"},
 		"push":                        {stream: &jetstream.StreamConfig{}, consumer: &jetstream.ConsumerConfig{DeliverSubject: "to.me"}, want: "push consumer"},
-		"other filter":                {stream: &jetstream.StreamConfig{}, consumer: &jetstream.ConsumerConfig{FilterSubject: "orders.b"}, properties: map[string]any{"subject": "orders.a"}, want: "is filtered by"},
+		"other filter":                {stream: &jetstream.StreamConfig{}, consumer: &jetstream.ConsumerConfig{FilterSubject: "orders.b"}, properties: map[string]any{"subject": "orders.a"}, want: "has subject filter"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBroker(t, natsd.Config{})
@@ -414,7 +413,7 @@ func TestUnfitStreamsAndConsumersAreRefused(t *testing.T) {
 	}
 }
 
-func TestExistingConsumerGoesOnWhereItWas(t *testing.T) {
+func TestExistingConsumerKeepsPosition(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	s := b.stream(t, jetstream.StreamConfig{})
 	b.put(t, "orders.a", "before")
@@ -430,7 +429,7 @@ func TestExistingConsumerGoesOnWhereItWas(t *testing.T) {
 	h.settle(t, sdk.Delivered)
 }
 
-func TestDeletedConsumerIsNotMadeAgainFromTheBeginning(t *testing.T) {
+func TestDeletedConsumerIsNotRecreated(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	s := b.stream(t, jetstream.StreamConfig{})
 	b.put(t, "orders.a", "x")
@@ -474,7 +473,7 @@ func TestStrictOrderWithPrefetchOne(t *testing.T) {
 	}
 }
 
-func TestNoMoreThanPrefetchAreHeld(t *testing.T) {
+func TestPrefetchLimitsHeldMessages(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	for range 10 {
@@ -486,7 +485,7 @@ func TestNoMoreThanPrefetchAreHeld(t *testing.T) {
 		all = append(all, r.next())
 	}
 	if info := b.consumer(t); info.NumAckPending != 3 {
-		t.Errorf("%d messages are under way, want 3", info.NumAckPending)
+		t.Errorf("%d messages are in flight, want 3", info.NumAckPending)
 	}
 	for _, h := range all {
 		h.settle(t, sdk.Delivered)
@@ -496,7 +495,7 @@ func TestNoMoreThanPrefetchAreHeld(t *testing.T) {
 	}
 }
 
-func TestDeleteMarkersAreNoMessages(t *testing.T) {
+func TestDeleteMarkersAreSkipped(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	marker := &nats.Msg{Subject: "orders.a", Header: nats.Header{"Nats-Marker-Reason": {"MaxAge"}}}

@@ -14,7 +14,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// certificate makes one for 127.0.0.1 and a file to trust it by.
+// certificate creates a certificate for 127.0.0.1 and a CA file that trusts it.
 func certificate(t *testing.T) (*tls.Config, string) {
 	t.Helper()
 	made, err := certificates.New(nil, nil)
@@ -28,7 +28,7 @@ func certificate(t *testing.T) (*tls.Config, string) {
 	return &tls.Config{Certificates: []tls.Certificate{made.Certificate}, MinVersion: tls.VersionTLS12}, file
 }
 
-func TestBrokerWithTLSIsTrustedByItsCAOnly(t *testing.T) {
+func TestTLSRequiresMatchingCA(t *testing.T) {
 	cfg, ca := certificate(t)
 	_, otherCA := certificate(t)
 	b := newBroker(t, natsd.Config{TLS: cfg})
@@ -52,7 +52,7 @@ func TestBrokerWithTLSIsTrustedByItsCAOnly(t *testing.T) {
 	}
 }
 
-func TestPlainBrokerIsNotTalkedToWithoutTLSWhenTLSIsAskedFor(t *testing.T) {
+func TestTLSDoesNotFallBackToPlainText(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	url := strings.Replace(b.s.URL(), "nats://", "tls://", 1)

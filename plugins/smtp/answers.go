@@ -10,34 +10,34 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// outcome says what the runtime is to do after a server's refusal. Nothing has arrived.
+// outcome classifies a rejection by the server. In every case, the email was not delivered.
 type outcome int
 
 const (
-	forGood  outcome = iota // trying again does not help: suspend the message
-	later                   // this mail, or this recipient, not now
-	troubled                // the server takes nothing now, or nothing from us
+	forGood  outcome = iota // retrying will not help, so suspend the message
+	later                   // this email or recipient is temporarily rejected
+	troubled                // the server is not accepting anything, or not from us
 )
 
-// outcomeOf goes by the reply and by the enhanced status code (RFC 3463), where there is one.
+// outcomeOf classifies a reply by its code and its enhanced status code (RFC 3463), if any.
 func outcomeOf(e *smtp.SMTPError) outcome {
 	class, subject, detail := e.EnhancedCode[0], e.EnhancedCode[1], e.EnhancedCode[2]
 	switch {
-	case e.Code == 421, e.Code == 503: // closing; out of step, or wants a login first
+	case e.Code == 421, e.Code == 503: // shutting down; bad command sequence, or login required
 		return troubled
-	case e.Code == 530, e.Code == 534, e.Code == 535, e.Code == 538: // the login is missing or wrong
+	case e.Code == 530, e.Code == 534, e.Code == 535, e.Code == 538: // authentication is missing or failed
 		return troubled
-	case e.Code/100 == 4 && subject == 3: // the mail system itself: full, or closed for now
+	case e.Code/100 == 4 && subject == 3: // the mail system is full or temporarily down
 		return troubled
 	case e.Code/100 == 4:
 		return later
-	case class == 5 && subject == 2 && detail == 2: // a full mailbox, which somebody will empty
+	case class == 5 && subject == 2 && detail == 2: // mailbox full, which is usually temporary
 		return later
 	}
 	return forGood
 }
 
-// refused makes an error of what a server has said.
+// replyError converts a server rejection to a classified error.
 func refused(server mail.Server, step string, err error) error {
 	var said *smtp.SMTPError
 	if !errors.As(err, &said) {
@@ -47,7 +47,7 @@ func refused(server mail.Server, step string, err error) error {
 	if said.EnhancedCode[0] > 0 {
 		text += fmt.Sprintf(" %d.%d.%d", said.EnhancedCode[0], said.EnhancedCode[1], said.EnhancedCode[2])
 	}
-	err = fmt.Errorf("%s: server says %s %s", step, text, server.Clean(said.Message))
+	err = fmt.Errorf("%s: server replied %s %s", step, text, server.Clean(said.Message))
 	switch outcomeOf(said) {
 	case later:
 		return sdk.Busy(err)
@@ -60,7 +60,7 @@ func refused(server mail.Server, step string, err error) error {
 	return sdk.Permanent(err)
 }
 
-// isAboutSize reports whether the server refuses the mail for its size (RFC 1870, RFC 3463).
+// isAboutSize reports whether the server rejected the email as too large (RFC 1870, RFC 3463).
 func isAboutSize(e *smtp.SMTPError) bool {
 	subject, detail := e.EnhancedCode[1], e.EnhancedCode[2]
 	return subject == 2 && detail == 3 || subject == 3 && detail == 4 || e.Code == 552 && e.EnhancedCode[0] <= 0

@@ -24,25 +24,25 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// letter is a message as a mail.
+// email is a message prepared for sending.
 type letter struct {
 	props  sendProperties
 	m      *sdk.Message
 	from   string
-	to     []string // everybody who gets it
+	to     []string // envelope recipients
 	header gomail.Header
 	text   string
-	names  []string // of the attachments, by part
-	// measured is the mail's exact size; 0: it is not known.
+	names  []string // attachment names, by part
+	// measured is the email's exact size, or 0 if not measured.
 	measured int64
 }
 
-// compose works out everything but the content. All of it is the same at every attempt. Errors
+// compose builds everything except the content. The result is the same on every attempt. Errors
 // are permanent.
 func compose(p sendProperties, m *sdk.Message) (*letter, error) {
 	made := madeAt(m.ID)
 	if p.SendAs == asMail && m.Body().ContentType == claimType {
-		p.SendAs = asAttachment // it says where a mail is that was too large, and is none itself
+		p.SendAs = asAttachment // a claim check refers to an email but is not one itself
 	}
 	l := &letter{props: p, m: m}
 	lists := map[string][]*gomail.Address{}
@@ -71,7 +71,7 @@ func compose(p sendProperties, m *sdk.Message) (*letter, error) {
 	}
 	delete(lists, "Bcc")
 	prefix := ""
-	if p.SendAs == asMail { // the mail has a header; this one says who has sent it on (RFC 5322, 3.6.6)
+	if p.SendAs == asMail { // the email has its own header, so add resent fields (RFC 5322, 3.6.6)
 		prefix = "Resent-"
 	}
 	for name, list := range lists {
@@ -86,7 +86,7 @@ func compose(p sendProperties, m *sdk.Message) (*letter, error) {
 	return l, l.describe(made)
 }
 
-// describe works out what people read: subject, text and names.
+// describe sets the subject, text and attachment names.
 func (l *letter) describe(made time.Time) error {
 	subject, err := l.words(l.props.Subject, made)
 	if err != nil {
@@ -109,7 +109,8 @@ func (l *letter) describe(made time.Time) error {
 	return nil
 }
 
-// words expands a text for people. A mail may lack a subject and much else; that stays empty.
+// expandText expands the subject or text template. Missing mail.* properties expand to nothing,
+// since emails may lack a subject and other fields.
 func (l *letter) words(text sdk.Template, made time.Time) (string, error) {
 	m := *l.m
 	m.Context = maps.Clone(m.Context)
@@ -121,8 +122,8 @@ func (l *letter) words(text sdk.Template, made time.Time) (string, error) {
 	return text.ExpandText(&m, made)
 }
 
-// nameOr is an attachment's name: the given one, that of the file which the message was, or one
-// made of its ID.
+// nameOr returns an attachment's name: the given name, the name of the original file, or the
+// message ID.
 func (l *letter) nameOr(name string, i int) string {
 	if name != "" {
 		return name
@@ -141,11 +142,11 @@ func (l *letter) nameOr(name string, i int) string {
 	return l.m.ID
 }
 
-// claimType is the content type of a claim, which a port gets in place of a message that is too
-// large for it.
+// claimType is the content type of a claim check, which a port receives in place of an oversized
+// message.
 const claimType = "application/vnd.fairlead.claim+json"
 
-// madeAt is when a message's ID was made: it is a UUIDv7.
+// idTime returns the timestamp in a message ID, which is a UUIDv7.
 func madeAt(id string) time.Time {
 	u, err := uuid.Parse(id)
 	if err != nil || u.Version() != 7 {
@@ -158,14 +159,14 @@ func parseAddresses(text string) ([]*gomail.Address, error) {
 	list, err := gomail.ParseAddressList(oneLine(text))
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("%.200q is no list of addresses: %w", text, err)
+		return nil, fmt.Errorf("%.200q is not a valid address list: %w", text, err)
 	case len(list) == 0:
-		return nil, errors.New("there is no address")
+		return nil, errors.New("no address given")
 	}
 	return list, nil
 }
 
-// oneLine keeps what others have written from adding fields to the header.
+// oneLine replaces control characters, which prevents header injection.
 func oneLine(s string) string {
 	return strings.TrimSpace(strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) {
@@ -175,8 +176,8 @@ func oneLine(s string) string {
 	}, s))
 }
 
-// measure works out the exact size, unless the content alone has more than limit bytes. Only texts are
-// often much smaller than size assumes.
+// measure computes the exact size, unless the content alone exceeds limit. This matters for
+// text, which is often much smaller than size estimates.
 func (l *letter) measure(limit int64) error {
 	content := int64(0)
 	for _, part := range l.m.Parts {
@@ -193,7 +194,7 @@ func (l *letter) measure(limit int64) error {
 	return nil
 }
 
-// counter counts what is written.
+// counter counts the bytes written to it.
 type counter int64
 
 // Write implements [io.Writer].
@@ -202,7 +203,7 @@ func (c *counter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// size is how large the mail will be at most.
+// size returns an upper bound on the email's size.
 func (l *letter) size() int64 {
 	if l.measured > 0 {
 		return l.measured
@@ -223,17 +224,17 @@ func (l *letter) size() int64 {
 	return size
 }
 
-// isText reports whether a part is the mail's text.
+// isText reports whether a part is sent as the email's text.
 func (l *letter) isText(i int) bool { return i == 0 && l.props.SendAs == asText }
 
-// write writes the mail. An error of the message's own content wraps errContent.
+// write writes the email. Errors from reading the message's content wrap errContent.
 func (l *letter) write(w io.Writer) error {
 	if l.props.SendAs == asMail {
 		var header bytes.Buffer
 		if err := textproto.WriteHeader(&header, l.header.Header.Header); err != nil {
 			return err
 		}
-		header.Truncate(header.Len() - 2) // without the empty line: the mail's own header follows
+		header.Truncate(header.Len() - 2) // drop the blank line, because the email's own header follows
 		if _, err := w.Write(header.Bytes()); err != nil {
 			return err
 		}
@@ -272,8 +273,8 @@ func (l *letter) writePart(parts *multipart.Writer, i int) error {
 		}
 		return writeText(parts, mime.FormatMediaType(contentType, params), func(w io.Writer) error { return copyPart(w, part) })
 	}
-	// Both names: the old one is in the words of RFC 2047, which programs understand that know
-	// no other.
+	// Also set the legacy name parameter, in RFC 2047 encoding, for clients that understand
+	// nothing else.
 	params["name"] = mime.QEncoding.Encode("utf-8", l.names[i])
 	w, err := parts.CreatePart(nettextproto.MIMEHeader{
 		"Content-Type":              {mime.FormatMediaType(contentType, params)},
@@ -308,7 +309,7 @@ func writeText(parts *multipart.Writer, contentType string, write func(io.Writer
 	return encoder.Close()
 }
 
-// typeOf is a part's content type, by its name if it came without one.
+// typeOf returns a part's content type, or guesses it from the name.
 func typeOf(part *sdk.MessagePart, name string) (contentType string, params map[string]string) {
 	contentType, params, err := mime.ParseMediaType(part.ContentType)
 	if err != nil || !strings.Contains(contentType, "/") || strings.HasPrefix(contentType, "multipart/") {
@@ -323,8 +324,9 @@ func typeOf(part *sdk.MessagePart, name string) (contentType string, params map[
 	return contentType, params
 }
 
-// errContent marks errors of the message's own content: the destination is not at fault.
-var errContent = errors.New("read the message's content")
+// errContent marks errors from reading the message's content, for which the destination is not
+// at fault.
+var errContent = errors.New("read message content")
 
 func copyPart(w io.Writer, part *sdk.MessagePart) error {
 	r, err := part.Open()
@@ -347,7 +349,7 @@ func (c contentReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// base64Lines breaks lines after 76 characters, as mails have to (RFC 2045, 6.8).
+// base64Lines wraps lines at 76 characters, as RFC 2045, 6.8 requires.
 type base64Lines struct {
 	w    io.Writer
 	used int

@@ -12,7 +12,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-func TestEximTakesMails(t *testing.T) {
+func TestEximAcceptsEmails(t *testing.T) {
 	server := servers.Start(t, "exim", "LOGIN_NEEDED=1", "SIZE=2000000")
 	base := map[string]any{
 		"from": "orders@example.com", "to": "edi@partner.example", "user": "tester", "password": "secret", "ca_file": server.Info["cert"],
@@ -47,7 +47,7 @@ func TestEximTakesMails(t *testing.T) {
 	}
 	large := message(map[string]string{"mail.to": "a@x.example"}, sdk.InlinePart("", "", make([]byte, 2_000_000)))
 	if err := s.Send(t.Context(), large); !sdk.IsPermanent(err) || !strings.Contains(err.Error(), "2000000") {
-		t.Errorf("more than the server takes: %v", err)
+		t.Errorf("above the server's limit: %v", err)
 	}
 	wrong := newSink(t, mailtest.With(base, "address", server.Address(0), "tls", "starttls", "password", "wrong"))
 	if err := wrong.Send(t.Context(), large); !sdk.IsDisconnected(err) || !strings.Contains(err.Error(), "check user") {
@@ -58,7 +58,7 @@ func TestEximTakesMails(t *testing.T) {
 	}
 }
 
-// waitForMails returns the mails of a Maildir in their order when there are so many.
+// waitForMails waits until a Maildir has want emails, and returns them in order.
 func waitForMails(t testing.TB, maildir string, want int) (mails []string) {
 	t.Helper()
 	tick := time.NewTicker(20 * time.Millisecond)

@@ -26,7 +26,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// received is one mail that a server has accepted.
+// received is an email that the server has accepted.
 type received struct {
 	from string
 	to   []string
@@ -43,7 +43,7 @@ type testServer struct {
 	mails  []received
 	logins []string
 	conns  int
-	// answer may refuse a step: "login", "mail", "rcpt" (with the address), or "data".
+	// answer can reject a step: "login", "mail", "rcpt" (with the address), or "data".
 	answer func(step, what string) error
 }
 
@@ -147,7 +147,7 @@ func (c *testSession) Auth(mech string) (sasl.Server, error) {
 	return &oneAnswer{check: check, questions: map[string][]string{"LOGIN": {"Username:", "Password:"}, "XOAUTH2": {""}}[mech]}, nil
 }
 
-// oneAnswer joins what a client answers.
+// oneAnswer is a SASL server that joins the client's responses and checks them together.
 type oneAnswer struct {
 	check     func(string) error
 	questions []string
@@ -222,10 +222,10 @@ func message(context map[string]string, parts ...sdk.MessagePart) *sdk.Message {
 	return &sdk.Message{ID: testID, Context: all, Parts: parts}
 }
 
-// piece is a part of a mail as other programs read it.
+// piece is a part of an email as another client would read it.
 type piece struct{ name, contentType, disposition, content string }
 
-// unpack reads a mail with the standard library, not with what the adapters use.
+// unpack parses an email with the standard library, independently of the adapter's parser.
 func unpack(t testing.TB, data []byte) (netmail.Header, []piece) {
 	t.Helper()
 	m, err := netmail.ReadMessage(bytes.NewReader(data))

@@ -1,10 +1,9 @@
-// Command fairlead-adapter-smtp sends messages as mails (RFC 5321, 3207, 4954, 1870, 3463).
+// Command fairlead-adapter-smtp sends messages as emails (RFC 5321, 3207, 4954, 1870, 3463).
 //
-// It answers for every mail having one Message-ID at all attempts, for none being sent to some
-// of its recipients only, for telling refusals for good from those for now, and for never
-// waiting longer for a server than its time-outs say. It leaves to the runtime when to try
-// again. It does not receive, and does not look for the servers of recipients: it hands mails
-// to one server, which does.
+// An email has the same Message-ID on every attempt, and is sent to all of its recipients or
+// none. The adapter distinguishes permanent from temporary rejections, and every wait for the
+// server has a timeout. The runtime decides when to retry. The adapter does not receive and does
+// no MX lookups: it submits all emails to one relay.
 package main
 
 import "github.com/fairlead-io/fairlead/sdk"
@@ -16,7 +15,7 @@ func adapter() sdk.Adapter {
 	return sdk.Adapter{
 		Name:    "smtp",
 		Version: version,
-		Summary: "Sends messages as mails through an SMTP server, with their parts as attachments or as text.",
+		Summary: "Sends messages as emails through an SMTP server, with their parts as attachments or text.",
 		Send:    sdk.Sends(openSink),
 	}
 }

@@ -9,44 +9,44 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// How a message becomes a mail: the values of the property send_as.
+// Values of the send_as property.
 const (
 	asAttachment = "attachment"
 	asText       = "text"
 	asMail       = "mail"
 )
 
-// ports of SMTP (RFC 5321, RFC 8314).
+// ports are the default SMTP ports (RFC 5321, RFC 8314).
 var ports = mail.Ports{Plain: "25", Implicit: "465"}
 
 // sendProperties are the endpoint properties of a send port.
 type sendProperties struct {
 	mail.Connection `reach:"address:25,tls=implicit:465"`
-	User            string     `json:"user,omitempty" jsonschema_description:"Name to log in with. Without one nobody logs in."`
-	Password        sdk.Secret `json:"password,omitempty" jsonschema_description:"Password to log in with."`
+	User            string     `json:"user,omitempty" jsonschema_description:"User name for the server. If unset, the adapter does not authenticate."`
+	Password        sdk.Secret `json:"password,omitempty" jsonschema_description:"Password for the server. Required with user, unless an access token is used."`
 	mail.Tokens
-	Auth      string `json:"auth" jsonschema:"enum=auto,enum=plain,enum=login,enum=xoauth2,enum=oauthbearer,default=auto" jsonschema_description:"How to log in: plain, login, xoauth2 or oauthbearer (both with an access token), or auto: what the server offers."`
-	HelloName string `json:"hello_name,omitempty" jsonschema_description:"Name by which this client introduces itself. Default: the machine's host name."`
+	Auth      string `json:"auth" jsonschema:"enum=auto,enum=plain,enum=login,enum=xoauth2,enum=oauthbearer,default=auto" jsonschema_description:"Authentication method: plain, login, xoauth2, oauthbearer, or auto to choose from those that the server offers. xoauth2 and oauthbearer require an access token."`
+	HelloName string `json:"hello_name,omitempty" jsonschema_description:"Host name to send in EHLO. Default: the machine's host name."`
 
-	From           sdk.Template `json:"from" jsonschema:"required,example=orders@example.com" jsonschema_description:"Sender's address, such as orders@example.com or Orders <orders@example.com>. Placeholders may be used here and below."`
-	To             sdk.Template `json:"to" destination:"true" jsonschema:"required,example={{mail.header.Reply-To}}" jsonschema_description:"Recipients' addresses, separated by commas."`
-	Cc             sdk.Template `json:"cc,omitzero" destination:"true" jsonschema_description:"Recipients of copies."`
-	Bcc            sdk.Template `json:"bcc,omitzero" destination:"true" jsonschema_description:"Recipients of copies that the others are not told of."`
-	Subject        sdk.Template `json:"subject" jsonschema:"default={{fairlead.id}}" jsonschema_description:"The mail's subject."`
-	SendAs         string       `json:"send_as" jsonschema:"enum=attachment,enum=text,enum=mail,default=attachment" jsonschema_description:"attachment: every part of the message is an attachment. text: its body is the mail's text, and other parts are attachments. mail: the message is a mail already, as from a mailbox with content: raw, and is sent on as it is."`
-	Text           sdk.Template `json:"text,omitzero" jsonschema_description:"With send_as: attachment, the mail's text."`
-	AttachmentName sdk.Template `json:"attachment_name,omitzero" jsonschema:"example={{ftp.name}}" jsonschema_description:"Name of the body as an attachment. Default: the name that it came with, else the message's ID."`
-	MaxSize        int64        `json:"max_size" jsonschema:"minimum=0,default=0" jsonschema_description:"Size in bytes of the largest mails that are sent, as they travel; a larger message is suspended. 0: as the server says."`
+	From           sdk.Template `json:"from" jsonschema:"required,example=orders@example.com" jsonschema_description:"Sender address, such as orders@example.com or Orders <orders@example.com>. May contain placeholders."`
+	To             sdk.Template `json:"to" destination:"true" jsonschema:"required,example={{mail.header.Reply-To}}" jsonschema_description:"Comma-separated recipient addresses. May contain placeholders; {{mail.header.Reply-To}} replies to a received email."`
+	Cc             sdk.Template `json:"cc,omitzero" destination:"true" jsonschema_description:"Comma-separated Cc addresses. May contain placeholders."`
+	Bcc            sdk.Template `json:"bcc,omitzero" destination:"true" jsonschema_description:"Comma-separated Bcc addresses. May contain placeholders."`
+	Subject        sdk.Template `json:"subject" jsonschema:"default={{fairlead.id}}" jsonschema_description:"Subject of the email. May contain placeholders."`
+	SendAs         string       `json:"send_as" jsonschema:"enum=attachment,enum=text,enum=mail,default=attachment" jsonschema_description:"How to build the email: attachment (every part of the message is attached), text (the body becomes the email's text, and other parts are attached) or mail (the message is already an email, as received with content: raw, and is resent unchanged)."`
+	Text           sdk.Template `json:"text,omitzero" jsonschema_description:"Text of the email. May contain placeholders. Requires send_as: attachment."`
+	AttachmentName sdk.Template `json:"attachment_name,omitzero" jsonschema:"example={{ftp.name}}" jsonschema_description:"File name under which the message body is attached. May contain placeholders. Default: the original name, or else the message ID. Requires send_as: attachment."`
+	MaxSize        int64        `json:"max_size" jsonschema:"minimum=0,default=0" jsonschema_description:"Maximum size of the encoded email, in bytes. A larger message is suspended, unless the port has a claim_check. 0 applies only the server's limit."`
 }
 
 var _ sdk.Properties = sendProperties{}
 
-// server is what the mail adapters have in common.
+// server returns the properties that all mail adapters share.
 func (p sendProperties) server() mail.Server {
 	return mail.Server{Connection: p.Connection, User: p.User, Password: p.Password, Tokens: p.Tokens}
 }
 
-// Validate finds what the schema cannot say.
+// Validate returns the errors that the schema cannot express.
 func (p sendProperties) Validate() error {
 	errs := append(p.Connection.Problems(), mail.OneOf("send_as", p.SendAs, asAttachment, asText, asMail))
 	switch {
@@ -54,10 +54,10 @@ func (p sendProperties) Validate() error {
 		errs = append(errs, p.server().LoginProblems()...)
 		errs = append(errs, p.server().AuthProblems(p.Auth)...)
 	case p.Password != "" || p.UsesToken() || p.Auth != mail.AuthAuto:
-		errs = append(errs, mail.Problem("user", "is missing: there is something to log in with, and nobody to log in"))
+		errs = append(errs, mail.Problem("user", "is required when a password, token or auth method is set"))
 	}
 	if strings.ContainsFunc(p.HelloName, func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }) {
-		errs = append(errs, mail.Problem("hello_name", "contains a blank"))
+		errs = append(errs, mail.Problem("hello_name", "contains whitespace or a control character"))
 	}
 	for _, a := range []struct {
 		name string
@@ -69,7 +69,7 @@ func (p sendProperties) Validate() error {
 		if list, err := parseAddresses(a.text.String()); err != nil {
 			errs = append(errs, mail.Problem(a.name, "%v", err))
 		} else if a.name == "from" && len(list) > 1 {
-			errs = append(errs, mail.Problem(a.name, "has %d addresses, and a mail has one sender", len(list)))
+			errs = append(errs, mail.Problem(a.name, "has %d addresses; only one sender is allowed", len(list)))
 		}
 	}
 	if p.SendAs != asAttachment && p.Text.String() != "" {

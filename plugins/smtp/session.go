@@ -17,20 +17,20 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// acceptTime is how long a server may take to accept a mail that it has whole: RFC 5321
-// (4.5.3.2.6) wants ten minutes, since it may look for viruses first. Whoever gives up earlier
-// sends the mail twice.
+// acceptTime is how long the server may take to accept a fully transmitted email, for example to
+// scan it for viruses. RFC 5321 (4.5.3.2.6) recommends ten minutes. Giving up earlier risks a
+// duplicate.
 const acceptTime = 10 * time.Minute
 
-// session is a connection that was logged in. One goroutine uses it at a time.
+// session is an authenticated connection. One goroutine uses it at a time.
 type session struct {
 	server mail.Server
 	conn   *mail.Conn
 	client *smtp.Client
-	expiry *time.Timer // while it is idle
+	expiry *time.Timer // runs while the session is idle
 
-	// begun: the content of the latest mail was sent, at least in part. broken: the connection
-	// cannot be used any more.
+	// begun is true if any content of the latest email was sent. broken is true if the
+	// connection is unusable.
 	begun, broken bool
 }
 
@@ -46,12 +46,12 @@ func connect(ctx context.Context, p sendProperties, cfg *tls.Config) (*session, 
 	for _, step := range []struct {
 		name string
 		do   func(context.Context, sendProperties, *tls.Config) error
-	}{{"TLS with", se.encrypt}, {"greet", se.greet}, {"log in to", se.login}} {
+	}{{"TLS handshake with", se.encrypt}, {"send EHLO to", se.greet}, {"log in to", se.login}} {
 		if err := step.do(ctx, p, cfg); err != nil {
 			_ = conn.Close()
 			var said *smtp.SMTPError
 			if errors.As(err, &said) {
-				err = errors.New(server.Clean(strings.Replace(err.Error(), said.Error(), fmt.Sprintf("server says %d %s", said.Code, said.Message), 1)))
+				err = errors.New(server.Clean(strings.Replace(err.Error(), said.Error(), fmt.Sprintf("server replied %d %s", said.Code, said.Message), 1)))
 			}
 			return nil, p.ConnectError(step.name, mail.Ended(ctx, err))
 		}
@@ -59,7 +59,7 @@ func connect(ctx context.Context, p sendProperties, cfg *tls.Config) (*session, 
 	return se, nil
 }
 
-// bind closes the connection when ctx ends, until release is called.
+// bind closes the connection if ctx is done before release is called.
 func (se *session) bind(ctx context.Context) (release func()) {
 	stop := context.AfterFunc(ctx, func() { _ = se.conn.Close() })
 	return func() { stop() }
@@ -73,7 +73,7 @@ func (se *session) encrypt(ctx context.Context, p sendProperties, cfg *tls.Confi
 			return err
 		}
 		se.client = smtp.NewClient(t)
-	case mail.TLSStart: // there is no way on without it
+	case mail.TLSStart: // never fall back to plain text
 		if se.client, err = smtp.NewClientStartTLS(se.conn, cfg); err != nil {
 			return fmt.Errorf("STARTTLS: %w", err)
 		}
@@ -101,7 +101,7 @@ func (se *session) login(ctx context.Context, p sendProperties, _ *tls.Config) e
 	_, offered := se.client.Extension("AUTH")
 	mechanism := se.server.Mechanism(p.Auth, func(name string) bool { return containsWord(offered, name) })
 	if mechanism == "" {
-		return errors.New("the server offers no login that is known here: set tls, or leave user out")
+		return errors.New("the server offers no supported authentication method; set tls, or remove user")
 	}
 	client, err := se.server.SASL(ctx, mechanism)
 	if err != nil {
@@ -123,14 +123,14 @@ func containsWord(text, word string) bool {
 	return false
 }
 
-// limit is the size of the largest mail that the server takes, 0 if it does not say.
+// limit returns the server's maximum email size, or 0 if not announced.
 func (se *session) limit() int64 {
 	_, text := se.client.Extension("SIZE")
 	n, _ := strconv.ParseInt(text, 10, 64)
 	return n
 }
 
-// send sends one mail.
+// send sends one email.
 func (se *session) send(l *letter) error {
 	se.begun = false
 	if err := se.address(l); err != nil {
@@ -144,22 +144,22 @@ func (se *session) send(l *letter) error {
 	}
 	se.begun = true
 	if err := l.write(data); err != nil {
-		se.broken = true // it has to be closed: without the last line nothing of the mail counts
-		return sdk.Disconnected(fmt.Errorf("send the mail: %w", err))
+		se.broken = true // closing the connection before the final dot discards the email
+		return sdk.Disconnected(fmt.Errorf("send email: %w", err))
 	}
 	se.conn.SetTimeout(max(acceptTime, se.server.Timeout.D()))
 	defer se.conn.SetTimeout(se.server.Timeout.D())
 	if _, err := data.CloseWithResponse(); err != nil {
 		if said := (*smtp.SMTPError)(nil); !errors.As(err, &said) {
 			se.broken = true
-			return fmt.Errorf("the server has the mail, and has not said whether it takes it: %w", err)
+			return fmt.Errorf("the email was transmitted, but the server did not confirm it: %w", err)
 		}
-		return se.failed("the mail", err)
+		return se.failed("send email", err)
 	}
 	return nil
 }
 
-// failed makes an error of what went wrong before a mail could arrive.
+// failed classifies an error that proves the email was not delivered.
 func (se *session) failed(step string, err error) error {
 	if !isAnswer(err) {
 		se.broken = true
@@ -170,13 +170,13 @@ func (se *session) failed(step string, err error) error {
 	return refused(se.server, step, err)
 }
 
-// address names sender and recipients. All of these have to be taken: nobody gets a mail that
-// others will be sent once more.
+// address sends MAIL and RCPT. It fails unless all recipients are accepted, because a retry
+// would send duplicates to the accepted ones.
 func (se *session) address(l *letter) error {
 	opts := &smtp.MailOptions{Size: l.size()}
 	if !isASCII(l.from + strings.Join(l.to, "")) {
 		if ok, _ := se.client.Extension("SMTPUTF8"); !ok {
-			return sdk.Permanent(errors.New("the server does not take addresses with characters beyond ASCII"))
+			return sdk.Permanent(errors.New("the server does not support non-ASCII addresses (SMTPUTF8)"))
 		}
 		opts.UTF8 = true
 	}
@@ -199,15 +199,15 @@ func (se *session) address(l *letter) error {
 	return worst(errs)
 }
 
-// giveUp resets the session after the server has refused a mail before its content. Without the
-// reset, the server answers the next mail with "nested MAIL command".
+// reset resets the session after the server has rejected an email before its content was sent.
+// Otherwise the server would answer the next email with "nested MAIL command".
 func (se *session) giveUp() {
 	if !se.broken && se.client.Reset() != nil {
 		se.broken = true
 	}
 }
 
-// worst joins errors under the kind that decides: what is refused for good stays so.
+// mostSevere joins errors and classifies the result by the most severe one.
 func worst(errs []error) error {
 	all := errors.Join(errs...)
 	for _, kind := range []struct {
@@ -223,7 +223,7 @@ func worst(errs []error) error {
 	return all
 }
 
-// isAnswer reports whether err is the server's word, and the connection can go on.
+// isServerReply reports whether err is a server response that leaves the connection usable.
 func isAnswer(err error) bool {
 	var said *smtp.SMTPError
 	return errors.As(err, &said) && said.Code != 421 && said.Code != 503
@@ -238,7 +238,7 @@ func isASCII(s string) bool {
 	return true
 }
 
-// quit ends the session. Nothing depends on it.
+// quit ends the session on a best-effort basis.
 func (se *session) quit(ctx context.Context) {
 	defer se.bind(ctx)()
 	_ = se.client.Quit()

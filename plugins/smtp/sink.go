@@ -12,13 +12,13 @@ import (
 )
 
 const (
-	// idleEnd is how long a connection without work lasts. Servers allow few at a time.
+	// idleTimeout is how long an idle connection stays open. Servers limit concurrent connections.
 	idleEnd = 5 * time.Second
-	// closeTime bounds the farewell.
+	// closeTime limits QUIT.
 	closeTime = 2 * time.Second
 )
 
-// sink is one server. Connections are used again, one after the other.
+// sink sends to one server and reuses idle connections.
 type sink struct {
 	props sendProperties
 	tls   *tls.Config // nil without TLS
@@ -41,7 +41,7 @@ func openSink(_ context.Context, p sendProperties, _ sdk.Env) (sdk.Sink, error) 
 // Send implements [sdk.Sink].
 func (s *sink) Send(ctx context.Context, m *sdk.Message) error {
 	if s.props.SendAs == asMail && len(m.Parts) != 1 {
-		return sdk.Permanent(fmt.Errorf("message has %d parts and is no mail; want content: raw at its receive location, or another send_as", len(m.Parts)))
+		return sdk.Permanent(fmt.Errorf("message has %d parts, so it is not a raw email; set content: raw on its receive location, or change send_as", len(m.Parts)))
 	}
 	l, err := compose(s.props, m)
 	if err != nil {
@@ -64,17 +64,17 @@ func (s *sink) Send(ctx context.Context, m *sdk.Message) error {
 			return err
 		}
 		_ = se.conn.Close()
-		// A server may have ended an idle connection, or take only so many mails on one. If
-		// that shows before the content was sent, a new connection is all that is needed.
+		// The server may have closed an idle connection, or may limit the emails per connection.
+		// If no content was sent yet, retry on another connection.
 		if fresh || se.begun || ctx.Err() != nil {
 			return err
 		}
 	}
 }
 
-// fits refuses what the server would refuse after it was sent.
+// checkSize rejects an oversized email before it is transmitted.
 func (s *sink) fits(l *letter, se *session) error {
-	limit, whose := se.limit(), "the server takes"
+	limit, whose := se.limit(), "the server allows"
 	if own := s.props.MaxSize; own > 0 && (limit == 0 || own < limit) {
 		limit, whose = own, "max_size allows"
 	}
@@ -82,15 +82,15 @@ func (s *sink) fits(l *letter, se *session) error {
 		return nil
 	}
 	if err := l.measure(limit); err != nil {
-		return sdk.Disconnected(fmt.Errorf("measure the mail: %w", err))
+		return sdk.Disconnected(fmt.Errorf("measure email size: %w", err))
 	}
 	if size := l.size(); size > limit {
-		return sdk.TooLarge(fmt.Errorf("the mail would have %d bytes, and %s %d", size, whose, limit), 0)
+		return sdk.TooLarge(fmt.Errorf("the email would be %d bytes, but %s %d", size, whose, limit), 0)
 	}
 	return nil
 }
 
-// session returns a connection for one mail; fresh: it was made for it.
+// session returns a connection for one email. fresh is true if it was just opened.
 func (s *sink) session(ctx context.Context) (se *session, fresh bool, err error) {
 	s.mu.Lock()
 	if n := len(s.idle); n > 0 {
@@ -106,7 +106,7 @@ func (s *sink) session(ctx context.Context) (se *session, fresh bool, err error)
 	return se, true, err
 }
 
-// release keeps a connection for the next mail, for a while.
+// release returns a connection to the idle pool.
 func (s *sink) release(se *session) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -118,7 +118,7 @@ func (s *sink) release(se *session) {
 	se.expiry = time.AfterFunc(idleEnd, func() { s.expire(se) })
 }
 
-// expire ends a connection that is still idle.
+// expire closes a connection if it is still idle.
 func (s *sink) expire(se *session) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -161,16 +161,16 @@ func (s *sink) Examine(ctx context.Context, x *sdk.Examination) error {
 	defer s.end(se)
 	x.Step("connect", s.props.Address)
 	if s.props.User == "" {
-		x.Step("greet", "nobody logs in")
+		x.Step("greet", "no authentication")
 	} else {
 		x.Step("log in", "as "+s.props.User)
 	}
 	if limit := se.limit(); limit > 0 {
-		x.Step("size", fmt.Sprintf("mails of up to %d bytes, attachments of about %d", limit, limit/4*3))
+		x.Step("size", fmt.Sprintf("emails up to %d bytes, attachments up to about %d bytes", limit, limit/4*3))
 	}
 	if s.props.TLS == mail.TLSNone && s.props.User != "" {
 		if offers, _ := se.client.Extension("STARTTLS"); offers {
-			x.Warn("the password travels in plain text, and the server offers STARTTLS: set tls: starttls")
+			x.Warn("the password is sent in plain text although the server offers STARTTLS; set tls: starttls")
 		}
 	}
 	return nil

@@ -44,7 +44,7 @@ func TestPartsBecomeAttachments(t *testing.T) {
 	}
 	for i, w := range want {
 		if w.contentType == "" {
-			w.contentType = parts[i].contentType // of the platform
+			w.contentType = parts[i].contentType // depends on the platform
 		}
 		if parts[i] != w {
 			t.Errorf("part %d is %.200q, want %.200q", i, parts[i], w)
@@ -52,7 +52,7 @@ func TestPartsBecomeAttachments(t *testing.T) {
 	}
 }
 
-func TestTheBodyIsTheText(t *testing.T) {
+func TestSendAsText(t *testing.T) {
 	server := startServer(t)
 	s := newSink(t, mailtest.With(server.props, "send_as", "text"))
 	body := "line one\r\n.\r\n" + strings.Repeat("lang ", 50) + "\r\n"
@@ -65,7 +65,7 @@ func TestTheBodyIsTheText(t *testing.T) {
 	}
 }
 
-func TestAMailIsSentOnAsItIs(t *testing.T) {
+func TestSendAsMailResendsUnchanged(t *testing.T) {
 	server := startServer(t)
 	s := newSink(t, mailtest.With(server.props, "send_as", "mail", "to", "{{mail.to}}"))
 	mail := "Message-ID: <1@x>\r\nSubject: s\r\n\r\n..hello\r\n.\r\n"
@@ -86,12 +86,12 @@ func TestAMailIsSentOnAsItIs(t *testing.T) {
 	}
 	two := message(m.Context, m.Parts[0], m.Parts[0])
 	if err := s.Send(t.Context(), two); !sdk.IsPermanent(err) {
-		t.Errorf("a message of two parts is no mail: %v", err)
+		t.Errorf("a two-part message is not a raw email: %v", err)
 	}
 }
 
-// Which refusals end the attempts, which concern this mail for now, and which the whole server.
-func TestRefusalsAreToldApart(t *testing.T) {
+// A rejection is permanent, temporary for this email, or a failure of the whole server.
+func TestRejectionsAreClassified(t *testing.T) {
 	for _, c := range []struct {
 		step string
 		code int
@@ -134,11 +134,11 @@ func TestRefusalsAreToldApart(t *testing.T) {
 	}
 }
 
-func TestWhatIsTooLargeIsNotSent(t *testing.T) {
+func TestOversizedEmailIsNotSent(t *testing.T) {
 	server := startServer(t)
 	large := message(nil, sdk.InlinePart("", "", make([]byte, 16<<20)))
-	if err := newSink(t, server.props).Send(t.Context(), large); !sdk.IsPermanent(err) || !sdk.IsTooLarge(err) || !strings.Contains(err.Error(), "the server takes 20971520") {
-		t.Errorf("more than the server takes: %v", err)
+	if err := newSink(t, server.props).Send(t.Context(), large); !sdk.IsPermanent(err) || !sdk.IsTooLarge(err) || !strings.Contains(err.Error(), "the server allows 20971520") {
+		t.Errorf("above the server's limit: %v", err)
 	}
 	small := message(nil, sdk.InlinePart("", "", make([]byte, 100_000)))
 	if err := newSink(t, mailtest.With(server.props, "max_size", 100_000)).Send(t.Context(), small); !sdk.IsPermanent(err) || !strings.Contains(err.Error(), "max_size") {
@@ -146,18 +146,18 @@ func TestWhatIsTooLargeIsNotSent(t *testing.T) {
 	}
 }
 
-// Encoding a text may triple its size, but hardly any text grows so.
-func TestATextIsRefusedForItsRealSizeOnly(t *testing.T) {
+// Encoding can triple the size of text, but rarely does.
+func TestTextSizeIsMeasuredExactly(t *testing.T) {
 	server := startServer(t)
 	s := newSink(t, mailtest.With(server.props, "send_as", "text"))
 	text := func(line string, size int) *sdk.Message {
 		return message(nil, sdk.InlinePart("", "text/plain", []byte(strings.Repeat(line, size/len(line)))))
 	}
 	if err := s.Send(t.Context(), text("an ordinary line of text\r\n", 12<<20)); err != nil {
-		t.Errorf("12 MiB of text at a server that takes 20: %v", err)
+		t.Errorf("12 MiB of text with a 20 MiB limit: %v", err)
 	}
 	if err := s.Send(t.Context(), text("ä", 12<<20)); !sdk.IsPermanent(err) {
-		t.Errorf("12 MiB of umlauts, which travel as 36: %v", err)
+		t.Errorf("12 MiB of umlauts, which encode to 36 MiB: %v", err)
 	}
 }
 
@@ -218,7 +218,7 @@ func TestLogins(t *testing.T) {
 	}
 }
 
-func TestConnectionsAreUsedAgain(t *testing.T) {
+func TestConnectionsAreReused(t *testing.T) {
 	server := startServer(t)
 	s := newSink(t, server.props)
 	m := message(nil, sdk.InlinePart("", "", []byte("x")))
@@ -256,8 +256,8 @@ func TestAddressesComeFromTheMessage(t *testing.T) {
 	}
 }
 
-// Regression: a mail without a subject was suspended where others are sent on with theirs.
-func TestAMailWithoutASubjectIsSentOn(t *testing.T) {
+// Regression: an email without a subject was suspended if the subject template referred to it.
+func TestEmailWithoutSubjectIsForwarded(t *testing.T) {
 	server := startServer(t)
 	s := newSink(t, mailtest.With(server.props, "subject", "Fwd: {{mail.subject}}", "text", "from {{mail.from}}"))
 	if err := s.Send(t.Context(), message(map[string]string{"mail.from": "a@x.example"}, sdk.InlinePart("", "", []byte("x")))); err != nil {
@@ -272,7 +272,7 @@ func TestAMailWithoutASubjectIsSentOn(t *testing.T) {
 	}
 }
 
-func TestTheEndOfALeaseEndsSending(t *testing.T) {
+func TestCancellationAfterDataLeavesEmailInDoubt(t *testing.T) {
 	server := startServer(t)
 	s := newSink(t, server.props)
 	ctx, cancel := context.WithCancel(t.Context())

@@ -11,8 +11,8 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// startStrict starts a server that refuses MAIL within a transaction, as Postfix does, and the first
-// DATA because its disk is full for a moment. It returns the endpoint's properties.
+// startStrict starts a server that, like Postfix, rejects MAIL inside a transaction. It also
+// rejects the first DATA as if its disk were briefly full. It returns the endpoint's properties.
 func startStrict(t *testing.T) map[string]any {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -27,10 +27,10 @@ func startStrict(t *testing.T) map[string]any {
 			if err != nil {
 				return
 			}
-			serveStrictly(conn, &full) // one after the other is enough
+			serveStrictly(conn, &full) // no need for concurrency
 		}
 	})
-	t.Cleanup(func() { // after the sinks were closed
+	t.Cleanup(func() { // runs after the sinks are closed
 		_ = l.Close()
 		running.Wait()
 	})
@@ -72,11 +72,11 @@ func serveStrictly(conn net.Conn, full *bool) {
 	}
 }
 
-func TestARefusedTransactionDoesNotSpoilTheNext(t *testing.T) {
+func TestRejectedTransactionIsReset(t *testing.T) {
 	s := newSink(t, startStrict(t))
 	m := message(nil, sdk.InlinePart("", "", []byte("x")))
 	if err := s.Send(t.Context(), m); !sdk.IsDisconnected(err) {
-		t.Fatalf("DATA was refused for now: %v", err)
+		t.Fatalf("DATA was temporarily rejected: %v", err)
 	}
 	if err := s.Send(t.Context(), m); err != nil {
 		t.Errorf("the next mail on the same connection: %v", err)

@@ -14,13 +14,13 @@ import (
 	"github.com/fairlead-io/fairlead/internal/durable"
 )
 
-// diskFile has the name of the disk, beside the queues, so that both are lost together.
+// diskFile holds the disk ID. It is stored with the queues, so that both are lost together.
 const diskFile = "disk"
 
 var diskName = regexp.MustCompile(`^[0-9a-f]{12}\n?$`)
 
-// ServerName is the name of a node's queue server. With another disk, the server gets another
-// name, because the messages of the former one are missing.
+// ServerName returns the name of a node's queue server. A new disk gives the server a new name,
+// because it lacks the old disk's messages.
 func ServerName(node, disk string) string {
 	if disk == "" {
 		return node
@@ -28,9 +28,9 @@ func ServerName(node, disk string) string {
 	return node + "_" + disk
 }
 
-// DiskID returns the name of the disk that holds the queues in a directory, and names a new disk.
-// Servers of earlier versions were called after the ledger's disk; their queues keep that name, also
-// when the ledger gets another disk later.
+// DiskID returns the ID of the disk that holds the queues in dir, generating one for a new disk.
+// Earlier versions used the ledger's disk ID. Their queues keep that ID even if the ledger later
+// moves to another disk.
 func DiskID(dir, ledgerDisk string) (string, error) {
 	path := filepath.Join(dir, diskFile)
 	stored, err := os.ReadFile(path)
@@ -38,9 +38,9 @@ func DiskID(dir, ledgerDisk string) (string, error) {
 	case err == nil && diskName.Match(stored):
 		return strings.TrimSpace(string(stored)), nil
 	case err == nil:
-		return "", fmt.Errorf("%s is damaged: put it back from a backup, or move %s away, so that its queues are copied from other nodes", path, dir)
+		return "", fmt.Errorf("%s is corrupt; restore it from a backup, or move %s aside so that the queues are copied from other nodes", path, dir)
 	case !errors.Is(err, fs.ErrNotExist):
-		return "", fmt.Errorf("name of the queues' disk: %w", err)
+		return "", fmt.Errorf("read queue disk ID: %w", err)
 	}
 	id := ledgerDisk
 	switch {
@@ -48,19 +48,19 @@ func DiskID(dir, ledgerDisk string) (string, error) {
 		made := make([]byte, 6)
 		_, _ = rand.Read(made) // never fails
 		id = hex.EncodeToString(made)
-	case id == "": // a ledger from before disks had names
+	case id == "": // the ledger predates disk IDs
 		return "", nil
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return "", err
 	}
 	if err := durable.Replace(path, []byte(id+"\n")); err != nil {
-		return "", fmt.Errorf("name the queues' disk: %w", err)
+		return "", fmt.Errorf("write queue disk ID: %w", err)
 	}
 	return id, nil
 }
 
-// used reports whether a server has had queues in this directory.
+// hasQueueData reports whether a server has stored queues in dir.
 func used(dir string) bool {
 	_, err := os.Stat(filepath.Join(dir, loneQueues))
 	return err == nil || formed(dir)

@@ -6,11 +6,11 @@ import (
 	"testing"
 )
 
-func TestTheDiskOfTheQueuesKeepsItsNameWhenTheLedgerGetsAnother(t *testing.T) {
+func TestDiskIDSurvivesLedgerDiskChange(t *testing.T) {
 	const before, after = "0123456789ab", "ba9876543210"
-	for name, queues := range map[string]string{"of several servers": clusteredMeta, "of one": filepath.Join(loneQueues, "orders")} {
+	for name, queues := range map[string]string{"clustered": clusteredMeta, "standalone": filepath.Join(loneQueues, "orders")} {
 		t.Run(name, func(t *testing.T) {
-			dir := t.TempDir() // of a server that was called after the ledger's disk
+			dir := t.TempDir() // from a server that used the ledger's disk ID
 			if err := os.MkdirAll(filepath.Join(dir, queues), 0o700); err != nil {
 				t.Fatal(err)
 			}
@@ -23,14 +23,14 @@ func TestTheDiskOfTheQueuesKeepsItsNameWhenTheLedgerGetsAnother(t *testing.T) {
 	}
 }
 
-func TestAnEmptyDirectoryIsANewDisk(t *testing.T) {
+func TestEmptyDirectoryGetsNewDiskID(t *testing.T) {
 	const ledger = "0123456789ab"
 	seen := map[string]bool{ledger: true, "": true}
 	for range 3 {
 		dir := filepath.Join(t.TempDir(), "queue")
 		id, err := DiskID(dir, ledger)
 		if err != nil || seen[id] {
-			t.Errorf("got %q, %v; want another name than before", id, err)
+			t.Errorf("got %q, %v; want a new ID", id, err)
 		}
 		seen[id] = true
 		if again, err := DiskID(dir, ledger); err != nil || again != id {
@@ -39,7 +39,7 @@ func TestAnEmptyDirectoryIsANewDisk(t *testing.T) {
 	}
 }
 
-func TestADamagedNameOfADiskIsNotReplaced(t *testing.T) {
+func TestCorruptDiskIDIsNotReplaced(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, diskFile), nil, 0o600); err != nil {
 		t.Fatal(err)

@@ -1,10 +1,9 @@
-// Package queueserver runs the node's queue server: a program of its own, beside the adapters,
-// that keeps queues on this node's disk and, together with those of other nodes, on theirs.
+// Package queueserver supervises the node's queue server, a separate program that stores queues
+// on this node's disk and replicates them to other nodes.
 //
-// The package starts the program with its settings, restarts it, passes on the addresses of the
-// other nodes' servers, and reports the server's state. The server belongs to the node and not to
-// a host. It continues when the lease is lost, because the majority of the queue servers decides
-// about queues.
+// The package starts and restarts the program, sends it its settings and the addresses of its
+// peers, and reports its state. The server belongs to the node, not to a host. It keeps running
+// when the lease is lost, because the queue servers have their own quorum.
 //
 // Only the program handles messages. Secrets are passed through its standard input, and never
 // appear in its arguments, environment or log.

@@ -9,7 +9,7 @@ import (
 	"slices"
 )
 
-// Peer is a node with a queue server, this one included.
+// Peer is a node that runs a queue server, including this node.
 type Peer struct {
 	// Name is the server's name; see ServerName.
 	Name    string
@@ -28,24 +28,24 @@ func replicas(servers int) int {
 	return FullReplicas
 }
 
-// These directories show whether a single server has used a directory, or one of several.
+// These directories reveal whether the data was written by a standalone or a clustered server.
 const (
 	loneQueues    = "jetstream/$G/streams"
 	clusteredMeta = "jetstream/$SYS/_js_/_meta_"
 )
 
-// formed reports whether a server with this disk has been one of several.
+// wasClustered reports whether dir has been used by a clustered server.
 func formed(dir string) bool {
 	_, err := os.Stat(filepath.Join(dir, clusteredMeta))
 	return err == nil
 }
 
-// checkDir refuses a directory whose queues would be lost. One of several servers deletes queues
-// that the others do not know, and a single server cannot open replicated queues.
+// checkDir rejects a directory whose queues would be lost. A clustered server deletes queues
+// that its peers do not know, and a standalone server cannot open replicated queues.
 func checkDir(dir string, servers int) error {
 	switch {
 	case servers == 1 && formed(dir):
-		return fmt.Errorf("%s has queues of several servers, and queue_server.servers is 1: set it to the number of before", dir)
+		return fmt.Errorf("%s contains replicated queues, but queue_server.servers is 1; restore the previous value", dir)
 	case servers == 1 || formed(dir):
 		return nil
 	}
@@ -56,12 +56,13 @@ func checkDir(dir string, servers int) error {
 	if err != nil {
 		return err
 	}
-	return fmt.Errorf("%s has queues of a server that was alone, such as %s: write queue_server.servers: 1 until they are empty, then remove the directory and set it to %d", dir, queues[0].Name(), max(servers, FullReplicas))
+	return fmt.Errorf("%s contains queues from a standalone server, such as %s; set queue_server.servers: 1 until they are empty, then remove the directory and set it to %d", dir, queues[0].Name(), max(servers, FullReplicas))
 }
 
-// routes returns the addresses of all servers, or why this server cannot start yet. The first
-// start needs all servers, so that they agree on their number. A later start needs one other
-// server, as does the first if the number is not configured (0): NATS has no cluster of one.
+// routes returns the addresses of all servers, or the reason why this server cannot start yet.
+// The first start needs all servers, so that they agree on the cluster size. A later start, or a
+// first start with no configured size (0), needs one other server, because NATS cannot form a
+// cluster of one.
 func routes(peers []Peer, servers int, formed bool) ([]string, error) {
 	if servers == 1 {
 		return nil, nil
@@ -85,7 +86,7 @@ func routes(peers []Peer, servers int, formed bool) ([]string, error) {
 		if servers == 0 && !formed {
 			hint = "; queues do not work until another node joins. If this node stays alone, run `fairlead cluster set queue_server.servers=1`"
 		}
-		return nil, fmt.Errorf("waits for other nodes with a queue server: %d of %d are there%s", alive, want, hint)
+		return nil, fmt.Errorf("waiting for other queue servers: %d of %d are up%s", alive, want, hint)
 	}
 	slices.Sort(all)
 	return slices.Compact(all), nil

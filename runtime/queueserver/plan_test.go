@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestAServerStartsWhenEnoughOthersAreThere(t *testing.T) {
+func TestServerWaitsForEnoughPeers(t *testing.T) {
 	peer := func(name string, alive bool) Peer { return Peer{Name: name, Address: name + ":7949", Alive: alive} }
 	for name, c := range map[string]struct {
 		peers   []Peer
@@ -17,12 +17,12 @@ func TestAServerStartsWhenEnoughOthersAreThere(t *testing.T) {
 		want    []string
 		waits   bool
 	}{
-		"alone":                      {[]Peer{peer("a", true)}, 1, false, nil, false},
-		"the first time, all":        {[]Peer{peer("a", true), peer("c", true), peer("b", true)}, 3, false, []string{"a:7949", "b:7949", "c:7949"}, false},
-		"the first time, one lacks":  {[]Peer{peer("a", true), peer("b", true), peer("c", false)}, 3, false, nil, true},
-		"a new one for a lost one":   {[]Peer{peer("a", true), peer("b", true), peer("c", false), peer("d", true)}, 3, false, []string{"a:7949", "b:7949", "d:7949"}, false},
-		"later, one other is enough": {[]Peer{peer("a", true), peer("b", true), peer("c", false)}, 3, true, []string{"a:7949", "b:7949", "c:7949"}, false},
-		"later, nobody else":         {[]Peer{peer("a", true), peer("b", false)}, 3, true, nil, true},
+		"standalone":                  {[]Peer{peer("a", true)}, 1, false, nil, false},
+		"first start, all up":         {[]Peer{peer("a", true), peer("c", true), peer("b", true)}, 3, false, []string{"a:7949", "b:7949", "c:7949"}, false},
+		"first start, one down":       {[]Peer{peer("a", true), peer("b", true), peer("c", false)}, 3, false, nil, true},
+		"replacement for a lost node": {[]Peer{peer("a", true), peer("b", true), peer("c", false), peer("d", true)}, 3, false, []string{"a:7949", "b:7949", "d:7949"}, false},
+		"later, one other is enough":  {[]Peer{peer("a", true), peer("b", true), peer("c", false)}, 3, true, []string{"a:7949", "b:7949", "c:7949"}, false},
+		"later, no peer up":           {[]Peer{peer("a", true), peer("b", false)}, 3, true, nil, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, err := routes(c.peers, c.servers, c.formed)
@@ -33,8 +33,8 @@ func TestAServerStartsWhenEnoughOthersAreThere(t *testing.T) {
 	}
 }
 
-// Both would be deleted, or not opened, by a server that is told another number.
-func TestQueuesOfAnotherNumberOfServersAreNotTouched(t *testing.T) {
+// With a different server count, the queues would be deleted or could not be opened.
+func TestChangedServerCountIsRejected(t *testing.T) {
 	lone, shared := t.TempDir(), t.TempDir()
 	for _, dir := range []string{filepath.Join(lone, loneQueues, "orders"), filepath.Join(shared, clusteredMeta)} {
 		if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -47,7 +47,7 @@ func TestQueuesOfAnotherNumberOfServersAreNotTouched(t *testing.T) {
 		refused string
 	}{
 		{lone, 1, ""}, {shared, 3, ""}, {t.TempDir(), 1, ""}, {t.TempDir(), 3, ""},
-		{lone, 3, "servers: 1 until they are empty"}, {shared, 1, "set it to the number of before"},
+		{lone, 3, "servers: 1 until they are empty"}, {shared, 1, "restore the previous value"},
 	} {
 		err := checkDir(c.dir, c.servers)
 		if (err != nil) != (c.refused != "") || err != nil && !strings.Contains(err.Error(), c.refused) {

@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// maxLine bounds a line of the program: a report, or a message of its log.
+// maxLine is the maximum length of a report or log line from the program.
 const maxLine = 1 << 20
 
 // process is the running program.
@@ -22,19 +22,19 @@ type process struct {
 	cmd   *exec.Cmd
 	stdin io.WriteCloser
 	log   *slog.Logger
-	// reports is closed when the program has ended.
+	// reports is closed when the program has exited.
 	reports chan Report
 	readers sync.WaitGroup
-	stopped chan struct{} // closed by stop: nobody takes reports any more
+	stopped chan struct{} // closed by stop; later reports are discarded
 	ended   chan struct{}
-	err     error // after ended
+	err     error // valid once ended is closed
 
 	mu   sync.Mutex
-	last string // what the program said last of what is wrong
+	last string // last error that the program logged
 }
 
-// start runs the program. The program ends with its standard input, and therefore with this
-// process.
+// start runs the program. The program exits when its standard input closes, so it cannot outlive
+// this process.
 func start(path string, settings Settings, log *slog.Logger) (*process, error) {
 	cmd := exec.Command(path)
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH")}
@@ -57,7 +57,7 @@ func start(path string, settings Settings, log *slog.Logger) (*process, error) {
 	p := &process{cmd: cmd, stdin: stdin, log: log, reports: make(chan Report), stopped: make(chan struct{}), ended: make(chan struct{})}
 	p.readers.Go(func() { p.read(stdout) })
 	p.readers.Go(func() { p.relay(stderr) })
-	go func() { // ends with the program, which stop kills
+	go func() { // returns when the program exits or stop kills it
 		p.readers.Wait()
 		p.err = cmd.Wait()
 		close(p.ended)
@@ -70,7 +70,7 @@ func start(path string, settings Settings, log *slog.Logger) (*process, error) {
 	return p, nil
 }
 
-// tell sends settings to the program.
+// send writes settings to the program.
 func (p *process) tell(s Settings) error {
 	data, err := json.Marshal(s)
 	if err != nil {
@@ -96,7 +96,7 @@ func (p *process) read(out io.Reader) {
 		case <-p.stopped:
 		}
 	}
-	_, _ = io.Copy(io.Discard, out) // after a line that is too long
+	_, _ = io.Copy(io.Discard, out) // keep draining after an overlong line
 }
 
 // relay copies the program's log to the node's log.
@@ -108,7 +108,7 @@ func (p *process) relay(out io.Reader) {
 			Level slog.Level
 			Msg   string
 		}
-		if err := json.Unmarshal(lines.Bytes(), &l); err != nil { // such as a panic's
+		if err := json.Unmarshal(lines.Bytes(), &l); err != nil { // for example, panic output
 			l.Level, l.Msg = slog.LevelError, lines.Text()
 		}
 		p.log.Log(context.Background(), l.Level, l.Msg)
@@ -121,13 +121,12 @@ func (p *process) relay(out io.Reader) {
 	_, _ = io.Copy(io.Discard, out)
 }
 
-// exit waits for the end of a program that is ending, for stopWithin at most, and returns why it
-// has ended.
+// exitError waits up to stopTimeout for the program to exit, and returns the reason.
 func (p *process) exit() error {
 	select {
 	case <-p.ended:
 	case <-time.After(stopWithin):
-		return errors.New("the program takes no settings any more")
+		return errors.New("the queue server stopped reading its settings")
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -135,12 +134,12 @@ func (p *process) exit() error {
 	case p.last != "":
 		return errors.New(p.last)
 	case p.err != nil:
-		return fmt.Errorf("the program ended: %w", p.err)
+		return fmt.Errorf("the queue server exited: %w", p.err)
 	}
-	return errors.New("the program ended")
+	return errors.New("the queue server exited")
 }
 
-// stop ends the program, and kills it if that takes longer than within.
+// stop shuts the program down, and kills it if that takes longer than within.
 func (p *process) stop(within time.Duration) {
 	close(p.stopped)
 	_ = p.stdin.Close()
@@ -154,7 +153,7 @@ func (p *process) stop(within time.Duration) {
 	_ = p.cmd.Process.Kill()
 	select {
 	case <-p.ended:
-	case <-time.After(stopWithin): // it hangs in the kernel
-		p.log.Error("queue server does not end although it was killed", "pid", p.cmd.Process.Pid)
+	case <-time.After(stopWithin): // stuck in the kernel
+		p.log.Error("queue server did not exit after being killed", "pid", p.cmd.Process.Pid)
 	}
 }

@@ -4,6 +4,6 @@ package queueserver
 
 import "syscall"
 
-// sysProcAttr puts the program in a group of its own: a terminal's signals are for the node, which
-// ends the program last.
+// sysProcAttr puts the program in its own process group. Terminal signals then reach only the
+// node, which stops the program last.
 func sysProcAttr() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }

@@ -2,8 +2,8 @@ package queueserver
 
 import "time"
 
-// Settings are sent to the program's standard input, as a line of JSON: at its start, and
-// whenever routes, members or credentials change. The end of the input ends the program.
+// Settings are sent to the program's standard input as one line of JSON, at startup and whenever
+// routes, members or credentials change. The program exits at EOF.
 type Settings struct {
 	// Name is the name of this server, Cluster the name of the cluster.
 	Name    string
@@ -13,16 +13,17 @@ type Settings struct {
 	MaxBytes int64
 	// User and Password are the credentials of adapters.
 	User, Password string
-	// Routes are the addresses of all servers, including Listen; empty: there is only this
+	// Routes are the addresses of all servers, including Listen. It is empty for a standalone
 	// server.
 	Listen string
 	Routes []string
 	// RoutePassword and the certificates (PEM, optional) authenticate the other servers.
 	RoutePassword string
 	CA, Cert, Key []byte
-	// Revoked has the nodes that were removed, and when. Their earlier certificates are refused.
+	// Revoked maps removed nodes to their removal time. Certificates issued before then are
+	// rejected.
 	Revoked map[string]time.Time
-	// Members are the names of all servers of the cluster, running or not; empty: unknown.
+	// Members are the names of all servers in the cluster, running or not. It is empty if unknown.
 	Members []string
 	// Replicas is the number of servers with a copy of each queue.
 	Replicas int
@@ -39,8 +40,8 @@ type Token struct {
 	Queues []string
 }
 
-// ContentStream is the stream with content that a source has given only once; see package kept. No
-// queue can have its name. ContentItems are the subjects of its items.
+// ContentStream stores content that cannot be read from its source again; see package kept. Its
+// name is not a valid queue name. ContentItems matches the subjects of its items.
 const (
 	ContentStream = "kept~content"
 	ContentItems  = "kept.item.>"
@@ -51,22 +52,23 @@ const (
 type Report struct {
 	// Address is the server's address for adapters.
 	Address string `json:"address"`
-	// Ready: the server can store and deliver messages. If not, Problem is the reason.
+	// Ready is true if the server can store and deliver messages. Otherwise Problem gives the
+	// reason.
 	Ready   bool   `json:"ready"`
 	Problem string `json:"problem,omitempty"`
-	// Leads: this server assigns queues to servers.
+	// Leads is true if this server is the leader, which assigns queues to servers.
 	Leads bool `json:"leads,omitempty"`
 	// Messages and Bytes are the sizes of the store on this server's disk, MaxBytes its limit.
 	Messages uint64 `json:"messages"`
 	Bytes    uint64 `json:"bytes"`
 	MaxBytes uint64 `json:"max_bytes"`
-	// Queues are only reported by the server that leads.
+	// Queues is reported only by the leader.
 	Queues []Queue `json:"queues,omitempty"`
-	// Servers is the size of the servers' cluster, including those that are down; 0: unknown.
+	// Servers is the cluster size, including servers that are down, or 0 if unknown.
 	Servers int `json:"servers,omitempty"`
 	// Positions are reported by every server, by queue.
 	Positions map[string]Position `json:"positions,omitempty"`
-	// Deleted has the queues that operators have deleted, with the time at which each was created.
+	// Deleted maps the queues that operators have deleted to their creation times.
 	Deleted map[string]time.Time `json:"deleted,omitempty"`
 	// ClientAddress is the open port for applications. ClientProblem is why it cannot be opened.
 	ClientAddress string `json:"client_address,omitempty"`
@@ -89,9 +91,9 @@ type Queue struct {
 	Name string `json:"name"`
 	// Waiting is the number of messages that some reader has not settled.
 	Waiting uint64 `json:"waiting"`
-	// Replicas is the number of servers that store the queue; 0: an older server does not report it.
+	// Replicas is the number of servers that store the queue. Older servers report 0.
 	Replicas int `json:"replicas,omitempty"`
-	// Holders are the servers that store the queue; empty for a single or an older server.
+	// Holders are the servers that store the queue. It is empty for a standalone or older server.
 	Holders []string `json:"holders,omitempty"`
 	// Missing are the servers whose copy of the queue is unavailable or behind.
 	Missing []string `json:"missing,omitempty"`

@@ -29,9 +29,9 @@ func (p Position) precedes(next Position) bool {
 	return next.FirstTime.Equal(p.FirstTime) || !next.FirstTime.After(p.LastTime)
 }
 
-// resetDetector finds queues that have come back without their messages. Its file is outside the
-// directory of the queues, and every node has one, so that it outlives the loss that it detects.
-// Not safe for concurrent use.
+// resetDetector detects queues that were recreated without their messages. Every node keeps its
+// own state file outside the queue directory, so the file survives the loss that it detects. Not
+// safe for concurrent use.
 type resetDetector struct {
 	path string
 	log  *slog.Logger

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestQueueThatStartsOverIsDetectedAcrossRestarts(t *testing.T) {
+func TestQueueResetIsDetectedAcrossRestarts(t *testing.T) {
 	at := func(minute int) time.Time { return time.Date(2026, 1, 1, 0, minute, 0, 0, time.UTC) }
 	before := Position{First: 3, Last: 9, FirstTime: at(3), LastTime: at(9)}
 	for name, c := range map[string]struct {

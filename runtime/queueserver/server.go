@@ -20,19 +20,19 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
-// Program is the file name of the program, which lies beside the adapters.
+// Program is the file name of the queue server executable, which is installed with the adapters.
 const Program = "fairlead-queue-server"
 
 const (
-	// lookEvery is how often the addresses of the other servers are updated.
+	// refreshInterval is how often the peer addresses are refreshed.
 	lookEvery = time.Second
-	// firstPause doubles up to longestPause while the program ends again and again.
+	// The restart delay doubles from minBackoff to maxBackoff while the program keeps exiting.
 	firstPause   = time.Second
 	longestPause = 30 * time.Second
-	// silentFor is how long a program may report nothing before it is killed. A disk may be slow
-	// for as long.
+	// reportTimeout is how long the program may go without reporting before it is killed. It
+	// allows for a slow disk.
 	silentFor = time.Minute
-	// stopWithin bounds the regular end of the program.
+	// stopTimeout limits a graceful shutdown.
 	stopWithin = 8 * time.Second
 )
 
@@ -40,20 +40,21 @@ const (
 type Config struct {
 	// Node, Disk and Cluster name the server, see ServerName.
 	Node, Disk, Cluster string
-	// Dirs are where the program is looked for.
+	// Dirs are the directories to search for the program.
 	Dirs []string
 	// Dir is the directory of the queues.
 	Dir string
-	// Listen is the address for other servers, Servers how many there are; 0: as many as join.
+	// Listen is the address for other servers. Servers is the cluster size, or 0 for as many as
+	// join.
 	Listen   string
 	Servers  int
 	MaxBytes int64
-	// Key is what the nodes share to trust each other, CA, Cert and Key files of their
-	// certificates; empty: there is none.
+	// Secret is the shared secret with which nodes authenticate each other. CAFile, CertFile and
+	// KeyFile are the paths of the node's certificates. All are optional.
 	Secret                    []byte
 	CAFile, CertFile, KeyFile string
-	// Peers returns the nodes with queue servers, and Members the names of those servers that
-	// belong to the cluster, running or not; nil while that is not known.
+	// Peers returns the nodes that run queue servers. Members returns the names of all servers
+	// in the cluster, running or not, or nil if unknown.
 	Peers   func() []Peer
 	Members func() []string
 	// Revoked returns when each removed node was removed. Optional.
@@ -64,13 +65,13 @@ type Config struct {
 	Log          *slog.Logger
 }
 
-// Status is how the server fares.
+// Status is the server's health.
 type Status struct {
-	// State is running, starting or failed; Reason says why it does not run.
+	// State is running, starting or failed. Reason explains why the server is not running.
 	State  string
 	Reason string
 	Report
-	// Resets has the queues that recently came back without their messages, and when that was detected.
+	// Resets maps queues that recently lost their messages to the time of detection.
 	Resets map[string]time.Time
 }
 
@@ -81,7 +82,7 @@ type Server struct {
 
 	mu     sync.Mutex
 	status Status
-	access protocol.QueueAccess // without an address while the program does not run
+	access protocol.QueueAccess // Address is empty while the program is not running
 }
 
 // New returns a server that Run starts.
@@ -95,19 +96,19 @@ func New(cfg Config) *Server {
 	return &Server{cfg: cfg, status: Status{State: "starting", Reason: "is being started"}}
 }
 
-// Status returns how the server fares now.
+// Status returns the server's current status.
 func (s *Server) Status() Status {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.status
 }
 
-// Access returns how to reach the server, which changes when the program starts anew.
+// Access returns the server's address and credentials, which change on every restart.
 func (s *Server) Access() (protocol.QueueAccess, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.access.Address == "" {
-		return s.access, errors.New("the queue server does not run")
+		return s.access, errors.New("the queue server is not running")
 	}
 	return s.access, nil
 }
@@ -124,10 +125,10 @@ func (s *Server) set(st Status) {
 	s.status = st
 }
 
-// AccessFile is the file that tells adapters how to reach the server.
+// AccessFile returns the path of the file from which adapters read the address and credentials.
 func (s *Server) AccessFile() string { return filepath.Join(s.cfg.Dir, "access.json") }
 
-// Run keeps the program running until ctx ends, and then ends it.
+// Run keeps the program running until ctx is done, then stops it.
 func (s *Server) Run(ctx context.Context) {
 	s.resets = openResetDetector(filepath.Clean(s.cfg.Dir)+"-positions.json", s.cfg.Log)
 	pause := firstPause
@@ -147,7 +148,7 @@ func (s *Server) Run(ctx context.Context) {
 			pause = firstPause
 		}
 		s.set(Status{State: "failed", Reason: err.Error()})
-		s.cfg.Log.Error("queue server does not run", "error", err, "again_in", pause)
+		s.cfg.Log.Error("queue server is not running", "error", err, "again_in", pause)
 		sleep(ctx, pause)
 		pause = min(2*pause, longestPause)
 	}
@@ -162,10 +163,10 @@ func sleep(ctx context.Context, d time.Duration) {
 	}
 }
 
-// waiting is the error of a server that cannot start yet.
+// notReadyError means that the server cannot start yet.
 type waiting struct{ error }
 
-// once runs the program once, and returns why it ended.
+// runOnce runs the program and returns the reason why it exited.
 func (s *Server) once(ctx context.Context) error {
 	path, err := find(s.cfg.Dirs)
 	if err != nil {
@@ -193,7 +194,7 @@ func (s *Server) once(ctx context.Context) error {
 	return s.attend(ctx, p, settings)
 }
 
-// attend processes the program's reports, and sends it changed settings, until the program ends.
+// supervise processes the program's reports and sends it changed settings until it exits.
 func (s *Server) attend(ctx context.Context, p *process, settings Settings) error {
 	tick := time.NewTicker(lookEvery)
 	defer tick.Stop()
@@ -222,7 +223,7 @@ func (s *Server) attend(ctx context.Context, p *process, settings Settings) erro
 			s.set(st)
 		case <-tick.C:
 			if time.Since(heard) > silentFor {
-				return fmt.Errorf("the program has been silent for %v, and was killed", silentFor)
+				return fmt.Errorf("killed the queue server after %v without a status report", silentFor)
 			}
 			if settings = s.refreshed(settings); !reflect.DeepEqual(settings, told) {
 				told = settings
@@ -249,8 +250,8 @@ func (s *Server) replicasFor(r Report) int {
 	return replicas(max(alive, r.Servers))
 }
 
-// refreshed returns the settings with the present servers and credentials. Unreachable servers
-// remain.
+// refreshed returns the settings with the current servers and credentials. Unreachable servers
+// are kept.
 func (s *Server) refreshed(old Settings) Settings {
 	if len(old.Routes) > 0 {
 		if all, err := routes(s.cfg.Peers(), s.cfg.Servers, true); err == nil {
@@ -260,7 +261,7 @@ func (s *Server) refreshed(old Settings) Settings {
 	}
 	old.Tokens = s.cfg.Tokens()
 	if renewed, err := s.certified(old); err == nil {
-		if _, err := tls.X509KeyPair(renewed.Cert, renewed.Key); err == nil || len(renewed.Cert) == 0 { // not half written
+		if _, err := tls.X509KeyPair(renewed.Cert, renewed.Key); err == nil || len(renewed.Cert) == 0 { // skip files that are partly written
 			return renewed
 		}
 	}
@@ -285,7 +286,7 @@ func (s *Server) settings() (Settings, error) {
 	return s.certified(out)
 }
 
-// certified returns the settings with the present certificates.
+// withCertificates returns the settings with the current certificates.
 func (s *Server) certified(out Settings) (_ Settings, err error) {
 	if s.cfg.CAFile == "" {
 		return out, nil
@@ -295,13 +296,13 @@ func (s *Server) certified(out Settings) (_ Settings, err error) {
 		into *[]byte
 	}{{s.cfg.CAFile, &out.CA}, {s.cfg.CertFile, &out.Cert}, {s.cfg.KeyFile, &out.Key}} {
 		if *f.into, err = os.ReadFile(f.path); err != nil {
-			return out, fmt.Errorf("certificates of the tls section: %w", err)
+			return out, fmt.Errorf("read certificates from the tls section: %w", err)
 		}
 	}
 	return out, nil
 }
 
-// admit writes the file with the address and credentials for adapters.
+// writeAccess writes the file with the address and credentials for adapters.
 func (s *Server) admit(address string, settings Settings) error {
 	if address == "" {
 		return nil
@@ -327,10 +328,10 @@ func find(dirs []string) (string, error) {
 			return path, nil
 		}
 	}
-	return "", fmt.Errorf("there is no %s in node.adapter_dirs (%s): install it beside the adapters", Program, dirs)
+	return "", fmt.Errorf("%s not found in node.adapter_dirs (%s); install it next to the adapters", Program, dirs)
 }
 
-// Installed reports whether the program is where a node looks for it.
+// Installed returns an error if the program is not in any of dirs.
 func Installed(dirs []string) error {
 	_, err := find(dirs)
 	return err

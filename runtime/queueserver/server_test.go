@@ -15,7 +15,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
-// TestMain plays the program, too, when it is started under its name.
+// TestMain acts as the queue server program when the binary is started under that name.
 func TestMain(m *testing.M) {
 	if filepath.Base(os.Args[0]) == Program {
 		pretend()
@@ -24,7 +24,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// pretend reports what it was told, until its input ends. Told to fail, it does.
+// fakeServer reports the settings that it receives until EOF. It exits with an error if the file
+// "fail" exists.
 func pretend() {
 	in, out := bufio.NewScanner(os.Stdin), json.NewEncoder(os.Stdout)
 	for in.Scan() {
@@ -67,7 +68,7 @@ func newServer(t *testing.T, change func(*Config)) *Server {
 		cancel()
 		<-done
 		if _, err := os.Stat(s.AccessFile()); err == nil {
-			t.Error("adapters are still told of a server that has ended")
+			t.Error("the access file still exists after the server stopped")
 		}
 	})
 	return s
@@ -81,18 +82,18 @@ func await(t *testing.T, s *Server, what string, ok func(Status) bool) Status {
 			return st
 		}
 		if time.Now().After(end) {
-			t.Fatalf("waited in vain for %s: %+v", what, st)
+			t.Fatalf("timed out waiting for %s: %+v", what, st)
 		}
 	}
 }
 
 func running(st Status) bool { return st.State == "running" }
 
-func TestAdaptersAreLetInByAFileThatOthersCannotRead(t *testing.T) {
+func TestAccessFileIsPrivate(t *testing.T) {
 	s := newServer(t, func(*Config) {})
 	st := await(t, s, "the server", running)
 	if st.Queues[0].Name != "node-a_0a1b" {
-		t.Errorf("the program was told of %s", st.Queues[0].Name)
+		t.Errorf("the program received the name %s", st.Queues[0].Name)
 	}
 	t.Setenv(protocol.QueueServerEnv, s.AccessFile())
 	a, err := protocol.ReadQueueAccess()
@@ -104,7 +105,7 @@ func TestAdaptersAreLetInByAFileThatOthersCannotRead(t *testing.T) {
 	}
 }
 
-func TestAProgramThatEndsIsStartedAgainAndItsReasonTold(t *testing.T) {
+func TestExitedProgramIsReportedAndRestarted(t *testing.T) {
 	s := newServer(t, func(c *Config) {
 		if err := os.MkdirAll(c.Dir, 0o700); err != nil {
 			t.Fatal(err)
@@ -117,7 +118,7 @@ func TestAProgramThatEndsIsStartedAgainAndItsReasonTold(t *testing.T) {
 	await(t, s, "the next start", running)
 }
 
-func TestTheProgramIsToldWhoBelongsToTheCluster(t *testing.T) {
+func TestProgramReceivesMembers(t *testing.T) {
 	members := make(chan []string, 1)
 	members <- []string{"a", "b"}
 	now := []string{"a"}
@@ -137,7 +138,7 @@ func TestTheProgramIsToldWhoBelongsToTheCluster(t *testing.T) {
 	await(t, s, "a change", func(st Status) bool { return running(st) && st.Queues[1].Name == "[a d]" })
 }
 
-func TestAMissingProgramIsNamed(t *testing.T) {
+func TestMissingProgramIsReported(t *testing.T) {
 	s := newServer(t, func(c *Config) { c.Dirs = c.Dirs[:1] })
 	await(t, s, "the reason", func(st Status) bool {
 		return st.State == "failed" && strings.Contains(st.Reason, Program) && strings.Contains(st.Reason, "adapter_dirs")

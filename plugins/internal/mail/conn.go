@@ -6,28 +6,27 @@ import (
 	"time"
 )
 
-// Conn gives every read and write the full time-out anew, so that a transfer may
-// take hours but may not stop. Deadlines set from outside are ignored: client
-// libraries clear ours where they wait for replies. It is safe for concurrent use
-// as any [net.Conn] is.
+// Conn restarts the timeout on every read and write, so a transfer may take hours but must not
+// stall. It ignores deadlines set by callers, because client libraries would clear ours while
+// they wait for replies. Like any [net.Conn], it is safe for concurrent use.
 type Conn struct {
 	net.Conn
-	// ahead is what was read and not asked for yet: parsers ask for 4 KiB at a time, which
-	// is slow for large mails. Only the one reader uses it.
+	// ahead holds buffered, unread data. Parsers read 4 KiB at a time, which is slow for large
+	// emails. Only the reading goroutine uses it.
 	ahead, buffer []byte
 
 	mu      sync.Mutex
 	timeout time.Duration
 	idle    bool
-	err     error // of the first read that failed
+	err     error // first read error
 }
 
 func newConn(c net.Conn, timeout time.Duration) *Conn {
 	return &Conn{Conn: c, timeout: timeout}
 }
 
-// SetIdle(true) says that nothing is expected of the server, so that a pending
-// read may take any time; SetIdle(false) ends that, also for a pending read.
+// SetIdle disables or re-enables the read timeout, including for a pending read. Set it while no
+// response is expected.
 func (c *Conn) SetIdle(idle bool) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -49,7 +48,7 @@ func (c *Conn) readDeadlineLocked() time.Time {
 	return time.Now().Add(c.timeout)
 }
 
-// extend is in the lock, so that a deadline set here cannot undo a later SetIdle.
+// extend restarts the read timeout. It holds the lock so that it cannot undo a concurrent SetIdle.
 func (c *Conn) extend() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -59,8 +58,8 @@ func (c *Conn) extend() error {
 	return c.Conn.SetReadDeadline(c.readDeadlineLocked())
 }
 
-// Read fails for good with the first error: parsers try several times more before
-// they give up, and would wait for the time-out each time.
+// Read keeps returning its first error. Parsers retry several times before they give up, and
+// would otherwise wait for the timeout each time.
 func (c *Conn) Read(p []byte) (int, error) {
 	if len(c.ahead) == 0 && len(p) < readAhead {
 		if c.buffer == nil {
@@ -75,12 +74,12 @@ func (c *Conn) Read(p []byte) (int, error) {
 	if len(c.ahead) > 0 {
 		n := copy(p, c.ahead)
 		c.ahead = c.ahead[n:]
-		return n, nil // an error comes again
+		return n, nil // any error is returned again by a later call
 	}
 	return c.read(p)
 }
 
-// readAhead is how much is asked of the connection at once.
+// readAhead is the size of the read buffer.
 const readAhead = 64 << 10
 
 func (c *Conn) read(p []byte) (int, error) {
@@ -96,8 +95,8 @@ func (c *Conn) read(p []byte) (int, error) {
 	return n, err
 }
 
-// Write gives a pending read its full time for the answer, unless the connection is idle: the
-// server answers the renewal of IDLE only when there is news.
+// Write also restarts the timeout of a pending read, unless the connection is idle. A server
+// replies to a renewed IDLE only when something changes.
 func (c *Conn) Write(p []byte) (int, error) {
 	c.mu.Lock()
 	err := c.Conn.SetReadDeadline(c.readDeadlineLocked())
@@ -112,8 +111,7 @@ func (c *Conn) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
-// CloseWrite tells the server that nothing more comes, and leaves the connection open
-// for its last words.
+// CloseWrite half-closes the connection, so that the server's remaining data can still be read.
 func (c *Conn) CloseWrite() error {
 	if half, ok := c.Conn.(interface{ CloseWrite() error }); ok {
 		return half.CloseWrite()

@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// IMAP's IDLE is renewed every half hour. Regression: that ended the idleness, and with it soon the
-// connection.
-func TestIdlenessOutlastsWhatIsWritten(t *testing.T) {
+// Regression: renewing IMAP IDLE, which happens every half hour, re-enabled the read timeout and
+// so dropped the connection.
+func TestWriteKeepsConnectionIdle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ours, theirs := net.Pipe()
 		defer theirs.Close()

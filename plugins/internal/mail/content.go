@@ -15,30 +15,28 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// What a message consists of: the values of the property content.
+// Values of the content property.
 const (
 	ContentRaw   = "raw"
 	ContentParts = "parts"
 	ContentBody  = "body"
 )
 
-// rawType is the content type of a mail that travels whole.
+// rawType is the content type of an email that is delivered whole.
 const rawType = "message/rfc822"
 
-// Open makes a message of the mail that r yields, with no other settings than its content.
+// Open is like [PartOptions.Open] with default options.
 func Open(r io.ReadCloser, content, uid string) (*sdk.Content, error) {
 	return Division{}.Open(r, content, uid)
 }
 
-// Open makes a message of the mail that r yields. It closes r, at once if it
-// fails. An error of r, also of its Close after its end, means that the mail was
-// not read whole.
+// Open converts the email in r to a message. It closes r, immediately on failure. An error from
+// r, including from Close after EOF, means that the email was not read completely.
 //
-// With ContentRaw the mail is the only part and is streamed. Otherwise it is read whole first
-// and taken apart: with ContentParts the body comes first, then the other parts in their order,
-// with ContentBody there is nothing else. Whether a mail can be taken apart depends on nothing
-// but its bytes; one that cannot be travels whole, with the reason in the context property
-// mail.parse_error.
+// With ContentRaw, the email is streamed as the only part. Otherwise it is buffered and parsed.
+// ContentParts yields the body and then the other parts in order, and ContentBody yields only
+// the body. Parsing depends only on the email's bytes. An email that cannot be parsed is
+// delivered whole, with the reason in the context property mail.parse_error.
 func (d Division) Open(r io.ReadCloser, content, uid string) (*sdk.Content, error) {
 	if content == "" || content == ContentRaw {
 		return openRaw(r, uid)
@@ -49,7 +47,7 @@ func (d Division) Open(r io.ReadCloser, content, uid string) (*sdk.Content, erro
 	}
 	taken, err := parts.Read(m.at, m.size)
 	if broken := (*fs.PathError)(nil); errors.As(err, &broken) {
-		return nil, errors.Join(err, m.Close()) // the disk's fault, not the mail's
+		return nil, errors.Join(err, m.Close()) // a disk error, not a malformed email
 	}
 	if err != nil {
 		out, openErr := openRaw(m, uid)
@@ -76,12 +74,12 @@ func (d Division) Open(r io.ReadCloser, content, uid string) (*sdk.Content, erro
 	return out, nil
 }
 
-// openRaw streams a mail as it is.
+// openRaw streams an email unchanged.
 func openRaw(r io.ReadCloser, uid string) (*sdk.Content, error) {
 	br := bufio.NewReaderSize(r, 32<<10)
 	head, err := readHead(br)
 	if err != nil {
-		_ = r.Close() // it says the same
+		_ = r.Close() // it would return the same error
 		return nil, err
 	}
 	whole := sdk.Part{ContentType: rawType, Reader: io.MultiReader(bytes.NewReader(head), br)}
@@ -92,7 +90,7 @@ func openRaw(r io.ReadCloser, uid string) (*sdk.Content, error) {
 	}, nil
 }
 
-// contextOf is the context of a mail that was taken apart.
+// contextOf returns the context of a parsed email.
 func contextOf(m *parts.Mail, uid string) map[string]string {
 	context := properties(m.Header, uid)
 	if len(m.Remarks) > 0 {
@@ -101,8 +99,7 @@ func contextOf(m *parts.Mail, uid string) map[string]string {
 	return context
 }
 
-// part is one part of a message. XML says itself what charset it is in, so that converting it
-// would make that wrong.
+// part returns one part of a message, converted to UTF-8 if necessary.
 func (d Division) part(m *parts.Mail, i int) sdk.Part {
 	p := m.Parts[i]
 	out := sdk.Part{Name: fileName(p.Name), ContentType: cut(p.ContentType, valueMax), Reader: m.Open(i)}
@@ -116,7 +113,8 @@ func (d Division) part(m *parts.Mail, i int) sdk.Part {
 	return out
 }
 
-// converts reports whether a part's text is to become UTF-8, and is not.
+// converts reports whether a part must be converted to UTF-8. XML never is, because that would
+// invalidate its encoding declaration.
 func (d Division) converts(p parts.Part) bool {
 	switch p.Charset {
 	case "", "utf-8", "utf8", "us-ascii":

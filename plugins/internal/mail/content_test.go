@@ -19,7 +19,7 @@ type got struct {
 	data string
 }
 
-// open reads a mail as the SDK does.
+// open reads an email the way the SDK does.
 func open(t testing.TB, mail, content string) ([]got, map[string]string) {
 	t.Helper()
 	parts, context, err := tryOpen(io.NopCloser(strings.NewReader(mail)), content)
@@ -92,7 +92,7 @@ hello
 epilogue
 `
 
-func TestPartsComeBodyFirstAndDecoded(t *testing.T) {
+func TestPartsAreDecodedBodyFirst(t *testing.T) {
 	parts, context := open(t, crlf(multipart), ContentParts)
 	want := []struct{ name, contentType, data string }{
 		{"", "text/plain; charset=iso-8859-1", "Gr\xfc\xdfe"},
@@ -120,14 +120,14 @@ func TestPartsComeBodyFirstAndDecoded(t *testing.T) {
 	}
 }
 
-func TestLineFeedsAloneAreUnderstood(t *testing.T) {
+func TestBareLineFeedsAreAccepted(t *testing.T) {
 	parts, context := open(t, multipart, ContentParts)
 	if len(parts) != 4 || context["mail.subject"] != "Grüße aus Paris" {
 		t.Errorf("%d parts, context %v", len(parts), context)
 	}
 }
 
-func TestRawIsTheMailItself(t *testing.T) {
+func TestRawContentIsUnchanged(t *testing.T) {
 	for _, mail := range []string{crlf(multipart), "", "\r\n", "no header at all", "A: b", strings.Repeat("A: b\r\n", 100_000), "\x00\xff\n\n\x00"} {
 		parts, _ := open(t, mail, ContentRaw)
 		if len(parts) != 1 || parts[0].data != mail || parts[0].part.ContentType != "message/rfc822" {
@@ -136,7 +136,7 @@ func TestRawIsTheMailItself(t *testing.T) {
 	}
 }
 
-func TestBodyIsChosenAsBizTalkDoes(t *testing.T) {
+func TestBodySelectionMatchesBizTalk(t *testing.T) {
 	part := func(fields, body string) string { return "--x\r\n" + fields + "\r\n\r\n" + body + "\r\n" }
 	plain := part("Content-Type: text/plain", "plain")
 	attached := part("Content-Type: text/plain\r\nContent-Disposition: attachment; filename=a.txt", "attached")
@@ -164,8 +164,8 @@ func TestBodyIsChosenAsBizTalkDoes(t *testing.T) {
 	}
 }
 
-// Regression: one malformed mail halted a consumer for good.
-func TestWhatIsNoProperMIMETravelsRawWithTheReason(t *testing.T) {
+// Regression: one malformed email stopped a consumer permanently.
+func TestInvalidMIMEIsDeliveredRawWithReason(t *testing.T) {
 	nested := "Content-Type: multipart/mixed; boundary=b0\r\n\r\n"
 	for i := range 21 {
 		nested += fmt.Sprintf("--b%d\r\nContent-Type: multipart/mixed; boundary=b%d\r\n\r\n", i, i+1)
@@ -173,21 +173,21 @@ func TestWhatIsNoProperMIMETravelsRawWithTheReason(t *testing.T) {
 	many := "Content-Type: multipart/mixed; boundary=x\r\n\r\n" + strings.Repeat("--x\r\n\r\n\r\n", 1001) + "--x--\r\n"
 	mixed := "Content-Type: multipart/mixed; boundary=x\r\n\r\n"
 	for name, mail := range map[string]string{
-		"no boundary":       "Content-Type: multipart/mixed\r\n\r\n--x\r\n\r\nbody\r\n--x--\r\n",
-		"type that is none": "Content-Type: multipart/mixed; boundary\r\n\r\n--x\r\n\r\nbody\r\n--x--\r\n",
-		"no part":           mixed + "--x--\r\n",
-		"endless header":    mixed + "--x\r\n" + strings.Repeat("A: bbbbbbbbbbbbbbbbbbb\r\n", 100_000) + "\r\n--x--\r\n",
-		"bad base64":        "Content-Transfer-Encoding: base64\r\n\r\nAAAA!AAA\r\n",
-		"base64 cut":        "Content-Transfer-Encoding: base64\r\n\r\nAAAAA\r\n",
-		"unknown encoding":  "Content-Transfer-Encoding: x-uuencode\r\n\r\nbegin 644 x\r\n",
-		"nested too deep":   nested,
-		"too many parts":    many,
+		"no boundary":      "Content-Type: multipart/mixed\r\n\r\n--x\r\n\r\nbody\r\n--x--\r\n",
+		"invalid type":     "Content-Type: multipart/mixed; boundary\r\n\r\n--x\r\n\r\nbody\r\n--x--\r\n",
+		"no part":          mixed + "--x--\r\n",
+		"endless header":   mixed + "--x\r\n" + strings.Repeat("A: bbbbbbbbbbbbbbbbbbb\r\n", 100_000) + "\r\n--x--\r\n",
+		"bad base64":       "Content-Transfer-Encoding: base64\r\n\r\nAAAA!AAA\r\n",
+		"base64 cut":       "Content-Transfer-Encoding: base64\r\n\r\nAAAAA\r\n",
+		"unknown encoding": "Content-Transfer-Encoding: x-uuencode\r\n\r\nbegin 644 x\r\n",
+		"nested too deep":  nested,
+		"too many parts":   many,
 	} {
 		t.Run(name, func(t *testing.T) {
 			for range 2 {
 				parts, context := open(t, mail, ContentParts)
 				if len(parts) != 1 || parts[0].data != mail || parts[0].part.ContentType != "message/rfc822" {
-					t.Errorf("became %d parts, want the mail as it is", len(parts))
+					t.Errorf("got %d parts, want the raw email", len(parts))
 				}
 				if context["mail.parse_error"] == "" {
 					t.Error("mail.parse_error is not set")
@@ -197,14 +197,14 @@ func TestWhatIsNoProperMIMETravelsRawWithTheReason(t *testing.T) {
 	}
 }
 
-func TestUnknownCharsetIsNoFault(t *testing.T) {
+func TestUnknownCharsetIsTolerated(t *testing.T) {
 	parts, context := open(t, "Subject: =?x-none?Q?a?=\r\nContent-Type: text/plain; charset=x-none\r\n\r\n\xff\r\n", ContentParts)
 	if parts[0].data != "\xff\r\n" || context["mail.parse_error"] != "" || context["mail.subject"] != "=?x-none?Q?a?=" {
 		t.Errorf("part %q, context %v", parts[0].data, context)
 	}
 }
 
-func TestLargeMailsGoThroughAFile(t *testing.T) {
+func TestLargeEmailsSpillToFile(t *testing.T) {
 	content := bytes.Repeat([]byte("0123456789abcdef"), memoryMax/8)
 	var mail bytes.Buffer
 	mail.WriteString("Content-Type: multipart/mixed; boundary=x\r\n\r\n--x\r\nContent-Type: application/octet-stream\r\nContent-Transfer-Encoding: base64\r\n\r\n")
@@ -226,7 +226,7 @@ type closeErr struct {
 
 func (c closeErr) Close() error { return c.err }
 
-func TestMailThatIsNotWholeIsAnError(t *testing.T) {
+func TestIncompleteEmailIsAnError(t *testing.T) {
 	broken := errors.New("connection lost")
 	for _, content := range []string{ContentRaw, ContentParts} {
 		for _, at := range []int{0, 20, 800} {
@@ -259,7 +259,7 @@ func TestContextIsBounded(t *testing.T) {
 	}
 }
 
-func TestFileNamesAreNamesAndNoPaths(t *testing.T) {
+func TestFileNamesAreSanitized(t *testing.T) {
 	for in, want := range map[string]string{
 		"a.txt": "a.txt", "../../a": "a", `C:\dir\a.doc`: "a.doc", "..": "", "/": "", ".": "", "": "",
 		"a\x00b\r\n.txt": "a b  .txt", "=?utf-8?Q?=C3=A4?=.txt": "ä.txt", strings.Repeat("x", 300): strings.Repeat("x", 255),
@@ -270,7 +270,7 @@ func TestFileNamesAreNamesAndNoPaths(t *testing.T) {
 	}
 }
 
-func TestServersWordsAreCleaned(t *testing.T) {
+func TestServerTextIsRedacted(t *testing.T) {
 	s := Server{User: "me", Password: "hunter2"}
 	said := "no hunter2\r\nnor " + base64.StdEncoding.EncodeToString([]byte("\x00me\x00hunter2")) + strings.Repeat("x", 1000)
 	got := s.Clean(said)
@@ -287,7 +287,7 @@ func FuzzParse(f *testing.F) {
 	f.Fuzz(func(t *testing.T, mail []byte) {
 		raw, _ := open(t, string(mail), ContentRaw)
 		if len(raw) != 1 || raw[0].data != string(mail) {
-			t.Fatal("raw is not the mail")
+			t.Fatal("raw content differs from the email")
 		}
 		parts, context := open(t, string(mail), ContentParts)
 		again, _ := open(t, string(mail), ContentParts)
@@ -303,7 +303,7 @@ func FuzzParse(f *testing.F) {
 			}
 		}
 		if context["mail.parse_error"] != "" && (len(parts) != 1 || parts[0].data != string(mail)) {
-			t.Fatal("what cannot be parsed is not the mail as it is")
+			t.Fatal("an unparsable email was not delivered raw")
 		}
 		for name, value := range context {
 			if len(value) > valueMax || strings.ContainsAny(value, "\r\n\x00") {

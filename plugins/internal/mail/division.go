@@ -10,40 +10,41 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/internal/mail/parts"
 )
 
-// What becomes messages of their own: the values of the property split.
+// Values of the split property.
 const (
 	SplitNone        = "none"
 	SplitAttachments = "attachments"
 	SplitParts       = "parts"
 )
 
-// What becomes of a mail of which no part is wanted: the values of the property unmatched.
+// Values of the unmatched property.
 const (
 	UnmatchedSuspend = "suspend"
 	UnmatchedDeliver = "deliver"
 	UnmatchedLeave   = "leave"
 )
 
-// Charsets of texts: the values of the property text_charset.
+// Values of the text_charset property.
 const (
 	CharsetKeep = "keep"
 	CharsetUTF8 = "utf-8"
 )
 
-// Division holds the properties that say which parts of a mail become messages, and how.
+// PartOptions holds the properties that control which parts of an email become messages, and how.
 type Division struct {
-	Split       string   `json:"split" jsonschema:"enum=none,enum=attachments,enum=parts,default=none" jsonschema_description:"Make messages of their own, with one part each, of a mail's attachments or of all its parts. The mail is settled when all of them are delivered. none: a mail is one message."`
-	PartNames   []string `json:"part_names,omitempty" jsonschema:"example=*.pdf" jsonschema_description:"With split: patterns of file names, one of which a part's name has to match; capitals and small letters are the same."`
-	PartTypes   []string `json:"part_types,omitempty" jsonschema:"example=application/pdf" jsonschema_description:"With split: content types, one of which a part has to have, such as application/pdf or image/*."`
-	PartMinSize int64    `json:"part_min_size" jsonschema:"minimum=0,default=0" jsonschema_description:"With split: size in bytes of the smallest parts that are taken, which leaves out the logos of signatures."`
-	PartMaxSize int64    `json:"part_max_size" jsonschema:"minimum=0,default=0" jsonschema_description:"With split: size in bytes of the largest parts that are taken. 0: any size."`
-	Unmatched   string   `json:"unmatched" jsonschema:"enum=suspend,enum=deliver,enum=leave,default=suspend" jsonschema_description:"With split: what becomes of a mail of which no part is wanted: suspend it for somebody to decide, deliver it whole, or leave it where it is."`
-	BodyIndex   int      `json:"body_index" jsonschema:"minimum=0,default=0" jsonschema_description:"With content: parts or body, which part is the body: the first, second, ... of those that body_type names, or of all. 0: the first of body_type, or without one the part that is described as body, else the first text/xml, text/plain, other text, or part."`
-	BodyType    string   `json:"body_type,omitempty" jsonschema:"example=text/xml" jsonschema_description:"With content: parts or body, the content type that the body has to have, such as text/xml or text/*. A mail without one is suspended."`
-	TextCharset string   `json:"text_charset" jsonschema:"enum=keep,enum=utf-8,default=keep" jsonschema_description:"Charset of parts that are text: keep it, or convert it to utf-8. XML names its own charset and is never converted."`
+	Split       string   `json:"split" jsonschema:"enum=none,enum=attachments,enum=parts,default=none" jsonschema_description:"Deliver each attachment (attachments) or each MIME part (parts) as a separate single-part message. The email is settled once all of them are delivered. With none, each email is one message."`
+	PartNames   []string `json:"part_names,omitempty" jsonschema:"example=*.pdf" jsonschema_description:"Deliver only parts whose file name matches one of these patterns, such as *.pdf. Matching ignores case. Default: any name. Requires split."`
+	PartTypes   []string `json:"part_types,omitempty" jsonschema:"example=application/pdf" jsonschema_description:"Deliver only parts that have one of these content types, such as application/pdf or image/*. Default: any type. Requires split."`
+	PartMinSize int64    `json:"part_min_size" jsonschema:"minimum=0,default=0" jsonschema_description:"Minimum size of a part to deliver, in bytes. Useful for skipping logos in signatures. Requires split."`
+	PartMaxSize int64    `json:"part_max_size" jsonschema:"minimum=0,default=0" jsonschema_description:"Maximum size of a part to deliver, in bytes. 0 means no limit. Requires split."`
+	Unmatched   string   `json:"unmatched" jsonschema:"enum=suspend,enum=deliver,enum=leave,default=suspend" jsonschema_description:"What to do with an email in which no part matches: suspend it for an operator, deliver it whole, or leave it in the mailbox. Requires split."`
+	BodyIndex   int      `json:"body_index" jsonschema:"minimum=0,default=0" jsonschema_description:"Position of the body among the parts that match body_type, or among all parts, counting from 1. 0 selects the first part that matches body_type or, without body_type, chooses automatically: the part described as body, then the first text/xml, text/plain or other text part, then the first part. Requires content: parts or body."`
+	BodyType    string   `json:"body_type,omitempty" jsonschema:"example=text/xml" jsonschema_description:"Content type of the body, such as text/xml or text/*. An email without such a part is suspended. Requires content: parts or body."`
+	TextCharset string   `json:"text_charset" jsonschema:"enum=keep,enum=utf-8,default=keep" jsonschema_description:"Character set of text parts: keep the original, or convert to utf-8. XML declares its own encoding and is never converted. Requires split, or content: parts or body."`
 }
 
-// Problems returns what the schema cannot say; content is the property of that name.
+// Problems returns the errors that the schema cannot express. content is the value of the
+// content property.
 func (d Division) Problems(content string) []error {
 	d.Split, d.Unmatched, d.TextCharset = cmp.Or(d.Split, SplitNone), cmp.Or(d.Unmatched, UnmatchedSuspend), cmp.Or(d.TextCharset, CharsetKeep)
 	errs := []error{
@@ -54,7 +55,7 @@ func (d Division) Problems(content string) []error {
 	}
 	divided, apart := d.Split != SplitNone, content != ContentRaw
 	if divided && apart {
-		errs = append(errs, Problem("content", "has no effect with split: %s, whose messages are one part each; leave it out", d.Split))
+		errs = append(errs, Problem("content", "has no effect with split: %s, which produces single-part messages; remove it", d.Split))
 	}
 	for _, p := range []struct {
 		name      string
@@ -76,19 +77,19 @@ func (d Division) Problems(content string) []error {
 	}
 	for i, pattern := range d.PartNames {
 		if _, err := path.Match(pattern, ""); err != nil || pattern == "" {
-			errs = append(errs, Problem(fmt.Sprintf("part_names.%d", i), "%q is not a pattern: it is empty, or has a [ without ]", pattern))
+			errs = append(errs, Problem(fmt.Sprintf("part_names.%d", i), "%q is not a valid pattern: it is empty or has an unclosed [", pattern))
 		}
 	}
 	for i, mediaType := range d.PartTypes {
 		if !isMediaType(mediaType) {
-			errs = append(errs, Problem(fmt.Sprintf("part_types.%d", i), "%q is no content type; want one such as application/pdf or image/*", mediaType))
+			errs = append(errs, Problem(fmt.Sprintf("part_types.%d", i), "%q is not a valid content type, such as application/pdf or image/*", mediaType))
 		}
 	}
 	if d.BodyType != "" && !isMediaType(d.BodyType) {
-		errs = append(errs, Problem("body_type", "%q is no content type; want one such as text/xml or text/*", d.BodyType))
+		errs = append(errs, Problem("body_type", "%q is not a valid content type, such as text/xml or text/*", d.BodyType))
 	}
 	if d.PartMaxSize > 0 && d.PartMinSize > d.PartMaxSize {
-		errs = append(errs, Problem("part_min_size", "is more than part_max_size"))
+		errs = append(errs, Problem("part_min_size", "is greater than part_max_size"))
 	}
 	return errs
 }
@@ -98,7 +99,7 @@ func isMediaType(s string) bool {
 	return found && family != "" && kind != "" && !strings.ContainsAny(s, " ;,") && !strings.Contains(kind, "/")
 }
 
-// isOfType compares a part's type with one such as image/* or text/xml.
+// isOfType matches a media type against a pattern such as image/* or text/xml.
 func isOfType(mediaType, wanted string) bool {
 	wanted = strings.ToLower(wanted)
 	if family, any := strings.CutSuffix(wanted, "/*"); any {
@@ -149,9 +150,9 @@ func (d Division) dropped(all []parts.Part) (list []string) {
 	return list
 }
 
-// body chooses the body as BizTalk's POP3 adapter does. When it is told nothing, that is the
-// first part described as "body", else the first text/xml, else the first text/plain, else the
-// first text, else the first part.
+// body chooses the body the way BizTalk's POP3 adapter does. The default order of preference is
+// the first part described as "body", the first text/xml, the first text/plain, the first other
+// text, and the first part.
 func (d Division) body(all []parts.Part) (int, error) {
 	if d.BodyType != "" || d.BodyIndex > 0 {
 		left := max(d.BodyIndex, 1)
@@ -167,7 +168,7 @@ func (d Division) body(all []parts.Part) (int, error) {
 		if d.BodyType != "" {
 			what = "parts of type " + d.BodyType
 		}
-		return 0, fmt.Errorf("the mail has %d %s, and the body is to be number %d of them", max(d.BodyIndex, 1)-left, what, max(d.BodyIndex, 1))
+		return 0, fmt.Errorf("the email has %d %s, but the body is configured as number %d", max(d.BodyIndex, 1)-left, what, max(d.BodyIndex, 1))
 	}
 	for _, fits := range []func(parts.Part) bool{
 		func(p parts.Part) bool { return p.Body },

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestSplitDropsPartsOnlyOnProofAndRecordsThem(t *testing.T) {
+func TestSplitDropsOnlyProvenPartsAndRecordsThem(t *testing.T) {
 	const (
 		pdf       = "application/pdf; name=a.pdf\n\nPDF"
 		signature = "application/pkcs7-signature; name=a.p7s\n\nSIG"

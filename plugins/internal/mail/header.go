@@ -15,15 +15,15 @@ import (
 )
 
 const (
-	// headersMax header fields become context properties, valueMax bytes of each.
+	// Up to headersMax header fields become context properties, each truncated to valueMax bytes.
 	headersMax = 64
 	valueMax   = 1024
-	// fieldMax bounds what of a field is decoded at all.
+	// fieldMax is the maximum number of bytes decoded per field.
 	fieldMax = 16 << 10
 )
 
-// readHead reads up to and including the empty line that ends the header, or up
-// to its greatest length. What follows is still to be read from r.
+// readHead reads the header, including the blank line that ends it, up to parts.HeadMax bytes.
+// The rest stays in r.
 func readHead(r *bufio.Reader) ([]byte, error) {
 	var head []byte
 	lineStart := true
@@ -35,7 +35,7 @@ func readHead(r *bufio.Reader) ([]byte, error) {
 		}
 		switch {
 		case errors.Is(err, io.EOF):
-			return head, nil // a mail may be all header
+			return head, nil // an email may have no body
 		case errors.Is(err, bufio.ErrBufferFull):
 			lineStart = false
 		case err != nil:
@@ -47,12 +47,12 @@ func readHead(r *bufio.Reader) ([]byte, error) {
 	return head, nil
 }
 
-// text decodes a field's value for people and rules, in one line of at most valueMax bytes.
+// text decodes a field's value to a single line of at most valueMax bytes.
 func text(value string) string { return cut(parts.Text(value), valueMax) }
 
 var words = mime.WordDecoder{CharsetReader: charset.Reader}
 
-// addresses returns the bare addresses, or the text if it cannot be understood.
+// addresses returns the bare addresses, or the decoded text if it cannot be parsed.
 func addresses(value string) string {
 	parser := netmail.AddressParser{WordDecoder: &words}
 	list, err := parser.ParseList(cut(value, fieldMax))
@@ -66,7 +66,7 @@ func addresses(value string) string {
 	return cut(parts.OneLine(strings.Join(all, ", ")), valueMax)
 }
 
-// properties makes the context of a mail.
+// properties returns the context properties of an email.
 func properties(header parts.Header, uid string) map[string]string {
 	props := map[string]string{"mail.uid": uid}
 	set := func(name, value string) {
@@ -95,7 +95,7 @@ func properties(header parts.Header, uid string) map[string]string {
 	return props
 }
 
-// cut shortens s to at most n bytes, at a character's border.
+// cut truncates s to at most n bytes, at a rune boundary.
 func cut(s string, n int) string {
 	if len(s) <= n {
 		return s

@@ -10,13 +10,12 @@ import (
 
 const (
 	nameMax = 255
-	// attachmentMax leaves room for what a port's name adds.
+	// attachmentMax leaves room for text that a send port's name template adds.
 	attachmentMax = 180
 )
 
-// fileName makes a part's name of what the mail says. It is never more than one element of a
-// path: whoever sent the mail chose it. Of a path only the end counts; a slash in a name
-// becomes _.
+// fileName sanitizes a name chosen by the sender, so that it is at most one path element. A path
+// is reduced to its last element, and a slash in any other name becomes _.
 func fileName(name string) string {
 	name = parts.Text(name)
 	slashed := strings.ReplaceAll(name, `\`, "/")
@@ -30,21 +29,22 @@ func fileName(name string) string {
 	return cut(name, nameMax)
 }
 
-// isPath tells the paths that programs send, such as C:\orders\a.xml, from names with a slash.
+// isPath distinguishes paths that mail clients send, such as C:\orders\a.xml, from names that
+// contain a slash.
 func isPath(slashed string) bool {
 	return strings.HasPrefix(slashed, "/") || strings.HasPrefix(slashed, "./") || strings.HasPrefix(slashed, "../") ||
 		len(slashed) > 2 && slashed[1:3] == ":/"
 }
 
-// endings are those of parts without a name.
+// extensions maps media types to file extensions for unnamed parts.
 var endings = map[string]string{
 	"text/plain": ".txt", "text/html": ".html", "text/xml": ".xml", "application/xml": ".xml", "text/csv": ".csv", "text/calendar": ".ics",
 	"application/json": ".json", "application/pdf": ".pdf", "application/zip": ".zip", "application/edifact": ".edi", "application/edi-x12": ".x12",
 	"message/rfc822": ".eml", "image/png": ".png", "image/jpeg": ".jpg", "image/gif": ".gif", "image/tiff": ".tif",
 }
 
-// attachmentNames are the names under which a mail's parts become files: never empty, the same
-// at every attempt, and each only once in the mail.
+// attachmentNames returns a file name for each part. The names are non-empty, deterministic and
+// unique within the email.
 func attachmentNames(all []parts.Part) []string {
 	names, taken := make([]string, len(all)), map[string]bool{}
 	for i, p := range all {
@@ -57,7 +57,7 @@ func attachmentNames(all []parts.Part) []string {
 			name = fmt.Sprintf("part-%d%s", i+1, ending)
 		}
 		if name[0] == '.' {
-			name = "_" + name[1:] // hidden files are overlooked
+			name = "_" + name[1:] // avoid hidden files, which are easily overlooked
 		}
 		ending := path.Ext(name)
 		if len(ending) > 20 {
@@ -75,7 +75,7 @@ func attachmentNames(all []parts.Part) []string {
 	return names
 }
 
-// mailName is the name under which a whole mail becomes a file where others are attachments.
+// mailName returns the file name for an email that split delivers whole.
 func mailName(subject string) string {
 	name := cut(strings.TrimLeft(fileName(subject), "."), attachmentMax-len(".eml"))
 	if name == "" {

@@ -9,7 +9,7 @@ import (
 	"github.com/emersion/go-sasl"
 )
 
-// How to log in: the values of the property auth that all protocols have.
+// Values of the auth property that all protocols support.
 const (
 	AuthAuto        = "auto"
 	AuthPlain       = "plain"
@@ -18,8 +18,7 @@ const (
 	AuthOAuthBearer = "oauthbearer"
 )
 
-// AuthProblems returns what is wrong with the property auth; others are the values that one
-// protocol has besides.
+// AuthProblems validates the auth property. others lists additional protocol-specific values.
 func (s Server) AuthProblems(auth string, others ...string) []error {
 	errs := []error{OneOf("auth", auth, append([]string{AuthAuto, AuthPlain, AuthLogin, AuthXOAuth2, AuthOAuthBearer}, others...)...)}
 	if needs := auth == AuthXOAuth2 || auth == AuthOAuthBearer; auth != AuthAuto && needs != s.UsesToken() {
@@ -27,13 +26,13 @@ func (s Server) AuthProblems(auth string, others ...string) []error {
 		if needs {
 			want = "token_file, token_command or token_url"
 		}
-		errs = append(errs, Problem("auth", "%s does not go with what there is to log in with; want %s", auth, want))
+		errs = append(errs, Problem("auth", "%s does not match the configured credentials; set %s", auth, want))
 	}
 	return errs
 }
 
-// Mechanism chooses the SASL mechanism for auth among those that the server offers. It is empty
-// if there is none, and the protocol's own way to log in is to be used.
+// Mechanism chooses a SASL mechanism for auth from those that the server offers. It returns ""
+// if the protocol's own login command should be used.
 func (s Server) Mechanism(auth string, offers func(mechanism string) bool) string {
 	if auth != AuthAuto && auth != "" {
 		return strings.ToUpper(auth)
@@ -48,12 +47,12 @@ func (s Server) Mechanism(auth string, offers func(mechanism string) bool) strin
 		}
 	}
 	if s.UsesToken() {
-		return "XOAUTH2" // some servers take it without saying so
+		return "XOAUTH2" // some servers support it without advertising it
 	}
 	return ""
 }
 
-// SASL returns the client's side of a mechanism. It may have to ask for a token first.
+// SASL returns the client for a mechanism, fetching an access token if necessary.
 func (s Server) SASL(ctx context.Context, mechanism string) (sasl.Client, error) {
 	switch mechanism {
 	case "PLAIN":
@@ -74,20 +73,20 @@ func (s Server) SASL(ctx context.Context, mechanism string) (sasl.Client, error)
 	return nil, fmt.Errorf("unknown mechanism %s", mechanism)
 }
 
-// xoauth2 and oauthBearer are what a client says with these mechanisms.
+// xoauth2 and oauthBearer build the initial client response for their mechanisms.
 func xoauth2(user, token string) string { return "user=" + user + bearer(token) }
 
 func oauthBearer(user, token string) string { return "n,a=" + user + "," + bearer(token) }
 
 func bearer(token string) string { return "\x01auth=Bearer " + token + "\x01\x01" }
 
-// steps is a mechanism whose answers do not depend on the questions: servers word these as they
-// like.
+// fixedSASL is a SASL client whose responses do not depend on the challenges, whose wording
+// varies between servers.
 type steps struct {
 	mechanism string
-	first     string   // sent at the beginning, if it is not empty
-	answers   []string // to the questions that follow
-	// last answers the server's reason for a refusal, after which it refuses.
+	first     string   // initial response, if not empty
+	answers   []string // responses to the following challenges
+	// last is the response to an error challenge, after which the server rejects the login.
 	last string
 	told bool
 }
@@ -111,5 +110,5 @@ func (s *steps) Next([]byte) ([]byte, error) {
 		s.told = true
 		return []byte(s.last), nil
 	}
-	return nil, errors.New("the server asks for more than the mechanism has")
+	return nil, errors.New("unexpected SASL challenge from the server")
 }

@@ -1,11 +1,10 @@
-// Package mail is what the adapters for mailboxes have in common.
+// Package mail contains the code shared by the imap, pop3 and smtp adapters.
 //
-// It answers for the properties of a server and the connection to it ([Server],
-// [Conn]), and for turning one mail into a message: whole or in its MIME parts,
-// with the context made of its header ([Open]). It promises that no connection
-// waits for ever, that no password gets into an error, and that no mail is too
-// malformed to be delivered: what cannot be parsed travels as it is. It leaves
-// the protocols, and what happens to a mail afterwards, to the adapters.
+// It provides the server properties and the connection ([Server], [Conn]), and converts an email
+// to a message, either whole or as MIME parts, with context properties from its header ([Open]).
+// It guarantees that no connection blocks forever, that no password appears in an error, and
+// that a malformed email is still delivered, unparsed. The adapters implement the protocols and
+// decide what happens to an email after delivery.
 package mail
 
 import (
@@ -25,7 +24,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// How the connection is encrypted: the values of the property tls.
+// Values of the tls property.
 const (
 	TLSNone     = "none"
 	TLSStart    = "starttls"
@@ -34,77 +33,77 @@ const (
 
 // Connection holds the properties of a connection to a mail server.
 type Connection struct {
-	Address            string       `json:"address" jsonschema:"required,minLength=1" jsonschema_description:"Server, as host or host:port. Without a port the protocol's usual one is used."`
-	TLS                string       `json:"tls" jsonschema:"enum=none,enum=starttls,enum=implicit,default=none" jsonschema_description:"Encryption: none, starttls (on the usual port; the login waits for it, and there is no way back to none) or implicit (TLS from the first byte)."`
-	CAFile             string       `json:"ca_file,omitempty" jsonschema_description:"PEM file with the certificates to trust instead of the system's."`
-	ServerName         string       `json:"server_name,omitempty" jsonschema_description:"Name that the server's certificate must have. Default: the host in address."`
-	InsecureSkipVerify bool         `json:"insecure_skip_verify" jsonschema:"default=false" jsonschema_description:"Accept any certificate. For tests only: anybody on the way can read the password."`
-	Timeout            sdk.Duration `json:"timeout" jsonschema:"default=30s" jsonschema_description:"How long a connect, a reply or a transfer may go without any progress."`
+	Address            string       `json:"address" jsonschema:"required,minLength=1" jsonschema_description:"Server address, as host or host:port. The default port is 143 for IMAP, 110 for POP3 and 25 for SMTP, or 993, 995 and 465 with tls: implicit. Authenticated SMTP often uses 587."`
+	TLS                string       `json:"tls" jsonschema:"enum=none,enum=starttls,enum=implicit,default=none" jsonschema_description:"Encryption: none, starttls (upgrade to TLS before logging in, and never fall back to plain text) or implicit (TLS from the start of the connection)."`
+	CAFile             string       `json:"ca_file,omitempty" jsonschema_description:"Path to a PEM file with the CA certificates to trust instead of the system's."`
+	ServerName         string       `json:"server_name,omitempty" jsonschema_description:"Host name to verify in the server's certificate. Default: the host in address."`
+	InsecureSkipVerify bool         `json:"insecure_skip_verify" jsonschema:"default=false" jsonschema_description:"Skip verification of the server's certificate. For testing only: anyone on the network path can intercept the password."`
+	Timeout            sdk.Duration `json:"timeout" jsonschema:"default=30s" jsonschema_description:"How long a connection attempt, reply or transfer may go without progress. An SMTP server gets at least ten minutes to accept a complete email."`
 }
 
 // Server holds the properties of a server with mailboxes.
 type Server struct {
 	Connection
-	User     string     `json:"user" jsonschema:"required,minLength=1" jsonschema_description:"Name to log in with."`
-	Password sdk.Secret `json:"password,omitempty" jsonschema_description:"Password to log in with. Required unless a token is used."`
+	User     string     `json:"user" jsonschema:"required,minLength=1" jsonschema_description:"User name for the server."`
+	Password sdk.Secret `json:"password,omitempty" jsonschema_description:"Password for the server. Required unless an access token is used."`
 	Tokens
 }
 
-// Ports are a protocol's usual ports.
+// Ports are a protocol's default ports.
 type Ports struct{ Plain, Implicit string }
 
-// Problem makes a finding about a property.
+// Problem returns a validation error for a property.
 func Problem(property, format string, args ...any) error {
 	return &sdk.PropertyError{Property: property, Problem: fmt.Sprintf(format, args...)}
 }
 
-// OneOf is nil if value is one of the values that property may have.
+// OneOf returns a validation error unless value is one of the allowed values.
 func OneOf(property, value string, allowed ...string) error {
 	for _, a := range allowed {
 		if value == a {
 			return nil
 		}
 	}
-	return Problem(property, "is %q, want one of %s", value, strings.Join(allowed, ", "))
+	return Problem(property, "is %q; it must be one of %s", value, strings.Join(allowed, ", "))
 }
 
-// Problems returns what the schema cannot say.
+// Problems returns the errors that the schema cannot express.
 func (s Server) Problems() []error {
 	return append(s.Connection.Problems(), s.LoginProblems()...)
 }
 
-// LoginProblems are those of user, password and token.
+// LoginProblems validates the user, password and token properties.
 func (s Server) LoginProblems() []error {
 	errs := s.Tokens.Problems()
 	if s.User == "" || strings.ContainsFunc(s.User, unicode.IsControl) {
 		errs = append(errs, Problem("user", "is empty or contains a control character"))
 	}
 	if s.Password == "" && !s.UsesToken() {
-		errs = append(errs, Problem("password", "is missing; write ${secret:NAME}, or use a token: token_file, token_command or token_url"))
+		errs = append(errs, Problem("password", "is required; use ${secret:NAME}, or set token_file, token_command or token_url"))
 	}
 	if strings.ContainsAny(s.Password.Reveal(), "\r\n\x00") {
-		errs = append(errs, Problem("password", "contains a line break or a NUL; a password from a file may end in one"))
+		errs = append(errs, Problem("password", "contains a line break or a NUL; if it comes from a file, check for a trailing newline"))
 	}
 	if s.Password != "" && s.UsesToken() {
-		errs = append(errs, Problem("password", "has no effect beside a token; leave one of them out"))
+		errs = append(errs, Problem("password", "cannot be combined with an access token; remove one of them"))
 	}
 	return errs
 }
 
-// Problems returns what the schema cannot say.
+// Problems returns the errors that the schema cannot express.
 func (s Connection) Problems() []error {
 	errs := []error{OneOf("tls", s.TLS, TLSNone, TLSStart, TLSImplicit)}
 	if _, _, err := s.hostPort(Ports{"0", "0"}); err != nil {
-		errs = append(errs, Problem("address", "%v; want host or host:port", err))
+		errs = append(errs, Problem("address", "%v; use host or host:port", err))
 	}
 	if s.Timeout.D() <= 0 {
-		errs = append(errs, Problem("timeout", "must be more than 0s"))
+		errs = append(errs, Problem("timeout", "must be greater than 0s"))
 	}
 	if s.TLS == TLSNone {
 		set := map[string]bool{"ca_file": s.CAFile != "", "server_name": s.ServerName != "", "insecure_skip_verify": s.InsecureSkipVerify}
 		for _, name := range []string{"ca_file", "server_name", "insecure_skip_verify"} {
 			if set[name] {
-				errs = append(errs, Problem(name, "has no effect with tls: none; want tls: starttls or implicit"))
+				errs = append(errs, Problem(name, "has no effect with tls: none; set tls: starttls or implicit"))
 			}
 		}
 	}
@@ -117,7 +116,7 @@ func (s Connection) hostPort(ports Ports) (host, port string, err error) {
 		port = ports.Implicit
 	}
 	if strings.ContainsAny(s.Address, " \r\n\x00/") {
-		return "", "", fmt.Errorf("%q is not an address", s.Address)
+		return "", "", fmt.Errorf("%q is not a valid address", s.Address)
 	}
 	host, given, err := net.SplitHostPort(s.Address)
 	switch {
@@ -128,21 +127,21 @@ func (s Connection) hostPort(ports Ports) (host, port string, err error) {
 	case net.ParseIP(s.Address) != nil || !strings.Contains(s.Address, ":"):
 		host = s.Address
 	default:
-		return "", "", fmt.Errorf("%q is not an address", s.Address)
+		return "", "", fmt.Errorf("%q is not a valid address", s.Address)
 	}
 	if host == "" || port == "" {
-		return "", "", fmt.Errorf("%q lacks a host or a port", s.Address)
+		return "", "", fmt.Errorf("%q is missing a host or a port", s.Address)
 	}
 	return host, port, nil
 }
 
-// HostPort is where to connect to.
+// HostPort returns the address to dial.
 func (s Connection) HostPort(ports Ports) (string, error) {
 	host, port, err := s.hostPort(ports)
 	return net.JoinHostPort(host, port), err
 }
 
-// TLSConfig returns the settings for TLS, nil without TLS.
+// TLSConfig returns the TLS configuration, or nil if TLS is off.
 func (s Connection) TLSConfig() (*tls.Config, error) {
 	if s.TLS == TLSNone {
 		return nil, nil
@@ -164,12 +163,12 @@ func (s Connection) TLSConfig() (*tls.Config, error) {
 	}
 	cfg.RootCAs = x509.NewCertPool()
 	if !cfg.RootCAs.AppendCertsFromPEM(pem) {
-		return nil, Problem("ca_file", "%s holds no PEM certificate", s.CAFile)
+		return nil, Problem("ca_file", "%s contains no PEM certificates", s.CAFile)
 	}
 	return cfg, nil
 }
 
-// Dial connects, without TLS, within the time-out and the context.
+// Dial opens a TCP connection, subject to the timeout and ctx. It does not start TLS.
 func (s Connection) Dial(ctx context.Context, ports Ports) (*Conn, error) {
 	address, err := s.HostPort(ports)
 	if err != nil {
@@ -183,8 +182,8 @@ func (s Connection) Dial(ctx context.Context, ports Ports) (*Conn, error) {
 	return newConn(sdk.Guard(ctx, conn), s.Timeout.D()), nil
 }
 
-// ConnectError says what is wrong with a connection that could not be made, and
-// what to do about it. It is marked as [sdk.Disconnected].
+// ConnectError wraps an error from a connection step, adds a hint on how to fix it, and marks it
+// as [sdk.Disconnected].
 func (s Connection) ConnectError(step string, err error) error {
 	hint := ""
 	var unknown x509.UnknownAuthorityError
@@ -192,22 +191,22 @@ func (s Connection) ConnectError(step string, err error) error {
 	var record tls.RecordHeaderError
 	switch {
 	case errors.As(err, &unknown):
-		hint = "; name the issuer's certificate with ca_file"
+		hint = "; set ca_file to the issuer's certificate"
 	case errors.As(err, &name):
 		hint = "; set server_name to a name in the certificate"
 	case errors.As(err, &record):
-		hint = "; the server does not speak TLS here: check the port and tls"
+		hint = "; the server does not use TLS on this port, so check address and tls"
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		hint = fmt.Sprintf("; the server was silent for %s", s.Timeout)
+		hint = fmt.Sprintf("; no response from the server within %s", s.Timeout)
 	}
 	return sdk.Disconnected(fmt.Errorf("%s %s: %w%s", step, s.Address, err, hint))
 }
 
-// textMax bounds what is repeated of a server's words.
+// textMax is the maximum length of server text quoted in an error.
 const textMax = 300
 
-// Clean makes a text of the server fit for an error: one line, not too long, and
-// without the password or token, which a server may well repeat.
+// Clean prepares server text for use in an error. It returns a single truncated line and redacts
+// the password and token, which a server may echo.
 func (s Server) Clean(text string) string {
 	for _, secret := range []string{s.Password.Reveal(), s.latestToken()} {
 		if secret == "" {
@@ -226,7 +225,7 @@ func (s Server) Clean(text string) string {
 	return cut(parts.OneLine(text), textMax)
 }
 
-// Ended makes the error of an operation that its context ended.
+// Ended adds the cancellation cause to err if ctx is done.
 func Ended(ctx context.Context, err error) error {
 	if err != nil && ctx.Err() != nil {
 		return fmt.Errorf("%w (%v)", context.Cause(ctx), err)
@@ -234,11 +233,11 @@ func Ended(ctx context.Context, err error) error {
 	return err
 }
 
-// Waited marks an error as [sdk.Busy]: the time of a mail or listing ended while it waited for a
-// connection, so neither the mail nor the server has failed.
+// Waited marks an error as [sdk.Busy]. It is for a read or listing that timed out while waiting
+// for the connection, which is neither the email's fault nor the server's.
 func Waited(err error) error {
-	return sdk.Busy(fmt.Errorf("the connection is still in use for other mails: %w", err))
+	return sdk.Busy(fmt.Errorf("the connection is busy with other emails: %w", err))
 }
 
-// TimeFormat is how times stand in a message's context, in UTC.
+// TimeFormat is the format of times in a message's context. Times are in UTC.
 const TimeFormat = time.RFC3339

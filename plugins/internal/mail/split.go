@@ -18,32 +18,33 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// A mail whose parts become messages of their own is offered as several items. Their keys are
-// the mail's with a slash and the part's number, so that they are the same on every node. What
-// the parts are shows only when the mail was read: until then it is listed as unopened, which
-// keeps what is known of its parts. The invariant: a mail is settled when each of its parts that
-// are wanted was delivered or discarded, and not before; until then the source has them all.
+// With split, one email is listed as several items. Each key is the email's key, a slash and the
+// part number, so keys are the same on every node. The parts are known only after the email has
+// been read. Until then it is listed as unopened, which preserves the recorded state of its
+// parts.
+//
+// Invariant: an email is settled only after every wanted part was delivered or discarded. Until
+// then, the source keeps all of them.
 
 const (
-	// lookTime bounds how long one listing looks into mails.
+	// inspectTime limits how long one listing spends reading emails to find their parts.
 	lookTime = 20 * time.Second
-	// relistTime is how long a listing of the mailbox is good enough while its mails are
-	// being looked into.
+	// relistTime is how long a mailbox listing is reused while its emails are being inspected.
 	relistTime = 20 * time.Second
-	// looksMax is how often a mail may fail to be read in a listing. Then it is offered as it
-	// is, and the runtime decides as for any item that cannot be read.
+	// maxInspections is the number of failed reads after which an email is listed whole. The
+	// runtime then handles it like any other unreadable item.
 	looksMax = 3
 )
 
-// Mailbox is a source whose items are whole mails.
+// Mailbox is a source whose items are whole emails.
 type Mailbox interface {
 	sdk.PolledSource
-	// Read returns a mail as it is. An error of the reader, or of its Close after the end,
-	// means that it was not read whole.
+	// Read returns the raw email. An error from the reader, including from Close after EOF,
+	// means that it was not read completely.
 	Read(ctx context.Context, item sdk.Item) (io.ReadCloser, error)
 }
 
-// Source returns the mailbox itself, or one whose items are the parts that d asks for.
+// Source returns box itself or, with split, a source whose items are the selected parts.
 func (d Division) Source(box Mailbox, log *slog.Logger) sdk.PolledSource {
 	if d.Split == SplitNone || d.Split == "" {
 		return box
@@ -55,7 +56,7 @@ func (d Division) Source(box Mailbox, log *slog.Logger) sdk.PolledSource {
 	return s
 }
 
-// divided is a mailbox whose items are the parts of its mails.
+// splitSource is a mailbox whose items are the parts of its emails.
 type divided struct {
 	Division
 	box   Mailbox
@@ -63,13 +64,13 @@ type divided struct {
 	texts *texts
 
 	mu    sync.Mutex
-	mails map[string]*looked // by the mail's key
-	// latest is the mailbox's latest listing, of the time listed.
+	mails map[string]*looked // by email key
+	// latest is the mailbox's most recent listing, taken at listed.
 	latest []sdk.Item
 	listed time.Time
 }
 
-// dividedBatch is one whose settling counts only after a Flush.
+// splitBatchSource is a splitSource for a mailbox that settles on Flush.
 type dividedBatch struct {
 	*divided
 	batcher sdk.Batcher
@@ -78,35 +79,35 @@ type dividedBatch struct {
 // Flush implements [sdk.Batcher].
 func (d *dividedBatch) Flush(ctx context.Context) error { return d.batcher.Flush(ctx) }
 
-// looked is what is known of a mail.
+// mailState tracks one email and its parts.
 type looked struct {
-	mail sdk.Item // as the latest listing has it
-	// readCh holds a token while the mail is being read, so that it is read once for all parts.
+	mail sdk.Item // from the latest listing
+	// readCh is a semaphore held while the email is read, so that it is read once for all parts.
 	readCh chan struct{}
 
 	mu    sync.Mutex
-	parts map[int]part // that are wanted, by their number; nil: not known yet
+	parts map[int]part // wanted parts by number; nil until inspected
 	order []int
-	// whole says why the mail is an item itself; empty: it is not.
+	// whole, if not empty, is the reason why the email is delivered as a single item.
 	whole   string
-	failed  int // times that it could not be read
+	failed  int // number of failed reads
 	settled map[int]bool
 }
 
-// part is what has to be known of a part before it is read.
+// part holds what a listing needs to know about a part.
 type part struct {
 	name string
 	size int64
 }
 
-// handle finds an item's part; number is 0 for the mail itself.
+// handle locates an item's part. number is 0 for the whole email.
 type handle struct {
 	mail   *looked
 	number int
 }
 
-// List implements [sdk.PolledSource]. It looks into mails that it does not know yet, for a
-// while; the others are listed as unopened.
+// List implements [sdk.PolledSource]. It inspects new emails for a limited time, and lists the
+// rest as unopened.
 func (d *divided) List(ctx context.Context) ([]sdk.Item, error) {
 	mails, earlier, err := d.listMails(ctx)
 	if err != nil {
@@ -117,8 +118,8 @@ func (d *divided) List(ctx context.Context) ([]sdk.Item, error) {
 		return nil, err
 	}
 	if earlier && !d.isFresh() {
-		// Reading mails may have taken long. Mails that were settled meanwhile must not be listed
-		// again.
+		// Inspection may have taken a while. Emails that were settled in the meantime must not
+		// be listed again.
 		if mails, _, err = d.listMails(ctx); err != nil {
 			return nil, err
 		}
@@ -127,7 +128,7 @@ func (d *divided) List(ctx context.Context) ([]sdk.Item, error) {
 	unopened := false
 	for _, mail := range mails {
 		if gone[mail.Key] {
-			continue // the next listing does not have it
+			continue // the next listing will not include it
 		}
 		more := d.itemsOf(d.known(mail))
 		unopened = unopened || len(more) == 1 && more[0].Unopened
@@ -141,8 +142,9 @@ func (d *divided) List(ctx context.Context) ([]sdk.Item, error) {
 	return items, nil
 }
 
-// lookInto reads mails whose parts are not known yet, for at most lookTime, and returns the mails
-// that have disappeared. It fails if the server fails before any mail was read.
+// inspectNew reads the emails whose parts are not known yet, for at most inspectTime, and
+// returns those that have disappeared. It returns an error if the server fails before any email
+// was read.
 func (d *divided) lookInto(ctx context.Context, mails []sdk.Item) (gone map[string]bool, err error) {
 	gone = map[string]bool{}
 	began, found := time.Now(), 0
@@ -162,14 +164,14 @@ func (d *divided) lookInto(ctx context.Context, mails []sdk.Item) (gone map[stri
 			}
 			return gone, nil
 		default:
-			d.log.Warn("the parts of a mail are not known yet", "mail", mail.Key, "error", err)
+			d.log.Warn("cannot read the parts of an email yet", "mail", mail.Key, "error", err)
 		}
 	}
 	return gone, nil
 }
 
-// listMails lists the mailbox. While there are mails left to read, it returns the previous listing,
-// with earlier set, because some servers refuse clients that list every second.
+// listMails lists the mailbox. While emails remain to be inspected, it returns the previous
+// listing with earlier set, because some servers block clients that list every second.
 func (d *divided) listMails(ctx context.Context) (mails []sdk.Item, earlier bool, err error) {
 	if d.isFresh() {
 		d.mu.Lock()
@@ -195,7 +197,7 @@ func (d *divided) listMails(ctx context.Context) (mails []sdk.Item, earlier bool
 	return mails, false, nil
 }
 
-// isFresh reports whether the mailbox's latest listing can be used again.
+// isFresh reports whether the latest listing can be reused.
 func (d *divided) isFresh() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -222,13 +224,13 @@ func (m *looked) isKnown() bool {
 	return m.parts != nil || m.whole != "" || m.failed >= looksMax
 }
 
-// look reads a mail and finds out what its parts are.
+// inspect reads an email and records its parts.
 func (d *divided) look(ctx context.Context, mail sdk.Item, m *looked) error {
 	text, taken, err := d.read(ctx, m, mail)
 	if err != nil {
 		m.mu.Lock()
 		defer m.mu.Unlock()
-		if !sdk.IsDisconnected(err) || ctx.Err() != nil { // it may be too large for a listing
+		if !sdk.IsDisconnected(err) || ctx.Err() != nil { // a timeout counts, since the email may be too large to read during a listing
 			m.failed++
 		}
 		if sdk.IsPermanent(err) {
@@ -240,8 +242,7 @@ func (d *divided) look(ctx context.Context, mail sdk.Item, m *looked) error {
 	return text.Close()
 }
 
-// read returns a mail's text, to be closed, and its parts. Of one that cannot be taken apart
-// there is the reason alone.
+// read returns an email's content, which the caller must close, and the result of parsing it.
 func (d *divided) read(ctx context.Context, m *looked, mail sdk.Item) (*stored, division, error) {
 	select {
 	case m.readCh <- struct{}{}:
@@ -264,9 +265,9 @@ func (d *divided) read(ctx context.Context, m *looked, mail sdk.Item) (*stored, 
 	return d.divide(text)
 }
 
-// division is what a mail was taken apart to.
+// parseResult is a parsed email, or the reason why it could not be parsed.
 type division struct {
-	mail *parts.Mail // nil: it cannot be taken apart
+	mail *parts.Mail // nil if parsing failed
 	why  string
 }
 
@@ -281,12 +282,12 @@ func (d *divided) divide(text *stored) (*stored, division, error) {
 	return text, division{mail: mail}, nil
 }
 
-// learn notes which parts of a mail are wanted.
+// learn records which parts of an email are wanted.
 func (d *divided) learn(m *looked, taken division) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if taken.mail == nil {
-		m.whole = "it cannot be taken apart: " + taken.why
+		m.whole = "the email cannot be parsed: " + taken.why
 		return
 	}
 	m.parts, m.order = map[int]part{}, nil
@@ -297,7 +298,7 @@ func (d *divided) learn(m *looked, taken division) {
 		}
 		size := p.Size
 		if d.converts(p) {
-			size *= 2 // at most three times, for a few characters
+			size *= 2 // an estimate; a few characters triple in size
 		}
 		m.parts[i+1] = part{names[i], size}
 		m.order = append(m.order, i+1)
@@ -307,10 +308,10 @@ func (d *divided) learn(m *looked, taken division) {
 	}
 }
 
-// unmatched is why a mail is an item itself that has no wanted part.
-const unmatched = "it has no part that split and the filters of parts ask for"
+// unmatched is the reason for listing an email whole when it has no wanted part.
+const unmatched = "no part of the email matches split and the part filters"
 
-// itemsOf are the items of one mail.
+// itemsOf returns the items for one email.
 func (d *divided) itemsOf(m *looked) []sdk.Item {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -333,15 +334,15 @@ func (d *divided) itemsOf(m *looked) []sdk.Item {
 		item.Context = map[string]string{
 			"mail.uid": m.mail.Context["mail.uid"], "mail.attachment": p.name, "mail.part": strconv.Itoa(number),
 		}
-		item.Size, item.SizeIs = p.size, sdk.Estimated // what is read is all in the text
+		item.Size, item.SizeIs = p.size, sdk.Estimated // the whole email is buffered, so the size is not needed to detect truncation
 		item.Handle = handle{m, number}
 		items = append(items, item)
 	}
 	return items
 }
 
-// mailKey is a mail's key with room for the number of a part: longer keys would travel as
-// hashes, which do not show what belongs together.
+// mailKey returns an email's key, shortened if necessary to leave room for a part number. An
+// overlong key would be replaced by its hash, which would hide which email a part belongs to.
 func mailKey(mail string) string {
 	if len(mail) <= keyMax {
 		return mail
@@ -377,11 +378,11 @@ func (d *divided) Open(ctx context.Context, item sdk.Item) (*sdk.Content, error)
 		out.Context["mail.parse_error"] = cut(whole, valueMax)
 		out.Context["mail.attachment"] = mailName(out.Context["mail.subject"])
 		return out, nil
-	case h.number == 0: // it could not be read before
+	case h.number == 0: // earlier reads of this email failed
 		d.learn(h.mail, taken)
-		return nil, errors.Join(sdk.Gone(errors.New("the mail can be read now, and its parts are listed the next time")), text.Close())
+		return nil, errors.Join(sdk.Gone(errors.New("the email is now readable; its parts will appear in the next listing")), text.Close())
 	case taken.mail == nil || h.number > len(taken.mail.Parts):
-		return nil, errors.Join(fmt.Errorf("the mail has changed: part %d is not there", h.number), text.Close())
+		return nil, errors.Join(fmt.Errorf("the email has changed: part %d no longer exists", h.number), text.Close())
 	}
 	p := d.part(taken.mail, h.number-1)
 	properties := contextOf(taken.mail, uid)
@@ -398,7 +399,7 @@ func (d *divided) Open(ctx context.Context, item sdk.Item) (*sdk.Content, error)
 	}, nil
 }
 
-// Settle implements [sdk.PolledSource]. The mail goes with the last of its parts.
+// Settle implements [sdk.PolledSource]. The email is settled together with its last part.
 func (d *divided) Settle(ctx context.Context, item sdk.Item) error {
 	h := item.Handle.(handle)
 	h.mail.mu.Lock()
@@ -414,7 +415,7 @@ func (d *divided) Settle(ctx context.Context, item sdk.Item) error {
 	}
 	h.mail.mu.Unlock()
 	if left > 0 && h.number > 0 {
-		return sdk.Busy(fmt.Errorf("%d other parts of the mail are not delivered yet", left))
+		return sdk.Busy(fmt.Errorf("%d other parts of the email are not delivered yet", left))
 	}
 	return d.box.Settle(ctx, mail)
 }

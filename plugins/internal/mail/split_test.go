@@ -15,7 +15,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// box is a mailbox in memory.
+// box is an in-memory mailbox.
 type box struct {
 	mails   map[string]string
 	reads   map[string]int
@@ -133,7 +133,7 @@ func take(t *testing.T, s sdk.PolledSource, item sdk.Item) (content string, out 
 	return content, c
 }
 
-func TestAttachmentsAreItemsAndTheMailGoesWithTheLast(t *testing.T) {
+func TestEmailIsSettledWithLastAttachment(t *testing.T) {
 	b := newBox(orderMail)
 	s := divide(t, b, Division{Split: SplitAttachments, Unmatched: UnmatchedSuspend})
 	items := list(t, s)
@@ -163,8 +163,8 @@ func TestAttachmentsAreItemsAndTheMailGoesWithTheLast(t *testing.T) {
 	}
 }
 
-// The next owner knows nothing of what was settled, and is told again.
-func TestTheNextOwnerGivesTheSameKeys(t *testing.T) {
+// The next owner does not know which parts were settled, so the runtime settles them again.
+func TestPartKeysAreStableAcrossOwners(t *testing.T) {
 	b := newBox(orderMail)
 	d := Division{Split: SplitParts, Unmatched: UnmatchedSuspend}
 	first := keys(list(t, divide(t, b, d)))
@@ -200,7 +200,7 @@ func TestPartsAreChosenByNameTypeAndSize(t *testing.T) {
 	}
 }
 
-func TestAMailWithoutAWantedPart(t *testing.T) {
+func TestUnmatchedEmail(t *testing.T) {
 	mail := "Subject: s\n\nhello\n"
 	b := newBox(mail)
 	s := divide(t, b, Division{Split: SplitAttachments, Unmatched: UnmatchedSuspend})
@@ -217,7 +217,7 @@ func TestAMailWithoutAWantedPart(t *testing.T) {
 	}
 }
 
-func TestAMailThatCannotBeTakenApartTravelsWhole(t *testing.T) {
+func TestUnparsableEmailIsDeliveredWhole(t *testing.T) {
 	mail := "Content-Type: multipart/mixed\n\nno boundary\n"
 	s := divide(t, newBox(mail), Division{Split: SplitAttachments, Unmatched: UnmatchedSuspend})
 	if content, c := take(t, s, list(t, s)[0]); content != crlf(mail) || !strings.Contains(c.Context["mail.parse_error"], "boundary") {
@@ -225,7 +225,7 @@ func TestAMailThatCannotBeTakenApartTravelsWhole(t *testing.T) {
 	}
 }
 
-func TestOneBadMailDoesNotKeepTheOthers(t *testing.T) {
+func TestUnreadableEmailDoesNotBlockOthers(t *testing.T) {
 	b := newBox(orderMail, orderMail)
 	bad := errors.New("this mail is corrupt")
 	b.fail = func(key string) error {
@@ -249,14 +249,14 @@ func TestOneBadMailDoesNotKeepTheOthers(t *testing.T) {
 	}
 	b.fail = nil
 	if _, err := s.Open(t.Context(), items[0]); !sdk.IsGone(err) {
-		t.Errorf("open of a mail that is well again: %v, want it to be replaced by its parts", err)
+		t.Errorf("open of an email that became readable: %v, want it replaced by its parts", err)
 	}
 	if got := keys(list(t, s)); got != "u1/2 u2/2" {
 		t.Errorf("items are %s", got)
 	}
 }
 
-func TestAServerInTroubleFailsTheListing(t *testing.T) {
+func TestDisconnectFailsListing(t *testing.T) {
 	b := newBox(orderMail)
 	b.fail = func(string) error { return sdk.Disconnected(errors.New("connection refused")) }
 	s := divide(t, b, Division{Split: SplitAttachments})
@@ -265,7 +265,7 @@ func TestAServerInTroubleFailsTheListing(t *testing.T) {
 	}
 }
 
-func TestTextsAreBounded(t *testing.T) {
+func TestMailCacheIsBounded(t *testing.T) {
 	kept := newTexts()
 	for i := range 200 {
 		text, err := storeAll(io.NopCloser(strings.NewReader(strings.Repeat("x", textMemory+i%2))), textMemory)
@@ -291,7 +291,7 @@ func TestTextsAreBounded(t *testing.T) {
 	}
 }
 
-func TestTheBodyIsChosenByIndexAndType(t *testing.T) {
+func TestBodyIsChosenByIndexAndType(t *testing.T) {
 	for _, c := range []struct {
 		index int
 		kind  string
@@ -324,7 +324,7 @@ func TestTheBodyIsChosenByIndexAndType(t *testing.T) {
 	}
 }
 
-func TestTextBecomesUTF8WhereThatIsWanted(t *testing.T) {
+func TestTextIsConvertedToUTF8OnRequest(t *testing.T) {
 	mail := "Content-Type: text/plain; charset=iso-8859-1\r\n\r\nGr\xfc\xdfe"
 	d := Division{TextCharset: CharsetUTF8}
 	c, err := d.Open(io.NopCloser(strings.NewReader(mail)), ContentParts, "1")
@@ -340,9 +340,10 @@ func TestTextBecomesUTF8WhereThatIsWanted(t *testing.T) {
 	}
 }
 
-// Regression: while mails were looked into, the mailbox's earlier listing was used again. When that took
-// long, a mail that had been delivered and deleted meanwhile was new, and still in memory.
-func TestAMailThatIsGoneIsNotListedAfterALongLook(t *testing.T) {
+// Regression: the previous listing was reused during inspection. After a slow inspection, an
+// email that had been delivered and deleted in the meantime was listed as new and served from
+// the cache.
+func TestDeletedEmailIsNotListedAfterSlowInspection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBox(orderMail, orderMail)
 		b.fail = func(key string) error {
@@ -351,7 +352,7 @@ func TestAMailThatIsGoneIsNotListedAfterALongLook(t *testing.T) {
 			case b.reads[key] == 1:
 				return errors.New("not now")
 			default:
-				time.Sleep(2 * time.Minute) // it is large, and the line is slow
+				time.Sleep(2 * time.Minute) // a large email over a slow link
 			}
 			return nil
 		}

@@ -10,22 +10,21 @@ import (
 	"sync/atomic"
 )
 
-// memoryMax is how much of a mail is held in memory to be taken apart; more goes
-// into a temporary file.
+// memoryMax is the size up to which an email is parsed in memory. Larger ones use a temporary file.
 const memoryMax = 2 << 20
 
-// stored is a mail that can be read several times. Whoever uses it holds it, and its file goes
-// with the last of them.
+// bufferedMail is an email that can be read repeatedly. It is reference-counted, and the last
+// Close removes its file.
 type stored struct {
 	at   io.ReaderAt
 	size int64
 	file *os.File // nil if it is in memory
 
-	next  int64 // of Read
+	next  int64 // offset for Read
 	users atomic.Int32
 }
 
-// storeAll reads a mail to its end and closes r. Beyond so much memory it goes into a file.
+// storeAll reads an email to the end and closes r. It spills to a file beyond memory bytes.
 func storeAll(r io.ReadCloser, memory int64) (*stored, error) {
 	m, err := store(r, memory)
 	if closeErr := r.Close(); err == nil && closeErr != nil {
@@ -40,7 +39,7 @@ func storeAll(r io.ReadCloser, memory int64) (*stored, error) {
 	return m, nil
 }
 
-// store reads a mail to its end. On error it may return what is to be closed.
+// store reads an email to the end. On error, the caller must close a non-nil result.
 func store(r io.Reader, memory int64) (*stored, error) {
 	var held bytes.Buffer
 	n, err := io.Copy(&held, io.LimitReader(r, memory+1))
@@ -54,18 +53,17 @@ func store(r io.Reader, memory int64) (*stored, error) {
 		return m, nil
 	}
 	if m.file, err = os.CreateTemp("", "fairlead-mail-"); err != nil {
-		return nil, fmt.Errorf("temporary file for a mail: %w", err)
+		return nil, fmt.Errorf("create temporary file for email: %w", err)
 	}
 	m.at = m.file
-	// Where an open file can lose its name it does now: a process that is killed
-	// leaves nothing behind.
+	// Unlink the open file where the OS allows it, so that a killed process leaves nothing behind.
 	_ = os.Remove(m.file.Name())
 	w := bufio.NewWriterSize(m.file, 256<<10)
-	m.size, err = io.Copy(struct{ io.Writer }{w}, io.MultiReader(&held, r)) // in large pieces
+	m.size, err = io.Copy(struct{ io.Writer }{w}, io.MultiReader(&held, r)) // hide ReadFrom to force large writes
 	return m, errors.Join(err, w.Flush())
 }
 
-// Read implements [io.Reader], once and for one reader.
+// Read implements [io.Reader]. It supports a single pass by a single reader.
 func (m *stored) Read(p []byte) (int, error) {
 	if m.next >= m.size {
 		return 0, io.EOF
@@ -78,7 +76,7 @@ func (m *stored) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// hold adds a user, unless the last one has gone.
+// hold adds a reference, unless the last one was already released.
 func (m *stored) hold() bool {
 	for {
 		n := m.users.Load()
@@ -91,7 +89,7 @@ func (m *stored) hold() bool {
 	}
 }
 
-// Close ends one user's hold.
+// Close releases one reference.
 func (m *stored) Close() error {
 	if m.users.Add(-1) > 0 || m.file == nil {
 		return nil

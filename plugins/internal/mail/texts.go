@@ -6,17 +6,16 @@ import (
 )
 
 const (
-	// textMemory is how much of a divided mail is held in memory; more goes into a file.
+	// cacheEntryMemory is the size up to which a split email is kept in memory instead of a file.
 	textMemory = 256 << 10
-	// textsMax bounds the texts that are kept, in bytes of memory; one in a file counts as
-	// textMemory.
+	// cacheMax limits the cache's memory, in bytes. An email in a file counts as cacheEntryMemory.
 	textsMax = 16 << 20
-	// textUnused is how long a text was not read that may make room for others.
+	// cacheIdle is how long an entry must be unused before hasRoom considers it evictable.
 	textUnused = 2 * time.Second
 )
 
-// texts are mails that were read lately: their parts are asked for one by one, and the mail
-// need not be read again for each.
+// mailCache holds recently read emails, so that an email is not downloaded again for each of its
+// parts.
 type texts struct {
 	mu    sync.Mutex
 	byKey map[string]*keptText
@@ -37,7 +36,7 @@ func (t *keptText) cost() int64 {
 
 func newTexts() *texts { return &texts{byKey: map[string]*keptText{}} }
 
-// get returns a text for its user to close, nil if it is not kept.
+// get returns a cached email, which the caller must close, or nil.
 func (t *texts) get(key string) *stored {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -49,7 +48,7 @@ func (t *texts) get(key string) *stored {
 	return k.stored
 }
 
-// put keeps a text, for which others may have to go. Its user closes it all the same.
+// put caches an email, evicting others if necessary. The caller must still close it.
 func (t *texts) put(key string, text *stored) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -65,7 +64,7 @@ func (t *texts) put(key string, text *stored) {
 	}
 }
 
-// hasRoom reports whether another text can be kept without one going that is in use.
+// hasRoom reports whether another email can be cached without evicting one that is in use.
 func (t *texts) hasRoom() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -95,7 +94,7 @@ func (t *texts) dropLocked(key string) {
 	if k := t.byKey[key]; k != nil {
 		t.size -= k.cost()
 		delete(t.byKey, key)
-		_ = k.Close() // it is a copy
+		_ = k.Close() // only a copy
 	}
 }
 

@@ -25,44 +25,44 @@ import (
 )
 
 const (
-	// tokenMax bounds a token, tokenTime how long somebody may take to give one.
+	// tokenMax limits the size of a token, and tokenTime the time to obtain one.
 	tokenMax  = 64 << 10
 	tokenTime = 30 * time.Second
-	// commandTokenFor is how long a command's token is used that does not say when it ends.
+	// commandTokenFor is how long a command's token is cached if it has no expiry.
 	commandTokenFor = 5 * time.Minute
 )
 
-// Tokens holds the properties for access tokens (OAuth 2.0), which take a password's place. One
-// of the three ways to get them is used.
+// Tokens holds the properties for OAuth 2.0 access tokens, which replace the password. At most
+// one of the three sources may be set.
 type Tokens struct {
-	TokenFile    string     `json:"token_file,omitempty" jsonschema_description:"File with an access token that another program keeps up to date. It is read at each login."`
-	TokenCommand []string   `json:"token_command,omitempty" command:"true" jsonschema_description:"Program in the node's secrets.command_dir, and arguments that print an access token, or JSON with access_token and perhaps expires_in. No shell is used."`
-	TokenURL     string     `json:"token_url,omitempty" jsonschema:"example=https://login.microsoftonline.com/TENANT/oauth2/v2.0/token" jsonschema_description:"Where access tokens are given for client_id and client_secret (the grant of client credentials)."`
-	ClientID     string     `json:"client_id,omitempty" jsonschema_description:"With token_url: the application's ID."`
-	ClientSecret sdk.Secret `json:"client_secret,omitempty" jsonschema_description:"With token_url: the application's secret."`
-	Scope        string     `json:"scope,omitempty" jsonschema:"example=https://outlook.office365.com/.default" jsonschema_description:"With token_url: what the token is for; several, separated by blanks."`
+	TokenFile    string     `json:"token_file,omitempty" jsonschema_description:"Path to a file with an OAuth 2.0 access token, used instead of a password. Another program must keep the file up to date; it is read at every login."`
+	TokenCommand []string   `json:"token_command,omitempty" command:"true" jsonschema_description:"Program and arguments that print an OAuth 2.0 access token, either as plain text or as JSON with access_token and optionally expires_in. The program must be in the node's secrets.command_dir, and is run without a shell."`
+	TokenURL     string     `json:"token_url,omitempty" jsonschema:"example=https://login.microsoftonline.com/TENANT/oauth2/v2.0/token" jsonschema_description:"OAuth 2.0 token endpoint for the client credentials grant, used instead of a password. Requires client_id and client_secret."`
+	ClientID     string     `json:"client_id,omitempty" jsonschema_description:"OAuth 2.0 client ID. Requires token_url."`
+	ClientSecret sdk.Secret `json:"client_secret,omitempty" jsonschema_description:"OAuth 2.0 client secret. Requires token_url."`
+	Scope        string     `json:"scope,omitempty" jsonschema:"example=https://outlook.office365.com/.default" jsonschema_description:"Space-separated OAuth 2.0 scopes to request, such as https://outlook.office365.com/.default. Requires token_url."`
 
 	kept *keptToken
 }
 
-// keptToken is the latest token, for as long as it can be used.
+// tokenCache holds the latest token until it expires.
 type keptToken struct {
 	mu    sync.Mutex
 	value string
 	until time.Time
-	// latest is also known while another one is asked for, and after it was refused.
+	// latest is kept for redaction, even during a refresh or after the token was rejected.
 	latest atomic.Value
 }
 
-// UsesToken reports whether there is a token instead of a password.
+// UsesToken reports whether a token is used instead of a password.
 func (t Tokens) UsesToken() bool {
 	return t.TokenFile != "" || len(t.TokenCommand) > 0 || t.TokenURL != ""
 }
 
-// KeepToken has tokens used again until they end. It is called once, before copies are made.
+// KeepToken enables token caching. Call it once, before t is copied.
 func (t *Tokens) KeepToken() { t.kept = &keptToken{} }
 
-// Problems returns what the schema cannot say.
+// Problems returns the errors that the schema cannot express.
 func (t Tokens) Problems() []error {
 	var errs []error
 	ways := 0
@@ -75,7 +75,7 @@ func (t Tokens) Problems() []error {
 		errs = append(errs, Problem("token_file", "only one of token_file, token_command and token_url can be used"))
 	}
 	if len(t.TokenCommand) > 0 && t.TokenCommand[0] == "" {
-		errs = append(errs, Problem("token_command", "names no program"))
+		errs = append(errs, Problem("token_command", "must start with a program name"))
 	}
 	if t.TokenURL == "" {
 		for name, set := range map[string]bool{"client_id": t.ClientID != "", "client_secret": t.ClientSecret != "", "scope": t.Scope != ""} {
@@ -86,11 +86,11 @@ func (t Tokens) Problems() []error {
 		return errs
 	}
 	if t.ClientID == "" || t.ClientSecret == "" {
-		errs = append(errs, Problem("client_id", "client_id and client_secret are needed with token_url"))
+		errs = append(errs, Problem("client_id", "client_id and client_secret are required with token_url"))
 	}
 	at, err := url.Parse(t.TokenURL)
 	if err != nil || at.Host == "" || at.Scheme != "https" && !(at.Scheme == "http" && isLoopback(at.Hostname())) {
-		errs = append(errs, Problem("token_url", "want a URL that begins with https://"))
+		errs = append(errs, Problem("token_url", "must be an https:// URL"))
 	}
 	return errs
 }
@@ -119,7 +119,8 @@ func (t Tokens) token(ctx context.Context) (string, error) {
 	return value, err
 }
 
-// TokenRefused says that the server did not take the latest token: the next login gets another.
+// TokenRefused discards the cached token after the server rejects it, so that the next login
+// fetches a new one.
 func (t Tokens) TokenRefused() {
 	if t.kept != nil {
 		t.kept.mu.Lock()
@@ -128,7 +129,7 @@ func (t Tokens) TokenRefused() {
 	}
 }
 
-// latestToken is the one that was used last; empty if there is none.
+// latestToken returns the most recently used token, or "".
 func (t Tokens) latestToken() string {
 	if t.kept == nil {
 		return ""
@@ -137,7 +138,7 @@ func (t Tokens) latestToken() string {
 	return latest
 }
 
-// get asks for a token and says until when it can be used again.
+// get fetches a token and returns it with its cache expiry.
 func (t Tokens) get(ctx context.Context) (value string, until time.Time, err error) {
 	ctx, cancel := context.WithTimeout(ctx, tokenTime)
 	defer cancel()
@@ -153,7 +154,7 @@ func (t Tokens) get(ctx context.Context) (value string, until time.Time, err err
 	case err != nil:
 		return "", until, fmt.Errorf("access token: %w", err)
 	case value == "" || strings.ContainsAny(value, " \t\r\n\x00\x01"):
-		return "", until, errors.New("access token: what was given is none: it is empty, or has blanks in it")
+		return "", until, errors.New("access token: the value is empty or contains whitespace")
 	}
 	return value, until, nil
 }
@@ -168,7 +169,8 @@ func readToken(name string) (string, error) {
 	return strings.TrimSpace(string(data)), err
 }
 
-// fromCommand runs a program. What it says goes into no error: it may be the token.
+// fromCommand runs the token command. Its output never appears in an error, because it may
+// contain the token.
 func (t Tokens) fromCommand(ctx context.Context) (string, time.Time, error) {
 	until := time.Now().Add(commandTokenFor)
 	var out bytes.Buffer
@@ -180,15 +182,15 @@ func (t Tokens) fromCommand(ctx context.Context) (string, time.Time, error) {
 	}
 	var said struct {
 		Token   string          `json:"access_token"`
-		Other   string          `json:"accessToken"` // of the Azure CLI
-		Seconds json.RawMessage `json:"expires_in"`  // a number, and from some a text
+		Other   string          `json:"accessToken"` // used by the Azure CLI
+		Seconds json.RawMessage `json:"expires_in"`  // a number, or sometimes a string
 	}
 	text := strings.TrimSpace(out.String())
 	if !strings.HasPrefix(text, "{") {
 		return text, until, nil
 	}
 	if err := json.Unmarshal([]byte(text), &said); err != nil {
-		return "", until, fmt.Errorf("%s printed JSON that cannot be read", t.TokenCommand[0])
+		return "", until, fmt.Errorf("%s printed invalid JSON", t.TokenCommand[0])
 	}
 	if seconds, err := strconv.ParseFloat(strings.Trim(string(said.Seconds), `"`), 64); err == nil && seconds > 0 {
 		until = time.Now().Add(time.Duration(min(seconds, 1e6)*float64(time.Second)) - time.Minute)
@@ -199,7 +201,7 @@ func (t Tokens) fromCommand(ctx context.Context) (string, time.Time, error) {
 	return said.Token, until, nil
 }
 
-// limitedBuffer takes no more than so much, and says nothing of the rest.
+// limitedBuffer silently discards writes beyond its limit.
 type limitedBuffer struct {
 	*bytes.Buffer
 	left int
@@ -222,8 +224,8 @@ func (t Tokens) fromURL(ctx context.Context) (string, time.Time, error) {
 	}
 	token, err := cfg.Token(context.WithValue(ctx, oauth2.HTTPClient, client))
 	if refused := (*oauth2.RetrieveError)(nil); errors.As(err, &refused) {
-		// Its own text has the whole answer.
-		return "", time.Time{}, fmt.Errorf("%s says %s: %s", t.TokenURL, refused.Response.Status,
+		// Do not use the error's own text, which contains the whole response.
+		return "", time.Time{}, fmt.Errorf("%s returned %s: %s", t.TokenURL, refused.Response.Status,
 			t.clean(strings.TrimSpace(refused.ErrorCode+" "+refused.ErrorDescription)))
 	}
 	if err != nil {

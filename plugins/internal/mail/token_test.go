@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Microsoft's older endpoint, and programs that pass its answer on, write the seconds as a text.
-func TestACommandMaySayInAnyWayHowLongItsTokenLasts(t *testing.T) {
+// Microsoft's older endpoint, and programs that relay its response, return expires_in as a string.
+func TestTokenCommandExpiryFormats(t *testing.T) {
 	for said, lasts := range map[string]time.Duration{
 		`{"access_token": "abc", "expires_in": 3600}`:   59 * time.Minute,
 		`{"access_token": "abc", "expires_in": "3600"}`: 59 * time.Minute,

@@ -1,8 +1,8 @@
-// Package amqp091 speaks AMQP 0-9-1 with RabbitMQ for package mq.
+// Package amqp091 is the AMQP 0-9-1 (RabbitMQ) driver for package mq.
 //
-// Receivers and senders use separate connections: a broker that is short of memory or disk stops
-// reading from connections that publish, and acknowledgements must not wait for that. The package
-// does not reconnect; package mq opens a new connection after a failure.
+// Receivers and senders use separate connections. A broker that is low on memory or disk stops
+// reading from publishing connections, and that must not block acknowledgments. The package does
+// not reconnect; package mq opens a new connection after a failure.
 package amqp091
 
 import (
@@ -17,7 +17,7 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 )
 
-// Config says where the broker is, and who logs in.
+// Config configures New.
 type Config struct {
 	Servers        mq.Servers
 	VirtualHost    string
@@ -28,20 +28,20 @@ type Config struct {
 	Queue string
 	// AllowLoss accepts queues that may lose messages.
 	AllowLoss bool
-	// Note shows operators a remark about a port; an empty text removes it.
+	// Note sets a status note on the send port. An empty text clears it.
 	Note func(text string)
 }
 
 type broker struct {
 	cfg Config
-	// largest is the broker's limit for the size of a message; 0: not known yet.
+	// largest is the broker's message size limit, or 0 if not known yet.
 	largest atomic.Int64
 }
 
-// New makes a broker, which connects when it is used.
+// New returns a broker that connects on first use.
 func New(cfg Config) mq.Broker { return &broker{cfg: cfg} }
 
-// Look implements mq.Broker. Without a target it looks at the location's queue.
+// Look implements mq.Broker. An empty target means the location's queue.
 func (b *broker) Look(ctx context.Context, at mq.Target) (string, error) {
 	c, err := b.dial(ctx)
 	if err != nil {
@@ -49,7 +49,7 @@ func (b *broker) Look(ctx context.Context, at mq.Target) (string, error) {
 	}
 	defer c.close()
 	if at.Exchange != "" {
-		return fmt.Sprintf("exchange %q is there", at.Exchange), c.checkExchange(ctx, at.Exchange)
+		return fmt.Sprintf("exchange %q exists", at.Exchange), c.checkExchange(ctx, at.Exchange)
 	}
 	name := at.Queue
 	if name == "" {
@@ -94,8 +94,8 @@ func (c *conn) checkQueue(ctx context.Context, name string, allowLoss bool) (amq
 	if err != nil || allowLoss {
 		return q, err
 	}
-	// Only the error of a contradicting declaration tells the queue's properties. The declaration
-	// has an invalid argument, so that it can never create a queue.
+	// The protocol reveals a queue's properties only in the error for a conflicting declaration.
+	// This declaration has an invalid argument, so it can never create a queue.
 	differs, err := c.differs(ctx, name, "x-max-length", -1)
 	switch {
 	case err != nil:
@@ -108,13 +108,13 @@ func (c *conn) checkQueue(ctx context.Context, name string, allowLoss bool) (amq
 	return q, nil
 }
 
-// difference is a property of the queue that contradicts a declaration.
+// mismatch is a queue property that conflicts with a declaration.
 type difference struct{ property, current string }
 
 var differsText = regexp.MustCompile(`inequivalent arg '([^']+)' .*but current is '?([^']*)'?`)
 
-// differs declares the queue with an invalid argument, and returns the first difference that the
-// broker reports. The result is empty if the user may not configure the queue.
+// firstMismatch declares the queue with an invalid argument and returns the first mismatch that
+// the broker reports. The result is empty if the user lacks the configure permission.
 func (c *conn) differs(ctx context.Context, name, argument string, invalid any) (difference, error) {
 	ch, err := c.channel(ctx)
 	if err != nil {

@@ -12,25 +12,24 @@ import (
 )
 
 const (
-	// heartbeat is the interval of heartbeats. Each side ends the connection after two or three
-	// missing ones.
+	// heartbeat is the heartbeat interval. Either side closes the connection after two or three
+	// missed heartbeats.
 	heartbeat = 10 * time.Second
-	// closeTimeout bounds the closing handshake.
+	// closeTimeout limits the closing handshake.
 	closeTimeout = 2 * time.Second
 )
 
-// conn is a connection. The library has no deadlines for requests, so a request without a reply in
-// time ends the connection.
+// conn is a connection. The library has no request deadlines, so a timeout closes the connection.
 type conn struct {
 	c   *amqp.Connection
 	raw net.Conn
-	// lostCh is closed when the connection has ended; why has the reason.
+	// lostCh is closed when the connection has ended. closeErr holds the reason.
 	lostCh chan struct{}
 	note   func(text string)
 
 	mu      sync.Mutex
 	why     error
-	blocked string // the broker's reason to take no messages now
+	blocked string // why the broker is blocking publishers, if it is
 	resumed time.Time
 }
 
@@ -38,7 +37,7 @@ func (b *broker) dial(ctx context.Context) (*conn, error) {
 	c := &conn{lostCh: make(chan struct{}), note: b.cfg.Note}
 	user, password := b.cfg.User, b.cfg.Password
 	if user == "" {
-		user, password = "guest", "guest" // as every client of this protocol does
+		user, password = "guest", "guest" // the conventional default for this protocol
 	}
 	err := b.cfg.Servers.Dial(ctx, func(raw net.Conn, _ string) error {
 		defer context.AfterFunc(ctx, func() { raw.Close() })()
@@ -67,7 +66,7 @@ func (b *broker) dial(ctx context.Context) (*conn, error) {
 	return c, nil
 }
 
-// watch ends with the connection.
+// watch tracks the connection's state until it closes.
 func (c *conn) watch(closed chan *amqp.Error, blocked chan amqp.Blocking) {
 	defer close(c.lostCh)
 	defer c.setBlocked("")
@@ -93,7 +92,7 @@ func (c *conn) watch(closed chan *amqp.Error, blocked chan amqp.Blocking) {
 	}
 }
 
-// fail stores the first reason for the connection's end.
+// fail records the first error that ended the connection.
 func (c *conn) fail(err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -102,7 +101,7 @@ func (c *conn) fail(err error) {
 	}
 }
 
-// cause returns the reason for the connection's end.
+// cause returns the reason why the connection ended.
 func (c *conn) cause() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -112,7 +111,7 @@ func (c *conn) cause() error {
 	return errors.New("connection to broker lost")
 }
 
-// setBlocked stores the broker's reason to take no messages; empty: it takes them.
+// setBlocked records why the broker is blocking publishers. An empty reason means unblocked.
 func (c *conn) setBlocked(why string) {
 	c.mu.Lock()
 	was := c.blocked
@@ -122,7 +121,7 @@ func (c *conn) setBlocked(why string) {
 	c.mu.Unlock()
 	switch {
 	case why != "":
-		c.note("the broker takes no messages now: " + why)
+		c.note("the broker is blocking publishers: " + why)
 	case was != "":
 		c.note("")
 	}
@@ -134,26 +133,26 @@ func (c *conn) blockedFor() string {
 	return c.blocked
 }
 
-// blockedSince reports whether the broker has taken no messages at any time since then.
+// blockedSince reports whether the broker has blocked publishers at any time since then.
 func (c *conn) blockedSince(then time.Time) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.blocked != "" || c.resumed.After(then)
 }
 
-// kill ends the connection without a closing handshake, which ends all waits for the broker.
+// kill closes the connection without a handshake, which unblocks all pending calls.
 func (c *conn) kill(err error) {
 	c.fail(err)
 	c.raw.Close()
 }
 
-// call runs a request, and ends the connection if ctx ends before the reply.
+// call runs a request, and kills the connection if ctx is done before the reply arrives.
 func (c *conn) call(ctx context.Context, request func() error) error {
 	stop := context.AfterFunc(ctx, func() { c.kill(context.Cause(ctx)) })
 	defer stop()
 	err := request()
 	if err != nil && ctx.Err() != nil {
-		return fmt.Errorf("no answer by the broker: %w", context.Cause(ctx))
+		return fmt.Errorf("no response from the broker: %w", context.Cause(ctx))
 	}
 	return err
 }
@@ -167,7 +166,8 @@ func (c *conn) channel(ctx context.Context) (*amqp.Channel, error) {
 	return ch, err
 }
 
-// close ends the connection. A broker that blocks publishers does not answer the handshake.
+// close closes the connection. The timer is needed because a blocked broker does not answer the
+// handshake.
 func (c *conn) close() {
 	timer := time.AfterFunc(closeTimeout, func() { c.raw.Close() })
 	defer timer.Stop()

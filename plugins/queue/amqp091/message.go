@@ -9,7 +9,7 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 )
 
-// raw has the properties of a received message that mq.Message lacks.
+// raw holds the properties of a received message that mq.Message lacks.
 type raw struct {
 	tag                   uint64
 	encoding, kind, appID string
@@ -22,7 +22,7 @@ func received(d *amqp.Delivery) *mq.Message {
 		Destination: d.RoutingKey, Headers: mq.UnescapeRouting(d.Headers), Body: d.Body,
 		Raw: raw{d.DeliveryTag, d.ContentEncoding, d.Type, d.AppId, d.Timestamp},
 	}
-	m.Deliveries, _ = d.Headers["x-delivery-count"].(int64) // of quorum queues
+	m.Deliveries, _ = d.Headers["x-delivery-count"].(int64) // set by quorum queues
 	if d.Priority > 0 {
 		m.Priority = &d.Priority
 	}
@@ -32,7 +32,7 @@ func received(d *amqp.Delivery) *mq.Message {
 	return m
 }
 
-// publishing returns the message as a persistent message of the protocol.
+// publishing converts m to a persistent AMQP message.
 func publishing(m *mq.Message) amqp.Publishing {
 	p := amqp.Publishing{
 		MessageId: m.ID, CorrelationId: m.CorrelationID, ReplyTo: m.ReplyTo, ContentType: m.ContentType,

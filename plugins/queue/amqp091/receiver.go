@@ -10,7 +10,7 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 )
 
-// consumerTag names the one consumer of a channel.
+// consumerTag names the channel's only consumer.
 const consumerTag = "fairlead"
 
 // receiver consumes from one queue.
@@ -64,8 +64,8 @@ func (b *broker) consume(ctx context.Context, c *conn, most int, ordered bool) (
 	})
 }
 
-// alone checks how this consumer can be the only active one: by the queue's single active consumer,
-// or by exclusive consumption, which quorum queues do not support.
+// needsExclusive reports whether ordering requires an exclusive consumer. It does unless the
+// queue has single active consumer enabled. Quorum queues do not support exclusive consumers.
 func (c *conn) alone(ctx context.Context, name string) (exclusive bool, err error) {
 	single, err := c.differs(ctx, name, "x-single-active-consumer", "?")
 	if err != nil || single.current == "true" {
@@ -76,7 +76,7 @@ func (c *conn) alone(ctx context.Context, name string) (exclusive bool, err erro
 		return false, err
 	}
 	if kind.current == "quorum" {
-		return false, fmt.Errorf("quorum queue %q may give its messages to several consumers, so their order gets lost: make it with x-single-active-consumer, or set the location's ordered to false", name)
+		return false, fmt.Errorf("quorum queue %q can deliver to several consumers, which breaks ordering; recreate it with x-single-active-consumer, or set ordered: false on the location", name)
 	}
 	return true, nil
 }
@@ -89,10 +89,10 @@ func (r *receiver) Next(ctx context.Context) (*mq.Message, error) {
 			return received(&d), nil
 		}
 		if r.c.c.IsClosed() {
-			<-r.c.lostCh // at once
+			<-r.c.lostCh // does not block for long
 			return nil, r.c.cause()
 		}
-		err := fmt.Errorf("the broker has ended the receiving from queue %q: was the queue deleted, or its node stopped?", r.queue)
+		err := fmt.Errorf("the broker canceled the consumer of queue %q; the queue may have been deleted or its node stopped", r.queue)
 		r.c.kill(err)
 		return nil, err
 	case <-ctx.Done():
@@ -105,7 +105,7 @@ func (r *receiver) Stop(ctx context.Context) {
 	doneCh := make(chan struct{})
 	go func() {
 		defer close(doneCh)
-		for d := range r.deliveries { // until the broker has confirmed the end
+		for d := range r.deliveries { // closed when the broker confirms the cancellation
 			_ = r.ch.Nack(d.DeliveryTag, false, true)
 		}
 	}()
@@ -119,7 +119,8 @@ func (r *receiver) Lost() <-chan struct{} { return r.c.lostCh }
 // Close implements mq.Receiver.
 func (r *receiver) Close() { r.c.close() }
 
-// acker acknowledges the messages of one channel. The protocol does not confirm acknowledgements.
+// acker acknowledges messages on one channel. The protocol does not confirm acknowledgments, so
+// it uses a barrier.
 type acker struct {
 	c    *conn
 	ch   *amqp.Channel
@@ -131,7 +132,7 @@ type acker struct {
 
 func newAcker(c *conn, ch *amqp.Channel, most int) *acker {
 	a := &acker{c: c, ch: ch, most: most}
-	// Callers have a deadline and end the connection after it.
+	// Callers have a deadline and kill the connection when it expires.
 	a.rounds.Ask = func() error {
 		return a.request(context.Background(), func() error { return ch.Qos(most, 0, false) })
 	}
@@ -144,7 +145,7 @@ func (a *acker) request(ctx context.Context, f func() error) error {
 	return a.c.call(ctx, f)
 }
 
-// Accept implements mq.Receiver and mq.Shelf.
+// Accept implements mq.Receiver and mq.Browser.
 func (a *acker) Accept(ctx context.Context, m *mq.Message) error {
 	return a.answer(ctx, func() error { return a.ch.Ack(m.Raw.(raw).tag, false) })
 }
@@ -163,7 +164,7 @@ func (a *acker) answer(ctx context.Context, say func() error) error {
 		return err
 	}
 	if err := a.rounds.Confirm(ctx); err != nil {
-		err = fmt.Errorf("no confirmation by the broker: %w", err)
+		err = fmt.Errorf("no confirmation from the broker: %w", err)
 		a.c.kill(err)
 		return err
 	}

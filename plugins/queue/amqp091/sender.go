@@ -14,8 +14,8 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// maxShort is the length in bytes of the protocol's short strings: names of headers, message
-// and correlation IDs, types.
+// maxShort is the maximum length in bytes of an AMQP short string, which is used for header
+// names, message and correlation IDs, and types.
 const maxShort = 255
 
 // sender publishes to one target, and waits for the broker's confirmations.
@@ -23,14 +23,15 @@ type sender struct {
 	c             *conn
 	ch            *amqp.Channel
 	exchange, key string
-	// direct: it goes to one queue, so a refusal says that the message is nowhere.
+	// direct is true if the target is a single queue, so that a nack proves the message was not
+	// stored.
 	direct bool
-	// largest is the broker's limit, known from its first refusal.
+	// largest is the broker's size limit, learned from the first oversized message.
 	largest *atomic.Int64
 	timeout time.Duration
-	lostCh  chan struct{} // the channel has ended
+	lostCh  chan struct{} // closed when the channel ends
 
-	// publishing is held while a message is written, so that its number is known.
+	// publishing is held during a write, so that the message's delivery tag is known.
 	publishing sync.Mutex
 
 	mu      sync.Mutex
@@ -38,7 +39,7 @@ type sender struct {
 	why     error
 }
 
-// wait is a message that is not confirmed yet.
+// pendingConfirm is a message that the broker has not confirmed yet.
 type wait struct {
 	id     string
 	size   int
@@ -68,8 +69,7 @@ func (b *broker) Send(ctx context.Context, to mq.Target) (mq.Sender, error) {
 		c.close()
 		return nil, err
 	}
-	// The channels have no buffers, because a returned message must be read before its
-	// confirmation.
+	// The channels are unbuffered, because a returned message must be read before its confirmation.
 	returns, confirms := s.ch.NotifyReturn(make(chan amqp.Return)), s.ch.NotifyPublish(make(chan amqp.Confirmation))
 	go s.listen(s.ch.NotifyClose(make(chan *amqp.Error, 1)), returns, confirms)
 	return s, nil
@@ -110,13 +110,13 @@ func (s *sender) listen(closed chan *amqp.Error, returns chan amqp.Return, confi
 func (s *sender) outcome(ack, isBack bool, r amqp.Return) error {
 	switch {
 	case isBack:
-		return sdk.Disconnected(fmt.Errorf("no queue takes messages to %s (%s): bind one", s.target(), r.ReplyText))
+		return sdk.Disconnected(fmt.Errorf("no queue is bound to %s (%s); add a binding", s.target(), r.ReplyText))
 	case ack:
 		return nil
 	case s.direct:
-		return sdk.Disconnected(fmt.Errorf("the broker refuses the message: queue %q is full, or its node has trouble", s.key))
+		return sdk.Disconnected(fmt.Errorf("the broker rejected the message: queue %q is full or its node is unhealthy", s.key))
 	}
-	return fmt.Errorf("a queue behind %s refuses the message: it is full, or its node has trouble; others may have it", s.target())
+	return fmt.Errorf("a queue bound to %s rejected the message because it is full or its node is unhealthy; other queues may have received it", s.target())
 }
 
 func (s *sender) target() string {
@@ -126,7 +126,7 @@ func (s *sender) target() string {
 	return fmt.Sprintf("exchange %q with routing key %q", s.exchange, s.key)
 }
 
-// end ends all waits after the channel has ended.
+// end fails all pending confirmations after the channel has closed.
 func (s *sender) end(reason *amqp.Error) {
 	err := s.c.cause()
 	var size, limit int64
@@ -167,7 +167,7 @@ func (s *sender) Publish(ctx context.Context, m *mq.Message) error {
 		return sdk.Permanent(err)
 	}
 	if why := s.c.blockedFor(); why != "" {
-		return sdk.Disconnected(fmt.Errorf("the broker takes no messages now: %s", why))
+		return sdk.Disconnected(fmt.Errorf("the broker is blocking publishers: %s", why))
 	}
 	w := &wait{id: m.ID, size: len(m.Body), doneCh: make(chan error, 1)}
 	tag, err := s.write(w, m)
@@ -177,9 +177,9 @@ func (s *sender) Publish(ctx context.Context, m *mq.Message) error {
 	return s.confirmation(ctx, w, tag)
 }
 
-// confirmation waits for the broker's answer. The time during which the broker is blocked does not
-// count: the broker has begun to read the message then, and takes it as soon as it takes messages
-// again, so a second attempt would double it.
+// confirmation waits for the publisher confirm. Time during which the broker is blocked does not
+// count toward the timeout: the broker has started reading the message and will store it once
+// unblocked, so a retry would create a duplicate.
 func (s *sender) confirmation(ctx context.Context, w *wait, tag uint64) error {
 	timer := time.NewTimer(s.timeout)
 	defer timer.Stop()
@@ -199,7 +199,7 @@ func (s *sender) confirmation(ctx context.Context, w *wait, tag uint64) error {
 		s.mu.Lock()
 		delete(s.waiting, tag)
 		s.mu.Unlock()
-		return fmt.Errorf("message to %s: no confirmation by the broker: %w", s.target(), err)
+		return fmt.Errorf("message to %s: no confirmation from the broker: %w", s.target(), err)
 	}
 }
 
@@ -225,25 +225,25 @@ func (s *sender) write(w *wait, m *mq.Message) (tag uint64, err error) {
 	if errors.Is(err, amqp.ErrClosed) {
 		return 0, sdk.Disconnected(s.c.cause())
 	}
-	return 0, fmt.Errorf("publish to %s: %w", s.target(), err) // a part may have gone out
+	return 0, fmt.Errorf("publish to %s: %w", s.target(), err) // the message may have been partly sent
 }
 
-// fits returns an error for a message that the protocol cannot encode: the broker would end the
-// connection.
+// checkEncodable returns an error for a message that the protocol cannot encode. Sending it
+// would make the broker close the connection.
 func (s *sender) fits(m *mq.Message) error {
 	for what, text := range map[string]string{"message ID": m.ID, propCorrelation: m.CorrelationID, propReplyTo: m.ReplyTo, "content type": m.ContentType} {
 		if len(text) > maxShort {
-			return fmt.Errorf("%s has %d bytes, and AMQP 0-9-1 takes %d", what, len(text), maxShort)
+			return fmt.Errorf("%s is %d bytes long; AMQP 0-9-1 allows %d", what, len(text), maxShort)
 		}
 	}
 	for name := range m.Headers {
 		if len(name) > maxShort {
-			return fmt.Errorf("header %.40s... has a name of %d bytes, and AMQP 0-9-1 takes %d; name those that are needed in the port's property headers", name, len(name), maxShort)
+			return fmt.Errorf("header name %.40s... is %d bytes long, but AMQP 0-9-1 allows %d; list only the needed properties in the port's headers property", name, len(name), maxShort)
 		}
 	}
-	const frame = 64 // of a header's frame, more than it has besides the headers
+	const frame = 64 // upper bound on the overhead of a header frame
 	if n, limit := m.HeaderBytes()+frame, s.c.c.Config.FrameSize; limit > 0 && n > limit {
-		return fmt.Errorf("the message's context needs %d bytes of headers, and the broker takes %d (frame_max); name those that are needed in the port's property headers", n, limit)
+		return fmt.Errorf("message context needs %d bytes of headers, but the broker allows %d (frame_max); list only the needed properties in the port's headers property", n, limit)
 	}
 	return nil
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 )
 
-// shelf gets messages one by one.
+// browser fetches messages one at a time with basic.get.
 type shelf struct {
 	*acker
 	queue string
@@ -27,7 +27,7 @@ func (b *broker) Shelf(ctx context.Context, queue string) (mq.Shelf, error) {
 	return &shelf{newAcker(c, ch, 1), queue}, nil
 }
 
-// Next implements mq.Shelf.
+// Next implements mq.Browser.
 func (s *shelf) Next(ctx context.Context) (m *mq.Message, err error) {
 	err = s.request(ctx, func() error {
 		d, ok, err := s.ch.Get(s.queue, false)
@@ -42,13 +42,13 @@ func (s *shelf) Next(ctx context.Context) (m *mq.Message, err error) {
 	return m, nil
 }
 
-// Return implements mq.Shelf.
+// Return implements mq.Browser.
 func (s *shelf) Return(ctx context.Context, m *mq.Message) error {
 	return s.answer(ctx, func() error { return s.ch.Nack(m.Raw.(raw).tag, false, true) })
 }
 
-// Lost implements mq.Shelf.
+// Lost implements mq.Browser.
 func (s *shelf) Lost() <-chan struct{} { return s.c.lostCh }
 
-// Close implements mq.Shelf.
+// Close implements mq.Browser.
 func (s *shelf) Close() { s.c.close() }

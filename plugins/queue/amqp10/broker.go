@@ -1,13 +1,13 @@
-// Package amqp10 speaks AMQP 1.0 for package mq.
+// Package amqp10 is the AMQP 1.0 driver for package mq.
 //
-// Neither the package nor the library reconnects. If the peer detaches a link while the connection
-// is up, package mq opens a new connection, too.
+// Neither this package nor the library reconnects. Package mq opens a new connection after a
+// failure, including when the peer detaches a link.
 //
-// RabbitMQ 3 implements the protocol by a plugin with gaps: it confirms messages to missing queues,
-// does not report the deletion of a queue, does not confirm the detaching of a link, and fails when
-// credit is drained. The package therefore checks its queues regularly, on separate sessions;
-// rabbit3.go has the workarounds. RabbitMQ 4 confirms no acknowledgements either, and describes its
-// queues on request: see rabbit4.go.
+// RabbitMQ 3 supports the protocol through an incomplete plugin. It confirms messages sent to
+// missing queues, does not report deleted queues, does not confirm link detaches, and fails when
+// credit is drained. This package therefore checks its queues periodically on separate sessions;
+// see rabbit3.go. RabbitMQ 4 does not confirm acknowledgments either, but can describe its
+// queues; see rabbit4.go.
 package amqp10
 
 import (
@@ -26,53 +26,53 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 )
 
-// Config says where the broker is, and who logs in.
+// Config configures New.
 type Config struct {
 	Servers mq.Servers
-	// VirtualHost is RabbitMQ's, if not the usual one.
+	// VirtualHost is the RabbitMQ virtual host, if not the default.
 	VirtualHost    string
 	User, Password string
-	// Name is a property of the connection, for the broker's operators.
+	// Name identifies the connection in the broker's management tools.
 	Name string
 	// Queue is the queue of a receive location.
 	Queue string
-	// Sessions is how many sessions of the queue are received from at a time; 0: it has none.
-	// SessionIdle is how long one without messages is kept.
+	// Sessions is the number of sessions to receive from concurrently, or 0 if the queue has
+	// none. SessionIdle is how long to hold a session that has no messages.
 	Sessions    int
 	SessionIdle time.Duration
 	// AllowLoss accepts queues that may lose messages.
 	AllowLoss bool
-	// Note shows operators a remark about a port; an empty text removes it.
+	// Note sets a status note on the send port. An empty text clears it.
 	Note func(text string)
 }
 
 const (
 	// idleTimeout is how long the peer may be silent.
 	idleTimeout = 20 * time.Second
-	// closeTimeout bounds the closing handshake.
+	// closeTimeout limits the closing handshake.
 	closeTimeout = 2 * time.Second
 )
 
 type broker struct {
 	cfg Config
-	// largest is the broker's limit for the size of a message; 0: not known yet.
+	// largest is the broker's message size limit, or 0 if not known yet.
 	largest atomic.Int64
 }
 
-// New makes a broker, which connects when it is used.
+// New returns a broker that connects on first use.
 func New(cfg Config) mq.Broker { return &broker{cfg: cfg} }
 
 // conn is a connection.
 type conn struct {
 	c    *amqp.Conn
 	wire *wire
-	// session has the connection's main link.
+	// session carries the connection's main link.
 	session *amqp.Session
-	// rabbit is RabbitMQ's version, 0 for other brokers.
+	// rabbit is RabbitMQ's major version, or 0 for other brokers.
 	rabbit int
-	// looked is the session of the last check of the queue. RabbitMQ 3 does not answer a new
-	// session that reuses the number of an ended one, so each session ends after the next one has
-	// begun. Not safe for concurrent use.
+	// checkSession is the session of the last queue check. RabbitMQ 3 ignores a new session that
+	// reuses the number of a closed one, so each session is closed only after the next has
+	// opened. Not safe for concurrent use.
 	looked *amqp.Session
 
 	mu  sync.Mutex
@@ -113,7 +113,7 @@ func (b *broker) dial(ctx context.Context) (*conn, error) {
 	return c, nil
 }
 
-// kill ends the connection without a closing handshake, which ends all waits for the broker.
+// kill closes the connection without a handshake, which unblocks all pending calls.
 func (c *conn) kill(err error) {
 	c.mu.Lock()
 	if c.why == nil {
@@ -123,7 +123,7 @@ func (c *conn) kill(err error) {
 	c.wire.Close()
 }
 
-// lost is err, or why the connection was ended.
+// lost returns a connection error that wraps the reason given to kill, or else err.
 func (c *conn) lost(err error) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -157,7 +157,7 @@ func (c *conn) receiver(ctx context.Context, s *amqp.Session, queue string, mode
 		Credit: -1, SettlementMode: mode, SourceCapabilities: []string{"queue"},
 	})
 	if needsSession(err) {
-		return nil, fmt.Errorf("queue %q has sessions: set the property sessions to receive from it: %w", queue, err)
+		return nil, fmt.Errorf("queue %q requires sessions; set the sessions property: %w", queue, err)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("queue %q: %w", queue, err)
@@ -165,7 +165,7 @@ func (c *conn) receiver(ctx context.Context, s *amqp.Session, queue string, mode
 	return r, nil
 }
 
-// check checks that the queue exists and, as far as the broker tells, keeps its messages.
+// check verifies that the queue exists and, if the broker reveals it, is durable.
 func (b *broker) check(ctx context.Context, c *conn, queue string) error {
 	switch c.rabbit {
 	case 3:
@@ -176,7 +176,7 @@ func (b *broker) check(ctx context.Context, c *conn, queue string) error {
 	return c.exists(ctx, queue)
 }
 
-// Look implements mq.Broker. Without a target it looks at the location's queue.
+// Look implements mq.Broker. An empty target means the location's queue.
 func (b *broker) Look(ctx context.Context, at mq.Target) (string, error) {
 	c, err := b.dial(ctx)
 	if err != nil {
@@ -191,11 +191,11 @@ func (b *broker) Look(ctx context.Context, at mq.Target) (string, error) {
 		name, err = b.cfg.Queue, b.check(ctx, c, b.cfg.Queue)
 	case c.rabbit != 0:
 		err = b.check(ctx, c, name)
-	default: // the login may be one that may only send
+	default: // the user may have only the send permission
 		_, err = c.sender(ctx, name)
 	}
 	if errors.Is(err, errBlocked) {
 		return fmt.Sprintf("queue %q could not be checked: %v", name, errBlocked), nil
 	}
-	return fmt.Sprintf("queue %q is there", name), err
+	return fmt.Sprintf("queue %q exists", name), err
 }

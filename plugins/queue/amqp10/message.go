@@ -11,10 +11,10 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 )
 
-// usualPriority is the protocol's default.
+// defaultPriority is the protocol's default priority.
 const usualPriority = 4
 
-// sequenceNumber is an annotation by Azure Service Bus.
+// sequenceNumber is an Azure Service Bus annotation.
 const sequenceNumber = "x-opt-sequence-number"
 
 func received(m *amqp.Message, queue string) *mq.Message {
@@ -34,14 +34,14 @@ func received(m *amqp.Message, queue string) *mq.Message {
 	switch body := m.Value.(type) {
 	case nil:
 		if out.Body = bytes.Join(m.Data, nil); len(m.Sequence) > 0 {
-			out.Unfit = fmt.Errorf("the message's body is a list of values and no content")
+			out.Unfit = fmt.Errorf("message body is an AMQP sequence, not text or binary data")
 		}
 	case string:
 		out.Body = []byte(body)
 	case []byte:
 		out.Body = body
 	default:
-		out.Unfit = fmt.Errorf("the message's body is a value of type %T and no content", body)
+		out.Unfit = fmt.Errorf("message body is a value of type %T, not text or binary data", body)
 	}
 	return out
 }
@@ -60,7 +60,7 @@ func pointer(s string) *string {
 	return &s
 }
 
-// sent returns the message as a durable message of the protocol.
+// toAMQP converts m to a durable AMQP message.
 func sent(m *mq.Message) *amqp.Message {
 	out := &amqp.Message{
 		Header: &amqp.MessageHeader{Durable: true, Priority: usualPriority, TTL: m.TimeToLive.Truncate(time.Millisecond)},
@@ -77,7 +77,7 @@ func sent(m *mq.Message) *amqp.Message {
 	if m.CorrelationID != "" {
 		out.Properties.CorrelationID = m.CorrelationID
 	}
-	if was, ok := m.Raw.(*amqp.Message); ok { // a copy: with what mq has no words for
+	if was, ok := m.Raw.(*amqp.Message); ok { // a copy of a received message; keep the fields that mq.Message lacks
 		out.Data, out.Value, out.Sequence, out.Annotations = was.Data, was.Value, was.Sequence, withoutRouting(was.Annotations)
 		if p := was.Properties; p != nil {
 			out.Properties.Subject, out.Properties.ContentEncoding = p.Subject, p.ContentEncoding

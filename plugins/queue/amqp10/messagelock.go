@@ -10,33 +10,33 @@ import (
 )
 
 const (
-	// messageLockedUntil is an annotation by Azure Service Bus, and by no other broker: when it hands
-	// the message to another receiver, unless the lock is renewed.
+	// messageLockedUntil is an annotation specific to Azure Service Bus. It is the time at which
+	// the message is redelivered unless its lock is renewed.
 	messageLockedUntil = "x-opt-locked-until"
-	// messageLockLost is the condition with which a late answer to a message is refused.
+	// messageLockLost is the error condition for settling a message whose lock has expired.
 	messageLockLost amqp.ErrCond = "com.microsoft:message-lock-lost"
-	// mostLocks is how many locks one request renews.
+	// maxLocksPerRequest is the number of locks that one request can renew.
 	mostLocks = 100
 )
 
-// locks renews the locks of the messages that a receiver holds: a message may take longer than its
-// lock lasts.
+// locks renews the locks of the messages that a receiver holds, since a delivery can outlast its
+// lock.
 type locks struct {
 	c     *conn
 	queue string
-	// life ends with the connection.
+	// life is canceled when the connection ends.
 	life context.Context
 	end  context.CancelFunc
 
 	mu    sync.Mutex
 	held  map[*amqp.Message]*lock
-	every time.Duration // 0: the broker has no such locks
+	every time.Duration // renewal interval; 0 if the broker does not use locks
 }
 
 type lock struct {
 	token amqp.UUID
 	since time.Time
-	// held ends when the lock is lost.
+	// held is canceled when the lock is lost.
 	held context.Context
 	lose context.CancelFunc
 }
@@ -47,8 +47,8 @@ func newLocks(c *conn, queue string) *locks {
 	return l
 }
 
-// add begins to renew the message's lock. The context ends when the lock is lost; it is nil for a
-// message without a lock. first means that keep has to be started.
+// add starts renewing the message's lock. held is canceled if the lock is lost, and is nil for a
+// message without a lock. If first is true, the caller must start renewLoop.
 func (l *locks) add(m *amqp.Message) (held context.Context, first bool) {
 	until, locked := m.Annotations[messageLockedUntil].(time.Time)
 	if !locked || len(m.DeliveryTag) != len(amqp.UUID{}) {
@@ -65,7 +65,7 @@ func (l *locks) add(m *amqp.Message) (held context.Context, first bool) {
 	return one.held, first
 }
 
-// lockToken returns the token in a delivery tag, which has the order of bytes of a .NET GUID.
+// lockToken converts a delivery tag, which uses .NET GUID byte order, to a lock token.
 func lockToken(tag []byte) amqp.UUID {
 	t := amqp.UUID(tag)
 	t[0], t[1], t[2], t[3] = t[3], t[2], t[1], t[0]
@@ -73,7 +73,7 @@ func lockToken(tag []byte) amqp.UUID {
 	return t
 }
 
-// remove ends the renewals for a message that was answered, and reports whether its lock was lost.
+// remove stops renewing the lock of a settled message, and reports whether the lock was lost.
 func (l *locks) remove(m *amqp.Message) (lost bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -87,7 +87,8 @@ func (l *locks) remove(m *amqp.Message) (lost bool) {
 	return lost
 }
 
-// refused reports whether err says that the message's lock was lost, and ends the lock then.
+// checkLost reports whether err means that the message's lock was lost and, if so, marks it as
+// lost.
 func (l *locks) refused(m *amqp.Message, err error) bool {
 	var said *amqp.Error
 	var link *amqp.LinkError
@@ -102,7 +103,7 @@ func (l *locks) refused(m *amqp.Message, err error) bool {
 	return true
 }
 
-// keep renews the locks until stopCh is closed or the connection ends.
+// renewLoop renews the locks until stopCh is closed or the connection ends.
 func (l *locks) keep(stopCh <-chan struct{}) {
 	defer l.end()
 	var r *renewal
@@ -124,7 +125,7 @@ func (l *locks) keep(stopCh <-chan struct{}) {
 	}
 }
 
-// due returns the locks whose latest renewal is longer ago than age.
+// due returns the locks that have been held for at least age.
 func (l *locks) due(age time.Duration) (all []*lock) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -136,9 +137,9 @@ func (l *locks) due(age time.Duration) (all []*lock) {
 	return all
 }
 
-// renew renews locks, within a time limit, by means of r, the connection to the broker's
-// management; nil: a new one is made. It returns the one for the next renewal, or nil after a
-// failure. Locks that were not renewed are still valid at the next renewal.
+// renew renews locks within a time limit. r is the management link to use, or nil to open a new
+// one. It returns the link to use next time, or nil after a failure. Locks that were not renewed
+// remain valid until the next attempt.
 func (l *locks) renew(r *renewal, due []*lock, within time.Duration) *renewal {
 	ctx, cancel := context.WithTimeout(l.life, within)
 	defer cancel()
@@ -159,8 +160,8 @@ func (l *locks) renew(r *renewal, due []*lock, within time.Duration) *renewal {
 	return r
 }
 
-// renewAll renews the locks in one request. The broker renews no lock of a request that contains a
-// lost lock; each lock then gets a request of its own.
+// renewAll renews the locks in one request. The broker rejects the whole request if any lock is
+// lost, in which case each lock is renewed separately.
 func renewAll(ctx context.Context, r *renewal, all []*lock) error {
 	tokens := make([]amqp.UUID, len(all))
 	for i, one := range all {

@@ -9,38 +9,38 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// Conditions of brokers, beside those of the protocol.
+// Broker-specific error conditions.
 const (
 	serverBusy     amqp.ErrCond = "com.microsoft:server-busy"
 	serverTimeout  amqp.ErrCond = "com.microsoft:timeout"
 	cancelled      amqp.ErrCond = "com.microsoft:operation-cancelled"
 	entityDisabled amqp.ErrCond = "com.microsoft:entity-disabled"
-	// artemisFailed is Artemis' condition for everything, with the reason in the text.
+	// artemisFailed is Artemis's catch-all condition. The description has the reason.
 	artemisFailed amqp.ErrCond = "failed"
 )
 
-// outcome returns the result of a send from the broker's answer.
+// outcome converts the broker's delivery state to the result of a send.
 func (s *sender) outcome(state amqp.DeliveryState) error {
 	switch state := state.(type) {
 	case *amqp.StateAccepted:
 		return nil
 	case *amqp.StateReleased:
-		return sdk.Disconnected(fmt.Errorf("the broker gives the message back: no queue takes messages to %q", s.address))
+		return sdk.Disconnected(fmt.Errorf("the broker returned the message: no queue accepts messages for %q", s.address))
 	case *amqp.StateModified:
 		if state.UndeliverableHere {
-			return sdk.Permanent(fmt.Errorf("the broker gives the message back: it can never be delivered to %q", s.address))
+			return sdk.Permanent(fmt.Errorf("the broker returned the message as undeliverable to %q", s.address))
 		}
-		return sdk.Disconnected(fmt.Errorf("the broker gives the message back: %q is full, or no queue takes its messages", s.address))
+		return sdk.Disconnected(fmt.Errorf("the broker returned the message: %q is full or does not route to a queue", s.address))
 	case *amqp.StateRejected:
 		return refusal(s.address, state.Error)
 	}
 	return fmt.Errorf("message to %q: unknown outcome %T", s.address, state)
 }
 
-// refusal returns the error for a message that the broker has refused: whether the reason is the
-// message or the state of the broker decides about another attempt.
+// rejectionError classifies a rejection. It is permanent if the message is at fault, and
+// retryable if the broker's state is.
 func refusal(address string, why *amqp.Error) error {
-	err := fmt.Errorf("the broker refuses the message to %q", address)
+	err := fmt.Errorf("the broker rejected the message to %q", address)
 	if why == nil { // RabbitMQ 4, when a queue is full
 		return sdk.Disconnected(fmt.Errorf("%w: the queue may be full", err))
 	}
@@ -50,7 +50,7 @@ func refusal(address string, why *amqp.Error) error {
 		amqp.ErrCondUnauthorizedAccess, amqp.ErrCondConnectionForced, amqp.ErrCondDetachForced, serverBusy, entityDisabled:
 		return sdk.Disconnected(err)
 	case amqp.ErrCondInternalError, serverTimeout, cancelled:
-		return err // it may have stored the message all the same
+		return err // the broker may have stored the message anyway
 	case artemisFailed:
 		if strings.Contains(why.Description, "is full") {
 			return sdk.Disconnected(err)

@@ -11,7 +11,7 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 )
 
-// exists checks that the queue exists, by a link on a separate session.
+// exists checks that the queue exists by attaching a link on a separate session.
 func (c *conn) exists(ctx context.Context, queue string) error {
 	s, err := c.c.NewSession(ctx, nil)
 	if err != nil {
@@ -27,11 +27,11 @@ func (c *conn) exists(ctx context.Context, queue string) error {
 	return s.Close(ctx)
 }
 
-// checkRabbit3 checks that the queue exists and, as far as the broker tells, keeps its messages.
+// checkRabbit3 verifies that the queue exists and, if the broker reveals it, is durable.
 func (b *broker) checkRabbit3(ctx context.Context, c *conn, queue string) error {
 	if strings.HasPrefix(queue, "/exchange/") || strings.HasPrefix(queue, "/topic/") {
 		if !b.cfg.AllowLoss {
-			return fmt.Errorf("RabbitMQ 3 confirms messages to %s also when no queue takes them: send by amqp://, or set allow_loss: true", queue)
+			return fmt.Errorf("RabbitMQ 3 confirms messages to %s even if no queue receives them; use amqp://, or set allow_loss: true", queue)
 		}
 		return nil
 	}
@@ -52,14 +52,14 @@ func (b *broker) checkRabbit3(ctx context.Context, c *conn, queue string) error 
 	case errors.As(err, &said) && strings.Contains(said.Description, "arg 'auto_delete'"):
 		return mq.AutoDeleted(queue)
 	}
-	return nil // it is as it should be, it differs in something else, or the login may not declare it
+	return nil // the queue is durable, differs in some other way, or may not be declared by this user
 }
 
 // nowhere is the address of a queue that does not exist.
 const nowhere = "/amq/queue/fairlead.nowhere"
 
-// echoing returns a request for [mq.Rounds]: the broker confirms a message to a missing queue after
-// everything earlier on the session.
+// echoRequest returns a request for [mq.AckBarrier]. The broker confirms a message to a missing
+// queue only after it has processed everything earlier on the session.
 func (c *conn) echoing(ctx context.Context, s *amqp.Session) (ask func(context.Context) error, err error) {
 	link, err := s.NewSender(ctx, nowhere, nil)
 	if err != nil {
@@ -68,8 +68,8 @@ func (c *conn) echoing(ctx context.Context, s *amqp.Session) (ask func(context.C
 	return func(ctx context.Context) error { return link.Send(ctx, amqp.NewMessage(nil), nil) }, nil
 }
 
-// rounds returns the confirmation of acknowledgements on the session, or nil if the user may not
-// send. This is tried on another session, which an error would end.
+// echoBarrier returns an ack barrier for the session, or nil if the user may not send. The
+// permission is tested on a separate session, because an error ends the session.
 func (c *conn) rounds(ctx context.Context, s *amqp.Session) (*mq.Rounds, error) {
 	trial, err := c.c.NewSession(ctx, nil)
 	if err != nil {
@@ -85,7 +85,7 @@ func (c *conn) rounds(ctx context.Context, s *amqp.Session) (*mq.Rounds, error) 
 	if ask, err = c.echoing(ctx, s); err != nil {
 		return nil, err
 	}
-	// Callers have a deadline and end the connection after it.
+	// Callers have a deadline and kill the connection when it expires.
 	return &mq.Rounds{Ask: func() error { return ask(context.Background()) }}, nil
 }
 
@@ -93,7 +93,7 @@ func (c *conn) rounds(ctx context.Context, s *amqp.Session) (*mq.Rounds, error) 
 // credit.
 func (r *receiver) bounce() {
 	for {
-		m, err := r.link.Receive(context.Background(), nil) // ends with the connection
+		m, err := r.link.Receive(context.Background(), nil) // returns when the connection ends
 		if err != nil || r.link.ReleaseMessage(context.Background(), m) != nil {
 			return
 		}

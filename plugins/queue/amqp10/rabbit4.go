@@ -13,42 +13,42 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 )
 
-// managementNode answers HTTP requests that come as messages, on two links with the same name
-// (deps/rabbit/src/rabbit_amqp_management.erl).
+// managementNode serves HTTP-style requests sent as messages over a pair of links with the same
+// name (deps/rabbit/src/rabbit_amqp_management.erl).
 const managementNode = "/management"
 
-// paired marks a link as one of these two.
+// paired marks a link as part of such a pair.
 var paired = map[string]any{"paired": true}
 
-// managementAnswers attaches the link for the answers. credit is as in [amqp.ReceiverOptions].
+// managementReplies attaches the reply link. credit is as in [amqp.ReceiverOptions].
 func managementAnswers(ctx context.Context, s *amqp.Session, name string, credit int32) (*amqp.Receiver, error) {
 	return s.NewReceiver(ctx, managementNode, &amqp.ReceiverOptions{Name: name, TargetAddress: name, Properties: paired, Credit: credit})
 }
 
-// roundsByDrain returns the confirmation of acknowledgements on the session: RabbitMQ 4 answers the
-// draining of an idle link after everything earlier on the session. A message would not do, because
-// the broker takes none while it is short of memory or disk.
+// drainBarrier returns an ack barrier for the session. RabbitMQ 4 answers a drain on an idle
+// link only after it has processed everything earlier on the session. Sending a message would
+// not work, because the broker blocks publishers while it is low on memory or disk.
 func roundsByDrain(ctx context.Context, s *amqp.Session) (*mq.Rounds, error) {
 	idle, err := managementAnswers(ctx, s, "fairlead-"+uuid.NewString(), -1)
 	if err != nil {
 		return nil, fmt.Errorf("link for confirmations: %w", err)
 	}
-	// Callers have a deadline and end the connection after it.
+	// Callers have a deadline and kill the connection when it expires.
 	return &mq.Rounds{Ask: func() error { return drain(context.Background(), idle) }}, nil
 }
 
-// checkRabbit4 checks that a queue exists and keeps its messages. The error is errBlocked if the
-// broker cannot be asked now.
+// checkRabbit4 verifies that a queue exists and is durable. It returns errBlocked if the broker
+// is not accepting requests.
 func (b *broker) checkRabbit4(ctx context.Context, c *conn, queue string) error {
 	address := c.address(queue)
 	if !strings.HasPrefix(address, "/queues/") {
-		return nil // the broker gives a message back if an exchange has no queue for the message
+		return nil // the broker releases messages that an exchange cannot route
 	}
 	answer, err := c.get(ctx, address, b.cfg.Servers.Timeout/4)
 	var said *amqp.Error
 	switch {
 	case errors.As(err, &said) && said.Condition == amqp.ErrCondUnauthorizedAccess:
-		return nil // the queue's own link shows what the login may do
+		return nil // attaching to the queue will reveal any missing permission
 	case err != nil:
 		return fmt.Errorf("queue %q: %w", queue, err)
 	}
@@ -59,7 +59,7 @@ func (b *broker) checkRabbit4(ctx context.Context, c *conn, queue string) error 
 	facts, _ := answer.Value.(map[string]any)
 	switch {
 	case status != "200":
-		return fmt.Errorf("queue %q: the broker answers %s: %v", queue, status, answer.Value)
+		return fmt.Errorf("queue %q: the broker returned status %s: %v", queue, status, answer.Value)
 	case b.cfg.AllowLoss:
 	case facts["durable"] == false:
 		return mq.Transient(queue)
@@ -69,8 +69,8 @@ func (b *broker) checkRabbit4(ctx context.Context, c *conn, queue string) error 
 	return nil
 }
 
-// get asks the management node about a path, on a separate session of a connection that has no links
-// yet. The error is errBlocked if the request cannot be written within the time.
+// get sends a GET request to the management node on a separate session. The connection must have
+// no links yet. It returns errBlocked if the request cannot be written within writeWithin.
 func (c *conn) get(ctx context.Context, path string, writeWithin time.Duration) (*amqp.Message, error) {
 	s, err := c.c.NewSession(ctx, nil)
 	if err != nil {
@@ -85,7 +85,7 @@ func (c *conn) get(ctx context.Context, path string, writeWithin time.Duration) 
 	if err != nil {
 		return nil, err
 	}
-	// The broker refuses a request that overtakes the credit for the answer.
+	// The broker rejects a request that arrives before the credit for its reply.
 	select {
 	case <-c.wire.creditCh:
 	case <-ctx.Done():
@@ -97,7 +97,7 @@ func (c *conn) get(ctx context.Context, path string, writeWithin time.Duration) 
 	}
 	// The library ignores the context while the session's window is closed.
 	writtenCh := make(chan error, 1)
-	go func() { writtenCh <- requests.Send(context.Background(), request, nil) }() // ends with the connection
+	go func() { writtenCh <- requests.Send(context.Background(), request, nil) }() // returns when the connection ends
 	late := time.NewTimer(writeWithin)
 	defer late.Stop()
 	select {

@@ -12,30 +12,30 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 )
 
-// lookEvery is the interval of checks whether a queue of RabbitMQ 3 still exists.
+// receiverCheckInterval is how often a receiver checks that a RabbitMQ 3 queue still exists.
 const lookEvery = 10 * time.Second
 
-// receiver is a link from a queue, with credit for `most` unsettled messages.
+// receiver is a link from a queue, with credit for limit unsettled messages.
 type receiver struct {
 	c     *conn
 	queue string
 	link  *amqp.Receiver
-	// rounds confirms acknowledgements if the peer does not; it may be nil.
+	// barrier confirms acknowledgments if the peer does not. It may be nil.
 	rounds *mq.Rounds
 	locks  *locks
-	stopCh chan struct{} // ends watch and the renewal of locks
+	stopCh chan struct{} // stops watch and lock renewal
 	wg     sync.WaitGroup
 
 	mu      sync.Mutex
 	most    int
-	owed    int // credit for messages that are not held any more
+	owed    int // credit not yet reissued for settled messages
 	stopped bool
 }
 
 // Receive implements mq.Broker.
 func (b *broker) Receive(ctx context.Context, most int, ordered bool) (mq.Receiver, error) {
 	if ordered && b.cfg.Sessions == 0 {
-		return nil, errors.New("by AMQP 1.0 others may get the next message while one is held, so their order gets lost: use sessions where the broker has them, amqp:// with RabbitMQ, or set the location's ordered to false")
+		return nil, errors.New("AMQP 1.0 cannot guarantee ordering, because other consumers may receive the next message; use sessions if the broker supports them, use amqp:// for RabbitMQ, or set ordered: false on the location")
 	}
 	c, err := b.dial(ctx)
 	if err != nil {
@@ -49,7 +49,8 @@ func (b *broker) Receive(ctx context.Context, most int, ordered bool) (mq.Receiv
 		}
 		return s, nil
 	}
-	// A broker that is short of memory needs its consumers most.
+	// Consume even if the check is blocked: a broker that is low on memory needs its queues
+	// drained.
 	if err = b.check(ctx, c, b.cfg.Queue); errors.Is(err, errBlocked) {
 		err = nil
 	}
@@ -70,16 +71,16 @@ func (b *broker) Receive(ctx context.Context, most int, ordered bool) (mq.Receiv
 	return r, nil
 }
 
-// attach attaches the link, with confirmed acknowledgements if the peer supports them.
+// attach attaches the link, with confirmed acknowledgments if the peer supports them.
 func (c *conn) attach(ctx context.Context, queue string, most int) (*receiver, error) {
 	r := &receiver{c: c, queue: queue, most: most, locks: newLocks(c, queue), stopCh: make(chan struct{})}
 	s, err := c.session, error(nil)
 	second := amqp.ReceiverSettleModeSecond
-	if c.rabbit == 0 { // RabbitMQ does not have this mode
+	if c.rabbit == 0 { // RabbitMQ does not support this mode
 		if r.link, err = c.receiver(ctx, s, queue, &second); err == nil {
 			return r, nil
 		}
-		if s, err = c.c.NewSession(ctx, nil); err != nil { // the refusal may have ended it
+		if s, err = c.c.NewSession(ctx, nil); err != nil { // the rejection may have ended the session
 			return nil, err
 		}
 	}
@@ -95,8 +96,8 @@ func (c *conn) attach(ctx context.Context, queue string, most int) (*receiver, e
 	return r, err
 }
 
-// drain takes back a link's credit, and returns nil when the broker has answered. The library also
-// returns nil for the call during which the link ends, so only a second call proves the first.
+// drain revokes a link's credit and returns nil once the broker has responded. The library also
+// returns nil if the link ends during the call, so a second call is needed to detect that.
 func drain(ctx context.Context, link *amqp.Receiver) error {
 	if err := link.DrainCredit(ctx, nil); err != nil {
 		return err
@@ -104,7 +105,7 @@ func drain(ctx context.Context, link *amqp.Receiver) error {
 	return link.DrainCredit(ctx, nil)
 }
 
-// watch ends the connection when the queue has been deleted.
+// watch kills the connection if the queue is deleted.
 func (r *receiver) watch() {
 	ticker := time.NewTicker(lookEvery)
 	defer ticker.Stop()
@@ -135,7 +136,7 @@ func (r *receiver) Next(ctx context.Context) (*mq.Message, error) {
 	return r.hold(m), nil
 }
 
-// hold keeps the message's lock, if it has one, until the message is answered.
+// hold keeps renewing the message's lock, if it has one, until the message is settled.
 func (r *receiver) hold(m *amqp.Message) *mq.Message {
 	out := received(m, r.queue)
 	held, first := r.locks.add(m)
@@ -145,7 +146,7 @@ func (r *receiver) hold(m *amqp.Message) *mq.Message {
 	return out
 }
 
-// Accept implements mq.Receiver and mq.Shelf.
+// Accept implements mq.Receiver and mq.Browser.
 func (r *receiver) Accept(ctx context.Context, m *mq.Message) error {
 	return r.answer(ctx, m, func(raw *amqp.Message) error { return r.link.AcceptMessage(ctx, raw) })
 }
@@ -159,13 +160,13 @@ func (r *receiver) answer(ctx context.Context, m *mq.Message, say func(*amqp.Mes
 	raw := m.Raw.(*amqp.Message)
 	err := say(raw)
 	if r.locks.refused(raw, err) {
-		return errLockLost // Return follows
+		return errLockLost // the caller will call Return
 	}
 	if err == nil && r.rounds != nil {
 		err = r.rounds.Confirm(ctx)
 	}
 	if err != nil {
-		err = fmt.Errorf("no confirmation by the broker: %w", err)
+		err = fmt.Errorf("no confirmation from the broker: %w", err)
 		r.c.kill(err)
 		return err
 	}
@@ -174,7 +175,7 @@ func (r *receiver) answer(ctx context.Context, m *mq.Message, say func(*amqp.Mes
 	return nil
 }
 
-// free grants credit for settled messages, several at a time.
+// free reissues credit for settled messages, in batches.
 func (r *receiver) free() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -187,7 +188,7 @@ func (r *receiver) free() {
 func (r *receiver) Return(m *mq.Message) {
 	raw := m.Raw.(*amqp.Message)
 	if r.locks.remove(raw) {
-		r.free() // the broker has the message already
+		r.free() // the broker has already taken the message back
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
@@ -197,7 +198,7 @@ func (r *receiver) Return(m *mq.Message) {
 	}
 }
 
-// Stop implements mq.Receiver. The link stays attached, because acknowledgements need it.
+// Stop implements mq.Receiver. The link stays attached for the remaining acknowledgments.
 func (r *receiver) Stop(ctx context.Context) {
 	r.mu.Lock()
 	r.stopped = true
@@ -215,10 +216,10 @@ func (r *receiver) Stop(ctx context.Context) {
 	}
 }
 
-// Lost implements mq.Receiver and mq.Shelf.
+// Lost implements mq.Receiver and mq.Browser.
 func (r *receiver) Lost() <-chan struct{} { return r.c.c.Done() }
 
-// Close implements mq.Receiver and mq.Shelf.
+// Close implements mq.Receiver and mq.Browser.
 func (r *receiver) Close() {
 	close(r.stopCh)
 	r.c.close()

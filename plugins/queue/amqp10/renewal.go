@@ -11,19 +11,18 @@ import (
 	"github.com/google/uuid"
 )
 
-// A lock is renewed after a third of its time, within these bounds. The upper one is for clocks that
-// differ: locks last 5 seconds at least, and mostly 30 or more.
+// A lock is renewed after a third of its duration, within these limits. The maximum guards
+// against clock skew: locks last at least 5 seconds, and usually 30 or more.
 const leastRenewal, mostRenewal = time.Second, 10 * time.Second
 
 func renewEvery(until time.Time) time.Duration {
 	return min(max(time.Until(until)/3, leastRenewal), mostRenewal)
 }
 
-// errLockLost says that the broker has given a message or session to another receiver.
-var errLockLost = errors.New("the lock was lost: the broker hands the message out again")
+// errLockLost means that the broker has reassigned a message or session to another receiver.
+var errLockLost = errors.New("the lock was lost; the broker will redeliver the message")
 
-// renewal is a way to ask the broker about a queue: requests go to the queue's management node, and
-// answers come from there.
+// managementLink is a pair of links for requests to a queue's management node.
 type renewal struct {
 	session *amqp.Session
 	ask     *amqp.Sender
@@ -47,8 +46,8 @@ func (c *conn) renewal(ctx context.Context, queue string) (r *renewal, err error
 	return r, nil
 }
 
-// request asks the broker for an operation. After an error the renewal cannot be used any more, unless
-// the error is errLockLost.
+// request runs a management operation. After any error other than errLockLost, the link is
+// unusable.
 func (r *renewal) request(ctx context.Context, operation string, body map[string]any) error {
 	err := r.ask.Send(ctx, &amqp.Message{
 		Properties:            &amqp.MessageProperties{MessageID: uuid.NewString(), ReplyTo: &r.replyTo},
@@ -79,7 +78,7 @@ func (r *renewal) renewSession(ctx context.Context, id string) error {
 	return r.request(ctx, "renew-session-lock", map[string]any{"session-id": id})
 }
 
-// renewMessages renews all or none.
+// renewMessages renews all of the locks or none of them.
 func (r *renewal) renewMessages(ctx context.Context, tokens []amqp.UUID) error {
 	return r.request(ctx, "renew-lock", map[string]any{"lock-tokens": tokens})
 }

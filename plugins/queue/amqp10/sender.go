@@ -16,17 +16,18 @@ import (
 )
 
 const (
-	// lookFor is the interval of checks whether a queue of RabbitMQ 3 still exists. Messages sent to
-	// a deleted queue within this time are lost like the messages that were in the queue.
+	// senderCheckInterval is how often a sender checks that a RabbitMQ 3 queue still exists.
+	// Messages sent within this time after a deletion are lost, like those that were in the
+	// queue.
 	lookFor = time.Second
-	// idleFor is how long a connection without messages is used: Azure Service Bus detaches idle
-	// links after ten minutes.
+	// idleFor is how long an idle connection is kept. Azure Service Bus detaches idle links
+	// after ten minutes.
 	idleFor = 5 * time.Minute
 )
 
 var (
-	errIdle    = errors.New("the connection was idle for long: the next message uses a new one")
-	errBlocked = errors.New("the broker takes no messages now: is it short of memory or disk?")
+	errIdle    = errors.New("closed idle connection; the next message will reconnect")
+	errBlocked = errors.New("the broker is blocking publishers, possibly because it is low on memory or disk")
 )
 
 // sender is a link to one address.
@@ -38,9 +39,8 @@ type sender struct {
 	timeout time.Duration
 	note    func(string)
 
-	// turn is held while a message is written, and during the wait for a check of the queue. The fields
-	// below require it: the time of the last successful check, the start of the present one, and its
-	// result.
+	// turn is held while writing a message or waiting for a queue check. It guards the time of
+	// the last successful check, and the start time and result of the current one.
 	turn    chan struct{}
 	seen    time.Time
 	looking time.Time
@@ -51,7 +51,8 @@ type sender struct {
 
 	mu       sync.Mutex
 	underWay int
-	// ended says why no more messages use the connection. lostCh is closed after the last one.
+	// ended is the reason why the connection accepts no new messages. lostCh is closed once none
+	// are in flight.
 	ended error
 	lost  bool
 }
@@ -66,7 +67,7 @@ func (b *broker) Send(ctx context.Context, to mq.Target) (mq.Sender, error) {
 		c: c, address: to.Queue, largest: &b.largest, timeout: b.cfg.Servers.Timeout, note: b.cfg.Note,
 		turn: make(chan struct{}, 1), seen: time.Now(), lostCh: make(chan struct{}),
 	}
-	if c.rabbit != 0 { // others refuse the link if the queue is not there
+	if c.rabbit != 0 { // other brokers refuse the link if the queue is missing
 		err = b.check(ctx, c, to.Queue)
 	}
 	if err == nil {
@@ -114,7 +115,7 @@ func (s *sender) Close() {
 	s.c.close()
 }
 
-// begin counts a message as under way, if the connection can be used.
+// begin counts a message as in flight, unless the connection has ended.
 func (s *sender) begin() error {
 	s.idle.Reset(idleFor)
 	s.mu.Lock()
@@ -133,8 +134,8 @@ func (s *sender) done() {
 	s.loseLocked()
 }
 
-// end makes later messages use a new connection. The messages under way keep this one, because
-// without it nobody could tell whether they have arrived.
+// end makes later messages use a new connection. This one stays open for the messages in flight,
+// which would otherwise be in doubt.
 func (s *sender) end(why error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -169,12 +170,12 @@ func (s *sender) Publish(ctx context.Context, m *mq.Message) error {
 				return mq.TooLarge(size, 0, limit)
 			}
 		}
-		return fmt.Errorf("message to %q: no confirmation by the broker: %w", s.address, err)
+		return fmt.Errorf("message to %q: no confirmation from the broker: %w", s.address, err)
 	}
 	return s.outcome(state)
 }
 
-// write sends a message, one at a time.
+// write sends a message. Writes are serialized.
 func (s *sender) write(ctx context.Context, m *mq.Message) (receipt amqp.SendReceipt, err error) {
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
@@ -187,8 +188,9 @@ func (s *sender) write(ctx context.Context, m *mq.Message) (receipt amqp.SendRec
 	if err := s.look(ctx); err != nil {
 		return receipt, sdk.Disconnected(err)
 	}
-	// The library ignores the context once it has credit for the link: RabbitMQ 4 leaves the credit
-	// and closes the session's window when it is short of memory or disk.
+	// The library ignores the context once the link has credit. When RabbitMQ 4 is low on memory
+	// or disk, it closes the session window without revoking credit, so the send could block
+	// forever.
 	full := time.AfterFunc(s.timeout+closeTimeout, func() { s.c.kill(errBlocked) })
 	defer full.Stop()
 	before := s.c.wire.transfers.Load()
@@ -198,8 +200,8 @@ func (s *sender) write(ctx context.Context, m *mq.Message) (receipt amqp.SendRec
 	return receipt, err
 }
 
-// unsent classifies the error of a message that was not sent completely. begun means that a part of
-// it has gone out.
+// classifySendError classifies the error from an incomplete send. begun is true if any part of
+// the message was written.
 func (s *sender) unsent(err error, begun bool) error {
 	var (
 		said    *amqp.Error
@@ -210,7 +212,7 @@ func (s *sender) unsent(err error, begun bool) error {
 	lost := errors.As(err, &link) || errors.As(err, &session) || errors.As(err, &conn)
 	errors.As(err, &said)
 	switch {
-	case begun: // and perhaps all of it
+	case begun: // the whole message may have been sent
 		s.end(err)
 		return fmt.Errorf("message to %q: %w", s.address, err)
 	case lost:
@@ -219,18 +221,18 @@ func (s *sender) unsent(err error, begun bool) error {
 	case errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled):
 		return sdk.Disconnected(errBlocked)
 	case said != nil && said.Condition == amqp.ErrCondTransferLimitExceeded:
-		s.end(err) // a new link gets credit also from a broker that has lost count
-		return sdk.Disconnected(fmt.Errorf("the broker takes no messages to %q now: it gives no credit", s.address))
+		s.end(err) // a new link gets credit even if the broker's count has drifted
+		return sdk.Disconnected(fmt.Errorf("the broker is not accepting messages for %q: it grants no link credit", s.address))
 	case said != nil && said.Condition == amqp.ErrCondMessageSizeExceeded:
-		return sdk.TooLarge(fmt.Errorf("%w: raise the broker's limit, or give the port a claim_check", err), 0)
+		return sdk.TooLarge(fmt.Errorf("%w; raise the broker's size limit, or add a claim_check to the port", err), 0)
 	}
 	return fmt.Errorf("message to %q: %w", s.address, err)
 }
 
-// confirmation waits for the broker's answer. RabbitMQ 3.13 stops reading while it is short of memory
-// or disk, and later takes the messages that were written meanwhile, even if their connection has ended.
-// So the wait for RabbitMQ 3 lasts as long as the connection: a second attempt would double the
-// message.
+// confirmation waits for the broker to settle the message. RabbitMQ 3.13 stops reading while it
+// is low on memory or disk, and later stores the messages written in the meantime, even if their
+// connection has closed. A retry would create a duplicate, so with RabbitMQ 3 the wait lasts as
+// long as the connection.
 func (s *sender) confirmation(ctx context.Context, receipt *amqp.SendReceipt) (amqp.DeliveryState, error) {
 	noted := false
 	for {
@@ -246,22 +248,23 @@ func (s *sender) confirmation(ctx context.Context, receipt *amqp.SendReceipt) (a
 		}
 		if !noted {
 			noted = true
-			s.note(fmt.Sprintf("%v Messages on their way to %q wait for their confirmation.", errBlocked, s.address))
+			s.note(fmt.Sprintf("%v; messages in flight to %q are waiting for confirmation", errBlocked, s.address))
 		}
 	}
 }
 
-// look checks at intervals that a queue of RabbitMQ 3 still exists, because RabbitMQ 3 confirms
-// messages to deleted queues. It requires the turn. A check without an answer goes on, because the
-// library ends the connection when the answer to a request that was given up arrives. After a timeout
-// later messages use a new connection: RabbitMQ has left single requests without any answer.
+// checkQueue periodically checks that a RabbitMQ 3 queue still exists, because RabbitMQ 3
+// confirms messages to deleted queues. The caller must hold turn. An unanswered check is never
+// canceled, because the library closes the connection if a canceled request gets a reply. After
+// a timeout, later messages use a new connection, since RabbitMQ sometimes never answers a
+// request.
 func (s *sender) look(ctx context.Context) error {
 	if s.c.rabbit != 3 || strings.HasPrefix(s.address, "/") || time.Since(s.seen) < lookFor {
 		return nil
 	}
 	if s.lookCh == nil {
 		s.lookCh, s.looking = make(chan error, 1), time.Now()
-		go func(done chan<- error) { done <- s.c.exists(context.Background(), s.address) }(s.lookCh) // ends with the connection
+		go func(done chan<- error) { done <- s.c.exists(context.Background(), s.address) }(s.lookCh) // returns when the connection ends
 	}
 	select {
 	case err := <-s.lookCh:

@@ -7,18 +7,18 @@ import (
 	"github.com/Azure/go-amqp"
 )
 
-// lockedUntil is a link's property: when the lock of its session ends, in ticks of 100 ns since the
+// lockedUntil is the link property with the session lock's expiry, in 100 ns ticks since the
 // year 1.
 const lockedUntil = "com.microsoft:locked-until-utc"
 
 const ticksToUnix = 621355968000000000
 
-// keepLock renews the lock of a session for as long as it is held: a message may take longer than
-// the lock lasts. When the broker refuses, it ends the link as well.
+// keepLock renews a session's lock while it is held, since a delivery can outlast the lock. If
+// the broker refuses a renewal, it also detaches the link.
 func (s *sessions) keepLock(held context.Context, link *amqp.Receiver, id string) {
 	ticks, ok := link.Properties()[lockedUntil].(int64)
 	if !ok {
-		return // it has no end
+		return // the lock does not expire
 	}
 	until := time.Unix(0, 0).Add(time.Duration(ticks-ticksToUnix) * 100)
 	every := renewEvery(until)
@@ -41,7 +41,7 @@ func (s *sessions) keepLock(held context.Context, link *amqp.Receiver, id string
 			err = r.renewSession(ctx, id)
 		}
 		cancel()
-		if err != nil { // the next one is in time, too
+		if err != nil { // the next attempt is still before the expiry
 			r.close()
 			r = nil
 		}

@@ -13,36 +13,37 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 )
 
-// Azure Service Bus groups the messages of a queue into sessions, by their group-id. A receiver
-// asks for a session by a filter of its link, without a name for the next one that nobody has, and
-// holds the session's lock until the link ends. Names and behaviour are from its protocol guide.
+// Azure Service Bus groups a queue's messages into sessions by group-id. A receiver requests a
+// session with a link filter, where an empty value means the next free session. It holds the
+// session's lock until the link ends. The names and behavior follow the Service Bus protocol
+// guide.
 const (
 	sessionFilter     = "com.microsoft:session-filter"
 	sessionFilterCode = uint64(0x137000000C)
-	// waitProperty says how long the broker looks for a session, in milliseconds.
+	// waitProperty sets how long the broker waits for a free session, in milliseconds.
 	waitProperty = "com.microsoft:timeout"
-	// noSession is the condition of the refusal after this time, and lockedElsewhere when another
-	// receiver was faster.
+	// noSession is the error condition when that wait times out. lockedElsewhere means that
+	// another receiver got the session first.
 	noSession       amqp.ErrCond = "com.microsoft:timeout"
 	lockedElsewhere amqp.ErrCond = "com.microsoft:session-cannot-be-locked"
 )
 
 const (
-	// sessionWait is how long the broker looks for a session; attachWait is longer.
+	// sessionWait is how long the broker waits for a free session. attachWait must be longer.
 	sessionWait = 30 * time.Second
 	attachWait  = sessionWait + 10*time.Second
-	// retakeAfter is the pause after another receiver was faster.
+	// retakeAfter is the delay after lockedElsewhere.
 	retakeAfter = 100 * time.Millisecond
 )
 
-// sessions receives from several sessions of a queue at a time, one message of each.
+// sessions receives from several sessions of a queue concurrently, one message at a time from each.
 type sessions struct {
 	c     *conn
 	queue string
 	idle  time.Duration
 	// messages come from the sessions that are held.
 	messages chan *mq.Message
-	// taking ends when no more messages are wanted.
+	// taking is canceled when no more messages are wanted.
 	taking context.Context
 	stop   context.CancelFunc
 	wg     sync.WaitGroup
@@ -51,10 +52,10 @@ type sessions struct {
 	held map[*amqp.Message]*holding
 }
 
-// holding is a message that was handed out.
+// heldMessage is a message that Next has returned.
 type holding struct {
 	link *amqp.Receiver
-	// answered ends when the message is settled or returned, lose when the session is lost.
+	// answered is canceled when the message is settled or requeued. lose gives up the session.
 	answered context.Context
 	answer   context.CancelFunc
 	lose     context.CancelFunc
@@ -73,11 +74,11 @@ func (b *broker) receiveSessions(ctx context.Context, c *conn, n int) (*sessions
 	return s, nil
 }
 
-// hasSessions makes sure that the broker refuses a receiver without a session. One that does not
-// know sessions would ignore the filter and hand out messages in any order.
+// hasSessions verifies that the broker rejects a receiver without a session. A broker that does
+// not support sessions would ignore the filter and deliver messages in any order.
 func (c *conn) hasSessions(ctx context.Context, queue string) error {
 	if c.rabbit != 0 {
-		return errors.New("RabbitMQ has no sessions: remove the property sessions; amqp:// with ordered: true keeps the order of a whole queue")
+		return errors.New("RabbitMQ does not support sessions; remove the sessions property, or use amqp:// with ordered: true to keep the whole queue in order")
 	}
 	s, err := c.c.NewSession(ctx, nil)
 	if err != nil {
@@ -86,7 +87,7 @@ func (c *conn) hasSessions(ctx context.Context, queue string) error {
 	defer func() { _ = s.Close(ctx) }()
 	_, err = c.receiver(ctx, s, queue, nil)
 	if err == nil {
-		return fmt.Errorf("queue %q has no sessions, or the broker does not know them: remove the property sessions, or make the queue with sessions", queue)
+		return fmt.Errorf("queue %q does not use sessions, or the broker does not support them; remove the sessions property, or recreate the queue with sessions enabled", queue)
 	}
 	if needsSession(err) {
 		return nil
@@ -94,13 +95,13 @@ func (c *conn) hasSessions(ctx context.Context, queue string) error {
 	return err
 }
 
-// needsSession reports whether the broker refuses a receiver because the queue has sessions.
+// needsSession reports whether err means that the queue requires sessions.
 func needsSession(err error) bool {
 	var said *amqp.Error
 	return errors.As(err, &said) && said.Condition == amqp.ErrCondNotAllowed && strings.Contains(said.Description, "requires sessions")
 }
 
-// hold takes one free session after the other.
+// hold serves free sessions, one after another.
 func (s *sessions) hold() {
 	for s.taking.Err() == nil {
 		err := s.next()
@@ -122,13 +123,12 @@ func (s *sessions) hold() {
 	}
 }
 
-// next takes a free session and receives from it until it is idle or lost. An error says that there
-// was none.
+// next locks a free session and receives from it until it is idle or lost. It returns an error
+// if it gets no session.
 func (s *sessions) next() error {
 	ctx, cancel := context.WithTimeout(s.taking, attachWait)
 	defer cancel()
-	// With an AMQP session of its own, whose end takes the link along also when that is not
-	// attached yet.
+	// Use a separate AMQP session, because closing it also cancels a link that is still attaching.
 	own, err := s.c.c.NewSession(ctx, nil)
 	if err != nil {
 		return err
@@ -149,14 +149,14 @@ func (s *sessions) next() error {
 	}
 	id, ok := link.LinkSourceFilterValue(sessionFilter).(string)
 	if !ok {
-		return fmt.Errorf("queue %q: the broker ignores sessions: remove the property sessions", s.queue)
+		return fmt.Errorf("queue %q: the broker ignored the session filter; remove the sessions property", s.queue)
 	}
 	s.serve(link, id)
 	return nil
 }
 
-// serve receives one message after the other. The next one is asked for when the one before is
-// answered, so that the session's order is kept whatever becomes of a message.
+// serve receives a session's messages. It requests the next one only after the previous one is
+// settled or requeued, which preserves order in every case.
 func (s *sessions) serve(link *amqp.Receiver, id string) {
 	held, lose := context.WithCancel(context.Background())
 	defer lose()
@@ -178,7 +178,7 @@ func (s *sessions) serve(link *amqp.Receiver, id string) {
 		case <-s.taking.Done():
 			s.Return(out)
 		}
-		// Without credit nothing comes but the end of the link.
+		// Without credit, Receive returns only on cancellation or when the link ends.
 		_, _ = link.Receive(one.answered, nil)
 		lost := one.answered.Err() == nil || held.Err() != nil
 		one.answer()
@@ -191,7 +191,7 @@ func (s *sessions) serve(link *amqp.Receiver, id string) {
 	}
 }
 
-// receive returns the session's next message, nil when the session was idle or is lost.
+// receive returns the session's next message, or nil if the session is idle or lost.
 func (s *sessions) receive(link *amqp.Receiver) *amqp.Message {
 	if link.IssueCredit(1) != nil {
 		return nil
@@ -205,7 +205,7 @@ func (s *sessions) receive(link *amqp.Receiver) *amqp.Message {
 	if ctx.Err() == nil {
 		return nil // the link has ended
 	}
-	// A message may be on its way.
+	// A message may be in transit.
 	ctx, cancel = context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()
 	if link.DrainCredit(ctx, nil) != nil {
@@ -222,7 +222,7 @@ func (s *sessions) Next(ctx context.Context) (*mq.Message, error) {
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	case <-s.c.c.Done():
-		return nil, s.c.lost(errors.New("the broker has ended it"))
+		return nil, s.c.lost(errors.New("closed by the broker"))
 	}
 }
 
@@ -243,19 +243,19 @@ func (s *sessions) Return(m *mq.Message) {
 	_ = s.answer(m, func(link *amqp.Receiver, raw *amqp.Message) error { return link.ReleaseMessage(ctx, raw) })
 }
 
-// answer has the session go on with its next message. Without a confirmation the session is given
-// up, and the broker hands the message out again.
+// answer settles a message and lets its session continue. If the broker does not confirm, the
+// session is given up and the broker redelivers the message.
 func (s *sessions) answer(m *mq.Message, say func(*amqp.Receiver, *amqp.Message) error) error {
 	raw := m.Raw.(*amqp.Message)
 	s.mu.Lock()
 	one := s.held[raw]
 	s.mu.Unlock()
 	if one == nil {
-		return errors.New("the session's lock was lost: the broker hands its messages out again")
+		return errors.New("the session lock was lost; the broker will redeliver its messages")
 	}
 	if err := say(one.link, raw); err != nil {
 		one.lose()
-		return fmt.Errorf("no confirmation by the broker: %w", err)
+		return fmt.Errorf("no confirmation from the broker: %w", err)
 	}
 	one.answer()
 	return nil

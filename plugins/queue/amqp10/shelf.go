@@ -10,13 +10,13 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 )
 
-// quietFor is how long a search waits for the next message of a queue.
+// quietFor is how long a browser waits for the next message.
 const quietFor = time.Second
 
-// shelf gets messages one by one.
+// browser fetches messages one at a time.
 type shelf struct {
 	*receiver
-	// credited means that the broker may send a message at any time.
+	// credited is true while the link has outstanding credit.
 	credited bool
 }
 
@@ -31,12 +31,12 @@ func (b *broker) Shelf(ctx context.Context, queue string) (mq.Shelf, error) {
 		c.close()
 		return nil, err
 	}
-	r.stopped = true // credit is given by Next alone
+	r.stopped = true // only Next issues credit
 	return &shelf{receiver: r}, nil
 }
 
-// Next implements mq.Shelf. Credit cannot be drained at once to learn that the queue is empty: the
-// library then takes the credit back, often before the broker has used any.
+// Next implements mq.Browser. It cannot detect an empty queue by draining immediately, because
+// the library then often revokes the credit before the broker has used it.
 func (s *shelf) Next(ctx context.Context) (*mq.Message, error) {
 	if !s.credited {
 		if err := s.link.IssueCredit(1); err != nil {
@@ -60,8 +60,8 @@ func (s *shelf) Next(ctx context.Context) (*mq.Message, error) {
 	return s.hold(m), nil
 }
 
-// last tells a slow broker from an empty queue, for which the message is nil: a broker answers the
-// draining of credit after its last message. RabbitMQ 3 cannot drain.
+// last distinguishes a slow broker from an empty queue, for which it returns nil. A broker
+// answers a drain only after its last message. RabbitMQ 3 does not support draining.
 func (s *shelf) last(ctx context.Context) (*amqp.Message, error) {
 	if s.c.rabbit == 3 {
 		return nil, nil
@@ -73,7 +73,7 @@ func (s *shelf) last(ctx context.Context) (*amqp.Message, error) {
 	return s.link.Prefetched(), nil
 }
 
-// Return implements mq.Shelf.
+// Return implements mq.Browser.
 func (s *shelf) Return(ctx context.Context, m *mq.Message) error {
 	return s.answer(ctx, m, func(raw *amqp.Message) error { return s.link.ReleaseMessage(ctx, raw) })
 }

@@ -6,19 +6,19 @@ import (
 	"sync/atomic"
 )
 
-// wire is a connection that tells which frames have gone out; the library does not.
+// wire wraps a connection to observe outgoing frames, which the library does not expose.
 type wire struct {
 	net.Conn
-	// transfers counts the frames with messages. After a failed send, the count tells whether any
-	// part of the message has gone out.
+	// transfers counts transfer frames. After a failed send, it shows whether any part of the
+	// message was written.
 	transfers atomic.Uint64
-	// creditCh has capacity 1, and is filled when a frame with credit goes out.
+	// creditCh has capacity 1 and is signaled when a flow frame is written.
 	creditCh chan struct{}
 }
 
 func newWire(raw net.Conn) *wire { return &wire{Conn: raw, creditCh: make(chan struct{}, 1)} }
 
-// These bytes begin the body of a frame, behind the frame's header.
+// Prefixes of a frame's body, which follows the frame header.
 var (
 	flowFrame     = []byte{0x00, 0x53, 0x13}
 	transferFrame = []byte{0x00, 0x53, 0x14}

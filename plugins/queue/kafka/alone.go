@@ -10,12 +10,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// errMembers is the broker's refusal of offsets from outside a group that has members: two would
-// decide how far its partitions are.
-var errMembers = errors.New("has members that read by themselves: name a consumer that nothing else uses, or leave partitions out")
+// errMembers means that the broker rejected a commit from a non-member because the group has
+// active members.
+var errMembers = errors.New("has active members; use a consumer name that no other client uses, or remove partitions")
 
-// readAlone reads partitions without joining the group. Nobody else is kept from them: that only one
-// node reads them is the runtime's concern.
+// readStandalone reads partitions without joining the group. Kafka does not exclude other
+// readers in this mode, so the runtime must ensure that only one node reads them.
 func (b *broker) readAlone(ctx context.Context, r *receiver, more ...kgo.Opt) error {
 	first, err := b.client(ctx, b.cfg.Topic)
 	if err != nil {
@@ -34,7 +34,7 @@ func (b *broker) readAlone(ctx context.Context, r *receiver, more ...kgo.Opt) er
 	r.alive = func(ctx context.Context) error {
 		n, err := partitions(ctx, c, b.cfg.Topic)
 		if err == nil && len(b.cfg.Partitions) == 0 && n != len(numbers) {
-			err = fmt.Errorf("topic %q has %d partitions now, and had %d: all are read from now on", b.cfg.Topic, n, len(numbers))
+			err = fmt.Errorf("topic %q now has %d partitions instead of %d; restarting to read all of them", b.cfg.Topic, n, len(numbers))
 		}
 		return err
 	}
@@ -44,7 +44,8 @@ func (b *broker) readAlone(ctx context.Context, r *receiver, more ...kgo.Opt) er
 	return nil
 }
 
-// starts returns the partitions to read, and where to begin in each, and tells the receiver.
+// startOffsets returns the partitions to read and their start offsets, and registers them with
+// the receiver.
 func (b *broker) starts(ctx context.Context, c *kgo.Client, r *receiver) (t kmsg.MetadataResponseTopic, numbers []int32, from map[int32]kgo.Offset, err error) {
 	if t, err = describe(ctx, c, b.cfg.Topic); err != nil {
 		return t, nil, nil, err
@@ -71,18 +72,18 @@ func (b *broker) starts(ctx context.Context, c *kgo.Client, r *receiver) (t kmsg
 	return t, numbers, from, r.begin(ctx, c, begin)
 }
 
-// checkPartitions refuses those that the topic does not have.
+// checkPartitions returns an error if the topic lacks one of the wanted partitions.
 func checkPartitions(topic string, wanted []int32, has int) error {
 	for _, n := range wanted {
 		if int(n) >= has {
-			return fmt.Errorf("topic %q has no partition %d: it has %d, counted from 0", topic, n, has)
+			return fmt.Errorf("topic %q has no partition %d; it has %d partitions, numbered from 0", topic, n, has)
 		}
 	}
 	return nil
 }
 
-// commitAlone commits offsets as one who is no member, which the broker takes as long as the group
-// has none. The client finds the group's coordinator again when that has moved.
+// commitStandalone commits offsets as a non-member, which the broker allows while the group is
+// empty. The client rediscovers the group coordinator if it has moved.
 func (b *broker) commitAlone(ctx context.Context, c *kgo.Client, t kmsg.MetadataResponseTopic, due map[int32]commitment) (*kmsg.OffsetCommitResponse, error) {
 	r := kmsg.NewPtrOffsetCommitRequest()
 	r.Group, r.Generation = b.cfg.Group, -1

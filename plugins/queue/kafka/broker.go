@@ -1,10 +1,11 @@
-// Package kafka speaks to Kafka for package mq.
+// Package kafka is the Kafka driver for package mq.
 //
-// A topic keeps its messages after they were read. A consumer group stores its progress as one
-// offset per partition, so a message is acknowledged when all earlier messages of its partition are
-// settled, too, and the offset is committed. Suspended messages are read again from the topic.
+// A topic retains messages after they are read, and a consumer group stores one offset per
+// partition. A message is therefore acknowledged only when all earlier messages in its partition
+// are also settled and the offset is committed. Suspended messages are reread from the topic.
 //
-// A message is one record, or several: see outline for what keeps such batches the same.
+// A message is either one record or a batch of records. See batchLayout for how batch boundaries
+// stay stable across consumers.
 package kafka
 
 import (
@@ -23,24 +24,25 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 )
 
-// Config says where the broker is, and who logs in.
+// Config configures New.
 type Config struct {
 	Servers        mq.Servers
 	User, Password string
-	// Name is the client ID, for the broker's operators.
+	// Name is the Kafka client ID.
 	Name string
 	// Topic and Group are the topic and the consumer group of a receive location.
 	Topic, Group string
-	// Alone reads partitions without being a member of the group, whose offsets are used all the
-	// same: these Partitions, or all if there are none.
+	// Alone reads Partitions, or all partitions if that is empty, without joining the group.
+	// Offsets are still stored under the group's name.
 	Alone      bool
 	Partitions []int32
-	// Batch makes messages of several records; nil: each record is a message.
+	// Batch combines several records into one message. If nil, each record is a message.
 	Batch *Batch
-	// Split separates the parts of a message that are records; empty: each message is a record. They
-	// are sent in transactions, with the ID Transactions, which only one process may use at a time.
+	// Split is the separator at which messages are split into records. If empty, each message is
+	// one record. Split messages are sent in transactions with the transactional ID
+	// Transactions, which only one process may use at a time.
 	Split, Transactions string
-	// FromStart begins with the oldest message where the group has no offset yet.
+	// FromStart starts at the oldest message if the group has no offset yet.
 	FromStart bool
 	// AllowLoss skips messages that were deleted before they were read, and accepts topics whose
 	// settings may lose messages.
@@ -48,20 +50,20 @@ type Config struct {
 }
 
 const (
-	// sessionTimeout is the time without a heartbeat after which another member gets the
-	// partitions. Brokers accept little less.
+	// sessionTimeout is how long a member can miss heartbeats before its partitions are
+	// reassigned. It is close to the minimum that brokers accept.
 	sessionTimeout    = 10 * time.Second
 	heartbeatInterval = 2 * time.Second
-	// pingEvery is the interval of checks whether a broker answers, because the client retries for
-	// ever without an error.
+	// pingEvery is the interval between broker health checks. They are needed because the client
+	// retries forever without reporting an error.
 	pingEvery = 3 * time.Second
-	// closeTimeout bounds leaving the group.
+	// closeTimeout limits the time spent leaving the group.
 	closeTimeout = 2 * time.Second
 )
 
 type broker struct{ cfg Config }
 
-// New makes a broker, which connects when it is used.
+// New returns a broker that connects on first use.
 func New(cfg Config) mq.Broker { return &broker{cfg} }
 
 var _ mq.Store = (*broker)(nil)
@@ -69,14 +71,14 @@ var _ mq.Store = (*broker)(nil)
 // client connects, and checks that a broker answers and has the topic.
 func (b *broker) client(ctx context.Context, topic string, more ...kgo.Opt) (*kgo.Client, error) {
 	opts := []kgo.Opt{
-		// The lease is checked with every write, also long after ctx.
+		// ctx carries the lease, which is checked on every write, even after ctx is done.
 		kgo.WithContext(context.WithoutCancel(ctx)),
 		kgo.SeedBrokers(b.cfg.Servers.Addresses...), kgo.ClientID(b.cfg.Name),
 		kgo.Dialer(func(ctx context.Context, network, address string) (net.Conn, error) {
 			return b.cfg.Servers.DialOne(ctx, network, address)
 		}),
 	}
-	if b.cfg.User != "" { // the first that the broker knows
+	if b.cfg.User != "" { // the client uses the first mechanism that the broker supports
 		login := scram.Auth{User: b.cfg.User, Pass: b.cfg.Password}
 		opts = append(opts, kgo.SASL(login.AsSha512Mechanism(), login.AsSha256Mechanism(),
 			plain.Auth{User: b.cfg.User, Pass: b.cfg.Password}.AsMechanism()))
@@ -96,13 +98,13 @@ func (b *broker) client(ctx context.Context, topic string, more ...kgo.Opt) (*kg
 	return c, nil
 }
 
-// partitions returns how many the topic has.
+// partitions returns the topic's partition count.
 func partitions(ctx context.Context, c *kgo.Client, topic string) (int, error) {
 	t, err := describe(ctx, c, topic)
 	return len(t.Partitions), err
 }
 
-// describe returns what the broker knows of the topic.
+// describe returns the topic's metadata.
 func describe(ctx context.Context, c *kgo.Client, topic string) (found kmsg.MetadataResponseTopic, err error) {
 	r := kmsg.NewPtrMetadataRequest()
 	t := kmsg.NewMetadataRequestTopic()
@@ -113,7 +115,7 @@ func describe(ctx context.Context, c *kgo.Client, topic string) (found kmsg.Meta
 		return found, fmt.Errorf("connect to broker: %w", err)
 	}
 	if len(answer.Topics) != 1 {
-		return found, fmt.Errorf("topic %q: the broker says nothing about it", topic)
+		return found, fmt.Errorf("topic %q: missing from the broker's metadata response", topic)
 	}
 	if err := kerr.ErrorForCode(answer.Topics[0].ErrorCode); err != nil {
 		return found, fmt.Errorf("topic %q: %w", topic, err)
@@ -121,7 +123,7 @@ func describe(ctx context.Context, c *kgo.Client, topic string) (found kmsg.Meta
 	return answer.Topics[0], nil
 }
 
-// Look implements mq.Broker. Without a target it looks at the location's topic.
+// Look implements mq.Broker. An empty target means the location's topic.
 func (b *broker) Look(ctx context.Context, at mq.Target) (string, error) {
 	topic := at.Queue
 	if topic == "" {
@@ -139,7 +141,7 @@ func (b *broker) Look(ctx context.Context, at mq.Target) (string, error) {
 	return fmt.Sprintf("topic %q has %d partitions", topic, n), err
 }
 
-// Shelf implements mq.Broker. Suspended messages are not searched for: see Fetch.
+// Shelf implements mq.Broker. It always fails, because suspended messages are read with Fetch.
 func (b *broker) Shelf(context.Context, string) (mq.Shelf, error) {
-	return nil, errors.New("a topic is not searched")
+	return nil, errors.New("Kafka topics cannot be browsed")
 }

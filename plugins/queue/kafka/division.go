@@ -9,45 +9,46 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Batch says how consecutive records of a partition become one message.
+// Batch configures how consecutive records of a partition are combined into one message.
 type Batch struct {
-	// Messages and Bytes bound a batch. A record with more than Bytes is a batch of its own.
+	// Messages and Bytes limit a batch. A record larger than Bytes forms its own batch.
 	Messages, Bytes int
 	// Wait is how long a batch waits for more records.
 	Wait time.Duration
-	// Separator stands after each record.
+	// Separator is appended to each record.
 	Separator string
 }
 
-// division divides a partition's records into messages. It has no lock, clock or goroutine.
+// batcher groups a partition's records into messages. It uses no locks, clocks or goroutines.
 type division struct {
-	// with is nil if every record is a message.
+	// cfg is nil if batching is off.
 	with *Batch
 
-	// stored are batches that an earlier consumer has made, and that have not been read yet. until
-	// and alone are those of the outline.
+	// stored holds the batches defined by a previous consumer that have not been read yet. until
+	// and alone correspond to the fields of batchLayout.
 	stored []batch
 	until  int64
 	alone  int
-	// aloneEnd is the partition's end when the consumer began: alone applies to earlier records.
+	// aloneEnd is the partition's end offset when this consumer started. alone applies only to
+	// records before it.
 	aloneEnd int64
 
-	// waiting has the records that are in no message yet; the first has been there since a time, and
-	// the last since added.
+	// waiting holds the records that are not in a message yet. The batch wait is measured from
+	// since, and added is when the last record arrived.
 	waiting      []*kgo.Record
 	since, added time.Time
-	// counted is how many of them are in the next batch so far, with their bytes.
+	// counted and bytes measure the waiting records assigned to the next batch so far.
 	counted, bytes int
 }
 
-// piece is a message that division has made.
+// recordGroup holds the records of one message.
 type piece struct {
-	// batch has the offsets of the records. Its separator is empty if the message is a record alone.
+	// batch holds the records' offsets. Its separator is empty for an unbatched record.
 	batch
 	records []*kgo.Record
-	// refused is set if the record cannot be in a batch, and says why.
+	// refused, if set, is the reason why the record cannot be batched.
 	refused error
-	// isStored means that every later consumer will make the same message.
+	// isStored is true if every later consumer will form the same message.
 	isStored bool
 }
 
@@ -55,7 +56,7 @@ func newDivision(with *Batch, o outline, end int64) *division {
 	return &division{with: with, stored: o.batches(), until: o.Until, alone: o.Alone, aloneEnd: end}
 }
 
-// add appends records that were read now.
+// add appends newly read records.
 func (d *division) add(now time.Time, records ...*kgo.Record) {
 	if len(d.waiting) == 0 {
 		d.since = now
@@ -64,7 +65,7 @@ func (d *division) add(now time.Time, records ...*kgo.Record) {
 	d.waiting = append(d.waiting, records...)
 }
 
-// due is when the next batch is delivered although it is not full; the zero time: never.
+// due returns when the next batch is delivered even if it is not full, or the zero time if never.
 func (d *division) due() time.Time {
 	if d.with == nil || len(d.waiting) == 0 || len(d.stored) > 0 {
 		return time.Time{}
@@ -72,8 +73,8 @@ func (d *division) due() time.Time {
 	return d.since.Add(d.with.Wait)
 }
 
-// next returns the next message, or nil if more records have to arrive first. The zero time for now
-// means that no batch has waited long enough.
+// next returns the next message, or nil if more records are needed. If now is zero, partial
+// batches are never flushed.
 func (d *division) next(now time.Time) *piece {
 	if p, certain := d.nextStored(); certain {
 		return p
@@ -104,24 +105,24 @@ func (d *division) next(now time.Time) *piece {
 	return d.take(&piece{batch: batch{separator: d.with.Separator}}, d.counted)
 }
 
-// nextStored returns the next message if an earlier consumer has made it. certain is false if none
-// has.
+// nextStored returns the next message as defined by a previous consumer. certain is false if the
+// stored layout does not determine it.
 func (d *division) nextStored() (p *piece, certain bool) {
 	for len(d.stored) > 0 && len(d.waiting) > 0 {
 		b, first, last := d.stored[0], d.waiting[0], d.waiting[len(d.waiting)-1]
 		switch {
 		case first.Offset == b.first && first.Timestamp.UnixMilli() != b.time:
-			d.stored, d.until, d.alone = nil, 0, 0 // the topic was created anew
+			d.stored, d.until, d.alone = nil, 0, 0 // the topic was recreated
 			return nil, false
 		case first.Offset < b.first:
 			return d.take(&piece{isStored: true}, 1), true
-		case first.Offset > b.last: // the topic has removed all of it
+		case first.Offset > b.last: // the whole batch was deleted from the topic
 			d.stored = d.stored[1:]
 			continue
 		case last.Offset < b.last:
 			return nil, true
 		}
-		// The batch is complete: only a later record makes the topic remove its last one.
+		// The batch is complete, because Kafka removes its last record only if a later one exists.
 		n, _ := slices.BinarySearchFunc(d.waiting, b.last+1, func(r *kgo.Record, offset int64) int { return int(r.Offset - offset) })
 		d.stored = d.stored[1:]
 		p = d.take(&piece{isStored: true}, n)
@@ -131,14 +132,14 @@ func (d *division) nextStored() (p *piece, certain bool) {
 	return nil, len(d.stored) > 0
 }
 
-// take fills a message with the first n records.
+// take moves the first n waiting records into p.
 func (d *division) take(p *piece, n int) *piece {
 	p.records = d.waiting[:n:n]
 	p.first, p.last, p.time = p.records[0].Offset, p.records[n-1].Offset, p.records[0].Timestamp.UnixMilli()
 	d.until = max(d.until, p.last+1)
 	d.waiting, d.counted, d.bytes = d.waiting[n:], 0, 0
 	if len(d.waiting) == 0 {
-		d.waiting = nil // the array belongs to the messages
+		d.waiting = nil // the messages now own the backing array
 	}
 	d.since = d.added
 	return p
@@ -162,20 +163,21 @@ func (d *division) count() (full bool) {
 	return d.counted == d.with.Messages || d.bytes >= d.with.Bytes
 }
 
-// takes reports whether a record can be in a batch, such that the separator tells it from the next.
-// A record without a value, which deletes its key, is a message of its own. One that would become
-// several is refused.
+// canBatch reports whether a record can be part of a batch. A tombstone (a record without a
+// value) becomes its own message. A record that contains the separator is refused, because a
+// reader would see it as several records.
 func (b *Batch) takes(value []byte) (fits bool, refused error) {
 	if value == nil {
 		return false, nil
 	}
 	if !isOne(value, b.Separator) {
-		return false, fmt.Errorf("the record contains the separator %q, and would become several in a batch: resume it to deliver it alone, or choose another separator", b.Separator)
+		return false, fmt.Errorf("the record contains the separator %q and cannot be batched; resume it to deliver it on its own, or choose a different separator", b.Separator)
 	}
 	return true, nil
 }
 
-// isOne reports whether a value that is followed by the separator, or ends with it, is still one.
+// isSingleRecord reports whether value, terminated by the separator, would be read back as one
+// record.
 func isOne(value []byte, separator string) bool {
 	at := bytes.Index(value, []byte(separator))
 	if at >= 0 || len(separator) == 1 {

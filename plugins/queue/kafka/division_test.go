@@ -19,7 +19,7 @@ func record(offset int64, value string) *kgo.Record {
 	return &kgo.Record{Topic: "orders", Offset: offset, Value: []byte(value), Timestamp: time.UnixMilli(offset)}
 }
 
-// describe shows messages by their offsets.
+// describeGroup formats a message as its offsets.
 func describePiece(p *piece) string {
 	text := fmt.Sprint(p.first)
 	if p.separator != "" {
@@ -31,7 +31,7 @@ func describePiece(p *piece) string {
 	return text
 }
 
-func TestRecordsAreDivided(t *testing.T) {
+func TestBatcherGroupsRecords(t *testing.T) {
 	tombstone := record(1, "")
 	tombstone.Value = nil
 	for name, c := range map[string]struct {
@@ -39,18 +39,18 @@ func TestRecordsAreDivided(t *testing.T) {
 		outline outline
 		end     int64
 		records []*kgo.Record
-		want    string // at once; after wait
+		want    string // "before the wait; after the wait"
 	}{
 		"without batches":    {nil, outline{}, 0, []*kgo.Record{record(0, "a"), record(1, "b")}, "0 1;"},
 		"by number":          {lines, outline{}, 0, []*kgo.Record{record(0, "a"), record(1, "b"), record(3, "c"), record(4, "d")}, "0-3; 4-4"},
 		"by bytes":           {lines, outline{}, 0, []*kgo.Record{record(0, "1234"), record(1, "1234"), record(2, "1")}, "0-1; 2-2"},
-		"a large one":        {lines, outline{}, 0, []*kgo.Record{record(0, "1"), record(1, "0123456789"), record(2, "1")}, "0-0 1-1; 2-2"},
-		"a deletion":         {lines, outline{}, 0, []*kgo.Record{record(0, "a"), tombstone, record(2, "")}, "0-0 1; 2-2"},
-		"a separator within": {lines, outline{}, 0, []*kgo.Record{record(0, "a\n"), record(1, "a\nb"), record(2, "\n")}, "0-0 1 refused; 2-2"},
-		"as before":          {lines, newOutline(3, 0, []batch{{first: 1, last: 2, time: 1, separator: ";"}}), 9, []*kgo.Record{record(0, "a"), record(1, "b"), record(2, "c"), record(3, "d")}, "0 1-2; 3-3"},
-		"another topic":      {lines, newOutline(3, 0, []batch{{first: 0, last: 2, time: 7, separator: ";"}}), 9, []*kgo.Record{record(0, "a"), record(1, "b")}, "; 0-1"},
-		"what was removed":   {lines, newOutline(3, 0, []batch{{first: 0, last: 2, time: 0, separator: ";"}}), 9, []*kgo.Record{record(5, "a")}, "; 5-5"},
-		"not whole yet":      {lines, newOutline(3, 0, []batch{{first: 0, last: 2, time: 0, separator: ";"}}), 9, []*kgo.Record{record(0, "a"), record(1, "b")}, ";"},
+		"large record":       {lines, outline{}, 0, []*kgo.Record{record(0, "1"), record(1, "0123456789"), record(2, "1")}, "0-0 1-1; 2-2"},
+		"tombstone":          {lines, outline{}, 0, []*kgo.Record{record(0, "a"), tombstone, record(2, "")}, "0-0 1; 2-2"},
+		"contains separator": {lines, outline{}, 0, []*kgo.Record{record(0, "a\n"), record(1, "a\nb"), record(2, "\n")}, "0-0 1 refused; 2-2"},
+		"stored layout":      {lines, newOutline(3, 0, []batch{{first: 1, last: 2, time: 1, separator: ";"}}), 9, []*kgo.Record{record(0, "a"), record(1, "b"), record(2, "c"), record(3, "d")}, "0 1-2; 3-3"},
+		"recreated topic":    {lines, newOutline(3, 0, []batch{{first: 0, last: 2, time: 7, separator: ";"}}), 9, []*kgo.Record{record(0, "a"), record(1, "b")}, "; 0-1"},
+		"deleted batch":      {lines, newOutline(3, 0, []batch{{first: 0, last: 2, time: 0, separator: ";"}}), 9, []*kgo.Record{record(5, "a")}, "; 5-5"},
+		"incomplete batch":   {lines, newOutline(3, 0, []batch{{first: 0, last: 2, time: 0, separator: ";"}}), 9, []*kgo.Record{record(0, "a"), record(1, "b")}, ";"},
 		"offered alone once": {lines, outline{Alone: 2}, 9, []*kgo.Record{record(0, "a"), record(1, "b"), record(2, "c")}, "0 1; 2-2"},
 		"never offered":      {lines, outline{Alone: 2}, 1, []*kgo.Record{record(0, "a"), record(1, "b"), record(2, "c")}, "0; 1-2"},
 	} {
@@ -76,7 +76,7 @@ func TestRecordsAreDivided(t *testing.T) {
 	}
 }
 
-func TestSeparatorsAreTold(t *testing.T) {
+func TestSeparatorDetection(t *testing.T) {
 	for _, c := range []struct {
 		value, separator string
 		want             bool
@@ -96,23 +96,23 @@ func TestSeparatorsAreTold(t *testing.T) {
 	}
 }
 
-// world is a partition with one consumer after the other, each cut off at any moment.
+// world simulates one partition with a sequence of consumers, each of which can die at any step.
 type world struct {
 	t      *testing.T
 	random *rand.Rand
-	// forgets switches the mechanism off: the broker stores no metadata.
+	// forgets disables the mechanism under test: the broker stores no metadata.
 	forgets bool
 
 	log    []*kgo.Record
 	stored storedOffset
-	// messages has the key of the message that each record was offered with, and contents its
-	// content; settled has the keys whose settling was confirmed.
+	// messages maps each record to the key of the message it was offered in, and contents maps
+	// keys to content. settled holds the keys whose settlement was confirmed.
 	messages map[int64]string
 	contents map[string]string
 	settled  map[string]bool
 	now      time.Time
-	broken   string // what went wrong first
-	ending   bool   // no further records come
+	broken   string // first violation
+	ending   bool   // no more records are produced
 }
 
 func (w *world) breaks(format string, args ...any) {
@@ -133,7 +133,7 @@ func (w *world) produce() {
 	w.log = append(w.log, r)
 }
 
-// consumer returns one that goes on where the last one was.
+// consumer returns a consumer that continues from the stored offset.
 func (w *world) consumer(with *Batch) *receiver {
 	r := &receiver{
 		topic: "orders", timeout: time.Minute, batch: with, most: 1 + w.random.IntN(8), parts: map[int32]*part{},
@@ -178,12 +178,12 @@ func (w *world) commit(c commitment) {
 	}
 	for _, one := range w.log {
 		if one.Offset < c.offset && w.messages[one.Offset] == "" {
-			w.breaks("record %d is left out", one.Offset)
+			w.breaks("record %d was skipped", one.Offset)
 		}
 	}
 }
 
-// take receives a message, and looks whether it agrees with those before.
+// take receives a message and checks that it is consistent with earlier ones.
 func (w *world) take(r *receiver) *message {
 	m := r.takeReady()
 	if m == nil {
@@ -209,7 +209,7 @@ func (w *world) take(r *receiver) *message {
 	return m
 }
 
-// live lets a consumer do up to so many things at random.
+// live runs a consumer for the given number of random steps.
 func (w *world) live(r *receiver, steps int) {
 	defer r.end(nil)
 	read, offered := 0, []*message{}
@@ -250,7 +250,7 @@ func (w *world) live(r *receiver, steps int) {
 	}
 }
 
-// run returns what went wrong in a partition with many consumers.
+// run simulates many consumers and returns the first violation.
 func (w *world) run() string {
 	settings := []*Batch{
 		nil, lines, {Messages: 5, Bytes: 100, Wait: time.Second, Separator: ";"}, {Messages: 2, Bytes: 100, Wait: 0, Separator: "\n"},
@@ -279,9 +279,9 @@ func newWorld(t *testing.T, seed uint64, forgets bool) *world {
 	}
 }
 
-// Consumers are cut off at every step, with answers lost and settings changed in between. Every
-// record is in one message, and the message is the same for all of them.
-func TestEveryConsumerMakesTheSameMessages(t *testing.T) {
+// Consumers die at any step, responses are lost, and settings change in between. Every record
+// must be in exactly one message, which must be the same for all consumers.
+func TestAllConsumersFormSameMessages(t *testing.T) {
 	for seed := range uint64(1000) {
 		if broken := newWorld(t, seed, false).run(); broken != "" {
 			t.Fatalf("seed %d: %s", seed, broken)
@@ -292,10 +292,10 @@ func TestEveryConsumerMakesTheSameMessages(t *testing.T) {
 			return
 		}
 	}
-	t.Error("nothing goes wrong without stored outlines, so the test cannot fail")
+	t.Error("no violation without stored layouts, so the test cannot fail")
 }
 
-func FuzzOutline(f *testing.F) {
+func FuzzLayout(f *testing.F) {
 	f.Add("")
 	f.Add("fairlead-in-0a1b")
 	f.Add(newOutline(9, 3, []batch{{1, 2, 3, "\n"}, {4, 4, 5, "\n"}, {5, 8, 6, "\x00"}}).String())

@@ -8,12 +8,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// join makes the receiver a member of the group, which shares out the partitions.
+// join joins the consumer group, which assigns the partitions.
 func (b *broker) join(ctx context.Context, r *receiver, more ...kgo.Opt) error {
 	c, err := b.client(ctx, b.cfg.Topic, append(more,
 		kgo.ConsumerGroup(b.cfg.Group), kgo.ConsumeTopics(b.cfg.Topic),
 		kgo.DisableAutoCommit(), kgo.SessionTimeout(sessionTimeout), kgo.HeartbeatInterval(heartbeatInterval),
-		// Records and the partitions that they were read from change together.
+		// Keep the assignment stable while polled records are processed.
 		kgo.BlockRebalanceOnPoll(),
 		kgo.OnOffsetsFetched(r.assigned),
 		kgo.OnPartitionsRevoked(r.revoked), kgo.OnPartitionsLost(r.revoked),
@@ -50,10 +50,10 @@ func (r *receiver) revoked(_ context.Context, _ *kgo.Client, lost map[string][]i
 }
 
 // errNotOwned means that none of the partitions belongs to the receiver any more.
-var errNotOwned = errors.New("the partitions have another owner")
+var errNotOwned = errors.New("the partitions were reassigned")
 
-// commitAsMember commits offsets. The client waits for the end of a rebalance before a commit, and
-// begins no rebalance during a commit. So no other consumer owns the receiver's partitions then.
+// commitAsMember commits offsets. The client never overlaps a commit with a rebalance, so no
+// other consumer owns the receiver's partitions during the commit.
 func (r *receiver) commitAsMember(ctx context.Context, c *kgo.Client, due map[int32]commitment) (answer *kmsg.OffsetCommitResponse, err error) {
 	offsets := map[int32]kgo.EpochOffset{}
 	for n, at := range due {

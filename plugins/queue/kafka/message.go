@@ -11,13 +11,13 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 )
 
-// Headers for what Kafka has no fields for, named as others do.
+// Conventional header names for properties that Kafka records lack.
 const (
 	headerID          = "message-id"
 	headerCorrelation = "correlation-id"
 	headerReplyTo     = "reply-to"
 	headerContentType = "content-type"
-	// headerKey is the record's key, by which partitions are chosen.
+	// headerKey carries the record's key, which determines its partition.
 	headerKey = "Kafka-Key"
 )
 
@@ -43,7 +43,7 @@ func received(r *kgo.Record) *mq.Message {
 	return m
 }
 
-// Context properties of the messages of a location with batches.
+// Context properties set on messages when batching is on.
 const (
 	propPartition = "queue.partition"
 	propFirst     = "queue.first_offset"
@@ -51,7 +51,7 @@ const (
 	propRecords   = "queue.records"
 )
 
-// build returns the message that Next returns. inBatches means that the location makes batches.
+// build returns the mq.Message for Next. inBatches is true if the location has batching on.
 func (m *message) build(inBatches bool) *mq.Message {
 	out := m.content()
 	out.Raw, out.Held, out.Unfit = m, m.part.ctx, m.refused
@@ -63,11 +63,12 @@ func (m *message) build(inBatches bool) *mq.Message {
 			propRecords:   strconv.Itoa(len(m.records)),
 		}
 	}
-	m.records = nil // the memory is the message's now
+	m.records = nil // out now holds the content
 	return out
 }
 
-// content returns a message with the values of its records, and what all of them have in common.
+// content joins the records' values into one message. It keeps the key and headers that all
+// records share.
 func (p *piece) content() *mq.Message {
 	first := *p.records[0]
 	if p.separator == "" {

@@ -10,16 +10,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// errNoOffsets says that the group has committed nothing in the topic.
-var errNoOffsets = errors.New("has no offsets in the topic: set them where the location should go on, or set create: true to begin with the oldest message")
+// errNoOffsets means that the group has no committed offsets for the topic.
+var errNoOffsets = errors.New("has no offsets for the topic; set them to where the location should start, or set create: true to start from the oldest message")
 
-// storedOffset is what a group has committed in a partition.
+// storedOffset is a group's committed offset for one partition.
 type storedOffset struct {
 	offset   int64 // or noOffset
 	metadata string
 }
 
-// offsets returns how far the group is in the topic, by partition.
+// offsets returns the group's committed offsets for the topic, by partition.
 func (b *broker) offsets(ctx context.Context, c *kgo.Client) (map[int32]storedOffset, error) {
 	t, err := describe(ctx, c, b.cfg.Topic)
 	if err != nil {
@@ -53,7 +53,7 @@ func (b *broker) offsets(ctx context.Context, c *kgo.Client) (map[int32]storedOf
 	return found, nil
 }
 
-// storedOffsets returns the offsets of a topic in an answer, by partition.
+// storedOffsets extracts one topic's offsets from a response, by partition.
 func storedOffsets(answer *kmsg.OffsetFetchResponse, isTopic func(name string, id [16]byte) bool) map[int32]storedOffset {
 	found := map[int32]storedOffset{}
 	note := func(partition int32, offset int64, metadata *string) {
@@ -82,7 +82,7 @@ func storedOffsets(answer *kmsg.OffsetFetchResponse, isTopic func(name string, i
 	return found
 }
 
-// begin prepares the receiver for partitions that are its own from now on.
+// begin initializes the state of newly assigned partitions.
 func (r *receiver) begin(ctx context.Context, c *kgo.Client, from map[int32]storedOffset) error {
 	outlines, unclear := map[int32]outline{}, []int32{}
 	for n, at := range from {

@@ -8,26 +8,26 @@ import (
 	"strings"
 )
 
-// An outline says how the records after a partition's committed offset are divided into messages.
-// It is stored in the metadata of that offset, because the division depends on when records arrived
-// and on settings that may change.
+// batchLayout records how the records after a partition's committed offset are grouped into
+// messages. It is stored in that offset's metadata, because the grouping depends on arrival
+// times and on settings that can change.
 //
-// The invariant: before a message is offered, the broker has stored an outline with it. So every
-// later consumer of the partition divides the records in the same way, a message keeps its key, and
-// its fate applies. Messages of one record that a location without batches offers are not in an
-// outline: they are the first alone records after it.
+// Invariant: a message is offered only after the broker has stored a layout that covers it.
+// Every later consumer of the partition therefore groups the records the same way, so the
+// message keeps its key and its recorded fate. Single-record messages offered while batching is
+// off are not listed individually; they are the first Alone records after the layout.
 type outline struct {
 	Version int `json:"fairlead"`
-	// Until is the offset after the last record that was divided. Records before it that are in no
-	// batch are messages of their own.
+	// Until is the offset after the last grouped record. Earlier records that are in no batch
+	// are single-record messages.
 	Until int64 `json:"until"`
-	// Alone is how many of the following records are messages of their own, too, because they may
-	// have been offered as such.
+	// Alone is the number of records after Until that must also stay single-record messages,
+	// because they may already have been offered that way.
 	Alone   int             `json:"alone,omitempty"`
 	Batches []sameSeparator `json:"batches,omitempty"`
 }
 
-// sameSeparator has consecutive batches with one separator.
+// batchRun holds consecutive batches that use the same separator.
 type sameSeparator struct {
 	Separator string     `json:"separator"`
 	Ranges    [][3]int64 `json:"ranges"` // first offset, last offset, time of the first record
@@ -36,19 +36,19 @@ type sameSeparator struct {
 // batch identifies a message made of several records.
 type batch struct {
 	first, last int64
-	// time is the first record's, in milliseconds. It tells a topic from one that was created anew.
+	// time is the first record's timestamp in milliseconds. It detects a recreated topic.
 	time      int64
 	separator string
 }
 
 const (
 	outlineVersion = 1
-	// aloneLimit is the most records that a location holds at a time.
+	// aloneLimit is the maximum number of records that a location holds at a time.
 	aloneLimit = 1024
-	// batchLimit bounds the batches that are held at a time. Their outline then has less than 4,096
-	// bytes, which is what brokers store unless offset.metadata.max.bytes says otherwise.
+	// batchLimit is the maximum number of batches held at a time. It keeps the layout under
+	// 4,096 bytes, the default of offset.metadata.max.bytes.
 	batchLimit = 64
-	// MaxSeparator is the length of the longest separator, in bytes.
+	// MaxSeparator is the maximum length of a separator, in bytes.
 	MaxSeparator = 16
 )
 
@@ -77,12 +77,12 @@ func (o outline) String() string {
 	var b strings.Builder
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
-	_ = e.Encode(o) // has nothing that cannot be encoded
+	_ = e.Encode(o) // cannot fail for this type
 	return strings.TrimSuffix(b.String(), "\n")
 }
 
-// parseOutline returns the outline in the metadata of an offset that the group has committed. Other
-// metadata was written by a location without batches, or by another program.
+// parseLayout parses the layout in a committed offset's metadata. Metadata in any other format
+// was written with batching off, or by another program.
 func parseOutline(metadata string) (outline, error) {
 	unknown := outline{Alone: aloneLimit}
 	if !strings.HasPrefix(metadata, `{"fairlead":`) {
@@ -93,7 +93,7 @@ func parseOutline(metadata string) (outline, error) {
 	err := d.Decode(&o)
 	switch {
 	case err == nil && o.Version != outlineVersion:
-		return unknown, fmt.Errorf("the group's offsets have batches in version %d of their format, and this node knows version %d: install the newer version of the adapter", o.Version, outlineVersion)
+		return unknown, fmt.Errorf("the group's offsets use batch format version %d, but this node supports version %d; upgrade the adapter", o.Version, outlineVersion)
 	case err == nil:
 		err = o.check()
 	}
@@ -112,7 +112,7 @@ func (o outline) check() error {
 		next = b.last + 1
 	}
 	if next > o.Until || o.Alone < 0 {
-		return errors.New("batches after the end of the outline")
+		return errors.New("batches extend past the end of the layout")
 	}
 	return nil
 }

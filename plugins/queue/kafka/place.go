@@ -18,15 +18,15 @@ func placeOf(r *kgo.Record) string {
 	return fmt.Sprintf("%s:%d:%d:%d", r.Topic, r.Partition, r.Offset, r.Timestamp.UnixMilli())
 }
 
-// placeOfBatch identifies a message of several records. It says how to make the message again.
+// placeOfBatch identifies a batch, with enough detail to rebuild it.
 func placeOfBatch(topic string, partition int32, b batch) string {
 	return fmt.Sprintf("%s:%d:%d-%d:%d:%s", topic, partition, b.first, b.last, b.time, hex.EncodeToString([]byte(b.separator)))
 }
 
-// parsePlace returns the topic, the partition and the offsets of a message. The separator is empty if
-// it is one record.
+// parsePlace returns a message's topic, partition and offsets. The separator is empty for a
+// single record.
 func parsePlace(place string) (topic string, partition int32, b batch, err error) {
-	parts := strings.Split(place, ":") // names of topics have none
+	parts := strings.Split(place, ":") // topic names cannot contain colons
 	if len(parts) == 4 || len(parts) == 5 {
 		n, err1 := strconv.ParseInt(parts[1], 10, 32)
 		first, last, several := strings.Cut(parts[2], "-")
@@ -56,7 +56,7 @@ func (b *broker) Fetch(ctx context.Context, place string) (*mq.Message, error) {
 		return nil, err
 	}
 	from := kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: {partition: kgo.NewOffset().At(wanted.first)}})
-	isolation := kgo.ReadUncommitted() // a single record was there when it was received
+	isolation := kgo.ReadUncommitted() // a single record was already committed when it was first received
 	if wanted.separator != "" {
 		isolation = kgo.ReadCommitted()
 	}
@@ -73,7 +73,7 @@ func (b *broker) Fetch(ctx context.Context, place string) (*mq.Message, error) {
 		}
 		for _, r := range fetched.Records() {
 			if len(p.records) == 0 && (r.Offset != wanted.first || r.Timestamp.UnixMilli() != wanted.time) {
-				return nil, nil // what is there now is another one
+				return nil, nil // the original record is gone
 			}
 			if r.Offset <= wanted.last {
 				p.records = append(p.records, r)

@@ -11,36 +11,36 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// commitAgain is the pause before a failed commit is repeated.
+// commitRetryDelay is the delay before a failed commit is retried.
 const commitAgain = 250 * time.Millisecond
 
-// noOffset means that the group has committed nothing in a partition.
+// noOffset means that the group has no committed offset for a partition.
 const noOffset = -1
 
-// part is a partition that the receiver reads.
+// partitionState tracks a partition that the receiver reads.
 type part struct {
 	*division
-	ctx  context.Context // ends when another consumer may have it
+	ctx  context.Context // canceled once another consumer may own the partition
 	lose context.CancelFunc
 	// read is the offset after the last record that was read.
 	read int64
-	// open has the messages from the first unsettled message on, in order. done has the settled
-	// messages before them, until their offsets are committed.
+	// open holds the messages from the first unsettled one onward, in order. done holds the
+	// settled messages before those, until their offsets are committed.
 	open, done []*message
-	// unstored has the messages that may be offered when the outline is stored.
+	// unstored holds the messages that cannot be offered until the layout is stored.
 	unstored []*message
-	// changed means that the outline has changed although no message was made.
+	// changed is true if the layout must be committed even though no message was added.
 	changed bool
-	// marked means that the stored metadata tells the next consumer which records after the
-	// outline's end may have been offered.
+	// marked is true if the stored metadata tells the next consumer which records past the end
+	// of the layout may have been offered.
 	marked bool
-	// next is the offset after the last message without an unsettled predecessor; committed is the
-	// offset that the broker has stored.
+	// next is the offset after the longest prefix of settled messages. committed is the offset
+	// that the broker has stored.
 	next, committed int64
 	epoch           int32
 }
 
-// message is a message that division has made. Its offset is not committed yet.
+// message is a message from the batcher whose offset is not committed yet.
 type message struct {
 	*piece
 	part *part
@@ -53,8 +53,8 @@ type message struct {
 	done func(error)
 }
 
-// newPart returns a partition of which a group has committed an offset, with an outline. end is the
-// offset after its last record.
+// newPartitionState returns the state of a partition, given its committed offset and layout. end
+// is the partition's end offset.
 func (r *receiver) newPart(batch *Batch, offset int64, o outline, end int64) *part {
 	p := &part{division: newDivision(batch, o, end), read: offset, next: offset, committed: offset}
 	p.ctx, p.lose = context.WithCancel(r.over)
@@ -85,7 +85,7 @@ func (p *part) make(made *piece) *message {
 	return m
 }
 
-// store reports whether a message has to wait until the outline is stored.
+// holdForLayout queues m if it must wait until the layout is stored, and reports whether it did.
 func (p *part) store(m *message) bool {
 	if m.isStored && p.marked && len(p.unstored) == 0 {
 		return false
@@ -94,7 +94,7 @@ func (p *part) store(m *message) bool {
 	return true
 }
 
-// advance moves next over settled messages.
+// advance moves next past settled messages.
 func (p *part) advance() {
 	n := 0
 	for n < len(p.open) && p.open[n].settled {
@@ -108,7 +108,7 @@ func (p *part) advance() {
 
 func (p *part) isDue() bool { return p.next > p.committed || len(p.unstored) > 0 || p.changed }
 
-// outline returns the metadata for the next offset; empty: none is needed.
+// layout returns the metadata to commit with the next offset, or "" if none is needed.
 func (p *part) outline() string {
 	var batches []batch
 	for _, m := range p.open {
@@ -126,21 +126,21 @@ func (p *part) outline() string {
 	return newOutline(p.until, aloneLimit, batches).String()
 }
 
-// commitment is what the receiver commits for a partition.
+// offsetCommit is a pending commit for one partition.
 type commitment struct {
 	part     *part
 	offset   int64
 	epoch    int32
 	metadata string
-	// stores is how many messages may be offered then.
+	// stores is the number of unstored messages that this commit makes ready.
 	stores int
 }
 
-// committer commits offsets. Its context bounds the call.
+// committer commits offsets.
 type committer func(ctx context.Context, due map[int32]commitment) (*kmsg.OffsetCommitResponse, error)
 
-// commit commits offsets whenever some are due. A commit without a clear result is repeated, which
-// is harmless.
+// commit commits offsets whenever any are due. Commits are idempotent, so it retries after an
+// indeterminate result.
 func (r *receiver) commit() {
 	for {
 		select {
@@ -156,7 +156,7 @@ func (r *receiver) commit() {
 			case errors.Is(err, errMembers):
 				r.end(err)
 			case errors.Is(err, kerr.OffsetMetadataTooLarge):
-				r.end(fmt.Errorf("the broker does not store which messages are in a batch: set its offset.metadata.max.bytes to 4096: %w", err))
+				r.end(fmt.Errorf("the broker cannot store the batch boundaries; set its offset.metadata.max.bytes to 4096: %w", err))
 			}
 			pause := time.NewTimer(commitAgain)
 			select {
@@ -200,7 +200,7 @@ func (r *receiver) commitOnce(due map[int32]commitment) error {
 			}
 		}
 	}
-	for _, c := range due { // was not committed
+	for _, c := range due { // these were not committed
 		c.part.changed = true
 	}
 	r.mu.Unlock()
@@ -210,7 +210,7 @@ func (r *receiver) commitOnce(due map[int32]commitment) error {
 	return err
 }
 
-// committedLocked notes what was committed, and returns the messages that are settled with it.
+// committedLocked records a successful commit and returns the messages that it settles.
 func (r *receiver) committedLocked(c commitment) (settled []*message) {
 	p := c.part
 	p.committed, p.marked = c.offset, true
@@ -230,16 +230,16 @@ func (r *receiver) committedLocked(c commitment) (settled []*message) {
 	return settled
 }
 
-// stillOwned reports whether the offset of a partition may be committed. After the partition was
-// lost, a late commit could set back the offset of the partition's next owner.
+// stillOwned reports whether a partition's offset may be committed. A late commit for a lost
+// partition could rewind the new owner's offset.
 func (r *receiver) stillOwned(number int32, c commitment) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return c.part != nil && r.parts[number] == c.part
 }
 
-// loseLocked ends the use of a partition, and returns the messages whose settling has to fail. The
-// deliveries of messages that Next has returned give their messages back themselves.
+// loseLocked drops a partition and returns the messages whose pending Accept must fail. Messages
+// that Next has returned are released by their own deliveries.
 func (r *receiver) loseLocked(number int32) (unsettled []*message) {
 	p := r.parts[number]
 	if p == nil {
@@ -258,7 +258,7 @@ func (r *receiver) loseLocked(number int32) (unsettled []*message) {
 	return unsettled
 }
 
-// lose ends the use of a partition.
+// lose drops a partition.
 func (r *receiver) lose(number int32) {
 	r.mu.Lock()
 	unsettled := r.loseLocked(number)
@@ -266,7 +266,7 @@ func (r *receiver) lose(number int32) {
 	r.notSettled(unsettled)
 }
 
-// loseAll ends the use of all partitions.
+// loseAll drops all partitions.
 func (r *receiver) loseAll() {
 	r.mu.Lock()
 	var unsettled []*message

@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// read makes messages of what it reads, as long as there is room for them.
+// read polls records and groups them into messages whenever there is room.
 func (r *receiver) read() {
 	for r.awaitRoom() {
 		r.divide(time.Time{})
@@ -25,7 +25,7 @@ func (r *receiver) read() {
 	}
 }
 
-// awaitRoom returns false when no more messages are wanted.
+// awaitRoom waits for room for another message. It returns false once reading has stopped.
 func (r *receiver) awaitRoom() bool {
 	for r.reading.Err() == nil {
 		if r.hasRoom() {
@@ -49,7 +49,7 @@ func (r *receiver) hasRoomLocked() bool {
 	return r.held < r.most && (r.batch == nil || r.heldBytes < maxHeldBytes)
 }
 
-// poll reads records, and waits for them until the first batch has waited long enough.
+// poll fetches records, waiting no longer than until the first partial batch is due.
 func (r *receiver) poll() error {
 	ctx, cancel, most := r.reading, context.CancelFunc(func() {}), r.most
 	if r.batch != nil {
@@ -57,19 +57,19 @@ func (r *receiver) poll() error {
 		if due := r.firstDue(); !due.IsZero() {
 			ctx, cancel = context.WithDeadline(ctx, due)
 			if !time.Now().Before(due) {
-				ctx = nil // take what has arrived
+				ctx = nil // a nil context returns only buffered records
 			}
 		}
 	}
 	defer cancel()
 	fetched := r.c.PollRecords(ctx, most)
-	defer r.c.AllowRebalance() // only now, so that the partitions are those that were read
+	defer r.c.AllowRebalance() // deferred so that the assignment cannot change while the records are added
 	if err := fetched.Err(); err != nil {
 		if r.reading.Err() != nil || errors.Is(err, context.DeadlineExceeded) && ctx != nil && ctx.Err() != nil {
 			return nil
 		}
 		if errors.Is(err, kerr.OffsetOutOfRange) {
-			err = fmt.Errorf("messages were removed before they were read: set the group's offsets, or allow_loss: true to go on with the oldest: %w", err)
+			err = fmt.Errorf("messages were deleted before they were read; reset the group's offsets, or set allow_loss: true to continue from the oldest message: %w", err)
 		}
 		return fmt.Errorf("read from topic %q: %w", r.topic, err)
 	}
@@ -82,7 +82,8 @@ func (r *receiver) poll() error {
 	return nil
 }
 
-// firstDue is when the first batch is delivered although it is not full; the zero time: there is none.
+// firstDue returns when the first partial batch must be delivered, or the zero time if there is
+// none.
 func (r *receiver) firstDue() (first time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -94,14 +95,13 @@ func (r *receiver) firstDue() (first time.Time) {
 	return first
 }
 
-// add gives a partition the records that were read from it.
+// add appends fetched records to their partition.
 func (r *receiver) add(now time.Time, number int32, records []*kgo.Record) {
 	r.mu.Lock()
 	p := r.parts[number]
 	var unsettled []*message
 	if p != nil && records[0].Offset < p.read {
-		// The topic was created anew, or has lost its latest records. Messages from before cannot
-		// be settled.
+		// The topic was recreated or truncated. Earlier messages can no longer be settled.
 		unsettled = r.loseLocked(number)
 		p = r.newPart(r.batch, noOffset, outline{}, 0)
 		r.parts[number] = p
@@ -115,8 +115,8 @@ func (r *receiver) add(now time.Time, number int32, records []*kgo.Record) {
 	r.notSettled(unsettled)
 }
 
-// divide makes messages of the records that were read. The zero time for now means that no batch has
-// waited long enough.
+// formMessages groups the fetched records into messages. If now is zero, partial batches are not
+// flushed.
 func (r *receiver) divide(now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

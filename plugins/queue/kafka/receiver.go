@@ -12,7 +12,7 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 )
 
-// receiver reads partitions of a topic, divides their records into messages, and commits offsets.
+// receiver reads a topic's partitions, groups their records into messages, and commits offsets.
 type receiver struct {
 	c *kgo.Client
 	// alive checks that a broker answers.
@@ -21,33 +21,33 @@ type receiver struct {
 	commitOffsets committer
 	topic         string
 	timeout       time.Duration
-	batch         *Batch // nil: every record is a message
+	batch         *Batch // nil if batching is off
 	most          int
 
-	over context.Context // ends when the receiver is lost
+	over context.Context // canceled when the receiver is lost
 	end  context.CancelCauseFunc
-	// reading ends when no further messages are wanted.
+	// reading is canceled when no more messages are wanted.
 	reading     context.Context
 	stopReading context.CancelFunc
 	wg          sync.WaitGroup
 
-	// These channels have capacity 1. They are filled when there is room for another message, when
-	// Next has one to return, and when offsets have to be committed.
+	// These channels have capacity 1. They signal, respectively, room for another message, a
+	// message for Next, and offsets to commit.
 	roomCh, readyCh, dueCh chan struct{}
 
 	mu    sync.Mutex
 	parts map[int32]*part
-	// ready has the messages that Next returns.
+	// ready holds the messages waiting for Next.
 	ready []*message
-	// held and heldBytes count the messages that are made and not released.
+	// held and heldBytes count the messages that are formed and not yet released.
 	held, heldBytes int
 }
 
-// maxHeldBytes bounds the records in the batches that are held at a time, but for the last one.
+// maxHeldBytes limits the total size of held batches. The last batch may exceed it.
 const maxHeldBytes = 64 << 20
 
 var (
-	errTaken  = errors.New("another consumer of the group has got the partition, and may get the message again")
+	errTaken  = errors.New("the partition was reassigned to another consumer in the group, which may receive the message again")
 	errClosed = errors.New("closed")
 )
 
@@ -62,7 +62,7 @@ func (b *broker) Receive(ctx context.Context, most int, _ bool) (mq.Receiver, er
 	}
 	r.over, r.end = context.WithCancelCause(context.WithoutCancel(ctx))
 	r.reading, r.stopReading = context.WithCancel(r.over)
-	from := kgo.NoResetOffset().AtStart() // what was removed unread is not passed over
+	from := kgo.NoResetOffset().AtStart() // fail instead of skipping records that were deleted unread
 	if b.cfg.AllowLoss {
 		from = kgo.NewOffset().AtStart()
 	}
@@ -70,7 +70,7 @@ func (b *broker) Receive(ctx context.Context, most int, _ bool) (mq.Receiver, er
 	if b.cfg.Alone {
 		open = b.readAlone
 	}
-	// Records of transactions that were aborted are no messages.
+	// Skip the records of aborted transactions.
 	if err := open(ctx, r, kgo.ConsumeResetOffset(from), kgo.FetchIsolationLevel(kgo.ReadCommitted())); err != nil {
 		r.end(err)
 		return nil, err
@@ -82,7 +82,7 @@ func (b *broker) Receive(ctx context.Context, most int, _ bool) (mq.Receiver, er
 	return r, nil
 }
 
-// watch ends the receiver when no broker answers.
+// watch fails the receiver when the health check fails.
 func (r *receiver) watch() {
 	ticker := time.NewTicker(pingEvery)
 	defer ticker.Stop()
@@ -93,14 +93,14 @@ func (r *receiver) watch() {
 		case <-ticker.C:
 			ctx, cancel := context.WithTimeout(r.over, r.timeout)
 			if err := r.alive(ctx); err != nil && r.over.Err() == nil {
-				r.end(fmt.Errorf("the broker does not answer as it should: %w", err))
+				r.end(fmt.Errorf("broker health check: %w", err))
 			}
 			cancel()
 		}
 	}
 }
 
-// signal fills a channel of capacity 1.
+// signal does a non-blocking send on a channel of capacity 1.
 func signal(ch chan struct{}) {
 	select {
 	case ch <- struct{}{}:
@@ -124,7 +124,7 @@ func (r *receiver) Next(ctx context.Context) (*mq.Message, error) {
 	}
 }
 
-// takeReady returns the next message whose partition has not been lost, nil if there is none.
+// takeReady returns the next message whose partition is still owned, or nil.
 func (r *receiver) takeReady() *message {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -147,11 +147,11 @@ func (r *receiver) Accept(ctx context.Context, m *mq.Message) error {
 	case err := <-doneCh:
 		return err
 	case <-ctx.Done():
-		return fmt.Errorf("messages before this one in its partition are not dealt with: %w", ctx.Err())
+		return fmt.Errorf("earlier messages in the partition are not settled yet: %w", ctx.Err())
 	}
 }
 
-// accept calls done once the offset after the message is committed, or cannot be committed any more.
+// accept calls done once the offset after the message is committed or can no longer be committed.
 func (r *receiver) accept(m *message, done func(error)) {
 	r.mu.Lock()
 	p := m.part
@@ -172,7 +172,7 @@ func (r *receiver) accept(m *message, done func(error)) {
 	}
 }
 
-// lossOf returns why a partition's messages cannot be settled any more, or nil.
+// lossOf returns the reason why a partition's messages can no longer be settled, or nil.
 func (r *receiver) lossOf(p *part) error {
 	switch {
 	case r.over.Err() != nil:
@@ -194,7 +194,7 @@ func (r *receiver) Return(m *mq.Message) {
 	r.releaseLocked(m.Raw.(*message))
 }
 
-// releaseLocked makes room for another message, once for each.
+// releaseLocked frees the message's slot. It is idempotent.
 func (r *receiver) releaseLocked(m *message) {
 	if m.released {
 		return

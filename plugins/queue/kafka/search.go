@@ -16,27 +16,28 @@ import (
 )
 
 const (
-	// searchTimeout bounds a search through a topic.
+	// searchTimeout limits a scan of a topic.
 	searchTimeout = 45 * time.Second
-	// clockSlack bounds the difference between the clocks of the nodes and the broker.
+	// clockSlack is the maximum assumed clock skew between the nodes and the broker.
 	clockSlack = time.Minute
 )
 
-// Search looks for messages in the topic of a port.
+// Search finds messages in a send port's topic.
 type Search struct {
 	broker *broker
 	topic  string
-	// transactions means that the messages were sent in transactions, all of which have ended.
+	// transactions is true if messages are sent in transactions and all earlier transactions
+	// have ended.
 	transactions bool
 
-	// token is held by the search that reads the topic, for all that wait.
+	// token is held by the caller that scans the topic on behalf of all waiters.
 	token chan struct{}
 
 	mu      sync.Mutex
 	waiting []*wanted
 }
 
-// wanted is a message that is looked for.
+// query is a pending search for one message.
 type wanted struct {
 	id     string
 	since  time.Time
@@ -45,14 +46,14 @@ type wanted struct {
 	err    error
 }
 
-// NewSearch returns a search that connects when it is used. final means that no transaction of an
-// earlier process can still be committed.
+// NewSearch returns a Search that connects on first use. final is true if no transaction from an
+// earlier process can still commit.
 func NewSearch(cfg Config, final bool) *Search {
 	return &Search{broker: &broker{cfg}, topic: cfg.Topic, transactions: cfg.Split != "" && final, token: make(chan struct{}, 1)}
 }
 
-// Find tells whether the topic has a message with this ID, which was made at a time. Searches at the
-// same time read the topic once.
+// Find reports whether the topic contains the message with this ID, which was created at made.
+// Concurrent calls share one scan.
 func (s *Search) Find(ctx context.Context, id string, made time.Time) (sdk.Arrival, error) {
 	w := &wanted{id: id, since: made.Add(-clockSlack), doneCh: make(chan struct{})}
 	s.mu.Lock()
@@ -65,7 +66,7 @@ func (s *Search) Find(ctx context.Context, id string, made time.Time) (sdk.Arriv
 		all := s.waiting
 		s.waiting = nil
 		s.mu.Unlock()
-		if len(all) > 0 { // others may have been quicker
+		if len(all) > 0 { // another caller may have taken the query
 			s.find(ctx, all)
 		}
 	case <-w.doneCh:
@@ -76,7 +77,7 @@ func (s *Search) Find(ctx context.Context, id string, made time.Time) (sdk.Arriv
 	return w.answer, w.err
 }
 
-// find answers all searches.
+// find answers all queries with one scan.
 func (s *Search) find(ctx context.Context, all []*wanted) {
 	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
 	defer cancel()
@@ -98,21 +99,21 @@ func (s *Search) find(ctx context.Context, all []*wanted) {
 		case err != nil && !unreadable(err):
 			w.err = sdk.Disconnected(fmt.Errorf("search topic %q: %w", s.topic, err))
 		case err == nil && whole && s.transactions:
-			// Only of messages in transactions the absence is certain. A message without a
-			// transaction may be on a single replica, hidden from readers, and appear later.
+			// Absence is certain only for transactional messages. Any other message may be on a
+			// single replica, invisible to readers, and appear later.
 			w.answer = sdk.Absent
 		}
 		close(w.doneCh)
 	}
 }
 
-// unreadable reports whether the search can never end.
+// unreadable reports whether err means that retrying the scan would not help.
 func unreadable(err error) bool {
 	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, kerr.TopicAuthorizationFailed)
 }
 
-// scan calls found with the ID of each message since a time. whole is false if the topic may have
-// removed some of them.
+// scan calls found with the ID of every message stored since the given time. whole is false if
+// the topic may have deleted some of them.
 func (s *Search) scan(ctx context.Context, since time.Time, found func(id string)) (whole bool, err error) {
 	first, err := s.broker.client(ctx, s.topic)
 	if err != nil {
@@ -128,7 +129,7 @@ func (s *Search) scan(ctx context.Context, since time.Time, found func(id string
 		isolation = kgo.ReadCommitted()
 	}
 	c, err := s.broker.client(ctx, s.topic, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{s.topic: from}),
-		kgo.FetchIsolationLevel(isolation), kgo.KeepControlRecords()) // markers show that the end is reached
+		kgo.FetchIsolationLevel(isolation), kgo.KeepControlRecords()) // the last offset may be a transaction marker
 	if err != nil {
 		return false, err
 	}
@@ -141,7 +142,7 @@ func (s *Search) scan(ctx context.Context, since time.Time, found func(id string
 		fetched.EachRecord(func(r *kgo.Record) {
 			for _, h := range r.Headers {
 				if h.Key == headerID {
-					id, _, _ := strings.Cut(string(h.Value), "/") // of a message that was split
+					id, _, _ := strings.Cut(string(h.Value), "/") // strip the record number of a split message
 					found(id)
 				}
 			}
@@ -153,7 +154,8 @@ func (s *Search) scan(ctx context.Context, since time.Time, found func(id string
 	return whole, nil
 }
 
-// bounds returns where to begin and to end in the partitions with records since a time.
+// bounds returns the start and end offsets of the partitions that have records since the given
+// time.
 func (s *Search) bounds(ctx context.Context, c *kgo.Client, since time.Time) (from map[int32]kgo.Offset, ends map[int32]int64, whole bool, err error) {
 	t, err := describe(ctx, c, s.topic)
 	if err != nil {
@@ -169,11 +171,11 @@ func (s *Search) bounds(ctx context.Context, c *kgo.Client, since time.Time) (fr
 			return nil, nil, false, err
 		}
 	}
-	from, ends, whole = map[int32]kgo.Offset{}, map[int32]int64{}, !s.broker.cfg.AllowLoss // which allows compaction
+	from, ends, whole = map[int32]kgo.Offset{}, map[int32]int64{}, !s.broker.cfg.AllowLoss // AllowLoss permits compacted topics
 	for _, n := range numbers {
 		oldest, begin, end := at[0][n], at[1][n], at[2][n]
 		if begin < 0 {
-			begin = end // nothing since
+			begin = end // no records since then
 		}
 		// The topic removes its oldest records first.
 		whole = whole && (oldest == 0 || oldest < begin)
@@ -184,13 +186,14 @@ func (s *Search) bounds(ctx context.Context, c *kgo.Client, since time.Time) (fr
 	return from, ends, whole, nil
 }
 
-// Times for offsetsAt.
+// Special timestamps for offsetsAt.
 const (
 	offsetsOldest = -2
 	offsetsEnd    = -1
 )
 
-// offsetsAt returns the first offsets of partitions since a time, in milliseconds; -1: there is none.
+// offsetsAt returns each partition's first offset at or after when, in Unix milliseconds, or -1
+// if there is none.
 func offsetsAt(ctx context.Context, c *kgo.Client, topic string, partitions []int32, when int64) (map[int32]int64, error) {
 	request, t := kmsg.NewPtrListOffsetsRequest(), kmsg.NewListOffsetsRequestTopic()
 	t.Topic = topic
@@ -215,7 +218,7 @@ func offsetsAt(ctx context.Context, c *kgo.Client, topic string, partitions []in
 	}
 	for _, n := range partitions {
 		if _, ok := found[n]; !ok {
-			return nil, fmt.Errorf("offsets of partition %d of topic %q: the broker says nothing about it", n, topic)
+			return nil, fmt.Errorf("offsets of partition %d of topic %q: missing from the broker's response", n, topic)
 		}
 	}
 	return found, nil

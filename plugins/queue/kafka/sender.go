@@ -15,10 +15,10 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// batchBytes is an upper bound of a batch's overhead for a single message.
+// batchBytes is an upper bound on the record batch overhead for a single message.
 const batchBytes = 256
 
-var errGivenUp = errors.New("no confirmation by the broker: the connection was given up")
+var errGivenUp = errors.New("no confirmation from the broker: the connection was closed")
 
 // sender produces to one topic. The client is idempotent, and waits for all in-sync replicas.
 type sender struct {
@@ -26,10 +26,10 @@ type sender struct {
 	topic   string
 	largest int64
 	timeout time.Duration
-	// life ends when the client is replaced. Messages that it has not sent by then are never sent.
+	// life is canceled when the client is replaced. Messages not sent by then are never sent.
 	life context.Context
 	end  context.CancelFunc
-	// started has the messages of Start.
+	// started tracks the messages passed to Start.
 	started sends
 }
 
@@ -57,7 +57,7 @@ func (b *broker) Send(ctx context.Context, to mq.Target) (mq.Sender, error) {
 		return nil, err
 	}
 	if b.cfg.Split != "" {
-		if _, _, err := s.c.ProducerID(ctx); err != nil { // ends what the last process has left open
+		if _, _, err := s.c.ProducerID(ctx); err != nil { // ends any transaction left open by the previous process
 			s.Close()
 			return nil, fmt.Errorf("transactional ID %q: %w", b.cfg.Transactions, err)
 		}
@@ -67,7 +67,7 @@ func (b *broker) Send(ctx context.Context, to mq.Target) (mq.Sender, error) {
 	return s, nil
 }
 
-// largest returns the topic's limit for the size of a message; 0: unknown.
+// largest returns the topic's message size limit, or 0 if unknown.
 func largest(ctx context.Context, c *kgo.Client, topic string) int64 {
 	const name = "max.message.bytes"
 	r := kmsg.NewPtrDescribeConfigsRequest()
@@ -102,8 +102,8 @@ func (s *sender) Close() {
 	s.c.Close()
 }
 
-// produce waits for the broker's confirmation. The wait needs its own end, because the client
-// ignores the context of a message that may have arrived.
+// produce sends a record and waits for the confirmation. It watches ctx itself, because the
+// client ignores the context once a record may have reached the broker.
 func (s *sender) produce(ctx context.Context, r *kgo.Record) error {
 	doneCh := make(chan error, 1)
 	s.c.Produce(ctx, r, func(_ *kgo.Record, err error) { doneCh <- err })
@@ -113,7 +113,7 @@ func (s *sender) produce(ctx context.Context, r *kgo.Record) error {
 	case <-s.life.Done():
 		return errGivenUp
 	case <-ctx.Done():
-		return fmt.Errorf("no confirmation by the broker: %w", ctx.Err())
+		return fmt.Errorf("no confirmation from the broker: %w", ctx.Err())
 	}
 }
 
@@ -124,7 +124,7 @@ func (s *sender) Publish(ctx context.Context, m *mq.Message) error {
 	return s.result(m, s.produce(ctx, sent(m, s.topic)))
 }
 
-// Start implements mq.Starter.
+// Start implements mq.AsyncSender.
 func (s *sender) Start(m *mq.Message, done func(error)) bool {
 	one := s.started.add(done)
 	if one == nil {
@@ -134,8 +134,8 @@ func (s *sender) Start(m *mq.Message, done func(error)) bool {
 	return true
 }
 
-// result sorts the error of a message. After most errors the next message uses a new client, which
-// checks that a broker answers.
+// result classifies a produce error. After most errors, the next message uses a new client,
+// which checks that a broker is reachable.
 func (s *sender) result(m *mq.Message, err error) error {
 	if err == nil {
 		return nil
@@ -145,7 +145,7 @@ func (s *sender) result(m *mq.Message, err error) error {
 		if s.largest > 0 {
 			return mq.TooLarge(int64(len(m.Body)), m.HeaderBytes(), s.Largest())
 		}
-		return sdk.TooLarge(fmt.Errorf("%w: raise max.message.bytes of the topic, or give the port a claim_check", wrapped), 0)
+		return sdk.TooLarge(fmt.Errorf("%w; raise max.message.bytes on the topic, or add a claim_check to the port", wrapped), 0)
 	}
 	s.end()
 	for _, refused := range []error{

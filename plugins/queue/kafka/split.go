@@ -13,16 +13,16 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// MostSplit is the size of the largest message that is split, in bytes.
+// MaxSplit is the maximum size of a message that can be split, in bytes.
 const MostSplit = 64 << 20
 
-// mostRecords is how many records a message may have, so that a transaction ends within its timeout.
+// maxRecords limits the records per message, so that a transaction finishes within its timeout.
 const mostRecords = 1_000_000
 
-// pieces are the records of a message that is split. They are made when they are sent, because a
-// message of short lines has a million.
+// splitMessage is a message to be sent as several records. The records are built lazily, because
+// there can be a million of them.
 type pieces struct {
-	// whole has the key and headers that all records share.
+	// whole holds the key and headers that all records share.
 	whole     *kgo.Record
 	id        string
 	body      []byte
@@ -52,10 +52,10 @@ func (p *pieces) values() iter.Seq[[]byte] {
 	}
 }
 
-// allocated is how many records are allocated at once.
+// allocChunk is the number of records allocated at a time.
 const allocated = 1024
 
-// records returns the records, with IDs of their own.
+// records yields the records, each with its own ID.
 func (p *pieces) records() iter.Seq[*kgo.Record] {
 	return func(yield func(*kgo.Record) bool) {
 		var records []kgo.Record
@@ -88,10 +88,10 @@ func (p *pieces) records() iter.Seq[*kgo.Record] {
 	}
 }
 
-// check returns an error if there are too many records, or one is larger than the topic takes.
+// check returns an error if there are too many records or one exceeds the topic's size limit.
 func (p *pieces) check(limit int64) error {
 	if p.count > mostRecords {
-		return sdk.Permanent(fmt.Errorf("the message has %d records, and %d at most can be sent at once: nothing was sent", p.count, mostRecords))
+		return sdk.Permanent(fmt.Errorf("the message has %d records, but the limit is %d; nothing was sent", p.count, mostRecords))
 	}
 	if limit <= 0 {
 		return nil
@@ -104,7 +104,7 @@ func (p *pieces) check(limit int64) error {
 	for value := range p.values() {
 		number++
 		if size := shared + int64(len(value)); size > limit {
-			return sdk.Permanent(fmt.Errorf("record %d of %d has %d bytes, and the topic takes %d (max.message.bytes): nothing was sent", number, p.count, size, limit))
+			return sdk.Permanent(fmt.Errorf("record %d of %d is %d bytes, but the topic allows %d (max.message.bytes); nothing was sent", number, p.count, size, limit))
 		}
 	}
 	return nil
@@ -117,8 +117,8 @@ func partitionSeed(id string) int32 {
 	return int32(h.Sum32() >> 1)
 }
 
-// together is a partitioner that puts the records of a message without a key into one partition, so
-// that they keep their order. Records with a key go where every producer puts them.
+// messagePartitioner sends all records of a keyless message to one partition, which preserves
+// their order. Records with a key use the standard partitioner.
 type together struct{ byKey kgo.Partitioner }
 
 // ForTopic implements kgo.Partitioner.
@@ -131,7 +131,7 @@ type togetherInTopic struct{ byKey kgo.TopicPartitioner }
 // RequiresConsistency implements kgo.TopicPartitioner.
 func (togetherInTopic) RequiresConsistency(*kgo.Record) bool { return true }
 
-// Partition implements kgo.TopicPartitioner. Record.Partition has the seed of the record's message.
+// Partition implements kgo.TopicPartitioner. Record.Partition holds the message's partitionSeed.
 func (p togetherInTopic) Partition(r *kgo.Record, n int) int {
 	if len(r.Key) > 0 {
 		return p.byKey.Partition(r, n)

@@ -12,7 +12,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-func TestAMessageIsSplitAtItsSeparators(t *testing.T) {
+func TestSplitAtSeparators(t *testing.T) {
 	for body, want := range map[string][]string{
 		"": {""}, "a": {"a"}, "a\n": {"a"}, "a\nb": {"a", "b"}, "a\n\nb\n": {"a", "", "b"}, "\n": {""}, "\n\n": {"", ""},
 		strings.Repeat("x\n", 2*allocated+1): slices.Repeat([]string{"x"}, 2*allocated+1),
@@ -31,7 +31,7 @@ func TestAMessageIsSplitAtItsSeparators(t *testing.T) {
 	}
 }
 
-func TestAMessageOfManyRecordsTakesLittleMemory(t *testing.T) {
+func TestSplitAllocatesLazily(t *testing.T) {
 	m := &mq.Message{ID: "id", Body: bytes.Repeat([]byte("\n"), MostSplit)}
 	if err := split(m, "orders", "\n").check(1000); !sdk.IsPermanent(err) {
 		t.Errorf("%d records: got %v, want a permanent error", MostSplit, err)

@@ -7,14 +7,13 @@ import (
 	"time"
 )
 
-// sends are messages that are sent without a goroutine for each.
+// asyncSends tracks messages in flight without a goroutine for each.
 type sends struct {
 	wg sync.WaitGroup // for watch
 
 	mu   sync.Mutex
 	over bool
-	// all has the messages in the order of their start. Those that were answered stay until watch
-	// looks.
+	// all holds the sends in start order. Completed ones stay until watch removes them.
 	all []*send
 }
 
@@ -30,7 +29,7 @@ func (s *send) end(err error) {
 	}
 }
 
-// add returns nil when the connection was given up.
+// add registers a send. It returns nil if the connection is closed.
 func (s *sends) add(done func(error)) *send {
 	one := &send{since: time.Now(), done: done}
 	s.mu.Lock()
@@ -42,8 +41,9 @@ func (s *sends) add(done func(error)) *send {
 	return one
 }
 
-// watch gives the connection up when a message has had no answer in time: the client would wait for
-// ever for what may have arrived. Without the connection no message is answered.
+// watch closes the connection if a send times out, because the client would wait forever for a
+// record that may have reached the broker. Once the connection is closed, watch fails all
+// remaining sends.
 func (s *sends) watch(life context.Context, giveUp func(), timeout time.Duration) {
 	ticker := time.NewTicker(min(timeout, time.Second))
 	defer ticker.Stop()
@@ -66,8 +66,7 @@ func (s *sends) watch(life context.Context, giveUp func(), timeout time.Duration
 	}
 }
 
-// isOverdue drops the messages that were answered, and reports whether the oldest other one has waited
-// too long.
+// isOverdue removes completed sends and reports whether the oldest remaining one has timed out.
 func (s *sends) isOverdue(timeout time.Duration) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Settings with which a topic may lose messages.
+// Topic settings that can cause message loss.
 const (
 	cleanupPolicy  = "cleanup.policy"
 	uncleanLeaders = "unclean.leader.election.enable"
@@ -37,9 +37,9 @@ func checkTopic(ctx context.Context, c *kgo.Client, topic string) error {
 			}
 			switch {
 			case setting.Name == cleanupPolicy && strings.Contains(*setting.Value, "compact"):
-				return fmt.Errorf("topic %q removes a message when a later one has the same key (%s=%s), read or not: set it to delete, or set allow_loss: true", topic, cleanupPolicy, *setting.Value)
+				return fmt.Errorf("topic %q is compacted (%s=%s), which can delete unread messages; set the policy to delete, or set allow_loss: true", topic, cleanupPolicy, *setting.Value)
 			case setting.Name == uncleanLeaders && *setting.Value == "true":
-				return fmt.Errorf("topic %q lets a replica lead that lacks confirmed messages (%s=true): set it to false, or set allow_loss: true", topic, uncleanLeaders)
+				return fmt.Errorf("topic %q allows unclean leader election (%s=true), which can lose confirmed messages; set it to false, or set allow_loss: true", topic, uncleanLeaders)
 			}
 		}
 	}

@@ -14,12 +14,12 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// transactionBytes is the size from which on no further message joins a transaction.
+// transactionBytes is the size at which a transaction stops accepting more messages.
 const transactionBytes = 8 << 20
 
-// splitter sends each message as several records, in transactions: a reader of committed
-// transactions gets all records of a message, or none. A producer has one transaction at a time, so
-// the messages that come during one share the next.
+// splitter sends each message as several records in a transaction, so a read_committed consumer
+// sees all of them or none. A producer has only one open transaction, so messages that arrive
+// during one share the next.
 type splitter struct {
 	*sender
 	separator string
@@ -28,10 +28,10 @@ type splitter struct {
 	mu      sync.Mutex
 	waiting []*bundle // for the next transaction
 	over    bool
-	wakeCh  chan struct{} // capacity 1; filled when waiting has changed
+	wakeCh  chan struct{} // capacity 1; signaled when waiting changes
 }
 
-// bundle is one message.
+// queuedMessage is a message waiting for a transaction.
 type bundle struct {
 	*pieces
 	size int
@@ -40,9 +40,9 @@ type bundle struct {
 
 var _ mq.Starter = (*splitter)(nil)
 
-// transactional are the client's options. The next client with the same ID ends the transaction that
-// this one has left open; nothing else does so before the timeout, and until then no reader of
-// committed transactions gets any further.
+// transactional returns the client options for transactions. A new client with the same ID ends
+// any transaction that this one left open. Otherwise the transaction stays open until its
+// timeout and blocks read_committed consumers.
 func transactional(id string, timeout time.Duration) []kgo.Opt {
 	return []kgo.Opt{
 		kgo.TransactionalID(id), kgo.TransactionTimeout(3 * timeout),
@@ -56,7 +56,7 @@ func newSplitter(s *sender, separator string) *splitter {
 	return t
 }
 
-// Largest implements mq.Sender. The limit is that of each piece.
+// Largest implements mq.Sender. It returns 0, because the limit applies per record.
 func (t *splitter) Largest() int64 { return 0 }
 
 // Close implements mq.Sender.
@@ -66,7 +66,7 @@ func (t *splitter) Close() {
 	t.sender.Close()
 }
 
-// Publish implements mq.Sender. Each transaction is bounded, so the wait is, too.
+// Publish implements mq.Sender. It ignores the context, since each transaction has a timeout.
 func (t *splitter) Publish(_ context.Context, m *mq.Message) error {
 	doneCh := make(chan error, 1)
 	if err := t.add(m, func(err error) { doneCh <- err }); err != nil {
@@ -75,10 +75,10 @@ func (t *splitter) Publish(_ context.Context, m *mq.Message) error {
 	return <-doneCh
 }
 
-// Start implements mq.Starter.
+// Start implements mq.AsyncSender.
 func (t *splitter) Start(m *mq.Message, done func(error)) bool { return t.add(m, done) == nil }
 
-// add returns an error if nothing will be sent. Otherwise done is called.
+// add queues a message. If it returns an error, nothing is sent and done is not called.
 func (t *splitter) add(m *mq.Message, done func(error)) error {
 	b := &bundle{pieces: split(m, t.topic, t.separator), size: len(m.Body), done: done}
 	if err := b.check(t.sender.Largest()); err != nil {
@@ -94,7 +94,7 @@ func (t *splitter) add(m *mq.Message, done func(error)) error {
 	return nil
 }
 
-var errNotSent = sdk.Disconnected(errors.New("the connection was given up: nothing was sent"))
+var errNotSent = sdk.Disconnected(errors.New("the connection was closed; nothing was sent"))
 
 func (t *splitter) run() {
 	for {
@@ -136,8 +136,8 @@ func (t *splitter) next() []*bundle {
 	return all
 }
 
-// carry sends messages in one transaction. If the topic refuses a record, the others are sent without
-// its message.
+// sendAll sends messages in one transaction. If the topic rejects a record, it retries each
+// message in its own transaction.
 func (t *splitter) carry(all []*bundle) {
 	err := t.transact(all)
 	if sdk.IsPermanent(err) && len(all) > 1 {
@@ -151,8 +151,8 @@ func (t *splitter) carry(all []*bundle) {
 	}
 }
 
-// transact returns a plain error if the transaction may have been committed. After any other error
-// it was not.
+// transact runs one transaction. An unclassified error means that it may have committed. After
+// any other error, it did not.
 func (t *splitter) transact(all []*bundle) error {
 	ctx, cancel := context.WithTimeout(t.life, t.timeout)
 	defer cancel()
@@ -167,7 +167,7 @@ func (t *splitter) transact(all []*bundle) error {
 		}
 		if !errors.Is(err, kerr.OperationNotAttempted) && !errors.Is(err, kerr.TransactionAbortable) {
 			t.end()
-			return fmt.Errorf("transaction in topic %q: no confirmation by the broker: %w", t.topic, err)
+			return fmt.Errorf("transaction in topic %q: no confirmation from the broker: %w", t.topic, err)
 		}
 	}
 	err = fmt.Errorf("transaction in topic %q: %w", t.topic, err)
@@ -181,11 +181,11 @@ func (t *splitter) transact(all []*bundle) error {
 		}
 		return sdk.Permanent(err)
 	}
-	t.end() // the next client checks that a broker answers
+	t.end() // the next client checks that a broker is reachable
 	return sdk.Disconnected(err)
 }
 
-// produceAll returns the first error after the broker has answered for every record.
+// produceAll waits for the result of every record and returns the first error.
 func (t *splitter) produceAll(ctx context.Context, all []*bundle) error {
 	var mu sync.Mutex
 	var first error
@@ -212,8 +212,8 @@ func (t *splitter) produceAll(ctx context.Context, all []*bundle) error {
 	select {
 	case <-doneCh:
 		return first
-	case <-ctx.Done(): // the client waits on for what may have arrived
+	case <-ctx.Done(): // the client keeps waiting for records that may have arrived
 		t.end()
-		return fmt.Errorf("no confirmation by the broker: %w", ctx.Err())
+		return fmt.Errorf("no confirmation from the broker: %w", ctx.Err())
 	}
 }

@@ -18,26 +18,26 @@ import (
 const (
 	keyID    = "id:"
 	keyPlace = "at:"
-	keyNone  = "once:" // made up for one offer: a message that comes again is another one
+	keyNone  = "once:" // random, so a redelivery counts as a new message
 )
 
-// delivery is the delivery of one message.
+// delivery is a message in flight.
 type delivery struct {
 	ses  *session
 	m    *Message
 	item sdk.Item
-	// up ends when the broker may deliver the message again.
+	// up is canceled once the broker may redeliver the message.
 	up context.Context
-	// settled means that the broker has confirmed the acknowledgement.
+	// settled is set once the broker has confirmed the acknowledgment.
 	settled atomic.Bool
-	// buried means that the dead-letter queue has the message. Only settle uses the field.
+	// deadLettered is set once the dead-letter queue has the message. Only settle uses it.
 	buried bool
 }
 
 func (ses *session) delivery(m *Message) *delivery {
 	key, anonymous := ses.s.key(m)
 	if anonymous {
-		ses.s.env.Note("messages have no message ID, so one that the broker offers again after a failure is sent again: have the sender set message-id, or name a header that identifies them in message_id_header")
+		ses.s.env.Note("messages have no message ID, so redeliveries after a failure become duplicates; have the sender set message-id, or set message_id_header to a header that identifies each message")
 	}
 	up := ses.up
 	if m.Held != nil {
@@ -46,7 +46,7 @@ func (ses *session) delivery(m *Message) *delivery {
 	return &delivery{ses: ses, m: m, item: itemOf(key, m), up: up}
 }
 
-// key returns the item's key. A message without an ID gets a new key at every offer.
+// key returns the item key. A message without an ID gets a new key on every delivery.
 func (s *Source) key(m *Message) (key string, anonymous bool) {
 	if m.Place != "" {
 		return keyPlace + m.Place, false
@@ -82,20 +82,20 @@ func (m *Message) open(context.Context) (*sdk.Content, error) {
 	}, nil
 }
 
-// run delivers the message to the runtime, and repeats this with pauses until the message is
-// settled, the connection is lost, or ctx ends. Between the attempts the message is not returned to
-// the queue, because brokers count deliveries and drop a message after a number of them.
+// run passes the message to the runtime, and retries until it is settled, the connection is lost
+// or ctx is done. It does not requeue the message between attempts, because brokers drop a
+// message that reaches their delivery limit.
 func (d *delivery) run(ctx context.Context, deliver sdk.Deliver) {
 	for {
 		_, err := deliver(d.up, sdk.Delivery{Item: d.item, Open: d.m.open, Settle: d.settle})
 		if err != nil && d.up.Err() == nil && ctx.Err() == nil {
-			d.ses.s.env.Log.Debug("message is delivered again", "key", d.item.Key, "error", err)
+			d.ses.s.env.Log.Debug("retrying message", "key", d.item.Key, "error", err)
 		}
 		if d.settled.Load() {
 			return
 		}
 		if d.up.Err() != nil {
-			if d.m.Held != nil { // the connection is there, and has room for another message
+			if d.m.Held != nil { // the connection is still up, so free the message's slot
 				d.ses.in.Return(d.m)
 			}
 			return
@@ -110,7 +110,7 @@ func (d *delivery) run(ctx context.Context, deliver sdk.Deliver) {
 	}
 }
 
-// pause ends with ctx and with the connection.
+// pause sleeps for delay, or until ctx is done or the connection is lost.
 func (d *delivery) pause(ctx context.Context, delay time.Duration) {
 	timer := time.NewTimer(delay)
 	defer timer.Stop()
@@ -165,7 +165,7 @@ func deadLetter(key string, m *Message, reason string) *Message {
 	if dead.Headers == nil {
 		dead.Headers = map[string]any{}
 	}
-	// The ID is the same at every attempt, and short enough for every broker.
+	// The ID is stable across attempts and short enough for every broker.
 	dead.ID, dead.TimeToLive = uuid.NewSHA1(uuid.NameSpaceOID, []byte(key)).String(), 0
 	maps.DeleteFunc(dead.Headers, func(name string, _ any) bool { return countsDeliveries(name) })
 	dead.Headers[headerDeadKey] = key
@@ -180,12 +180,12 @@ func deadLetter(key string, m *Message, reason string) *Message {
 	return &dead
 }
 
-// revived returns the original message of a dead letter.
+// restore returns the original message of a dead letter.
 func revived(dead *Message) *Message {
 	m := *dead
 	m.Headers = maps.Clone(dead.Headers)
 	m.ID, m.Destination = Text(dead.Headers[headerDeadID]), Text(dead.Headers[headerDeadFrom])
-	m.TimeToLive, _ = time.ParseDuration(Text(dead.Headers[headerDeadTTL])) // 0 without one
+	m.TimeToLive, _ = time.ParseDuration(Text(dead.Headers[headerDeadTTL])) // 0 if the header is missing
 	if place, ok := strings.CutPrefix(Text(dead.Headers[headerDeadKey]), keyPlace); ok {
 		m.Place = place
 	}

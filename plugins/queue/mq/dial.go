@@ -15,7 +15,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// Servers has the addresses of one broker and the settings of its connections.
+// Servers holds the addresses and connection settings of one broker.
 type Servers struct {
 	// Addresses are host:port.
 	Addresses []string
@@ -23,7 +23,7 @@ type Servers struct {
 	TLS bool
 	// CAFile is a PEM file with the trusted certificates; default: the system's.
 	CAFile string
-	// Timeout bounds each write.
+	// Timeout limits each write.
 	Timeout time.Duration
 }
 
@@ -34,7 +34,7 @@ func ParseServers(broker, caFile string, timeout time.Duration) (Servers, error)
 	for one := range strings.SplitSeq(broker, ",") {
 		u, err := url.Parse(strings.TrimSpace(one))
 		if err != nil {
-			return s, errors.New("broker: not an address") // err would repeat it
+			return s, errors.New("broker: invalid address") // err would quote the URL, which may contain a password
 		}
 		s.Addresses = append(s.Addresses, u.Host)
 		s.TLS = s.TLS || strings.HasSuffix(strings.TrimSuffix(u.Scheme, "1"), "s")
@@ -96,7 +96,7 @@ func (s Servers) DialOne(ctx context.Context, network, address string) (net.Conn
 		cfg.RootCAs = x509.NewCertPool()
 		if !cfg.RootCAs.AppendCertsFromPEM(pem) {
 			c.Close()
-			return nil, fmt.Errorf("ca_file %s has no certificate in PEM form", s.CAFile)
+			return nil, fmt.Errorf("ca_file %s contains no PEM certificates", s.CAFile)
 		}
 	}
 	secure := tls.Client(c, cfg)
@@ -107,8 +107,8 @@ func (s Servers) DialOne(ctx context.Context, network, address string) (net.Conn
 	return secure, nil
 }
 
-// bounded is a connection with a deadline for every write, because a broker that blocks publishers
-// stops reading.
+// deadlineConn sets a deadline on every write, because a broker that blocks publishers stops
+// reading.
 type bounded struct {
 	net.Conn
 	timeout time.Duration

@@ -15,28 +15,28 @@ import (
 )
 
 const (
-	// shelfIdle is how long a search stays open, so that the next search can continue. Other
-	// consumers do not see the dead letters meanwhile.
+	// browserIdle is how long an idle browser stays open so that the next search can reuse it.
+	// During that time the dead letters it holds are hidden from other consumers.
 	shelfIdle = 5 * time.Second
-	// maxGraves bounds the dead letters in the index; each needs about 200 bytes.
+	// maxIndexed is the maximum size of the dead-letter index. Each entry takes about 200 bytes.
 	maxGraves = 100_000
-	// renewAfter is the number of deliveries after which a dead letter is replaced by a copy. Each
-	// search counts as a delivery of all dead letters that it passes, and brokers drop a message after
-	// a number of deliveries: quorum queues of RabbitMQ 4 after 20, unless configured otherwise.
+	// renewAfter is the delivery count at which a dead letter is replaced by a fresh copy. A
+	// search counts as a delivery of every dead letter it passes, and brokers drop messages at a
+	// delivery limit (20 by default for RabbitMQ 4 quorum queues).
 	renewAfter = 2
 )
 
-// graves finds dead letters by the key of the original message. A queue can only be read from its
-// front, so a search takes out all messages before the wanted dead letter, and indexes them without
-// their content. Consecutive searches read the queue once.
+// deadLetterIndex finds dead letters by the key of the original message. A queue can only be
+// read from the front, so a search holds all messages ahead of the one it wants, unacknowledged,
+// and indexes them without their content. Consecutive searches read the queue only once.
 type graves struct {
 	source *Source
 	// token is held during a search.
 	token chan struct{}
 
-	// These fields require the token:
+	// Guarded by token:
 	shelf Shelf
-	at    map[string]*Message // taken out, by key; without headers and body
+	at    map[string]*Message // held messages by key, without headers and body
 
 	mu   sync.Mutex
 	idle *time.Timer
@@ -48,39 +48,39 @@ func (s *Source) Recall(ctx context.Context, key string) (sdk.Delivery, error) {
 		return s.recallStored(ctx, store, key)
 	}
 	if s.cfg.DeadLetters == "" {
-		return sdk.Delivery{}, sdk.Permanent(errors.New("the location has no dead_letter_queue that suspended messages could be brought back from"))
+		return sdk.Delivery{}, sdk.Permanent(errors.New("cannot resume the message because the location has no dead_letter_queue"))
 	}
 	m, err := s.graves.find(ctx, key)
 	if m == nil && err == nil {
-		// Another node may have taken the dead letters out for a search of its own.
+		// Another node may be holding the dead letters for its own search.
 		if err = sleep(ctx, shelfIdle+time.Second); err == nil {
 			m, err = s.graves.find(ctx, key)
 		}
 	}
 	switch {
 	case err != nil:
-		return sdk.Delivery{}, sdk.Disconnected(fmt.Errorf("look for the dead letter of message %s: %w", key, err))
+		return sdk.Delivery{}, sdk.Disconnected(fmt.Errorf("find dead letter for message %s: %w", key, err))
 	case m == nil:
-		return sdk.Delivery{}, sdk.Gone(fmt.Errorf("message %s is not in queue %q any more", key, s.cfg.DeadLetters))
+		return sdk.Delivery{}, sdk.Gone(fmt.Errorf("message %s is no longer in queue %q", key, s.cfg.DeadLetters))
 	}
 	m = revived(m)
 	return sdk.Delivery{
 		Item: itemOf(key, m), Open: m.open,
 		Settle: func(ctx context.Context, v sdk.Verdict) error {
 			if v != sdk.Delivered {
-				return nil // it lies where it lay
+				return nil // the dead letter stays in its queue
 			}
 			return s.graves.remove(ctx, key)
 		},
 	}, nil
 }
 
-// recallStored reads a message again that the broker has kept. The message needs no further
-// acknowledgement.
+// recallStored rereads a message that the broker has retained. The message needs no further
+// acknowledgment.
 func (s *Source) recallStored(ctx context.Context, store Store, key string) (sdk.Delivery, error) {
 	place, ok := strings.CutPrefix(key, keyPlace)
 	if !ok {
-		return sdk.Delivery{}, sdk.Permanent(fmt.Errorf("key %q is not one of this broker's", key))
+		return sdk.Delivery{}, sdk.Permanent(fmt.Errorf("key %q is not valid for this kind of broker", key))
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.Timeout)
 	defer cancel()
@@ -89,7 +89,7 @@ func (s *Source) recallStored(ctx context.Context, store Store, key string) (sdk
 	case err != nil:
 		return sdk.Delivery{}, sdk.Disconnected(err)
 	case m == nil:
-		return sdk.Delivery{}, sdk.Gone(fmt.Errorf("message %s is not stored any more", place))
+		return sdk.Delivery{}, sdk.Gone(fmt.Errorf("the broker no longer has message %s", place))
 	}
 	return sdk.Delivery{
 		Item: itemOf(key, m), Open: m.open,
@@ -108,7 +108,7 @@ func sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// find returns the dead letter of a key, nil if there is none.
+// find returns the dead letter for key, or nil if there is none.
 func (g *graves) find(ctx context.Context, key string) (*Message, error) {
 	release, err := g.acquire(ctx)
 	if err != nil {
@@ -133,13 +133,13 @@ func (g *graves) remove(ctx context.Context, key string) error {
 	err = g.shelf.Accept(ctx, g.at[key])
 	if err != nil {
 		g.shut()
-		return fmt.Errorf("delete the dead letter of message %s: %w", key, err)
+		return fmt.Errorf("delete dead letter for message %s: %w", key, err)
 	}
 	delete(g.at, key)
 	return nil
 }
 
-// acquire takes the token, with the shelf open.
+// acquire takes the token and opens the browser if necessary.
 func (g *graves) acquire(ctx context.Context) (release func(), err error) {
 	select {
 	case g.token <- struct{}{}:
@@ -172,7 +172,7 @@ func (g *graves) acquire(ctx context.Context) (release func(), err error) {
 	}, nil
 }
 
-// rest replaces the timer that ends an idle search.
+// setIdleTimer replaces the timer that closes an idle browser.
 func (g *graves) rest(next *time.Timer) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -182,7 +182,7 @@ func (g *graves) rest(next *time.Timer) {
 	g.idle = next
 }
 
-// look searches from where the last search has ended.
+// search continues from where the previous search stopped.
 func (g *graves) look(ctx context.Context, key string) (*Message, error) {
 	if m := g.at[key]; m != nil {
 		delete(g.at, key)
@@ -208,11 +208,11 @@ func (g *graves) look(ctx context.Context, key string) (*Message, error) {
 			continue
 		}
 		if found == "" {
-			found = "?" + fmt.Sprint(len(g.at)) // not ours: it goes back when the shelf is closed
+			found = "?" + fmt.Sprint(len(g.at)) // not ours; it is requeued when the browser closes
 		}
 		if len(g.at) >= maxGraves {
 			g.shut()
-			return nil, fmt.Errorf("queue %q has more than %d messages before this one: remove some", g.source.cfg.DeadLetters, maxGraves)
+			return nil, fmt.Errorf("queue %q has more than %d messages ahead of this one; remove some of them", g.source.cfg.DeadLetters, maxGraves)
 		}
 		g.at[found] = &Message{Raw: m.Raw, Number: m.Number}
 		if found == key {
@@ -221,8 +221,9 @@ func (g *graves) look(ctx context.Context, key string) (*Message, error) {
 	}
 }
 
-// hasCopy reports whether a dead letter can be deleted because the queue has a copy: one that a crash
-// has left, or one that is made now because the dead letter was delivered often.
+// hasCopy reports whether a dead letter can be deleted because the queue has a copy. The copy is
+// either left over from a crash, or created here because the delivery count has reached
+// renewAfter.
 func (g *graves) hasCopy(ctx context.Context, key string, m *Message) bool {
 	if was := g.at[key]; was != nil {
 		return was.Number == 0 || was.Number != m.Number
@@ -230,8 +231,8 @@ func (g *graves) hasCopy(ctx context.Context, key string, m *Message) bool {
 	return m.Deliveries >= renewAfter && g.copyToEnd(ctx, m)
 }
 
-// copyToEnd sends a copy of a dead letter to the end of its queue, and reports whether the broker has
-// confirmed the copy. If not, the search goes on with the dead letter itself.
+// copyToEnd publishes a copy of a dead letter to the end of its queue and reports whether the
+// broker confirmed it. If not, the search continues with the original.
 func (g *graves) copyToEnd(ctx context.Context, m *Message) bool {
 	ctx, cancel := context.WithTimeout(ctx, g.source.cfg.Timeout)
 	defer cancel()
@@ -241,13 +242,13 @@ func (g *graves) copyToEnd(ctx context.Context, m *Message) bool {
 	maps.DeleteFunc(copied.Headers, func(name string, _ any) bool { return countsDeliveries(name) })
 	err := g.source.letters.publish(ctx, &copied)
 	if err != nil {
-		g.source.env.Log.Warn("a dead letter cannot be renewed, and is lost when it reaches its queue's limit of deliveries",
+		g.source.env.Log.Warn("cannot renew dead letter; it will be lost when it reaches the queue's delivery limit",
 			"key", Text(m.Headers[headerDeadKey]), "deliveries", m.Deliveries, "error", err)
 	}
 	return err == nil
 }
 
-// shut ends the search; all dead letters are in their queue again.
+// closeBrowser closes the browser, which requeues all dead letters.
 func (g *graves) shut() {
 	if g.shelf != nil {
 		g.shelf.Close()
@@ -255,7 +256,7 @@ func (g *graves) shut() {
 	g.shelf, g.at = nil, nil
 }
 
-// close ends an idle search.
+// close waits for any running search, then closes the browser.
 func (g *graves) close() {
 	g.token <- struct{}{}
 	defer func() { <-g.token }()

@@ -9,7 +9,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// deadQueue is a queue of dead letters whose broker hands a message out again when its lock is lost.
+// deadQueue is a dead-letter queue that redelivers a message when its lock is lost.
 type deadQueue struct {
 	Broker
 	waiting, deleted []*Message
@@ -38,9 +38,9 @@ func (q *deadQueue) Accept(_ context.Context, m *Message) error {
 	return nil
 }
 
-// A search may take longer than the locks of the dead letters that it has received. A dead letter
-// that comes a second time is then not a copy, and must not be deleted.
-func TestASearchDeletesCopiesOnly(t *testing.T) {
+// A search can outlast the locks on the dead letters it holds. A redelivered dead letter is not
+// a copy and must not be deleted.
+func TestSearchDeletesOnlyCopies(t *testing.T) {
 	copied := dead("b", 4)
 	q := &deadQueue{waiting: []*Message{dead("a", 1), dead("b", 2), dead("a", 1), copied, dead("c", 5)}}
 	s := NewSource(q, SourceConfig{DeadLetters: "dead", Timeout: time.Minute}, sdk.Env{})
@@ -48,7 +48,7 @@ func TestASearchDeletesCopiesOnly(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !slices.Equal(q.deleted, []*Message{copied}) {
-		t.Errorf("%d messages were deleted, want the copy alone", len(q.deleted))
+		t.Errorf("%d messages were deleted, want only the copy", len(q.deleted))
 	}
 	if err := s.Close(); err != nil {
 		t.Error(err)

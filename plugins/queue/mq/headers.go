@@ -18,12 +18,12 @@ import (
 
 // Headers that this adapter writes and reads.
 const (
-	headerOwn         = "Fairlead-" // all begin so
+	headerOwn         = "Fairlead-" // common prefix
 	headerRedelivered = "Fairlead-Redelivered"
 	headerPartName    = "Fairlead-Part-Name"
 	headerContext     = "Fairlead-Context-" // followed by the property's name
 
-	// Headers of dead letters, from which the original message is restored.
+	// Dead-letter headers, used to restore the original message.
 	headerDead     = "Fairlead-Dead-Letter-"
 	headerDeadKey  = headerDead + "Key"
 	headerDeadFrom = headerDead + "Queue"
@@ -32,7 +32,7 @@ const (
 	headerDeadTTL  = headerDead + "Time-To-Live"
 )
 
-// Context properties that correspond to the properties of a message, in both directions.
+// Context properties that map to message properties in both directions.
 const (
 	propMessageID   = "queue.message_id"
 	propDestination = "queue.destination"
@@ -46,8 +46,8 @@ const (
 	propHeader      = "queue.header." // followed by the header's name
 )
 
-// encode returns the message without its body. takes selects the context properties that become
-// headers.
+// encode returns the outgoing message without its body. include selects the context properties
+// to send as headers.
 func encode(m *sdk.Message, takes func(name string) bool) (*Message, error) {
 	out := &Message{
 		ID: m.ID, ContentType: m.Body().ContentType, Headers: map[string]any{},
@@ -57,7 +57,7 @@ func encode(m *sdk.Message, takes func(name string) bool) (*Message, error) {
 	if v := m.Context[propSequence]; v != "" {
 		n, err := strconv.ParseUint(v, 10, 32)
 		if err != nil {
-			return nil, fmt.Errorf("%s is %q, want a whole number", propSequence, v)
+			return nil, fmt.Errorf("%s is %q; it must be a non-negative integer", propSequence, v)
 		}
 		sequence := uint32(n)
 		out.GroupSequence = &sequence
@@ -65,7 +65,7 @@ func encode(m *sdk.Message, takes func(name string) bool) (*Message, error) {
 	if v := m.Context[propPriority]; v != "" {
 		n, err := strconv.ParseUint(v, 10, 8)
 		if err != nil {
-			return nil, fmt.Errorf("%s is %q, want 0 to 255", propPriority, v)
+			return nil, fmt.Errorf("%s is %q; it must be between 0 and 255", propPriority, v)
 		}
 		priority := uint8(n)
 		out.Priority = &priority
@@ -73,7 +73,7 @@ func encode(m *sdk.Message, takes func(name string) bool) (*Message, error) {
 	if v := m.Context[propTimeToLive]; v != "" {
 		d, err := time.ParseDuration(v)
 		if err != nil || d < time.Millisecond {
-			return nil, fmt.Errorf("%s is %q, want a duration such as 30s", propTimeToLive, v)
+			return nil, fmt.Errorf("%s is %q; it must be a duration such as 30s", propTimeToLive, v)
 		}
 		out.TimeToLive = d
 	}
@@ -98,8 +98,8 @@ func encode(m *sdk.Message, takes func(name string) bool) (*Message, error) {
 	return out, nil
 }
 
-// brokersOwn reports whether a header is one by which RabbitMQ counts deliveries and notes where a
-// message was refused or expired. A message that is sent on is another one, without such a past.
+// isBrokerHeader reports whether RabbitMQ uses the header to count deliveries or to record
+// dead-lettering. A forwarded message is a new message and must not inherit that history.
 func brokersOwn(header string) bool {
 	header = strings.ToLower(header)
 	return header == "x-death" || countsDeliveries(header) ||
@@ -110,9 +110,9 @@ func countsDeliveries(header string) bool {
 	return header == "x-delivery-count" || header == "x-acquired-count"
 }
 
-// decode returns the context of a received message. Headers that Fairlead has written become the
-// original properties, all other headers queue.header.NAME. Properties that only the runtime and
-// this adapter may set are not read from headers.
+// decode returns the context of a received message. Fairlead-Context- headers are restored to
+// their original properties, and all others become queue.header.NAME. Headers cannot set the
+// reserved fairlead.* and queue.* properties.
 func decode(m *Message) map[string]string {
 	context := map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(m.Headers)) {
@@ -144,7 +144,7 @@ func decode(m *Message) map[string]string {
 	return context
 }
 
-// Text is a header's value as text.
+// Text formats a header value as a string.
 func Text(value any) string {
 	switch v := value.(type) {
 	case nil:

@@ -2,12 +2,12 @@ package mq
 
 import "fmt"
 
-// Transient returns the refusal of a queue that the broker keeps in memory only.
+// Transient returns the error for a non-durable queue.
 func Transient(queue string) error {
-	return fmt.Errorf("queue %q is transient, so its messages are lost when the broker restarts: make it durable, or set allow_loss: true", queue)
+	return fmt.Errorf("queue %q is transient and loses its messages when the broker restarts; use a durable queue, or set allow_loss: true", queue)
 }
 
-// AutoDeleted returns the refusal of a queue that deletes itself.
+// AutoDeleted returns the error for an auto-delete queue.
 func AutoDeleted(queue string) error {
-	return fmt.Errorf("queue %q is deleted with its messages when the last consumer leaves (auto-delete): make one that stays, or set allow_loss: true", queue)
+	return fmt.Errorf("queue %q is auto-delete and loses its messages when the last consumer disconnects; recreate it without auto-delete, or set allow_loss: true", queue)
 }

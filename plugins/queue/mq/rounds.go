@@ -5,15 +5,15 @@ import (
 	"sync"
 )
 
-// Rounds confirms acknowledgements in protocols that do not confirm them. A broker handles
-// everything on a channel in order, so the reply to a request proves that the broker has received
-// all earlier acknowledgements. Concurrent calls share a request.
+// AckBarrier confirms acknowledgments in protocols that do not confirm them. A broker processes
+// a channel in order, so the reply to any request proves that it has received all earlier
+// acknowledgments. Concurrent calls share one request.
 type Rounds struct {
 	// Ask sends a request and returns when the reply has arrived or the connection has ended.
 	Ask func() error
 
 	mu      sync.Mutex
-	waiting *round // for the next request
+	waiting *round // callers waiting for the next request
 	running bool
 }
 
@@ -22,7 +22,7 @@ type round struct {
 	err    error
 }
 
-// Confirm returns nil when the broker has received all acknowledgements sent before the call.
+// Confirm returns nil once the broker has received all acknowledgments sent before the call.
 func (r *Rounds) Confirm(ctx context.Context) error {
 	r.mu.Lock()
 	if r.waiting == nil {
@@ -42,7 +42,7 @@ func (r *Rounds) Confirm(ctx context.Context) error {
 	}
 }
 
-// run sends requests until no call waits.
+// run sends requests until no callers are waiting.
 func (r *Rounds) run() {
 	for {
 		r.mu.Lock()

@@ -7,7 +7,7 @@ import "maps"
 // other names.
 var routingHeaders = map[string]string{"CC": headerOwn + "Original-CC", "BCC": headerOwn + "Original-BCC"}
 
-// EscapeRouting returns the headers with those that route renamed. It does not modify its argument.
+// EscapeRouting returns headers with CC and BCC renamed. It does not modify its argument.
 func EscapeRouting(headers map[string]any) map[string]any {
 	for name, escaped := range routingHeaders {
 		headers = renamed(headers, name, escaped)

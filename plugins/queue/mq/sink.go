@@ -13,18 +13,17 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// SinkConfig says how a port sends.
+// SinkConfig configures a Sink.
 type SinkConfig struct {
 	To Target
-	// Takes says which context properties travel as headers.
+	// Takes reports whether a context property is sent as a header.
 	Takes func(name string) bool
-	// Group returns the session that a message belongs to, where the port says so; nil: the
-	// message's context does.
+	// Group returns the session ID for a message. If nil, the ID comes from the message's context.
 	Group func(m *sdk.Message) (string, error)
-	// Timeout bounds each connect.
+	// Timeout limits each connection attempt.
 	Timeout time.Duration
-	// Most is the size of the largest message that the driver divides, which is held in memory; 0: it
-	// divides none.
+	// Most is the maximum size of a message that the driver splits in memory, or 0 if it does
+	// not split messages.
 	Most int64
 }
 
@@ -41,7 +40,7 @@ var (
 	_ sdk.Examiner = (*Sink)(nil)
 )
 
-// NewSink returns a sink, which connects at the first send.
+// NewSink returns a sink that connects on the first send.
 func NewSink(b Broker, cfg SinkConfig) *Sink {
 	return &Sink{cfg: cfg, broker: b, out: newOutbox(b, cfg.To, cfg.Timeout)}
 }
@@ -68,10 +67,10 @@ func (s *Sink) Send(ctx context.Context, m *sdk.Message) error {
 	return s.out.publish(ctx, out)
 }
 
-// withoutBody returns the message with its headers.
+// withoutBody builds the outgoing message's properties and headers.
 func (s *Sink) withoutBody(m *sdk.Message) (*Message, error) {
 	if n := len(m.Parts); n != 1 {
-		return nil, sdk.Permanent(fmt.Errorf("message has %d parts and a queue message holds one; route it to another adapter", n))
+		return nil, sdk.Permanent(fmt.Errorf("message has %d parts, but a queue message can hold only one; route it to another adapter", n))
 	}
 	out, err := encode(m, s.cfg.Takes)
 	if err == nil && s.cfg.Group != nil {
@@ -83,26 +82,26 @@ func (s *Sink) withoutBody(m *sdk.Message) (*Message, error) {
 // addBody reads the content, unless it is too large.
 func (s *Sink) addBody(out *Message, body *sdk.MessagePart, to Sender) (err error) {
 	if s.cfg.Most > 0 && body.Size > s.cfg.Most {
-		return sdk.Permanent(fmt.Errorf("content of %d bytes is more than the port splits, %d bytes", body.Size, s.cfg.Most))
+		return sdk.Permanent(fmt.Errorf("content is %d bytes; the limit for split is %d bytes", body.Size, s.cfg.Most))
 	}
 	if limit := to.Largest(); limit > 0 && body.Size+int64(out.HeaderBytes()) > limit {
 		return TooLarge(body.Size, out.HeaderBytes(), limit)
 	}
 	if out.Body, err = read(body); err != nil {
-		return sdk.Busy(err) // nothing has gone out
+		return sdk.Busy(err) // nothing was sent
 	}
 	return nil
 }
 
-// TooLarge returns the error for a message above the broker's limit.
+// TooLarge returns the error for a message that exceeds the broker's size limit.
 func TooLarge(size int64, headers int, limit int64) error {
-	return sdk.TooLarge(fmt.Errorf("content of %d bytes with %d bytes of headers is more than the broker takes in one message, %d bytes; raise its limit, or give the port a claim_check", size, headers, limit), limit)
+	return sdk.TooLarge(fmt.Errorf("%d bytes of content plus %d bytes of headers exceed the broker's limit of %d bytes; raise the limit, or add a claim_check to the port", size, headers, limit), limit)
 }
 
 var rabbitLimit = regexp.MustCompile(`message size (\d+) is larger than (?:configured )?max size (\d+)`)
 
-// RabbitLimit parses RabbitMQ's error for a message above its limit, and returns the message's size
-// and the limit; 0: the text is another error.
+// RabbitLimit parses RabbitMQ's error for an oversized message and returns the size and the
+// limit. It returns zeros for any other error.
 func RabbitLimit(said string) (size, limit int64) {
 	if found := rabbitLimit.FindStringSubmatch(said); found != nil {
 		size, _ = strconv.ParseInt(found[1], 10, 64)
@@ -111,7 +110,7 @@ func RabbitLimit(said string) (size, limit int64) {
 	return size, limit
 }
 
-// read returns the content, which must not be changed.
+// read returns the content. The caller must not modify it.
 func read(part *sdk.MessagePart) ([]byte, error) {
 	if content, inMemory := part.Bytes(); inMemory {
 		return content, nil
@@ -128,7 +127,7 @@ func read(part *sdk.MessagePart) ([]byte, error) {
 	return body, nil
 }
 
-// Connect makes sure that there is a connection.
+// Connect connects to the broker if necessary.
 func (s *Sink) Connect(ctx context.Context) error {
 	_, err := s.out.sender(ctx)
 	return err
@@ -145,13 +144,13 @@ func (s *Sink) Examine(ctx context.Context, x *sdk.Examination) error {
 	return err
 }
 
-// outbox keeps a connection to a target. It connects at the first use, and again after the
-// connection was lost.
+// publisher manages the connection to a target. It connects on first use and after the
+// connection is lost.
 type outbox struct {
 	broker  Broker
 	to      Target
 	timeout time.Duration
-	// dialing has capacity 1 and is full during a connect.
+	// dialing is a semaphore held during a dial.
 	dialing chan struct{}
 
 	mu     sync.Mutex
@@ -163,7 +162,6 @@ func newOutbox(b Broker, to Target, timeout time.Duration) *outbox {
 	return &outbox{broker: b, to: to, timeout: timeout, dialing: make(chan struct{}, 1)}
 }
 
-// publish sends a message.
 func (o *outbox) publish(ctx context.Context, m *Message) error {
 	to, err := o.sender(ctx)
 	if err != nil {
@@ -218,7 +216,7 @@ func (o *outbox) current() (now Sender, closed bool) {
 	return nil, o.closed
 }
 
-// leave replaces the connection and closes the previous one.
+// replace swaps in a new connection and closes the previous one.
 func (o *outbox) leave(next Sender) {
 	o.mu.Lock()
 	was := o.now
@@ -233,7 +231,7 @@ func (o *outbox) close() {
 	o.mu.Lock()
 	o.closed = true
 	o.mu.Unlock()
-	o.dialing <- struct{}{} // a dial under way is bounded by its timeout
+	o.dialing <- struct{}{} // waits at most one timeout for a dial in progress
 	defer func() { <-o.dialing }()
 	o.leave(nil)
 }

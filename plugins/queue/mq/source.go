@@ -12,21 +12,21 @@ import (
 
 // SourceConfig configures a Source.
 type SourceConfig struct {
-	// DeadLetters is the queue for suspended messages; empty: the broker's rules for rejected
-	// messages apply.
+	// DeadLetters is the queue for suspended messages. If empty, they are rejected and the
+	// broker's own policy applies.
 	DeadLetters string
 	// IDHeader names the header that identifies a message, instead of its message ID.
 	IDHeader string
-	// Most is how many messages are held at a time.
+	// Most is the maximum number of messages held at a time.
 	Most int
-	// RetryDelay is the wait before a message is delivered again.
+	// RetryDelay is the delay before a message is retried.
 	RetryDelay time.Duration
-	// Timeout bounds each connect and each answer to the broker.
+	// Timeout limits each connection attempt and each acknowledgment.
 	Timeout time.Duration
 }
 
-// errLost is the cause of contexts that end with the connection.
-var errLost = errors.New("connection to broker lost: it takes back what was not acknowledged")
+// errLost is the cancellation cause when the connection drops.
+var errLost = errors.New("connection to broker lost; unacknowledged messages will be redelivered")
 
 // Source receives from one queue.
 type Source struct {
@@ -34,7 +34,7 @@ type Source struct {
 	env    sdk.Env
 	broker Broker
 
-	letters *outbox // to the dead letters
+	letters *outbox // publishes dead letters
 	graves  graves
 	// sessions end with their last delivery.
 	sessions sync.WaitGroup
@@ -45,7 +45,7 @@ var (
 	_ sdk.Examiner = (*Source)(nil)
 )
 
-// NewSource returns a source, which connects when Run is called.
+// NewSource returns a source that connects when Run is called.
 func NewSource(b Broker, cfg SourceConfig, env sdk.Env) *Source {
 	s := &Source{cfg: cfg, env: env, broker: b}
 	s.letters = newOutbox(b, Target{Queue: cfg.DeadLetters}, cfg.Timeout)
@@ -55,14 +55,14 @@ func NewSource(b Broker, cfg SourceConfig, env sdk.Env) *Source {
 
 // Close implements sdk.PushedSource.
 func (s *Source) Close() error {
-	s.sessions.Wait() // the SDK has seen the end of every delivery
+	s.sessions.Wait() // the SDK has already waited for all deliveries
 	s.graves.close()
 	s.letters.close()
 	return nil
 }
 
-// Run receives until ctx ends or the connection is lost. Messages are delivered concurrently, or
-// one after the other if the location is ordered. When ctx ends, the deliveries under way continue,
+// Run receives until ctx is done or the connection is lost. Messages are delivered concurrently,
+// or one at a time if the location is ordered. When ctx is done, deliveries in flight continue
 // and are acknowledged on the same connection.
 func (s *Source) Run(ctx context.Context, deliver sdk.Deliver) error {
 	in, err := s.receiver(ctx)
@@ -80,7 +80,7 @@ func (s *Source) Run(ctx context.Context, deliver sdk.Deliver) error {
 	}
 	if err != nil {
 		ses.down(errLost)
-		end() // soon: what is held is the broker's again
+		end() // returns quickly, because the deliveries were just canceled
 		return sdk.Disconnected(err)
 	}
 	stopping, cancel := context.WithTimeout(ses.up, s.cfg.Timeout)
@@ -106,11 +106,11 @@ func (s *Source) receiver(ctx context.Context) (Receiver, error) {
 	return s.broker.Receive(ctx, most, s.env.Ordered)
 }
 
-// session is the use of one connection.
+// session holds the state of one connection.
 type session struct {
 	s  *Source
 	in Receiver
-	// up ends when the connection is lost.
+	// up is canceled when the connection is lost.
 	up         context.Context
 	down       context.CancelCauseFunc
 	deliveries sync.WaitGroup
@@ -124,7 +124,7 @@ func (ses *session) watch() {
 	}
 }
 
-// receive returns nil when ctx has ended.
+// receive delivers messages until the receiver fails. It returns nil when ctx is done.
 func (ses *session) receive(ctx context.Context, deliver sdk.Deliver) error {
 	for {
 		m, err := ses.in.Next(ctx)
@@ -166,7 +166,7 @@ func (s *Source) Examine(ctx context.Context, x *sdk.Examination) error {
 		return nil
 	}
 	if s.cfg.DeadLetters == "" {
-		x.Warn("without dead_letter_queue a suspended message is refused: it is gone unless the broker has a rule for it")
+		x.Warn("without dead_letter_queue, suspended messages are rejected, and are lost unless the broker dead-letters them")
 		return nil
 	}
 	if found, err = s.broker.Look(ctx, Target{Queue: s.cfg.DeadLetters}); err != nil {

@@ -6,17 +6,18 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// Starter is a Sender that can have many messages under way without a goroutine for each.
+// AsyncSender is a Sender that can have many messages in flight without a goroutine for each.
 type Starter interface {
 	Sender
-	// Start is Publish without the wait: it calls done once with what Publish would return, from any
-	// goroutine, and bounds the time until then. It returns false if it cannot send now.
+	// Start is the asynchronous form of Publish. It calls done exactly once, from any goroutine
+	// and within a bounded time, with the error that Publish would return. It returns false if
+	// it cannot send now.
 	Start(m *Message, done func(error)) (started bool)
 }
 
 var _ sdk.AsyncSink = (*Sink)(nil)
 
-// Start implements sdk.Starter.
+// Start sends a message asynchronously, if the driver supports that and is connected.
 func (s *Sink) Start(_ context.Context, m *sdk.Message, done func(error)) (started bool) {
 	now, _ := s.out.current()
 	to, ok := now.(Starter)
@@ -27,5 +28,5 @@ func (s *Sink) Start(_ context.Context, m *sdk.Message, done func(error)) (start
 	if err == nil {
 		err = s.addBody(out, m.Body(), to)
 	}
-	return err == nil && to.Start(out, done) // Send returns the error
+	return err == nil && to.Start(out, done) // the fallback to Send reports the error
 }

@@ -12,10 +12,10 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// Within bounds every wait of the mail adapters' tests.
+// Within limits every wait in the mail adapters' tests.
 const Within = 20 * time.Second
 
-// With returns a copy of endpoint properties with some changed, given as name and value by turns.
+// With returns a copy of endpoint properties with overrides, given as alternating names and values.
 func With(base map[string]any, pairs ...any) map[string]any {
 	out := maps.Clone(base)
 	for i := 0; i < len(pairs); i += 2 {
@@ -24,10 +24,10 @@ func With(base map[string]any, pairs ...any) map[string]any {
 	return out
 }
 
-// WaitFor waits for a condition that another goroutine brings about.
+// WaitFor waits until a condition is true.
 var WaitFor = await.Until
 
-// Contains checks that an error has each of the texts.
+// Contains checks that err contains each of the substrings.
 func Contains(t testing.TB, err error, parts ...string) {
 	t.Helper()
 	if err == nil {

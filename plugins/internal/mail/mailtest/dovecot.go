@@ -25,9 +25,9 @@ type Dovecot struct {
 	count   atomic.Int64
 }
 
-// StartDovecot starts a server that ends with the test, or skips the test where
-// the scripts or the server are not installed. The settings are those of the
-// start script's environment, such as "LOCK=1".
+// StartDovecot starts a server for the duration of the test, or skips the test if the scripts or
+// the server are not installed. settings are environment variables for the start script, such as
+// "LOCK=1".
 func StartDovecot(t testing.TB, settings ...string) *Dovecot {
 	t.Helper()
 	s := servers.Start(t, "dovecot", settings...)
@@ -37,12 +37,12 @@ func StartDovecot(t testing.TB, settings ...string) *Dovecot {
 	}
 }
 
-// Address of the port that lies so far from the first.
+// Address returns the address of Port+offset.
 func (d *Dovecot) Address(offset int) string {
 	return net.JoinHostPort(d.Host, strconv.Itoa(d.Port+offset))
 }
 
-// Deliver puts a mail into the mailbox, at once and whole.
+// Deliver atomically adds an email to the mailbox.
 func (d *Dovecot) Deliver(t testing.TB, mail []byte) {
 	t.Helper()
 	name := fmt.Sprintf("%d.M%06d.test", time.Now().Unix(), d.count.Add(1))
@@ -58,7 +58,7 @@ func (d *Dovecot) Deliver(t testing.TB, mail []byte) {
 	}
 }
 
-// Mails returns what is in the mailbox.
+// Mails returns the emails in the mailbox.
 func (d *Dovecot) Mails(t testing.TB) [][]byte {
 	t.Helper()
 	var mails [][]byte

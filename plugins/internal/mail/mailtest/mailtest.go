@@ -1,6 +1,5 @@
-// Package mailtest makes mails for the tests of mail adapters and takes them
-// apart again, with other means than the adapters' own. It also starts a real
-// server where one is installed.
+// Package mailtest builds and parses emails for the mail adapters' tests, independently of the
+// adapters' own code. It also starts a real server if one is installed.
 package mailtest
 
 import (
@@ -13,7 +12,7 @@ import (
 	"strings"
 )
 
-// Compose makes a mail that carries content, with name as its subject.
+// Compose builds an email with the given content and with name as its subject.
 func Compose(name string, content []byte) []byte {
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "From: Sender <sender@example.org>\r\nTo: edi@example.org\r\nSubject: %s\r\n", mime.BEncoding.Encode("utf-8", name))
@@ -26,7 +25,7 @@ func Compose(name string, content []byte) []byte {
 	return b.Bytes()
 }
 
-// Content takes the content out of a mail that Compose made.
+// Content extracts the content from an email built by Compose.
 func Content(mail []byte) ([]byte, error) {
 	m, err := netmail.ReadMessage(bytes.NewReader(mail))
 	if err != nil {
@@ -35,7 +34,7 @@ func Content(mail []byte) ([]byte, error) {
 	return io.ReadAll(base64.NewDecoder(base64.StdEncoding, m.Body))
 }
 
-// Name takes the name out of a mail that Compose made.
+// Name extracts the name from an email built by Compose.
 func Name(mail []byte) string {
 	m, err := netmail.ReadMessage(bytes.NewReader(mail))
 	if err != nil {

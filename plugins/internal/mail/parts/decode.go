@@ -11,8 +11,8 @@ import (
 	"strings"
 )
 
-// encodings are the ways in which transfer encodings are written (RFC 2045, 6), and what they
-// mean; empty: the content is as it is.
+// encodings maps the spellings of transfer encodings (RFC 2045, 6) to decoders. An empty value
+// means no encoding.
 var encodings = map[string]string{
 	"": "", "7bit": "", "8bit": "", "binary": "", "7-bit": "", "8-bit": "", "none": "", "plain": "", "text": "", "ascii": "", "utf-8": "",
 	"quoted-printable": "qp", "quoted": "qp", "quotedprintable": "qp", "quoted_printable": "qp",
@@ -29,7 +29,7 @@ func transferEncoding(field string) (string, error) {
 	return encoding, nil
 }
 
-// decode undoes a transfer encoding.
+// decode reverses a transfer encoding.
 func decode(encoding string, r io.Reader) io.Reader {
 	switch encoding {
 	case "qp":
@@ -42,18 +42,18 @@ func decode(encoding string, r io.Reader) io.Reader {
 	return r
 }
 
-// lines decodes line by line, or piece by piece where lines are very long.
+// lines decodes line by line, or in chunks if a line is very long.
 type lines struct {
 	r    *bufio.Reader
-	out  []byte // decoded, and not read yet
-	left []byte // of out
+	out  []byte // decoded data
+	left []byte // unread part of out
 	err  error
 }
 
-// pieceSize is how much is decoded at once, so that whoever writes it need not write each line.
+// chunkSize is how much is decoded at a time, which saves the caller a write per line.
 const pieceSize = 32 << 10
 
-// read has next decode further lines until there is a piece to give.
+// read calls next on further lines until a chunk is ready.
 func (l *lines) read(p []byte, next func(line []byte) error, end func() error) (int, error) {
 	for len(l.left) == 0 {
 		if l.err != nil {
@@ -86,27 +86,27 @@ func (l *lines) step(next func(line []byte) error, end func() error) error {
 	return err
 }
 
-// base64Reader decodes base64. Several encoded texts may follow each other, as where a list has
-// added a footer of its own; a footer that is not encoded is left out.
+// base64Reader decodes base64. It accepts several concatenated encoded blocks, as when a mailing
+// list appends an encoded footer. A footer that is not encoded is dropped.
 type base64Reader struct {
 	lines
 	digits [4]byte
-	n      int // of digits
-	// width is how long the first line was, ended that an encoded text has come to its end.
+	n      int // number of valid digits
+	// width is the longest line so far. ended is set once an encoded block has ended.
 	width int
 	ended bool
-	// foreign is a byte that does not belong there and was skipped (RFC 2045, 6.8).
+	// foreign is the first invalid byte that was skipped (RFC 2045, 6.8).
 	foreign *byte
-	// footer is the beginning of a text that follows.
+	// footer is the start of any unencoded trailing text.
 	footer string
-	// apart: the latest line was empty, after encoded text. words are lines after an empty line
-	// that have nothing but letters: they are encoded text, or begin a footer such as
-	// "Confidential". The lines after them decide.
+	// apart is true if the last line was blank and followed encoded text. words holds
+	// letter-only lines after a blank line, which may be base64 or the start of a footer such as
+	// "Confidential". The lines that follow decide which.
 	apart bool
 	words [][]byte
 }
 
-// wordsMax bounds the words that are held.
+// wordsMax is the maximum number of lines held in words.
 const wordsMax = 3
 
 // Read implements [io.Reader].
@@ -120,7 +120,7 @@ func (d *base64Reader) line(line []byte) error {
 		d.ended = d.ended || d.apart
 		return nil
 	case d.footer != "" && len(text) >= contentWidth && isBase64(text):
-		return fmt.Errorf("base64: there is text in it: %.80q", d.footer)
+		return fmt.Errorf("base64: unexpected text inside the data: %.80q", d.footer)
 	case d.footer != "":
 		return nil
 	}
@@ -141,7 +141,7 @@ func (d *base64Reader) line(line []byte) error {
 	return d.text(text)
 }
 
-// accept decodes the words that were held.
+// accept decodes the lines held in words.
 func (d *base64Reader) accept() error {
 	for _, text := range d.words {
 		if err := d.text(text); err != nil {
@@ -168,7 +168,7 @@ func (d *base64Reader) text(text []byte) error {
 	return nil
 }
 
-// whole decodes an ordinary line: nothing but digits, all that belong together.
+// whole is the fast path for a line that consists only of complete base64 groups.
 func (d *base64Reader) whole(text []byte) bool {
 	if d.n > 0 || len(text)%4 != 0 || text[len(text)-1] == '=' {
 		return false
@@ -183,10 +183,10 @@ func (d *base64Reader) whole(text []byte) bool {
 	return true
 }
 
-// contentWidth is how long a line is at least that is no word of a footer.
+// contentWidth is the length from which a line is assumed to be data instead of a footer word.
 const contentWidth = 40
 
-// isWord reports whether a line may be a word or two that were written together.
+// isWord reports whether a line could be a word of a footer.
 func isWord(line []byte) bool {
 	for _, c := range line {
 		if (c|0x20) < 'a' || (c|0x20) > 'z' {
@@ -196,7 +196,7 @@ func isWord(line []byte) bool {
 	return len(line) < contentWidth
 }
 
-// isBase64 reports whether a line has nothing but digits and padding.
+// isBase64 reports whether a line contains only base64 digits and padding.
 func isBase64(line []byte) bool {
 	for _, c := range line {
 		if base64Digit(c) < 0 && c != '=' {
@@ -227,7 +227,7 @@ func (d *base64Reader) digit(c byte) error {
 	return nil
 }
 
-// flush decodes the digits that are there.
+// flush decodes the pending digits.
 func (d *base64Reader) flush() {
 	g := d.digits
 	all := [3]byte{g[0]<<2 | g[1]>>4, g[1]<<4 | g[2]>>2, g[2]<<6 | g[3]}
@@ -237,17 +237,17 @@ func (d *base64Reader) flush() {
 	d.n, d.digits = 0, [4]byte{}
 }
 
-// end decodes the rest. Padding may be missing; but where a byte was skipped as well, that one
-// had probably taken the place of a digit.
+// end decodes the remainder. Missing padding is tolerated, unless a byte was also skipped: that
+// byte was probably a corrupted digit.
 func (d *base64Reader) end() error {
 	if err := d.accept(); err != nil {
 		return err
 	}
 	switch {
 	case d.n > 0 && d.foreign != nil:
-		return fmt.Errorf("base64: byte %#02x", *d.foreign)
+		return fmt.Errorf("base64: invalid byte %#02x", *d.foreign)
 	case d.n == 1:
-		return errors.New("base64: it is cut off")
+		return errors.New("base64: data is truncated")
 	}
 	d.flush()
 	return nil
@@ -269,8 +269,7 @@ func base64Digit(c byte) int {
 	return -1
 }
 
-// uuReader decodes what was encoded before there was MIME. Only the file counts, not the text
-// around it.
+// uuReader decodes uuencoded content, which predates MIME. It ignores any text around the file.
 type uuReader struct {
 	lines
 	begun, done bool
@@ -295,12 +294,12 @@ func (d *uuReader) line(line []byte) error {
 	for i := 1; size > 0; i += 4 {
 		var g [4]byte
 		for j := range g {
-			if i+j < len(text) { // blanks at a line's end get lost
+			if i+j < len(text) { // trailing spaces may have been stripped
 				g[j] = (text[i+j] - ' ') & 63
 			}
 		}
 		if i >= len(text)+4 {
-			return errors.New("uuencode: a line is cut off")
+			return errors.New("uuencode: truncated line")
 		}
 		all := [3]byte{g[0]<<2 | g[1]>>4, g[1]<<4 | g[2]>>2, g[2]<<6 | g[3]}
 		n := min(size, 3)
@@ -312,17 +311,17 @@ func (d *uuReader) line(line []byte) error {
 
 func (d *uuReader) end() error {
 	if !d.done {
-		return errors.New("uuencode: its end is missing")
+		return errors.New("uuencode: missing end line")
 	}
 	return nil
 }
 
-// quotedReader decodes quoted-printable. What is no escape stays as it is; lines may be of any
-// length.
+// quotedReader decodes quoted-printable. It leaves invalid escapes unchanged and accepts lines
+// of any length.
 type quotedReader struct {
 	r    *bufio.Reader
 	out  []byte // decoded
-	left []byte // of out, not read yet
+	left []byte // unread part of out
 	err  error
 }
 
@@ -343,7 +342,7 @@ func (q *quotedReader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// blanksMax bounds the blanks that are held until it is known whether the line ends with them.
+// blanksMax limits the lookahead for detecting trailing whitespace.
 const blanksMax = 1 << 10
 
 func (q *quotedReader) step() error {
@@ -361,8 +360,7 @@ func (q *quotedReader) step() error {
 	return nil
 }
 
-// escape decodes what follows "=": two hexadecimal digits, or the end of a line that goes on in
-// the next.
+// escape decodes what follows "=": two hexadecimal digits or a soft line break.
 func (q *quotedReader) escape() error {
 	ahead, err := q.r.Peek(2)
 	if len(ahead) == 2 {
@@ -392,7 +390,7 @@ func (q *quotedReader) escape() error {
 	return err
 }
 
-// blanks gives blanks out unless the line ends with them.
+// blanks outputs a run of whitespace, unless it is at the end of a line.
 func (q *quotedReader) blanks(first byte) error {
 	ahead, err := q.r.Peek(blanksMax)
 	if err != nil && !errors.Is(err, io.EOF) {

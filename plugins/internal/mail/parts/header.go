@@ -7,16 +7,16 @@ import (
 	"strings"
 )
 
-// fieldMax bounds what is read of one field.
+// fieldMax is the maximum number of bytes read per field.
 const fieldMax = 16 << 10
 
-// Field is one header field, unfolded and not decoded. Its name is in the usual spelling.
+// Field is one header field, unfolded but not decoded. Its name is in canonical form.
 type Field struct{ Name, Value string }
 
-// Header is the fields of a header in their order.
+// Header holds the fields of a header, in order.
 type Header []Field
 
-// Get returns the first field of that name, empty if there is none.
+// Get returns the value of the first field with that name, or "".
 func (h Header) Get(name string) string {
 	for _, f := range h {
 		if f.Name == name {
@@ -26,13 +26,13 @@ func (h Header) Get(name string) string {
 	return ""
 }
 
-// ParseHeader reads a header as far as it is one. It never fails.
+// ParseHeader parses as much of head as is a valid header. It never fails.
 func ParseHeader(head []byte) Header {
 	header, _, _ := cutHeader(head, true)
 	return header
 }
 
-// header reads a header and stands at the beginning of what follows.
+// header reads a header and leaves the position at the start of the content.
 func (s *scan) header() (Header, error) {
 	from := s.pos
 	var block []byte
@@ -47,35 +47,35 @@ func (s *scan) header() (Header, error) {
 			break
 		}
 		if begins && bytes.HasPrefix(line, []byte("--")) {
-			s.seek(at) // no field is called so: the separator is missing before a boundary
+			s.seek(at) // not a field, so the blank line before a boundary is missing
 			break
 		}
 		block = append(block, line...)
 	}
 	header, length, junk := cutHeader(block, ended || len(block) > HeadMax)
 	if junk != "" {
-		s.mail.remark("the header has a line that is no field: %.200q", junk)
+		s.mail.remark("skipped a malformed header line: %.200q", junk)
 	}
 	switch {
 	case ended && length == len(block):
 	case length == len(block) && len(block) > HeadMax:
-		return nil, fmt.Errorf("header of more than %d bytes", HeadMax)
+		return nil, fmt.Errorf("header is larger than %d bytes", HeadMax)
 	default:
 		if from+int64(length) < s.size {
-			s.mail.remark("the empty line between header and content is missing")
+			s.mail.remark("the blank line between header and content is missing")
 		}
 		s.seek(from + int64(length))
 	}
 	return header, nil
 }
 
-// cutHeader tells a header from what follows it, where the empty line between them is missing
-// or comes later: it ends with its last field that mails usually have, if what follows is no
-// header. Otherwise a line of content such as "UNB+UNOA:1+..." would pass for a field, and be
-// lost. junk is the first line that was skipped.
+// cutHeader finds the end of a header when the blank line is missing or misplaced. If the rest
+// of the block is not a valid header, the header ends at its last well-known field. Otherwise a
+// content line such as "UNB+UNOA:1+..." would be mistaken for a field and lost. junk is the
+// first line that was skipped.
 func cutHeader(block []byte, ended bool) (header Header, length int, junk string) {
 	seen := map[string]bool{}
-	last, fields := 0, 0 // the end of the last usual field, and how many fields there are up to it
+	last, fields := 0, 0 // end of the last well-known field, and the number of fields up to there
 	odd, usual, valid := "", false, false
 	for at := 0; at < len(block); {
 		line := block[at:]
@@ -131,14 +131,15 @@ func isFieldName(name string) bool {
 	return true
 }
 
-// once are the fields that a header has at most once (RFC 5322, 3.6): after a line that is
-// none, a second one belongs to a quoted mail.
+// once lists the fields that appear at most once (RFC 5322, 3.6). A repeat after a malformed
+// line belongs to a quoted email.
 var once = map[string]bool{
 	"Date": true, "From": true, "Sender": true, "Reply-To": true, "To": true, "Cc": true, "Bcc": true, "Subject": true,
 	"Message-Id": true, "In-Reply-To": true, "References": true, "Mime-Version": true, "Content-Type": true, "Content-Transfer-Encoding": true,
 }
 
-// usualFields are others that mails have, usualFamilies the beginnings of their names.
+// knownFields lists other well-known fields, and knownPrefixes the prefixes of well-known field
+// names.
 var (
 	usualFields = map[string]bool{
 		"Return-Path": true, "Received": true, "Delivered-To": true, "Comments": true, "Keywords": true, "Importance": true,
@@ -151,7 +152,7 @@ var (
 	}
 )
 
-// isUsual reports whether mails usually have fields of this name.
+// isWellKnown reports whether emails commonly have a field with this name.
 func isUsual(name string) bool {
 	if once[name] || usualFields[name] {
 		return true

@@ -1,14 +1,14 @@
-// Package parts finds the parts of a mail as mail programs do.
+// Package parts is a lenient MIME parser that finds the parts of an email as mail clients do.
 //
-// Much of what people receive is no proper MIME: separators and boundaries are missing, names
-// are written in a dozen ways, lists add footers. [Read] takes what was meant where that is
-// clear, and says in [Mail.Remarks] what was odd. Where it is not clear it fails, so that the
-// mail can travel as it is: nothing is guessed at the price of content.
+// Much real-world email is not valid MIME: separators and boundaries are missing, file names are
+// encoded in many ways, and mailing lists append footers. [Read] repairs unambiguous defects and
+// records them in [Mail.Remarks]. On an ambiguous defect it fails, so that the email can be
+// delivered raw. It never guesses at the risk of losing content.
 //
-// It notes where each part lies, so that parts are decoded one by one, in any order, and a
-// large mail is never in memory. The libraries do not do that: go-message and Go's own
-// mime/multipart end at the first fault, and enmime has the whole mail in memory. Charsets are
-// go-message's.
+// The parser records the offset of each part, so parts can be decoded individually and in any
+// order, and a large email is never held in memory. Existing libraries cannot do this:
+// go-message and mime/multipart stop at the first error, and enmime loads the whole email.
+// Character sets come from go-message.
 package parts
 
 import (
@@ -21,45 +21,46 @@ import (
 )
 
 const (
-	// depthMax and partsMax bound how a mail may be nested.
+	// depthMax and partsMax limit the nesting depth and the number of parts.
 	depthMax = 20
 	partsMax = 1000
-	// HeadMax bounds the header of a mail, and of a part.
+	// HeadMax is the maximum size of an email's or a part's header.
 	HeadMax = 256 << 10
-	// remarksMax bounds the remarks on one mail.
+	// remarksMax is the maximum number of remarks per email.
 	remarksMax = 10
-	// lineMax is how much of a line is looked at: no boundary is longer.
+	// lineMax is how much of a line is examined. No boundary is longer.
 	lineMax = 32 << 10
 )
 
-// Mail is a mail whose parts are known.
+// Mail is a parsed email.
 type Mail struct {
 	Header Header
-	// Parts are those that are not themselves made of parts, in their order, at least one. An
-	// attached mail is one part.
+	// Parts holds the leaf parts in order. There is at least one. An attached email is a single
+	// part.
 	Parts []Part
-	// Remarks say what was odd and has been read all the same.
+	// Remarks describes the defects that were tolerated.
 	Remarks []string
 
 	at io.ReaderAt
 }
 
-// Part is one part of a mail.
+// Part is one part of an email.
 type Part struct {
-	// Name is the file's, as the sender wrote it; it may hold anything but control characters.
+	// Name is the file name given by the sender. It may contain anything except control characters.
 	Name string
-	// ContentType is as in the mail, MediaType the same without parameters, in lower case.
+	// ContentType is the full header value. MediaType is the lower-case type without parameters.
 	ContentType, MediaType string
-	// Charset of a text, empty if the mail does not say.
+	// Charset is the declared character set, if any.
 	Charset string
-	// Body: its Content-Description is "body". Attached: its disposition is "attachment".
+	// Body is set if the Content-Description is "body". Attached is set if the disposition is
+	// "attachment".
 	Body, Attached bool
 	// Shown is set for an inline image that the mail's HTML refers to, and for the signature of a
 	// multipart/signed.
 	Shown bool
-	// Prose is set for a type of text that mail programs display as the message.
+	// Prose is set for text types that mail clients display as the message.
 	Prose bool
-	// Size is that of the decoded content.
+	// Size is the decoded size in bytes.
 	Size int64
 
 	imageID  string // the Content-ID of an inline image in a multipart/related
@@ -67,8 +68,8 @@ type Part struct {
 	from, to int64
 }
 
-// Read finds the parts of the mail that at holds. An error is about the mail, unless it wraps
-// one of at.
+// Read parses the email in at. An error means that the email is malformed, unless it wraps an
+// error from at.
 func Read(at io.ReaderAt, size int64) (*Mail, error) {
 	s := &scan{size: size, mail: &Mail{at: at}}
 	s.r = bufio.NewReaderSize(nil, lineMax)
@@ -86,7 +87,7 @@ func Read(at io.ReaderAt, size int64) (*Mail, error) {
 			return nil, fmt.Errorf("part %d: %w", i+1, err)
 		}
 		if d, ok := content.(*base64Reader); ok && d.footer != "" {
-			s.mail.remark("text after the end of part %d is left out: %q", i+1, d.footer)
+			s.mail.remark("dropped text after the end of part %d: %q", i+1, d.footer)
 		}
 		s.mail.Parts[i].Size = n
 	}
@@ -96,46 +97,48 @@ func Read(at io.ReaderAt, size int64) (*Mail, error) {
 	return s.mail, nil
 }
 
-// Open returns a reader of a part's decoded content. Several may be used at the same time.
+// Open returns a reader for a part's decoded content. Several readers may be used concurrently.
 func (m *Mail) Open(i int) io.Reader {
 	p := m.Parts[i]
 	return decode(p.encoding, io.NewSectionReader(m.at, p.from, p.to-p.from))
 }
 
-// remark notes what was odd.
+// remark records a tolerated defect.
 func (m *Mail) remark(format string, args ...any) {
 	if len(m.Remarks) < remarksMax {
 		m.Remarks = append(m.Remarks, fmt.Sprintf(format, args...))
 	}
 }
 
-// scan goes through a mail once, line by line.
+// scan reads an email in a single pass, line by line.
 type scan struct {
 	mail *Mail
 	size int64
 	r    *bufio.Reader
-	pos  int64 // of the next byte
-	// lineEnd is how long the end of the latest line is, cut: it was read in part.
+	pos  int64 // offset of the next byte
+	// lineEnd is the length of the last line's terminator. cut is true if that line was only
+	// partly read.
 	lineEnd int64
 	cut     bool
-	// open are the multiparts around pos, the outermost first.
+	// open holds the multiparts that enclose pos, outermost first.
 	open []*multipart
-	// within: pos is in the last of mail.Parts.
+	// within is true if pos is inside the last of mail.Parts.
 	within bool
 }
 
-// multipart is one that has begun.
+// multipart is an open multipart entity.
 type multipart struct {
 	boundary  string
 	mediaType string
 	from      int64
-	parts     int // begun so far
+	parts     int // number started so far
 	closed    bool
-	// text: there is some outside of its parts, which no mail program shows; late: after them.
+	// text is true if there is text outside the parts, which mail clients do not show. late is
+	// true if some of it follows the last part.
 	text, late bool
 }
 
-// passes notes a line of text outside of the parts.
+// noteText records a line of text outside the parts.
 func (m *multipart) passes() { m.text, m.late = true, m.late || m.closed }
 
 func (s *scan) seek(pos int64) {
@@ -143,8 +146,8 @@ func (s *scan) seek(pos int64) {
 	s.r.Reset(io.NewSectionReader(s.mail.at, pos, s.size-pos))
 }
 
-// line returns the next line with its end, or what fits of it; begins says that it is a
-// line's beginning. At the end of the mail it is empty.
+// line returns the next line with its terminator, or as much of it as fits. begins is true if
+// the data starts a line. At the end of the email, line is empty.
 func (s *scan) line() (line []byte, begins bool, err error) {
 	begins = !s.cut
 	line, err = s.r.ReadSlice('\n')
@@ -160,7 +163,7 @@ func (s *scan) line() (line []byte, begins bool, err error) {
 	case bytes.HasSuffix(line, []byte("\n")):
 		s.lineEnd = 1
 	case bytes.HasSuffix(line, []byte("\r")):
-		s.lineEnd = -1 // the rest of it may be in the next piece
+		s.lineEnd = -1 // the LF may be in the next chunk
 	default:
 		s.lineEnd = 0
 	}
@@ -203,8 +206,8 @@ func (s *scan) run() error {
 	return s.leave(0, s.size)
 }
 
-// delimiter finds the multipart that a line belongs to, the innermost first; -1: it is no
-// delimiter.
+// delimiter returns the index of the innermost multipart that line delimits, or -1 if it is not
+// a delimiter.
 func (s *scan) delimiter(line []byte) (inner int, opens bool) {
 	text, is := strings.CutPrefix(string(bytes.TrimRight(line, " \t\r\n")), "--")
 	if !is {
@@ -218,10 +221,10 @@ func (s *scan) delimiter(line []byte) (inner int, opens bool) {
 	return -1, false
 }
 
-// next goes on after a delimiter, which stood at this place.
+// next continues after the delimiter at offset at.
 func (s *scan) next(inner int, opens bool, at int64) error {
 	if n := len(s.open) - 1; inner < n && !s.open[n].closed {
-		s.mail.remark("a multipart ends with the boundary of the one around it")
+		s.mail.remark("a nested multipart is ended by the boundary of its parent")
 	}
 	if err := s.leave(inner+1, at); err != nil {
 		return err
@@ -243,26 +246,26 @@ func (s *scan) next(inner int, opens bool, at int64) error {
 	return s.entity(header, usual)
 }
 
-// leave ends the multiparts from this one inwards. What has no parts is one part itself: it may
-// have been declared a multipart by mistake.
+// leave closes the multipart at index from and those inside it. A multipart without parts
+// becomes a part itself, since it may have been mislabeled.
 func (s *scan) leave(from int, at int64) error {
 	for i := len(s.open) - 1; i >= from; i-- {
 		m := s.open[i]
 		s.open = s.open[:i]
 		switch {
 		case m.parts == 0 && i > 0 && m.text:
-			s.mail.remark("a %s has no parts, and is one text", m.mediaType)
+			s.mail.remark("a %s has no parts and was read as text", m.mediaType)
 			if err := s.add(Part{ContentType: "text/plain", MediaType: "text/plain", from: m.from, to: at}); err != nil {
 				return err
 			}
 		case m.late:
-			s.mail.remark("text after the last part is left out")
+			s.mail.remark("dropped text after the last part")
 		}
 	}
 	return nil
 }
 
-// finish ends the part that was being passed.
+// finish ends the current part.
 func (s *scan) finish(at int64) {
 	if !s.within {
 		return
@@ -280,7 +283,7 @@ func (s *scan) add(p Part) error {
 	return nil
 }
 
-// entity begins what follows a header: a part, or a multipart.
+// entity starts the part or multipart that follows a header.
 func (s *scan) entity(h Header, usual string) error {
 	contentType := h.Get("Content-Type")
 	if strings.TrimSpace(contentType) == "" {
@@ -288,7 +291,7 @@ func (s *scan) entity(h Header, usual string) error {
 	}
 	mediaType, params := parseValue(contentType)
 	if !strings.Contains(mediaType, "/") {
-		mediaType = usual // such as "text", of the time before MIME
+		mediaType = usual // for example, the pre-MIME "text"
 	}
 	if strings.HasPrefix(mediaType, "multipart/") {
 		return s.multipart(mediaType, params["boundary"].text())

@@ -10,7 +10,7 @@ import (
 
 func crlf(s string) string { return strings.ReplaceAll(s, "\n", "\r\n") }
 
-// part is what a test says of one part: its name, its type without parameters, and its content.
+// part is an expected part: its name, media type and content.
 type part struct{ name, mediaType, content string }
 
 func read(t testing.TB, mail string) (*Mail, []part) {
@@ -44,8 +44,8 @@ var (
 	orderPart = part{"order.xml", "text/xml", "<order/>"}
 )
 
-// Everyday mails that are no proper MIME, and what mail programs show of them.
-func TestOddMails(t *testing.T) {
+// Common emails that are not valid MIME, and the parts that mail clients show for them.
+func TestMalformedEmails(t *testing.T) {
 	for _, c := range []struct {
 		name, mail string
 		want       []part
@@ -65,7 +65,7 @@ func TestOddMails(t *testing.T) {
 		{"part without an empty line", mixed("--XX\nContent-Type: text/plain\nhello\n--XX--"), []part{textPart}},
 		{"no header at all", "hello", []part{textPart}},
 		{"only a header", "Subject: s\n", []part{{"", "text/plain", ""}}},
-		{"type of the time before MIME", "Content-Type: text\n\nhello", []part{textPart}},
+		{"pre-MIME type", "Content-Type: text\n\nhello", []part{textPart}},
 		{"empty part", mixed("--XX\n\n--XX--"), []part{{"", "text/plain", ""}}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -77,8 +77,8 @@ func TestOddMails(t *testing.T) {
 	}
 }
 
-// Regression: the first lines of an order passed for header fields, and were lost.
-func TestNothingIsLostWhereTheSeparatorIsMissing(t *testing.T) {
+// Regression: the first lines of a purchase order were mistaken for header fields and lost.
+func TestMissingSeparatorLosesNoContent(t *testing.T) {
 	head := "From: a@example.org\nSubject: s\nContent-Type: text/plain\n"
 	for name, content := range map[string]string{
 		"EDIFACT":                 "UNB+UNOA:1+KONTOR+WERFT'\nUNH+1+ORDERS'\n\nLIN+1'\n",
@@ -104,7 +104,7 @@ func TestNothingIsLostWhereTheSeparatorIsMissing(t *testing.T) {
 	}
 }
 
-func TestLinesOfAHeaderThatAreNoFieldsAreSkipped(t *testing.T) {
+func TestMalformedHeaderLinesAreSkipped(t *testing.T) {
 	for _, mail := range []string{
 		"From ada@example.org Thu Dec 17 10:00:00 2026\nSubject: s\nContent-Type: text/plain\n\nhello",
 		"Received: from x\nby y, folded without a blank\nSubject: s\nContent-Type: text/plain\n\nhello",
@@ -116,7 +116,7 @@ func TestLinesOfAHeaderThatAreNoFieldsAreSkipped(t *testing.T) {
 	}
 }
 
-func TestNamesAreReadHoweverTheyAreWritten(t *testing.T) {
+func TestFileNameEncodings(t *testing.T) {
 	for written, want := range map[string]string{
 		`filename="invoice 4711.pdf"`:                                          "invoice 4711.pdf",
 		`filename=invoice 4711.pdf`:                                            "invoice 4711.pdf",
@@ -155,7 +155,7 @@ func TestTransferEncodings(t *testing.T) {
 	long := strings.Repeat("x=3D1;", 3000)
 	full := strings.Repeat("QUJD", 19)
 	for _, c := range []struct{ name, encoding, content, want string }{
-		{"written in capitals", "BASE64", "PGE+\n", "<a>"},
+		{"upper case", "BASE64", "PGE+\n", "<a>"},
 		{"with a comment", "base64 (as ever)", "PGE+\n", "<a>"},
 		{"with a semicolon", "8bit;", "<a/>", "<a/>"},
 		{"base64 without padding", "base64", "QUJDRA", "ABCD"},
@@ -169,7 +169,7 @@ func TestTransferEncodings(t *testing.T) {
 		{"quoted-printable, long line", "quoted-printable", long, strings.Repeat("x=1;", 3000)},
 		{"soft break at the end", "quoted-printable", "<a>=\n", "<a>"},
 		{"soft break with blanks", "quoted-printable", "a= \t\nb", "ab"},
-		{"what is no escape", "quoted-printable", "a=b =zz =", "a=b =zz "},
+		{"invalid escapes", "quoted-printable", "a=b =zz =", "a=b =zz "},
 		{"blanks at a line's end", "quoted-printable", "a  \nb =20\n", "a\r\nb  \r\n"},
 		{"uuencode", "x-uuencode", "text\nbegin 644 a.txt\n%:&5L;&\\\n`\nend\nmore\n", "hello"},
 	} {
@@ -182,8 +182,8 @@ func TestTransferEncodings(t *testing.T) {
 	}
 }
 
-// What may mean that something was lost on the way is not guessed at.
-func TestWhatCannotBeReadIsAnError(t *testing.T) {
+// Read does not guess when a defect could mean that content was lost in transit.
+func TestAmbiguousEmailsAreErrors(t *testing.T) {
 	nested := "Content-Type: multipart/mixed; boundary=b0\n\n"
 	for i := range depthMax + 1 {
 		nested += fmt.Sprintf("--b%d\nContent-Type: multipart/mixed; boundary=b%d\n\n", i, i+1)
@@ -210,8 +210,8 @@ func TestWhatCannotBeReadIsAnError(t *testing.T) {
 	}
 }
 
-// Regression: content came line by line, and a mail of 50 MB took a minute to be written.
-func TestContentComesInLargePieces(t *testing.T) {
+// Regression: content was returned line by line, so writing a 50 MB email took a minute.
+func TestContentIsReadInLargeChunks(t *testing.T) {
 	for encoding, line := range map[string]string{"base64": strings.Repeat("QUJD", 19), "quoted-printable": strings.Repeat("ab =3D", 12), "8bit": "abc"} {
 		mail := "Content-Transfer-Encoding: " + encoding + "\r\n\r\n" + strings.Repeat(line+"\r\n", 20_000)
 		m, err := Read(strings.NewReader(mail), int64(len(mail)))
@@ -239,14 +239,15 @@ type brokenDisk struct{ err error }
 
 func (b brokenDisk) ReadAt([]byte, int64) (int, error) { return 0, b.err }
 
-func TestErrorsOfTheDiskAreToldApart(t *testing.T) {
+func TestDiskErrorsAreWrapped(t *testing.T) {
 	broken := errors.New("disk")
 	if _, err := Read(brokenDisk{broken}, 10); !errors.Is(err, broken) {
 		t.Errorf("got %v", err)
 	}
 }
 
-// FuzzRead: whatever the mail, reading ends, gives the same twice, and only parts that are in it.
+// FuzzRead checks that Read terminates, is deterministic, and returns only parts that lie within
+// the email.
 func FuzzRead(f *testing.F) {
 	f.Add(crlf(mixed(text + order + "--XX--\n")))
 	f.Add(crlf("Content-Type: multipart/digest; boundary=b\n\n--b\n\nSubject: inner\n\nhi\n--b--\n"))

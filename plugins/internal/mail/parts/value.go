@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// parseValue takes a field such as Content-Type apart: its value in lower case, and its
-// parameters by their names in lower case. It understands what RFC 2045 and RFC 2231 say, and
-// what people send: values with blanks or "=" that are not quoted, quotes that do not end.
+// parseValue parses a field such as Content-Type into its lower-case value and its parameters,
+// keyed by lower-case name. Besides RFC 2045 and RFC 2231, it accepts common mistakes: unquoted
+// values that contain spaces or "=", and unterminated quotes.
 func parseValue(field string) (value string, params map[string]param) {
 	rest := skipSeparators(field[:min(len(field), fieldMax)])
 	if end := strings.IndexAny(rest, "; \t("); end >= 0 {
@@ -25,7 +25,7 @@ func parseValue(field string) (value string, params map[string]param) {
 			return strings.ToLower(value), params
 		}
 		if end := strings.LastIndexByte(name, ';'); end >= 0 {
-			name = name[end+1:] // what comes before has no value
+			name = name[end+1:] // skip preceding parameters that have no value
 		}
 		name, number, extended := strings.Cut(strings.ToLower(strings.TrimSpace(name)), "*")
 		p := piece{number: -1}
@@ -41,7 +41,7 @@ func parseValue(field string) (value string, params map[string]param) {
 	}
 }
 
-// skipSeparators skips what may stand before a value, comments among it.
+// skipSeparators skips the whitespace, separators and comments before a value.
 func skipSeparators(s string) string {
 	for {
 		s = strings.TrimLeft(s, " \t;,")
@@ -56,8 +56,8 @@ func skipSeparators(s string) string {
 	}
 }
 
-// parameter takes one value off the beginning of s. A file's name may have blanks, quotes and
-// brackets in it, whether they are quoted or not.
+// parameter consumes one value from the start of s. A file name may contain spaces, quotes and
+// parentheses, even if it is unquoted.
 func parameter(s string, isName bool) (value, rest string) {
 	if strings.HasPrefix(s, `"`) {
 		return quoted(s[1:], isName)
@@ -80,7 +80,7 @@ func quoted(s string, isName bool) (value, rest string) {
 	for i := 0; i < len(s); i++ {
 		switch {
 		case s[i] == '\\' && i+1 < len(s) && (s[i+1] == '"' || s[i+1] == '\\'):
-			i++ // other backslashes are those of a path
+			i++ // any other backslash is a path separator
 		case s[i] == '"':
 			after := strings.TrimLeft(s[i+1:], " \t")
 			if !isName || after == "" || after[0] == ';' || after[0] == '(' {
@@ -92,19 +92,19 @@ func quoted(s string, isName bool) (value, rest string) {
 	return strings.TrimSpace(b.String()), ""
 }
 
-// param is a parameter's value, in pieces if it was written so (RFC 2231).
+// param is a parameter value, which may consist of several continuations (RFC 2231).
 type param []piece
 
 type piece struct {
-	number  int // -1: it is no piece, but the whole
+	number  int // -1 for a value without continuations
 	encoded bool
 	text    string
 }
 
 func (p param) empty() bool { return p.text() == "" }
 
-// pieces are those that count: the whole in the extended notation, else its pieces in their
-// order, else the whole as it always was written.
+// pieces returns the pieces to use. In order of preference, these are the extended value, the
+// sorted continuations, or the plain value.
 func (p param) pieces() param {
 	numbered := param{}
 	for _, piece := range p {
@@ -122,7 +122,7 @@ func (p param) pieces() param {
 	return p[:min(len(p), 1)]
 }
 
-// text is the value without any decoding.
+// text returns the undecoded value.
 func (p param) text() string {
 	var b strings.Builder
 	for _, piece := range p.pieces() {
@@ -131,7 +131,7 @@ func (p param) text() string {
 	return b.String()
 }
 
-// decode returns the value as people read it. charset is what the part's text is in.
+// decode returns the decoded value. charset is the part's character set.
 func (p param) decode(charset string) string {
 	var b strings.Builder
 	encoded := false
@@ -156,7 +156,7 @@ func (p param) decode(charset string) string {
 	return OneLine(text)
 }
 
-// unescape undoes %XX and leaves what is none.
+// unescape decodes %XX escapes and leaves invalid ones unchanged.
 func unescape(s string) string {
 	if plain, err := url.PathUnescape(s); err == nil {
 		return plain

@@ -11,14 +11,14 @@ import (
 	"github.com/emersion/go-message/charset"
 )
 
-// Text decodes a field for people and rules: RFC 2047 words become UTF-8, and the rest is made
-// UTF-8, in one line.
+// Text decodes a field, including RFC 2047 encoded words, to a single line of UTF-8.
 func Text(value string) string {
 	return strings.TrimSpace(OneLine(decodeWords(value[:min(len(value), fieldMax)])))
 }
 
-// ToUTF8 converts a text. One that names no charset, or not the one that it is in, is taken for
-// UTF-8 if it is that, and else for Windows-1252. known: the charset's name is.
+// ToUTF8 converts text from the named charset. If the charset is missing or wrong, the text is
+// read as UTF-8 if valid, and otherwise as Windows-1252. known reports whether the name was
+// recognized.
 func ToUTF8(text []byte, name string) (converted string, known bool) {
 	switch strings.ToLower(name) {
 	case "", "utf-8", "utf8", "us-ascii", "ascii":
@@ -38,7 +38,7 @@ func ToUTF8(text []byte, name string) (converted string, known bool) {
 	if err != nil {
 		return strings.ToValidUTF8(string(text), "\uFFFD"), known
 	}
-	all, _ := io.ReadAll(r) // from memory
+	all, _ := io.ReadAll(r) // cannot fail for an in-memory reader
 	return string(all), known
 }
 
@@ -48,10 +48,10 @@ type word struct {
 	data    []byte
 }
 
-// wordMax bounds an encoded word. RFC 2047 allows 75 characters.
+// wordMax is the maximum length of an encoded word. RFC 2047 allows 75 characters.
 const wordMax = 2 << 10
 
-// encodedWord returns the length of the encoded word that s begins with, 0 if there is none.
+// encodedWord returns the length of the encoded word at the start of s, or 0 if there is none.
 func encodedWord(s string) int {
 	if !strings.HasPrefix(s, "=?") {
 		return 0
@@ -68,7 +68,7 @@ func encodedWord(s string) int {
 	return text + end + 2
 }
 
-// parseWord decodes an encoded word. Blanks in it are against the rules, and common.
+// parseWord decodes an encoded word. It accepts spaces, which are invalid but common.
 func parseWord(s string) (w word, ok bool) {
 	name, rest, _ := strings.Cut(s[2:], "?")
 	w.charset, _, _ = strings.Cut(name, "*") // RFC 2231 adds the language
@@ -91,17 +91,17 @@ func parseWord(s string) (w word, ok bool) {
 	return w, false
 }
 
-// decodeWords decodes the encoded words in a text. Blanks between two of them do not count, and
-// a character may begin in one and end in the next: common programs cut them so. A word that
-// cannot be decoded stays as it is.
+// decodeWords decodes the encoded words in s. Whitespace between adjacent words is dropped. A
+// character may span two words, because common clients split them that way. A word that cannot
+// be decoded is left unchanged.
 func decodeWords(s string) string {
 	if !strings.Contains(s, "=?") {
 		text, _ := ToUTF8([]byte(s), "")
 		return text
 	}
 	var b strings.Builder
-	var held word     // that the next may continue
-	var source string // of held
+	var held word     // may be continued by the next word
+	var source string // original text of held
 	flush := func() {
 		if source == "" {
 			return
@@ -142,7 +142,7 @@ func decodeWords(s string) string {
 	return b.String()
 }
 
-// OneLine makes s valid UTF-8 without control characters.
+// OneLine returns s as valid UTF-8, with control characters replaced by spaces.
 func OneLine(s string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) {
