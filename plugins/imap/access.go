@@ -16,10 +16,10 @@ type access struct {
 	// 3501, 6.3.1).
 	readOnly bool
 	// announced is true if the server sent PERMANENTFLAGS. If it did not, all flags are permanent.
-	told      bool
+	announced bool
 	permanent []imap.Flag
 	// unstableUIDs means that UIDs are valid for one connection only (RFC 4315, 3).
-	fleeting bool
+	unstableUIDs bool
 }
 
 // statusCode matches response codes, as in "* OK [UIDNEXT 7] next".
@@ -33,9 +33,9 @@ func parseAccess(answers []byte) access {
 		case "READ-ONLY":
 			a.readOnly = true
 		case "UIDNOTSTICKY":
-			a.fleeting = true
+			a.unstableUIDs = true
 		case "PERMANENTFLAGS":
-			a.told, a.permanent = true, nil
+			a.announced, a.permanent = true, nil
 			for _, flag := range strings.Fields(strings.Trim(argument, " ()")) {
 				a.permanent = append(a.permanent, imap.Flag(flag))
 			}
@@ -46,7 +46,7 @@ func parseAccess(answers []byte) access {
 
 // keeps reports whether a flag persists across sessions.
 func (a access) keeps(flag imap.Flag) bool {
-	if !a.told {
+	if !a.announced {
 		return !a.readOnly
 	}
 	// \* allows new keywords and implies nothing about system flags. However, a server that
@@ -68,7 +68,7 @@ func (a access) allows(afterDelivery string) bool {
 // check returns an error if a location with these properties would deliver the same emails
 // repeatedly.
 func (a access) check(p receiveProperties) error {
-	if a.fleeting {
+	if a.unstableUIDs {
 		return errors.New("the server assigns new UIDs at every login (UIDNOTSTICKY), so emails would be delivered repeatedly; read a different mailbox, or use the pop3 adapter")
 	}
 	if a.allows(p.AfterDelivery) {

@@ -54,7 +54,7 @@ func TestUnsupportedAfterDeliveryIsRejected(t *testing.T) {
 // Otherwise the email would be listed and delivered again on every poll.
 func TestIgnoredFlagFailsSettle(t *testing.T) {
 	for _, after := range []string{afterMark, afterDelete} {
-		server := startScripted(t, func(s *scriptedServer) { s.forgetful = true })
+		server := startScripted(t, func(s *scriptedServer) { s.ignoresFlags = true })
 		s := newTestSource(t, mailtest.With(server.props, "after_delivery", after))
 		err := s.Settle(testContext(t), mustList(t, s, 2)[0])
 		mailtest.Contains(t, err, "did not store the flag", "after_delivery: keep")
@@ -74,7 +74,7 @@ func FuzzParseAccess(f *testing.F) {
 	f.Fuzz(func(t *testing.T, answers []byte) {
 		a := parseAccess(answers)
 		text := strings.ToUpper(string(answers))
-		if a.readOnly && !strings.Contains(text, "[READ-ONLY") || a.fleeting && !strings.Contains(text, "[UIDNOTSTICKY") {
+		if a.readOnly && !strings.Contains(text, "[READ-ONLY") || a.unstableUIDs && !strings.Contains(text, "[UIDNOTSTICKY") {
 			t.Errorf("%q gives %+v", answers, a)
 		}
 		for _, flag := range a.permanent {

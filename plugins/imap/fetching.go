@@ -16,7 +16,7 @@ import (
 
 // fetchReader reads one email. It holds the connection until Close, because the client's read
 // goroutine blocks until the literal is consumed.
-type fetching struct {
+type fetchReader struct {
 	s       *source
 	ctx     context.Context // context of the read
 	uid     imap.UID
@@ -93,7 +93,7 @@ func (se *session) expect(contentCh chan<- response) (before chan<- response) {
 }
 
 // fetch requests an email without marking it as seen, and reads up to the start of its content.
-func (s *source) fetch(ctx context.Context, se *session, r ref) (*fetching, error) {
+func (s *source) fetch(ctx context.Context, se *session, r ref) (*fetchReader, error) {
 	if err := se.open(s.props, r.mailbox); err != nil {
 		return nil, err
 	}
@@ -123,7 +123,7 @@ func (s *source) fetch(ctx context.Context, se *session, r ref) (*fetching, erro
 		contentCh <- found
 	}()
 	if found := <-contentCh; found.literal != nil {
-		return &fetching{
+		return &fetchReader{
 			s: s, ctx: ctx, uid: r.uid, command: command, response: found, assigned: assigned,
 			left: found.literal.Size(),
 		}, nil
@@ -140,7 +140,7 @@ func (s *source) fetch(ctx context.Context, se *session, r ref) (*fetching, erro
 
 // Read never touches the literal after an error, because the client's read goroutine then takes
 // over the underlying reader.
-func (f *fetching) Read(p []byte) (int, error) {
+func (f *fetchReader) Read(p []byte) (int, error) {
 	if f.failed != nil {
 		return 0, f.failed
 	}
@@ -164,7 +164,7 @@ func (f *fetching) Read(p []byte) (int, error) {
 
 // Close returns an error if the email was not read to the end, or if the server reports an error
 // afterward.
-func (f *fetching) Close() error {
+func (f *fetchReader) Close() error {
 	f.once.Do(func() {
 		if f.ended {
 			uid := f.rest()
@@ -174,8 +174,8 @@ func (f *fetching) Close() error {
 				err = fmt.Errorf("the server sent the email with UID %d instead of %d", uid, f.uid)
 			}
 			if err != nil {
-				f.failed = fmt.Errorf("finish reading email: %w", cleaned(f.s.props, mail.Ended(f.ctx, err)))
-				if !said(err) {
+				f.failed = fmt.Errorf("finish reading email: %w", sanitize(f.s.props, mail.Ended(f.ctx, err)))
+				if !isServerReply(err) {
 					f.s.drop()
 				}
 			}
@@ -196,7 +196,7 @@ func (f *fetching) Close() error {
 	return f.failed
 }
 
-func (f *fetching) leave() {
+func (f *fetchReader) leave() {
 	f.release()
 	f.s.free()
 }

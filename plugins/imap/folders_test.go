@@ -159,7 +159,7 @@ func TestIdleReportsNewEmails(t *testing.T) {
 	}
 	defer src.Close()
 	s := src.(*source)
-	s.news = func() { told <- struct{}{} }
+	s.onNewMail = func() { told <- struct{}{} }
 	for i := range 3 {
 		mustList(t, s, i)
 		mailtest.WaitFor(t, "the IDLE command", func() bool { return server.Commands("IDLE") == i+1 })

@@ -12,7 +12,7 @@ import (
 // before the next poll. Polling continues, because some servers miss notifications.
 
 // idleDelay is how long the connection must be unused before IDLE starts.
-const restTime = 100 * time.Millisecond
+const idleDelay = 100 * time.Millisecond
 
 // watch holds the state of the goroutine that runs IDLE.
 type watch struct {
@@ -21,22 +21,22 @@ type watch struct {
 	running sync.WaitGroup
 	// minLifetime is how long IDLE must have run for a dropped connection to be replaced
 	// immediately. It prevents a tight reconnect loop if the server keeps closing connections.
-	lasting time.Duration
+	minLifetime time.Duration
 }
 
 func newWatch() *watch {
-	return &watch{usedCh: make(chan struct{}, 1), wantCh: make(chan struct{}, 1), lasting: time.Minute}
+	return &watch{usedCh: make(chan struct{}, 1), wantCh: make(chan struct{}, 1), minLifetime: time.Minute}
 }
 
-func nudge(ch chan struct{}) {
+func notify(ch chan struct{}) {
 	select {
 	case ch <- struct{}{}:
 	default:
 	}
 }
 
-func (s *source) watchForNews() {
-	timer := time.NewTimer(restTime)
+func (s *source) watchIdle() {
+	timer := time.NewTimer(idleDelay)
 	timer.Stop() // armed after the connection's first use
 	defer timer.Stop()
 	for {
@@ -44,7 +44,7 @@ func (s *source) watchForNews() {
 		case <-s.ctx.Done():
 			return
 		case <-s.watch.usedCh:
-			timer.Reset(restTime)
+			timer.Reset(idleDelay)
 		case <-timer.C:
 			// Clear stale requests before taking the connection, so that no new request is missed.
 			select {
@@ -53,7 +53,7 @@ func (s *source) watchForNews() {
 			}
 			select {
 			case s.busyCh <- struct{}{}:
-				s.rest()
+				s.idle()
 				<-s.busyCh
 			default: // in use; free will signal usedCh
 			}
@@ -62,7 +62,7 @@ func (s *source) watchForNews() {
 }
 
 // idle runs IDLE until a caller needs the connection.
-func (s *source) rest() {
+func (s *source) idle() {
 	se := s.session
 	if se == nil || !se.client.Caps().Has(imap.CapIdle) {
 		return
@@ -78,7 +78,7 @@ func (s *source) rest() {
 	release()
 	if err != nil {
 		s.log.Debug("cannot start IDLE", "error", err)
-		if !said(err) {
+		if !isServerReply(err) {
 			s.drop()
 		}
 		return
@@ -88,8 +88,8 @@ func (s *source) rest() {
 	case <-s.watch.wantCh:
 	case <-s.ctx.Done():
 	case <-se.client.Closed():
-		if time.Since(began) >= s.watch.lasting {
-			s.news() // trigger a listing, which reconnects and finds any new emails
+		if time.Since(began) >= s.watch.minLifetime {
+			s.onNewMail() // trigger a listing, which reconnects and finds any new emails
 		}
 	}
 	defer se.bind(context.WithoutCancel(s.ctx))()

@@ -18,7 +18,7 @@ func newWatched(t *testing.T, server *testServer) *source {
 	s := newTestSource(t, mailtest.With(server.props, "idle", false))
 	mustList(t, s, 0)
 	s.watch = newWatch()
-	s.watch.lasting = 0
+	s.watch.minLifetime = 0
 	return s
 }
 
@@ -36,13 +36,13 @@ func TestIdleYieldsToConcurrentRequest(t *testing.T) {
 	rested := make(chan struct{})
 	go func() {
 		defer close(rested)
-		s.rest()
+		s.idle()
 		<-s.busyCh
 	}()
 	if err := <-listed; err != nil {
 		t.Error(err)
 	}
-	nudge(s.watch.wantCh) // in case IDLE is still running
+	notify(s.watch.wantCh) // in case IDLE is still running
 	<-rested
 }
 
@@ -52,11 +52,11 @@ func TestLostIdleConnectionTriggersListing(t *testing.T) {
 	server := startServer(t, imap.CapUIDPlus, imap.CapIdle)
 	s := newWatched(t, server)
 	told := make(chan struct{}, 10)
-	s.news = func() { told <- struct{}{} }
+	s.onNewMail = func() { told <- struct{}{} }
 	rested := make(chan struct{})
 	go func() {
 		defer close(rested)
-		s.rest()
+		s.idle()
 	}()
 	mailtest.WaitFor(t, "the IDLE command", func() bool { return server.Commands("IDLE") == 1 })
 	server.DropSessions()

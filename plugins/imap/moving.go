@@ -13,7 +13,7 @@ func (s *source) copy(se *session, r ref, to string) error {
 	if s.copied[r] {
 		return nil
 	}
-	err := se.into(to, func() error {
+	err := se.withMailbox(to, func() error {
 		_, err := se.client.Copy(imap.UIDSetNum(r.uid), to).Wait()
 		return err
 	})
@@ -32,7 +32,7 @@ func (s *source) move(se *session, r ref) error {
 		}
 		return s.remove(se, r.uid)
 	}
-	return se.into(s.props.MoveTo, func() error {
+	return se.withMailbox(s.props.MoveTo, func() error {
 		_, err := se.client.Move(imap.UIDSetNum(r.uid), s.props.MoveTo).Wait()
 		return err
 	})
@@ -40,7 +40,7 @@ func (s *source) move(se *session, r ref) error {
 
 // withMailbox runs do. If the server reports that the mailbox is missing, it creates the mailbox
 // and retries.
-func (se *session) into(mailbox string, do func() error) error {
+func (se *session) withMailbox(mailbox string, do func() error) error {
 	err := do()
 	var missing *imap.Error
 	if !errors.As(err, &missing) || missing.Code != imap.ResponseCodeTryCreate {

@@ -77,7 +77,7 @@ func (p receiveProperties) Validate() error {
 	if p.Auth != "" {
 		errs = append(errs, p.AuthProblems(p.Auth)...)
 	}
-	errs = append(errs, p.placeProblems()...)
+	errs = append(errs, p.targetProblems()...)
 	if p.AfterDelivery == afterMark && p.Search == searchAll {
 		errs = append(errs, mail.Problem("after_delivery", "mark cannot be used with search: all, which would receive marked emails again; set search: unseen, or after_delivery: delete or keep"))
 	}
@@ -85,7 +85,7 @@ func (p receiveProperties) Validate() error {
 }
 
 // targetProblems validates move_to and copy_to.
-func (p receiveProperties) placeProblems() []error {
+func (p receiveProperties) targetProblems() []error {
 	var errs []error
 	switch moves := p.AfterDelivery == afterMove; {
 	case moves && p.MoveTo == "":
@@ -97,7 +97,7 @@ func (p receiveProperties) placeProblems() []error {
 		errs = append(errs, mail.Problem("copy_to", "has no effect with after_delivery: %s", p.AfterDelivery))
 	}
 	for name, mailbox := range map[string]string{"move_to": p.MoveTo, "copy_to": p.CopyTo} {
-		if mailbox != "" && isAmong(p.mailboxes(), mailbox) {
+		if mailbox != "" && containsMailbox(p.mailboxes(), mailbox) {
 			errs = append(errs, mail.Problem(name, "is a mailbox that this location reads, so its emails would be received again"))
 		}
 	}
@@ -108,7 +108,7 @@ func (p receiveProperties) placeProblems() []error {
 func (p receiveProperties) mailboxes() []string {
 	all := []string{p.Mailbox}
 	for _, mailbox := range p.Mailboxes {
-		if !isAmong(all, mailbox) {
+		if !containsMailbox(all, mailbox) {
 			all = append(all, mailbox)
 		}
 	}
@@ -116,7 +116,7 @@ func (p receiveProperties) mailboxes() []string {
 }
 
 // containsMailbox reports whether name is in mailboxes. INBOX is case-insensitive (RFC 3501, 5.1).
-func isAmong(mailboxes []string, name string) bool {
+func containsMailbox(mailboxes []string, name string) bool {
 	return slices.ContainsFunc(mailboxes, func(other string) bool {
 		return other == name || strings.EqualFold(name, "INBOX") && strings.EqualFold(other, "INBOX")
 	})

@@ -16,7 +16,7 @@ const doneFlag = imap.Flag("$FairleadDelivered")
 func (se *session) markDeleted(uid imap.UID) error {
 	if se.keywords {
 		err := se.flag(uid, imap.FlagDeleted, doneFlag)
-		if !said(err) {
+		if !isServerReply(err) {
 			return err
 		}
 		se.keywords = false // some servers limit the number of keywords

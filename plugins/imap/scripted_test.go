@@ -23,7 +23,7 @@ type scriptedServer struct {
 	// refusals maps a substring of a command to its response.
 	refusals map[string]string
 	// ignoresFlags makes STORE succeed without storing anything.
-	forgetful bool
+	ignoresFlags bool
 	// breaks is a fetch item and a UID. Requesting them closes the connection.
 	breaks string
 
@@ -135,7 +135,7 @@ func (s *scriptedServer) items(uid int, command string) string {
 		return s.content(uid, scriptedMail(uid))
 	case strings.Contains(command, "RFC822.SIZE"):
 		return fmt.Sprintf("RFC822.SIZE %d UID %d", len(scriptedMail(uid)), uid)
-	case strings.Contains(command, "STORE") && !s.forgetful:
+	case strings.Contains(command, "STORE") && !s.ignoresFlags:
 		_, flags, _ := strings.Cut(command, "(")
 		s.flags[uid] = strings.TrimSuffix(flags, ")")
 	}

@@ -32,10 +32,10 @@ type session struct {
 	// uidExpunge is true if the server supports UID EXPUNGE (RFC 4315).
 	uidExpunge bool
 	// keywords is true if the selected mailbox accepts new keywords.
-	keywords bool
-	news     func() // called when the server reports new emails
+	keywords  bool
+	onNewMail func() // called when the server reports new emails
 	// transcript records the server's responses on demand.
-	said transcript
+	transcript transcript
 
 	mu sync.Mutex
 	// contentCh receives content that the client library cannot match to a command. It is nil if
@@ -45,23 +45,23 @@ type session struct {
 
 // connect logs in and selects the mailbox. Its errors are marked as
 // [sdk.Disconnected].
-func connect(ctx context.Context, p receiveProperties, cfg *tls.Config, news func()) (*session, error) {
+func connect(ctx context.Context, p receiveProperties, cfg *tls.Config, onNewMail func()) (*session, error) {
 	conn, err := p.Dial(ctx, ports)
 	if err != nil {
 		return nil, p.ConnectError("connect to", mail.Ended(ctx, err))
 	}
-	se := &session{conn: conn, news: news}
+	se := &session{conn: conn, onNewMail: onNewMail}
 	for _, step := range []struct {
 		name string
 		do   func(context.Context, receiveProperties) error
 	}{
 		{"connect to", func(ctx context.Context, p receiveProperties) error { return se.greet(ctx, p, cfg) }},
 		{"log in to", se.login},
-		{"select mailbox " + p.Mailbox + " of", se.choose},
+		{"select mailbox " + p.Mailbox + " of", se.selectFirst},
 	} {
 		if err := se.during(ctx, func() error { return step.do(ctx, p) }); err != nil {
 			se.close()
-			return nil, p.ConnectError(step.name, cleaned(p, mail.Ended(ctx, err)))
+			return nil, p.ConnectError(step.name, sanitize(p, mail.Ended(ctx, err)))
 		}
 	}
 	return se, nil
@@ -97,12 +97,12 @@ func (se *session) greet(ctx context.Context, p receiveProperties, cfg *tls.Conf
 	opts := &imapclient.Options{
 		TLSConfig:   cfg,
 		WordDecoder: &mime.WordDecoder{CharsetReader: charset.Reader},
-		DebugWriter: &se.said,
+		DebugWriter: &se.transcript,
 		UnilateralDataHandler: &imapclient.UnilateralDataHandler{
 			Fetch: se.unassigned,
 			Mailbox: func(data *imapclient.UnilateralDataMailbox) {
 				if data.NumMessages != nil {
-					se.news()
+					se.onNewMail()
 				}
 			},
 		},
@@ -149,9 +149,9 @@ func (se *session) login(ctx context.Context, p receiveProperties) error {
 	default:
 		err = se.client.Login(p.User, p.Password.Reveal()).Wait()
 	}
-	var said *imap.Error
-	if errors.As(err, &said) && said.Type != imap.StatusResponseTypeBye {
-		switch said.Code {
+	var reply *imap.Error
+	if errors.As(err, &reply) && reply.Type != imap.StatusResponseTypeBye {
+		switch reply.Code {
 		case imap.ResponseCodeUnavailable, imap.ResponseCodeInUse, imap.ResponseCodeLimit, imap.ResponseCodeServerBug:
 		default:
 			p.TokenRefused()
@@ -162,7 +162,7 @@ func (se *session) login(ctx context.Context, p receiveProperties) error {
 }
 
 // selectFirst selects the first mailbox.
-func (se *session) choose(_ context.Context, p receiveProperties) error {
+func (se *session) selectFirst(_ context.Context, p receiveProperties) error {
 	return se.open(p, p.Mailbox)
 }
 
@@ -176,7 +176,7 @@ func (se *session) open(p receiveProperties, mailbox string) error {
 	caps := se.client.Caps() // before SELECT, because the library may still be requesting them
 	se.uidExpunge = caps.Has(imap.CapUIDPlus) || caps.Has(imap.CapIMAP4rev2)
 	var data *imap.SelectData
-	answers, err := se.said.during(func() (err error) {
+	answers, err := se.transcript.during(func() (err error) {
 		data, err = se.client.Select(mailbox, &imap.SelectOptions{ReadOnly: p.AfterDelivery == afterKeep}).Wait()
 		return err
 	})
@@ -206,7 +206,7 @@ func hasFlag(flags []imap.Flag, wanted imap.Flag) bool {
 }
 
 // isServerReply reports whether err is a server response that leaves the connection usable.
-func said(err error) bool {
+func isServerReply(err error) bool {
 	var e *imap.Error
 	return errors.As(err, &e) && e.Type != imap.StatusResponseTypeBye
 }
@@ -214,7 +214,7 @@ func said(err error) bool {
 // sanitize removes secrets from a server response and truncates it. Other errors are returned
 // unchanged. Temporary server failures (RFC 5530) are marked as [sdk.Disconnected], because the
 // requested email is not at fault.
-func cleaned(p receiveProperties, err error) error {
+func sanitize(p receiveProperties, err error) error {
 	var e *imap.Error
 	if !errors.As(err, &e) {
 		return err

@@ -20,7 +20,7 @@ func (s *source) measure(se *session, refs []ref, sizes map[ref]int64) error {
 		}
 	}
 	for len(unknown) > 0 {
-		n := min(len(unknown), s.measured)
+		n := min(len(unknown), s.sizeBatch)
 		mails, err := se.client.Fetch(imap.UIDSetNum(unknown[:n]...), &imap.FetchOptions{UID: true, RFC822Size: true}).Collect()
 		if err != nil {
 			s.narrow(se, unknown[:n], err)
@@ -45,14 +45,14 @@ func (s *source) noteSize(sizes map[ref]int64, r ref, size int64) {
 
 // narrow shrinks the batch size to isolate an email whose size cannot be fetched.
 func (s *source) narrow(se *session, asked []imap.UID, err error) {
-	if said(err) && len(asked) > 1 || !said(err) && s.measured > 1 {
-		s.measured = max(1, min(s.measured, len(asked))/8)
+	if isServerReply(err) && len(asked) > 1 || !isServerReply(err) && s.sizeBatch > 1 {
+		s.sizeBatch = max(1, min(s.sizeBatch, len(asked))/8)
 		return
 	}
 	if len(asked) == 1 {
 		r := ref{se.mailbox, se.validity, asked[0]}
 		s.log.Warn("cannot fetch the size of an email", "mailbox", r.mailbox, "uid", uint32(r.uid), "error", err)
 		s.noteSize(map[ref]int64{}, r, 0)
-		s.measured = fetchMax
+		s.sizeBatch = fetchMax
 	}
 }

@@ -37,14 +37,14 @@ type source struct {
 	// sizes holds the sizes from the latest listing. The size for a UID never changes.
 	sizes map[ref]int64
 	// sizeBatch is the number of sizes to fetch per command.
-	measured int
+	sizeBatch int
 	// copied holds the emails that have been copied but not yet marked or deleted.
 	copied map[ref]bool
 
-	watch *watch // nil if IDLE is disabled
-	news  func()
-	ctx   context.Context // for the IDLE goroutine; canceled by Close
-	stop  context.CancelFunc
+	watch     *watch // nil if IDLE is disabled
+	onNewMail func()
+	ctx       context.Context // for the IDLE goroutine; canceled by Close
+	stop      context.CancelFunc
 }
 
 // ref permanently identifies an email (RFC 3501, 2.3.1.1).
@@ -60,11 +60,11 @@ func openSource(ctx context.Context, p receiveProperties, env sdk.Env) (sdk.Poll
 		return nil, err
 	}
 	p.KeepToken()
-	s := &source{props: p, tls: cfg, log: env.Log, busyCh: make(chan struct{}, 1), measured: fetchMax, copied: map[ref]bool{}, news: env.Changed}
+	s := &source{props: p, tls: cfg, log: env.Log, busyCh: make(chan struct{}, 1), sizeBatch: fetchMax, copied: map[ref]bool{}, onNewMail: env.Changed}
 	s.ctx, s.stop = context.WithCancel(context.WithoutCancel(ctx))
 	if p.Idle {
 		s.watch = newWatch()
-		s.watch.running.Go(s.watchForNews)
+		s.watch.running.Go(s.watchIdle)
 	}
 	return p.Source(s, env.Log), nil
 }
@@ -77,7 +77,7 @@ func (s *source) acquire(ctx context.Context) error {
 	default:
 	}
 	if s.watch != nil {
-		nudge(s.watch.wantCh)
+		notify(s.watch.wantCh)
 	}
 	select {
 	case s.busyCh <- struct{}{}:
@@ -91,7 +91,7 @@ func (s *source) acquire(ctx context.Context) error {
 func (s *source) free() {
 	<-s.busyCh
 	if s.watch != nil {
-		nudge(s.watch.usedCh)
+		notify(s.watch.usedCh)
 	}
 }
 
@@ -105,7 +105,7 @@ func (s *source) begin(ctx context.Context) error {
 			return nil
 		}
 	}
-	se, err := connect(ctx, s.props, s.tls, s.news)
+	se, err := connect(ctx, s.props, s.tls, s.onNewMail)
 	if err != nil {
 		return err
 	}
@@ -128,12 +128,12 @@ func (s *source) attempt(ctx context.Context, do func(*session) error) error {
 		}
 		fresh := s.session != before
 		err := s.session.during(ctx, func() error { return do(s.session) })
-		if err == nil || said(err) || sdk.IsGone(err) {
-			return cleaned(s.props, err)
+		if err == nil || isServerReply(err) || sdk.IsGone(err) {
+			return sanitize(s.props, err)
 		}
 		s.drop()
 		if fresh || ctx.Err() != nil {
-			return cleaned(s.props, mail.Ended(ctx, err))
+			return sanitize(s.props, mail.Ended(ctx, err))
 		}
 	}
 }
@@ -247,7 +247,7 @@ func (s *source) Read(ctx context.Context, item sdk.Item) (io.ReadCloser, error)
 	if err := s.acquire(ctx); err != nil {
 		return nil, mail.Waited(err)
 	}
-	var f *fetching
+	var f *fetchReader
 	err := s.attempt(ctx, func(se *session) (err error) {
 		f, err = s.fetch(ctx, se, r)
 		return err

@@ -15,17 +15,17 @@ import (
 )
 
 // amqpDriver is the driver for AMQP 0-9-1 and AMQP 1.0.
-type queues struct {
+type amqpDriver struct {
 	// connect returns a broker that connects on first use.
-	connect func(c connection, servers mq.Servers, u use) mq.Broker
+	connect func(c connection, servers mq.Servers, u brokerOptions) mq.Broker
 	// exchanges is true if the protocol supports exchanges.
 	exchanges bool
 }
 
-var _ driver = (*queues)(nil)
+var _ driver = (*amqpDriver)(nil)
 
 // amqp091Driver is the driver for AMQP 0-9-1.
-var rabbitMQ = &queues{exchanges: true, connect: func(c connection, servers mq.Servers, u use) mq.Broker {
+var amqp091Driver = &amqpDriver{exchanges: true, connect: func(c connection, servers mq.Servers, u brokerOptions) mq.Broker {
 	host := c.VirtualHost
 	if host == "" {
 		host = "/"
@@ -37,7 +37,7 @@ var rabbitMQ = &queues{exchanges: true, connect: func(c connection, servers mq.S
 }}
 
 // amqp10Driver is the driver for AMQP 1.0.
-var anyAMQP = &queues{connect: func(c connection, servers mq.Servers, u use) mq.Broker {
+var amqp10Driver = &amqpDriver{connect: func(c connection, servers mq.Servers, u brokerOptions) mq.Broker {
 	return amqp10.New(amqp10.Config{
 		Servers: servers, VirtualHost: c.VirtualHost, User: c.User, Password: c.Password.Reveal(),
 		Name: u.name, Queue: c.Queue, AllowLoss: c.AllowLoss, Note: u.note, Sessions: u.sessions, SessionIdle: u.idle,
@@ -45,7 +45,7 @@ var anyAMQP = &queues{connect: func(c connection, servers mq.Servers, u use) mq.
 }}
 
 // brokerOptions holds the broker settings that depend on the endpoint.
-type use struct {
+type brokerOptions struct {
 	// name identifies the connections in the broker's tools.
 	name string
 	// note is sdk.Env.Note for a send port and a no-op for a receive location.
@@ -57,8 +57,8 @@ type use struct {
 }
 
 // checkReceive implements driver.
-func (q *queues) checkReceive(p *receiveProperties) []error {
-	errs := append(q.problems(p.connection), unfit(p.Broker, map[string]string{
+func (q *amqpDriver) checkReceive(p *receiveProperties) []error {
+	errs := append(q.problems(p.connection), unsupported(p.Broker, map[string]string{
 		"consumer": p.Consumer, "subject": p.Subject, "dead_letter_subject": p.DeadLetterSubject,
 	})...)
 	if p.Queue == "" {
@@ -77,13 +77,13 @@ func (q *queues) checkReceive(p *receiveProperties) []error {
 }
 
 // checkSend implements driver.
-func (q *queues) checkSend(p *sendProperties) []error {
-	errs := append(q.problems(p.connection), unfit(p.Broker, map[string]string{"subject": p.Subject})...)
+func (q *amqpDriver) checkSend(p *sendProperties) []error {
+	errs := append(q.problems(p.connection), unsupported(p.Broker, map[string]string{"subject": p.Subject})...)
 	if p.Create {
 		errs = append(errs, problem("create", "is only supported by JetStream; create the queue on the broker, where you can choose its type"))
 	}
 	if !q.exchanges {
-		errs = append(errs, unfit(p.Broker, map[string]string{"exchange": p.Exchange, "routing_key": p.RoutingKey})...)
+		errs = append(errs, unsupported(p.Broker, map[string]string{"exchange": p.Exchange, "routing_key": p.RoutingKey})...)
 	}
 	switch {
 	case p.Exchange != "" && p.Queue != "":
@@ -96,38 +96,38 @@ func (q *queues) checkSend(p *sendProperties) []error {
 	return errs
 }
 
-func (q *queues) problems(c connection) []error {
-	return unfit(c.Broker, map[string]string{"stream": c.Stream, "topic": c.Topic, "token": c.Token.Reveal(), "credentials_file": c.CredentialsFile})
+func (q *amqpDriver) problems(c connection) []error {
+	return unsupported(c.Broker, map[string]string{"stream": c.Stream, "topic": c.Topic, "token": c.Token.Reveal(), "credentials_file": c.CredentialsFile})
 }
 
 // broker returns the broker of an endpoint.
-func (q *queues) broker(c connection, env sdk.Env, u use) (mq.Broker, error) {
+func (q *amqpDriver) broker(c connection, env sdk.Env, u brokerOptions) (mq.Broker, error) {
 	servers, err := mq.ParseServers(c.Broker, c.CAFile, c.Timeout.D())
 	u.name = "fairlead " + env.Endpoint + " on " + env.Node
 	return q.connect(c, servers, u), err
 }
 
 // openSource implements driver.
-func (q *queues) openSource(_ context.Context, p receiveProperties, env sdk.Env) (sdk.PushedSource, error) {
-	b, err := q.broker(p.connection, env, use{note: func(string) {}, sessions: p.Sessions, idle: p.SessionIdle.D()})
+func (q *amqpDriver) openSource(_ context.Context, p receiveProperties, env sdk.Env) (sdk.PushedSource, error) {
+	b, err := q.broker(p.connection, env, brokerOptions{note: func(string) {}, sessions: p.Sessions, idle: p.SessionIdle.D()})
 	if err != nil {
 		return nil, err
 	}
 	return mq.NewSource(b, mq.SourceConfig{
 		DeadLetters: p.DeadLetterQueue, IDHeader: p.MessageIDHeader,
-		Most: p.most(env), RetryDelay: p.RetryDelay.D(), Timeout: p.Timeout.D(),
+		Most: p.maxHeld(env), RetryDelay: p.RetryDelay.D(), Timeout: p.Timeout.D(),
 	}, env), nil
 }
 
 // openSink implements driver.
-func (q *queues) openSink(_ context.Context, p sendProperties, env sdk.Env) (sdk.Sink, error) {
-	b, err := q.broker(p.connection, env, use{note: env.Note})
+func (q *amqpDriver) openSink(_ context.Context, p sendProperties, env sdk.Env) (sdk.Sink, error) {
+	b, err := q.broker(p.connection, env, brokerOptions{note: env.Note})
 	if err != nil {
 		return nil, err
 	}
 	cfg := mq.SinkConfig{
 		To:    mq.Target{Queue: p.Queue, Exchange: p.Exchange, RoutingKey: p.RoutingKey},
-		Takes: p.selected().takes, Timeout: p.Timeout.D(),
+		Takes: p.selected().includes, Timeout: p.Timeout.D(),
 	}
 	if p.GroupID.String() != "" {
 		cfg.Group = func(m *sdk.Message) (string, error) {
@@ -142,7 +142,7 @@ func (q *queues) openSink(_ context.Context, p sendProperties, env sdk.Env) (sdk
 }
 
 // unsupported returns an error for each of the given properties that is set.
-func unfit(broker string, given map[string]string) []error {
+func unsupported(broker string, given map[string]string) []error {
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		if given[name] != "" {

@@ -92,7 +92,7 @@ func newSessionBroker(t testing.TB) *sessionBroker {
 		}
 	})
 	t.Cleanup(func() {
-		b.free()
+		b.clearAlarm()
 		l.Close()
 		b.mu.Lock()
 		for _, c := range b.conns {
@@ -137,14 +137,14 @@ func (b *sessionBroker) loseMessage(i int) {
 
 // raiseAlarm imitates a RabbitMQ 3.13 memory alarm: the peer stops reading a connection after
 // its next message.
-func (b *sessionBroker) shorten() {
+func (b *sessionBroker) raiseAlarm() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.alarm = make(chan struct{})
 }
 
 // clearAlarm ends the memory alarm.
-func (b *sessionBroker) free() {
+func (b *sessionBroker) clearAlarm() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.alarm != nil {
@@ -154,7 +154,7 @@ func (b *sessionBroker) free() {
 }
 
 // acceptAll makes the peer accept messages again.
-func (b *sessionBroker) takeAll() {
+func (b *sessionBroker) acceptAll() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.credit, b.window, b.outcome, b.detach = 1000, 5000, nil, nil

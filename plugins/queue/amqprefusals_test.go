@@ -53,7 +53,7 @@ func TestRefusedMessageIsNotInDoubt(t *testing.T) {
 			if n := b.left(); n != 0 {
 				t.Errorf("the queue has %d messages", n)
 			}
-			b.takeAll()
+			b.acceptAll()
 			waitFor(t, "the port to send again", func() bool { return s.Send(t.Context(), message(newID(t), "taken")) == nil })
 			if n := b.left(); n != 1 {
 				t.Errorf("the queue has %d messages, want 1", n)

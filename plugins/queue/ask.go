@@ -14,19 +14,19 @@ import (
 // requestMux multiplexes concurrent requests over one reply subscription. It is much cheaper
 // than the nats.go request API, which would need extra contexts to cancel each request when the
 // connection drops. The endpoint's max_in_flight limits the number of pending requests.
-type asker struct {
+type requestMux struct {
 	nc     *nats.Conn
 	prefix string // prefix of the reply subjects
 
 	mu      sync.Mutex
 	last    uint64
-	waiting map[string]openRequest // keyed by reply subject
-	queue   []*nats.Msg            // requests not yet published; see publishQueued
-	timer   *time.Timer            // runs expireOverdue; nil if not scheduled
+	waiting map[string]pendingRequest // keyed by reply subject
+	queue   []*nats.Msg               // requests not yet published; see publishQueued
+	timer   *time.Timer               // runs expireOverdue; nil if not scheduled
 }
 
 // pendingRequest is a request in flight. done is called once and must not block.
-type openRequest struct {
+type pendingRequest struct {
 	done func(*nats.Msg, error)
 	// until is the reply deadline. It is zero for synchronous requests, which handle their own
 	// timeout.
@@ -34,25 +34,25 @@ type openRequest struct {
 }
 
 // newRequestMux subscribes to replies for the lifetime of the connection.
-func newAsker(nc *nats.Conn) (*asker, error) {
-	a := &asker{nc: nc, prefix: nc.NewInbox() + ".", waiting: map[string]openRequest{}}
-	sub, err := nc.Subscribe(a.prefix+"*", a.answered)
+func newRequestMux(nc *nats.Conn) (*requestMux, error) {
+	a := &requestMux{nc: nc, prefix: nc.NewInbox() + ".", waiting: map[string]pendingRequest{}}
+	sub, err := nc.Subscribe(a.prefix+"*", a.onReply)
 	if err != nil {
 		return nil, err
 	}
 	return a, sub.SetPendingLimits(-1, -1) // each request gets only one reply
 }
 
-func (a *asker) answered(m *nats.Msg) {
+func (a *requestMux) onReply(m *nats.Msg) {
 	if len(m.Data) == 0 && strings.HasPrefix(m.Header.Get("Status"), "503") {
-		a.end(m.Subject, nil, nats.ErrNoResponders)
+		a.complete(m.Subject, nil, nats.ErrNoResponders)
 		return
 	}
-	a.end(m.Subject, m, nil)
+	a.complete(m.Subject, m, nil)
 }
 
 // complete finishes a request, if it is still pending.
-func (a *asker) end(reply string, answer *nats.Msg, err error) {
+func (a *requestMux) complete(reply string, answer *nats.Msg, err error) {
 	a.mu.Lock()
 	r, ok := a.waiting[reply]
 	delete(a.waiting, reply)
@@ -62,7 +62,7 @@ func (a *asker) end(reply string, answer *nats.Msg, err error) {
 	}
 }
 
-func (a *asker) registerLocked(m *nats.Msg, r openRequest) {
+func (a *requestMux) registerLocked(m *nats.Msg, r pendingRequest) {
 	a.last++
 	m.Reply = a.prefix + strconv.FormatUint(a.last, 36)
 	a.waiting[m.Reply] = r
@@ -71,15 +71,15 @@ func (a *asker) registerLocked(m *nats.Msg, r openRequest) {
 // start sends a request asynchronously. done may be called from any goroutine and must not
 // block. It receives the reply, context.DeadlineExceeded after limit, or errLost if the
 // connection drops.
-func (a *asker) start(m *nats.Msg, limit time.Duration, done func(*nats.Msg, error)) {
+func (a *requestMux) start(m *nats.Msg, limit time.Duration, done func(*nats.Msg, error)) {
 	a.mu.Lock()
-	a.registerLocked(m, openRequest{done, time.Now().Add(limit)})
+	a.registerLocked(m, pendingRequest{done, time.Now().Add(limit)})
 	if a.timer == nil {
-		a.timer = time.AfterFunc(overdueEvery, a.endOverdue)
+		a.timer = time.AfterFunc(overdueEvery, a.expireOverdue)
 	}
 	a.mu.Unlock()
 	if err := a.nc.PublishMsg(m); err != nil {
-		a.end(m.Reply, nil, err)
+		a.complete(m.Reply, nil, err)
 	}
 }
 
@@ -87,27 +87,27 @@ func (a *asker) start(m *nats.Msg, limit time.Duration, done func(*nats.Msg, err
 const overdueEvery = time.Second
 
 // expireOverdue fails expired asynchronous requests, and reschedules itself while any remain.
-func (a *asker) endOverdue() {
+func (a *requestMux) expireOverdue() {
 	now := time.Now()
-	a.endStarted(context.DeadlineExceeded, func(r openRequest) bool { return !now.Before(r.until) })
+	a.failAsync(context.DeadlineExceeded, func(r pendingRequest) bool { return !now.Before(r.until) })
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.timer = nil
 	for _, r := range a.waiting { // includes requests started since the check above
 		if !r.until.IsZero() {
-			a.timer = time.AfterFunc(overdueEvery, a.endOverdue)
+			a.timer = time.AfterFunc(overdueEvery, a.expireOverdue)
 			return
 		}
 	}
 }
 
 // lost fails all asynchronous requests after the connection has dropped.
-func (a *asker) lost() { a.endStarted(errLost, func(openRequest) bool { return true }) }
+func (a *requestMux) lost() { a.failAsync(errLost, func(pendingRequest) bool { return true }) }
 
 // failAsync fails the asynchronous requests for which matches returns true.
-func (a *asker) endStarted(err error, matches func(openRequest) bool) {
+func (a *requestMux) failAsync(err error, matches func(pendingRequest) bool) {
 	a.mu.Lock()
-	var ended []openRequest
+	var ended []pendingRequest
 	for reply, r := range a.waiting {
 		if !r.until.IsZero() && matches(r) {
 			delete(a.waiting, reply)
@@ -122,19 +122,19 @@ func (a *asker) endStarted(err error, matches func(openRequest) bool) {
 
 // request sends a request and waits for the reply or for ctx to be done. It returns errLost if
 // up, the connection's context, is done first.
-func (a *asker) ask(ctx, up context.Context, m *nats.Msg) (*nats.Msg, error) {
+func (a *requestMux) request(ctx, up context.Context, m *nats.Msg) (*nats.Msg, error) {
 	type result struct {
 		answer *nats.Msg
 		err    error
 	}
 	ch := make(chan result, 1)
 	a.mu.Lock()
-	a.registerLocked(m, openRequest{done: func(answer *nats.Msg, err error) { ch <- result{answer, err} }})
+	a.registerLocked(m, pendingRequest{done: func(answer *nats.Msg, err error) { ch <- result{answer, err} }})
 	a.queue = append(a.queue, m)
 	first := len(a.queue) == 1
 	a.mu.Unlock()
 	if first {
-		a.publishTogether()
+		a.publishQueued()
 	}
 	select {
 	case r := <-ch:
@@ -149,14 +149,14 @@ func (a *asker) ask(ctx, up context.Context, m *nats.Msg) (*nats.Msg, error) {
 }
 
 // yields is how many times publishQueued yields to other goroutines before it publishes.
-const turns = 2
+const yields = 2
 
 // publishQueued publishes the queued requests together. Requests arrive in bursts, because one
 // frame from the runtime releases many goroutines. nats.go flushes whenever a publisher blocks,
 // and the write costs both sides more than the message itself. So the first goroutine of a burst
 // lets the others enqueue their requests, then publishes them all.
-func (a *asker) publishTogether() {
-	for range turns {
+func (a *requestMux) publishQueued() {
+	for range yields {
 		runtime.Gosched()
 	}
 	a.mu.Lock()
@@ -171,18 +171,18 @@ func (a *asker) publishTogether() {
 	a.mu.Unlock()
 	for _, m := range batch {
 		if err := a.nc.PublishMsg(m); err != nil {
-			a.end(m.Reply, nil, err)
+			a.complete(m.Reply, nil, err)
 		}
 	}
 }
 
-func (a *asker) forget(reply string) {
+func (a *requestMux) forget(reply string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	delete(a.waiting, reply)
 }
 
 // request sends a request that is canceled by ctx or by the loss of the connection.
-func (c *conn) ask(ctx context.Context, m *nats.Msg) (*nats.Msg, error) {
-	return c.asker.Load().ask(ctx, c.upContext(), m)
+func (c *conn) request(ctx context.Context, m *nats.Msg) (*nats.Msg, error) {
+	return c.mux.Load().request(ctx, c.upContext(), m)
 }

@@ -19,7 +19,7 @@ func TestRequestStartedFromTimeoutCallbackAlsoTimesOut(t *testing.T) {
 	if _, err := b.nc.SubscribeSync("silent"); err != nil {
 		t.Fatal(err)
 	}
-	a, err := newAsker(b.nc)
+	a, err := newRequestMux(b.nc)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,7 +33,7 @@ func TestRequestStartedFromTimeoutCallbackAlsoTimesOut(t *testing.T) {
 		if !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("the second request ended with %v", err)
 		}
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		t.Error("the second request never ended")
 	}
 }

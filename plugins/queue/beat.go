@@ -12,12 +12,12 @@ const beatsPerAckWait = 3
 
 // heartbeats is the set of messages that need heartbeats (in-progress acks), without which the
 // broker would redeliver them.
-type beats struct {
+type heartbeats struct {
 	mu   sync.Mutex
 	held map[*delivery]struct{}
 }
 
-func (b *beats) add(d *delivery) {
+func (b *heartbeats) add(d *delivery) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.held == nil {
@@ -26,19 +26,19 @@ func (b *beats) add(d *delivery) {
 	b.held[d] = struct{}{}
 }
 
-func (b *beats) remove(d *delivery) {
+func (b *heartbeats) remove(d *delivery) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	delete(b.held, d)
 }
 
 // due returns the messages whose last heartbeat is at least d old.
-func (b *beats) silent(now bootclock.Time, d time.Duration) []*delivery {
+func (b *heartbeats) due(now bootclock.Time, d time.Duration) []*delivery {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	var out []*delivery
 	for one := range b.held {
-		if now.Sub(bootclock.Time(one.beaten.Load())) >= d {
+		if now.Sub(bootclock.Time(one.lastBeat.Load())) >= d {
 			out = append(out, one)
 		}
 	}
@@ -56,7 +56,7 @@ func (ses *session) beat() {
 		case <-ses.over.Done():
 			return
 		case <-ticker.C:
-			for _, d := range ses.beats.silent(bootclock.Now(), every) {
+			for _, d := range ses.beats.due(bootclock.Now(), every) {
 				d.beat()
 			}
 		}
@@ -67,20 +67,20 @@ func (ses *session) beat() {
 func (d *delivery) beat() {
 	d.beatMu.Lock()
 	defer d.beatMu.Unlock()
-	if d.quiet {
+	if d.beatStopped {
 		return
 	}
 	now := bootclock.Now()
 	// While the connection is down, the publish fails immediately and is not retried.
-	if err := d.ses.c.nc.Publish(d.reply, []byte(answerProgress)); err == nil {
-		d.beaten.Store(int64(now))
+	if err := d.ses.c.nc.Publish(d.reply, []byte(ackProgress)); err == nil {
+		d.lastBeat.Store(int64(now))
 	}
 }
 
 // stopBeat stops the heartbeats and waits for one in progress. It is idempotent.
 func (d *delivery) stopBeat() {
 	d.beatMu.Lock()
-	d.quiet = true
+	d.beatStopped = true
 	d.beatMu.Unlock()
 	d.ses.beats.remove(d)
 }

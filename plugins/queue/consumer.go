@@ -20,7 +20,7 @@ func (s *source) openConsumer(ctx context.Context, stream jetstream.Stream) (jet
 	case err != nil:
 		return nil, err
 	}
-	if consumer, err = s.fitConsumer(ctx, stream, consumer); err != nil {
+	if consumer, err = s.syncOrdering(ctx, stream, consumer); err != nil {
 		return nil, err
 	}
 	if err := s.checkConsumer(consumer.CachedInfo().Config); err != nil {
@@ -38,14 +38,14 @@ func (s *source) createConsumer(ctx context.Context, stream jetstream.Stream) (j
 	if s.streamSeen.Equal(in.Created) {
 		return nil, errors.New("was deleted while in use; recreate it at the position where the location should continue (if the location restarts first, it may start again from the stream's first message)")
 	}
-	if err := forgets(in.Config, s.p.AllowLoss); err != nil {
+	if err := checkDurability(in.Config, s.p.AllowLoss); err != nil {
 		return nil, err
 	}
 	if !s.p.Create {
 		return nil, errors.New("does not exist; create it at the position where the location should start, or set create: true to start from the stream's first message")
 	}
 	if limit := in.Config.ConsumerLimits.InactiveThreshold; limit > 0 && in.Config.Retention != jetstream.WorkQueuePolicy {
-		return nil, deletedUnread(limit)
+		return nil, inactiveThresholdError(limit)
 	}
 	consumer, err := stream.CreateConsumer(ctx, s.consumerConfig())
 	if err == nil && in.State.Msgs > 0 {
@@ -56,11 +56,11 @@ func (s *source) createConsumer(ctx context.Context, stream jetstream.Stream) (j
 
 // inactiveThresholdError returns the error for a stream that deletes inactive consumers. The
 // broker applies the stream's limit to every consumer that has no inactive_threshold of its own.
-func deletedUnread(limit time.Duration) error {
+func inactiveThresholdError(limit time.Duration) error {
 	return fmt.Errorf("would be deleted after %s of inactivity, and all messages would be redelivered; remove consumer_limits.inactive_threshold from the stream", limit)
 }
 
-func inMemory(info *jetstream.ConsumerInfo) error {
+func memoryConsumerError(info *jetstream.ConsumerInfo) error {
 	return fmt.Errorf("uses memory storage (mem_storage), so all messages would be redelivered after a broker restart; recreate it with file storage, starting at message %d", info.AckFloor.Stream+1)
 }
 
@@ -76,11 +76,11 @@ func (s *source) keepConsumer(ctx context.Context, stream jetstream.Stream, cons
 	case in.Retention == jetstream.WorkQueuePolicy:
 		return consumer, nil
 	case cfg.MemoryStorage && in.Storage != jetstream.MemoryStorage:
-		return nil, inMemory(info)
+		return nil, memoryConsumerError(info)
 	case threshold == 0:
 		return consumer, nil
 	case in.ConsumerLimits.InactiveThreshold > 0:
-		return nil, deletedUnread(threshold)
+		return nil, inactiveThresholdError(threshold)
 	}
 	cfg.InactiveThreshold = 0
 	kept, err := stream.UpdateConsumer(ctx, cfg)

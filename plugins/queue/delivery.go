@@ -18,10 +18,10 @@ import (
 
 // Acknowledgment types (NATS ADR-13).
 const (
-	answerAck      = "+ACK"
-	answerNak      = "-NAK"
-	answerTerm     = "+TERM"
-	answerProgress = "+WPI"
+	ackOK       = "+ACK"
+	ackNak      = "-NAK"
+	ackTerm     = "+TERM"
+	ackProgress = "+WPI"
 )
 
 // drainDelay is the redelivery delay for messages that a draining node returns. It is not zero,
@@ -39,19 +39,19 @@ const (
 
 // delivery is a message in flight.
 type delivery struct {
-	letter
+	storedMessage
 	ses   *session
 	reply string // subject for acknowledgments
 
 	// settling is set once Settle is called. After that, only Settle responds to the broker.
 	settling atomic.Bool
 	// lastBeat is the boot clock time of the last heartbeat.
-	beaten atomic.Int64
+	lastBeat atomic.Int64
 
 	// beatMu is held while a heartbeat is published, so that a heartbeat cannot follow a NAK and
 	// cancel its delay.
-	beatMu sync.Mutex
-	quiet  bool
+	beatMu      sync.Mutex
+	beatStopped bool
 }
 
 // deliveryOf wraps msg in a delivery. It returns nil if msg has no JetStream metadata.
@@ -62,14 +62,14 @@ func (ses *session) deliveryOf(msg *nats.Msg) *delivery {
 		return nil
 	}
 	d := &delivery{
-		letter: letter{
+		storedMessage: storedMessage{
 			stream: meta.Stream, seq: meta.Sequence.Stream, stored: meta.Timestamp,
 			subject: msg.Subject, header: msg.Header, data: msg.Data,
 		},
 		ses: ses, reply: msg.Reply,
 	}
 	d.id = d.key()
-	d.beaten.Store(int64(bootclock.Now()))
+	d.lastBeat.Store(int64(bootclock.Now()))
 	return d
 }
 
@@ -84,26 +84,26 @@ func (ses *session) take(ctx context.Context, msg *nats.Msg, deliver sdk.Deliver
 	if d.isMarker() {
 		work(func() {
 			defer release()
-			if err := d.answer(context.WithoutCancel(ctx), answerAck); err != nil {
+			if err := d.respond(context.WithoutCancel(ctx), ackOK); err != nil {
 				ses.env.Log.Debug("cannot acknowledge delete marker", "key", d.key(), "error", err)
 			}
 		})
 		return
 	}
-	switch is, answer := ses.offers.arrived(d); {
-	case is == offerNew && d.start(ctx, work, release):
-	case is == offerNew:
+	switch is, answer := ses.dedup.arrived(d); {
+	case is == arrivalNew && d.start(ctx, work, release):
+	case is == arrivalNew:
 		work(func() {
 			defer release()
-			defer ses.offers.release(d)
+			defer ses.dedup.release(d)
 			d.deliver(ctx, deliver)
 		})
-	case is == offerAnswered:
+	case is == arrivalAcked:
 		work(func() {
 			defer release()
 			// Usually the redelivery crossed the original acknowledgment, and this one is
 			// redundant.
-			if err := d.answer(context.WithoutCancel(ctx), answer); err != nil {
+			if err := d.respond(context.WithoutCancel(ctx), answer); err != nil {
 				ses.env.Log.Debug("cannot acknowledge redelivery of a settled message", "key", d.key(), "error", err)
 			}
 		})
@@ -120,11 +120,11 @@ func (d *delivery) start(ctx context.Context, work func(func()), release func())
 	return sdk.StartDelivery(ctx, item, func(_ sdk.Verdict, err error) {
 		end := func() {
 			d.stopBeat()
-			ses.offers.release(d)
+			ses.dedup.release(d)
 			release()
 		}
-		if d.mayBeGivenBack(err) {
-			work(func() { defer end(); d.giveBack(ctx) })
+		if d.shouldRequeue(err) {
+			work(func() { defer end(); d.requeue(ctx) })
 			return
 		}
 		end()
@@ -138,12 +138,12 @@ func (d *delivery) acknowledge(done func(error)) (started bool) {
 		return false
 	}
 	d.settling.Store(true)
-	c.asker.Load().start(&nats.Msg{Subject: d.reply, Data: []byte(answerAck)}, d.ses.p.Timeout.D(), func(_ *nats.Msg, err error) {
+	c.mux.Load().start(&nats.Msg{Subject: d.reply, Data: []byte(ackOK)}, d.ses.p.Timeout.D(), func(_ *nats.Msg, err error) {
 		if err != nil {
-			done(d.unconfirmed(answerAck, err))
+			done(d.unconfirmed(ackOK, err))
 			return
 		}
-		d.ses.offers.settled(d, answerAck)
+		d.ses.dedup.settled(d, ackOK)
 		done(nil)
 	})
 	return true
@@ -156,34 +156,34 @@ func (d *delivery) deliver(ctx context.Context, deliver sdk.Deliver) {
 	defer d.stopBeat()
 	// The delivery continues after receiving stops. The SDK enforces its deadline.
 	_, err := deliver(context.WithoutCancel(ctx), sdk.Delivery{Item: d.item(), Open: d.open, Settle: d.settle})
-	if d.mayBeGivenBack(err) {
-		d.giveBack(ctx)
+	if d.shouldRequeue(err) {
+		d.requeue(ctx)
 	}
 }
 
 // shouldRequeue reports whether to requeue the message after its delivery returned err.
-func (d *delivery) mayBeGivenBack(err error) bool {
+func (d *delivery) shouldRequeue(err error) bool {
 	return err != nil && !d.settling.Load() && !d.stale()
 }
 
 // requeue asks the broker to redeliver the message.
-func (d *delivery) giveBack(ctx context.Context) {
+func (d *delivery) requeue(ctx context.Context) {
 	ses := d.ses
 	d.stopBeat()
 	delay := ses.p.RetryDelay.D()
 	if ctx.Err() != nil {
 		delay = min(delay, drainDelay) // this node is stopping, so let another one take over soon
 	}
-	ses.offers.release(d)
+	ses.dedup.release(d)
 	// Best effort: if the NAK is lost, the broker redelivers after ack_wait.
-	if err := d.answer(context.WithoutCancel(ctx), nak(delay)); err != nil {
+	if err := d.respond(context.WithoutCancel(ctx), nak(delay)); err != nil {
 		ses.env.Log.Debug("cannot requeue message", "key", d.key(), "error", err)
 	}
 }
 
 // stale reports whether the broker may have redelivered the message to another client.
 func (d *delivery) stale() bool {
-	return bootclock.Now().Sub(bootclock.Time(d.beaten.Load())) >= d.ses.ackWait
+	return bootclock.Now().Sub(bootclock.Time(d.lastBeat.Load())) >= d.ses.ackWait
 }
 
 // settle reports the verdict to the broker and returns nil only after the broker confirms it.
@@ -193,27 +193,27 @@ func (d *delivery) settle(ctx context.Context, v sdk.Verdict) error {
 	d.settling.Store(true)
 	switch v {
 	case sdk.Delivered:
-		return d.finish(ctx, answerAck)
+		return d.finish(ctx, ackOK)
 	case sdk.Suspended:
 		return d.suspend(ctx)
 	case sdk.Retry:
 		d.stopBeat() // a heartbeat would cancel the delay
-		d.ses.offers.release(d)
-		return d.answer(ctx, nak(d.ses.p.RetryDelay.D()))
+		d.ses.dedup.release(d)
+		return d.respond(ctx, nak(d.ses.p.RetryDelay.D()))
 	}
 	return fmt.Errorf("settle %s: unknown verdict %d", d.key(), v)
 }
 
 func nak(delay time.Duration) string {
 	if delay <= 0 {
-		return answerNak
+		return ackNak
 	}
-	return fmt.Sprintf("%s {\"delay\": %d}", answerNak, delay.Nanoseconds())
+	return fmt.Sprintf("%s {\"delay\": %d}", ackNak, delay.Nanoseconds())
 }
 
 // respond sends an acknowledgment of any type and waits for the broker to confirm it. If the
 // client is reconnecting, it waits for that first.
-func (d *delivery) answer(ctx context.Context, text string) error {
+func (d *delivery) respond(ctx context.Context, text string) error {
 	ctx, cancel := context.WithTimeout(ctx, d.ses.p.Timeout.D())
 	defer cancel()
 	if err := d.ses.c.waitConnected(ctx); err != nil {
@@ -222,7 +222,7 @@ func (d *delivery) answer(ctx context.Context, text string) error {
 	if err := d.ses.verify(ctx); err != nil {
 		return err
 	}
-	if _, err := d.ses.c.ask(ctx, &nats.Msg{Subject: d.reply, Data: []byte(text)}); err != nil {
+	if _, err := d.ses.c.request(ctx, &nats.Msg{Subject: d.reply, Data: []byte(text)}); err != nil {
 		return d.unconfirmed(text, err)
 	}
 	return nil
@@ -237,19 +237,19 @@ func (d *delivery) unconfirmed(answer string, err error) error {
 // stays in its stream.
 func (d *delivery) suspend(ctx context.Context) error {
 	if d.ses.p.DeadLetterSubject == "" {
-		return d.finish(ctx, answerTerm)
+		return d.finish(ctx, ackTerm)
 	}
 	if err := d.publishDeadLetter(ctx); err != nil {
 		return err
 	}
-	return d.finish(ctx, answerAck)
+	return d.finish(ctx, ackOK)
 }
 
 // finish sends the final acknowledgment for a message.
 func (d *delivery) finish(ctx context.Context, text string) error {
-	err := d.answer(ctx, text)
+	err := d.respond(ctx, text)
 	if err == nil {
-		d.ses.offers.settled(d, text)
+		d.ses.dedup.settled(d, text)
 	}
 	return err
 }

@@ -23,9 +23,9 @@ type driver interface {
 // drivers maps the URL schemes of the broker property to drivers.
 var drivers = map[string]driver{
 	"nats": jetStream{}, "tls": jetStream{},
-	"amqp": rabbitMQ, "amqps": rabbitMQ,
-	"amqp1": anyAMQP, "amqps1": anyAMQP,
-	"kafka": kafkaTopics{}, "kafkas": kafkaTopics{},
+	"amqp": amqp091Driver, "amqps": amqp091Driver,
+	"amqp1": amqp10Driver, "amqps1": amqp10Driver,
+	"kafka": kafkaDriver{}, "kafkas": kafkaDriver{},
 	protocol.EmbeddedQueue: embedded{},
 }
 

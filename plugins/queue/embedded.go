@@ -59,12 +59,12 @@ func (embedded) openSink(ctx context.Context, p sendProperties, env sdk.Env) (sd
 
 // checkSend implements driver.
 func (embedded) checkSend(p *sendProperties) []error {
-	return append(p.queueProblems(), unfit(p.Broker, map[string]string{"exchange": p.Exchange, "routing_key": p.RoutingKey, "subject": p.Subject})...)
+	return append(p.queueProblems(), unsupported(p.Broker, map[string]string{"exchange": p.Exchange, "routing_key": p.RoutingKey, "subject": p.Subject})...)
 }
 
 // checkReceive implements driver.
 func (embedded) checkReceive(p *receiveProperties) []error {
-	errs := append(p.queueProblems(), unfit(p.Broker, map[string]string{
+	errs := append(p.queueProblems(), unsupported(p.Broker, map[string]string{
 		"subject": p.Subject, "dead_letter_queue": p.DeadLetterQueue, "dead_letter_subject": p.DeadLetterSubject, "message_id_header": p.MessageIDHeader,
 	})...)
 	if p.AckWait.D() != defaultAckWait {
@@ -76,7 +76,7 @@ func (embedded) checkReceive(p *receiveProperties) []error {
 var validQueue = regexp.MustCompile(`^[A-Za-z0-9_-]{1,100}$`)
 
 func (c connection) queueProblems() []error {
-	errs := unfit(c.Broker, map[string]string{
+	errs := unsupported(c.Broker, map[string]string{
 		"stream": c.Stream, "topic": c.Topic, "virtual_host": c.VirtualHost, "user": c.User, "password": c.Password.Reveal(),
 		"token": c.Token.Reveal(), "credentials_file": c.CredentialsFile, "ca_file": c.CAFile,
 	})
@@ -91,7 +91,7 @@ func (c connection) queueProblems() []error {
 
 // markUnreached marks connection errors from the embedded queue server as sdk.Unreached, since
 // it is safe to retry often.
-func (c connection) own(err error) error {
+func (c connection) markUnreached(err error) error {
 	if c.isEmbedded() && sdk.IsDisconnected(err) {
 		return sdk.Unreached(err)
 	}
@@ -103,7 +103,7 @@ func (c connection) isEmbedded() bool { return c.Broker == protocol.EmbeddedQueu
 
 // embeddedOptions returns the options for connecting to the embedded queue server. The address
 // and password change when the server restarts, so they are read on every attempt.
-func (d *dialer) access() []nats.Option {
+func (d *dialer) embeddedOptions() []nats.Option {
 	d.address = func() (string, error) {
 		a, err := protocol.ReadQueueAccess()
 		return a.Address, err
@@ -117,7 +117,7 @@ func (d *dialer) access() []nats.Option {
 // findStream returns the endpoint's stream. On the embedded queue server, it creates the queue
 // and its dead-letter stream if they are missing.
 func findStream(ctx context.Context, c *conn, p connection) (jetstream.Stream, error) {
-	stream, err := askForStream(ctx, c, p)
+	stream, err := getStream(ctx, c, p)
 	if !errors.Is(err, jetstream.ErrStreamNotFound) || !p.isEmbedded() {
 		return stream, err
 	}
@@ -142,17 +142,17 @@ func findStream(ctx context.Context, c *conn, p connection) (jetstream.Stream, e
 
 // embeddedRequestTimeout is how long to wait for the embedded queue server before retrying a
 // request.
-const embeddedAnswer = 2 * time.Second
+const embeddedRequestTimeout = 2 * time.Second
 
 // getStream looks up the endpoint's stream. Embedded queue servers silently drop the request
 // while the queue has no leader, so it is retried until ctx is done. The endpoint then continues
 // as soon as a leader is elected.
-func askForStream(ctx context.Context, c *conn, p connection) (jetstream.Stream, error) {
+func getStream(ctx context.Context, c *conn, p connection) (jetstream.Stream, error) {
 	if !p.isEmbedded() {
 		return c.js.Stream(ctx, p.Stream)
 	}
 	for {
-		attempt, cancel := context.WithTimeout(ctx, embeddedAnswer)
+		attempt, cancel := context.WithTimeout(ctx, embeddedRequestTimeout)
 		stream, err := c.js.Stream(attempt, p.Stream)
 		cancel()
 		if !errors.Is(err, context.DeadlineExceeded) || ctx.Err() != nil {
@@ -163,7 +163,7 @@ func askForStream(ctx context.Context, c *conn, p connection) (jetstream.Stream,
 
 // syncOrdering updates an embedded queue's consumer to allow one message in flight if the
 // location is ordered, and many otherwise. Consumers on other brokers are not modified.
-func (s *source) fitConsumer(ctx context.Context, stream jetstream.Stream, consumer jetstream.Consumer) (jetstream.Consumer, error) {
+func (s *source) syncOrdering(ctx context.Context, stream jetstream.Stream, consumer jetstream.Consumer) (jetstream.Consumer, error) {
 	cfg, want := consumer.CachedInfo().Config, s.consumerConfig().MaxAckPending
 	if !s.p.isEmbedded() || (cfg.MaxAckPending == 1) == (want == 1) {
 		return consumer, nil

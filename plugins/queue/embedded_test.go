@@ -18,12 +18,12 @@ func newQueueServer(t testing.TB) *broker {
 	t.Helper()
 	t.Setenv(protocol.QueueServerEnv, filepath.Join(t.TempDir(), "access.json"))
 	b := newBroker(t, natsd.Config{User: "fairlead", Password: "first"})
-	b.admit(t)
+	b.writeAccess(t)
 	return b
 }
 
 // writeAccess writes the access file that adapters read.
-func (b *broker) admit(t testing.TB) {
+func (b *broker) writeAccess(t testing.TB) {
 	t.Helper()
 	data, err := json.Marshal(protocol.QueueAccess{Address: b.s.Addr(), User: b.cfg.User, Password: b.cfg.Password, Replicas: 1})
 	if err != nil {
@@ -82,7 +82,7 @@ func TestEndpointsReconnectToRestartedQueueServer(t *testing.T) {
 	b.stop()
 	b.cfg.Addr, b.cfg.Password = "", "second" // new port and password
 	b.start(t)
-	b.admit(t)
+	b.writeAccess(t)
 	id := newID(t)
 	waitFor(t, "the port to find the server", func() bool { return port.Send(t.Context(), message(id, "after")) == nil })
 	h := r.next()

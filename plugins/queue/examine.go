@@ -23,14 +23,14 @@ var (
 func (s *source) Examine(ctx context.Context, x *sdk.Examination) error {
 	ctx, cancel := context.WithTimeout(ctx, s.p.Timeout.D())
 	defer cancel()
-	c, stream, err := lookAtStream(ctx, s.link, s.p.connection, x)
+	c, stream, err := examineStream(ctx, s.link, s.p.connection, x)
 	if c != nil && err != nil {
 		return streamError(s.p.Stream, err)
 	}
 	if err != nil || stream == nil {
 		return err
 	}
-	if err := errors.Join(forgets(stream.CachedInfo().Config, s.p.AllowLoss), s.checkSuspension(ctx, c, stream.CachedInfo())); err != nil {
+	if err := errors.Join(checkDurability(stream.CachedInfo().Config, s.p.AllowLoss), s.checkSuspension(ctx, c, stream.CachedInfo())); err != nil {
 		return err
 	}
 	consumer, err := stream.Consumer(ctx, s.p.Consumer)
@@ -52,7 +52,7 @@ func (s *source) Examine(ctx context.Context, x *sdk.Examination) error {
 		}
 	}
 	if info.Config.MemoryStorage && stream.CachedInfo().Config.Storage != jetstream.MemoryStorage && stream.CachedInfo().Config.Retention != jetstream.WorkQueuePolicy {
-		return fmt.Errorf("consumer %q %w", s.p.Consumer, inMemory(info))
+		return fmt.Errorf("consumer %q %w", s.p.Consumer, memoryConsumerError(info))
 	}
 	x.Step("consumer", fmt.Sprintf("%q has %d messages pending and %d in flight", s.p.Consumer, info.NumPending, info.NumAckPending))
 	return nil
@@ -62,7 +62,7 @@ func (s *source) Examine(ctx context.Context, x *sdk.Examination) error {
 func (s *sink) Examine(ctx context.Context, x *sdk.Examination) error {
 	ctx, cancel := context.WithTimeout(ctx, s.p.Timeout.D())
 	defer cancel()
-	c, stream, err := lookAtStream(ctx, s.link, s.p.connection, x)
+	c, stream, err := examineStream(ctx, s.link, s.p.connection, x)
 	if errors.Is(err, jetstream.ErrStreamNotFound) && s.p.Create {
 		x.Step("stream", fmt.Sprintf("%q does not exist and will be created", s.p.Stream))
 		return nil
@@ -74,7 +74,7 @@ func (s *sink) Examine(ctx context.Context, x *sdk.Examination) error {
 		return err
 	}
 	cfg := stream.CachedInfo().Config
-	if err := errors.Join(forgets(cfg, s.p.AllowLoss), takesSubject(cfg, s.p.Subject), checkInterest(ctx, stream, s.p.Subject)); err != nil {
+	if err := errors.Join(checkDurability(cfg, s.p.AllowLoss), checkStreamSubject(cfg, s.p.Subject), checkInterest(ctx, stream, s.p.Subject)); err != nil {
 		return err
 	}
 	x.Step("subject", fmt.Sprintf("%q is accepted; maximum message size is %d bytes", s.p.Subject, c.nc.MaxPayload()))
@@ -83,7 +83,7 @@ func (s *sink) Examine(ctx context.Context, x *sdk.Examination) error {
 
 // examineStream connects and returns the stream, or nil if it will be created on first use. If
 // the returned connection is not nil, the error came from the broker.
-func lookAtStream(ctx context.Context, l *link, p connection, x *sdk.Examination) (*conn, jetstream.Stream, error) {
+func examineStream(ctx context.Context, l *link, p connection, x *sdk.Examination) (*conn, jetstream.Stream, error) {
 	if p.isEmbedded() && os.Getenv(protocol.QueueServerEnv) == "" {
 		x.Warn("the embedded queue server is only reachable from the node's own hosts; check it with `fairlead status`")
 		return nil, nil, nil
@@ -107,7 +107,7 @@ func lookAtStream(ctx context.Context, l *link, p connection, x *sdk.Examination
 }
 
 // checkDurability returns an error if the stream can lose confirmed messages.
-func forgets(cfg jetstream.StreamConfig, allowed bool) error {
+func checkDurability(cfg jetstream.StreamConfig, allowed bool) error {
 	switch {
 	case cfg.NoAck:
 		return fmt.Errorf("stream %q does not acknowledge publishes, so delivery cannot be confirmed; disable no_ack on the stream", cfg.Name)
@@ -122,7 +122,7 @@ func forgets(cfg jetstream.StreamConfig, allowed bool) error {
 }
 
 // checkStreamSubject returns an error if the stream does not store the subject.
-func takesSubject(cfg jetstream.StreamConfig, subject string) error {
+func checkStreamSubject(cfg jetstream.StreamConfig, subject string) error {
 	if slices.ContainsFunc(cfg.Subjects, func(one string) bool { return subjectCovers(one, subject) }) {
 		return nil
 	}

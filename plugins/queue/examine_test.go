@@ -100,7 +100,7 @@ func TestLocationRejectsMemoryStream(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), "allow_loss: true") {
 			t.Errorf("got %v", err)
 		}
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		t.Error("the location started")
 	}
 	r = receive(t, b.s.URL(), map[string]any{"allow_loss": true})

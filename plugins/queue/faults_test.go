@@ -49,11 +49,11 @@ func TestUnconfirmedAckFailsAndCanBeRetried(t *testing.T) {
 	p := newProxy(t, b.s.Addr())
 	r := receive(t, p.url(), map[string]any{"timeout": "1s"})
 	h := r.next()
-	p.deaf.Store(true)
+	p.dropReplies.Store(true)
 	if err := h.Settle(t.Context(), sdk.Delivered); err == nil {
 		t.Error("settled although no confirmation came")
 	}
-	p.deaf.Store(false)
+	p.dropReplies.Store(false)
 	p.cut() // the dropped bytes would desynchronize the client
 	waitFor(t, "a second acknowledgement", func() bool { return h.Settle(t.Context(), sdk.Delivered) == nil })
 	h.end(nil)
@@ -73,11 +73,11 @@ func TestHeartbeatsPreventRedelivery(t *testing.T) {
 	r := receive(t, b.s.URL(), map[string]any{"ack_wait": "1s"})
 	h := r.next()
 	for range 5 { // 5/3 of ack_wait
-		m, err := beats.NextMsg(patience)
+		m, err := beats.NextMsg(waitTimeout)
 		if err != nil {
 			t.Fatalf("no heartbeat: %v", err)
 		}
-		if string(m.Data) != answerProgress {
+		if string(m.Data) != ackProgress {
 			t.Fatalf("answered %q", m.Data)
 		}
 	}

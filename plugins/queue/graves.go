@@ -12,26 +12,28 @@ import (
 )
 
 // maxIndexed is the maximum size of the dead-letter index. Each entry takes about 150 bytes.
-const maxGraves = 100_000
+const maxIndexed = 100_000
 
 // deadLetterIndex indexes the part of the dead-letter stream that has been scanned, so that the
 // stream is scanned only once. The scan does not use a consumer, which would remove messages
 // from a work queue.
-type graves struct {
+type deadLetterIndex struct {
 	// searching is a semaphore held during a search.
 	searching chan struct{}
 
 	// Guarded by searching:
-	created time.Time // when the stream was created; zero before the first search
-	next    uint64    // first sequence number not yet indexed
-	at      map[string]uint64
-	room    int // maximum number of entries
+	created  time.Time // when the stream was created; zero before the first search
+	next     uint64    // first sequence number not yet indexed
+	at       map[string]uint64
+	capacity int // maximum number of entries
 }
 
-func newGraves() *graves { return &graves{searching: make(chan struct{}, 1), room: maxGraves} }
+func newDeadLetterIndex() *deadLetterIndex {
+	return &deadLetterIndex{searching: make(chan struct{}, 1), capacity: maxIndexed}
+}
 
 // find returns the dead letter for key, or nil if there is none.
-func (g *graves) find(ctx context.Context, c *conn, p receiveProperties, key string) (*grave, error) {
+func (g *deadLetterIndex) find(ctx context.Context, c *conn, p receiveProperties, key string) (*deadLetterRef, error) {
 	select {
 	case g.searching <- struct{}{}:
 		defer func() { <-g.searching }()
@@ -47,11 +49,11 @@ func (g *graves) find(ctx context.Context, c *conn, p receiveProperties, key str
 		g.created, g.next, g.at = info.Created, 0, map[string]uint64{}
 	}
 	id := deadID(key)
-	m, err := g.look(ctx, p, stream, id)
+	m, err := g.search(ctx, p, stream, id)
 	if m == nil || err != nil {
 		return nil, err
 	}
-	return &grave{c: c, p: p, stream: stream, created: info.Created, msg: m, forget: func() { g.forget(id) }}, nil
+	return &deadLetterRef{c: c, p: p, stream: stream, created: info.Created, msg: m, forget: func() { g.forget(id) }}, nil
 }
 
 // deadStream finds the stream that stores the dead letters.
@@ -62,17 +64,17 @@ func deadStream(ctx context.Context, c *conn, p receiveProperties) (jetstream.St
 	defer done()
 	name, err := c.js.StreamNameBySubject(ctx, p.DeadLetterSubject)
 	if err != nil {
-		return nil, sdk.Disconnected(fmt.Errorf("find stream for dead_letter_subject %q: %w", p.DeadLetterSubject, why(ctx, err)))
+		return nil, sdk.Disconnected(fmt.Errorf("find stream for dead_letter_subject %q: %w", p.DeadLetterSubject, requestError(ctx, err)))
 	}
 	return lookUp(ctx, c, p, name)
 }
 
 // search finds the message with this ID in the index, or else in the unscanned part of the stream.
-func (g *graves) look(ctx context.Context, p receiveProperties, stream jetstream.Stream, id string) (*jetstream.RawStreamMsg, error) {
+func (g *deadLetterIndex) search(ctx context.Context, p receiveProperties, stream jetstream.Stream, id string) (*jetstream.RawStreamMsg, error) {
 	if seq, ok := g.at[id]; ok {
 		m, err := getMsg(ctx, p, stream, seq)
 		switch {
-		case err == nil && is(m.Header, id):
+		case err == nil && hasMsgID(m.Header, id):
 			return m, nil
 		case err != nil && !errors.Is(err, jetstream.ErrMsgNotFound):
 			return nil, err
@@ -95,7 +97,7 @@ func (g *graves) look(ctx context.Context, p receiveProperties, stream jetstream
 		}
 		from = m.Sequence + 1
 		found := m.Header.Get(jetstream.MsgIDHeader)
-		if noted = noted && len(g.at) < g.room; noted {
+		if noted = noted && len(g.at) < g.capacity; noted {
 			g.next, g.at[found] = from, m.Sequence
 		}
 		if found == id {
@@ -106,7 +108,7 @@ func (g *graves) look(ctx context.Context, p receiveProperties, stream jetstream
 
 // forget removes a deleted dead letter from the index. If a search is running, the entry stays
 // until a lookup finds it stale.
-func (g *graves) forget(id string) {
+func (g *deadLetterIndex) forget(id string) {
 	select {
 	case g.searching <- struct{}{}:
 		delete(g.at, id)

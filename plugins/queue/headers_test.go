@@ -19,7 +19,7 @@ func contextMessage(context map[string]string) *sdk.Message {
 }
 
 // roundTrip passes headers through the wire format.
-func carried(t interface{ Fatalf(string, ...any) }, h nats.Header) nats.Header {
+func roundTrip(t interface{ Fatalf(string, ...any) }, h nats.Header) nats.Header {
 	lines := "NATS/1.0\r\n"
 	for k, vs := range h {
 		for _, v := range vs {
@@ -42,7 +42,7 @@ func TestContextRoundTripsThroughHeaders(t *testing.T) {
 		maps.DeleteFunc(context, func(k, _ string) bool {
 			return strings.HasPrefix(k, "queue.") || strings.HasPrefix(k, "fairlead.")
 		})
-		got := decodeHeaders(carried(t, encodeHeaders(contextMessage(context))))
+		got := decodeHeaders(roundTrip(t, encodeHeaders(contextMessage(context))))
 		maps.DeleteFunc(got, func(k, _ string) bool { return strings.HasPrefix(k, "queue.") })
 		if !maps.Equal(got, context) {
 			t.Fatalf("got %q, want %q", got, context)

@@ -30,7 +30,7 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // waitTimeout limits every wait for a condition.
-const patience = 20 * time.Second
+const waitTimeout = 20 * time.Second
 
 // broker is a NATS server that can be restarted on the same address.
 type broker struct {
@@ -212,10 +212,10 @@ var waitFor = await.Until
 // proxy sits between an adapter and its broker. It can drop the broker's responses or break
 // connections.
 type proxy struct {
-	l      net.Listener
-	target string
-	deaf   atomic.Bool // drops everything from broker to adapter
-	away   atomic.Bool // refuses new connections; use together with cut
+	l           net.Listener
+	target      string
+	dropReplies atomic.Bool // drops everything from broker to adapter
+	refuse      atomic.Bool // refuses new connections; use together with cut
 
 	wg    sync.WaitGroup
 	mu    sync.Mutex
@@ -246,7 +246,7 @@ func (p *proxy) accept() {
 		if err != nil {
 			return
 		}
-		if p.away.Load() {
+		if p.refuse.Load() {
 			client.Close()
 			continue
 		}
@@ -259,7 +259,7 @@ func (p *proxy) accept() {
 		p.conns[client], p.conns[server] = true, true
 		p.mu.Unlock()
 		p.wg.Go(func() { p.copy(server, client, func() bool { return false }) })
-		p.wg.Go(func() { p.copy(client, server, p.deaf.Load) })
+		p.wg.Go(func() { p.copy(client, server, p.dropReplies.Load) })
 	}
 }
 

@@ -23,7 +23,7 @@ func checkInterest(ctx context.Context, stream jetstream.Stream, subject string)
 	defer cancel()
 	list, taken := stream.ListConsumers(ctx), false
 	for consumer := range list.Info() { // drain the channel, or the lister blocks
-		if !taken && consumerTakes(consumer.Config, stored) {
+		if !taken && consumerMatches(consumer.Config, stored) {
 			taken = true
 			cancel()
 		}
@@ -40,9 +40,9 @@ func checkInterest(ctx context.Context, stream jetstream.Stream, subject string)
 }
 
 // consumerMatches reports whether the consumer receives messages stored under the subject.
-func consumerTakes(cfg jetstream.ConsumerConfig, stored string) bool {
+func consumerMatches(cfg jetstream.ConsumerConfig, stored string) bool {
 	filters := filtersOf(cfg)
-	return len(filters) == 0 || slices.ContainsFunc(filters, func(one string) bool { return subjectsMeet(one, stored) })
+	return len(filters) == 0 || slices.ContainsFunc(filters, func(one string) bool { return subjectsOverlap(one, stored) })
 }
 
 // storedSubject applies the stream's subject transform to subject. The first computed token and
@@ -59,7 +59,7 @@ func storedSubject(transform *jetstream.SubjectTransformConfig, subject string) 
 }
 
 // subjectsOverlap reports whether any subject matches both a and b, which may contain wildcards.
-func subjectsMeet(a, b string) bool {
+func subjectsOverlap(a, b string) bool {
 	as, bs := strings.Split(a, "."), strings.Split(b, ".")
 	for i := range min(len(as), len(bs)) {
 		switch {

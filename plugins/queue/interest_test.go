@@ -128,7 +128,7 @@ func TestSubjectsOverlap(t *testing.T) {
 		{"a.*", "a.b", true}, {"a.*", "a", false}, {"a.*", "a.b.c", false}, {"a.*.c", "a.b.*", true},
 		{"a.>", "a.b.c", true}, {"a.>", "a", false}, {">", "a", true}, {"a.>", "b.>", false}, {"a.>", "*.x", true},
 	} {
-		if subjectsMeet(c.a, c.b) != c.want || subjectsMeet(c.b, c.a) != c.want {
+		if subjectsOverlap(c.a, c.b) != c.want || subjectsOverlap(c.b, c.a) != c.want {
 			t.Errorf("%s and %s: want %t both ways", c.a, c.b, c.want)
 		}
 	}

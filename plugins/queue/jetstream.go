@@ -14,7 +14,7 @@ var _ driver = jetStream{}
 
 // openSource implements driver.
 func (jetStream) openSource(ctx context.Context, p receiveProperties, env sdk.Env) (sdk.PushedSource, error) {
-	return &source{p: p, env: env, link: newLink(ctx, p.connection, env.Log), graves: newGraves(), offers: newOffers()}, nil
+	return &source{p: p, env: env, link: newLink(ctx, p.connection, env.Log), deadLetters: newDeadLetterIndex(), dedup: newDeduper()}, nil
 }
 
 // openSink implements driver.
@@ -27,7 +27,7 @@ const minDuplicateWindow = 100 * time.Millisecond
 
 // checkSend implements driver.
 func (jetStream) checkSend(p *sendProperties) []error {
-	errs := append(p.streamProblems(), unfit(p.Broker, map[string]string{"exchange": p.Exchange, "routing_key": p.RoutingKey})...)
+	errs := append(p.streamProblems(), unsupported(p.Broker, map[string]string{"exchange": p.Exchange, "routing_key": p.RoutingKey})...)
 	if p.Subject == "" {
 		errs = append(errs, problem("subject", "is required"))
 	} else {
@@ -41,7 +41,7 @@ func (jetStream) checkSend(p *sendProperties) []error {
 
 // checkReceive implements driver.
 func (jetStream) checkReceive(p *receiveProperties) []error {
-	errs := append(p.streamProblems(), unfit(p.Broker, map[string]string{"dead_letter_queue": p.DeadLetterQueue, "message_id_header": p.MessageIDHeader})...)
+	errs := append(p.streamProblems(), unsupported(p.Broker, map[string]string{"dead_letter_queue": p.DeadLetterQueue, "message_id_header": p.MessageIDHeader})...)
 	if p.Consumer == "" {
 		errs = append(errs, problem("consumer", "is required"))
 	}
@@ -60,7 +60,7 @@ func (jetStream) checkReceive(p *receiveProperties) []error {
 
 // streamProblems validates the JetStream properties common to send ports and receive locations.
 func (c connection) streamProblems() []error {
-	errs := append(unfit(c.Broker, map[string]string{"queue": c.Queue, "topic": c.Topic, "virtual_host": c.VirtualHost}), checkName("stream", c.Stream))
+	errs := append(unsupported(c.Broker, map[string]string{"queue": c.Queue, "topic": c.Topic, "virtual_host": c.VirtualHost}), checkName("stream", c.Stream))
 	if c.Stream == "" {
 		errs = append(errs, problem("stream", "is required"))
 	}

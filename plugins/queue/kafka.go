@@ -9,13 +9,13 @@ import (
 )
 
 // kafkaDriver is the driver for Kafka.
-type kafkaTopics struct{}
+type kafkaDriver struct{}
 
-var _ driver = kafkaTopics{}
+var _ driver = kafkaDriver{}
 
 // checkReceive implements driver.
-func (kafkaTopics) checkReceive(p *receiveProperties) []error {
-	errs := append(topicProblems(p.connection), unfit(p.Broker, map[string]string{
+func (kafkaDriver) checkReceive(p *receiveProperties) []error {
+	errs := append(topicProblems(p.connection), unsupported(p.Broker, map[string]string{
 		"subject": p.Subject, "dead_letter_subject": p.DeadLetterSubject, "message_id_header": p.MessageIDHeader,
 	})...)
 	if p.Consumer == "" {
@@ -31,8 +31,8 @@ func (kafkaTopics) checkReceive(p *receiveProperties) []error {
 }
 
 // checkSend implements driver.
-func (kafkaTopics) checkSend(p *sendProperties) []error {
-	errs := append(topicProblems(p.connection), unfit(p.Broker, map[string]string{
+func (kafkaDriver) checkSend(p *sendProperties) []error {
+	errs := append(topicProblems(p.connection), unsupported(p.Broker, map[string]string{
 		"subject": p.Subject, "exchange": p.Exchange, "routing_key": p.RoutingKey,
 	})...)
 	if p.Create {
@@ -45,7 +45,7 @@ func (kafkaTopics) checkSend(p *sendProperties) []error {
 }
 
 func topicProblems(c connection) []error {
-	errs := unfit(c.Broker, map[string]string{
+	errs := unsupported(c.Broker, map[string]string{
 		"stream": c.Stream, "queue": c.Queue, "virtual_host": c.VirtualHost, "token": c.Token.Reveal(), "credentials_file": c.CredentialsFile,
 	})
 	if c.Topic == "" {
@@ -54,7 +54,7 @@ func topicProblems(c connection) []error {
 	return errs
 }
 
-func (kafkaTopics) config(c connection, env sdk.Env) (kafka.Config, error) {
+func (kafkaDriver) config(c connection, env sdk.Env) (kafka.Config, error) {
 	servers, err := mq.ParseServers(c.Broker, c.CAFile, c.Timeout.D())
 	return kafka.Config{
 		Servers: servers, User: c.User, Password: c.Password.Reveal(), Name: "fairlead-" + env.Endpoint,
@@ -63,7 +63,7 @@ func (kafkaTopics) config(c connection, env sdk.Env) (kafka.Config, error) {
 }
 
 // openSource implements driver.
-func (k kafkaTopics) openSource(_ context.Context, p receiveProperties, env sdk.Env) (sdk.PushedSource, error) {
+func (k kafkaDriver) openSource(_ context.Context, p receiveProperties, env sdk.Env) (sdk.PushedSource, error) {
 	cfg, err := k.config(p.connection, env)
 	if err != nil {
 		return nil, err
@@ -71,19 +71,19 @@ func (k kafkaTopics) openSource(_ context.Context, p receiveProperties, env sdk.
 	cfg.Group, cfg.FromStart, cfg.Alone, cfg.Partitions = p.Consumer, p.Create, !p.Partitions.IsZero(), p.Partitions.numbers
 	cfg.Batch = p.Batch.config()
 	return mq.NewSource(kafka.New(cfg), mq.SourceConfig{
-		DeadLetters: p.DeadLetterQueue, Most: p.most(env), RetryDelay: p.RetryDelay.D(), Timeout: p.Timeout.D(),
+		DeadLetters: p.DeadLetterQueue, Most: p.maxHeld(env), RetryDelay: p.RetryDelay.D(), Timeout: p.Timeout.D(),
 	}, env), nil
 }
 
 // openSink implements driver.
-func (k kafkaTopics) openSink(_ context.Context, p sendProperties, env sdk.Env) (sdk.Sink, error) {
+func (k kafkaDriver) openSink(_ context.Context, p sendProperties, env sdk.Env) (sdk.Sink, error) {
 	cfg, err := k.config(p.connection, env)
 	if err != nil {
 		return nil, err
 	}
-	sink := mq.SinkConfig{To: mq.Target{Queue: p.Topic}, Takes: p.selected().takes, Timeout: p.Timeout.D()}
+	sink := mq.SinkConfig{To: mq.Target{Queue: p.Topic}, Takes: p.selected().includes, Timeout: p.Timeout.D()}
 	if p.Split != nil {
-		cfg.Split, cfg.Transactions, sink.Most = p.Split.Separator, transactionsOf(env), kafka.MostSplit
+		cfg.Split, cfg.Transactions, sink.Most = p.Split.Separator, transactionalID(env), kafka.MaxSplit
 	}
 	return &topicSink{mq.NewSink(kafka.New(cfg), sink), kafka.NewSearch(cfg, env.Epoch > 0)}, nil
 }

@@ -43,7 +43,7 @@ func addLineFeed(s *jsonschema.Schema) {
 func (b *batch) UnmarshalJSON(data []byte) error {
 	type plain batch
 	read := plain{Messages: 500, Bytes: 250_000, Wait: sdk.Duration(time.Second), Separator: "\n"}
-	err := decodeKnown(data, &read)
+	err := decodeStrict(data, &read)
 	*b = batch(read)
 	return err
 }
@@ -52,13 +52,13 @@ func (b *batch) UnmarshalJSON(data []byte) error {
 func (s *split) UnmarshalJSON(data []byte) error {
 	type plain split
 	read := plain{Separator: "\n"}
-	err := decodeKnown(data, &read)
+	err := decodeStrict(data, &read)
 	*s = split(read)
 	return err
 }
 
 // decodeStrict decodes JSON and rejects unknown fields.
-func decodeKnown(data []byte, value any) error {
+func decodeStrict(data []byte, value any) error {
 	d := json.NewDecoder(bytes.NewReader(data))
 	d.DisallowUnknownFields()
 	return d.Decode(value)
@@ -89,7 +89,7 @@ func (b *batch) config() *kafka.Batch {
 
 // transactionalID returns a send port's transactional ID. In a clustered host it is the same on
 // every node, so that a new owner fences the previous one and ends its open transaction.
-func transactionsOf(env sdk.Env) string {
+func transactionalID(env sdk.Env) string {
 	if env.Epoch == 0 {
 		return fmt.Sprintf("fairlead-%s-%s-%s", env.Cluster, env.Endpoint, env.Node)
 	}

@@ -43,7 +43,7 @@ func (k *kafkaBroker) visible(t testing.TB) (all []*kgo.Record) {
 	// The last offset may be a transaction marker.
 	c := k.client(t, kgo.ConsumeTopics("orders"), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords())
 	defer c.Close()
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), patience)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), waitTimeout)
 	defer cancel()
 	for len(ends) > 0 {
 		fetched := c.PollFetches(ctx)

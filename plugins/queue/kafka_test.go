@@ -45,7 +45,7 @@ func newKafkaOf(t testing.TB, brokers int, partitions int32, topics ...string) *
 		kfake.GroupMinSessionTimeout(time.Second),
 		kfake.ListenFn(func(network, address string) (net.Listener, error) {
 			l, err := net.Listen(network, address)
-			return &moodyListener{l, k}, err
+			return &gatedListener{l, k}, err
 		}))
 	if err != nil {
 		t.Fatal(err)
@@ -60,13 +60,13 @@ func newKafkaOf(t testing.TB, brokers int, partitions int32, topics ...string) *
 }
 
 // gatedListener closes incoming connections while the broker is down.
-type moodyListener struct {
+type gatedListener struct {
 	net.Listener
 	k *kafkaBroker
 }
 
 // Accept implements net.Listener.
-func (l *moodyListener) Accept() (net.Conn, error) {
+func (l *gatedListener) Accept() (net.Conn, error) {
 	for {
 		c, err := l.Listener.Accept()
 		if err != nil {
@@ -130,7 +130,7 @@ func (k *kafkaBroker) records(t testing.TB, topic string) (all []*kgo.Record) {
 	}
 	c := k.client(t, kgo.ConsumeTopics(topic))
 	defer c.Close()
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), patience)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), waitTimeout)
 	defer cancel()
 	for int64(len(all)) < want && ctx.Err() == nil {
 		all = append(all, c.PollFetches(ctx).Records()...)

@@ -14,8 +14,8 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// storedMessage is a message as originally received, even if it is now a dead letter.
-type letter struct {
+// storedMessage is a message as originally received, even if it is now a dead storedMessage.
+type storedMessage struct {
 	stream  string
 	seq     uint64
 	stored  time.Time
@@ -27,7 +27,7 @@ type letter struct {
 
 // key uniquely identifies the stored message. It includes the timestamp, because sequence
 // numbers restart when a stream is recreated.
-func (l *letter) key() string {
+func (l *storedMessage) key() string {
 	if l.id != "" {
 		return l.id
 	}
@@ -35,7 +35,7 @@ func (l *letter) key() string {
 }
 
 // parseKey is the inverse of key.
-func parseKey(key string) (l letter, err error) {
+func parseKey(key string) (l storedMessage, err error) {
 	rest, nanos, ok := cutLast(key)
 	stream, seq, ok2 := cutLast(rest)
 	if !ok || !ok2 || stream == "" {
@@ -63,11 +63,11 @@ func cutLast(s string) (before, after string, found bool) {
 
 // isMarker reports whether this is a delete marker, which the stream inserts when the last
 // message of a subject is removed (subject_delete_marker_ttl, NATS ADR-43).
-func (l *letter) isMarker() bool {
+func (l *storedMessage) isMarker() bool {
 	return len(l.data) == 0 && l.header.Get("Nats-Marker-Reason") != ""
 }
 
-func (l *letter) item() sdk.Item {
+func (l *storedMessage) item() sdk.Item {
 	context := decodeHeaders(l.header)
 	context[propDestination] = strings.ToValidUTF8(l.subject, "\uFFFD")
 	id := headerValue(l.header, jetstream.MsgIDHeader)
@@ -79,12 +79,12 @@ func (l *letter) item() sdk.Item {
 }
 
 // body returns the content for an asynchronous delivery.
-func (l *letter) body() *sdk.MessagePart {
+func (l *storedMessage) body() *sdk.MessagePart {
 	part := sdk.InlinePart(textValue(l.header, headerPartName), textValue(l.header, headerContentType), l.data)
 	return &part
 }
 
-func (l *letter) open(context.Context) (*sdk.Content, error) {
+func (l *storedMessage) open(context.Context) (*sdk.Content, error) {
 	part := sdk.Part{
 		Name:        textValue(l.header, headerPartName),
 		ContentType: textValue(l.header, headerContentType),

@@ -58,8 +58,8 @@ type link struct {
 type conn struct {
 	nc       *nats.Conn
 	js       jetstream.JetStream
-	asker    atomic.Pointer[asker] // nil until connected
-	closedCh chan struct{}         // closed after the last callback
+	mux      atomic.Pointer[requestMux] // nil until connected
+	closedCh chan struct{}              // closed after the last callback
 
 	mu   sync.Mutex
 	up   context.Context // canceled on disconnect, replaced on reconnect
@@ -76,12 +76,12 @@ func (c *conn) lost() {
 	c.mu.Lock()
 	c.down()
 	c.mu.Unlock()
-	if a := c.asker.Load(); a != nil {
+	if a := c.mux.Load(); a != nil {
 		a.lost()
 	}
 }
 
-func (c *conn) back() {
+func (c *conn) reconnected() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.up, c.down = context.WithCancel(context.Background())
@@ -114,7 +114,7 @@ func (c *conn) whileUp(ctx context.Context) (context.Context, context.CancelFunc
 
 // requestError returns errLost if the request with context ctx was canceled by a disconnect, and
 // err otherwise.
-func why(ctx context.Context, err error) error {
+func requestError(ctx context.Context, err error) error {
 	if errors.Is(err, context.Canceled) && errors.Is(context.Cause(ctx), errLost) {
 		return errLost
 	}
@@ -150,7 +150,7 @@ func (l *link) connect(ctx context.Context) (*conn, error) {
 	}
 	c, err := l.dial(ctx)
 	if err != nil {
-		return nil, notConnected(err)
+		return nil, dialError(err)
 	}
 	l.mu.Lock()
 	l.conn = c
@@ -159,7 +159,7 @@ func (l *link) connect(ctx context.Context) (*conn, error) {
 }
 
 // dialError classifies the error from a failed dial.
-func notConnected(err error) error {
+func dialError(err error) error {
 	wrapped := fmt.Errorf("connect to broker: %w", err)
 	var dial *net.OpError
 	if errors.Is(err, nats.ErrNoServers) || errors.As(err, &dial) && dial.Op == "dial" {
@@ -182,7 +182,7 @@ func (l *link) dial(ctx context.Context) (*conn, error) {
 		if _, err := protocol.ReadQueueAccess(); err != nil {
 			return nil, err
 		}
-		servers, auth = "nats://queue-server:4222", d.access()
+		servers, auth = "nats://queue-server:4222", d.embeddedOptions()
 	}
 	nc, err := nats.Connect(servers, append(auth,
 		nats.Name("fairlead"),
@@ -201,7 +201,7 @@ func (l *link) dial(ctx context.Context) (*conn, error) {
 			}
 		}),
 		nats.ReconnectHandler(func(*nats.Conn) {
-			c.back()
+			c.reconnected()
 			l.log.Info("reconnected to broker")
 		}),
 		nats.ClosedHandler(func(*nats.Conn) {
@@ -219,12 +219,12 @@ func (l *link) dial(ctx context.Context) (*conn, error) {
 		nc.Close()
 		return nil, err
 	}
-	asker, err := newAsker(nc)
+	asker, err := newRequestMux(nc)
 	if err != nil {
 		nc.Close()
 		return nil, err
 	}
-	c.asker.Store(asker)
+	c.mux.Store(asker)
 	c.nc, c.js = nc, js
 	return c, nil
 }

@@ -24,10 +24,10 @@ func TestRedeliveryOfHeldMessageIsDropped(t *testing.T) {
 	first := r.next() // the others wait, as they would behind a slow port
 	waitFor(t, "all to be held", func() bool { return b.consumer(t).NumAckPending == n })
 
-	p.away.Store(true)
+	p.refuse.Store(true)
 	p.cut()
 	b.expire(t, n)
-	p.away.Store(false)
+	p.refuse.Store(false)
 	waitFor(t, "a copy of each", func() bool { return b.consumer(t).Delivered.Consumer == 3*n })
 
 	first.settle(t, sdk.Delivered)
@@ -54,7 +54,7 @@ func (b *broker) expire(t testing.TB, n int) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	batch, err := c.Fetch(n, jetstream.FetchMaxWait(patience))
+	batch, err := c.Fetch(n, jetstream.FetchMaxWait(waitTimeout))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -73,7 +73,7 @@ func (b *broker) expire(t testing.TB, n int) {
 }
 
 func TestLateRedeliveryGetsSameAck(t *testing.T) {
-	for verdict, answer := range map[sdk.Verdict]string{sdk.Delivered: answerAck, sdk.Suspended: answerTerm} {
+	for verdict, answer := range map[sdk.Verdict]string{sdk.Delivered: ackOK, sdk.Suspended: ackTerm} {
 		t.Run(answer, func(t *testing.T) {
 			b := newBroker(t, natsd.Config{})
 			b.stream(t, jetstream.StreamConfig{})
@@ -107,30 +107,32 @@ func TestLateRedeliveryGetsSameAck(t *testing.T) {
 func nextAnswer(t testing.TB, answers *nats.Subscription) *nats.Msg {
 	t.Helper()
 	for {
-		m, err := answers.NextMsg(patience)
+		m, err := answers.NextMsg(waitTimeout)
 		if err != nil {
 			t.Fatalf("no answer: %v", err)
 		}
-		if string(m.Data) != answerProgress {
+		if string(m.Data) != ackProgress {
 			return m
 		}
 	}
 }
 
 func TestAckedKeysAreBounded(t *testing.T) {
-	o, ses := newOffers(), &session{}
-	at := func(seq uint64) *delivery { return &delivery{letter: letter{stream: "S", seq: seq}, ses: ses} }
-	for seq := range uint64(3 * answeredLimit) {
-		o.settled(at(seq), answerAck)
-		o.settled(at(seq), answerAck) // a redelivery, acknowledged again
+	o, ses := newDeduper(), &session{}
+	at := func(seq uint64) *delivery {
+		return &delivery{storedMessage: storedMessage{stream: "S", seq: seq}, ses: ses}
 	}
-	if len(o.answered) != answeredLimit || len(o.order) != answeredLimit {
-		t.Errorf("%d keys, %d in order; want %d", len(o.answered), len(o.order), answeredLimit)
+	for seq := range uint64(3 * ackedLimit) {
+		o.settled(at(seq), ackOK)
+		o.settled(at(seq), ackOK) // a redelivery, acknowledged again
 	}
-	if is, _ := o.arrived(at(3*answeredLimit - 1)); is != offerAnswered {
+	if len(o.acked) != ackedLimit || len(o.order) != ackedLimit {
+		t.Errorf("%d keys, %d in order; want %d", len(o.acked), len(o.order), ackedLimit)
+	}
+	if is, _ := o.arrived(at(3*ackedLimit - 1)); is != arrivalAcked {
 		t.Error("the newest key was forgotten")
 	}
-	if is, _ := o.arrived(at(2*answeredLimit - 1)); is != offerNew {
+	if is, _ := o.arrived(at(2*ackedLimit - 1)); is != arrivalNew {
 		t.Error("an evicted key is still remembered")
 	}
 }

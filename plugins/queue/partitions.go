@@ -15,17 +15,17 @@ type partitions struct {
 	all     bool
 	numbers []int32
 	// invalid is set if the value is neither a list nor "all". Validate reports it.
-	wrong bool
+	invalid bool
 }
 
 // IsZero reports whether the location joins its group.
-func (p partitions) IsZero() bool { return !p.all && !p.wrong && len(p.numbers) == 0 }
+func (p partitions) IsZero() bool { return !p.all && !p.invalid && len(p.numbers) == 0 }
 
 // JSONSchema accepts any value, because the validation error for a oneOf schema would be unhelpful.
 func (partitions) JSONSchema() *jsonschema.Schema { return &jsonschema.Schema{} }
 
 func (p partitions) check() error {
-	if p.wrong {
+	if p.invalid {
 		return problem("partitions", "must be all or a list of non-negative numbers, such as [0, 3]")
 	}
 	return nil
@@ -47,7 +47,7 @@ func (p *partitions) UnmarshalJSON(data []byte) error {
 		return nil
 	}
 	err := json.Unmarshal(data, &p.numbers)
-	p.wrong = err != nil || len(p.numbers) == 0 || slices.Min(p.numbers) < 0
+	p.invalid = err != nil || len(p.numbers) == 0 || slices.Min(p.numbers) < 0
 	slices.Sort(p.numbers)
 	p.numbers = slices.Compact(p.numbers)
 	return nil

@@ -38,7 +38,7 @@ func (s *sink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, error) {
 	if !ok {
 		return sdk.Unknown, nil
 	}
-	c, stream, info, err := s.look(ctx)
+	c, stream, info, err := s.streamInfo(ctx)
 	if err != nil {
 		return 0, err
 	}
@@ -75,7 +75,7 @@ func (s *sink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, error) {
 }
 
 // streamInfo connects and fetches the stream's current state.
-func (s *sink) look(ctx context.Context) (*conn, jetstream.Stream, *jetstream.StreamInfo, error) {
+func (s *sink) streamInfo(ctx context.Context) (*conn, jetstream.Stream, *jetstream.StreamInfo, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.p.Timeout.D())
 	defer cancel()
 	c, err := s.link.connect(ctx)
@@ -181,7 +181,7 @@ func (s *sink) search(ctx context.Context, c *conn, info *jetstream.StreamInfo, 
 		if err != nil {
 			return false, err
 		}
-		if is(msg.Headers(), id) {
+		if hasMsgID(msg.Headers(), id) {
 			return true, nil
 		}
 		meta, err := msg.Metadata()
@@ -194,4 +194,4 @@ func (s *sink) search(ctx context.Context, c *conn, info *jetstream.StreamInfo, 
 	}
 }
 
-func is(h nats.Header, id string) bool { return h.Get(jetstream.MsgIDHeader) == id }
+func hasMsgID(h nats.Header, id string) bool { return h.Get(jetstream.MsgIDHeader) == id }

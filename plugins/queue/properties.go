@@ -33,11 +33,11 @@ type sendProperties struct {
 	Subject         string       `json:"subject,omitempty" destination:"true" jsonschema:"minLength=1" jsonschema_description:"Subject to publish to. It must match one of the stream's subjects. Required for JetStream."`
 	Exchange        string       `json:"exchange,omitempty" destination:"true" jsonschema_description:"RabbitMQ exchange to publish to, as an alternative to queue. The exchange must already exist. AMQP 0-9-1 only."`
 	RoutingKey      string       `json:"routing_key,omitempty" destination:"true" jsonschema_description:"Routing key for messages published to exchange. AMQP 0-9-1 only."`
-	GroupID         sdk.Template `json:"group_id,omitzero" jsonschema_description:"Template for the session ID of each message, such as {{fairlead.location}}, for queues that use sessions. Default: the message's queue.group_id property. AMQP 1.0 only."`
+	GroupID         sdk.Template `json:"group_id,omitzero" jsonschema_description:"Template for the session ID of each message, such as {{fairlead.location}}, for queues that use sessions. If unset, the message's queue.group_id property is used. AMQP 1.0 only."`
 	Create          bool         `json:"create" jsonschema:"default=false" jsonschema_description:"Create the stream if it does not exist, with file storage and subject as its only subject. An existing stream is never modified. JetStream only."`
 	DuplicateWindow sdk.Duration `json:"duplicate_window" jsonschema:"default=2m" jsonschema_description:"How long the stream remembers message IDs in order to drop duplicates. Applies only to a stream created by create: true. JetStream only."`
 	Split           *split       `json:"split,omitempty" jsonschema_description:"Split each message into several records, which are sent in one transaction. Use {} for one record per line. Kafka only."`
-	Headers         *[]string    `json:"headers,omitempty" jsonschema_description:"Context properties to send as headers, given by name (mail.subject) or by prefix (ftp.*). Default: all. An empty list sends none."`
+	Headers         *[]string    `json:"headers,omitempty" jsonschema_description:"Context properties to send as headers, given by name (mail.subject) or by prefix (ftp.*). An empty list sends none. Default: all."`
 }
 
 // receiveProperties are the endpoint properties of a receive location.
@@ -45,7 +45,7 @@ type receiveProperties struct {
 	connection
 	Consumer          string       `json:"consumer,omitempty" jsonschema:"minLength=1" jsonschema_description:"Name of the durable pull consumer (JetStream) or the consumer group (Kafka). Required for both; defaults to fairlead for embedded:. An existing JetStream consumer is not modified, except that its inactive_threshold is removed. Members of a Kafka group share the partitions."`
 	Create            bool         `json:"create" jsonschema:"default=true" jsonschema_description:"Start at the oldest message if the JetStream consumer does not exist or the Kafka group has no offsets. If false, the location waits until you create the consumer or set the offsets, so that a deleted consumer never causes old messages to be delivered again."`
-	Subject           string       `json:"subject,omitempty" jsonschema_description:"Receive only messages published to this subject. The wildcards * and > are allowed. Default: the whole stream. JetStream only."`
+	Subject           string       `json:"subject,omitempty" jsonschema_description:"Receive only messages published to this subject. The wildcards * and > are allowed. JetStream only. Default: the whole stream."`
 	AckWait           sdk.Duration `json:"ack_wait" jsonschema:"default=60s" jsonschema_description:"How long the broker waits for a heartbeat before it redelivers a message. This is how long a failed node's in-flight messages take to reach another node. Applies only when the consumer is created. JetStream only."`
 	Prefetch          int          `json:"prefetch" jsonschema:"default=0,minimum=0,maximum=1024" jsonschema_description:"Maximum number of messages held in memory. 0 means 1.5 times the location's max_in_flight, clamped to between 16 and 1024. A JetStream consumer created with prefetch: 1 allows only one message in flight across all nodes."`
 	RetryDelay        sdk.Duration `json:"retry_delay" jsonschema:"default=5s" jsonschema_description:"Delay before a message that could not be delivered is retried."`
@@ -72,7 +72,7 @@ func (receiveProperties) Reads() sdk.Reads {
 
 // maxHeld returns the maximum number of messages to hold. By default it exceeds the location's
 // max_in_flight, so that the runtime does not wait for the broker.
-func (p *receiveProperties) most(env sdk.Env) int {
+func (p *receiveProperties) maxHeld(env sdk.Env) int {
 	if p.Prefetch > 0 {
 		return p.Prefetch
 	}
@@ -100,10 +100,10 @@ func (p sendProperties) Validate() error {
 	errs := append(p.connection.problems(), p.selected().check())
 	if d := driverOf(p.Broker); d != nil {
 		errs = append(errs, d.checkSend(&p)...)
-		if d != driver(anyAMQP) {
-			errs = append(errs, unfit(p.Broker, map[string]string{"group_id": p.GroupID.String()})...)
+		if d != driver(amqp10Driver) {
+			errs = append(errs, unsupported(p.Broker, map[string]string{"group_id": p.GroupID.String()})...)
 		}
-		if d != driver(kafkaTopics{}) && p.Split != nil {
+		if d != driver(kafkaDriver{}) && p.Split != nil {
 			errs = append(errs, problem("split", "is not supported by %s; remove it", schemeText(schemeOf(p.Broker))))
 		}
 	}
@@ -115,13 +115,13 @@ func (p receiveProperties) Validate() error {
 	errs := append(p.connection.problems(), p.Partitions.check())
 	if d := driverOf(p.Broker); d != nil {
 		errs = append(errs, d.checkReceive(&p)...)
-		if d != driver(kafkaTopics{}) && !p.Partitions.IsZero() {
+		if d != driver(kafkaDriver{}) && !p.Partitions.IsZero() {
 			errs = append(errs, problem("partitions", "is not supported by %s; remove it", schemeText(schemeOf(p.Broker))))
 		}
-		if d != driver(kafkaTopics{}) && p.Batch != nil {
+		if d != driver(kafkaDriver{}) && p.Batch != nil {
 			errs = append(errs, problem("batch", "is not supported by %s; remove it", schemeText(schemeOf(p.Broker))))
 		}
-		if d != driver(anyAMQP) && p.Sessions != 0 {
+		if d != driver(amqp10Driver) && p.Sessions != 0 {
 			errs = append(errs, problem("sessions", "is not supported by %s; remove it", schemeText(schemeOf(p.Broker))))
 		}
 	}

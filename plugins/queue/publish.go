@@ -15,7 +15,7 @@ import (
 // It returns the same errors as jetstream's PublishMsg, plus errLost. It is safe for concurrent
 // use.
 func (c *conn) publish(ctx context.Context, m *nats.Msg) error {
-	return confirmation(c.ask(ctx, m))
+	return confirmation(c.request(ctx, m))
 }
 
 // confirmation parses a stream's reply to a publish.
@@ -25,7 +25,7 @@ func confirmation(answer *nats.Msg, err error) error {
 		return jetstream.ErrNoStreamResponse
 	case err != nil:
 		return err
-	case plainlyConfirmed(answer.Data):
+	case isPlainAck(answer.Data):
 		return nil
 	}
 	var r struct {
@@ -45,7 +45,7 @@ func confirmation(answer *nats.Msg, err error) error {
 
 // isPlainAck recognizes the usual reply, such as {"stream":"ORDERS","seq":7}. This fast path
 // matters because JSON decoding costs as much as the rest of the publish.
-func plainlyConfirmed(answer []byte) bool {
+func isPlainAck(answer []byte) bool {
 	const head = `{"stream":"`
 	rest, ok := bytes.CutPrefix(answer, []byte(head))
 	return ok && len(rest) > 0 && rest[0] != '"' && bytes.HasSuffix(rest, []byte("}")) &&

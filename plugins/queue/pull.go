@@ -21,15 +21,15 @@ const (
 	pullHeartbeat = 2 * time.Second
 	// pullExpiry is how long the broker keeps an unfilled request. The consumer is verified
 	// between requests.
-	pullTime = 6 * time.Second
+	pullExpiry = 6 * time.Second
 	// pullCheck is the interval between health checks of the pending requests.
-	pullLook = time.Second
+	pullCheck = time.Second
 	// pullPause is the delay before retrying a failed request.
 	pullPause = 250 * time.Millisecond
 
 	// maxRequested limits the bytes requested at one time. The broker disconnects a client for
 	// which it has to buffer too much (64 MiB by default).
-	maxAsked = 32 << 20
+	maxRequested = 32 << 20
 	// maxHeld limits the bytes of messages in memory, including requested ones. A single message
 	// is always allowed, whatever its size.
 	maxHeld = 64 << 20
@@ -68,10 +68,10 @@ type puller struct {
 	requests          []request
 	asked, askedBytes int
 	// full means that the next message will not fit until a held one is released.
-	cramped bool
-	over    bool      // no more messages are accepted
-	heard   time.Time // last time the broker responded to a request
-	trouble error     // error that the broker reported for a request
+	full       bool
+	over       bool      // no more messages are accepted
+	heard      time.Time // last time the broker responded to a request
+	requestErr error     // error that the broker reported for a request
 }
 
 // request is the unfilled part of a pull request.
@@ -100,7 +100,7 @@ func newPuller(ses *session, take func(m *nats.Msg)) *puller {
 // fails. It rides out reconnects and, for up to one timeout, a restarted broker that is not
 // serving its streams yet.
 func (p *puller) run(ctx context.Context) error {
-	look := time.NewTicker(pullLook)
+	look := time.NewTicker(pullCheck)
 	defer look.Stop()
 	var since time.Time // when the current run of errors began
 	for {
@@ -112,10 +112,10 @@ func (p *puller) run(ctx context.Context) error {
 			if p.heardSince(since) {
 				since = time.Time{}
 			}
-		case gone(err):
+		case isConsumerGone(err):
 			p.ses.expire()
 			return sdk.Disconnected(p.errorf("%w", err))
-		case !passing(err):
+		case !isTransient(err):
 			return p.errorf("%w", err)
 		case since.IsZero():
 			since = time.Now()
@@ -124,7 +124,7 @@ func (p *puller) run(ctx context.Context) error {
 		}
 		if err != nil {
 			p.ses.env.Log.Debug("retrying pull request", "reason", err)
-			p.leave()
+			p.abandon()
 			pause(ctx, pullPause)
 			continue
 		}
@@ -133,7 +133,7 @@ func (p *puller) run(ctx context.Context) error {
 		case <-look.C:
 		case <-ctx.Done():
 		case <-p.ses.over.Done():
-			return sdk.Disconnected(p.errorf("%w", errAnew))
+			return sdk.Disconnected(p.errorf("%w", errRecreated))
 		}
 	}
 }
@@ -156,15 +156,15 @@ func (p *puller) step(ctx context.Context) error {
 	if err := p.ses.verifySince(ctx, verifyEvery/2); err != nil {
 		return err
 	}
-	return p.ask(n, bytes)
+	return p.pull(n, bytes)
 }
 
 // room returns how many messages and bytes to request now.
 func (p *puller) room() (n, bytes int, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if err := p.trouble; err != nil {
-		p.trouble = nil
+	if err := p.requestErr; err != nil {
+		p.requestErr = nil
 		return 0, 0, err
 	}
 	switch {
@@ -173,7 +173,7 @@ func (p *puller) room() (n, bytes int, err error) {
 	default:
 		return 0, 0, errLost
 	}
-	if p.asked > 0 && time.Since(p.heard) > 2*pullHeartbeat+pullLook {
+	if p.asked > 0 && time.Since(p.heard) > 2*pullHeartbeat+pullCheck {
 		return 0, 0, jetstream.ErrNoHeartbeat
 	}
 	n, bytes = p.roomLocked()
@@ -185,12 +185,12 @@ func (p *puller) room() (n, bytes int, err error) {
 // single message is always allowed, whatever its size.
 func (p *puller) roomLocked() (n, bytes int) {
 	most := p.ses.prefetch
-	n, bytes = most-p.held-p.asked, min(maxAsked, maxHeld-p.heldBytes)-p.askedBytes
+	n, bytes = most-p.held-p.asked, min(maxRequested, maxHeld-p.heldBytes)-p.askedBytes
 	if p.held == 0 && p.asked == 0 {
 		n, bytes = max(n, 1), max(bytes, p.largest)
 	}
-	few := p.asked > 0 && (n < max(1, most/4) || bytes < maxAsked/4)
-	if n <= 0 || bytes <= 0 || p.cramped || few {
+	few := p.asked > 0 && (n < max(1, most/4) || bytes < maxRequested/4)
+	if n <= 0 || bytes <= 0 || p.full || few {
 		return 0, 0
 	}
 	if limit := p.ses.maxBatch; limit > 0 {
@@ -209,12 +209,12 @@ func (p *puller) dueLocked() bool {
 }
 
 // pull publishes a pull request.
-func (p *puller) ask(n, bytes int) error {
+func (p *puller) pull(n, bytes int) error {
 	in, err := p.open()
 	if err != nil {
 		return err
 	}
-	expires := pullTime
+	expires := pullExpiry
 	if p.ses.maxExpires > 0 {
 		expires = min(expires, p.ses.maxExpires)
 	}
@@ -266,7 +266,7 @@ func (p *puller) open() (*inbox, error) {
 func (p *puller) receive(in *inbox, m *nats.Msg) {
 	status := m.Header.Get("Status")
 	if m.Reply == "" && status != "" {
-		p.hear(in, m, status)
+		p.handleStatus(in, m, status)
 		return
 	}
 	p.mu.Lock()
@@ -284,7 +284,7 @@ func (p *puller) receive(in *inbox, m *nats.Msg) {
 	due := p.dueLocked()
 	p.mu.Unlock()
 	if due {
-		nudge(p.wakeCh)
+		notify(p.wakeCh)
 	}
 	p.take(m)
 }
@@ -294,11 +294,11 @@ func (p *puller) release(m *nats.Msg) {
 	p.mu.Lock()
 	p.held--
 	p.heldBytes -= m.Size()
-	p.cramped = false
+	p.full = false
 	due := p.dueLocked()
 	p.mu.Unlock()
 	if due {
-		nudge(p.wakeCh)
+		notify(p.wakeCh)
 	}
 	p.deliveries.Done()
 }
@@ -336,7 +336,7 @@ const (
 )
 
 // handleStatus handles a heartbeat or the end of a request.
-func (p *puller) hear(in *inbox, m *nats.Msg, status string) {
+func (p *puller) handleStatus(in *inbox, m *nats.Msg, status string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if in != p.inbox {
@@ -350,12 +350,12 @@ func (p *puller) hear(in *inbox, m *nats.Msg, status string) {
 	case status == "404", status == "408": // the request expired
 		p.heard = time.Now()
 	case p.held > 0 && strings.Contains(said, tooLargeText):
-		p.heard, p.cramped = time.Now(), true
+		p.heard, p.full = time.Now(), true
 	default:
-		p.trouble = statusError(status, description)
+		p.requestErr = statusError(status, description)
 	}
 	p.endedLocked()
-	nudge(p.wakeCh)
+	notify(p.wakeCh)
 }
 
 // statusError returns the error for a status that ends a request early.
@@ -384,16 +384,16 @@ var errRefused = errors.New("broker rejected the pull request")
 func (p *puller) heardSince(then time.Time) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.heard.After(then) && p.trouble == nil
+	return p.heard.After(then) && p.requestErr == nil
 }
 
 // abandon drops the pending requests. Messages in transit still arrive, and new requests use a
 // new inbox.
-func (p *puller) leave() {
-	p.ses.doubt() // the consumer may be gone, or the broker may have just started
+func (p *puller) abandon() {
+	p.ses.invalidate() // the consumer may be gone, or the broker may have just started
 	p.mu.Lock()
 	in := p.inbox
-	p.inbox, p.requests, p.asked, p.askedBytes, p.cramped, p.trouble = nil, nil, 0, 0, false, nil
+	p.inbox, p.requests, p.asked, p.askedBytes, p.full, p.requestErr = nil, nil, 0, 0, false, nil
 	open := p.all[:0]
 	for _, one := range p.all {
 		select {
@@ -411,7 +411,7 @@ func (p *puller) leave() {
 
 // stop abandons the pending requests and waits up to closeTimeout for messages in transit.
 func (p *puller) stop() {
-	p.leave()
+	p.abandon()
 	p.mu.Lock()
 	all := p.all
 	p.mu.Unlock()
@@ -428,7 +428,7 @@ func (p *puller) stop() {
 	p.mu.Unlock()
 }
 
-func nudge(ch chan struct{}) {
+func notify(ch chan struct{}) {
 	select {
 	case ch <- struct{}{}:
 	default:

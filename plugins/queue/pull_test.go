@@ -130,7 +130,7 @@ func TestLargeMessagesAreAllDelivered(t *testing.T) {
 	}
 	r := receive(t, b.s.URL(), map[string]any{"prefetch": 1000})
 	var held []*held
-	for bytes := 0; bytes+size < maxAsked; bytes += size { // everything in the first request
+	for bytes := 0; bytes+size < maxRequested; bytes += size { // everything in the first request
 		held = append(held, r.next())
 	}
 	for n := len(held); n < messages; n++ {
@@ -164,7 +164,7 @@ func TestMessagesInTransitAreRequeuedOnStop(t *testing.T) {
 		case h := <-other.held:
 			h.settle(t, sdk.Delivered)
 			missing--
-		case <-time.After(patience):
+		case <-time.After(waitTimeout):
 			first.end(nil)
 			t.Fatalf("%d messages were not requeued and are waiting for ack_wait", missing)
 		}
@@ -256,7 +256,7 @@ func TestIsPlainAck(t *testing.T) {
 		``:                                                 false,
 		`+OK`:                                              false,
 	} {
-		if got := plainlyConfirmed([]byte(answer)); got != want {
+		if got := isPlainAck([]byte(answer)); got != want {
 			t.Errorf("%s: %v, want %v", answer, got, want)
 		}
 	}
@@ -289,10 +289,10 @@ func TestMessageLostInTransitIsRedelivered(t *testing.T) {
 	r := receive(t, p.url(), map[string]any{"timeout": "3s", "ack_wait": "1s"})
 	b.put(t, "orders.a", "first")
 	r.next().settle(t, sdk.Delivered)
-	p.deaf.Store(true)
+	p.dropReplies.Store(true)
 	b.put(t, "orders.a", "second") // sent, but lost in transit
 	waitFor(t, "the message to be sent", func() bool { return b.consumer(t).NumAckPending == 1 })
-	p.deaf.Store(false)
+	p.dropReplies.Store(false)
 	p.cut()
 	h := r.next()
 	if got := readContent(t, h); got != "second" {

@@ -22,10 +22,10 @@ func TestSendWaitsForBlockedRabbit3(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	b.shorten()
+	b.raiseAlarm()
 	sent := startStream(t.Context(), t, s, true)
 	sent.awaitRefusal()
-	b.free()
+	b.clearAlarm()
 	if confirmed := len(sent.end()); b.left() != confirmed {
 		t.Errorf("%d messages were confirmed, %d are in the queue", confirmed, b.left())
 	}

@@ -169,7 +169,7 @@ func (r *rabbit) waitsForRoom(t *testing.T, scheme string) {
 }
 
 // deadLettersWithReason suspends a message and checks its dead letter.
-func (r *rabbit) putsAsideWithReason(t *testing.T, scheme string) {
+func (r *rabbit) deadLettersWithReason(t *testing.T, scheme string) {
 	queue, dead := r.queue(t, nil), r.queue(t, nil)
 	r.putAs(t, scheme, queue, "m-1", "n", "5", []byte("x"))
 	h := r.location(t, scheme, map[string]any{"queue": queue, "dead_letter_queue": dead})
@@ -201,7 +201,7 @@ func (r *rabbit) putsAsideWithReason(t *testing.T, scheme string) {
 }
 
 // reportsMissingIDs receives a message that cannot be distinguished from a duplicate.
-func (r *rabbit) tellsOfMissingIDs(t *testing.T, scheme string) {
+func (r *rabbit) reportsMissingIDs(t *testing.T, scheme string) {
 	queue, dead := r.queue(t, nil), r.queue(t, nil)
 	r.putAs(t, scheme, queue, "", "X-Number", "17", []byte("x"))
 	h := r.location(t, scheme, map[string]any{"queue": queue, "dead_letter_queue": dead})
@@ -492,7 +492,7 @@ func (r *rabbit) refusesLarge(t *testing.T, scheme string) {
 }
 
 // requeuesWhenPaused checks that a location requeues the messages it holds when it stops.
-func (r *rabbit) givesBackWhenPaused(t *testing.T, scheme string) {
+func (r *rabbit) requeuesWhenPaused(t *testing.T, scheme string) {
 	queue, dead := r.queue(t, nil), r.queue(t, nil)
 	src, err := openSource(t.Context(), decode[receiveProperties](t, map[string]any{
 		"broker": scheme + "://" + r.s.Address(0), "user": "tester", "password": "secret", "queue": queue, "dead_letter_queue": dead, "prefetch": 4,

@@ -51,7 +51,7 @@ func (r *rabbit) hasOneActiveConsumer(t *testing.T) {
 
 // retriesWithoutRequeue fails more often than the queue's delivery limit. The location holds the
 // message between attempts, so the broker does not count them.
-func (r *rabbit) triesAgainUncounted(t *testing.T, scheme string) {
+func (r *rabbit) retriesWithoutRequeue(t *testing.T, scheme string) {
 	queue := r.queue(t, amqp.Table{"x-queue-type": "quorum", "x-delivery-limit": 1})
 	r.put(t, queue, amqp.Publishing{MessageId: uuid.NewString(), Body: []byte("x")})
 	src, err := openSource(t.Context(), decode[receiveProperties](t, map[string]any{
@@ -61,7 +61,7 @@ func (r *rabbit) triesAgainUncounted(t *testing.T, scheme string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	var tries atomic.Int32
 	err = src.Run(ctx, func(ctx context.Context, d sdk.Delivery) (sdk.Verdict, error) {
@@ -118,7 +118,7 @@ func (r *rabbit) keepsDeadLettersThroughSearches(t *testing.T, scheme string) {
 }
 
 // handlesDeathHeaders receives a message that expired in another queue, and forwards it.
-func (r *rabbit) tellsOfDeaths(t *testing.T) {
+func (r *rabbit) handlesDeathHeaders(t *testing.T) {
 	after := r.queue(t, nil)
 	before := r.queue(t, amqp.Table{"x-dead-letter-exchange": "", "x-dead-letter-routing-key": after})
 	r.put(t, before, amqp.Publishing{MessageId: "m-1", Expiration: "1", Body: []byte("x")})

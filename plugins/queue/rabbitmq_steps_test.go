@@ -15,7 +15,7 @@ import (
 )
 
 // fault is a broker failure injected while messages are at every processing step.
-type trouble struct {
+type fault struct {
 	begin func(all []*steps)
 	end   func()
 	// doubts means that a message may have arrived without a confirmation.
@@ -75,7 +75,7 @@ func (s *steps) location(t *testing.T, queue string) *adaptertest.Handler {
 	h := adaptertest.Start(t, adapter(), adaptertest.Endpoint{Name: "in", Receive: true, MaxInFlight: perStep, Properties: s.properties(map[string]any{
 		"queue": queue, "dead_letter_queue": s.dead, "retry_delay": "50ms",
 	})})
-	h.SetTimeout(patience * 3) // the broker restarts in some tests
+	h.SetTimeout(waitTimeout * 3) // the broker restarts in some tests
 	return h
 }
 
@@ -128,7 +128,7 @@ func (s *steps) finish(t *testing.T, late *adaptertest.Handler, forgets bool) {
 }
 
 // inject runs a fault while messages are at every step, with both protocols.
-func (r *rabbit) suffers(t *testing.T, what trouble) {
+func (r *rabbit) inject(t *testing.T, what fault) {
 	r.s.Control(t, "rabbitmqctl", "add_user", "partner", "first")
 	defer r.s.Control(t, "rabbitmqctl", "delete_user", "partner")
 	r.s.Control(t, "rabbitmqctl", "set_permissions", "partner", "", ".*", ".*")
@@ -153,12 +153,12 @@ func (r *rabbit) suffers(t *testing.T, what trouble) {
 // isBlockedAtEveryStep raises a memory alarm.
 func (r *rabbit) isBlockedAtEveryStep(t *testing.T) {
 	var free func()
-	r.suffers(t, trouble{begin: func([]*steps) { free = r.alarm(t) }, end: func() { free() }})
+	r.inject(t, fault{begin: func([]*steps) { free = r.alarm(t) }, end: func() { free() }})
 }
 
 // losesItsLoginAtEveryStep changes the password and closes the existing connections.
 func (r *rabbit) losesItsLoginAtEveryStep(t *testing.T) {
-	r.suffers(t, trouble{
+	r.inject(t, fault{
 		doubts: true,
 		begin: func(all []*steps) {
 			r.s.Control(t, "rabbitmqctl", "change_password", "partner", "second")
@@ -172,7 +172,7 @@ func (r *rabbit) losesItsLoginAtEveryStep(t *testing.T) {
 
 // diesAtEveryStep kills or stops the broker, then restarts it.
 func (r *rabbit) diesAtEveryStep(t *testing.T, end func(testing.TB), forgets bool) {
-	r.suffers(t, trouble{
+	r.inject(t, fault{
 		doubts: true, forgets: forgets,
 		begin: func([]*steps) { end(t) },
 		end:   func() { r.s.Restart(t); r.connect(t) },
@@ -195,7 +195,7 @@ func (r *rabbit) isMissingAtFirst(t *testing.T, scheme string) {
 
 // waitsForDeadLetterRoom suspends a message while the dead-letter queue is full. The message
 // stays in its queue until there is room.
-func (r *rabbit) keepsWhatItCannotPutAside(t *testing.T, scheme string) {
+func (r *rabbit) waitsForDeadLetterRoom(t *testing.T, scheme string) {
 	queue, dead := r.queue(t, nil), r.queue(t, amqp.Table{"x-max-length": 1, "x-overflow": "reject-publish"})
 	for range 3 { // the limit is approximate
 		_, _ = r.channel(t).PublishWithDeferredConfirm("", dead, false, false, amqp.Publishing{Body: []byte("x")})

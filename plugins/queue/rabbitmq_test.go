@@ -139,19 +139,19 @@ func testRabbitMQ(t *testing.T, version int) {
 		"sends":                                r.sends,
 		"carries the properties of a message":  r.carriesProperties,
 		"refuses queues that lose messages":    r.refusesLoss,
-		"reports messages without an ID":       r.tellsOfMissingIDs,
+		"reports messages without an ID":       r.reportsMissingIDs,
 		"resumes when its queue is recreated":  r.losesItsQueue,
 		"refuses to send to a deleted queue":   r.losesItsTarget,
 		"logs in with a changed password":      r.losesItsLogin,
 		"refuses messages above the limit":     r.refusesLarge,
-		"requeues held messages when it stops": r.givesBackWhenPaused,
-		"dead-letters suspended messages":      r.putsAsideWithReason,
-		"retries within the delivery limit":    r.triesAgainUncounted,
+		"requeues held messages when it stops": r.requeuesWhenPaused,
+		"dead-letters suspended messages":      r.deadLettersWithReason,
+		"retries within the delivery limit":    r.retriesWithoutRequeue,
 		"keeps dead letters through searches":  r.keepsDeadLettersThroughSearches,
 		"waits for room in a full queue":       r.waitsForRoom,
 		"nothing is in doubt while blocked":    r.blocks,
 		"waits for its queue to be created":    r.isMissingAtFirst,
-		"waits for room for dead letters":      r.keepsWhatItCannotPutAside,
+		"waits for room for dead letters":      r.waitsForDeadLetterRoom,
 	}
 	for _, scheme := range []string{"amqp", "amqp1"} {
 		for _, name := range slices.Sorted(maps.Keys(both)) {
@@ -160,7 +160,7 @@ func testRabbitMQ(t *testing.T, version int) {
 	}
 	t.Run("refuses unroutable messages", r.refusesUnroutable)
 	t.Run("has one active consumer", r.hasOneActiveConsumer)
-	t.Run("handles x-death headers", r.tellsOfDeaths)
+	t.Run("handles x-death headers", r.handlesDeathHeaders)
 	t.Run("refuses sessions", r.refusesSessions)
 	t.Run("closes while blocked", r.closesWhileBlocked)
 	t.Run("blocked at every step", r.isBlockedAtEveryStep)
@@ -201,8 +201,8 @@ func (r *rabbit) receives(t *testing.T, scheme string) {
 				// Messages that the adapter holds are invisible until it disconnects.
 				Remaining: func(t testing.TB) []string {
 					t.Helper()
-					p.away.Store(true)
-					defer p.away.Store(false)
+					p.refuse.Store(true)
+					defer p.refuse.Store(false)
 					p.cut()
 					r.noConsumer(t, queue)
 					left := []string{}
@@ -211,8 +211,8 @@ func (r *rabbit) receives(t *testing.T, scheme string) {
 					}
 					return left
 				},
-				Down: func(testing.TB) { p.away.Store(true); p.cut() },
-				Up:   func(testing.TB) { p.away.Store(false) },
+				Down: func(testing.TB) { p.refuse.Store(true); p.cut() },
+				Up:   func(testing.TB) { p.refuse.Store(false) },
 			}
 		},
 	})
@@ -247,8 +247,8 @@ func (r *rabbit) sends(t *testing.T, scheme string) {
 					}
 					return all
 				},
-				Down: func(testing.TB) { p.away.Store(true); p.cut() },
-				Up:   func(testing.TB) { p.away.Store(false) },
+				Down: func(testing.TB) { p.refuse.Store(true); p.cut() },
+				Up:   func(testing.TB) { p.refuse.Store(false) },
 			}
 		},
 	})

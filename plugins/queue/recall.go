@@ -27,7 +27,7 @@ func (s *source) Recall(ctx context.Context, key string) (sdk.Delivery, error) {
 		return sdk.Delivery{}, err
 	}
 	if s.p.DeadLetterSubject != "" {
-		found, err := s.graves.find(ctx, c, s.p, key)
+		found, err := s.deadLetters.find(ctx, c, s.p, key)
 		if err != nil {
 			return sdk.Delivery{}, fmt.Errorf("find dead letter for message %s: %w", key, err)
 		}
@@ -36,12 +36,12 @@ func (s *source) Recall(ctx context.Context, key string) (sdk.Delivery, error) {
 		}
 		// The message may have been suspended before dead_letter_subject was set.
 	}
-	return s.inPlace(ctx, c, wanted)
+	return s.recallInPlace(ctx, c, wanted)
 }
 
 // recallInPlace resumes a message from its original stream. The message was acknowledged or
 // terminated when it was suspended, so settling it is a no-op.
-func (s *source) inPlace(ctx context.Context, c *conn, wanted letter) (sdk.Delivery, error) {
+func (s *source) recallInPlace(ctx context.Context, c *conn, wanted storedMessage) (sdk.Delivery, error) {
 	stream, err := lookUp(ctx, c, s.p, s.p.Stream)
 	if err != nil {
 		return sdk.Delivery{}, err
@@ -68,7 +68,7 @@ func lookUp(ctx context.Context, c *conn, p receiveProperties, name string) (jet
 	defer done()
 	stream, err := c.js.Stream(ctx, name)
 	if err != nil {
-		return nil, sdk.Disconnected(streamError(name, why(ctx, err)))
+		return nil, sdk.Disconnected(streamError(name, requestError(ctx, err)))
 	}
 	return stream, nil
 }
@@ -81,7 +81,7 @@ func getMsg(ctx context.Context, p receiveProperties, stream jetstream.Stream, s
 }
 
 // deadLetterRef refers to a stored dead letter.
-type grave struct {
+type deadLetterRef struct {
 	c       *conn
 	p       receiveProperties
 	stream  jetstream.Stream
@@ -92,9 +92,9 @@ type grave struct {
 
 // delivery returns a delivery of the original message. The dead letter is deleted only if the
 // verdict is Delivered.
-func (g *grave) delivery(wanted letter) sdk.Delivery {
+func (g *deadLetterRef) delivery(wanted storedMessage) sdk.Delivery {
 	wanted.data = g.msg.Data
-	wanted.subject, wanted.header = revive(g.msg.Header)
+	wanted.subject, wanted.header = restoreHeaders(g.msg.Header)
 	return sdk.Delivery{
 		Item: wanted.item(), Open: wanted.open,
 		Settle: func(ctx context.Context, v sdk.Verdict) error {
@@ -107,7 +107,7 @@ func (g *grave) delivery(wanted letter) sdk.Delivery {
 }
 
 // restoreHeaders reverses the header changes made by publishDeadLetter.
-func revive(dead nats.Header) (subject string, h nats.Header) {
+func restoreHeaders(dead nats.Header) (subject string, h nats.Header) {
 	h = nats.Header{}
 	for key, values := range dead {
 		switch key {
@@ -123,7 +123,7 @@ func revive(dead nats.Header) (subject string, h nats.Header) {
 }
 
 // remove deletes a dead letter. It returns nil if the dead letter does not exist.
-func (g *grave) remove(ctx context.Context) error {
+func (g *deadLetterRef) remove(ctx context.Context) error {
 	stream, err := lookUp(ctx, g.c, g.p, g.stream.CachedInfo().Config.Name)
 	if err != nil {
 		return err
@@ -141,7 +141,7 @@ func (g *grave) remove(ctx context.Context) error {
 	defer done()
 	err = stream.DeleteMsg(ctx, g.msg.Sequence)
 	if err != nil && !errors.Is(err, jetstream.ErrMsgNotFound) && !g.isGone(ctx, stream) {
-		return fmt.Errorf("delete dead letter %d of stream %q: %w", g.msg.Sequence, info.Config.Name, why(ctx, err))
+		return fmt.Errorf("delete dead letter %d of stream %q: %w", g.msg.Sequence, info.Config.Name, requestError(ctx, err))
 	}
 	g.forget()
 	return nil
@@ -149,7 +149,7 @@ func (g *grave) remove(ctx context.Context) error {
 
 // isGone reports whether a deletion failed because the dead letter does not exist. The broker's
 // error for this differs between versions.
-func (g *grave) isGone(ctx context.Context, stream jetstream.Stream) bool {
+func (g *deadLetterRef) isGone(ctx context.Context, stream jetstream.Stream) bool {
 	_, err := getMsg(ctx, g.p, stream, g.msg.Sequence)
 	return errors.Is(err, jetstream.ErrMsgNotFound)
 }

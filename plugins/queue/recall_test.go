@@ -120,11 +120,11 @@ func TestResuspendedDeadLetterIsNotDuplicated(t *testing.T) {
 }
 
 func TestRecallInAnyOrderWithLimitedIndex(t *testing.T) {
-	for _, room := range []int{maxGraves, 3, 0} {
+	for _, room := range []int{maxIndexed, 3, 0} {
 		t.Run(fmt.Sprint(room), func(t *testing.T) {
 			b := withDeadLetters(t, jetstream.StreamConfig{})
 			r := receive(t, b.s.URL(), toDeadLetters)
-			r.s.graves.room = room
+			r.s.deadLetters.capacity = room
 			var keys []string
 			for i := range 8 {
 				b.put(t, "orders.a", fmt.Sprint(i))
@@ -216,7 +216,7 @@ func TestUndeletableDeadLetterStays(t *testing.T) {
 }
 
 func TestKeysRoundTrip(t *testing.T) {
-	for _, want := range []letter{
+	for _, want := range []storedMessage{
 		{stream: "ORDERS", seq: 7, stored: time.Unix(0, 1234567890123456789)},
 		{stream: "a:b:3", seq: 1 << 63, stored: time.Unix(0, 1)},
 	} {

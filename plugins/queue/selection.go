@@ -20,7 +20,7 @@ func (p *sendProperties) selected() selection {
 }
 
 // includes reports whether the property is sent as a header.
-func (s selection) takes(name string) bool {
+func (s selection) includes(name string) bool {
 	return s == nil || slices.ContainsFunc(s, func(one string) bool {
 		start, open := strings.CutSuffix(one, "*")
 		return name == one || open && strings.HasPrefix(name, start)
@@ -38,9 +38,9 @@ func (s selection) check() error {
 }
 
 // filter removes the headers of properties that are not selected.
-func (s selection) leaveOut(h nats.Header, context map[string]string) {
+func (s selection) filter(h nats.Header, context map[string]string) {
 	for name := range context {
-		if !s.takes(name) {
+		if !s.includes(name) {
 			delete(h, headerContext+escapeName(name))
 		}
 	}

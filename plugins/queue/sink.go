@@ -45,11 +45,11 @@ type sink struct {
 
 const (
 	// streamCheckTTL is how long a successful stream check is cached.
-	streamFor = time.Minute
+	streamCheckTTL = time.Minute
 	// interestCheckTTL replaces streamCheckTTL for streams with interest retention. Deleting a
 	// consumer also deletes its pending messages, so a message sent just after the deletion is
 	// no worse off than one sent just before.
-	interestFor = time.Second
+	interestCheckTTL = time.Second
 )
 
 var (
@@ -66,7 +66,7 @@ func (s *sink) Close() error {
 // Send publishes the message under its ID and waits until the stream has confirmed
 // it.
 func (s *sink) Send(ctx context.Context, m *sdk.Message) error {
-	return s.p.own(s.send(ctx, m))
+	return s.p.markUnreached(s.send(ctx, m))
 }
 
 func (s *sink) send(ctx context.Context, m *sdk.Message) error {
@@ -98,16 +98,16 @@ func (s *sink) send(ctx context.Context, m *sdk.Message) error {
 // was checked recently.
 func (s *sink) Start(_ context.Context, m *sdk.Message, done func(error)) bool {
 	c := s.link.current()
-	if len(m.Parts) != 1 || c == nil || !c.connected() || !s.fit(c) {
+	if len(m.Parts) != 1 || c == nil || !c.connected() || !s.recentlyChecked(c) {
 		return false
 	}
 	msg, err := s.message(c, m)
 	if err != nil {
 		return false
 	}
-	c.asker.Load().start(msg, s.p.Timeout.D(), func(answer *nats.Msg, err error) {
+	c.mux.Load().start(msg, s.p.Timeout.D(), func(answer *nats.Msg, err error) {
 		if err = confirmation(answer, err); err != nil {
-			err = s.p.own(s.publishError(err))
+			err = s.p.markUnreached(s.publishError(err))
 		}
 		done(err)
 	})
@@ -117,7 +117,7 @@ func (s *sink) Start(_ context.Context, m *sdk.Message, done func(error)) bool {
 // checkStream periodically verifies that the stream exists, includes the subject and will retain
 // the message. After an error, nothing has been sent.
 func (s *sink) checkStream(ctx context.Context, c *conn) error {
-	if s.fit(c) {
+	if s.recentlyChecked(c) {
 		return nil
 	}
 	select {
@@ -126,7 +126,7 @@ func (s *sink) checkStream(ctx context.Context, c *conn) error {
 	case <-ctx.Done():
 		return sdk.Disconnected(fmt.Errorf("check stream %q: %w", s.p.Stream, ctx.Err()))
 	}
-	if s.fit(c) {
+	if s.recentlyChecked(c) {
 		return nil
 	}
 	stream, err := findStream(ctx, c, s.p.connection)
@@ -142,10 +142,10 @@ func (s *sink) checkStream(ctx context.Context, c *conn) error {
 		return sdk.Disconnected(streamError(s.p.Stream, err))
 	}
 	cfg := stream.CachedInfo().Config
-	if err := takesSubject(cfg, s.p.Subject); err != nil {
+	if err := checkStreamSubject(cfg, s.p.Subject); err != nil {
 		return sdk.Disconnected(err)
 	}
-	if err := forgets(cfg, s.p.AllowLoss); err != nil {
+	if err := checkDurability(cfg, s.p.AllowLoss); err != nil {
 		if cfg.NoAck {
 			return sdk.Disconnected(err)
 		}
@@ -156,9 +156,9 @@ func (s *sink) checkStream(ctx context.Context, c *conn) error {
 	if err := checkInterest(ctx, stream, s.p.Subject); err != nil {
 		return sdk.Disconnected(err)
 	}
-	until := time.Now().Add(streamFor)
+	until := time.Now().Add(streamCheckTTL)
 	if stream.CachedInfo().Config.Retention == jetstream.InterestPolicy {
-		until = time.Now().Add(interestFor)
+		until = time.Now().Add(interestCheckTTL)
 	}
 	s.mu.Lock()
 	s.checked, s.until = c, until
@@ -167,7 +167,7 @@ func (s *sink) checkStream(ctx context.Context, c *conn) error {
 }
 
 // recentlyChecked reports whether the stream passed a recent check on this connection.
-func (s *sink) fit(c *conn) bool {
+func (s *sink) recentlyChecked(c *conn) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.checked == c && time.Now().Before(s.until)
@@ -194,7 +194,7 @@ func streamError(name string, err error) error {
 // memory, which the broker's limit caps at 64 MiB.
 func (s *sink) message(c *conn, m *sdk.Message) (*nats.Msg, error) {
 	msg := &nats.Msg{Subject: s.p.Subject, Header: encodeHeaders(m)}
-	s.p.selected().leaveOut(msg.Header, m.Context)
+	s.p.selected().filter(msg.Header, m.Context)
 	msg.Header.Set(jetstream.MsgIDHeader, m.ID)
 	msg.Header.Set(jetstream.ExpectedStreamHeader, s.p.Stream)
 	headers := headerBytes(msg.Header)
@@ -240,7 +240,7 @@ func (s *sink) publishError(err error) error {
 		s.forgetStream()
 		return sdk.Disconnected(fmt.Errorf("%w: no stream is accepting this subject", err))
 	case errors.As(err, &api):
-		return s.refused(err, api)
+		return s.classifyAPIError(err, api)
 	case errors.Is(err, context.DeadlineExceeded):
 		return fmt.Errorf("%w: no confirmation within %s", err, s.p.Timeout)
 	}
@@ -248,7 +248,7 @@ func (s *sink) publishError(err error) error {
 }
 
 // classifyAPIError classifies an error returned by the stream.
-func (s *sink) refused(err error, api *jetstream.APIError) error {
+func (s *sink) classifyAPIError(err error, api *jetstream.APIError) error {
 	switch api.ErrorCode {
 	case jetstream.JSErrCodeStreamMessageExceedsMaximum:
 		return sdk.TooLarge(fmt.Errorf("%w; raise max_msg_size on stream %q, or add a claim_check to the port", err, s.p.Stream), 0)

@@ -102,7 +102,7 @@ func TestNothingIsBufferedWhileDisconnected(t *testing.T) {
 func TestConnectToUnresponsiveBrokerTimesOut(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	p := newProxy(t, b.s.Addr())
-	p.deaf.Store(true)
+	p.dropReplies.Store(true)
 	s := newSink(t, p.url(), map[string]any{"timeout": "300ms"})
 	began := time.Now()
 	if err := s.Send(t.Context(), message(newID(t), "x")); !sdk.IsDisconnected(err) {
@@ -135,7 +135,7 @@ func TestLostConfirmationIsInDoubt(t *testing.T) {
 	if err := s.Send(t.Context(), message(newID(t), "first")); err != nil {
 		t.Fatal(err)
 	}
-	p.deaf.Store(true)
+	p.dropReplies.Store(true)
 	err := s.Send(t.Context(), message(newID(t), "second"))
 	if err == nil || sdk.IsDisconnected(err) || sdk.IsPermanent(err) {
 		t.Errorf("got %v, want an error that leaves the message in doubt", err)

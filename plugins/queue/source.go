@@ -21,8 +21,8 @@ type source struct {
 	env  sdk.Env
 	link *link
 
-	graves *graves
-	offers *offers
+	deadLetters *deadLetterIndex
+	dedup       *deduper
 
 	// sessions end with their last delivery.
 	sessions sync.WaitGroup
@@ -92,8 +92,8 @@ type session struct {
 	// generation is the connection's generation when the current inbox was opened.
 	generation atomic.Uint64
 
-	beats  beats
-	offers *offers // shared with the source
+	beats heartbeats
+	dedup *deduper // shared with the source
 
 	mu         sync.Mutex
 	verified   time.Time // when the consumer's identity was last verified
@@ -126,7 +126,7 @@ func (s *source) open(ctx context.Context) (*session, error) {
 	}
 	s.streamSeen = stream.CachedInfo().Created
 	info := consumer.CachedInfo()
-	ses := &session{p: s.p, env: s.env, c: c, offers: s.offers, consumer: consumer, created: info.Created, ackWait: info.Config.AckWait}
+	ses := &session{p: s.p, env: s.env, c: c, dedup: s.dedup, consumer: consumer, created: info.Created, ackWait: info.Config.AckWait}
 	for _, wait := range info.Config.BackOff { // backoff overrides ack_wait
 		ses.ackWait = min(ses.ackWait, wait)
 	}
@@ -145,7 +145,7 @@ func (s *source) prefetch() int {
 	if s.p.Prefetch == 0 && s.env.Ordered {
 		return 1
 	}
-	return s.p.most(s.env)
+	return s.p.maxHeld(s.env)
 }
 
 // checkSuspension makes sure that a suspended message will not be lost.
@@ -171,8 +171,8 @@ func (s *source) checkSuspension(ctx context.Context, c *conn, info *jetstream.S
 }
 
 // isConsumerGone reports whether err means that the consumer was deleted or replaced.
-func gone(err error) bool {
-	for _, one := range []error{errAnew, jetstream.ErrConsumerDeleted, jetstream.ErrConsumerNotFound, jetstream.ErrStreamNotFound} {
+func isConsumerGone(err error) bool {
+	for _, one := range []error{errRecreated, jetstream.ErrConsumerDeleted, jetstream.ErrConsumerNotFound, jetstream.ErrStreamNotFound} {
 		if errors.Is(err, one) {
 			return true
 		}
@@ -181,7 +181,7 @@ func gone(err error) bool {
 }
 
 // isTransient reports whether err is likely to be temporary.
-func passing(err error) bool {
+func isTransient(err error) bool {
 	for _, one := range []error{
 		errLost, errRefused, nats.ErrNoResponders, nats.ErrReconnectBufExceeded, nats.ErrConnectionClosed, nats.ErrDisconnected,
 		jetstream.ErrNoHeartbeat, jetstream.ErrServerShutdown, jetstream.ErrConsumerLeadershipChanged,
@@ -198,7 +198,7 @@ func passing(err error) bool {
 const verifyEvery = time.Second
 
 // errRecreated means that the session's consumer was replaced.
-var errAnew = errors.New("the consumer was recreated; messages from the old consumer can no longer be acknowledged")
+var errRecreated = errors.New("the consumer was recreated; messages from the old consumer can no longer be acknowledged")
 
 // verify checks that the consumer is still the one the session was opened on. If the stream or
 // consumer was recreated, the same sequence number refers to a different message, which an
@@ -216,7 +216,7 @@ func (ses *session) isVerified(age time.Duration) bool {
 // verifySince is like verify, but accepts a verification from within the last age.
 func (ses *session) verifySince(ctx context.Context, age time.Duration) error {
 	if ses.over.Err() != nil {
-		return errAnew
+		return errRecreated
 	}
 	if ses.isVerified(age) {
 		return nil
@@ -229,11 +229,11 @@ func (ses *session) verifySince(ctx context.Context, age time.Duration) error {
 	defer done()
 	now, err := ses.c.js.Consumer(ctx, ses.p.Stream, ses.p.Consumer)
 	if err != nil {
-		return fmt.Errorf("look up consumer: %w", why(ctx, err))
+		return fmt.Errorf("look up consumer: %w", requestError(ctx, err))
 	}
 	if !now.CachedInfo().Created.Equal(ses.created) {
 		ses.expire()
-		return errAnew
+		return errRecreated
 	}
 	ses.mu.Lock()
 	ses.verified, ses.reconnects = began, reconnects
@@ -242,7 +242,7 @@ func (ses *session) verifySince(ctx context.Context, age time.Duration) error {
 }
 
 // invalidate makes the next verify query the broker.
-func (ses *session) doubt() {
+func (ses *session) invalidate() {
 	ses.mu.Lock()
 	defer ses.mu.Unlock()
 	ses.verified = time.Time{}

@@ -82,7 +82,7 @@ func receiveAs(t testing.TB, env sdk.Env, url string, more map[string]any) *rece
 				h.end(context.Canceled)
 			case <-endedCh:
 				ended = true
-			case <-time.After(patience):
+			case <-time.After(waitTimeout):
 				t.Error("a delivery was not ended, or Run did not return")
 				ended = true
 			}
@@ -116,7 +116,7 @@ func (r *receiver) next() *held {
 		return h
 	case err := <-r.endCh:
 		r.t.Fatalf("Run ended: %v", err)
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		r.t.Fatal("no message came")
 	}
 	return nil
@@ -128,7 +128,7 @@ func (r *receiver) ended() error {
 	select {
 	case err := <-r.endCh:
 		return err
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		r.t.Fatal("Run did not return")
 	}
 	return nil
@@ -350,13 +350,13 @@ func TestTermHasNoReason(t *testing.T) {
 	b.put(t, "orders.a", "bad")
 	receive(t, b.s.URL(), nil).next().settle(t, sdk.Suspended)
 	for {
-		m, err := answers.NextMsg(patience)
+		m, err := answers.NextMsg(waitTimeout)
 		if err != nil {
 			t.Fatalf("no termination: %v", err)
 		}
 		if got := string(m.Data); got == "+TERM" {
 			return
-		} else if got != answerProgress {
+		} else if got != ackProgress {
 			t.Fatalf("a suspended message was answered with %q, want %q", got, "+TERM")
 		}
 	}

@@ -14,9 +14,9 @@ import (
 type outcome int
 
 const (
-	forGood  outcome = iota // retrying will not help, so suspend the message
-	later                   // this email or recipient is temporarily rejected
-	troubled                // the server is not accepting anything, or not from us
+	permanent   outcome = iota // retrying will not help, so suspend the message
+	temporary                  // this email or recipient is temporarily rejected
+	unavailable                // the server is not accepting anything, or not from us
 )
 
 // outcomeOf classifies a reply by its code and its enhanced status code (RFC 3463), if any.
@@ -24,37 +24,37 @@ func outcomeOf(e *smtp.SMTPError) outcome {
 	class, subject, detail := e.EnhancedCode[0], e.EnhancedCode[1], e.EnhancedCode[2]
 	switch {
 	case e.Code == 421, e.Code == 503: // shutting down; bad command sequence, or login required
-		return troubled
+		return unavailable
 	case e.Code == 530, e.Code == 534, e.Code == 535, e.Code == 538: // authentication is missing or failed
-		return troubled
+		return unavailable
 	case e.Code/100 == 4 && subject == 3: // the mail system is full or temporarily down
-		return troubled
+		return unavailable
 	case e.Code/100 == 4:
-		return later
+		return temporary
 	case class == 5 && subject == 2 && detail == 2: // mailbox full, which is usually temporary
-		return later
+		return temporary
 	}
-	return forGood
+	return permanent
 }
 
 // replyError converts a server rejection to a classified error.
-func refused(server mail.Server, step string, err error) error {
-	var said *smtp.SMTPError
-	if !errors.As(err, &said) {
+func replyError(server mail.Server, step string, err error) error {
+	var reply *smtp.SMTPError
+	if !errors.As(err, &reply) {
 		return err
 	}
-	text := fmt.Sprintf("%d", said.Code)
-	if said.EnhancedCode[0] > 0 {
-		text += fmt.Sprintf(" %d.%d.%d", said.EnhancedCode[0], said.EnhancedCode[1], said.EnhancedCode[2])
+	text := fmt.Sprintf("%d", reply.Code)
+	if reply.EnhancedCode[0] > 0 {
+		text += fmt.Sprintf(" %d.%d.%d", reply.EnhancedCode[0], reply.EnhancedCode[1], reply.EnhancedCode[2])
 	}
-	err = fmt.Errorf("%s: server replied %s %s", step, text, server.Clean(said.Message))
-	switch outcomeOf(said) {
-	case later:
+	err = fmt.Errorf("%s: server replied %s %s", step, text, server.Clean(reply.Message))
+	switch outcomeOf(reply) {
+	case temporary:
 		return sdk.Busy(err)
-	case troubled:
+	case unavailable:
 		return sdk.Disconnected(err)
 	}
-	if isAboutSize(said) {
+	if isAboutSize(reply) {
 		return sdk.TooLarge(err, 0)
 	}
 	return sdk.Permanent(err)

@@ -25,7 +25,7 @@ import (
 )
 
 // email is a message prepared for sending.
-type letter struct {
+type email struct {
 	props  sendProperties
 	m      *sdk.Message
 	from   string
@@ -39,12 +39,12 @@ type letter struct {
 
 // compose builds everything except the content. The result is the same on every attempt. Errors
 // are permanent.
-func compose(p sendProperties, m *sdk.Message) (*letter, error) {
-	made := madeAt(m.ID)
+func compose(p sendProperties, m *sdk.Message) (*email, error) {
+	made := idTime(m.ID)
 	if p.SendAs == asMail && m.Body().ContentType == claimType {
 		p.SendAs = asAttachment // a claim check refers to an email but is not one itself
 	}
-	l := &letter{props: p, m: m}
+	l := &email{props: p, m: m}
 	lists := map[string][]*gomail.Address{}
 	for _, field := range []struct {
 		name string
@@ -87,14 +87,14 @@ func compose(p sendProperties, m *sdk.Message) (*letter, error) {
 }
 
 // describe sets the subject, text and attachment names.
-func (l *letter) describe(made time.Time) error {
-	subject, err := l.words(l.props.Subject, made)
+func (l *email) describe(made time.Time) error {
+	subject, err := l.expandText(l.props.Subject, made)
 	if err != nil {
 		return err
 	}
 	l.header.SetSubject(oneLine(subject))
 	l.header.Set("Mime-Version", "1.0")
-	if l.text, err = l.words(l.props.Text, made); err != nil {
+	if l.text, err = l.expandText(l.props.Text, made); err != nil {
 		return err
 	}
 	for i, part := range l.m.Parts {
@@ -111,7 +111,7 @@ func (l *letter) describe(made time.Time) error {
 
 // expandText expands the subject or text template. Missing mail.* properties expand to nothing,
 // since emails may lack a subject and other fields.
-func (l *letter) words(text sdk.Template, made time.Time) (string, error) {
+func (l *email) expandText(text sdk.Template, made time.Time) (string, error) {
 	m := *l.m
 	m.Context = maps.Clone(m.Context)
 	for _, name := range text.Properties() {
@@ -124,7 +124,7 @@ func (l *letter) words(text sdk.Template, made time.Time) (string, error) {
 
 // nameOr returns an attachment's name: the given name, the name of the original file, or the
 // message ID.
-func (l *letter) nameOr(name string, i int) string {
+func (l *email) nameOr(name string, i int) string {
 	if name != "" {
 		return name
 	}
@@ -147,7 +147,7 @@ func (l *letter) nameOr(name string, i int) string {
 const claimType = "application/vnd.fairlead.claim+json"
 
 // idTime returns the timestamp in a message ID, which is a UUIDv7.
-func madeAt(id string) time.Time {
+func idTime(id string) time.Time {
 	u, err := uuid.Parse(id)
 	if err != nil || u.Version() != 7 {
 		return time.Unix(0, 0)
@@ -178,7 +178,7 @@ func oneLine(s string) string {
 
 // measure computes the exact size, unless the content alone exceeds limit. This matters for
 // text, which is often much smaller than size estimates.
-func (l *letter) measure(limit int64) error {
+func (l *email) measure(limit int64) error {
 	content := int64(0)
 	for _, part := range l.m.Parts {
 		content += part.Size
@@ -204,7 +204,7 @@ func (c *counter) Write(p []byte) (int, error) {
 }
 
 // size returns an upper bound on the email's size.
-func (l *letter) size() int64 {
+func (l *email) size() int64 {
 	if l.measured > 0 {
 		return l.measured
 	}
@@ -225,10 +225,10 @@ func (l *letter) size() int64 {
 }
 
 // isText reports whether a part is sent as the email's text.
-func (l *letter) isText(i int) bool { return i == 0 && l.props.SendAs == asText }
+func (l *email) isText(i int) bool { return i == 0 && l.props.SendAs == asText }
 
 // write writes the email. Errors from reading the message's content wrap errContent.
-func (l *letter) write(w io.Writer) error {
+func (l *email) write(w io.Writer) error {
 	if l.props.SendAs == asMail {
 		var header bytes.Buffer
 		if err := textproto.WriteHeader(&header, l.header.Header.Header); err != nil {
@@ -264,7 +264,7 @@ func (l *letter) write(w io.Writer) error {
 	return parts.Close()
 }
 
-func (l *letter) writePart(parts *multipart.Writer, i int) error {
+func (l *email) writePart(parts *multipart.Writer, i int) error {
 	part := &l.m.Parts[i]
 	contentType, params := typeOf(part, l.names[i])
 	if l.isText(i) {

@@ -35,7 +35,7 @@ type sendProperties struct {
 	Subject        sdk.Template `json:"subject" jsonschema:"default={{fairlead.id}}" jsonschema_description:"Subject of the email. May contain placeholders."`
 	SendAs         string       `json:"send_as" jsonschema:"enum=attachment,enum=text,enum=mail,default=attachment" jsonschema_description:"How to build the email: attachment (every part of the message is attached), text (the body becomes the email's text, and other parts are attached) or mail (the message is already an email, as received with content: raw, and is resent unchanged)."`
 	Text           sdk.Template `json:"text,omitzero" jsonschema_description:"Text of the email. May contain placeholders. Requires send_as: attachment."`
-	AttachmentName sdk.Template `json:"attachment_name,omitzero" jsonschema:"example={{ftp.name}}" jsonschema_description:"File name under which the message body is attached. May contain placeholders. Default: the original name, or else the message ID. Requires send_as: attachment."`
+	AttachmentName sdk.Template `json:"attachment_name,omitzero" jsonschema:"example={{ftp.name}}" jsonschema_description:"File name under which the message body is attached. May contain placeholders. Requires send_as: attachment. Default: the original name, or else the message ID."`
 	MaxSize        int64        `json:"max_size" jsonschema:"minimum=0,default=0" jsonschema_description:"Maximum size of the encoded email, in bytes. A larger message is suspended, unless the port has a claim_check. 0 applies only the server's limit."`
 }
 

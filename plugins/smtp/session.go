@@ -49,9 +49,9 @@ func connect(ctx context.Context, p sendProperties, cfg *tls.Config) (*session, 
 	}{{"TLS handshake with", se.encrypt}, {"send EHLO to", se.greet}, {"log in to", se.login}} {
 		if err := step.do(ctx, p, cfg); err != nil {
 			_ = conn.Close()
-			var said *smtp.SMTPError
-			if errors.As(err, &said) {
-				err = errors.New(server.Clean(strings.Replace(err.Error(), said.Error(), fmt.Sprintf("server replied %d %s", said.Code, said.Message), 1)))
+			var reply *smtp.SMTPError
+			if errors.As(err, &reply) {
+				err = errors.New(server.Clean(strings.Replace(err.Error(), reply.Error(), fmt.Sprintf("server replied %d %s", reply.Code, reply.Message), 1)))
 			}
 			return nil, p.ConnectError(step.name, mail.Ended(ctx, err))
 		}
@@ -131,7 +131,7 @@ func (se *session) limit() int64 {
 }
 
 // send sends one email.
-func (se *session) send(l *letter) error {
+func (se *session) send(l *email) error {
 	se.begun = false
 	if err := se.address(l); err != nil {
 		return err
@@ -139,7 +139,7 @@ func (se *session) send(l *letter) error {
 	data, err := se.client.Data()
 	if err != nil {
 		err = se.failed("DATA", err)
-		se.giveUp()
+		se.reset()
 		return err
 	}
 	se.begun = true
@@ -150,7 +150,7 @@ func (se *session) send(l *letter) error {
 	se.conn.SetTimeout(max(acceptTime, se.server.Timeout.D()))
 	defer se.conn.SetTimeout(se.server.Timeout.D())
 	if _, err := data.CloseWithResponse(); err != nil {
-		if said := (*smtp.SMTPError)(nil); !errors.As(err, &said) {
+		if reply := (*smtp.SMTPError)(nil); !errors.As(err, &reply) {
 			se.broken = true
 			return fmt.Errorf("the email was transmitted, but the server did not confirm it: %w", err)
 		}
@@ -161,18 +161,18 @@ func (se *session) send(l *letter) error {
 
 // failed classifies an error that proves the email was not delivered.
 func (se *session) failed(step string, err error) error {
-	if !isAnswer(err) {
+	if !isServerReply(err) {
 		se.broken = true
 	}
-	if said := (*smtp.SMTPError)(nil); !errors.As(err, &said) {
+	if reply := (*smtp.SMTPError)(nil); !errors.As(err, &reply) {
 		return sdk.Disconnected(fmt.Errorf("%s: %w", step, err))
 	}
-	return refused(se.server, step, err)
+	return replyError(se.server, step, err)
 }
 
 // address sends MAIL and RCPT. It fails unless all recipients are accepted, because a retry
 // would send duplicates to the accepted ones.
-func (se *session) address(l *letter) error {
+func (se *session) address(l *email) error {
 	opts := &smtp.MailOptions{Size: l.size()}
 	if !isASCII(l.from + strings.Join(l.to, "")) {
 		if ok, _ := se.client.Extension("SMTPUTF8"); !ok {
@@ -195,20 +195,20 @@ func (se *session) address(l *letter) error {
 	if len(errs) == 0 {
 		return nil
 	}
-	se.giveUp()
-	return worst(errs)
+	se.reset()
+	return mostSevere(errs)
 }
 
 // reset resets the session after the server has rejected an email before its content was sent.
 // Otherwise the server would answer the next email with "nested MAIL command".
-func (se *session) giveUp() {
+func (se *session) reset() {
 	if !se.broken && se.client.Reset() != nil {
 		se.broken = true
 	}
 }
 
 // mostSevere joins errors and classifies the result by the most severe one.
-func worst(errs []error) error {
+func mostSevere(errs []error) error {
 	all := errors.Join(errs...)
 	for _, kind := range []struct {
 		is   func(error) bool
@@ -224,9 +224,9 @@ func worst(errs []error) error {
 }
 
 // isServerReply reports whether err is a server response that leaves the connection usable.
-func isAnswer(err error) bool {
-	var said *smtp.SMTPError
-	return errors.As(err, &said) && said.Code != 421 && said.Code != 503
+func isServerReply(err error) bool {
+	var reply *smtp.SMTPError
+	return errors.As(err, &reply) && reply.Code != 421 && reply.Code != 503
 }
 
 func isASCII(s string) bool {

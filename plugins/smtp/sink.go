@@ -13,7 +13,7 @@ import (
 
 const (
 	// idleTimeout is how long an idle connection stays open. Servers limit concurrent connections.
-	idleEnd = 5 * time.Second
+	idleTimeout = 5 * time.Second
 	// closeTime limits QUIT.
 	closeTime = 2 * time.Second
 )
@@ -52,7 +52,7 @@ func (s *sink) Send(ctx context.Context, m *sdk.Message) error {
 		if err != nil {
 			return err
 		}
-		if err := s.fits(l, se); err != nil {
+		if err := s.checkSize(l, se); err != nil {
 			s.release(se)
 			return err
 		}
@@ -73,7 +73,7 @@ func (s *sink) Send(ctx context.Context, m *sdk.Message) error {
 }
 
 // checkSize rejects an oversized email before it is transmitted.
-func (s *sink) fits(l *letter, se *session) error {
+func (s *sink) checkSize(l *email, se *session) error {
 	limit, whose := se.limit(), "the server allows"
 	if own := s.props.MaxSize; own > 0 && (limit == 0 || own < limit) {
 		limit, whose = own, "max_size allows"
@@ -115,7 +115,7 @@ func (s *sink) release(se *session) {
 		return
 	}
 	s.idle = append(s.idle, se)
-	se.expiry = time.AfterFunc(idleEnd, func() { s.expire(se) })
+	se.expiry = time.AfterFunc(idleTimeout, func() { s.expire(se) })
 }
 
 // expire closes a connection if it is still idle.

@@ -31,7 +31,7 @@ func TestPartsBecomeAttachments(t *testing.T) {
 	if header.Get("Bcc") != "" || header.Get("Message-Id") != "<"+testID+"@example.com>" || header.Get("Cc") == "" {
 		t.Errorf("header %v", header)
 	}
-	if date, err := header.Date(); err != nil || date.UnixMilli()/1000 != madeAt(testID).Unix() {
+	if date, err := header.Date(); err != nil || date.UnixMilli()/1000 != idTime(testID).Unix() {
 		t.Errorf("date %v, %v", date, err)
 	}
 	want := []piece{

@@ -44,7 +44,7 @@ func DiskID(dir, ledgerDisk string) (string, error) {
 	}
 	id := ledgerDisk
 	switch {
-	case !used(dir):
+	case !hasQueueData(dir):
 		made := make([]byte, 6)
 		_, _ = rand.Read(made) // never fails
 		id = hex.EncodeToString(made)
@@ -61,7 +61,7 @@ func DiskID(dir, ledgerDisk string) (string, error) {
 }
 
 // hasQueueData reports whether a server has stored queues in dir.
-func used(dir string) bool {
-	_, err := os.Stat(filepath.Join(dir, loneQueues))
-	return err == nil || formed(dir)
+func hasQueueData(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, standaloneQueues))
+	return err == nil || wasClustered(dir)
 }

@@ -8,7 +8,7 @@ import (
 
 func TestDiskIDSurvivesLedgerDiskChange(t *testing.T) {
 	const before, after = "0123456789ab", "ba9876543210"
-	for name, queues := range map[string]string{"clustered": clusteredMeta, "standalone": filepath.Join(loneQueues, "orders")} {
+	for name, queues := range map[string]string{"clustered": clusteredMeta, "standalone": filepath.Join(standaloneQueues, "orders")} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir() // from a server that used the ledger's disk ID
 			if err := os.MkdirAll(filepath.Join(dir, queues), 0o700); err != nil {

@@ -30,12 +30,12 @@ func replicas(servers int) int {
 
 // These directories reveal whether the data was written by a standalone or a clustered server.
 const (
-	loneQueues    = "jetstream/$G/streams"
-	clusteredMeta = "jetstream/$SYS/_js_/_meta_"
+	standaloneQueues = "jetstream/$G/streams"
+	clusteredMeta    = "jetstream/$SYS/_js_/_meta_"
 )
 
 // wasClustered reports whether dir has been used by a clustered server.
-func formed(dir string) bool {
+func wasClustered(dir string) bool {
 	_, err := os.Stat(filepath.Join(dir, clusteredMeta))
 	return err == nil
 }
@@ -44,12 +44,12 @@ func formed(dir string) bool {
 // that its peers do not know, and a standalone server cannot open replicated queues.
 func checkDir(dir string, servers int) error {
 	switch {
-	case servers == 1 && formed(dir):
+	case servers == 1 && wasClustered(dir):
 		return fmt.Errorf("%s contains replicated queues, but queue_server.servers is 1; restore the previous value", dir)
-	case servers == 1 || formed(dir):
+	case servers == 1 || wasClustered(dir):
 		return nil
 	}
-	queues, err := os.ReadDir(filepath.Join(dir, loneQueues))
+	queues, err := os.ReadDir(filepath.Join(dir, standaloneQueues))
 	if errors.Is(err, fs.ErrNotExist) || err == nil && len(queues) == 0 {
 		return nil
 	}

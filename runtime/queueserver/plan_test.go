@@ -36,7 +36,7 @@ func TestServerWaitsForEnoughPeers(t *testing.T) {
 // With a different server count, the queues would be deleted or could not be opened.
 func TestChangedServerCountIsRejected(t *testing.T) {
 	lone, shared := t.TempDir(), t.TempDir()
-	for _, dir := range []string{filepath.Join(lone, loneQueues, "orders"), filepath.Join(shared, clusteredMeta)} {
+	for _, dir := range []string{filepath.Join(lone, standaloneQueues, "orders"), filepath.Join(shared, clusteredMeta)} {
 		if err := os.MkdirAll(dir, 0o700); err != nil {
 			t.Fatal(err)
 		}

@@ -63,7 +63,7 @@ func start(path string, settings Settings, log *slog.Logger) (*process, error) {
 		close(p.ended)
 		close(p.reports)
 	}()
-	if err := p.tell(settings); err != nil {
+	if err := p.send(settings); err != nil {
 		p.stop(0)
 		return nil, err
 	}
@@ -71,13 +71,13 @@ func start(path string, settings Settings, log *slog.Logger) (*process, error) {
 }
 
 // send writes settings to the program.
-func (p *process) tell(s Settings) error {
+func (p *process) send(s Settings) error {
 	data, err := json.Marshal(s)
 	if err != nil {
 		return err
 	}
 	if _, err := p.stdin.Write(append(data, '\n')); err != nil {
-		return p.exit()
+		return p.exitError()
 	}
 	return nil
 }
@@ -121,11 +121,11 @@ func (p *process) relay(out io.Reader) {
 	_, _ = io.Copy(io.Discard, out)
 }
 
-// exitError waits up to stopTimeout for the program to exit, and returns the reason.
-func (p *process) exit() error {
+// exitError waits up to stopTimeout for the program to exitError, and returns the reason.
+func (p *process) exitError() error {
 	select {
 	case <-p.ended:
-	case <-time.After(stopWithin):
+	case <-time.After(stopTimeout):
 		return errors.New("the queue server stopped reading its settings")
 	}
 	p.mu.Lock()
@@ -153,7 +153,7 @@ func (p *process) stop(within time.Duration) {
 	_ = p.cmd.Process.Kill()
 	select {
 	case <-p.ended:
-	case <-time.After(stopWithin): // stuck in the kernel
+	case <-time.After(stopTimeout): // stuck in the kernel
 		p.log.Error("queue server did not exit after being killed", "pid", p.cmd.Process.Pid)
 	}
 }

@@ -25,15 +25,15 @@ const Program = "fairlead-queue-server"
 
 const (
 	// refreshInterval is how often the peer addresses are refreshed.
-	lookEvery = time.Second
+	refreshInterval = time.Second
 	// The restart delay doubles from minBackoff to maxBackoff while the program keeps exiting.
-	firstPause   = time.Second
-	longestPause = 30 * time.Second
+	minBackoff = time.Second
+	maxBackoff = 30 * time.Second
 	// reportTimeout is how long the program may go without reporting before it is killed. It
 	// allows for a slow disk.
-	silentFor = time.Minute
+	reportTimeout = time.Minute
 	// stopTimeout limits a graceful shutdown.
-	stopWithin = 8 * time.Second
+	stopTimeout = 8 * time.Second
 )
 
 // Config configures New.
@@ -131,26 +131,26 @@ func (s *Server) AccessFile() string { return filepath.Join(s.cfg.Dir, "access.j
 // Run keeps the program running until ctx is done, then stops it.
 func (s *Server) Run(ctx context.Context) {
 	s.resets = openResetDetector(filepath.Clean(s.cfg.Dir)+"-positions.json", s.cfg.Log)
-	pause := firstPause
+	pause := minBackoff
 	for ctx.Err() == nil {
 		began := time.Now()
-		err := s.once(ctx)
+		err := s.runOnce(ctx)
 		if ctx.Err() != nil {
 			return
 		}
-		var waits *waiting
+		var waits *notReadyError
 		if errors.As(err, &waits) {
 			s.set(Status{State: "starting", Reason: err.Error()})
-			sleep(ctx, lookEvery)
+			sleep(ctx, refreshInterval)
 			continue
 		}
-		if time.Since(began) > longestPause {
-			pause = firstPause
+		if time.Since(began) > maxBackoff {
+			pause = minBackoff
 		}
 		s.set(Status{State: "failed", Reason: err.Error()})
 		s.cfg.Log.Error("queue server is not running", "error", err, "again_in", pause)
 		sleep(ctx, pause)
-		pause = min(2*pause, longestPause)
+		pause = min(2*pause, maxBackoff)
 	}
 }
 
@@ -164,10 +164,10 @@ func sleep(ctx context.Context, d time.Duration) {
 }
 
 // notReadyError means that the server cannot start yet.
-type waiting struct{ error }
+type notReadyError struct{ error }
 
 // runOnce runs the program and returns the reason why it exited.
-func (s *Server) once(ctx context.Context) error {
+func (s *Server) runOnce(ctx context.Context) error {
 	path, err := find(s.cfg.Dirs)
 	if err != nil {
 		return err
@@ -187,16 +187,16 @@ func (s *Server) once(ctx context.Context) error {
 		return err
 	}
 	defer func() {
-		p.stop(stopWithin)
+		p.stop(stopTimeout)
 		_ = os.Remove(s.AccessFile())
 		s.setAccess(protocol.QueueAccess{})
 	}()
-	return s.attend(ctx, p, settings)
+	return s.supervise(ctx, p, settings)
 }
 
 // supervise processes the program's reports and sends it changed settings until it exits.
-func (s *Server) attend(ctx context.Context, p *process, settings Settings) error {
-	tick := time.NewTicker(lookEvery)
+func (s *Server) supervise(ctx context.Context, p *process, settings Settings) error {
+	tick := time.NewTicker(refreshInterval)
 	defer tick.Stop()
 	heard, address, told := time.Now(), "", settings
 	for {
@@ -205,13 +205,13 @@ func (s *Server) attend(ctx context.Context, p *process, settings Settings) erro
 			return ctx.Err()
 		case r, ok := <-p.reports:
 			if !ok {
-				return p.exit()
+				return p.exitError()
 			}
 			heard = time.Now()
 			// The count never falls: a queue created while a server is down needs all replicas, too.
 			if want := s.replicasFor(r); r.Address != address || want > settings.Replicas {
 				settings.Replicas = max(settings.Replicas, want)
-				if err := s.admit(r.Address, settings); err != nil {
+				if err := s.writeAccess(r.Address, settings); err != nil {
 					return err
 				}
 				address = r.Address
@@ -222,12 +222,12 @@ func (s *Server) attend(ctx context.Context, p *process, settings Settings) erro
 			}
 			s.set(st)
 		case <-tick.C:
-			if time.Since(heard) > silentFor {
-				return fmt.Errorf("killed the queue server after %v without a status report", silentFor)
+			if time.Since(heard) > reportTimeout {
+				return fmt.Errorf("killed the queue server after %v without a status report", reportTimeout)
 			}
 			if settings = s.refreshed(settings); !reflect.DeepEqual(settings, told) {
 				told = settings
-				if err := p.tell(settings); err != nil {
+				if err := p.send(settings); err != nil {
 					return err
 				}
 			}
@@ -260,7 +260,7 @@ func (s *Server) refreshed(old Settings) Settings {
 		old.Members, old.Revoked = s.cfg.Members(), s.cfg.Revoked()
 	}
 	old.Tokens = s.cfg.Tokens()
-	if renewed, err := s.certified(old); err == nil {
+	if renewed, err := s.withCertificates(old); err == nil {
 		if _, err := tls.X509KeyPair(renewed.Cert, renewed.Key); err == nil || len(renewed.Cert) == 0 { // skip files that are partly written
 			return renewed
 		}
@@ -269,9 +269,9 @@ func (s *Server) refreshed(old Settings) Settings {
 }
 
 func (s *Server) settings() (Settings, error) {
-	all, err := routes(s.cfg.Peers(), s.cfg.Servers, formed(s.cfg.Dir))
+	all, err := routes(s.cfg.Peers(), s.cfg.Servers, wasClustered(s.cfg.Dir))
 	if err != nil {
-		return Settings{}, &waiting{err}
+		return Settings{}, &notReadyError{err}
 	}
 	password := make([]byte, 24)
 	_, _ = rand.Read(password) // never fails
@@ -283,11 +283,11 @@ func (s *Server) settings() (Settings, error) {
 		RoutePassword: hex.EncodeToString(shared.Sum(nil)), Members: s.cfg.Members(), Replicas: replicas(s.cfg.Servers),
 		Revoked: s.cfg.Revoked(), ClientListen: s.cfg.ClientListen, Tokens: s.cfg.Tokens(),
 	}
-	return s.certified(out)
+	return s.withCertificates(out)
 }
 
 // withCertificates returns the settings with the current certificates.
-func (s *Server) certified(out Settings) (_ Settings, err error) {
+func (s *Server) withCertificates(out Settings) (_ Settings, err error) {
 	if s.cfg.CAFile == "" {
 		return out, nil
 	}
@@ -303,7 +303,7 @@ func (s *Server) certified(out Settings) (_ Settings, err error) {
 }
 
 // writeAccess writes the file with the address and credentials for adapters.
-func (s *Server) admit(address string, settings Settings) error {
+func (s *Server) writeAccess(address string, settings Settings) error {
 	if address == "" {
 		return nil
 	}

@@ -18,7 +18,7 @@ import (
 // TestMain acts as the queue server program when the binary is started under that name.
 func TestMain(m *testing.M) {
 	if filepath.Base(os.Args[0]) == Program {
-		pretend()
+		fakeServer()
 		return
 	}
 	os.Exit(m.Run())
@@ -26,7 +26,7 @@ func TestMain(m *testing.M) {
 
 // fakeServer reports the settings that it receives until EOF. It exits with an error if the file
 // "fail" exists.
-func pretend() {
+func fakeServer() {
 	in, out := bufio.NewScanner(os.Stdin), json.NewEncoder(os.Stdout)
 	for in.Scan() {
 		var s Settings

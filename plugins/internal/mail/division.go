@@ -33,8 +33,8 @@ const (
 // PartOptions holds the properties that control which parts of an email become messages, and how.
 type Division struct {
 	Split       string   `json:"split" jsonschema:"enum=none,enum=attachments,enum=parts,default=none" jsonschema_description:"Deliver each attachment (attachments) or each MIME part (parts) as a separate single-part message. The email is settled once all of them are delivered. With none, each email is one message."`
-	PartNames   []string `json:"part_names,omitempty" jsonschema:"example=*.pdf" jsonschema_description:"Deliver only parts whose file name matches one of these patterns, such as *.pdf. Matching ignores case. Default: any name. Requires split."`
-	PartTypes   []string `json:"part_types,omitempty" jsonschema:"example=application/pdf" jsonschema_description:"Deliver only parts that have one of these content types, such as application/pdf or image/*. Default: any type. Requires split."`
+	PartNames   []string `json:"part_names,omitempty" jsonschema:"example=*.pdf" jsonschema_description:"Deliver only parts whose file name matches one of these patterns, such as *.pdf. Matching ignores case. Requires split. Default: any name."`
+	PartTypes   []string `json:"part_types,omitempty" jsonschema:"example=application/pdf" jsonschema_description:"Deliver only parts that have one of these content types, such as application/pdf or image/*. Requires split. Default: any type."`
 	PartMinSize int64    `json:"part_min_size" jsonschema:"minimum=0,default=0" jsonschema_description:"Minimum size of a part to deliver, in bytes. Useful for skipping logos in signatures. Requires split."`
 	PartMaxSize int64    `json:"part_max_size" jsonschema:"minimum=0,default=0" jsonschema_description:"Maximum size of a part to deliver, in bytes. 0 means no limit. Requires split."`
 	Unmatched   string   `json:"unmatched" jsonschema:"enum=suspend,enum=deliver,enum=leave,default=suspend" jsonschema_description:"What to do with an email in which no part matches: suspend it for an operator, deliver it whole, or leave it in the mailbox. Requires split."`

@@ -37,7 +37,7 @@ func isPath(slashed string) bool {
 }
 
 // extensions maps media types to file extensions for unnamed parts.
-var endings = map[string]string{
+var extensions = map[string]string{
 	"text/plain": ".txt", "text/html": ".html", "text/xml": ".xml", "application/xml": ".xml", "text/csv": ".csv", "text/calendar": ".ics",
 	"application/json": ".json", "application/pdf": ".pdf", "application/zip": ".zip", "application/edifact": ".edi", "application/edi-x12": ".x12",
 	"message/rfc822": ".eml", "image/png": ".png", "image/jpeg": ".jpg", "image/gif": ".gif", "image/tiff": ".tif",
@@ -50,7 +50,7 @@ func attachmentNames(all []parts.Part) []string {
 	for i, p := range all {
 		name := fileName(p.Name)
 		if name == "" {
-			ending := endings[p.MediaType]
+			ending := extensions[p.MediaType]
 			if ending == "" {
 				ending = ".bin"
 			}

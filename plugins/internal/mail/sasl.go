@@ -58,7 +58,7 @@ func (s Server) SASL(ctx context.Context, mechanism string) (sasl.Client, error)
 	case "PLAIN":
 		return sasl.NewPlainClient("", s.User, s.Password.Reveal()), nil
 	case "LOGIN":
-		return &steps{mechanism: mechanism, answers: []string{s.User, s.Password.Reveal()}}, nil
+		return &fixedSASL{mechanism: mechanism, answers: []string{s.User, s.Password.Reveal()}}, nil
 	}
 	token, err := s.token(ctx)
 	if err != nil {
@@ -66,9 +66,9 @@ func (s Server) SASL(ctx context.Context, mechanism string) (sasl.Client, error)
 	}
 	switch mechanism {
 	case "XOAUTH2":
-		return &steps{mechanism: mechanism, first: xoauth2(s.User, token)}, nil
+		return &fixedSASL{mechanism: mechanism, first: xoauth2(s.User, token)}, nil
 	case "OAUTHBEARER":
-		return &steps{mechanism: mechanism, first: oauthBearer(s.User, token), last: "\x01"}, nil
+		return &fixedSASL{mechanism: mechanism, first: oauthBearer(s.User, token), last: "\x01"}, nil
 	}
 	return nil, fmt.Errorf("unknown mechanism %s", mechanism)
 }
@@ -82,17 +82,17 @@ func bearer(token string) string { return "\x01auth=Bearer " + token + "\x01\x01
 
 // fixedSASL is a SASL client whose responses do not depend on the challenges, whose wording
 // varies between servers.
-type steps struct {
+type fixedSASL struct {
 	mechanism string
 	first     string   // initial response, if not empty
 	answers   []string // responses to the following challenges
 	// last is the response to an error challenge, after which the server rejects the login.
-	last string
-	told bool
+	last     string
+	sentLast bool
 }
 
 // Start implements [sasl.Client].
-func (s *steps) Start() (mechanism string, first []byte, err error) {
+func (s *fixedSASL) Start() (mechanism string, first []byte, err error) {
 	if s.first != "" {
 		first = []byte(s.first)
 	}
@@ -100,14 +100,14 @@ func (s *steps) Start() (mechanism string, first []byte, err error) {
 }
 
 // Next implements [sasl.Client].
-func (s *steps) Next([]byte) ([]byte, error) {
+func (s *fixedSASL) Next([]byte) ([]byte, error) {
 	switch {
 	case len(s.answers) > 0:
 		answer := s.answers[0]
 		s.answers = s.answers[1:]
 		return []byte(answer), nil
-	case s.first != "" && !s.told:
-		s.told = true
+	case s.first != "" && !s.sentLast:
+		s.sentLast = true
 		return []byte(s.last), nil
 	}
 	return nil, errors.New("unexpected SASL challenge from the server")

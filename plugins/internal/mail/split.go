@@ -28,12 +28,12 @@ import (
 
 const (
 	// inspectTime limits how long one listing spends reading emails to find their parts.
-	lookTime = 20 * time.Second
+	inspectTime = 20 * time.Second
 	// relistTime is how long a mailbox listing is reused while its emails are being inspected.
 	relistTime = 20 * time.Second
 	// maxInspections is the number of failed reads after which an email is listed whole. The
 	// runtime then handles it like any other unreadable item.
-	looksMax = 3
+	maxInspections = 3
 )
 
 // Mailbox is a source whose items are whole emails.
@@ -49,38 +49,38 @@ func (d Division) Source(box Mailbox, log *slog.Logger) sdk.PolledSource {
 	if d.Split == SplitNone || d.Split == "" {
 		return box
 	}
-	s := &divided{Division: d, box: box, log: log, mails: map[string]*looked{}, texts: newTexts()}
+	s := &splitSource{Division: d, box: box, log: log, mails: map[string]*mailState{}, cache: newMailCache()}
 	if batcher, ok := box.(sdk.Batcher); ok {
-		return &dividedBatch{s, batcher}
+		return &splitBatchSource{s, batcher}
 	}
 	return s
 }
 
 // splitSource is a mailbox whose items are the parts of its emails.
-type divided struct {
+type splitSource struct {
 	Division
 	box   Mailbox
 	log   *slog.Logger
-	texts *texts
+	cache *mailCache
 
 	mu    sync.Mutex
-	mails map[string]*looked // by email key
+	mails map[string]*mailState // by email key
 	// latest is the mailbox's most recent listing, taken at listed.
 	latest []sdk.Item
 	listed time.Time
 }
 
 // splitBatchSource is a splitSource for a mailbox that settles on Flush.
-type dividedBatch struct {
-	*divided
+type splitBatchSource struct {
+	*splitSource
 	batcher sdk.Batcher
 }
 
 // Flush implements [sdk.Batcher].
-func (d *dividedBatch) Flush(ctx context.Context) error { return d.batcher.Flush(ctx) }
+func (d *splitBatchSource) Flush(ctx context.Context) error { return d.batcher.Flush(ctx) }
 
 // mailState tracks one email and its parts.
-type looked struct {
+type mailState struct {
 	mail sdk.Item // from the latest listing
 	// readCh is a semaphore held while the email is read, so that it is read once for all parts.
 	readCh chan struct{}
@@ -102,18 +102,18 @@ type part struct {
 
 // handle locates an item's part. number is 0 for the whole email.
 type handle struct {
-	mail   *looked
+	mail   *mailState
 	number int
 }
 
 // List implements [sdk.PolledSource]. It inspects new emails for a limited time, and lists the
 // rest as unopened.
-func (d *divided) List(ctx context.Context) ([]sdk.Item, error) {
+func (d *splitSource) List(ctx context.Context) ([]sdk.Item, error) {
 	mails, earlier, err := d.listMails(ctx)
 	if err != nil {
 		return nil, err
 	}
-	gone, err := d.lookInto(ctx, mails)
+	gone, err := d.inspectNew(ctx, mails)
 	if err != nil {
 		return nil, err
 	}
@@ -145,15 +145,15 @@ func (d *divided) List(ctx context.Context) ([]sdk.Item, error) {
 // inspectNew reads the emails whose parts are not known yet, for at most inspectTime, and
 // returns those that have disappeared. It returns an error if the server fails before any email
 // was read.
-func (d *divided) lookInto(ctx context.Context, mails []sdk.Item) (gone map[string]bool, err error) {
+func (d *splitSource) inspectNew(ctx context.Context, mails []sdk.Item) (gone map[string]bool, err error) {
 	gone = map[string]bool{}
 	began, found := time.Now(), 0
 	for _, mail := range mails {
 		m := d.known(mail)
-		if m.isKnown() || time.Since(began) >= lookTime || !d.texts.hasRoom() {
+		if m.isKnown() || time.Since(began) >= inspectTime || !d.cache.hasRoom() {
 			continue
 		}
-		switch err := d.look(ctx, mail, m); {
+		switch err := d.inspect(ctx, mail, m); {
 		case err == nil:
 			found++
 		case sdk.IsGone(err):
@@ -172,7 +172,7 @@ func (d *divided) lookInto(ctx context.Context, mails []sdk.Item) (gone map[stri
 
 // listMails lists the mailbox. While emails remain to be inspected, it returns the previous
 // listing with earlier set, because some servers block clients that list every second.
-func (d *divided) listMails(ctx context.Context) (mails []sdk.Item, earlier bool, err error) {
+func (d *splitSource) listMails(ctx context.Context) (mails []sdk.Item, earlier bool, err error) {
 	if d.isFresh() {
 		d.mu.Lock()
 		defer d.mu.Unlock()
@@ -191,25 +191,25 @@ func (d *divided) listMails(ctx context.Context) (mails []sdk.Item, earlier bool
 	for key := range d.mails {
 		if !there[key] {
 			delete(d.mails, key)
-			d.texts.drop(key)
+			d.cache.drop(key)
 		}
 	}
 	return mails, false, nil
 }
 
 // isFresh reports whether the latest listing can be reused.
-func (d *divided) isFresh() bool {
+func (d *splitSource) isFresh() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.latest != nil && time.Since(d.listed) < relistTime
 }
 
-func (d *divided) known(mail sdk.Item) *looked {
+func (d *splitSource) known(mail sdk.Item) *mailState {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	m := d.mails[mail.Key]
 	if m == nil {
-		m = &looked{readCh: make(chan struct{}, 1), settled: map[int]bool{}}
+		m = &mailState{readCh: make(chan struct{}, 1), settled: map[int]bool{}}
 		d.mails[mail.Key] = m
 	}
 	m.mu.Lock()
@@ -218,14 +218,14 @@ func (d *divided) known(mail sdk.Item) *looked {
 	return m
 }
 
-func (m *looked) isKnown() bool {
+func (m *mailState) isKnown() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.parts != nil || m.whole != "" || m.failed >= looksMax
+	return m.parts != nil || m.whole != "" || m.failed >= maxInspections
 }
 
 // inspect reads an email and records its parts.
-func (d *divided) look(ctx context.Context, mail sdk.Item, m *looked) error {
+func (d *splitSource) inspect(ctx context.Context, mail sdk.Item, m *mailState) error {
 	text, taken, err := d.read(ctx, m, mail)
 	if err != nil {
 		m.mu.Lock()
@@ -234,7 +234,7 @@ func (d *divided) look(ctx context.Context, mail sdk.Item, m *looked) error {
 			m.failed++
 		}
 		if sdk.IsPermanent(err) {
-			m.failed = looksMax
+			m.failed = maxInspections
 		}
 		return err
 	}
@@ -243,47 +243,47 @@ func (d *divided) look(ctx context.Context, mail sdk.Item, m *looked) error {
 }
 
 // read returns an email's content, which the caller must close, and the result of parsing it.
-func (d *divided) read(ctx context.Context, m *looked, mail sdk.Item) (*stored, division, error) {
+func (d *splitSource) read(ctx context.Context, m *mailState, mail sdk.Item) (*bufferedMail, parseResult, error) {
 	select {
 	case m.readCh <- struct{}{}:
 		defer func() { <-m.readCh }()
 	case <-ctx.Done():
-		return nil, division{}, Waited(context.Cause(ctx))
+		return nil, parseResult{}, Waited(context.Cause(ctx))
 	}
-	if text := d.texts.get(mail.Key); text != nil {
-		return d.divide(text)
+	if text := d.cache.get(mail.Key); text != nil {
+		return d.parse(text)
 	}
 	r, err := d.box.Read(ctx, mail)
 	if err != nil {
-		return nil, division{}, err
+		return nil, parseResult{}, err
 	}
-	text, err := storeAll(r, textMemory)
+	text, err := storeAll(r, cacheEntryMemory)
 	if err != nil {
-		return nil, division{}, err
+		return nil, parseResult{}, err
 	}
-	d.texts.put(mail.Key, text)
-	return d.divide(text)
+	d.cache.put(mail.Key, text)
+	return d.parse(text)
 }
 
 // parseResult is a parsed email, or the reason why it could not be parsed.
-type division struct {
+type parseResult struct {
 	mail *parts.Mail // nil if parsing failed
 	why  string
 }
 
-func (d *divided) divide(text *stored) (*stored, division, error) {
+func (d *splitSource) parse(text *bufferedMail) (*bufferedMail, parseResult, error) {
 	mail, err := parts.Read(text.at, text.size)
 	if broken := (*fs.PathError)(nil); errors.As(err, &broken) {
-		return nil, division{}, errors.Join(err, text.Close())
+		return nil, parseResult{}, errors.Join(err, text.Close())
 	}
 	if err != nil {
-		return text, division{why: parts.OneLine(err.Error())}, nil
+		return text, parseResult{why: parts.OneLine(err.Error())}, nil
 	}
-	return text, division{mail: mail}, nil
+	return text, parseResult{mail: mail}, nil
 }
 
 // learn records which parts of an email are wanted.
-func (d *divided) learn(m *looked, taken division) {
+func (d *splitSource) learn(m *mailState, taken parseResult) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if taken.mail == nil {
@@ -312,7 +312,7 @@ func (d *divided) learn(m *looked, taken division) {
 const unmatched = "no part of the email matches split and the part filters"
 
 // itemsOf returns the items for one email.
-func (d *divided) itemsOf(m *looked) []sdk.Item {
+func (d *splitSource) itemsOf(m *mailState) []sdk.Item {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	whole := m.mail
@@ -320,7 +320,7 @@ func (d *divided) itemsOf(m *looked) []sdk.Item {
 	switch {
 	case m.whole == unmatched && d.Unmatched == UnmatchedLeave:
 		return nil
-	case m.whole != "" || m.parts == nil && m.failed >= looksMax:
+	case m.whole != "" || m.parts == nil && m.failed >= maxInspections:
 		return []sdk.Item{whole}
 	case m.parts == nil:
 		whole.Unopened = true
@@ -356,7 +356,7 @@ const keyMax = 900
 func partKey(mail string, number int) string { return mailKey(mail) + "/" + strconv.Itoa(number) }
 
 // Open implements [sdk.PolledSource].
-func (d *divided) Open(ctx context.Context, item sdk.Item) (*sdk.Content, error) {
+func (d *splitSource) Open(ctx context.Context, item sdk.Item) (*sdk.Content, error) {
 	h := item.Handle.(handle)
 	h.mail.mu.Lock()
 	mail, whole := h.mail.mail, h.mail.whole
@@ -400,7 +400,7 @@ func (d *divided) Open(ctx context.Context, item sdk.Item) (*sdk.Content, error)
 }
 
 // Settle implements [sdk.PolledSource]. The email is settled together with its last part.
-func (d *divided) Settle(ctx context.Context, item sdk.Item) error {
+func (d *splitSource) Settle(ctx context.Context, item sdk.Item) error {
 	h := item.Handle.(handle)
 	h.mail.mu.Lock()
 	mail := h.mail.mail
@@ -421,7 +421,7 @@ func (d *divided) Settle(ctx context.Context, item sdk.Item) error {
 }
 
 // Close implements [sdk.PolledSource].
-func (d *divided) Close() error {
-	d.texts.close()
+func (d *splitSource) Close() error {
+	d.cache.close()
 	return d.box.Close()
 }

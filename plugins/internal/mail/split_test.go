@@ -83,7 +83,7 @@ func newBox(mails ...string) *box {
 	return b
 }
 
-func divide(t *testing.T, b *box, d Division) sdk.PolledSource {
+func newSplitSource(t *testing.T, b *box, d Division) sdk.PolledSource {
 	t.Helper()
 	s := d.Source(b, slog.New(slog.NewTextHandler(io.Discard, nil)))
 	t.Cleanup(func() { _ = s.Close() })
@@ -135,7 +135,7 @@ func take(t *testing.T, s sdk.PolledSource, item sdk.Item) (content string, out 
 
 func TestEmailIsSettledWithLastAttachment(t *testing.T) {
 	b := newBox(orderMail)
-	s := divide(t, b, Division{Split: SplitAttachments, Unmatched: UnmatchedSuspend})
+	s := newSplitSource(t, b, Division{Split: SplitAttachments, Unmatched: UnmatchedSuspend})
 	items := list(t, s)
 	if got := keys(items); got != "u1/2 u1/3 u1/4" {
 		t.Fatalf("items are %s", got)
@@ -167,8 +167,8 @@ func TestEmailIsSettledWithLastAttachment(t *testing.T) {
 func TestPartKeysAreStableAcrossOwners(t *testing.T) {
 	b := newBox(orderMail)
 	d := Division{Split: SplitParts, Unmatched: UnmatchedSuspend}
-	first := keys(list(t, divide(t, b, d)))
-	next := divide(t, b, d)
+	first := keys(list(t, newSplitSource(t, b, d)))
+	next := newSplitSource(t, b, d)
 	items := list(t, next)
 	if got := keys(items); got != first || got != "u1/1 u1/2 u1/3 u1/4" {
 		t.Errorf("keys are %s, then %s", first, got)
@@ -194,7 +194,7 @@ func TestPartsAreChosenByNameTypeAndSize(t *testing.T) {
 		{Division{Split: SplitParts, PartNames: []string{"x"}}, "u1"},
 		{Division{Split: SplitParts, PartNames: []string{"x"}, Unmatched: UnmatchedLeave}, ""},
 	} {
-		if got := keys(list(t, divide(t, newBox(orderMail), c.d))); got != c.want {
+		if got := keys(list(t, newSplitSource(t, newBox(orderMail), c.d))); got != c.want {
 			t.Errorf("%+v takes %q, want %q", c.d, got, c.want)
 		}
 	}
@@ -203,11 +203,11 @@ func TestPartsAreChosenByNameTypeAndSize(t *testing.T) {
 func TestUnmatchedEmail(t *testing.T) {
 	mail := "Subject: s\n\nhello\n"
 	b := newBox(mail)
-	s := divide(t, b, Division{Split: SplitAttachments, Unmatched: UnmatchedSuspend})
+	s := newSplitSource(t, b, Division{Split: SplitAttachments, Unmatched: UnmatchedSuspend})
 	if _, err := s.Open(t.Context(), list(t, s)[0]); !sdk.IsPermanent(err) {
 		t.Errorf("suspend: %v, want a permanent error", err)
 	}
-	s = divide(t, b, Division{Split: SplitAttachments, Unmatched: UnmatchedDeliver})
+	s = newSplitSource(t, b, Division{Split: SplitAttachments, Unmatched: UnmatchedDeliver})
 	item := list(t, s)[0]
 	if content, c := take(t, s, item); content != crlf(mail) || c.Context["mail.parse_error"] == "" || c.Context["mail.attachment"] != "s.eml" {
 		t.Errorf("deliver: %q, %v", content, c.Context)
@@ -219,7 +219,7 @@ func TestUnmatchedEmail(t *testing.T) {
 
 func TestUnparsableEmailIsDeliveredWhole(t *testing.T) {
 	mail := "Content-Type: multipart/mixed\n\nno boundary\n"
-	s := divide(t, newBox(mail), Division{Split: SplitAttachments, Unmatched: UnmatchedSuspend})
+	s := newSplitSource(t, newBox(mail), Division{Split: SplitAttachments, Unmatched: UnmatchedSuspend})
 	if content, c := take(t, s, list(t, s)[0]); content != crlf(mail) || !strings.Contains(c.Context["mail.parse_error"], "boundary") {
 		t.Errorf("%q, %v", content, c.Context)
 	}
@@ -234,8 +234,8 @@ func TestUnreadableEmailDoesNotBlockOthers(t *testing.T) {
 		}
 		return nil
 	}
-	s := divide(t, b, Division{Split: SplitAttachments, PartNames: []string{"*.xml"}, Unmatched: UnmatchedSuspend})
-	for range looksMax - 1 {
+	s := newSplitSource(t, b, Division{Split: SplitAttachments, PartNames: []string{"*.xml"}, Unmatched: UnmatchedSuspend})
+	for range maxInspections - 1 {
 		if got := keys(list(t, s)); got != "u1? u2/2" {
 			t.Fatalf("items are %s", got)
 		}
@@ -259,16 +259,16 @@ func TestUnreadableEmailDoesNotBlockOthers(t *testing.T) {
 func TestDisconnectFailsListing(t *testing.T) {
 	b := newBox(orderMail)
 	b.fail = func(string) error { return sdk.Disconnected(errors.New("connection refused")) }
-	s := divide(t, b, Division{Split: SplitAttachments})
+	s := newSplitSource(t, b, Division{Split: SplitAttachments})
 	if _, err := s.List(t.Context()); !sdk.IsDisconnected(err) {
 		t.Errorf("list: %v", err)
 	}
 }
 
 func TestMailCacheIsBounded(t *testing.T) {
-	kept := newTexts()
+	kept := newMailCache()
 	for i := range 200 {
-		text, err := storeAll(io.NopCloser(strings.NewReader(strings.Repeat("x", textMemory+i%2))), textMemory)
+		text, err := storeAll(io.NopCloser(strings.NewReader(strings.Repeat("x", cacheEntryMemory+i%2))), cacheEntryMemory)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -278,12 +278,12 @@ func TestMailCacheIsBounded(t *testing.T) {
 		kept.put(fmt.Sprint(i), text)
 		_ = text.Close()
 	}
-	if kept.size > textsMax || len(kept.byKey) < 50 || kept.get("0") != nil {
+	if kept.size > cacheMax || len(kept.byKey) < 50 || kept.get("0") != nil {
 		t.Errorf("%d texts with %d bytes are kept", len(kept.byKey), kept.size)
 	}
 	last := kept.get("199")
 	kept.close()
-	if data, err := io.ReadAll(last); err != nil || len(data) != textMemory+1 {
+	if data, err := io.ReadAll(last); err != nil || len(data) != cacheEntryMemory+1 {
 		t.Errorf("a text that is in use: %d bytes, %v", len(data), err)
 	}
 	if err := last.Close(); err != nil || last.hold() {
@@ -356,7 +356,7 @@ func TestDeletedEmailIsNotListedAfterSlowInspection(t *testing.T) {
 			}
 			return nil
 		}
-		s := divide(t, b, Division{Split: SplitParts, Unmatched: UnmatchedSuspend})
+		s := newSplitSource(t, b, Division{Split: SplitParts, Unmatched: UnmatchedSuspend})
 		items := list(t, s)
 		if got := keys(items); got != "u1/1 u1/2 u1/3 u1/4 u2?" {
 			t.Fatalf("items are %s", got)

@@ -15,17 +15,17 @@ const memoryMax = 2 << 20
 
 // bufferedMail is an email that can be read repeatedly. It is reference-counted, and the last
 // Close removes its file.
-type stored struct {
+type bufferedMail struct {
 	at   io.ReaderAt
 	size int64
 	file *os.File // nil if it is in memory
 
-	next  int64 // offset for Read
-	users atomic.Int32
+	next int64 // offset for Read
+	refs atomic.Int32
 }
 
 // storeAll reads an email to the end and closes r. It spills to a file beyond memory bytes.
-func storeAll(r io.ReadCloser, memory int64) (*stored, error) {
+func storeAll(r io.ReadCloser, memory int64) (*bufferedMail, error) {
 	m, err := store(r, memory)
 	if closeErr := r.Close(); err == nil && closeErr != nil {
 		err = closeErr
@@ -40,14 +40,14 @@ func storeAll(r io.ReadCloser, memory int64) (*stored, error) {
 }
 
 // store reads an email to the end. On error, the caller must close a non-nil result.
-func store(r io.Reader, memory int64) (*stored, error) {
+func store(r io.Reader, memory int64) (*bufferedMail, error) {
 	var held bytes.Buffer
 	n, err := io.Copy(&held, io.LimitReader(r, memory+1))
 	if err != nil {
 		return nil, err
 	}
-	m := &stored{}
-	m.users.Store(1)
+	m := &bufferedMail{}
+	m.refs.Store(1)
 	if n <= memory {
 		m.at, m.size = bytes.NewReader(bytes.Clone(held.Bytes())), n
 		return m, nil
@@ -64,7 +64,7 @@ func store(r io.Reader, memory int64) (*stored, error) {
 }
 
 // Read implements [io.Reader]. It supports a single pass by a single reader.
-func (m *stored) Read(p []byte) (int, error) {
+func (m *bufferedMail) Read(p []byte) (int, error) {
 	if m.next >= m.size {
 		return 0, io.EOF
 	}
@@ -77,21 +77,21 @@ func (m *stored) Read(p []byte) (int, error) {
 }
 
 // hold adds a reference, unless the last one was already released.
-func (m *stored) hold() bool {
+func (m *bufferedMail) hold() bool {
 	for {
-		n := m.users.Load()
+		n := m.refs.Load()
 		if n == 0 {
 			return false
 		}
-		if m.users.CompareAndSwap(n, n+1) {
+		if m.refs.CompareAndSwap(n, n+1) {
 			return true
 		}
 	}
 }
 
 // Close releases one reference.
-func (m *stored) Close() error {
-	if m.users.Add(-1) > 0 || m.file == nil {
+func (m *bufferedMail) Close() error {
+	if m.refs.Add(-1) > 0 || m.file == nil {
 		return nil
 	}
 	err := m.file.Close()

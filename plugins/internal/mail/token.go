@@ -42,11 +42,11 @@ type Tokens struct {
 	ClientSecret sdk.Secret `json:"client_secret,omitempty" jsonschema_description:"OAuth 2.0 client secret. Requires token_url."`
 	Scope        string     `json:"scope,omitempty" jsonschema:"example=https://outlook.office365.com/.default" jsonschema_description:"Space-separated OAuth 2.0 scopes to request, such as https://outlook.office365.com/.default. Requires token_url."`
 
-	kept *keptToken
+	cache *tokenCache
 }
 
 // tokenCache holds the latest token until it expires.
-type keptToken struct {
+type tokenCache struct {
 	mu    sync.Mutex
 	value string
 	until time.Time
@@ -60,7 +60,7 @@ func (t Tokens) UsesToken() bool {
 }
 
 // KeepToken enables token caching. Call it once, before t is copied.
-func (t *Tokens) KeepToken() { t.kept = &keptToken{} }
+func (t *Tokens) KeepToken() { t.cache = &tokenCache{} }
 
 // Problems returns the errors that the schema cannot express.
 func (t Tokens) Problems() []error {
@@ -102,19 +102,19 @@ func isLoopback(host string) bool {
 
 // token returns an access token.
 func (t Tokens) token(ctx context.Context) (string, error) {
-	if t.kept == nil {
+	if t.cache == nil {
 		value, _, err := t.get(ctx)
 		return value, err
 	}
-	t.kept.mu.Lock()
-	defer t.kept.mu.Unlock()
-	if t.kept.value != "" && time.Now().Before(t.kept.until) {
-		return t.kept.value, nil
+	t.cache.mu.Lock()
+	defer t.cache.mu.Unlock()
+	if t.cache.value != "" && time.Now().Before(t.cache.until) {
+		return t.cache.value, nil
 	}
 	value, until, err := t.get(ctx)
 	if err == nil {
-		t.kept.value, t.kept.until = value, until
-		t.kept.latest.Store(value)
+		t.cache.value, t.cache.until = value, until
+		t.cache.latest.Store(value)
 	}
 	return value, err
 }
@@ -122,19 +122,19 @@ func (t Tokens) token(ctx context.Context) (string, error) {
 // TokenRefused discards the cached token after the server rejects it, so that the next login
 // fetches a new one.
 func (t Tokens) TokenRefused() {
-	if t.kept != nil {
-		t.kept.mu.Lock()
-		defer t.kept.mu.Unlock()
-		t.kept.value = ""
+	if t.cache != nil {
+		t.cache.mu.Lock()
+		defer t.cache.mu.Unlock()
+		t.cache.value = ""
 	}
 }
 
 // latestToken returns the most recently used token, or "".
 func (t Tokens) latestToken() string {
-	if t.kept == nil {
+	if t.cache == nil {
 		return ""
 	}
-	latest, _ := t.kept.latest.Load().(string)
+	latest, _ := t.cache.latest.Load().(string)
 	return latest
 }
 
@@ -180,7 +180,7 @@ func (t Tokens) fromCommand(ctx context.Context) (string, time.Time, error) {
 	if err := cmd.Run(); err != nil {
 		return "", until, fmt.Errorf("%s: %w", t.TokenCommand[0], err)
 	}
-	var said struct {
+	var output struct {
 		Token   string          `json:"access_token"`
 		Other   string          `json:"accessToken"` // used by the Azure CLI
 		Seconds json.RawMessage `json:"expires_in"`  // a number, or sometimes a string
@@ -189,16 +189,16 @@ func (t Tokens) fromCommand(ctx context.Context) (string, time.Time, error) {
 	if !strings.HasPrefix(text, "{") {
 		return text, until, nil
 	}
-	if err := json.Unmarshal([]byte(text), &said); err != nil {
+	if err := json.Unmarshal([]byte(text), &output); err != nil {
 		return "", until, fmt.Errorf("%s printed invalid JSON", t.TokenCommand[0])
 	}
-	if seconds, err := strconv.ParseFloat(strings.Trim(string(said.Seconds), `"`), 64); err == nil && seconds > 0 {
+	if seconds, err := strconv.ParseFloat(strings.Trim(string(output.Seconds), `"`), 64); err == nil && seconds > 0 {
 		until = time.Now().Add(time.Duration(min(seconds, 1e6)*float64(time.Second)) - time.Minute)
 	}
-	if said.Token == "" {
-		said.Token = said.Other
+	if output.Token == "" {
+		output.Token = output.Other
 	}
-	return said.Token, until, nil
+	return output.Token, until, nil
 }
 
 // limitedBuffer silently discards writes beyond its limit.

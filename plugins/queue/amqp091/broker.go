@@ -96,7 +96,7 @@ func (c *conn) checkQueue(ctx context.Context, name string, allowLoss bool) (amq
 	}
 	// The protocol reveals a queue's properties only in the error for a conflicting declaration.
 	// This declaration has an invalid argument, so it can never create a queue.
-	differs, err := c.differs(ctx, name, "x-max-length", -1)
+	differs, err := c.firstMismatch(ctx, name, "x-max-length", -1)
 	switch {
 	case err != nil:
 		return q, err
@@ -109,31 +109,31 @@ func (c *conn) checkQueue(ctx context.Context, name string, allowLoss bool) (amq
 }
 
 // mismatch is a queue property that conflicts with a declaration.
-type difference struct{ property, current string }
+type mismatch struct{ property, current string }
 
-var differsText = regexp.MustCompile(`inequivalent arg '([^']+)' .*but current is '?([^']*)'?`)
+var mismatchText = regexp.MustCompile(`inequivalent arg '([^']+)' .*but current is '?([^']*)'?`)
 
 // firstMismatch declares the queue with an invalid argument and returns the first mismatch that
 // the broker reports. The result is empty if the user lacks the configure permission.
-func (c *conn) differs(ctx context.Context, name, argument string, invalid any) (difference, error) {
+func (c *conn) firstMismatch(ctx context.Context, name, argument string, invalid any) (mismatch, error) {
 	ch, err := c.channel(ctx)
 	if err != nil {
-		return difference{}, err
+		return mismatch{}, err
 	}
 	err = c.call(ctx, func() error {
 		_, err := ch.QueueDeclare(name, true, false, false, false, amqp.Table{argument: invalid})
 		return err
 	})
-	var said *amqp.Error
+	var amqpErr *amqp.Error
 	switch {
-	case !errors.As(err, &said):
-		return difference{}, err
-	case said.Code == amqp.PreconditionFailed:
-		if found := differsText.FindStringSubmatch(said.Reason); found != nil {
-			return difference{property: found[1], current: found[2]}, nil
+	case !errors.As(err, &amqpErr):
+		return mismatch{}, err
+	case amqpErr.Code == amqp.PreconditionFailed:
+		if found := mismatchText.FindStringSubmatch(amqpErr.Reason); found != nil {
+			return mismatch{property: found[1], current: found[2]}, nil
 		}
-	case said.Code != amqp.AccessRefused:
-		return difference{}, fmt.Errorf("queue %q: %w", name, err)
+	case amqpErr.Code != amqp.AccessRefused:
+		return mismatch{}, fmt.Errorf("queue %q: %w", name, err)
 	}
-	return difference{}, nil
+	return mismatch{}, nil
 }

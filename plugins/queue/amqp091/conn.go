@@ -27,10 +27,10 @@ type conn struct {
 	lostCh chan struct{}
 	note   func(text string)
 
-	mu      sync.Mutex
-	why     error
-	blocked string // why the broker is blocking publishers, if it is
-	resumed time.Time
+	mu       sync.Mutex
+	closeErr error
+	blocked  string // why the broker is blocking publishers, if it is
+	resumed  time.Time
 }
 
 func (b *broker) dial(ctx context.Context) (*conn, error) {
@@ -96,8 +96,8 @@ func (c *conn) watch(closed chan *amqp.Error, blocked chan amqp.Blocking) {
 func (c *conn) fail(err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.why == nil {
-		c.why = err
+	if c.closeErr == nil {
+		c.closeErr = err
 	}
 }
 
@@ -105,8 +105,8 @@ func (c *conn) fail(err error) {
 func (c *conn) cause() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.why != nil {
-		return fmt.Errorf("connection to broker lost: %w", c.why)
+	if c.closeErr != nil {
+		return fmt.Errorf("connection to broker lost: %w", c.closeErr)
 	}
 	return errors.New("connection to broker lost")
 }

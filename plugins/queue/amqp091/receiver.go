@@ -22,12 +22,12 @@ type receiver struct {
 }
 
 // Receive implements mq.Broker.
-func (b *broker) Receive(ctx context.Context, most int, ordered bool) (mq.Receiver, error) {
+func (b *broker) Receive(ctx context.Context, limit int, ordered bool) (mq.Receiver, error) {
 	c, err := b.dial(ctx)
 	if err != nil {
 		return nil, err
 	}
-	r, err := b.consume(ctx, c, most, ordered)
+	r, err := b.consume(ctx, c, limit, ordered)
 	if err != nil {
 		c.close()
 		return nil, err
@@ -35,7 +35,7 @@ func (b *broker) Receive(ctx context.Context, most int, ordered bool) (mq.Receiv
 	return r, nil
 }
 
-func (b *broker) consume(ctx context.Context, c *conn, most int, ordered bool) (*receiver, error) {
+func (b *broker) consume(ctx context.Context, c *conn, limit int, ordered bool) (*receiver, error) {
 	name := b.cfg.Queue
 	if _, err := c.checkQueue(ctx, name, b.cfg.AllowLoss); err != nil {
 		return nil, err
@@ -43,7 +43,7 @@ func (b *broker) consume(ctx context.Context, c *conn, most int, ordered bool) (
 	exclusive := false
 	if ordered {
 		var err error
-		if exclusive, err = c.alone(ctx, name); err != nil {
+		if exclusive, err = c.needsExclusive(ctx, name); err != nil {
 			return nil, err
 		}
 	}
@@ -51,9 +51,9 @@ func (b *broker) consume(ctx context.Context, c *conn, most int, ordered bool) (
 	if err != nil {
 		return nil, err
 	}
-	r := &receiver{acker: newAcker(c, ch, most), c: c, queue: name}
+	r := &receiver{acker: newAcker(c, ch, limit), c: c, queue: name}
 	return r, c.call(ctx, func() error {
-		if err := ch.Qos(most, 0, false); err != nil {
+		if err := ch.Qos(limit, 0, false); err != nil {
 			return fmt.Errorf("queue %q: %w", name, err)
 		}
 		r.deliveries, err = ch.Consume(name, consumerTag, false, exclusive, false, false, nil)
@@ -66,12 +66,12 @@ func (b *broker) consume(ctx context.Context, c *conn, most int, ordered bool) (
 
 // needsExclusive reports whether ordering requires an exclusive consumer. It does unless the
 // queue has single active consumer enabled. Quorum queues do not support exclusive consumers.
-func (c *conn) alone(ctx context.Context, name string) (exclusive bool, err error) {
-	single, err := c.differs(ctx, name, "x-single-active-consumer", "?")
+func (c *conn) needsExclusive(ctx context.Context, name string) (exclusive bool, err error) {
+	single, err := c.firstMismatch(ctx, name, "x-single-active-consumer", "?")
 	if err != nil || single.current == "true" {
 		return false, err
 	}
-	kind, err := c.differs(ctx, name, "x-queue-type", "?")
+	kind, err := c.firstMismatch(ctx, name, "x-queue-type", "?")
 	if err != nil {
 		return false, err
 	}
@@ -122,19 +122,19 @@ func (r *receiver) Close() { r.c.close() }
 // acker acknowledges messages on one channel. The protocol does not confirm acknowledgments, so
 // it uses a barrier.
 type acker struct {
-	c    *conn
-	ch   *amqp.Channel
-	most int
+	c     *conn
+	ch    *amqp.Channel
+	limit int
 	// requesting is held during a request, because the library matches replies by their order.
 	requesting sync.Mutex
-	rounds     mq.Rounds
+	barrier    mq.AckBarrier
 }
 
-func newAcker(c *conn, ch *amqp.Channel, most int) *acker {
-	a := &acker{c: c, ch: ch, most: most}
+func newAcker(c *conn, ch *amqp.Channel, limit int) *acker {
+	a := &acker{c: c, ch: ch, limit: limit}
 	// Callers have a deadline and kill the connection when it expires.
-	a.rounds.Ask = func() error {
-		return a.request(context.Background(), func() error { return ch.Qos(most, 0, false) })
+	a.barrier.Ask = func() error {
+		return a.request(context.Background(), func() error { return ch.Qos(limit, 0, false) })
 	}
 	return a
 }
@@ -147,23 +147,23 @@ func (a *acker) request(ctx context.Context, f func() error) error {
 
 // Accept implements mq.Receiver and mq.Browser.
 func (a *acker) Accept(ctx context.Context, m *mq.Message) error {
-	return a.answer(ctx, func() error { return a.ch.Ack(m.Raw.(raw).tag, false) })
+	return a.settle(ctx, func() error { return a.ch.Ack(m.Raw.(raw).tag, false) })
 }
 
 // Reject implements mq.Receiver.
 func (a *acker) Reject(ctx context.Context, m *mq.Message) error {
-	return a.answer(ctx, func() error { return a.ch.Nack(m.Raw.(raw).tag, false, false) })
+	return a.settle(ctx, func() error { return a.ch.Nack(m.Raw.(raw).tag, false, false) })
 }
 
 // Return implements mq.Receiver.
 func (a *acker) Return(m *mq.Message) { _ = a.ch.Nack(m.Raw.(raw).tag, false, true) }
 
-func (a *acker) answer(ctx context.Context, say func() error) error {
-	if err := say(); err != nil {
+func (a *acker) settle(ctx context.Context, send func() error) error {
+	if err := send(); err != nil {
 		a.c.kill(err)
 		return err
 	}
-	if err := a.rounds.Confirm(ctx); err != nil {
+	if err := a.barrier.Confirm(ctx); err != nil {
 		err = fmt.Errorf("no confirmation from the broker: %w", err)
 		a.c.kill(err)
 		return err

@@ -34,13 +34,13 @@ type sender struct {
 	// publishing is held during a write, so that the message's delivery tag is known.
 	publishing sync.Mutex
 
-	mu      sync.Mutex
-	waiting map[uint64]*wait
-	why     error
+	mu       sync.Mutex
+	waiting  map[uint64]*pendingConfirm
+	closeErr error
 }
 
 // pendingConfirm is a message that the broker has not confirmed yet.
-type wait struct {
+type pendingConfirm struct {
 	id     string
 	size   int
 	doneCh chan error
@@ -52,7 +52,7 @@ func (b *broker) Send(ctx context.Context, to mq.Target) (mq.Sender, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &sender{c: c, exchange: to.Exchange, key: to.RoutingKey, largest: &b.largest, timeout: b.cfg.Servers.Timeout, lostCh: make(chan struct{}), waiting: map[uint64]*wait{}}
+	s := &sender{c: c, exchange: to.Exchange, key: to.RoutingKey, largest: &b.largest, timeout: b.cfg.Servers.Timeout, lostCh: make(chan struct{}), waiting: map[uint64]*pendingConfirm{}}
 	if to.Exchange == "" {
 		s.key, s.direct = to.Queue, true
 		_, err = c.checkQueue(ctx, to.Queue, b.cfg.AllowLoss)
@@ -138,7 +138,7 @@ func (s *sender) end(reason *amqp.Error) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.why = err
+	s.closeErr = err
 	for tag, w := range s.waiting {
 		delete(s.waiting, tag)
 		if limit > 0 && int64(w.size) == size {
@@ -163,13 +163,13 @@ func (s *sender) Close() {
 
 // Publish implements mq.Sender.
 func (s *sender) Publish(ctx context.Context, m *mq.Message) error {
-	if err := s.fits(m); err != nil {
+	if err := s.checkEncodable(m); err != nil {
 		return sdk.Permanent(err)
 	}
 	if why := s.c.blockedFor(); why != "" {
 		return sdk.Disconnected(fmt.Errorf("the broker is blocking publishers: %s", why))
 	}
-	w := &wait{id: m.ID, size: len(m.Body), doneCh: make(chan error, 1)}
+	w := &pendingConfirm{id: m.ID, size: len(m.Body), doneCh: make(chan error, 1)}
 	tag, err := s.write(w, m)
 	if err != nil {
 		return err
@@ -180,7 +180,7 @@ func (s *sender) Publish(ctx context.Context, m *mq.Message) error {
 // confirmation waits for the publisher confirm. Time during which the broker is blocked does not
 // count toward the timeout: the broker has started reading the message and will store it once
 // unblocked, so a retry would create a duplicate.
-func (s *sender) confirmation(ctx context.Context, w *wait, tag uint64) error {
+func (s *sender) confirmation(ctx context.Context, w *pendingConfirm, tag uint64) error {
 	timer := time.NewTimer(s.timeout)
 	defer timer.Stop()
 	for began := time.Now(); ; began = time.Now() {
@@ -204,14 +204,14 @@ func (s *sender) confirmation(ctx context.Context, w *wait, tag uint64) error {
 }
 
 // write sends the message and registers w for its confirmation.
-func (s *sender) write(w *wait, m *mq.Message) (tag uint64, err error) {
+func (s *sender) write(w *pendingConfirm, m *mq.Message) (tag uint64, err error) {
 	s.publishing.Lock()
 	defer s.publishing.Unlock()
 	tag = s.ch.GetNextPublishSeqNo()
 	s.mu.Lock()
-	if s.why != nil {
+	if s.closeErr != nil {
 		defer s.mu.Unlock()
-		return 0, sdk.Disconnected(s.why)
+		return 0, sdk.Disconnected(s.closeErr)
 	}
 	s.waiting[tag] = w
 	s.mu.Unlock()
@@ -230,7 +230,7 @@ func (s *sender) write(w *wait, m *mq.Message) (tag uint64, err error) {
 
 // checkEncodable returns an error for a message that the protocol cannot encode. Sending it
 // would make the broker close the connection.
-func (s *sender) fits(m *mq.Message) error {
+func (s *sender) checkEncodable(m *mq.Message) error {
 	for what, text := range map[string]string{"message ID": m.ID, propCorrelation: m.CorrelationID, propReplyTo: m.ReplyTo, "content type": m.ContentType} {
 		if len(text) > maxShort {
 			return fmt.Errorf("%s is %d bytes long; AMQP 0-9-1 allows %d", what, len(text), maxShort)

@@ -8,13 +8,13 @@ import (
 )
 
 // browser fetches messages one at a time with basic.get.
-type shelf struct {
+type browser struct {
 	*acker
 	queue string
 }
 
 // Shelf implements mq.Broker.
-func (b *broker) Shelf(ctx context.Context, queue string) (mq.Shelf, error) {
+func (b *broker) Shelf(ctx context.Context, queue string) (mq.Browser, error) {
 	c, err := b.dial(ctx)
 	if err != nil {
 		return nil, err
@@ -24,11 +24,11 @@ func (b *broker) Shelf(ctx context.Context, queue string) (mq.Shelf, error) {
 		c.close()
 		return nil, err
 	}
-	return &shelf{newAcker(c, ch, 1), queue}, nil
+	return &browser{newAcker(c, ch, 1), queue}, nil
 }
 
 // Next implements mq.Browser.
-func (s *shelf) Next(ctx context.Context) (m *mq.Message, err error) {
+func (s *browser) Next(ctx context.Context) (m *mq.Message, err error) {
 	err = s.request(ctx, func() error {
 		d, ok, err := s.ch.Get(s.queue, false)
 		if ok {
@@ -43,12 +43,12 @@ func (s *shelf) Next(ctx context.Context) (m *mq.Message, err error) {
 }
 
 // Return implements mq.Browser.
-func (s *shelf) Return(ctx context.Context, m *mq.Message) error {
-	return s.answer(ctx, func() error { return s.ch.Nack(m.Raw.(raw).tag, false, true) })
+func (s *browser) Return(ctx context.Context, m *mq.Message) error {
+	return s.settle(ctx, func() error { return s.ch.Nack(m.Raw.(raw).tag, false, true) })
 }
 
 // Lost implements mq.Browser.
-func (s *shelf) Lost() <-chan struct{} { return s.c.lostCh }
+func (s *browser) Lost() <-chan struct{} { return s.c.lostCh }
 
 // Close implements mq.Browser.
-func (s *shelf) Close() { s.c.close() }
+func (s *browser) Close() { s.c.close() }

@@ -73,10 +73,10 @@ type conn struct {
 	// checkSession is the session of the last queue check. RabbitMQ 3 ignores a new session that
 	// reuses the number of a closed one, so each session is closed only after the next has
 	// opened. Not safe for concurrent use.
-	looked *amqp.Session
+	checkSession *amqp.Session
 
-	mu  sync.Mutex
-	why error
+	mu       sync.Mutex
+	closeErr error
 }
 
 func (b *broker) dial(ctx context.Context) (*conn, error) {
@@ -116,8 +116,8 @@ func (b *broker) dial(ctx context.Context) (*conn, error) {
 // kill closes the connection without a handshake, which unblocks all pending calls.
 func (c *conn) kill(err error) {
 	c.mu.Lock()
-	if c.why == nil {
-		c.why = err
+	if c.closeErr == nil {
+		c.closeErr = err
 	}
 	c.mu.Unlock()
 	c.wire.Close()
@@ -127,8 +127,8 @@ func (c *conn) kill(err error) {
 func (c *conn) lost(err error) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.why != nil {
-		err = c.why
+	if c.closeErr != nil {
+		err = c.closeErr
 	}
 	return fmt.Errorf("connection to broker lost: %w", err)
 }

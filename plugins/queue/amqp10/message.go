@@ -12,17 +12,17 @@ import (
 )
 
 // defaultPriority is the protocol's default priority.
-const usualPriority = 4
+const defaultPriority = 4
 
 // sequenceNumber is an Azure Service Bus annotation.
 const sequenceNumber = "x-opt-sequence-number"
 
-func received(m *amqp.Message, queue string) *mq.Message {
+func fromAMQP(m *amqp.Message, queue string) *mq.Message {
 	out := &mq.Message{Destination: queue, Headers: mq.UnescapeRouting(m.ApplicationProperties), Raw: m}
 	out.Number, _ = m.Annotations[sequenceNumber].(int64)
 	if h := m.Header; h != nil {
 		out.TimeToLive, out.Deliveries = h.TTL, int64(h.DeliveryCount)
-		if h.Priority != usualPriority {
+		if h.Priority != defaultPriority {
 			out.Priority = &h.Priority
 		}
 	}
@@ -61,9 +61,9 @@ func pointer(s string) *string {
 }
 
 // toAMQP converts m to a durable AMQP message.
-func sent(m *mq.Message) *amqp.Message {
+func toAMQP(m *mq.Message) *amqp.Message {
 	out := &amqp.Message{
-		Header: &amqp.MessageHeader{Durable: true, Priority: usualPriority, TTL: m.TimeToLive.Truncate(time.Millisecond)},
+		Header: &amqp.MessageHeader{Durable: true, Priority: defaultPriority, TTL: m.TimeToLive.Truncate(time.Millisecond)},
 		Properties: &amqp.MessageProperties{
 			MessageID: m.ID, ReplyTo: pointer(m.ReplyTo), ContentType: pointer(m.ContentType),
 			GroupID: pointer(m.GroupID), GroupSequence: m.GroupSequence, ReplyToGroupID: pointer(m.ReplyToGroupID),

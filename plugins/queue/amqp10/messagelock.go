@@ -16,7 +16,7 @@ const (
 	// messageLockLost is the error condition for settling a message whose lock has expired.
 	messageLockLost amqp.ErrCond = "com.microsoft:message-lock-lost"
 	// maxLocksPerRequest is the number of locks that one request can renew.
-	mostLocks = 100
+	maxLocksPerRequest = 100
 )
 
 // locks renews the locks of the messages that a receiver holds, since a delivery can outlast its
@@ -89,10 +89,10 @@ func (l *locks) remove(m *amqp.Message) (lost bool) {
 
 // checkLost reports whether err means that the message's lock was lost and, if so, marks it as
 // lost.
-func (l *locks) refused(m *amqp.Message, err error) bool {
-	var said *amqp.Error
+func (l *locks) checkLost(m *amqp.Message, err error) bool {
+	var amqpErr *amqp.Error
 	var link *amqp.LinkError
-	if errors.As(err, &link) || !errors.As(err, &said) || said.Condition != messageLockLost {
+	if errors.As(err, &link) || !errors.As(err, &amqpErr) || amqpErr.Condition != messageLockLost {
 		return false
 	}
 	l.mu.Lock()
@@ -104,9 +104,9 @@ func (l *locks) refused(m *amqp.Message, err error) bool {
 }
 
 // renewLoop renews the locks until stopCh is closed or the connection ends.
-func (l *locks) keep(stopCh <-chan struct{}) {
+func (l *locks) renewLoop(stopCh <-chan struct{}) {
 	defer l.end()
-	var r *renewal
+	var r *managementLink
 	defer func() { r.close() }()
 	for {
 		l.mu.Lock()
@@ -140,17 +140,17 @@ func (l *locks) due(age time.Duration) (all []*lock) {
 // renew renews locks within a time limit. r is the management link to use, or nil to open a new
 // one. It returns the link to use next time, or nil after a failure. Locks that were not renewed
 // remain valid until the next attempt.
-func (l *locks) renew(r *renewal, due []*lock, within time.Duration) *renewal {
+func (l *locks) renew(r *managementLink, due []*lock, within time.Duration) *managementLink {
 	ctx, cancel := context.WithTimeout(l.life, within)
 	defer cancel()
 	for len(due) > 0 {
 		if r == nil {
 			var err error
-			if r, err = l.c.renewal(ctx, l.queue); err != nil {
+			if r, err = l.c.openManagementLink(ctx, l.queue); err != nil {
 				return nil
 			}
 		}
-		n := min(len(due), mostLocks)
+		n := min(len(due), maxLocksPerRequest)
 		if err := renewAll(ctx, r, due[:n]); err != nil {
 			r.close()
 			return nil
@@ -162,7 +162,7 @@ func (l *locks) renew(r *renewal, due []*lock, within time.Duration) *renewal {
 
 // renewAll renews the locks in one request. The broker rejects the whole request if any lock is
 // lost, in which case each lock is renewed separately.
-func renewAll(ctx context.Context, r *renewal, all []*lock) error {
+func renewAll(ctx context.Context, r *managementLink, all []*lock) error {
 	tokens := make([]amqp.UUID, len(all))
 	for i, one := range all {
 		tokens[i] = one.token

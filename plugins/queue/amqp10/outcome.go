@@ -32,14 +32,14 @@ func (s *sender) outcome(state amqp.DeliveryState) error {
 		}
 		return sdk.Disconnected(fmt.Errorf("the broker returned the message: %q is full or does not route to a queue", s.address))
 	case *amqp.StateRejected:
-		return refusal(s.address, state.Error)
+		return rejectionError(s.address, state.Error)
 	}
 	return fmt.Errorf("message to %q: unknown outcome %T", s.address, state)
 }
 
 // rejectionError classifies a rejection. It is permanent if the message is at fault, and
 // retryable if the broker's state is.
-func refusal(address string, why *amqp.Error) error {
+func rejectionError(address string, why *amqp.Error) error {
 	err := fmt.Errorf("the broker rejected the message to %q", address)
 	if why == nil { // RabbitMQ 4, when a queue is full
 		return sdk.Disconnected(fmt.Errorf("%w: the queue may be full", err))

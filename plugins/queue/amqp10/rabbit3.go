@@ -20,7 +20,7 @@ func (c *conn) exists(ctx context.Context, queue string) error {
 	if _, err = c.receiver(ctx, s, queue, nil); err != nil {
 		return err
 	}
-	s, c.looked = c.looked, s
+	s, c.checkSession = c.checkSession, s
 	if s == nil {
 		return nil
 	}
@@ -45,11 +45,11 @@ func (b *broker) checkRabbit3(ctx context.Context, c *conn, queue string) error 
 	// For a plain name the plugin declares the queue. The declaration fails if the existing queue
 	// differs, and the error names the first difference.
 	_, err = s.NewSender(ctx, queue, &amqp.SenderOptions{TargetDurability: amqp.DurabilityUnsettledState})
-	var said *amqp.Error
+	var amqpErr *amqp.Error
 	switch {
-	case errors.As(err, &said) && strings.Contains(said.Description, "arg 'durable'"):
+	case errors.As(err, &amqpErr) && strings.Contains(amqpErr.Description, "arg 'durable'"):
 		return mq.Transient(queue)
-	case errors.As(err, &said) && strings.Contains(said.Description, "arg 'auto_delete'"):
+	case errors.As(err, &amqpErr) && strings.Contains(amqpErr.Description, "arg 'auto_delete'"):
 		return mq.AutoDeleted(queue)
 	}
 	return nil // the queue is durable, differs in some other way, or may not be declared by this user
@@ -60,7 +60,7 @@ const nowhere = "/amq/queue/fairlead.nowhere"
 
 // echoRequest returns a request for [mq.AckBarrier]. The broker confirms a message to a missing
 // queue only after it has processed everything earlier on the session.
-func (c *conn) echoing(ctx context.Context, s *amqp.Session) (ask func(context.Context) error, err error) {
+func (c *conn) echoRequest(ctx context.Context, s *amqp.Session) (ask func(context.Context) error, err error) {
 	link, err := s.NewSender(ctx, nowhere, nil)
 	if err != nil {
 		return nil, err
@@ -70,23 +70,23 @@ func (c *conn) echoing(ctx context.Context, s *amqp.Session) (ask func(context.C
 
 // echoBarrier returns an ack barrier for the session, or nil if the user may not send. The
 // permission is tested on a separate session, because an error ends the session.
-func (c *conn) rounds(ctx context.Context, s *amqp.Session) (*mq.Rounds, error) {
+func (c *conn) echoBarrier(ctx context.Context, s *amqp.Session) (*mq.AckBarrier, error) {
 	trial, err := c.c.NewSession(ctx, nil)
 	if err != nil {
 		return nil, err
 	}
-	ask, err := c.echoing(ctx, trial)
+	ask, err := c.echoRequest(ctx, trial)
 	if err == nil {
 		err = ask(ctx)
 	}
 	if err != nil {
 		return nil, ctx.Err()
 	}
-	if ask, err = c.echoing(ctx, s); err != nil {
+	if ask, err = c.echoRequest(ctx, s); err != nil {
 		return nil, err
 	}
 	// Callers have a deadline and kill the connection when it expires.
-	return &mq.Rounds{Ask: func() error { return ask(context.Background()) }}, nil
+	return &mq.AckBarrier{Ask: func() error { return ask(context.Background()) }}, nil
 }
 
 // bounce releases the messages that still arrive after Stop, because the plugin cannot revoke

@@ -21,20 +21,20 @@ const managementNode = "/management"
 var paired = map[string]any{"paired": true}
 
 // managementReplies attaches the reply link. credit is as in [amqp.ReceiverOptions].
-func managementAnswers(ctx context.Context, s *amqp.Session, name string, credit int32) (*amqp.Receiver, error) {
+func managementReplies(ctx context.Context, s *amqp.Session, name string, credit int32) (*amqp.Receiver, error) {
 	return s.NewReceiver(ctx, managementNode, &amqp.ReceiverOptions{Name: name, TargetAddress: name, Properties: paired, Credit: credit})
 }
 
 // drainBarrier returns an ack barrier for the session. RabbitMQ 4 answers a drain on an idle
 // link only after it has processed everything earlier on the session. Sending a message would
 // not work, because the broker blocks publishers while it is low on memory or disk.
-func roundsByDrain(ctx context.Context, s *amqp.Session) (*mq.Rounds, error) {
-	idle, err := managementAnswers(ctx, s, "fairlead-"+uuid.NewString(), -1)
+func drainBarrier(ctx context.Context, s *amqp.Session) (*mq.AckBarrier, error) {
+	idle, err := managementReplies(ctx, s, "fairlead-"+uuid.NewString(), -1)
 	if err != nil {
 		return nil, fmt.Errorf("link for confirmations: %w", err)
 	}
 	// Callers have a deadline and kill the connection when it expires.
-	return &mq.Rounds{Ask: func() error { return drain(context.Background(), idle) }}, nil
+	return &mq.AckBarrier{Ask: func() error { return drain(context.Background(), idle) }}, nil
 }
 
 // checkRabbit4 verifies that a queue exists and is durable. It returns errBlocked if the broker
@@ -45,9 +45,9 @@ func (b *broker) checkRabbit4(ctx context.Context, c *conn, queue string) error 
 		return nil // the broker releases messages that an exchange cannot route
 	}
 	answer, err := c.get(ctx, address, b.cfg.Servers.Timeout/4)
-	var said *amqp.Error
+	var amqpErr *amqp.Error
 	switch {
-	case errors.As(err, &said) && said.Condition == amqp.ErrCondUnauthorizedAccess:
+	case errors.As(err, &amqpErr) && amqpErr.Condition == amqp.ErrCondUnauthorizedAccess:
 		return nil // attaching to the queue will reveal any missing permission
 	case err != nil:
 		return fmt.Errorf("queue %q: %w", queue, err)
@@ -77,7 +77,7 @@ func (c *conn) get(ctx context.Context, path string, writeWithin time.Duration) 
 		return nil, err
 	}
 	name, settled := "fairlead-"+uuid.NewString(), amqp.SenderSettleModeSettled
-	answers, err := managementAnswers(ctx, s, name, 1)
+	answers, err := managementReplies(ctx, s, name, 1)
 	if err != nil {
 		return nil, err
 	}

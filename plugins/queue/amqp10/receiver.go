@@ -13,7 +13,7 @@ import (
 )
 
 // receiverCheckInterval is how often a receiver checks that a RabbitMQ 3 queue still exists.
-const lookEvery = 10 * time.Second
+const receiverCheckInterval = 10 * time.Second
 
 // receiver is a link from a queue, with credit for limit unsettled messages.
 type receiver struct {
@@ -21,19 +21,19 @@ type receiver struct {
 	queue string
 	link  *amqp.Receiver
 	// barrier confirms acknowledgments if the peer does not. It may be nil.
-	rounds *mq.Rounds
-	locks  *locks
-	stopCh chan struct{} // stops watch and lock renewal
-	wg     sync.WaitGroup
+	barrier *mq.AckBarrier
+	locks   *locks
+	stopCh  chan struct{} // stops watch and lock renewal
+	wg      sync.WaitGroup
 
 	mu      sync.Mutex
-	most    int
+	limit   int
 	owed    int // credit not yet reissued for settled messages
 	stopped bool
 }
 
 // Receive implements mq.Broker.
-func (b *broker) Receive(ctx context.Context, most int, ordered bool) (mq.Receiver, error) {
+func (b *broker) Receive(ctx context.Context, limit int, ordered bool) (mq.Receiver, error) {
 	if ordered && b.cfg.Sessions == 0 {
 		return nil, errors.New("AMQP 1.0 cannot guarantee ordering, because other consumers may receive the next message; use sessions if the broker supports them, use amqp:// for RabbitMQ, or set ordered: false on the location")
 	}
@@ -42,7 +42,7 @@ func (b *broker) Receive(ctx context.Context, most int, ordered bool) (mq.Receiv
 		return nil, err
 	}
 	if b.cfg.Sessions > 0 {
-		s, err := b.receiveSessions(ctx, c, min(b.cfg.Sessions, most))
+		s, err := b.receiveSessions(ctx, c, min(b.cfg.Sessions, limit))
 		if err != nil {
 			c.close()
 			return nil, err
@@ -56,10 +56,10 @@ func (b *broker) Receive(ctx context.Context, most int, ordered bool) (mq.Receiv
 	}
 	var r *receiver
 	if err == nil {
-		r, err = c.attach(ctx, b.cfg.Queue, most)
+		r, err = c.attach(ctx, b.cfg.Queue, limit)
 	}
 	if err == nil {
-		err = r.link.IssueCredit(uint32(most))
+		err = r.link.IssueCredit(uint32(limit))
 	}
 	if err != nil {
 		c.close()
@@ -72,8 +72,8 @@ func (b *broker) Receive(ctx context.Context, most int, ordered bool) (mq.Receiv
 }
 
 // attach attaches the link, with confirmed acknowledgments if the peer supports them.
-func (c *conn) attach(ctx context.Context, queue string, most int) (*receiver, error) {
-	r := &receiver{c: c, queue: queue, most: most, locks: newLocks(c, queue), stopCh: make(chan struct{})}
+func (c *conn) attach(ctx context.Context, queue string, limit int) (*receiver, error) {
+	r := &receiver{c: c, queue: queue, limit: limit, locks: newLocks(c, queue), stopCh: make(chan struct{})}
 	s, err := c.session, error(nil)
 	second := amqp.ReceiverSettleModeSecond
 	if c.rabbit == 0 { // RabbitMQ does not support this mode
@@ -89,9 +89,9 @@ func (c *conn) attach(ctx context.Context, queue string, most int) (*receiver, e
 	}
 	switch c.rabbit {
 	case 3:
-		r.rounds, err = c.rounds(ctx, s)
+		r.barrier, err = c.echoBarrier(ctx, s)
 	case 4:
-		r.rounds, err = roundsByDrain(ctx, s)
+		r.barrier, err = drainBarrier(ctx, s)
 	}
 	return r, err
 }
@@ -107,7 +107,7 @@ func drain(ctx context.Context, link *amqp.Receiver) error {
 
 // watch kills the connection if the queue is deleted.
 func (r *receiver) watch() {
-	ticker := time.NewTicker(lookEvery)
+	ticker := time.NewTicker(receiverCheckInterval)
 	defer ticker.Stop()
 	for {
 		select {
@@ -116,7 +116,7 @@ func (r *receiver) watch() {
 		case <-r.c.c.Done():
 			return
 		case <-ticker.C:
-			ctx, cancel := context.WithTimeout(context.Background(), lookEvery)
+			ctx, cancel := context.WithTimeout(context.Background(), receiverCheckInterval)
 			err := r.c.exists(ctx, r.queue)
 			cancel()
 			if err != nil {
@@ -138,10 +138,10 @@ func (r *receiver) Next(ctx context.Context) (*mq.Message, error) {
 
 // hold keeps renewing the message's lock, if it has one, until the message is settled.
 func (r *receiver) hold(m *amqp.Message) *mq.Message {
-	out := received(m, r.queue)
+	out := fromAMQP(m, r.queue)
 	held, first := r.locks.add(m)
 	if out.Held = held; first {
-		r.wg.Go(func() { r.locks.keep(r.stopCh) })
+		r.wg.Go(func() { r.locks.renewLoop(r.stopCh) })
 	}
 	return out
 }
@@ -156,14 +156,14 @@ func (r *receiver) Reject(ctx context.Context, m *mq.Message) error {
 	return r.answer(ctx, m, func(raw *amqp.Message) error { return r.link.RejectMessage(ctx, raw, nil) })
 }
 
-func (r *receiver) answer(ctx context.Context, m *mq.Message, say func(*amqp.Message) error) error {
+func (r *receiver) answer(ctx context.Context, m *mq.Message, send func(*amqp.Message) error) error {
 	raw := m.Raw.(*amqp.Message)
-	err := say(raw)
-	if r.locks.refused(raw, err) {
+	err := send(raw)
+	if r.locks.checkLost(raw, err) {
 		return errLockLost // the caller will call Return
 	}
-	if err == nil && r.rounds != nil {
-		err = r.rounds.Confirm(ctx)
+	if err == nil && r.barrier != nil {
+		err = r.barrier.Confirm(ctx)
 	}
 	if err != nil {
 		err = fmt.Errorf("no confirmation from the broker: %w", err)
@@ -179,7 +179,7 @@ func (r *receiver) answer(ctx context.Context, m *mq.Message, say func(*amqp.Mes
 func (r *receiver) free() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.owed++; !r.stopped && r.owed >= max(1, r.most/4) && r.link.IssueCredit(uint32(r.owed)) == nil {
+	if r.owed++; !r.stopped && r.owed >= max(1, r.limit/4) && r.link.IssueCredit(uint32(r.owed)) == nil {
 		r.owed = 0
 	}
 }

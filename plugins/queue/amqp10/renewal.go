@@ -13,31 +13,31 @@ import (
 
 // A lock is renewed after a third of its duration, within these limits. The maximum guards
 // against clock skew: locks last at least 5 seconds, and usually 30 or more.
-const leastRenewal, mostRenewal = time.Second, 10 * time.Second
+const minRenewal, maxRenewal = time.Second, 10 * time.Second
 
 func renewEvery(until time.Time) time.Duration {
-	return min(max(time.Until(until)/3, leastRenewal), mostRenewal)
+	return min(max(time.Until(until)/3, minRenewal), maxRenewal)
 }
 
 // errLockLost means that the broker has reassigned a message or session to another receiver.
 var errLockLost = errors.New("the lock was lost; the broker will redeliver the message")
 
 // managementLink is a pair of links for requests to a queue's management node.
-type renewal struct {
-	session *amqp.Session
-	ask     *amqp.Sender
-	answers *amqp.Receiver
-	replyTo string
+type managementLink struct {
+	session  *amqp.Session
+	requests *amqp.Sender
+	replies  *amqp.Receiver
+	replyTo  string
 }
 
-func (c *conn) renewal(ctx context.Context, queue string) (r *renewal, err error) {
-	r = &renewal{replyTo: "fairlead-" + uuid.NewString()}
+func (c *conn) openManagementLink(ctx context.Context, queue string) (r *managementLink, err error) {
+	r = &managementLink{replyTo: "fairlead-" + uuid.NewString()}
 	if r.session, err = c.c.NewSession(ctx, nil); err != nil {
 		return nil, err
 	}
 	node := queue + "/$management"
-	if r.answers, err = r.session.NewReceiver(ctx, node, &amqp.ReceiverOptions{TargetAddress: r.replyTo}); err == nil {
-		r.ask, err = r.session.NewSender(ctx, node, &amqp.SenderOptions{SourceAddress: r.replyTo})
+	if r.replies, err = r.session.NewReceiver(ctx, node, &amqp.ReceiverOptions{TargetAddress: r.replyTo}); err == nil {
+		r.requests, err = r.session.NewSender(ctx, node, &amqp.SenderOptions{SourceAddress: r.replyTo})
 	}
 	if err != nil {
 		r.close()
@@ -48,8 +48,8 @@ func (c *conn) renewal(ctx context.Context, queue string) (r *renewal, err error
 
 // request runs a management operation. After any error other than errLockLost, the link is
 // unusable.
-func (r *renewal) request(ctx context.Context, operation string, body map[string]any) error {
-	err := r.ask.Send(ctx, &amqp.Message{
+func (r *managementLink) request(ctx context.Context, operation string, body map[string]any) error {
+	err := r.requests.Send(ctx, &amqp.Message{
 		Properties:            &amqp.MessageProperties{MessageID: uuid.NewString(), ReplyTo: &r.replyTo},
 		ApplicationProperties: map[string]any{"operation": "com.microsoft:" + operation},
 		Value:                 body,
@@ -57,11 +57,11 @@ func (r *renewal) request(ctx context.Context, operation string, body map[string
 	if err != nil {
 		return err
 	}
-	answer, err := r.answers.Receive(ctx, nil)
+	answer, err := r.replies.Receive(ctx, nil)
 	if err != nil {
 		return err
 	}
-	if err := r.answers.AcceptMessage(ctx, answer); err != nil {
+	if err := r.replies.AcceptMessage(ctx, answer); err != nil {
 		return err
 	}
 	switch code := answer.ApplicationProperties["statusCode"]; code {
@@ -74,16 +74,16 @@ func (r *renewal) request(ctx context.Context, operation string, body map[string
 	}
 }
 
-func (r *renewal) renewSession(ctx context.Context, id string) error {
+func (r *managementLink) renewSession(ctx context.Context, id string) error {
 	return r.request(ctx, "renew-session-lock", map[string]any{"session-id": id})
 }
 
 // renewMessages renews all of the locks or none of them.
-func (r *renewal) renewMessages(ctx context.Context, tokens []amqp.UUID) error {
+func (r *managementLink) renewMessages(ctx context.Context, tokens []amqp.UUID) error {
 	return r.request(ctx, "renew-lock", map[string]any{"lock-tokens": tokens})
 }
 
-func (r *renewal) close() {
+func (r *managementLink) close() {
 	if r == nil || r.session == nil {
 		return
 	}

@@ -17,7 +17,7 @@ func TestRepublishedAnnotationsDoNotRoute(t *testing.T) {
 	if err := m.UnmarshalBinary(wire); err != nil {
 		t.Fatal(err)
 	}
-	got := sent(received(&m, "a")).Annotations
+	got := toAMQP(fromAMQP(&m, "a")).Annotations
 	if want := (amqp.Annotations{"x-opt-fairlead-original-cc": []any{"a"}, "x-other": "b"}); !reflect.DeepEqual(got, want) {
 		t.Errorf("published %v, want %v", got, want)
 	}

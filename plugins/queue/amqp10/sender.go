@@ -19,7 +19,7 @@ const (
 	// senderCheckInterval is how often a sender checks that a RabbitMQ 3 queue still exists.
 	// Messages sent within this time after a deletion are lost, like those that were in the
 	// queue.
-	lookFor = time.Second
+	senderCheckInterval = time.Second
 	// idleFor is how long an idle connection is kept. Azure Service Bus detaches idle links
 	// after ten minutes.
 	idleFor = 5 * time.Minute
@@ -41,16 +41,16 @@ type sender struct {
 
 	// turn is held while writing a message or waiting for a queue check. It guards the time of
 	// the last successful check, and the start time and result of the current one.
-	turn    chan struct{}
-	seen    time.Time
-	looking time.Time
-	lookCh  chan error
+	turn       chan struct{}
+	checkedAt  time.Time
+	checkStart time.Time
+	checkCh    chan error
 
 	lostCh chan struct{}
 	idle   *time.Timer
 
 	mu       sync.Mutex
-	underWay int
+	inFlight int
 	// ended is the reason why the connection accepts no new messages. lostCh is closed once none
 	// are in flight.
 	ended error
@@ -65,7 +65,7 @@ func (b *broker) Send(ctx context.Context, to mq.Target) (mq.Sender, error) {
 	}
 	s := &sender{
 		c: c, address: to.Queue, largest: &b.largest, timeout: b.cfg.Servers.Timeout, note: b.cfg.Note,
-		turn: make(chan struct{}, 1), seen: time.Now(), lostCh: make(chan struct{}),
+		turn: make(chan struct{}, 1), checkedAt: time.Now(), lostCh: make(chan struct{}),
 	}
 	if c.rabbit != 0 { // other brokers refuse the link if the queue is missing
 		err = b.check(ctx, c, to.Queue)
@@ -123,14 +123,14 @@ func (s *sender) begin() error {
 	if s.ended != nil {
 		return sdk.Disconnected(s.ended)
 	}
-	s.underWay++
+	s.inFlight++
 	return nil
 }
 
 func (s *sender) done() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.underWay--
+	s.inFlight--
 	s.loseLocked()
 }
 
@@ -146,7 +146,7 @@ func (s *sender) end(why error) {
 }
 
 func (s *sender) loseLocked() {
-	if s.ended != nil && s.underWay == 0 && !s.lost {
+	if s.ended != nil && s.inFlight == 0 && !s.lost {
 		s.lost = true
 		close(s.lostCh)
 	}
@@ -185,7 +185,7 @@ func (s *sender) write(ctx context.Context, m *mq.Message) (receipt amqp.SendRec
 	case <-ctx.Done():
 		return receipt, sdk.Disconnected(errBlocked)
 	}
-	if err := s.look(ctx); err != nil {
+	if err := s.checkQueue(ctx); err != nil {
 		return receipt, sdk.Disconnected(err)
 	}
 	// The library ignores the context once the link has credit. When RabbitMQ 4 is low on memory
@@ -194,23 +194,23 @@ func (s *sender) write(ctx context.Context, m *mq.Message) (receipt amqp.SendRec
 	full := time.AfterFunc(s.timeout+closeTimeout, func() { s.c.kill(errBlocked) })
 	defer full.Stop()
 	before := s.c.wire.transfers.Load()
-	if receipt, err = s.link.SendWithReceipt(ctx, sent(m), nil); err != nil {
-		err = s.unsent(err, s.c.wire.transfers.Load() > before)
+	if receipt, err = s.link.SendWithReceipt(ctx, toAMQP(m), nil); err != nil {
+		err = s.classifySendError(err, s.c.wire.transfers.Load() > before)
 	}
 	return receipt, err
 }
 
 // classifySendError classifies the error from an incomplete send. begun is true if any part of
 // the message was written.
-func (s *sender) unsent(err error, begun bool) error {
+func (s *sender) classifySendError(err error, begun bool) error {
 	var (
-		said    *amqp.Error
+		amqpErr *amqp.Error
 		link    *amqp.LinkError
 		session *amqp.SessionError
 		conn    *amqp.ConnError
 	)
 	lost := errors.As(err, &link) || errors.As(err, &session) || errors.As(err, &conn)
-	errors.As(err, &said)
+	errors.As(err, &amqpErr)
 	switch {
 	case begun: // the whole message may have been sent
 		s.end(err)
@@ -220,10 +220,10 @@ func (s *sender) unsent(err error, begun bool) error {
 		return sdk.Disconnected(s.c.lost(err))
 	case errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled):
 		return sdk.Disconnected(errBlocked)
-	case said != nil && said.Condition == amqp.ErrCondTransferLimitExceeded:
+	case amqpErr != nil && amqpErr.Condition == amqp.ErrCondTransferLimitExceeded:
 		s.end(err) // a new link gets credit even if the broker's count has drifted
 		return sdk.Disconnected(fmt.Errorf("the broker is not accepting messages for %q: it grants no link credit", s.address))
-	case said != nil && said.Condition == amqp.ErrCondMessageSizeExceeded:
+	case amqpErr != nil && amqpErr.Condition == amqp.ErrCondMessageSizeExceeded:
 		return sdk.TooLarge(fmt.Errorf("%w; raise the broker's size limit, or add a claim_check to the port", err), 0)
 	}
 	return fmt.Errorf("message to %q: %w", s.address, err)
@@ -258,24 +258,24 @@ func (s *sender) confirmation(ctx context.Context, receipt *amqp.SendReceipt) (a
 // canceled, because the library closes the connection if a canceled request gets a reply. After
 // a timeout, later messages use a new connection, since RabbitMQ sometimes never answers a
 // request.
-func (s *sender) look(ctx context.Context) error {
-	if s.c.rabbit != 3 || strings.HasPrefix(s.address, "/") || time.Since(s.seen) < lookFor {
+func (s *sender) checkQueue(ctx context.Context) error {
+	if s.c.rabbit != 3 || strings.HasPrefix(s.address, "/") || time.Since(s.checkedAt) < senderCheckInterval {
 		return nil
 	}
-	if s.lookCh == nil {
-		s.lookCh, s.looking = make(chan error, 1), time.Now()
-		go func(done chan<- error) { done <- s.c.exists(context.Background(), s.address) }(s.lookCh) // returns when the connection ends
+	if s.checkCh == nil {
+		s.checkCh, s.checkStart = make(chan error, 1), time.Now()
+		go func(done chan<- error) { done <- s.c.exists(context.Background(), s.address) }(s.checkCh) // returns when the connection ends
 	}
 	select {
-	case err := <-s.lookCh:
-		if s.lookCh = nil; err != nil {
+	case err := <-s.checkCh:
+		if s.checkCh = nil; err != nil {
 			s.end(err)
 			return err
 		}
-		s.seen = time.Now()
+		s.checkedAt = time.Now()
 		return nil
 	case <-ctx.Done():
-		if time.Since(s.looking) >= s.timeout {
+		if time.Since(s.checkStart) >= s.timeout {
 			s.end(errBlocked)
 		}
 		return errBlocked

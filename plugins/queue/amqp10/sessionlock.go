@@ -24,7 +24,7 @@ func (s *sessions) keepLock(held context.Context, link *amqp.Receiver, id string
 	every := renewEvery(until)
 	ticker := time.NewTicker(every)
 	defer ticker.Stop()
-	var r *renewal
+	var r *managementLink
 	defer func() { r.close() }()
 	for {
 		select {
@@ -35,7 +35,7 @@ func (s *sessions) keepLock(held context.Context, link *amqp.Receiver, id string
 		ctx, cancel := context.WithTimeout(held, every)
 		var err error
 		if r == nil {
-			r, err = s.c.renewal(ctx, s.queue)
+			r, err = s.c.openManagementLink(ctx, s.queue)
 		}
 		if err == nil {
 			err = r.renewSession(ctx, id)

@@ -49,11 +49,11 @@ type sessions struct {
 	wg     sync.WaitGroup
 
 	mu   sync.Mutex
-	held map[*amqp.Message]*holding
+	held map[*amqp.Message]*heldMessage
 }
 
 // heldMessage is a message that Next has returned.
-type holding struct {
+type heldMessage struct {
 	link *amqp.Receiver
 	// answered is canceled when the message is settled or requeued. lose gives up the session.
 	answered context.Context
@@ -66,7 +66,7 @@ func (b *broker) receiveSessions(ctx context.Context, c *conn, n int) (*sessions
 	if err := c.hasSessions(ctx, b.cfg.Queue); err != nil {
 		return nil, err
 	}
-	s := &sessions{c: c, queue: b.cfg.Queue, idle: b.cfg.SessionIdle, messages: make(chan *mq.Message), held: map[*amqp.Message]*holding{}}
+	s := &sessions{c: c, queue: b.cfg.Queue, idle: b.cfg.SessionIdle, messages: make(chan *mq.Message), held: map[*amqp.Message]*heldMessage{}}
 	s.taking, s.stop = context.WithCancel(context.WithoutCancel(ctx))
 	for range n {
 		s.wg.Go(s.hold)
@@ -97,19 +97,19 @@ func (c *conn) hasSessions(ctx context.Context, queue string) error {
 
 // needsSession reports whether err means that the queue requires sessions.
 func needsSession(err error) bool {
-	var said *amqp.Error
-	return errors.As(err, &said) && said.Condition == amqp.ErrCondNotAllowed && strings.Contains(said.Description, "requires sessions")
+	var amqpErr *amqp.Error
+	return errors.As(err, &amqpErr) && amqpErr.Condition == amqp.ErrCondNotAllowed && strings.Contains(amqpErr.Description, "requires sessions")
 }
 
 // hold serves free sessions, one after another.
 func (s *sessions) hold() {
 	for s.taking.Err() == nil {
 		err := s.next()
-		var said *amqp.Error
+		var amqpErr *amqp.Error
 		switch {
 		case err == nil || s.taking.Err() != nil:
-		case errors.As(err, &said) && said.Condition == noSession:
-		case errors.As(err, &said) && said.Condition == lockedElsewhere:
+		case errors.As(err, &amqpErr) && amqpErr.Condition == noSession:
+		case errors.As(err, &amqpErr) && amqpErr.Condition == lockedElsewhere:
 			pause := time.NewTimer(retakeAfter)
 			select {
 			case <-pause.C:
@@ -166,9 +166,9 @@ func (s *sessions) serve(link *amqp.Receiver, id string) {
 		if m == nil {
 			return
 		}
-		one := &holding{link: link, lose: lose}
+		one := &heldMessage{link: link, lose: lose}
 		one.answered, one.answer = context.WithCancel(held)
-		out := received(m, s.queue)
+		out := fromAMQP(m, s.queue)
 		out.Held = held
 		s.mu.Lock()
 		s.held[m] = one
@@ -245,7 +245,7 @@ func (s *sessions) Return(m *mq.Message) {
 
 // answer settles a message and lets its session continue. If the broker does not confirm, the
 // session is given up and the broker redelivers the message.
-func (s *sessions) answer(m *mq.Message, say func(*amqp.Receiver, *amqp.Message) error) error {
+func (s *sessions) answer(m *mq.Message, send func(*amqp.Receiver, *amqp.Message) error) error {
 	raw := m.Raw.(*amqp.Message)
 	s.mu.Lock()
 	one := s.held[raw]
@@ -253,7 +253,7 @@ func (s *sessions) answer(m *mq.Message, say func(*amqp.Receiver, *amqp.Message)
 	if one == nil {
 		return errors.New("the session lock was lost; the broker will redeliver its messages")
 	}
-	if err := say(one.link, raw); err != nil {
+	if err := send(one.link, raw); err != nil {
 		one.lose()
 		return fmt.Errorf("no confirmation from the broker: %w", err)
 	}

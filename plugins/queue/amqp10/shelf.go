@@ -14,14 +14,14 @@ import (
 const quietFor = time.Second
 
 // browser fetches messages one at a time.
-type shelf struct {
+type browser struct {
 	*receiver
 	// credited is true while the link has outstanding credit.
 	credited bool
 }
 
 // Shelf implements mq.Broker.
-func (b *broker) Shelf(ctx context.Context, queue string) (mq.Shelf, error) {
+func (b *broker) Shelf(ctx context.Context, queue string) (mq.Browser, error) {
 	c, err := b.dial(ctx)
 	if err != nil {
 		return nil, err
@@ -32,12 +32,12 @@ func (b *broker) Shelf(ctx context.Context, queue string) (mq.Shelf, error) {
 		return nil, err
 	}
 	r.stopped = true // only Next issues credit
-	return &shelf{receiver: r}, nil
+	return &browser{receiver: r}, nil
 }
 
 // Next implements mq.Browser. It cannot detect an empty queue by draining immediately, because
 // the library then often revokes the credit before the broker has used it.
-func (s *shelf) Next(ctx context.Context) (*mq.Message, error) {
+func (s *browser) Next(ctx context.Context) (*mq.Message, error) {
 	if !s.credited {
 		if err := s.link.IssueCredit(1); err != nil {
 			return nil, err
@@ -62,7 +62,7 @@ func (s *shelf) Next(ctx context.Context) (*mq.Message, error) {
 
 // last distinguishes a slow broker from an empty queue, for which it returns nil. A broker
 // answers a drain only after its last message. RabbitMQ 3 does not support draining.
-func (s *shelf) last(ctx context.Context) (*amqp.Message, error) {
+func (s *browser) last(ctx context.Context) (*amqp.Message, error) {
 	if s.c.rabbit == 3 {
 		return nil, nil
 	}
@@ -74,6 +74,6 @@ func (s *shelf) last(ctx context.Context) (*amqp.Message, error) {
 }
 
 // Return implements mq.Browser.
-func (s *shelf) Return(ctx context.Context, m *mq.Message) error {
+func (s *browser) Return(ctx context.Context, m *mq.Message) error {
 	return s.answer(ctx, m, func(raw *amqp.Message) error { return s.link.ReleaseMessage(ctx, raw) })
 }

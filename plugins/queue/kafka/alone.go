@@ -16,12 +16,12 @@ var errMembers = errors.New("has active members; use a consumer name that no oth
 
 // readStandalone reads partitions without joining the group. Kafka does not exclude other
 // readers in this mode, so the runtime must ensure that only one node reads them.
-func (b *broker) readAlone(ctx context.Context, r *receiver, more ...kgo.Opt) error {
+func (b *broker) readStandalone(ctx context.Context, r *receiver, more ...kgo.Opt) error {
 	first, err := b.client(ctx, b.cfg.Topic)
 	if err != nil {
 		return err
 	}
-	topic, numbers, from, err := b.starts(ctx, first, r)
+	topic, numbers, from, err := b.startOffsets(ctx, first, r)
 	first.Close()
 	if err != nil {
 		return err
@@ -38,15 +38,15 @@ func (b *broker) readAlone(ctx context.Context, r *receiver, more ...kgo.Opt) er
 		}
 		return err
 	}
-	r.commitOffsets = func(ctx context.Context, due map[int32]commitment) (*kmsg.OffsetCommitResponse, error) {
-		return b.commitAlone(ctx, c, topic, due)
+	r.commitOffsets = func(ctx context.Context, due map[int32]offsetCommit) (*kmsg.OffsetCommitResponse, error) {
+		return b.commitStandalone(ctx, c, topic, due)
 	}
 	return nil
 }
 
 // startOffsets returns the partitions to read and their start offsets, and registers them with
 // the receiver.
-func (b *broker) starts(ctx context.Context, c *kgo.Client, r *receiver) (t kmsg.MetadataResponseTopic, numbers []int32, from map[int32]kgo.Offset, err error) {
+func (b *broker) startOffsets(ctx context.Context, c *kgo.Client, r *receiver) (t kmsg.MetadataResponseTopic, numbers []int32, from map[int32]kgo.Offset, err error) {
 	if t, err = describe(ctx, c, b.cfg.Topic); err != nil {
 		return t, nil, nil, err
 	}
@@ -84,7 +84,7 @@ func checkPartitions(topic string, wanted []int32, has int) error {
 
 // commitStandalone commits offsets as a non-member, which the broker allows while the group is
 // empty. The client rediscovers the group coordinator if it has moved.
-func (b *broker) commitAlone(ctx context.Context, c *kgo.Client, t kmsg.MetadataResponseTopic, due map[int32]commitment) (*kmsg.OffsetCommitResponse, error) {
+func (b *broker) commitStandalone(ctx context.Context, c *kgo.Client, t kmsg.MetadataResponseTopic, due map[int32]offsetCommit) (*kmsg.OffsetCommitResponse, error) {
 	r := kmsg.NewPtrOffsetCommitRequest()
 	r.Group, r.Generation = b.cfg.Group, -1
 	topic := kmsg.NewOffsetCommitRequestTopic()

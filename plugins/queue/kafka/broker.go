@@ -142,6 +142,6 @@ func (b *broker) Look(ctx context.Context, at mq.Target) (string, error) {
 }
 
 // Shelf implements mq.Broker. It always fails, because suspended messages are read with Fetch.
-func (b *broker) Shelf(context.Context, string) (mq.Shelf, error) {
+func (b *broker) Shelf(context.Context, string) (mq.Browser, error) {
 	return nil, errors.New("Kafka topics cannot be browsed")
 }

@@ -20,9 +20,9 @@ type Batch struct {
 }
 
 // batcher groups a partition's records into messages. It uses no locks, clocks or goroutines.
-type division struct {
+type batcher struct {
 	// cfg is nil if batching is off.
-	with *Batch
+	cfg *Batch
 
 	// stored holds the batches defined by a previous consumer that have not been read yet. until
 	// and alone correspond to the fields of batchLayout.
@@ -42,7 +42,7 @@ type division struct {
 }
 
 // recordGroup holds the records of one message.
-type piece struct {
+type recordGroup struct {
 	// batch holds the records' offsets. Its separator is empty for an unbatched record.
 	batch
 	records []*kgo.Record
@@ -52,12 +52,12 @@ type piece struct {
 	isStored bool
 }
 
-func newDivision(with *Batch, o outline, end int64) *division {
-	return &division{with: with, stored: o.batches(), until: o.Until, alone: o.Alone, aloneEnd: end}
+func newBatcher(cfg *Batch, o batchLayout, end int64) *batcher {
+	return &batcher{cfg: cfg, stored: o.batches(), until: o.Until, alone: o.Alone, aloneEnd: end}
 }
 
 // add appends newly read records.
-func (d *division) add(now time.Time, records ...*kgo.Record) {
+func (d *batcher) add(now time.Time, records ...*kgo.Record) {
 	if len(d.waiting) == 0 {
 		d.since = now
 	}
@@ -66,16 +66,16 @@ func (d *division) add(now time.Time, records ...*kgo.Record) {
 }
 
 // due returns when the next batch is delivered even if it is not full, or the zero time if never.
-func (d *division) due() time.Time {
-	if d.with == nil || len(d.waiting) == 0 || len(d.stored) > 0 {
+func (d *batcher) due() time.Time {
+	if d.cfg == nil || len(d.waiting) == 0 || len(d.stored) > 0 {
 		return time.Time{}
 	}
-	return d.since.Add(d.with.Wait)
+	return d.since.Add(d.cfg.Wait)
 }
 
 // next returns the next message, or nil if more records are needed. If now is zero, partial
 // batches are never flushed.
-func (d *division) next(now time.Time) *piece {
+func (d *batcher) next(now time.Time) *recordGroup {
 	if p, certain := d.nextStored(); certain {
 		return p
 	}
@@ -85,29 +85,29 @@ func (d *division) next(now time.Time) *piece {
 	first := d.waiting[0]
 	switch {
 	case first.Offset < d.until:
-		return d.take(&piece{isStored: true}, 1)
+		return d.take(&recordGroup{isStored: true}, 1)
 	case d.alone > 0 && first.Offset < d.aloneEnd:
 		if d.alone--; first.Offset+1 >= d.aloneEnd {
 			d.alone = 0
 		}
-		return d.take(&piece{isStored: true}, 1)
-	case d.with == nil:
-		return d.take(&piece{isStored: true}, 1)
+		return d.take(&recordGroup{isStored: true}, 1)
+	case d.cfg == nil:
+		return d.take(&recordGroup{isStored: true}, 1)
 	}
 	d.alone = 0
-	if fits, refused := d.with.takes(first.Value); !fits {
-		return d.take(&piece{refused: refused}, 1)
+	if fits, refused := d.cfg.canBatch(first.Value); !fits {
+		return d.take(&recordGroup{refused: refused}, 1)
 	}
 	full := d.count()
 	if !full && (now.IsZero() || now.Before(d.due())) {
 		return nil
 	}
-	return d.take(&piece{batch: batch{separator: d.with.Separator}}, d.counted)
+	return d.take(&recordGroup{batch: batch{separator: d.cfg.Separator}}, d.counted)
 }
 
 // nextStored returns the next message as defined by a previous consumer. certain is false if the
 // stored layout does not determine it.
-func (d *division) nextStored() (p *piece, certain bool) {
+func (d *batcher) nextStored() (p *recordGroup, certain bool) {
 	for len(d.stored) > 0 && len(d.waiting) > 0 {
 		b, first, last := d.stored[0], d.waiting[0], d.waiting[len(d.waiting)-1]
 		switch {
@@ -115,7 +115,7 @@ func (d *division) nextStored() (p *piece, certain bool) {
 			d.stored, d.until, d.alone = nil, 0, 0 // the topic was recreated
 			return nil, false
 		case first.Offset < b.first:
-			return d.take(&piece{isStored: true}, 1), true
+			return d.take(&recordGroup{isStored: true}, 1), true
 		case first.Offset > b.last: // the whole batch was deleted from the topic
 			d.stored = d.stored[1:]
 			continue
@@ -125,7 +125,7 @@ func (d *division) nextStored() (p *piece, certain bool) {
 		// The batch is complete, because Kafka removes its last record only if a later one exists.
 		n, _ := slices.BinarySearchFunc(d.waiting, b.last+1, func(r *kgo.Record, offset int64) int { return int(r.Offset - offset) })
 		d.stored = d.stored[1:]
-		p = d.take(&piece{isStored: true}, n)
+		p = d.take(&recordGroup{isStored: true}, n)
 		p.batch = b
 		return p, true
 	}
@@ -133,7 +133,7 @@ func (d *division) nextStored() (p *piece, certain bool) {
 }
 
 // take moves the first n waiting records into p.
-func (d *division) take(p *piece, n int) *piece {
+func (d *batcher) take(p *recordGroup, n int) *recordGroup {
 	p.records = d.waiting[:n:n]
 	p.first, p.last, p.time = p.records[0].Offset, p.records[n-1].Offset, p.records[0].Timestamp.UnixMilli()
 	d.until = max(d.until, p.last+1)
@@ -146,31 +146,31 @@ func (d *division) take(p *piece, n int) *piece {
 }
 
 // count adds waiting records to the next batch, and reports whether it is full.
-func (d *division) count() (full bool) {
+func (d *batcher) count() (full bool) {
 	for d.counted < len(d.waiting) {
-		if d.counted == d.with.Messages {
+		if d.counted == d.cfg.Messages {
 			return true
 		}
 		value := d.waiting[d.counted].Value
-		fits, _ := d.with.takes(value)
-		more := len(value) + len(d.with.Separator)
-		if !fits || d.counted > 0 && d.bytes+more > d.with.Bytes {
+		fits, _ := d.cfg.canBatch(value)
+		more := len(value) + len(d.cfg.Separator)
+		if !fits || d.counted > 0 && d.bytes+more > d.cfg.Bytes {
 			return true
 		}
 		d.counted++
 		d.bytes += more
 	}
-	return d.counted == d.with.Messages || d.bytes >= d.with.Bytes
+	return d.counted == d.cfg.Messages || d.bytes >= d.cfg.Bytes
 }
 
 // canBatch reports whether a record can be part of a batch. A tombstone (a record without a
 // value) becomes its own message. A record that contains the separator is refused, because a
 // reader would see it as several records.
-func (b *Batch) takes(value []byte) (fits bool, refused error) {
+func (b *Batch) canBatch(value []byte) (fits bool, refused error) {
 	if value == nil {
 		return false, nil
 	}
-	if !isOne(value, b.Separator) {
+	if !isSingleRecord(value, b.Separator) {
 		return false, fmt.Errorf("the record contains the separator %q and cannot be batched; resume it to deliver it on its own, or choose a different separator", b.Separator)
 	}
 	return true, nil
@@ -178,7 +178,7 @@ func (b *Batch) takes(value []byte) (fits bool, refused error) {
 
 // isSingleRecord reports whether value, terminated by the separator, would be read back as one
 // record.
-func isOne(value []byte, separator string) bool {
+func isSingleRecord(value []byte, separator string) bool {
 	at := bytes.Index(value, []byte(separator))
 	if at >= 0 || len(separator) == 1 {
 		return at < 0 || at == len(value)-len(separator)

@@ -20,7 +20,7 @@ func record(offset int64, value string) *kgo.Record {
 }
 
 // describeGroup formats a message as its offsets.
-func describePiece(p *piece) string {
+func describeGroup(p *recordGroup) string {
 	text := fmt.Sprint(p.first)
 	if p.separator != "" {
 		text += "-" + fmt.Sprint(p.last)
@@ -36,32 +36,32 @@ func TestBatcherGroupsRecords(t *testing.T) {
 	tombstone.Value = nil
 	for name, c := range map[string]struct {
 		with    *Batch
-		outline outline
+		layout  batchLayout
 		end     int64
 		records []*kgo.Record
 		want    string // "before the wait; after the wait"
 	}{
-		"without batches":    {nil, outline{}, 0, []*kgo.Record{record(0, "a"), record(1, "b")}, "0 1;"},
-		"by number":          {lines, outline{}, 0, []*kgo.Record{record(0, "a"), record(1, "b"), record(3, "c"), record(4, "d")}, "0-3; 4-4"},
-		"by bytes":           {lines, outline{}, 0, []*kgo.Record{record(0, "1234"), record(1, "1234"), record(2, "1")}, "0-1; 2-2"},
-		"large record":       {lines, outline{}, 0, []*kgo.Record{record(0, "1"), record(1, "0123456789"), record(2, "1")}, "0-0 1-1; 2-2"},
-		"tombstone":          {lines, outline{}, 0, []*kgo.Record{record(0, "a"), tombstone, record(2, "")}, "0-0 1; 2-2"},
-		"contains separator": {lines, outline{}, 0, []*kgo.Record{record(0, "a\n"), record(1, "a\nb"), record(2, "\n")}, "0-0 1 refused; 2-2"},
-		"stored layout":      {lines, newOutline(3, 0, []batch{{first: 1, last: 2, time: 1, separator: ";"}}), 9, []*kgo.Record{record(0, "a"), record(1, "b"), record(2, "c"), record(3, "d")}, "0 1-2; 3-3"},
-		"recreated topic":    {lines, newOutline(3, 0, []batch{{first: 0, last: 2, time: 7, separator: ";"}}), 9, []*kgo.Record{record(0, "a"), record(1, "b")}, "; 0-1"},
-		"deleted batch":      {lines, newOutline(3, 0, []batch{{first: 0, last: 2, time: 0, separator: ";"}}), 9, []*kgo.Record{record(5, "a")}, "; 5-5"},
-		"incomplete batch":   {lines, newOutline(3, 0, []batch{{first: 0, last: 2, time: 0, separator: ";"}}), 9, []*kgo.Record{record(0, "a"), record(1, "b")}, ";"},
-		"offered alone once": {lines, outline{Alone: 2}, 9, []*kgo.Record{record(0, "a"), record(1, "b"), record(2, "c")}, "0 1; 2-2"},
-		"never offered":      {lines, outline{Alone: 2}, 1, []*kgo.Record{record(0, "a"), record(1, "b"), record(2, "c")}, "0; 1-2"},
+		"without batches":    {nil, batchLayout{}, 0, []*kgo.Record{record(0, "a"), record(1, "b")}, "0 1;"},
+		"by number":          {lines, batchLayout{}, 0, []*kgo.Record{record(0, "a"), record(1, "b"), record(3, "c"), record(4, "d")}, "0-3; 4-4"},
+		"by bytes":           {lines, batchLayout{}, 0, []*kgo.Record{record(0, "1234"), record(1, "1234"), record(2, "1")}, "0-1; 2-2"},
+		"large record":       {lines, batchLayout{}, 0, []*kgo.Record{record(0, "1"), record(1, "0123456789"), record(2, "1")}, "0-0 1-1; 2-2"},
+		"tombstone":          {lines, batchLayout{}, 0, []*kgo.Record{record(0, "a"), tombstone, record(2, "")}, "0-0 1; 2-2"},
+		"contains separator": {lines, batchLayout{}, 0, []*kgo.Record{record(0, "a\n"), record(1, "a\nb"), record(2, "\n")}, "0-0 1 refused; 2-2"},
+		"stored layout":      {lines, newLayout(3, 0, []batch{{first: 1, last: 2, time: 1, separator: ";"}}), 9, []*kgo.Record{record(0, "a"), record(1, "b"), record(2, "c"), record(3, "d")}, "0 1-2; 3-3"},
+		"recreated topic":    {lines, newLayout(3, 0, []batch{{first: 0, last: 2, time: 7, separator: ";"}}), 9, []*kgo.Record{record(0, "a"), record(1, "b")}, "; 0-1"},
+		"deleted batch":      {lines, newLayout(3, 0, []batch{{first: 0, last: 2, time: 0, separator: ";"}}), 9, []*kgo.Record{record(5, "a")}, "; 5-5"},
+		"incomplete batch":   {lines, newLayout(3, 0, []batch{{first: 0, last: 2, time: 0, separator: ";"}}), 9, []*kgo.Record{record(0, "a"), record(1, "b")}, ";"},
+		"offered alone once": {lines, batchLayout{Alone: 2}, 9, []*kgo.Record{record(0, "a"), record(1, "b"), record(2, "c")}, "0 1; 2-2"},
+		"never offered":      {lines, batchLayout{Alone: 2}, 1, []*kgo.Record{record(0, "a"), record(1, "b"), record(2, "c")}, "0; 1-2"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			d := newDivision(c.with, c.outline, c.end)
+			d := newBatcher(c.with, c.layout, c.end)
 			now := time.Now()
 			d.add(now, c.records...)
 			all := func(now time.Time) string {
 				var got []string
 				for p := d.next(now); p != nil; p = d.next(now) {
-					got = append(got, describePiece(p))
+					got = append(got, describeGroup(p))
 				}
 				return strings.Join(got, " ")
 			}
@@ -84,7 +84,7 @@ func TestSeparatorDetection(t *testing.T) {
 		{"a", "\n", true}, {"a\n", "\n", true}, {"a\nb", "\n", false}, {"\n\n", "\n", false}, {"", "\n", true},
 		{"a\r", "\r\n", true}, {"a\r\n", "\r\n", true}, {"ab", "bb", false}, {"a", "aa", false}, {"ba", "ab", true}, {"", "aa", true},
 	} {
-		if got := isOne([]byte(c.value), c.separator); got != c.want {
+		if got := isSingleRecord([]byte(c.value), c.separator); got != c.want {
 			t.Errorf("%q before %q: %t", c.value, c.separator, got)
 		}
 		if c.want {
@@ -136,11 +136,11 @@ func (w *world) produce() {
 // consumer returns a consumer that continues from the stored offset.
 func (w *world) consumer(with *Batch) *receiver {
 	r := &receiver{
-		topic: "orders", timeout: time.Minute, batch: with, most: 1 + w.random.IntN(8), parts: map[int32]*part{},
+		topic: "orders", timeout: time.Minute, batch: with, limit: 1 + w.random.IntN(8), parts: map[int32]*partitionState{},
 		roomCh: make(chan struct{}, 1), readyCh: make(chan struct{}, 1), dueCh: make(chan struct{}, 1),
 	}
 	r.over, r.end = context.WithCancelCause(w.t.Context())
-	r.commitOffsets = func(_ context.Context, due map[int32]commitment) (*kmsg.OffsetCommitResponse, error) {
+	r.commitOffsets = func(_ context.Context, due map[int32]offsetCommit) (*kmsg.OffsetCommitResponse, error) {
 		lost := w.random.IntN(6)
 		if lost == 0 {
 			return nil, errors.New("not sent")
@@ -154,24 +154,24 @@ func (w *world) consumer(with *Batch) *receiver {
 		answer.Topics = append(answer.Topics, topic)
 		return answer, nil
 	}
-	o, end := outline{}, int64(0)
+	o, end := batchLayout{}, int64(0)
 	if n := len(w.log); n > 0 {
 		end = w.log[n-1].Offset + 1
 	}
 	if w.stored.offset != noOffset {
 		var err error
-		if o, err = parseOutline(w.stored.metadata); err != nil {
+		if o, err = parseLayout(w.stored.metadata); err != nil {
 			w.t.Fatal(err)
 		}
 	}
-	r.parts[0] = r.newPart(with, w.stored.offset, o, end)
+	r.parts[0] = r.newPartitionState(with, w.stored.offset, o, end)
 	return r
 }
 
-func (w *world) commit(c commitment) {
+func (w *world) commit(c offsetCommit) {
 	w.stored = storedOffset{offset: c.offset, metadata: c.metadata}
 	if w.forgets {
-		w.stored.metadata = outline{Version: outlineVersion}.String()
+		w.stored.metadata = batchLayout{Version: layoutVersion}.String()
 	}
 	if len(w.stored.metadata) > 4096 {
 		w.breaks("%d bytes of metadata", len(w.stored.metadata))
@@ -229,7 +229,7 @@ func (w *world) live(r *receiver, steps int) {
 				read += n
 			}
 			w.now = w.now.Add(time.Duration(w.random.IntN(1000)) * time.Millisecond)
-			r.divide(w.now)
+			r.formMessages(w.now)
 		case 3:
 			if due := r.due(); len(due) > 0 {
 				_ = r.commitOnce(due)
@@ -298,14 +298,14 @@ func TestAllConsumersFormSameMessages(t *testing.T) {
 func FuzzLayout(f *testing.F) {
 	f.Add("")
 	f.Add("fairlead-in-0a1b")
-	f.Add(newOutline(9, 3, []batch{{1, 2, 3, "\n"}, {4, 4, 5, "\n"}, {5, 8, 6, "\x00"}}).String())
+	f.Add(newLayout(9, 3, []batch{{1, 2, 3, "\n"}, {4, 4, 5, "\n"}, {5, 8, 6, "\x00"}}).String())
 	f.Add(`{"fairlead":1,"until":3,"batches":[{"separator":"","ranges":[[0,1,2]]}]}`)
 	f.Fuzz(func(t *testing.T, metadata string) {
-		o, err := parseOutline(metadata)
+		o, err := parseLayout(metadata)
 		if err != nil || o.Version == 0 {
 			return
 		}
-		again, err := parseOutline(newOutline(o.Until, o.Alone, o.batches()).String())
+		again, err := parseLayout(newLayout(o.Until, o.Alone, o.batches()).String())
 		if err != nil || fmt.Sprint(again.batches()) != fmt.Sprint(o.batches()) {
 			t.Errorf("%q becomes %v, %v", metadata, again, err)
 		}

@@ -28,7 +28,7 @@ func (b *broker) join(ctx context.Context, r *receiver, more ...kgo.Opt) error {
 		}
 	}
 	r.c, r.alive = c, c.Ping
-	r.commitOffsets = func(ctx context.Context, due map[int32]commitment) (*kmsg.OffsetCommitResponse, error) {
+	r.commitOffsets = func(ctx context.Context, due map[int32]offsetCommit) (*kmsg.OffsetCommitResponse, error) {
 		return r.commitAsMember(ctx, c, due)
 	}
 	return nil
@@ -54,7 +54,7 @@ var errNotOwned = errors.New("the partitions were reassigned")
 
 // commitAsMember commits offsets. The client never overlaps a commit with a rebalance, so no
 // other consumer owns the receiver's partitions during the commit.
-func (r *receiver) commitAsMember(ctx context.Context, c *kgo.Client, due map[int32]commitment) (answer *kmsg.OffsetCommitResponse, err error) {
+func (r *receiver) commitAsMember(ctx context.Context, c *kgo.Client, due map[int32]offsetCommit) (answer *kmsg.OffsetCommitResponse, err error) {
 	offsets := map[int32]kgo.EpochOffset{}
 	for n, at := range due {
 		offsets[n] = kgo.EpochOffset{Epoch: at.epoch, Offset: at.offset}

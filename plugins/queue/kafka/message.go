@@ -21,7 +21,7 @@ const (
 	headerKey = "Kafka-Key"
 )
 
-func received(r *kgo.Record) *mq.Message {
+func fromRecord(r *kgo.Record) *mq.Message {
 	m := &mq.Message{Place: placeOf(r), Destination: r.Topic, Headers: map[string]any{}, Body: r.Value}
 	for _, h := range r.Headers {
 		switch value := mq.Text(h.Value); strings.ToLower(h.Key) {
@@ -69,10 +69,10 @@ func (m *message) build(inBatches bool) *mq.Message {
 
 // content joins the records' values into one message. It keeps the key and headers that all
 // records share.
-func (p *piece) content() *mq.Message {
+func (p *recordGroup) content() *mq.Message {
 	first := *p.records[0]
 	if p.separator == "" {
-		return received(&first)
+		return fromRecord(&first)
 	}
 	first.Headers = slices.Clone(first.Headers)
 	for _, r := range p.records[1:] {
@@ -84,12 +84,12 @@ func (p *piece) content() *mq.Message {
 		})
 	}
 	first.Value = join(p.records, p.separator)
-	m := received(&first)
+	m := fromRecord(&first)
 	m.Place = placeOfBatch(first.Topic, first.Partition, p.batch)
 	return m
 }
 
-func sent(m *mq.Message, topic string) *kgo.Record {
+func toRecord(m *mq.Message, topic string) *kgo.Record {
 	r := &kgo.Record{Topic: topic, Value: m.Body}
 	add := func(name string, value []byte) {
 		if len(value) > 0 {

@@ -84,16 +84,16 @@ func storedOffsets(answer *kmsg.OffsetFetchResponse, isTopic func(name string, i
 
 // begin initializes the state of newly assigned partitions.
 func (r *receiver) begin(ctx context.Context, c *kgo.Client, from map[int32]storedOffset) error {
-	outlines, unclear := map[int32]outline{}, []int32{}
+	layouts, unclear := map[int32]batchLayout{}, []int32{}
 	for n, at := range from {
 		if at.offset == noOffset {
 			continue
 		}
-		o, err := parseOutline(at.metadata)
+		o, err := parseLayout(at.metadata)
 		if err != nil {
 			return fmt.Errorf("partition %d: %w", n, err)
 		}
-		if outlines[n] = o; o.Alone > 0 && r.batch != nil {
+		if layouts[n] = o; o.Alone > 0 && r.batch != nil {
 			unclear = append(unclear, n)
 		}
 	}
@@ -107,7 +107,7 @@ func (r *receiver) begin(ctx context.Context, c *kgo.Client, from map[int32]stor
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for n, at := range from {
-		r.parts[n] = r.newPart(r.batch, at.offset, outlines[n], ends[n])
+		r.parts[n] = r.newPartitionState(r.batch, at.offset, layouts[n], ends[n])
 	}
 	signal(r.dueCh)
 	return nil

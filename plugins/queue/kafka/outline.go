@@ -16,19 +16,19 @@ import (
 // Every later consumer of the partition therefore groups the records the same way, so the
 // message keeps its key and its recorded fate. Single-record messages offered while batching is
 // off are not listed individually; they are the first Alone records after the layout.
-type outline struct {
+type batchLayout struct {
 	Version int `json:"fairlead"`
 	// Until is the offset after the last grouped record. Earlier records that are in no batch
 	// are single-record messages.
 	Until int64 `json:"until"`
 	// Alone is the number of records after Until that must also stay single-record messages,
 	// because they may already have been offered that way.
-	Alone   int             `json:"alone,omitempty"`
-	Batches []sameSeparator `json:"batches,omitempty"`
+	Alone   int        `json:"alone,omitempty"`
+	Batches []batchRun `json:"batches,omitempty"`
 }
 
 // batchRun holds consecutive batches that use the same separator.
-type sameSeparator struct {
+type batchRun struct {
 	Separator string     `json:"separator"`
 	Ranges    [][3]int64 `json:"ranges"` // first offset, last offset, time of the first record
 }
@@ -42,7 +42,7 @@ type batch struct {
 }
 
 const (
-	outlineVersion = 1
+	layoutVersion = 1
 	// aloneLimit is the maximum number of records that a location holds at a time.
 	aloneLimit = 1024
 	// batchLimit is the maximum number of batches held at a time. It keeps the layout under
@@ -52,11 +52,11 @@ const (
 	MaxSeparator = 16
 )
 
-func newOutline(until int64, alone int, batches []batch) outline {
-	o := outline{Version: outlineVersion, Until: until, Alone: alone}
+func newLayout(until int64, alone int, batches []batch) batchLayout {
+	o := batchLayout{Version: layoutVersion, Until: until, Alone: alone}
 	for _, b := range batches {
 		if n := len(o.Batches); n == 0 || o.Batches[n-1].Separator != b.separator {
-			o.Batches = append(o.Batches, sameSeparator{Separator: b.separator})
+			o.Batches = append(o.Batches, batchRun{Separator: b.separator})
 		}
 		same := &o.Batches[len(o.Batches)-1]
 		same.Ranges = append(same.Ranges, [3]int64{b.first, b.last, b.time})
@@ -64,7 +64,7 @@ func newOutline(until int64, alone int, batches []batch) outline {
 	return o
 }
 
-func (o outline) batches() (all []batch) {
+func (o batchLayout) batches() (all []batch) {
 	for _, same := range o.Batches {
 		for _, r := range same.Ranges {
 			all = append(all, batch{first: r[0], last: r[1], time: r[2], separator: same.Separator})
@@ -73,7 +73,7 @@ func (o outline) batches() (all []batch) {
 	return all
 }
 
-func (o outline) String() string {
+func (o batchLayout) String() string {
 	var b strings.Builder
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
@@ -83,17 +83,17 @@ func (o outline) String() string {
 
 // parseLayout parses the layout in a committed offset's metadata. Metadata in any other format
 // was written with batching off, or by another program.
-func parseOutline(metadata string) (outline, error) {
-	unknown := outline{Alone: aloneLimit}
+func parseLayout(metadata string) (batchLayout, error) {
+	unknown := batchLayout{Alone: aloneLimit}
 	if !strings.HasPrefix(metadata, `{"fairlead":`) {
 		return unknown, nil
 	}
-	var o outline
+	var o batchLayout
 	d := json.NewDecoder(bytes.NewReader([]byte(metadata)))
 	err := d.Decode(&o)
 	switch {
-	case err == nil && o.Version != outlineVersion:
-		return unknown, fmt.Errorf("the group's offsets use batch format version %d, but this node supports version %d; upgrade the adapter", o.Version, outlineVersion)
+	case err == nil && o.Version != layoutVersion:
+		return unknown, fmt.Errorf("the group's offsets use batch format version %d, but this node supports version %d; upgrade the adapter", o.Version, layoutVersion)
 	case err == nil:
 		err = o.check()
 	}
@@ -103,7 +103,7 @@ func parseOutline(metadata string) (outline, error) {
 	return o, nil
 }
 
-func (o outline) check() error {
+func (o batchLayout) check() error {
 	next := int64(0)
 	for _, b := range o.batches() {
 		if b.first < next || b.last < b.first || b.separator == "" {

@@ -65,7 +65,7 @@ func (b *broker) Fetch(ctx context.Context, place string) (*mq.Message, error) {
 		return nil, err
 	}
 	defer c.Close()
-	p := &piece{batch: wanted}
+	p := &recordGroup{batch: wanted}
 	for {
 		fetched := c.PollRecords(ctx, 0)
 		if err := fetched.Err(); err != nil {

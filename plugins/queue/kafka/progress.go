@@ -12,14 +12,14 @@ import (
 )
 
 // commitRetryDelay is the delay before a failed commit is retried.
-const commitAgain = 250 * time.Millisecond
+const commitRetryDelay = 250 * time.Millisecond
 
 // noOffset means that the group has no committed offset for a partition.
 const noOffset = -1
 
 // partitionState tracks a partition that the receiver reads.
-type part struct {
-	*division
+type partitionState struct {
+	*batcher
 	ctx  context.Context // canceled once another consumer may own the partition
 	lose context.CancelFunc
 	// read is the offset after the last record that was read.
@@ -42,8 +42,8 @@ type part struct {
 
 // message is a message from the batcher whose offset is not committed yet.
 type message struct {
-	*piece
-	part *part
+	*recordGroup
+	part *partitionState
 	size int
 	// offered: Next has returned the message. settled: the offset after the message may be
 	// committed. committed: that offset is committed. released: the message no longer counts as
@@ -55,8 +55,8 @@ type message struct {
 
 // newPartitionState returns the state of a partition, given its committed offset and layout. end
 // is the partition's end offset.
-func (r *receiver) newPart(batch *Batch, offset int64, o outline, end int64) *part {
-	p := &part{division: newDivision(batch, o, end), read: offset, next: offset, committed: offset}
+func (r *receiver) newPartitionState(batch *Batch, offset int64, o batchLayout, end int64) *partitionState {
+	p := &partitionState{batcher: newBatcher(batch, o, end), read: offset, next: offset, committed: offset}
 	p.ctx, p.lose = context.WithCancel(r.over)
 	switch {
 	case offset == noOffset:
@@ -73,8 +73,8 @@ func (r *receiver) newPart(batch *Batch, offset int64, o outline, end int64) *pa
 }
 
 // make registers a message.
-func (p *part) make(made *piece) *message {
-	m := &message{piece: made, part: p}
+func (p *partitionState) make(made *recordGroup) *message {
+	m := &message{recordGroup: made, part: p}
 	for _, r := range made.records {
 		m.size += len(r.Value)
 	}
@@ -86,7 +86,7 @@ func (p *part) make(made *piece) *message {
 }
 
 // holdForLayout queues m if it must wait until the layout is stored, and reports whether it did.
-func (p *part) store(m *message) bool {
+func (p *partitionState) holdForLayout(m *message) bool {
 	if m.isStored && p.marked && len(p.unstored) == 0 {
 		return false
 	}
@@ -95,7 +95,7 @@ func (p *part) store(m *message) bool {
 }
 
 // advance moves next past settled messages.
-func (p *part) advance() {
+func (p *partitionState) advance() {
 	n := 0
 	for n < len(p.open) && p.open[n].settled {
 		p.next = p.open[n].last + 1
@@ -106,10 +106,12 @@ func (p *part) advance() {
 	p.open = p.open[n:]
 }
 
-func (p *part) isDue() bool { return p.next > p.committed || len(p.unstored) > 0 || p.changed }
+func (p *partitionState) isDue() bool {
+	return p.next > p.committed || len(p.unstored) > 0 || p.changed
+}
 
 // layout returns the metadata to commit with the next offset, or "" if none is needed.
-func (p *part) outline() string {
+func (p *partitionState) layout() string {
 	var batches []batch
 	for _, m := range p.open {
 		if m.separator != "" {
@@ -117,18 +119,18 @@ func (p *part) outline() string {
 		}
 	}
 	batches = append(batches, p.stored...)
-	if p.with != nil {
-		return newOutline(p.until, p.alone, batches).String()
+	if p.cfg != nil {
+		return newLayout(p.until, p.alone, batches).String()
 	}
 	if len(batches) == 0 {
 		return ""
 	}
-	return newOutline(p.until, aloneLimit, batches).String()
+	return newLayout(p.until, aloneLimit, batches).String()
 }
 
 // offsetCommit is a pending commit for one partition.
-type commitment struct {
-	part     *part
+type offsetCommit struct {
+	part     *partitionState
 	offset   int64
 	epoch    int32
 	metadata string
@@ -137,7 +139,7 @@ type commitment struct {
 }
 
 // committer commits offsets.
-type committer func(ctx context.Context, due map[int32]commitment) (*kmsg.OffsetCommitResponse, error)
+type committer func(ctx context.Context, due map[int32]offsetCommit) (*kmsg.OffsetCommitResponse, error)
 
 // commit commits offsets whenever any are due. Commits are idempotent, so it retries after an
 // indeterminate result.
@@ -158,7 +160,7 @@ func (r *receiver) commit() {
 			case errors.Is(err, kerr.OffsetMetadataTooLarge):
 				r.end(fmt.Errorf("the broker cannot store the batch boundaries; set its offset.metadata.max.bytes to 4096: %w", err))
 			}
-			pause := time.NewTimer(commitAgain)
+			pause := time.NewTimer(commitRetryDelay)
 			select {
 			case <-pause.C:
 			case <-r.over.Done():
@@ -168,20 +170,20 @@ func (r *receiver) commit() {
 	}
 }
 
-func (r *receiver) due() map[int32]commitment {
+func (r *receiver) due() map[int32]offsetCommit {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	due := map[int32]commitment{}
+	due := map[int32]offsetCommit{}
 	for n, p := range r.parts {
 		if p.isDue() {
-			due[n] = commitment{part: p, offset: p.next, epoch: p.epoch, metadata: p.outline(), stores: len(p.unstored)}
+			due[n] = offsetCommit{part: p, offset: p.next, epoch: p.epoch, metadata: p.layout(), stores: len(p.unstored)}
 			p.changed = false
 		}
 	}
 	return due
 }
 
-func (r *receiver) commitOnce(due map[int32]commitment) error {
+func (r *receiver) commitOnce(due map[int32]offsetCommit) error {
 	ctx, cancel := context.WithTimeout(r.over, r.timeout)
 	defer cancel()
 	answer, err := r.commitOffsets(ctx, due)
@@ -211,7 +213,7 @@ func (r *receiver) commitOnce(due map[int32]commitment) error {
 }
 
 // committedLocked records a successful commit and returns the messages that it settles.
-func (r *receiver) committedLocked(c commitment) (settled []*message) {
+func (r *receiver) committedLocked(c offsetCommit) (settled []*message) {
 	p := c.part
 	p.committed, p.marked = c.offset, true
 	if c.stores > 0 {
@@ -232,7 +234,7 @@ func (r *receiver) committedLocked(c commitment) (settled []*message) {
 
 // stillOwned reports whether a partition's offset may be committed. A late commit for a lost
 // partition could rewind the new owner's offset.
-func (r *receiver) stillOwned(number int32, c commitment) bool {
+func (r *receiver) stillOwned(number int32, c offsetCommit) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return c.part != nil && r.parts[number] == c.part

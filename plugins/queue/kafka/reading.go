@@ -13,7 +13,7 @@ import (
 // read polls records and groups them into messages whenever there is room.
 func (r *receiver) read() {
 	for r.awaitRoom() {
-		r.divide(time.Time{})
+		r.formMessages(time.Time{})
 		if !r.hasRoom() {
 			continue
 		}
@@ -21,7 +21,7 @@ func (r *receiver) read() {
 			r.end(err)
 			return
 		}
-		r.divide(time.Now())
+		r.formMessages(time.Now())
 	}
 }
 
@@ -46,14 +46,14 @@ func (r *receiver) hasRoom() bool {
 }
 
 func (r *receiver) hasRoomLocked() bool {
-	return r.held < r.most && (r.batch == nil || r.heldBytes < maxHeldBytes)
+	return r.held < r.limit && (r.batch == nil || r.heldBytes < maxHeldBytes)
 }
 
 // poll fetches records, waiting no longer than until the first partial batch is due.
 func (r *receiver) poll() error {
-	ctx, cancel, most := r.reading, context.CancelFunc(func() {}), r.most
+	ctx, cancel, limit := r.reading, context.CancelFunc(func() {}), r.limit
 	if r.batch != nil {
-		most = r.batch.Messages
+		limit = r.batch.Messages
 		if due := r.firstDue(); !due.IsZero() {
 			ctx, cancel = context.WithDeadline(ctx, due)
 			if !time.Now().Before(due) {
@@ -62,7 +62,7 @@ func (r *receiver) poll() error {
 		}
 	}
 	defer cancel()
-	fetched := r.c.PollRecords(ctx, most)
+	fetched := r.c.PollRecords(ctx, limit)
 	defer r.c.AllowRebalance() // deferred so that the assignment cannot change while the records are added
 	if err := fetched.Err(); err != nil {
 		if r.reading.Err() != nil || errors.Is(err, context.DeadlineExceeded) && ctx != nil && ctx.Err() != nil {
@@ -103,7 +103,7 @@ func (r *receiver) add(now time.Time, number int32, records []*kgo.Record) {
 	if p != nil && records[0].Offset < p.read {
 		// The topic was recreated or truncated. Earlier messages can no longer be settled.
 		unsettled = r.loseLocked(number)
-		p = r.newPart(r.batch, noOffset, outline{}, 0)
+		p = r.newPartitionState(r.batch, noOffset, batchLayout{}, 0)
 		r.parts[number] = p
 	}
 	if p != nil {
@@ -117,20 +117,20 @@ func (r *receiver) add(now time.Time, number int32, records []*kgo.Record) {
 
 // formMessages groups the fetched records into messages. If now is zero, partial batches are not
 // flushed.
-func (r *receiver) divide(now time.Time) {
+func (r *receiver) formMessages(now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	made, due := false, false
 	for _, p := range r.parts {
 		for r.hasRoomLocked() {
-			next := p.division.next(now)
+			next := p.batcher.next(now)
 			if next == nil {
 				break
 			}
 			m := p.make(next)
 			r.held++
 			r.heldBytes += m.size
-			if p.store(m) {
+			if p.holdForLayout(m) {
 				due = true
 				continue
 			}

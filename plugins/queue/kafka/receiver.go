@@ -22,7 +22,7 @@ type receiver struct {
 	topic         string
 	timeout       time.Duration
 	batch         *Batch // nil if batching is off
-	most          int
+	limit         int
 
 	over context.Context // canceled when the receiver is lost
 	end  context.CancelCauseFunc
@@ -36,7 +36,7 @@ type receiver struct {
 	roomCh, readyCh, dueCh chan struct{}
 
 	mu    sync.Mutex
-	parts map[int32]*part
+	parts map[int32]*partitionState
 	// ready holds the messages waiting for Next.
 	ready []*message
 	// held and heldBytes count the messages that are formed and not yet released.
@@ -47,18 +47,18 @@ type receiver struct {
 const maxHeldBytes = 64 << 20
 
 var (
-	errTaken  = errors.New("the partition was reassigned to another consumer in the group, which may receive the message again")
-	errClosed = errors.New("closed")
+	errReassigned = errors.New("the partition was reassigned to another consumer in the group, which may receive the message again")
+	errClosed     = errors.New("closed")
 )
 
 // Receive implements mq.Broker.
-func (b *broker) Receive(ctx context.Context, most int, _ bool) (mq.Receiver, error) {
+func (b *broker) Receive(ctx context.Context, limit int, _ bool) (mq.Receiver, error) {
 	r := &receiver{
-		topic: b.cfg.Topic, timeout: b.cfg.Servers.Timeout, batch: b.cfg.Batch, most: most, parts: map[int32]*part{},
+		topic: b.cfg.Topic, timeout: b.cfg.Servers.Timeout, batch: b.cfg.Batch, limit: limit, parts: map[int32]*partitionState{},
 		roomCh: make(chan struct{}, 1), readyCh: make(chan struct{}, 1), dueCh: make(chan struct{}, 1),
 	}
 	if r.batch != nil {
-		r.most = min(most, batchLimit)
+		r.limit = min(limit, batchLimit)
 	}
 	r.over, r.end = context.WithCancelCause(context.WithoutCancel(ctx))
 	r.reading, r.stopReading = context.WithCancel(r.over)
@@ -68,7 +68,7 @@ func (b *broker) Receive(ctx context.Context, most int, _ bool) (mq.Receiver, er
 	}
 	open := b.join
 	if b.cfg.Alone {
-		open = b.readAlone
+		open = b.readStandalone
 	}
 	// Skip the records of aborted transactions.
 	if err := open(ctx, r, kgo.ConsumeResetOffset(from), kgo.FetchIsolationLevel(kgo.ReadCommitted())); err != nil {
@@ -173,12 +173,12 @@ func (r *receiver) accept(m *message, done func(error)) {
 }
 
 // lossOf returns the reason why a partition's messages can no longer be settled, or nil.
-func (r *receiver) lossOf(p *part) error {
+func (r *receiver) lossOf(p *partitionState) error {
 	switch {
 	case r.over.Err() != nil:
 		return context.Cause(r.over)
 	case p.ctx.Err() != nil:
-		return errTaken
+		return errReassigned
 	}
 	return nil
 }

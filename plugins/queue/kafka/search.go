@@ -34,11 +34,11 @@ type Search struct {
 	token chan struct{}
 
 	mu      sync.Mutex
-	waiting []*wanted
+	waiting []*query
 }
 
 // query is a pending search for one message.
-type wanted struct {
+type query struct {
 	id     string
 	since  time.Time
 	doneCh chan struct{}
@@ -55,7 +55,7 @@ func NewSearch(cfg Config, final bool) *Search {
 // Find reports whether the topic contains the message with this ID, which was created at made.
 // Concurrent calls share one scan.
 func (s *Search) Find(ctx context.Context, id string, made time.Time) (sdk.Arrival, error) {
-	w := &wanted{id: id, since: made.Add(-clockSlack), doneCh: make(chan struct{})}
+	w := &query{id: id, since: made.Add(-clockSlack), doneCh: make(chan struct{})}
 	s.mu.Lock()
 	s.waiting = append(s.waiting, w)
 	s.mu.Unlock()
@@ -78,10 +78,10 @@ func (s *Search) Find(ctx context.Context, id string, made time.Time) (sdk.Arriv
 }
 
 // find answers all queries with one scan.
-func (s *Search) find(ctx context.Context, all []*wanted) {
+func (s *Search) find(ctx context.Context, all []*query) {
 	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
 	defer cancel()
-	byID, since := map[string]*wanted{}, all[0].since
+	byID, since := map[string]*query{}, all[0].since
 	for _, w := range all {
 		byID[w.id], w.answer = w, sdk.Unknown
 		if w.since.Before(since) {

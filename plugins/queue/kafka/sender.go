@@ -18,7 +18,7 @@ import (
 // batchBytes is an upper bound on the record batch overhead for a single message.
 const batchBytes = 256
 
-var errGivenUp = errors.New("no confirmation from the broker: the connection was closed")
+var errAbandoned = errors.New("no confirmation from the broker: the connection was closed")
 
 // sender produces to one topic. The client is idempotent, and waits for all in-sync replicas.
 type sender struct {
@@ -30,10 +30,10 @@ type sender struct {
 	life context.Context
 	end  context.CancelFunc
 	// started tracks the messages passed to Start.
-	started sends
+	started asyncSends
 }
 
-var _ mq.Starter = (*sender)(nil)
+var _ mq.AsyncSender = (*sender)(nil)
 
 // Send implements mq.Broker.
 func (b *broker) Send(ctx context.Context, to mq.Target) (mq.Sender, error) {
@@ -111,7 +111,7 @@ func (s *sender) produce(ctx context.Context, r *kgo.Record) error {
 	case err := <-doneCh:
 		return err
 	case <-s.life.Done():
-		return errGivenUp
+		return errAbandoned
 	case <-ctx.Done():
 		return fmt.Errorf("no confirmation from the broker: %w", ctx.Err())
 	}
@@ -121,7 +121,7 @@ func (s *sender) produce(ctx context.Context, r *kgo.Record) error {
 func (s *sender) Publish(ctx context.Context, m *mq.Message) error {
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
-	return s.result(m, s.produce(ctx, sent(m, s.topic)))
+	return s.result(m, s.produce(ctx, toRecord(m, s.topic)))
 }
 
 // Start implements mq.AsyncSender.
@@ -130,7 +130,7 @@ func (s *sender) Start(m *mq.Message, done func(error)) bool {
 	if one == nil {
 		return false
 	}
-	s.c.Produce(s.life, sent(m, s.topic), func(_ *kgo.Record, err error) { one.end(s.result(m, err)) })
+	s.c.Produce(s.life, toRecord(m, s.topic), func(_ *kgo.Record, err error) { one.end(s.result(m, err)) })
 	return true
 }
 

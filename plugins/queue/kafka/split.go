@@ -14,14 +14,14 @@ import (
 )
 
 // MaxSplit is the maximum size of a message that can be split, in bytes.
-const MostSplit = 64 << 20
+const MaxSplit = 64 << 20
 
 // maxRecords limits the records per message, so that a transaction finishes within its timeout.
-const mostRecords = 1_000_000
+const maxRecords = 1_000_000
 
 // splitMessage is a message to be sent as several records. The records are built lazily, because
 // there can be a million of them.
-type pieces struct {
+type splitMessage struct {
 	// whole holds the key and headers that all records share.
 	whole     *kgo.Record
 	id        string
@@ -30,8 +30,8 @@ type pieces struct {
 	count     int
 }
 
-func split(m *mq.Message, topic, separator string) *pieces {
-	p := &pieces{whole: sent(m, topic), id: m.ID, separator: []byte(separator)}
+func split(m *mq.Message, topic, separator string) *splitMessage {
+	p := &splitMessage{whole: toRecord(m, topic), id: m.ID, separator: []byte(separator)}
 	p.whole.Partition = partitionSeed(m.ID)
 	p.body = bytes.TrimSuffix(m.Body, p.separator)
 	p.count = bytes.Count(p.body, p.separator) + 1
@@ -39,7 +39,7 @@ func split(m *mq.Message, topic, separator string) *pieces {
 }
 
 // values returns the values of the records.
-func (p *pieces) values() iter.Seq[[]byte] {
+func (p *splitMessage) values() iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		rest, more := p.body, true
 		for more {
@@ -52,11 +52,11 @@ func (p *pieces) values() iter.Seq[[]byte] {
 	}
 }
 
-// allocChunk is the number of records allocated at a time.
-const allocated = 1024
+// allocChunk is the number of records allocChunk at a time.
+const allocChunk = 1024
 
 // records yields the records, each with its own ID.
-func (p *pieces) records() iter.Seq[*kgo.Record] {
+func (p *splitMessage) records() iter.Seq[*kgo.Record] {
 	return func(yield func(*kgo.Record) bool) {
 		var records []kgo.Record
 		var headers []kgo.RecordHeader
@@ -64,7 +64,7 @@ func (p *pieces) records() iter.Seq[*kgo.Record] {
 		number := 0
 		for value := range p.values() {
 			if len(records) == cap(records) {
-				n := min(allocated, p.count-number)
+				n := min(allocChunk, p.count-number)
 				records = make([]kgo.Record, 0, n)
 				headers = make([]kgo.RecordHeader, 0, n*len(p.whole.Headers))
 				ids = make([]byte, 0, n*(len(p.id)+9))
@@ -89,9 +89,9 @@ func (p *pieces) records() iter.Seq[*kgo.Record] {
 }
 
 // check returns an error if there are too many records or one exceeds the topic's size limit.
-func (p *pieces) check(limit int64) error {
-	if p.count > mostRecords {
-		return sdk.Permanent(fmt.Errorf("the message has %d records, but the limit is %d; nothing was sent", p.count, mostRecords))
+func (p *splitMessage) check(limit int64) error {
+	if p.count > maxRecords {
+		return sdk.Permanent(fmt.Errorf("the message has %d records, but the limit is %d; nothing was sent", p.count, maxRecords))
 	}
 	if limit <= 0 {
 		return nil
@@ -119,20 +119,20 @@ func partitionSeed(id string) int32 {
 
 // messagePartitioner sends all records of a keyless message to one partition, which preserves
 // their order. Records with a key use the standard partitioner.
-type together struct{ byKey kgo.Partitioner }
+type messagePartitioner struct{ byKey kgo.Partitioner }
 
 // ForTopic implements kgo.Partitioner.
-func (p together) ForTopic(topic string) kgo.TopicPartitioner {
-	return togetherInTopic{p.byKey.ForTopic(topic)}
+func (p messagePartitioner) ForTopic(topic string) kgo.TopicPartitioner {
+	return messageTopicPartitioner{p.byKey.ForTopic(topic)}
 }
 
-type togetherInTopic struct{ byKey kgo.TopicPartitioner }
+type messageTopicPartitioner struct{ byKey kgo.TopicPartitioner }
 
 // RequiresConsistency implements kgo.TopicPartitioner.
-func (togetherInTopic) RequiresConsistency(*kgo.Record) bool { return true }
+func (messageTopicPartitioner) RequiresConsistency(*kgo.Record) bool { return true }
 
 // Partition implements kgo.TopicPartitioner. Record.Partition holds the message's partitionSeed.
-func (p togetherInTopic) Partition(r *kgo.Record, n int) int {
+func (p messageTopicPartitioner) Partition(r *kgo.Record, n int) int {
 	if len(r.Key) > 0 {
 		return p.byKey.Partition(r, n)
 	}

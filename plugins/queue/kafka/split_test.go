@@ -15,7 +15,7 @@ import (
 func TestSplitAtSeparators(t *testing.T) {
 	for body, want := range map[string][]string{
 		"": {""}, "a": {"a"}, "a\n": {"a"}, "a\nb": {"a", "b"}, "a\n\nb\n": {"a", "", "b"}, "\n": {""}, "\n\n": {"", ""},
-		strings.Repeat("x\n", 2*allocated+1): slices.Repeat([]string{"x"}, 2*allocated+1),
+		strings.Repeat("x\n", 2*allocChunk+1): slices.Repeat([]string{"x"}, 2*allocChunk+1),
 	} {
 		p := split(&mq.Message{ID: "id", Body: []byte(body)}, "orders", "\n")
 		var got, ids []string
@@ -32,11 +32,11 @@ func TestSplitAtSeparators(t *testing.T) {
 }
 
 func TestSplitAllocatesLazily(t *testing.T) {
-	m := &mq.Message{ID: "id", Body: bytes.Repeat([]byte("\n"), MostSplit)}
+	m := &mq.Message{ID: "id", Body: bytes.Repeat([]byte("\n"), MaxSplit)}
 	if err := split(m, "orders", "\n").check(1000); !sdk.IsPermanent(err) {
-		t.Errorf("%d records: got %v, want a permanent error", MostSplit, err)
+		t.Errorf("%d records: got %v, want a permanent error", MaxSplit, err)
 	}
-	m.Body = m.Body[:mostRecords]
+	m.Body = m.Body[:maxRecords]
 	p := split(m, "orders", "\n")
 	if err := p.check(1000); err != nil {
 		t.Fatal(err)
@@ -45,7 +45,7 @@ func TestSplitAllocatesLazily(t *testing.T) {
 	runtime.ReadMemStats(&before)
 	n := 0
 	for range p.records() {
-		if n++; n == 10*allocated {
+		if n++; n == 10*allocChunk {
 			break
 		}
 	}

@@ -8,7 +8,7 @@ import (
 )
 
 // asyncSends tracks messages in flight without a goroutine for each.
-type sends struct {
+type asyncSends struct {
 	wg sync.WaitGroup // for watch
 
 	mu   sync.Mutex
@@ -30,7 +30,7 @@ func (s *send) end(err error) {
 }
 
 // add registers a send. It returns nil if the connection is closed.
-func (s *sends) add(done func(error)) *send {
+func (s *asyncSends) add(done func(error)) *send {
 	one := &send{since: time.Now(), done: done}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -44,7 +44,7 @@ func (s *sends) add(done func(error)) *send {
 // watch closes the connection if a send times out, because the client would wait forever for a
 // record that may have reached the broker. Once the connection is closed, watch fails all
 // remaining sends.
-func (s *sends) watch(life context.Context, giveUp func(), timeout time.Duration) {
+func (s *asyncSends) watch(life context.Context, giveUp func(), timeout time.Duration) {
 	ticker := time.NewTicker(min(timeout, time.Second))
 	defer ticker.Stop()
 	for {
@@ -55,7 +55,7 @@ func (s *sends) watch(life context.Context, giveUp func(), timeout time.Duration
 			s.over, s.all = true, nil
 			s.mu.Unlock()
 			for _, one := range left {
-				one.end(errGivenUp)
+				one.end(errAbandoned)
 			}
 			return
 		case <-ticker.C:
@@ -67,7 +67,7 @@ func (s *sends) watch(life context.Context, giveUp func(), timeout time.Duration
 }
 
 // isOverdue removes completed sends and reports whether the oldest remaining one has timed out.
-func (s *sends) isOverdue(timeout time.Duration) bool {
+func (s *asyncSends) isOverdue(timeout time.Duration) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	left := s.all[:0]

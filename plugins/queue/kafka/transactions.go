@@ -26,19 +26,19 @@ type splitter struct {
 	wg        sync.WaitGroup
 
 	mu      sync.Mutex
-	waiting []*bundle // for the next transaction
+	waiting []*queuedMessage // for the next transaction
 	over    bool
 	wakeCh  chan struct{} // capacity 1; signaled when waiting changes
 }
 
 // queuedMessage is a message waiting for a transaction.
-type bundle struct {
-	*pieces
+type queuedMessage struct {
+	*splitMessage
 	size int
 	done func(error)
 }
 
-var _ mq.Starter = (*splitter)(nil)
+var _ mq.AsyncSender = (*splitter)(nil)
 
 // transactional returns the client options for transactions. A new client with the same ID ends
 // any transaction that this one left open. Otherwise the transaction stays open until its
@@ -46,7 +46,7 @@ var _ mq.Starter = (*splitter)(nil)
 func transactional(id string, timeout time.Duration) []kgo.Opt {
 	return []kgo.Opt{
 		kgo.TransactionalID(id), kgo.TransactionTimeout(3 * timeout),
-		kgo.RecordPartitioner(together{kgo.StickyKeyPartitioner(nil)}),
+		kgo.RecordPartitioner(messagePartitioner{kgo.StickyKeyPartitioner(nil)}),
 	}
 }
 
@@ -80,7 +80,7 @@ func (t *splitter) Start(m *mq.Message, done func(error)) bool { return t.add(m,
 
 // add queues a message. If it returns an error, nothing is sent and done is not called.
 func (t *splitter) add(m *mq.Message, done func(error)) error {
-	b := &bundle{pieces: split(m, t.topic, t.separator), size: len(m.Body), done: done}
+	b := &queuedMessage{splitMessage: split(m, t.topic, t.separator), size: len(m.Body), done: done}
 	if err := b.check(t.sender.Largest()); err != nil {
 		return err
 	}
@@ -105,7 +105,7 @@ func (t *splitter) run() {
 				if len(all) == 0 {
 					break
 				}
-				t.carry(all)
+				t.sendAll(all)
 			}
 		case <-t.life.Done():
 		}
@@ -123,7 +123,7 @@ func (t *splitter) run() {
 }
 
 // next takes the messages for the next transaction.
-func (t *splitter) next() []*bundle {
+func (t *splitter) next() []*queuedMessage {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	n, size := 0, 0
@@ -138,11 +138,11 @@ func (t *splitter) next() []*bundle {
 
 // sendAll sends messages in one transaction. If the topic rejects a record, it retries each
 // message in its own transaction.
-func (t *splitter) carry(all []*bundle) {
+func (t *splitter) sendAll(all []*queuedMessage) {
 	err := t.transact(all)
 	if sdk.IsPermanent(err) && len(all) > 1 {
 		for _, b := range all {
-			b.done(t.transact([]*bundle{b}))
+			b.done(t.transact([]*queuedMessage{b}))
 		}
 		return
 	}
@@ -153,7 +153,7 @@ func (t *splitter) carry(all []*bundle) {
 
 // transact runs one transaction. An unclassified error means that it may have committed. After
 // any other error, it did not.
-func (t *splitter) transact(all []*bundle) error {
+func (t *splitter) transact(all []*queuedMessage) error {
 	ctx, cancel := context.WithTimeout(t.life, t.timeout)
 	defer cancel()
 	err := t.c.BeginTransaction()
@@ -186,7 +186,7 @@ func (t *splitter) transact(all []*bundle) error {
 }
 
 // produceAll waits for the result of every record and returns the first error.
-func (t *splitter) produceAll(ctx context.Context, all []*bundle) error {
+func (t *splitter) produceAll(ctx context.Context, all []*queuedMessage) error {
 	var mu sync.Mutex
 	var first error
 	left := 0

@@ -16,11 +16,11 @@ type Broker interface {
 	// Receive starts consuming the location's queue, with at most limit unsettled messages. If
 	// ordered is set, no other consumer may get the next message until the current one is
 	// settled. Receive fails if the broker cannot guarantee this.
-	Receive(ctx context.Context, most int, ordered bool) (Receiver, error)
+	Receive(ctx context.Context, limit int, ordered bool) (Receiver, error)
 	// Send opens a connection for publishing to one target.
 	Send(ctx context.Context, to Target) (Sender, error)
 	// Shelf opens a Browser on a queue.
-	Shelf(ctx context.Context, queue string) (Shelf, error)
+	Shelf(ctx context.Context, queue string) (Browser, error)
 	// Look describes the target without changing anything.
 	Look(ctx context.Context, at Target) (string, error)
 }
@@ -70,7 +70,7 @@ type Sender interface {
 
 // Browser scans a queue. A message returned by Next is hidden from other consumers until it is
 // requeued or the browser is closed.
-type Shelf interface {
+type Browser interface {
 	// Next returns the next message, or nil if none is available.
 	Next(ctx context.Context) (*Message, error)
 	// Accept removes a message from the queue, as Receiver does.

@@ -31,7 +31,7 @@ type delivery struct {
 	// settled is set once the broker has confirmed the acknowledgment.
 	settled atomic.Bool
 	// deadLettered is set once the dead-letter queue has the message. Only settle uses it.
-	buried bool
+	deadLettered bool
 }
 
 func (ses *session) delivery(m *Message) *delivery {
@@ -56,7 +56,7 @@ func (s *Source) key(m *Message) (key string, anonymous bool) {
 		id = Text(m.Headers[s.cfg.IDHeader])
 	}
 	if id != "" {
-		return keyID + valid(id), false
+		return keyID + validUTF8(id), false
 	}
 	return keyNone + uuid.Must(uuid.NewV7()).String(), true
 }
@@ -75,7 +75,7 @@ func (m *Message) open(context.Context) (*sdk.Content, error) {
 	if m.Unfit != nil {
 		return nil, sdk.Permanent(m.Unfit)
 	}
-	part := sdk.Part{Name: Text(m.Headers[headerPartName]), ContentType: valid(m.ContentType), Reader: bytes.NewReader(m.Body)}
+	part := sdk.Part{Name: Text(m.Headers[headerPartName]), ContentType: validUTF8(m.ContentType), Reader: bytes.NewReader(m.Body)}
 	return &sdk.Content{
 		Parts: func(yield func(sdk.Part, error) bool) { yield(part, nil) },
 		Close: func() error { return nil },
@@ -149,11 +149,11 @@ func (d *delivery) suspend(ctx context.Context) error {
 	if d.ses.s.cfg.DeadLetters == "" {
 		return d.ses.in.Reject(ctx, d.m)
 	}
-	if !d.buried {
-		if err := d.ses.s.letters.publish(ctx, deadLetter(d.item.Key, d.m, sdk.Reason(ctx))); err != nil {
+	if !d.deadLettered {
+		if err := d.ses.s.deadLetterOut.publish(ctx, deadLetter(d.item.Key, d.m, sdk.Reason(ctx))); err != nil {
 			return fmt.Errorf("dead letter: %w", err)
 		}
-		d.buried = true
+		d.deadLettered = true
 	}
 	return d.ses.in.Accept(ctx, d.m)
 }
@@ -181,7 +181,7 @@ func deadLetter(key string, m *Message, reason string) *Message {
 }
 
 // restore returns the original message of a dead letter.
-func revived(dead *Message) *Message {
+func restore(dead *Message) *Message {
 	m := *dead
 	m.Headers = maps.Clone(dead.Headers)
 	m.ID, m.Destination = Text(dead.Headers[headerDeadID]), Text(dead.Headers[headerDeadFrom])

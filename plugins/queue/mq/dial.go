@@ -78,7 +78,7 @@ func (s Servers) DialOne(ctx context.Context, network, address string) (net.Conn
 	if err != nil {
 		return nil, err
 	}
-	c = bounded{sdk.Guard(ctx, c), s.Timeout}
+	c = deadlineConn{sdk.Guard(ctx, c), s.Timeout}
 	if !s.TLS {
 		return c, nil
 	}
@@ -109,13 +109,13 @@ func (s Servers) DialOne(ctx context.Context, network, address string) (net.Conn
 
 // deadlineConn sets a deadline on every write, because a broker that blocks publishers stops
 // reading.
-type bounded struct {
+type deadlineConn struct {
 	net.Conn
 	timeout time.Duration
 }
 
 // Write implements net.Conn.
-func (b bounded) Write(p []byte) (int, error) {
+func (b deadlineConn) Write(p []byte) (int, error) {
 	if err := b.SetWriteDeadline(time.Now().Add(b.timeout)); err != nil {
 		return 0, err
 	}

@@ -17,9 +17,9 @@ import (
 const (
 	// browserIdle is how long an idle browser stays open so that the next search can reuse it.
 	// During that time the dead letters it holds are hidden from other consumers.
-	shelfIdle = 5 * time.Second
+	browserIdle = 5 * time.Second
 	// maxIndexed is the maximum size of the dead-letter index. Each entry takes about 200 bytes.
-	maxGraves = 100_000
+	maxIndexed = 100_000
 	// renewAfter is the delivery count at which a dead letter is replaced by a fresh copy. A
 	// search counts as a delivery of every dead letter it passes, and brokers drop messages at a
 	// delivery limit (20 by default for RabbitMQ 4 quorum queues).
@@ -29,14 +29,14 @@ const (
 // deadLetterIndex finds dead letters by the key of the original message. A queue can only be
 // read from the front, so a search holds all messages ahead of the one it wants, unacknowledged,
 // and indexes them without their content. Consecutive searches read the queue only once.
-type graves struct {
+type deadLetterIndex struct {
 	source *Source
 	// token is held during a search.
 	token chan struct{}
 
 	// Guarded by token:
-	shelf Shelf
-	at    map[string]*Message // held messages by key, without headers and body
+	browser Browser
+	at      map[string]*Message // held messages by key, without headers and body
 
 	mu   sync.Mutex
 	idle *time.Timer
@@ -50,11 +50,11 @@ func (s *Source) Recall(ctx context.Context, key string) (sdk.Delivery, error) {
 	if s.cfg.DeadLetters == "" {
 		return sdk.Delivery{}, sdk.Permanent(errors.New("cannot resume the message because the location has no dead_letter_queue"))
 	}
-	m, err := s.graves.find(ctx, key)
+	m, err := s.deadLetters.find(ctx, key)
 	if m == nil && err == nil {
 		// Another node may be holding the dead letters for its own search.
-		if err = sleep(ctx, shelfIdle+time.Second); err == nil {
-			m, err = s.graves.find(ctx, key)
+		if err = sleep(ctx, browserIdle+time.Second); err == nil {
+			m, err = s.deadLetters.find(ctx, key)
 		}
 	}
 	switch {
@@ -63,14 +63,14 @@ func (s *Source) Recall(ctx context.Context, key string) (sdk.Delivery, error) {
 	case m == nil:
 		return sdk.Delivery{}, sdk.Gone(fmt.Errorf("message %s is no longer in queue %q", key, s.cfg.DeadLetters))
 	}
-	m = revived(m)
+	m = restore(m)
 	return sdk.Delivery{
 		Item: itemOf(key, m), Open: m.open,
 		Settle: func(ctx context.Context, v sdk.Verdict) error {
 			if v != sdk.Delivered {
 				return nil // the dead letter stays in its queue
 			}
-			return s.graves.remove(ctx, key)
+			return s.deadLetters.remove(ctx, key)
 		},
 	}, nil
 }
@@ -109,30 +109,30 @@ func sleep(ctx context.Context, d time.Duration) error {
 }
 
 // find returns the dead letter for key, or nil if there is none.
-func (g *graves) find(ctx context.Context, key string) (*Message, error) {
+func (g *deadLetterIndex) find(ctx context.Context, key string) (*Message, error) {
 	release, err := g.acquire(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer release()
-	return g.look(ctx, key)
+	return g.search(ctx, key)
 }
 
 // remove deletes a dead letter. It returns nil if the dead letter does not exist.
-func (g *graves) remove(ctx context.Context, key string) error {
+func (g *deadLetterIndex) remove(ctx context.Context, key string) error {
 	release, err := g.acquire(ctx)
 	if err != nil {
 		return err
 	}
 	defer release()
 	if g.at[key] == nil {
-		if m, err := g.look(ctx, key); m == nil || err != nil {
+		if m, err := g.search(ctx, key); m == nil || err != nil {
 			return err
 		}
 	}
-	err = g.shelf.Accept(ctx, g.at[key])
+	err = g.browser.Accept(ctx, g.at[key])
 	if err != nil {
-		g.shut()
+		g.closeBrowser()
 		return fmt.Errorf("delete dead letter for message %s: %w", key, err)
 	}
 	delete(g.at, key)
@@ -140,40 +140,40 @@ func (g *graves) remove(ctx context.Context, key string) error {
 }
 
 // acquire takes the token and opens the browser if necessary.
-func (g *graves) acquire(ctx context.Context) (release func(), err error) {
+func (g *deadLetterIndex) acquire(ctx context.Context) (release func(), err error) {
 	select {
 	case g.token <- struct{}{}:
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	g.rest(nil)
-	if g.shelf != nil {
+	g.setIdleTimer(nil)
+	if g.browser != nil {
 		select {
-		case <-g.shelf.Lost():
-			g.shut()
+		case <-g.browser.Lost():
+			g.closeBrowser()
 		default:
 		}
 	}
-	if g.shelf == nil {
+	if g.browser == nil {
 		opening, cancel := context.WithTimeout(ctx, g.source.cfg.Timeout)
 		defer cancel()
-		if g.shelf, err = g.source.broker.Shelf(opening, g.source.cfg.DeadLetters); err != nil {
-			g.shelf = nil
+		if g.browser, err = g.source.broker.Shelf(opening, g.source.cfg.DeadLetters); err != nil {
+			g.browser = nil
 			<-g.token
 			return nil, err
 		}
 		g.at = map[string]*Message{}
 	}
 	return func() {
-		if g.shelf != nil {
-			g.rest(time.AfterFunc(shelfIdle, g.close))
+		if g.browser != nil {
+			g.setIdleTimer(time.AfterFunc(browserIdle, g.close))
 		}
 		<-g.token
 	}, nil
 }
 
 // setIdleTimer replaces the timer that closes an idle browser.
-func (g *graves) rest(next *time.Timer) {
+func (g *deadLetterIndex) setIdleTimer(next *time.Timer) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.idle != nil {
@@ -183,26 +183,26 @@ func (g *graves) rest(next *time.Timer) {
 }
 
 // search continues from where the previous search stopped.
-func (g *graves) look(ctx context.Context, key string) (*Message, error) {
+func (g *deadLetterIndex) search(ctx context.Context, key string) (*Message, error) {
 	if m := g.at[key]; m != nil {
 		delete(g.at, key)
-		if err := g.shelf.Return(ctx, m); err != nil {
-			g.shut()
+		if err := g.browser.Return(ctx, m); err != nil {
+			g.closeBrowser()
 			return nil, err
 		}
 	}
 	for {
-		m, err := g.shelf.Next(ctx)
+		m, err := g.browser.Next(ctx)
 		if m == nil || err != nil {
 			if err != nil {
-				g.shut()
+				g.closeBrowser()
 			}
 			return nil, err
 		}
 		found := Text(m.Headers[headerDeadKey])
 		if found != "" && g.hasCopy(ctx, found, m) {
-			if err := g.shelf.Accept(ctx, m); err != nil {
-				g.shut()
+			if err := g.browser.Accept(ctx, m); err != nil {
+				g.closeBrowser()
 				return nil, err
 			}
 			continue
@@ -210,9 +210,9 @@ func (g *graves) look(ctx context.Context, key string) (*Message, error) {
 		if found == "" {
 			found = "?" + fmt.Sprint(len(g.at)) // not ours; it is requeued when the browser closes
 		}
-		if len(g.at) >= maxGraves {
-			g.shut()
-			return nil, fmt.Errorf("queue %q has more than %d messages ahead of this one; remove some of them", g.source.cfg.DeadLetters, maxGraves)
+		if len(g.at) >= maxIndexed {
+			g.closeBrowser()
+			return nil, fmt.Errorf("queue %q has more than %d messages ahead of this one; remove some of them", g.source.cfg.DeadLetters, maxIndexed)
 		}
 		g.at[found] = &Message{Raw: m.Raw, Number: m.Number}
 		if found == key {
@@ -224,7 +224,7 @@ func (g *graves) look(ctx context.Context, key string) (*Message, error) {
 // hasCopy reports whether a dead letter can be deleted because the queue has a copy. The copy is
 // either left over from a crash, or created here because the delivery count has reached
 // renewAfter.
-func (g *graves) hasCopy(ctx context.Context, key string, m *Message) bool {
+func (g *deadLetterIndex) hasCopy(ctx context.Context, key string, m *Message) bool {
 	if was := g.at[key]; was != nil {
 		return was.Number == 0 || was.Number != m.Number
 	}
@@ -233,14 +233,14 @@ func (g *graves) hasCopy(ctx context.Context, key string, m *Message) bool {
 
 // copyToEnd publishes a copy of a dead letter to the end of its queue and reports whether the
 // broker confirmed it. If not, the search continues with the original.
-func (g *graves) copyToEnd(ctx context.Context, m *Message) bool {
+func (g *deadLetterIndex) copyToEnd(ctx context.Context, m *Message) bool {
 	ctx, cancel := context.WithTimeout(ctx, g.source.cfg.Timeout)
 	defer cancel()
 	copied := *m
 	copied.ID = uuid.NewString() // a broker that detects duplicates would confirm the old ID and drop the copy
 	copied.Headers = maps.Clone(m.Headers)
 	maps.DeleteFunc(copied.Headers, func(name string, _ any) bool { return countsDeliveries(name) })
-	err := g.source.letters.publish(ctx, &copied)
+	err := g.source.deadLetterOut.publish(ctx, &copied)
 	if err != nil {
 		g.source.env.Log.Warn("cannot renew dead letter; it will be lost when it reaches the queue's delivery limit",
 			"key", Text(m.Headers[headerDeadKey]), "deliveries", m.Deliveries, "error", err)
@@ -249,17 +249,17 @@ func (g *graves) copyToEnd(ctx context.Context, m *Message) bool {
 }
 
 // closeBrowser closes the browser, which requeues all dead letters.
-func (g *graves) shut() {
-	if g.shelf != nil {
-		g.shelf.Close()
+func (g *deadLetterIndex) closeBrowser() {
+	if g.browser != nil {
+		g.browser.Close()
 	}
-	g.shelf, g.at = nil, nil
+	g.browser, g.at = nil, nil
 }
 
 // close waits for any running search, then closes the browser.
-func (g *graves) close() {
+func (g *deadLetterIndex) close() {
 	g.token <- struct{}{}
 	defer func() { <-g.token }()
-	g.rest(nil)
-	g.shut()
+	g.setIdleTimer(nil)
+	g.closeBrowser()
 }

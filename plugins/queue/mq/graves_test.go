@@ -19,10 +19,10 @@ func dead(key string, number int64) *Message {
 	return &Message{Number: number, Headers: map[string]any{headerDeadKey: key}}
 }
 
-func (q *deadQueue) Shelf(context.Context, string) (Shelf, error) { return q, nil }
-func (q *deadQueue) Return(context.Context, *Message) error       { return nil }
-func (q *deadQueue) Lost() <-chan struct{}                        { return nil }
-func (q *deadQueue) Close()                                       {}
+func (q *deadQueue) Shelf(context.Context, string) (Browser, error) { return q, nil }
+func (q *deadQueue) Return(context.Context, *Message) error         { return nil }
+func (q *deadQueue) Lost() <-chan struct{}                          { return nil }
+func (q *deadQueue) Close()                                         {}
 
 func (q *deadQueue) Next(context.Context) (*Message, error) {
 	if len(q.waiting) == 0 {

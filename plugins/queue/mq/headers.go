@@ -48,7 +48,7 @@ const (
 
 // encode returns the outgoing message without its body. include selects the context properties
 // to send as headers.
-func encode(m *sdk.Message, takes func(name string) bool) (*Message, error) {
+func encode(m *sdk.Message, include func(name string) bool) (*Message, error) {
 	out := &Message{
 		ID: m.ID, ContentType: m.Body().ContentType, Headers: map[string]any{},
 		CorrelationID: m.Context[propCorrelation], ReplyTo: m.Context[propReplyTo],
@@ -78,12 +78,12 @@ func encode(m *sdk.Message, takes func(name string) bool) (*Message, error) {
 		out.TimeToLive = d
 	}
 	for name, value := range m.Context {
-		if !takes(name) {
+		if !include(name) {
 			continue
 		}
 		header, native := strings.CutPrefix(name, propHeader)
 		switch {
-		case native && !strings.HasPrefix(header, headerOwn) && !brokersOwn(header):
+		case native && !strings.HasPrefix(header, headerOwn) && !isBrokerHeader(header):
 			out.Headers[header] = value
 		case !strings.HasPrefix(name, "queue.") && !strings.HasPrefix(name, "fairlead."):
 			out.Headers[headerContext+name] = value
@@ -100,7 +100,7 @@ func encode(m *sdk.Message, takes func(name string) bool) (*Message, error) {
 
 // isBrokerHeader reports whether RabbitMQ uses the header to count deliveries or to record
 // dead-lettering. A forwarded message is a new message and must not inherit that history.
-func brokersOwn(header string) bool {
+func isBrokerHeader(header string) bool {
 	header = strings.ToLower(header)
 	return header == "x-death" || countsDeliveries(header) ||
 		strings.HasPrefix(header, "x-first-death-") || strings.HasPrefix(header, "x-last-death-")
@@ -119,9 +119,9 @@ func decode(m *Message) map[string]string {
 		value := Text(m.Headers[name])
 		property, ours := strings.CutPrefix(name, headerContext)
 		if !ours {
-			context[propHeader+valid(name)] = value
+			context[propHeader+validUTF8(name)] = value
 		} else if !strings.HasPrefix(property, "fairlead.") && !strings.HasPrefix(property, "queue.") {
-			context[valid(property)] = value
+			context[validUTF8(property)] = value
 		}
 	}
 	for name, value := range map[string]string{
@@ -129,7 +129,7 @@ func decode(m *Message) map[string]string {
 		propGroup: m.GroupID, propReplyGroup: m.ReplyToGroupID,
 	} {
 		if value != "" {
-			context[name] = valid(value)
+			context[name] = validUTF8(value)
 		}
 	}
 	if m.Priority != nil {
@@ -150,7 +150,7 @@ func Text(value any) string {
 	case nil:
 		return ""
 	case string:
-		return valid(v)
+		return validUTF8(v)
 	case []byte:
 		if utf8.Valid(v) {
 			return string(v)
@@ -165,10 +165,10 @@ func Text(value any) string {
 			return string(text)
 		}
 	}
-	return valid(fmt.Sprint(value))
+	return validUTF8(fmt.Sprint(value))
 }
 
-func valid(s string) string { return strings.ToValidUTF8(s, "\uFFFD") }
+func validUTF8(s string) string { return strings.ToValidUTF8(s, "\uFFFD") }
 
 // HeaderBytes estimates the encoded size of the message's headers.
 func (m *Message) HeaderBytes() int {

@@ -8,7 +8,7 @@ import (
 // AckBarrier confirms acknowledgments in protocols that do not confirm them. A broker processes
 // a channel in order, so the reply to any request proves that it has received all earlier
 // acknowledgments. Concurrent calls share one request.
-type Rounds struct {
+type AckBarrier struct {
 	// Ask sends a request and returns when the reply has arrived or the connection has ended.
 	Ask func() error
 
@@ -23,7 +23,7 @@ type round struct {
 }
 
 // Confirm returns nil once the broker has received all acknowledgments sent before the call.
-func (r *Rounds) Confirm(ctx context.Context) error {
+func (r *AckBarrier) Confirm(ctx context.Context) error {
 	r.mu.Lock()
 	if r.waiting == nil {
 		r.waiting = &round{doneCh: make(chan struct{})}
@@ -43,7 +43,7 @@ func (r *Rounds) Confirm(ctx context.Context) error {
 }
 
 // run sends requests until no callers are waiting.
-func (r *Rounds) run() {
+func (r *AckBarrier) run() {
 	for {
 		r.mu.Lock()
 		now := r.waiting

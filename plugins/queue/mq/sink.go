@@ -32,7 +32,7 @@ type SinkConfig struct {
 type Sink struct {
 	cfg    SinkConfig
 	broker Broker
-	out    *outbox
+	out    *publisher
 }
 
 var (
@@ -42,7 +42,7 @@ var (
 
 // NewSink returns a sink that connects on the first send.
 func NewSink(b Broker, cfg SinkConfig) *Sink {
-	return &Sink{cfg: cfg, broker: b, out: newOutbox(b, cfg.To, cfg.Timeout)}
+	return &Sink{cfg: cfg, broker: b, out: newPublisher(b, cfg.To, cfg.Timeout)}
 }
 
 // Close implements sdk.Sink.
@@ -102,8 +102,8 @@ var rabbitLimit = regexp.MustCompile(`message size (\d+) is larger than (?:confi
 
 // RabbitLimit parses RabbitMQ's error for an oversized message and returns the size and the
 // limit. It returns zeros for any other error.
-func RabbitLimit(said string) (size, limit int64) {
-	if found := rabbitLimit.FindStringSubmatch(said); found != nil {
+func RabbitLimit(text string) (size, limit int64) {
+	if found := rabbitLimit.FindStringSubmatch(text); found != nil {
 		size, _ = strconv.ParseInt(found[1], 10, 64)
 		limit, _ = strconv.ParseInt(found[2], 10, 64)
 	}
@@ -146,7 +146,7 @@ func (s *Sink) Examine(ctx context.Context, x *sdk.Examination) error {
 
 // publisher manages the connection to a target. It connects on first use and after the
 // connection is lost.
-type outbox struct {
+type publisher struct {
 	broker  Broker
 	to      Target
 	timeout time.Duration
@@ -154,15 +154,15 @@ type outbox struct {
 	dialing chan struct{}
 
 	mu     sync.Mutex
-	now    Sender
+	conn   Sender
 	closed bool
 }
 
-func newOutbox(b Broker, to Target, timeout time.Duration) *outbox {
-	return &outbox{broker: b, to: to, timeout: timeout, dialing: make(chan struct{}, 1)}
+func newPublisher(b Broker, to Target, timeout time.Duration) *publisher {
+	return &publisher{broker: b, to: to, timeout: timeout, dialing: make(chan struct{}, 1)}
 }
 
-func (o *outbox) publish(ctx context.Context, m *Message) error {
+func (o *publisher) publish(ctx context.Context, m *Message) error {
 	to, err := o.sender(ctx)
 	if err != nil {
 		return err
@@ -171,7 +171,7 @@ func (o *outbox) publish(ctx context.Context, m *Message) error {
 }
 
 // sender returns the connection. Its errors are sdk.Disconnected.
-func (o *outbox) sender(ctx context.Context) (Sender, error) {
+func (o *publisher) sender(ctx context.Context) (Sender, error) {
 	if now, _ := o.current(); now != nil {
 		return now, nil
 	}
@@ -190,7 +190,7 @@ func (o *outbox) sender(ctx context.Context) (Sender, error) {
 	case now != nil:
 		return now, nil
 	}
-	o.leave(nil)
+	o.replace(nil)
 	now, err := o.broker.Send(ctx, o.to)
 	switch {
 	case sdk.IsDisconnected(err):
@@ -198,40 +198,40 @@ func (o *outbox) sender(ctx context.Context) (Sender, error) {
 	case err != nil:
 		return nil, sdk.Disconnected(err)
 	}
-	o.leave(now)
+	o.replace(now)
 	return now, nil
 }
 
 // current returns the connection if it can be used.
-func (o *outbox) current() (now Sender, closed bool) {
+func (o *publisher) current() (now Sender, closed bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.now != nil {
+	if o.conn != nil {
 		select {
-		case <-o.now.Lost():
+		case <-o.conn.Lost():
 		default:
-			return o.now, o.closed
+			return o.conn, o.closed
 		}
 	}
 	return nil, o.closed
 }
 
 // replace swaps in a new connection and closes the previous one.
-func (o *outbox) leave(next Sender) {
+func (o *publisher) replace(next Sender) {
 	o.mu.Lock()
-	was := o.now
-	o.now = next
+	was := o.conn
+	o.conn = next
 	o.mu.Unlock()
 	if was != nil {
 		was.Close()
 	}
 }
 
-func (o *outbox) close() {
+func (o *publisher) close() {
 	o.mu.Lock()
 	o.closed = true
 	o.mu.Unlock()
 	o.dialing <- struct{}{} // waits at most one timeout for a dial in progress
 	defer func() { <-o.dialing }()
-	o.leave(nil)
+	o.replace(nil)
 }

@@ -34,8 +34,8 @@ type Source struct {
 	env    sdk.Env
 	broker Broker
 
-	letters *outbox // publishes dead letters
-	graves  graves
+	deadLetterOut *publisher // publishes dead letters
+	deadLetters   deadLetterIndex
 	// sessions end with their last delivery.
 	sessions sync.WaitGroup
 }
@@ -48,16 +48,16 @@ var (
 // NewSource returns a source that connects when Run is called.
 func NewSource(b Broker, cfg SourceConfig, env sdk.Env) *Source {
 	s := &Source{cfg: cfg, env: env, broker: b}
-	s.letters = newOutbox(b, Target{Queue: cfg.DeadLetters}, cfg.Timeout)
-	s.graves = graves{source: s, token: make(chan struct{}, 1)}
+	s.deadLetterOut = newPublisher(b, Target{Queue: cfg.DeadLetters}, cfg.Timeout)
+	s.deadLetters = deadLetterIndex{source: s, token: make(chan struct{}, 1)}
 	return s
 }
 
 // Close implements sdk.PushedSource.
 func (s *Source) Close() error {
 	s.sessions.Wait() // the SDK has already waited for all deliveries
-	s.graves.close()
-	s.letters.close()
+	s.deadLetters.close()
+	s.deadLetterOut.close()
 	return nil
 }
 
@@ -99,11 +99,11 @@ func (s *Source) receiver(ctx context.Context) (Receiver, error) {
 			return nil, fmt.Errorf("dead_letter_queue: %w", err)
 		}
 	}
-	most := s.cfg.Most
+	limit := s.cfg.Most
 	if s.env.Ordered {
-		most = 1
+		limit = 1
 	}
-	return s.broker.Receive(ctx, most, s.env.Ordered)
+	return s.broker.Receive(ctx, limit, s.env.Ordered)
 }
 
 // session holds the state of one connection.

@@ -7,7 +7,7 @@ import (
 )
 
 // AsyncSender is a Sender that can have many messages in flight without a goroutine for each.
-type Starter interface {
+type AsyncSender interface {
 	Sender
 	// Start is the asynchronous form of Publish. It calls done exactly once, from any goroutine
 	// and within a bounded time, with the error that Publish would return. It returns false if
@@ -20,7 +20,7 @@ var _ sdk.AsyncSink = (*Sink)(nil)
 // Start sends a message asynchronously, if the driver supports that and is connected.
 func (s *Sink) Start(_ context.Context, m *sdk.Message, done func(error)) (started bool) {
 	now, _ := s.out.current()
-	to, ok := now.(Starter)
+	to, ok := now.(AsyncSender)
 	if !ok {
 		return false
 	}

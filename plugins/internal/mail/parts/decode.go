@@ -51,7 +51,7 @@ type lines struct {
 }
 
 // chunkSize is how much is decoded at a time, which saves the caller a write per line.
-const pieceSize = 32 << 10
+const chunkSize = 32 << 10
 
 // read calls next on further lines until a chunk is ready.
 func (l *lines) read(p []byte, next func(line []byte) error, end func() error) (int, error) {
@@ -60,7 +60,7 @@ func (l *lines) read(p []byte, next func(line []byte) error, end func() error) (
 			return 0, l.err
 		}
 		l.out = l.out[:0]
-		for l.err == nil && len(l.out) < pieceSize {
+		for l.err == nil && len(l.out) < chunkSize {
 			l.err = l.step(next, end)
 		}
 		l.left = l.out
@@ -332,7 +332,7 @@ func (q *quotedReader) Read(p []byte) (int, error) {
 			return 0, q.err
 		}
 		q.out = q.out[:0]
-		for len(q.out) < pieceSize && q.err == nil {
+		for len(q.out) < chunkSize && q.err == nil {
 			q.err = q.step()
 		}
 		q.left = q.out

@@ -105,7 +105,7 @@ func cutHeader(block []byte, ended bool) (header Header, length int, junk string
 		}
 		name = textproto.CanonicalMIMEHeaderKey(name)
 		header = append(header, Field{name, strings.TrimSpace(value)})
-		if usual = isUsual(name) && (odd == "" || !once[name] || !seen[name]); usual {
+		if usual = isWellKnown(name) && (odd == "" || !once[name] || !seen[name]); usual {
 			if odd != "" && junk == "" {
 				junk = odd
 			}
@@ -141,23 +141,23 @@ var once = map[string]bool{
 // knownFields lists other well-known fields, and knownPrefixes the prefixes of well-known field
 // names.
 var (
-	usualFields = map[string]bool{
+	knownFields = map[string]bool{
 		"Return-Path": true, "Received": true, "Delivered-To": true, "Comments": true, "Keywords": true, "Importance": true,
 		"Priority": true, "Sensitivity": true, "Precedence": true, "User-Agent": true, "Organization": true, "Status": true,
 		"Lines": true, "Errors-To": true, "Feedback-Id": true, "Autocrypt": true, "Encrypted": true, "Expires": true, "Envelope-To": true,
 	}
-	usualFamilies = []string{
+	knownPrefixes = []string{
 		"X-", "Content-", "List-", "Resent-", "Received-", "Arc-", "Dkim-", "Domainkey-", "Authentication-", "Disposition-", "Auto-",
 		"Thread-", "Original-", "Return-", "Accept-", "Require-", "Mail-", "Ironport-", "Deferred-", "Delivery-", "Bimi-", "Tls-",
 	}
 )
 
 // isWellKnown reports whether emails commonly have a field with this name.
-func isUsual(name string) bool {
-	if once[name] || usualFields[name] {
+func isWellKnown(name string) bool {
+	if once[name] || knownFields[name] {
 		return true
 	}
-	for _, family := range usualFamilies {
+	for _, family := range knownPrefixes {
 		if strings.HasPrefix(name, family) {
 			return true
 		}

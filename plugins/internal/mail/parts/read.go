@@ -139,7 +139,7 @@ type multipart struct {
 }
 
 // noteText records a line of text outside the parts.
-func (m *multipart) passes() { m.text, m.late = true, m.late || m.closed }
+func (m *multipart) noteText() { m.text, m.late = true, m.late || m.closed }
 
 func (s *scan) seek(pos int64) {
 	s.pos, s.lineEnd, s.cut = pos, 0, false
@@ -196,7 +196,7 @@ func (s *scan) run() error {
 				return err
 			}
 		case !s.within && len(s.open) > 0 && len(bytes.TrimSpace(line)) > 0:
-			s.open[len(s.open)-1].passes()
+			s.open[len(s.open)-1].noteText()
 		}
 	}
 	s.finish(s.size)
