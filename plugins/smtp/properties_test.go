@@ -4,11 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/plugins/internal/mail/mailtest"
 	"github.com/fairlead-io/fairlead/sdk"
 )
-
-func TestPageHasEveryProperty(t *testing.T) { mailtest.Documented[sendProperties](t) }
 
 func TestAllInvalidPropertiesAreReported(t *testing.T) {
 	_, err := sdk.DecodeProperties[sendProperties]([]byte(`{

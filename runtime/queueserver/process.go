@@ -121,7 +121,7 @@ func (p *process) relay(out io.Reader) {
 	_, _ = io.Copy(io.Discard, out)
 }
 
-// exitError waits up to stopTimeout for the program to exitError, and returns the reason.
+// exitError waits up to stopTimeout for the program to exit, and returns the reason.
 func (p *process) exitError() error {
 	select {
 	case <-p.ended:

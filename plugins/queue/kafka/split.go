@@ -52,7 +52,7 @@ func (p *splitMessage) values() iter.Seq[[]byte] {
 	}
 }
 
-// allocChunk is the number of records allocChunk at a time.
+// allocChunk is the number of records allocated at a time.
 const allocChunk = 1024
 
 // records yields the records, each with its own ID.

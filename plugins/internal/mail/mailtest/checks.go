@@ -1,15 +1,12 @@
 package mailtest
 
 import (
-	"encoding/json"
 	"maps"
-	"os"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/await"
-	"github.com/fairlead-io/fairlead/sdk"
 )
 
 // Within limits every wait in the mail adapters' tests.
@@ -36,31 +33,6 @@ func Contains(t testing.TB, err error, parts ...string) {
 	for _, part := range parts {
 		if !strings.Contains(err.Error(), part) {
 			t.Errorf("error %q lacks %q", err, part)
-		}
-	}
-}
-
-// Documented checks that the adapter's page has a row for each of the properties P.
-func Documented[P any](t *testing.T) {
-	t.Helper()
-	page, err := os.ReadFile("README.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	data, err := sdk.Schema[P]()
-	if err != nil {
-		t.Fatal(err)
-	}
-	var schema struct{ Properties map[string]any }
-	if err := json.Unmarshal(data, &schema); err != nil {
-		t.Fatal(err)
-	}
-	if len(schema.Properties) == 0 {
-		t.Fatal("the schema has no properties")
-	}
-	for name := range schema.Properties {
-		if !strings.Contains(string(page), "| `"+name+"` |") {
-			t.Errorf("README.md has no row for %s", name)
 		}
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// storedMessage is a message as originally received, even if it is now a dead storedMessage.
+// storedMessage is a message as originally received, even if it is now a dead letter.
 type storedMessage struct {
 	stream  string
 	seq     uint64
