@@ -48,7 +48,7 @@ func TestConformance(t *testing.T) {
 	}
 }
 
-// contentOf finds what mailtest.Compose put into a mail.
+// contentOf extracts the content that mailtest.Compose put into an email.
 func contentOf(decoded bool) func(testing.TB, []adaptertest.Part) []byte {
 	return func(t testing.TB, parts []adaptertest.Part) []byte {
 		if len(parts) != 1 {

@@ -10,8 +10,8 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// Courier wants UTF8 before it gives mails with other characters than ASCII in their headers,
-// and ten seconds between two logins.
+// Courier requires UTF8 before it serves emails with non-ASCII headers, and ten seconds between
+// logins.
 func TestCourier(t *testing.T) {
 	server := servers.Start(t, "courier")
 	mail := "Subject: M\xe4rz\r\n\r\nhello\r\n"
@@ -41,6 +41,6 @@ func TestCourier(t *testing.T) {
 	}
 	left, err := filepath.Glob(filepath.Join(server.Data, "*", "*.test*"))
 	if err != nil || len(left) != 0 {
-		t.Errorf("left are %v, %v", left, err)
+		t.Errorf("remaining files: %v, %v", left, err)
 	}
 }

@@ -72,18 +72,18 @@ func TestDovecotWithLockedMaildrop(t *testing.T) {
 	first := openTestSource(t, base, longIdle)
 	items := mustList(t, first, 1)
 	second := newTestSource(t, base)
-	_, err := second.List(testContext(t)) // the server thinks about it for 10 s
+	_, err := second.List(testContext(t)) // the server waits 10 s before it responds
 	if !sdk.IsDisconnected(err) {
 		t.Errorf("error %v is not marked as disconnected", err)
 	}
-	mailtest.Contains(t, err, "in use by another session")
+	mailtest.Contains(t, err, "locked by another session")
 	mustSettle(t, first, items...)
 	mustFlush(t, first)
 	first.Close()
 	mustList(t, second, 0)
 }
 
-func TestDovecotThatRefusesPlainTextSaysWhy(t *testing.T) {
+func TestDovecotRejectsPlainTextLogin(t *testing.T) {
 	server := mailtest.StartDovecot(t, "PLAIN=0")
 	server.Deliver(t, plainMail(1))
 	base := map[string]any{"address": server.Address(0), "user": server.User, "password": server.Password}

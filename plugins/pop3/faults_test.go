@@ -12,21 +12,21 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-func TestMailThatBreaksOffIsNotTakenForWhole(t *testing.T) {
+func TestTruncatedTransferIsAnError(t *testing.T) {
 	server := startServer(t, popd.Config{})
 	server.Deliver(append(plainMail(1), bytes.Repeat([]byte("0123456789\r\n"), 5000)...))
 	s := newTestSource(t, server.props)
 	item := mustList(t, s, 1)[0]
 	server.faultOnce("RETR", popd.Half)
 	_, _, _, err := read(t, s, item)
-	mailtest.Contains(t, err, "broke off")
+	mailtest.Contains(t, err, "transfer interrupted")
 	mailtest.WaitFor(t, "the server to free the maildrop", func() bool { return !server.Locked() })
 	if got := mustRead(t, s, item); len(got) != len(plainMail(1))+60000 {
 		t.Errorf("second attempt reads %d bytes", len(got))
 	}
 }
 
-func TestSilentServerIsLeftAfterTheTimeout(t *testing.T) {
+func TestUnresponsiveServerTimesOut(t *testing.T) {
 	for _, c := range []struct {
 		command string
 		fault   popd.Fault
@@ -70,7 +70,7 @@ func TestSilentServerIsLeftAfterTheTimeout(t *testing.T) {
 			}
 			mustFlush(t, s)
 			if server.Count() != 0 {
-				t.Error("the mail is left")
+				t.Error("the email was not deleted")
 			}
 		})
 	}
@@ -85,7 +85,7 @@ func mustListAny(t testing.TB, s *source) []sdk.Item {
 	return items
 }
 
-func TestContextEndsAWaitAtOnce(t *testing.T) {
+func TestCancellationInterruptsRead(t *testing.T) {
 	server := startServer(t, popd.Config{})
 	server.Deliver(plainMail(1))
 	s := newTestSource(t, mailtest.With(server.props, "timeout", "1h"))
@@ -111,7 +111,7 @@ func TestContextEndsAWaitAtOnce(t *testing.T) {
 	mailtest.Contains(t, err, "lease over")
 }
 
-func TestPassingTroubleOfTheServerIsNotTheMails(t *testing.T) {
+func TestTemporaryServerFailureIsDisconnected(t *testing.T) {
 	for _, command := range []string{"RETR", "LIST", "UIDL"} {
 		server := startServer(t, popd.Config{})
 		server.Deliver(plainMail(1))

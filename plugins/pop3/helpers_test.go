@@ -23,9 +23,9 @@ import (
 const (
 	testUser     = "tester"
 	testPassword = "s3cret-Passw0rd"
-	// testWait bounds every wait of a test.
+	// testWait limits every wait in a test.
 	testWait = mailtest.Within
-	// longIdle keeps sessions open for tests in which idleness is not the subject.
+	// longIdle keeps sessions open in tests that are not about the idle timeout.
 	longIdle = time.Hour
 )
 
@@ -62,7 +62,7 @@ func startServer(t testing.TB, cfg popd.Config) *testServer {
 	return s
 }
 
-// commands counts the journal's events of a command.
+// commands returns how often the server has received a command.
 func (s *testServer) commands(name string) int {
 	n := 0
 	for _, e := range s.Events() {
@@ -73,7 +73,7 @@ func (s *testServer) commands(name string) int {
 	return n
 }
 
-// faultOnce makes the first such command fail.
+// faultOnce injects a fault into the next occurrence of a command.
 func (s *testServer) faultOnce(command string, fault popd.Fault) {
 	var used atomic.Bool
 	s.SetFault(func(e popd.Event) popd.Fault {
@@ -181,7 +181,7 @@ func mustFlush(t testing.TB, s *source) {
 	}
 }
 
-// plainMail is an ordinary mail.
+// plainMail returns an ordinary email.
 func plainMail(n int) []byte {
 	return fmt.Appendf(nil, "From: Ann <ann@example.org>\r\nTo: edi@example.org\r\nSubject: Order %d\r\nMessage-ID: <%d@example.org>\r\nDate: Mon, 05 Jan 2026 10:00:00 +0100\r\n\r\nbody %d\r\n", n, n, n)
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-func TestLockedMaildropBacksOffAndHealsItself(t *testing.T) {
+func TestLockedMaildropBacksOffAndRecovers(t *testing.T) {
 	server := startServer(t, popd.Config{})
 	server.Deliver(plainMail(1))
 	if !server.Lock() {
@@ -21,7 +21,7 @@ func TestLockedMaildropBacksOffAndHealsItself(t *testing.T) {
 	if !sdk.IsDisconnected(err) {
 		t.Errorf("error %v is not marked as disconnected", err)
 	}
-	mailtest.Contains(t, err, "in use by another session", "IN-USE")
+	mailtest.Contains(t, err, "locked by another session", "IN-USE")
 	if strings.Contains(err.Error(), "check user") {
 		t.Errorf("error %q blames the password", err)
 	}
@@ -29,7 +29,7 @@ func TestLockedMaildropBacksOffAndHealsItself(t *testing.T) {
 	mustList(t, s, 1)
 }
 
-func TestWrongPasswordIsClearAndKeepsTheSecret(t *testing.T) {
+func TestWrongPasswordErrorIsClearAndRedacted(t *testing.T) {
 	server := startServer(t, popd.Config{})
 	for _, auth := range []string{"user", "plain", "apop"} {
 		s := newTestSource(t, mailtest.With(server.props, "auth", auth, "password", "wr0ng-Secret"))
@@ -44,7 +44,7 @@ func TestWrongPasswordIsClearAndKeepsTheSecret(t *testing.T) {
 	}
 }
 
-func TestEveryWayToLogIn(t *testing.T) {
+func TestAuthMethods(t *testing.T) {
 	for _, c := range []struct {
 		auth string
 		cfg  popd.Config
@@ -74,8 +74,8 @@ func TestEveryWayToLogIn(t *testing.T) {
 	}
 }
 
-func TestStartTLSIsNeverGivenUp(t *testing.T) {
-	server := startServer(t, popd.Config{}) // knows no STLS
+func TestStartTLSDoesNotFallBackToPlainText(t *testing.T) {
+	server := startServer(t, popd.Config{}) // does not support STLS
 	s := newTestSource(t, mailtest.With(server.props, "tls", "starttls"))
 	_, err := s.List(testContext(t))
 	mailtest.Contains(t, err, "STLS")
@@ -86,7 +86,7 @@ func TestStartTLSIsNeverGivenUp(t *testing.T) {
 	}
 }
 
-func TestUnknownCertificateIsRefusedWithAdvice(t *testing.T) {
+func TestUntrustedCertificateErrorHasHint(t *testing.T) {
 	server := startServer(t, popd.Config{TLS: popd.Implicit})
 	props := mailtest.With(server.props)
 	delete(props, "ca_file")
@@ -103,5 +103,5 @@ func TestServerWithoutUIDLIsAClearError(t *testing.T) {
 	server.Deliver(plainMail(1))
 	s := newTestSource(t, server.props)
 	_, err := s.List(testContext(t))
-	mailtest.Contains(t, err, "without UIDL mails cannot be told apart")
+	mailtest.Contains(t, err, "emails cannot be identified without UIDL")
 }

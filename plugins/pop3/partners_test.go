@@ -18,15 +18,15 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// scripted is a POP3 server of a few lines: what others do not do.
+// scripted is a minimal POP3 server for responses that the other test servers do not give.
 type scripted struct {
-	answers map[string][]string // to a command's first word, or its whole line; the last one stays
+	answers map[string][]string // keyed by command name or whole line; the last response repeats
 
 	mu   sync.Mutex
 	said []string
 }
 
-// startScripted returns the properties for it.
+// startScripted starts the server and returns endpoint properties for it.
 func startScripted(t *testing.T, s *scripted) map[string]any {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -88,7 +88,7 @@ func (s *scripted) answer(line string) string {
 	return "-ERR unknown command"
 }
 
-func TestServersThatDoNotAnswerAsOthers(t *testing.T) {
+func TestNonstandardServers(t *testing.T) {
 	mail := "+OK\r\nSubject: s\r\n\r\nx\r\n."
 	usual := map[string][]string{
 		"CAPA": {"+OK\r\nUSER\r\n."}, "USER": {"+OK"}, "PASS": {"+OK"}, "LIST": {"+OK\r\n1 5\r\n2 5\r\n."}, "UIDL": {"+OK\r\n1 a\r\n2 b\r\n."},
@@ -99,13 +99,13 @@ func TestServersThatDoNotAnswerAsOthers(t *testing.T) {
 		answers map[string]string
 		props   []any
 		want    string // the keys
-		said    string // that must have been said
+		said    string // a command that must have been sent
 	}{
-		{"UIDLs with blanks", map[string]string{"UIDL": "+OK\r\n1 batch 1\r\n2 batch 2\r\n."}, nil, "batch 1,batch 2", ""},
+		{"UIDLs with spaces", map[string]string{"UIDL": "+OK\r\n1 batch 1\r\n2 batch 2\r\n."}, nil, "batch 1,batch 2", ""},
 		{"one UIDL for two mails", map[string]string{"UIDL": "+OK\r\n1 a\r\n2 a\r\n."}, []any{"after_delivery", "keep"}, "a,a copy 2", ""},
-		{"an empty maildrop that is refused", map[string]string{"LIST": "-ERR no messages"}, nil, "", ""},
+		{"-ERR for an empty maildrop", map[string]string{"LIST": "-ERR no messages"}, nil, "", ""},
 		{"hangs up on CAPA", map[string]string{"CAPA": "hang up"}, nil, "a,b", ""},
-		{"wants UTF8", map[string]string{"CAPA": "+OK\r\nUTF8\r\n.", "UTF8": "+OK"}, nil, "a,b", "UTF8"},
+		{"requires UTF8", map[string]string{"CAPA": "+OK\r\nUTF8\r\n.", "UTF8": "+OK"}, nil, "a,b", "UTF8"},
 		{"refuses the UTF8 that it offers", map[string]string{"CAPA": "+OK\r\nUTF8\r\n."}, nil, "a,b", "UTF8"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -129,14 +129,15 @@ func TestServersThatDoNotAnswerAsOthers(t *testing.T) {
 				t.Errorf("keys %q, want %q", got, c.want)
 			}
 			if c.said != "" && !slices.Contains(s.commands(), c.said) {
-				t.Errorf("%q was not said: %q", c.said, s.commands())
+				t.Errorf("%q was not sent: %q", c.said, s.commands())
 			}
 		})
 	}
 }
 
-// Regression: 615 logins in 80 seconds, and then none that succeeded.
-func TestOneSessionForManyMailsWhereLoginsAreRationed(t *testing.T) {
+// Regression: the adapter logged in 615 times in 80 seconds, after which the server rejected
+// every login.
+func TestLoginDelayUsesOneSession(t *testing.T) {
 	server := startServer(t, popd.Config{})
 	const mails = 20
 	for i := range mails {
@@ -144,7 +145,7 @@ func TestOneSessionForManyMailsWhereLoginsAreRationed(t *testing.T) {
 	}
 	s := openTestSource(t, server.props, time.Hour)
 	defer s.Close()
-	s.logins.delay = time.Hour // as a server announces it
+	s.logins.delay = time.Hour // as if announced by the server
 	items := mustList(t, s, mails)
 	for _, item := range items {
 		mustRead(t, s, item)
@@ -166,7 +167,7 @@ func TestOneSessionForManyMailsWhereLoginsAreRationed(t *testing.T) {
 	}
 }
 
-func TestTheDelayIsLearnedFromARefusal(t *testing.T) {
+func TestLoginDelayIsLearnedFromRejection(t *testing.T) {
 	s := &scripted{answers: map[string][]string{
 		"CAPA": {"+OK\r\nUSER\r\n."}, "USER": {"+OK"}, "PASS": {"-ERR [LOGIN-DELAY] wait", "+OK"}, "LIST": {"+OK\r\n."}, "QUIT": {"+OK"},
 	}}
@@ -178,11 +179,11 @@ func TestTheDelayIsLearnedFromARefusal(t *testing.T) {
 		t.Errorf("the next listing: %v, with a delay of %v", err, src.logins.delay)
 	}
 	if n := len(s.commands()); n != 3 {
-		t.Errorf("said %q", s.commands())
+		t.Errorf("sent %q", s.commands())
 	}
 }
 
-func TestKeptMailsGoAfterAWhile(t *testing.T) {
+func TestKeptEmailsExpire(t *testing.T) {
 	server := startServer(t, popd.Config{})
 	for _, days := range []int{30, 8, 3, 0} {
 		date := time.Now().AddDate(0, 0, -days).Format(time.RFC1123Z)
@@ -231,11 +232,11 @@ func TestAccessTokensAreUsedAndReplaced(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := src.List(context.Background()); err != nil {
-		t.Errorf("the next token: %v, said %q", err, s.commands())
+		t.Errorf("the next token: %v, sent %q", err, s.commands())
 	}
 }
 
-// Regression: a maildrop of 5,000 mails was opened anew for every sixteen of them.
+// Regression: a maildrop with 5,000 emails was reopened after every sixteen.
 func TestManyMailsAreDeletedTogether(t *testing.T) {
 	server := startServer(t, popd.Config{})
 	const mails = manyLeft + 50
@@ -257,15 +258,15 @@ func TestManyMailsAreDeletedTogether(t *testing.T) {
 		t.Fatal(err)
 	}
 	if waiting != 50 || server.Count() != 0 {
-		t.Errorf("%d mails were told to wait, %d are left", waiting, server.Count())
+		t.Errorf("%d deletions were postponed, %d emails remain", waiting, server.Count())
 	}
 	if n := server.commands("AUTH"); n > 2 {
 		t.Errorf("%d logins for %d mails", n, mails)
 	}
 }
 
-// Else mails that are still there would count as gone, and be delivered again.
-func TestAnEarlyDeletionThatFailsIsTold(t *testing.T) {
+// Otherwise emails that still exist would count as gone, and be delivered again.
+func TestFailedEarlyDeletionIsReported(t *testing.T) {
 	server := startServer(t, popd.Config{})
 	for i := range manyLeft + 1 {
 		server.Deliver(plainMail(i))
@@ -281,13 +282,12 @@ func TestAnEarlyDeletionThatFailsIsTold(t *testing.T) {
 	server.faultOnce("QUIT", popd.DropBefore)
 	s.finish(testContext(t))
 	if err := s.Flush(testContext(t)); err == nil {
-		t.Error("the flush says that the mails are deleted")
+		t.Error("Flush reported success")
 	}
 }
 
-// Mails that wait to be read are asked for together, and a server that does not announce PIPELINING gets
-// one command at a time.
-func TestWaitingMailsAreAskedForTogether(t *testing.T) {
+// Waiting reads are pipelined, unless the server does not announce PIPELINING.
+func TestWaitingReadsArePipelined(t *testing.T) {
 	for _, without := range []bool{false, true} {
 		server := startServer(t, popd.Config{WithoutPipelining: without})
 		const mails = 40
@@ -296,7 +296,7 @@ func TestWaitingMailsAreAskedForTogether(t *testing.T) {
 		}
 		s := newTestSource(t, server.props)
 		items := mustList(t, s, mails)
-		if err := s.acquire(testContext(t)); err != nil { // until all wait
+		if err := s.acquire(testContext(t)); err != nil { // block until all reads are waiting
 			t.Fatal(err)
 		}
 		contents := make([]string, mails)
@@ -310,7 +310,7 @@ func TestWaitingMailsAreAskedForTogether(t *testing.T) {
 				contents[i] = string(slices.Concat(data...))
 			})
 		}
-		mailtest.WaitFor(t, "all to be wanted", func() bool {
+		mailtest.WaitFor(t, "all reads to be waiting", func() bool {
 			s.mu.Lock()
 			defer s.mu.Unlock()
 			return len(s.wanted) == mails

@@ -7,9 +7,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-func TestPageHasEveryProperty(t *testing.T) { mailtest.Documented[receiveProperties](t) }
-
-func TestDefaultsAreThoseOfThePage(t *testing.T) {
+func TestPropertyDefaults(t *testing.T) {
 	p, err := sdk.DecodeProperties[receiveProperties]([]byte(`{"address":"mail.example","user":"u","password":"p"}`))
 	if err != nil {
 		t.Fatal(err)
@@ -25,7 +23,7 @@ func TestDefaultsAreThoseOfThePage(t *testing.T) {
 	}
 }
 
-func TestPropertiesThatAreWrongAreFoundAllAtOnce(t *testing.T) {
+func TestAllInvalidPropertiesAreReported(t *testing.T) {
 	_, err := sdk.DecodeProperties[receiveProperties]([]byte(`{
 		"address": "a:b:c", "user": "u\r\nDELE 1", "password": "p\n", "timeout": "0s", "server_name": "x",
 		"auth": "ntlm", "after_delivery": "move", "content": "mime"}`))

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestRefusalsAreTakenApart(t *testing.T) {
+func TestParseErrorResponses(t *testing.T) {
 	for line, want := range map[string]struct {
 		code, text string
 		locked     bool
@@ -35,32 +35,32 @@ func TestRefusalsAreTakenApart(t *testing.T) {
 	}
 	for _, line := range []string{"", "OK", "+OKAY", "-ERRR", "* OK imap", "220 smtp"} {
 		if _, err := parseReply(line); err == nil || isRefusal(err) {
-			t.Errorf("%q: %v, want it to be no answer", line, err)
+			t.Errorf("%q: %v, want a parse error", line, err)
 		}
 	}
 }
 
-func TestListingsThatAreNoneAreErrors(t *testing.T) {
+func TestInvalidListingsAreErrors(t *testing.T) {
 	for _, line := range []string{"", "1", "x y", "0 a", "-1 a", "99999999999999999999 a"} {
 		if _, _, err := parseEntry(line); err == nil {
-			t.Errorf("line %q was taken", line)
+			t.Errorf("line %q was accepted", line)
 		}
 	}
 	for _, uidl := range []string{"a\x7f", "ä", strings.Repeat("x", uidlMax+1)} {
 		if err := checkUIDL(uidl); err == nil {
-			t.Errorf("UIDL %.20q was taken", uidl)
+			t.Errorf("UIDL %.20q was accepted", uidl)
 		}
 	}
 }
 
-func TestEndlessLineIsAnError(t *testing.T) {
+func TestOverlongLineIsAnError(t *testing.T) {
 	r := bufio.NewReaderSize(strings.NewReader("+OK "+strings.Repeat("x", 2*lineMax)), lineMax)
 	if _, err := readLine(r); err == nil || errors.Is(err, io.ErrUnexpectedEOF) {
 		t.Errorf("error %v, want one about the length", err)
 	}
 }
 
-// stuff is what a server does to a mail.
+// stuff applies dot-stuffing and appends the terminator, as a server does.
 func stuff(mail []byte) []byte {
 	if len(mail) > 0 && !bytes.HasSuffix(mail, []byte("\r\n")) {
 		mail = append(bytes.Clone(mail), "\r\n"...)
@@ -103,7 +103,7 @@ func FuzzMailReader(f *testing.F) {
 		if rest, _ := io.ReadAll(br); string(rest) != next {
 			t.Fatalf("left on the connection %q, want %q", rest, next)
 		}
-		// Cut anywhere, it is never taken for whole.
+		// A truncated response must never be mistaken for a complete one.
 		cut := wire[:int(step)%len(stuff(mail))]
 		if _, err := io.ReadAll(&mailReader{r: bufio.NewReader(bytes.NewReader(cut))}); !errors.Is(err, io.ErrUnexpectedEOF) {
 			t.Fatalf("cut at %d: %v", len(cut), err)

@@ -8,8 +8,8 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// deleteReadAtQuit makes the server delete at QUIT what the session has read, as RFC 1939, 8
-// allows.
+// deleteReadAtQuit makes the server delete the emails that a session has read at QUIT, as RFC
+// 1939, 8 allows.
 func deleteReadAtQuit(server *testServer) {
 	server.SetFault(func(e popd.Event) popd.Fault {
 		if e.Command == "QUIT" {
@@ -23,7 +23,7 @@ func deleteReadAtQuit(server *testServer) {
 	})
 }
 
-func TestMailThatWasReadAndNotDeliveredSurvivesTheSessionsEnd(t *testing.T) {
+func TestUndeliveredEmailSurvivesSessionEnd(t *testing.T) {
 	for name, end := range map[string]func(t *testing.T, s *source, server *testServer){
 		"idleness": func(_ *testing.T, s *source, _ *testServer) { s.endIdle() },
 		"close":    func(_ *testing.T, s *source, _ *testServer) { s.Close() },
@@ -58,13 +58,13 @@ func TestMailThatWasReadAndNotDeliveredSurvivesTheSessionsEnd(t *testing.T) {
 			}
 			end(t, s, server)
 			if got := server.Mails(); len(got) != 3 || !slices.Equal(got[0], plainMail(0)) || !slices.Equal(got[1], plainMail(1)) {
-				t.Errorf("left are %q, want 3 mails, the first two among them", got)
+				t.Errorf("remaining emails are %q, want 3, including the first two", got)
 			}
 		})
 	}
 }
 
-func TestDeletionsNeedASessionOfTheirOwnOnlyBesideUndeliveredMails(t *testing.T) {
+func TestSeparateDeleteSessionOnlyWithUndeliveredEmails(t *testing.T) {
 	server := startServer(t, popd.Config{Capabilities: []string{"EXPIRE 0"}})
 	deleteReadAtQuit(server)
 	for i := range 3 {
@@ -78,7 +78,7 @@ func TestDeletionsNeedASessionOfTheirOwnOnlyBesideUndeliveredMails(t *testing.T)
 	mustSettle(t, s, items[1])
 	mustFlush(t, s)
 	if got := server.Mails(); len(got) != 2 || !slices.Equal(got[0], plainMail(0)) || !slices.Equal(got[1], plainMail(2)) {
-		t.Fatalf("left are %q, want mails 0 and 2", got)
+		t.Fatalf("remaining emails are %q, want 0 and 2", got)
 	}
 	if n := server.commands("CONNECT"); n != 2 {
 		t.Errorf("%d sessions, want 2: one that reads and one that deletes", n)
@@ -93,7 +93,7 @@ func TestDeletionsNeedASessionOfTheirOwnOnlyBesideUndeliveredMails(t *testing.T)
 	}
 }
 
-func TestQuitAfterReadingDependsOnWhatTheServerPromises(t *testing.T) {
+func TestQuitAfterReadDependsOnExpireCapability(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		cfg  popd.Config

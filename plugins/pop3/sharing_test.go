@@ -8,9 +8,9 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// Two locations share a maildrop whose server lets in one session at a time: what one has read is gone
-// before the other can see it, whatever the server keeps after QUIT.
-func TestSharedMaildropIsLeftWhenAllThatWasReadIsDeleted(t *testing.T) {
+// Two locations share a maildrop whose server allows one session at a time. An email that one
+// has read must be deleted before the other can see it, regardless of the server's retention.
+func TestSessionLockHoldsUntilReadEmailsAreDeleted(t *testing.T) {
 	server := startServer(t, popd.Config{Capabilities: []string{"EXPIRE NEVER"}})
 	for i := range 3 {
 		server.Deliver(plainMail(i))
@@ -21,20 +21,20 @@ func TestSharedMaildropIsLeftWhenAllThatWasReadIsDeleted(t *testing.T) {
 	mustRead(t, one, items[0])
 	mustRead(t, one, items[1])
 	if _, err := one.List(testContext(t)); !sdk.IsBusy(err) {
-		t.Errorf("a listing in between: %v, want the session to go on", err)
+		t.Errorf("a listing in between: %v, want the session to stay open", err)
 	}
 	if err := one.Settle(testContext(t), items[0]); !sdk.IsBusy(err) {
 		t.Errorf("the first is delivered: %v, want it to wait for the second", err)
 	}
 	one.endIdle()
 	_, err := other.List(testContext(t))
-	mailtest.Contains(t, err, "in use by another session")
+	mailtest.Contains(t, err, "locked by another session")
 	mustSettle(t, one, items[1])
 	mustFlush(t, one)
 	if left := mustList(t, other, 1); left[0].Key != items[2].Key {
 		t.Errorf("the other location sees %s, want %s", left[0].Key, items[2].Key)
 	}
 	if n := server.commands("AUTH"); n != 3 {
-		t.Errorf("%d logins, want one for what was read, and two of the other location", n)
+		t.Errorf("%d logins, want one for the first location and two for the other", n)
 	}
 }

@@ -48,8 +48,8 @@ func TestMailIsReadWholeAndDeletedAtFlush(t *testing.T) {
 	mustList(t, s, 0)
 }
 
-// Regression: sequence numbers taken for identities index a whole box again.
-func TestKeysStayTheSameWhenNumbersShift(t *testing.T) {
+// Using message numbers as keys would cause the whole mailbox to be delivered again.
+func TestKeysAreStableWhenNumbersShift(t *testing.T) {
 	server := startServer(t, popd.Config{})
 	for i := range 3 {
 		server.Deliver(plainMail(i))
@@ -58,7 +58,7 @@ func TestKeysStayTheSameWhenNumbersShift(t *testing.T) {
 	items := mustList(t, s, 3)
 	mustSettle(t, s, items[0])
 	mustFlush(t, s)
-	// Mail 2 now has number 1. The old items must still mean the same mails.
+	// The second email now has number 1. The old items must still refer to the same emails.
 	if got := mustRead(t, s, items[1]); got != string(plainMail(1)) {
 		t.Errorf("item of mail 1 reads %q", got)
 	}
@@ -66,14 +66,14 @@ func TestKeysStayTheSameWhenNumbersShift(t *testing.T) {
 	mustFlush(t, s)
 	left := server.Mails()
 	if len(left) != 1 || !bytes.Equal(left[0], plainMail(1)) {
-		t.Errorf("left are %q, want mail 1", left)
+		t.Errorf("remaining emails are %q, want only email 1", left)
 	}
 	if again := mustList(t, s, 1); again[0].Key != items[1].Key {
 		t.Errorf("key was %s and is %s", items[1].Key, again[0].Key)
 	}
 }
 
-func TestSettleOfAMailThatIsGoneSaysSo(t *testing.T) {
+func TestSettleOfMissingEmailIsGone(t *testing.T) {
 	server := startServer(t, popd.Config{})
 	uidl := server.Deliver(plainMail(1))
 	server.Deliver(plainMail(2))
@@ -90,7 +90,7 @@ func TestSettleOfAMailThatIsGoneSaysSo(t *testing.T) {
 	}
 }
 
-func TestMailRemovedByAnotherClientDuringTheSessionIsGone(t *testing.T) {
+func TestEmailDeletedByAnotherClientIsGone(t *testing.T) {
 	server := startServer(t, popd.Config{})
 	uidl := server.Deliver(plainMail(1))
 	s := newTestSource(t, server.props)
@@ -102,7 +102,7 @@ func TestMailRemovedByAnotherClientDuringTheSessionIsGone(t *testing.T) {
 	}
 }
 
-func TestSessionLostBeforeQuitDeletesNothingAndFlushSaysSo(t *testing.T) {
+func TestFlushFailsIfQuitIsUnconfirmed(t *testing.T) {
 	for _, fault := range []popd.Fault{popd.DropBefore, popd.DropAfter, popd.Refuse} {
 		t.Run(fmt.Sprint(fault), func(t *testing.T) {
 			server := startServer(t, popd.Config{})
@@ -112,13 +112,13 @@ func TestSessionLostBeforeQuitDeletesNothingAndFlushSaysSo(t *testing.T) {
 			items := mustList(t, s, 2)
 			mustSettle(t, s, items...)
 			server.faultOnce("QUIT", fault)
-			mailtest.Contains(t, s.Flush(testContext(t)), "2 deletions", "not confirmed")
+			mailtest.Contains(t, s.Flush(testContext(t)), "delete 2 emails", "did not confirm QUIT")
 
-			// What the SDK does next: list again, settle what is still there.
+			// The SDK then lists again and settles the remaining emails.
 			mailtest.WaitFor(t, "the server to free the maildrop", func() bool { return !server.Locked() })
 			want := 2
 			if fault == popd.DropAfter {
-				want = 0 // the deletions had happened, only the answer was lost
+				want = 0 // the deletions were applied, but the response was lost
 			}
 			again := mustList(t, s, want)
 			mustSettle(t, s, again...)
@@ -130,7 +130,7 @@ func TestSessionLostBeforeQuitDeletesNothingAndFlushSaysSo(t *testing.T) {
 	}
 }
 
-func TestSessionDroppedAmidSettlesLosesNoDeletion(t *testing.T) {
+func TestSessionDropBetweenSettlesLosesNoDeletion(t *testing.T) {
 	server := startServer(t, popd.Config{})
 	for i := range 3 {
 		server.Deliver(plainMail(i))
@@ -143,11 +143,11 @@ func TestSessionDroppedAmidSettlesLosesNoDeletion(t *testing.T) {
 	mustSettle(t, s, items[1])
 	mustFlush(t, s)
 	if left := mustList(t, s, 1); left[0].Key != items[2].Key {
-		t.Errorf("left is %s, want %s", left[0].Key, items[2].Key)
+		t.Errorf("remaining email is %s, want %s", left[0].Key, items[2].Key)
 	}
 }
 
-func TestMailThatCannotBeDeletedFailsItsNextSettleAndNoOther(t *testing.T) {
+func TestFailedDeleteFailsOnlyThatEmailsNextSettle(t *testing.T) {
 	server := startServer(t, popd.Config{})
 	for i := range 3 {
 		server.Deliver(plainMail(i))
@@ -163,7 +163,7 @@ func TestMailThatCannotBeDeletedFailsItsNextSettleAndNoOther(t *testing.T) {
 	mustSettle(t, s, items...)
 	mailtest.Contains(t, s.Flush(testContext(t)), "DELE 2", items[1].Key)
 	left := mustList(t, s, 1)
-	// An error of Settle is what makes the SDK wait before it tries again.
+	// An error from Settle makes the SDK back off before retrying.
 	mailtest.Contains(t, s.Settle(testContext(t), left[0]), "DELE 2", items[1].Key)
 	server.SetFault(nil)
 	mustSettle(t, s, left...)
@@ -171,9 +171,9 @@ func TestMailThatCannotBeDeletedFailsItsNextSettleAndNoOther(t *testing.T) {
 	mustList(t, s, 0)
 }
 
-// Regression: a worker killed in the middle handles everything again when it
-// deletes only at the very end. Here each settle that was flushed has counted.
-func TestEachFlushCountsForItself(t *testing.T) {
+// If deletions waited for the very end, a killed worker would process everything again. Each
+// flush must take effect on its own.
+func TestEachFlushTakesEffect(t *testing.T) {
 	server := startServer(t, popd.Config{})
 	for i := range 4 {
 		server.Deliver(plainMail(i))
@@ -190,7 +190,7 @@ func TestEachFlushCountsForItself(t *testing.T) {
 	next := newTestSource(t, server.props)
 	left := mustList(t, next, 2)
 	if left[0].Key != items[2].Key || left[1].Key != items[3].Key {
-		t.Errorf("left are %s and %s", left[0].Key, left[1].Key)
+		t.Errorf("remaining emails are %s and %s", left[0].Key, left[1].Key)
 	}
 }
 
@@ -203,20 +203,20 @@ func TestKeptMailsStayAndAreMarkedAsKept(t *testing.T) {
 	}
 }
 
-func TestContentSurvivesToTheLastByte(t *testing.T) {
+func TestContentIsPreservedByteForByte(t *testing.T) {
 	for name, mail := range map[string]string{
-		"dots":                "A: b\r\n\r\n.\r\n..\r\n...\r\n.x\r\nx.\r\n",
-		"no header":           "\r\n\r\n.\r\n",
-		"bare line feeds":     "A: b\n\n.\n.\nend\r\n",
-		"bare carriage":       "A: b\r\n\r\n\r.\r\n.\r\r\n\r\r\n",
-		"dot, CR, other":      "A: b\r\n\r\n.\rx\r\n.\r.\r\n",
-		"NUL and 8 bit":       "A: b\r\n\r\n\x00\x01\xff\xfe\x80\r\n",
-		"huge line":           "A: b\r\n\r\n" + strings.Repeat("x", 300<<10) + "\r\n.y\r\n",
-		"huge header":         "A: " + strings.Repeat("x", 600<<10) + "\r\n\r\nbody\r\n",
-		"smuggled end":        "A: b\r\n\r\n\n.\r\nDELE 1\r\n\r.\r\n",
-		"only a header":       "A: b\r\n",
-		"nothing but an end":  "\r\n",
-		"header that is none": "this is no header\r\n at all\r\n:\r\n\r\n\r\n",
+		"dots":               "A: b\r\n\r\n.\r\n..\r\n...\r\n.x\r\nx.\r\n",
+		"no header":          "\r\n\r\n.\r\n",
+		"bare line feeds":    "A: b\n\n.\n.\nend\r\n",
+		"bare carriage":      "A: b\r\n\r\n\r.\r\n.\r\r\n\r\r\n",
+		"dot, CR, other":     "A: b\r\n\r\n.\rx\r\n.\r.\r\n",
+		"NUL and 8 bit":      "A: b\r\n\r\n\x00\x01\xff\xfe\x80\r\n",
+		"huge line":          "A: b\r\n\r\n" + strings.Repeat("x", 300<<10) + "\r\n.y\r\n",
+		"huge header":        "A: " + strings.Repeat("x", 600<<10) + "\r\n\r\nbody\r\n",
+		"smuggled end":       "A: b\r\n\r\n\n.\r\nDELE 1\r\n\r.\r\n",
+		"only a header":      "A: b\r\n",
+		"only a line ending": "\r\n",
+		"invalid header":     "this is no header\r\n at all\r\n:\r\n\r\n\r\n",
 	} {
 		t.Run(name, func(t *testing.T) {
 			server := startServer(t, popd.Config{})
@@ -242,7 +242,7 @@ func TestIdleSessionFreesTheMaildrop(t *testing.T) {
 	mailtest.WaitFor(t, "the idle session to end", func() bool { return !server.Locked() })
 }
 
-func TestIdlenessLeavesDeletionsToFlush(t *testing.T) {
+func TestIdleTimeoutLeavesDeletionsToFlush(t *testing.T) {
 	server := startServer(t, popd.Config{})
 	server.Deliver(plainMail(1))
 	s := openTestSource(t, server.props, time.Millisecond)
@@ -254,11 +254,11 @@ func TestIdlenessLeavesDeletionsToFlush(t *testing.T) {
 	}
 	mustFlush(t, s)
 	if server.Count() != 0 {
-		t.Error("the mail is left")
+		t.Error("the email was not deleted")
 	}
 }
 
-func TestListingWithoutNewsEndsItsSession(t *testing.T) {
+func TestListingWithoutNewEmailsEndsSession(t *testing.T) {
 	server := startServer(t, popd.Config{})
 	s := newTestSource(t, mailtest.With(server.props, "after_delivery", "keep"))
 	mustList(t, s, 0)
@@ -276,7 +276,7 @@ func TestListingWithoutNewsEndsItsSession(t *testing.T) {
 	}
 }
 
-func TestListDuringAReadSaysWhatTheSessionSees(t *testing.T) {
+func TestListDuringReadReturnsSessionView(t *testing.T) {
 	server := startServer(t, popd.Config{})
 	server.Deliver(plainMail(1))
 	s := newTestSource(t, server.props)
@@ -301,14 +301,14 @@ func TestListDuringAReadSaysWhatTheSessionSees(t *testing.T) {
 	mustList(t, s, 2)
 }
 
-// Regression: mails that waited two minutes for a large one were suspended after five attempts.
-func TestWaitingForTheSessionIsNoFailureOfAMail(t *testing.T) {
+// Regression: emails that waited two minutes behind a large one were suspended after five attempts.
+func TestWaitingForSessionIsBusy(t *testing.T) {
 	server := startServer(t, popd.Config{})
 	server.Deliver(plainMail(1))
 	server.Deliver(plainMail(2))
 	s := newTestSource(t, server.props)
 	items := mustList(t, s, 2)
-	content, err := s.Open(testContext(t), items[0]) // and takes long to read it
+	content, err := s.Open(testContext(t), items[0]) // holds the session
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -316,11 +316,11 @@ func TestWaitingForTheSessionIsNoFailureOfAMail(t *testing.T) {
 	ctx, cancel := context.WithTimeoutCause(t.Context(), time.Millisecond, errors.New("no progress"))
 	defer cancel()
 	if _, err := s.Open(ctx, items[1]); !sdk.IsBusy(err) {
-		t.Errorf("a mail that has to wait: %v, want it to be tried again without counting", err)
+		t.Errorf("blocked read: got %v, want a Busy error", err)
 	}
 }
 
-func TestContentClosedEarlyEndsTheSession(t *testing.T) {
+func TestEarlyCloseEndsSession(t *testing.T) {
 	server := startServer(t, popd.Config{})
 	server.Deliver(append(plainMail(1), bytes.Repeat([]byte("0123456789\r\n"), 50000)...))
 	server.Deliver(plainMail(2))
@@ -331,7 +331,7 @@ func TestContentClosedEarlyEndsTheSession(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := content.Close(); err == nil {
-		t.Error("close reports a mail as whole that was not read")
+		t.Error("Close succeeded for an email that was not read")
 	}
 	mailtest.WaitFor(t, "the server to free the maildrop", func() bool { return !server.Locked() })
 	if got := mustRead(t, s, items[1]); got != string(plainMail(2)) {
@@ -339,15 +339,15 @@ func TestContentClosedEarlyEndsTheSession(t *testing.T) {
 	}
 }
 
-// Regression: one malformed mail halted a consumer for good.
-func TestMalformedMailTravelsRawAndTheOthersFollow(t *testing.T) {
+// Regression: one malformed email stopped a consumer permanently.
+func TestMalformedEmailIsDeliveredRaw(t *testing.T) {
 	server := startServer(t, popd.Config{})
 	broken := "Content-Type: multipart/mixed\r\nSubject: =?bogus?Q?=zz?=\r\n\r\n--x\r\nno header\x00\r\n"
 	server.Deliver([]byte(broken))
 	server.Deliver(plainMail(2))
 	s := newTestSource(t, mailtest.With(server.props, "content", "parts"))
 	items := mustList(t, s, 2)
-	for range 2 { // the same at every attempt
+	for range 2 { // the result is the same on every attempt
 		parts, data, content, err := read(t, s, items[0])
 		if err != nil || len(parts) != 1 || string(data[0]) != broken || parts[0].ContentType != "message/rfc822" {
 			t.Fatalf("broken mail: %v, %d parts, %q", err, len(parts), data)

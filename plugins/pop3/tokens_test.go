@@ -18,14 +18,14 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// issuer gives access tokens for client credentials (RFC 6749, 4.4), a new one at each request, and
-// says whether the latest is still good.
+// issuer issues a new access token for each client credentials request (RFC 6749, 4.4), and
+// validates the latest one.
 type issuer struct {
 	mu     sync.Mutex
 	issued int
-	// refused: the server refuses the latest token, although it is not over.
+	// refused makes the server reject the latest token before it expires.
 	refused bool
-	// file gets each token, too, for those who read it there.
+	// file also receives each token, for token_file and token_command.
 	file string
 }
 
@@ -49,7 +49,7 @@ func (i *issuer) issue() string {
 	defer i.mu.Unlock()
 	i.issued++
 	i.refused = false
-	_ = os.WriteFile(i.file, []byte(i.latest()), 0o600) // a login with what was there before fails
+	_ = os.WriteFile(i.file, []byte(i.latest()), 0o600) // if this fails, so does the login with the old token
 	return i.latest()
 }
 
@@ -74,9 +74,9 @@ func (i *issuer) count() int {
 	return i.issued
 }
 
-// A token that the server refuses before its time is replaced, and neither it nor the client's secret
-// gets into errors and logs, though both servers repeat what they were sent.
-func TestTokensAreReplacedWhenTheServerRefusesThem(t *testing.T) {
+// A token that the server rejects before it expires is replaced. Neither the token nor the
+// client secret appears in errors or logs, although both servers echo what they receive.
+func TestRejectedTokensAreReplaced(t *testing.T) {
 	for _, auth := range []string{"xoauth2", "oauthbearer", "auto"} {
 		for _, way := range []string{"token_url", "token_command", "token_file"} {
 			t.Run(auth+" "+way, func(t *testing.T) {
@@ -116,7 +116,7 @@ func TestTokensAreReplacedWhenTheServerRefusesThem(t *testing.T) {
 					t.Errorf("error %v is not marked as disconnected", err)
 				}
 				if way != "token_url" {
-					tokens.issue() // as the other program does
+					tokens.issue() // as the external program would
 				}
 				mustList(t, s, 1)
 				if n := tokens.count(); n != 2 {
@@ -130,7 +130,7 @@ func TestTokensAreReplacedWhenTheServerRefusesThem(t *testing.T) {
 	}
 }
 
-func TestWrongClientSecretIsClearAndKept(t *testing.T) {
+func TestWrongClientSecretErrorIsClearAndRedacted(t *testing.T) {
 	web := httptest.NewServer(&issuer{})
 	t.Cleanup(web.Close)
 	server := startServer(t, popd.Config{Token: func(string) bool { return true }})

@@ -117,11 +117,11 @@ func TestMissingQueueServerErrorHasRemedy(t *testing.T) {
 	}
 	t.Setenv(protocol.QueueServerEnv, filepath.Join(t.TempDir(), "access.json"))
 	found := adaptertest.Examine(t, adapter(), false, map[string]any{"broker": protocol.EmbeddedQueue, "queue": "orders"})
-	if got := problemOf(found); !strings.Contains(got, "does not run now") {
+	if got := problemOf(found); !strings.Contains(got, "is not running") {
 		t.Errorf("validate --live: got %q", got)
 	}
 	err = newSink(t, "", toQueue).Send(t.Context(), message(newID(t), "x"))
-	if err == nil || !strings.Contains(err.Error(), "does not run now") {
+	if err == nil || !strings.Contains(err.Error(), "is not running") {
 		t.Errorf("got %v", err)
 	}
 }
