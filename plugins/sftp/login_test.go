@@ -180,7 +180,7 @@ func TestLoginErrorsIncludeRemedy(t *testing.T) {
 			properties: func(*testServer) []any { return nil },
 			want:       []string{"does not offer SFTP"},
 		},
-		"connection refused": {
+		"closed port": {
 			properties: func(*testServer) []any { return []any{"address", "127.0.0.1:1"} },
 			want:       []string{"connect to 127.0.0.1:1", "refused"},
 		},
