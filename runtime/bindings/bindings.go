@@ -15,8 +15,8 @@ type File struct {
 	Data []byte
 }
 
-// Note is something that somebody has to look at: it has no equivalent here, or another
-// meaning, or was decided without being asked.
+// Note is something that the user needs to review: a setting that has no equivalent in Fairlead
+// or behaves differently, or an assumption that the converter made.
 type Note struct {
 	File string `json:"file"`
 	Line int    `json:"line"`
@@ -27,7 +27,7 @@ type Note struct {
 
 func (n Note) String() string { return fmt.Sprintf("%s:%d: %s: %s", n.File, n.Line, n.Of, n.Text) }
 
-// Export is what the files say.
+// Export is the parsed content of the exported files.
 type Export struct {
 	reader    reader
 	locations []*location
@@ -41,15 +41,15 @@ type Export struct {
 type endpoint struct {
 	file    string
 	at      *element
-	of      string // as notes name it
-	title   string // as BizTalk has it
-	name    string // as the deployment has it
+	of      string // description used in notes
+	title   string // name in BizTalk
+	name    string // name in the deployment
 	host    string
-	adapter string // as BizTalk names it
+	adapter string // BizTalk adapter name
 	address string
 	given   *properties
 	window  window
-	notes   []string // for the comment of the endpoint
+	notes   []string // written as comments on the endpoint
 }
 
 type location struct {
@@ -65,11 +65,11 @@ type port struct {
 	attempts  int
 	interval  int // minutes
 	ordered   bool
-	stops     bool // at the first failure
+	stops     bool // stops sending at the first failure
 	secondary *port
 }
 
-// portGroup sends to several ports by one filter.
+// portGroup is a send port group: several ports that share one filter.
 type portGroup struct {
 	file   string
 	title  string
@@ -77,19 +77,19 @@ type portGroup struct {
 	ports  []string
 }
 
-// Read reads exported files. Ports of one may be subscribed to locations of another.
+// Read parses exported files. Ports in one file may subscribe to locations in another.
 func Read(files []File) (*Export, error) {
 	x := &Export{}
 	for _, f := range files {
 		if len(f.Data) > MaxFile {
-			return nil, fmt.Errorf("%s has more than %d MB", f.Name, MaxFile>>20)
+			return nil, fmt.Errorf("%s is larger than %d MB", f.Name, MaxFile>>20)
 		}
 		root, err := x.reader.parse(f.Data, 1)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", f.Name, err)
 		}
 		if !strings.EqualFold(root.name, "BindingInfo") {
-			return nil, fmt.Errorf("%s:%d: <%s> is no export of bindings: they begin with <BindingInfo>", f.Name, root.line, shortened(root.name))
+			return nil, fmt.Errorf("%s:%d: not a bindings export: the root element is <%s>, not <BindingInfo>", f.Name, root.line, shortened(root.name))
 		}
 		if err := x.read(f.Name, root); err != nil {
 			return nil, err
@@ -106,7 +106,7 @@ func (x *Export) note(file string, at *element, of, format string, args ...any) 
 func (x *Export) read(file string, root *element) error {
 	for _, module := range root.child("ModuleRefCollection").all("ModuleRef") {
 		for _, s := range module.child("Services").all("Service") {
-			x.note(file, s, "orchestration "+shortened(s.attribute("Name")), "has no equivalent: a program of yours takes its place, between a port that sends to it and a location that receives from it")
+			x.note(file, s, "orchestration "+shortened(s.attribute("Name")), "has no equivalent; replace it with your own program, using a send port to feed it and a receive location to collect its output")
 		}
 	}
 	for _, p := range root.child("SendPortCollection").all("SendPort") {
@@ -134,11 +134,11 @@ func (x *Export) read(file string, root *element) error {
 
 const passThrough = "PassThru"
 
-// pipeline notes one that does something with the content.
+// pipeline adds a note if the pipeline is not a pass-through.
 func (x *Export) pipeline(e *endpoint, p *element) {
 	if name := p.attribute("Name"); name != "" && !strings.Contains(name, passThrough) {
-		x.note(e.file, p, e.of, "its pipeline %s has no equivalent: the content travels as it is", shortened(name))
-		e.notes = append(e.notes, "had the pipeline "+shortened(name))
+		x.note(e.file, p, e.of, "pipeline %s has no equivalent; content is passed through unchanged", shortened(name))
+		e.notes = append(e.notes, "used BizTalk pipeline "+shortened(name))
 	}
 }
 
@@ -148,8 +148,8 @@ func (x *Export) maps(e *endpoint, transforms *element) {
 		if name == "" {
 			name = t.attribute("Name")
 		}
-		x.note(e.file, t, e.of, "its map %s has no equivalent: the content travels as it is", shortened(name))
-		e.notes = append(e.notes, "had the map "+shortened(name))
+		x.note(e.file, t, e.of, "map %s has no equivalent; content is passed through unchanged", shortened(name))
+		e.notes = append(e.notes, "used BizTalk map "+shortened(name))
 	}
 }
 
@@ -158,10 +158,10 @@ func (x *Export) readPort(file string, e *element) error {
 	of := "send port " + shortened(title)
 	switch {
 	case isTrue(e.attribute("IsTwoWay")):
-		x.note(file, e, of, "is left out: it waits for a reply, which no port here does")
+		x.note(file, e, of, "skipped: two-way send ports are not supported")
 		return nil
 	case strings.EqualFold(e.attribute("IsStatic"), "false"):
-		x.note(file, e, of, "is left out: its address is made by orchestrations. A port's directory, name, to and subject may have placeholders")
+		x.note(file, e, of, "skipped: dynamic send ports are not supported; use placeholders in a port's directory, name, to or subject instead")
 		return nil
 	}
 	primary, err := x.readTransport(file, e.child("PrimaryTransport"), title, of)
@@ -174,7 +174,7 @@ func (x *Export) readPort(file string, e *element) error {
 	primary.ordered = primary.ordered || isTrue(e.value("OrderedDelivery"))
 	primary.stops = isTrue(e.value("StopSendingOnFailure"))
 	if p := e.value("Priority"); p != "" && p != "5" {
-		x.note(file, e.child("Priority"), of, "its priority %s has no equivalent: rate and max_in_flight bound the others", shortened(p))
+		x.note(file, e.child("Priority"), of, "priority %s has no equivalent; use rate and max_in_flight to throttle other ports", shortened(p))
 	}
 	if second := e.child("SecondaryTransport"); second.value("Address") != "" {
 		if primary.secondary, err = x.readTransport(file, second, title+"-backup", of+", backup"); err != nil {
@@ -210,13 +210,13 @@ func wholeNumber(text string, otherwise int) int {
 	return otherwise
 }
 
-// bodies are the flags of a receive port's tracking that keep the content.
+// trackBodies is the mask of the receive port tracking flags that enable message body tracking.
 const bodies = 1 | 2
 
 func (x *Export) readReceivePort(file string, p *element) error {
 	title := p.attribute("Name")
 	if isTrue(p.attribute("IsTwoWay")) {
-		x.note(file, p, "receive port "+shortened(title), "is left out: it answers, which no location here does")
+		x.note(file, p, "receive port "+shortened(title), "skipped: two-way receive ports are not supported")
 		return nil
 	}
 	for _, l := range p.child("ReceiveLocations").all("ReceiveLocation") {
@@ -233,14 +233,14 @@ func (x *Export) readReceivePort(file string, p *element) error {
 			return fmt.Errorf("%s:%d: %s: service window: %w", file, l.line, found.of, err)
 		}
 		if zone := l.value("ScheduleTimeZone"); found.window.on && zone != "" && !strings.EqualFold(zone, "UTC") {
-			x.note(file, l, found.of, "its schedule names the time zone %s: compare the hours of its window", shortened(zone))
+			x.note(file, l, found.of, "schedule uses time zone %s; check the hours of its window", shortened(zone))
 		}
 		if missing := found.window.recurrence(l); missing != "" {
 			x.note(file, l, found.of, "%s", missing)
 		}
 		for _, date := range []string{"Start", "End"} {
 			if isTrue(l.value("ReceiveLocation" + date + "DateEnabled")) {
-				x.note(file, l, found.of, "its %s date %s has no equivalent: start and stop it with fairlead location start, stop", strings.ToLower(date), shortened(l.value("ReceiveLocation"+date+"Date")))
+				x.note(file, l, found.of, "%s date %s has no equivalent; use fairlead location start and fairlead location stop", strings.ToLower(date), shortened(l.value("ReceiveLocation"+date+"Date")))
 			}
 		}
 		x.pipeline(&found.endpoint, l.child("ReceivePipeline"))
@@ -255,17 +255,17 @@ var (
 	newWord   = regexp.MustCompile(`([a-z0-9])([A-Z])`)
 )
 
-// slug makes a name for here, of at most that many characters.
+// slug converts text to a valid Fairlead name of at most the given length.
 func slug(text string, most int) string {
 	text = strings.Trim(notOfName.ReplaceAllString(strings.ToLower(newWord.ReplaceAllString(text, "$1-$2")), "-"), "-")
 	return strings.TrimRight(text[:min(len(text), most)], "-")
 }
 
-// names gives each thing of a kind a name of its own.
+// names assigns unique names within one namespace.
 type names map[string]bool
 
 func (n names) of(title, otherwise string) string {
-	const most = 50 // leaves room for what is added to tell two apart
+	const most = 50 // leaves room for a disambiguating suffix
 	base := slug(title, most)
 	if base == "" {
 		base = otherwise
@@ -292,8 +292,8 @@ func (x *Export) nameAll() {
 	}
 }
 
-// SendingHosts are the hosts that only send: whether they were clustered is not in the files.
-// Hosts that receive have to be clustered here.
+// SendingHosts returns the hosts that only send. The export does not record whether they were
+// clustered. Hosts that receive must always be clustered in Fairlead.
 func (x *Export) SendingHosts() []string {
 	receive, send := map[string]bool{}, map[string]bool{}
 	for _, l := range x.locations {
@@ -307,13 +307,13 @@ func (x *Export) SendingHosts() []string {
 	return slices.Sorted(maps.Keys(send))
 }
 
-// HasWindows reports whether there are service windows, whose times are in UTC.
+// HasWindows reports whether the export contains service windows. Their times are in UTC.
 func (x *Export) HasWindows() bool {
 	return slices.ContainsFunc(x.locations, func(l *location) bool { return l.window.on }) ||
 		slices.ContainsFunc(x.ports, func(p *port) bool { return p.window.on })
 }
 
-// Hosts are the names of all hosts in the files.
+// Hosts returns the names of all hosts in the export.
 func (x *Export) Hosts() []string {
 	all := map[string]bool{}
 	for _, l := range x.locations {

@@ -23,7 +23,7 @@ func estate(t testing.TB) File {
 	return File{"estate.xml", data}
 }
 
-// imported returns the result, and the deployment that it is read as.
+// imported returns the conversion result and the deployment parsed from it.
 func imported(t testing.TB, o Options, files ...File) (*Result, *config.Deployment) {
 	t.Helper()
 	export, err := Read(files)
@@ -50,7 +50,7 @@ func zone(t *testing.T, name string) *time.Location {
 	return z
 }
 
-func TestEveryAdapterBecomesOneOfToday(t *testing.T) {
+func TestEveryAdapterIsConverted(t *testing.T) {
 	_, d := imported(t, Options{Drives: map[string]string{"D": "/srv/edi"}, Zone: zone(t, "Europe/Paris"), Broker: "nats://10.0.0.21:4222"}, estate(t))
 	endpoints := map[string]string{}
 	for name, l := range d.ReceiveLocations {
@@ -105,21 +105,21 @@ func TestFiltersBecomeRoutes(t *testing.T) {
 	}
 }
 
-// What is not taken over is told with its place, and no line is wrong.
+// Everything that is not converted gets a note with the correct line number.
 func TestNothingIsDroppedSilently(t *testing.T) {
 	file := estate(t)
 	made, _ := imported(t, Options{}, file)
 	lines := strings.Split(string(file.Data), "\n")
 	for _, want := range []struct{ of, text, line string }{
 		{"orchestration Estate.Processes.Approve", "has no equivalent", "Estate.Processes.Approve"},
-		{"send port By Type", "its map Estate.Maps.ToPartner", "Estate.Maps.ToPartner"},
-		{"send port By Type", "its pipeline Estate.Pipelines.Sign", "Estate.Pipelines.Sign"},
+		{"send port By Type", "map Estate.Maps.ToPartner", "Estate.Maps.ToPartner"},
+		{"send port By Type", "pipeline Estate.Pipelines.Sign", "Estate.Pipelines.Sign"},
 		{"send port By Type", "BTS.MessageType", "<Filter>"},
-		{"send port By Type", "its priority 1", "<Priority>1"},
+		{"send port By Type", "priority 1", "<Priority>1"},
 		{"send port Web", "no adapter for WCF-WSHttp", "<PrimaryTransport>"},
-		{"send port Dynamic", "left out", `Name="Dynamic"`},
+		{"send port Dynamic", "skipped", `Name="Dynamic"`},
 		{"receive location Lookups", "no adapter for SQL", `Name="Lookups"`},
-		{"receive port Service", "left out", `Name="Service"`},
+		{"receive port Service", "skipped", `Name="Service"`},
 		{"receive location Orders By FTP", "newSetting (x y)", `Name="Orders By FTP"`},
 		{"receive location Shared", "PassThru" /* not */, ""},
 		{"receive location Orders From Disk", "--timezone", `Name="Orders From Disk"`},
@@ -143,8 +143,8 @@ func TestNothingIsDroppedSilently(t *testing.T) {
 	}
 }
 
-// A password that somebody has put into the file does not get into the deployment.
-func TestPasswordsStayWhereTheyAre(t *testing.T) {
+// A password in the exported file must not be copied to the deployment.
+func TestPasswordsAreNotCopied(t *testing.T) {
 	file := estate(t)
 	file.Data = bytes.ReplaceAll(file.Data, []byte("******"), []byte("canary-4711"))
 	made, _ := imported(t, Options{}, file)
@@ -169,8 +169,9 @@ const master = `<BindingInfo>
     <Enable>True</Enable><ReceiveHandler Name="Host"/></ReceiveLocation></ReceiveLocations></ReceivePort></ReceivePortCollection>
 </BindingInfo>`
 
-// Masters of the deployment framework have elements where exports have escaped text.
-func TestMastersWithVariables(t *testing.T) {
+// Master binding files from the BizTalk Deployment Framework have nested elements where exports
+// have escaped text.
+func TestMasterBindingsWithVariables(t *testing.T) {
 	made, d := imported(t, Options{}, File{"PortBindingsMaster.xml", []byte(master)})
 	if got := fmt.Sprint(d.SendPorts["out"].Endpoint["directory"], d.ReceiveLocations["in"].Endpoint["address"]); got != "${env:OutDir}${env:Server}" {
 		t.Errorf("got %s\n%s", got, made.Deployment)
@@ -180,7 +181,7 @@ func TestMastersWithVariables(t *testing.T) {
 	}
 }
 
-func TestFilesOfWindowsAreRead(t *testing.T) {
+func TestWindowsEncodingsAreRead(t *testing.T) {
 	plain := estate(t)
 	_, want := imported(t, Options{}, plain)
 	wide := []byte{0xff, 0xfe}
@@ -195,7 +196,7 @@ func TestFilesOfWindowsAreRead(t *testing.T) {
 	}
 }
 
-func TestWindows(t *testing.T) {
+func TestServiceWindows(t *testing.T) {
 	for _, test := range []struct {
 		from, to string
 		later    time.Duration
@@ -225,16 +226,16 @@ func TestWindows(t *testing.T) {
 	}
 }
 
-func TestWrongFilesAreRefused(t *testing.T) {
+func TestInvalidFilesAreRejected(t *testing.T) {
 	deep := strings.Repeat("<a>", maxDepth+1) + strings.Repeat("</a>", maxDepth+1)
 	for name, test := range map[string]struct{ text, want string }{
 		"empty":             {"", "no XML element"},
-		"other XML":         {"\n<html/>", "f.xml:2: <html> is no export of bindings"},
+		"other XML":         {"\n<html/>", "f.xml:2: not a bindings export: the root element is <html>"},
 		"broken":            {"<BindingInfo>", "unexpected EOF"},
 		"nested":            {"<BindingInfo>" + deep + "</BindingInfo>", "nested more than 64 deep"},
 		"too many elements": {"<BindingInfo>" + strings.Repeat("<a/>", maxElements) + "</BindingInfo>", "more than 400000 elements"},
 		"entities":          {`<!DOCTYPE a [<!ENTITY b "bbbb">]><BindingInfo>&b;</BindingInfo>`, "invalid character entity"},
-		"character set":     {`<?xml version="1.0" encoding="x-unheard-of"?><BindingInfo/>`, "not known"},
+		"character set":     {`<?xml version="1.0" encoding="x-unheard-of"?><BindingInfo/>`, "unknown character set"},
 		"escaped": {`<BindingInfo><ReceivePortCollection><ReceivePort Name="P"><ReceiveLocations><ReceiveLocation Name="L">
 <ReceiveLocationTransportTypeData>&lt;CustomProps&gt;</ReceiveLocationTransportTypeData></ReceiveLocation></ReceiveLocations></ReceivePort></ReceivePortCollection></BindingInfo>`, "f.xml:2: receive location L"},
 	} {
@@ -244,8 +245,8 @@ func TestWrongFilesAreRefused(t *testing.T) {
 	}
 }
 
-// A name from the file stays in its comment.
-func TestNamesAddNoLines(t *testing.T) {
+// A name from the exported file cannot break out of its comment.
+func TestNamesCannotInjectLines(t *testing.T) {
 	file := estate(t)
 	file.Data = bytes.ReplaceAll(file.Data, []byte(`Name="Partner"`), []byte("Name=\"x&#10;hosts: {evil: {}}&#x85;y: 1\""))
 	_, d := imported(t, Options{}, file)
@@ -267,7 +268,7 @@ func FuzzRead(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// It may be wrong where the bindings are, but it is always a file of that kind.
+		// Invalid bindings may yield an invalid deployment, but it must always be well-formed.
 		var found config.Findings
 		if _, err := config.ParseDeployment("app.yaml", []byte(made.Deployment), config.Facts{}); errors.As(err, &found) {
 			for _, finding := range found {

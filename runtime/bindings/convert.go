@@ -11,32 +11,34 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
-// Options are what the files do not say.
+// Options supplies information that the exported files do not contain.
 type Options struct {
-	// Zone is that of the clocks by which service windows were set; nil: they stay in UTC.
+	// Zone is the time zone in which the service windows were configured. If it is nil, they
+	// stay in UTC.
 	Zone *time.Location
-	// Clustered are hosts that only send and were clustered. Those that receive always are.
+	// Clustered lists the send-only hosts that were clustered. Hosts that receive are always
+	// clustered.
 	Clustered []string
-	// Drives are the folders on the nodes that take the place of drives, as C to /srv/c.
+	// Drives maps Windows drive letters to directories on the nodes, such as C to /srv/c.
 	Drives map[string]string
-	// Broker takes the place of MSMQ, as nats://10.0.0.21:4222.
+	// Broker is the URL of the broker that replaces MSMQ, such as nats://10.0.0.21:4222.
 	Broker string
 }
 
-// Secret is one to be set before the file can be deployed.
+// Secret is a secret that must be set before the file can be deployed.
 type Secret struct {
 	Name string `json:"name"`
 	For  string `json:"for"`
 }
 
-// Result is a deployment file, and what has to be done about it.
+// Result is a deployment file, with the secrets to set and the notes to review.
 type Result struct {
 	Deployment string   `json:"deployment"`
 	Secrets    []Secret `json:"secrets"`
 	Notes      []Note   `json:"notes"`
 }
 
-// converter makes a deployment of an export.
+// converter builds a deployment from an export.
 type converter struct {
 	x         *Export
 	options   Options
@@ -45,7 +47,7 @@ type converter struct {
 	hosts     map[string]string // by their names in the export
 }
 
-// Deployment writes the deployment file. It is called once.
+// Deployment generates the deployment file. Call it only once.
 func (x *Export) Deployment(o Options) (*Result, error) {
 	c := &converter{x: x, options: o, hosts: map[string]string{}}
 	c.nameHosts()
@@ -84,21 +86,21 @@ func (c *converter) nameHosts() {
 	}
 }
 
-// head is the comment before the file.
+// head returns the comment at the top of the file.
 func (c *converter) head() []string {
-	lines := []string{"Made from exported BizTalk bindings by fairlead import bindings."}
+	lines := []string{"Generated from exported BizTalk bindings by fairlead import bindings."}
 	if len(c.secrets) > 0 {
-		lines = append(lines, "", "Set these first; each asks for its value:")
+		lines = append(lines, "", "Set these secrets first. Each command prompts for the value:")
 		for _, s := range c.secrets {
 			lines = append(lines, fmt.Sprintf("  fairlead secret set %s   # %s", s.Name, oneLine(s.For)))
 		}
 	}
 	if len(c.x.locations) > 0 {
-		lines = append(lines, "", "Receive locations begin when this is deployed. Disable the old ones before that, or write enabled: false",
-			"at those here whose old one still runs: both would take the same files.")
+		lines = append(lines, "", "Receive locations start as soon as this file is deployed. Disable their BizTalk counterparts first, or set",
+			"enabled: false on any whose counterpart is still running. Otherwise both will pick up the same files.")
 	}
 	if len(c.x.notes) > 0 {
-		lines = append(lines, "", "To look at:")
+		lines = append(lines, "", "To review:")
 		for _, n := range c.x.notes {
 			lines = append(lines, "  "+oneLine(n.String()))
 		}
@@ -126,7 +128,7 @@ func (c *converter) hostSections() *section {
 		clustered := receiving[title] || slices.Contains(c.options.Clustered, title) || slices.Contains(c.options.Clustered, "all")
 		comment := ""
 		if receiving[title] {
-			comment = "it has receive locations"
+			comment = "required for receive locations"
 		}
 		if receiving[title] || sending[title] {
 			h := &section{head: []string{"host " + shortened(title)}}
@@ -174,7 +176,7 @@ func (c *converter) entry(e *endpoint, name string) *entry {
 	return &entry{c: c, endpoint: e, name: name, settings: &section{}, section: &section{}}
 }
 
-// note tells something about the endpoint, in the list and beside its settings.
+// note adds a note about the endpoint, both to the list and as a comment on its settings.
 func (e *entry) note(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	n := Note{File: e.file, Line: e.at.line, Of: e.of, Text: text}
@@ -188,8 +190,8 @@ func (e *entry) note(format string, args ...any) {
 
 var variable = regexp.MustCompile(`\$\{([A-Za-z_][A-Za-z0-9_]*)\}`)
 
-// set writes one of the adapter's settings. ${NAME}, which deployment frameworks fill in, is a
-// variable of the node then.
+// set writes an adapter setting. A ${NAME} placeholder from a deployment framework becomes a
+// reference to an environment variable on the node.
 func (e *entry) set(key string, value any) {
 	if text, ok := value.(string); ok {
 		e.variables(text)
@@ -200,7 +202,7 @@ func (e *entry) set(key string, value any) {
 
 func (e *entry) variables(text string) {
 	for _, found := range variable.FindAllStringSubmatch(text, -1) {
-		e.note("${env:%s} was to be filled in: set the variable on each node, or write the value", found[1])
+		e.note("${env:%s} replaces a deployment placeholder; set the variable on each node, or replace it with the value", found[1])
 	}
 }
 
@@ -211,7 +213,7 @@ func escaped(text string) string {
 	return strings.ReplaceAll(strings.ReplaceAll(text, "${", "$${"), mark, "$")
 }
 
-// secret writes a reference to a value that has to be set.
+// secret writes a secret reference and adds the secret to the list of those to set.
 func (e *entry) secret(key, name, what string) {
 	name = slug(name, 100)
 	if name == "" {
@@ -224,24 +226,24 @@ func (e *entry) secret(key, name, what string) {
 	e.settings.add(key, "${secret:"+name+"}", "")
 }
 
-// login writes user and password, if somebody logs in.
+// login writes the user and a password reference, unless user is empty.
 func (e *entry) login(user, server string) {
 	if user == "" {
 		return
 	}
 	e.set("user", user)
-	e.secret("password", user+"-at-"+server, "password of "+user+" at "+server)
+	e.secret("password", user+"-at-"+server, "password for "+user+" at "+server)
 }
 
-// hours writes the service window into the section that has it.
+// addWindow writes the service window to s.
 func (e *entry) hours(s *section) {
 	if !e.window.on {
 		return
 	}
 	utc := e.window.text(0)
 	if e.c.options.Zone == nil {
-		s.add("window", utc, "in UTC, as it was exported")
-		e.note("its service window %s is in UTC, whatever the clocks of the people do: give the zone with --timezone", utc)
+		s.add("window", utc, "in UTC, as exported")
+		e.note("service window %s is in UTC and does not follow local time; pass --timezone to convert it", utc)
 		return
 	}
 	winter, summer := offsets(e.c.options.Zone)
@@ -250,8 +252,8 @@ func (e *entry) hours(s *section) {
 		comment = "was " + utc + " in UTC"
 	}
 	if e.window.text(winter) != e.window.text(summer) {
-		comment += "; if it was set in summer: " + e.window.text(summer)
-		e.note("its service window %s in UTC is %s if it was set in winter, which is written, and %s if in summer", utc, e.window.text(winter), e.window.text(summer))
+		comment += "; if it was configured in summer, use " + e.window.text(summer)
+		e.note("service window %s UTC was converted to %s, assuming that it was configured in winter; if it was configured in summer, use %s", utc, e.window.text(winter), e.window.text(summer))
 	}
 	s.add("window", e.window.text(winter), comment)
 	s.add("timezone", e.c.options.Zone.String(), "")
@@ -262,7 +264,7 @@ func (c *converter) locations() (all []*entry) {
 		e := c.entry(&l.endpoint, l.name)
 		make, served := c.receivers()[strings.ToUpper(l.adapter)]
 		if !served {
-			e.note("is left out: there is no adapter for %s", shortened(l.adapter))
+			e.note("skipped: there is no adapter for %s", shortened(l.adapter))
 			continue
 		}
 		schedule := &section{}
@@ -270,7 +272,7 @@ func (c *converter) locations() (all []*entry) {
 		for _, left := range l.given.rest() {
 			e.note("%s has no equivalent", left)
 		}
-		if every > 0 || slices.Contains(l.given.names, "pollingInterval") { // 0: all the time
+		if every > 0 || slices.Contains(l.given.names, "pollingInterval") { // an interval of 0 means continuous polling
 			schedule.fields = append([]field{{"every", duration(max(every, time.Second)), ""}}, schedule.fields...)
 		}
 		e.hours(schedule)
@@ -288,14 +290,14 @@ func (c *converter) locations() (all []*entry) {
 			s.add("track", config.TrackContent, "")
 		}
 		if !slices.ContainsFunc(c.routeList, func(r route) bool { return r.location == "" || r.location == l.name }) {
-			e.note("nothing here is subscribed to it, such as an orchestration: its messages would be suspended. Add a route")
+			e.note("no send port subscribes to it (an orchestration may have), so its messages would be suspended; add a route")
 		}
 		all = append(all, e)
 	}
 	return all
 }
 
-// written reports whether a port is in the deployment.
+// included reports whether a port is part of the deployment.
 func (c *converter) written(p *port) bool { return c.served(p) }
 
 func (c *converter) served(p *port) bool {
@@ -306,11 +308,11 @@ func (c *converter) served(p *port) bool {
 func (c *converter) ports() (all []*entry) {
 	for _, p := range c.x.ports {
 		if !c.served(p) {
-			c.entry(&p.endpoint, p.name).note("is left out: there is no adapter for %s", shortened(p.adapter))
+			c.entry(&p.endpoint, p.name).note("skipped: there is no adapter for %s", shortened(p.adapter))
 			continue
 		}
 		if !slices.ContainsFunc(c.routeList, func(r route) bool { return slices.Contains(r.to, p.name) }) {
-			c.entry(&p.endpoint, p.name).note("nothing is sent to it by a filter: an orchestration was, perhaps. Add a route")
+			c.entry(&p.endpoint, p.name).note("no filter routes messages to it (an orchestration may have used it); add a route")
 		}
 		for i, source := range c.fileNames(p) {
 			name := p.name
@@ -319,7 +321,7 @@ func (c *converter) ports() (all []*entry) {
 			}
 			made := c.port(p, name, source)
 			if i > 0 {
-				made[0].section.head = []string{"as " + p.name + ", for messages that have " + source.placeholder}
+				made[0].section.head = []string{"same as " + p.name + ", for messages that have " + source.placeholder}
 			}
 			all = append(all, made...)
 		}
@@ -349,9 +351,9 @@ func (c *converter) port(p *port, name string, source sourceName) (all []*entry)
 	switch second := p.secondary; {
 	case second == nil:
 	case !c.served(second):
-		c.entry(&second.endpoint, second.name).note("is left out: there is no adapter for %s", shortened(second.adapter))
+		c.entry(&second.endpoint, second.name).note("skipped: there is no adapter for %s", shortened(second.adapter))
 	case p.ordered:
-		e.note("its backup %s is left out: what that gets would have overtaken the rest, and the port keeps order", shortened(second.address))
+		e.note("backup %s was skipped: the port is ordered, and messages sent to a backup could overtake others", shortened(second.address))
 	default:
 		backup := second.name
 		if name != p.name {
@@ -360,14 +362,14 @@ func (c *converter) port(p *port, name string, source sourceName) (all []*entry)
 		s.add("backup", backup, "")
 		made := c.port(second, backup, source)
 		if name != p.name {
-			made[0].section.head = []string{"as " + second.name}
+			made[0].section.head = []string{"same as " + second.name}
 		}
 		all = append(all, made...)
 	}
 	return all
 }
 
-// order has the locations keep order whose ports do.
+// order marks ordered ports, and the locations that feed them, as ordered.
 func (c *converter) order(locations, ports []*entry) {
 	byName := map[string]*entry{}
 	for _, e := range ports {
@@ -377,10 +379,10 @@ func (c *converter) order(locations, ports []*entry) {
 	for _, p := range c.x.ports {
 		if p.ordered && byName[p.name] != nil {
 			if conflict := c.backupBeside(p.name, byName); conflict != "" {
-				byName[p.name].note("kept the order, which is left out: messages also go to %s, whose backup would break it. Remove one of the two", conflict)
+				byName[p.name].note("ordered delivery was dropped: the same messages also go to %s, whose backup would break the order; remove either the ordering or that backup", conflict)
 				continue
 			}
-			names := []string{} // one for each adapter that it gets files from
+			names := []string{} // one port per source adapter
 			for _, e := range ports {
 				if e.endpoint == &p.endpoint {
 					e.section.add("ordered", true, "")
@@ -390,14 +392,14 @@ func (c *converter) order(locations, ports []*entry) {
 			for _, l := range locations {
 				if !ordered[l.name] && slices.ContainsFunc(names, func(port string) bool { return c.reaches(l.name, port) }) {
 					ordered[l.name] = true
-					l.section.add("ordered", true, "port "+p.name+" keeps the order")
+					l.section.add("ordered", true, "port "+p.name+" is ordered")
 					if p.stops {
 						l.section.add("on_failure", config.FailureHolds, "")
 					}
 				}
 			}
 		} else if p.stops && byName[p.name] != nil {
-			byName[p.name].note("stopped at the first failure, which means something here only with ordered delivery")
+			byName[p.name].note("stop sending on failure was dropped, because it applies only to ordered delivery")
 		}
 	}
 }
@@ -408,8 +410,8 @@ func (c *converter) reaches(location, port string) bool {
 	})
 }
 
-// backupBeside is a port with a backup that gets messages of a location which an ordered port
-// gets messages of, too.
+// conflictingBackup returns a port that has a backup and shares a source location with the given
+// ordered port, or "".
 func (c *converter) backupBeside(port string, ports map[string]*entry) string {
 	for _, l := range c.x.locations {
 		if !c.reaches(l.name, port) {

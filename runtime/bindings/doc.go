@@ -1,8 +1,7 @@
-// Package bindings reads what BizTalk Server exports as bindings, and writes it as a
-// deployment file with comments.
+// Package bindings converts exported BizTalk Server bindings to a commented deployment file.
 //
-// What has an equivalent here is written; all else is a [Note] with its place, also where it
-// only might matter. Passwords are never taken over: they become references to secrets that
-// have to be set before the file can be deployed. The package connects to nothing and reads
-// no other files.
+// Settings that have a Fairlead equivalent are converted. Anything else that might matter
+// becomes a [Note] with its file and line. Passwords are never copied; they become references to
+// secrets that must be set before the file can be deployed. The package makes no connections and
+// reads no other files.
 package bindings

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// receiver writes an endpoint's settings and what belongs to the schedule, and returns the
-// adapter and the time between polls.
+// receiver writes a receive location's endpoint and schedule settings, and returns its adapter
+// and poll interval.
 type receiver func(e *entry, schedule *section) (adapter string, every time.Duration)
 
 // sender writes an endpoint's settings and returns the adapter.
@@ -28,8 +28,8 @@ func isShare(address string) bool {
 	return strings.HasPrefix(address, `\\`) || strings.HasPrefix(address, "//")
 }
 
-// folder writes where the files are, and returns the last part of the address, which is a mask
-// or a name, and the adapter.
+// folder writes the settings that locate the directory. It returns the last element of the
+// address, which is a file mask or name, and the adapter.
 func (e *entry) folder(source sourceName) (last, adapter string) {
 	text := strings.ReplaceAll(e.address, `\`, "/")
 	dir, last := path.Split(text)
@@ -42,13 +42,13 @@ func (e *entry) folder(source sourceName) (last, adapter string) {
 	e.set("address", server)
 	e.set("share", share)
 	user, password := e.given.text("Username"), e.given.text("Password")
-	_ = password // it has to be set anew
+	_ = password // never copied; it must be set as a secret
 	domain, name, inDomain := strings.Cut(user, `\`)
 	switch {
 	case user == "":
-		e.secret("user", "user-at-"+server, "who logs in at "+server+", or write the name into the file")
-		e.secret("password", "password-at-"+server, "that one's password")
-		e.note("it went to %s as its host's own account, which the export does not name", shortened(server))
+		e.secret("user", "user-at-"+server, "user name for "+server+" (or write it directly in this file)")
+		e.secret("password", "password-at-"+server, "password for "+server)
+		e.note("connected to %s as the BizTalk host's service account, which is not in the export", shortened(server))
 	case inDomain:
 		e.set("domain", domain)
 		e.login(name, server)
@@ -61,25 +61,25 @@ func (e *entry) folder(source sourceName) (last, adapter string) {
 	return last, "smb"
 }
 
-// localFolder is the path on the nodes that takes the place of one on a Windows machine.
+// localFolder maps a Windows path to a path on the nodes.
 func (e *entry) localFolder(dir string) string {
 	if strings.HasPrefix(dir, "/") || strings.HasPrefix(dir, "${") {
 		return path.Clean(dir)
 	}
 	drive, rest, ok := strings.Cut(dir, ":")
 	if !ok || len(drive) != 1 {
-		e.note("its folder %s is no whole path", shortened(e.address))
+		e.note("folder %s is not an absolute path", shortened(e.address))
 		return path.Clean("/" + dir)
 	}
 	place, known := e.c.options.Drives[strings.ToUpper(drive)]
 	if !known {
 		place = "/mnt/" + strings.ToLower(drive)
-		e.note("%s is a disk of one machine: have the folder on storage that every node reaches, and name the place of the drive with --drive %s=/path", shortened(e.address), strings.ToUpper(drive))
+		e.note("%s is on a local disk; move the folder to storage that every node can reach, and map the drive with --drive %s=/path", shortened(e.address), strings.ToUpper(drive))
 	}
 	return path.Join(place, rest)
 }
 
-// mask writes which names are taken. On Windows letter case does not count there.
+// mask writes the file name pattern. Set ignoreCase for Windows file systems.
 func (e *entry) mask(mask string, ignoreCase bool) {
 	if mask == "" || mask == "*" || mask == "*.*" {
 		return
@@ -102,7 +102,7 @@ func receiveFiles(e *entry, _ *section) (string, time.Duration) {
 	}
 	p.ignore("Username", "Password", "BatchSize", "BatchSizeInBytes", "RemoveReceivedFileRetryCount", "RemoveReceivedFileDelay",
 		"RemoveReceivedFileMaxInterval", "FileNetFailRetryCount", "FileNetFailRetryInt", "uri")
-	// Windows told of new files; the interval was for those of which it had not.
+	// BizTalk used change notifications, so its polling interval was only a fallback.
 	const told = 5 * time.Second
 	if ms := p.number("PollingInterval"); ms > 0 && ms < int(told/time.Millisecond) {
 		return adapter, time.Duration(ms) * time.Millisecond
@@ -136,7 +136,7 @@ func (e *entry) copyMode(mode string) string {
 	return "fail"
 }
 
-// fileName writes what a port's files are called, and what happens if there is one already.
+// fileName writes a port's file name template and its behavior when the file already exists.
 func (e *entry) fileName(name string, source sourceName, ifExists string) {
 	if name = e.template(name, source); name == "" {
 		name = "{{fairlead.id}}"
@@ -147,7 +147,7 @@ func (e *entry) fileName(name string, source sourceName, ifExists string) {
 		e.set("if_exists", ifExists)
 	case fixed(name):
 		e.set("latest_only", true)
-		e.note("%s is the same name for all messages: each replaces the one before, as it did. If all are wanted, add {{fairlead.id}} to the name and remove latest_only", shortened(name))
+		e.note("all messages get the name %s, so each overwrites the previous one, as in BizTalk; to keep them all, add {{fairlead.id}} to the name and remove latest_only", shortened(name))
 	case !strings.Contains(name, "{{fairlead.id}}"):
 		e.set("if_exists", "fail")
 		e.note("BizTalk overwrote an existing file named %s, even if nobody had fetched it. This port retries instead, and then suspends the message. Set if_exists to rename to keep both files, or to replace to overwrite", shortened(name))
@@ -172,7 +172,7 @@ func (e *entry) server(host, port string, usual ...string) string {
 	return host
 }
 
-// commands are sent to the server, separated by semicolons.
+// commands writes a semicolon-separated list of FTP commands.
 func (e *entry) commands(key, text string) {
 	var all []string
 	for line := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == ';' || r == '\n' || r == '\r' }) {
@@ -185,7 +185,7 @@ func (e *entry) commands(key, text string) {
 	}
 }
 
-// kept writes what happens to files that are not deleted after they were read.
+// retention writes the settings for files that are kept after download.
 func (e *entry) kept(keep bool) {
 	p := e.given
 	again, compare := p.interval("redownloadInterval", "pollingUnitOfMeasure"), p.flag("enableTimeComparison")
@@ -220,12 +220,12 @@ func ftpCommon(e *entry) {
 	if tls != "" {
 		e.set("tls", tls)
 		if p.off("useDataProtection") {
-			e.note("its content went without encryption; here it never does with tls")
+			e.note("BizTalk left the data connection unencrypted; with tls, Fairlead always encrypts it")
 		}
 	}
 	if hash := p.text("clientCertificateHash"); hash != "" {
-		e.secret("client_certificate", "certificate-for-"+host, "the client certificate "+shortened(hash)+" in PEM format, from a file")
-		e.secret("client_key", "key-for-"+host, "its private key in PEM format, from a file")
+		e.secret("client_certificate", "certificate-for-"+host, "client certificate "+shortened(hash)+" in PEM format, from a file")
+		e.secret("client_key", "key-for-"+host, "the client certificate's private key in PEM format, from a file")
 	}
 	if p.off("passiveMode") {
 		e.set("data_mode", "active")
@@ -238,10 +238,10 @@ func ftpCommon(e *entry) {
 		e.set("proxy", "socks5://"+address+":"+p.text("firewallPort"))
 		if user := p.text("firewallUserName"); user != "" {
 			e.set("proxy_user", user)
-			e.secret("proxy_password", user+"-at-"+address, "password of "+user+" at the proxy "+address)
+			e.secret("proxy_password", user+"-at-"+address, "password for "+user+" at proxy "+address)
 		}
 	} else if firewall != "" && !strings.EqualFold(firewall, "NoFirewall") {
-		e.note("it went through a proxy (%s), which has no equivalent: one with SOCKS5 or HTTP does it", shortened(firewall))
+		e.note("proxy type %s has no equivalent; use a SOCKS5 or HTTP proxy", shortened(firewall))
 	}
 	if p.text("commandLogFilename") != "" {
 		e.set("trace", true)
@@ -304,27 +304,27 @@ func sftpCommon(e *entry) {
 	host := e.server(p.text("ServerAddress"), p.text("Port"), "22")
 	user := p.text("UserName")
 	if user == "" {
-		e.secret("user", "user-at-"+host, "who logs in at "+host+", or write the name into the file")
+		e.secret("user", "user-at-"+host, "user name for "+host+" (or write it directly in this file)")
 		user = "password"
 	} else {
 		e.set("user", user)
 	}
 	mode := strings.ToLower(p.text("ClientAuthenticationMode"))
 	if key := p.text("PrivateKey"); key != "" || strings.Contains(mode, "publickey") || strings.Contains(mode, "multifactor") {
-		e.secret("private_key", user+"-key-for-"+host, "the private key "+shortened(key)+" in OpenSSH format, from a file; convert PuTTY's with puttygen KEY.ppk -O private-openssh")
+		e.secret("private_key", user+"-key-for-"+host, "private key "+shortened(key)+" in OpenSSH format, from a file; convert a PuTTY key with puttygen KEY.ppk -O private-openssh")
 		if p.text("PrivateKeyPassword") != "" {
-			e.secret("passphrase", user+"-passphrase-for-"+host, "the passphrase of the private key "+shortened(key))
+			e.secret("passphrase", user+"-passphrase-for-"+host, "passphrase for private key "+shortened(key))
 		}
 	}
 	if mode == "" || strings.Contains(mode, "password") || strings.Contains(mode, "multifactor") {
-		e.secret("password", user+"-at-"+host, "password of "+user+" at "+host)
+		e.secret("password", user+"-at-"+host, "password for "+user+" at "+host)
 	}
 	e.hostKey(host, p.text("SSHServerHostKey"), p.flag("AccessAnySSHServerHostKey") || p.flag("AcceptAnySSHServerHostKey"))
 	if minutes := p.number("MaxConnectionReuseTimeInSeconds"); minutes > 0 {
 		e.set("max_connection_age", strconv.Itoa(minutes)+"s")
 	}
 	if cipher := p.text("EncryptionCipher"); cipher != "" && !strings.EqualFold(cipher, "Auto") && !strings.EqualFold(cipher, "AES") {
-		e.note("its cipher %s is not taken over: the secure ones are offered, see ciphers", shortened(cipher))
+		e.note("cipher %s was not imported; Fairlead offers secure ciphers by default (see ciphers)", shortened(cipher))
 	}
 	if proxy := p.text("ProxyAddress"); proxy != "" {
 		scheme := "socks5://"
@@ -334,16 +334,16 @@ func sftpCommon(e *entry) {
 		e.set("proxy", scheme+proxy+":"+p.text("ProxyPort"))
 		if name := p.text("ProxyUserName"); name != "" {
 			e.set("proxy_user", name)
-			e.secret("proxy_password", name+"-at-"+proxy, "password of "+name+" at the proxy "+proxy)
+			e.secret("proxy_password", name+"-at-"+proxy, "password for "+name+" at proxy "+proxy)
 		}
 	}
 	p.ignore("uri", "Password", "PrivateKeyPassword", "ErrorThreshold", "ProxyPassword", "ProxyType", "ProxyPort", "ProxyUserName", "Log", "TemporaryFolder")
 	if mode := p.text("TransferMode"); strings.EqualFold(mode, "ascii") {
-		e.note("its transfer mode %s has no equivalent: the content travels as it is", shortened(mode))
+		e.note("transfer mode %s has no equivalent; content is passed through unchanged", shortened(mode))
 	}
 }
 
-// hostKey writes by what the server is known.
+// hostKey writes the settings that verify the server's host key.
 func (e *entry) hostKey(host, given string, any bool) {
 	words := strings.Fields(given)
 	if len(words) > 0 {
@@ -355,11 +355,11 @@ func (e *entry) hostKey(host, given string, any bool) {
 	}
 	if any {
 		e.set("insecure_ignore_host_key", true)
-		e.note("it accepts any host key, as it did: whoever is on the way can take the login. Use host_keys or known_hosts")
+		e.note("accepts any host key, as in BizTalk, so a man in the middle could steal the login; set host_keys or known_hosts")
 		return
 	}
 	e.set("known_hosts", "/etc/fairlead/known_hosts")
-	e.note("its server was known by an MD5 fingerprint, which can be forged: write its key into /etc/fairlead/known_hosts of each node (ssh-keyscan %s) when you have compared it", shortened(host))
+	e.note("the server was identified by an MD5 fingerprint, which can be forged; get its key with ssh-keyscan %s, verify it, and add it to /etc/fairlead/known_hosts on each node", shortened(host))
 }
 
 func receiveSFTP(e *entry, _ *section) (string, time.Duration) {

@@ -7,14 +7,14 @@ import (
 	"strings"
 )
 
-// route is one that a filter becomes.
+// route is a route converted from a filter.
 type route struct {
-	location string // the one whose messages it takes; empty: any
+	location string // the source location; empty matches any
 	when     string
 	to       []string
 }
 
-// routes makes routes of all subscriptions, and says of which none could be made.
+// routes converts all subscriptions to routes, and adds a note for each that cannot be converted.
 func (c *converter) routes() {
 	for _, p := range c.x.ports {
 		if c.written(p) {
@@ -37,24 +37,24 @@ func (c *converter) routes() {
 func (c *converter) subscription(file string, filter *element, of string, to []string) {
 	root, err := c.x.reader.embedded(filter)
 	if err != nil {
-		c.x.note(file, filter, of, "its filter cannot be read: %v", err)
+		c.x.note(file, filter, of, "cannot parse filter: %v", err)
 		return
 	}
 	if root == nil {
 		return
 	}
-	if len(filter.all("Group")) > 0 { // without an element around them
+	if len(filter.all("Group")) > 0 { // the groups have no wrapper element
 		root = filter
 	}
 	for _, group := range root.all("Group") {
 		locations, conditions, missing := c.conditions(group)
 		switch {
 		case missing != "":
-			c.x.note(file, filter, of, "gets nothing by the filter %s: %s", statements(group), missing)
+			c.x.note(file, filter, of, "filter %s was not converted: %s", statements(group), missing)
 		case locations == nil:
 			c.addRoute(route{when: strings.Join(conditions, " && "), to: to})
 		case len(locations) == 0:
-			c.x.note(file, filter, of, "gets nothing by the filter %s: no location here is meant; import the files together", statements(group))
+			c.x.note(file, filter, of, "filter %s was not converted: it matches no imported location; import all related files together", statements(group))
 		}
 		for _, l := range locations {
 			when := append([]string{"location == " + strconv.Quote(l)}, conditions...)
@@ -87,7 +87,7 @@ func operator(s *element) string {
 	return "?"
 }
 
-// statements writes a group as people read it.
+// statements formats a filter group for display.
 func statements(group *element) string {
 	parts := make([]string, 0, len(group.children))
 	for _, s := range group.all("Statement") {
@@ -96,9 +96,9 @@ func statements(group *element) string {
 	return shortened(strings.Join(parts, " && "))
 }
 
-// conditions translates a group, whose statements all have to hold. locations are those that
-// it is about, nil for any. A group with a statement that means nothing here means nothing as
-// a whole: without it more messages would match.
+// conditions translates a filter group, which is a conjunction of statements. locations lists
+// the locations that it matches, or is nil for any. If one statement cannot be translated, the
+// whole group is rejected, because dropping the statement would match more messages.
 func (c *converter) conditions(group *element) (locations, conditions []string, missing string) {
 	for _, s := range group.all("Statement") {
 		property, op, value := s.attribute("Property"), operator(s), s.attribute("Value")
@@ -112,14 +112,15 @@ func (c *converter) conditions(group *element) (locations, conditions []string, 
 		}
 		condition := condition(property, op, value)
 		if condition == "" {
-			return nil, nil, fmt.Sprintf("%s %s is not known here; fairlead route test shows what a condition can use", shortened(property), op)
+			return nil, nil, fmt.Sprintf("%s %s is not supported; run fairlead route test to see what a condition can use", shortened(property), op)
 		}
 		conditions = append(conditions, condition)
 	}
 	return locations, conditions, ""
 }
 
-// chosen are the locations that a statement is about, if it is about locations.
+// matchingLocations returns the locations that a statement selects. ok is false if the statement
+// is not about locations.
 func (c *converter) chosen(property, op, value string) (names []string, ok bool) {
 	if op != "==" && op != "!=" && op != "exists" {
 		return nil, false
@@ -144,7 +145,7 @@ func (c *converter) chosen(property, op, value string) (names []string, ok bool)
 	return names, true
 }
 
-// contextOf are the properties that messages have here as well.
+// contextProperties maps BizTalk context properties to their Fairlead equivalents.
 var contextOf = map[string][]string{
 	"FILE.ReceivedFileName": {"file.name", "smb.name"},
 	"FTP.ReceivedFileName":  {"ftp.name"},
@@ -154,9 +155,10 @@ var contextOf = map[string][]string{
 	"POP3.To":               {"mail.to"},
 }
 
-// condition translates a statement about the message itself; empty if there is no way.
+// condition translates a statement about a message property. It returns "" if there is no
+// equivalent.
 func condition(property, op, value string) string {
-	if strings.HasSuffix(property, ".ReceivedFileName") { // with its folder there
+	if strings.HasSuffix(property, ".ReceivedFileName") { // BizTalk's value includes the directory
 		value = value[strings.LastIndexAny(value, `/\`)+1:]
 	}
 	parts := []string{}

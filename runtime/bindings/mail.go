@@ -15,8 +15,8 @@ func receivePOP3(e *entry, _ *section) (string, time.Duration) {
 	host := e.server(p.text("mailServer"), p.text("serverPort"), usual)
 	user := p.text("userName")
 	if user == "" {
-		e.secret("user", "user-at-"+host, "who logs in at "+host+", or write the name into the file")
-		e.secret("password", "password-at-"+host, "that one's password")
+		e.secret("user", "user-at-"+host, "user name for "+host+" (or write it directly in this file)")
+		e.secret("password", "password-at-"+host, "password for "+host)
 	} else {
 		e.login(user, host)
 	}
@@ -27,7 +27,7 @@ func receivePOP3(e *entry, _ *section) (string, time.Duration) {
 	case "digest":
 		e.set("auth", "apop")
 	case "spa":
-		e.note("it logged in by SPA, which is NTLM and has no equivalent: see auth")
+		e.note("SPA (NTLM) authentication has no equivalent; see auth for the supported methods")
 	}
 	if p.flag("applyMIME") {
 		e.set("content", "body")
@@ -37,7 +37,7 @@ func receivePOP3(e *entry, _ *section) (string, time.Duration) {
 		if kind := p.text("bodyPartContentType"); kind != "" {
 			e.set("body_type", kind)
 		}
-		e.note("messages are the bodies of the mails, as ports for files got them. For the attachments write split: attachments")
+		e.note("each message is the body of a mail, which is what BizTalk file ports received; to get the attachments instead, set split: attachments")
 	}
 	p.ignore("uri", "password", "errorThreshold", "bodyPartIndex", "bodyPartContentType")
 	return "pop3", p.interval("pollingInterval", "pollingUnitOfMeasure")
@@ -47,7 +47,7 @@ func sendSMTP(e *entry, source sourceName) string {
 	p := e.given
 	host := p.text("SMTPHost")
 	if host == "" {
-		e.secret("address", "smtp-server", "the SMTP server of the host's handler, as mail.example:25, or write it into the file")
+		e.secret("address", "smtp-server", "SMTP server from the BizTalk send handler, such as mail.example:25 (or write it directly in this file)")
 		host = "smtp-server"
 	} else {
 		e.server(host, "")
@@ -56,12 +56,12 @@ func sendSMTP(e *entry, source sourceName) string {
 	case "1":
 		e.login(p.text("Username"), host)
 	case "2":
-		e.note("it logged in as its host's own Windows account, which has no equivalent: set user and password if the server wants a login")
+		e.note("authentication as the BizTalk host's Windows account has no equivalent; set user and password if the server requires a login")
 	}
 	if from := p.text("From"); from != "" {
 		e.settings.add("from", e.template(from, source), "")
 	} else {
-		e.secret("from", "smtp-from", "the sender's address of the host's handler, or write it into the file")
+		e.secret("from", "smtp-from", "sender address from the BizTalk send handler (or write it directly in this file)")
 	}
 	to := p.text("To")
 	if to == "" {

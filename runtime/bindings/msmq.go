@@ -5,10 +5,11 @@ import (
 	"time"
 )
 
-// usualBroker is where a broker beside the node would be.
+// defaultBroker is the address of a broker on the same machine as the node.
 const usualBroker = "nats://127.0.0.1:4222"
 
-// queueOf is the name of a queue: the last part of FORMATNAME:DIRECT=OS:host\PRIVATE$\NAME.
+// queueOf writes the broker settings and returns the queue's name, which is the last element of
+// FORMATNAME:DIRECT=OS:host\PRIVATE$\NAME.
 func (e *entry) queueOf() string {
 	address := e.given.text("queue")
 	if address == "" {
@@ -22,7 +23,7 @@ func (e *entry) queueOf() string {
 	if broker == "" {
 		broker = usualBroker
 	}
-	e.note("%s is a queue of MSMQ, which Fairlead does not speak: a queue of the broker %s takes its place, and the programs at its other end have to change to that (--broker)", shortened(address), broker)
+	e.note("MSMQ is not supported, so %s was replaced by a queue on broker %s (see --broker); the programs that use the queue must switch to it", shortened(address), broker)
 	e.settings.add("broker", broker, "")
 	e.settings.add("stream", strings.ToUpper(name), "")
 	return name
@@ -33,7 +34,7 @@ func receiveMSMQ(e *entry, _ *section) (string, time.Duration) {
 	e.settings.add("subject", name, "")
 	e.settings.add("consumer", "fairlead", "")
 	if e.given.flag("serialProcessing") {
-		e.note("it kept the order: write ordered: true, if its ports have no backup")
+		e.note("used ordered processing; set ordered: true, provided that its ports have no backup")
 	}
 	e.given.ignore("batchSize", "transactional", "onFailure", "uri", "userName", "password")
 	return "queue", 0

@@ -8,10 +8,10 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
-// sourceName is the placeholder for the name that a file had at its source, which depends on
-// the adapter that received it.
+// sourceName is the placeholder for a file's original name, which depends on the adapter that
+// received it.
 type sourceName struct {
-	adapter     string // as here
+	adapter     string // Fairlead adapter name
 	placeholder string
 }
 
@@ -20,7 +20,7 @@ var noFile = sourceName{"", "{{fairlead.id}}"}
 
 var macro = regexp.MustCompile(`%[A-Za-z][A-Za-z0-9_.]*%`)
 
-// adapterOf is the adapter here that a location gets.
+// adapterOf returns the Fairlead adapter for a location.
 func (l *location) adapterOf() string {
 	if strings.EqualFold(l.adapter, "FILE") && isShare(l.address) {
 		return "smb"
@@ -28,8 +28,8 @@ func (l *location) adapterOf() string {
 	return strings.ToLower(l.adapter)
 }
 
-// fileNames are the placeholders that a port's %SourceFileName% stands for. A port that gets
-// files from different adapters becomes one for each.
+// fileNames returns the placeholders that replace a port's %SourceFileName%. A port that gets
+// files from several adapters is split into one port per adapter.
 func (c *converter) fileNames(p *port) (found []sourceName) {
 	texts := []string{p.address, p.given.values["targetfilename"], p.given.values["filename"], p.given.values["subject"]}
 	if p.secondary != nil {
@@ -56,8 +56,8 @@ func (c *converter) fileNames(p *port) (found []sourceName) {
 	return found
 }
 
-// split makes routes of their own for the messages of one adapter, and returns the name of the
-// port that they go to.
+// split redirects the routes for one adapter's messages to a separate port, and returns that
+// port's name.
 func (c *converter) split(p *port, source sourceName) string {
 	suffix := source.adapter
 	if suffix == "" {
@@ -71,7 +71,7 @@ func (c *converter) split(p *port, source sourceName) string {
 		}
 		j := slices.IndexFunc(c.x.locations, func(l *location) bool { return l.name == r.location })
 		if j < 0 {
-			c.entry(&p.endpoint, p.name).note("gets files of several adapters by a route for any location: those of %s have no name for %%SourceFileName%%; write routes by adapter", suffix)
+			c.entry(&p.endpoint, p.name).note("a route that matches any location sends it files from several adapters, and %%SourceFileName%% cannot be resolved for those from %s; write one route per adapter", suffix)
 			continue
 		}
 		files := slices.Contains([]string{"file", "smb", "ftp", "sftp"}, c.x.locations[j].adapterOf())
@@ -83,24 +83,24 @@ func (c *converter) split(p *port, source sourceName) string {
 	return name
 }
 
-// template makes a name with placeholders of one with macros.
+// template converts BizTalk macros in text to Fairlead placeholders.
 func (e *entry) template(text string, source sourceName) string {
 	e.variables(text)
 	return macro.ReplaceAllStringFunc(escaped(text), func(found string) string {
 		switch strings.ToLower(found) {
 		case "%sourcefilename%":
 			if source == noFile {
-				e.note("%s: messages have no file name where they come from; {{fairlead.id}} stands in its place", found)
+				e.note("%s was replaced by {{fairlead.id}}, because the source's messages have no file name", found)
 			}
 			return source.placeholder
 		case "%destinationparty%", "%destinationpartyid%", "%destinationpartyqualifier%", "%sourcepartyqualifier%":
-			e.note("%s has no equivalent: there are no parties", found)
+			e.note("%s has no equivalent, because Fairlead has no parties", found)
 			return e.name
 		}
 		if today, ok := config.Placeholder(found); ok {
 			return today
 		}
-		return found // as it was: a name may have percent signs
+		return found // not a macro: names may contain percent signs
 	})
 }
 

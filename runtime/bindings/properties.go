@@ -8,15 +8,15 @@ import (
 	"time"
 )
 
-// properties are an adapter's own settings of one endpoint. Each that is asked for counts as
-// dealt with, and the others are told in the end.
+// properties holds the adapter-specific settings of one endpoint. Reading a setting marks it as
+// handled, and the unhandled ones are reported at the end.
 type properties struct {
-	names  []string // as they were written
+	names  []string // in their original spelling
 	values map[string]string
 	known  map[string]bool
 }
 
-// properties reads the settings, which are in <CustomProps>, and of some adapters once more in
+// properties parses the settings in <CustomProps>. Some adapters nest them further in
 // <AdapterConfig><Config>.
 func (r *reader) properties(e *element) (*properties, error) {
 	p := &properties{values: map[string]string{}, known: map[string]bool{}}
@@ -24,7 +24,7 @@ func (r *reader) properties(e *element) (*properties, error) {
 	if err != nil || custom == nil {
 		return p, err
 	}
-	if strings.EqualFold(custom.name, "AdapterConfig") { // without the element around it
+	if strings.EqualFold(custom.name, "AdapterConfig") { // no wrapper element
 		custom = &element{children: []*element{custom}}
 	}
 	for _, c := range custom.children {
@@ -61,7 +61,7 @@ func (p *properties) text(name string) string {
 
 func (p *properties) flag(name string) bool { return isTrue(p.text(name)) }
 
-// off reports whether a flag is there and false.
+// off reports whether a flag is explicitly set to false.
 func (p *properties) off(name string) bool {
 	text := p.text(name)
 	return text != "" && !isTrue(text)
@@ -75,15 +75,14 @@ func (p *properties) number(name string) int {
 	return n
 }
 
-// ignore says that settings need no equivalent.
+// ignore marks settings that need no equivalent as handled.
 func (p *properties) ignore(names ...string) {
 	for _, name := range names {
 		p.known[strings.ToLower(name)] = true
 	}
 }
 
-// rest are the settings that nothing was made of, but for those that only say that something
-// is off.
+// unhandled returns the settings that were not converted, except those whose value is empty or off.
 func (p *properties) rest() (found []string) {
 	for _, name := range p.names {
 		key := strings.ToLower(name)
@@ -103,7 +102,7 @@ var units = map[string]time.Duration{
 	"second": time.Second, "minute": time.Minute, "hour": time.Hour, "day": 24 * time.Hour,
 }
 
-// interval is a time with its unit, which stands in another setting.
+// interval returns a duration whose value and unit are in separate settings.
 func (p *properties) interval(name, unit string) time.Duration {
 	n := p.number(name)
 	per, ok := units[strings.TrimSuffix(strings.ToLower(p.text(unit)), "s")]
@@ -116,7 +115,7 @@ func (p *properties) interval(name, unit string) time.Duration {
 	return time.Duration(n) * per
 }
 
-// shortened is a text for a comment or a message: one line, and not long.
+// shortened reduces text to one short line, for use in a comment or message.
 func shortened(text string) string {
 	text = oneLine(text)
 	if letters := []rune(text); len(letters) > 120 {
@@ -132,7 +131,7 @@ func oneLine(text string) string {
 	}), " ")
 }
 
-// duration writes a time as deployment files have it.
+// duration formats d for a deployment file.
 func duration(d time.Duration) string {
 	text := d.String()
 	if strings.HasSuffix(text, "m0s") {

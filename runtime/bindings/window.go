@@ -7,16 +7,16 @@ import (
 	"time"
 )
 
-// window is a service window: times of the day in UTC, as they were fixed when it was set.
+// window is a service window. BizTalk converted its times to UTC when it was configured.
 type window struct {
 	on       bool
 	from, to time.Duration // since midnight
-	days     []string      // Mon, Tue, ...; none: every day
+	days     []string      // Mon, Tue, ...; empty means every day
 }
 
 const day = 24 * time.Hour
 
-// windowOf reads a service window. One that leaves no time out is none.
+// windowOf parses a service window. A window that covers the whole day counts as no window.
 func windowOf(enabled, from, to string) (w window, err error) {
 	if !isTrue(enabled) {
 		return w, nil
@@ -27,7 +27,7 @@ func windowOf(enabled, from, to string) (w window, err error) {
 	if w.to, err = clock(to); err != nil {
 		return w, err
 	}
-	if w.to%time.Minute == 59*time.Second { // 21:59:59 is the last second
+	if w.to%time.Minute == 59*time.Second { // treat 21:59:59 as 22:00
 		w.to += time.Second
 	}
 	w.from, w.to = w.from.Truncate(time.Minute), w.to.Truncate(time.Minute)%day
@@ -47,7 +47,7 @@ func clock(text string) (time.Duration, error) {
 	return time.Duration(t.Hour())*time.Hour + time.Duration(t.Minute())*time.Minute + time.Duration(t.Second())*time.Second, nil
 }
 
-// text writes the window as deployment files have it, later by that much.
+// text formats the window for a deployment file, shifted by the given offset.
 func (w window) text(later time.Duration) string {
 	from, to := (w.from+later+day)%day, (w.to+later+day)%day
 	if from == to {
@@ -67,7 +67,7 @@ func (w window) text(later time.Duration) string {
 	return strings.Join(parts, ", ")
 }
 
-// offsets are how much later than UTC a zone's clocks are in winter and in summer.
+// offsets returns a zone's UTC offsets in winter and in summer.
 func offsets(zone *time.Location) (winter, summer time.Duration) {
 	year := time.Now().Year()
 	_, january := time.Date(year, 1, 1, 12, 0, 0, 0, zone).Zone()
@@ -77,8 +77,8 @@ func offsets(zone *time.Location) (winter, summer time.Duration) {
 
 var weekdays = []string{"monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"}
 
-// recurrence adds the days of a location's schedule, which BizTalk Server has since 2016, and
-// returns what cannot be said here.
+// recurrence adds the days from a location's schedule (BizTalk Server 2016 and later). It
+// returns a note if the schedule cannot be converted.
 func (w *window) recurrence(l *element) (missing string) {
 	kind := l.value("ScheduleRecurrenceType")
 	interval := l.value("ScheduleRecurrenceInterval")
@@ -105,5 +105,5 @@ func (w *window) recurrence(l *element) (missing string) {
 			return ""
 		}
 	}
-	return fmt.Sprintf("its schedule (%s, every %s) has no equivalent: see schedule.cron and schedule.window", shortened(kind), shortened(interval))
+	return fmt.Sprintf("schedule (%s, every %s) has no equivalent; see schedule.cron and schedule.window", shortened(kind), shortened(interval))
 }

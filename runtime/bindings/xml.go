@@ -12,13 +12,13 @@ import (
 	"golang.org/x/text/encoding/unicode"
 )
 
-// MaxFile is the size of the largest file that is read. Exports of large estates have some
+// MaxFile is the maximum size of an exported file. Exports from large installations are a few
 // megabytes.
 const MaxFile = 32 << 20
 
 const (
 	maxDepth    = 64
-	maxElements = 400_000 // of all files together, with those in escaped text
+	maxElements = 400_000 // across all files, including elements in escaped XML
 )
 
 // element is one XML element.
@@ -30,10 +30,10 @@ type element struct {
 	line       int
 }
 
-// reader makes elements of XML, within limits.
+// reader parses XML into elements, enforcing maxDepth and maxElements.
 type reader struct{ elements int }
 
-// parse reads one document. line is the one in the file at which it begins.
+// parse parses one document. line is its starting line in the file.
 func (r *reader) parse(data []byte, line int) (*element, error) {
 	data, err := utf8Of(data)
 	if err != nil {
@@ -92,8 +92,8 @@ func utf8Of(data []byte) ([]byte, error) {
 	return unicode.UTF16(order, unicode.UseBOM).NewDecoder().Bytes(data)
 }
 
-// charsetReader reads the character set that a document names. Documents that call themselves
-// UTF-16 are UTF-8 by now, and often have been from the beginning.
+// charsetReader decodes the character set that a document declares. Documents that declare
+// UTF-16 have already been converted to UTF-8, or were UTF-8 all along.
 func charsetReader(label string, input io.Reader) (io.Reader, error) {
 	switch strings.ToLower(label) {
 	case "utf-16", "utf-16le", "utf-16be", "unicode", "utf-8":
@@ -101,12 +101,12 @@ func charsetReader(label string, input io.Reader) (io.Reader, error) {
 	}
 	encoding, err := htmlindex.Get(label)
 	if err != nil {
-		return nil, fmt.Errorf("character set %q is not known", label)
+		return nil, fmt.Errorf("unknown character set %q", label)
 	}
 	return encoding.NewDecoder().Reader(input), nil
 }
 
-// child returns the first child of that name; an empty element if there is none.
+// child returns the first child with the given name, or an empty element if there is none.
 func (e *element) child(name string) *element {
 	for _, c := range e.children {
 		if strings.EqualFold(c.name, name) {
@@ -116,7 +116,7 @@ func (e *element) child(name string) *element {
 	return &element{name: name, line: e.line}
 }
 
-// all returns the children of that name.
+// all returns the children with the given name.
 func (e *element) all(name string) (found []*element) {
 	for _, c := range e.children {
 		if strings.EqualFold(c.name, name) {
@@ -135,10 +135,10 @@ func (e *element) attribute(name string) string {
 	return ""
 }
 
-// value is the text of a child.
+// value returns the text of the named child.
 func (e *element) value(name string) string { return strings.TrimSpace(e.child(name).text) }
 
-// embedded returns the document that an element holds: as elements, or as escaped text.
+// embedded returns the document nested in an element, either as child elements or as escaped text.
 func (r *reader) embedded(e *element) (*element, error) {
 	if len(e.children) > 0 {
 		return e.children[0], nil
@@ -147,11 +147,11 @@ func (r *reader) embedded(e *element) (*element, error) {
 	if text == "" {
 		return nil, nil
 	}
-	// Its lines are those of the file, since an escaped line break is one as well.
+	// Line numbers still match the file, because escaping preserves line breaks.
 	return r.parse([]byte(text), e.line)
 }
 
-// isTrue reads a boolean in any of the ways in which adapters write one.
+// isTrue parses a boolean in any of the forms that BizTalk adapters use.
 func isTrue(text string) bool {
 	switch strings.ToLower(strings.TrimSpace(text)) {
 	case "true", "yes", "1", "-1":

@@ -9,7 +9,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// section is a part of the deployment file, in its order and with its comments.
+// section is an ordered YAML mapping with comments.
 type section struct {
 	head   []string
 	fields []field
@@ -18,7 +18,7 @@ type section struct {
 
 type field struct {
 	key     string
-	value   any // a text, a number, a boolean, texts, a section or sections
+	value   any // string, number, bool, []string, *section or []*section
 	comment string
 }
 
@@ -30,7 +30,7 @@ func (s *section) has(key string) bool {
 	return slices.ContainsFunc(s.fields, func(f field) bool { return f.key == key })
 }
 
-// comment makes lines that are comments, whatever stands in them.
+// comment formats lines as YAML comments, sanitizing their content.
 func comment(lines []string) string {
 	out := make([]string, len(lines))
 	for i, line := range lines {

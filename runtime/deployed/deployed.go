@@ -1,6 +1,6 @@
-// Package deployed keeps the running deployment in the form in which everything asks for it.
-// The ledger holds the deployment as JSON; this package decodes each version once, and never
-// while the ledger waits.
+// Package deployed caches the current deployment in decoded form. The ledger stores the
+// deployment as JSON. This package decodes each version once, and never while it holds the
+// ledger's lock.
 package deployed
 
 import (
@@ -23,7 +23,7 @@ type Ledger interface {
 	View(look func(*pb.State))
 }
 
-// Cache has the newest deployment of a replica. Safe for concurrent use.
+// Cache holds a replica's newest deployment. Safe for concurrent use.
 type Cache struct {
 	ledger   Ledger
 	log      *slog.Logger
@@ -31,33 +31,33 @@ type Cache struct {
 	newest   atomic.Pointer[Version]
 }
 
-// New returns the cache of a replica.
+// New returns a cache for the given replica.
 func New(l Ledger, log *slog.Logger) *Cache { return &Cache{ledger: l, log: log} }
 
-// Version is one version of the deployment. It is shared: read only.
+// Version is one version of the deployment. It is shared and must not be modified.
 type Version struct {
 	Number     uint64
 	Deployment *config.Deployment
 	// Groups are sorted by name.
 	Groups []config.Group
-	// Routes compiles the routes at the first call, which takes a second for thousands.
+	// Routes compiles the routes on first use, which takes a second for thousands of routes.
 	Routes func() (*route.Table, error)
-	// Expected is what the locations expect, by name.
+	// Expected returns the expectations of each location, by location name.
 	Expected func() map[string][]Expectation
 }
 
-// Expectation is a rule with the text that the ledger knows it by.
+// Expectation is a rule together with the text that identifies it in the ledger.
 type Expectation struct {
 	Text string
 	Rule *expect.Rule
 }
 
-// Expectations returns what the locations of a deployment expect, by name.
+// Expectations returns the expectations of each location in a deployment, by location name.
 func Expectations(d *config.Deployment) map[string][]Expectation {
 	all := map[string][]Expectation{}
 	for name, l := range d.ReceiveLocations {
 		for _, spec := range l.Expect {
-			if rule, err := expect.Parse(spec); err == nil { // else a later version has accepted it
+			if rule, err := expect.Parse(spec); err == nil { // skip rules that only a newer version understands
 				all[name] = append(all[name], Expectation{spec.Text(), rule})
 			}
 		}
@@ -65,8 +65,8 @@ func Expectations(d *config.Deployment) map[string][]Expectation {
 	return all
 }
 
-// View is the ledger's View for looks that ask this cache. A new deployment is decoded before
-// the look and not within: the ledger renews no lease meanwhile.
+// View wraps the ledger's View for callbacks that use this cache. It decodes a new deployment
+// before running the callback, because the ledger cannot renew leases while a callback runs.
 func (c *Cache) View(look func(*pb.State)) {
 	for {
 		var next *pb.Deployment
@@ -89,8 +89,8 @@ func newestDeployment(s *pb.State) *pb.Deployment {
 	return nil
 }
 
-// missing returns the current deployment if it has yet to be decoded: a copy, for use outside
-// of the ledger.
+// missing returns a copy of the current deployment, for use outside the ledger's lock, if it has
+// not been decoded yet.
 func (c *Cache) missing(s *pb.State) *pb.Deployment {
 	d := newestDeployment(s)
 	if now := c.newest.Load(); d == nil || now != nil && now.Number >= d.GetVersion() {
@@ -108,8 +108,8 @@ func (c *Cache) decode(from *pb.Deployment) *Version {
 	}
 	d, err := config.DecodeDeployment(from.GetParsed())
 	if err != nil {
-		// A later version accepted the deployment: this one runs nothing of it.
-		c.log.Error("the deployment needs a later version of Fairlead on this node", "deployment", from.GetVersion(), "error", err)
+		// A newer version accepted the deployment. This node runs none of it.
+		c.log.Error("this deployment requires a newer version of Fairlead; upgrade this node", "deployment", from.GetVersion(), "error", err)
 		d = &config.Deployment{}
 	}
 	next := &Version{
@@ -122,11 +122,11 @@ func (c *Cache) decode(from *pb.Deployment) *Version {
 	return next
 }
 
-// Newest returns the newest deployment that was asked for; nil before the first.
+// Newest returns the newest deployment decoded so far, or nil if there is none.
 func (c *Cache) Newest() *Version { return c.newest.Load() }
 
-// Now returns the current deployment of the state, decoded; nil before the first. The look
-// must come from View.
+// Now returns the state's current deployment, decoded, or nil if there is none. Call it only
+// from a [Cache.View] callback.
 func (c *Cache) Now(s *pb.State) *Version {
 	d := newestDeployment(s)
 	if d == nil {
@@ -138,7 +138,7 @@ func (c *Cache) Now(s *pb.State) *Version {
 	return c.decode(d)
 }
 
-// Of returns the current deployment of the state as its file says; nil before the first.
+// Of is like Now, but returns only the deployment's configuration.
 func (c *Cache) Of(s *pb.State) *config.Deployment {
 	if now := c.Now(s); now != nil {
 		return now.Deployment

@@ -9,7 +9,7 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// replica is a ledger whose state is locked during a look.
+// replica is a ledger whose state is locked during View.
 type replica struct {
 	mu    sync.Mutex
 	state *pb.State
@@ -35,14 +35,14 @@ func deployment(t *testing.T, version uint64, source string) *pb.Deployment {
 }
 
 // Compiling thousands of routes takes longer than a lease lasts.
-func TestADeploymentIsDecodedWhileTheLedgerGoesOn(t *testing.T) {
+func TestDecodingDoesNotBlockLedger(t *testing.T) {
 	r := &replica{state: &pb.State{Deployments: []*pb.Deployment{deployment(t, 1, "hosts: {h: {clustered: true}}")}}}
 	c := New(r, slog.New(slog.DiscardHandler))
 	c.decoding.Lock()
 	groups := make(chan []config.Group, 1)
 	go c.View(func(s *pb.State) { groups <- c.GroupsOf(s) })
 	for range 1000 {
-		r.View(func(*pb.State) {}) // would wait for the decoding if a look did
+		r.View(func(*pb.State) {}) // would block if decoding held the lock
 	}
 	select {
 	case <-groups:
@@ -55,7 +55,7 @@ func TestADeploymentIsDecodedWhileTheLedgerGoesOn(t *testing.T) {
 	}
 }
 
-func TestTheCurrentDeploymentFollowsTheState(t *testing.T) {
+func TestCurrentDeploymentFollowsState(t *testing.T) {
 	r := &replica{state: &pb.State{}}
 	c := New(r, slog.New(slog.DiscardHandler))
 	hosts := func() (local int, known bool) {

@@ -7,9 +7,9 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// answeredBy remembers, for one message, the destination behind each port's latest answer. During a
-// deployment a port's handler and the location's owner do not switch at the same moment, so only
-// the handler knows where the message went. Safe for concurrent use.
+// answeredBy records, for one message, which destination produced each port's latest reply.
+// During a deployment, a port's handler and the location's owner do not switch configuration at
+// the same moment, so only the handler knows where the message went. Safe for concurrent use.
 type answeredBy struct {
 	mu      sync.Mutex
 	answers []portAnswer
@@ -26,7 +26,7 @@ func (a *answeredBy) note(port string, destination uint64) {
 	a.answers = append(slices.DeleteFunc(a.answers, func(was portAnswer) bool { return was.port == port }), portAnswer{port, destination})
 }
 
-// correct gives the result of deliveredTo the destination that has answered, if one has.
+// correct updates a change built by deliveredTo with the destination that actually replied, if any.
 func (a *answeredBy) correct(c *pb.FateChange) *pb.FateChange {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -17,7 +17,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// benchWorld answers everything at once, so that what is measured is the exchange.
+// benchWorld responds instantly, so that only the exchange is measured.
 type benchWorld struct {
 	e       *Exchange
 	content []byte
@@ -54,8 +54,8 @@ func (w *benchWorld) Send(_ context.Context, m *adapterpb.ToAdapter) error {
 	return nil
 }
 
-// BenchmarkMessages is one message of 1 KiB after the other through the whole
-// exchange, 256 at once, with a ledger, a source and a destination that cost nothing.
+// BenchmarkMessages sends 1 KiB messages through the whole exchange, 256 at a time, with a no-op
+// ledger, source and destination.
 func BenchmarkMessages(b *testing.B) {
 	for _, atLeastOnce := range []bool{false, true} {
 		b.Run(fmt.Sprintf("at-least-once=%v", atLeastOnce), func(b *testing.B) {
@@ -91,9 +91,9 @@ func BenchmarkMessages(b *testing.B) {
 	}
 }
 
-// BenchmarkPollThatFindsNothingNew is one listing of 100,000 items that the source
-// keeps and that were all delivered. Nothing may be written to the ledger.
-func BenchmarkPollThatFindsNothingNew(b *testing.B) {
+// BenchmarkIdlePoll measures one listing of 100,000 kept items that were all delivered. It must
+// not write to the ledger.
+func BenchmarkIdlePoll(b *testing.B) {
 	const items = 100_000
 	w := &benchWorld{}
 	spool, err := OpenSpool(b.TempDir(), 1<<30)
@@ -130,7 +130,7 @@ func BenchmarkPollThatFindsNothingNew(b *testing.B) {
 	}
 }
 
-// BenchmarkStates measures what the status costs that every node is asked for every ten seconds.
+// BenchmarkStates measures the status query that every node answers every ten seconds.
 func BenchmarkStates(b *testing.B) {
 	for _, items := range []int{1000, 400_000} {
 		fates := make(map[string]*pb.Fate, items)

@@ -12,40 +12,41 @@ import (
 )
 
 const (
-	// While a port is unreachable, the waits between trials double up to longestOutage. They
-	// use up no attempt.
+	// While a port is unreachable, the delay between trial sends doubles up to maxOutageDelay.
+	// Trials do not count against a message's retries.
 	firstOutage   = 500 * time.Millisecond
 	longestOutage = 30 * time.Second
-	// While no server is reached, the waits grow with the outage only, to this part of it: a broker
-	// that was away for half a minute is noticed within a second or two. Partners' servers are left
-	// alone for longer, because they may count failed logins.
+	// While the server cannot be reached at all, the delay is capped at the outage's duration
+	// divided by this number, so a broker that returns after 30 seconds is noticed within a
+	// second or two. A partner's server that does respond gets the full backoff, because it may
+	// count failed logins.
 	outagePart = 20
-	// maxFailures is how many sends in a row may fail, of any messages, before the port
-	// counts as down: further sends would only use up the messages' attempts.
+	// maxFailures is the number of consecutive failed sends, across all messages, after which
+	// the port counts as down. Further sends would only use up the messages' retries.
 	maxFailures = 5
 )
 
-// breaker is the circuit breaker of a send port (Nygard, Release It!, 2007). While the port
-// is down, a single message at a time is sent as a trial, with growing pauses; the other
-// messages wait and keep their attempts.
+// breaker is the circuit breaker of a send port (Nygard, Release It!, 2007). While the port is
+// down, one message at a time is sent as a trial, with exponential backoff. The other messages
+// wait without using up their retries.
 type breaker struct {
-	// shut returns why nothing may be sent now although the port may be up, because of an
-	// order or the timetable, and until when; a zero time means unknown. Nil: never shut.
+	// shut returns the reason why sending is paused, by an operator or a schedule, and when the
+	// pause ends (zero if unknown). If shut is nil, sending is never paused.
 	shut func(now time.Time) (why string, until time.Time)
 
-	// backupAfter returns how long messages wait for a port that is down; nil or 0: without limit.
+	// backupAfter returns how long messages wait for a port that is down. Nil or 0 means no limit.
 	backupAfter func() time.Duration
 
 	mu        sync.Mutex
-	removed   bool          // the port is not deployed any more
+	removed   bool          // the port is no longer deployed
 	changed   chan struct{} // closed and replaced whenever the breaker changes
 	down      bool
 	downSince time.Time
 	retryAt   time.Time // when the next trial may begin
-	trial     bool      // a trial is under way
+	trial     bool      // a trial is in flight
 	trialAt   time.Time // when the last trial began
 	outages   int
-	failures  int // failures in a row
+	failures  int // consecutive failures
 	waiting   int
 }
 
@@ -53,7 +54,8 @@ func newBreaker(shut func(time.Time) (string, time.Time)) *breaker {
 	return &breaker{shut: shut, changed: make(chan struct{})}
 }
 
-// longestWait bounds the wait before the next look at a port that is shut or on trial.
+// maxBreakerWait is the longest a message waits before rechecking a port that is paused or has a
+// trial in flight.
 const longestWait = time.Minute
 
 var (
@@ -63,8 +65,8 @@ var (
 	errPortChanged = errors.New("the port was removed")
 )
 
-// wait returns nil when a message may be sent; the caller must then report the result. It fails
-// with errHalted when stop is closed.
+// wait blocks until a message may be sent. If it returns nil, the caller must report the result
+// of the send. It returns errHalted when stop is closed.
 func (b *breaker) wait(ctx context.Context, stop <-chan struct{}) error {
 	if b.passesNow(time.Now()) {
 		return nil
@@ -101,7 +103,8 @@ func (b *breaker) wait(ctx context.Context, stop <-chan struct{}) error {
 	}
 }
 
-// limit shortens a wait to the time when messages go to the backup port, or says why to stop waiting.
+// limit shortens a wait so that it ends when messages fail over to the backup port. It returns
+// an error if the caller should stop waiting.
 func (b *breaker) limit(wait time.Duration, now time.Time) (time.Duration, error) {
 	var after time.Duration
 	if b.backupAfter != nil {
@@ -121,7 +124,7 @@ func (b *breaker) limit(wait time.Duration, now time.Time) (time.Duration, error
 	return min(wait, left), nil
 }
 
-// cancelTrial takes the place of report for a send that did not reach the port.
+// cancelTrial is called instead of report for a send that never reached the port.
 func (b *breaker) cancelTrial() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -137,7 +140,7 @@ func (b *breaker) reset() {
 	b.signalLocked()
 }
 
-// remove ends the waits for a port that is not deployed any more.
+// remove fails all waits because the port is no longer deployed.
 func (b *breaker) remove() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -179,13 +182,13 @@ func (b *breaker) report(err error, now time.Time) {
 	away := errors.Is(err, ErrInterrupted) || kind == adapterpb.Error_DISCONNECTED
 	switch {
 	case err != nil && b.down && !b.trial:
-		// The send began before the port was known to be down. Sends that fail together
-		// count as one outage: each of them would otherwise double the wait.
+		// The send began before the port was known to be down. Sends that fail together count as
+		// one outage; otherwise each would double the delay.
 		return
 	case err == nil && !b.down && b.failures == 0 && b.outages == 0:
-		return // as nearly always; nobody waits for a change
+		return // the common case: no state change, so no waiter to wake
 	case err == nil || kind == adapterpb.Error_PERMANENT || kind == adapterpb.Error_GONE || kind == adapterpb.Error_BUSY:
-		// The port has answered, even if it refused the message.
+		// The port responded, even if it rejected the message.
 		b.down, b.failures, b.outages = false, 0, 0
 	case away || b.failures+1 >= maxFailures:
 		if !b.down {
@@ -204,7 +207,7 @@ func (b *breaker) report(err error, now time.Time) {
 	b.signalLocked()
 }
 
-// passesNow reports whether a message would be sent at once, and not as a trial.
+// allowsNow reports whether a message would be sent immediately, and not as a trial.
 func (b *breaker) passesNow(now time.Time) bool {
 	if b.shut != nil {
 		if why, _ := b.shut(now); why != "" {

@@ -7,9 +7,9 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// A handler that died with seven sends under way was given half a minute to come back, when
-// it was there again after a third of a second.
-func TestSendsThatFailTogetherAreOneOutage(t *testing.T) {
+// Regression test: a handler that died with seven sends in flight caused a 30-second backoff,
+// although it was back after a third of a second.
+func TestConcurrentFailuresCountAsOneOutage(t *testing.T) {
 	g := newBreaker(nil)
 	now := time.Now()
 	for range 7 {
@@ -18,7 +18,7 @@ func TestSendsThatFailTogetherAreOneOutage(t *testing.T) {
 	if _, _, again, _ := g.state(); again.Sub(now) > firstOutage {
 		t.Errorf("the port is tried again after %v, want %v at most", again.Sub(now), firstOutage)
 	}
-	// Each trial that fails is another one.
+	// Each failed trial counts as another outage.
 	for n := 1; n < 4; n++ {
 		_, _, again, _ := g.state()
 		if _, _, ok := g.try(again); !ok {
@@ -32,7 +32,7 @@ func TestSendsThatFailTogetherAreOneOutage(t *testing.T) {
 	}
 }
 
-// tryFor has all trials of an outage fail, and returns how many there were and the last wait.
+// tryFor fails every trial during an outage, and returns the number of trials and the last delay.
 func tryFor(t *testing.T, outage time.Duration, err error) (trials int, last time.Duration) {
 	t.Helper()
 	b, began := newBreaker(nil), time.Now()
@@ -47,9 +47,9 @@ func tryFor(t *testing.T, outage time.Duration, err error) (trials int, last tim
 	return trials, last
 }
 
-// A broker that was away for half a minute is noticed at once when it is back; a partner's server
-// that refuses the login is not asked as often.
-func TestThePauseDependsOnWhatWasReached(t *testing.T) {
+// A broker that returns after 30 seconds is noticed quickly. A partner's server that rejects the
+// login is retried less often.
+func TestBackoffDependsOnWhetherServerWasReached(t *testing.T) {
 	refused := &AdapterError{adapterpb.Error_DISCONNECTED, "login refused"}
 	if trials, last := tryFor(t, 2*time.Minute, refused); trials > 15 || last < longestOutage/2 {
 		t.Errorf("%d logins in two minutes, the last after %v", trials, last)
@@ -64,10 +64,10 @@ func TestThePauseDependsOnWhatWasReached(t *testing.T) {
 	}
 }
 
-// A trial that takes long, such as one with large content, is followed by a pause as long.
-func TestTrialsTakeHalfOfTheTimeAtMost(t *testing.T) {
+// A slow trial, such as one with large content, is followed by an equally long pause.
+func TestTrialsUseAtMostHalfTheTime(t *testing.T) {
 	b, now := newBreaker(nil), time.Now()
-	for range 5 { // until the waits have grown
+	for range 5 { // let the backoff grow
 		b.report(ErrInterrupted, now)
 		_, _, now, _ = b.state()
 		b.try(now)

@@ -8,20 +8,20 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// PortCaller reaches send ports, on whichever node they run.
+// PortCaller calls send ports, regardless of which node they run on.
 type PortCaller interface {
-	// Abilities returns what a port supports at the moment.
+	// Abilities returns the features that a port currently supports.
 	Abilities(ctx context.Context, port string) Abilities
-	// Call returns the port's answer. An *AdapterError is from the adapter; with ErrInterrupted,
-	// the call may or may not have taken effect.
+	// Call returns the port's reply. An *AdapterError comes from the adapter. After
+	// ErrInterrupted, the call may or may not have taken effect.
 	Call(ctx context.Context, t ownership.Tenure, r Request) (Reply, error)
 }
 
 // Abilities are the optional features of a send port.
 type Abilities struct {
-	// Running is false if the port has no handler, or its node did not answer.
+	// Running is false if the port has no handler or its node did not respond.
 	Running bool
-	// Follows means that the port accepts growing content.
+	// Follows means that the port can stream content that is still being read.
 	Follows bool
 	// Stages means that the port can stage a message and publish it later.
 	Stages bool
@@ -50,24 +50,26 @@ func (o Op) needsContent() bool { return o.writes() || o == OpProbe }
 type Request struct {
 	Op   Op
 	Port string
-	// Message has only its ID for OpAbort and OpRelease, and no content for OpPublish.
+	// Message contains only an ID for OpAbort and OpRelease, and no content for OpPublish.
 	Message *Message
 	// Growth is the progress of content that is still being read, or nil.
 	Growth *growing.Content
 	// Receipt identifies a staged message. Repeated means that it may have been published.
 	Receipt  string
 	Repeated bool
-	// Withdraw, when closed, ends the wait for a slot or for the port's rate without effect.
+	// Closing Withdraw cancels a request that is still waiting for a slot or for the rate
+	// limiter. The request then has no effect.
 	Withdraw <-chan struct{}
 }
 
-// Reply is a send port's answer.
+// Reply is a send port's response to a Request.
 type Reply struct {
 	Arrival adapterpb.Arrival
-	// Inferred means that the port concludes the arrival from its evidence, without seeing the message.
+	// Inferred means that the port deduced the arrival from indirect evidence, without seeing
+	// the message.
 	Inferred bool
 	Receipt  string
-	// Replaced is the name under which one message took the place of another, or "".
+	// Replaced is the name of an earlier message that this one overwrote, or "".
 	Replaced string
 	// Destination is the [PortLimits.Destination] of the handler that answered.
 	Destination uint64
@@ -91,7 +93,7 @@ func (r *Request) toAdapter(call uint64) *adapterpb.ToAdapter {
 	return m
 }
 
-// replyOf converts an adapter's answer to a request.
+// replyOf converts an adapter's response to a Reply.
 func replyOf(m *adapterpb.FromAdapter) (Reply, error) {
 	if r := m.GetResolved(); r != nil {
 		return Reply{Arrival: r.GetArrival(), Inferred: r.GetInferred(), Replaced: r.GetReplaced()}, errorOf(r.GetError())

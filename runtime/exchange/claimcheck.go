@@ -19,21 +19,22 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// A port with a claim check accepts messages that are too large for its destination. Their content
-// is sent through another port first, which writes files. When that port has confirmed, the port
-// itself is sent a claim: a small message with the same ID that says where the content is.
+// A port with a claim check accepts messages that are too large for its destination. Their
+// content is first sent through another port, which writes files. Once that port confirms, the
+// original port sends a claim: a small message with the same ID that points to the content.
 //
-// Nothing about a claim is committed. A new owner does not know how far the former one came, so
-// it probes both ports, as after any other interrupted send: the names are the same at every attempt.
+// No claim state is committed. A new owner does not know how far the previous owner got, so it
+// probes both ports, as it does after any interrupted send. The names are the same on every
+// attempt.
 
 // ClaimCheck configures what a port does with large messages.
 type ClaimCheck struct {
 	// Port is the port that the content goes through.
 	Port string
-	// Above is the largest size in bytes that is sent without a claim. 0: only the messages that
-	// the destination refuses for their size need one.
+	// Above is the largest size in bytes that is sent without a claim. If it is 0, a claim is
+	// used only when the destination rejects a message as too large.
 	Above int64
-	// Directory and Name are those of the files that Port writes. Name is different for every
+	// Directory and Name are the templates for the files that Port writes. Name is unique per
 	// message.
 	Directory, Name sdk.Template
 }
@@ -41,7 +42,7 @@ type ClaimCheck struct {
 // ClaimType is the content type of a claim.
 const ClaimType = "application/vnd.fairlead.claim+json"
 
-// claim is the content of the small message.
+// claim is the body of a claim message.
 type claim struct {
 	Port        string `json:"port"`
 	Directory   string `json:"directory,omitempty"`
@@ -51,8 +52,8 @@ type claim struct {
 	ContentType string `json:"content_type,omitempty"`
 }
 
-// contentSend is a send through a port that holds content. Several ports may need the same content
-// in the same place, and the message may be routed there anyway.
+// contentSend is a send through a port that stores claim content. It is shared, because several
+// ports may need the same content in the same place, and the message may also be routed there.
 type contentSend struct {
 	done chan struct{} // closed when err is set
 	err  error
@@ -63,7 +64,8 @@ var errTooLarge = &suspension{reason: "the message is too large", tooLarge: true
 
 // sendWithClaimCheck sends the message, or its content and then a claim if it is too large.
 func (s *portSend) sendWithClaimCheck(ctx context.Context, check *ClaimCheck) error {
-	// In doubt, the port is probed first: with the message its receiver may have taken the content.
+	// If the message is in doubt, probe the port first: a consumer that received the claim may
+	// already have taken the content.
 	inDoubt := s.doubt.open
 	if inDoubt || !s.needsClaim(check) {
 		if err := s.sendWithRetries(ctx); !errors.Is(err, errTooLarge) {
@@ -71,15 +73,15 @@ func (s *portSend) sendWithClaimCheck(ctx context.Context, check *ClaimCheck) er
 		}
 	}
 	failed := func(why string, final bool) error {
-		reason := fmt.Sprintf("send port %q: the message is too large, and its content cannot go through %q: %s", s.port, check.Port, why)
+		reason := fmt.Sprintf("send port %q: message is too large, and storing its content through port %q failed: %s", s.port, check.Port, why)
 		return cmp.Or(s.recordDoubt(ctx), error(&suspension{reason: reason, final: final}))
 	}
 	small, err := check.claimFor(s.m)
 	if err != nil {
 		return failed(err.Error(), false)
 	}
-	// The ledger does not say whether an earlier delivery has sent the content. But no reader can
-	// have taken it before its claim.
+	// The ledger does not record whether an earlier delivery sent the content. However, no
+	// consumer can have taken the content before its claim was sent.
 	content := s.f.newSend(check.Port, s.m, nil, inDoubt || !s.f.first)
 	content.doubt.harmless = !content.tracked && !s.mayHaveArrived()
 	if err := s.f.sendContent(ctx, content); err != nil {
@@ -101,7 +103,8 @@ func (s *portSend) needsClaim(check *ClaimCheck) bool {
 	return check.Above > 0 && size > check.Above || largest > 0 && size > largest
 }
 
-// sendContent runs a send through a port that holds content, once for all that need it there.
+// sendContent runs a send through a port that stores claim content. The send runs once, however
+// many ports need it.
 func (f *fanOut) sendContent(ctx context.Context, s *portSend) error {
 	if slices.Contains(f.fate.current().GetDelivered(), s.port) {
 		return nil // the message was routed there, too
@@ -124,15 +127,14 @@ func (f *fanOut) sendContent(ctx context.Context, s *portSend) error {
 			return ctx.Err()
 		}
 	}
-	// A failure stays in place until the next pass over the ports, because a send that was set up
-	// before this one ended has outdated progress.
+	// A failure is cached until the next pass over the ports, because any send that was set up
+	// before this one ended has stale progress.
 	defer close(send.done)
 	send.err = s.sendWithRetries(ctx)
 	return send.err
 }
 
-// claimFor returns the small message. Its context is the message's own, with the properties
-// claim.NAME.
+// claimFor returns the claim for m. It has the properties of m plus the claim.* properties.
 func (c *ClaimCheck) claimFor(m *Message) (*Message, error) {
 	id, err := uuid.Parse(m.GetId())
 	if err != nil {
@@ -156,7 +158,7 @@ func (c *ClaimCheck) claimFor(m *Message) (*Message, error) {
 	for name, value := range map[string]string{
 		"port": to.Port, "directory": to.Directory, "name": to.Name, "size": strconv.FormatInt(to.Size, 10), "sha256": to.SHA256, "content_type": to.ContentType,
 	} {
-		delete(properties, "claim."+name) // of a claim that the message itself was
+		delete(properties, "claim."+name) // left over if m was itself a claim
 		if value != "" {
 			properties["claim."+name] = value
 		}

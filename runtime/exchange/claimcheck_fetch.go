@@ -11,23 +11,24 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// A location with claims receives the whole message where a claim arrives: another location of the
-// group, which delivers nothing by itself, reads the file that the claim names.
+// A location with claims enabled replaces each incoming claim with the full message. A second
+// location in the group, which delivers nothing itself, reads the file that the claim points to.
 //
-// The file is removed after the delivery to every port is committed, and before the claim is
-// acknowledged. So a crash in between leaves a claim whose fate is known, and no file that nothing
-// names any more. A suspended message keeps its file.
+// The file is removed after delivery to every port is committed and before the claim is
+// acknowledged. A crash in between therefore leaves a claim with a known fate, never an orphaned
+// file. A suspended message keeps its file.
 
-// claimContext is the prefix of the properties that a claim has beside those of the whole message.
+// claimContext is the prefix of the properties that a claim adds to those of the full message.
 const claimContext = "claim."
 
-// listWait bounds the wait for listings of the location with the files.
+// listWait is the timeout for listing the location that holds the files.
 const listWait = time.Minute
 
-// claimFiles are the files at a location that reads them for claims. The receiver's lock guards them.
+// claimFiles tracks the files at a location that holds claim content. It is guarded by the
+// receiver's lock.
 type claimFiles struct {
 	*receiver
-	// items are those of the last complete listing, by file name; next those of the present one.
+	// items is the last complete listing, by file name; next is the listing in progress.
 	items, next map[string]*adapterpb.Item
 	// listedCh is closed and replaced at each complete listing.
 	listedCh chan struct{}
@@ -42,14 +43,14 @@ func newClaimFiles(r *receiver) *claimFiles {
 	return &claimFiles{receiver: r, listedCh: make(chan struct{}), used: map[string]*delivery{}}
 }
 
-// listedLocked notes the files of a listing.
+// listedLocked records the files in a listing.
 func (c *claimFiles) listedLocked(l *adapterpb.Listing) {
 	if c.next == nil {
 		c.next = map[string]*adapterpb.Item{}
 	}
 	for _, item := range l.GetItems() {
 		c.next[nameOf(item)] = item
-		c.status.left.because(c.status.left.add(item.GetKey(), item), "no claim has come for them")
+		c.status.left.because(c.status.left.add(item.GetKey(), item), "no claim has arrived for these files")
 	}
 	if !l.GetFinal() {
 		return
@@ -65,11 +66,11 @@ func (c *claimFiles) listedLocked(l *adapterpb.Listing) {
 	c.listedCh = make(chan struct{})
 }
 
-// find returns the file with this name, nil if the location does not have it.
+// find returns the named file, or nil if the location does not have it.
 func (c *claimFiles) find(ctx context.Context, name string) (*adapterpb.Item, error) {
 	ctx, cancel := context.WithTimeout(ctx, listWait)
 	defer cancel()
-	// A listing that is under way may have begun before the file was there.
+	// A listing in progress may have started before the file existed, so wait for two.
 	for listings := 0; ; listings++ {
 		c.mu.Lock()
 		item, listedCh := c.items[name], c.listedCh
@@ -81,18 +82,19 @@ func (c *claimFiles) find(ctx context.Context, name string) (*adapterpb.Item, er
 		select {
 		case <-listedCh:
 		case <-ctx.Done():
-			return nil, Unreachable("location %s, which has the content of claims, has not been listed", c.loc.Name)
+			return nil, Unreachable("timed out listing location %s, which holds the claim content", c.loc.Name)
 		}
 	}
 }
 
-// use asks the location's handler about a file. Requests about the same file take turns.
+// use sends a request about a file to the location's handler. Requests for the same file are
+// serialized.
 func (c *claimFiles) use(ctx context.Context, item *adapterpb.Item, request *adapterpb.ToAdapter) (*adapterpb.FromAdapter, error) {
 	c.mu.Lock()
 	for other := c.used[item.GetKey()]; other != nil; other = c.used[item.GetKey()] {
 		c.mu.Unlock()
 		select {
-		case <-other.done: // bounded by answerLimit
+		case <-other.done: // bounded by answerTimeout
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
@@ -100,7 +102,7 @@ func (c *claimFiles) use(ctx context.Context, item *adapterpb.Item, request *ada
 	}
 	if c.handler.link == nil {
 		c.mu.Unlock()
-		return nil, Unreachable("location %s, which has the content of claims, has no handler", c.loc.Name)
+		return nil, Unreachable("location %s, which holds the claim content, has no running handler", c.loc.Name)
 	}
 	d := newDelivery(c.receiver, candidate{item: item}, nil, false)
 	c.used[item.GetKey()] = d
@@ -114,14 +116,14 @@ func (c *claimFiles) use(ctx context.Context, item *adapterpb.Item, request *ada
 	return d.source.ask(ctx, request)
 }
 
-// forget makes the next search list the location again.
+// forget drops a cached file, so that the next find lists the location again.
 func (c *claimFiles) forget(name string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	delete(c.items, name)
 }
 
-// isClaim reports whether the content is a claim that this location exchanges for its file.
+// isClaim reports whether the content is a claim that this location should redeem.
 func (r *receiver) isClaim(content *adapterpb.Content) bool {
 	parts := content.GetParts()
 	return r.loc.Claims != "" && len(parts) == 1 && parts[0].GetContentType() == ClaimType
@@ -129,15 +131,15 @@ func (r *receiver) isClaim(content *adapterpb.Content) bool {
 
 func claimOf(content *adapterpb.Content) (c claim, err error) {
 	if err = json.Unmarshal(content.GetParts()[0].GetInline(), &c); err == nil && c.Name == "" {
-		err = fmt.Errorf("it names no file")
+		err = fmt.Errorf("file name is missing")
 	}
 	if err != nil {
-		err = &AdapterError{adapterpb.Error_PERMANENT, "the claim cannot be read: " + err.Error()}
+		err = &AdapterError{adapterpb.Error_PERMANENT, "invalid claim: " + err.Error()}
 	}
 	return c, err
 }
 
-// redeem returns the content that a claim stands for; other content stays as it is.
+// redeem returns the content that a claim points to. Other content is returned unchanged.
 func (r *reader) redeem(ctx context.Context, content *adapterpb.Content) (*adapterpb.Content, error) {
 	if !r.r.isClaim(content) {
 		return content, nil
@@ -151,7 +153,7 @@ func (r *reader) redeem(ctx context.Context, content *adapterpb.Content) (*adapt
 		return nil, err
 	}
 	if item == nil {
-		return nil, retryable("location %s does not have the claim's file %s: perhaps the message was delivered before, or the file is not listed yet", files.loc.Name, to.Name)
+		return nil, retryable("location %s does not have claim file %s: the message may already have been delivered, or the file is not listed yet", files.loc.Name, to.Name)
 	}
 	whole, err := r.takeFile(ctx, files, item, to)
 	if err != nil {
@@ -166,20 +168,21 @@ func retryable(format string, args ...any) error {
 	return &AdapterError{adapterpb.Error_RETRYABLE, fmt.Sprintf(format, args...)}
 }
 
-// findFile returns the file with this name, nil if it is not there, and the location that has it.
+// findFile returns the location that holds claim content, and the named file or nil if it is
+// missing.
 func (r *reader) findFile(ctx context.Context, name string) (files *claimFiles, item *adapterpb.Item, err error) {
 	holder := r.r.e.receivers.get(r.r.loc.Claims)
 	if holder == nil || holder.files == nil {
-		return nil, nil, Unreachable("location %s, which has the content of claims, does not run here", r.r.loc.Claims)
+		return nil, nil, Unreachable("location %s, which holds the claim content, is not running on this node", r.r.loc.Claims)
 	}
 	item, err = holder.files.find(ctx, name)
 	return holder.files, item, err
 }
 
-// takeFile reads a claim's file into the spool, and compares it with the claim.
+// takeFile reads a claim's file into the spool and verifies it against the claim.
 func (r *reader) takeFile(ctx context.Context, files *claimFiles, item *adapterpb.Item, to claim) (*adapterpb.Content, error) {
 	if size := item.GetSize(); size >= 0 && size != to.Size {
-		return nil, retryable("the claim's file %s has %d bytes, and the claim says %d", to.Name, size, to.Size)
+		return nil, retryable("claim file %s is %d bytes, but the claim specifies %d", to.Name, size, to.Size)
 	}
 	if err := r.reserve(ctx, to.Size); err != nil {
 		return nil, err
@@ -193,7 +196,7 @@ func (r *reader) takeFile(ctx context.Context, files *claimFiles, item *adapterp
 	}}})
 	if failed := reply.GetReadFailed(); failed != nil {
 		if err = errorOf(failed.GetError()); kindOf(err) == adapterpb.Error_GONE {
-			err = retryable("the claim's file %s has changed: %v", to.Name, err) // the claim itself is not gone
+			err = retryable("claim file %s has changed: %v", to.Name, err) // the claim itself is not gone
 		}
 	}
 	if err != nil {
@@ -201,28 +204,28 @@ func (r *reader) takeFile(ctx context.Context, files *claimFiles, item *adapterp
 	}
 	parts := reply.GetContent().GetParts()
 	if len(parts) != 1 {
-		return nil, retryable("the claim's file %s has %d parts, want one", to.Name, len(parts))
+		return nil, retryable("claim file %s has %d parts; expected 1", to.Name, len(parts))
 	}
 	part := parts[0]
 	if got := hex.EncodeToString(part.GetSha256()); part.GetSize() != to.Size || to.SHA256 != "" && got != to.SHA256 {
-		return nil, retryable("the claim's file %s has %d bytes with checksum %s, and the claim says %d and %s", to.Name, part.GetSize(), got, to.Size, to.SHA256)
+		return nil, retryable("claim file %s is %d bytes with checksum %s, but the claim specifies %d bytes with checksum %s", to.Name, part.GetSize(), got, to.Size, to.SHA256)
 	}
 	part.ContentType = to.ContentType
 	return &adapterpb.Content{Parts: parts}, nil
 }
 
-// removeFile settles the file of a delivered claim at the location that reads such files: the file
-// is deleted or moved, as that location is configured. An earlier owner may have done so already.
+// removeFile settles the file of a delivered claim. The location that holds the file deletes or
+// moves it, depending on its configuration. A previous owner may already have done so.
 func (d *delivery) removeFile(ctx context.Context) error {
 	if d.r.loc.Claims == "" {
 		return nil
 	}
 	if err := d.reread(ctx); err != nil {
-		return fmt.Errorf("read, to find a claim's file: %w", err)
+		return fmt.Errorf("read item to find its claim file: %w", err)
 	}
 	name := d.reader.file
 	if name == "" {
-		return nil // the item is no claim
+		return nil // the item is not a claim
 	}
 	files, item, err := d.reader.findFile(ctx, name)
 	if err != nil || item == nil {
@@ -235,13 +238,13 @@ func (d *delivery) removeFile(ctx context.Context) error {
 		err = settleError(reply.GetSettled().GetError())
 	}
 	if err != nil {
-		return fmt.Errorf("remove the claim's file %s: %w", name, err)
+		return fmt.Errorf("remove claim file %s: %w", name, err)
 	}
 	files.forget(name)
 	return nil
 }
 
-// withoutClaim removes the properties that tell of a claim's file.
+// withoutClaim removes the claim.* properties.
 func withoutClaim(properties map[string]string) {
 	for name := range properties {
 		if strings.HasPrefix(name, claimContext) {

@@ -14,7 +14,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// fileServer plays the handler of the location with the files of claims.
+// fileServer fakes the handler of the location that holds claim content.
 type fileServer struct {
 	w     *world
 	e     *Exchange
@@ -74,7 +74,7 @@ func (s *fileServer) remove(key string) *adapterpb.FromAdapter {
 	}
 	delete(s.files, strings.TrimSuffix(key, "@1"))
 	if s.w.step() != nil {
-		return nil // nobody hears of it
+		return nil // the reply is lost
 	}
 	return &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Settled{Settled: &adapterpb.Settled{Location: "files", Key: key}}}
 }
@@ -92,7 +92,7 @@ func newFetchWorld(t *testing.T) (*world, *fileServer) {
 	return w, &fileServer{w: w, files: map[string]string{"big.xml": wholeContent}}
 }
 
-// start makes a new owner, to whom the queue offers what it has.
+// start starts a new owner and offers it the queue's messages.
 func (s *fileServer) start() (*Exchange, *source) {
 	e, queue := s.w.owner(map[string]PortPolicy{"broker": retrying(3)})
 	s.e, s.done = e, make(chan struct{})
@@ -114,8 +114,8 @@ func offerClaims(s *source) {
 	}
 }
 
-// Whenever the owner is cut off, the whole message arrives once, and its file is removed after that.
-func TestAClaimIsExchangedForItsFileWheneverTheOwnerIsLost(t *testing.T) {
+// Wherever the owner crashes, the full message arrives once, and its file is removed afterward.
+func TestClaimIsRedeemedOnceAcrossFailovers(t *testing.T) {
 	for cut, done := 1, false; !done; cut++ {
 		synctest.Test(t, func(t *testing.T) {
 			w, files := newFetchWorld(t)
@@ -148,10 +148,10 @@ func TestAClaimIsExchangedForItsFileWheneverTheOwnerIsLost(t *testing.T) {
 
 // A claim whose file is missing or damaged is suspended. The file stays, and the message can be
 // resumed.
-func TestAClaimWithoutItsWholeFileIsSuspended(t *testing.T) {
+func TestClaimWithMissingOrCorruptFileIsSuspended(t *testing.T) {
 	for name, c := range map[string]struct{ content, reason string }{
-		"missing":          {"", "does not have the claim's file big.xml"},
-		"half there":       {wholeContent[:5], "has 5 bytes, and the claim says 17"},
+		"missing":          {"", "does not have claim file big.xml"},
+		"half there":       {wholeContent[:5], "is 5 bytes, but the claim specifies 17"},
 		"another checksum": {strings.ToUpper(wholeContent), "checksum"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -191,8 +191,8 @@ func TestAClaimWithoutItsWholeFileIsSuspended(t *testing.T) {
 	}
 }
 
-// While the files' server is away the claim waits, and is not suspended.
-func TestAClaimWaitsForTheServerOfItsFile(t *testing.T) {
+// While the file server is down, the claim waits and is not suspended.
+func TestClaimWaitsForFileServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, files := newFetchWorld(t)
 		files.away = true

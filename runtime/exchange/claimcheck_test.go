@@ -14,13 +14,13 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// claimWorld has a port for files and ports that send what is large through it.
+// claimWorld has a file port, and other ports that use it for their claim checks.
 type claimWorld struct {
 	*world
 	ports map[string]PortPolicy
-	// bodies are what arrived, in order, as PORT:CONTENT; claims end with the file's name.
+	// bodies lists the arrivals in order, as PORT:CONTENT. A claim ends with its file's name.
 	bodies []string
-	// limit is the size of the largest message that all ports but the one for files accept.
+	// limit is the maximum message size for every port except the file port.
 	limit int64
 }
 
@@ -73,16 +73,16 @@ func newClaimWorld(t *testing.T, above int64, to ...string) *claimWorld {
 	return w
 }
 
-// Whenever the owner is cut off, the content is in its file once and before any claim, and every
-// port gets one claim.
-func TestLargeContentGoesFirstAndOnceWheneverTheOwnerIsLost(t *testing.T) {
+// Wherever the owner crashes, the content is written once and before any claim, and every port
+// gets one claim.
+func TestClaimContentIsStoredOnceBeforeClaimAcrossFailovers(t *testing.T) {
 	for _, to := range [][]string{{"broker"}, {"broker", "second"}, {"broker", "files"}} {
 		for _, above := range []int64{0, 5} {
 			for cut, done := 1, false; !done; cut++ {
 				synctest.Test(t, func(t *testing.T) {
 					w := newClaimWorld(t, above, slices.DeleteFunc(slices.Clone(to), func(port string) bool { return port == "files" })...)
 					w.location = func(l *Location) { l.Ports = to }
-					// Receivers take the file away as soon as they have all their claims.
+					// Consumers remove the file as soon as they have all their claims.
 					w.probe = func(port string, m *Message) adapterpb.Arrival {
 						taken := len(w.bodies) > len(w.ports)-1 && port == "files" && !slices.Contains(to, "files")
 						if slices.Contains(w.arrived[port], m.GetId()) && !taken {
@@ -121,7 +121,7 @@ func TestLargeContentGoesFirstAndOnceWheneverTheOwnerIsLost(t *testing.T) {
 	}
 }
 
-func TestASmallMessageNeedsNoClaim(t *testing.T) {
+func TestSmallMessageNeedsNoClaim(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newClaimWorld(t, 100, "broker")
 		w.limit = 100
@@ -135,8 +135,8 @@ func TestASmallMessageNeedsNoClaim(t *testing.T) {
 	})
 }
 
-// While the port for files is away nothing goes to the broker, and small messages do.
-func TestNothingIsSentBeforeItsContentHasArrived(t *testing.T) {
+// While the file port is down, no claim goes to the broker, but small messages do.
+func TestClaimIsNotSentBeforeContent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newClaimWorld(t, 20, "broker")
 		w.limit = 100
@@ -170,7 +170,7 @@ func TestNothingIsSentBeforeItsContentHasArrived(t *testing.T) {
 	})
 }
 
-func TestContentThatIsRefusedSuspendsTheMessage(t *testing.T) {
+func TestRejectedClaimContentSuspendsMessage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newClaimWorld(t, 5, "broker")
 		refuse := true

@@ -20,51 +20,51 @@ import (
 type ProposeFunc func(ctx context.Context, c *pb.Command) error
 
 const (
-	// maxBatch bounds the changes in one ledger entry, maxProposals the entries proposed at
-	// the same time. Entries may overtake each other: an item therefore waits for each of its
-	// changes before it requests the next.
+	// maxBatch is the maximum number of changes in one ledger entry, and maxProposals the
+	// maximum number of concurrent proposals. Entries can be reordered, so an item waits for
+	// each change to commit before it requests the next.
 	maxBatch     = 512
 	maxProposals = 2
-	// maxBatchBytes bounds the size of an entry, because suspensions contain errors and
-	// properties, and an entry must fit into one message between nodes.
+	// maxBatchBytes limits the size of an entry. Suspensions carry errors and properties, and an
+	// entry must fit in one message between nodes.
 	maxBatchBytes = 1 << 20
-	// maxLaterDelay bounds how long a change that no delivery waits for stays in laterQueue.
+	// maxLaterDelay is the longest that an asynchronous change stays in laterQueue.
 	maxLaterDelay = 50 * time.Millisecond
-	// Every ledger entry costs disk syncs, however small it is. So while more than
-	// batchSiblings deliveries are active, a change waits until half of them have requested
-	// theirs, but at most for batchDelay. PostgreSQL's commit_delay and commit_siblings do
-	// the same.
+	// Every ledger entry costs an fsync, however small it is. So while more than batchSiblings
+	// deliveries are active, a change waits up to batchDelay for half of them to request their
+	// changes too. This works like PostgreSQL's commit_delay and commit_siblings.
 	batchDelay    = 20 * time.Millisecond
 	batchSiblings = 4
-	// proposeTimeout bounds one proposal, proposeAgain is the pause before the next.
+	// proposeTimeout is the timeout for one proposal, and proposeRetryDelay the delay before the
+	// next.
 	proposeTimeout = 5 * time.Second
 	proposeAgain   = 50 * time.Millisecond
 )
 
-// committer combines the changes of many items into few ledger entries.
+// committer batches the changes of many items into few ledger entries.
 type committer struct {
-	ctx        context.Context // ends the committer
+	ctx        context.Context // canceling it stops the committer
 	tenure     ownership.Tenure
 	propose    ProposeFunc
 	fenced     func(error) // called when the ledger reports that the tenure has ended
 	log        *slog.Logger
 	queue      chan commitRequest
 	laterQueue chan commitRequest // changes that no delivery waits for
-	gathering  chan struct{}      // held by the worker that gathers, so that changes are not split between workers
+	gathering  chan struct{}      // held by the worker that is building a batch, so that changes are not split between workers
 	active     atomic.Int64       // deliveries that will request a change soon
 	workers    sync.WaitGroup
 	// proposing has, for each worker, a channel that is closed when its latest batch is done.
 	proposing [maxProposals]atomic.Pointer[chan struct{}]
 }
 
-// commitRequest has changes that belong into the same ledger entry. done is called with the
-// result.
+// commitRequest is a set of changes that must go into the same ledger entry. done is called with
+// the result.
 type commitRequest struct {
 	changes []*pb.FateChange
 	done    func(error)
 }
 
-// newCommitter starts a committer, which works until ctx ends.
+// newCommitter starts a committer that runs until ctx is done.
 func newCommitter(ctx context.Context, t ownership.Tenure, propose ProposeFunc, fenced func(error), log *slog.Logger) *committer {
 	c := &committer{
 		ctx: ctx, tenure: t, propose: propose, fenced: fenced, log: log,
@@ -78,8 +78,8 @@ func newCommitter(ctx context.Context, t ownership.Tenure, propose ProposeFunc, 
 	return c
 }
 
-// commit returns nil when all changes are committed. It waits while the ledger is
-// unreachable, and fails when the ledger refuses a change or the tenure has ended.
+// commit returns nil once all changes are committed. It blocks while the ledger is unreachable,
+// and fails if the ledger rejects a change or the tenure has ended.
 func (c *committer) commit(ctx context.Context, changes ...*pb.FateChange) error {
 	done := make(chan error, 1)
 	select {
@@ -95,8 +95,8 @@ func (c *committer) commit(ctx context.Context, changes ...*pb.FateChange) error
 	}
 }
 
-// start requests a commit and does not wait for its result, for which the request's done is called.
-// It waits only while many requests are queued.
+// start queues a commit without waiting for the result, which is passed to p.done. It blocks
+// only while the queue is full.
 func (c *committer) start(ctx context.Context, p commitRequest) {
 	select {
 	case c.queue <- p:
@@ -104,19 +104,19 @@ func (c *committer) start(ctx context.Context, p commitRequest) {
 	}
 }
 
-// commitLater commits a change together with other changes, or after maxLaterDelay, and then
-// calls then. The change is lost if the exchange ends first, so correctness must not depend
+// commitLater commits a change with the next batch, or after maxLaterDelay, and passes the
+// result to then. The change is lost if the exchange stops first, so correctness must not depend
 // on it.
 func (c *committer) commitLater(ctx context.Context, change *pb.FateChange, then func(error)) {
 	p := commitRequest{[]*pb.FateChange{change}, then}
 	select {
 	case c.laterQueue <- p:
 	default:
-		c.start(ctx, p) // many changes wait, so it is time to commit them
+		c.start(ctx, p) // laterQueue is full, so commit now
 	}
 }
 
-// flush returns when the changes of commitLater are committed, or ctx has ended.
+// flush blocks until the changes queued by commitLater are committed or ctx is done.
 func (c *committer) flush(ctx context.Context) {
 	for len(c.laterQueue) > 0 && c.commit(ctx) == nil {
 	}
@@ -136,7 +136,8 @@ func (c *committer) flushRegularly(ctx context.Context) {
 	}
 }
 
-// sync returns when every change requested so far has its result, or ctx or the committer has ended.
+// sync blocks until every change requested so far has a result, ctx is done, or the committer
+// stops.
 func (c *committer) sync(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -189,7 +190,8 @@ func (b *batch) add(p commitRequest) {
 	}
 }
 
-// sizeHint returns about how many bytes a change has. Only suspensions and the like are of any size.
+// sizeHint estimates the encoded size of a change. Only rare kinds, such as suspensions, can be
+// large.
 func sizeHint(change *pb.FateChange) int {
 	switch k := change.GetChange().(type) {
 	case *pb.FateChange_Intend:
@@ -230,7 +232,7 @@ func (c *committer) gather(ctx context.Context) []commitRequest {
 	return c.fill(&b)
 }
 
-// fill adds the requests that are already queued, as far as the entry has room.
+// fill adds already queued requests until the batch is full.
 func (c *committer) fill(b *batch) []commitRequest {
 	for _, from := range []chan commitRequest{c.queue, c.laterQueue} {
 		for !b.full() && len(from) > 0 {
@@ -244,8 +246,8 @@ func (c *committer) fill(b *batch) []commitRequest {
 	return b.requests
 }
 
-// commitBatch commits the requests and tells each its result. The ledger refuses a whole entry
-// because of a single illegal change, so after a refusal each request is proposed separately.
+// commitBatch commits the requests and reports each result. One illegal change makes the ledger
+// reject the whole entry, so after a rejection each request is proposed separately.
 func (c *committer) commitBatch(ctx context.Context, requests []commitRequest) {
 	err := c.proposeUntilAnswered(ctx, requests)
 	switch {
@@ -262,8 +264,8 @@ func (c *committer) commitBatch(ctx context.Context, requests []commitRequest) {
 	}
 }
 
-// proposeUntilAnswered repeats the proposal until the ledger has answered. Proposing a change
-// twice is harmless, so an unknown result needs no special treatment.
+// proposeUntilAnswered retries the proposal until the ledger accepts or rejects it. Changes are
+// idempotent, so an unknown result needs no special handling.
 func (c *committer) proposeUntilAnswered(ctx context.Context, requests []commitRequest) error {
 	fates := &pb.FateBatch{Group: c.tenure.Group, Incarnation: c.tenure.Incarnation, Epoch: c.tenure.Epoch}
 	fates.Changes = (&batch{requests: requests}).allChanges()
@@ -279,7 +281,7 @@ func (c *committer) proposeUntilAnswered(ctx context.Context, requests []commitR
 		}
 		if !warned && ctx.Err() == nil {
 			warned = true
-			c.log.Warn("fates not committed yet", "error", err, "changes", len(fates.Changes))
+			c.log.Warn("cannot commit delivery state; retrying", "error", err, "changes", len(fates.Changes))
 		}
 		if !pause.For(ctx, proposeAgain) {
 			return ctx.Err()

@@ -15,11 +15,11 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/ownership"
 )
 
-// entries is a ledger that remembers how many changes were in each entry.
+// entries is a fake ledger that records the number of changes in each entry.
 type entries struct {
 	mu    sync.Mutex
 	sizes []int
-	bytes int // of the largest
+	bytes int // size of the largest entry
 }
 
 func (e *entries) propose(_ context.Context, c *pb.Command) error {
@@ -30,8 +30,8 @@ func (e *entries) propose(_ context.Context, c *pb.Command) error {
 	return nil
 }
 
-// committing has changes committed, one after the other at the given distance, while
-// so many items are in motion. It returns how long the slowest waited.
+// committing commits changes at the given interval, with the given number of active deliveries.
+// It returns the longest wait.
 func committing(t *testing.T, moving, changes int, apart time.Duration) (e *entries, longest time.Duration) {
 	ctx, cancel := context.WithCancel(t.Context())
 	e = &entries{}
@@ -57,8 +57,8 @@ func committing(t *testing.T, moving, changes int, apart time.Duration) (e *entr
 	return e, longest
 }
 
-// Hundreds of messages are given up at once, each with ten long errors.
-func TestAnEntryFitsIntoOneMessageBetweenNodes(t *testing.T) {
+// Hundreds of messages are suspended at once, each with ten long errors.
+func TestLedgerEntryFitsInOnePeerMessage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := &entries{}
 		ctx, cancel := context.WithCancel(t.Context())
@@ -82,7 +82,7 @@ func TestAnEntryFitsIntoOneMessageBetweenNodes(t *testing.T) {
 	})
 }
 
-func TestChangesOfManyItemsShareAnEntry(t *testing.T) {
+func TestChangesAreBatched(t *testing.T) {
 	for _, c := range []struct {
 		what            string
 		moving, changes int

@@ -7,7 +7,7 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// countedAs is the category in which the location's state counts a known item.
+// countedAs is the category under which a known item is counted in the location's status.
 type countedAs uint8
 
 const (
@@ -18,8 +18,8 @@ const (
 	countedKinds
 )
 
-// fateCounts counts a location's fates as they change, so that reading the location's state takes
-// the same time for any number of items.
+// fateCounts counts a location's fates incrementally, so that reading the location's status
+// takes constant time.
 type fateCounts struct {
 	of [countedKinds]int
 	// kept has the keys of undelivered items whose content is on a node's disk.
@@ -40,7 +40,7 @@ func (k *knownItem) countsAs() countedAs {
 	return uncounted
 }
 
-// update counts an item again after its fate has changed. Of a forgotten item the fate is nil.
+// update recounts an item after its fate has changed. A forgotten item has a nil fate.
 func (c *fateCounts) update(key string, k *knownItem) {
 	c.of[k.counted]--
 	k.counted = k.countsAs()
@@ -56,7 +56,7 @@ func (c *fateCounts) update(key string, k *knownItem) {
 	}
 }
 
-// addCountsLocked adds the counts to a location's state.
+// addCountsLocked adds the counts to a location's status.
 func (t *fateTable) addCountsLocked(s *api.LocationStatus, now time.Time) {
 	s.Suspended, s.InDoubt = t.counts.of[countedSuspended], t.counts.of[countedInDoubt]
 	for key := range t.counts.kept {

@@ -5,32 +5,32 @@ import (
 	"time"
 )
 
-// A message's history has the decisions that the exchange makes about the message by itself, with
-// their reasons.
+// This file records the exchange's automatic decisions, and the reasons for them, in a message's
+// history.
 
-// waitedLong is the shortest wait at the source that the history mentions.
+// minReportedWait is the shortest wait at the source that is recorded in the history.
 const waitedLong = time.Minute
 
-// tellTakenAgain adds to the history why an item is taken up again.
+// recordRetake records in the history why an item is being picked up again.
 func (d *delivery) tellTakenAgain() {
 	fate := d.currentFate()
 	if fate == nil || d.m != nil {
 		return
 	}
-	why := "an earlier attempt had not ended"
+	why := "an earlier attempt did not finish"
 	switch {
 	case fate.GetRecall():
-		why = "it was resumed"
+		why = "the message was resumed"
 	case fate.GetEpoch() != 0 && fate.GetEpoch() != d.r.e.cfg.Tenure.Epoch:
-		why = fmt.Sprintf("an earlier owner had begun with it (epoch %d, now %d)", fate.GetEpoch(), d.r.e.cfg.Tenure.Epoch)
+		why = fmt.Sprintf("a previous owner started this delivery (epoch %d, now %d)", fate.GetEpoch(), d.r.e.cfg.Tenure.Epoch)
 	}
 	if d.fate.isInDoubt() && !fate.IsUnsent() {
-		why += ", and may have sent it: each port is asked first"
+		why += "; it may already have been sent, so each port is probed first"
 	}
 	d.addEvent(Event{Kind: "taken-again", Text: why})
 }
 
-// waited returns why an item has waited at its source, or "" if the wait was short.
+// waited describes how long and why an item waited at its source. It returns "" for a short wait.
 func (s *subject) waited() string {
 	s.r.mu.Lock()
 	defer s.r.mu.Unlock()
@@ -38,7 +38,7 @@ func (s *subject) waited() string {
 	if i == nil || time.Since(i.since) < waitedLong {
 		return ""
 	}
-	text := "at its source since " + i.since.UTC().Format(time.RFC3339)
+	text := "waiting at the source since " + i.since.UTC().Format(time.RFC3339)
 	if i.why != "" {
 		text += ": " + i.why
 	}

@@ -10,7 +10,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// toldOf are the texts of one kind of step, in order.
+// eventTexts returns the texts of all events of one kind, in order.
 func (w *world) toldOf(kind string) (texts []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -22,7 +22,7 @@ func (w *world) toldOf(kind string) (texts []string) {
 	return texts
 }
 
-func TestTheHistorySaysWhyAMessageIsTakenAgain(t *testing.T) {
+func TestHistoryRecordsRetakeReason(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		w.fail = func(string, *Message) error { return errBroken }
@@ -37,10 +37,10 @@ func TestTheHistorySaysWhyAMessageIsTakenAgain(t *testing.T) {
 		s.list()
 		calm()
 		again, asked := w.toldOf("taken-again"), w.toldOf("asked")
-		if len(again) != 1 || !strings.Contains(again[0], "an earlier owner had begun with it (epoch 1, now 2)") {
+		if len(again) != 1 || !strings.Contains(again[0], "a previous owner started this delivery (epoch 1, now 2)") {
 			t.Errorf("taken again because of %q", again)
 		}
-		if len(asked) != 1 || !strings.Contains(asked[0], "no earlier attempt has arrived: it is sent") {
+		if len(asked) != 1 || !strings.Contains(asked[0], "no earlier attempt arrived; sending") {
 			t.Errorf("the port has answered %q", asked)
 		}
 		if got := w.arrivals("out"); len(got) != 1 || w.left() != 0 {
@@ -49,7 +49,7 @@ func TestTheHistorySaysWhyAMessageIsTakenAgain(t *testing.T) {
 	})
 }
 
-func TestTheHistorySaysHowLongAnItemWasLeftAndWhy(t *testing.T) {
+func TestHistoryRecordsWaitTimeAndReason(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		busy := true
@@ -70,14 +70,14 @@ func TestTheHistorySaysHowLongAnItemWasLeftAndWhy(t *testing.T) {
 		calm()
 		received := w.toldOf("received")
 		if !slices.ContainsFunc(received, func(text string) bool {
-			return strings.Contains(text, "at its source since") && strings.Contains(text, "another program has it open")
+			return strings.Contains(text, "waiting at the source since") && strings.Contains(text, "another program has it open")
 		}) {
 			t.Errorf("received: %q", received)
 		}
 	})
 }
 
-func TestAnItemThatIsHeldSaysBehindWhat(t *testing.T) {
+func TestHeldItemNamesItsBlocker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "first", "second")
 		w.location = func(l *Location) {

@@ -14,13 +14,13 @@ import (
 
 var (
 	errDraining = errors.New("the host is draining")
-	errGone     = errors.New("the item is not at the source any more")
-	// errEnded ends a delivery whose item was not settled, without another attempt.
+	errGone     = errors.New("the item is no longer at the source")
+	// errEnded ends a delivery without settling the item and without a retry.
 	errEnded = errors.New("ended")
 )
 
-// delivery takes one item from its source to its ports. transfer has the steps in order; each is
-// committed before the next begins, so that the next owner continues at the same step.
+// delivery moves one item from its source to its ports; see transfer for the steps. Each step is
+// committed before the next begins, so a new owner resumes at the same step.
 type delivery struct {
 	subject
 	fate   itemFate
@@ -31,12 +31,12 @@ type delivery struct {
 	halt   halt
 	done   chan struct{} // closed once the delivery is no longer in flight
 
-	// m is the message once its content has been read, or while stream brings it.
+	// m is the message. It is set once the content has been read or has started streaming.
 	m      *Message
 	stream *stream
-	// routed means that this delivery has determined the ports, by today's deployment.
+	// routed means that this delivery chose the ports itself, using the current deployment.
 	routed bool
-	// routes is the location's routing function at that time.
+	// routes is the routing function that it used.
 	routes *routeFunc
 	// fresh means that the item had no fate, and that its arrival has not been reported yet.
 	fresh bool
@@ -57,9 +57,9 @@ func newDelivery(r *receiver, next candidate, fate *pb.Fate, inDoubt bool) *deli
 // currentFate returns the item's committed fate, or nil if there is none.
 func (d *delivery) currentFate() *pb.Fate { return d.fate.current() }
 
-// run does what the item needs. After an error the delivery ends, and the item continues with the
-// next listing, offer or owner. Only in an ordered lane does run itself try again, because no
-// other item may overtake this one.
+// run performs the action. An error ends the delivery, and the item is retried on the next
+// listing or offer, or by the next owner. The exception is an ordered lane, where run retries in
+// place because no other item may overtake this one.
 func (d *delivery) run(ctx context.Context, a action) {
 	defer func() {
 		d.copy.saveIfOnly(ctx)
@@ -87,13 +87,13 @@ func (d *delivery) run(ctx context.Context, a action) {
 		}
 	}
 	if d.pushed {
-		// Without an answer, the broker would hold the message back.
+		// Without a verdict, the broker would not redeliver the message.
 		_ = d.verdict(ctx, adapterpb.Verdict_VERDICT_RETRY)
 	}
 }
 
-// retriesInLane reports whether the next item of the lane must wait until this item has been
-// tried again.
+// retriesInLane reports whether this item must be retried before the next item in its lane may
+// start.
 func (d *delivery) retriesInLane(err error) bool {
 	state := d.currentFate().GetState()
 	return d.r.loc.Ordered && state != pb.Fate_DELIVERED && state != pb.Fate_DISCARDED &&
@@ -114,9 +114,9 @@ func (d *delivery) perform(ctx context.Context, a action) error {
 	return nil
 }
 
-// transfer is the delivery sequence of every message: read, process, route and commit the intent,
-// send to every port that lacks it, and settle. For a large item the read step may return early;
-// the rest of the content then arrives while the ports write it.
+// transfer is the delivery sequence for every message: read, process, route and commit the
+// intent, send to every pending port, and settle. For a large item the read step may return
+// early, and the rest of the content streams in while the ports write it.
 func (d *delivery) transfer(ctx context.Context) error {
 	d.at(StepOffered)
 	if err := d.takeOver(ctx); err != nil {
@@ -132,7 +132,7 @@ func (d *delivery) transfer(ctx context.Context) error {
 		}
 	}
 	if key, alike := d.deliveredBefore(); alike {
-		return d.suspendFor(ctx, "the item was delivered before, under the key "+key+": perhaps a mailbox was restored, or files were touched; resume sends the message again, discard does not")
+		return d.suspendFor(ctx, "this item was already delivered under the key "+key+" (a mailbox may have been restored, or files touched); resume the message to send it again, or discard it")
 	}
 	m, err := d.r.loc.Process.apply(ctx, d.m)
 	if err != nil {
@@ -154,7 +154,7 @@ func (d *delivery) transfer(ctx context.Context) error {
 	return d.settle(ctx)
 }
 
-// deliveredBefore returns the key under which a new item's content was delivered, if any.
+// deliveredBefore returns the key under which a new item's content was already delivered, if any.
 func (d *delivery) deliveredBefore() (key string, alike bool) {
 	if d.currentFate() != nil || d.stream != nil {
 		return "", false
@@ -170,15 +170,15 @@ func (d *delivery) route(ctx context.Context, m *Message) error {
 	d.at(StepRouted)
 	switch {
 	case err != nil:
-		return d.suspendFor(ctx, "the message cannot be routed: "+err.Error())
+		return d.suspendFor(ctx, "routing failed: "+err.Error())
 	case len(ports) == 0:
-		return d.suspendFor(ctx, "no route matches it")
+		return d.suspendFor(ctx, "no route matches the message")
 	}
 	have, err := d.carryOver(ctx, ports)
 	if err != nil {
 		return err
 	}
-	if d.stream == nil { // otherwise later, so that the history begins with "received"
+	if d.stream == nil { // a streamed item records this later, so that its history starts with "received"
 		d.tellRouted(ports)
 	}
 	d.routed = true
@@ -192,9 +192,9 @@ func (d *delivery) route(ctx context.Context, m *Message) error {
 	}
 	if was := d.fate.adoptEarlierIntent(err); was != nil {
 		d.copy.setID(was.GetMessageId())
-		d.m = nil // read the item again, for the message ID in the ledger
+		d.m = nil // read the item again, to use the message ID from the ledger
 	}
-	return fmt.Errorf("intend: %w", err)
+	return fmt.Errorf("commit delivery intent: %w", err)
 }
 
 func (d *delivery) intent(ports, unsent []string) *pb.FateChange {
@@ -209,7 +209,7 @@ func (d *delivery) intent(ports, unsent []string) *pb.FateChange {
 // was merely in flight during a deployment counts as delivered before it.
 func (d *delivery) rerouted() bool { return d.sends.waited.Load() && d.routes != d.r.route.Load() }
 
-// portsOf returns the ports for a message according to today's deployment.
+// portsOf returns the ports for a message under the current deployment.
 func (r *receiver) portsOf(m *Message) ([]string, error) {
 	if r.loc.Route != nil {
 		return r.loc.Route(m.GetContext())
@@ -217,8 +217,8 @@ func (r *receiver) portsOf(m *Message) ([]string, error) {
 	return r.loc.Ports, nil
 }
 
-// sendToPorts sends the message to all ports that lack it, concurrently, while the rest of a large
-// item is read. It returns nil when all ports have the message.
+// sendToPorts sends the message to all pending ports concurrently, while it reads the rest of a
+// streamed item. It returns nil once every port has the message.
 func (d *delivery) sendToPorts(ctx context.Context, m *Message) error {
 	ports, stream := slices.Clone(d.currentFate().GetPending()), d.stream
 	errs := make([]error, len(ports))
@@ -250,20 +250,20 @@ func (d *delivery) sendToPorts(ctx context.Context, m *Message) error {
 	return cmp.Or(d.recordPartial(ctx), err)
 }
 
-// recordPartial commits the fate of an at-least-once message that only some of its ports have.
-// Otherwise those would get it again after a drain.
+// recordPartial commits the fate of an at-least-once message that reached only some of its
+// ports. Otherwise those ports would get it again after a drain.
 func (d *delivery) recordPartial(ctx context.Context) error {
 	if !d.fate.skipsLedger() || len(d.currentFate().GetDelivered()) == 0 || ctx.Err() != nil {
 		return nil
 	}
 	if err := d.fate.commit(ctx, d.missingChanges()...); err != nil {
-		return fmt.Errorf("record the ports that have the message: %w", err)
+		return fmt.Errorf("record partial delivery: %w", err)
 	}
 	return nil
 }
 
-// sendError returns an error that ends the delivery for now, if there is one. Otherwise all failed
-// ports have given up, and the result is their suspensions.
+// sendError returns the first error that is not a suspension. If there is none, every failed
+// port has given up, and it returns their suspensions joined.
 func sendError(errs []error) error {
 	for _, err := range errs {
 		if s := (*suspension)(nil); err != nil && !errors.As(err, &s) {

@@ -32,7 +32,7 @@ type LocationState = api.LocationStatus
 
 // Growth tracks the progress of content that is still being read.
 //
-// Deprecated: Pass on the value that [Request] has.
+// Deprecated: Pass along [Request.Growth] without naming its type.
 type Growth = growing.Content
 
 // Delivering is a [Deliverer] without StartSend.
@@ -45,14 +45,14 @@ type Delivering interface {
 	DeliverGrowing(ctx context.Context, t Tenure, port string, m *Message, g *Growth) error
 }
 
-// Deliverer sends messages through send ports, on whichever node a port runs. Deliver returns nil
-// when the port has confirmed the message. An *AdapterError is the adapter's answer; with
-// ErrInterrupted, the message may or may not have arrived.
+// Deliverer sends messages through send ports, regardless of which node they run on. Deliver
+// returns nil once the port has confirmed the message. An *AdapterError comes from the adapter.
+// After ErrInterrupted, the message may or may not have arrived.
 //
 // Deprecated: Implement [PortCaller], which can also stage.
 type Deliverer interface {
 	Deliver(ctx context.Context, t ownership.Tenure, port string, m *Message) error
-	// StartSend is not called any more.
+	// StartSend is no longer called.
 	StartSend(port string, m *Message, done func(error)) (started bool)
 	Probe(ctx context.Context, t ownership.Tenure, port string, m *Message) (adapterpb.Arrival, error)
 	// Follows reports whether the port supports growing content. DeliverGrowing is like Deliver,

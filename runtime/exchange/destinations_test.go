@@ -16,7 +16,7 @@ var (
 	laterDestination = ledger.Destination{ID: 2}
 )
 
-func TestADeliveryRecordsTheDestinationThatAnswered(t *testing.T) {
+func TestDeliveryRecordsRespondingDestination(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		w.kept = true
@@ -30,7 +30,7 @@ func TestADeliveryRecordsTheDestinationThatAnswered(t *testing.T) {
 	})
 }
 
-func TestAPortAnswersWithItsDestination(t *testing.T) {
+func TestReplyIncludesDestination(t *testing.T) {
 	ports := NewPorts()
 	ports.Attach(&sinkLink{ports: ports}, "out", PortLimits{Destination: 7})
 	got, err := ports.Call(t.Context(), Request{Op: OpSend, Port: "out", Message: &Message{Id: "m"}})
@@ -39,7 +39,7 @@ func TestAPortAnswersWithItsDestination(t *testing.T) {
 	}
 }
 
-func TestOnlyAWaitingMessageIsOvertakenByANewDestination(t *testing.T) {
+func TestDestinationChangeAffectsOnlyWaitingMessages(t *testing.T) {
 	e := &Exchange{sendPorts: newSendPorts(map[string]PortPolicy{"out": {Destination: laterDestination}, "slow": {}})}
 	for age, want := range map[time.Duration]bool{0: false, time.Hour: true} {
 		f := &pb.Fate{Delivered: []string{"out", "slow"}, IntendedAtMs: time.Now().Add(-age).UnixMilli()}
@@ -49,7 +49,7 @@ func TestOnlyAWaitingMessageIsOvertakenByANewDestination(t *testing.T) {
 	}
 }
 
-func TestAnItemIsTakenOverFromAnotherLocation(t *testing.T) {
+func TestItemIsTakenOverFromAnotherLocation(t *testing.T) {
 	staged := &pb.Fate{State: pb.Fate_INTENDED, Pending: []string{"out"}}
 	staged.SetDetails(&pb.FateDetails{Progress: []*pb.Progress{{Port: "out", State: pb.Progress_STAGED}}})
 	unsent := &pb.Fate{State: pb.Fate_SUSPENDED, Pending: []string{"out"}}

@@ -7,9 +7,10 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// A pushed source that cannot recall a suspended item no longer has it. The remedy is to discard the
-// message and submit the item again, usually under the same key. That submission must become a new
-// message: mistaking it for the discarded one would acknowledge it without delivering it.
+// If a push source cannot recall a suspended item, it no longer has the item. The fix is to
+// discard the message and submit the item again, usually under the same key. That submission
+// must become a new message: mistaking it for the discarded one would acknowledge it without
+// delivering it.
 
 // recallState is what this owner has learned from recalling an item.
 type recallState uint8
@@ -17,11 +18,11 @@ type recallState uint8
 const (
 	recallUnanswered recallState = iota
 	recallConfirmed              // the next offer is the recalled item
-	recallEnding                 // the source lacks the item, and the consequence is being committed
+	recallEnding                 // the source does not have the item, and the resulting change is being committed
 )
 
-// deferOfferLocked sets an offer aside while it is unknown whether it is a discarded item or a new
-// submission, and asks the source. It reports whether it has.
+// deferOfferLocked defers an offer, and asks the source, if it is not yet known whether the
+// offer is a discarded item or a new submission. It reports whether it deferred the offer.
 func (p *dispatcher) deferOfferLocked(c candidate) bool {
 	key := c.item.GetKey()
 	k := p.fates.byKey[key]
@@ -40,7 +41,7 @@ func (p *dispatcher) deferOfferLocked(c candidate) bool {
 	return true
 }
 
-// resumeOfferLocked queues the offer that deferOfferLocked has set aside, if there is one.
+// resumeOfferLocked queues the offer that deferOfferLocked deferred, if any.
 func (p *dispatcher) resumeOfferLocked(key string) {
 	if c, ok := p.reoffered[key]; ok && p.inFlight[key] == nil {
 		delete(p.reoffered, key)
@@ -48,11 +49,11 @@ func (p *dispatcher) resumeOfferLocked(key string) {
 	}
 }
 
-// endUnrecalledLocked commits the consequence of a failed recall in the background.
+// endUnrecalledLocked commits the result of a failed recall in the background.
 func (c *recaller) endUnrecalledLocked(key string, what absence, reason string) {
 	k := c.fates.byKey[key]
-	// The fate stays if the source may still present the discarded item: in a listing, because it
-	// was never told of the suspension, or because an earlier recall has found the item.
+	// Keep the fate if the discarded item can still reappear: it is listed, the source was never
+	// told about the suspension, or an earlier recall found it.
 	forget := k.fate.GetState() == pb.Fate_DISCARDED && !k.listed && !k.sourceUnaware && k.recall != recallConfirmed
 	k.recall = recallEnding
 	c.tasks.start(func(ctx context.Context) {

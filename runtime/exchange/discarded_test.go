@@ -7,7 +7,7 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-func TestAnItemSubmittedAgainAfterItsDiscardIsDelivered(t *testing.T) {
+func TestResubmissionAfterDiscardIsDelivered(t *testing.T) {
 	for name, early := range map[string]bool{"after the recall has failed": false, "before the source is asked": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

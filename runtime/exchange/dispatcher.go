@@ -5,19 +5,20 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// maxRetrying bounds the deliveries that wait for their next attempt, as a multiple of max_in_flight.
-// They do not count against max_in_flight itself.
+// maxRetrying limits the number of deliveries waiting for a retry, as a multiple of
+// max_in_flight. They do not count against max_in_flight itself.
 const maxRetrying = 4
 
-// dispatcher queues a location's items, and starts their deliveries in the right order and number.
+// dispatcher queues a location's items and starts their deliveries, enforcing ordering and
+// max_in_flight.
 type dispatcher struct {
 	*receiver
-	waiting      *lanes // items to be delivered or settled, in their order
+	waiting      *lanes // items to deliver or settle, in source order
 	inFlight     map[string]*delivery
-	looked       *delivery            // reads an item for an operator; see look.go
+	looked       *delivery            // reads an item for an operator; see inspect.go
 	reoffered    map[string]candidate // offers of items in flight, to be answered after the delivery
-	retrying     int                  // deliveries that wait for their next attempt
-	pollLimit    pollLimit            // what may still be picked up after the last listing
+	retrying     int                  // deliveries waiting for a retry
+	pollLimit    pollLimit            // remaining quota for the last listing
 	readFailures map[string]int
 	stopping     bool
 	idle         chan struct{} // closed when the location is stopping and nothing is in flight
@@ -32,7 +33,7 @@ func newDispatcher(r *receiver) dispatcher {
 	}
 }
 
-// behindLocked notes the suspended item behind which a candidate waits.
+// behindLocked records which suspended item, if any, is blocking a candidate.
 func (p *dispatcher) behindLocked(c candidate) {
 	holder := p.waiting.holderOf(c.lane, c.item.GetKey())
 	if holder == "" {
@@ -64,8 +65,8 @@ func (p *dispatcher) looksAtLocked(key string) bool {
 	return p.looked != nil && p.looked.item.GetKey() == key
 }
 
-// readingLocked notes the progress of reading an item. The delivery receives only the first
-// report, which tells it that it may start streaming.
+// readingLocked records read progress for an item. Only the first report is forwarded to the
+// delivery, as the signal that it may start streaming.
 func (p *dispatcher) readingLocked(reading *adapterpb.Reading, m *adapterpb.FromAdapter) {
 	d := p.inFlight[reading.GetKey()]
 	if d == nil {
@@ -101,18 +102,17 @@ func (p *dispatcher) startLocked() {
 		delete(p.kept.queued, key)
 		if p.inFlight[key] != nil {
 			if next.pushed {
-				// The broker has given up on the offer that is under way, and waits for an
-				// answer to the new one.
+				// The broker gave up on the offer in flight and expects an answer to the new one.
 				p.reoffered[key] = next
 			}
-			continue // the delivery under way will free the lane
+			continue // the delivery in flight will free the lane
 		}
 		var fate *pb.Fate
 		inDoubt := false
 		if k := p.fates.byKey[key]; k != nil {
 			fate, inDoubt = k.fate, k.inDoubt
 		} else {
-			inDoubt = p.kept.has(key) // an earlier owner's intent may have been committed without an answer
+			inDoubt = p.kept.has(key) // a previous owner's intent may have committed without a reply
 		}
 		action := actionFor(fate, next.item.GetKept(), next.pushed)
 		if action == nothing || p.looksAtLocked(key) || p.deferOfferLocked(next) { // the item is listed or queued again later
@@ -140,13 +140,13 @@ func (p *dispatcher) launch(d *delivery, a action) {
 	})
 }
 
-// hasCapacityLocked reports whether another delivery may start. Deliveries that wait for their
-// next attempt do not count against max_in_flight, up to maxRetrying.
+// hasCapacityLocked reports whether another delivery may start. Up to the maxRetrying limit,
+// deliveries waiting for a retry do not count against max_in_flight.
 func (p *dispatcher) hasCapacityLocked() bool {
 	return len(p.inFlight)-min(p.retrying, maxRetrying*p.loc.MaxInFlight) < p.loc.MaxInFlight
 }
 
-// countRetrying adjusts the number of deliveries that wait for their next attempt.
+// countRetrying adjusts the number of deliveries waiting for a retry.
 func (p *dispatcher) countRetrying(by int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -183,15 +183,15 @@ func (p *dispatcher) finished(d *delivery) {
 	p.startLocked()
 }
 
-// stopIntake prevents further deliveries from starting, and ends the waits for retries. It returns
-// a channel that is closed when those in flight have ended, and may be called repeatedly.
+// stopIntake prevents new deliveries from starting and cancels retry waits. It returns a channel
+// that is closed once nothing is in flight. It is idempotent.
 func (p *dispatcher) stopIntake() <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.stopping {
 		p.stopping, p.idle = true, make(chan struct{})
 		for _, d := range p.inFlight {
-			d.halt.signal(errDraining) // only now: a delivery that gives up its retry frees its lane
+			d.halt.signal(errDraining) // after setting stopping: a delivery that abandons its retry frees its lane
 		}
 		if len(p.inFlight) == 0 {
 			close(p.idle)
@@ -211,9 +211,9 @@ func (p *dispatcher) readFailed(key string) bool {
 	return p.readFailures[key] >= maxReadFailures
 }
 
-// pollLimit bounds the new items that are taken up after one listing. Items whose delivery has
-// begun do not count, because they must continue in any case; nor do items that could not be
-// read before, which would otherwise use up the limit at every listing.
+// pollLimit limits the new items picked up after one listing. Items whose delivery has already
+// started do not count, because they must continue anyway. Nor do items that previously failed
+// to read, which would otherwise use up the limit on every listing.
 type pollLimit struct {
 	items, begun int
 	bytes, taken int64
@@ -221,7 +221,7 @@ type pollLimit struct {
 	closed bool
 }
 
-// take reports whether another item may be taken up, and counts the item.
+// take reports whether another item may be picked up, and counts it if so.
 func (r *pollLimit) take(size int64) bool {
 	size = max(size, 0) // negative: unknown
 	if r.closed || r.items > 0 && r.begun >= r.items || r.bytes > 0 && r.begun > 0 && r.taken+size > r.bytes {

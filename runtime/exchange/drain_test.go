@@ -58,7 +58,7 @@ func TestDrainStopsIntakeEverywhereBeforeWaiting(t *testing.T) {
 	})
 }
 
-func TestDrainKeepsTheOrderOfALane(t *testing.T) {
+func TestDrainPreservesLaneOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "a1", "a2")
 		w.location = func(l *Location) { l.Ordered = true }

@@ -6,20 +6,20 @@ import "time"
 type Event struct {
 	At                           time.Time
 	Message, Location, Key, Name string
-	// Kind is received, taken-again, routed (once for each port), asked (whether the port has
-	// it), sent, failed, suspended, resumed or settled; or one of possible-duplicate,
-	// delivery-inferred and file-replaced, which locations without history have, too.
+	// Kind is one of received, taken-again, routed (once per port), asked (a probe), sent,
+	// failed, suspended, resumed or settled. The kinds possible-duplicate, delivery-inferred and
+	// file-replaced are recorded even for locations that keep no history.
 	Kind    string
 	Port    string
 	Attempt int
 	Size    int64
-	// Text is an error, or the reason for a suspension or a backup port.
+	// Text is an error, or the reason for a suspension or for using a backup port.
 	Text string
-	// Context is set for received only, and must not be changed.
+	// Context is set only for received events and must not be modified.
 	Context map[string]string
 }
 
-// hasHistory reports whether the message's events are wanted.
+// hasHistory reports whether events are recorded for this message.
 func (s *subject) hasHistory() bool {
 	return s.r.e.cfg.Tell != nil && s.id != "" && !s.r.loc.Quiet
 }
@@ -31,7 +31,7 @@ func (s *subject) addEvent(h Event) {
 	}
 }
 
-// event completes an event with the time and the item.
+// event fills in an event's time and item fields.
 func (s *subject) event(h Event) Event {
 	h.At, h.Message, h.Location, h.Key, h.Name = time.Now(), s.id, s.r.loc.Name, s.item.GetKey(), s.name()
 	return h

@@ -19,27 +19,29 @@ type Location struct {
 	Name, Adapter string
 	// Record is the ledger's key for the fates of this location's source. Default: Name.
 	Record string
-	// LookingSince is when the settings that select the location's items were last changed; zero:
-	// never. Older items may be at the source although they are no longer listed.
+	// LookingSince is when the settings that select the location's items last changed, or zero
+	// if they never have. Older items may still be at the source even though they are no longer
+	// listed.
 	LookingSince time.Time
-	// Succession has the locations from which this one may have taken over items.
+	// Succession lists the locations from which this one may have taken over items.
 	Succession Succession
 	// Ports receive every item, unless Route is set. Route returns the ports for a message's
 	// properties, each port once, or none if no route matches. An error suspends the item.
 	Ports []string
 	Route func(properties map[string]string) ([]string, error)
-	// Process is the content step between reading and routing; nil: none.
+	// Process, if not nil, transforms the content between reading and routing.
 	Process Processor `json:"-"`
-	// MaxInFlight bounds the items under way.
+	// MaxInFlight is the maximum number of concurrent deliveries.
 	MaxInFlight int
-	// PollItems and PollBytes bound what is taken up after one listing; 0: unlimited.
+	// PollItems and PollBytes limit how much is picked up per listing. Zero means no limit.
 	PollItems int
 	PollBytes int64
-	// Ordered means that items of the same lane are delivered one after the other. Lane returns an
-	// item's lane from the properties known before reading; nil: all items share one lane.
+	// Ordered means that items in the same lane are delivered one at a time. Lane computes an
+	// item's lane from the properties known before reading. If Lane is nil, all items share one
+	// lane.
 	Ordered bool
 	Lane    func(properties map[string]string) (string, error)
-	// Hold means that a suspended item of an ordered location holds its lane.
+	// Hold means that a suspended item of an ordered location blocks its lane.
 	Hold bool
 	// AtLeastOnce means that delivered items leave no fate in the ledger. After a crash, an item
 	// may be sent again without a probe.
@@ -49,24 +51,25 @@ type Location struct {
 	Keep, Quiet bool
 	// KeepSuspended stores copies of suspended messages only.
 	KeepSuspended bool
-	// KeepShared stores the content of every item on several nodes as soon as it is read, until
-	// the item is delivered: its source may have given it only once.
+	// KeepShared replicates the content of every item to several nodes from the time it is read
+	// until it is delivered, because the source may allow only one read.
 	KeepShared bool
-	// SharedStore is that store. Default: Config.KeptShared.
+	// SharedStore is the store for KeepShared. Default: Config.KeptShared.
 	SharedStore ContentStore
-	// Claims is the location that has the files of claims; empty: claims are delivered as they are.
-	// HoldsClaims means that this is such a location.
+	// Claims names the location that holds claim content. If it is empty, claims are delivered
+	// unchanged. HoldsClaims means that this location holds claim content.
 	Claims      string
 	HoldsClaims bool
-	// Timetable says when the location looks for items.
+	// Timetable controls when the location polls for items.
 	Timetable Timetable
 	// Stopped means that an operator has stopped the location.
 	Stopped bool
-	// Restored is why the location may not take up items since a backup was restored; empty: it may.
+	// Restored, if not empty, is the reason why the location may not pick up items after a
+	// restore from backup.
 	Restored string
-	// Waiting has the entries that Exchange.Waiting returned to earlier owners.
+	// Waiting is the result of Exchange.Waiting on previous owners.
 	Waiting []Waiting
-	// Poll is the progress of the last poll at a fixed time, from the ledger; nil: none.
+	// Poll is the ledger's record of the last scheduled poll, or nil.
 	Poll *pb.Poll
 }
 
@@ -75,9 +78,9 @@ func (l *Location) record() string { return cmp.Or(l.Record, l.Name) }
 
 // Link connects the exchange to a handler.
 type Link interface {
-	// Send sends a message to the handler. It fails when the handler has ended.
+	// Send sends a message to the handler. It fails if the handler has exited.
 	Send(ctx context.Context, m *adapterpb.ToAdapter) error
-	// Done is closed when the handler has ended.
+	// Done is closed when the handler has exited.
 	Done() <-chan struct{}
 }
 
@@ -86,33 +89,32 @@ type Config struct {
 	Tenure    ownership.Tenure
 	Locations []Location
 	Ports     map[string]PortPolicy
-	// Fates has the fates of each location's items, by location and key, from the moment when this
-	// node's replica had applied the group's assignment. They include all that earlier owners
-	// have committed.
+	// Fates is a snapshot of all fates, by location and key, taken after this node's replica
+	// applied the group's assignment. It includes everything that previous owners committed.
 	Fates map[string]map[string]*pb.Fate
-	// Fate returns an item's present fate in the replica, or nil.
+	// Fate returns an item's current fate in the replica, or nil.
 	Fate func(record, key string) *pb.Fate
-	// Suspended returns the number of suspended items of a record in the replica. While the number
-	// equals the exchange's own, there are no new orders for suspended items. Nil: the exchange
-	// looks at every suspended item instead.
+	// Suspended returns the number of suspended items that the replica has for a record. While
+	// it matches the exchange's own count, there are no new operator commands for suspended
+	// items. If Suspended is nil, the exchange checks every suspended item instead.
 	Suspended func(record string) int
-	// LedgerVersion returns the version of the ledger's state machine in the replica. Sends are
-	// staged from ledger.VersionOfProgress on. Nil: they never are.
+	// LedgerVersion returns the version of the replica's state machine. Staged sends require
+	// ledger.VersionOfProgress or later. If LedgerVersion is nil, sends are never staged.
 	LedgerVersion func() uint32
 	Propose       ProposeFunc
 	Caller        PortCaller
 	Spool         *Spool
-	// Kept stores the content of items that their source gives only once; nil: they are not
-	// stored. Node is this node's name, for messages about such content. KeptShared takes its
-	// place for locations with KeepShared.
+	// Kept, if not nil, stores the content of items from read-once sources. KeptShared is used
+	// instead for locations with KeepShared. Node is this node's name, used in messages about
+	// such content.
 	Kept, KeptShared ContentStore
 	Node             string
 	// NewID returns a new UUIDv7.
 	NewID func() string
-	// Tell receives the events of messages, for their history. It must not block, and may be nil.
+	// Tell receives message history events. It must not block, and may be nil.
 	Tell func(Event)
-	// Arrived is called for every item that a location takes for the first time, with the item's
-	// name and properties. It must not block, and may be nil.
+	// Arrived is called with an item's name and properties the first time a location picks it
+	// up. It must not block, and may be nil.
 	Arrived func(location, name string, properties map[string]string)
 	// Keep stores a copy of a message's content. It may be nil, and must not retain m.
 	Keep func(ctx context.Context, m *Message) error
@@ -124,7 +126,7 @@ type Config struct {
 	//
 	// Deprecated: Set Caller.
 	Deliverer Deliverer
-	// Delivery is used if Deliverer is nil, too.
+	// Delivery is used if both Caller and Deliverer are nil.
 	//
 	// Deprecated: Set Caller.
 	Delivery Delivering
@@ -137,7 +139,7 @@ type Exchange struct {
 	cancel    context.CancelFunc
 	committer *committer
 	receivers receiverSet
-	removed   sync.Map // the records of the locations that this exchange has run and removed
+	removed   sync.Map // records of the locations that this exchange ran and then removed
 	tasks     sync.WaitGroup
 	workers   *workers.Pool // for deliveries; tasks include the workers
 	sendPorts *sendPorts
@@ -157,7 +159,7 @@ func New(cfg Config) *Exchange {
 	e.cfg.Fates, e.cfg.Ports = nil, nil
 	log := cfg.Log
 	e.committer = newCommitter(ctx, cfg.Tenure, cfg.Propose, func(err error) {
-		log.Warn("the tenure has ended: the ledger has refused a commit", "error", err)
+		log.Warn("ownership lost: the ledger rejected a commit", "error", err)
 		cancel()
 	}, cfg.Log)
 	for _, l := range cfg.Locations {
@@ -166,14 +168,14 @@ func New(cfg Config) *Exchange {
 	return e
 }
 
-// work runs a job in a goroutine. Close waits for the job's end.
+// work runs a job in a goroutine. Close waits for it to finish.
 func (e *Exchange) work(job func()) {
 	if !e.workers.Take(job) {
 		e.tasks.Go(func() { e.workers.Work(e.ctx, job) })
 	}
 }
 
-// Attach gives the locations to the handler behind link.
+// Attach connects the locations to the handler behind link.
 func (e *Exchange) Attach(link Link, locations []string) {
 	for _, name := range locations {
 		if r := e.receivers.get(name); r != nil {
@@ -218,12 +220,12 @@ func locationOf(m *adapterpb.FromAdapter) string {
 	return ""
 }
 
-// Drain stops intake at every location and ends the waits for retries. It returns when all
-// deliveries have ended and their changes are committed, or ctx has ended.
+// Drain stops intake at every location and cancels retry waits. It blocks until all deliveries
+// have ended and their changes are committed, or until ctx is done.
 func (e *Exchange) Drain(ctx context.Context) { e.DrainLocations(ctx, e.receivers.names()) }
 
-// Close ends all deliveries at once and waits for their end. Messages that were sent, but whose
-// delivery is not committed, are in doubt for the next owner. It may be called repeatedly.
+// Close cancels all deliveries and waits for them to end. Messages that were sent but not
+// committed as delivered are in doubt for the next owner. Close is idempotent.
 func (e *Exchange) Close() {
 	e.cancel()
 	for _, r := range e.receivers.all() {
@@ -233,7 +235,7 @@ func (e *Exchange) Close() {
 	e.committer.workers.Wait()
 }
 
-// States returns how the exchange's locations and ports fare.
+// States returns the status of the exchange's locations and ports.
 func (e *Exchange) States() ([]api.LocationStatus, []PortState) {
 	var ls []api.LocationStatus
 	for _, r := range e.receivers.all() {

@@ -40,8 +40,8 @@ func TestItemsArriveOnceAndLeaveTheSource(t *testing.T) {
 	})
 }
 
-// The central test: an owner is cut off before every single step in turn, once or
-// twice; whoever comes after finishes the work. Nothing is lost, nothing doubled.
+// The central test: the owner is cut off before each step in turn, once or twice, and its
+// successor finishes the work. Nothing is lost or duplicated.
 func TestOwnerCutOffAtEveryStep(t *testing.T) {
 	ports := map[string]PortPolicy{"a": retrying(3), "b": retrying(3)}
 	for first := 1; first <= 14; first++ {
@@ -67,8 +67,8 @@ func TestOwnerCutOffAtEveryStep(t *testing.T) {
 	}
 }
 
-func TestWithoutTheProbeACutOffOwnerDoublesMessages(t *testing.T) {
-	// The check above is only worth something if it fails without the mechanism.
+func TestFailoverWithoutProbeDuplicatesMessages(t *testing.T) {
+	// The test above is meaningful only if it fails without the mechanism.
 	doubled := false
 	for cut := 1; cut <= 14; cut++ {
 		synctest.Test(t, func(t *testing.T) {
@@ -90,7 +90,7 @@ func TestWithoutTheProbeACutOffOwnerDoublesMessages(t *testing.T) {
 	}
 }
 
-func TestAmbiguousFailureIsProbedBeforeItIsRetried(t *testing.T) {
+func TestAmbiguousFailureIsProbedBeforeRetry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		lost := false
@@ -115,7 +115,7 @@ func TestAmbiguousFailureIsProbedBeforeItIsRetried(t *testing.T) {
 	})
 }
 
-func TestFailedSendsAreRetriedThenSuspendedAndTheRestGoesOn(t *testing.T) {
+func TestFailedSendIsRetriedThenSuspendedWithoutBlockingOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "bad", "fine")
 		w.fail = func(_ string, m *Message) error {
@@ -138,7 +138,7 @@ func TestFailedSendsAreRetriedThenSuspendedAndTheRestGoesOn(t *testing.T) {
 		if w.left() != 1 {
 			t.Error("the suspended item must stay at the source, and the other one go")
 		}
-		s.list() // it is not taken up again
+		s.list() // it is not picked up again
 		synctest.Wait()
 		if w.sends["out"] != 4 {
 			t.Error("a suspended item was sent again")
@@ -146,7 +146,7 @@ func TestFailedSendsAreRetriedThenSuspendedAndTheRestGoesOn(t *testing.T) {
 	})
 }
 
-func TestAnUnreachablePortUsesUpNoRetries(t *testing.T) {
+func TestUnreachablePortUsesNoRetries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		down := true
@@ -196,7 +196,7 @@ func TestFanOutRetriesOnlyThePortThatFailed(t *testing.T) {
 	})
 }
 
-func TestInDoubtSuspendsWhereTheAdapterCannotTell(t *testing.T) {
+func TestInDoubtSuspendsWhenProbeIsInconclusive(t *testing.T) {
 	for _, suspend := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t, "one")
@@ -229,7 +229,7 @@ func TestInDoubtSuspendsWhereTheAdapterCannotTell(t *testing.T) {
 	}
 }
 
-func TestKeptItemsAreDeliveredOnceAsLongAsTheyAreListed(t *testing.T) {
+func TestKeptItemsAreDeliveredOnceWhileListed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		w.kept = true
@@ -243,7 +243,7 @@ func TestKeptItemsAreDeliveredOnceAsLongAsTheyAreListed(t *testing.T) {
 		e, s = w.owner(map[string]PortPolicy{"out": retrying(3)})
 		defer e.Close()
 		gone := w.items
-		w.items = map[string]string{} // the directory is away for a while
+		w.items = map[string]string{} // the directory is briefly unavailable
 		for range 3 {
 			s.list()
 			time.Sleep(time.Minute)
@@ -266,7 +266,7 @@ func TestKeptItemsAreDeliveredOnceAsLongAsTheyAreListed(t *testing.T) {
 	})
 }
 
-func TestAnItemThatCannotBeReadIsSuspendedAndDoesNotStopTheLocation(t *testing.T) {
+func TestUnreadableItemIsSuspendedWithoutBlockingLocation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "malformed", "fine")
 		w.readFail = func(key string) *adapterpb.Error {
@@ -287,7 +287,7 @@ func TestAnItemThatCannotBeReadIsSuspendedAndDoesNotStopTheLocation(t *testing.T
 	})
 }
 
-func TestALateOwnerIsFencedAndStops(t *testing.T) {
+func TestStaleOwnerIsFencedAndStops(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		old, oldSource := w.owner(map[string]PortPolicy{"out": retrying(3)})
@@ -310,7 +310,7 @@ func TestALateOwnerIsFencedAndStops(t *testing.T) {
 	})
 }
 
-func TestDrainFinishesWhatIsUnderWayAndDoesNotWaitForRetries(t *testing.T) {
+func TestDrainFinishesInFlightWorkButSkipsRetries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		w.fail = func(string, *Message) error { return &AdapterError{adapterpb.Error_RETRYABLE, "busy"} }
@@ -331,7 +331,7 @@ func TestDrainFinishesWhatIsUnderWayAndDoesNotWaitForRetries(t *testing.T) {
 	})
 }
 
-func TestCommitsOfManyItemsShareEntries(t *testing.T) {
+func TestCommitsAreBatchedAcrossItems(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var names []string
 		for i := range 400 {
@@ -353,12 +353,12 @@ func TestCommitsOfManyItemsShareEntries(t *testing.T) {
 	})
 }
 
-func TestAnIntentWhoseAnswerWasLostIsTakenUpUnderItsOwnID(t *testing.T) {
+func TestIntentWithLostReplyKeepsMessageID(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		e, s := w.owner(map[string]PortPolicy{"out": retrying(3)})
 		defer e.Close()
-		// A proposal of this tenure that nobody waits for any more is committed late.
+		// An abandoned proposal from this tenure commits late.
 		err := w.propose(t.Context(), &pb.Command{Kind: &pb.Command_Fates{Fates: &pb.FateBatch{
 			Group: "g", Incarnation: "incarnation-1", Epoch: 1,
 			Changes: []*pb.FateChange{{Location: "in", Key: "one", Change: &pb.FateChange_Intend{
@@ -378,7 +378,7 @@ func TestAnIntentWhoseAnswerWasLostIsTakenUpUnderItsOwnID(t *testing.T) {
 	})
 }
 
-func TestAnItemOfferedAgainWhileItIsUnderWayIsAnsweredTwiceAndSentOnce(t *testing.T) {
+func TestReofferedInFlightItemIsAcknowledgedTwiceAndSentOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		w.latency = 10 * time.Millisecond
@@ -400,9 +400,9 @@ func TestAnItemOfferedAgainWhileItIsUnderWayIsAnsweredTwiceAndSentOnce(t *testin
 	})
 }
 
-// The broker offers the message to the new handler while the delivery that began with the old one
-// has not ended yet. Nobody else would answer that offer.
-func TestAnOfferOfTheNextHandlerIsAnsweredAlthoughTheItemIsUnderWay(t *testing.T) {
+// The broker offers the message to the new handler while the delivery that started on the old
+// one is still in flight. Nothing else would answer that offer.
+func TestOfferToNewHandlerIsAnsweredWhileItemIsInFlight(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		w.latency = 10 * time.Millisecond

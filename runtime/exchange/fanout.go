@@ -13,12 +13,12 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// fanOut has the state that the sends of one message to its ports share. Safe for concurrent use.
+// fanOut is the state shared by the sends of one message to its ports. Safe for concurrent use.
 type fanOut struct {
 	*subject
 	fate *itemFate
 	halt *halt
-	// first means that no earlier delivery has sent anything of the message.
+	// first means that no earlier delivery has sent any part of the message.
 	first bool
 	// waited means that the message had to wait for a port or for a retry.
 	waited atomic.Bool
@@ -27,8 +27,8 @@ type fanOut struct {
 	redirects sync.Mutex
 
 	mu       sync.Mutex
-	attempts []*pb.Attempt // the last failed attempts, the newest last
-	// contents has the sends through ports that hold the content of claims; see claimcheck.go.
+	attempts []*pb.Attempt // recent failed attempts, oldest first
+	// contents tracks the sends through ports that store claim content; see claimcheck.go.
 	contents map[string]*contentSend
 	released []string // receipts
 	answered answeredBy
@@ -40,9 +40,9 @@ func (f *fanOut) begin(first bool) {
 	maps.DeleteFunc(f.contents, func(_ string, s *contentSend) bool { return s.err != nil })
 }
 
-// deferred returns the ports at which the message cannot arrive before another commit: those that
-// stage, and those that it has to wait for. The intent records them as unsent. For the others the
-// intent is the last commit before the send.
+// deferred returns the ports that the message cannot reach without another commit: ports that
+// stage, and ports that it has to wait for. The intent records them as unsent. For all other
+// ports, the intent is the last commit before the send.
 func (f *fanOut) deferred(ctx context.Context, ports []string) (unsent []string) {
 	if f.fate.skipsLedger() || !f.fate.hasProgress() || f.fate.isInDoubt() && f.fate.current() == nil {
 		return nil
@@ -58,10 +58,10 @@ func (f *fanOut) deferred(ctx context.Context, ports []string) (unsent []string)
 	return unsent
 }
 
-// deliver sends the message through one port and commits that it has arrived. If the port gives
-// up, its backup port takes the port's place. stream is nil if the content is complete.
+// deliver sends the message through one port and commits its arrival. If the port gives up, the
+// message fails over to the backup port. stream is nil if the content is complete.
 func (f *fanOut) deliver(ctx context.Context, port string, m *Message, stream *stream) error {
-	for inDoubt := f.fate.isInDoubt(); ; inDoubt = false { // a backup has only the doubt of its progress
+	for inDoubt := f.fate.isInDoubt(); ; inDoubt = false { // for a backup port, only its own recorded progress can imply doubt
 		s := f.newSend(port, m, stream, inDoubt)
 		err := s.run(ctx)
 		if err == nil {
@@ -81,7 +81,7 @@ func (f *fanOut) deliver(ctx context.Context, port string, m *Message, stream *s
 			}
 			stream = nil
 		}
-		f.log().Warn("message goes to the backup port", "port", port, "backup", backup, "reason", given.reason)
+		f.log().Warn("sending message to the backup port", "port", port, "backup", backup, "reason", given.reason)
 		f.addEvent(Event{Kind: "routed", Port: backup, Text: "backup of " + port})
 		if sends, err := f.redirect(ctx, s, backup); err != nil || !sends {
 			return err
@@ -92,16 +92,16 @@ func (f *fanOut) deliver(ctx context.Context, port string, m *Message, stream *s
 
 func (f *fanOut) commitDelivered(ctx context.Context, port string) error {
 	if err := f.fate.commit(ctx, f.answered.correct(f.r.e.deliveredTo(port))); err != nil {
-		return fmt.Errorf("delivered: %w", err)
+		return fmt.Errorf("commit delivery: %w", err)
 	}
 	return f.release(ctx, port)
 }
 
-// redirect commits that the backup port replaces the port of a send. sends is false if the backup
-// already has the message, or is being sent it because it is one of the message's own ports.
+// redirect commits that the backup port replaces the port of a send. sends is false if the
+// backup already has the message, or is already getting it as one of the message's own ports.
 func (f *fanOut) redirect(ctx context.Context, from *portSend, backup string) (sends bool, err error) {
 	if from.mayHaveArrived() {
-		if err := f.reportDuplicate(ctx, from.port, "an earlier attempt may have arrived, and the message goes to the backup port "+backup); err != nil {
+		if err := f.reportDuplicate(ctx, from.port, "an earlier attempt may have arrived; sending the message to backup port "+backup); err != nil {
 			return false, err
 		}
 	}
@@ -142,8 +142,8 @@ func (f *fanOut) failedAttempts() []*pb.Attempt {
 	return slices.Clone(f.attempts)
 }
 
-// report adds an event to the cluster's events and to the message's history, even if the location
-// keeps no history or delivers at least once.
+// report adds an event to the cluster's event log and to the message's history, even if the
+// location keeps no history or delivers at least once.
 func (f *fanOut) report(ctx context.Context, kind, port, text string) error {
 	f.log().Warn(text, "event", kind, "port", port)
 	if tell := f.r.e.cfg.Tell; tell != nil {
@@ -160,7 +160,8 @@ func (f *fanOut) report(ctx context.Context, kind, port, text string) error {
 	return nil
 }
 
-// reportDuplicate must come before the send, so that no crash can make a duplicate silent.
+// reportDuplicate reports a possible duplicate. It must be called before the send, so that a
+// crash cannot leave a duplicate unreported.
 func (f *fanOut) reportDuplicate(ctx context.Context, port, text string) error {
 	if state := f.r.e.sendPorts.get(port); state != nil {
 		state.possibleDuplicates.Add(1)

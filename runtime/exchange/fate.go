@@ -11,13 +11,13 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// itemFate commits changes of an item's fate, and then applies them with [ledger.NextFate] to the
-// fate that this owner knows. Safe for concurrent use.
+// itemFate commits changes to an item's fate and then applies them to this owner's copy with
+// [ledger.NextFate]. Safe for concurrent use.
 type itemFate struct {
 	*subject
 
 	mu        sync.Mutex
-	committed *pb.Fate // replaced and never modified; nil: none
+	committed *pb.Fate // replaced, never modified; nil if there is no fate
 	// inDoubt means that a port without recorded progress may have the message.
 	inDoubt bool
 	// recorded means that the ledger has the fate although the location delivers at least once.
@@ -43,9 +43,9 @@ func (f *itemFate) isDelivered() bool {
 	return state == pb.Fate_DELIVERED || state == pb.Fate_DISCARDED || state == pb.Fate_SETTLED
 }
 
-// skipsLedger reports whether the fate stays out of the ledger, because the location delivers at
-// least once. An item that stays at its source needs a fate in any case, or it would be sent after
-// every poll: see record.
+// skipsLedger reports whether the fate is left out of the ledger because the location delivers
+// at least once. An item that stays at its source always needs a fate, or it would be resent
+// after every poll; see record.
 func (f *itemFate) skipsLedger() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -62,7 +62,8 @@ func (f *itemFate) hasProgress() bool {
 	return version != nil && version() >= ledger.VersionOfProgress
 }
 
-// commit commits changes in one entry, unless the fate stays out of the ledger, and applies them.
+// commit commits changes in one ledger entry, unless the fate skips the ledger, and applies them
+// locally.
 func (f *itemFate) commit(ctx context.Context, changes ...*pb.FateChange) error {
 	durable := !f.skipsLedger()
 	for _, change := range changes {
@@ -88,7 +89,7 @@ func (f *itemFate) apply(changes []*pb.FateChange) error {
 	for _, change := range changes {
 		var err error
 		if next, err = ledger.NextFate(next, change, f.r.e.cfg.Tenure.Epoch, time.Now().UnixMilli()); err != nil {
-			return fmt.Errorf("a committed change does not fit the fate known to this owner: %w", err)
+			return fmt.Errorf("committed change conflicts with this owner's delivery state: %w", err)
 		}
 	}
 	f.committed = next
@@ -96,7 +97,7 @@ func (f *itemFate) apply(changes []*pb.FateChange) error {
 	return nil
 }
 
-// shareLocked passes the fate on to the receiver.
+// shareLocked copies the fate to the receiver's fate table.
 func (f *itemFate) shareLocked() {
 	if !f.skipsLedgerLocked() {
 		f.r.fates.set(f.item.GetKey(), f.committed, f.committed.GetState() == pb.Fate_INTENDED && f.inDoubt)
@@ -111,8 +112,9 @@ func (f *itemFate) markInDoubt() {
 	f.shareLocked()
 }
 
-// adoptEarlierIntent continues from the fate in the replica, and returns it, if the ledger refused
-// an intent because an earlier one of this tenure was committed although its answer was lost.
+// adoptEarlierIntent handles an intent that the ledger rejected because an earlier intent from
+// this tenure had committed without a reply. It continues from the replica's fate and returns
+// that fate. In any other case it returns nil.
 func (f *itemFate) adoptEarlierIntent(refusal error) *pb.Fate {
 	if !errors.Is(refusal, ledger.ErrIllegal) {
 		return nil
@@ -127,8 +129,8 @@ func (f *itemFate) adoptEarlierIntent(refusal error) *pb.Fate {
 	return was
 }
 
-// record makes all further changes go to the ledger. It reports whether the ledger lacks the
-// changes so far.
+// record makes all further changes go to the ledger. It reports whether the earlier changes are
+// missing from the ledger.
 func (f *itemFate) record() (missing bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

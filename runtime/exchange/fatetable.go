@@ -8,29 +8,30 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// fateTable has the committed fates of a location's items.
+// fateTable holds the committed fates of a location's items.
 type fateTable struct {
 	*receiver
 	byKey  map[string]*knownItem
 	counts fateCounts
 }
 
-// knownItem is an item's fate, and what this owner has observed of the item.
+// knownItem is an item's fate together with this owner's observations of the item.
 type knownItem struct {
 	fate *pb.Fate
 	// inDoubt means that an earlier attempt, perhaps by an earlier owner, may have arrived.
 	inDoubt bool
-	// unsent means that the ledger has ruled that out for all attempts before the present delivery.
+	// unsent means that the ledger shows that no attempt before the current delivery can have
+	// arrived.
 	unsent bool
-	absent int       // number of successive complete listings that lack the item
+	absent int       // number of consecutive complete listings without the item
 	since  time.Time // when the fate was committed, or the item was first missing
 	// recalled is when the source was last asked to offer the item again.
 	recalled time.Time
 	recall   recallState
 	// sourceUnaware means that this owner suspended the item while the source was not offering it.
 	sourceUnaware bool
-	// removalDeferred means that the source was told to remove the item, and will do so together
-	// with others. That cannot be taken back.
+	// removalDeferred means that the source was told to remove the item and will do so in a
+	// later batch. This cannot be undone.
 	removalDeferred bool
 	likeness        uint64 // from the fate or the last listing
 	listed          bool   // the last complete listing has the item
@@ -52,7 +53,7 @@ func (t *fateTable) load(fates map[string]*pb.Fate) {
 	}
 }
 
-// addEvents adds suspensions and settlings to the history that follow from an item's absence.
+// addEvents records in the history the suspensions and settlements caused by missing items.
 func (t *fateTable) addEvents(changes []*pb.FateChange) {
 	if t.e.cfg.Tell == nil || t.loc.Quiet {
 		return
@@ -63,7 +64,7 @@ func (t *fateTable) addEvents(changes []*pb.FateChange) {
 		case change.GetSuspend() != nil:
 			h.Kind, h.Text = "suspended", change.GetSuspend().GetReason()
 		case change.GetSettled() != nil:
-			h.Kind, h.Text = "settled", "it is not at its source any more"
+			h.Kind, h.Text = "settled", "no longer at the source"
 		default:
 			continue
 		}
@@ -84,12 +85,12 @@ func (t *fateTable) commitIdle(ctx context.Context, changes []*pb.FateChange) {
 		return
 	}
 	if err := t.e.committer.commit(ctx, changes...); err != nil {
-		if ctx.Err() == nil && len(changes) > 1 { // find the change that the ledger refuses
+		if ctx.Err() == nil && len(changes) > 1 { // retry one by one to isolate the rejected change
 			for _, change := range changes {
 				t.commitIdle(ctx, []*pb.FateChange{change})
 			}
 		} else if ctx.Err() == nil {
-			t.log.Warn("fate not committed", "item", changes[0].GetKey(), "error", err)
+			t.log.Warn("cannot commit delivery state", "item", changes[0].GetKey(), "error", err)
 		}
 		return
 	}
@@ -150,7 +151,7 @@ func (t *fateTable) isRemovalDeferred(key string) bool {
 	return k != nil && k.removalDeferred
 }
 
-// applyCommitted applies a committed change to the fate of an item that is not under way.
+// applyCommitted applies a committed change to the fate of an item that is not in flight.
 func (t *fateTable) applyCommitted(change *pb.FateChange) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -160,22 +161,23 @@ func (t *fateTable) applyCommitted(change *pb.FateChange) {
 	}
 	next, err := ledger.NextFate(was, change, t.e.cfg.Tenure.Epoch, time.Now().UnixMilli())
 	if err != nil {
-		t.log.Warn("a committed change does not fit the fate known to this owner", "item", change.GetKey(), "error", err)
+		t.log.Warn("committed change conflicts with this owner's delivery state", "item", change.GetKey(), "error", err)
 		return
 	}
 	t.setLocked(change.GetKey(), next, false)
 }
 
-// reload takes an item's fate from the replica after the ledger has refused a change, because
-// this owner's view of the item was wrong. The next listing continues from there.
+// reload rereads an item's fate from the replica. It is called when the ledger rejects a change,
+// which means that this owner's view was wrong. The next listing continues from the reloaded
+// fate.
 func (t *fateTable) reload(key string) {
 	if now := t.e.cfg.Fate(t.loc.record(), key); now != nil {
 		t.set(key, now, now.GetState() == pb.Fate_INTENDED)
 	}
 }
 
-// holdLocked makes an item hold its lane while it is suspended, and after it was resumed until it
-// is delivered; on=false ends the holding.
+// holdLocked makes an item block its lane from its suspension until it is resumed and delivered.
+// If on is false, it unblocks the lane.
 func (t *fateTable) holdLocked(key string, f *pb.Fate, on bool) {
 	holds := f.GetState() == pb.Fate_SUSPENDED || f.GetState() == pb.Fate_INTENDED && f.GetRecall()
 	if t.loc.Ordered && t.loc.Hold && holds {

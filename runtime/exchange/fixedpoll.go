@@ -12,22 +12,22 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// stabilizeFor bounds how long a poll stays unfinished because the adapter holds new entries back,
-// for example until they have stopped growing.
+// stabilizeFor is the longest that a poll stays unfinished while the adapter holds back new
+// entries, for example files that are still growing.
 const stabilizeFor = 10 * time.Minute
 
-// fixedPoll tracks whether the latest poll of a location with fixed times is finished. Its
-// next poll may be a day away, so the ledger records an unfinished one, and a new handler or owner
-// repeats it. The receiver's lock guards the state.
+// fixedPoll tracks whether the latest poll of a location with a cron schedule has finished. The
+// next poll may be a day away, so the ledger records an unfinished poll, and a new handler or
+// owner repeats it. It is guarded by the receiver's lock.
 type fixedPoll struct {
-	requested time.Time // of the latest poll
+	requested time.Time // when the latest poll was requested
 	listing   bool      // its listing is outstanding
 	failed    bool      // a delivery since the last listing has left its item undelivered
-	// interrupted means that the poll has to be repeated. The next listing then continues with the
-	// limits that the poll has left.
+	// interrupted means that the poll must be repeated. continues means that the next listing
+	// inherits the remaining limits of the interrupted poll.
 	interrupted, continues bool
 
-	saving chan struct{} // of capacity 1; held during a commit, and guards saved
+	saving chan struct{} // capacity 1; held during a commit; guards saved
 	saved  *pb.Poll
 }
 
@@ -35,12 +35,12 @@ func newFixedPoll(saved *pb.Poll) *fixedPoll {
 	return &fixedPoll{saving: make(chan struct{}, 1), saved: saved, interrupted: saved.GetUnfinished()}
 }
 
-// request notes that the source is asked for a listing.
+// request records that a listing was requested.
 func (p *fixedPoll) request(now time.Time) {
 	p.requested, p.listing, p.continues, p.interrupted = now, true, false, false
 }
 
-// repeat reports whether an interrupted poll has to be repeated now, and notes the request.
+// repeat reports whether an interrupted poll must be repeated now, and records the request if so.
 func (p *fixedPoll) repeat(now time.Time) bool {
 	if !p.interrupted {
 		return false
@@ -51,7 +51,7 @@ func (p *fixedPoll) repeat(now time.Time) bool {
 	return true
 }
 
-// listed notes a complete listing, and returns the limit for its items.
+// listed records a complete listing and returns the limit for its items.
 func (p *fixedPoll) listed(used, fresh pollLimit) pollLimit {
 	if !p.continues {
 		used = fresh
@@ -104,6 +104,6 @@ func (s *scheduler) savePoll(ctx context.Context) {
 	if err == nil {
 		s.poll.saved = now
 	} else if ctx.Err() == nil {
-		s.log.Warn("could not record the progress of the poll", "error", err)
+		s.log.Warn("cannot record poll progress", "error", err)
 	}
 }

@@ -11,15 +11,15 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// lastWord bounds the last call to an adapter, which says that the content is broken.
+// finalGrowthTimeout is the timeout for telling an adapter that the content is broken.
 const lastWord = 5 * time.Second
 
 // errAnswered ends reportGrowth when the port has answered.
 var errAnswered = errors.New("answered")
 
-// reportGrowth reports the progress of the content to the port's handler until the content is
-// complete, or the handler or ctx has ended. If ctx ends for another reason than the port's
-// answer, the handler is told that the content is broken, so that it gives up the send.
+// reportGrowth reports read progress to the port's handler until the content is complete, the
+// handler exits, or ctx is done. If ctx is canceled for any reason other than the port's reply,
+// the handler is told that the content is broken, so that it aborts the send.
 func reportGrowth(ctx context.Context, c *growing.Content, link Link, call uint64) {
 	for reported := int64(-1); ; {
 		now, changed := c.State()
@@ -37,7 +37,7 @@ func reportGrowth(ctx context.Context, c *growing.Content, link Link, call uint6
 			if !errors.Is(context.Cause(ctx), errAnswered) {
 				last, cancel := context.WithTimeout(context.Background(), lastWord)
 				defer cancel()
-				_ = link.Send(last, growthMessage(call, growing.State{Broken: errors.New("the send was cancelled")}))
+				_ = link.Send(last, growthMessage(call, growing.State{Broken: errors.New("the send was canceled")}))
 			}
 			return
 		}
@@ -52,8 +52,8 @@ func growthMessage(call uint64, s growing.State) *adapterpb.ToAdapter {
 	return &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Growth{Growth: m}}
 }
 
-// growingReader reads a spool file that is still being written, to the end of the complete
-// content.
+// growingReader reads a spool file that is still being written. It returns io.EOF only once the
+// content is complete.
 type growingReader struct {
 	ctx     context.Context
 	file    *os.File

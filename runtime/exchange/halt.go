@@ -6,14 +6,14 @@ import (
 	"time"
 )
 
-// halt ends a delivery's waits for its next attempt. Calls that have reached a port continue.
+// halt cancels a delivery's retry waits. Calls that have already reached a port continue.
 type halt struct {
 	once   sync.Once
 	closed chan struct{}
 	cause  error // errDraining or a *suspension; set before closed is closed
 }
 
-// signal halts the delivery. The first cause counts.
+// signal halts the delivery. The first cause wins.
 func (h *halt) signal(cause error) {
 	h.once.Do(func() {
 		h.cause = cause
@@ -31,7 +31,8 @@ func (h *halt) err() error {
 	}
 }
 
-// sleep waits for d, or until wake is closed. It fails if ctx ends or the delivery is halted meanwhile.
+// sleep waits for d or until wake is closed. It returns an error if ctx is done or the delivery
+// is halted first.
 func (h *halt) sleep(ctx context.Context, d time.Duration, wake <-chan struct{}) error {
 	t := time.NewTimer(d)
 	defer t.Stop()

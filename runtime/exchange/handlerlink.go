@@ -11,10 +11,10 @@ import (
 // handlerLink is a location's connection to its handler, and through it to the source.
 type handlerLink struct {
 	*receiver
-	link Link // nil: the location has had no handler yet
+	link Link // nil until the first handler attaches
 	// pushed means that the source offers its items instead of listing them.
 	pushed bool
-	// connected is when the handler last connected to the source; zero: it is not connected.
+	// connected is when the handler last connected to the source, or zero while it is disconnected.
 	connected time.Time
 }
 
@@ -22,8 +22,8 @@ func (h *handlerLink) pollRequest() *adapterpb.ToAdapter {
 	return &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Poll{Poll: &adapterpb.Poll{Location: h.loc.Name}}}
 }
 
-// say sends the handler a message that has no answer. If the handler has ended, the next one is
-// told the same.
+// notify sends the handler a message that needs no reply. If the handler has exited, its
+// replacement gets the same message.
 func (h *handlerLink) say(ctx context.Context, m *adapterpb.ToAdapter) {
 	h.mu.Lock()
 	link := h.link
@@ -32,6 +32,6 @@ func (h *handlerLink) say(ctx context.Context, m *adapterpb.ToAdapter) {
 		return
 	}
 	if err := link.Send(ctx, m); err != nil && ctx.Err() == nil {
-		h.log.Warn("the handler could not be told", "what", fmt.Sprintf("%T", m.GetKind()), "error", err)
+		h.log.Warn("cannot send request to the handler", "what", fmt.Sprintf("%T", m.GetKind()), "error", err)
 	}
 }

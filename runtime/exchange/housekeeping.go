@@ -10,29 +10,29 @@ import (
 )
 
 const (
-	// settledGrace is how long a settled item's fate is kept. Without the fate, a listing or an
-	// offer from before the settling would make the item new. An identical item, with the same
-	// key, that is put at the source meanwhile is taken up after this time.
+	// settledGrace is how long a settled item's fate is kept. Without the fate, a stale listing
+	// or offer would make the item look new. If an identical item with the same key appears at
+	// the source in the meantime, it is picked up after this time.
 	settledGrace = time.Minute
-	// maxSettled is the number of settled fates above which settledGrace shrinks, but not below
-	// shortestGrace: a busy queue must not fill the ledger.
+	// maxSettled is the number of settled fates above which the grace period shrinks, down to
+	// minSettledGrace, so that a busy queue cannot fill the ledger.
 	maxSettled    = 100_000
 	shortestGrace = 5 * time.Second
 	// absentGrace is how long an item must be missing before its fate is forgotten.
 	absentGrace = 10 * time.Minute
-	// pushedGrace is absentGrace for brokers, which cannot list: a broker offers the messages
-	// that it holds much sooner.
+	// pushedGrace replaces absentGrace for brokers, which cannot be listed. A broker redelivers
+	// any message that it still holds well within this time.
 	pushedGrace = 24 * time.Hour
-	// housekeeping is the interval at which fates are forgotten.
+	// janitorInterval is how often the janitor runs.
 	housekeeping = 5 * time.Second
-	// maxReadFailures is how often reading an item may fail before the item is suspended, so
-	// that one malformed item does not stop a location. maxCountedReads bounds the number of
-	// items whose failures are counted.
+	// maxReadFailures is the number of failed reads after which an item is suspended, so that
+	// one malformed item cannot block a location. maxCountedReads limits the number of items
+	// whose failures are tracked.
 	maxReadFailures = 5
 	maxCountedReads = 10_000
 )
 
-// expiry says when an item was settled.
+// expiry records when an item was settled.
 type expiry struct {
 	key   string
 	since time.Time
@@ -41,11 +41,11 @@ type expiry struct {
 // janitor removes the fates that are no longer needed.
 type janitor struct {
 	*receiver
-	expiring []expiry // settled fates, the oldest first
+	expiring []expiry // settled fates, oldest first
 }
 
-// run regularly removes fates from the ledger that no listing or offer needs any more,
-// and repeats what has to be asked of the source again.
+// run periodically removes unneeded fates from the ledger and retries pending requests to the
+// source.
 func (j *janitor) run(ctx context.Context) {
 	tick := time.NewTicker(housekeeping)
 	defer tick.Stop()
@@ -58,7 +58,7 @@ func (j *janitor) run(ctx context.Context) {
 			j.recalls.applyOrders()
 			j.recalls.request(ctx, now)
 			j.kept.check(ctx)
-			if j.kept.unavailable() == "" { // otherwise it is not known which items are in the store
+			if j.kept.unavailable() == "" { // otherwise the store's contents are unknown
 				j.commitAbsences(ctx, j.kept.release(j.expiredItems(now)))
 				j.commitAbsences(ctx, j.kept.release(j.absentItems(now)))
 			}
@@ -68,7 +68,7 @@ func (j *janitor) run(ctx context.Context) {
 	}
 }
 
-// expiredItems returns the settled items whose grace time is over.
+// expiredItems returns the settled items whose grace period has expired.
 func (j *janitor) expiredItems(now time.Time) map[string]absence {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -93,15 +93,15 @@ func (j *janitor) expiredItems(now time.Time) map[string]absence {
 	return due
 }
 
-// mayComeBackLocked reports whether the broker may still offer a message again that was settled at
-// this time: a broker that crashes loses its latest acknowledgements, and offers those messages when
-// it is back.
+// mayRedeliverLocked reports whether the broker may still redeliver a message that was settled
+// at the given time. A broker that crashes loses its latest acknowledgments and redelivers those
+// messages when it restarts.
 func (j *janitor) mayComeBackLocked(settled, now time.Time) bool {
 	return j.handler.pushed && (j.handler.connected.IsZero() || settled.Before(j.handler.connected) && now.Sub(j.handler.connected) < settledGrace)
 }
 
-// absentItems returns the items that have left their source, and the suspended items that are
-// back, with the change that follows.
+// absentItems returns the fate changes for items that have left their source and for suspended
+// items that have reappeared.
 func (j *janitor) absentItems(now time.Time) map[string]absence {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -115,7 +115,7 @@ func (j *janitor) absentItems(now time.Time) map[string]absence {
 		switch {
 		case k.absent > 0 && j.mayBeLeftOut(k.fate):
 		case k.absent > 0 && state == pb.Fate_INTENDED && j.kept.has(key):
-		case state == pb.Fate_SUSPENDED && k.fate.GetKeptOn() != "": // its source does not matter
+		case state == pb.Fate_SUSPENDED && k.fate.GetKeptOn() != "": // the content is on a node's disk, so the source is irrelevant
 		case k.absent > 0:
 			if what := absent(k.fate, j.listing.removes, k.absent, age, absentGrace); what != keepFate {
 				due[key] = what
@@ -129,33 +129,34 @@ func (j *janitor) absentItems(now time.Time) map[string]absence {
 	return due
 }
 
-// mayBeLeftOut reports whether a delivered item that is not listed may still be at its source:
-// today's settings of the location may leave the item out, or an item that replaced it has
-// yet to be compared with it. If its fate were forgotten, the item would be sent again as
-// soon as it is listed.
+// mayBeLeftOut reports whether a delivered item that is no longer listed may still be at its
+// source. Either the location's current settings may exclude it, or an item that replaced it has
+// yet to be compared with it. If its fate were forgotten, the item would be resent as soon as it
+// was listed again.
 func (j *janitor) mayBeLeftOut(f *pb.Fate) bool {
 	delivered := f.GetState() == pb.Fate_DELIVERED || f.GetState() == pb.Fate_DISCARDED
 	return delivered && (j.listing.replaced != nil || j.olderThanSettings(f))
 }
 
-// olderThanSettings reports whether an item is from before the location's present settings.
+// olderThanSettings reports whether an item predates the location's current settings.
 func (j *janitor) olderThanSettings(f *pb.Fate) bool {
 	return time.UnixMilli(f.GetIntendedAtMs()).Before(j.loc.LookingSince)
 }
 
-// Earlier versions have written these reasons to the ledger, and they are compared with it: do
-// not change them.
+// Do not change these strings. Earlier versions wrote them to the ledger, and the code compares
+// stored reasons with them.
 const (
-	// gone is the reason for suspending an item that has left its source undelivered.
+	// reasonGone is the suspension reason for an item that left its source undelivered.
 	gone = "it is not at the source any more, and not every port has confirmed it: look at the destination"
-	// leftOut is the reason for an item that is not listed, and older than the location's settings.
+	// reasonLeftOut is the suspension reason for an unlisted item that predates the location's
+	// settings.
 	leftOut = "it is not listed any more, and not every port has confirmed it: it is gone, or the location's settings of today leave it out; " +
 		"resume it when they take it again, or look at the destination and discard it"
-	// contentGone is appended to a suspended item's reason when the item leaves its source.
+	// reasonSuffixGone is appended to a suspended item's reason when the item leaves its source.
 	contentGone = "; it is not listed at its source any more"
 )
 
-// commitAbsences commits what the absence of items changes, many items in one ledger entry.
+// commitAbsences commits the fate changes for missing items, in batches.
 func (j *janitor) commitAbsences(ctx context.Context, due map[string]absence) {
 	var e batch
 	for key, what := range due {
@@ -167,8 +168,8 @@ func (j *janitor) commitAbsences(ctx context.Context, due map[string]absence) {
 	j.fates.commitIdle(ctx, e.allChanges())
 }
 
-// absenceChange returns the change of fate for an absent item. reason is for a suspension; if
-// it is empty, the reason is that the item is missing.
+// absenceChange returns the fate change for a missing item. reason applies to suspensions and
+// defaults to the item's missingReason.
 func (j *janitor) absenceChange(key string, what absence, reason string) *pb.FateChange {
 	change := &pb.FateChange{Location: j.loc.record(), Key: key}
 	j.mu.Lock()
@@ -197,7 +198,7 @@ func (j *janitor) absenceChange(key string, what absence, reason string) *pb.Fat
 	return change
 }
 
-// expireAgain has the fate of a settled item looked at again.
+// expireAgain requeues a settled item for expiry.
 func (j *janitor) expireAgain(key string) {
 	j.mu.Lock()
 	defer j.mu.Unlock()

@@ -14,36 +14,36 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// Some sources give an item only once. The content of such an item is kept in a store until every
-// port has the message or somebody discards it; further attempts read the content from there.
-// The exchange learns that a source has given up an item from the adapter, with the content, or
-// from a listing that lacks an item under way.
+// Some sources allow an item to be read only once. The content of such an item is kept in a
+// store until every port has the message or an operator discards it, and retries read it from
+// there. The exchange learns that a source has dropped an item either from the adapter, along
+// with the content, or from a listing that omits an item in flight.
 //
-// The store is this node's disk, or the queue servers of several nodes if the location says so
-// (KeepShared). These get the content of every item as soon as it is read, because not every
-// adapter notices that its source has given up an item.
+// The store is this node's disk or, with KeepShared, the queue servers on several nodes. A
+// shared store gets the content of every item as soon as it is read, because not every adapter
+// can detect that its source has dropped an item.
 
-// ContentStore stores the content of items that their source may not have any more. [kept.Store]
-// stores it on this node's disk, and [kept.Shared] on several nodes.
+// ContentStore stores the content of items that their source may no longer have. [kept.Store]
+// uses this node's disk, and [kept.Shared] replicates to several nodes.
 type ContentStore interface {
-	// Ready returns why nothing may be taken from a record's source at the moment, or "".
+	// Ready returns the reason why nothing may be read from a record's source right now, or "".
 	Ready(record string) string
-	// Put returns when the content is safely stored.
+	// Put returns once the content is durably stored.
 	Put(ctx context.Context, c kept.Copy) error
-	// Confirm notes that the ledger knows the item.
+	// Confirm records that the ledger has a fate for the item.
 	Confirm(record, key string) error
 	// Find returns an item's message ID and content, or nil if the store does not have the item.
-	// The error is [kept.ErrAway] if the store may have it and does not answer.
+	// It returns [kept.ErrAway] if the store may have the item but is not responding.
 	Find(ctx context.Context, record, key string) (message string, c *adapterpb.Content, err error)
 	Has(record, key string) bool
-	// IsShared reports whether the next owner finds the item, whatever its node.
+	// IsShared reports whether the item is available to an owner on any node.
 	IsShared(record, key string) bool
-	// Items returns the items of a record, the oldest first.
+	// Items returns the items of a record, oldest first.
 	Items(record string) []kept.Item
 	Remove(ctx context.Context, record, key string) error
 }
 
-// storeFor returns the store for a location's content; nil: there is none.
+// storeFor returns the store for a location's content, or nil if there is none.
 func (cfg *Config) storeFor(l Location) ContentStore {
 	if l.SharedStore != nil {
 		return l.SharedStore
@@ -54,14 +54,13 @@ func (cfg *Config) storeFor(l Location) ContentStore {
 	return cfg.Kept
 }
 
-// keptCopy puts the content of one item into the location's store when that is needed. Safe for
-// concurrent use.
+// keptCopy saves one item's content to the location's store when needed. Safe for concurrent use.
 type keptCopy struct {
 	*subject
 	fate *itemFate
 
 	mu     sync.Mutex
-	whole  *adapterpb.Content // the complete content; nil: not read yet
+	whole  *adapterpb.Content // the complete content; nil until it has been read
 	gone   bool               // the source no longer has the item
 	stored bool               // the content is in the store
 }
@@ -81,15 +80,16 @@ func (k *keptCopy) find(ctx context.Context) (*adapterpb.Content, error) {
 	return content, nil
 }
 
-// setID changes the message's ID, which keep may be reading.
+// setID changes the message's ID under the lock, because keep may be reading it.
 func (k *keptCopy) setID(id string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.id = id
 }
 
-// keep stores the content. If only this node has it then, the ledger names the node; intend says
-// so of an item that has no fate yet. It may run beside the delivery's own goroutine.
+// keep stores the content. If this node then has the only copy, keep records the node's name in
+// the ledger; for an item without a fate, the intent records it later. keep may run concurrently
+// with the delivery's goroutine.
 func (k *keptCopy) keep(ctx context.Context) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -98,26 +98,26 @@ func (k *keptCopy) keep(ctx context.Context) error {
 	}
 	record := k.r.loc.record()
 	if err := k.r.kept.store.Put(ctx, kept.Copy{Record: record, Message: k.id, Item: k.item, Content: k.whole, Only: k.gone}); err != nil {
-		return fmt.Errorf("the source gives the item once, and its content cannot be kept: %w", err)
+		return fmt.Errorf("cannot store the content of a read-once item: %w", err)
 	}
 	k.stored = true
 	if k.r.kept.store.IsShared(record, k.item.GetKey()) {
 		return nil
 	}
-	k.log().Info("the source does not have the item any more: its content is kept on this node's disk", "node", k.r.e.cfg.Node)
+	k.log().Info("item is no longer at the source; keeping its content on this node's disk", "node", k.r.e.cfg.Node)
 	if k.fate.current() == nil || k.fate.skipsLedger() {
 		return nil
 	}
 	intent := &pb.Intend{MessageId: k.id, KeptOn: k.r.e.cfg.Node}
 	if err := k.fate.commit(ctx, &pb.FateChange{Change: &pb.FateChange_Intend{Intend: intent}}); err != nil {
-		k.log().Warn("the ledger does not say where the item's content is kept", "error", err)
+		k.log().Warn("cannot record in the ledger which node has the item's content", "error", err)
 	}
 	return nil
 }
 
-// hold notes that the content has been read. The content is stored at once if the source no longer
-// has the item, or may not have it. If that fails, the delivery continues all the same: the
-// source cannot take the item back. A broker has the item until it is told otherwise.
+// hold records that the content has been read, and stores it immediately if the source has or
+// may have dropped the item. If storing fails, the delivery continues anyway, because the source
+// cannot take the item back. A broker keeps an item until it is acknowledged.
 func (k *keptCopy) hold(ctx context.Context, c *adapterpb.Content) {
 	k.mu.Lock()
 	k.whole, k.gone = c, k.gone || c.GetGone()
@@ -128,11 +128,11 @@ func (k *keptCopy) hold(ctx context.Context, c *adapterpb.Content) {
 	}
 	if err := k.keep(ctx); err != nil && ctx.Err() == nil {
 		k.r.status.setLastError(err)
-		k.log().Error("the node may have the only copy of an item, and has it only in memory", "error", err)
+		k.log().Error("cannot store item; the copy in this node's memory may be the only one", "error", err)
 	}
 }
 
-// keptOn returns the name of this node if it alone has stored the content, for the intent.
+// keptOn returns this node's name, for the intent, if only this node has stored the content.
 func (k *keptCopy) keptOn() string {
 	if key := k.item.GetKey(); k.r.kept.has(key) && !k.r.kept.store.IsShared(k.r.loc.record(), key) {
 		return k.r.e.cfg.Node
@@ -140,18 +140,18 @@ func (k *keptCopy) keptOn() string {
 	return ""
 }
 
-// confirmKept notes beside the stored content that the ledger has a fate for the item.
+// confirmKept records in the store that the ledger has a fate for the item.
 func (s *subject) confirmKept() {
 	if !s.r.kept.has(s.item.GetKey()) {
 		return
 	}
 	if err := s.r.kept.store.Confirm(s.r.loc.record(), s.item.GetKey()); err != nil {
-		s.log().Warn("not noted that the ledger knows an item whose content is kept", "error", err)
+		s.log().Warn("cannot mark stored content as recorded in the ledger", "error", err)
 	}
 }
 
-// handleMissing saves the content when a complete listing lacks the item before it is settled:
-// the source may have given the item only once.
+// handleMissing saves the content when an unsettled item is missing from a complete listing,
+// because the source may allow only one read.
 func (k *keptCopy) handleMissing() {
 	k.mu.Lock()
 	news := k.whole != nil && !k.gone && !k.pushed
@@ -165,9 +165,9 @@ func (k *keptCopy) handleMissing() {
 	}
 }
 
-// saveIfOnly runs at the end of a delivery. If the content is nowhere but in memory, it is
-// stored, however long the store has no room; until then the delivery counts against
-// max_in_flight.
+// saveIfOnly runs at the end of a delivery. If the only copy of the content is in memory, it
+// stores the content, retrying for as long as the store is full. Meanwhile the delivery counts
+// against max_in_flight.
 func (k *keptCopy) saveIfOnly(ctx context.Context) {
 	if k.fate.isDelivered() {
 		return
@@ -181,21 +181,22 @@ func (k *keptCopy) saveIfOnly(ctx context.Context) {
 			return
 		}
 		k.r.status.setLastError(err)
-		k.log().Error("the only copy of an item is in memory, because it cannot be stored", "error", err)
+		k.log().Error("cannot store item; its only copy is in memory", "error", err)
 		if !pause.For(ctx, outageDelay(tries)) {
 			if err := k.keep(ctx); err != nil {
-				k.log().Error("the only copy of an item is lost, because the node ends and cannot store it", "error", err)
+				k.log().Error("item lost: the node is stopping and cannot store its only copy", "error", err)
 			}
 			return
 		}
 	}
 }
 
-// keptOnGrace is how long an item may be under way before the status counts it among the items
-// whose only copy is on a node's disk.
+// keptOnGrace is how long an item may be in flight before the status reports that its only copy
+// is on a node's disk.
 const keptOnGrace = 10 * time.Second
 
-// CountKept counts an undelivered item whose content is only on a node's disk, by that node.
+// CountKept adds f to the per-node counts if it is an undelivered item whose only copy is on a
+// node's disk.
 func CountKept(nodes map[string]int, f *pb.Fate, now time.Time) map[string]int {
 	undelivered := f.GetState() == pb.Fate_SUSPENDED || f.GetState() == pb.Fate_INTENDED
 	if f.GetKeptOn() == "" || !undelivered || now.Sub(time.UnixMilli(f.GetIntendedAtMs())) < keptOnGrace {
@@ -208,17 +209,17 @@ func CountKept(nodes map[string]int, f *pb.Fate, now time.Time) map[string]int {
 	return nodes
 }
 
-// keptElsewhere begins the reason of an item whose content is on another node's disk. Like the
-// reasons in housekeeping.go it must not change.
+// reasonPrefixKept is the start of the suspension reason for an item whose content is on another
+// node's disk. Like the reasons in janitor.go, it must not change.
 const keptElsewhere = "its source does not have it any more, and its content is kept on "
 
-// missingReason returns why an item is suspended whose content is neither at the source nor on
-// this node.
+// missingReason returns the suspension reason for an item whose content is neither at the source
+// nor on this node.
 func (k *knownItem) missingReason() string {
 	if k == nil || k.fate.GetKeptOn() == "" {
 		return gone
 	}
-	return keptElsewhere + k.fate.GetKeptOn() + ": it goes on by itself when that node owns the location again"
+	return keptElsewhere + k.fate.GetKeptOn() + ": delivery resumes automatically when that node owns the location again"
 }
 
 // lacksContent reports whether missing content was the only reason for a suspension.

@@ -14,14 +14,14 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// givesOnce is a world whose source does not have what was read any more.
+// readOnce returns a world whose source drops each item once it has been read.
 func givesOnce(t *testing.T, tells bool, items ...string) *world {
 	w := newWorld(t, items...)
 	w.once, w.tells = true, tells
 	return w
 }
 
-// away has nothing arrive at any port.
+// setPortsDown makes every port unreachable, or reachable again.
 func (w *world) away(away bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -31,14 +31,14 @@ func (w *world) away(away bool) {
 	}
 }
 
-// keptOn is the node that the ledger names.
+// keptOn returns the node that has the item's content, according to the ledger.
 func (w *world) keptOn(key string) string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.machine.State().GetLocations()["in"].GetFates()[key].GetKeptOn()
 }
 
-// tenure has a node own the location for so long.
+// tenure lets a node own the location for the given time.
 func (w *world) tenure(node string, long time.Duration) {
 	w.t.Helper()
 	w.node = node
@@ -64,8 +64,8 @@ func (w *world) keepsNothing(when string) {
 	}
 }
 
-// The owner is cut off at each step, of which an item has fewer than that.
-func TestWhatASourceGivesOnceArrivesOnceWhereverItsOwnerIsCutOff(t *testing.T) {
+// The owner is cut off at each step. The loop's bound exceeds an item's number of steps.
+func TestReadOnceItemArrivesOnceAcrossFailovers(t *testing.T) {
 	for cut := 1; cut <= 14; cut++ {
 		synctest.Test(t, func(t *testing.T) {
 			w := givesOnce(t, true, "one", "two")
@@ -80,9 +80,9 @@ func TestWhatASourceGivesOnceArrivesOnceWhereverItsOwnerIsCutOff(t *testing.T) {
 	}
 }
 
-// The port is away when the node stops. Whether the adapter tells that the item is gone or
-// only the next listing shows it, the content is there after the start.
-func TestWhatASourceGivesOnceOutlivesTheNodesEnd(t *testing.T) {
+// The port is down when the node stops. The content survives the restart, whether the adapter
+// reports that the item is gone or only the next listing shows it.
+func TestReadOnceContentSurvivesRestart(t *testing.T) {
 	for _, tells := range []bool{true, false} {
 		t.Run(fmt.Sprintf("the adapter tells: %v", tells), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -102,7 +102,7 @@ func TestWhatASourceGivesOnceOutlivesTheNodesEnd(t *testing.T) {
 	}
 }
 
-func TestAnotherOwnerSaysWhichNodeHasTheContent(t *testing.T) {
+func TestNewOwnerNamesNodeWithContent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := givesOnce(t, true, "one", "two")
 		w.away(true)
@@ -121,7 +121,7 @@ func TestAnotherOwnerSaysWhichNodeHasTheContent(t *testing.T) {
 	})
 }
 
-func TestASuspendedItemThatWasGivenOnceIsResumedOrDiscarded(t *testing.T) {
+func TestSuspendedReadOnceItemCanBeResumedOrDiscarded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := givesOnce(t, true, "one", "two")
 		w.refused("out")
@@ -145,8 +145,8 @@ func TestASuspendedItemThatWasGivenOnceIsResumedOrDiscarded(t *testing.T) {
 	})
 }
 
-// Without room nothing is let go: it waits where it is.
-func TestWhatASourceGivesOnceWaitsForRoom(t *testing.T) {
+// When the store is full, the item stays in flight instead of being dropped.
+func TestReadOnceItemWaitsForStoreSpace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := givesOnce(t, true, "one", "two")
 		w.disks["node-a"] = w.disk(int64(len("content of one")))
@@ -172,8 +172,8 @@ func TestWhatASourceGivesOnceWaitsForRoom(t *testing.T) {
 	})
 }
 
-// Content that cannot be read again says so, and stays for people to look at.
-func TestDamagedContentIsSuspended(t *testing.T) {
+// Unreadable stored content is reported, and kept for operators to inspect.
+func TestCorruptStoredContentIsSuspended(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := givesOnce(t, true, "one")
 		w.away(true)
@@ -193,8 +193,8 @@ func (damaged) Find(context.Context, string, string) (string, *adapterpb.Content
 	return "", nil, fmt.Errorf("part-0 is not as it was written")
 }
 
-// queueServers plays those of the nodes: what they have outlives every node. While away is set they
-// do not answer.
+// queueServers fakes the nodes' queue servers, whose content survives any node. They do not
+// respond while away is set.
 type queueServers struct {
 	w *world
 	*kept.Store
@@ -220,7 +220,7 @@ func (q *queueServers) Ready(string) string {
 
 func (q *queueServers) IsShared(record, key string) bool { return q.Has(record, key) }
 
-// step counts like an effect on the world: an owner can be cut off before.
+// step counts as an effect on the world, so an owner can be cut off before it.
 func (q *queueServers) step() error {
 	if q.Ready("") != "" {
 		return kept.ErrUnavailable
@@ -231,8 +231,8 @@ func (q *queueServers) step() error {
 }
 
 func (q *queueServers) Put(ctx context.Context, c kept.Copy) error {
-	// What is not stored yet of a source that gives an item once is with nobody: no owner is cut
-	// off between the two.
+	// Between the read and the store, a read-once item exists only in memory, so no owner is cut
+	// off there.
 	if q.w.once && q.Ready("") != "" {
 		return kept.ErrUnavailable
 	} else if !q.w.once {
@@ -257,10 +257,10 @@ func (q *queueServers) Remove(ctx context.Context, record, key string) error {
 	return q.Store.Remove(ctx, record, key)
 }
 
-// Each owner is another node, and its disk is gone with it. The first one is cut off at each step:
-// before it stores (where the source still has the item), at the intent, at the send, at what
-// follows, and before it removes.
-func TestWhatIsKeptOnSeveralNodesArrivesOnceWithoutTheDiskOfItsOwner(t *testing.T) {
+// Each owner is a different node whose disk is lost with it. The first owner is cut off at each
+// step: before storing (while the source still has the item), at the intent, at the send, after
+// the send, and before removal.
+func TestSharedContentArrivesOnceWithoutOwnersDisk(t *testing.T) {
 	for _, atSource := range []bool{false, true} {
 		for cut := 1; cut <= 18; cut++ {
 			synctest.Test(t, func(t *testing.T) {
@@ -282,7 +282,7 @@ func TestWhatIsKeptOnSeveralNodesArrivesOnceWithoutTheDiskOfItsOwner(t *testing.
 	}
 }
 
-func TestNothingIsTakenWhileTheQueueServersAreAway(t *testing.T) {
+func TestIntakeStopsWhileQueueServersAreDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one", "two")
 		w.keepShared()

@@ -11,8 +11,8 @@ import (
 // keptItems are the items of a location whose content is in a ContentStore.
 type keptItems struct {
 	*receiver
-	store  ContentStore    // nil: the location has none
-	queued map[string]bool // items that wait for their delivery
+	store  ContentStore    // nil if the location has no store
+	queued map[string]bool // items queued for delivery
 }
 
 // has reports whether an item's content is in the store.
@@ -20,7 +20,7 @@ func (c *keptItems) has(key string) bool {
 	return c.store != nil && c.store.Has(c.loc.record(), key)
 }
 
-// unavailable returns why the location may not take anything, if its store is the reason.
+// unavailable returns the reason why the store prevents the location from picking up items, or "".
 func (c *keptItems) unavailable() string {
 	if c.store == nil {
 		return ""
@@ -28,10 +28,10 @@ func (c *keptItems) unavailable() string {
 	return c.store.Ready(c.loc.record())
 }
 
-// lookAtStore is how often a location looks whether its store is ready.
+// storeCheckInterval is how often a location checks whether its store is ready.
 const lookAtStore = 250 * time.Millisecond
 
-// watch has the location go on as soon as its store is ready, with what the store has.
+// watch resumes the location, and queues the stored items, as soon as the store is ready.
 func (c *keptItems) watch(ctx context.Context) {
 	tick := time.NewTicker(lookAtStore)
 	defer tick.Stop()
@@ -57,12 +57,12 @@ func (c *keptItems) drop(key string) {
 		return
 	}
 	if err := c.store.Remove(c.e.ctx, c.loc.record(), key); err != nil && c.e.ctx.Err() == nil {
-		c.log.Warn("content that is no longer needed cannot be deleted", "item", key, "error", err)
+		c.log.Warn("cannot delete stored content that is no longer needed", "item", key, "error", err)
 	}
 }
 
-// release removes the content of items whose fates are about to be forgotten. If that fails, the
-// fate stays: with content and no fate, the item would count as new.
+// release removes the content of items whose fates are about to be forgotten. If removal fails,
+// the fate is kept, because an item with content but no fate would be treated as new.
 func (c *keptItems) release(due map[string]absence) map[string]absence {
 	for key, what := range due {
 		if what != forgetFate || !c.has(key) {
@@ -76,8 +76,8 @@ func (c *keptItems) release(due map[string]absence) map[string]absence {
 	return due
 }
 
-// check removes kept content that is no longer needed, resumes items that were suspended
-// only because their content was on this node, and queues the others.
+// check removes stored content that is no longer needed, resumes items that were suspended only
+// because their content was unavailable, and queues the rest.
 func (c *keptItems) check(ctx context.Context) {
 	if c.store == nil {
 		return
@@ -103,7 +103,7 @@ func (c *keptItems) check(ctx context.Context) {
 	}
 }
 
-// isFinished reports whether nothing is left to be done for an item.
+// isFinished reports whether an item needs no further work.
 func isFinished(f *pb.Fate, item *adapterpb.Item) bool {
 	state := f.GetState()
 	return state == pb.Fate_SETTLED || item.GetKept() && (state == pb.Fate_DELIVERED || state == pb.Fate_DISCARDED)
@@ -125,14 +125,14 @@ func (c *keptItems) enqueueLocked() {
 	}
 }
 
-// resume resumes an item that was suspended only because its content was not to be had, such as
-// on this node while another one owned the location.
+// resume resumes an item that was suspended only because its content was unavailable, for
+// example because it was on this node while another node owned the location.
 func (c *keptItems) resume(ctx context.Context, key string, f *pb.Fate) {
-	order := &pb.OrderItems{Order: pb.OrderItems_RESUME, Reason: "tried again: node " + c.e.cfg.Node + ", which has its content, owns the location again", Items: []*pb.ItemRef{{Location: c.loc.record(), Key: key, MessageId: f.GetMessageId()}}}
+	order := &pb.OrderItems{Order: pb.OrderItems_RESUME, Reason: "resumed automatically: node " + c.e.cfg.Node + ", which has the content, owns the location again", Items: []*pb.ItemRef{{Location: c.loc.record(), Key: key, MessageId: f.GetMessageId()}}}
 	ctx, cancel := context.WithTimeout(ctx, proposeTimeout)
 	defer cancel()
 	if err := c.e.cfg.Propose(ctx, &pb.Command{Kind: &pb.Command_OrderItems{OrderItems: order}, AtMs: time.Now().UnixMilli()}); err != nil {
-		c.log.Warn("an item whose content is kept here is not resumed yet", "item", key, "error", err)
+		c.log.Warn("cannot resume item whose content is stored on this node; will retry", "item", key, "error", err)
 		return
 	}
 	if tell := c.e.cfg.Tell; tell != nil && !c.loc.Quiet {

@@ -14,7 +14,7 @@ import (
 
 var errBusy = &AdapterError{adapterpb.Error_RETRYABLE, "busy"}
 
-func TestWhatAPortGivesUpGoesToItsBackup(t *testing.T) {
+func TestFailedMessageGoesToBackup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		w.location = func(l *Location) { l.Ports = []string{"main"} }
@@ -37,8 +37,9 @@ func TestWhatAPortGivesUpGoesToItsBackup(t *testing.T) {
 	})
 }
 
-// An attempt that seemed to fail may have arrived: then the backup must not get it.
-func TestTheBackupDoesNotGetWhatHasArrived(t *testing.T) {
+// An attempt that appeared to fail may have arrived, in which case the backup must not get the
+// message.
+func TestBackupSkipsMessageThatArrived(t *testing.T) {
 	for name, c := range map[string]struct {
 		arrival adapterpb.Arrival
 		suspend bool
@@ -74,7 +75,7 @@ func TestTheBackupDoesNotGetWhatHasArrived(t *testing.T) {
 	}
 }
 
-func TestAnOwnerCutOffOnTheWayToTheBackupLosesAndDoublesNothing(t *testing.T) {
+func TestFailoverDuringRedirectToBackupDeliversOnce(t *testing.T) {
 	for cut := 1; cut <= 10; cut++ {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t, "one")
@@ -101,9 +102,9 @@ func TestAnOwnerCutOffOnTheWayToTheBackupLosesAndDoublesNothing(t *testing.T) {
 	}
 }
 
-// A port that fails for every message is down, whatever its adapter calls it: the
-// messages keep their attempts.
-func TestAPortThatFailsForEverybodyBurnsNobodysAttempts(t *testing.T) {
+// A port that fails for every message counts as down, whatever error its adapter returns, so the
+// messages keep their retries.
+func TestPortFailingForAllMessagesPreservesRetries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var names []string
 		for i := range 40 {
@@ -138,7 +139,7 @@ func TestAPortThatFailsForEverybodyBurnsNobodysAttempts(t *testing.T) {
 				suspended++
 			}
 		}
-		// What is let through to try uses up its own attempts: a handful.
+		// Only the few messages sent as trials use up their retries.
 		if got := len(w.arrivals("out")); got+suspended != 40 || suspended > 8 {
 			t.Errorf("%d arrived, %d suspended of 40", got, suspended)
 		}
@@ -148,7 +149,7 @@ func TestAPortThatFailsForEverybodyBurnsNobodysAttempts(t *testing.T) {
 	})
 }
 
-func TestMessagesThatWaitForTheirNextAttemptLetOthersPass(t *testing.T) {
+func TestRetryingMessagesDoNotBlockOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		names := []string{"bad-1", "bad-2", "bad-3", "bad-4"}
 		for i := range 20 {
@@ -172,7 +173,7 @@ func TestMessagesThatWaitForTheirNextAttemptLetOthersPass(t *testing.T) {
 	})
 }
 
-func TestAMessageThatHasToWaitUsesNoAttemptAndLetsOthersPass(t *testing.T) {
+func TestBusyDestinationUsesNoRetryAndDoesNotBlockOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "held", "free-1", "free-2")
 		free := time.Now().Add(time.Hour)
@@ -198,7 +199,7 @@ func TestAMessageThatHasToWaitUsesNoAttemptAndLetsOthersPass(t *testing.T) {
 	})
 }
 
-func TestRetriesGrowAndVary(t *testing.T) {
+func TestRetryBackoffAndJitter(t *testing.T) {
 	p := PortPolicy{Attempts: 5, Interval: time.Minute, Backoff: 2, Jitter: 0.5}
 	seen := map[time.Duration]bool{}
 	for failed, around := range []time.Duration{time.Minute, 2 * time.Minute, 4 * time.Minute} {
@@ -215,7 +216,7 @@ func TestRetriesGrowAndVary(t *testing.T) {
 	}
 }
 
-func TestAPortThatIsShutGetsNothingUntilItOpens(t *testing.T) {
+func TestPausedPortGetsNothingUntilItOpens(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		opens := time.Now().Add(3 * time.Hour)
@@ -240,7 +241,7 @@ func TestAPortThatIsShutGetsNothingUntilItOpens(t *testing.T) {
 	})
 }
 
-func TestAStoppedPortGoesOnAsSoonAsItIsStarted(t *testing.T) {
+func TestStoppedPortResumesImmediatelyWhenStarted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		stopped := true
@@ -267,7 +268,7 @@ func TestAStoppedPortGoesOnAsSoonAsItIsStarted(t *testing.T) {
 	})
 }
 
-func TestRoutesDecideAfterTheItemWasRead(t *testing.T) {
+func TestRoutingHappensAfterRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "a", "b", "c", "d")
 		w.location = func(l *Location) {
@@ -295,10 +296,10 @@ func TestRoutesDecideAfterTheItemWasRead(t *testing.T) {
 		if w.fate("c") != pb.Fate_SUSPENDED || !strings.Contains(w.reason("c"), "route 3") {
 			t.Errorf("c is %v: %s", w.fate("c"), w.reason("c"))
 		}
-		if w.fate("d") != pb.Fate_SUSPENDED || w.reason("d") != "no route matches it" {
+		if w.fate("d") != pb.Fate_SUSPENDED || w.reason("d") != "no route matches the message" {
 			t.Errorf("d is %v: %s", w.fate("d"), w.reason("d"))
 		}
-		// When the routes are mended, it is routed again.
+		// Once the routes are fixed, it is routed again.
 		e.receivers.get("in").loc.Route = func(map[string]string) ([]string, error) { return []string{"x"}, nil }
 		w.order(e, pb.OrderItems_RESUME, "", "d")
 		calm()
@@ -308,7 +309,7 @@ func TestRoutesDecideAfterTheItemWasRead(t *testing.T) {
 	})
 }
 
-func TestTheHistoryTellsOfEachStep(t *testing.T) {
+func TestHistoryRecordsEachStep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		failures := 0

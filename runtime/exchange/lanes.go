@@ -6,21 +6,21 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// candidate is an item of the source that may have to be delivered or settled.
+// candidate is a source item that may need to be delivered or settled.
 type candidate struct {
 	item    *adapterpb.Item
-	content *adapterpb.Content // from the offer; nil: still to be read
+	content *adapterpb.Content // from the offer; nil if it must still be read
 	pushed  bool
 	lane    string // the value of order_by
 }
 
-// lanes queues candidates in the order of the source. In an ordered location, only one item of
-// each lane is under way at a time; while items hold their lane, only these items may proceed.
+// lanes queues candidates in source order. In an ordered location, each lane has at most one
+// item in flight. While a lane is held, only the items that hold it may proceed.
 type lanes struct {
 	ordered   bool
-	unordered []candidate // of a location without order
+	unordered []candidate // used if the location is not ordered
 	lanes     map[string]*lane
-	holding   map[string]*lane // lanes that items hold
+	holding   map[string]*lane // lanes that are held
 	ready     []*lane          // lanes whose next candidate may be taken
 }
 
@@ -86,7 +86,7 @@ func (q *lanes) done(key string) {
 	q.enqueue(l)
 }
 
-// hold makes an item hold its lane, or ends the holding.
+// hold adds an item to a lane's holders, or removes it if on is false.
 func (q *lanes) hold(lane, key string, on bool) {
 	l := q.lane(lane)
 	if on {
@@ -102,7 +102,7 @@ func (q *lanes) hold(lane, key string, on bool) {
 	q.enqueue(l)
 }
 
-// holderOf returns the key of an item that holds the lane back from the given item, or "".
+// holderOf returns the key of an item that blocks the given item in its lane, or "".
 func (q *lanes) holderOf(lane, key string) (holder string) {
 	if l := q.lanes[lane]; l != nil && !l.holders[key] {
 		for other := range l.holders {
@@ -114,7 +114,7 @@ func (q *lanes) holderOf(lane, key string) (holder string) {
 	return holder
 }
 
-// held returns the number of candidates behind items that hold their lane.
+// held returns the number of candidates waiting in held lanes.
 func (q *lanes) held() (n int) {
 	for _, l := range q.holding {
 		n += len(l.waiting)

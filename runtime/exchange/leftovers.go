@@ -15,22 +15,21 @@ import (
 const (
 	maxLeftNames   = 3
 	maxLeftReasons = 10
-	otherReasons   = "other reasons: see fairlead message list"
+	otherReasons   = "other reasons; run fairlead message list"
 	waitsForTurn   = "waiting for their turn"
 )
 
-// leftovers tracks the undelivered items of a location, and the entries of the source that the
-// adapter reported as left out of its listings. A summary costs the same for any number of
-// items.
+// backlog tracks a location's undelivered items, and the source entries that the adapter
+// excluded from its listings. The cost of a summary does not depend on the number of items.
 type leftovers struct {
 	items map[string]*leftover // by key
-	// groups has the same items by reason, the oldest first. Beyond maxLeftReasons the reasons
-	// share a group.
+	// groups indexes the same items by reason, oldest first. Reasons beyond maxLeftReasons share
+	// one group.
 	groups   map[string]*btree.BTreeG[*leftover]
 	reported []*adapterpb.LeftOut_Group
-	// earlier has the items that an earlier owner saw and this one has not seen yet.
+	// earlier holds the items that a previous owner saw and this one has not seen yet.
 	earlier map[string]time.Time
-	// unlisted has the entries that the adapter left out, by name.
+	// unlisted holds the entries that the adapter excluded, by name.
 	unlisted map[string]unlistedEntry
 }
 
@@ -59,7 +58,7 @@ func (l *leftovers) add(key string, item *adapterpb.Item) *leftover {
 	return i
 }
 
-// because notes why an item is not delivered.
+// setReason records why an item has not been delivered.
 func (l *leftovers) because(i *leftover, why string) {
 	if i.why != why {
 		l.groups[i.group].Delete(i)
@@ -103,15 +102,15 @@ func (l *leftovers) keepOnly(there func(key string) bool) {
 	}
 }
 
-// forget restarts the time of all items.
+// forget drops all items, which resets their waiting times.
 func (l *leftovers) forget() {
 	clear(l.items)
 	clear(l.groups)
 	clear(l.earlier)
 }
 
-// isDecided reports whether an item has been delivered, or is suspended: suspended items are
-// counted separately.
+// isDecided reports whether an item is delivered or suspended. Suspended items are counted
+// separately from the backlog.
 func isDecided(k *knownItem) bool {
 	if k == nil {
 		return false
@@ -120,7 +119,7 @@ func isDecided(k *knownItem) bool {
 	return state != pb.Fate_UNKNOWN && state != pb.Fate_INTENDED
 }
 
-// reportArrival reports an item that the location takes for the first time.
+// reportArrival reports an item that the location has picked up for the first time.
 func (d *delivery) reportArrival() {
 	f := d.r.e.cfg.Arrived
 	if f == nil || !d.fresh {
@@ -134,7 +133,7 @@ func (d *delivery) reportArrival() {
 	f(d.r.loc.Name, d.name(), properties)
 }
 
-// sum groups the undelivered items by reason, the oldest first.
+// summary groups the undelivered items by reason, oldest first.
 func (l *leftovers) sum() (all []api.Left) {
 	for reason, group := range l.groups {
 		left := api.Left{Reason: reason, Count: group.Len()}

@@ -10,7 +10,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// leftText says what the location leaves: count, age and reason.
+// backlogText describes the location's backlog: count, age and reason.
 func leftText(e *Exchange) string {
 	locations, _ := e.States()
 	var out []string
@@ -20,7 +20,7 @@ func leftText(e *Exchange) string {
 	return strings.Join(out, "; ")
 }
 
-func TestWhatIsListedAndNotDeliveredIsCounted(t *testing.T) {
+func TestBacklogCountsUndeliveredItems(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "held", "good", "two", "three")
 		mended := false
@@ -48,7 +48,7 @@ func TestWhatIsListedAndNotDeliveredIsCounted(t *testing.T) {
 	})
 }
 
-func TestWhatTheAdapterLeavesOutIsCountedUntilItsEnd(t *testing.T) {
+func TestBacklogCountsExcludedEntriesUntilHandlerExits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		e, s := w.owner(map[string]PortPolicy{"out": {}})
@@ -73,7 +73,7 @@ func TestWhatTheAdapterLeavesOutIsCountedUntilItsEnd(t *testing.T) {
 	})
 }
 
-func TestAnItemArrivesOnceHoweverOftenItIsTried(t *testing.T) {
+func TestArrivalIsReportedOnceDespiteRetries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		w.fail = func(string, *Message) error { return errBroken }

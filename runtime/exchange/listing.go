@@ -9,22 +9,22 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// listingState assembles the listings of a polled source, and has what they show about the source.
+// listingState assembles the listings of a polled source and tracks what they reveal about it.
 type listingState struct {
 	*receiver
-	keys     map[string]uint64 // of the listing in progress, with their likeness
+	keys     map[string]uint64 // keys in the listing in progress, with their likeness
 	unopened map[string]bool   // listed mails whose parts are not known yet
-	partial  []candidate       // of the listing in progress
+	partial  []candidate       // candidates from the listing in progress
 	keeps    bool              // the listing has items that the source keeps after they are settled
 	// removes means that settling removes items from this source. It is false until an item has
-	// been listed, so that a missing item is not taken for a settled one too early.
+	// been listed, so that a missing item is not prematurely treated as settled.
 	removes bool
-	// replaced has the keys of items that similar items have replaced, by likeness; see
+	// replaced holds the keys of items that were replaced by similar items, by likeness; see
 	// lookalike.go.
 	replaced map[uint64][]string
 }
 
-// addLocked adds a part of a listing.
+// addLocked adds one chunk of a listing.
 func (s *listingState) addLocked(l *adapterpb.Listing) {
 	if s.keys == nil {
 		s.keys, s.unopened = map[string]uint64{}, map[string]bool{}
@@ -64,7 +64,7 @@ func (s *listingState) addLocked(l *adapterpb.Listing) {
 // completeLocked queues the items of a complete listing.
 func (s *listingState) completeLocked() {
 	s.replaced = nil
-	if s.keeps { // other items replace none, and a busy location has many fates to go through
+	if s.keeps { // only kept items can replace others, and scanning a busy location's fates is expensive
 		s.findReplacedLocked()
 	}
 	if len(s.keys) > 0 {
@@ -82,10 +82,10 @@ func (s *listingState) completeLocked() {
 	s.keys, s.partial = nil, nil
 }
 
-// noteMissingLocked notes the known items that a complete listing lacks.
+// noteMissingLocked records which known items are missing from a complete listing.
 func (s *listingState) noteMissingLocked() {
 	for key, k := range s.fates.byKey {
-		// A settled item is expected to be missing: its grace time counts from the settling.
+		// A settled item is expected to be missing. Its grace period starts when it is settled.
 		if k.fate.GetState() != pb.Fate_SETTLED && !s.hasLocked(key) && s.deliveries.inFlight[key] == nil {
 			k.listed = false
 			if k.absent++; k.absent == 1 {
@@ -109,9 +109,9 @@ func (s *listingState) noteMissingLocked() {
 	}
 }
 
-// hasLocked reports whether the listing has the item, or has the unopened mail that the item is
-// a part of. The fates of a mail's parts must last as long as the mail: if a part's fate were
-// forgotten, the part would be delivered again.
+// hasLocked reports whether the listing contains the item, or the unopened mail that the item is
+// part of. The fates of a mail's parts must last as long as the mail, because a part whose fate
+// was forgotten would be delivered again.
 func (s *listingState) hasLocked(key string) bool {
 	if _, listed := s.keys[key]; listed {
 		return true

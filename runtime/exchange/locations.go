@@ -10,9 +10,9 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// A deployment replaces single locations while the others keep running: the caller drains the
-// location, closes its endpoint, removes it, and adds its successor. Add and Remove must not
-// run concurrently with each other or with Close.
+// A deployment replaces individual locations while the others keep running: the caller drains
+// the location, closes its endpoint, removes it, and adds its replacement. Add and Remove must
+// not run concurrently with each other or with Close.
 
 // Add starts a location, which is idle until Attach gives it a handler. fates must include every
 // change that was committed for the location's record.
@@ -27,16 +27,16 @@ func (e *Exchange) Add(l Location, fates map[string]*pb.Fate) {
 	}
 }
 
-// StopIntake prevents the locations from starting deliveries, and ends their waits for retries.
+// StopIntake prevents the locations from starting deliveries and cancels their retry waits.
 func (e *Exchange) StopIntake(locations []string) {
 	for _, r := range e.receivers.named(locations) {
 		r.deliveries.stopIntake()
 	}
 }
 
-// DrainLocations is like Drain for some locations. It may be called repeatedly.
+// DrainLocations is like Drain, but only for the named locations. It is idempotent.
 func (e *Exchange) DrainLocations(ctx context.Context, locations []string) {
-	e.StopIntake(locations) // everywhere first, so that a slow location does not use up the others' time
+	e.StopIntake(locations) // stop all first, so that a slow location does not use up the others' time
 	for _, r := range e.receivers.named(locations) {
 		select {
 		case <-r.deliveries.stopIntake():
@@ -49,8 +49,8 @@ func (e *Exchange) DrainLocations(ctx context.Context, locations []string) {
 	}
 }
 
-// Remove ends the locations' deliveries immediately. It returns when the ledger has answered all
-// their commits, or ctx has ended.
+// Remove cancels the locations' deliveries immediately. It blocks until all their commits have a
+// result or ctx is done.
 func (e *Exchange) Remove(ctx context.Context, locations []string) {
 	var closing sync.WaitGroup
 	for _, r := range e.receivers.named(locations) {
@@ -69,7 +69,7 @@ func (e *Exchange) Remove(ctx context.Context, locations []string) {
 // SetPorts replaces the deployed send ports and their policies.
 func (e *Exchange) SetPorts(policies map[string]PortPolicy) { e.sendPorts.update(policies) }
 
-// RetryPort makes the messages that wait for a port try again immediately, with all their retries.
+// RetryPort immediately retries the messages waiting for a port and resets their retry counts.
 // Call it after the port's settings have changed.
 func (e *Exchange) RetryPort(name string) {
 	if p := e.sendPorts.get(name); p != nil {
@@ -84,7 +84,7 @@ func (e *Exchange) SetRoute(location string, route func(properties map[string]st
 	}
 }
 
-// receiverSet has the running locations by name. Lookups take no lock, because every message
+// receiverSet holds the running locations by name. Lookups are lock-free, because every message
 // needs one.
 type receiverSet struct {
 	updating sync.Mutex
@@ -125,10 +125,10 @@ func (s *receiverSet) set(name string, r *receiver) {
 
 // taskGroup owns the goroutines of one location.
 type taskGroup struct {
-	ctx    context.Context // ends when the location is removed or the exchange ends
+	ctx    context.Context // canceled when the location is removed or the exchange stops
 	cancel context.CancelFunc
 
-	mu sync.Mutex // orders start and stop
+	mu sync.Mutex // serializes start and stop
 	wg sync.WaitGroup
 }
 
@@ -138,7 +138,7 @@ func newTaskGroup(ctx context.Context) *taskGroup {
 	return g
 }
 
-// start runs a task, unless the group has ended.
+// start runs a task unless the group has been stopped.
 func (g *taskGroup) start(task func(context.Context)) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

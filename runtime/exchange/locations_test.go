@@ -29,7 +29,7 @@ func TestRemoveWaitsForCommitsInFlight(t *testing.T) {
 	})
 }
 
-func TestAMessageThatWaitsDuringARouteChangeStaysAtItsSource(t *testing.T) {
+func TestMessageWaitingDuringRouteChangeStaysAtSource(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		to := func(ports ...string) routeFunc {
 			return func(map[string]string) ([]string, error) { return ports, nil }
@@ -53,7 +53,7 @@ func TestAMessageThatWaitsDuringARouteChangeStaysAtItsSource(t *testing.T) {
 	})
 }
 
-// heldLink is a handler that answers when the test says so.
+// heldLink is a handler that replies only when the test tells it to.
 type heldLink struct{ calls chan uint64 }
 
 func (l heldLink) Done() <-chan struct{} { return nil }
@@ -63,7 +63,7 @@ func (l heldLink) Send(_ context.Context, m *adapterpb.ToAdapter) error {
 	return nil
 }
 
-func TestRetireWaitsForAPortThatAnotherHandlerHasTakenOver(t *testing.T) {
+func TestRetireWaitsForSupersededPort(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := NewPorts()
 		old, next := heldLink{make(chan uint64, 1)}, heldLink{make(chan uint64, 1)}
@@ -85,7 +85,7 @@ func TestRetireWaitsForAPortThatAnotherHandlerHasTakenOver(t *testing.T) {
 	})
 }
 
-func TestRecurringItemsAreNotTakenForARestoredSource(t *testing.T) {
+func TestRecurringItemsAreNotMistakenForRestoredSource(t *testing.T) {
 	for recurring, want := range map[bool]int{true: 6, false: 3} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t)
@@ -111,7 +111,7 @@ func TestRecurringItemsAreNotTakenForARestoredSource(t *testing.T) {
 	}
 }
 
-func TestANewHandlerRepeatsOnlyAnUnfinishedPoll(t *testing.T) {
+func TestNewHandlerRepeatsOnlyUnfinishedPoll(t *testing.T) {
 	for _, down := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t, "1", "2", "3", "4", "5", "6")

@@ -12,23 +12,24 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// Looked is a part of an item's content, for operators. The caller closes Body.
+// ContentView is one part of an item's content, opened for an operator. The caller must close Body.
 type Looked struct {
 	Name, ContentType string
 	Size              int64
-	Parts             int // of the item
+	Parts             int // number of parts in the item
 	Body              io.ReadCloser
 }
 
 const (
-	// LookMax is the size of the largest item that is read for operators.
+	// InspectMax is the size of the largest item that an operator can inspect.
 	LookMax = 64 << 20
-	// lookRoom bounds the wait for space in the spool.
+	// inspectSpoolTimeout is how long Inspect waits for space in the spool.
 	lookRoom = 10 * time.Second
 )
 
-// Look reads a suspended item at its source once more, for operators, without changing the item. It
-// returns nil if the exchange has no such location. Only one item of a location is read at a time.
+// Inspect rereads a suspended item from its source for an operator, without changing the item.
+// It returns nil if the exchange has no such location. Only one item per location can be
+// inspected at a time.
 func (e *Exchange) Look(ctx context.Context, location, key string, part int) (*Looked, error) {
 	r := e.receivers.get(location)
 	if r == nil {
@@ -39,7 +40,8 @@ func (e *Exchange) Look(ctx context.Context, location, key string, part int) (*L
 		err   error
 	}
 	answers := make(chan answer)
-	// Read to the end even if ctx has ended, because no other delivery may receive the source's answer.
+	// Finish the read even if ctx is done, so that the source's reply cannot reach another
+	// delivery.
 	err := r.deliveries.beginLook(key, func(d *delivery) {
 		found, err := d.look(part)
 		r.deliveries.endLook()
@@ -62,21 +64,21 @@ func (e *Exchange) Look(ctx context.Context, location, key string, part int) (*L
 	}
 }
 
-// beginLook starts to read the item. The item is not delivered meanwhile, because the answers of the
-// source could be mixed up.
+// beginInspect starts reading the item. Delivery of the item is blocked in the meantime, because
+// the source's replies could be confused.
 func (p *dispatcher) beginLook(key string, look func(*delivery)) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	k := p.fates.byKey[key]
 	switch {
 	case p.handler.link == nil || p.stopping:
-		return errors.New("the location has no handler at the moment")
+		return errors.New("the location has no running handler")
 	case p.handler.pushed:
-		return errors.New("its source hands out each message once")
+		return errors.New("its source delivers each message only once")
 	case k == nil || p.inFlight[key] != nil:
-		return errors.New("the message is under way")
+		return errors.New("the message is in flight")
 	case p.looked != nil:
-		return errors.New("another message of the location is being read for somebody; try again")
+		return errors.New("another message at this location is being inspected; try again")
 	}
 	d := newDelivery(p.receiver, candidate{item: &adapterpb.Item{Key: key, Size: -1}}, k.fate, false)
 	p.looked = d
@@ -97,7 +99,7 @@ func (d *delivery) look(part int) (*Looked, error) {
 	defer cancel()
 	room, err := e.cfg.Spool.reserve(ctx, LookMax, func() {})
 	if err != nil {
-		return nil, fmt.Errorf("the spool has no room at the moment: %w", err)
+		return nil, fmt.Errorf("the spool is full: %w", err)
 	}
 	defer room.free()
 	dir, err := room.path()
@@ -115,16 +117,16 @@ func (d *delivery) look(part int) (*Looked, error) {
 	}
 	content := reply.GetContent()
 	if content.GetGone() {
-		d.copy.hold(d.r.tasks.ctx, content) // the source gives the item only once, so this is the only copy
+		d.copy.hold(d.r.tasks.ctx, content) // the source allows only one read, so this is the only copy
 	}
 	return OpenPart(content, part)
 }
 
-// OpenPart opens a part of content. It stays readable when the content's files are deleted.
+// OpenPart opens one part of c. The part stays readable after the content's files are deleted.
 func OpenPart(c *adapterpb.Content, part int) (*Looked, error) {
 	parts := c.GetParts()
 	if part < 0 || part >= len(parts) {
-		return nil, fmt.Errorf("it has no part %d, but %d, counted from 0", part, len(parts))
+		return nil, fmt.Errorf("part %d does not exist; the message has %d, numbered from 0", part, len(parts))
 	}
 	p := parts[part]
 	found := &Looked{Name: p.GetName(), ContentType: p.GetContentType(), Size: p.GetSize(), Parts: len(parts)}
@@ -140,12 +142,12 @@ func OpenPart(c *adapterpb.Content, part int) (*Looked, error) {
 	return found, nil
 }
 
-// archive stores a copy of the content for operators. The message continues even if that fails.
+// archiveContent stores a copy of the content for operators. Delivery continues even if that fails.
 func (s *subject) archive(ctx context.Context, m *Message) {
 	if m == nil || s.r.e.cfg.Keep == nil {
 		return
 	}
 	if err := s.r.e.cfg.Keep(ctx, m); err != nil && ctx.Err() == nil {
-		s.log().Warn("no copy of the content is kept", "error", err)
+		s.log().Warn("cannot archive message content", "error", err)
 	}
 }

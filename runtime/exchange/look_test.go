@@ -13,7 +13,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// refusing has the port give up at once.
+// refusing makes the port fail permanently.
 func refusing(string, *Message) error {
 	return &AdapterError{adapterpb.Error_PERMANENT, "no such mailbox"}
 }
@@ -30,7 +30,7 @@ func read(t *testing.T, found *Looked, err error) string {
 	return string(content)
 }
 
-func TestASuspendedItemIsReadForPeopleAndGoesOnAfterwards(t *testing.T) {
+func TestSuspendedItemCanBeInspectedThenResumed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		w.fail = refusing
@@ -42,7 +42,7 @@ func TestASuspendedItemIsReadForPeopleAndGoesOnAfterwards(t *testing.T) {
 		if got := read(t, found, err); got != w.items["one"] || w.fate("one") != pb.Fate_SUSPENDED {
 			t.Errorf("read %q, and it is %v", got, w.fate("one"))
 		}
-		if _, err := e.Look(t.Context(), "in", "one", 1); err == nil || !strings.Contains(err.Error(), "no part 1") {
+		if _, err := e.Look(t.Context(), "in", "one", 1); err == nil || !strings.Contains(err.Error(), "part 1 does not exist") {
 			t.Errorf("a part that is not there: %v", err)
 		}
 		if found, err := e.Look(t.Context(), "elsewhere", "one", 0); found != nil || err != nil {
@@ -60,8 +60,8 @@ func TestASuspendedItemIsReadForPeopleAndGoesOnAfterwards(t *testing.T) {
 	})
 }
 
-// While somebody reads an item it is not delivered: the two readings could be mixed up.
-func TestALookThatTakesLongHoldsTheItemAndNoOther(t *testing.T) {
+// An item is not delivered while it is being inspected, because the two reads could be confused.
+func TestSlowInspectionBlocksOnlyThatItem(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one", "two")
 		w.fail = func(_ string, m *Message) error {
@@ -97,8 +97,8 @@ func TestALookThatTakesLongHoldsTheItemAndNoOther(t *testing.T) {
 	})
 }
 
-// A source that gives an item once has it no more when it was read for people: it is kept.
-func TestALookLosesNothing(t *testing.T) {
+// Inspecting a read-once item removes it from its source, so its content must be stored.
+func TestInspectionPreservesReadOnceContent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		w.fail = refusing
@@ -125,7 +125,7 @@ func TestALookLosesNothing(t *testing.T) {
 	})
 }
 
-func TestCopiesOfWhatIsSuspended(t *testing.T) {
+func TestSuspendedContentIsArchived(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one", "two")
 		w.location = func(l *Location) { l.KeepSuspended = true }

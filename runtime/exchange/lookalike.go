@@ -8,25 +8,24 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// A source that keeps its items may change the identity of all of them at once, for example when
-// a mailbox is restored, or files are touched or copied back. The items would then match no
-// fate, and all would be sent again. So when most known items vanish, and as many items
-// with the same names and sizes appear, the content of each new item is compared with that of
-// the vanished items before it is sent.
+// A source that keeps its items can change all their keys at once, for example when a mailbox is
+// restored or files are touched or copied back. The items would then match no fate and would all
+// be resent. So when most known items vanish and a similar number with the same names and sizes
+// appear, each new item's content is compared with that of the vanished items before it is sent.
 
-// fewestReplaced is how many items must vanish at once to trigger the comparison: single files
-// are replaced every day.
+// minReplaced is the number of items that must vanish at once to trigger the comparison.
+// Replacing individual files is routine.
 const fewestReplaced = 3
 
-// likeness is a hash of the properties that an item keeps when its identity changes: its size,
-// and its name unless the name is the key itself. It is 0 for an item that is never compared.
+// likeness is a hash of the properties that survive a change of key: the item's size, and its
+// name unless the name is the key. It is 0 for an item that is never compared.
 func likeness(item *adapterpb.Item) uint64 {
 	if item.GetRecurring() {
 		return 0
 	}
 	name := nameOf(item)
 	if name == item.GetKey() {
-		name = "" // the identity itself
+		name = "" // the name would change with the key
 	}
 	if name == "" && item.GetSize() < 0 {
 		return 0

@@ -13,8 +13,8 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// The invariant of items that are parts of a mail: what the ledger knows of a part stays until
-// the mail is gone from its source, and the mail goes when every part is delivered or discarded.
+// The invariant for the parts of a mail: a part's fate stays in the ledger until the mail is
+// gone from its source, and the mail is removed once every part is delivered or discarded.
 
 const (
 	firstPart  = "m/1"
@@ -27,7 +27,7 @@ func newMail(t *testing.T) *world {
 	return w
 }
 
-func TestOwnerCutOffBetweenThePartsOfAMail(t *testing.T) {
+func TestOwnerCutOffBetweenMailParts(t *testing.T) {
 	for first := 1; first <= 14; first++ {
 		for _, second := range []int{0, 1, 3, 5, 8} {
 			synctest.Test(t, func(t *testing.T) {
@@ -38,7 +38,7 @@ func TestOwnerCutOffBetweenThePartsOfAMail(t *testing.T) {
 					if w.left() > 0 {
 						s.listUnopened("m")
 					}
-					time.Sleep(absentGrace) // looking into mails may take long
+					time.Sleep(absentGrace) // opening mails can be slow
 					for range 3 {
 						s.list()
 						calm()
@@ -52,9 +52,9 @@ func TestOwnerCutOffBetweenThePartsOfAMail(t *testing.T) {
 	}
 }
 
-// The test above is only worth something if it fails without the mechanism: a mail that is not
-// named while nobody has looked into it.
-func TestAPartThatIsForgottenIsDoubled(t *testing.T) {
+// The test above is meaningful only if it fails without the mechanism. Here an unopened mail is
+// left out of the listing.
+func TestForgottenMailPartIsDuplicated(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newMail(t)
 		w.fail = func(_ string, m *Message) error {
@@ -66,7 +66,7 @@ func TestAPartThatIsForgottenIsDoubled(t *testing.T) {
 		for range 2 {
 			e, s := w.owner(map[string]PortPolicy{"out": retrying(3)})
 			for range 3 {
-				s.listUnopened() // it names nothing
+				s.listUnopened() // the listing is empty
 				time.Sleep(2 * absentGrace)
 			}
 			s.list()
@@ -80,7 +80,7 @@ func TestAPartThatIsForgottenIsDoubled(t *testing.T) {
 	})
 }
 
-func TestASuspendedPartIsResumedAloneAndThenTheMailGoes(t *testing.T) {
+func TestSuspendedMailPartIsResumedAloneThenMailIsRemoved(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newMail(t)
 		refuse := true
@@ -118,7 +118,7 @@ func TestASuspendedPartIsResumedAloneAndThenTheMailGoes(t *testing.T) {
 }
 
 // The source removes the mail with its last part, so a suspension of the first could not be resumed.
-func TestAPartThatTheSourceHasSettledIsNotSuspendedForANewDestination(t *testing.T) {
+func TestSettledMailPartIsNotSuspendedForNewDestination(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newMail(t)
 		w.location = func(l *Location) {

@@ -10,7 +10,7 @@ import (
 // Message is a message with its properties and parts. The parts are in memory or in the spool.
 type Message = adapterpb.Message
 
-// AdapterError is an error that an adapter returned; Kind says whether to try again.
+// AdapterError is an error returned by an adapter. Kind determines whether to retry.
 type AdapterError struct {
 	Kind adapterpb.Error_Kind
 	Text string
@@ -18,21 +18,21 @@ type AdapterError struct {
 
 func (e *AdapterError) Error() string { return e.Text }
 
-// sizeError is the error of a message that the destination refuses because it is too large.
+// sizeError means that the destination rejected a message as too large.
 type sizeError struct {
 	*AdapterError
-	largest int64 // size in bytes that the destination accepts; -1: not known
+	largest int64 // maximum size in bytes that the destination accepts; -1 if unknown
 }
 
 func (e *sizeError) Unwrap() error { return e.AdapterError }
 
-// unreachedError is the error of a port whose server was not reached, or is the cluster's own:
-// frequent attempts do no harm.
+// unreachedError means that the port's server was never reached or belongs to the cluster
+// itself, so frequent retries are harmless.
 type unreachedError struct{ *AdapterError }
 
 func (e *unreachedError) Unwrap() error { return e.AdapterError }
 
-// errorOf converts an adapter's error; nil means none.
+// errorOf converts an adapter's error. It returns nil if e is nil.
 func errorOf(e *adapterpb.Error) error {
 	if e == nil {
 		return nil
@@ -47,8 +47,8 @@ func errorOf(e *adapterpb.Error) error {
 	return err
 }
 
-// ToWire converts an error for another node. An error that comes from no adapter leaves open
-// whether the message arrived, and is sent as retryable.
+// ToWire converts an error for transmission to another node. An error that did not come from an
+// adapter is sent as retryable, because the message may or may not have arrived.
 func ToWire(err error) *adapterpb.Error {
 	if err == nil {
 		return nil
@@ -65,11 +65,11 @@ func ToWire(err error) *adapterpb.Error {
 	return &adapterpb.Error{Kind: adapterpb.Error_RETRYABLE, Text: err.Error()}
 }
 
-// ErrInterrupted marks an attempt whose handler or node ended before it answered: the message
+// ErrInterrupted marks an attempt whose handler or node stopped before replying, so the message
 // may have arrived. The attempt does not count against the port's retries.
 var ErrInterrupted = errors.New("interrupted")
 
-// Unreachable returns the error for a port that the cluster itself cannot use at the moment.
+// Unreachable returns the error for a port that is temporarily unavailable within the cluster.
 func Unreachable(format string, args ...any) error {
 	return &unreachedError{&AdapterError{adapterpb.Error_DISCONNECTED, fmt.Sprintf(format, args...)}}
 }

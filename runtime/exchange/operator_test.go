@@ -14,7 +14,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// refused has one port refuse everything for good.
+// refused makes one port permanently reject everything.
 func (w *world) refused(port string) {
 	w.fail = func(p string, _ *Message) error {
 		if p == port {
@@ -24,7 +24,7 @@ func (w *world) refused(port string) {
 	}
 }
 
-func TestASuspendedItemIsResumed(t *testing.T) {
+func TestSuspendedItemIsResumed(t *testing.T) {
 	for name, to := range map[string]string{"where it was to go": "", "elsewhere": "other"} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -42,7 +42,7 @@ func TestASuspendedItemIsResumed(t *testing.T) {
 					w.fail = nil
 				}
 				w.order(e, pb.OrderItems_RESUME, to, "one")
-				calm() // the source is asked for it, not waited for
+				calm() // the item is recalled, without waiting for the source to offer it
 				want := map[string]string{"": "out", "other": "other"}[to]
 				if len(w.arrivals(want)) != 1 || w.fate("one") != pb.Fate_SETTLED || w.left() != 0 {
 					t.Errorf("%d arrivals, fate %v, %d items left", len(w.arrivals(want)), w.fate("one"), w.left())
@@ -52,9 +52,9 @@ func TestASuspendedItemIsResumed(t *testing.T) {
 	}
 }
 
-// A port that refuses for a weekend leaves hundreds of thousands of suspended items, each with its
-// properties and attempts.
-func TestTheDetailsOfASuspendedItemAreInMemoryOnce(t *testing.T) {
+// A port that rejects messages for a weekend leaves hundreds of thousands of suspended items,
+// each with its properties and attempts.
+func TestSuspendedItemDetailsAreSharedWithReplica(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		w.shares = true
@@ -72,7 +72,7 @@ func TestTheDetailsOfASuspendedItemAreInMemoryOnce(t *testing.T) {
 	})
 }
 
-func TestADiscardedItemGoesNowhereAndLeavesTheSource(t *testing.T) {
+func TestDiscardedItemIsRemovedWithoutSending(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one", "two")
 		w.refused("out")
@@ -88,9 +88,9 @@ func TestADiscardedItemGoesNowhereAndLeavesTheSource(t *testing.T) {
 	})
 }
 
-// The order may come while nobody owns the item, or its owner be cut off at any step
-// of carrying it out.
-func TestAnOrderOutlivesTheOwner(t *testing.T) {
+// The command may arrive while the item has no owner, or the owner may be cut off at any step of
+// executing it.
+func TestOperatorCommandSurvivesFailover(t *testing.T) {
 	for cut := 1; cut <= 9; cut++ {
 		for _, order := range []pb.OrderItems_Order{pb.OrderItems_RESUME, pb.OrderItems_DISCARD} {
 			synctest.Test(t, func(t *testing.T) {
@@ -124,8 +124,9 @@ func TestAnOrderOutlivesTheOwner(t *testing.T) {
 	}
 }
 
-// An order that is committed between the suspension and its being noticed here.
-func TestAnOrderThatIsQuickerThanTheOwnerIsNotOverlooked(t *testing.T) {
+// The command commits after the suspension, but before the owner has recorded the suspension
+// locally.
+func TestCommandRacingSuspensionIsApplied(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		w.refused("out")
@@ -152,7 +153,7 @@ func TestAnOrderThatIsQuickerThanTheOwnerIsNotOverlooked(t *testing.T) {
 	})
 }
 
-func TestAnItemThatCannotBeBroughtBackIsSuspendedAgain(t *testing.T) {
+func TestUnrecallableItemIsSuspendedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		w.refused("out")
@@ -161,7 +162,7 @@ func TestAnItemThatCannotBeBroughtBackIsSuspendedAgain(t *testing.T) {
 		e.Handle(s, offerOf("one", 3))
 		calm()
 		w.mu.Lock()
-		delete(w.items, "one") // somebody emptied the dead-letter queue
+		delete(w.items, "one") // the dead-letter queue was purged
 		w.mu.Unlock()
 		w.order(e, pb.OrderItems_RESUME, "", "one")
 		calm()
@@ -176,8 +177,8 @@ func TestAnItemThatCannotBeBroughtBackIsSuspendedAgain(t *testing.T) {
 	})
 }
 
-// Of an adapter that cannot bring anything back.
-func TestAnItemThatNobodyCanBringBackSaysSo(t *testing.T) {
+// The adapter does not support recalls.
+func TestUnsupportedRecallIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		w.refused("out")
@@ -201,7 +202,7 @@ func TestAnItemThatNobodyCanBringBackSaysSo(t *testing.T) {
 	})
 }
 
-func TestASuspensionSaysWhatPeopleNeedToDecide(t *testing.T) {
+func TestSuspensionRecordsDetailsForOperators(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		w.fail = func(string, *Message) error { return errBusy }
@@ -212,7 +213,7 @@ func TestASuspensionSaysWhatPeopleNeedToDecide(t *testing.T) {
 		synctest.Wait()
 		f := w.machine.State().GetLocations()["in"].GetFates()["one"]
 		if len(f.GetAttempts()) != 3 || f.GetAttempts()[0].GetPort() != "out" || f.GetContext()["lane"] != "o" || f.GetName() != "one" || f.GetSuspendedAtMs() != 0 {
-			// Commands of this test carry no time, except those of the committer.
+			// In this test, only the committer's commands carry a timestamp.
 			if f.GetSuspendedAtMs() == 0 || len(f.GetAttempts()) != 3 {
 				t.Errorf("got %v", f)
 			}
@@ -234,10 +235,10 @@ func TestKeptContextIsBounded(t *testing.T) {
 	}
 }
 
-func TestALocationIsPausedOutsideItsWindowAndWhenStopped(t *testing.T) {
+func TestLocationPausesOutsideWindowAndWhenStopped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
-		day := time.Now() // midnight, in a bubble
+		day := time.Now() // midnight, under synctest
 		w.location = func(l *Location) {
 			l.Timetable = Timetable{Open: func(t time.Time) (bool, time.Time) {
 				hour := int(t.Sub(day).Hours()) % 24
@@ -257,7 +258,7 @@ func TestALocationIsPausedOutsideItsWindowAndWhenStopped(t *testing.T) {
 			t.Errorf("state %s at midnight", l[0].State)
 		}
 		time.Sleep(24*time.Hour - time.Minute)
-		e.SetStopped("in", true) // outside its window: no news for the handler
+		e.SetStopped("in", true) // already outside its window, so the handler is not notified
 		time.Sleep(8 * time.Hour)
 		e.SetStopped("in", false)
 		synctest.Wait()
@@ -270,7 +271,7 @@ func TestALocationIsPausedOutsideItsWindowAndWhenStopped(t *testing.T) {
 	})
 }
 
-func TestALocationWithHoursIsPolledThen(t *testing.T) {
+func TestScheduledLocationIsPolledOnSchedule(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		w.location = func(l *Location) {
@@ -280,11 +281,12 @@ func TestALocationWithHoursIsPolledThen(t *testing.T) {
 		defer e.Close()
 		time.Sleep(2*time.Hour + time.Minute)
 		synctest.Wait()
-		// At once, for midnight is one of its hours, and at the next two.
+		// Polled immediately, because midnight is on its schedule, and at the next two scheduled
+		// times.
 		if want := []string{"pause true", "poll", "poll", "poll"}; !slices.Equal(w.told, want) {
 			t.Errorf("told %v, want %v", w.told, want)
 		}
-		// What a paused handler lists because it was asked to is taken.
+		// Items that a paused handler lists on request are picked up.
 		s.list()
 		synctest.Wait()
 		if len(w.arrivals("out")) != 1 {
@@ -302,9 +304,9 @@ func failedPoll() *adapterpb.FromAdapter {
 	}}}
 }
 
-// A job of once a day must not wait for the next day because the server was away for a
-// minute, or because the location was changing hands at its time.
-func TestAPollAtItsHourThatFailsOrIsMissedIsMadeUpFor(t *testing.T) {
+// A daily job must not wait until the next day because the server was down for a minute, or
+// because the location was failing over at the scheduled time.
+func TestFailedOrMissedScheduledPollIsRepeated(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		day := time.Now()
@@ -344,7 +346,7 @@ func TestAPollAtItsHourThatFailsOrIsMissedIsMadeUpFor(t *testing.T) {
 		}
 		s.end()
 		e.Close()
-		// Nobody owned it from 05:30 to 06:30 of the next day.
+		// It had no owner from 05:30 to 06:30 on the next day.
 		time.Sleep(time.Until(day.Add(30*time.Hour + 30*time.Minute)))
 		e, _ = w.owner(map[string]PortPolicy{"out": {}})
 		time.Sleep(time.Minute)
@@ -362,9 +364,9 @@ func TestAPollAtItsHourThatFailsOrIsMissedIsMadeUpFor(t *testing.T) {
 	})
 }
 
-// A message was resumed and is suspended once more. The owner's replica still has it as
-// resumed: that is no new order. What is ordered then is carried out.
-func TestAnOrderCountsForOneSuspension(t *testing.T) {
+// A message was resumed and then suspended again. The owner's replica still shows it as resumed,
+// which must not count as a new command. A later command is executed.
+func TestCommandAppliesToOneSuspension(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		w.refused("out")
@@ -398,8 +400,8 @@ func TestAnOrderCountsForOneSuspension(t *testing.T) {
 	})
 }
 
-// A weekend with a port that refuses leaves a million of them.
-func TestSuspendedItemsAreLookedAtWhenSomebodyHasDecided(t *testing.T) {
+// A port that rejects messages for a weekend leaves a million suspended items.
+func TestSuspendedItemsAreScannedOnlyAfterCommand(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one", "two")
 		w.refused("out")

@@ -28,7 +28,7 @@ func numbered(lanes string, n int) (names []string) {
 	return names
 }
 
-// inOrder reports whether what arrived of each lane is in the order of its names.
+// inOrder reports whether each lane's arrivals are sorted by name.
 func inOrder(names []string) bool {
 	last := map[string]string{}
 	for _, n := range names {
@@ -40,8 +40,8 @@ func inOrder(names []string) bool {
 	return true
 }
 
-// Whatever fails on the way, and whoever is cut off: the order stays.
-func TestOrderedItemsArriveInTheirOrder(t *testing.T) {
+// Order is preserved across failures and failovers.
+func TestOrderedItemsArriveInOrder(t *testing.T) {
 	for name, location := range map[string]func(*Location){"one lane": ordered, "lanes": byLane} {
 		for cut := 0; cut <= 12; cut += 3 {
 			t.Run(fmt.Sprintf("%s, cut at %d", name, cut), func(t *testing.T) {
@@ -68,7 +68,7 @@ func TestOrderedItemsArriveInTheirOrder(t *testing.T) {
 						e, s := w.owner(map[string]PortPolicy{"out": retrying(3)})
 						s.list()
 						time.Sleep(20 * time.Second)
-						s.list() // while some are still under way
+						s.list() // while some are still in flight
 						time.Sleep(time.Hour)
 						synctest.Wait()
 						s.end()
@@ -84,7 +84,7 @@ func TestOrderedItemsArriveInTheirOrder(t *testing.T) {
 	}
 }
 
-func TestWithoutOrderItemsOvertake(t *testing.T) {
+func TestUnorderedItemsCanOvertake(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, numbered("a", 6)...)
 		w.fail = func(_ string, m *Message) error {
@@ -104,7 +104,7 @@ func TestWithoutOrderItemsOvertake(t *testing.T) {
 	})
 }
 
-func TestASuspendedItemHoldsItsLaneIfItIsTo(t *testing.T) {
+func TestSuspendedItemHoldsLaneIfConfigured(t *testing.T) {
 	for _, hold := range []bool{true, false} {
 		t.Run(fmt.Sprint("hold ", hold), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -131,7 +131,7 @@ func TestASuspendedItemHoldsItsLaneIfItIsTo(t *testing.T) {
 				if l, _ := e.States(); hold && (l[0].Held != 2 || l[0].Suspended != 1) {
 					t.Errorf("state %+v", l[0])
 				}
-				// The next owner knows of it before it has seen an item.
+				// The next owner knows about the hold before it has seen any item.
 				s.end()
 				e.Close()
 				e, s = w.owner(map[string]PortPolicy{"out": {}})
@@ -156,7 +156,7 @@ func TestASuspendedItemHoldsItsLaneIfItIsTo(t *testing.T) {
 	}
 }
 
-func TestADiscardedItemHoldsNobody(t *testing.T) {
+func TestDiscardedItemReleasesLane(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, numbered("a", 3)...)
 		w.location = func(l *Location) { ordered(l); l.Hold = true }
@@ -178,8 +178,8 @@ func TestADiscardedItemHoldsNobody(t *testing.T) {
 	})
 }
 
-// Nothing is committed of what arrives, all of what does not.
-func TestAtLeastOnceNeedsNoLedgerUntilSomethingIsSuspended(t *testing.T) {
+// Nothing is committed for delivered items, and everything for suspended ones.
+func TestAtLeastOnceSkipsLedgerUntilSuspension(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one", "bad")
 		w.location = func(l *Location) { l.AtLeastOnce = true }
@@ -215,8 +215,8 @@ func TestAtLeastOnceNeedsNoLedgerUntilSomethingIsSuspended(t *testing.T) {
 	})
 }
 
-// What the source keeps would be sent at every poll.
-func TestAtLeastOnceStillKnowsWhatTheSourceKeeps(t *testing.T) {
+// Without a fate, a kept item would be sent on every poll.
+func TestAtLeastOnceRecordsKeptItems(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		w.kept = true
@@ -233,7 +233,7 @@ func TestAtLeastOnceStillKnowsWhatTheSourceKeeps(t *testing.T) {
 	})
 }
 
-func TestContentThatComesWithItsOfferIsNotTaken(t *testing.T) {
+func TestInlineOfferContentIsNotReadAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		w.readFail = func(string) *adapterpb.Error { return &adapterpb.Error{Text: "it can be read once"} }

@@ -9,13 +9,12 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// recallAgain is the time after which a source that has not offered a recalled item is asked
+// recallRetryInterval is how long to wait for a source to offer a recalled item before asking
 // again.
 const recallAgain = 30 * time.Second
 
-// Refresh applies the operators' orders: suspended items that were resumed or discarded, and
-// ports that were stopped or started. Call it after the replica has changed; it does not
-// block for long.
+// Refresh applies operator commands: resuming or discarding suspended items, and stopping or
+// starting ports. Call it after the replica has changed. It does not block for long.
 func (e *Exchange) Refresh() {
 	e.sendPorts.wake()
 	for _, r := range e.receivers.all() {
@@ -29,10 +28,10 @@ func (e *Exchange) Refresh() {
 // Its state is in each knownItem.
 type recaller struct{ *receiver }
 
-// ordersPending reports whether the replica's number of suspended items differs from this
-// owner's. Comparing the numbers avoids a look at each of perhaps a million items, which takes
-// seconds. An order and a new suspension may cancel each other out in the number; the order
-// is then found as soon as this owner has counted the suspension.
+// commandsPending reports whether the replica's count of suspended items differs from this
+// owner's. Comparing counts avoids scanning up to a million items, which takes seconds. A
+// command and a new suspension can cancel out in the count; the command is then detected as soon
+// as this owner has counted the suspension.
 func (c *recaller) ordersPending() bool {
 	if c.e.cfg.Suspended == nil {
 		return true
@@ -43,7 +42,7 @@ func (c *recaller) ordersPending() bool {
 	return now != c.fates.counts.of[countedSuspended]
 }
 
-// applyOrders takes the fates of items that are no longer suspended from the replica, and
+// applyCommands reloads from the replica the fates of items that are no longer suspended, and
 // reports whether there were any.
 func (c *recaller) applyOrders() bool {
 	if !c.ordersPending() {
@@ -64,21 +63,21 @@ func (c *recaller) applyOrders() bool {
 	return any
 }
 
-// applyOrder does the same for one item, and reports whether its fate has changed.
+// applyCommand is applyCommands for one item. It reports whether the item's fate changed.
 func (c *recaller) applyOrder(key string) bool {
 	now := c.e.cfg.Fate(c.loc.record(), key)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	k := c.fates.byKey[key]
 	if k != nil && isSameSuspension(k.fate, now) {
-		k.fate = now // the details of a suspended item are in memory once, however many there are
+		k.fate = now // share the replica's copy to save memory, since there may be many suspended items
 		return false
 	}
 	if k == nil || k.fate.GetState() != pb.Fate_SUSPENDED || !now.GetRecall() || now.GetMessageId() != k.fate.GetMessageId() {
 		return false
 	}
 	if n := now.GetSuspensions(); n != 0 && n < k.fate.GetSuspensions() {
-		return false // the replica lacks the latest suspension, so the order was for an earlier one
+		return false // the replica has not seen the latest suspension, so the command was for an earlier one
 	}
 	c.fates.setLocked(key, now, now.GetState() == pb.Fate_INTENDED)
 	k.recalled, k.recall = time.Time{}, recallUnanswered
@@ -92,7 +91,7 @@ func isSameSuspension(f, other *pb.Fate) bool {
 		f.GetMessageId() == other.GetMessageId() && f.GetSuspensions() == other.GetSuspensions() && f.GetSuspensions() != 0
 }
 
-// request asks the source to offer resumed and discarded items again that it had put aside.
+// request asks the source to offer again the resumed and discarded items that it had set aside.
 func (c *recaller) request(ctx context.Context, now time.Time) {
 	c.mu.Lock()
 	link := c.handler.link
@@ -110,13 +109,14 @@ func (c *recaller) request(ctx context.Context, now time.Time) {
 		}
 		err := link.Send(ctx, &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Recall{Recall: &adapterpb.Recall{Location: c.loc.Name, Key: key}}})
 		if err != nil { // the next handler will be asked
-			c.log.Warn("the handler could not be asked for an item that was resumed or discarded", "item", key, "error", err)
+			c.log.Warn("cannot ask the handler for a resumed or discarded item", "item", key, "error", err)
 			return
 		}
 	}
 }
 
-// answeredLocked handles the source's answer. Without an error, the source will offer the item.
+// answeredLocked handles the source's reply to a recall. If it has no error, the source will
+// offer the item.
 func (c *recaller) answeredLocked(m *adapterpb.Recalled) {
 	k := c.fates.byKey[m.GetKey()]
 	switch {
@@ -129,8 +129,8 @@ func (c *recaller) answeredLocked(m *adapterpb.Recalled) {
 	case c.deliveries.inFlight[m.GetKey()] != nil:
 		return
 	}
-	c.status.lastError = fmt.Sprintf("item %q cannot be brought back: %s", m.GetKey(), m.GetError().GetText())
-	c.log.Warn("item cannot be brought back", "item", m.GetKey(), "error", m.GetError().GetText())
+	c.status.lastError = fmt.Sprintf("cannot recall item %q from the source: %s", m.GetKey(), m.GetError().GetText())
+	c.log.Warn("cannot recall item from the source", "item", m.GetKey(), "error", m.GetError().GetText())
 	kind, what, reason := m.GetError().GetKind(), settleFate, gone
 	switch {
 	case kind != adapterpb.Error_GONE && kind != adapterpb.Error_PERMANENT:
@@ -144,7 +144,7 @@ func (c *recaller) answeredLocked(m *adapterpb.Recalled) {
 	c.endUnrecalledLocked(m.GetKey(), what, reason)
 }
 
-// Poll makes the location's handler list its source now. It returns false if no handler runs.
+// Poll makes the location's handler list its source now. It returns false if no handler is running.
 func (e *Exchange) Poll(ctx context.Context, location string) bool {
 	r := e.receivers.get(location)
 	if r == nil {
@@ -163,8 +163,8 @@ func (e *Exchange) Poll(ctx context.Context, location string) bool {
 	return runs
 }
 
-// Hold stops a location from taking up items. The status shows the reason; an empty reason lets
-// the location continue.
+// Hold stops a location from picking up items and shows the reason in its status. An empty
+// reason releases the hold.
 func (e *Exchange) Hold(location, reason string) {
 	r := e.receivers.get(location)
 	if r == nil {
@@ -176,7 +176,7 @@ func (e *Exchange) Hold(location, reason string) {
 	r.schedule.nudge()
 }
 
-// SetStopped stops or starts a location by order.
+// SetStopped stops or starts a location at an operator's request.
 func (e *Exchange) SetStopped(location string, stopped bool) {
 	r := e.receivers.get(location)
 	if r == nil {

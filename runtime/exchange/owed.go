@@ -13,15 +13,16 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// unclearSource is why an item is suspended whose fate is from before sources had an identity.
-const unclearSource = "its location read another server or account before, and nobody can tell from which of them this item was known: " +
-	"resume sends it to every port, discard leaves it undelivered"
+// reasonUnclearSource is the suspension reason for an item whose fate was recorded before
+// sources had identities.
+const unclearSource = "this location previously read from another server or account, and it is unknown which one this item's delivery record belongs to; resume the message to send it to every port, or discard it to leave it undelivered"
 
 // inFlightFor is how long after its intent a message counts as in flight rather than as waiting.
 const inFlightFor = time.Minute
 
-// suspendIfOwed suspends an item that was delivered under an earlier deployment if one of its
-// current destinations lacks it: an item must not leave its source before that.
+// suspendIfUndelivered suspends an item that was delivered under an earlier deployment if one of
+// its current destinations does not have it. An item must not leave its source until all of them
+// do.
 func (d *delivery) suspendIfOwed(ctx context.Context) (held bool, err error) {
 	fate := d.currentFate()
 	if d.routed && !d.rerouted() && !fate.GetUnclear() && !d.r.e.overtaken(fate) {
@@ -34,10 +35,10 @@ func (d *delivery) suspendIfOwed(ctx context.Context) (held bool, err error) {
 	missing, reason := today, unclearSource
 	if !fate.GetUnclear() {
 		missing = slices.DeleteFunc(slices.Clone(today), func(port string) bool { return d.r.e.hasMessage(fate, port) })
-		reason = fmt.Sprintf("it was delivered to %s under an earlier deployment, and %s of today has not got it: resume sends it there, discard removes it from its source",
+		reason = fmt.Sprintf("delivered to %s under an earlier deployment, but not to %s in the current one; resume the message to send it there, or discard it to remove it from its source",
 			strings.Join(fate.GetDelivered(), ", "), strings.Join(missing, ", "))
 		if slices.ContainsFunc(missing, func(port string) bool { return slices.Contains(fate.GetDelivered(), port) }) {
-			reason = fmt.Sprintf("it was delivered to an earlier destination, not to the current destination of %s: resume sends it there, discard removes it from its source",
+			reason = fmt.Sprintf("delivered to an earlier destination, not to the current destination of %s; resume the message to send it there, or discard it to remove it from its source",
 				strings.Join(missing, ", "))
 		}
 	}
@@ -53,8 +54,8 @@ func (d *delivery) suspendIfOwed(ctx context.Context) (held bool, err error) {
 	return true, nil
 }
 
-// suspensionOf returns the suspension of an item that some ports gave up. Ports that are no
-// longer deployed are replaced by those to which the item would go today.
+// suspensionOf builds the suspension for an item on which some ports gave up. Ports that are no
+// longer deployed are replaced by the item's ports under the current deployment.
 func (d *delivery) suspensionOf(ctx context.Context, reason string) *pb.Suspend {
 	s, fate := &pb.Suspend{Reason: reason, KeepDeliveries: true}, d.currentFate()
 	deployed := func(port string) bool { return d.r.e.sendPorts.get(port) != nil }
@@ -72,15 +73,16 @@ func (d *delivery) suspensionOf(ctx context.Context, reason string) *pb.Suspend 
 		}
 	}
 	if s.Missing = left; len(left) > 0 {
-		s.Reason += "; resume sends it to " + strings.Join(left, ", ") + " of today"
+		s.Reason += "; resuming sends it to " + strings.Join(left, ", ") + " in the current deployment"
 	} else if len(today) > 0 {
 		s.Reason += "; all its current destinations have it, so it can be discarded"
 	}
 	return s
 }
 
-// currentPorts returns the ports to which a known item would go today. If the location has
-// routes, the item may have to be read again, because routes can use properties of the content.
+// currentPorts returns a known item's ports under the current deployment. If the location has
+// routes, it may have to reread the item, because routes can use properties derived from the
+// content.
 func (d *delivery) currentPorts(ctx context.Context) ([]string, error) {
 	if d.r.loc.Route == nil {
 		return d.r.loc.Ports, nil
@@ -88,11 +90,11 @@ func (d *delivery) currentPorts(ctx context.Context) ([]string, error) {
 	if err := d.reread(ctx); kindOf(err) == adapterpb.Error_GONE {
 		return nil, nil // there is nothing to remove
 	} else if err != nil {
-		return nil, fmt.Errorf("read, to route it again before it is removed: %w", err)
+		return nil, fmt.Errorf("read item to recheck its routes before removal: %w", err)
 	}
 	m, err := d.r.loc.Process.apply(ctx, d.m)
 	if err != nil {
-		return nil, fmt.Errorf("process, to route it again before it is removed: %w", err)
+		return nil, fmt.Errorf("process item to recheck its routes before removal: %w", err)
 	}
 	return d.r.portsOf(m)
 }
@@ -105,9 +107,9 @@ func (e *Exchange) hasMessage(f *pb.Fate, port string) bool {
 	})
 }
 
-// overtaken reports whether a port got a new destination while the message, which the port had
-// already delivered, waited for other ports. A message that was merely in flight during a
-// deployment counts as delivered before it.
+// destinationChanged reports whether a port that already delivered the message got a new
+// destination while the message waited for other ports. A message that was merely in flight
+// during a deployment counts as delivered before it.
 func (e *Exchange) overtaken(f *pb.Fate) bool {
 	if len(f.GetDelivered()) < 2 || time.Since(time.UnixMilli(f.GetIntendedAtMs())) < inFlightFor {
 		return false
@@ -136,7 +138,7 @@ func (e *Exchange) renamedTo(f *pb.Fate, port string) string {
 	return ""
 }
 
-// followRename continues a send under its port's new name, from where it has got to.
+// followRename continues a send under its port's new name, keeping its progress.
 func (f *fanOut) followRename(ctx context.Context, s *portSend, name string, m *Message) error {
 	if s.mayHaveArrived() {
 		f.fate.markInDoubt()

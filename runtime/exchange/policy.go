@@ -16,38 +16,40 @@ import (
 type PortPolicy struct {
 	// Destination identifies where the port delivers.
 	Destination ledger.Destination
-	// Attempts is the number of retries. Interval is the wait before the first retry; Backoff
-	// multiplies it for each further retry, and Jitter (0 to 1) varies it by up to that share in
-	// either direction.
+	// Attempts is the number of retries. Interval is the delay before the first retry. Backoff
+	// multiplies the delay for each further retry, and Jitter (0 to 1) varies it by up to that
+	// fraction in either direction.
 	Attempts int
 	Interval time.Duration
 	Backoff  float64
 	Jitter   float64
-	// Backup is the port that receives the messages that this port gives up; without a backup
-	// they are suspended.
+	// Backup is the port that receives the messages on which this port gives up. Without a
+	// backup, they are suspended.
 	Backup string
-	// BackupAfter is how long the port may be down before messages go to Backup; 0: they wait.
+	// BackupAfter is how long the port may be down before messages go to Backup. If it is 0,
+	// they wait.
 	BackupAfter time.Duration
-	// SuspendInDoubt suspends a message instead of sending it again if the adapter cannot tell
-	// whether it has arrived.
+	// SuspendInDoubt suspends a message instead of resending it if the adapter cannot determine
+	// whether it arrived.
 	SuspendInDoubt bool
-	// ClaimCheck is for messages that are too large for the port; nil: they are given up.
+	// ClaimCheck handles messages that are too large for the port. If it is nil, the port gives
+	// up on them.
 	ClaimCheck *ClaimCheck
-	// HoldsContent: other ports send large content through this port first; see ClaimCheck.
+	// HoldsContent means that other ports store claim content through this port; see ClaimCheck.
 	HoldsContent bool
-	// Process is the content step before a send; nil: none.
+	// Process, if not nil, transforms the content before a send.
 	Process Processor `json:"-"`
-	// Shut returns why nothing may be sent now, and until when (zero: unknown), if the port is
-	// stopped or outside its window. Nil: sending is always allowed.
+	// Shut returns a reason if the port is stopped or outside its window, and when that ends
+	// (zero if unknown). If Shut is nil, sending is always allowed.
 	Shut func(now time.Time) (why string, until time.Time) `json:"-"`
 }
 
-// longestRetry bounds the wait between two attempts.
+// maxRetryDelay is the maximum delay between two attempts.
 const longestRetry = 24 * time.Hour
 
-// retryDecision says how to continue after a failed send.
+// retryDecision describes how to continue after a failed send.
 type retryDecision struct {
-	suspend        string        // the reason to give up; empty: try again
+	suspend        string        // the reason for giving up; empty to retry
 	wait           time.Duration // before the next attempt, in addition to the breaker's wait
 	counted        bool          // the attempt counts against the port's retries
 	mayHaveArrived bool          // the next attempt must probe first
@@ -76,19 +78,19 @@ func (p PortPolicy) afterFailure(err error, interrupted bool, failed int) retryD
 	}
 }
 
-// action is what a listed or offered item needs next.
+// action is the next step for a listed or offered item.
 type action int
 
 const (
 	nothing     action = iota // the item is suspended, kept at its source, or just settled
 	deliverNew                // the item has no fate yet
-	deliverRest               // the intent is committed, but some ports lack the message
+	deliverRest               // the intent is committed, but some ports do not have the message yet
 	settleItem                // delivered or discarded, and still at the source
-	refuseItem                // suspended: the broker must put the message aside
-	confirmItem               // offered again after the settling: confirm it again
+	refuseItem                // suspended: the broker must set the message aside
+	confirmItem               // redelivered after it was settled: acknowledge it again
 )
 
-// actionFor decides from an item's fate what the item needs.
+// actionFor chooses an item's next step from its fate.
 func actionFor(f *pb.Fate, kept, pushed bool) action {
 	switch f.GetState() {
 	case pb.Fate_UNKNOWN:
@@ -112,26 +114,26 @@ func actionFor(f *pb.Fate, kept, pushed bool) action {
 	return nothing
 }
 
-// absence is the consequence for an item's fate when complete listings lack the item.
+// absence is the change to make to an item's fate when it is missing from complete listings.
 type absence int
 
 const (
 	keepFate absence = iota
 	// settleFate: an earlier owner has settled the item.
 	settleFate
-	// forgetFate: the item is gone, and no port lacks the message.
+	// forgetFate: the item is gone, and every port has the message.
 	forgetFate
 	// suspendFate: the item is gone, but was not delivered to every port.
 	suspendFate
-	// noteGone: a suspended item has left its source; noteBack: it is there again.
+	// noteGone: a suspended item has left its source. noteBack: it has reappeared.
 	noteGone
 	noteBack
 )
 
-// absent decides about an item that has been missing from so many complete listings, for so
-// long. A single listing is not enough to forget a fate: if a directory is unavailable for a
-// moment, its items must not become new. removes means that settling removes items from this
-// source, so that a delivered item that is missing was settled.
+// absent decides what to do about an item that has been missing for the given number of complete
+// listings and the given time. One listing is not enough to forget a fate, because the items of
+// a briefly unavailable directory must not become new. removes means that settling removes items
+// from this source, so a missing delivered item must have been settled.
 func absent(f *pb.Fate, removes bool, listings int, since, grace time.Duration) absence {
 	switch f.GetState() {
 	case pb.Fate_DELIVERED, pb.Fate_DISCARDED:

@@ -18,22 +18,23 @@ import (
 type Ports struct {
 	mu     sync.Mutex
 	byName map[string]*port
-	// superseded has the ports whose names another handler has taken, the oldest first: a port that
-	// moves between two groups of this node may open before it has closed.
+	// superseded holds the ports whose names another handler has taken over, oldest first. A
+	// port that moves between two groups on this node may open in the new group before it closes
+	// in the old one.
 	superseded []*port
 	calls      map[uint64]call
 	next       uint64
-	// messageLocks are held by the attempts under way. Another attempt to send the same message
-	// through the same port waits until the first has ended, even if the first one's caller has
-	// given up: two attempts must never overlap, or the message may arrive twice.
-	// A lock is nil, or the channel that its end closes if another attempt waits.
+	// messageLocks has one lock per attempt in flight. A second attempt to send the same message
+	// through the same port waits for the first to end, even if the first caller has given up.
+	// Two attempts must never overlap, or the message could arrive twice. A lock's value is nil
+	// until another attempt waits for it, and then a channel that is closed on unlock.
 	messageLocks map[messageAtPort]chan struct{}
-	// rates are kept when a handler is replaced, so that a new handler does not begin with a
-	// full second's worth of sends.
+	// rates survive handler restarts, so that a new handler does not start with a full burst.
 	rates map[string]*rate.Limiter
-	// withdrawals has the calls of other nodes that can be withdrawn.
+	// withdrawals holds the cancel functions of calls from other nodes.
 	withdrawals map[messageAtPort]context.CancelFunc
-	// staged has the messages that Retire waits for. forgotAt is when abandoned ones were last removed.
+	// staged holds the messages that Retire waits for. forgotAt is when abandoned ones were last
+	// removed.
 	staged   map[messageAtPort]stagedHere
 	forgotAt time.Time
 	tasks    sync.WaitGroup
@@ -47,30 +48,31 @@ type port struct {
 	rate        *rate.Limiter
 	state       *adapterpb.EndpointState
 	can         Abilities
-	turn        chan struct{} // of capacity 1; held while waiting for the rate
-	removed     chan struct{} // closed when the port takes no more calls
-	// retiring is closed when the port takes no more messages, by refuseSends.
+	turn        chan struct{} // capacity 1; held while waiting for the rate limiter
+	removed     chan struct{} // closed when the port stops accepting calls
+	// retiring is closed by refuseSends when the port stops accepting new messages.
 	retiring    chan struct{}
 	refuseSends func()
 }
 
-// is reports whether the port is one of the named ports of a handler; no names: any of them.
+// is reports whether the port belongs to the handler and has one of the names. Empty names match
+// any port.
 func (p *port) is(link Link, names []string) bool {
 	return p.link == link && (len(names) == 0 || slices.Contains(names, p.name))
 }
 
 // PortLimits configures a port on one node.
 type PortLimits struct {
-	// MaxInFlight bounds the sends under way; below 1 counts as 1.
+	// MaxInFlight is the maximum number of concurrent sends. Values below 1 mean 1.
 	MaxInFlight int
-	// Rate is the number of sends per second; 0: unlimited. After a pause, up to a second's
-	// worth may start at once.
+	// Rate is the maximum number of sends per second, or 0 for no limit. The burst is one
+	// second's worth of sends.
 	Rate float64
-	// Follows means that the port supports growing content.
+	// Follows means that the port can stream content that is still being read.
 	Follows bool
 	// Stages means that the port can stage a message and publish it later.
 	Stages bool
-	// Destination is what the handler's deliveries record: see ledger.Destination.Recorded.
+	// Destination is recorded with the handler's deliveries; see ledger.Destination.Recorded.
 	Destination uint64
 }
 
@@ -81,7 +83,7 @@ type call struct {
 
 type messageAtPort struct{ port, message string }
 
-// NewPorts returns a Ports without any port.
+// NewPorts returns an empty Ports.
 func NewPorts() *Ports {
 	return &Ports{
 		byName: map[string]*port{}, calls: map[uint64]call{}, messageLocks: map[messageAtPort]chan struct{}{}, rates: map[string]*rate.Limiter{},
@@ -89,7 +91,7 @@ func NewPorts() *Ports {
 	}
 }
 
-// Attach gives a port to the handler behind link.
+// Attach connects a port to the handler behind link.
 func (p *Ports) Attach(link Link, name string, limits PortLimits) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -120,7 +122,7 @@ func (p *Ports) limiterLocked(name string, perSecond float64) *rate.Limiter {
 	return l
 }
 
-// Detach removes the ports of a handler that has ended.
+// Detach removes the ports of a handler that has exited.
 func (p *Ports) Detach(link Link) { p.remove(link, nil) }
 
 func (p *Ports) remove(link Link, names []string) (removed []*port) {
@@ -145,7 +147,7 @@ func (p *Ports) remove(link Link, names []string) (removed []*port) {
 	return removed
 }
 
-// Handle processes a message of a handler about its ports; it does not block.
+// Handle processes a handler's message about its ports. It does not block.
 func (p *Ports) Handle(link Link, m *adapterpb.FromAdapter) {
 	var number uint64
 	switch k := m.GetKind().(type) {
@@ -216,21 +218,21 @@ func (p *Ports) Call(ctx context.Context, r Request) (reply Reply, err error) {
 	}
 	unlock, err := p.lockMessage(ctx, messageAtPort{name, r.Message.GetId()})
 	if err != nil {
-		return Reply{}, Unreachable("send port %s: an earlier attempt at this message has not ended: %v", name, err)
+		return Reply{}, Unreachable("send port %s: an earlier attempt to send this message is still in flight: %v", name, err)
 	}
 	p.mu.Lock()
 	port := p.byName[name]
 	p.mu.Unlock()
 	switch {
 	case port == nil:
-		err = Unreachable("send port %s does not run on this node", name)
+		err = Unreachable("send port %s is not running on this node", name)
 	case port.can.Stages || r.Op == OpSend || r.Op == OpProbe:
 		if r.Op == OpStage {
 			p.beginStaging(port, &r)
 		}
 		err = port.admit(ctx, &r)
 	case r.Op == OpStage:
-		err = Unreachable("send port %s does not stage messages any more", name)
+		err = Unreachable("send port %s no longer supports staging", name)
 	default: // the receipt is from an earlier configuration of the port
 		unlock()
 		return Reply{Arrival: adapterpb.Arrival_ARRIVAL_UNKNOWN}, nil
@@ -244,8 +246,8 @@ func (p *Ports) Call(ctx context.Context, r Request) (reply Reply, err error) {
 	return reply, err
 }
 
-// ask sends a request to the port's handler. It calls finish when the handler has answered or
-// ended, which may be after ctx.
+// ask sends a request to the port's handler. It calls finish when the handler replies or exits,
+// which may be after ctx is done.
 func (p *Ports) ask(ctx context.Context, port *port, r *Request, finish func()) (Reply, error) {
 	name, g := r.Port, r.Growth
 	c := call{link: port.link, answer: make(chan *adapterpb.FromAdapter, 1)}
@@ -271,7 +273,7 @@ func (p *Ports) ask(ctx context.Context, port *port, r *Request, finish func()) 
 		return replyOf(reply)
 	case <-port.link.Done():
 		forget()
-		return Reply{}, fmt.Errorf("send port %s: its handler ended: %w", name, ErrInterrupted)
+		return Reply{}, fmt.Errorf("send port %s: handler exited: %w", name, ErrInterrupted)
 	case <-ctx.Done():
 		// The handler is still working on the message. Keep the lock until it has finished.
 		p.tasks.Go(func() {
@@ -287,10 +289,11 @@ func (p *Ports) ask(ctx context.Context, port *port, r *Request, finish func()) 
 }
 
 // errWithdrawn is the error of a request that was withdrawn before it reached the handler.
-var errWithdrawn = Unreachable("the send was withdrawn before it began")
+var errWithdrawn = Unreachable("the send was canceled before it started")
 
-// admit takes one of the port's slots. A request that counts against the port's rate also waits for
-// its turn. Only one such request holds a slot meanwhile, so that the others stay free for publishing.
+// admit acquires one of the port's slots. A rate-limited request also waits for the limiter.
+// Only one such request holds a slot while it waits, so the other slots stay free for
+// publishing.
 func (p *port) admit(ctx context.Context, r *Request) error {
 	if p.rate == nil || !r.Op.writes() {
 		return p.acquire(ctx, p.slots, r)
@@ -320,7 +323,8 @@ func (p *port) admit(ctx context.Context, r *Request) error {
 	return p.refusal(ctx)
 }
 
-// acquire takes a place in a semaphore of the port. A free place is taken even after a withdrawal.
+// acquire acquires one of the port's semaphores. If it can do so without waiting, it ignores a
+// withdrawal.
 func (p *port) acquire(ctx context.Context, semaphore chan struct{}, r *Request) error {
 	closed := p.removed
 	if r.Op.writes() {
@@ -348,19 +352,19 @@ func (p *port) acquire(ctx context.Context, semaphore chan struct{}, r *Request)
 	}
 }
 
-// refusal returns why a request has stopped waiting for the port.
+// refusal returns the reason why a request stopped waiting for the port.
 func (p *port) refusal(ctx context.Context) error {
 	select {
 	case <-p.retiring:
 		return Unreachable("send port %s is restarting", p.name)
 	case <-ctx.Done():
-		return Unreachable("send port %s: max_in_flight or rate left no room in time: %v", p.name, ctx.Err())
+		return Unreachable("send port %s: gave up waiting for the max_in_flight or rate limit: %v", p.name, ctx.Err())
 	default:
 		return errWithdrawn
 	}
 }
 
-// lockMessage waits until no other attempt to send the message through the port is under way.
+// lockMessage waits until no other attempt to send the message through the port is in flight.
 func (p *Ports) lockMessage(ctx context.Context, f messageAtPort) (unlock func(), err error) {
 	for {
 		p.mu.Lock()
@@ -394,5 +398,5 @@ func (p *Ports) unlockMessageLocked(f messageAtPort) {
 	delete(p.messageLocks, f)
 }
 
-// Wait returns when no attempt is under way any more. Call it after the handlers have ended.
+// Wait blocks until no attempt is in flight. Call it after the handlers have exited.
 func (p *Ports) Wait() { p.tasks.Wait() }

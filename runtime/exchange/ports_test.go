@@ -11,7 +11,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// sinkLink is a handler that answers every send at once.
+// sinkLink is a handler that confirms every send immediately.
 type sinkLink struct {
 	ports *Ports
 	mu    sync.Mutex
@@ -28,7 +28,7 @@ func (l *sinkLink) Send(_ context.Context, m *adapterpb.ToAdapter) error {
 	return nil
 }
 
-func TestAPortKeepsItsRateAlsoWhenItsHandlerStartsAnew(t *testing.T) {
+func TestRateLimitSurvivesHandlerRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ports := NewPorts()
 		link := &sinkLink{ports: ports}
@@ -49,7 +49,7 @@ func TestAPortKeepsItsRateAlsoWhenItsHandlerStartsAnew(t *testing.T) {
 			})
 		}
 		sends.Wait()
-		// The first ten may go at once, then ten a second.
+		// The first ten are a burst; after that, ten per second.
 		if took := time.Since(began); took < 3900*time.Millisecond || took > 4200*time.Millisecond || link.sent != 50 {
 			t.Errorf("%d sends took %v", link.sent, took)
 		}

@@ -9,11 +9,11 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-func TestOnePollTakesUpNoMoreThanItMay(t *testing.T) {
+func TestPollRespectsLimits(t *testing.T) {
 	names := numbered("a", 10)
 	for what, c := range map[string]struct {
 		limit func(*Location)
-		polls []int // what has arrived after each
+		polls []int // arrivals after each poll
 	}{
 		"items":                  {func(l *Location) { l.PollItems = 4 }, []int{4, 8, 10}},
 		"bytes":                  {func(l *Location) { l.PollBytes = int64(3 * len("content of a00")) }, []int{3, 6, 9, 10}},
@@ -39,7 +39,7 @@ func TestOnePollTakesUpNoMoreThanItMay(t *testing.T) {
 	}
 }
 
-func TestASmallItemDoesNotOvertakeOneThatExceedsThePoll(t *testing.T) {
+func TestSmallItemDoesNotOvertakeItemOverPollLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		names := []string{"a", "b, which is larger", "c"}
 		w := newWorld(t, "a", "b", "c")
@@ -57,8 +57,8 @@ func TestASmallItemDoesNotOvertakeOneThatExceedsThePoll(t *testing.T) {
 	})
 }
 
-// Ten that cannot be read must not keep the others out for ever.
-func TestItemsThatCannotBeReadDoNotUseUpThePoll(t *testing.T) {
+// Ten unreadable items must not starve the others.
+func TestUnreadableItemsDoNotUsePollLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, numbered("ab", 3)...)
 		w.location = func(l *Location) { l.PollItems = 3 }
@@ -81,8 +81,8 @@ func TestItemsThatCannotBeReadDoNotUseUpThePoll(t *testing.T) {
 	})
 }
 
-// What an earlier owner had begun goes on, whatever else there is.
-func TestWhatWasBegunNeedsNoTurn(t *testing.T) {
+// Deliveries that a previous owner started continue regardless of the limit.
+func TestStartedDeliveriesBypassPollLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, numbered("ab", 4)...)
 		w.location = func(l *Location) { l.PollItems = 4 }

@@ -19,10 +19,10 @@ import (
 const (
 	// inlineMax is the largest content that is kept in memory.
 	inlineMax = 256 << 10
-	// unspooledMax is the largest size of a listed item that needs no directory in the spool. An item
-	// that has grown since its listing may exceed inlineMax.
+	// unspooledMax is the largest listed size for which no spool directory is created. It is
+	// below inlineMax because an item may have grown since it was listed.
 	unspooledMax = inlineMax / 2
-	// OfferInlineMax is the largest content that may come with its offer.
+	// OfferInlineMax is the largest content that an offer may carry inline.
 	OfferInlineMax = 64 << 10
 	// unknownSize is the spool space reserved for an item of unknown size.
 	unknownSize = 64 << 20
@@ -33,14 +33,14 @@ type reader struct {
 	*subject
 	source *sourceLink
 	room   *reservation
-	// growth is the progress of reading a large item; nil before the reading.
+	// growth is the read progress of a large item. It is nil until reading starts.
 	growth atomic.Pointer[growing.Content]
-	// file is the name of the file whose content the message has instead of a claim.
+	// file is the name of the claim file, if the message was redeemed from a claim.
 	file string
 }
 
-// read is the read step. Nothing is committed before: if the node fails now, the next owner reads
-// the item again. It sets d.stream if it returns before the content is complete.
+// read is the read step. Nothing is committed before it, so if the node fails now, the next
+// owner simply rereads the item. It sets d.stream if it returns before the content is complete.
 func (d *delivery) read(ctx context.Context) error {
 	content := d.content
 	d.content = nil
@@ -49,7 +49,7 @@ func (d *delivery) read(ctx context.Context) error {
 		if content, err = d.copy.find(ctx); errors.Is(err, kept.ErrUnavailable) {
 			return err
 		} else if err != nil {
-			return d.suspendFor(ctx, "the source gives the item only once, and the copy that was kept cannot be read: "+err.Error())
+			return d.suspendFor(ctx, "the source allows only one read, and the stored copy is unreadable: "+err.Error())
 		}
 	}
 	if d.id == "" {
@@ -72,7 +72,7 @@ func (d *delivery) read(ctx context.Context) error {
 	}
 	if err != nil {
 		if d.pushed {
-			d.content = content // for a retry in the lane: a broker gives the content once per offer
+			d.content = content // keep it for a retry in the lane: a broker sends the content once per offer
 		}
 		return d.handleReadError(ctx, err)
 	}
@@ -82,7 +82,7 @@ func (d *delivery) read(ctx context.Context) error {
 // accept completes the read step with the item's whole content.
 func (d *delivery) accept(ctx context.Context, content *adapterpb.Content) error {
 	if len(content.GetParts()) == 0 {
-		return errors.New("the adapter answered without content")
+		return errors.New("the adapter returned no content")
 	}
 	whole, err := d.reader.redeem(ctx, content)
 	if err != nil {
@@ -128,8 +128,8 @@ func contentOf(reply *adapterpb.FromAdapter, err error) (*adapterpb.Content, err
 	return reply.GetContent(), err
 }
 
-// take reserves room in the spool, asks the source for the content, and returns the first answer.
-// For a large item that may be a report of progress.
+// take reserves spool space, asks the source for the content, and returns the first reply. For a
+// large item, that may be a progress report.
 func (r *reader) take(ctx context.Context) (*adapterpb.FromAdapter, error) {
 	size := r.item.GetSize()
 	if size < 0 {
@@ -153,7 +153,7 @@ func (r *reader) take(ctx context.Context) (*adapterpb.FromAdapter, error) {
 	}}})
 }
 
-// reserve waits for room in the spool, which takes the place of the room that the reader has.
+// reserve frees the reader's current spool reservation and waits for a new one.
 func (r *reader) reserve(ctx context.Context, size int64) error {
 	r.room.free()
 	waited := false
@@ -184,7 +184,7 @@ func (r *reader) message(content *adapterpb.Content) *Message {
 	if r.r.loc.Claims != "" {
 		withoutClaim(properties)
 	}
-	if r.r.isClaim(content) { // of a message that is delivered already
+	if r.r.isClaim(content) { // an unredeemed claim, because the message was already delivered
 		to, _ := claimOf(content)
 		r.file = to.Name
 	}
@@ -214,10 +214,10 @@ func (d *delivery) handleReadError(ctx context.Context, err error) error {
 	case adapterpb.Error_GONE:
 		return d.handleGone(ctx, err)
 	case adapterpb.Error_PERMANENT:
-		return d.suspendFor(ctx, "it cannot be read: "+a.Text)
+		return d.suspendFor(ctx, "cannot read the item: "+a.Text)
 	case adapterpb.Error_RETRYABLE:
 		if d.r.deliveries.readFailed(d.item.GetKey()) {
-			return d.suspendFor(ctx, fmt.Sprintf("reading the item has failed %d times: %s", maxReadFailures, a.Text))
+			return d.suspendFor(ctx, fmt.Sprintf("reading the item failed %d times: %s", maxReadFailures, a.Text))
 		}
 	}
 	return fmt.Errorf("read: %w", err)
@@ -226,9 +226,9 @@ func (d *delivery) handleReadError(ctx context.Context, err error) error {
 // handleGone handles an item that has left its source before it was read.
 func (d *delivery) handleGone(ctx context.Context, err error) error {
 	if d.fate.isInDoubt() || d.currentFate().GetKeptOn() != "" {
-		return fmt.Errorf("%w; it was in doubt", errGone)
+		return fmt.Errorf("%w; its delivery was in doubt", errGone)
 	}
-	// No port was ever sent anything of the item, so its fate can be forgotten.
+	// No part of the item was ever sent to a port, so its fate can be forgotten.
 	d.log().Warn("item vanished before it was read", "error", err)
 	if d.currentFate() == nil {
 		return errEnded

@@ -10,8 +10,9 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// receiver runs one receive location. It passes the handler's messages to its parts, each of which
-// has the state of one job. The parts share one lock, because a single message changes several.
+// receiver runs one receive location. It dispatches the handler's messages to its components,
+// each of which has one job. The components share one lock, because a single message can change
+// several of them.
 type receiver struct {
 	e     *Exchange
 	loc   Location
@@ -31,7 +32,7 @@ type receiver struct {
 	recalls    recaller
 	janitor    janitor
 	status     locationStatus
-	files      *claimFiles // nil: the location delivers its items
+	files      *claimFiles // nil unless the location holds claim content
 }
 
 type routeFunc = func(properties map[string]string) ([]string, error)
@@ -54,11 +55,11 @@ func newReceiver(e *Exchange, l Location, fates map[string]*pb.Fate) *receiver {
 	return r
 }
 
-// attach gives the location a new handler, and forgets what only the previous one knew.
+// attach connects a new handler and discards the state that belonged to the previous one.
 func (r *receiver) attach(link Link) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.schedule.restartLocked() // first, because it looks at the queue
+	r.schedule.restartLocked() // first, because it reads the queue
 	r.handler.link, r.handler.connected = link, time.Now()
 	r.listing.partial, r.listing.keys = nil, nil
 	r.deliveries.waiting.clear()
@@ -105,8 +106,8 @@ func (r *receiver) handle(link Link, m *adapterpb.FromAdapter) {
 	r.deliveries.startLocked()
 }
 
-// close cancels the location's deliveries and tasks, and waits for their end.
+// close cancels the location's deliveries and tasks and waits for them to end.
 func (r *receiver) close() {
 	r.tasks.stop()
-	<-r.deliveries.stopIntake() // does not block for long, because every step ends with the tasks' context
+	<-r.deliveries.stopIntake() // does not block for long, because every step honors the tasks' context
 }

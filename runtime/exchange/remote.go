@@ -21,14 +21,16 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// chunkSize bounds the content in one message between nodes.
+// chunkSize is the maximum amount of content in one message between nodes.
 const chunkSize = 128 << 10
 
-// withdrawAgain is the pause between requests to withdraw a call, which may overtake the call.
+// withdrawRetryDelay is the delay between withdrawal requests. They are repeated because one can
+// overtake the call that it withdraws.
 const withdrawAgain = 200 * time.Millisecond
 
-// CallRemote passes a request to a port on another node. Nodes of releases before staged sends
-// take every request but a probe for a send, so the ledger's version must rule those out.
+// CallRemote passes a request to a port on another node. Nodes that predate staged sends treat
+// every request except a probe as a send, so the caller must rule them out by checking the
+// ledger's version.
 func CallRemote(ctx context.Context, client peerpb.PeerClient, t ownership.Tenure, r Request) (Reply, error) {
 	var withdrawing sync.WaitGroup
 	defer withdrawing.Wait()
@@ -45,7 +47,7 @@ func CallRemote(ctx context.Context, client peerpb.PeerClient, t ownership.Tenur
 	if err != nil && !errors.Is(err, io.EOF) {
 		return Reply{}, fmt.Errorf("send port %s: %w: %w", r.Port, ErrInterrupted, err)
 	}
-	reply, err := stream.CloseAndRecv() // if sendContent returned io.EOF, err says why the stream ended
+	reply, err := stream.CloseAndRecv() // if sendContent returned io.EOF, err is the reason why the stream ended
 	switch {
 	case err != nil:
 		return Reply{}, fmt.Errorf("send port %s: %w: %w", r.Port, ErrInterrupted, err)
@@ -60,7 +62,8 @@ func CallRemote(ctx context.Context, client peerpb.PeerClient, t ownership.Tenur
 	}, errorOf(reply.GetError())
 }
 
-// forwardWithdrawal tells the other node when the request is withdrawn, until ctx ends.
+// forwardWithdrawal notifies the other node if the request is withdrawn, and repeats that until
+// ctx is done.
 func forwardWithdrawal(ctx context.Context, client peerpb.PeerClient, r *Request) {
 	select {
 	case <-r.Withdraw:
@@ -70,12 +73,13 @@ func forwardWithdrawal(ctx context.Context, client peerpb.PeerClient, r *Request
 	for {
 		_, err := client.Withdraw(ctx, &peerpb.WithdrawRequest{Port: r.Port, Message: r.Message.GetId()})
 		if err != nil || !pause.For(ctx, withdrawAgain) {
-			return // an older node does not know the request
+			return // older nodes do not support the request
 		}
 	}
 }
 
-// Withdraw ends another node's call without effect, if it is waiting for a slot or the port's rate.
+// Withdraw cancels another node's call, without any effect, if it is still waiting for a slot or
+// for the rate limiter.
 func (p *Ports) Withdraw(port, message string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -153,7 +157,8 @@ func sendPart(stream peerpb.Peer_DeliverClient, i int, p *adapterpb.Part, g *gro
 		}
 	}
 	if p.GetGrowing() {
-		// Send the end also after a failure: the other node then answers whether anything arrived.
+		// Send the final chunk even after a failure, so that the other node replies whether
+		// anything arrived.
 		end := &peerpb.DeliverRequest_Chunk{Part: int32(i)}
 		if errors.Is(err, io.EOF) {
 			whole, _ := g.State()
@@ -169,8 +174,8 @@ func sendPart(stream peerpb.Peer_DeliverClient, i int, p *adapterpb.Part, g *gro
 	return nil
 }
 
-// Serve answers a Deliver call of another node with this node's ports. admit checks that the
-// caller may send for its group, and that the port is to run here.
+// Serve handles another node's Deliver call using this node's ports. admit checks that the
+// caller may send for its group and that the port is assigned to this node.
 func (p *Ports) Serve(stream peerpb.Peer_DeliverServer, spool *Spool, admit func(*peerpb.DeliverRequest_Head) error) error {
 	ctx := stream.Context()
 	first, err := stream.Recv()
@@ -179,7 +184,7 @@ func (p *Ports) Serve(stream peerpb.Peer_DeliverServer, spool *Spool, admit func
 	}
 	head := first.GetHead()
 	if head == nil {
-		return errors.New("deliver: the first message is not the head")
+		return errors.New("deliver: stream does not start with a head message")
 	}
 	if err := admit(head); err != nil {
 		return stream.SendAndClose(reply(Reply{}, err))
@@ -190,7 +195,7 @@ func (p *Ports) Serve(stream peerpb.Peer_DeliverServer, spool *Spool, admit func
 	case head.GetProbe():
 		r.Op = OpProbe
 	case r.Op < OpSend || r.Op > OpRelease:
-		return stream.SendAndClose(reply(Reply{}, Unreachable("this node does not know operation %d of a send port", r.Op)))
+		return stream.SendAndClose(reply(Reply{}, Unreachable("this node does not support send port operation %d", r.Op)))
 	case !r.Op.needsContent():
 		return stream.SendAndClose(reply(p.Call(ctx, r)))
 	}
@@ -204,7 +209,7 @@ func (p *Ports) Serve(stream peerpb.Peer_DeliverServer, spool *Spool, admit func
 	}
 	if err := receiveContent(stream, m, room); err != nil {
 		// The port has not been sent anything yet.
-		return stream.SendAndClose(reply(Reply{}, Unreachable("content from the other node: %v", err)))
+		return stream.SendAndClose(reply(Reply{}, Unreachable("receive content from the sending node: %v", err)))
 	}
 	return stream.SendAndClose(reply(p.callFor(ctx, r)))
 }
@@ -214,7 +219,7 @@ func (p *Ports) serveGrowing(stream peerpb.Peer_DeliverServer, r Request, room *
 	m := r.Message
 	in, err := newIncoming(0, proto.CloneOf(m.GetParts()[0]), room) // a copy, because the handler reads m concurrently
 	if err != nil || in.file == nil {
-		return Reply{}, Unreachable("content from the other node: no spool file for %d bytes: %v", m.GetParts()[0].GetSize(), err)
+		return Reply{}, Unreachable("receive content from the sending node: cannot create a spool file for %d bytes: %v", m.GetParts()[0].GetSize(), err)
 	}
 	defer in.close()
 	m.Parts[0].Content = &adapterpb.Part_Spooled{Spooled: in.file.Name()}
@@ -229,7 +234,7 @@ func (p *Ports) serveGrowing(stream peerpb.Peer_DeliverServer, r Request, room *
 	// The port may answer before it has all content.
 	for !ended(r.Growth) && len(sent) == 0 {
 		if err := in.receiveNext(stream, r.Growth); err != nil {
-			r.Growth.Break(fmt.Errorf("content from the other node: %w", err))
+			r.Growth.Break(fmt.Errorf("receive content from the sending node: %w", err))
 		}
 	}
 	err = <-sent
@@ -304,7 +309,7 @@ func receiveContent(stream peerpb.Peer_DeliverServer, m *Message, room *reservat
 		}
 		chunk := req.GetChunk()
 		if chunk == nil || int(chunk.GetPart()) >= len(parts) || chunk.GetPart() < 0 {
-			return errors.New("chunk of a part that was not announced")
+			return errors.New("received a chunk for an unknown part")
 		}
 		if err := parts[chunk.GetPart()].write(chunk.GetData()); err != nil {
 			return err
@@ -345,7 +350,7 @@ func newIncoming(i int, p *adapterpb.Part, room *reservation) (*incoming, error)
 
 func (in *incoming) write(data []byte) error {
 	if in.size += int64(len(data)); in.size > in.part.GetSize() {
-		return fmt.Errorf("more than the announced %d bytes", in.part.GetSize())
+		return fmt.Errorf("received more than the expected %d bytes", in.part.GetSize())
 	}
 	in.sum.Write(data)
 	if in.file == nil {
@@ -360,9 +365,9 @@ func (in *incoming) write(data []byte) error {
 func (in *incoming) check() error {
 	switch {
 	case in.size != in.part.GetSize():
-		return fmt.Errorf("%d bytes, %d were announced", in.size, in.part.GetSize())
+		return fmt.Errorf("received %d bytes; expected %d", in.size, in.part.GetSize())
 	case string(in.sum.Sum(nil)) != string(in.part.GetSha256()):
-		return errors.New("checksum differs")
+		return errors.New("checksum mismatch")
 	}
 	return nil
 }

@@ -21,7 +21,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// otherNode serves Deliver with ports of its own.
+// otherNode serves Deliver with its own ports.
 type otherNode struct {
 	peerpb.UnimplementedPeerServer
 	ports *Ports
@@ -32,7 +32,7 @@ func (n *otherNode) Deliver(s peerpb.Peer_DeliverServer) error {
 	return n.ports.Serve(s, n.spool, func(*peerpb.DeliverRequest_Head) error { return nil })
 }
 
-// otherClient starts another node whose port "out" is the link's.
+// otherClient starts another node whose port "out" is served by the link.
 func otherClient(t *testing.T, link func(*Ports) Link) peerpb.PeerClient {
 	t.Helper()
 	spool, err := OpenSpool(t.TempDir(), 1<<30)
@@ -65,16 +65,16 @@ func otherClient(t *testing.T, link func(*Ports) Link) peerpb.PeerClient {
 	return peerpb.NewPeerClient(conn)
 }
 
-// diligent is a handler that reads what grows and confirms the whole.
+// streamingHandler is a handler that reads growing content and confirms it once it is complete.
 type diligent struct {
 	ports *Ports
-	// refuse answers at the first growth.
+	// refuse makes it reply at the first growth report.
 	refuse *adapterpb.Error
 
 	mu      sync.Mutex
 	path    string
 	content string
-	first   int64 // what could be read when it heard of growth first
+	first   int64 // bytes available at the first growth report
 }
 
 func (l *diligent) Done() <-chan struct{} { return nil }
@@ -109,20 +109,20 @@ func (l *diligent) Send(_ context.Context, m *adapterpb.ToAdapter) error {
 	return nil
 }
 
-func TestWhatIsBeingReadIsSentByAnotherNode(t *testing.T) {
+func TestStreamingThroughRemotePort(t *testing.T) {
 	content := strings.Repeat("0123456789abcdef", 1<<16) // 1 MiB
 	sum := sha256.Sum256([]byte(content))
 	for _, c := range []struct {
 		name   string
 		end    func(*growing.Content)
 		refuse *adapterpb.Error
-		want   string // in the error; empty: none
+		want   string // expected in the error; empty for success
 	}{
 		{"whole", func(g *growing.Content) { complete(g, []*adapterpb.Part{{Size: int64(len(content)), Sha256: sum[:]}}) }, nil, ""},
-		{"breaks off", func(g *growing.Content) { g.Break(errors.New("the source is gone")) }, nil, "content from the other node"},
+		{"breaks off", func(g *growing.Content) { g.Break(errors.New("the source is gone")) }, nil, "content from the sending node"},
 		{"damaged", func(g *growing.Content) {
 			complete(g, []*adapterpb.Part{{Size: int64(len(content)), Sha256: []byte("other")}})
-		}, nil, "checksum differs"},
+		}, nil, "checksum mismatch"},
 		{"refused at once", func(g *growing.Content) {
 			complete(g, []*adapterpb.Part{{Size: int64(len(content)), Sha256: sum[:]}})
 		}, &adapterpb.Error{Kind: adapterpb.Error_PERMANENT, Text: "no such name"}, "no such name"},

@@ -9,7 +9,8 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// doubtScenario has the item "a" suspended in doubt, at a port that can never tell what arrived.
+// doubtScenario has the item "a" suspended in doubt, at a port whose probes are always
+// inconclusive.
 type doubtScenario struct {
 	*world
 	e *Exchange
@@ -46,7 +47,8 @@ func (c *doubtScenario) takeOver() {
 
 func (c *doubtScenario) resume() { c.order(c.e, pb.OrderItems_RESUME, "", "a") }
 
-// expect lets all retries pass. The item must then be delivered or suspended, after so many sends.
+// expect waits out all retries, and then checks the number of sends and whether the item was
+// delivered or suspended.
 func (c *doubtScenario) expect(sends int, delivered bool) {
 	c.t.Helper()
 	c.s.list()
@@ -60,7 +62,7 @@ func (c *doubtScenario) expect(sends int, delivered bool) {
 	}
 }
 
-func TestResumeSendsAMessageInDoubt(t *testing.T) {
+func TestResumeSendsMessageInDoubt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newDoubtScenario(t)
 		c.takeOver() // the resume need not reach the owner that suspended
@@ -69,7 +71,7 @@ func TestResumeSendsAMessageInDoubt(t *testing.T) {
 	})
 }
 
-func TestResumeOutlastsAnOutageOfThePort(t *testing.T) {
+func TestResumeSurvivesPortOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newDoubtScenario(t, Unreachable("down"), Unreachable("down"))
 		c.resume()
@@ -77,7 +79,7 @@ func TestResumeOutlastsAnOutageOfThePort(t *testing.T) {
 	})
 }
 
-func TestNewDoubtAfterAResumeSuspendsAgain(t *testing.T) {
+func TestNewDoubtAfterResumeSuspendsAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newDoubtScenario(t, errBroken)
 		c.resume()
@@ -87,7 +89,7 @@ func TestNewDoubtAfterAResumeSuspendsAgain(t *testing.T) {
 	})
 }
 
-func TestSuccessorDoesNotReuseAResume(t *testing.T) {
+func TestSuccessorDoesNotReuseResume(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newDoubtScenario(t, errBroken)
 		c.resume()
@@ -100,8 +102,8 @@ func TestSuccessorDoesNotReuseAResume(t *testing.T) {
 	})
 }
 
-// A replica that lags may still show a resume that this owner has used up.
-func TestAStaleResumePermitsNothing(t *testing.T) {
+// A lagging replica may still show a resume that this owner has already used.
+func TestStaleResumePermitsNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newDoubtScenario(t, errBroken)
 		c.resume()
@@ -115,7 +117,7 @@ func TestAStaleResumePermitsNothing(t *testing.T) {
 	})
 }
 
-func TestAResumeOutlastsAChangeOfOwner(t *testing.T) {
+func TestResumeSurvivesFailover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newDoubtScenario(t)
 		c.orderUnheard(pb.OrderItems_RESUME, "", "a")

@@ -10,17 +10,18 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// adoptPause is the time between listings while items that count as delivered are not yet stable.
+// adoptPause is the delay between listings while waiting for items to become stable enough to
+// adopt.
 const adoptPause = time.Second
 
-// intakeHolds has the reasons why a location may not pick up items.
+// intakeHolds tracks the reasons why a location may not pick up items.
 type intakeHolds struct {
 	*receiver
 	stopped  bool   // by an operator
 	heldFor  string // see Exchange.Hold
 	restored string // see Exchange.SetRestored
 	adopted  bool   // Adopt has been called
-	// listed has the items of the listing in progress while restored is set.
+	// listed collects the items of the listing in progress while restored is set.
 	listed []sourceItem
 	// watchers each receive the next complete listing.
 	watchers map[chan []sourceItem]struct{}
@@ -31,8 +32,8 @@ func (h *intakeHolds) reasonLocked() string {
 	return cmp.Or(h.restored, h.heldFor, h.kept.unavailable())
 }
 
-// SetRestored stops a location from taking up items after a backup was restored. The status shows the
-// reason; an empty reason lets the location continue.
+// SetRestored stops a location from picking up items after a restore from backup, and shows the
+// reason in its status. An empty reason releases the hold.
 func (e *Exchange) SetRestored(location, reason string) {
 	r := e.receivers.get(location)
 	if r == nil {
@@ -44,8 +45,8 @@ func (e *Exchange) SetRestored(location, reason string) {
 	r.schedule.nudge()
 }
 
-// Adopt marks everything that a location's source has now as delivered, and calls done when that is
-// committed. The location must be stopped by SetRestored. Only the first call has an effect.
+// Adopt marks every item currently at a location's source as delivered, and calls done once that
+// is committed. The location must be held by SetRestored. Only the first call has an effect.
 func (e *Exchange) Adopt(location string, done func(context.Context)) {
 	r := e.receivers.get(location)
 	if r == nil {
@@ -64,10 +65,11 @@ func (e *Exchange) Adopt(location string, done func(context.Context)) {
 	})
 }
 
-// adopt returns false if ctx ends, or the location is released, before everything is committed.
+// adopt returns false if ctx is done or the location is released before everything is committed.
 //
-// The first listing decides which items count. Those that are not yet stable are adopted when they
-// are. An item that gets another key meanwhile is still being written, so it is new.
+// The first listing determines which items are adopted. Unstable items are adopted once they
+// become stable. An item whose key changes in the meantime is still being written, so it counts
+// as new.
 func (h *intakeHolds) adopt(ctx context.Context) bool {
 	items, err := h.survey(ctx)
 	if err != nil {
@@ -94,7 +96,7 @@ func (h *intakeHolds) adopt(ctx context.Context) bool {
 	}
 }
 
-// adoptions returns the changes for the items that count, and whether some have to wait.
+// adoptions returns the changes for the items being adopted, and whether some are still unstable.
 func (h *intakeHolds) adoptions(items []sourceItem, counts map[string]bool) (changes []*pb.FateChange, unstable bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -112,8 +114,8 @@ func (h *intakeHolds) adoptions(items []sourceItem, counts map[string]bool) (cha
 	return changes, unstable
 }
 
-// undecidedLocked returns the items that a release decides about: the listed ones that the ledger
-// does not know, and all that were in flight at the time of the backup.
+// undecidedLocked returns the items affected by a release: listed items that the ledger does not
+// know, and all items that were in flight when the backup was taken.
 func (h *intakeHolds) undecidedLocked(items []sourceItem) (undecided []sourceItem) {
 	inFlight := map[string]bool{}
 	for key, k := range h.fates.byKey {

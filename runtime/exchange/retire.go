@@ -7,20 +7,20 @@ import (
 	"time"
 )
 
-// finishWithin is how long a port that retires waits for a message that it has staged to be
-// published and released. That takes two commits, unless the message's owner is gone.
+// stagedFinishTimeout is how long a retiring port waits for a staged message to be published and
+// released. That takes two commits, unless the message's owner has failed.
 const finishWithin = 5 * time.Second
 
 // stagedHere is a message that a port on this node has staged or is staging.
 type stagedHere struct {
 	port  *port
-	until time.Time // zero: it is being staged
+	until time.Time // zero while it is being staged
 }
 
-// Retire removes the named ports of a handler, or all its ports if none is named, and returns when
-// their calls have been answered or ctx has ended. Sends that have not reached the handler fail
-// without effect, and staged messages are finished first, because the next handler may have another
-// destination. So stopping the handler afterwards leaves no message in doubt.
+// Retire removes the named ports of a handler, or all of its ports if none is named. It blocks
+// until their calls have completed or ctx is done. Sends that have not reached the handler fail
+// without effect. Staged messages are finished first, because the next handler may have a
+// different destination. Stopping the handler afterward therefore leaves no message in doubt.
 func (p *Ports) Retire(ctx context.Context, link Link, names ...string) {
 	p.mu.Lock()
 	retiring := slices.DeleteFunc(slices.AppendSeq(slices.Clone(p.superseded), maps.Values(p.byName)), func(port *port) bool { return !port.is(link, names) })
@@ -70,8 +70,8 @@ func (p *Ports) forgetAbandonedLocked() {
 	maps.DeleteFunc(p.staged, func(_ messageAtPort, s stagedHere) bool { return !s.until.IsZero() && now.After(s.until) })
 }
 
-// beginStaging must come before the request is admitted, so that Retire either waits for the
-// message or refuses it.
+// beginStaging must be called before the request is admitted, so that Retire either waits for
+// the message or rejects it.
 func (p *Ports) beginStaging(port *port, r *Request) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -81,7 +81,7 @@ func (p *Ports) beginStaging(port *port, r *Request) {
 	p.staged[messageAtPort{r.Port, r.Message.GetId()}] = stagedHere{port: port}
 }
 
-// noteStagingStep notes the end of a request about a staged message.
+// noteStagingStep records that a request for a staged message has completed.
 func (p *Ports) noteStagingStep(r *Request, err error) {
 	key := messageAtPort{r.Port, r.Message.GetId()}
 	p.mu.Lock()

@@ -29,7 +29,7 @@ func (l *mute) confirm(p *Ports) {
 	p.Handle(l, &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Sent{Sent: &adapterpb.Sent{Call: l.last.GetSend().GetCall()}}})
 }
 
-func TestRetireWaitsForSendsInProgressAndRefusesTheOthers(t *testing.T) {
+func TestRetireWaitsForInFlightSendsAndRejectsOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, l, results := startCalls(t, nil)
 		retired := make(chan struct{})
@@ -52,7 +52,7 @@ func TestRetireWaitsForSendsInProgressAndRefusesTheOthers(t *testing.T) {
 	})
 }
 
-func TestAWithdrawalEndsOnlyTheSendsThatWait(t *testing.T) {
+func TestWithdrawalCancelsOnlyWaitingSends(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		withdraw := make(chan struct{})
 		p, l, results := startCalls(t, withdraw)
@@ -80,7 +80,7 @@ func (l stagingLink) Send(_ context.Context, m *adapterpb.ToAdapter) error {
 	return nil
 }
 
-func TestARetiringPortFinishesItsStagedMessages(t *testing.T) {
+func TestRetiringPortFinishesStagedMessages(t *testing.T) {
 	for name, c := range map[string]struct {
 		rest []Op
 		took time.Duration

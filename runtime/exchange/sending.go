@@ -13,29 +13,30 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// portSend sends one message through one port, with retries. try has the steps of an attempt.
+// portSend sends one message through one port, with retries. See try for the steps of an attempt.
 type portSend struct {
 	f      *fanOut
 	port   string
 	m      *Message
-	stream *stream // nil: m is complete
+	stream *stream // nil if m is complete
 
-	// tracked means that the ledger records the progress, and state is what it has.
+	// tracked means that the ledger records this send's progress, and state is the recorded value.
 	tracked bool
 	state   pb.Progress_State
-	// receipt identifies the staged message; empty: none is staged.
+	// receipt identifies the staged message. It is empty if nothing is staged.
 	receipt  string
 	stagedAt uint64 // the destination that issued the receipt
 	doubt    doubt
 	// tried means that an earlier attempt may have left something at the destination.
 	tried bool
-	// claim means that m is a claim, which stands for the content.
+	// claim means that m is a claim rather than the content itself.
 	claim bool
 	// last is the answer that confirmed the arrival.
 	last Reply
 }
 
-// newSend continues from the progress in the item's fate. inDoubt applies if there is none.
+// newSend resumes from the progress recorded in the item's fate. inDoubt applies if none is
+// recorded.
 func (f *fanOut) newSend(port string, m *Message, stream *stream, inDoubt bool) *portSend {
 	fate := f.fate.current()
 	p := fate.ProgressAt(port)
@@ -95,7 +96,7 @@ func (s *portSend) retry(ctx context.Context) error {
 	for failed := 0; ; {
 		port := s.f.r.e.sendPorts.get(s.port)
 		if port == nil {
-			return &suspension{reason: fmt.Sprintf("send port %q is not deployed any more", s.port)}
+			return &suspension{reason: fmt.Sprintf("send port %q is no longer deployed", s.port)}
 		}
 		early, changed := s.stream != nil, port.changes()
 		err := s.attempt(ctx, port)
@@ -114,8 +115,8 @@ func (s *portSend) retry(ctx context.Context) error {
 		case errors.Is(err, errOutage):
 			return s.giveUp(ctx, fmt.Sprintf("unreachable for longer than backup_after (%v)", port.policy.Load().BackupAfter))
 		case early && kindOf(err) != adapterpb.Error_PERMANENT:
-			s.f.log().Info("a send that began while the item was being read has failed", "port", s.port, "error", err)
-			continue // the source may be to blame, so the attempt does not count
+			s.f.log().Info("send failed while the item was still being read", "port", s.port, "error", err)
+			continue // the source may be at fault, so the attempt does not count
 		}
 		port.failed(err)
 		next := port.policy.Load().afterFailure(err, errors.Is(err, ErrInterrupted), failed)
@@ -130,13 +131,13 @@ func (s *portSend) retry(ctx context.Context) error {
 			return errHalted
 		}
 		if changed != port.changes() {
-			failed = 0 // the attempts were made with other settings
+			failed = 0 // the earlier attempts used different settings
 		}
 	}
 }
 
-// pause waits for the next attempt, while other items may take this delivery's place. The
-// wait ends early with changed. It returns false if the delivery must end.
+// pause waits for the next attempt, and frees this delivery's slot for other items in the
+// meantime. It returns early when changed is closed. It returns false if the delivery must end.
 func (s *portSend) pause(ctx context.Context, port *sendPort, wait time.Duration, changed <-chan struct{}) bool {
 	port.retrying.Add(1)
 	defer port.retrying.Add(-1)
@@ -172,8 +173,9 @@ func (s *portSend) attempt(ctx context.Context, port *sendPort) error {
 	return err
 }
 
-// try has the steps of one attempt: publish what is staged, find out what became of earlier
-// attempts, then stage and publish, or send in one step if the port cannot stage.
+// try performs one attempt. It publishes anything already staged, resolves the outcome of
+// earlier attempts, and then stages and publishes, or sends in one step if the port cannot
+// stage.
 func (s *portSend) try(ctx context.Context) error {
 	s.f.at(StepSending)
 	if arrived, err := s.leaveFormerDestination(ctx); arrived || err != nil {
@@ -217,8 +219,8 @@ func (s *portSend) sendDirectly(ctx context.Context) (err error) {
 	return err
 }
 
-// write passes the message to the port. If it is too large and the port has a claim check, the
-// error is a suspension that says so.
+// write passes the message to the port. It returns errTooLarge if the message is too large and
+// the port has a claim check.
 func (s *portSend) write(ctx context.Context, op Op) (Reply, error) {
 	check := s.f.r.e.sendPorts.policy(s.port).ClaimCheck
 	if s.claim {
@@ -233,7 +235,7 @@ func (s *portSend) write(ctx context.Context, op Op) (Reply, error) {
 	}
 	reply, err := s.f.call(ctx, r)
 	if refusal := (*sizeError)(nil); check != nil && errors.As(err, &refusal) {
-		s.f.log().Info("message is too large for the port: its content goes through another one", "port", s.port, "through", check.Port, "error", err)
+		s.f.log().Info("message is too large for the port; using the claim check", "port", s.port, "through", check.Port, "error", err)
 		if port := s.f.r.e.sendPorts.get(s.port); port != nil {
 			port.largest.Store(max(refusal.largest, 0))
 		}
@@ -242,7 +244,7 @@ func (s *portSend) write(ctx context.Context, op Op) (Reply, error) {
 	return reply, err
 }
 
-// outgoing returns the message with what the port must know about earlier attempts.
+// outgoing returns the message, flagged with what the port needs to know about earlier attempts.
 func (s *portSend) outgoing() *Message {
 	if !s.tried {
 		return s.m
@@ -270,7 +272,7 @@ func (s *portSend) record(ctx context.Context, state pb.Progress_State, receipt 
 	return nil
 }
 
-// reportArrival reports what was unusual about the arrival.
+// reportArrival reports an inferred delivery or an overwritten file.
 func (s *portSend) reportArrival(ctx context.Context) error {
 	if s.last.Inferred {
 		text := "delivery inferred from the marker: the message was published, and a consumer has already taken it"
@@ -285,7 +287,8 @@ func (s *portSend) reportArrival(ctx context.Context) error {
 }
 
 // giveUp ends the attempts at this port. It returns nil if an attempt turns out to have arrived.
-// The backup port only gets a message in doubt after a last probe, or it could arrive at both.
+// A message in doubt is probed one last time before it goes to the backup port; otherwise it
+// could arrive at both.
 func (s *portSend) giveUp(ctx context.Context, reason string) error {
 	policy := s.f.r.e.sendPorts.policy(s.port)
 	arrived := s.abort(ctx)
@@ -299,10 +302,10 @@ func (s *portSend) giveUp(ctx context.Context, reason string) error {
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case arrived:
-		s.f.addEvent(Event{Kind: "sent", Port: s.port, Text: "an attempt that seemed to fail has arrived"})
+		s.f.addEvent(Event{Kind: "sent", Port: s.port, Text: "an attempt that appeared to fail did arrive"})
 		return nil
 	case s.mayHaveArrived() && policy.Backup != "" && s.doubt.suspends(policy):
-		given.reason += "; the message may have arrived, the adapter cannot tell, and in_doubt is suspend"
+		given.reason += "; the message may have arrived, but the adapter cannot confirm it, and in_doubt is suspend"
 		given.final = true
 	}
 	return given

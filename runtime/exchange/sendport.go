@@ -10,19 +10,20 @@ import (
 type PortState struct {
 	Name, LastError string
 	Sent            uint64
-	// PossibleDuplicates counts the messages that were sent although the port may have had them.
+	// PossibleDuplicates counts the messages that were resent although they may already have
+	// arrived.
 	PossibleDuplicates uint64
-	// Retrying is the number of messages that wait for their next attempt, or for the port.
+	// Retrying is the number of messages waiting for a retry or for the port.
 	Retrying int
 	// Down means that the port is unreachable. Nothing is sent until RetryAt, and then a single
 	// message as a trial.
 	Down               bool
 	DownSince, RetryAt time.Time
-	// Shut is why nothing is sent although the port may be up.
+	// Shut is the reason why sending is paused, or "".
 	Shut string
 }
 
-// sendPorts has the deployed send ports, as an exchange sees them. Safe for concurrent use.
+// sendPorts is an exchange's view of the deployed send ports. Safe for concurrent use.
 type sendPorts struct {
 	updating sync.Mutex
 	byName   atomic.Pointer[map[string]*sendPort] // replaced and never modified
@@ -88,14 +89,14 @@ func (s *sendPorts) states() (all []PortState) {
 	return all
 }
 
-// sendPort has the policy, the circuit breaker and the counters of one send port.
+// sendPort holds the policy, circuit breaker and counters of one send port.
 type sendPort struct {
 	policy             atomic.Pointer[PortPolicy]
 	breaker            *breaker
 	sent               atomic.Uint64
 	retrying           atomic.Int64
 	possibleDuplicates atomic.Uint64
-	// largest is the size of the largest message that the port accepts; 0: not known.
+	// largest is the maximum message size that the port accepts, or 0 if unknown.
 	largest atomic.Int64
 	// changed is closed and replaced when the port's settings have changed.
 	changed atomic.Pointer[chan struct{}]
@@ -125,7 +126,7 @@ func newSignal() *chan struct{} {
 // changes returns a channel that is closed by the next reset.
 func (p *sendPort) changes() <-chan struct{} { return *p.changed.Load() }
 
-// reset forgets what was learned under the port's earlier settings, and ends the waits for retries.
+// reset discards what was learned under the port's previous settings and ends the retry waits.
 func (p *sendPort) reset() {
 	p.largest.Store(0)
 	p.breaker.reset()
@@ -152,7 +153,8 @@ func (p *sendPort) shut(now time.Time) (why string, until time.Time) {
 	return "", time.Time{}
 }
 
-// backupAfter returns 0 while the port is shut, because an operator or the window wants messages to wait.
+// backupAfter returns 0 while the port is stopped or outside its window, because messages are
+// then meant to wait.
 func (p *sendPort) backupAfter() time.Duration {
 	policy := p.policy.Load()
 	if why, _ := p.shut(time.Now()); why != "" || policy.Backup == "" {

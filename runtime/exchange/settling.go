@@ -10,12 +10,12 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// errDeferred means that the source settles the item together with others. The next listing has it
-// again.
+// errDeferred means that the source will settle the item in a later batch. The item appears in
+// the next listing again.
 var errDeferred = fmt.Errorf("removal deferred: %w", errEnded)
 
-// settle makes the source remove the item, and commits that later. Nothing depends on that
-// commit: without it, the next owner finds the item missing, or settles it once more.
+// settle makes the source remove the item, and commits that asynchronously. Nothing depends on
+// that commit: without it, the next owner finds the item missing or settles it again.
 func (d *delivery) settle(ctx context.Context) error {
 	state := d.currentFate().GetState()
 	if state != pb.Fate_DELIVERED && state != pb.Fate_DISCARDED {
@@ -51,7 +51,7 @@ func (d *delivery) settle(ctx context.Context) error {
 	return nil
 }
 
-// noteSettled commits later that the source has removed the item.
+// noteSettled asynchronously commits that the source has removed the item.
 func (d *delivery) noteSettled(ctx context.Context) {
 	d.at(StepSettled)
 	d.addEvent(Event{Kind: "settled"})
@@ -85,7 +85,7 @@ func (d *delivery) settleRequest(v adapterpb.Verdict) *adapterpb.ToAdapter {
 	return &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Settle{Settle: settle}}
 }
 
-// settleError returns the error of the source's answer to a verdict.
+// settleError converts the error in the source's reply to a verdict.
 func settleError(e *adapterpb.Error) error {
 	switch {
 	case e == nil, e.GetKind() == adapterpb.Error_GONE:

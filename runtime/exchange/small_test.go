@@ -12,7 +12,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// offer hands over what is at the source with its content, as a broker does.
+// offer offers every item at the source with its content, as a broker does.
 func (s *source) offer() {
 	s.w.mu.Lock()
 	keys := slices.Sorted(maps.Keys(s.w.items))
@@ -22,12 +22,12 @@ func (s *source) offer() {
 	}
 }
 
-// sources are the ways in which small items come: offered with their content, or listed.
+// sources lists the ways in which small items arrive: offered with their content, or listed.
 var sources = map[string]func(*source){"a broker": (*source).offer, "a directory": (*source).list}
 
-// An owner is cut off before each of its effects and commits; the next one gets every item again
-// that the source has not been told to remove.
-func TestSmallItemsArriveOnceWhereverTheirOwnerIsCutOff(t *testing.T) {
+// The owner is cut off before each effect and commit. Its successor gets every item that the
+// source has not been told to remove.
+func TestSmallItemsArriveOnceAcrossFailovers(t *testing.T) {
 	for from, hand := range sources {
 		t.Run(from, func(t *testing.T) { testCutOff(t, hand) })
 	}
@@ -58,7 +58,7 @@ func testCutOff(t *testing.T, hand func(*source)) {
 	}
 }
 
-func TestASmallMessageThatFailsIsTriedAgain(t *testing.T) {
+func TestFailedSmallMessageIsRetried(t *testing.T) {
 	for from, hand := range sources {
 		t.Run(from, func(t *testing.T) { testGoesWrong(t, hand) })
 	}
@@ -127,7 +127,7 @@ func (s deafSource) Send(ctx context.Context, m *adapterpb.ToAdapter) error {
 	return s.source.Send(ctx, m)
 }
 
-func TestADeliveryDoesNotWaitForASourceThatHasEnded(t *testing.T) {
+func TestDeliveryDoesNotWaitForExitedSource(t *testing.T) {
 	for name, end := range map[string]func(*source){
 		"it ends":         (*source).end,
 		"it is not heard": func(*source) { time.Sleep(answerLimit + time.Minute) },
@@ -145,7 +145,7 @@ func TestADeliveryDoesNotWaitForASourceThatHasEnded(t *testing.T) {
 					t.Fatalf("fate %v, %d under way; want a delivered message that is still under way", w.fate("one"), locations[0].InFlight)
 				}
 				end(s)
-				s.end() // without an answer, the delivery gives the message back, and waits for that too
+				s.end() // without a reply, the delivery returns the message and waits for that reply too
 				calm()
 				if locations, _ := e.States(); locations[0].InFlight != 0 {
 					t.Errorf("%d deliveries wait for a handler that has ended", locations[0].InFlight)
@@ -161,8 +161,8 @@ func offerWithContent(key string) *adapterpb.FromAdapter {
 	return m
 }
 
-// A late answer to an earlier offer is no answer to the present one.
-func TestAStrayAnswerDoesNotSettleAMessage(t *testing.T) {
+// A late reply to an earlier offer must not count for the current one.
+func TestStrayReplyDoesNotSettleMessage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		w.latency = time.Second
@@ -178,7 +178,7 @@ func TestAStrayAnswerDoesNotSettleAMessage(t *testing.T) {
 	})
 }
 
-// slowSource answers requests for content when it is told to, also after the exchange's end.
+// slowSource replies to content requests only when told to, even after the exchange has stopped.
 type slowSource struct {
 	*source
 	asked chan string // keys
@@ -192,8 +192,8 @@ func (s slowSource) Send(ctx context.Context, m *adapterpb.ToAdapter) error {
 	return s.source.Send(ctx, m)
 }
 
-// A source that gives its items once has nothing left when its answer comes.
-func TestContentThatComesWhenTheExchangeEndsIsKept(t *testing.T) {
+// By the time its reply arrives, a read-once source no longer has the item.
+func TestContentArrivingDuringShutdownIsKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := givesOnce(t, true, "one", "three")
 		e, s := w.owner(map[string]PortPolicy{"out": {}})
@@ -219,9 +219,9 @@ func TestContentThatComesWhenTheExchangeEndsIsKept(t *testing.T) {
 	})
 }
 
-// An item whose content the source's handler has not sent before its end is read again by the next
-// handler.
-func TestAnItemIsReadByTheNextHandler(t *testing.T) {
+// If the source's handler exits before it sends an item's content, the next handler reads the
+// item again.
+func TestItemIsRereadByNextHandler(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one", "three")
 		e, s := w.owner(map[string]PortPolicy{"out": {}})

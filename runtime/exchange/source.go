@@ -9,14 +9,16 @@ import (
 )
 
 const (
-	// answerLimit bounds the wait for an adapter's answer. The SDK ends every call of an adapter
-	// within an hour, so a later answer is not to be expected.
+	// answerTimeout is how long to wait for an adapter's reply. The SDK ends every adapter call
+	// within an hour, so no reply is expected after that.
 	answerLimit = 70 * time.Minute
-	// lastAnswerLimit bounds the wait for a handler that still runs when the exchange ends.
+	// lastAnswerTimeout is how long to wait for a handler that is still running when the
+	// exchange stops.
 	lastAnswerLimit = time.Second
 )
 
-// sourceLink asks the source's handler about one item. The receiver passes the answers to reply.
+// sourceLink sends requests about one item to the source's handler. The receiver passes the
+// responses to reply.
 type sourceLink struct {
 	link    Link
 	replies chan *adapterpb.FromAdapter
@@ -26,7 +28,7 @@ func newSourceLink(link Link) sourceLink {
 	return sourceLink{link: link, replies: make(chan *adapterpb.FromAdapter, 4)}
 }
 
-// reply does not block.
+// reply passes a response to the waiting request. It does not block.
 func (s *sourceLink) reply(m *adapterpb.FromAdapter) {
 	select {
 	case s.replies <- m:
@@ -40,7 +42,7 @@ func (s *sourceLink) ask(ctx context.Context, m *adapterpb.ToAdapter) (*adapterp
 		<-s.replies // a late answer to an earlier delivery of the item
 	}
 	if err := s.link.Send(ctx, m); err != nil {
-		return nil, fmt.Errorf("source's handler: %w: %w", ErrInterrupted, err)
+		return nil, fmt.Errorf("source handler: %w: %w", ErrInterrupted, err)
 	}
 	return s.answer(ctx)
 }
@@ -52,17 +54,17 @@ func (s *sourceLink) answer(ctx context.Context) (*adapterpb.FromAdapter, error)
 	case reply := <-s.replies:
 		return reply, nil
 	case <-s.link.Done():
-		return s.lastAnswer(fmt.Errorf("source's handler ended: %w", ErrInterrupted))
+		return s.lastAnswer(fmt.Errorf("source handler exited: %w", ErrInterrupted))
 	case <-limit.C:
-		return nil, fmt.Errorf("source's handler has not answered for %v: %w", answerLimit, ErrInterrupted)
+		return nil, fmt.Errorf("source handler did not respond within %v: %w", answerLimit, ErrInterrupted)
 	case <-ctx.Done():
 		return s.lastAnswer(ctx.Err())
 	}
 }
 
-// lastAnswer returns an answer that arrived although the wait for it ended with err: the answer may
-// contain the only copy of an item that its source gives once. Handlers end before their
-// exchange, so there is rarely anything to wait for.
+// lastAnswer returns a reply that arrived even though the wait ended with err. The reply may
+// contain the only copy of a read-once item. Handlers stop before their exchange does, so there
+// is rarely anything to wait for.
 func (s *sourceLink) lastAnswer(err error) (*adapterpb.FromAdapter, error) {
 	limit := time.NewTimer(lastAnswerLimit)
 	defer limit.Stop()

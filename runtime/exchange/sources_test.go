@@ -11,9 +11,9 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// A message must come once to a port that is both a target and a backup, or the backup of
-// two ports that give up.
-func TestABackupGetsAMessageOnce(t *testing.T) {
+// A message must arrive only once at a port that is both a target and a backup, or that is the
+// backup of two failing ports.
+func TestBackupGetsMessageOnce(t *testing.T) {
 	for name, test := range map[string]struct {
 		to    []string
 		ports map[string]PortPolicy
@@ -44,9 +44,9 @@ func TestABackupGetsAMessageOnce(t *testing.T) {
 	}
 }
 
-// Items were delivered to a port for trying, which their source kept. Then the location
-// gets the real port, and removes what is delivered.
-func TestNothingLeavesItsSourceThatTodaysPortsHaveNotGot(t *testing.T) {
+// Items were delivered to a trial port and kept at their source. The location is then switched
+// to the real port and set to remove delivered items.
+func TestItemStaysAtSourceUntilCurrentPortsHaveIt(t *testing.T) {
 	for name, route := range map[string]bool{"by name": false, "by a route": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -71,7 +71,7 @@ func TestNothingLeavesItsSourceThatTodaysPortsHaveNotGot(t *testing.T) {
 				defer e.Close()
 				s.list()
 				calm()
-				if w.left() != 2 || w.fate("one") != pb.Fate_SUSPENDED || !strings.Contains(w.reason("one"), "real of today has not got it") {
+				if w.left() != 2 || w.fate("one") != pb.Fate_SUSPENDED || !strings.Contains(w.reason("one"), "but not to real in the current one") {
 					t.Fatalf("%d items left, fate %v: %s; want both held", w.left(), w.fate("one"), w.reason("one"))
 				}
 				w.order(e, pb.OrderItems_RESUME, "", "one")
@@ -86,8 +86,8 @@ func TestNothingLeavesItsSourceThatTodaysPortsHaveNotGot(t *testing.T) {
 	}
 }
 
-// A message waits for a port that gets another name: resumed, it goes to that one.
-func TestAMessageForAPortThatIsGoneGoesToThoseOfToday(t *testing.T) {
+// A message is waiting for a port that gets renamed. When resumed, it goes to the new name.
+func TestMessageForRemovedPortGoesToCurrentPorts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		w.location = func(l *Location) { l.Ports = []string{"both", "old"} }
@@ -108,7 +108,7 @@ func TestAMessageForAPortThatIsGoneGoesToThoseOfToday(t *testing.T) {
 		defer e.Close()
 		s.list()
 		calm()
-		if got := w.reason("one"); !strings.Contains(got, "resume sends it to new of today") {
+		if got := w.reason("one"); !strings.Contains(got, "resuming sends it to new in the current deployment") {
 			t.Fatalf("fate %v: %s; want it suspended, with the port of today", w.fate("one"), got)
 		}
 		w.order(e, pb.OrderItems_RESUME, "", "one")
@@ -120,8 +120,8 @@ func TestAMessageForAPortThatIsGoneGoesToThoseOfToday(t *testing.T) {
 	})
 }
 
-// A partner tidies up while somebody is to decide about a message.
-func TestASuspendedItemWhoseContentGoesStaysUntilItIsDiscarded(t *testing.T) {
+// A partner deletes the item while it is suspended.
+func TestSuspendedItemWithMissingContentStaysUntilDiscarded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		w.refused("out")
@@ -155,8 +155,8 @@ func TestASuspendedItemWhoseContentGoesStaysUntilItIsDiscarded(t *testing.T) {
 	})
 }
 
-// All items of a source that keeps them get new identities at once.
-func TestItemsThatComeBackUnderOtherIdentitiesAreNotSentAgain(t *testing.T) {
+// All kept items at a source get new keys at once.
+func TestItemsReappearingUnderNewKeysAreNotResent(t *testing.T) {
 	const items = 40
 	for name, test := range map[string]struct {
 		content string // of the items that replace the known ones
@@ -196,9 +196,9 @@ func TestItemsThatComeBackUnderOtherIdentitiesAreNotSentAgain(t *testing.T) {
 	}
 }
 
-// Other settings leave out items that are at the source all the same. When the settings
-// are taken back, the items are known.
-func TestItemsThatNewSettingsLeaveOutAreRemembered(t *testing.T) {
+// New settings exclude items that are still at the source. When the settings are rolled back,
+// the items are still known.
+func TestItemsExcludedByNewSettingsAreRemembered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		w.kept = true
@@ -225,8 +225,8 @@ func TestItemsThatNewSettingsLeaveOutAreRemembered(t *testing.T) {
 	})
 }
 
-// The owner need not start anew to learn that the settings of before cannot come back.
-func TestItemsThatNewSettingsLeaveOutEndWithTheSettingsOfBefore(t *testing.T) {
+// The owner learns without a restart that the old settings can no longer be restored.
+func TestExcludedItemsAreForgottenWithOldSettings(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		w.kept = true
@@ -257,9 +257,9 @@ func TestItemsThatNewSettingsLeaveOutEndWithTheSettingsOfBefore(t *testing.T) {
 	})
 }
 
-// An item was under way when its owner died, and the settings of today leave it out: the
-// reason must not say that it is gone.
-func TestAnItemUnderWayThatNewSettingsLeaveOutIsAskedAbout(t *testing.T) {
+// An item was in flight when its owner died, and the current settings exclude it. The suspension
+// reason must not claim that it is gone.
+func TestInFlightItemExcludedByNewSettingsIsSuspended(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		w.fail = func(string, *Message) error { return Unreachable("down") }
@@ -300,8 +300,8 @@ func (s *source) reports(state adapterpb.EndpointState_State) {
 	}}})
 }
 
-// A broker that is out of reach cannot have offered what it holds.
-func TestAnItemIsRememberedWhileItsBrokerIsAway(t *testing.T) {
+// An unreachable broker cannot have redelivered the messages that it holds.
+func TestItemIsRememberedWhileBrokerIsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		e, s := w.owner(map[string]PortPolicy{"out": {}})
@@ -322,8 +322,9 @@ func TestAnItemIsRememberedWhileItsBrokerIsAway(t *testing.T) {
 	})
 }
 
-// A broker that crashes forgets acknowledgements that it has confirmed: RabbitMQ writes them later.
-func TestASettledItemIsRememberedUntilItsBrokerIsBack(t *testing.T) {
+// A broker that crashes can lose acknowledgments that it has confirmed, because RabbitMQ writes
+// them lazily.
+func TestSettledItemIsRememberedUntilBrokerReturns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		e, s := w.owner(map[string]PortPolicy{"out": {}})
@@ -348,8 +349,8 @@ func TestASettledItemIsRememberedUntilItsBrokerIsBack(t *testing.T) {
 	})
 }
 
-// What is done with leaves nothing in the ledger, however often the source is listed.
-func TestTheFateOfASettledItemEnds(t *testing.T) {
+// A finished item leaves nothing in the ledger, however often the source is listed.
+func TestSettledFateExpires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one", "two")
 		e, s := w.owner(map[string]PortPolicy{"out": {}})
@@ -364,14 +365,14 @@ func TestTheFateOfASettledItemEnds(t *testing.T) {
 	})
 }
 
-func TestNothingIsTakenFromALocationThatIsHeld(t *testing.T) {
+func TestHeldLocationPicksUpNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		e, s := w.owner(map[string]PortPolicy{"out": {}})
 		defer e.Close()
 		e.Hold("in", "another server")
 		calm()
-		s.list() // it was on its way
+		s.list() // a listing that was already in progress
 		calm()
 		locations, _ := e.States()
 		if got := locations[0]; len(w.arrivals("out")) != 0 || got.State != "stopped" || got.LastError != "another server" {

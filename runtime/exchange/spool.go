@@ -8,9 +8,9 @@ import (
 	"sync"
 )
 
-// Spool is the directory for large content on its way, with a budget in bytes. It belongs to
-// this node's process alone, and is emptied at the start, because its content is still at the
-// source. Safe for concurrent use.
+// Spool is a size-limited directory for large content in transit. Only this process uses it. It
+// is emptied at startup, which is safe because the content is still at the source. Safe for
+// concurrent use.
 type Spool struct {
 	dir    string
 	budget int64
@@ -21,11 +21,11 @@ type Spool struct {
 	next  uint64
 }
 
-// lostAndFound belongs to the file system that is mounted on the spool's directory.
+// lostAndFound belongs to the file system, if one is mounted on the spool directory.
 const lostAndFound = "lost+found"
 
-// OpenSpool empties the directory and returns the spool. The directory itself stays: a
-// file system may be mounted on it.
+// OpenSpool empties the directory and returns the spool. It keeps the directory itself, which
+// may be a mount point.
 func OpenSpool(dir string, budget int64) (*Spool, error) {
 	if info, err := os.Lstat(dir); err == nil && info.Mode().IsRegular() {
 		if err := os.Remove(dir); err != nil {
@@ -33,7 +33,7 @@ func OpenSpool(dir string, budget int64) (*Spool, error) {
 		}
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, fmt.Errorf("make the spool: %w", err)
+		return nil, fmt.Errorf("create the spool: %w", err)
 	}
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -50,7 +50,7 @@ func OpenSpool(dir string, budget int64) (*Spool, error) {
 	return &Spool{dir: dir, budget: budget, freed: make(chan struct{})}, nil
 }
 
-// reservation is space in the spool for one message, with a directory of its own.
+// reservation is spool space for one message, with its own directory.
 type reservation struct {
 	s    *Spool
 	dir  string
@@ -59,8 +59,8 @@ type reservation struct {
 	once sync.Once
 }
 
-// reserve waits until size bytes are free. A message that is larger than the budget waits for
-// the whole spool. waiting is called once if the space is not free at once.
+// reserve waits until size bytes are free. A message larger than the budget waits for the whole
+// spool. waiting is called once if the space is not immediately available.
 func (s *Spool) reserve(ctx context.Context, size int64, waiting func()) (*reservation, error) {
 	size = min(max(size, 0), s.budget)
 	for waited := false; ; waited = true {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// A spool may be a mount of its own, which cannot be removed: it is emptied.
+// The spool may be a mount point, which cannot be removed, so it must be emptied in place.
 func TestSpoolIsEmptiedAndNotReplaced(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "spool")
 	for _, left := range []string{"1/part", "lost+found/part"} {
@@ -14,7 +14,7 @@ func TestSpoolIsEmptiedAndNotReplaced(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	// Open, it keeps its inode number from being given to another.
+	// Holding the directory open prevents its inode number from being reused.
 	open, err := os.Open(dir)
 	if err != nil {
 		t.Fatal(err)

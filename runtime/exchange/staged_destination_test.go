@@ -20,7 +20,7 @@ func (p repointedAfterStaging) Call(ctx context.Context, t ownership.Tenure, r R
 	return reply, err
 }
 
-func TestAStagedMessageCountsForTheDestinationThatStagedIt(t *testing.T) {
+func TestStagedMessageCountsForStagingDestination(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		before, now := ledger.Destination{ID: 1}, ledger.Destination{ID: 2}
 		w := newStagingWorld(t, "one")

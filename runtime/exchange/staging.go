@@ -15,26 +15,26 @@ import (
 //
 //	UNSENT ── stage ── commit STAGED(receipt) ── publish ── commit Delivered ── release
 //
-// Only a committed receipt is published, and a receipt can be published only once. So an owner that
-// finds UNSENT stages again without doubt, and one that finds STAGED publishes that receipt.
-// docs/guarantees.md has the safety argument.
+// Only a committed receipt is published, and a receipt can be published only once. So an owner
+// that finds UNSENT can safely stage again, and one that finds STAGED publishes that receipt.
+// The full safety argument is in docs/guarantees.md.
 
 const (
 	// maxReceipt is the protocol's limit for a receipt, in bytes.
 	maxReceipt = 2048
-	// cleanUpLimit bounds the attempts to abort or release one receipt. Giving up leaves temporary
-	// files at the destination, and has no other effect.
+	// cleanUpTimeout limits the time spent aborting or releasing one receipt. Giving up only
+	// leaves temporary files at the destination.
 	cleanUpLimit = 10 * time.Second
 	cleanUpAgain = 200 * time.Millisecond
 )
 
-// errStagedLost means that a staged message is gone, and the port cannot tell why.
+// errStagedLost means that a staged message is gone, and the port cannot determine why.
 var errStagedLost = errors.New("staged message not found; the port cannot determine whether it was published")
 
 // stage stores the message at the destination, and commits the receipt.
 func (s *portSend) stage(ctx context.Context) error {
-	// The doubt is decided by now. Commit that first, because staging removes the remains of
-	// earlier attempts, by which a probe could tell.
+	// Any doubt is resolved by now. Commit that first, because staging removes the traces of
+	// earlier attempts that a probe relies on.
 	if s.doubt.open {
 		if err := s.record(ctx, pb.Progress_UNSENT, ""); err != nil {
 			return err
@@ -81,8 +81,8 @@ func (s *portSend) publish(ctx context.Context) error {
 	return errStagedLost
 }
 
-// leaveFormerDestination gives up the receipt if the port has another destination by now. It reports
-// whether the message turns out to have been published before that.
+// leaveFormerDestination abandons the receipt if the port's destination has changed since
+// staging. It reports whether the message turns out to have been published already.
 func (s *portSend) leaveFormerDestination(ctx context.Context) (arrived bool, err error) {
 	if s.receipt == "" || s.stagedAt == 0 || s.stagedAt == s.f.r.e.sendPorts.policy(s.port).Destination.ID {
 		return false, nil
@@ -91,14 +91,14 @@ func (s *portSend) leaveFormerDestination(ctx context.Context) (arrived bool, er
 	if s.abort(ctx) {
 		return true, nil
 	}
-	// Another server does not know the receipt, which is no reason for new doubt.
+	// A different server does not recognize the receipt, but that is no reason for new doubt.
 	s.receipt, s.doubt.open = "", s.doubt.open && inDoubt
 	return false, s.recordDoubt(ctx)
 }
 
-// abort removes the staged message, if there is one, and reports whether it turns out to have been
-// published. The caller commits what follows. Until then the ledger has a receipt whose evidence
-// is gone, which a successor treats as doubt.
+// abort removes the staged message, if any, and reports whether it turns out to have been
+// published. The caller commits the outcome. Until then the ledger holds a receipt whose
+// evidence is gone, which the next owner treats as in doubt.
 func (s *portSend) abort(ctx context.Context) (arrived bool) {
 	if s.receipt == "" {
 		return false
@@ -110,7 +110,7 @@ func (s *portSend) abort(ctx context.Context) (arrived bool) {
 	case err != nil && s.doubt.open:
 		return false // the receipt is the only way to find out later
 	case err != nil:
-		s.f.log().Warn("a staged message could not be removed from the destination", "port", s.port, "error", err)
+		s.f.log().Warn("cannot remove staged message from the destination", "port", s.port, "error", err)
 	case reply.Arrival == adapterpb.Arrival_ARRIVAL_ARRIVED && s.doubt.open:
 		s.last = reply
 		return true
@@ -123,7 +123,7 @@ func (s *portSend) abort(ctx context.Context) (arrived bool) {
 	return false
 }
 
-// releaseAll cleans up the receipts that are left when no port needs the message any more.
+// releaseAll cleans up the remaining receipts once no port needs the message.
 func (f *fanOut) releaseAll(ctx context.Context) error {
 	for _, p := range f.fate.current().GetProgress() {
 		if err := f.release(ctx, p.GetPort()); err != nil {
@@ -133,8 +133,8 @@ func (f *fanOut) releaseAll(ctx context.Context) error {
 	return nil
 }
 
-// release cleans up the receipt of a port that is no longer pending: the evidence of a published
-// message, or a staged one that is not wanted any more.
+// release cleans up the receipt of a port that is no longer pending. It removes either the
+// evidence of a published message or a staged message that is no longer needed.
 func (f *fanOut) release(ctx context.Context, port string) error {
 	fate := f.fate.current()
 	r := Request{Op: OpAbort, Port: port, Message: &Message{Id: f.id}, Receipt: fate.ProgressAt(port).GetReceipt()}
@@ -162,8 +162,8 @@ func (f *fanOut) isReleased(receipt string) bool {
 	return slices.Contains(f.released, receipt)
 }
 
-// cleanUp repeats a request for a while, because the port's handler may be restarting. It only
-// fails if the delivery ends first; the next one then continues.
+// cleanUp retries a request for a while, because the port's handler may be restarting. It fails
+// only if the delivery ends first, in which case the next delivery continues the cleanup.
 func (f *fanOut) cleanUp(ctx context.Context, r Request) error {
 	limited, cancel := context.WithTimeout(ctx, cleanUpLimit)
 	defer cancel()
@@ -180,7 +180,7 @@ func (f *fanOut) cleanUp(ctx context.Context, r Request) error {
 		case errors.Is(f.halt.err(), errDraining) && f.r.e.sendPorts.get(r.Port) != nil:
 			return errDraining
 		default:
-			f.log().Warn("temporary files of a staged message are left at the destination", "port", r.Port, "error", err)
+			f.log().Warn("cannot clean up staged message; temporary files remain at the destination", "port", r.Port, "error", err)
 			return nil
 		}
 	}

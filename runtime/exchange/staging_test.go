@@ -96,7 +96,8 @@ func (f *dropFolder) apply(r Request, content string) (Reply, error) {
 
 func (f *dropFolder) leftovers() int { return len(f.staged) + len(f.markers) }
 
-// term runs one owner, which is cut off at a step unless that is 0, and reports whether it was.
+// term runs one owner, cuts it off at step cutAt unless that is 0, and reports whether it was
+// cut off.
 func (w *world) term(cutAt int, ports map[string]PortPolicy) (cut bool) {
 	w.steps, w.cutAt = 0, cutAt
 	e, s := w.owner(ports)
@@ -125,7 +126,7 @@ func (w *world) progress(key, port string) pb.Progress_State {
 	return w.machine.State().GetLocations()["in"].GetFates()[key].ProgressAt(port).GetState()
 }
 
-func TestStagedMessagesArriveOnceWhereverTwoOwnersAreCutOff(t *testing.T) {
+func TestStagedMessagesArriveOnceAcrossTwoFailovers(t *testing.T) {
 	ports := map[string]PortPolicy{"a": {SuspendInDoubt: true}, "b": {}}
 	for name, change := range map[string]func(*world){
 		"small":    func(*world) {},
@@ -161,7 +162,7 @@ func TestStagedMessagesArriveOnceWhereverTwoOwnersAreCutOff(t *testing.T) {
 }
 
 // A cleanup job removes the temporary files between two owners.
-func TestACleanupJobCausesNoLossAndNoSilentDuplicate(t *testing.T) {
+func TestCleanupJobCausesNoLossOrSilentDuplicate(t *testing.T) {
 	for _, suspend := range []bool{false, true} {
 		ports := map[string]PortPolicy{"out": {SuspendInDoubt: suspend}}
 		for at, cut := 1, true; cut; at++ {
@@ -183,7 +184,7 @@ func TestACleanupJobCausesNoLossAndNoSilentDuplicate(t *testing.T) {
 	}
 }
 
-func TestAStagedFileThatIsTakenAwayIsNotSentAgain(t *testing.T) {
+func TestRemovedStagedFileIsNotResent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newStagingWorld(t, "one")
 		w.folder.fail = func(r Request) error { delete(w.folder.staged, r.Receipt); return nil }
@@ -194,7 +195,7 @@ func TestAStagedFileThatIsTakenAwayIsNotSentAgain(t *testing.T) {
 	})
 }
 
-func TestAMessageThatCannotBePublishedIsRemovedBeforeItGoesToTheBackup(t *testing.T) {
+func TestUnpublishableMessageIsAbortedBeforeBackup(t *testing.T) {
 	ports := map[string]PortPolicy{"main": {Backup: "spare"}, "spare": {}}
 	for at, cut := 1, true; cut; at++ {
 		synctest.Test(t, func(t *testing.T) {
@@ -215,7 +216,7 @@ func TestAMessageThatCannotBePublishedIsRemovedBeforeItGoesToTheBackup(t *testin
 	}
 }
 
-func TestAResumeStartsAtThePrimaryPort(t *testing.T) {
+func TestResumeStartsAtPrimaryPort(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newStagingWorld(t, "one")
 		w.location = func(l *Location) { l.Ports = []string{"main"} }
@@ -231,7 +232,7 @@ func TestAResumeStartsAtThePrimaryPort(t *testing.T) {
 	})
 }
 
-func TestMessagesGoToTheBackupAfterALongOutage(t *testing.T) {
+func TestMessagesGoToBackupAfterLongOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one", "three")
 		w.location = func(l *Location) { l.Ports = []string{"main"} }
@@ -264,7 +265,7 @@ func TestMessagesGoToTheBackupAfterALongOutage(t *testing.T) {
 	})
 }
 
-func TestADrainLeavesMessagesThatWereNotSentWithoutDoubt(t *testing.T) {
+func TestDrainLeavesUnsentMessagesWithoutDoubt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one", "three")
 		w.probe = func(string, *Message) adapterpb.Arrival { return adapterpb.Arrival_ARRIVAL_UNKNOWN }
@@ -282,7 +283,7 @@ func TestADrainLeavesMessagesThatWereNotSentWithoutDoubt(t *testing.T) {
 	})
 }
 
-func TestADrainDoesNotRepeatWhatOnePortHasAtLeastOnce(t *testing.T) {
+func TestAtLeastOnceDrainDoesNotRepeatPartialDelivery(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one", "three")
 		w.location = func(l *Location) { l.AtLeastOnce, l.Ports = true, []string{"out", "slow"} }
@@ -331,7 +332,7 @@ func TestEveryResendInDoubtIsReportedOnce(t *testing.T) {
 	}
 }
 
-func TestAnOperatorSuspendsAMessageInFlight(t *testing.T) {
+func TestOperatorSuspendsMessageInFlight(t *testing.T) {
 	for name, failure := range map[string]error{"the port is down": Unreachable("down"), "it waits for a retry": errBusy} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -363,7 +364,7 @@ func TestAnOperatorSuspendsAMessageInFlight(t *testing.T) {
 	}
 }
 
-func TestAnItemThatStaysAtItsSourceIsSentOnceAtLeastOnce(t *testing.T) {
+func TestAtLeastOnceSendsUnremovedItemOnlyOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "mail/1", "mail/2")
 		w.mail = true
@@ -388,7 +389,7 @@ func TestAnItemThatStaysAtItsSourceIsSentOnceAtLeastOnce(t *testing.T) {
 	})
 }
 
-func TestContentStepsRunBeforeRoutingAndBeforeEachSend(t *testing.T) {
+func TestProcessorsRunBeforeRoutingAndEachSend(t *testing.T) {
 	appending := func(suffix string) Processor {
 		return func(_ context.Context, m *Message) (*Message, error) {
 			body := append(slices.Clone(m.GetParts()[0].GetInline()), suffix...)
@@ -411,7 +412,7 @@ func TestContentStepsRunBeforeRoutingAndBeforeEachSend(t *testing.T) {
 	}
 }
 
-func TestAStreamedItemHasTheSameFateAsASmallOne(t *testing.T) {
+func TestStreamedItemHasSameFateAsSmallItem(t *testing.T) {
 	for _, reading := range []time.Duration{0, time.Second} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t, "one")
@@ -426,7 +427,7 @@ func TestAStreamedItemHasTheSameFateAsASmallOne(t *testing.T) {
 }
 
 // The name is taken at the first destination, and an operator points the port at another server.
-func TestAStagedMessageFollowsItsPortToANewDestination(t *testing.T) {
+func TestStagedMessageFollowsPortToNewDestination(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newStagingWorld(t, "one")
 		w.folder.fail = func(r Request) error {

@@ -7,7 +7,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// locationStatus has what operators see of a location.
+// locationStatus is the state of a location that is shown to operators.
 type locationStatus struct {
 	*receiver
 	endpointState string // as the handler reported it
@@ -25,8 +25,8 @@ func (t *locationStatus) setLastError(err error) {
 	t.lastError = err.Error()
 }
 
-// noteUndelivered notes why an item under way is not delivered yet. A broker's message is
-// tracked only from its first failure.
+// noteUndelivered records why an item in flight has not been delivered yet. A broker's message
+// is tracked only after its first failure.
 func (t *locationStatus) noteUndelivered(item *adapterpb.Item, why string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -37,8 +37,8 @@ func (t *locationStatus) noteUndelivered(item *adapterpb.Item, why string) {
 	}
 }
 
-// forgetUndelivered drops items that a broker has not offered for long: the broker has given
-// them up, or another consumer has received them.
+// forgetUndelivered drops items that a broker has not offered for a long time. Either the broker
+// has dropped them or another consumer has received them.
 func (t *locationStatus) forgetUndelivered(now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -111,7 +111,7 @@ func (t *locationStatus) snapshot(now time.Time) api.LocationStatus {
 	case t.spooling > 0:
 		s.State = "waiting-for-spool"
 	case t.loc.Timetable.Next != nil && s.State == "stopped":
-		s.State = "idle" // it waits for its hour
+		s.State = "idle" // waiting for its next scheduled poll
 	}
 	t.fates.addCountsLocked(&s, now)
 	return s

@@ -7,16 +7,16 @@ type Step string
 // The steps of a message, in order. A large message is sent while it is being read: then
 // routed, intended and sending come before taken.
 const (
-	StepOffered   Step = "offered"   // the source has named the item
-	StepTaken     Step = "taken"     // its content is here
+	StepOffered   Step = "offered"   // the source has listed or offered the item
+	StepTaken     Step = "taken"     // its content has been read
 	StepRouted    Step = "routed"    // its ports are known
 	StepIntended  Step = "intended"  // message ID and ports are committed
-	StepSending   Step = "sending"   // the next thing is the port's adapter
+	StepSending   Step = "sending"   // about to call the port's adapter
 	StepSent      Step = "sent"      // the port's adapter has confirmed
-	StepDelivered Step = "delivered" // that is committed
-	StepSettling  Step = "settling"  // every port has it; the next thing is the source
+	StepDelivered Step = "delivered" // the delivery is committed
+	StepSettling  Step = "settling"  // every port has it; about to settle at the source
 	StepSettled   Step = "settled"   // the source has confirmed
-	StepDone      Step = "done"      // that is committed
+	StepDone      Step = "done"      // the settlement is committed
 )
 
 // The steps between StepSending and StepSent at a port that stages.
@@ -25,7 +25,7 @@ const (
 	StepStaged Step = "staged" // the receipt is committed
 )
 
-// Steps has the steps that every message takes, in order.
+// Steps lists the steps that every message goes through, in order.
 var Steps = []Step{
 	StepOffered, StepTaken, StepRouted, StepIntended, StepSending, StepSent, StepDelivered, StepSettling, StepSettled, StepDone,
 }

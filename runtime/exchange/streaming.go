@@ -13,13 +13,13 @@ import (
 )
 
 // stream is the content of a large item that is still being read. The first attempt at each port
-// writes it as it arrives, so that the transfer takes as long as the slower side. The steps are
-// those of any other message, and no port lets the message arrive before finishReading has
-// completed them.
+// writes the content as it arrives, so the transfer takes only as long as the slower side. The
+// steps are the same as for any other message, and no port makes the message visible before
+// finishReading has completed the read step.
 type stream struct {
 	growth *growing.Content
 	done   chan struct{} // closed when reading has ended
-	whole  *Message      // nil: reading has failed; set before done is closed
+	whole  *Message      // nil if reading failed; set before done is closed
 }
 
 // errUnread ends a send that had no effect, because the item could not be read completely.
@@ -38,7 +38,7 @@ func (s *stream) wait(ctx context.Context) (*Message, error) {
 	return s.whole, nil
 }
 
-// awaitContent returns when the send's message is complete.
+// awaitContent blocks until the send's message is complete.
 func (s *portSend) awaitContent(ctx context.Context) error {
 	if s.stream == nil {
 		return nil
@@ -53,8 +53,8 @@ func (s *portSend) awaitContent(ctx context.Context) error {
 	return err
 }
 
-// mayStream reports whether the sequence may continue before a message is complete: nothing needs
-// the complete content first, and all ports are up and accept growing content.
+// mayStream reports whether delivery may continue before the message is complete. That requires
+// that no step needs the complete content, and that all ports are up and support streaming.
 func (d *delivery) mayStream(ctx context.Context, m *Message) bool {
 	if d.currentFate() != nil || d.fate.isInDoubt() || d.pushed || d.r.loc.Process != nil || d.r.listing.awaitsContent(d.item) {
 		return false
@@ -96,21 +96,22 @@ func (d *delivery) finishReading(ctx context.Context) error {
 	return nil
 }
 
-// abandon handles a streamed item that could not be read completely. results are those of its
-// sends. If none of them can have had an effect, the intent is taken back and the item is new again.
+// abandon handles a streamed item that could not be read completely. results are the results of
+// its sends. If none of them can have had an effect, the intent is rolled back and the item
+// becomes new again.
 func (d *delivery) abandon(ctx context.Context, unread error, results []error) error {
 	d.routed = false
 	inDoubt := slices.ContainsFunc(results, func(err error) bool { return !errors.Is(err, errUnread) || errors.Is(err, errEnded) })
 	if inDoubt || ctx.Err() != nil {
 		d.fate.markInDoubt()
 	} else if err := d.fate.commit(ctx, &pb.FateChange{Change: &pb.FateChange_Forget{Forget: &pb.Forget{}}}); err != nil {
-		return fmt.Errorf("take the intent back: %w", err)
+		return fmt.Errorf("roll back delivery intent: %w", err)
 	}
 	return d.handleReadError(ctx, unread)
 }
 
-// complete notes that the whole item has been read. Only content with a single part, as
-// announced, can be streamed.
+// complete records that the whole item has been read. Streamed content must consist of the
+// single part that was announced.
 func complete(g *growing.Content, parts []*adapterpb.Part) {
 	if len(parts) != 1 {
 		g.Break(errors.New("the content no longer has a single part"))

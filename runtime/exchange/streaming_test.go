@@ -15,7 +15,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-func TestALargeItemIsSentWhileItIsRead(t *testing.T) {
+func TestLargeItemIsSentWhileBeingRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		w.reading = time.Minute
@@ -46,8 +46,8 @@ func TestALargeItemIsSentWhileItIsRead(t *testing.T) {
 	})
 }
 
-// What could not be read whole has never been sent, and the ledger knows nothing of it.
-func TestAnItemThatBreaksOffLeavesNothing(t *testing.T) {
+// A partially read item is never delivered and leaves nothing in the ledger.
+func TestInterruptedReadLeavesNoTrace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "one")
 		w.reading = time.Second
@@ -72,9 +72,9 @@ func TestAnItemThatBreaksOffLeavesNothing(t *testing.T) {
 	})
 }
 
-// A send that began early and failed is tried again with the whole, and if it may have
-// arrived the port is asked first.
-func TestASendAheadThatFailsIsTriedAgain(t *testing.T) {
+// A failed streaming send is retried with the complete content. If it may have arrived, the port
+// is probed first.
+func TestFailedStreamingSendIsRetried(t *testing.T) {
 	for _, c := range []struct {
 		name         string
 		err          error
@@ -115,7 +115,7 @@ func TestASendAheadThatFailsIsTriedAgain(t *testing.T) {
 	}
 }
 
-func TestNothingIsSentAheadUnlessAllPortsFollow(t *testing.T) {
+func TestStreamingRequiresSupportFromAllPorts(t *testing.T) {
 	for name, arrange := range map[string]func(*world, *Exchange){
 		"one takes only what is whole": func(w *world, _ *Exchange) { w.deaf = "b" },
 		"one is down":                  func(_ *world, e *Exchange) { e.sendPorts.get("b").breaker.report(Unreachable("down"), time.Now()) },
@@ -138,8 +138,8 @@ func TestNothingIsSentAheadUnlessAllPortsFollow(t *testing.T) {
 	}
 }
 
-// As TestOwnerCutOffAtEveryStep, with sends that begin before the item was read.
-func TestOwnerCutOffAtEveryStepOfASendAhead(t *testing.T) {
+// Like TestOwnerCutOffAtEveryStep, but with streaming sends.
+func TestOwnerCutOffAtEveryStreamingStep(t *testing.T) {
 	followed := 0
 	for first := 1; first <= 12; first++ {
 		for _, second := range []int{0, 1, 2, 4, 7} {
@@ -165,7 +165,7 @@ func TestOwnerCutOffAtEveryStepOfASendAhead(t *testing.T) {
 	}
 }
 
-// mute is a handler that hears, and never answers.
+// mute is a handler that receives requests and never replies.
 type mute struct {
 	done chan struct{}
 	mu   sync.Mutex
@@ -181,7 +181,7 @@ func (l *mute) Send(_ context.Context, m *adapterpb.ToAdapter) error {
 	return nil
 }
 
-func TestAPortThatIsNotWaitedForHearsThatItsContentWillNotCome(t *testing.T) {
+func TestCanceledStreamingSendNotifiesPort(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := NewPorts()
 		l := &mute{done: make(chan struct{})}

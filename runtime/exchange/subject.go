@@ -7,7 +7,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// subject identifies the item of a delivery. All parts of the delivery share it.
+// subject identifies the item being delivered. All components of the delivery share it.
 type subject struct {
 	candidate
 	r  *receiver

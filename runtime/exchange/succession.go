@@ -10,15 +10,15 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// Succession has the records of the locations that may have read a location's items before a
-// deployment divided or merged them.
+// Succession lists the records of the locations that may have read a location's items before a
+// deployment split or merged them.
 type Succession struct {
 	From []ledger.Predecessor
-	// Until is when they have stopped taking up those items at the latest.
+	// Until is the latest time at which they stop picking up those items.
 	Until time.Time
 }
 
-// earlierFate is what a predecessor knows of an item.
+// earlierFate is a predecessor's fate for an item.
 type earlierFate struct {
 	ledger.Predecessor
 	*pb.Fate
@@ -39,9 +39,9 @@ func (d *delivery) earlierFates() (all []earlierFate) {
 	return all
 }
 
-// carryOver returns the ports whose destinations got the item from a predecessor. If it is not
-// certain whether another port needs the item, carryOver suspends it or lets it wait, and returns
-// an error.
+// carryOver returns the ports whose destinations already received the item from a predecessor.
+// If it is uncertain whether another port needs the item, carryOver suspends the item or makes
+// it wait, and returns an error.
 func (d *delivery) carryOver(ctx context.Context, ports []string) (have []string, err error) {
 	earlier := d.earlierFates()
 	if len(earlier) == 0 {
@@ -76,9 +76,9 @@ func (d *delivery) checkEarlier(ctx context.Context, was earlierFate, port strin
 	var doubt string
 	switch {
 	case was.GetState() == pb.Fate_DISCARDED:
-		doubt = "an operator discarded it, or marked it as delivered, at location " + was.Location
+		doubt = "an operator discarded it or marked it as delivered at location " + was.Location
 	case d.r.e.hasMessage(was.Fate, port):
-		doubt = fmt.Sprintf("location %s delivered an item with the same key to %s, and the content cannot be compared", was.Location, port)
+		doubt = fmt.Sprintf("location %s delivered an item with the same key (its content cannot be compared) to %s", was.Location, port)
 	case i < 0:
 		return nil
 	case was.GetState() == pb.Fate_INTENDED && time.Now().Before(d.r.loc.Succession.Until):
@@ -88,5 +88,5 @@ func (d *delivery) checkEarlier(ctx context.Context, was earlierFate, port strin
 	default:
 		doubt = fmt.Sprintf("location %s may have delivered it to %s", was.Location, port)
 	}
-	return d.suspendFor(ctx, doubt+", before a deployment moved the item here: resume sends it, discard does not")
+	return d.suspendFor(ctx, doubt+" before a deployment moved the item here; resume the message to send it, or discard it")
 }

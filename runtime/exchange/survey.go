@@ -17,12 +17,12 @@ import (
 )
 
 const (
-	// listAgain is how often a held location's source is polled until it answers.
+	// relistInterval is how often a held location's source is polled until it responds.
 	listAgain = 2 * time.Second
 	// openPause is the time between listings while an adapter opens mails.
 	openPause = 100 * time.Millisecond
-	// unstableReason begins the SDKs' reason for leaving out items that are not yet stable. A
-	// preview has those among its items.
+	// unstableReason is the prefix of the reason that the SDKs give for excluding unstable
+	// items. A preview already counts those among its items.
 	unstableReason = "not the same for "
 )
 
@@ -38,7 +38,7 @@ type sourceItem struct {
 	kept, heldBack, unopened bool
 }
 
-// collectLocked adds a part of a listing.
+// collectLocked adds one chunk of a listing.
 func (h *intakeHolds) collectLocked(l *adapterpb.Listing) {
 	if h.restored == "" {
 		return
@@ -58,7 +58,7 @@ func (h *intakeHolds) collectLocked(l *adapterpb.Listing) {
 // completeLocked passes a complete listing to the watchers.
 func (h *intakeHolds) completeLocked() {
 	for watcher := range h.watchers {
-		watcher <- h.listed // has room for one, and is removed now
+		watcher <- h.listed // cannot block: the channel has capacity 1 and is used once
 	}
 	h.watchers, h.listed = nil, nil
 }
@@ -100,8 +100,8 @@ func (h *intakeHolds) isRestored() bool {
 	return h.restored != ""
 }
 
-// survey returns everything that is at the source now. It skips one listing, which may have begun
-// before the call.
+// survey returns everything that is currently at the source. It skips one listing, which may
+// have started before the call.
 func (h *intakeHolds) survey(ctx context.Context) ([]sourceItem, error) {
 	if _, err := h.nextListing(ctx); err != nil {
 		return nil, err
@@ -117,8 +117,8 @@ func (h *intakeHolds) survey(ctx context.Context) ([]sourceItem, error) {
 	}
 }
 
-// PreviewRelease lists the items that a release of a held location would decide about. It returns
-// nil if the location does not run here.
+// PreviewRelease lists the items that releasing a held location would affect. It returns nil if
+// the location is not running on this node.
 func (e *Exchange) PreviewRelease(ctx context.Context, location string) (*api.ReleasePreview, error) {
 	r := e.receivers.get(location)
 	if r == nil {

@@ -16,15 +16,16 @@ import (
 )
 
 const (
-	// These bound the data that is stored with a suspended item: its properties in bytes, a single
-	// value, and the number of failed attempts.
+	// Limits on the data stored with a suspended item: the total size of its properties in
+	// bytes, the size of one value, and the number of failed attempts.
 	maxKeptContext  = 4 << 10
 	maxKeptValue    = 512
 	maxKeptAttempts = 10
 )
 
-// suspension is the error of a port that has given up a message. final means that the backup port
-// must not receive the message either; tooLarge that the port's claim check applies.
+// suspension is the error returned when a port gives up on a message. final means that the
+// message must not go to the backup port either. tooLarge means that the port's claim check
+// applies.
 type suspension struct {
 	reason          string
 	final, tooLarge bool
@@ -32,13 +33,13 @@ type suspension struct {
 
 func (s *suspension) Error() string { return s.reason }
 
-// Suspend suspends a message that is waiting for a port or for its next attempt, so that an
-// operator can redirect or discard it. A send in progress is completed first. Suspend fails if
-// that delivers the message, or if this exchange does not know it.
+// Suspend suspends a message that is waiting for a port or for a retry, so that an operator can
+// redirect or discard it. A send in progress finishes first. Suspend fails if that send delivers
+// the message, or if this exchange does not know the message.
 func (e *Exchange) Suspend(ctx context.Context, location, key, reason string) error {
 	r := e.receivers.get(location)
 	if r == nil {
-		return fmt.Errorf("location %s does not run on this node", location)
+		return fmt.Errorf("location %s is not running on this node", location)
 	}
 	r.mu.Lock()
 	d := r.deliveries.inFlight[key]
@@ -48,13 +49,14 @@ func (e *Exchange) Suspend(ctx context.Context, location, key, reason string) er
 		select {
 		case <-d.done:
 		case <-ctx.Done():
-			return fmt.Errorf("a send of the message is still in progress; it is suspended if that fails: %w", ctx.Err())
+			return fmt.Errorf("the message is still being sent and will be suspended if that fails: %w", ctx.Err())
 		}
 	}
 	return r.deliveries.suspendIdle(ctx, key, d, reason)
 }
 
-// suspendIdle suspends an intended item that no delivery but ended is working on.
+// suspendIdle suspends an intended item, provided that no delivery other than ended is working
+// on it.
 func (p *dispatcher) suspendIdle(ctx context.Context, key string, ended *delivery, reason string) error {
 	p.mu.Lock()
 	var fate *pb.Fate
@@ -72,7 +74,7 @@ func (p *dispatcher) suspendIdle(ctx context.Context, key string, ended *deliver
 	case fate.GetState() == pb.Fate_SUSPENDED, fate.GetRecall() && fate.GetState() == pb.Fate_DISCARDED:
 		return nil
 	case fate.GetState() != pb.Fate_INTENDED:
-		return errors.New("the message is not in flight any more; it may have been delivered")
+		return errors.New("the message is no longer in flight; it may have been delivered")
 	case busy:
 		return errors.New("the location is busy with the message; try again")
 	}
@@ -88,8 +90,8 @@ func (d *delivery) suspendFor(ctx context.Context, reason string) error {
 	return cmp.Or(d.suspend(ctx, &pb.Suspend{Reason: reason}), errEnded)
 }
 
-// suspendUnsent suspends a message that ports have given up. A resume starts at the primary port
-// again, unless its backup may have the message.
+// suspendUnsent suspends a message on which ports have given up. Resuming it starts at the
+// primary port again, unless the backup may have the message.
 func (d *delivery) suspendUnsent(ctx context.Context, reason string) error {
 	for _, backup := range d.currentFate().GetPending() {
 		if d.currentFate().ProgressAt(backup).GetState() != pb.Progress_UNSENT {
@@ -104,8 +106,8 @@ func (d *delivery) suspendUnsent(ctx context.Context, reason string) error {
 	return d.suspend(ctx, d.suspensionOf(ctx, reason))
 }
 
-// primaryOf returns the port in whose place a backup port is pending, or "" if it is pending in
-// its own right.
+// primaryOf returns the port for which a pending backup port is standing in, or "" if the
+// message was routed to the backup directly.
 func (d *delivery) primaryOf(ctx context.Context, backup string) string {
 	ports, err := d.currentPorts(ctx)
 	if err != nil || slices.Contains(ports, backup) {
@@ -125,7 +127,7 @@ func (d *delivery) primaryOf(ctx context.Context, backup string) string {
 	return ""
 }
 
-// suspend leaves the item for an operator to resume or discard. It returns nil when that is
+// suspend sets the item aside for an operator to resume or discard. It returns nil once that is
 // committed.
 func (d *delivery) suspend(ctx context.Context, s *pb.Suspend) error {
 	d.log().Error("item suspended", "reason", s.Reason)
@@ -144,7 +146,7 @@ func (d *delivery) suspend(ctx context.Context, s *pb.Suspend) error {
 	}
 	d.reportArrival()
 	d.addEvent(Event{Kind: "suspended", Text: s.Reason})
-	// An operator may have given a command already, before this owner had noted the suspension.
+	// An operator may have issued a command before this owner recorded the suspension locally.
 	d.r.recalls.applyOrder(d.item.GetKey())
 	if d.pushed {
 		return d.verdict(ctx, adapterpb.Verdict_VERDICT_SUSPENDED)
@@ -152,8 +154,8 @@ func (d *delivery) suspend(ctx context.Context, s *pb.Suspend) error {
 	return nil
 }
 
-// missingChanges returns the changes up to the present fate if the ledger does not have them. The
-// caller must commit them.
+// missingChanges returns the changes needed to bring the ledger up to the current fate, if it
+// does not have them. The caller must commit them.
 func (d *delivery) missingChanges() (changes []*pb.FateChange) {
 	fate := d.currentFate()
 	if !d.fate.record() {
@@ -187,7 +189,7 @@ func boundedContext(item, message map[string]string) map[string]string {
 	return kept
 }
 
-// shortened limits a partner's text to what the ledger stores of it.
+// shortened truncates external text to the length that the ledger stores.
 func shortened(value string) string {
 	if len(value) > maxKeptValue {
 		return strings.ToValidUTF8(value[:maxKeptValue], "") + "..."

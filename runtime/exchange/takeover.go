@@ -10,9 +10,9 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// takeOver moves the open fate of a new item here from a location that no longer reads the item,
-// because a deployment has divided or merged locations. The message keeps its ID and its progress.
-// That needs certainty that the other location has stopped; without it, carryOver decides.
+// takeOver moves a new item's unfinished fate here from a location that no longer reads the
+// item, after a deployment has split or merged locations. The message keeps its ID and progress.
+// This is safe only if the other location has certainly stopped; otherwise carryOver decides.
 func (d *delivery) takeOver(ctx context.Context) error {
 	if d.currentFate() != nil {
 		return nil
@@ -56,12 +56,12 @@ func (d *delivery) takeOver(ctx context.Context) error {
 	return nil
 }
 
-// isMovable reports whether a fate is open, and its content is at the source.
+// isMovable reports whether a fate is unfinished and its content is at the source.
 func isMovable(f *pb.Fate) bool {
 	return (f.GetState() == pb.Fate_INTENDED || f.GetState() == pb.Fate_SUSPENDED) && f.GetKeptOn() == ""
 }
 
-// surrender removes and returns the open fate of an item that the location no longer lists.
+// surrender removes and returns the unfinished fate of an item that the location no longer lists.
 func (t *fateTable) surrender(key string) *pb.Fate {
 	t.mu.Lock()
 	defer t.mu.Unlock()

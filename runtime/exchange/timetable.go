@@ -8,16 +8,16 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// Timetable says when a location looks for items. The zero value means always, at the interval
-// that the location's handler knows.
+// Timetable controls when a location polls for items. With the zero value, the location is
+// always open and its handler polls at its own interval.
 type Timetable struct {
-	// Open reports whether items may be taken up at a time, and when that changes next (zero:
-	// never). Nil: always.
+	// Open reports whether items may be picked up at the given time, and when that next changes
+	// (zero if never). If Open is nil, the location is always open.
 	Open func(time.Time) (open bool, change time.Time)
-	// Next returns the next poll after the given time, if the location is polled at fixed times.
-	// Nil: the location is polled at an interval.
+	// Next returns the first scheduled poll after the given time. If Next is nil, the location
+	// is polled at an interval.
 	Next func(time.Time) time.Time
-	// Text describes in words when the location is open.
+	// Text is a human-readable description of when the location is open.
 	Text string
 }
 
@@ -28,20 +28,21 @@ func (t Timetable) open(now time.Time) (open bool, change time.Time) {
 	return t.Open(now)
 }
 
-// Paused reports whether the location's handler must start paused, that is, without looking for
-// items by itself.
+// Paused reports whether the location's handler must start paused. A paused handler polls only
+// on request.
 func (l Location) Paused(now time.Time) bool {
 	open, _ := l.Timetable.open(now)
 	return l.Stopped || l.Restored != "" || !open || l.Timetable.Next != nil
 }
 
 const (
-	// longestSleep bounds the wait for the next change, because the clock may be set.
+	// maxSchedulerSleep limits the wait for the next change, because the system clock may be
+	// adjusted.
 	longestSleep = time.Minute
-	// missedWithin is how long ago a poll may have been due for a new handler to make up for it:
-	// the location may have had no owner at that time.
+	// missedWithin is how far back a new handler catches up on a scheduled poll. The location
+	// may have had no owner when the poll was due.
 	missedWithin = time.Hour
-	// A failed poll at a fixed time is repeated after growing waits.
+	// A failed scheduled poll is retried with exponential backoff.
 	firstPollAgain   = 30 * time.Second
 	longestPollAgain = 10 * time.Minute
 )
@@ -50,7 +51,7 @@ const (
 type pollTimes struct {
 	next  func(time.Time) time.Time // see Timetable.Next
 	at    time.Time                 // the next poll
-	again time.Time                 // the next repetition of a failed poll; zero: none
+	again time.Time                 // the next retry of a failed poll, or zero
 	tries int
 }
 
@@ -84,9 +85,9 @@ func (a *pollTimes) due(now time.Time, fresh, failed bool) bool {
 // scheduler pauses and polls a location's handler according to its Timetable.
 type scheduler struct {
 	*receiver
-	paused   *bool // what the present handler was told last; nil: nothing yet
+	paused   *bool // the last state sent to the current handler; nil if none
 	nextPoll time.Time
-	// pollFailed means that the last poll at a fixed time failed.
+	// pollFailed means that the last scheduled poll failed.
 	pollFailed bool
 	poll       *fixedPoll
 	wake       chan struct{} // wakes run after a change; capacity 1
@@ -99,7 +100,7 @@ func (s *scheduler) restartLocked() {
 	s.nudge()
 }
 
-// listedLocked notes a complete listing, and renews the limit for its items.
+// listedLocked records a complete listing and resets the poll limit.
 func (s *scheduler) listedLocked() {
 	s.pollFailed = false
 	s.deliveries.pollLimit = s.poll.listed(s.deliveries.pollLimit, pollLimit{items: s.loc.PollItems, bytes: s.loc.PollBytes})
@@ -139,8 +140,8 @@ func (s *scheduler) run(ctx context.Context) {
 	}
 }
 
-// beginPoll reports whether to poll now: a poll is due, or an interrupted one has to be repeated. For a
-// fresh handler the repetition takes the place of a poll that seems to have been missed.
+// beginPoll reports whether to poll now, because a poll is due or an interrupted poll must be
+// repeated. For a fresh handler, the repeat replaces a poll that appears to have been missed.
 func (s *scheduler) beginPoll(now time.Time, due, fresh bool) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -161,7 +162,7 @@ func (s *scheduler) state() (stopped, fresh, failed bool) {
 	return s.holds.stopped || s.holds.reasonLocked() != "", s.handler.link != nil && s.paused == nil, s.pollFailed
 }
 
-// apply pauses or continues the handler, unless it is in that state already.
+// apply pauses or resumes the handler, unless it is already in that state.
 func (s *scheduler) apply(ctx context.Context, paused bool, poll time.Time) {
 	s.mu.Lock()
 	s.nextPoll = poll
@@ -169,10 +170,10 @@ func (s *scheduler) apply(ctx context.Context, paused bool, poll time.Time) {
 	if news {
 		s.paused = &paused
 		if paused && !s.handler.pushed {
-			// Items under way continue. So do a broker's offers, because the broker waits for
-			// an answer.
+			// Items in flight continue. So do a broker's offers, because the broker is waiting
+			// for an answer.
 			s.deliveries.waiting.clear()
-			s.status.left.forget() // their time counts from when the location is open again
+			s.status.left.forget() // waiting times restart when the location reopens
 		}
 	}
 	s.mu.Unlock()

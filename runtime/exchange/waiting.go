@@ -12,25 +12,26 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// Waiting says since when an entry has been waiting at its source.
+// Waiting records when an entry started waiting at its source.
 type Waiting struct {
-	// Key is the item's key, or "not listed: " and the name of an entry that the adapter leaves out.
+	// Key is the item's key or, for an entry that the adapter excludes, "not listed: " followed
+	// by its name.
 	Key   string
 	Since time.Time
 }
 
 const (
-	// maxWaiting bounds the entries of a location that the next owner receives. They are the oldest,
-	// because these show how late the location is.
+	// maxWaiting is the maximum number of entries per location that are passed to the next
+	// owner. The oldest are passed, because they show how far behind the location is.
 	maxWaiting = 20
-	// unlisted is the prefix in the keys of entries that the adapter leaves out of its listings.
+	// unlisted is the key prefix for entries that the adapter excludes from its listings.
 	unlisted = "not listed: "
-	// unlistedFor is how long such an entry may be missing from the adapter's reports, for example
-	// after the adapter's start, without losing its time.
+	// unlistedFor is how long such an entry may be missing from the adapter's reports, for
+	// example after an adapter restart, before its waiting time is reset.
 	unlistedFor = 10 * time.Minute
 )
 
-// unlistedEntry says since when an entry has been left out, and when the adapter last reported it.
+// unlistedEntry records when an entry was first excluded, and when the adapter last reported it.
 type unlistedEntry struct{ since, told time.Time }
 
 func newLeftovers(waiting []Waiting) leftovers {
@@ -48,8 +49,8 @@ func newLeftovers(waiting []Waiting) leftovers {
 	return l
 }
 
-// report notes which entries the adapter leaves out. The time of a group begins when its first entry
-// was seen, even if an earlier process saw it.
+// report records which entries the adapter excludes. A group's waiting time starts when its
+// first entry was seen, even by an earlier process.
 func (l *leftovers) report(groups []*adapterpb.LeftOut_Group) {
 	now := time.Now()
 	for _, g := range groups {
@@ -67,12 +68,12 @@ func (l *leftovers) report(groups []*adapterpb.LeftOut_Group) {
 	l.reported = groups
 }
 
-// forgetEarlier is called after a complete listing: entries that only an earlier owner has seen are
-// gone.
+// forgetEarlier is called after a complete listing, which shows that entries seen only by a
+// previous owner are gone.
 func (l *leftovers) forgetEarlier() { clear(l.earlier) }
 
-// oldest returns the entries that have waited since before the given time, the oldest first, up to
-// maxWaiting.
+// oldest returns up to maxWaiting entries that have been waiting since before the given time,
+// oldest first.
 func (l *leftovers) oldest(before time.Time) (all []Waiting) {
 	add := func(key string, since time.Time) bool {
 		if since.Before(before) {

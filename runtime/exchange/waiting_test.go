@@ -10,9 +10,9 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// The time of an item that waits counts on with the next owner, also where the adapter is what
-// leaves the entry out.
-func TestWaitingCountsOnWithTheNextOwner(t *testing.T) {
+// An item's waiting time carries over to the next owner, even for entries that the adapter
+// excludes.
+func TestWaitTimeSurvivesFailover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "held")
 		w.readFail = func(string) *adapterpb.Error { return &adapterpb.Error{Kind: adapterpb.Error_BUSY, Text: "open"} }
@@ -44,8 +44,8 @@ func TestWaitingCountsOnWithTheNextOwner(t *testing.T) {
 	})
 }
 
-// What is asked every few seconds must not cost what is there.
-func TestToSumUpWhatIsLeftCostsTheSameForManyItems(t *testing.T) {
+// The summary is requested every few seconds, so its cost must not grow with the backlog.
+func TestBacklogSummaryCostIsConstant(t *testing.T) {
 	cost := func(items int) float64 {
 		l := newLeftovers(nil)
 		for i := range items {
@@ -64,7 +64,7 @@ func TestToSumUpWhatIsLeftCostsTheSameForManyItems(t *testing.T) {
 	}
 }
 
-func TestManyReasonsShareAGroup(t *testing.T) {
+func TestExcessReasonsShareOneGroup(t *testing.T) {
 	l := newLeftovers(nil)
 	for i := range 1000 {
 		l.because(l.add(fmt.Sprint(i), &adapterpb.Item{}), fmt.Sprint("error ", i))

@@ -25,9 +25,8 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// world is everything around an exchange: a ledger (the real state machine), a
-// source, and a destination that remembers every arrival. It outlives owners, and
-// can cut one off at any step.
+// world is an exchange's environment: a ledger (the real state machine), a source, and a
+// destination that records every arrival. It outlives owners and can cut one off at any step.
 type world struct {
 	t *testing.T
 
@@ -41,7 +40,7 @@ type world struct {
 	content  map[string]string   // by message ID
 	sends    map[string]int      // attempts, by port
 	probes   int
-	looks    int                                 // of the exchange at single fates
+	looks    int                                 // number of single-fate lookups by the exchange
 	shares   bool                                // the exchange gets the ledger's own fates, as in a node
 	fail     func(port string, m *Message) error // before the arrival
 	lose     func(port string, m *Message) error // after the arrival
@@ -50,33 +49,33 @@ type world struct {
 	kept     bool
 	settles  int
 	lagging  map[string]*pb.Fate // what the owner's replica still has, by key
-	// settleFails: the source does not confirm.
+	// settleFails makes the source fail to confirm.
 	settleFails bool
 	steps       int // effects and commits so far
 	cutAt       int // the owner is cut off at this step; 0: never
 	cut         func()
 	batches     int
 	latency     time.Duration // of a commit
-	// location changes what a location is like; told is what its handlers were told of
-	// pausing, polling and recalling; happened what was told of messages.
+	// location modifies the location's settings. told records the pause, poll and recall
+	// requests to its handlers, and happened records the message events.
 	location func(*Location)
-	more     []Location // beside the one
+	more     []Location // additional locations
 	told     []string
 	happened []Event
-	noRecall bool // the adapter cannot bring anything back
-	// reading: the source tells of items while it reads them, for so long; followed are
-	// the sends that began meanwhile, and deaf the port that takes only what is whole.
+	noRecall bool // the adapter does not support recalls
+	// reading is how long the source reports read progress for an item. followed lists the sends
+	// that started in that time, and deaf is the port that does not support streaming.
 	reading  time.Duration
 	followed int
 	deaf     string
-	// once: what was read is gone; tells: the adapter says so with the content. disks are
-	// the nodes' kept content, by name, and node the one that is the next owner.
+	// once makes the source drop items when they are read, and tells makes the adapter report
+	// that with the content. disks holds each node's kept content, and node is the next owner.
 	once, tells bool
 	disks       map[string]ContentStore
 	node        string
 	servers     *queueServers // nil: content is kept on the nodes' disks
 	folder      *dropFolder   // nil: the ports do not stage
-	// mail: the items are the parts of one mail, which goes when all of them are settled.
+	// mail makes the items parts of one mail, which is removed once all of them are settled.
 	mail bool
 }
 
@@ -98,7 +97,7 @@ func (w *world) apply(c *pb.Command) error {
 	return w.machine.Apply(w.index, c)
 }
 
-// step counts one effect; at cutAt the owner is gone before it takes place.
+// step counts one effect. At step cutAt, the owner is cut off before the effect happens.
 func (w *world) step() error {
 	w.steps++
 	if w.cutAt > 0 && w.steps == w.cutAt {
@@ -212,7 +211,7 @@ func (w *world) owner(ports map[string]PortPolicy) (*Exchange, *source) {
 	return e, s
 }
 
-// disk is an empty one for kept content.
+// disk returns an empty store for kept content.
 func (w *world) disk(budget int64) *kept.Store {
 	w.t.Helper()
 	s, err := kept.Open(w.t.TempDir(), budget, slog.New(slog.DiscardHandler))
@@ -263,8 +262,8 @@ func (w *world) Call(ctx context.Context, t ownership.Tenure, r Request) (Reply,
 
 func (w *world) Follows(_ context.Context, port string) bool { return port != w.deaf }
 
-// DeliverGrowing has the message arrive when its content is whole. Its checksum is the
-// content here.
+// DeliverGrowing delivers the message once its content is complete. Here the checksum stands in
+// for the content.
 func (w *world) DeliverGrowing(ctx context.Context, t ownership.Tenure, port string, m *Message, g *growing.Content) error {
 	w.mu.Lock()
 	w.followed++
@@ -303,13 +302,13 @@ func (w *world) Probe(ctx context.Context, _ ownership.Tenure, port string, m *M
 	return adapterpb.Arrival_ARRIVAL_ABSENT, nil
 }
 
-// source plays the handler of the location.
+// source fakes the location's handler.
 type source struct {
 	w       *world
 	e       *Exchange
 	once    sync.Once
 	done    chan struct{}
-	settled map[string]bool // the parts of a mail that are
+	settled map[string]bool // the settled parts of a mail
 }
 
 func (s *source) Done() <-chan struct{} { return s.done }
@@ -417,12 +416,12 @@ func (s *source) settle(key string, v adapterpb.Verdict) *adapterpb.FromAdapter 
 	}
 	delete(s.w.items, key)
 	if s.w.step() != nil {
-		return nil // deleted, but nobody hears of it
+		return nil // deleted, but the reply is lost
 	}
 	return &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Settled{Settled: &adapterpb.Settled{Location: "in", Key: key}}}
 }
 
-// settleTogether reports whether the mail goes with this part.
+// settleTogether reports whether settling this part removes the mail.
 func (s *source) settleTogether(key string) bool {
 	if s.settled == nil {
 		s.settled = map[string]bool{}
@@ -435,7 +434,7 @@ func (s *source) settleTogether(key string) bool {
 	return true
 }
 
-// listUnopened is the first listing of a handler that has not looked into the mail.
+// listUnopened sends the first listing of a handler that has not opened the mail yet.
 func (s *source) listUnopened(mails ...string) {
 	l := &adapterpb.Listing{Location: "in", Final: true}
 	for _, key := range mails {
@@ -444,10 +443,10 @@ func (s *source) listUnopened(mails ...string) {
 	s.e.Handle(s, &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Listing{Listing: l}})
 }
 
-// list offers what is at the source.
+// list sends a listing of the items at the source.
 func (s *source) list() { s.listFor(s) }
 
-// listFor is list for a handler that is more than the source.
+// listFor is list for a handler that wraps the source.
 func (s *source) listFor(handler Link) {
 	s.w.mu.Lock()
 	l := &adapterpb.Listing{Location: "in", Final: true}
@@ -467,7 +466,7 @@ func (s *source) listFor(handler Link) {
 	s.e.Handle(handler, &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Listing{Listing: l}})
 }
 
-// fate is what the ledger says of the item.
+// fate returns the item's state in the ledger.
 func (w *world) fate(key string) pb.Fate_State {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -486,7 +485,7 @@ func (w *world) arrivals(port string) []string {
 	return slices.Clone(w.arrived[port])
 }
 
-// arrivedOnce checks that both items have come once to each port, and have left the source.
+// arrivedOnce checks that both items have arrived once at each port and have left the source.
 func (w *world) arrivedOnce(when string, ports ...string) {
 	w.t.Helper()
 	for _, port := range ports {
@@ -506,7 +505,7 @@ func (w *world) left() int {
 	return len(w.items)
 }
 
-// order carries out an operator's order and lets the exchange know of it.
+// command applies an operator's command and notifies the exchange.
 func (w *world) order(e *Exchange, order pb.OrderItems_Order, port string, keys ...string) {
 	w.t.Helper()
 	w.orderUnheard(order, port, keys...)
@@ -528,7 +527,7 @@ func (w *world) orderUnheard(order pb.OrderItems_Order, port string, keys ...str
 	}
 }
 
-// kinds are what was told of the messages, in order.
+// kinds returns the kinds of the recorded events, in order.
 func (w *world) kinds() (kinds []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -538,7 +537,7 @@ func (w *world) kinds() (kinds []string) {
 	return kinds
 }
 
-// contents are what arrived at a port, in order.
+// contents returns the contents that arrived at a port, in order.
 func (w *world) contents(port string) (contents []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -548,7 +547,7 @@ func (w *world) contents(port string) (contents []string) {
 	return contents
 }
 
-// calm returns when nothing happens any more, notes that nobody waits for included.
+// waitIdle returns once all activity has stopped, including asynchronous commits.
 func calm() {
 	time.Sleep(2 * maxLaterDelay)
 	synctest.Wait()

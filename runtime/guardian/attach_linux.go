@@ -13,10 +13,9 @@ import (
 // Supported reports whether Run works on this platform.
 const Supported = true
 
-// Attach connects this process to the guardian that started it; without a guardian it
-// returns nil. From then on, the guardian passes signals on to this process, and the end of
-// the guardian kills this process. Attach must be called once, after the process has begun
-// to handle signals.
+// Attach connects this process to the guardian that started it, or returns nil if there is none.
+// From then on, the guardian forwards signals to this process, and this process is killed if the
+// guardian exits. Call Attach once, after installing signal handlers.
 func Attach(getenv func(string) string) (*Link, error) {
 	text := getenv(LinkEnv)
 	if text == "" {
@@ -27,7 +26,7 @@ func Attach(getenv func(string) string) (*Link, error) {
 	}
 	fd, err := strconv.Atoi(text)
 	if err != nil || fd < 3 || !isLink(fd) {
-		return nil, fmt.Errorf("%s is %q, which is no connection to a guardian: leave the variable to it", LinkEnv, text)
+		return nil, fmt.Errorf("%s is %q, which is not a guardian connection; unset it, because only the guardian may set this variable", LinkEnv, text)
 	}
 	file := os.NewFile(uintptr(fd), "link to the guardian")
 	conn, err := net.FileConn(file) // a duplicate, closed on exec
@@ -45,6 +44,6 @@ func isLink(fd int) bool {
 	return err == nil && kind == unix.SOCK_SEQPACKET
 }
 
-// die ends this process like the kernel does when the guardian dies. The kernel does not do
-// so for binaries with file capabilities.
+// killSelf kills this process, as the kernel normally does when the guardian dies. The kernel
+// does not do so for binaries with file capabilities.
 func die() { _ = unix.Kill(unix.Getpid(), unix.SIGKILL) }

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// child is one runtime process. Its life ends with its last descendant.
+// child is one runtime process. It counts as alive until its last descendant has exited.
 type child struct {
 	pid    int
 	begun  time.Time
@@ -25,12 +25,12 @@ type child struct {
 	reports chan report
 
 	attached bool
-	// early has the signals that arrived before the runtime handled signals.
+	// early holds the signals that arrived before the runtime installed its handlers.
 	early []unix.Signal
 	hang  hangDetector
-	// hungUp: SIGHUP was passed on.
+	// hungUp means that SIGHUP was forwarded.
 	hungUp bool
-	// refused: the runtime has reported that its settings are wrong.
+	// refused means that the runtime reported an invalid configuration.
 	refused bool
 	// killed is why the guardian killed the runtime, if it did.
 	killed string
@@ -38,17 +38,16 @@ type child struct {
 	status unix.WaitStatus
 }
 
-// startChild starts the runtime. It must be called on the thread that Run has locked,
-// because the kernel ties the child's life to the thread that started it, not to the
-// process.
+// startChild starts the runtime. It must be called on the thread that Run has locked, because
+// the kernel ties the child's lifetime to the thread that started it, not to the process.
 func startChild(cfg *Config) (c *child, err error) {
 	c = &child{secret: make([]byte, 32), reports: make(chan report)}
 	if _, err := rand.Read(c.secret); err != nil {
-		return nil, fmt.Errorf("secret: %w", err)
+		return nil, fmt.Errorf("generate secret: %w", err)
 	}
 	ours, theirs, err := pair()
 	if err != nil {
-		return nil, fmt.Errorf("link: %w", err)
+		return nil, fmt.Errorf("create link to the runtime: %w", err)
 	}
 	defer theirs.Close()
 	defer func() {
@@ -58,7 +57,7 @@ func startChild(cfg *Config) (c *child, err error) {
 	}()
 	certifier := sha256.Sum256(c.secret)
 	if err := transmit(ours, handshake{Certifier: certifier[:]}); err != nil {
-		return nil, fmt.Errorf("link: %w", err)
+		return nil, fmt.Errorf("send handshake to the runtime: %w", err)
 	}
 	path := cfg.Path
 	if path == "" {
@@ -72,9 +71,8 @@ func startChild(cfg *Config) (c *child, err error) {
 		Files: []uintptr{0, 1, 2, theirs.Fd()},
 		Sys: &syscall.SysProcAttr{
 			Pdeathsig: syscall.SIGKILL,
-			// In a group of its own, the runtime does not receive the terminal's signals
-			// directly. Otherwise it would receive them twice, because the guardian passes
-			// them on.
+			// Use a separate process group. Otherwise the runtime would get terminal signals
+			// twice: directly, and forwarded by the guardian.
 			Setpgid: true,
 		},
 	})
@@ -101,18 +99,17 @@ func pair() (ours net.Conn, theirs *os.File, err error) {
 	return ours, theirs, nil
 }
 
-// executable returns the path of this process's own program. If the program's path leads to
-// a newer version by now, it returns /proc/self/exe, so that guardian and runtime have the
-// same version.
+// executable returns the path of the running program. If the file has since been replaced, it
+// returns /proc/self/exe, so that the guardian and the runtime run the same version.
 func executable() (string, error) {
 	const self = "/proc/self/exe"
 	running, err := os.Stat(self)
 	if err != nil {
-		return "", fmt.Errorf("find the own program: %w", err)
+		return "", fmt.Errorf("locate the running executable: %w", err)
 	}
 	path, err := os.Readlink(self)
 	if err != nil {
-		return "", fmt.Errorf("find the own program: %w", err)
+		return "", fmt.Errorf("locate the running executable: %w", err)
 	}
 	if found, err := os.Stat(path); err == nil && os.SameFile(running, found) {
 		return path, nil // ps shows the readable path
@@ -143,7 +140,7 @@ func (c *child) listen() {
 	}
 }
 
-// forward passes a signal on as soon as the runtime handles signals.
+// forward forwards a signal, deferring it until the runtime has installed its handlers.
 func (c *child) forward(s unix.Signal) {
 	c.hungUp = c.hungUp || s == unix.SIGHUP
 	switch {
@@ -155,18 +152,18 @@ func (c *child) forward(s unix.Signal) {
 	}
 }
 
-// outcome describes how the runtime ended.
+// outcome describes how the runtime exited.
 func (c *child) outcome() string {
 	var text string
 	switch {
 	case !c.ended:
-		text = "runtime does not end"
+		text = "runtime has not exited"
 	case c.status.Exited():
-		text = fmt.Sprintf("runtime ended with exit status %d", c.status.ExitStatus())
+		text = fmt.Sprintf("runtime exited with status %d", c.status.ExitStatus())
 	case c.status.Signaled():
-		text = fmt.Sprintf("runtime was ended by signal %d (%s)", int(c.status.Signal()), c.status.Signal())
+		text = fmt.Sprintf("runtime was terminated by signal %d (%s)", int(c.status.Signal()), c.status.Signal())
 	default:
-		text = fmt.Sprintf("runtime ended with status %#x", uint32(c.status))
+		text = fmt.Sprintf("runtime exited with wait status %#x", uint32(c.status))
 	}
 	if c.killed != "" {
 		text += ": " + c.killed
@@ -174,8 +171,8 @@ func (c *child) outcome() string {
 	return text
 }
 
-// final reports whether the runtime should not be restarted: it ended as requested, or a new
-// one would end in the same way.
+// final reports whether the runtime should not be restarted, because it exited on request or a
+// new one would fail in the same way.
 func (c *child) final() bool {
 	switch {
 	case c.refused:
@@ -198,5 +195,5 @@ func (c *child) code() int {
 	return c.status.ExitStatus()
 }
 
-// exitWrong is the exit status for wrong settings, and also that of a panic.
+// exitBadConfig is the exit status for an invalid configuration. A panic has the same status.
 const exitWrong = 2

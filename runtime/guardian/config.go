@@ -8,18 +8,18 @@ import (
 )
 
 const (
-	// DefaultHangAfter is longer than any delay that load alone causes while the guardian
-	// itself is running, and short compared with an operator's reaction.
+	// DefaultHangAfter is longer than any delay caused by load alone while the guardian itself
+	// is running, but much shorter than an operator's response time.
 	DefaultHangAfter = 10 * time.Second
-	// DefaultNoticeLimit is longer than three leases of the slowest profile. A later notice
-	// has no use.
+	// DefaultNoticeLimit is longer than three leases in the slowest profile. A later notice
+	// would be useless.
 	DefaultNoticeLimit = 30 * time.Second
-	// DefaultStopLimit is longer than a node's default time to drain.
+	// DefaultStopLimit is longer than a node's default drain timeout.
 	DefaultStopLimit = 80 * time.Second
 
-	// sweepLimit is how long descendants may take to end before an error is logged. Only
-	// processes that are blocked in the kernel, or that the guardian may not kill, take that
-	// long.
+	// sweepLimit is how long descendants may take to exit before an error is logged. Only
+	// processes that are blocked in the kernel, or that the guardian lacks permission to kill,
+	// take that long.
 	sweepLimit = 10 * time.Second
 )
 
@@ -32,18 +32,18 @@ type Config struct {
 	Path string
 	Args []string
 	Env  []string
-	// HangAfter is how long the runtime may send no heartbeat before it is killed; see
+	// HangAfter is how long the runtime may go without a heartbeat before it is killed; see
 	// [Link.Beat]. Default: DefaultHangAfter.
 	HangAfter time.Duration
 	// StopLimit is the time from the first signal until all processes are killed. Default:
 	// DefaultStopLimit.
 	StopLimit time.Duration
-	// NoticeLimit bounds the attempts to notify the peers of one death. Default:
+	// NoticeLimit is how long to keep trying to notify the peers of one death. Default:
 	// DefaultNoticeLimit.
 	NoticeLimit time.Duration
-	// Prepare is called when the runtime has died, before its descendants are killed, with
-	// the peer addresses that the runtime reported last, in its order. It must not block.
-	// Nil: no notices are sent.
+	// Prepare is called after the runtime has died and before its descendants are killed. It
+	// gets the peer addresses that the runtime last reported, in the same order, and must not
+	// block. If it is nil, no notices are sent.
 	Prepare func(peers []string) Errand
 	// Starting, if not nil, is called before each start of the runtime, to reload settings
 	// that both processes use. It should take at most milliseconds.
@@ -58,7 +58,7 @@ type Config struct {
 
 func (c *Config) orDefault() error {
 	if c.Node == "" {
-		return errors.New("guardian: no name of the node")
+		return errors.New("guardian: node name is required")
 	}
 	if c.HangAfter <= 0 {
 		c.HangAfter = DefaultHangAfter
@@ -81,19 +81,19 @@ func (c *Config) orDefault() error {
 	return nil
 }
 
-// Notice tells a peer that a runtime and all its descendants have ended.
+// Notice tells a peer that a runtime and all its descendants have exited.
 type Notice struct {
 	Node string
 	// Proof is the secret whose SHA-256 the runtime has registered as its certifier.
 	Proof []byte
-	// Reason describes how the runtime ended.
+	// Reason describes how the runtime exited.
 	Reason string
 }
 
-// Errand delivers the notice of one death to the peers.
+// Notification delivers one death notice to the peers.
 type Errand interface {
-	// Deliver returns nil when a peer has accepted the notice, or an error when ctx ends
-	// first. It is called exactly once, and releases what Prepare has opened. If there is
-	// nothing to deliver, ctx has already ended.
+	// Deliver returns nil once a peer has accepted the notice, or an error if ctx is done first.
+	// It is called exactly once, and releases whatever Prepare opened. If there is nothing to
+	// deliver, ctx is already done.
 	Deliver(ctx context.Context, n Notice) error
 }

@@ -46,7 +46,7 @@ func TestEveryDescendantIsDeadAndReapedBeforeTheNotice(t *testing.T) {
 	if got := field(t, notice, "peers"); got != "leader:1,other:2" {
 		t.Errorf("told %q, want the peers in the runtime's order", got)
 	}
-	if got := field(t, notice, "reason"); got != "runtime was ended by signal 9 (killed)" {
+	if got := field(t, notice, "reason"); got != "runtime was terminated by signal 9 (killed)" {
 		t.Errorf("reason %q", got)
 	}
 	second := st.runtime(t, 2)
@@ -116,7 +116,7 @@ func TestCrashLoopLeavesNoProcesses(t *testing.T) {
 	st.over(t, 0) // and no process is left
 }
 
-func TestNoNoticeAndNoRestartWhileSomethingLives(t *testing.T) {
+func TestSurvivorBlocksNoticeAndRestart(t *testing.T) {
 	st := play(t, spec{Scenario: "family", Dir: t.TempDir(), Spare: true, SweepLimit: 50 * time.Millisecond})
 	for range 4 {
 		st.expect(t, "descendant ")
@@ -145,14 +145,14 @@ func TestNoNoticeAndNoRestartWhileSomethingLives(t *testing.T) {
 }
 
 // Even then, a stop is bounded, and no notice is sent.
-func TestStopGivesUpOnWhatCannotBeKilled(t *testing.T) {
+func TestStopGivesUpOnUnkillableProcesses(t *testing.T) {
 	st := play(t, spec{Scenario: "family", Dir: t.TempDir(), Spare: true, SweepLimit: 50 * time.Millisecond})
 	for range 4 {
 		st.expect(t, "descendant ")
 	}
 	st.runtime(t, 1)
 	st.signal(t, unix.SIGTERM)
-	if line := st.expect(t, "guardian: "); !strings.Contains(line, "processes that do not die") || !strings.Contains(line, "spared") {
+	if line := st.expect(t, "guardian: "); !strings.Contains(line, "processes still alive after SIGKILL") || !strings.Contains(line, "spared") {
 		t.Errorf("%q does not say what is left and why", line)
 	}
 	for _, pid := range st.descendants(t) {
@@ -164,7 +164,7 @@ func TestStopGivesUpOnWhatCannotBeKilled(t *testing.T) {
 	}
 }
 
-func TestWrongSettingsEndTheGuardian(t *testing.T) {
+func TestInvalidConfigStopsGuardian(t *testing.T) {
 	st := play(t, spec{Scenario: "refuse", Dir: t.TempDir()})
 	st.over(t, 2)
 	if n := st.count("runtime "); n != 1 {
@@ -172,11 +172,11 @@ func TestWrongSettingsEndTheGuardian(t *testing.T) {
 	}
 }
 
-// A Go program that panics has the same exit status as one with wrong settings.
-func TestPanicIsNotTakenForWrongSettings(t *testing.T) {
+// A Go panic has the same exit status as an invalid configuration.
+func TestPanicIsNotMistakenForInvalidConfig(t *testing.T) {
 	st := play(t, spec{Scenario: "panic", Dir: t.TempDir()})
 	st.expect(t, "runtime 1 ")
-	if notice := st.expect(t, "notice "); field(t, notice, "reason") != "runtime ended with exit status 2" {
+	if notice := st.expect(t, "notice "); field(t, notice, "reason") != "runtime exited with status 2" {
 		t.Errorf("%q", notice)
 	}
 	st.runtime(t, 2)
@@ -184,7 +184,7 @@ func TestPanicIsNotTakenForWrongSettings(t *testing.T) {
 	st.over(t, 0)
 }
 
-func TestRuntimeThatEndsInPeaceEndsTheGuardian(t *testing.T) {
+func TestCleanRuntimeExitStopsGuardian(t *testing.T) {
 	st := play(t, spec{Scenario: "done", Dir: t.TempDir()})
 	if slack := field(t, st.expect(t, "slack="), "slack"); slack != timerSlack.String() {
 		t.Errorf("the runtime's timers may be late by %s, want %v", slack, timerSlack)
@@ -200,7 +200,7 @@ func TestHungRuntimeIsKilledAndABusyOneIsNot(t *testing.T) {
 	kill(t, pidOf(t, first), unix.SIGSTOP)
 	notice := st.expect(t, "notice ")
 	certified(t, notice, first)
-	if !strings.Contains(field(t, notice, "reason"), "it hung: no sign of life for 500ms") {
+	if !strings.Contains(field(t, notice, "reason"), "it hung (no heartbeat for 500ms)") {
 		t.Errorf("%q does not say that it hung", notice)
 	}
 	st.runtime(t, 2)
@@ -208,7 +208,7 @@ func TestHungRuntimeIsKilledAndABusyOneIsNot(t *testing.T) {
 	st.over(t, 0)
 }
 
-// A guardian that was stopped must not draw conclusions from that time.
+// Time during which the guardian was stopped must not count toward the hang timeout.
 func TestStoppedGuardianDoesNotBlameTheRuntime(t *testing.T) {
 	st := play(t, spec{Dir: t.TempDir(), HangAfter: 300 * time.Millisecond})
 	st.runtime(t, 1)

@@ -96,7 +96,7 @@ func (st *stage) clear(t *testing.T) {
 	}
 }
 
-// expect returns the next line with the given beginning.
+// expect returns the next line with the given prefix.
 func (st *stage) expect(t *testing.T, begin string) string {
 	t.Helper()
 	limit := time.After(20 * time.Second)
@@ -116,7 +116,7 @@ func (st *stage) expect(t *testing.T, begin string) string {
 	}
 }
 
-// over waits until every process has ended, and the guardian with the given status.
+// over waits until every process has exited, and checks the guardian's exit status.
 func (st *stage) over(t *testing.T, code int) {
 	t.Helper()
 	limit := time.After(20 * time.Second)
@@ -141,7 +141,7 @@ func (st *stage) over(t *testing.T, code int) {
 	}
 }
 
-// count returns the number of lines so far with the given beginning.
+// count returns the number of lines so far with the given prefix.
 func (st *stage) count(begin string) int {
 	n := 0
 	for _, line := range st.heard {

@@ -12,15 +12,15 @@ import (
 )
 
 const (
-	// LinkEnv is the environment variable with the link's descriptor in the runtime.
+	// LinkEnv is the environment variable that tells the runtime the link's file descriptor.
 	LinkEnv = "FAIRLEAD_GUARDIAN_LINK"
 
-	// maxMessage bounds a message on the link, in bytes; maxPeers the addresses in it, which
-	// are more than the guardian can notify in time.
+	// maxMessage is the maximum size of a message on the link, in bytes. maxPeers is the maximum
+	// number of addresses in it, and is already more than the guardian can notify in time.
 	maxMessage = 32 << 10
 	maxPeers   = 64
-	// linkTimeout bounds how long each side waits for the other. The link's buffer holds
-	// hundreds of messages, so a sender only waits if the guardian is stopped.
+	// linkTimeout is how long each side waits for the other. The link's buffer holds hundreds of
+	// messages, so a sender blocks only if the guardian is stopped.
 	linkTimeout = time.Second
 )
 
@@ -50,12 +50,12 @@ func (r report) merge(older report) report {
 	return r
 }
 
-// Link is a runtime's connection to its guardian. Safe for concurrent use; only Close waits
-// for the guardian. On a nil Link, for a process without a guardian, all methods do nothing.
+// Link is a runtime's connection to its guardian. Safe for concurrent use; only Close blocks. A
+// process without a guardian has a nil Link, whose methods do nothing.
 type Link struct {
 	conn      net.Conn
 	certifier []byte
-	// orphaned is called when the guardian has ended before Close.
+	// orphaned is called if the guardian exits before Close.
 	orphaned func()
 
 	mu      sync.Mutex
@@ -71,7 +71,7 @@ type Link struct {
 func newLink(conn net.Conn, orphaned func()) (*Link, error) {
 	l := &Link{conn: conn, orphaned: orphaned, wake: make(chan struct{}, 1)}
 	if err := l.readHandshake(); err != nil {
-		return nil, errors.Join(fmt.Errorf("greeting of the guardian: %w", err), conn.Close())
+		return nil, errors.Join(fmt.Errorf("read handshake from the guardian: %w", err), conn.Close())
 	}
 	l.tasks.Go(l.sendLoop)
 	l.tasks.Go(l.receiveLoop)
@@ -116,9 +116,9 @@ func (l *Link) Ready() { l.queue(report{Ready: true}) }
 // once a second.
 func (l *Link) Beat() { l.queue(report{Beat: true}) }
 
-// Refuse reports that the process is about to exit because of wrong settings, so that a
-// restart would not help. The exit status alone is ambiguous: a Go program that panics has
-// the same status as one with wrong arguments.
+// Refuse reports that the process is about to exit because of an invalid configuration, so a
+// restart would not help. The exit status alone is ambiguous, because a Go panic has the same
+// status as a usage error.
 func (l *Link) Refuse() { l.queue(report{Refused: true}) }
 
 func (l *Link) queue(r report) {
@@ -140,8 +140,8 @@ func (l *Link) wakeSender() {
 	}
 }
 
-// Close sends the unsent reports, within some seconds, and closes the link. It may be called
-// repeatedly.
+// Close flushes the unsent reports, which takes at most a few seconds, and closes the link. It
+// is idempotent.
 func (l *Link) Close() error {
 	if l == nil {
 		return nil
@@ -163,8 +163,8 @@ func (l *Link) sendLoop() {
 		l.unsent = report{}
 		l.mu.Unlock()
 		if err := l.send(r); errors.Is(err, os.ErrDeadlineExceeded) {
-			// The guardian is stopped. The next report, of which there are several a second,
-			// includes this one.
+			// The guardian is stopped. Merge this report into the next one; there are several
+			// per second.
 			l.mu.Lock()
 			l.unsent = l.unsent.merge(r)
 			l.mu.Unlock()
@@ -185,8 +185,8 @@ func (l *Link) send(r report) error {
 	return transmit(l.conn, r)
 }
 
-// receiveLoop waits until the guardian closes the link, which means that the guardian has
-// ended unless this process has closed the link itself.
+// receiveLoop waits for the link to close. Unless this process closed it, that means that the
+// guardian has exited.
 func (l *Link) receiveLoop() {
 	for {
 		n, err := l.conn.Read(make([]byte, 1))
@@ -209,7 +209,7 @@ func transmit(conn net.Conn, message any) error {
 		return err
 	}
 	if len(data) > maxMessage {
-		return fmt.Errorf("message of %d bytes on the link, at most %d are possible", len(data), maxMessage)
+		return fmt.Errorf("link message is %d bytes, over the limit of %d", len(data), maxMessage)
 	}
 	_, err = conn.Write(data)
 	return err

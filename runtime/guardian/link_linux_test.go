@@ -47,7 +47,7 @@ func next(t *testing.T, conn net.Conn) (r report, ok bool) {
 	return r, err == nil
 }
 
-func TestLinkSaysWhatTheRuntimeSays(t *testing.T) {
+func TestLinkForwardsReports(t *testing.T) {
 	l, guardian, _ := linked(t)
 	if !bytes.Equal(l.Certifier(), []byte("certifier")) {
 		t.Errorf("certifier %q", l.Certifier())
@@ -134,9 +134,9 @@ func TestCloseIsBoundedWhenTheGuardianIsStopped(t *testing.T) {
 	}
 }
 
-// hashicorp/go-plugin#10: the runtime notices the end of its guardian itself, independently
-// of the kernel.
-func TestRuntimeNoticesTheEndOfItsGuardian(t *testing.T) {
+// hashicorp/go-plugin#10: the runtime detects its guardian's exit itself, without relying on the
+// kernel.
+func TestRuntimeDetectsGuardianExit(t *testing.T) {
 	_, guardian, orphaned := linked(t)
 	if err := guardian.Close(); err != nil {
 		t.Fatal(err)

@@ -17,23 +17,24 @@ import (
 const (
 	// warmPeers is the number of peers to connect to while the descendants are being killed.
 	warmPeers = 3
-	// stagger is the delay between the calls of two peers. The first peer is the leader,
-	// which mostly answers within this time.
+	// stagger is the delay between calls to successive peers. The first peer is the leader,
+	// which usually responds within this time.
 	stagger = 25 * time.Millisecond
-	// callLimit bounds one call. A peer without a leader may wait for an election.
+	// callTimeout is the timeout for one call. A peer without a leader may wait for an election.
 	callLimit = time.Second
-	// firstRetry is the delay after a round in which no peer accepted the notice. It doubles
-	// up to longestRetry.
+	// minRetryDelay is the delay after a round in which no peer accepted the notice. It doubles
+	// up to maxRetryDelay.
 	firstRetry   = 50 * time.Millisecond
 	longestRetry = 500 * time.Millisecond
 )
 
 var errNoPeers = errors.New("no other node is known")
 
-// Messenger delivers notices to the peers' cluster ports. Safe for concurrent use.
+// Notifier delivers notices to the peers' cluster ports. Safe for concurrent use.
 type Messenger struct{ tls atomic.Pointer[tls.Config] }
 
-// SetTLS sets the TLS configuration for later notices; see transport.Config. Nil: no TLS.
+// SetTLS sets the TLS configuration for later notices, or disables TLS if it is nil; see
+// transport.Config.
 func (m *Messenger) SetTLS(secured *tls.Config) { m.tls.Store(secured) }
 
 // Prepare connects to the first peers; see Config.Prepare.
@@ -59,7 +60,7 @@ type errand struct {
 	bad   []error
 }
 
-// Deliver implements Errand.
+// Deliver implements Notification.
 func (e *errand) Deliver(ctx context.Context, n Notice) error {
 	defer func() {
 		for _, conn := range e.conns {
@@ -101,9 +102,9 @@ func deliver(ctx context.Context, peers []string, call func(ctx context.Context,
 	}
 }
 
-// round calls the peers one after the other, each after the delay stagger, or at once if all
-// earlier calls have failed. It returns nil after the first success. All its calls have
-// ended when it returns.
+// round calls the peers in order. Each call starts after the stagger delay, or immediately if
+// all earlier calls have failed. round returns nil after the first success, and always waits for
+// its calls to finish.
 func round(ctx context.Context, peers []string, call func(ctx context.Context, address string) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	answers := make(chan error, len(peers))
@@ -111,7 +112,7 @@ func round(ctx context.Context, peers []string, call func(ctx context.Context, a
 	defer func() {
 		cancel()
 		for ; answered < begun; answered++ {
-			<-answers //nolint:errcheck // the round is decided; this only waits for its end
+			<-answers //nolint:errcheck // the round is decided; this only waits for the remaining calls
 		}
 	}()
 	next := time.NewTimer(0)

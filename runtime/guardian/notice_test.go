@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// desk records the calls to peers and their times.
+// callLog records the calls to peers and their times.
 type desk struct {
 	mu    sync.Mutex
 	begun time.Time
@@ -26,7 +26,7 @@ func (d *desk) note(address string) {
 	d.at = append(d.at, time.Since(d.begun))
 }
 
-func TestLeaderAloneIsAskedIfItAnswersAtOnce(t *testing.T) {
+func TestOnlyLeaderIsCalledIfItRespondsQuickly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := &desk{begun: time.Now()}
 		err := deliver(t.Context(), []string{"leader", "b", "c"}, func(_ context.Context, address string) error {
@@ -40,7 +40,7 @@ func TestLeaderAloneIsAskedIfItAnswersAtOnce(t *testing.T) {
 	})
 }
 
-func TestOthersAreAskedWhileTheLeaderIsSilent(t *testing.T) {
+func TestOtherPeersAreCalledWhileLeaderIsUnresponsive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := &desk{begun: time.Now()}
 		err := deliver(t.Context(), []string{"leader", "b", "c"}, func(ctx context.Context, address string) error {
@@ -57,7 +57,7 @@ func TestOthersAreAskedWhileTheLeaderIsSilent(t *testing.T) {
 	})
 }
 
-func TestOthersAreAskedAtOnceWhenThePeersRefuse(t *testing.T) {
+func TestNextPeerIsCalledImmediatelyAfterFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := &desk{begun: time.Now()}
 		err := deliver(t.Context(), []string{"leader", "b", "c"}, func(_ context.Context, address string) error {
@@ -74,7 +74,7 @@ func TestOthersAreAskedAtOnceWhenThePeersRefuse(t *testing.T) {
 }
 
 // The dead node was the leader: no peer can accept the notice before the election.
-func TestNoticeIsRepeatedUntilThereIsALeaderAgain(t *testing.T) {
+func TestNoticeIsRetriedUntilLeaderIsElected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := &desk{begun: time.Now()}
 		err := deliver(t.Context(), []string{"a", "b"}, func(_ context.Context, address string) error {
@@ -93,7 +93,7 @@ func TestNoticeIsRepeatedUntilThereIsALeaderAgain(t *testing.T) {
 	})
 }
 
-func TestDeliveryEndsWithItsContextAndSaysWhatWasWrong(t *testing.T) {
+func TestDeliverHonorsContextAndReportsErrors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 		defer cancel()
@@ -114,7 +114,7 @@ func TestDeliveryEndsWithItsContextAndSaysWhatWasWrong(t *testing.T) {
 	})
 }
 
-func TestNoticeWithoutPeersFailsAtOnce(t *testing.T) {
+func TestNoticeWithoutPeersFailsImmediately(t *testing.T) {
 	m := &Messenger{}
 	if err := m.Prepare(nil).Deliver(t.Context(), Notice{Node: "node-a"}); !errors.Is(err, errNoPeers) {
 		t.Errorf("got %v, want that nobody is known", err)

@@ -3,19 +3,19 @@ package guardian
 import "time"
 
 const (
-	// The runtime is first restarted after firstDelay. By then, other nodes own its groups,
-	// and are just starting them, perhaps on the same machine; a cluster of one node loses
-	// little. The delay doubles with each restart, up to longestDelay.
+	// The first restart happens after minRestartDelay. By then, other nodes own the runtime's
+	// groups and are starting them, perhaps on the same machine, while a single-node cluster
+	// loses little time. The delay doubles with each restart, up to maxRestartDelay.
 	firstDelay   = 250 * time.Millisecond
 	longestDelay = 30 * time.Second
-	// steadyAfter is the uptime after which the delays start over.
+	// steadyAfter is the uptime after which the delay resets.
 	steadyAfter = time.Minute
 )
 
 // restartDelay computes the delay before the next start.
 type restartDelay struct{ next, longest time.Duration }
 
-// after returns the delay after a runtime with the given uptime.
+// after returns the restart delay for a runtime that ran for the given time.
 func (p *restartDelay) after(uptime time.Duration) time.Duration {
 	if uptime >= steadyAfter {
 		p.next = 0
@@ -25,8 +25,7 @@ func (p *restartDelay) after(uptime time.Duration) time.Duration {
 	return delay
 }
 
-// ticksToHang is the number of checks without a heartbeat after which the runtime counts as
-// hanging.
+// ticksToHang is the number of checks without a heartbeat after which the runtime counts as hung.
 const ticksToHang = 20
 
 // hangDetector counts the checks since the runtime's last heartbeat. Counting checks instead
@@ -36,7 +35,7 @@ type hangDetector struct{ checks int }
 
 func (s *hangDetector) beat() { s.checks = 0 }
 
-// check reports whether the runtime hangs.
+// check reports whether the runtime is hung.
 func (s *hangDetector) check() bool {
 	s.checks++
 	return s.checks > ticksToHang

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestRestartsComeSlowerUntilARuntimeLivesLong(t *testing.T) {
+func TestRestartBackoffResetsAfterSteadyRun(t *testing.T) {
 	p := restartDelay{longest: longestDelay}
 	var got []time.Duration
 	for range 11 {
@@ -25,7 +25,7 @@ func TestRestartsComeSlowerUntilARuntimeLivesLong(t *testing.T) {
 	}
 }
 
-func TestOnlySilenceInARowIsAHang(t *testing.T) {
+func TestHangRequiresConsecutiveMissedHeartbeats(t *testing.T) {
 	var s hangDetector
 	for range 1000 {
 		for range ticksToHang {

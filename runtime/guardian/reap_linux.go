@@ -13,15 +13,15 @@ import (
 )
 
 const (
-	// firstLook is how long to wait for the end of a child before searching for new
-	// children. The time doubles up to longestLook.
+	// minReapWait is how long to wait for a child to exit before searching for new children. The
+	// wait doubles up to maxReapWait.
 	firstLook   = 5 * time.Millisecond
 	longestLook = time.Second
 )
 
-// reap reaps all children that have ended, and reports whether others are left. If it
-// returns false, the kernel has reported (ECHILD) that no descendant is left: a process
-// whose parent ends becomes the subreaper's child before that parent can be reaped.
+// reap reaps all children that have exited, and reports whether any remain. If it returns false,
+// the kernel has reported ECHILD, which proves that no descendant remains: a process whose
+// parent exits becomes the subreaper's child before that parent can be reaped.
 func reap(ended func(pid int, status unix.WaitStatus)) (left bool) {
 	for {
 		var status unix.WaitStatus
@@ -39,11 +39,12 @@ func reap(ended func(pid int, status unix.WaitStatus)) (left bool) {
 	}
 }
 
-// killDescendants kills and reaps every descendant, and returns nil when none is left. It
-// only gives up if the guardian is stopping and sweepLimit has passed.
+// killDescendants kills and reaps every descendant, and returns nil once none remain. It gives
+// up only if the guardian is stopping and sweepLimit has passed.
 //
-// It repeatedly kills the guardian's own children: the children of a killed process become
-// the guardian's. No other process reaps them, so their PIDs cannot have been reused.
+// It repeatedly kills the guardian's direct children, because the children of a killed process
+// are reparented to the guardian. No other process can reap them, so their PIDs cannot have been
+// reused.
 func (g *guardian) killDescendants(c *child) error {
 	begun, complained, look := time.Now(), false, firstLook
 	for g.reap(c) {
@@ -54,8 +55,8 @@ func (g *guardian) killDescendants(c *child) error {
 			}
 			if !complained {
 				complained = true
-				g.log.Error("some processes of the runtime cannot be killed; until they end, the runtime is neither declared dead nor started again", "error", err)
-				g.manager.status("waiting for processes that do not die")
+				g.log.Error("cannot kill some of the runtime's processes; the runtime will not be declared dead or restarted until they exit", "error", err)
+				g.manager.status("waiting for killed processes to exit")
 			}
 		}
 		g.await(look)
@@ -94,10 +95,10 @@ func (e *survivorsError) Error() string {
 	for _, err := range e.failed[:min(len(e.failed), 8)] {
 		texts = append(texts, err.Error())
 	}
-	return "processes that do not die: " + strings.Join(texts, ", ")
+	return "processes still alive after SIGKILL: " + strings.Join(texts, ", ")
 }
 
-// await waits until a child may have ended, or d has passed. It handles signals meanwhile.
+// await waits until a child may have exited or d has passed, handling signals in the meantime.
 func (g *guardian) await(d time.Duration) {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
@@ -115,8 +116,8 @@ func (g *guardian) await(d time.Duration) {
 	}
 }
 
-// reap reaps the children that have ended, notes the runtime's status, and reports whether
-// others are left.
+// reap reaps the children that have exited, records the runtime's exit status, and reports
+// whether any children remain.
 func (g *guardian) reap(c *child) (left bool) {
 	return reap(func(pid int, status unix.WaitStatus) {
 		if c != nil && pid == c.pid {
@@ -197,10 +198,10 @@ func stat(pid int) (name, state string, parent int) {
 func checkProc() error {
 	self, err := os.Readlink("/proc/self")
 	if err != nil {
-		return fmt.Errorf("the guardian needs /proc: mount it, or run without guardian (--no-guardian): %w", err)
+		return fmt.Errorf("the guardian needs /proc; mount it, or run with --no-guardian: %w", err)
 	}
 	if self != strconv.Itoa(os.Getpid()) {
-		return fmt.Errorf("/proc is of another PID namespace (process %d is %s there): mount the own one, or run without guardian (--no-guardian)",
+		return fmt.Errorf("/proc belongs to another PID namespace (process %d appears there as %s); mount /proc for this namespace, or run with --no-guardian",
 			os.Getpid(), self)
 	}
 	return nil

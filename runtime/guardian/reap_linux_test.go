@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestChildrenAreFoundInBothWays(t *testing.T) {
+func TestChildrenAreFoundByBothMethods(t *testing.T) {
 	var want []int
 	for range 3 {
 		cmd := exec.Command("sleep", "60")

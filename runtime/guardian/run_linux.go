@@ -15,12 +15,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// timerSlack is how late the timers of the runtime and of all adapters may be. While a process
-// works, Go's scheduler wakes every 20 µs to check it, which took an eighth of the processor time
-// of processes that work in short bursts, as these do.
+// timerSlack is how late the timers of the runtime and all adapters may fire. While a process is
+// busy, Go's scheduler wakes every 20 µs to check on it. Without slack, that took an eighth of
+// the CPU time of processes that work in short bursts, as these do.
 const timerSlack = 2 * time.Millisecond
 
-// stopNotice bounds the attempts to notify the peers while the guardian is stopping.
+// stopNoticeTimeout is how long to keep trying to notify the peers while the guardian is stopping.
 const stopNotice = time.Second
 
 // guardian is the state of Run. Only Run's goroutine uses it, except for notices.
@@ -30,7 +30,7 @@ type guardian struct {
 	ctx     context.Context
 	manager *manager
 
-	ended    chan os.Signal // signals that a child may have ended
+	ended    chan os.Signal // signals that a child may have exited
 	signals  chan os.Signal
 	stopping bool
 	stops    int // number of signals that requested the stop
@@ -41,20 +41,19 @@ type guardian struct {
 	reaped int // reaped descendants of the current runtime, without the runtime itself
 
 	notices sync.WaitGroup
-	// noticeCtx ends when the pending notices are given up.
+	// noticeCtx is canceled to abandon the pending notices.
 	noticeCtx     context.Context
 	cancelNotices context.CancelFunc
 }
 
-// Run starts the runtime, and restarts it whenever it dies, until the runtime exits with
-// status 0, reports wrong settings, or a stop is requested by SIGTERM or SIGINT to this
-// process, or by the end of ctx. The first signal is passed on, the second one kills all
-// processes. When Run returns, no process of the runtime is left. Run returns the exit
-// status for this process; the error is about the guardian's own failures.
+// Run starts the runtime and restarts it whenever it dies. It returns when the runtime exits
+// with status 0 or reports an invalid configuration, when this process gets SIGTERM or SIGINT,
+// or when ctx is done. The first signal is forwarded; a second one kills all processes. When Run
+// returns, no process of the runtime remains. code is the exit status for this process, and err
+// reports the guardian's own failures.
 //
-// Run is for a process that does nothing else: it handles signals and reaps all children of
-// the process, also those that it has not started. See the package comment for its
-// guarantees.
+// Run must be the only thing that the process does, because it handles signals and reaps all
+// children, including those that it did not start. See the package comment for its guarantees.
 func Run(ctx context.Context, cfg Config) (code int, err error) {
 	if err := cfg.orDefault(); err != nil {
 		return 0, err
@@ -92,15 +91,15 @@ func Run(ctx context.Context, cfg Config) (code int, err error) {
 	return g.run()
 }
 
-// relaxTimers lets the timers of this thread, and of all processes that it starts, be late by
-// timerSlack. More is left as it is. Without it everything works as well.
+// relaxTimers raises the timer slack of this thread, and of all processes that it starts, to at
+// least timerSlack. It is only an optimization, so errors are ignored.
 func relaxTimers() {
 	if now, err := unix.PrctlRetInt(unix.PR_GET_TIMERSLACK, 0, 0, 0, 0); err == nil && now < int(timerSlack) {
 		_ = unix.Prctl(unix.PR_SET_TIMERSLACK, uintptr(timerSlack), 0, 0, 0)
 	}
 }
 
-// takeSignals begins to receive signals. end stops it.
+// takeSignals starts receiving signals. The returned function stops that.
 func (g *guardian) takeSignals() (end func()) {
 	signal.Notify(g.ended, unix.SIGCHLD)
 	for _, s := range []os.Signal{unix.SIGTERM, unix.SIGINT, unix.SIGHUP} {
@@ -108,7 +107,7 @@ func (g *guardian) takeSignals() (end func()) {
 			signal.Notify(g.signals, s)
 		}
 	}
-	// If the reader of the log ends, SIGPIPE must not end the node.
+	// SIGPIPE must not kill the node if the log's reader exits.
 	pipe := make(chan os.Signal, 1)
 	signal.Notify(pipe, unix.SIGPIPE)
 	return func() {
@@ -126,18 +125,18 @@ func (g *guardian) run() (int, error) {
 			return code, err
 		}
 		if err != nil {
-			g.log.Error("the runtime does not start", "error", err)
+			g.log.Error("cannot start the runtime", "error", err)
 		}
 		delay := g.pace.after(uptime)
-		g.log.Info("starting the runtime again", "in", delay)
+		g.log.Info("restarting the runtime", "in", delay)
 		if !g.pause(delay) {
 			return 0, nil
 		}
 	}
 }
 
-// runOnce runs one runtime until its last descendant has ended, and reports whether to start
-// another one. In that case, an error means that the runtime did not start.
+// runOnce runs one runtime until its last descendant has exited, and reports whether to start
+// another. If again is true, an error means that the runtime could not be started.
 func (g *guardian) runOnce() (code int, again bool, uptime time.Duration, err error) {
 	if g.ctx.Err() != nil {
 		g.stop(nil, unix.SIGTERM)
@@ -161,12 +160,12 @@ func (g *guardian) runOnce() (code int, again bool, uptime time.Duration, err er
 	}
 	again = !g.stopping && !c.final()
 	if again {
-		g.manager.status(c.outcome() + "; starting it again")
+		g.manager.status(c.outcome() + "; restarting")
 	}
 	return c.code(), again, uptime, nil
 }
 
-// watch watches the child until it has ended or must be killed.
+// watch monitors the child until it exits or must be killed.
 func (g *guardian) watch(c *child) {
 	look := time.NewTicker(g.cfg.HangAfter / ticksToHang)
 	defer look.Stop()
@@ -177,7 +176,7 @@ func (g *guardian) watch(c *child) {
 			g.reap(c)
 		case r, ok := <-reports:
 			if !ok {
-				reports = nil // the child is about to end; otherwise the hang detector notices
+				reports = nil // the child is about to exit; if not, the hang detector will notice
 				continue
 			}
 			g.heard(c, r)
@@ -187,16 +186,16 @@ func (g *guardian) watch(c *child) {
 			done = nil
 			g.stop(c, unix.SIGTERM)
 		case <-g.deadline.C:
-			c.killed = fmt.Sprintf("it had not stopped within %v", g.cfg.StopLimit)
+			c.killed = fmt.Sprintf("it did not stop within %v", g.cfg.StopLimit)
 		case <-look.C:
 			if c.hang.check() {
-				c.killed = fmt.Sprintf("it hung: no sign of life for %v", g.cfg.HangAfter)
+				c.killed = fmt.Sprintf("it hung (no heartbeat for %v)", g.cfg.HangAfter)
 			}
 		}
 	}
 }
 
-// heard handles a report of the child.
+// handleReport handles a report from the child.
 func (g *guardian) heard(c *child, r report) {
 	if !c.attached {
 		c.attached = true
@@ -217,7 +216,7 @@ func (g *guardian) heard(c *child, r report) {
 	c.refused = c.refused || r.Refused
 }
 
-// signalled handles a signal to the guardian. c is nil if no runtime is running.
+// handleSignal handles a signal sent to the guardian. c is nil if no runtime is running.
 func (g *guardian) signalled(c *child, s os.Signal) {
 	sig, ok := s.(syscall.Signal)
 	if !ok {
@@ -231,13 +230,13 @@ func (g *guardian) signalled(c *child, s os.Signal) {
 	}
 	g.stops++
 	if g.stops > 1 && c != nil {
-		c.killed = "a second signal asked for it"
+		c.killed = "a second signal forced the shutdown"
 		return
 	}
 	g.stop(c, sig)
 }
 
-// stop begins to stop the guardian, once.
+// stop starts the guardian's shutdown. Only the first call has an effect.
 func (g *guardian) stop(c *child, s unix.Signal) {
 	if g.stopping {
 		return
@@ -250,8 +249,8 @@ func (g *guardian) stop(c *child, s unix.Signal) {
 	}
 }
 
-// cleanUp kills the child's remaining processes and notifies the peers of its death. After
-// an error, a process is left, and no notice is sent.
+// cleanUp kills the child's remaining processes and notifies the peers of its death. If it
+// returns an error, a process remains and no notice was sent.
 func (g *guardian) cleanUp(c *child) error {
 	begun := time.Now()
 	var e Errand
@@ -274,7 +273,7 @@ func (g *guardian) cleanUp(c *child) error {
 	}
 	_ = c.conn.Close()
 	if err != nil {
-		return fmt.Errorf("%s, but not all of it: %w", c.outcome(), err)
+		return fmt.Errorf("%s, but some of its processes remain: %w", c.outcome(), err)
 	}
 	g.log.Log(g.noticeCtx, level(c), c.outcome(), "uptime", time.Since(c.begun).Round(time.Millisecond), "descendants", g.reaped)
 	return nil
@@ -287,8 +286,8 @@ func level(c *child) slog.Level {
 	return slog.LevelWarn
 }
 
-// sendNotice delivers the notice in the background. A failure is logged at the level of the
-// death: a runtime that has ended in order has given up its lease itself.
+// sendNotice delivers the notice in the background. A failure is logged at the same level as the
+// exit itself, because a runtime that shut down cleanly has already released its lease.
 func (g *guardian) sendNotice(e Errand, n Notice, death time.Time, failed slog.Level) {
 	if e == nil {
 		return
@@ -299,16 +298,16 @@ func (g *guardian) sendNotice(e Errand, n Notice, death time.Time, failed slog.L
 		err := e.Deliver(ctx, n)
 		switch {
 		case errors.Is(err, errNoPeers):
-			g.log.Debug("there is no other node to notify of the death", "reason", err)
+			g.log.Debug("no other node to notify of the runtime's exit", "reason", err)
 		case err != nil:
-			g.log.Log(ctx, failed, "no other node accepted the notice of death; a lease that was not given up has to run out", "error", err)
+			g.log.Log(ctx, failed, "no other node accepted the death notice; unless the lease was released, failover waits for it to expire", "error", err)
 		default:
-			g.log.Info("other nodes know that all processes of the runtime have ended", "after", time.Since(death))
+			g.log.Info("notified other nodes that all runtime processes have exited", "after", time.Since(death))
 		}
 	})
 }
 
-// pause waits before the next start. It returns false if none should follow.
+// pause waits before the next start. It returns false if the guardian is stopping.
 func (g *guardian) pause(d time.Duration) bool {
 	feed := time.NewTicker(g.cfg.HangAfter / ticksToHang)
 	defer feed.Stop()
@@ -320,7 +319,7 @@ func (g *guardian) pause(d time.Duration) bool {
 		case <-over.C:
 			return true
 		case <-feed.C:
-			g.manager.feed(time.Now()) // a pause is no failure for systemd's watchdog
+			g.manager.feed(time.Now()) // keep systemd's watchdog from firing during the backoff
 		case <-g.ended:
 			g.reap(nil)
 		case s := <-g.signals:

@@ -26,7 +26,7 @@ func needsHangups(t *testing.T) {
 	}
 }
 
-func TestSignalsArePassedOn(t *testing.T) {
+func TestSignalsAreForwarded(t *testing.T) {
 	needsHangups(t)
 	st := play(t, spec{Dir: t.TempDir()})
 	st.runtime(t, 1)
@@ -74,7 +74,7 @@ func TestSignalBeforeTheRuntimeIsUpIsNotLost(t *testing.T) {
 	st.over(t, 0)
 }
 
-func TestSecondSignalEndsEverythingAtOnce(t *testing.T) {
+func TestSecondSignalKillsImmediately(t *testing.T) {
 	st := play(t, spec{Scenario: "stubborn", Dir: t.TempDir()})
 	first := st.runtime(t, 1)
 	st.signal(t, unix.SIGTERM)
@@ -88,7 +88,7 @@ func TestStopIsBounded(t *testing.T) {
 	st := play(t, spec{Scenario: "stubborn", Dir: t.TempDir(), StopLimit: 100 * time.Millisecond})
 	st.runtime(t, 1)
 	st.signal(t, unix.SIGTERM)
-	if notice := st.expect(t, "notice "); !strings.Contains(notice, "it had not stopped within 100ms") {
+	if notice := st.expect(t, "notice "); !strings.Contains(notice, "it did not stop within 100ms") {
 		t.Errorf("%q does not give the reason", notice)
 	}
 	st.over(t, 128+9)
@@ -147,7 +147,7 @@ func (s *systemd) expect(t *testing.T, begin string) string {
 	}
 }
 
-func TestSystemdHearsHowTheNodeIs(t *testing.T) {
+func TestStatusIsReportedToSystemd(t *testing.T) {
 	systemd := listenAsSystemd(t)
 	// The guardian checks every 200 ms, and must not count its own check as a heartbeat.
 	st := play(t, spec{Dir: t.TempDir(), HangAfter: 200 * time.Millisecond * ticksToHang}, systemd.use)
@@ -181,7 +181,7 @@ func TestSystemdHearsHowTheNodeIs(t *testing.T) {
 	systemd.expect(t, "WATCHDOG=1")
 
 	kill(t, pidOf(t, first), unix.SIGKILL)
-	systemd.expect(t, "STATUS=runtime was ended by signal 9 (killed); starting it again")
+	systemd.expect(t, "STATUS=runtime was terminated by signal 9 (killed); restarting")
 	systemd.expect(t, "READY=1")
 	st.signal(t, unix.SIGTERM)
 	systemd.expect(t, "STOPPING=1")
@@ -204,7 +204,7 @@ func needNamespaces(t *testing.T) {
 	}
 }
 
-func TestGuardianAsProcessOneReapsOrphansAllTheTime(t *testing.T) {
+func TestGuardianAsPID1ReapsOrphans(t *testing.T) {
 	needNamespaces(t)
 	self, err := os.Executable()
 	if err != nil {
@@ -249,10 +249,10 @@ func TestGuardianAsProcessOneReapsOrphansAllTheTime(t *testing.T) {
 	st.over(t, 0)
 }
 
-func TestGuardianRefusesTheProcOfAnotherNamespace(t *testing.T) {
+func TestGuardianRejectsProcFromAnotherNamespace(t *testing.T) {
 	needNamespaces(t)
 	st := play(t, spec{Dir: t.TempDir()}, inNamespace())
-	if line := st.expect(t, "guardian: "); !strings.Contains(line, "/proc is of another PID namespace") {
+	if line := st.expect(t, "guardian: "); !strings.Contains(line, "/proc belongs to another PID namespace") {
 		t.Errorf("%q", line)
 	}
 	st.over(t, 98)

@@ -8,8 +8,8 @@ import (
 	"github.com/coreos/go-systemd/v22/daemon"
 )
 
-// manager reports the node's state to systemd. Its messages are sent by a separate
-// goroutine, because systemd may be slow to receive them.
+// systemdNotifier reports the node's state to systemd. A separate goroutine sends the messages,
+// because systemd may be slow to receive them.
 type manager struct {
 	log *slog.Logger
 	// every is the interval at which the watchdog must be fed; 0 without a watchdog.
@@ -23,7 +23,7 @@ func newManager(log *slog.Logger) *manager {
 	m := &manager{log: log, messages: make(chan string, 16)}
 	interval, err := daemon.SdWatchdogEnabled(false)
 	if err != nil {
-		log.Warn("systemd's watchdog is not fed", "error", err)
+		log.Warn("cannot use the systemd watchdog", "error", err)
 	}
 	m.every = interval / 4
 	m.task.Go(m.sendLoop)
@@ -35,12 +35,12 @@ func (m *manager) sendLoop() {
 	for word := range m.messages {
 		if _, err := daemon.SdNotify(false, word); err != nil && !failed {
 			failed = true // log the error only once
-			m.log.Warn("systemd is not told how the node is", "error", err)
+			m.log.Warn("cannot send status to systemd", "error", err)
 		}
 	}
 }
 
-// say queues a message, or drops it if systemd does not receive any.
+// send queues a message, or drops it if the queue is full.
 func (m *manager) say(word string) {
 	select {
 	case m.messages <- word:

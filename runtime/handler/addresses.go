@@ -8,12 +8,11 @@ import (
 	"strings"
 )
 
-// Addresses returns the network addresses, as host:port, that an endpoint with the given
-// properties connects to, without repetition and in the order of the properties' names. The
-// adapter's schema marks the properties that hold addresses. Values that are no addresses,
-// such as unresolved references to secrets, are left out. The result is nil if the adapter
-// uses no network, or its schema marks no property. If the endpoint uses a proxy, the
-// proxy's address is the only one.
+// Addresses returns the distinct host:port addresses that an endpoint with the given properties
+// connects to, ordered by property name. The adapter's schema marks the properties that hold
+// addresses. Values that are not addresses, such as unresolved secret references, are skipped.
+// The result is nil if the adapter does not use the network or its schema marks no property. If
+// the endpoint uses a proxy, only the proxy's address is returned.
 func (b Binary) Addresses(receive bool, properties map[string]any) []string {
 	side := b.Send
 	if receive {
@@ -45,7 +44,7 @@ func (b Binary) Addresses(receive bool, properties map[string]any) []string {
 	return found
 }
 
-// schemePorts are the ports of URLs without one, by their scheme. Others have the property's.
+// schemePorts maps URL schemes to default ports. Other schemes use the property's default port.
 var schemePorts = map[string]string{
 	"http": "80", "https": "443", "ws": "80", "wss": "443", "ftp": "21", "ftps": "990", "sftp": "22",
 	"amqp": "5672", "amqps": "5671", "amqp1": "5672", "amqps1": "5671", "kafka": "9092", "kafkas": "9093",

@@ -27,7 +27,7 @@ func reaching(t *testing.T) Binary {
 	return Binary{Name: "ftp", Receive: &Side{Schema: schema}}
 }
 
-func TestAddressesOfAnEndpoint(t *testing.T) {
+func TestEndpointAddresses(t *testing.T) {
 	b := reaching(t)
 	for _, c := range []struct {
 		name       string
@@ -75,8 +75,8 @@ func TestAddressesOfAnEndpoint(t *testing.T) {
 	}
 }
 
-// The validator of deployments must ignore Fairlead's own keywords.
-func TestDeploymentsAreValidatedWithOurKeywordsInTheSchema(t *testing.T) {
+// The deployment validator must ignore Fairlead's own schema keywords.
+func TestValidationIgnoresFairleadSchemaKeywords(t *testing.T) {
 	doc, err := jsonschema.UnmarshalJSON(bytes.NewReader(reaching(t).Receive.Schema))
 	if err != nil {
 		t.Fatal(err)

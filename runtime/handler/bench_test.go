@@ -59,7 +59,7 @@ func flow(b *testing.B, role string, window int, content func() *adapterpb.Part)
 	}
 }
 
-// processorTime is what a process has used of the processors, 0 where /proc does not tell.
+// processorTime returns a process's CPU time, or 0 if /proc does not report it.
 func processorTime(pid int) (used time.Duration) {
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	_, rest, _ := strings.Cut(string(stat), ") ")
@@ -67,7 +67,7 @@ func processorTime(pid int) (used time.Duration) {
 	if err != nil || len(fields) < 13 {
 		return 0
 	}
-	for _, field := range fields[11:13] { // of user and kernel, in hundredths of a second
+	for _, field := range fields[11:13] { // user and system time, in hundredths of a second
 		n, _ := strconv.Atoi(field)
 		used += time.Duration(n) * 10 * time.Millisecond
 	}
@@ -81,8 +81,8 @@ func inline(n int) func() *adapterpb.Part {
 	}
 }
 
-// BenchmarkMessages measures messages of 1 KiB with an answer each, to a sink of the SDK, to one that
-// starts its sends, and to an adapter that answers directly from its stream.
+// BenchmarkMessages measures 1 KiB round trips to a synchronous SDK sink, to an asynchronous
+// one, and to an adapter that replies directly from its stream.
 func BenchmarkMessages(b *testing.B) {
 	for _, role := range []string{"echo", "starter", "good"} {
 		for _, window := range []int{256, 32, 1} {

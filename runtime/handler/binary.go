@@ -13,14 +13,15 @@ import (
 	"sync"
 )
 
-// Prefix begins the file name of every adapter binary, followed by the adapter's name.
+// Prefix is the file name prefix of every adapter binary. The adapter's name follows it.
 const Prefix = "fairlead-adapter-"
 
 // Binary is an adapter that Scan has found.
 type Binary struct {
-	// Path is the file's path.
+	// Path is the location of the file.
 	Path string
-	// SHA256 is the file's checksum in lower-case hex. Start refuses any other content.
+	// SHA256 is the file's checksum in lowercase hex. Start refuses to run a file that does not
+	// match.
 	SHA256 string
 	// Name is the part of the file name after Prefix. If the binary reports another name,
 	// Err is set.
@@ -28,11 +29,11 @@ type Binary struct {
 	Version string
 	// Summary is one sentence about the adapter.
 	Summary string
-	// Receive and Send describe the adapter's endpoints; nil for a direction that the
-	// adapter does not support.
+	// Receive and Send describe the adapter's endpoints. Each is nil if the adapter does not
+	// support that direction.
 	Receive, Send *Side
-	// Err says why the file cannot be used. Then Version, Receive and Send are unset, and
-	// SHA256 may be.
+	// Err is the reason why the file cannot be used. If it is set, Version, Receive and Send are
+	// unset, and SHA256 may be.
 	Err error
 }
 
@@ -40,9 +41,9 @@ type Binary struct {
 type Side struct {
 	// Schema is the JSON Schema of an endpoint's properties.
 	Schema []byte
-	// Exclusive is for receive locations: their host must be clustered.
+	// Exclusive means that a receive location's host must be clustered.
 	Exclusive bool
-	// Probes is for send ports: the adapter can find out which messages have arrived.
+	// Probes means that a send port can check whether a message has arrived.
 	Probes bool
 
 	once        sync.Once // guards the fields below
@@ -51,8 +52,8 @@ type Side struct {
 	cursor      string   // as in sdk.Reads
 }
 
-// Lookup returns the usable binary of the named adapter. The error contains the remedy: the
-// adapter is not in dirs (ErrNotFound), or cannot be used.
+// Lookup returns the named adapter's binary. If the adapter is not in dirs (ErrNotFound) or
+// cannot be used, the error explains how to fix that.
 func Lookup(found []Binary, dirs []string, name string) (Binary, error) {
 	for _, b := range found {
 		if b.Name != name {
@@ -68,8 +69,7 @@ func notFound(name string, dirs []string) error {
 	if where == "" {
 		where = "node.adapter_dirs, which is empty"
 	}
-	return reasonf(ErrNotFound, "adapter %s: no %s%s in %s: put it there or add its folder to node.adapter_dirs",
-		name, Prefix, name, where)
+	return reasonf(ErrNotFound, "adapter %s: %s%s not found in %s; install it there or add its directory to node.adapter_dirs", name, Prefix, name, where)
 }
 
 // pin verifies that the binary is usable and makes its path absolute.
@@ -78,7 +78,7 @@ func (b *Binary) pin() error {
 	case b.Err != nil:
 		return b.Err
 	case b.Path == "" || b.SHA256 == "":
-		return errors.New("handler: the binary has no path or no checksum: take it from Scan")
+		return errors.New("handler: binary has no path or checksum; use one returned by Scan")
 	}
 	abs, err := filepath.Abs(b.Path)
 	if err != nil {
@@ -90,7 +90,7 @@ func (b *Binary) pin() error {
 
 // openBinary opens the file for reading and executing. The caller closes it.
 func openBinary(name, path string) (*os.File, fs.FileInfo, error) {
-	// Check the type before opening: opening a FIFO would wait for a writer.
+	// Check the type before opening, because opening a FIFO blocks until there is a writer.
 	info, err := os.Stat(path)
 	if err == nil && !info.Mode().IsRegular() {
 		return nil, nil, fmt.Errorf("adapter %s: %s is not a regular file", name, path)
@@ -107,7 +107,7 @@ func openBinary(name, path string) (*os.File, fs.FileInfo, error) {
 	}
 	info, err = f.Stat()
 	if err == nil && !executable(info) {
-		err = fmt.Errorf("%s is not executable (mode %04o): chmod +x %s", path, info.Mode().Perm(), path)
+		err = fmt.Errorf("%s is not executable (mode %04o); run chmod +x %s", path, info.Mode().Perm(), path)
 	}
 	if err != nil {
 		f.Close()
@@ -116,7 +116,7 @@ func openBinary(name, path string) (*os.File, fs.FileInfo, error) {
 	return f, info, nil
 }
 
-// checksum reads f from the beginning.
+// checksum returns the SHA-256 of the whole file, regardless of its current offset.
 func checksum(f *os.File) (string, error) {
 	h := sha256.New()
 	if _, err := io.Copy(h, io.NewSectionReader(f, 0, 1<<62)); err != nil {
@@ -134,8 +134,7 @@ func verify(name string, f *os.File, want string) error {
 	if got == want {
 		return nil
 	}
-	return reasonf(ErrChecksum, "adapter %s: %s has checksum %s, not %s as when it was found: "+
-		"restore the file, or restart the node to take the new one", name, f.Name(), short(got), short(want))
+	return reasonf(ErrChecksum, "adapter %s: %s has changed since it was loaded (checksum %s, expected %s); restore the file, or restart the node to use the new one", name, f.Name(), short(got), short(want))
 }
 
 // short shortens a checksum for messages.

@@ -6,7 +6,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// Problem is an adapter's objection to an endpoint's properties.
+// Problem is a validation error that an adapter found in an endpoint's properties.
 type Problem struct {
 	// Property is the property's name, or "" for the endpoint as a whole.
 	Property string
@@ -20,20 +20,20 @@ func Check(ctx context.Context, b Binary, receive bool, properties []byte) ([]Pr
 	return c.Check(ctx, receive, properties)
 }
 
-// Checks validates many endpoints of one adapter, one after the other, in a single process,
-// because starting a process takes far longer than a check. Not safe for concurrent use.
+// Checks validates many endpoints of one adapter in a single process, because starting a process
+// takes far longer than a check. Not safe for concurrent use.
 type Checks struct {
 	binary  Binary
-	process *instance // nil if none runs
+	process *instance // nil if not running
 }
 
-// NewChecks returns a Checks without a process. Check starts the process, Close ends it.
+// NewChecks returns a Checks for the binary. The first Check starts the process, and Close stops
+// it.
 func NewChecks(b Binary) *Checks { return &Checks{binary: b} }
 
-// Check has the adapter validate the properties (JSON) of one endpoint as for a real
-// configuration, without side effects. No problems and no error mean that the properties are
-// valid. If a process that has answered earlier checks fails, the check is repeated in a new
-// process.
+// Check asks the adapter to validate one endpoint's properties (JSON) as it would for a real
+// configuration, but without side effects. The properties are valid if there are no problems and
+// no error. If a reused process fails, the check is retried in a new one.
 func (c *Checks) Check(ctx context.Context, receive bool, properties []byte) ([]Problem, error) {
 	used := c.process != nil
 	problems, err := c.ask(ctx, receive, properties)
@@ -66,7 +66,7 @@ func (c *Checks) ask(ctx context.Context, receive bool, properties []byte) (prob
 	return problems, nil
 }
 
-// Close ends the process, if one runs.
+// Close stops the process, if it is running.
 func (c *Checks) Close() {
 	if c.process != nil {
 		_ = c.process.close(exitWithin) // bounded, and close logs the error

@@ -1,7 +1,7 @@
 package handler
 
-// Commands returns the properties of an endpoint that the adapter's schema marks as a program with
-// its arguments.
+// Commands returns the names of the endpoint properties that the adapter's schema marks as
+// command lines.
 func (b Binary) Commands(receive bool) (names []string) {
 	side := b.Send
 	if receive {

@@ -12,14 +12,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// killDescendants kills the descendants that have outlived a handler. It returns one that
-// still exists after within, or nil, also if /proc could not be read in that time.
-// Descendants are recognized by the variable markEnv, which every process passes on to its
-// children, and, if group is not 0, by their process group; then the caller must know that
-// the group's ID cannot have been reused. A descendant that has removed the variable and
-// left the group is not found; the guardian ends such processes together with the runtime.
-// Linux before 5.3 has no safe way to signal a process that was examined before: there, no
-// descendant is found.
+// killDescendants kills the descendants that have outlived a handler. It returns one that still
+// exists after the timeout, or nil if there is none or /proc could not be scanned in time.
+//
+// Descendants are identified by the inherited variable markEnv and, if group is not 0, by their
+// process group. In that case the caller must ensure that the group ID cannot have been reused.
+// A descendant that has both removed the variable and left the group is not found; the guardian
+// kills such processes together with the runtime. On Linux before 5.3, which has no race-free
+// way to signal a process after examining it, no descendants are found.
 func killDescendants(mark string, group int, within time.Duration) *survivor {
 	deadline := time.NewTimer(within)
 	defer deadline.Stop()
@@ -49,8 +49,8 @@ func killDescendants(mark string, group int, within time.Duration) *survivor {
 	}
 }
 
-// unclearWithin bounds the repeated scans for processes that cannot be identified yet. On a
-// busy machine a process may take 100 ms and more to start.
+// rescanTimeout limits how long to rescan for processes that cannot be identified yet. On a busy
+// machine, a process can take 100 ms or more to start.
 const unclearWithin = 500 * time.Millisecond
 
 // scanTarget describes the descendants of one handler.
@@ -59,18 +59,19 @@ type scanTarget struct {
 	group int
 }
 
-// procScan is one scan of all processes for all waiting callers of killDescendants: if a
-// thousand handlers end together, a thousand scans would overload the machine.
+// procScan is one scan of all processes, shared by all waiting callers of killDescendants. If a
+// thousand handlers exit together, a thousand separate scans would overload the machine.
 type procScan struct {
 	targets []*scanTarget
 	done    chan struct{}
 	// found has one process for each target with remaining processes. Valid after done.
 	found map[*scanTarget]survivor
-	// unclear: a process may belong to any target, which a later scan can tell.
+	// ambiguous means that some process could belong to any target, and only a later scan can
+	// identify it.
 	unclear bool
 }
 
-// procScanner runs one scan after the other while there are waiting callers.
+// procScanner runs scans back to back for as long as callers are waiting.
 type procScanner struct {
 	mu      sync.Mutex
 	next    *procScan // not started yet
@@ -89,7 +90,7 @@ func (r *procScanner) join(q *scanTarget) *procScan {
 	r.next.targets = append(r.next.targets, q)
 	if !r.running {
 		r.running = true
-		go r.run() // ends when no caller waits
+		go r.run() // exits when no caller is waiting
 	}
 	return r.next
 }
@@ -133,8 +134,8 @@ func (c *procScan) scan() {
 }
 
 func (c *procScan) examine(pid int, marks map[string]*scanTarget, groups map[int]*scanTarget) {
-	// Open the pidfd before examining the process: if the PID is reused afterwards, the
-	// signal reaches no process.
+	// Open the pidfd before examining the process, so that the signal cannot reach another
+	// process if the PID is reused.
 	fd, err := unix.PidfdOpen(pid, 0)
 	if err != nil {
 		return
@@ -180,7 +181,7 @@ func markOf(pid int) string {
 	return ""
 }
 
-// processStat has the used fields of /proc/PID/stat, see proc_pid_stat(5).
+// processStat holds the fields that we use from /proc/PID/stat; see proc_pid_stat(5).
 type processStat struct {
 	state  byte // 0: the process does not exist
 	parent int
@@ -197,10 +198,10 @@ const (
 	kernelThread = 0x200000
 )
 
-// inTransition reports whether the process is just starting or ending, so that only a later
-// scan can identify it. A starting process gets its environment last, when its parent
-// already runs on, and an ending process loses its environment first. Only orphans matter: a
-// process whose parent lives is found with its parent, or is no descendant.
+// inTransition reports whether the process is starting or exiting, so that only a later scan can
+// identify it. A starting process gets its environment last, after its parent has resumed, and
+// an exiting process loses its environment first. Only orphans matter: a process whose parent is
+// alive is either found along with its parent or is not a descendant.
 func (p processStat) inTransition() bool {
 	if p.parent != 1 && p.parent != os.Getpid() && p.parent != os.Getppid() { // orphans become children of init or of the guardian
 		return false
@@ -226,8 +227,8 @@ func stat(pid int) (p processStat) {
 	return p
 }
 
-// stateOf returns a process's state in words, or "" if the process does not exist. If the main
-// thread has ended, it is the state of another one.
+// stateOf describes a process's state, or returns "" if the process does not exist. If the main
+// thread has exited, it describes another thread.
 func stateOf(pid int) string {
 	p := stat(pid)
 	if p.state == 0 {
@@ -255,8 +256,8 @@ func describeState(pid int, state byte) string {
 	if name == "" {
 		name = "state " + string(state)
 	}
-	// wchan names the kernel function in which the process waits; "0" if it does not wait or
-	// the runtime may not know.
+	// wchan names the kernel function in which the process is blocked. It is "0" if the process
+	// is not blocked or we lack permission.
 	at, err := os.ReadFile(fmt.Sprintf("/proc/%d/wchan", pid))
 	if err == nil && len(at) > 0 && string(at) != "0" {
 		name += " in " + string(at)

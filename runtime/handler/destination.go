@@ -15,9 +15,10 @@ import (
 // Destination returns the properties that identify the destination of a send port, in canonical
 // form and with defaults. Two ports of an adapter with equal results deliver to the same place.
 //
-// These are the network addresses and the properties that the adapter's schema marks. If it marks
-// none, every property counts except secrets, durations and proxies: mistaking a destination for a
-// new one only suspends items, while the opposite mistake loses them.
+// These are the network addresses and the properties that the adapter's schema marks. If it
+// marks none, every property counts except secrets, durations and proxies. This errs on the safe
+// side: mistaking an old destination for a new one only suspends items, while the opposite
+// mistake loses them.
 func (b Binary) Destination(properties map[string]any) map[string]any {
 	if b.Send == nil {
 		return maps.Clone(properties)
@@ -51,7 +52,7 @@ func (b Binary) Destination(properties map[string]any) map[string]any {
 	return identity
 }
 
-// placeOf is serverOf with the path and query of a URL, which select a place on the server.
+// placeOf returns serverOf plus the URL's path and query, which select a location on the server.
 func placeOf(address, port string) string {
 	server := serverOf(address, port)
 	if u, err := url.Parse(address); err == nil && u.Host != "" && hostPort(address, port) != "" {
@@ -64,7 +65,8 @@ func (p property) marksDestination() bool {
 	return p.destination == true || p.destination == protocol.DestinationPath
 }
 
-// isDuration recognizes the pattern that both SDKs give to durations by its units.
+// isDuration reports whether the property is a duration. Both SDKs give durations a pattern that
+// lists the units.
 func (p property) isDuration(value string) bool {
 	_, err := time.ParseDuration(value)
 	return err == nil && strings.Contains(p.pattern, "ms|s|m|h")

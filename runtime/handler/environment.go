@@ -15,9 +15,8 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
-// inheritedEnv lists the variables of the runtime's environment that adapters get: the
-// places of programs, home and certificates, the formats of times and texts, and the limits
-// for Go programs.
+// inheritedEnv lists the environment variables that adapters inherit from the runtime: paths,
+// time zone and locale, and Go runtime limits.
 var inheritedEnv = []string{
 	"PATH", "HOME", "TMPDIR", "TZ", "LANG", "LC_ALL", "SSL_CERT_FILE", "SSL_CERT_DIR", "GOMAXPROCS", "GOGC", "GOMEMLIMIT",
 	"SystemRoot", "TEMP", "TMP", // Windows; Winsock does not start without SystemRoot
@@ -30,8 +29,8 @@ func reducedEnv() []string {
 			env = append(env, k+"="+v)
 		}
 	}
-	// An adapter mostly waits for other systems, and is one of many processes. The SDK sets
-	// the same limits if the runtime has not, but changing them after the start costs more.
+	// An adapter mostly waits on other systems and is one of many processes. The SDK would set
+	// the same limits itself, but changing them after startup is more expensive.
 	if os.Getenv("GOMAXPROCS") == "" {
 		env = append(env, fmt.Sprintf("GOMAXPROCS=%d", max(1, runtime.GOMAXPROCS(0)/2)))
 	}
@@ -44,7 +43,7 @@ func reducedEnv() []string {
 // environment returns the complete environment of the process: the inherited variables, the
 // mark for descendants, and fromPlugin, the variables that go-plugin sets.
 func (i *instance) environment(fromPlugin []string, certificate string) []string {
-	// The first of two values for one variable counts.
+	// If a variable appears twice, the first value wins.
 	env := append(append(slices.Clone(i.spec.env), reducedEnv()...),
 		protocol.LogLevelEnv+"="+logLevel(i.spec.log),
 		markEnv+"="+i.dir.path,
@@ -65,8 +64,8 @@ func (i *instance) environment(fromPlugin []string, certificate string) []string
 	return env
 }
 
-// logLevel returns the lowest level that log accepts, so that the adapter logs nothing in
-// vain.
+// logLevel returns the lowest level enabled in log, so that the adapter does not emit records
+// that would be discarded.
 func logLevel(log *slog.Logger) string {
 	for _, l := range []slog.Level{slog.LevelDebug, slog.LevelInfo, slog.LevelWarn} {
 		if log.Enabled(context.Background(), l) {

@@ -19,9 +19,9 @@ import (
 
 // Spec describes the handler to start.
 type Spec struct {
-	// Binary as returned by Scan, without Err.
+	// Binary is a result of Scan whose Err is nil.
 	Binary Binary
-	// Host and Node are the names that the adapter is told.
+	// Host and Node are the names passed to the adapter.
 	Host, Node string
 	// Cluster is the cluster's ID, Epoch the epoch of the group's ownership.
 	Cluster string
@@ -32,43 +32,43 @@ type Spec struct {
 	// RuntimeDir is the parent of the process's private socket directory. If it is empty, or
 	// too long for a socket's path, the system's temporary directory is used.
 	RuntimeDir string
-	// Inherit has the files that the process gets as descriptors 3 and up, such as the lock
-	// of the data directory. Start does not close them. Ignored on Windows.
+	// Inherit lists the files that the process inherits as descriptors 3 and up, such as the
+	// data directory's lock. Start does not close them. Ignored on Windows.
 	Inherit []*os.File
-	// Env has variables, as NAME=VALUE, that the process gets besides the usual ones. Nothing
-	// secret belongs there.
+	// Env lists additional environment variables as NAME=VALUE. It must not contain secrets.
 	Env []string
-	// Log receives the process's log, with the names of adapter and host. Nil discards the
-	// log.
+	// Log receives the process's log records, tagged with the adapter and host. If it is nil,
+	// they are discarded.
 	Log *slog.Logger
-	// Lease returns the node's current deadline. It is called several times a second and
-	// must not block. The process is killed shortly before the deadline, and at once if the
+	// Lease returns the node's current lease deadline. It is called several times a second and
+	// must not block. The process is killed shortly before the deadline, or immediately if the
 	// deadline has passed. Required.
 	Lease func() bootclock.Time
-	// Receive is called with every message of the adapter except Ready, Drained and Pong:
-	// from one goroutine, in order, after Ready (so possibly a little before Start returns)
-	// and until Done is closed. While Receive runs, no further message is read, which slows
-	// the adapter down. Receive may call Send (see there), Renew and Kill, but not Stop.
-	// Required.
+	// Receive is called with every message from the adapter except Ready, Drained and Pong.
+	// Calls are made in order from one goroutine, starting after Ready (possibly just before
+	// Start returns) and ending when Done is closed. No further message is read while Receive
+	// runs, which applies backpressure to the adapter. Receive may call Renew, Kill and Send
+	// (see its restrictions), but not Stop. Required.
 	Receive func(*adapterpb.FromAdapter)
-	// Memory is the most memory in bytes that the process may take; 0: no limit. A process that
-	// takes more is killed with ErrMemory. A Go program is told to collect its garbage before.
+	// Memory is the process's memory limit in bytes, or 0 for no limit. A process that exceeds
+	// it is killed with ErrMemory. GOMEMLIMIT is set so that a Go program collects garbage
+	// first.
 	Memory int64
-	// KillWithin is how long the process may still exist after SIGKILL before it is reported
-	// as ErrSurvives. 0 means the constant KillWithin, 2 s.
+	// KillWithin is how long the process may exist after SIGKILL before it is reported as
+	// ErrSurvives. It defaults to the constant KillWithin (2 s).
 	KillWithin time.Duration
-	// Prepared, if set, replaces the launch of a new process, provided that the prepared
-	// process is alive and has the same binary. Start consumes or closes it in any case.
+	// Prepared, if set, is used instead of launching a new process, provided that it is alive
+	// and runs the same binary. Start always either consumes or closes it.
 	Prepared *Prepared
 
 	// times and killFuncs are replaced in tests; zero fields get the defaults.
 	times     times
 	killFuncs killFuncs
-	// described: nobody asks the process for its schemas.
+	// described means that the process will not be asked for its schemas.
 	described bool
 }
 
-// times are a handler's time-outs.
+// times holds a handler's timeouts.
 type times struct {
 	start, ready, pingEvery, pongWithin time.Duration
 }
@@ -87,14 +87,14 @@ func (t times) orDefault() times {
 }
 
 const (
-	// leaseMargin is how long before the end of the lease the process is killed, so that it
-	// is gone when the lease ends.
+	// leaseMargin is how long before the lease expires the process is killed, so that it is gone
+	// by then.
 	leaseMargin = 100 * time.Millisecond
-	// leaseCheckEvery bounds the time between two checks of the lease: timers do not count
-	// the time for which a machine is suspended.
+	// leaseCheckInterval is the longest time between two lease checks. Polling is needed because
+	// timers do not advance while the machine is suspended.
 	leaseCheckEvery = 250 * time.Millisecond
-	// contentQueue and controlQueue are the lengths of the two send queues. The exchange holds what
-	// is in them anyway.
+	// contentQueue and controlQueue are the lengths of the two send queues. Long queues cost
+	// little, because the exchange holds the queued data in memory anyway.
 	contentQueue = 1024
 	controlQueue = 8192
 )
@@ -115,10 +115,10 @@ type Handler struct {
 	wake        chan struct{}
 
 	ready   chan *adapterpb.Ready // receives once
-	answer  *adapterpb.Ready      // what ready has received
+	answer  *adapterpb.Ready      // the value received from ready
 	isReady atomic.Bool
-	// receiving is set while Receive runs. lastPong is the time of the adapter's last answer
-	// to a ping, plus the time spent in Receive since (nanoseconds since origin).
+	// receiving is set while Receive runs. lastPong is the time of the adapter's last pong plus
+	// the time spent in Receive since then, in nanoseconds since origin.
 	receiving atomic.Bool
 	lastPong  atomic.Int64
 
@@ -133,13 +133,13 @@ type Handler struct {
 
 	mu    sync.Mutex
 	cause error // why the runtime killed the process, if it did
-	err   error // how the process ended; set before done is closed
+	err   error // why the process exited; set before done is closed
 }
 
-// Start launches the process, verifies that its description is the one Scan found,
-// configures it, and returns when the process is Ready. ctx bounds the start only. The error
-// says what is wrong with the binary or how the process ended; no process remains after an
-// error, unless it is ErrSurvives. Endpoints that the adapter refuses cause no error: see
+// Start launches the process, verifies that its description matches the one found by Scan,
+// configures it, and returns when it is Ready. ctx applies only to startup. The error explains
+// what is wrong with the binary or why the process exited. No process remains after an error
+// other than ErrSurvives. Endpoints that the adapter rejects do not cause an error; see
 // Rejected.
 func Start(ctx context.Context, s Spec) (*Handler, error) {
 	err := s.prepare()
@@ -202,8 +202,8 @@ func (s *Spec) prepare() error {
 	return nil
 }
 
-// identify verifies that the process describes itself as the binary did in Scan: the file
-// may have been replaced since.
+// identify verifies that the process's description matches the one found by Scan, because the
+// file may have been replaced since.
 func identify(ctx context.Context, inst *instance, b Binary) error {
 	d, err := inst.describe(ctx)
 	if err != nil {
@@ -213,7 +213,7 @@ func identify(ctx context.Context, inst *instance, b Binary) error {
 		return err
 	}
 	if d.GetVersion() != b.Version {
-		return fmt.Errorf("adapter %s: %s says it is version %s, but was found as %s: scan again",
+		return fmt.Errorf("adapter %s: %s reports version %s, but was version %s when it was loaded; restart the node to use the new version",
 			b.Name, b.Path, d.GetVersion(), b.Version)
 	}
 	return nil
@@ -225,7 +225,7 @@ func open(inst *instance, s Spec) (*Handler, error) {
 	stream, err := inst.adapter.Run(ctx)
 	if err != nil {
 		cancel()
-		return nil, inst.callError(ctx, "open its stream", err)
+		return nil, inst.callError(ctx, "open stream", err)
 	}
 	h := &Handler{
 		spec: s, log: s.Log, inst: inst, stream: stream, cancel: cancel,
@@ -253,11 +253,11 @@ func (h *Handler) configuration() *adapterpb.ToAdapter {
 	}}}
 }
 
-// awaitReady waits for the adapter's answer to Configure, the first message of the send
-// loop.
+// awaitReady waits for the adapter's reply to Configure, which is the first message that the
+// send loop sends.
 func (h *Handler) awaitReady(ctx context.Context) error {
 	if n := proto.Size(h.configuration()); n > protocol.MaxMessageBytes {
-		return fmt.Errorf("adapter %s: configuration of %d bytes is over the limit of %d: spread the endpoints over hosts",
+		return fmt.Errorf("adapter %s: configuration is %d bytes, over the limit of %d; split the endpoints across several hosts",
 			h.spec.Binary.Name, n, protocol.MaxMessageBytes)
 	}
 	t := time.NewTimer(h.spec.times.ready)
@@ -270,12 +270,12 @@ func (h *Handler) awaitReady(ctx context.Context) error {
 	case <-ctx.Done():
 		return fmt.Errorf("adapter %s: start: %w", h.spec.Binary.Name, ctx.Err())
 	case <-t.C:
-		return reasonf(ErrStartTimeout, "adapter %s (pid %d) was configured but not ready after %v",
+		return reasonf(ErrStartTimeout, "adapter %s (pid %d) did not become ready within %v of being configured",
 			h.spec.Binary.Name, h.PID(), h.spec.times.ready)
 	}
 }
 
-// startError returns the process's own exit, or that the process survives, rather than err.
+// startError prefers the process's own exit error, or ErrSurvives, to err.
 func (h *Handler) startError(err error) error {
 	end := h.Err()
 	var exit *ExitError
@@ -298,21 +298,21 @@ func (h *Handler) Followers() []string { return h.answer.GetFollowers() }
 // Stagers returns the send ports that can stage a message and publish it later.
 func (h *Handler) Stagers() []string { return h.answer.GetStagers() }
 
-// Ready returns the adapter's answer to Configure. The caller must not change it.
+// Ready returns the adapter's reply to Configure. The caller must not modify it.
 func (h *Handler) Ready() *adapterpb.Ready { return h.answer }
 
 // PID returns the process's ID, for display only: the system may reuse it once Done is
 // closed.
 func (h *Handler) PID() int { return h.inst.proc.pid() }
 
-// Done is closed when the process has been reaped, Receive has got all its messages, and no
-// descendant is left; or, with ErrSurvives, when a process still exists KillWithin after
-// SIGKILL.
+// Done is closed once the process has been reaped, all its messages have been passed to Receive,
+// and no descendant remains. It is also closed, with ErrSurvives, if a process still exists
+// KillWithin after SIGKILL.
 func (h *Handler) Done() <-chan struct{} { return h.done }
 
-// Err is nil until Done is closed, and never nil afterwards: ErrStopped after Stop or Kill,
-// ErrLeaseEnded, ErrNotAnswering, or an *ExitError if the process ended by itself; a
-// *SurvivesError, whatever the reason, if the process still exists.
+// Err returns nil until Done is closed, and the reason for the exit afterward: ErrStopped after
+// Stop or Kill, ErrLeaseEnded, ErrNotAnswering, or an *ExitError if the process exited on its
+// own. If the process still exists, the error is a *SurvivesError regardless of the reason.
 func (h *Handler) Err() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()

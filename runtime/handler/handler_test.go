@@ -59,7 +59,7 @@ func TestMessagesAreAnsweredInOrderAndStopIsClean(t *testing.T) {
 	h.Kill() // must have no effect
 }
 
-func TestDrainComesAfterWhatWasSentBefore(t *testing.T) {
+func TestDrainFollowsQueuedMessages(t *testing.T) {
 	s, heard, _ := spec(t, "good")
 	h := start(t, s)
 	for i := range uint64(100) {
@@ -81,7 +81,7 @@ func TestDrainComesAfterWhatWasSentBefore(t *testing.T) {
 	}
 }
 
-func TestStopKillsWhatDoesNotDrain(t *testing.T) {
+func TestStopKillsProcessThatDoesNotDrain(t *testing.T) {
 	s, _, _ := spec(t, "busy")
 	h := start(t, s)
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
@@ -90,13 +90,13 @@ func TestStopKillsWhatDoesNotDrain(t *testing.T) {
 	if !errors.Is(err, context.DeadlineExceeded) {
 		t.Fatalf("got %v, want deadline exceeded", err)
 	}
-	wantText(t, err.Error(), "was stopped before it had drained")
+	wantText(t, err.Error(), "was stopped before it finished draining")
 	if alive(h.PID()) {
 		t.Error("the process is there")
 	}
 }
 
-func TestStopKillsWhatDoesNotExit(t *testing.T) {
+func TestStopKillsProcessThatDoesNotExit(t *testing.T) {
 	s, _, _ := spec(t, "stubborn")
 	h := start(t, s)
 	begun := time.Now()
@@ -111,7 +111,7 @@ func TestStopKillsWhatDoesNotExit(t *testing.T) {
 	}
 }
 
-func TestSecondStopWithLessPatienceKills(t *testing.T) {
+func TestSecondStopWithShorterDeadlineKills(t *testing.T) {
 	s, _, _ := spec(t, "busy")
 	h := start(t, s)
 	first := make(chan error, 1)
@@ -127,7 +127,7 @@ func TestSecondStopWithLessPatienceKills(t *testing.T) {
 	}
 }
 
-func TestCrashIsToldFromStop(t *testing.T) {
+func TestCrashIsDistinguishedFromStop(t *testing.T) {
 	s, _, _ := spec(t, "good")
 	h := start(t, s)
 	poll(t, h, "exit")
@@ -141,7 +141,7 @@ func TestCrashIsToldFromStop(t *testing.T) {
 	}
 }
 
-func TestSignalFromOutsideIsReported(t *testing.T) {
+func TestExternalSignalIsReported(t *testing.T) {
 	s, _, _ := spec(t, "good")
 	h := start(t, s)
 	if err := syscall.Kill(h.PID(), syscall.SIGKILL); err != nil {
@@ -151,7 +151,7 @@ func TestSignalFromOutsideIsReported(t *testing.T) {
 	wantText(t, h.Err().Error(), "adapter good (pid ", "exited: signal: killed")
 }
 
-func TestStopOfACrashedHandlerSaysHowItEnded(t *testing.T) {
+func TestStopReportsEarlierCrash(t *testing.T) {
 	s, _, _ := spec(t, "busy")
 	h := start(t, s)
 	stopped := make(chan error, 1)
@@ -165,7 +165,7 @@ func TestStopOfACrashedHandlerSaysHowItEnded(t *testing.T) {
 	}
 }
 
-func TestAcknowledgementsThatWaitedAreHeardAfterTheEnd(t *testing.T) {
+func TestQueuedAcknowledgmentsAreReceivedAfterExit(t *testing.T) {
 	s, _, _ := spec(t, "good")
 	var h *Handler
 	running, sent := make(chan struct{}), atomic.Int32{}
@@ -193,14 +193,14 @@ func TestAcknowledgementsThatWaitedAreHeardAfterTheEnd(t *testing.T) {
 	}
 }
 
-func TestAcknowledgementsBeforeTheEndAreHeard(t *testing.T) {
+func TestAcknowledgmentsBeforeStreamEndAreReceived(t *testing.T) {
 	s, heard, _ := spec(t, "good")
 	h := start(t, s)
 	poll(t, h, "last-ack")
 	await(t, h.Done(), "the end of the handler")
 	for len(heard.ch) > 0 {
 		if m := <-heard.ch; m.GetSent().GetCall() == 99 {
-			wantText(t, h.Err().Error(), "its stream ended, but not its process: over")
+			wantText(t, h.Err().Error(), "kept running after its stream ended: over")
 			return
 		}
 	}
@@ -269,7 +269,7 @@ func TestReceiveMayAnswerWhileContentIsStuck(t *testing.T) {
 	}
 }
 
-func TestWhatIsQueuedIsSentBeforeTheEndOfTheStream(t *testing.T) {
+func TestQueueIsFlushedBeforeStreamCloses(t *testing.T) {
 	h := &Handler{
 		control: make(chan *adapterpb.ToAdapter, 100), content: make(chan *adapterpb.ToAdapter, 100),
 		endStream: make(chan struct{}),
@@ -288,7 +288,7 @@ func TestWhatIsQueuedIsSentBeforeTheEndOfTheStream(t *testing.T) {
 	}
 }
 
-func TestSendRefusesWhatIsNotForCallers(t *testing.T) {
+func TestSendRejectsInternalAndOversizedMessages(t *testing.T) {
 	s, _, _ := spec(t, "good")
 	h := start(t, s)
 	err := h.Send(t.Context(), leaseMessage(1))
@@ -300,12 +300,12 @@ func TestSendRefusesWhatIsNotForCallers(t *testing.T) {
 	if err := h.Send(t.Context(), big); err == nil {
 		t.Error("a message over the limit was accepted")
 	} else {
-		wantText(t, err.Error(), "is over the limit of 16777216: spool its content")
+		wantText(t, err.Error(), "over the limit of 16777216; spool its content")
 	}
 }
 
 // Every message that a runtime sends to a location must reach the adapter.
-func TestSendTakesAllThatIsForCallers(t *testing.T) {
+func TestSendAcceptsAllCallerMessages(t *testing.T) {
 	s, _, _ := spec(t, "good")
 	h := start(t, s)
 	for _, m := range []*adapterpb.ToAdapter{
@@ -340,7 +340,7 @@ func TestReceiveMayWaitForStartToReturn(t *testing.T) {
 	}
 }
 
-func TestAdapterOfTheSDK(t *testing.T) {
+func TestSDKAdapter(t *testing.T) {
 	s, heard, log := spec(t, "echo")
 	s.Endpoints = []*adapterpb.Endpoint{{Name: "erp", Properties: []byte(`{}`), MaxInFlight: 16}}
 	h := start(t, s)

@@ -20,7 +20,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// patience is how long tests wait for an expected event.
+// testTimeout is how long tests wait for an expected event.
 const patience = 20 * time.Second
 
 // install links the test binary into a directory under the adapters' names.
@@ -74,7 +74,7 @@ func shortDir(t testing.TB) string {
 	return dir
 }
 
-// heard collects the messages that Receive gets.
+// inbox collects the messages passed to Receive.
 type heard struct {
 	ch chan *adapterpb.FromAdapter
 }

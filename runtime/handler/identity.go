@@ -56,8 +56,8 @@ func (b Binary) Folder(properties map[string]any) string {
 	return ""
 }
 
-// received returns the properties of receive locations, nil if the adapter has none or is
-// not installed on this node.
+// receiveProperties returns the schema properties of receive locations. It returns nil if the
+// adapter cannot receive or is not installed on this node.
 func (b Binary) received() schemaProperties {
 	if b.Receive == nil {
 		return nil

@@ -2,7 +2,7 @@ package handler
 
 import "testing"
 
-func TestASourceIsItsServerAndAccount(t *testing.T) {
+func TestSourceIsServerAndAccount(t *testing.T) {
 	const ftp = `{"properties":{
 		"address":{"type":"string","x-fairlead-reach":true,"x-fairlead-default-ports":{"":"21","tls=implicit":"990"}},
 		"proxy":{"type":"string","x-fairlead-reach":true,"x-fairlead-default-ports":{"":"1080"},"x-fairlead-reach-instead":true},
@@ -38,7 +38,7 @@ func TestASourceIsItsServerAndAccount(t *testing.T) {
 	}
 }
 
-func TestAFolderIsWhatALocationReadsOfItsSource(t *testing.T) {
+func TestFolderOfLocation(t *testing.T) {
 	for _, test := range []struct {
 		name, schema string
 		properties   map[string]any

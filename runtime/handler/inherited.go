@@ -16,9 +16,9 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
-// inheritedConn is a socket pair that is offered to every adapter. It carries go-plugin's gRPC
-// connection to those that answer with the "inherited" handshake. It needs no TLS, because no
-// other process can use either end.
+// inheritedConn is a socket pair that is offered to every adapter. If the adapter replies with
+// the "inherited" handshake, the pair carries go-plugin's gRPC connection. It needs no TLS,
+// because no other process can use either end.
 type inheritedConn struct {
 	// own and child are nil on systems without socket pairs.
 	own, child *os.File
@@ -35,7 +35,8 @@ func newInheritedConn() (*inheritedConn, error) {
 	return &inheritedConn{own: own, child: child}, nil
 }
 
-// passTo gives p one end, after the standard streams and the files that every process inherits.
+// passTo passes the child's end to p, as the descriptor after the standard streams and other
+// inherited files.
 func (c *inheritedConn) passTo(p *process) {
 	if c.child == nil {
 		return
@@ -44,7 +45,7 @@ func (c *inheritedConn) passTo(p *process) {
 	p.inherit = append(slices.Clip(p.inherit), c.child)
 }
 
-// dialOptions returns the options with which gRPC connects over the pair, once.
+// dialOptions returns gRPC options that connect over the pair. Only the first dial succeeds.
 func (c *inheritedConn) dialOptions() ([]grpc.DialOption, error) {
 	if c.own == nil {
 		return nil, errors.New("inherited connections are not supported on this system: listen on a socket instead")

@@ -11,15 +11,15 @@ const (
 	// they have left the process group or lost their parent. Its value is the path of the
 	// handler's private directory.
 	markEnv = "FAIRLEAD_HANDLER"
-	// descendantsWithin bounds the search for descendants after the process has ended.
+	// descendantScanTimeout limits the search for descendants after the process has exited.
 	descendantsWithin = time.Second
 )
 
-// zombie is the state of a process that has ended and must only be reaped.
+// zombie is the state of a process that has exited but has not been reaped.
 const zombie = "zombie"
 
-// killFuncs has the functions that end a process. Tests replace them to simulate a process
-// that survives.
+// killFuncs holds the functions that kill a process. Tests replace them to simulate a process
+// that survives SIGKILL.
 type killFuncs struct {
 	// signal kills the process and its group without waiting.
 	signal func(*os.Process)
@@ -34,7 +34,7 @@ type survivor struct {
 	reads bool // see SurvivesError.MayChange
 }
 
-// SurvivesError is an ErrSurvives with the process that still exists.
+// SurvivesError is an ErrSurvives that identifies the surviving process.
 type SurvivesError struct {
 	// Adapter is the adapter's name.
 	Adapter string
@@ -43,24 +43,23 @@ type SurvivesError struct {
 	// State is the kernel's state of the process, such as "uninterruptible sleep in
 	// nfs_wait_bit_killable", or "unknown" if the system does not report it.
 	State string
-	// MayChange: a system call of the process may still change something, such as a file on a
-	// share that does not answer. Otherwise the process only reads, and runs no instruction of
-	// its own any more.
+	// MayChange means that a pending system call can still have side effects, such as writing a
+	// file on an unresponsive share. If it is false, the process is only reading and will never
+	// execute another instruction of its own.
 	MayChange bool
 
 	again func() error
 }
 
 func (e *SurvivesError) Error() string {
-	return fmt.Sprintf("adapter %s: process %d %v: it is in state %q; "+
-		"if that lasts, look at what it waits for (a network file system, a device) or restart the machine",
+	return fmt.Sprintf("adapter %s: process %d %v and is in state %q; if this persists, check what it is blocked on (such as a network file system or a device) or reboot the machine",
 		e.Adapter, e.PID, ErrSurvives, e.State)
 }
 
 func (e *SurvivesError) Unwrap() error { return ErrSurvives }
 
-// Again kills the process once more, waits for its end like [Handler.Kill], and returns nil
-// when neither it nor a descendant exists.
+// Again kills the process again and waits like [Handler.Kill]. It returns nil once neither the
+// process nor any descendant exists.
 func (e *SurvivesError) Again() error { return e.again() }
 
 // kill sends SIGKILL to the process and its group, without waiting. A process that has not
@@ -77,10 +76,10 @@ func (p *process) kill() {
 	}
 }
 
-// finish kills the process and returns nil when neither it nor a descendant exists, or after
-// within a *SurvivesError. It escalates: SIGKILL to process and group, a second time after
-// half of within, then also to the descendants that have left the group. If the process ends
-// earlier, its descendants are searched then.
+// finish kills the process. It returns nil once neither the process nor any descendant exists,
+// or a *SurvivesError after the timeout. It first sends SIGKILL to the process and its group.
+// After half the timeout it repeats that and also kills descendants that have left the group. If
+// the process exits earlier, the descendants are searched for at that point.
 func (p *process) finish(within time.Duration) error {
 	p.kill()
 	if p.wait(within / 2) {
@@ -100,8 +99,7 @@ func (p *process) finish(within time.Duration) error {
 	return p.survives(survivor{pid: p.pid(), state: state, reads: alone && !mayChange(p.pid())})
 }
 
-// checkDescendants searches again for the descendants of an ended process, if one of them
-// had survived.
+// checkDescendants rescans for the descendants of an exited process, if one had survived.
 func (p *process) checkDescendants() error {
 	p.mu.Lock()
 	descendant := p.descendant
@@ -123,8 +121,8 @@ func (p *process) survives(s survivor) error {
 		again: func() error { return p.finish(KillWithin) }}
 }
 
-// awaitEnd waits until the process has ended. If the process still exists within after it
-// was killed, the error is a *SurvivesError.
+// awaitEnd waits for the process to exit. It returns a *SurvivesError if the process is killed
+// and still exists after the timeout.
 func (p *process) awaitEnd(within time.Duration) error {
 	select {
 	case <-p.exited:

@@ -34,7 +34,7 @@ func immortal(s *Spec) (release func()) {
 	return func() { mortal.Store(true) }
 }
 
-func TestAProcessThatCannotBeKilledIsNamedInBoundedTime(t *testing.T) {
+func TestUnkillableProcessIsReportedInBoundedTime(t *testing.T) {
 	for name, end := range map[string]func(*Handler) error{
 		"kill": (*Handler).Kill,
 		"stop": func(h *Handler) error {
@@ -86,7 +86,7 @@ func TestAProcessThatCannotBeKilledIsNamedInBoundedTime(t *testing.T) {
 	}
 }
 
-func TestAStartIsGivenUpInBoundedTimeIfItsProcessCannotBeKilled(t *testing.T) {
+func TestStartFailsInBoundedTimeIfProcessIsUnkillable(t *testing.T) {
 	s, _, _ := spec(t, "unready")
 	s.times = times{ready: 200 * time.Millisecond}
 	release := immortal(&s)

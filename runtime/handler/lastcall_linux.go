@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// readingCalls are system calls that change nothing, whatever their arguments are.
+// readingCalls are the system calls that have no side effects, regardless of their arguments.
 var readingCalls = map[int]bool{
 	unix.SYS_READ: true, unix.SYS_PREAD64: true, unix.SYS_READV: true, unix.SYS_PREADV: true, unix.SYS_LSEEK: true,
 	unix.SYS_GETDENTS64: true, unix.SYS_FSTAT: true, unix.SYS_NEWFSTATAT: true, unix.SYS_STATX: true,
@@ -22,12 +22,12 @@ var readingCalls = map[int]bool{
 	unix.SYS_EXIT: true, unix.SYS_EXIT_GROUP: true, // it is about to close its files
 }
 
-// mayChange reports whether a killed process may still change anything outside of itself. It
-// runs no instruction of its own any more: each thread ends the system call that it is in, and
-// the kernel closes the files. So nothing changes if all threads are in calls that only read,
-// no file is open for writing, and no connection to another machine has data to send. What
-// cannot be found out counts as a change. Files that the runtime has open, too, are not the
-// adapter's work: the lock of the data directory, and what the process has inherited.
+// mayChange reports whether a killed process can still have side effects. A killed process
+// executes no more instructions of its own: each thread finishes its current system call, and
+// the kernel closes the files. So there are no side effects if every thread is in a read-only
+// call, no file is open for writing, and no connection to another machine has data to send. When
+// in doubt, mayChange returns true. It ignores files that the runtime also has open, such as the
+// data directory's lock and other inherited files, because they are not the adapter's work.
 func mayChange(pid int) bool {
 	threads, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid))
 	if err != nil {
@@ -49,8 +49,8 @@ func mayChange(pid int) bool {
 			return true
 		}
 		switch p := stat(id); {
-		case p.state == 0 || p.state == 'Z' || p.state == 'X': // has ended
-		case p.flags&exiting != 0: // may be writing what a file's close writes
+		case p.state == 0 || p.state == 'Z' || p.state == 'X': // the thread has exited
+		case p.flags&exiting != 0: // closing its files may be flushing writes
 			return true
 		case !readsOnly(id) || writesFiles(id, known):
 			return true
@@ -59,7 +59,7 @@ func mayChange(pid int) bool {
 	return false
 }
 
-// readsOnly reports whether a thread is in a system call that changes nothing; see
+// readsOnly reports whether a thread is in a system call without side effects; see
 // proc_pid_syscall(5).
 func readsOnly(thread int) bool {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/syscall", thread))
@@ -68,7 +68,7 @@ func readsOnly(thread int) bool {
 	}
 	words := strings.Fields(string(text))
 	if len(words) < 4 {
-		return false // it runs, or is in no call
+		return false // running, or not in a system call
 	}
 	call, err := strconv.Atoi(words[0])
 	if err != nil {
@@ -81,8 +81,8 @@ func readsOnly(thread int) bool {
 	return readingCalls[call]
 }
 
-// writesFiles reports whether a thread has a file open for writing, or a connection that is
-// not local. Only links are read: a look at the file itself could block.
+// writesFiles reports whether a thread has a file open for writing or a non-local connection. It
+// reads only the links in /proc, because accessing the file itself could block.
 func writesFiles(thread int, known map[string]bool) bool {
 	dir := fmt.Sprintf("/proc/%d/fd", thread)
 	files, err := os.ReadDir(dir)
@@ -114,7 +114,7 @@ func writesFiles(thread int, known map[string]bool) bool {
 	return false
 }
 
-// localSockets are the inodes of the Unix sockets in the thread's network.
+// localSockets returns the inodes of the Unix sockets in the thread's network namespace.
 func localSockets(thread int) map[string]bool {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/net/unix", thread))
 	if err != nil {

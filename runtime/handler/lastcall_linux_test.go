@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-func TestOnlyAProcessThatReadsCanChangeNothing(t *testing.T) {
+func TestOnlyReadingProcessHasNoSideEffects(t *testing.T) {
 	create := func(name string) *os.File {
 		file, err := os.Create(filepath.Join(t.TempDir(), name))
 		if err != nil {

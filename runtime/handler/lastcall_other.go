@@ -2,5 +2,5 @@
 
 package handler
 
-// mayChange cannot be found out here.
+// mayChange assumes the worst, because this platform cannot inspect a blocked system call.
 func mayChange(int) bool { return true }

@@ -25,13 +25,13 @@ const (
 	// KillWithin is how long a process may still exist after SIGKILL, unless Spec.KillWithin
 	// is set. Only a process that is blocked in the kernel takes that long.
 	KillWithin = 2 * time.Second
-	// closeWithin bounds the cleanup after the process has ended.
+	// closeTimeout limits the cleanup after the process has exited.
 	closeWithin = 5 * time.Second
-	// exitWithin is how long a plugin may take to exit on request.
+	// exitTimeout is how long a plugin may take to exit on request.
 	exitWithin = 2500 * time.Millisecond
 )
 
-// launchSpec describes the file to run and its surroundings, except the environment.
+// launchSpec describes the file to run and how to run it.
 type launchSpec struct {
 	name, path, sha256 string
 	base               string
@@ -39,7 +39,7 @@ type launchSpec struct {
 	env                []string
 	log                *slog.Logger
 	timeout            time.Duration
-	// described: the binary has described itself in Scan.
+	// described means that Scan already has the binary's description.
 	described bool
 	// kill is Spec.KillWithin; killFuncs is replaced in tests.
 	kill      time.Duration
@@ -54,7 +54,7 @@ type instance struct {
 	adapter adapterpb.AdapterClient
 
 	mu sync.Mutex
-	// disconnect has go-plugin shut the adapter down. Nil before there is a client.
+	// disconnect makes go-plugin shut the adapter down. It is nil until the client exists.
 	disconnect func()
 	closing    bool
 
@@ -62,12 +62,12 @@ type instance struct {
 	closed    chan struct{}
 }
 
-// launch starts the plugin and connects to it. The error contains the remedy, and no process
-// remains after it.
+// launch starts the plugin and connects to it. On failure, no process remains and the error
+// explains how to fix the problem.
 func launch(ctx context.Context, s launchSpec) (*instance, error) {
 	dir, err := newSocketDir(s.base)
 	if err != nil {
-		return nil, fmt.Errorf("adapter %s: directory for its socket: %w", s.name, err)
+		return nil, fmt.Errorf("adapter %s: create socket directory: %w", s.name, err)
 	}
 	i := &instance{spec: s, dir: dir, proc: newProcess(s, dir.path), closed: make(chan struct{})}
 
@@ -78,7 +78,7 @@ func launch(ctx context.Context, s launchSpec) (*instance, error) {
 	select {
 	case err = <-connected:
 	case <-ctx.Done():
-		// connect waits for the process, and returns when the process has ended.
+		// connect returns once the process has exited.
 		if i.proc.finish(s.kill) == nil {
 			<-connected //nolint:errcheck // it fails because of the kill
 		}
@@ -93,10 +93,10 @@ func launch(ctx context.Context, s launchSpec) (*instance, error) {
 	return nil, i.explain(err, i.proc.exitError(true))
 }
 
-// discard closes an instance that err has made useless, and returns the error to report.
+// discard closes an instance that failed with err and returns the error to report.
 func (i *instance) discard(err error) error {
 	if left := i.close(0); left != nil {
-		return fmt.Errorf("%w (after: %w)", left, err)
+		return fmt.Errorf("%w (original error: %w)", left, err)
 	}
 	return err
 }
@@ -112,8 +112,8 @@ func (i *instance) describe(ctx context.Context) (*adapterpb.Description, error)
 	return d, nil
 }
 
-// callError explains a failed unary call by the process's exit, if that was the cause, or by
-// the adapter's error.
+// callError returns the error for a failed unary call: the process's exit error if it exited,
+// and otherwise the adapter's error.
 func (i *instance) callError(ctx context.Context, what string, err error) error {
 	if ctx.Err() == nil && i.proc.wait(pipesGrace) {
 		return i.proc.exitError(true)
@@ -122,9 +122,9 @@ func (i *instance) callError(ctx context.Context, what string, err error) error 
 		status.Convert(err).Message(), status.Code(err))
 }
 
-// close has the plugin exit, and kills its process group after grace. It returns when
-// neither process nor descendants exist, or after a bounded time with a *SurvivesError. Safe
-// for concurrent and repeated use.
+// close asks the plugin to exit and kills its process group after grace. It returns once neither
+// the process nor its descendants exist, or with a *SurvivesError after a bounded time. It is
+// idempotent and safe for concurrent use.
 func (i *instance) close(grace time.Duration) error {
 	i.shutDown()
 	if i.waitClosed(grace) {
@@ -133,16 +133,16 @@ func (i *instance) close(grace time.Duration) error {
 	err := i.proc.finish(i.spec.kill)
 	switch {
 	case err != nil:
-		i.spec.log.Error("adapter process does not end although it was killed",
+		i.spec.log.Error("adapter process did not exit after SIGKILL",
 			"adapter", i.spec.name, "error", err)
 	case !i.waitClosed(closeWithin):
-		i.spec.log.Error("adapter process is gone, but its connection is not closed yet",
+		i.spec.log.Error("adapter process exited, but its connection is still open",
 			"adapter", i.spec.name)
 	}
 	return err
 }
 
-// shutDown has the plugin exit, and then frees the runtime's resources for it.
+// shutDown asks the plugin to exit and then frees its resources.
 func (i *instance) shutDown() {
 	i.closeOnce.Do(func() {
 		go func() { // closes i.closed when it ends
@@ -185,8 +185,8 @@ func (i *instance) waitClosed(d time.Duration) bool {
 	}
 }
 
-// explain turns the error of a failed start into one that names the binary's fault. exited
-// is the process's exit, if it has ended.
+// explain turns a startup error into one that describes what is wrong with the binary. exited is
+// the process's exit error, if it has exited.
 func (i *instance) explain(err error, exited *ExitError) error {
 	name, path := i.spec.name, i.spec.path
 	handshake := ""
@@ -197,8 +197,7 @@ func (i *instance) explain(err error, exited *ExitError) error {
 	}
 	switch {
 	case errors.Is(err, ErrStartTimeout):
-		return reasonf(ErrStartTimeout, "adapter %s: %s was started but said nothing for %v: "+
-			"is it an adapter, and is the machine overloaded?", name, path, i.spec.timeout)
+		return reasonf(ErrStartTimeout, "adapter %s: %s did not respond within %v of starting; check that it is an adapter and that the machine is not overloaded", name, path, i.spec.timeout)
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
 		return fmt.Errorf("adapter %s: start: %w", name, err)
 	case i.proc.pid() == 0:
@@ -218,8 +217,7 @@ func (i *instance) explain(err error, exited *ExitError) error {
 	return fmt.Errorf("adapter %s: start %s: %w", name, path, err)
 }
 
-// checkHandshake returns the protocol version of a handshake line, or what is wrong with the
-// line.
+// checkHandshake validates a handshake line and returns its protocol version.
 func (i *instance) checkHandshake(handshake string) (version int, err error) {
 	parts := strings.Split(strings.TrimSpace(handshake), "|")
 	core, err := strconv.Atoi(parts[0])
@@ -233,11 +231,10 @@ func (i *instance) checkHandshake(handshake string) (version int, err error) {
 	}
 	version, err = strconv.Atoi(parts[1])
 	if err != nil || core != plugin.CoreProtocolVersion || version < 1 || version > protocol.ProtocolVersion {
-		return 0, reasonf(ErrProtocol, "adapter %s: %s speaks protocol version %s, this fairlead speaks 1 to %d: "+
-			"install one that was built with a matching sdk", i.spec.name, i.spec.path, parts[1], protocol.ProtocolVersion)
+		return 0, reasonf(ErrProtocol, "adapter %s: %s uses protocol version %s, but this version of fairlead supports 1 to %d; install an adapter built with a compatible SDK", i.spec.name, i.spec.path, parts[1], protocol.ProtocolVersion)
 	}
 	if parts[4] != string(plugin.ProtocolGRPC) {
-		return 0, reasonf(ErrNotPlugin, "adapter %s: %s is not a fairlead adapter: it speaks %q, not grpc",
+		return 0, reasonf(ErrNotPlugin, "adapter %s: %s is not a fairlead adapter: it uses protocol %q instead of grpc",
 			i.spec.name, i.spec.path, parts[4])
 	}
 	return version, nil

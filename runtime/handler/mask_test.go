@@ -53,7 +53,7 @@ func checkMasked(t *testing.T, m protoreflect.Message) {
 	})
 }
 
-func TestEveryTextOfTheProtocolIsMasked(t *testing.T) {
+func TestAllProtocolTextIsMasked(t *testing.T) {
 	mask.Secret("${secret:a}", canary)
 	kinds := (&adapterpb.FromAdapter{}).ProtoReflect().Descriptor().Fields()
 	for i := range kinds.Len() {
@@ -70,7 +70,7 @@ func TestEveryTextOfTheProtocolIsMasked(t *testing.T) {
 	checkMasked(t, e.ProtoReflect())
 }
 
-func TestTheLastOutputIsMaskedBeforeItIsCut(t *testing.T) {
+func TestOutputIsMaskedBeforeTruncation(t *testing.T) {
 	mask.Secret("${secret:a}", canary)
 	var last tail
 	last.add([]byte(strings.Repeat(" ", tailWidth-7) + canary))

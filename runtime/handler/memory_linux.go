@@ -8,8 +8,8 @@ import (
 	"strconv"
 )
 
-// memoryOf returns the memory in bytes that the process has for itself: what is resident, without
-// pages of files, which the kernel can take back. PID 0 is the runtime itself.
+// memoryOf returns the process's private resident memory in bytes. It excludes file-backed
+// pages, which the kernel can reclaim. PID 0 means the runtime itself.
 func memoryOf(pid int) (int64, error) {
 	process := "self"
 	if pid > 0 {
@@ -17,11 +17,11 @@ func memoryOf(pid int) (int64, error) {
 	}
 	data, err := os.ReadFile("/proc/" + process + "/statm") // size, resident and shared pages, and more
 	if err != nil {
-		return 0, fmt.Errorf("memory of a process: %w", err)
+		return 0, fmt.Errorf("read process memory usage: %w", err)
 	}
 	fields := bytes.Fields(data)
 	if len(fields) < 3 {
-		return 0, errors.New("memory of a process: /proc has no figures")
+		return 0, errors.New("read process memory usage: unexpected format in /proc")
 	}
 	resident, err1 := strconv.ParseInt(string(fields[1]), 10, 64)
 	shared, err2 := strconv.ParseInt(string(fields[2]), 10, 64)

@@ -9,7 +9,7 @@ import (
 
 const hostMemory = 96 << 20
 
-func TestAProcessThatTakesTooMuchMemoryIsEnded(t *testing.T) {
+func TestProcessOverMemoryLimitIsKilled(t *testing.T) {
 	s, _, _ := spec(t, "good")
 	s.Memory = hostMemory
 	h := start(t, s)
@@ -18,17 +18,17 @@ func TestAProcessThatTakesTooMuchMemoryIsEnded(t *testing.T) {
 	if err := h.Err(); !errors.Is(err, ErrMemory) {
 		t.Errorf("got %v, want ErrMemory", err)
 	}
-	wantText(t, h.Err().Error(), "adapter good", "hosts.intake.limits.memory allows 96")
+	wantText(t, h.Err().Error(), "adapter good", "hosts.intake.limits.memory is 96 MiB")
 }
 
-// A process may use more in all than it may have at once. Without the variable for the collector
-// its garbage alone would take it past the limit.
-func TestAProcessNearItsLimitOfMemoryCollectsItsGarbage(t *testing.T) {
+// A process may allocate more in total than its limit. Without GOMEMLIMIT, its garbage alone
+// would push it over.
+func TestProcessNearMemoryLimitCollectsGarbage(t *testing.T) {
 	if race.Enabled {
 		t.Skip("the race detector's own memory exceeds the limit")
 	}
 	t.Setenv("GOGC", "1000000")
-	t.Setenv("GOMEMLIMIT", "100GiB") // of the runtime itself
+	t.Setenv("GOMEMLIMIT", "100GiB") // the runtime's own limit
 	s, heard, _ := spec(t, "good")
 	s.Memory = hostMemory
 	h := start(t, s)

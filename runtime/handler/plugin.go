@@ -69,7 +69,7 @@ func (i *instance) clientConfig(cert tls.Certificate, conns *connTracker) *plugi
 		UnixSocketConfig: &plugin.UnixSocketConfig{TempDir: i.dir.path},
 		// On Windows a plugin tries these ports in order; with 0 the system chooses one.
 		MinPort: 0, MaxPort: math.MaxUint16,
-		// The deadline of launch comes first, and gives the better error.
+		// The timeout in launch fires first and gives a better error.
 		StartTimeout: i.spec.timeout + closeWithin,
 		// go-plugin replaces the empty pool with the certificate from the handshake. An adapter that
 		// sends none is not trusted.
@@ -97,8 +97,8 @@ var nodeCertificate = sync.OnceValues(func() (tls.Certificate, error) {
 	return plugincert.New(x509.ExtKeyUsageClientAuth)
 })
 
-// connTracker records the connections that go-plugin makes, because go-plugin leaves one
-// open if the plugin ends between its handshake and the runtime's connection.
+// connTracker records the connections that go-plugin opens, because go-plugin leaks one if the
+// plugin exits between its handshake and the runtime's connection.
 type connTracker struct {
 	mu    sync.Mutex
 	conns []*grpc.ClientConn

@@ -132,7 +132,7 @@ func TestSDKAdapterUsesACheapKeyAndAdmitsOnlyTheRuntime(t *testing.T) {
 	}
 }
 
-func TestAdapterThatListensWithoutTLSIsRefused(t *testing.T) {
+func TestAdapterWithoutTLSIsRejected(t *testing.T) {
 	s, _, _ := spec(t, "uncertified")
 	wantText(t, mustFail(t, s).Error(), "adapter uncertified", "handshake failed")
 }

@@ -15,7 +15,7 @@ type PoolConfig struct {
 	Env        []string
 	Log        *slog.Logger
 	KillWithin time.Duration
-	// Most bounds the processes of the pool. Default 8.
+	// Most is the maximum number of processes in the pool. Default 8.
 	Most int
 
 	// prepare and refillAfter are replaced in tests.
@@ -30,19 +30,19 @@ type Wanted struct {
 }
 
 const (
-	// refillAfter is how long a pool waits after a Take before it launches a process. A host
-	// is being taken over at that time, and a launch costs 50 ms of processor time and more.
+	// refillAfter is how long a pool waits after a Take before it launches a replacement. A
+	// failover is in progress at that point, and a launch costs 50 ms of CPU time or more.
 	refillAfter = 2 * time.Second
-	// A failed preparation of a binary is repeated after firstRetry. The delay doubles with
-	// every failure, up to longestRetry.
+	// A failed preparation is retried with exponential backoff, from minRetryDelay to
+	// maxRetryDelay.
 	firstRetry   = time.Second
 	longestRetry = 5 * time.Minute
 )
 
 // Pool keeps prepared processes for the adapters that this node may soon have to start, and
-// replaces those that were used or have ended. The pool launches one process at a time. An
-// idle process has 18 MB resident, of which 3.5 MB are its own and the rest is the binary's
-// file, shared by all its processes; it uses no processor time. Safe for concurrent use.
+// replaces those that are taken or exit. It launches one process at a time. An idle process uses
+// no CPU and 18 MB of resident memory, of which 3.5 MB is private and the rest is the binary,
+// shared by all its processes. Safe for concurrent use.
 type Pool struct {
 	cfg    PoolConfig
 	cancel context.CancelFunc
@@ -51,9 +51,9 @@ type Pool struct {
 
 	mu     sync.Mutex
 	wanted []Wanted
-	// idle has the prepared processes, the oldest first.
+	// idle holds the prepared processes, oldest first.
 	idle        []*Prepared
-	pausedUntil time.Time // no launch before
+	pausedUntil time.Time // no launches before this time
 	failed      map[string]prepareFailure
 }
 
@@ -63,7 +63,7 @@ type prepareFailure struct {
 	pause time.Duration
 }
 
-// NewPool starts an empty pool. Close ends it.
+// NewPool starts an empty pool. Call Close to stop it.
 func NewPool(cfg PoolConfig) *Pool {
 	cfg.Log = orDiscard(cfg.Log)
 	if cfg.Most <= 0 {
@@ -84,9 +84,9 @@ func NewPool(cfg PoolConfig) *Pool {
 	return p
 }
 
-// Set replaces the numbers of processes to keep, the most important binaries first: Most may
-// be reached before the last. Set returns at once; surplus processes are ended and missing
-// ones launched in the background.
+// Set replaces the number of processes to keep for each binary. List the most important binaries
+// first, because the pool may reach Most before the end of the list. Set does not block;
+// processes are stopped and launched in the background.
 func (p *Pool) Set(wanted []Wanted) {
 	p.mu.Lock()
 	p.wanted = append([]Wanted(nil), wanted...)
@@ -121,8 +121,8 @@ func (p *Pool) Len() int {
 	return len(p.idle)
 }
 
-// Close ends the idle processes and returns when they are gone, or after KillWithin. Take
-// returns nil from then on.
+// Close stops the idle processes and returns when they are gone, or after KillWithin. From then
+// on, Take returns nil.
 func (p *Pool) Close() {
 	p.mu.Lock()
 	p.wanted = nil
@@ -138,7 +138,7 @@ func (p *Pool) wakeLoop() {
 	}
 }
 
-// run keeps the number of processes at the wanted one.
+// run maintains the wanted number of processes.
 func (p *Pool) run(ctx context.Context) {
 	defer close(p.done)
 	defer p.closeAll()
@@ -153,8 +153,8 @@ func (p *Pool) run(ctx context.Context) {
 	}
 }
 
-// await returns when a process has ended, the wanted numbers have changed, or wait has
-// passed; a negative wait has no end.
+// await blocks until a process exits, the wanted numbers change, or wait elapses. A negative
+// wait means no timeout.
 func (p *Pool) await(ctx context.Context, wait time.Duration) {
 	var timer <-chan time.Time
 	if wait > 0 {
@@ -172,7 +172,7 @@ func (p *Pool) await(ctx context.Context, wait time.Duration) {
 	}
 }
 
-// anyEnd returns a channel that receives a value when an idle process ends. stop ends the
+// anyEnd returns a channel that receives a value when an idle process exits. stop ends the
 // goroutines behind the channel and waits for them.
 func (p *Pool) anyEnd() (ended <-chan struct{}, stop func()) {
 	p.mu.Lock()
@@ -191,8 +191,7 @@ func (p *Pool) anyEnd() (ended <-chan struct{}, stop func()) {
 	return ch, func() { close(over); watchers.Wait() }
 }
 
-// surplus removes the processes from the pool that have ended or are no longer wanted, and
-// returns them.
+// surplus removes and returns the processes that have exited or are no longer wanted.
 func (p *Pool) surplus() []*Prepared {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -202,7 +201,7 @@ func (p *Pool) surplus() []*Prepared {
 		key := q.binary.key()
 		switch {
 		case q.ended():
-			p.cfg.Log.Warn("prepared process ended by itself", "adapter", q.binary.Name, "pid", q.PID())
+			p.cfg.Log.Warn("prepared process exited unexpectedly", "adapter", q.binary.Name, "pid", q.PID())
 			p.noteFailureLocked(key)
 			drop = append(drop, q)
 		case room[key] == 0:
@@ -216,7 +215,7 @@ func (p *Pool) surplus() []*Prepared {
 	return drop
 }
 
-// counts returns the number of processes to keep by binary, within Most.
+// counts returns the number of processes to keep for each binary, capped in total by Most.
 func (p *Pool) counts() map[string]int {
 	counts, left := map[string]int{}, p.cfg.Most
 	for _, w := range p.wanted {
@@ -268,7 +267,7 @@ func (p *Pool) launch(ctx context.Context, b Binary) {
 	defer p.mu.Unlock()
 	if err == nil {
 		p.idle = append(p.idle, q)
-		return // earlier failures stay noted, because the process may still end by itself
+		return // keep the backoff state, because the process may still exit on its own
 	}
 	p.noteFailureLocked(b.key())
 	if ctx.Err() == nil {

@@ -22,7 +22,7 @@ func waitFor(t *testing.T, p *Pool, n int) {
 	eventually(t, "the pool has what it is to have", func() bool { return p.Len() == n })
 }
 
-func TestAPoolKeepsWhatIsWantedAndRefills(t *testing.T) {
+func TestPoolMaintainsWantedCount(t *testing.T) {
 	s, _, _ := spec(t, "good")
 	p := startPool(t, s, 0)
 	if p.Take(s.Binary) != nil {
@@ -63,7 +63,7 @@ func TestAPoolKeepsWhatIsWantedAndRefills(t *testing.T) {
 	p.Close()
 }
 
-func TestAPoolIsBoundedAndServesTheFirstWantedFirst(t *testing.T) {
+func TestPoolIsBoundedAndHonorsPriority(t *testing.T) {
 	first, _, _ := spec(t, "good")
 	second, _, _ := spec(t, "echo")
 	p := startPool(t, first, 3)
@@ -78,7 +78,7 @@ func TestAPoolIsBoundedAndServesTheFirstWantedFirst(t *testing.T) {
 	}
 }
 
-func TestClosingAPoolEndsItsProcesses(t *testing.T) {
+func TestPoolCloseStopsProcesses(t *testing.T) {
 	s, _, _ := spec(t, "stubborn")
 	p := startPool(t, s, 0)
 	p.Set([]Wanted{{s.Binary, 2}})
@@ -95,7 +95,7 @@ func TestClosingAPoolEndsItsProcesses(t *testing.T) {
 	}
 }
 
-func TestAPoolTriesABrokenBinaryWithGrowingPauses(t *testing.T) {
+func TestPoolRetriesBrokenBinaryWithBackoff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex
 		tries := 0

@@ -17,8 +17,8 @@ type PrepareSpec struct {
 	RuntimeDir string
 	Inherit    []*os.File
 	Env        []string
-	// Log receives the process's log with the adapter's name, until a handler takes over the
-	// process and its log.
+	// Log receives the process's log records, tagged with the adapter, until a handler takes
+	// over the process.
 	Log        *slog.Logger
 	KillWithin time.Duration
 
@@ -26,10 +26,10 @@ type PrepareSpec struct {
 	killFuncs killFuncs
 }
 
-// Prepared is an adapter process that has been launched and verified, and waits for its
-// configuration. Without an endpoint and a lease, it cannot act. It ends with the runtime
-// like every handler, and may wait for any time. Safe for concurrent use; all methods accept
-// a nil receiver.
+// Prepared is an adapter process that has been launched and verified and is waiting for its
+// configuration. It can wait indefinitely, and without an endpoint and a lease it cannot act.
+// Like every handler, it exits with the runtime. Safe for concurrent use; all methods accept a
+// nil receiver.
 type Prepared struct {
 	binary Binary
 	inst   *instance
@@ -39,11 +39,11 @@ type Prepared struct {
 	err    error
 }
 
-// aliveWithin is how long a prepared process may take to answer before it is given up.
+// livenessTimeout is how long a prepared process may take to respond before it is discarded.
 const aliveWithin = time.Second
 
-// Prepare launches a process for a later Start, which then only has to configure it. ctx
-// bounds the launch only. The errors are those of Start.
+// Prepare launches a process for a later Start, which then only has to configure it. ctx applies
+// only to the launch. It returns the same errors as Start.
 func Prepare(ctx context.Context, ps PrepareSpec) (*Prepared, error) {
 	if err := ps.Binary.pin(); err != nil {
 		return nil, err
@@ -76,14 +76,13 @@ func (p *Prepared) take(ctx context.Context, s Spec) *instance {
 		p.log.set(s.Log)
 		return p.inst
 	}
-	s.Log.Info("prepared process cannot be used: another one is launched", "pid", p.PID(), "same_binary", same)
+	s.Log.Info("prepared process is unusable; launching a new one", "pid", p.PID(), "same_binary", same)
 	_ = p.shut() // bounded, and close logs the error
 	return nil
 }
 
-// answers reports whether the process still describes itself correctly, which takes less
-// than a millisecond. A process that has ended or is stopped is not worth a start's
-// time-out.
+// answers reports whether the process still describes itself correctly. The check takes less
+// than a millisecond, and avoids waiting out the start timeout on a dead or stopped process.
 func (p *Prepared) answers(ctx context.Context) bool {
 	if p.ended() {
 		return false
@@ -115,8 +114,8 @@ func (p *Prepared) PID() int {
 	return p.inst.proc.pid()
 }
 
-// Done is closed when the process has ended, also if a handler has taken it over; for nil it
-// is closed.
+// Done is closed when the process has exited, even if a handler has taken it over. For a nil
+// receiver it is already closed.
 func (p *Prepared) Done() <-chan struct{} {
 	if p == nil {
 		return closedCh
@@ -124,8 +123,8 @@ func (p *Prepared) Done() <-chan struct{} {
 	return p.inst.proc.exited
 }
 
-// Close ends the process, unless Start has taken it, and returns when it is gone, or after
-// KillWithin with a *SurvivesError.
+// Close stops the process unless Start has taken it. It returns when the process is gone, or
+// with a *SurvivesError after KillWithin.
 func (p *Prepared) Close() error {
 	if p == nil || p.taken.Swap(true) {
 		return nil

@@ -29,7 +29,7 @@ func prepare(t testing.TB, s Spec) *Prepared {
 	return p
 }
 
-func TestAHandlerStartsInItsPreparedProcess(t *testing.T) {
+func TestStartUsesPreparedProcess(t *testing.T) {
 	s, heard, log := spec(t, "echo")
 	s.Endpoints = []*adapterpb.Endpoint{{Name: "erp", Properties: []byte(`{}`), MaxInFlight: 1}}
 	p := prepare(t, s)
@@ -60,7 +60,7 @@ func TestAHandlerStartsInItsPreparedProcess(t *testing.T) {
 	await(t, p.Done(), "the end of the prepared process")
 }
 
-func TestAPreparedProcessThatCannotBeUsedIsReplaced(t *testing.T) {
+func TestUnusablePreparedProcessIsReplaced(t *testing.T) {
 	for name, spoil := range map[string]func(*testing.T, *Prepared){
 		"dead": func(t *testing.T, p *Prepared) {
 			_ = syscall.Kill(p.PID(), syscall.SIGKILL)
@@ -91,7 +91,7 @@ func TestAPreparedProcessThatCannotBeUsedIsReplaced(t *testing.T) {
 	}
 }
 
-func TestAPreparedProcessIsUsedOnce(t *testing.T) {
+func TestPreparedProcessIsUsedOnce(t *testing.T) {
 	s, _, _ := spec(t, "good")
 	s.Prepared = prepare(t, s)
 	first := start(t, s)
@@ -101,7 +101,7 @@ func TestAPreparedProcessIsUsedOnce(t *testing.T) {
 	}
 }
 
-func TestClosingAPreparedProcessIsBounded(t *testing.T) {
+func TestPreparedCloseIsBounded(t *testing.T) {
 	s, _, _ := spec(t, "stubborn")
 	p := prepare(t, s)
 	freeze(t, p.PID())
@@ -115,7 +115,7 @@ func TestClosingAPreparedProcessIsBounded(t *testing.T) {
 	checkNothingLeft(t, s.RuntimeDir, p.PID())
 }
 
-func TestPreparingFailsAsStartingDoes(t *testing.T) {
+func TestPrepareFailsLikeStart(t *testing.T) {
 	s, _, _ := spec(t, "future")
 	_, err := Prepare(t.Context(), PrepareSpec{Binary: s.Binary, RuntimeDir: s.RuntimeDir})
 	if !errors.Is(err, ErrProtocol) {

@@ -15,7 +15,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/plugincert"
 )
 
-// pipesGrace is how long the pipes of an ended process stay open for its remaining output. A
+// pipesGrace is how long the pipes of an exited process stay open for its remaining output. A
 // descendant that still holds them must not delay the runtime.
 const pipesGrace = 200 * time.Millisecond
 
@@ -35,12 +35,12 @@ type process struct {
 	handshakeCh chan struct{}
 	last        *tail
 
-	// exited is closed when the process has been reaped and its descendants have been
-	// searched, drained when all its output has been read, too.
+	// exited is closed once the process has been reaped and the search for its descendants has
+	// finished. drained is closed once all its output has also been read.
 	exited, drained chan struct{}
 	// killedCh is closed by the first kill.
 	killedCh chan struct{}
-	// descendant is one that has survived SIGKILL, set before exited is closed.
+	// descendant is a descendant that survived SIGKILL, if any. It is set before exited is closed.
 	descendant *survivor
 
 	mu      sync.Mutex
@@ -101,8 +101,8 @@ func closeAll(files ...*os.File) {
 	}
 }
 
-// start verifies the file and starts the process in a thread of its own, because the kernel
-// ties the process's life to the thread that started it, not to the runtime.
+// start verifies the file and starts the process on a dedicated thread, because the kernel ties
+// the process's lifetime to the thread that started it, not to the runtime.
 func (p *process) start() error {
 	file, _, err := openBinary(p.name, p.path)
 	if err != nil {
@@ -114,7 +114,7 @@ func (p *process) start() error {
 	}
 	pp, err := newPipes()
 	if err != nil {
-		return fmt.Errorf("adapter %s: pipes: %w", p.name, err)
+		return fmt.Errorf("adapter %s: create pipes: %w", p.name, err)
 	}
 	forked := make(chan error, 1)
 	go p.run(file, pp, forked)
@@ -128,8 +128,8 @@ func (p *process) start() error {
 	return nil
 }
 
-// run is the process's goroutine: it starts the process, waits for its end, kills the group
-// and other descendants, and reaps the process.
+// run starts the process, waits for it to exit, kills its group and other descendants, and reaps
+// it.
 func (p *process) run(file *os.File, pp *pipes, forked chan<- error) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
@@ -137,7 +137,7 @@ func (p *process) run(file *os.File, pp *pipes, forked chan<- error) {
 		forked <- err
 		return
 	}
-	// Only now: start closes file as soon as it receives this.
+	// Do not send this earlier: start closes file as soon as it receives it.
 	forked <- nil
 	state := awaitExit(p.proc)
 
@@ -159,7 +159,7 @@ func (p *process) fork(file *os.File, pp *pipes) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.killed {
-		return fmt.Errorf("adapter %s: start given up", p.name)
+		return fmt.Errorf("adapter %s: start canceled", p.name)
 	}
 	files := []*os.File{pp.inR, pp.outW, pp.errW}
 	if runtime.GOOS != "windows" { // which passes only the standard streams
@@ -193,7 +193,7 @@ func (p *process) explainFork(err error) error {
 		err = pe.Err // its path is that of the open descriptor, not of the file
 	}
 	if errors.Is(err, syscall.ENOEXEC) {
-		return reasonf(ErrNotPlugin, "adapter %s: %s is not a program for %s/%s: replace it with one that is",
+		return reasonf(ErrNotPlugin, "adapter %s: %s is not an executable for %s/%s; install a build for this platform",
 			p.name, p.path, runtime.GOOS, runtime.GOARCH)
 	}
 	return fmt.Errorf("adapter %s: start %s: %w", p.name, p.path, err)
@@ -277,14 +277,15 @@ func (p *process) pid() int {
 	return p.proc.Pid
 }
 
-// killedByUs reports whether kill ended the process, rather than the process itself.
+// killedByUs reports whether the process was terminated by kill rather than exiting on its own.
 func (p *process) killedByUs() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.killed && p.state != nil && p.state.String() == "signal: killed"
 }
 
-// exitError describes how the process ended, or returns nil if it never ran or still runs.
+// exitError describes how the process exited. It returns nil if the process never ran or is
+// still running.
 func (p *process) exitError(atStart bool) *ExitError {
 	p.mu.Lock()
 	reaped, state := p.reaped, p.state

@@ -23,9 +23,9 @@ func niceness() int {
 	return 20 - n
 }
 
-// execPath makes the process run exactly the verified file: the process inherits the open
-// file, and the path leads to its descriptor. The path is a link with the binary's name, so
-// that ps and top show this name and not a number.
+// execPath ensures that the process runs exactly the verified file: the process inherits the
+// open file, and the returned path points to its descriptor. The path is a symlink with the
+// binary's name, so that ps and top show that name instead of a number.
 func execPath(path, dir string, file *os.File, files []*os.File) (string, []*os.File) {
 	fd := fmt.Sprintf("/proc/self/fd/%d", len(files))
 	link := filepath.Join(dir, filepath.Base(path))
@@ -38,8 +38,7 @@ func execPath(path, dir string, file *os.File, files []*os.File) (string, []*os.
 	return link, append(files, file)
 }
 
-// awaitExit returns when the process has ended, without reaping it; the result is always
-// nil.
+// awaitExit waits for the process to exit without reaping it. It always returns nil.
 func awaitExit(p *os.Process) *os.ProcessState {
 	for {
 		err := unix.Waitid(unix.P_PID, p.Pid, nil, unix.WEXITED|unix.WNOWAIT, nil)

@@ -4,7 +4,7 @@ package handler
 
 import "os"
 
-// execPath returns the file's own path: the system has no path to an open file.
+// execPath returns the file's own path, because this platform cannot execute an open descriptor.
 func execPath(path, _ string, _ *os.File, files []*os.File) (string, []*os.File) {
 	return path, files
 }

@@ -176,7 +176,7 @@ func TestPipesHeldFromOutsideTheGroupAreClosed(t *testing.T) {
 	}
 }
 
-func TestAProcessThatWasKilledBeforeItsStartDoesNotStart(t *testing.T) {
+func TestKillBeforeStartPreventsStart(t *testing.T) {
 	b := binary(t, "good")
 	p := newProcess(launchSpec{name: b.Name, path: b.Path, sha256: b.SHA256, log: orDiscard(nil)}, shortDir(t))
 	p.kill()
@@ -185,7 +185,7 @@ func TestAProcessThatWasKilledBeforeItsStartDoesNotStart(t *testing.T) {
 	}
 }
 
-func TestAdaptersYieldToTheNodeWithAllTheirThreads(t *testing.T) {
+func TestAllAdapterThreadsHaveLowerPriority(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("looks at threads in /proc")
 	}

@@ -17,15 +17,15 @@ func killGroup(p *os.Process) {
 	_ = syscall.Kill(-p.Pid, syscall.SIGKILL)
 }
 
-// nicenessOffset is how much lower the adapters' priority is than the node's: the node
-// renews the lease that the adapters need, so it comes first if processor time is short.
-// Lowering the priority needs no privilege.
+// nicenessOffset is how much lower the adapters' priority is than the node's. The node renews
+// the lease that the adapters depend on, so it must come first when CPU is scarce. Lowering the
+// priority needs no privileges.
 const nicenessOffset = 5
 
 // lowerPriority lowers the priority of a process, its threads and its group. Later threads
 // and processes inherit the priority.
 func lowerPriority(p *os.Process) {
-	// The process also works with normal priority.
+	// Best effort: the process also works at normal priority.
 	_ = syscall.Setpriority(syscall.PRIO_PGRP, p.Pid, min(niceness()+nicenessOffset, 19))
 }
 

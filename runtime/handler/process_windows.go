@@ -23,7 +23,7 @@ func lowerPriority(*os.Process) {}
 // killGroup kills the process; on Windows it has no group.
 func killGroup(p *os.Process) { _ = p.Kill() }
 
-// lockFile is not supported, so directories of ended runtimes are not removed.
+// lockFile is not supported, so directories left by dead runtimes are not removed.
 func lockFile(*os.File) error { return errors.ErrUnsupported }
 
 // socketPair is not supported: on Windows processes inherit only their standard streams.

@@ -11,8 +11,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// Inspect has one file describe itself, as Scan does with those of a directory. What is wrong
-// with it is in Binary.Err.
+// Inspect is like Scan for a single file. Any problem is reported in Binary.Err.
 func Inspect(ctx context.Context, path string, log *slog.Logger) Binary {
 	abs, err := filepath.Abs(path)
 	if err != nil {
@@ -20,10 +19,10 @@ func Inspect(ctx context.Context, path string, log *slog.Logger) Binary {
 	}
 	name, ok := strings.CutPrefix(strings.TrimSuffix(filepath.Base(abs), ".exe"), Prefix)
 	if !ok || name == "" {
-		return Binary{Path: abs, Err: fmt.Errorf("%s: the name of an adapter's file is %sNAME", path, Prefix)}
+		return Binary{Path: abs, Err: fmt.Errorf("%s: an adapter's file must be named %sNAME", path, Prefix)}
 	}
 	b := probe(ctx, name, abs, orDiscard(log))
-	for range 2 { // a node scans again as well: an interpreter may take long on a busy machine
+	for range 2 { // retry, as a node would: an interpreter can be slow to start on a busy machine
 		if !errors.Is(b.Err, ErrStartTimeout) {
 			break
 		}
@@ -32,20 +31,21 @@ func Inspect(ctx context.Context, path string, log *slog.Logger) Binary {
 	return b
 }
 
-// Adapter speaks to the process, for a caller that plays the runtime's part itself. Such a
-// process is never given to Start.
+// Adapter returns a client for the process, for callers that act as the runtime themselves. Do
+// not pass such a process to Start.
 func (p *Prepared) Adapter() adapterpb.AdapterClient { return p.inst.adapter }
 
-// Exit says how the process ended, also if it was killed; nil while it runs.
+// Exit describes how the process exited, even if it was killed. It returns nil while the process
+// is running.
 func (p *Prepared) Exit() *ExitError { return p.inst.proc.exitError(false) }
 
-// Kill ends the process before it can notice anything: Close ends its connection first.
+// Kill kills the process without warning. Close, by contrast, closes its connection first.
 func (p *Prepared) Kill() error {
 	p.taken.Store(true)
 	return errors.Join(p.inst.proc.finish(p.inst.spec.kill), p.shut())
 }
 
-// HangUp ends the connection after a session, on which the process has to end by itself. It is
+// HangUp closes the connection after a session. The process must then exit on its own, and is
 // killed if it does not.
 func (p *Prepared) HangUp() error {
 	p.taken.Store(true)

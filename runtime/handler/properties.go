@@ -10,8 +10,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
-// property is an endpoint's property, with the meaning that the keywords of the adapter's
-// schema give to it.
+// property is an endpoint property, with its annotations from the adapter's schema.
 type property struct {
 	name           string
 	defaultValue   any
@@ -22,8 +21,8 @@ type property struct {
 	pattern        string
 	address        bool // the value contains addresses
 	replacesOthers bool // if set, its addresses replace those of all other properties
-	// ports has the default ports of addresses without a port, by conditions of the form
-	// "property=value", and "" for all other cases.
+	// ports holds the default ports for addresses without one. Its keys are conditions of the
+	// form "property=value", and "" for the fallback.
 	ports map[string]string
 }
 
@@ -75,8 +74,8 @@ func readProperty(name string, schema json.RawMessage) property {
 	return p
 }
 
-// valuesOf returns a function that returns an endpoint's value of a property, or the
-// property's default.
+// valuesOf returns a function that looks up an endpoint's value for a property, falling back to
+// the default.
 func (s schemaProperties) valuesOf(properties map[string]any) func(name string) any {
 	return func(name string) any {
 		if v, ok := properties[name]; ok {
@@ -90,8 +89,7 @@ func (s schemaProperties) valuesOf(properties map[string]any) func(name string) 
 	}
 }
 
-// portBy returns the port of addresses without a port. It may depend on the values of other
-// properties.
+// portBy returns the default port, which may depend on the values of other properties.
 func (p property) portBy(value func(string) any) string {
 	port := p.ports[""]
 	for _, condition := range slices.Sorted(maps.Keys(p.ports)) {

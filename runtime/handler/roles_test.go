@@ -91,7 +91,7 @@ func playAdapter(role string) {
 	case "uncertified":
 		// go-plugin then serves without TLS.
 		os.Unsetenv("PLUGIN_CLIENT_CERT")
-	case "unannounced": // as under a runtime that does not accept the certificate's own line
+	case "unannounced": // as with a runtime that does not accept the certificate on a separate line
 		os.Unsetenv(plugincert.AnnounceEnv)
 		a := echo
 		a.Name = role

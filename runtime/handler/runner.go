@@ -12,8 +12,9 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
-// pluginRunner runs the process for go-plugin. Unlike go-plugin's default runner, it executes the
-// verified file, ties the process group's life to the runtime, and passes on the lock.
+// pluginRunner runs the process for go-plugin. Unlike go-plugin's default runner, it executes
+// the verified file, ties the process group's lifetime to the runtime, and passes on the data
+// directory's lock.
 type pluginRunner struct {
 	proc   *process
 	pair   *inheritedConn
@@ -43,7 +44,7 @@ func (r *pluginRunner) Wait(ctx context.Context) error {
 	}
 }
 
-// Kill does not wait: instance.close does, with a bound.
+// Kill does not wait. instance.close waits, with a timeout.
 func (r *pluginRunner) Kill(context.Context) error {
 	r.proc.kill()
 	return nil

@@ -21,7 +21,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// probesAtOnce bounds the binaries that Scan runs at the same time.
+// maxConcurrentProbes is the number of binaries that Scan runs at the same time.
 const probesAtOnce = 2
 
 // fileID identifies a file's content without reading the file.
@@ -38,12 +38,12 @@ var probed = struct {
 	m map[fileID]Binary
 }{m: map[fileID]Binary{}}
 
-// Scan finds the adapters in dirs and has each describe itself in a temporary process. If
-// two have the same name, the one in the earlier directory is used. A problem with a file is
-// in its Err; an unreadable directory is logged. The result is sorted by name. A file with
-// the same path, size and time as at an earlier successful probe is not run again.
+// Scan finds the adapters in dirs and runs each in a temporary process to get its description.
+// If two have the same name, the one in the earlier directory wins. A problem with a file is
+// reported in its Err, and an unreadable directory is logged. The result is sorted by name.
+// Successful probes are cached by path, size and modification time.
 //
-// A silent binary takes up to twice StartTimeout. Scan ends early with ctx.
+// An unresponsive binary takes up to twice StartTimeout. Scan returns early if ctx is done.
 func Scan(ctx context.Context, dirs []string, log *slog.Logger) []Binary {
 	log = orDiscard(log)
 	found := list(dirs, log)
@@ -78,7 +78,7 @@ func list(dirs []string, log *slog.Logger) []Binary {
 				path = abs // the adapter has another working directory
 			}
 			if first, taken := byName[name]; taken {
-				log.Warn("adapter is there twice: the first one counts",
+				log.Warn("duplicate adapter found; using the first",
 					"adapter", name, "used", first.Path, "ignored", path)
 				continue
 			}
@@ -116,7 +116,7 @@ func probe(ctx context.Context, name, path string, log *slog.Logger) Binary {
 		return known
 	}
 	if info.Mode().Perm()&0o022 != 0 {
-		log.Warn("adapter binary is writable by others than its owner: chmod go-w",
+		log.Warn("adapter binary is writable by other users; run chmod go-w on it",
 			"adapter", name, "path", path, "mode", info.Mode().Perm().String())
 	}
 	if b.SHA256, b.Err = checksum(f); b.Err != nil {
@@ -160,16 +160,16 @@ func (b *Binary) launchSpec(log *slog.Logger) launchSpec {
 func checkDescription(name, path string, d *adapterpb.Description) error {
 	switch {
 	case d.GetName() != name:
-		return fmt.Errorf("adapter %s: %s calls itself %q: rename the file to %s%s",
+		return fmt.Errorf("adapter %s: %s reports its name as %q; rename the file to %s%s",
 			name, path, d.GetName(), Prefix, d.GetName())
 	case d.GetVersion() == "":
-		return fmt.Errorf("adapter %s: %s has no version", name, path)
+		return fmt.Errorf("adapter %s: %s reports no version", name, path)
 	case d.GetReceive() == nil && d.GetSend() == nil:
 		return fmt.Errorf("adapter %s: %s can neither receive nor send", name, path)
 	}
 	for _, s := range []*adapterpb.Side{d.GetReceive(), d.GetSend()} {
 		if s != nil && !json.Valid(s.GetSchema()) {
-			return fmt.Errorf("adapter %s: %s describes its properties with a schema that is not JSON", name, path)
+			return fmt.Errorf("adapter %s: the property schema of %s is not valid JSON", name, path)
 		}
 	}
 	return nil
@@ -182,11 +182,11 @@ func side(s *adapterpb.Side) *Side {
 	return &Side{Schema: s.GetSchema(), Exclusive: s.GetExclusive(), Probes: s.GetProbes()}
 }
 
-// Examine has the adapter open the endpoint, examine the remote side, and close the
-// endpoint, in a temporary process that ends with ctx. The endpoint's references must be
-// resolved. Examine changes nothing remotely, except for a write test of a sink if writeTest
-// is set. most bounds the names of items that would be taken, and of items that would not,
-// for each reason.
+// Examine tests an endpoint in a temporary process: the adapter opens the endpoint, examines the
+// remote side, and closes it. The process is stopped when ctx is done. The endpoint's references
+// must already be resolved. Examine changes nothing remotely, unless writeTest requests a test
+// write to a sink. most limits the number of names returned, both for items that would be picked
+// up and for each reason for skipping items.
 func Examine(ctx context.Context, b Binary, endpoint *adapterpb.Endpoint, most int, writeTest bool) (*adapterpb.Examination, error) {
 	return ExamineWith(ctx, b, nil, &adapterpb.ExamineRequest{Endpoint: endpoint, Most: int32(min(most, 1000)), WriteTest: writeTest})
 }

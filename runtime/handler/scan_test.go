@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestScanFindsAdaptersAndSaysWhatIsWrongWithOthers(t *testing.T) {
+func TestScanFindsAdaptersAndReportsBrokenOnes(t *testing.T) {
 	first, second := install(t, "good", "crash"), install(t, "good", "misnamed")
 	files := map[string]os.FileMode{Prefix + "text": 0o644, "README": 0o644, Prefix + "script": 0o755}
 	for name, mode := range files {
@@ -30,10 +30,10 @@ func TestScanFindsAdaptersAndSaysWhatIsWrongWithOthers(t *testing.T) {
 		t.Fatalf("found %s, want %s", got, want)
 	}
 	wantText(t, found[0].Err.Error(), "exit status 3", "cannot find the frobnicator")
-	wantText(t, found[2].Err.Error(), `calls itself "other"`)
+	wantText(t, found[2].Err.Error(), `reports its name as "other"`)
 	wantText(t, found[3].Err.Error(), `it printed "hi"`)
 	wantText(t, found[4].Err.Error(), "is not executable (mode 0644)")
-	wantText(t, log.String(), `"dir":"/nowhere"`, "adapter is there twice")
+	wantText(t, log.String(), `"dir":"/nowhere"`, "duplicate adapter found")
 
 	good := found[1]
 	if good.Err != nil || good.Version != "1.2.3" || good.Path != filepath.Join(first, Prefix+"good") ||
@@ -59,13 +59,13 @@ func TestScannedBinaryStarts(t *testing.T) {
 	start(t, s)
 }
 
-func TestScanRunsAFileAgainOnlyWhenItChanged(t *testing.T) {
+func TestScanReprobesOnlyChangedFiles(t *testing.T) {
 	b := binary(t, "good")
 	dir := filepath.Dir(b.Path)
 	if got := Scan(t.Context(), []string{dir}, nil); got[0].Err != nil {
 		t.Fatal(got[0].Err)
 	}
-	// A cancelled scan cannot run a file, but still knows this one.
+	// A canceled scan cannot run a file, but has this one cached.
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
 	if got := Scan(over, []string{dir}, nil); got[0].Err != nil || got[0].Version != "1.2.3" {
@@ -82,10 +82,10 @@ func TestScanRunsAFileAgainOnlyWhenItChanged(t *testing.T) {
 	}
 }
 
-func TestLookupSaysWhereItLooked(t *testing.T) {
+func TestLookupErrorListsDirectories(t *testing.T) {
 	_, err := Lookup(nil, []string{"/usr/lib/fairlead/adapters", "/opt/adapters"}, "ftp")
-	want := "adapter ftp: no fairlead-adapter-ftp in /usr/lib/fairlead/adapters, /opt/adapters: " +
-		"put it there or add its folder to node.adapter_dirs"
+	want := "adapter ftp: fairlead-adapter-ftp not found in /usr/lib/fairlead/adapters, /opt/adapters; " +
+		"install it there or add its directory to node.adapter_dirs"
 	if !errors.Is(err, ErrNotFound) || err.Error() != want {
 		t.Errorf("got  %v\nwant %s", err, want)
 	}

@@ -9,8 +9,9 @@ import (
 )
 
 const (
-	// maxSocketPath is the longest path of a Unix socket on all supported systems,
-	// socketSuffix the most that this package and go-plugin append to the parent directory.
+	// maxSocketPath is the longest Unix socket path that works on all supported systems.
+	// socketSuffix is the maximum length that this package and go-plugin append to the parent
+	// directory.
 	maxSocketPath = 103
 	socketSuffix  = len("/fl-0123456789/plugin-dir0123456789/plugin0123456789")
 
@@ -25,8 +26,8 @@ type socketDir struct {
 	owner *os.File
 }
 
-// swept has the parent directories that this process has already cleaned: a killed runtime
-// leaves nothing new.
+// swept holds the parent directories that this process has already cleaned. Once is enough,
+// because a dead runtime leaves nothing new.
 var swept sync.Map
 
 // newSocketDir creates a directory below base, or below the system's temporary directory if
@@ -54,8 +55,8 @@ func newSocketDir(base string) (*socketDir, error) {
 	return d, nil
 }
 
-// mark creates the owner's file, which only gets its name after it is locked: to other
-// runtimes, an unlocked owner's file means an abandoned directory.
+// mark creates the owner file. The file is locked before it gets its final name, because other
+// runtimes treat an unlocked owner file as a sign of an abandoned directory.
 func (d *socketDir) mark() (err error) {
 	name := filepath.Join(d.path, ownerFile)
 	if d.owner, err = os.OpenFile(name+".new", os.O_RDWR|os.O_CREATE, 0o600); err != nil {
@@ -77,7 +78,7 @@ func (d *socketDir) remove() {
 	}
 }
 
-// removeAbandoned removes the socket directories whose owner's file is not locked.
+// removeAbandoned removes the socket directories whose owner file is not locked.
 func removeAbandoned(parent string) {
 	entries, err := os.ReadDir(parent)
 	if err != nil {

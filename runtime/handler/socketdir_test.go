@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestDirectoriesOfKilledRuntimesAreRemovedAndOthersStay(t *testing.T) {
+func TestOnlyAbandonedSocketDirectoriesAreRemoved(t *testing.T) {
 	base := shortDir(t)
 	killed, err := newSocketDir(base)
 	if err != nil {

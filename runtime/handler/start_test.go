@@ -13,7 +13,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-func TestStartErrorsSayWhatIsWrong(t *testing.T) {
+func TestStartErrors(t *testing.T) {
 	rows := []struct {
 		name, role string
 		change     func(*testing.T, *Spec)
@@ -22,20 +22,20 @@ func TestStartErrorsSayWhatIsWrong(t *testing.T) {
 	}{
 		{name: "missing", role: "good", is: ErrNotFound,
 			change: func(t *testing.T, s *Spec) { s.Binary.Path = "/nowhere/" + Prefix + "good" },
-			want: []string{"adapter good: no fairlead-adapter-good in /nowhere: ",
-				"put it there or add its folder to node.adapter_dirs"}},
+			want: []string{"adapter good: fairlead-adapter-good not found in /nowhere; ",
+				"install it there or add its directory to node.adapter_dirs"}},
 		{name: "not executable", role: "good",
 			change: func(t *testing.T, s *Spec) { s.Binary.Path = write(t, "good", "#!/bin/sh\n", 0o640) },
-			want:   []string{"is not executable (mode 0640): chmod +x /"}},
+			want:   []string{"is not executable (mode 0640); run chmod +x /"}},
 		{name: "a directory", role: "good",
 			change: func(t *testing.T, s *Spec) { s.Binary.Path = t.TempDir() },
 			want:   []string{"is not a regular file"}},
 		{name: "wrong checksum", role: "good", is: ErrChecksum,
 			change: func(t *testing.T, s *Spec) { s.Binary.SHA256 = strings.Repeat("ab", 32) },
-			want:   []string{"not abababababab as when it was found", "restart the node"}},
+			want:   []string{"expected abababababab)", "restart the node"}},
 		{name: "garbage", role: "good", is: ErrNotPlugin,
 			change: func(t *testing.T, s *Spec) { replace(t, s, "\x7fELF garbage") },
-			want:   []string{"is not a program for "}},
+			want:   []string{"is not an executable for "}},
 		{name: "script printing rubbish", role: "good", is: ErrNotPlugin,
 			change: func(t *testing.T, s *Spec) { replace(t, s, "#!/bin/sh\necho welcome\n") },
 			want:   []string{`is not a fairlead adapter: it printed "welcome" instead of a handshake`}},
@@ -44,34 +44,34 @@ func TestStartErrorsSayWhatIsWrong(t *testing.T) {
 		{name: "closes its output", role: "mutest", is: ErrNotPlugin,
 			want: []string{"it closed its standard output without a handshake"}},
 		{name: "other protocol version", role: "future", is: ErrProtocol,
-			want: []string{"speaks protocol version 3, this fairlead speaks 1 to 2"}},
+			want: []string{"uses protocol version 3, but this version of fairlead supports 1 to 2"}},
 		{name: "dies at start", role: "crash",
-			want: []string{"adapter crash (pid ", "exited at start: exit status 3", "cannot find the frobnicator"}},
+			want: []string{"adapter crash (pid ", "exited during startup: exit status 3", "cannot find the frobnicator"}},
 		{name: "panics at start", role: "panic",
 			want: []string{"exit status 2", "panic: no frobnicator at all"}},
 		{name: "silent at start", role: "silent", is: ErrStartTimeout,
 			change: func(t *testing.T, s *Spec) { s.times.start = 300 * time.Millisecond },
-			want:   []string{"said nothing for 300ms"}},
+			want:   []string{"did not respond within 300ms"}},
 		{name: "silent after its handshake", role: "deaf", is: ErrStartTimeout,
 			change: func(t *testing.T, s *Spec) { s.times.start = 300 * time.Millisecond },
-			want:   []string{"said nothing for 300ms"}},
+			want:   []string{"did not respond within 300ms"}},
 		{name: "describe fails", role: "undescribed",
 			want: []string{"adapter undescribed: describe: the frobnicator is not described"}},
 		{name: "dies while describing", role: "dies-describing",
-			want: []string{"exited at start: exit status 5"}},
+			want: []string{"exited during startup: exit status 5"}},
 		{name: "dies between handshake and connection", role: "brief",
-			want: []string{"exited at start: exit status 6"}},
+			want: []string{"exited during startup: exit status 6"}},
 		{name: "calls itself something else", role: "misnamed",
-			want: []string{`calls itself "other": rename the file to fairlead-adapter-other`}},
-		{name: "schema is not JSON", role: "shameless", want: []string{"schema that is not JSON"}},
+			want: []string{`reports its name as "other"; rename the file to fairlead-adapter-other`}},
+		{name: "schema is not JSON", role: "shameless", want: []string{"is not valid JSON"}},
 		{name: "another version than found", role: "good",
 			change: func(t *testing.T, s *Spec) { s.Binary.Version = "1.0.0" },
-			want:   []string{"says it is version 1.2.3, but was found as 1.0.0"}},
+			want:   []string{"reports version 1.2.3, but was version 1.0.0"}},
 		{name: "never ready", role: "unready", is: ErrStartTimeout,
 			change: func(t *testing.T, s *Spec) { s.times.ready = 200 * time.Millisecond },
-			want:   []string{"was configured but not ready after 200ms"}},
+			want:   []string{"did not become ready within 200ms"}},
 		{name: "ends its stream and stays", role: "hangs-up",
-			want: []string{"its stream ended, but not its process: the frobnicator was refused"}},
+			want: []string{"kept running after its stream ended: the frobnicator was refused"}},
 		{name: "lease has ended", role: "good", is: ErrLeaseEnded,
 			change: func(t *testing.T, s *Spec) { s.Lease = bootclock.Now },
 			want:   []string{"adapter good: not started"}},
@@ -117,7 +117,7 @@ func replace(t *testing.T, s *Spec, content string) {
 	}
 }
 
-func TestStartEndsWithItsContext(t *testing.T) {
+func TestStartHonorsContext(t *testing.T) {
 	s, _, _ := spec(t, "silent")
 	ctx, cancel := context.WithTimeout(context.Background(), 200*time.Millisecond)
 	defer cancel()
@@ -132,7 +132,7 @@ func TestStartEndsWithItsContext(t *testing.T) {
 	checkNothingLeft(t, s.RuntimeDir, 0)
 }
 
-func TestSocketsFitWhateverTheRuntimeDirectory(t *testing.T) {
+func TestSocketPathFitsWithLongRuntimeDir(t *testing.T) {
 	long := filepath.Join(shortDir(t), strings.Repeat("x", 100))
 	if err := os.Mkdir(long, 0o700); err != nil {
 		t.Fatal(err)
@@ -152,7 +152,7 @@ func TestSocketsFitWhateverTheRuntimeDirectory(t *testing.T) {
 	}
 }
 
-func TestRejectedEndpointsAreNoError(t *testing.T) {
+func TestRejectedEndpointsDoNotFailStart(t *testing.T) {
 	s, _, _ := spec(t, "good")
 	s.Endpoints = []*adapterpb.Endpoint{{Name: "fine"}, {Name: "bad"}}
 	h := start(t, s)
@@ -174,7 +174,7 @@ func TestPluginGetsAReducedEnvironment(t *testing.T) {
 	}
 }
 
-func TestPluginInheritsFilesThatItIsGiven(t *testing.T) {
+func TestPluginInheritsGivenFiles(t *testing.T) {
 	lock := filepath.Join(t.TempDir(), "lock")
 	if err := os.WriteFile(lock, []byte("the lock"), 0o600); err != nil {
 		t.Fatal(err)

@@ -18,11 +18,11 @@ import (
 )
 
 const (
-	// maxLine is the longest part of a line that is kept.
+	// maxLine is the length at which lines are truncated.
 	maxLine = 64 << 10
-	// maxAttrs bounds the attributes of a log line.
+	// maxAttrs is the maximum number of attributes in a log line.
 	maxAttrs = 64
-	// tailLines and tailWidth bound the process's output in an error.
+	// tailLines and tailWidth limit how much process output is included in an error.
 	tailLines = 10
 	tailWidth = 300
 )
@@ -47,8 +47,8 @@ func eachLine(r io.Reader, f func(line []byte, cut bool)) {
 	}
 }
 
-// logLine writes a line of a plugin's output to the node's log: JSON of the SDK or of hclog
-// with its level and attributes, any other text as a warning. The line is untrusted.
+// logLine writes a line of plugin output to the node's log. JSON from the SDK or hclog keeps its
+// level and attributes; any other text is logged as a warning. The line is untrusted.
 func logLine(log *slog.Logger, line []byte, cut bool, stream string) {
 	ctx := context.Background()
 	if !cut {
@@ -178,8 +178,8 @@ func (t *tail) lines() []string {
 	return slices.Clone(t.kept)
 }
 
-// lineWriter logs the written bytes line by line: the output of go-plugin adapters arrives
-// over gRPC in arbitrary pieces.
+// lineWriter logs its input line by line. The output of go-plugin adapters arrives over gRPC in
+// arbitrary chunks.
 type lineWriter struct {
 	log    *slog.Logger
 	stream string

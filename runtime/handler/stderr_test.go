@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestOutputOfAnAttackerOnlyReachesTheLog(t *testing.T) {
+func TestHostileOutputOnlyReachesLog(t *testing.T) {
 	s, _, log := spec(t, "attack")
 	start(t, s)
 	eventually(t, "the line after the attack is logged", func() bool { return strings.Contains(log.String(), "survived") })
@@ -65,7 +65,7 @@ func TestDebugLinesAreDroppedWhereDebugIsOff(t *testing.T) {
 	}
 }
 
-func TestLongLinesAreCutAndTheNextIsWhole(t *testing.T) {
+func TestLongLineIsTruncatedAndNextIsIntact(t *testing.T) {
 	input := strings.Repeat("x", 3*maxLine) + "\nnext\n\nlast without end"
 	var got []string
 	eachLine(strings.NewReader(input), func(line []byte, cut bool) {
@@ -80,7 +80,7 @@ func TestLongLinesAreCutAndTheNextIsWhole(t *testing.T) {
 	}
 }
 
-func TestWriterPutsLinesTogether(t *testing.T) {
+func TestLineWriterReassemblesLines(t *testing.T) {
 	var b bytes.Buffer
 	w := &lineWriter{log: slog.New(slog.NewTextHandler(&b, nil)), stream: "stdout"}
 	for _, piece := range []string{"fir", "st\nsec", "ond\n", strings.Repeat("y", 2*maxLine), "\nend\n"} {

@@ -9,20 +9,18 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// endStreamWithin is how long a plugin may take to end its stream after Stop's ctx has
-// ended.
+// endStreamTimeout is how long a plugin may take to close its stream after Stop's ctx is done.
 const endStreamWithin = time.Second
 
-// Stop ends the process in order: the adapter accepts no new work, finishes its current work
-// until ctx ends, closes its endpoints and exits, or is killed. Until then, Receive still
-// gets the adapter's messages, and the adapter gets those queued by Send. Stop returns when
-// the process has been reaped, at most some seconds after ctx has ended (up to 4 for a
-// plugin that does not obey, and KillWithin more for a process that is blocked in the
-// kernel).
+// Stop shuts the process down gracefully. The adapter stops accepting work, finishes its current
+// work until ctx is done, closes its endpoints, and exits; if it does not, it is killed. Until
+// then, Receive still gets the adapter's messages, and the adapter still gets those queued by
+// Send. Stop returns once the process has been reaped. That is at most 4 seconds after ctx is
+// done for an uncooperative plugin, plus KillWithin for a process that is blocked in the kernel.
 //
-// The error is nil if the process drained, or was already stopped. Otherwise the error says
-// that the process was ended with unfinished work, how the process ended by itself, or that
-// a process still exists (ErrSurvives).
+// Stop returns nil if the process drained or was already stopped. Otherwise the error reports
+// that the process was stopped with unfinished work, that it exited on its own, or that a
+// process still exists (ErrSurvives).
 //
 // A second Stop waits for the first one, and kills the process if its own ctx ends earlier.
 // Receive must not call Stop, because Stop waits for Receive.
@@ -36,7 +34,7 @@ func (h *Handler) Stop(ctx context.Context) error {
 	default:
 	}
 	err := h.drain(ctx)
-	if !errors.Is(err, ErrExited) { // otherwise the process ends by itself, or watch kills it
+	if !errors.Is(err, ErrExited) { // otherwise the process exits on its own, or watch kills it
 		h.setCause(ErrStopped)
 		h.closeStream(ctx)
 	}
@@ -45,13 +43,13 @@ func (h *Handler) Stop(ctx context.Context) error {
 		return left
 	}
 	if own := h.Err(); err != nil && !errors.Is(own, ErrStopped) {
-		return own // the process ended by itself, or was killed for an earlier reason
+		return own // the process exited on its own, or was killed for an earlier reason
 	}
 	return err
 }
 
-// closeStream ends the stream, on which the adapter closes its endpoints, sends its last
-// messages and exits, and kills a process that does not exit.
+// closeStream closes the stream, which tells the adapter to close its endpoints, send its last
+// messages and exit. It kills a process that does not exit.
 func (h *Handler) closeStream(ctx context.Context) {
 	close(h.endStream)
 	grace := exitWithin
@@ -80,7 +78,7 @@ func (h *Handler) awaitStop(ctx context.Context) error {
 	return h.survivorError()
 }
 
-// survivorError checks again whether a process is left of a finished handler.
+// survivorError rechecks whether any process of a finished handler remains.
 func (h *Handler) survivorError() error {
 	if !errors.Is(h.Err(), ErrSurvives) {
 		return nil
@@ -106,16 +104,15 @@ func (h *Handler) drain(ctx context.Context) error {
 	case <-h.drained: // also if the process ended right after sending Drained
 		return nil
 	default:
-		return fmt.Errorf("adapter %s (pid %d) was stopped before it had drained: %w",
+		return fmt.Errorf("adapter %s (pid %d) was stopped before it finished draining: %w",
 			h.spec.Binary.Name, h.PID(), err)
 	}
 }
 
-// Kill ends the process and all its descendants at once, whatever their state, and returns
-// when they are gone, or after KillWithin with a *SurvivesError (ErrSurvives) for a process
-// that is blocked in the kernel, where it may still complete one last system call. Another
-// call of Kill checks again. Kill may be called at any time, also during Stop and from
-// Receive.
+// Kill immediately kills the process and all its descendants, whatever their state, and returns
+// when they are gone. If a process is blocked in the kernel, where it may still complete one
+// last system call, Kill returns a *SurvivesError (ErrSurvives) after KillWithin. Calling Kill
+// again rechecks. Kill may be called at any time, including during Stop and from Receive.
 func (h *Handler) Kill() error {
 	h.end(ErrStopped)
 	return h.inst.proc.finish(h.spec.KillWithin)

@@ -12,33 +12,33 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
-// Send queues m for the adapter; the caller must not change m afterwards. Send returns
-// before the adapter has received m: the adapter's answer, or the end of the process, tells
-// the outcome. If the queue is full, Send waits until ctx ends. It returns ErrExited when
-// the process has ended.
+// Send queues m for the adapter. The caller must not modify m afterward. Send returns before the
+// adapter has received m; the outcome is known only from the adapter's reply or the process's
+// exit. If the queue is full, Send blocks until there is room or ctx is done. It returns
+// ErrExited if the process has exited.
 //
-// There are two queues. Send, Growth, Probe, Publish, Abort, Release, Close and Drain share a short
-// one and keep their order. Poll, Pause, Recall, Take and Settle, the usual answers to
-// messages in Receive, have a queue of 8,192: with no more items in flight than that, they
-// never wait, so Receive may send them with any context. For the others, Receive needs a
-// context with a deadline, because an adapter that waits for its own messages to be read may
-// not read either. Lease, Ping and Configure are sent by the handler only.
+// There are two queues. Send, Growth, Probe, Publish, Abort, Release, Close and Drain share a
+// short one and keep their order. Poll, Pause, Recall, Take and Settle, which are the usual
+// responses from Receive, use a queue of 8,192. With no more items than that in flight they
+// never block, so Receive may send them with any context. For other messages, Receive must use a
+// context with a deadline, because an adapter that is blocked writing may not be reading either.
+// Only the handler itself sends Lease, Ping and Configure.
 func (h *Handler) Send(ctx context.Context, m *adapterpb.ToAdapter) error {
 	queue := h.content
 	switch m.GetKind().(type) {
 	case *adapterpb.ToAdapter_Send, *adapterpb.ToAdapter_Probe, *adapterpb.ToAdapter_Publish:
 		if isTooLarge(m) {
-			return fmt.Errorf("adapter %s: message of %d bytes is over the limit of %d: spool its content",
+			return fmt.Errorf("adapter %s: message is %d bytes, over the limit of %d; spool its content",
 				h.spec.Binary.Name, proto.Size(m), protocol.MaxMessageBytes)
 		}
 	case *adapterpb.ToAdapter_Drain, *adapterpb.ToAdapter_Growth, *adapterpb.ToAdapter_Abort, *adapterpb.ToAdapter_Release,
-		*adapterpb.ToAdapter_Close: // behind the port's sends
+		*adapterpb.ToAdapter_Close: // must follow the port's sends
 	case *adapterpb.ToAdapter_Poll, *adapterpb.ToAdapter_Pause, *adapterpb.ToAdapter_Recall,
 		*adapterpb.ToAdapter_Take, *adapterpb.ToAdapter_Settle,
-		*adapterpb.ToAdapter_Open: // behind the requests for the location that it replaces
+		*adapterpb.ToAdapter_Open: // must follow the requests for the location that it replaces
 		queue = h.control
 	default:
-		return fmt.Errorf("adapter %s: %T is not for callers to send", h.spec.Binary.Name, m.GetKind())
+		return fmt.Errorf("adapter %s: callers may not send %T", h.spec.Binary.Name, m.GetKind())
 	}
 	select {
 	case <-h.gone: // first, because the queue may still have room
@@ -51,17 +51,18 @@ func (h *Handler) Send(ctx context.Context, m *adapterpb.ToAdapter) error {
 	case <-h.gone:
 		return h.exited()
 	case <-ctx.Done():
-		return fmt.Errorf("adapter %s: its queue is full: %w", h.spec.Binary.Name, ctx.Err())
+		return fmt.Errorf("adapter %s: send queue is full: %w", h.spec.Binary.Name, ctx.Err())
 	}
 }
 
-// isTooLarge computes the exact size only of messages that may be too large.
+// isTooLarge reports whether m exceeds the protocol's limit. It computes the exact size only
+// when the estimate is close.
 func isTooLarge(m *adapterpb.ToAdapter) bool {
 	return protocol.SizeHint(m) > protocol.MaxMessageBytes/2 && proto.Size(m) > protocol.MaxMessageBytes
 }
 
-// Offer queues a Send, Publish or Release if the queue has room, and reports whether it has. It never
-// waits. After false, Send says why.
+// Offer queues a Send, Publish or Release without blocking, and reports whether it succeeded. If
+// it did not, call Send to get the reason.
 //
 // Deprecated: Use Send.
 func (h *Handler) Offer(m *adapterpb.ToAdapter) bool {
@@ -85,9 +86,9 @@ func (h *Handler) exited() error {
 	return fmt.Errorf("adapter %s: %w", h.spec.Binary.Name, ErrExited)
 }
 
-// Renew sends the adapter the lease's new deadline, ahead of the queued messages. It never
-// blocks: of several deadlines, the adapter gets the latest. An earlier deadline than the
-// current one is ignored.
+// Renew sends the adapter a new lease deadline, ahead of any queued messages. It never blocks;
+// if several deadlines are pending, the adapter gets only the latest. A deadline earlier than
+// the current one is ignored.
 func (h *Handler) Renew(deadline bootclock.Time) {
 	for {
 		old := h.lease.Load()
@@ -120,7 +121,7 @@ func (h *Handler) sendLoop() {
 	_ = h.stream.CloseSend() // never fails; the adapter then ends its side of the stream
 }
 
-// urgent has the values of lease and ping that were sent last.
+// urgent holds the last lease and ping values that were sent.
 type urgent struct{ lease, ping int64 }
 
 // next waits for the next message to send. It returns nil when the process or the adapter's
@@ -163,7 +164,7 @@ func pingMessage(number int64) *adapterpb.ToAdapter {
 	return &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Ping{Ping: &adapterpb.Ping{Number: uint64(number)}}}
 }
 
-// earlyMessages bounds the adapter's messages before Ready.
+// maxEarlyMessages is the number of messages that an adapter may send before Ready.
 const earlyMessages = 4096
 
 // receiveLoop reads the stream until it ends, handles Pong, Ready and Drained, and passes
@@ -186,7 +187,7 @@ func (h *Handler) receiveLoop() {
 			if h.isReady.Load() {
 				continue
 			}
-			h.notePong() // the time without an answer counts from here
+			h.notePong() // start the ping timeout
 			h.isReady.Store(true)
 			h.ready <- k.Ready
 			h.passToReceive(early...)
@@ -218,19 +219,18 @@ func (h *Handler) passToReceive(all ...*adapterpb.FromAdapter) {
 	for _, m := range all {
 		h.spec.Receive(m)
 	}
-	// A Pong may have waited behind these messages, so the time in Receive does not count as
-	// the adapter's silence. Other messages do not prove that the adapter's main loop runs.
+	// A Pong may have been queued behind these messages, so time spent in Receive does not count
+	// against the adapter. Other messages do not prove that its main loop is running.
 	h.lastPong.Add(int64(time.Since(began)))
 	h.receiving.Store(false)
 }
 
-// origin is the zero of the monotonic times in lastPong.
+// origin is the reference point for the monotonic times in lastPong.
 var origin = time.Now()
 
 func (h *Handler) notePong() { h.lastPong.Store(int64(time.Since(origin))) }
 
-// silentFor returns how long the adapter has not answered a ping while the handler was
-// reading.
+// silentFor returns the time since the adapter's last pong, excluding time spent in Receive.
 func (h *Handler) silentFor() time.Duration {
 	if h.receiving.Load() || !h.isReady.Load() {
 		return 0

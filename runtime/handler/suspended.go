@@ -9,9 +9,9 @@ import (
 
 var placeholder = regexp.MustCompile(`\{\{([^{}]*)\}\}`)
 
-// SuspendedAt says in words where a suspended item of a receive location with the given
-// properties lies. It returns "" if the adapter does not declare that, as those of the first
-// release, or is not installed on this node.
+// SuspendedAt describes where a suspended item is stored, for a receive location with the given
+// properties. It returns "" if the adapter is not installed on this node or does not declare
+// this, as is the case for adapters from the first release.
 func (b Binary) SuspendedAt(properties map[string]any, key string) string {
 	if b.Receive == nil {
 		return ""

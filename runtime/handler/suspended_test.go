@@ -2,7 +2,7 @@ package handler
 
 import "testing"
 
-func TestAnAdapterSaysWhereItsSuspendedItemsLie(t *testing.T) {
+func TestSuspendedAt(t *testing.T) {
 	const queue = `{"properties":{"stream":{},"dead":{},"zone":{"default":"A"}},
 		"x-fairlead-suspended-at":["dead as {{dead}}","in {{stream}} of {{zone}}: {{item.key}}"]}`
 	for _, test := range []struct {
@@ -18,7 +18,7 @@ func TestAnAdapterSaysWhereItsSuspendedItemsLie(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			b := Binary{Receive: &Side{Schema: []byte(test.schema)}}
-			// The key looks like a placeholder, and stays text.
+			// The key looks like a placeholder but must not be expanded.
 			if got := b.SuspendedAt(test.properties, "{{dead}}"); got != test.want {
 				t.Errorf("got %q, want %q", got, test.want)
 			}

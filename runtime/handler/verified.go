@@ -15,11 +15,11 @@ type fileVersion struct {
 	changed       time.Time
 }
 
-// stableFor is how long a file must be unchanged before its fileVersion is trusted: two
-// changes in quick succession may get the same time.
+// stableFor is how long a file must be unchanged before its fileVersion is trusted, because two
+// changes in quick succession can get the same timestamp.
 const stableFor = 2 * time.Second
 
-// maxVerified bounds the cached checksums.
+// maxVerified is the maximum number of cached checksums.
 const maxVerified = 256
 
 // verified caches computed checksums. Otherwise a node that starts a hundred processes would
@@ -29,7 +29,7 @@ var verified = struct {
 	sums map[fileVersion]string
 }{sums: map[fileVersion]string{}}
 
-// checksumOnce returns the file's checksum, computed once for each content.
+// checksumOnce returns the file's checksum, cached by file version.
 func checksumOnce(f *os.File) (string, error) {
 	info, err := f.Stat()
 	if err != nil {

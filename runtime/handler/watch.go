@@ -10,11 +10,11 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/bootclock"
 )
 
-// exitAfterStream is how long a process may exist after the end of its stream.
+// exitAfterStream is how long a process may keep running after its stream has ended.
 const exitAfterStream = 2 * time.Second
 
-// watch kills the process before its lease ends, if its main loop stops answering, or if it
-// continues without its stream.
+// watch kills the process if its lease is about to expire, if its main loop stops responding, or
+// if it outlives its stream.
 func (h *Handler) watch() {
 	ping := time.NewTicker(h.spec.times.pingEvery)
 	defer ping.Stop()
@@ -40,14 +40,14 @@ func (h *Handler) watch() {
 			defer t.Stop()
 			orphan = t.C
 		case <-orphan:
-			h.end(fmt.Errorf("killed: its stream ended, but not its process: %s",
+			h.end(fmt.Errorf("killed because it kept running after its stream ended: %s",
 				status.Convert(h.streamErr).Message()))
 		}
 	}
 }
 
 // checkLease sends the current deadline to the adapter, or kills the process if the lease is
-// about to end. It returns the time until the next check.
+// about to expire. It returns the time until the next check.
 func (h *Handler) checkLease() time.Duration {
 	deadline := h.spec.Lease()
 	left := deadline.Sub(bootclock.Now()) - leaseMargin
@@ -59,8 +59,8 @@ func (h *Handler) checkLease() time.Duration {
 	return min(left, leaseCheckEvery)
 }
 
-// end kills the process for a reason. Only the first reason is kept, and none if the process
-// has already ended by itself.
+// end kills the process and records the cause. Only the first cause is kept, and none if the
+// process has already exited on its own.
 func (h *Handler) end(cause error) {
 	h.setCause(cause)
 	h.inst.proc.kill()
@@ -79,17 +79,17 @@ func (h *Handler) setCause(cause error) {
 	}
 }
 
-// supervise waits until the process has ended, or has survived SIGKILL, and cleans up.
+// supervise waits until the process has exited or has survived SIGKILL, and then cleans up.
 func (h *Handler) supervise() {
 	defer close(h.done)
 	left := h.inst.proc.awaitEnd(h.spec.KillWithin)
 	close(h.gone)
-	// Read the remaining messages: an acknowledgement among them keeps a message from being
-	// in doubt.
+	// Read the remaining messages: an acknowledgment among them keeps a message from being in
+	// doubt.
 	if !closedWithin(h.recvDone, exitAfterStream) {
 		h.cancel()
 		if !closedWithin(h.recvDone, closeWithin) {
-			h.log.Error("Receive does not return although the adapter has exited", "pid", h.PID())
+			h.log.Error("Receive is still blocked after the adapter exited", "pid", h.PID())
 		}
 	}
 	h.cancel()
@@ -105,7 +105,7 @@ func (h *Handler) supervise() {
 	defer h.mu.Unlock()
 	switch {
 	case left != nil && h.cause != nil:
-		h.err = fmt.Errorf("%w (it was killed because: %w)", left, h.cause)
+		h.err = fmt.Errorf("%w (reason for the kill: %w)", left, h.cause)
 	case left != nil:
 		h.err = left
 	case h.cause != nil:
@@ -114,7 +114,7 @@ func (h *Handler) supervise() {
 		h.err = exit
 	}
 	if left != nil || !errors.Is(h.err, ErrStopped) {
-		h.log.Warn("adapter process ended", "pid", h.PID(), "reason", h.err.Error())
+		h.log.Warn("adapter process exited", "pid", h.PID(), "reason", h.err.Error())
 	}
 }
 

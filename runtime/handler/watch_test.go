@@ -11,7 +11,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-func TestNoAnswerToPingsKills(t *testing.T) {
+func TestMissedPingsKillProcess(t *testing.T) {
 	s, _, _ := spec(t, "mute")
 	s.times = times{pingEvery: 20 * time.Millisecond, pongWithin: 700 * time.Millisecond}
 	h := start(t, s) // mute ignores pings, but answers every lease with a message
@@ -19,10 +19,10 @@ func TestNoAnswerToPingsKills(t *testing.T) {
 	if err := h.Err(); !errors.Is(err, ErrNotAnswering) {
 		t.Errorf("got %v, want ErrNotAnswering", err)
 	}
-	wantText(t, h.Err().Error(), "adapter mute (pid ", "stopped answering")
+	wantText(t, h.Err().Error(), "adapter mute (pid ", "stopped responding")
 }
 
-func TestAnswersToPingsKeepItAlive(t *testing.T) {
+func TestPongsKeepProcessAlive(t *testing.T) {
 	s, _, _ := spec(t, "good")
 	s.times = times{pingEvery: 20 * time.Millisecond, pongWithin: 300 * time.Millisecond}
 	h := start(t, s)
@@ -33,7 +33,7 @@ func TestAnswersToPingsKeepItAlive(t *testing.T) {
 	}
 }
 
-func TestSlowReceiveIsNotTheAdaptersSilence(t *testing.T) {
+func TestSlowReceiveDoesNotCountAgainstAdapter(t *testing.T) {
 	s, _, _ := spec(t, "good")
 	s.times = times{pingEvery: 20 * time.Millisecond, pongWithin: 300 * time.Millisecond}
 	release, calls := make(chan struct{}), atomic.Int32{}
@@ -56,7 +56,7 @@ func TestSlowReceiveIsNotTheAdaptersSilence(t *testing.T) {
 	eventually(t, "it goes on", func() bool { return calls.Load() == 2 })
 }
 
-func TestEndOfLeaseKills(t *testing.T) {
+func TestLeaseExpiryKillsProcess(t *testing.T) {
 	s, _, _ := spec(t, "good")
 	end := bootclock.Now().Add(1500 * time.Millisecond)
 	s.Lease = func() bootclock.Time { return end }
@@ -67,7 +67,7 @@ func TestEndOfLeaseKills(t *testing.T) {
 	}
 }
 
-func TestEndOfLeaseKillsAStoppedProcess(t *testing.T) {
+func TestLeaseExpiryKillsStoppedProcess(t *testing.T) {
 	s, _, _ := spec(t, "good")
 	lease := atomic.Int64{}
 	lease.Store(int64(bootclock.Now().Add(time.Hour)))
@@ -122,7 +122,7 @@ func TestRenewNeverBlocksOnAnAdapterThatDoesNotRead(t *testing.T) {
 	await(t, renewed, "the renewals")
 }
 
-func TestExitForTheLeaseIsKnownAsSuch(t *testing.T) {
+func TestLeaseExitStatusIsRecognized(t *testing.T) {
 	s, _, _ := spec(t, "good")
 	h := start(t, s)
 	poll(t, h, "exit-lease")

@@ -19,7 +19,7 @@ type openEndpoints struct {
 	r              *runner
 	p              Process
 	reconfigurable bool
-	// ctx ends with the process.
+	// ctx is canceled when the process exits.
 	ctx    context.Context
 	cancel context.CancelFunc
 
@@ -27,7 +27,7 @@ type openEndpoints struct {
 	byID map[endpointID]*openEndpoint
 }
 
-// endpointID identifies an endpoint: names are unique per side.
+// endpointID identifies an endpoint. Names are unique per direction.
 type endpointID struct {
 	name    string
 	receive bool
@@ -38,7 +38,7 @@ func (e Endpoint) id() endpointID { return endpointID{e.Name, e.Receive} }
 // openEndpoint is an endpoint that is opening, open or closing.
 type openEndpoint struct {
 	Endpoint
-	// stopOpening ends the attempts to open the endpoint, and waits for their goroutine.
+	// stopOpening cancels the attempts to open the endpoint and waits for their goroutine.
 	stopOpening func()
 	closed      chan struct{} // receives the adapter's Closed; capacity 1
 
@@ -81,7 +81,7 @@ func (o *openEndpoints) attach(ready *adapterpb.Ready, endpoints ...Endpoint) {
 	}
 }
 
-// detach disconnects a process that has ended.
+// detach disconnects a process that has exited.
 func (o *openEndpoints) detach() {
 	o.cancel()
 	for _, e := range o.list() {
@@ -102,7 +102,7 @@ func (o *openEndpoints) list() (all []*openEndpoint) {
 	return all
 }
 
-// receive handles a message of the process.
+// receive handles a message from the process.
 func (o *openEndpoints) receive(m *adapterpb.FromAdapter) {
 	switch k := m.GetKind().(type) {
 	case *adapterpb.FromAdapter_Opened:
@@ -131,8 +131,8 @@ func (o *openEndpoints) forwardState(s *adapterpb.EndpointState) {
 	o.forward(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_EndpointState{EndpointState: s}})
 }
 
-// update implements Host.Update. Each endpoint is reopened as soon as it has closed, however long
-// the others take.
+// update implements Host.Update. Each endpoint is reopened as soon as it has closed, without
+// waiting for the others.
 func (o *openEndpoints) update(ctx context.Context, endpoints []Endpoint) error {
 	wanted := map[endpointID]Endpoint{}
 	for _, e := range endpoints {
@@ -179,7 +179,7 @@ func (o *openEndpoints) open(spec Endpoint) {
 			pause.For(ctx, backoff(failures))
 		}
 		if pause.For(ctx, launchTimeout) {
-			o.notOpened(ctx, e, fmt.Errorf("the adapter has not opened the endpoint after %v", launchTimeout))
+			o.notOpened(ctx, e, fmt.Errorf("the adapter did not open the endpoint within %v", launchTimeout))
 		}
 	}()
 }
@@ -224,7 +224,7 @@ func (o *openEndpoints) opened(m *adapterpb.Opened) {
 	o.r.log.Info("endpoint opened", "endpoint", e.Name)
 }
 
-// close returns nil when the endpoint no longer acts.
+// close returns nil once the endpoint has stopped all activity.
 func (o *openEndpoints) close(ctx context.Context, e *openEndpoint) error {
 	o.mu.Lock()
 	e.closing = true

@@ -9,23 +9,23 @@ import (
 )
 
 const (
-	// slotTimeout is how long a start occupies a slot. A start that takes longer waits for
-	// something other than the processor, such as its server.
+	// slotTimeout is the longest that a start occupies a slot. A slower start is waiting for
+	// something other than CPU, such as its server.
 	slotTimeout = 2 * time.Second
-	// maxPerProcessor bounds the concurrent starts.
+	// maxPerProcessor is the maximum number of concurrent starts per CPU.
 	maxPerProcessor = 4
 )
 
-// Gate limits the processes that start at the same time, so that starting them does not cost
-// the node its lease. The renewals of the lease adjust the limit: a late one halves it, one
-// in time raises it by one. Safe for concurrent use.
+// Gate limits how many processes start concurrently, so that the load does not cost the node its
+// lease. Lease renewals adjust the limit: a late renewal halves it, and a timely one raises it
+// by one. Safe for concurrent use.
 type Gate struct {
 	// leaseSuffices reports whether enough of the lease is left to start a process.
 	leaseSuffices func() bool
 
 	mu              sync.Mutex
 	limit, maxLimit int
-	starting        int // number of starts under way
+	starting        int // number of starts in progress
 	// first and later queue the waiting starts in order of arrival; first takes precedence.
 	first, later []*pendingStart
 }
@@ -35,7 +35,7 @@ type pendingStart struct {
 	since    time.Time
 	admitted chan struct{} // closed when the process may start
 	started  bool
-	released bool // the slot was released, or the start given up
+	released bool // the slot was released, or the start was canceled
 	expires  *time.Timer
 }
 
@@ -67,7 +67,7 @@ func (g *Gate) Enter(ctx context.Context, first bool) (leave func(), err error) 
 	}
 }
 
-// Renewed tells the gate that the lease has been renewed, and whether in time.
+// Renewed tells the gate that the lease was renewed, and whether the renewal was on time.
 func (g *Gate) Renewed(inTime bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

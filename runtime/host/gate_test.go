@@ -48,7 +48,7 @@ func (s *starts) want(n int) {
 	}
 }
 
-func TestRenewalsTellHowManyStartsTheNodeBears(t *testing.T) {
+func TestRenewalsAdjustStartLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newStarts(t, 2, func() bool { return true })
 		s.come(false, "a", "b", "c", "d", "e", "f", "g")
@@ -57,7 +57,7 @@ func TestRenewalsTellHowManyStartsTheNodeBears(t *testing.T) {
 		s.want(3)
 		s.g.Renewed(true)
 		s.want(4)
-		s.g.Renewed(false) // four starts are under way, two are allowed
+		s.g.Renewed(false) // four starts are in progress, and the limit is now two
 		s.leave["a"]()
 		s.leave["a"]()
 		s.leave["b"]()
@@ -67,7 +67,7 @@ func TestRenewalsTellHowManyStartsTheNodeBears(t *testing.T) {
 		if n, since := s.g.Waiting(); n != 2 || since.IsZero() {
 			t.Errorf("waiting: %d since %v, want 2", n, since)
 		}
-		time.Sleep(slotTimeout) // a longer start does not wait for the processor
+		time.Sleep(slotTimeout) // a slower start is not waiting for CPU
 		s.want(7)
 	})
 }
@@ -84,7 +84,7 @@ func TestNothingStartsWhileTheLeaseIsShort(t *testing.T) {
 	})
 }
 
-func TestSomeStartsGoBeforeOthers(t *testing.T) {
+func TestPriorityStartsGoFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newStarts(t, 1, func() bool { return true })
 		s.come(false, "a", "b")
@@ -99,7 +99,7 @@ func TestSomeStartsGoBeforeOthers(t *testing.T) {
 	})
 }
 
-func TestAStartThatIsGivenUpLeavesTheGate(t *testing.T) {
+func TestCanceledStartLeavesGate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newStarts(t, 1, func() bool { return true })
 		s.come(false, "a")

@@ -1,18 +1,18 @@
-// Package host runs one host on this node: one process per adapter, which the host restarts
-// with back-off and supplies with the lease.
+// Package host runs one host on this node. It runs one process per adapter, restarts it with
+// backoff, and keeps its lease deadline up to date.
 //
-// The package implements the restart policy on this node. A handler that ends is restarted
-// at once, then with growing delays. If it ends more often than RestartPolicy allows, the
-// host reports once that it has failed here, so that its owner can move it. The host never
-// starts a process beside one that could not be killed, ends in bounded time, and reports a
-// process that remains (ErrSurvives). The processes of all hosts start through one Gate, as
-// fast as the node can bear. Stalled reports locations without progress; whether another
-// node can reach their source, the host does not know.
+// The package implements the local restart policy. A handler that exits is restarted with
+// exponential backoff. If it exits more often than RestartPolicy allows, the host reports, once,
+// that it has failed on this node, so that its owner can move it. The host never starts a
+// process while its predecessor is still alive. It stops in bounded time and reports any process
+// that remains (ErrSurvives). All hosts start their processes through one Gate, as fast as the
+// node can handle. Stalled reports locations that are making no progress; the host does not know
+// whether another node could reach their source.
 //
-// Update opens and closes single endpoints of a running process, if its adapter supports that.
+// Update opens and closes individual endpoints of a running process, if its adapter supports that.
 //
-// Package ownership decides when a host may run, placement where, and exchange which items
-// move.
+// Package ownership decides when a host may run, package placement decides where, and package
+// exchange decides which items move.
 package host
 
 import (
@@ -34,21 +34,22 @@ import (
 )
 
 const (
-	// A handler that has ended is restarted after firstBackoff. The delay doubles each time
-	// up to longestBackoff, and starts over after a run of steadyAfter.
+	// A handler that exits is restarted after minBackoff. The delay doubles each time up to
+	// maxBackoff, and resets once the handler has run for steadyAfter.
 	firstBackoff   = 200 * time.Millisecond
 	longestBackoff = 30 * time.Second
 	steadyAfter    = time.Minute
-	// launchTimeout bounds one start, until the endpoints are ready.
+	// launchTimeout is the time allowed for a process to start and its endpoints to become ready.
 	launchTimeout = 30 * time.Second
-	// predecessorEvery and survivorEvery are how often a handler looks whether a process is
-	// gone that it waits for. The second look kills the process again.
+	// predecessorCheckInterval and survivorCheckInterval are how often a handler checks whether
+	// a process that it is waiting for is gone. Each survivor check also kills the process
+	// again.
 	predecessorEvery = 200 * time.Millisecond
 	survivorEvery    = 2 * time.Second
-	// stopTimeout bounds the end of a handler without work in progress.
+	// stopTimeout is the time allowed for an idle handler to stop.
 	stopTimeout = 5 * time.Second
-	// endWithin bounds Kill as a whole: a launch under way, and then twice the time that a
-	// killed process may take to end.
+	// killTimeout is the overall timeout for Kill. It covers a launch in progress plus twice the
+	// time that a killed process may take to exit.
 	endWithin = 10 * time.Second
 )
 
@@ -59,18 +60,18 @@ var ErrSurvives = handler.ErrSurvives
 // Process is a running handler.
 type Process interface {
 	exchange.Link
-	// Renew tells the process the lease's new deadline.
+	// Renew sends the process a new lease deadline.
 	Renew(deadline bootclock.Time)
 	// Rejected returns the endpoints that cannot work as configured.
 	Rejected() []*adapterpb.EndpointState
 	// Followers returns the send ports that accept messages whose content is still growing.
 	Followers() []string
-	// Stop drains and ends the process within ctx; Kill ends it at once. Both return when
-	// neither the process nor a descendant exists, or in bounded time with ErrSurvives. Kill
-	// may be called again to check again.
+	// Stop drains and stops the process within ctx. Kill kills it immediately. Both return once
+	// neither the process nor any descendant exists, or with ErrSurvives after a bounded time.
+	// Calling Kill again rechecks.
 	Stop(ctx context.Context) error
 	Kill() error
-	// Err returns why the process ended.
+	// Err returns the reason why the process exited.
 	Err() error
 	PID() int
 }
@@ -81,24 +82,25 @@ type Lease interface {
 	Extended() <-chan struct{}
 }
 
-// Endpoint is a receive location or a send port of a host. The plan, the host and the start of
-// the process share this description.
+// Endpoint is a receive location or send port of a host. The same description is used for
+// planning, running the host, and starting the process.
 type Endpoint struct {
 	Name string
-	// Receive means a receive location.
+	// Receive is true for a receive location.
 	Receive bool
-	// Properties are those of the deployment, with references in them.
+	// Properties come from the deployment, with references unresolved.
 	Properties map[string]any
 	// Source is the identity of a location's source, if the deployment names one.
 	Source string
 	// Destination is where a port delivers: see exchange.PortLimits.
 	Destination uint64
-	// PollEvery is the interval between the listings of a location; 0: the exchange orders each.
+	// PollEvery is the interval between a location's listings. If it is 0, the exchange requests
+	// each listing.
 	PollEvery   time.Duration
 	MaxInFlight int
-	Rate        float64 // of sends, per second; 0: no limit
+	Rate        float64 // sends per second; 0 means no limit
 	Ordered     bool
-	// Paused reports whether a location takes nothing at a time; nil for ports.
+	// Paused reports whether a location is paused at the given time. It is nil for ports.
 	Paused func(time.Time) bool
 	// Fingerprint changes whenever the endpoint has to be reopened; see Host.Update.
 	Fingerprint string
@@ -111,11 +113,12 @@ type Handler struct {
 	// Start starts the process with the given endpoints. receive is called with all its messages,
 	// in order.
 	Start func(ctx context.Context, endpoints []Endpoint, receive func(*adapterpb.FromAdapter)) (Process, error)
-	// Resolve describes an endpoint to a process that is already running. Nil: the handler's
-	// endpoints cannot be updated.
+	// Resolve builds the description of an endpoint for a process that is already running. If it
+	// is nil, the handler's endpoints cannot be updated.
 	Resolve func(ctx context.Context, e Endpoint) (*adapterpb.Endpoint, error)
-	// Predecessor, if not nil, returns an error while an earlier process of the same endpoints
-	// exists: none is started beside it. It is called often and must not block.
+	// Predecessor, if not nil, returns an error while an earlier process for the same endpoints
+	// still exists. No process is started until it returns nil. It is called often and must not
+	// block.
 	Predecessor func() error
 
 	// Launch is used if Start is nil.
@@ -140,37 +143,37 @@ type Config struct {
 	Exchange *exchange.Exchange
 	Ports    *exchange.Ports
 	Lease    Lease
-	// Gate limits concurrent starts. Nil: processes start at once.
+	// Gate limits concurrent starts. If it is nil, processes start immediately.
 	Gate *Gate
-	// First gives the host precedence at the gate, because it was running on this node until
-	// now, or because other hosts send through it.
+	// First gives the host priority at the gate, because it was already running on this node or
+	// because other hosts send through it.
 	First bool
-	// Restart is the policy by which the host fails here.
+	// Restart determines when the host counts as failed on this node.
 	Restart RestartPolicy
-	// Failed is called with a sentence for operators when the host has failed here: a
-	// handler ended (crashed, hung, could not be launched) more often than Restart allows,
-	// or left a process that cannot be killed. It is called at most once, from a goroutine
-	// of the host, and must neither block nor call Stop or Kill. Afterwards the host waits
-	// two seconds before it restarts the handler, so that its owner can stop the host and
-	// move it to another node. If no other node can take over, the host continues with
-	// growing delays. Nil: the host always continues.
+	// Failed is called with a message for operators when the host has failed on this node. That
+	// happens when a handler crashes, hangs or fails to launch more often than Restart allows,
+	// or leaves a process that cannot be killed. Failed is called at most once, from one of the
+	// host's goroutines, and must not block or call Stop or Kill. The host then waits two
+	// seconds before it restarts the handler, so that its owner can stop the host and move it to
+	// another node. If no other node can take over, or if Failed is nil, the host keeps
+	// restarting the handler with backoff.
 	Failed func(reason string)
-	// StallAfter is how long a location's source may be unreachable before Stalled reports
-	// the location. Default 1 minute, the time of a server's restart.
+	// StallAfter is how long a location's source may be unreachable before Stalled reports the
+	// location. Default 1 minute, which allows for a server restart.
 	StallAfter time.Duration
-	// PollStallAfter is the same limit for a location that does not finish a listing.
-	// Default 6 minutes: an adapter is told to give up a listing after 5, so only an
-	// unresponsive one takes longer.
+	// PollStallAfter is the same limit for a location that does not finish a listing. Default 6
+	// minutes: adapters are told to abandon a listing after 5, so only an unresponsive one takes
+	// longer.
 	PollStallAfter time.Duration
 	Log            *slog.Logger
 }
 
-// RestartPolicy allows a handler to end Max times Within a period.
+// RestartPolicy limits how often a handler may be restarted on one node.
 type RestartPolicy struct {
-	// Max is how often the handler may end and be restarted on this node.
+	// Max is the number of restarts allowed within the window.
 	Max int
-	// Within is the length of the period before each end of the handler. 0 means the default
-	// policy: one restart in 15 minutes.
+	// Within is the length of the sliding window. If it is 0, the default policy of one restart
+	// in 15 minutes applies.
 	Within time.Duration
 }
 
@@ -183,9 +186,9 @@ type Host struct {
 	ctx      context.Context
 	cancel   context.CancelFunc
 	draining chan struct{}
-	// entering ends when no further process may start.
+	// entering is canceled once no more processes may start.
 	entering       context.Context
-	cancelEntering context.CancelFunc // ends entering
+	cancelEntering context.CancelFunc // cancels entering
 	once           sync.Once
 	failed         sync.Once
 	progress       *progress
@@ -225,9 +228,9 @@ func (h *Host) SetRestartPolicy(p RestartPolicy) {
 	h.restart.Store(&p)
 }
 
-// Stop drains and ends the handlers within ctx, then kills the remaining ones like Kill. The
-// exchange should have finished the host's items before. Sends in flight are answered first,
-// whichever node they come from, so that none is left in doubt.
+// Stop drains and stops the handlers within ctx, and then kills any that remain. The exchange
+// should already have finished the host's items. Sends in flight, from any node, complete first
+// so that none is left in doubt.
 func (h *Host) Stop(ctx context.Context) error {
 	h.once.Do(func() { close(h.draining); h.cancelEntering() })
 	select {
@@ -237,9 +240,9 @@ func (h *Host) Stop(ctx context.Context) error {
 	return h.Kill()
 }
 
-// Kill ends the handlers at once and returns when their processes are gone, or with
-// ErrSurvives in bounded time: usually two seconds, never much more than ten. It may be
-// called during and after Stop, and repeatedly: each call checks again.
+// Kill kills the handlers immediately and returns when their processes are gone. Otherwise it
+// returns ErrSurvives, usually after two seconds and never much more than ten. It may be called
+// during and after Stop. Each call rechecks.
 func (h *Host) Kill() error {
 	h.cancel()
 	t := time.NewTimer(endWithin)
@@ -247,7 +250,7 @@ func (h *Host) Kill() error {
 	select {
 	case <-h.done:
 	case <-t.C:
-		return fmt.Errorf("host %s: %w: its handlers have not ended %v after they were told to",
+		return fmt.Errorf("host %s: a process %w: handlers are still running after %v",
 			h.cfg.Name, ErrSurvives, endWithin)
 	}
 	left := make(chan error, len(h.runners))
@@ -264,12 +267,12 @@ func (h *Host) Kill() error {
 	return nil
 }
 
-// Survivor is a process that still exists although it was killed.
+// Survivor is a process that still exists after SIGKILL.
 type Survivor struct {
 	Adapter string
-	// Err says which process it is; mostly a [handler.SurvivesError].
+	// Err identifies the process. It is usually a [handler.SurvivesError].
 	Err error
-	// Kill kills the process once more, and returns nil when it is gone, or an error in
+	// Kill kills the process again. It returns nil once the process is gone, or an error after a
 	// bounded time.
 	Kill func() error
 }
@@ -286,8 +289,8 @@ func (h *Host) Survivors() (all []Survivor) {
 	return all
 }
 
-// Remaining returns what Stop or Kill has left: the survivors, and the processes of which it
-// is not known whether they have ended.
+// Remaining returns the processes left after Stop or Kill: the survivors, and any that are not
+// known to have exited.
 func (h *Host) Remaining() []Survivor {
 	all := h.Survivors()
 	for _, r := range h.runners {
@@ -300,7 +303,7 @@ func (h *Host) Remaining() []Survivor {
 	return all
 }
 
-// fail reports once that the host has failed here.
+// fail reports that the host has failed on this node. Only the first call has an effect.
 func (h *Host) fail(reason string) (told bool) {
 	if h.cfg.Failed == nil {
 		return false
@@ -312,8 +315,8 @@ func (h *Host) fail(reason string) (told bool) {
 	return told
 }
 
-// Retry starts at once the handlers that wait to be started again: what they ended of may be
-// mended.
+// Retry immediately restarts the handlers that are in backoff, because the cause of their
+// failure may have been fixed.
 func (h *Host) Retry() {
 	for _, r := range h.runners {
 		select {
@@ -323,11 +326,12 @@ func (h *Host) Retry() {
 	}
 }
 
-// Stalled returns the locations without progress for too long, by name; see
+// Stalled returns the locations that have made no progress for too long, sorted by name; see
 // Config.StallAfter. It omits locations whose handler is down.
 func (h *Host) Stalled(now time.Time) []Stall { return h.progress.stalled(now) }
 
-// Listing returns since when locations are in a listing without progress.
+// Listing returns the time of the last progress for each location that is in the middle of a
+// listing.
 func (h *Host) Listing(now time.Time) map[string]time.Time {
 	since := map[string]time.Time{}
 	for _, s := range h.progress.stalledFor(now, 0, 0) {
@@ -338,7 +342,7 @@ func (h *Host) Listing(now time.Time) map[string]time.Time {
 	return since
 }
 
-// End is when and why a process of a handler ended.
+// End records when and why a handler's process exited.
 type End struct {
 	At     time.Time
 	Reason string
@@ -348,13 +352,13 @@ type End struct {
 type HandlerState struct {
 	Adapter, State, Error string
 	PID, Restarts         int
-	// LastEnd is the latest end of a process that was not ordered; zero: there was none.
+	// LastEnd is the most recent unexpected exit, or zero if there was none.
 	LastEnd End
-	// Waiting: the handler waits at the Gate.
+	// Waiting means that the handler is waiting at the Gate.
 	Waiting bool
 }
 
-// States returns the handlers' states, by adapter.
+// States returns the handlers' states, sorted by adapter.
 func (h *Host) States() []HandlerState {
 	states := make([]HandlerState, len(h.runners))
 	for i, r := range h.runners {

@@ -40,7 +40,7 @@ func newProcess(pid int) *fakeProcess { return &fakeProcess{pid: pid, done: make
 
 func (p *fakeProcess) end(err error) { p.once.Do(func() { p.err = err; close(p.done) }) }
 
-// Send acknowledges every message at once.
+// Send acknowledges every message immediately.
 func (p *fakeProcess) Send(_ context.Context, m *adapterpb.ToAdapter) error {
 	go p.receive(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Sent{Sent: &adapterpb.Sent{Call: m.GetSend().GetCall()}}})
 	return nil
@@ -155,7 +155,7 @@ func start(l *launcher) (*Host, *fakeLease, *exchange.Ports) {
 	return h, lease, ports
 }
 
-func TestAHandlerThatEndsIsStartedAgainWithGrowingPauses(t *testing.T) {
+func TestExitedHandlerRestartsWithBackoff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &launcher{fail: func(n int) error {
 			if n <= 6 {
@@ -209,7 +209,7 @@ func TestEveryRenewalReachesTheProcess(t *testing.T) {
 	})
 }
 
-func TestAHandlerThatDoesNotStopIsKilledWhenTheTimeIsUp(t *testing.T) {
+func TestHandlerIsKilledAfterStopTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &launcher{prepare: func(p *fakeProcess) { p.stuck = true }}
 		h, _, _ := start(l)
@@ -231,7 +231,7 @@ func TestAHandlerThatDoesNotStopIsKilledWhenTheTimeIsUp(t *testing.T) {
 	})
 }
 
-func TestThePortsOfAnEndedHandlerAreNotOffered(t *testing.T) {
+func TestExitedHandlersPortsAreDetached(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &launcher{prepare: func(p *fakeProcess) {
 			p.rejected = []*adapterpb.EndpointState{{
@@ -250,9 +250,9 @@ func TestThePortsOfAnEndedHandlerAreNotOffered(t *testing.T) {
 	})
 }
 
-// An earlier version dropped half of a handler's messages as soon as the handler had run for
-// longer than the time-out of its launch.
-func TestNothingThatALongRunningHandlerSaysIsLost(t *testing.T) {
+// Regression test: half of a handler's messages were dropped once it had run for longer than its
+// launch timeout.
+func TestLongRunningHandlerLosesNoMessages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h, _, ports := start(&launcher{})
 		defer h.Kill()

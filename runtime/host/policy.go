@@ -7,8 +7,8 @@ import (
 	"github.com/fairlead-io/fairlead/internal/pause"
 )
 
-// releaseWithin is how long a handler stays down after its host has failed here, so that the
-// owner can release the group before another process starts.
+// releaseDelay is how long a handler stays down after its host has failed on this node, so that
+// the owner can release the group before another process starts.
 const releaseWithin = 2 * time.Second
 
 // backoff returns the delay before a restart after the given number of earlier consecutive
@@ -17,21 +17,21 @@ func backoff(failures int) time.Duration {
 	return pause.Doubling(firstBackoff, longestBackoff, failures)
 }
 
-// restartWindow counts the ends of a handler within the policy's period before the latest
-// end. It has no clock of its own and is not safe for concurrent use.
+// restartWindow counts a handler's exits in a sliding window. The caller supplies the time. Not
+// safe for concurrent use.
 type restartWindow struct {
 	policy RestartPolicy
 	ends   []time.Time
 }
 
-// ended adds an end at now, which must not be before earlier ones, and returns the number of
-// ends in (now-Within, now]. More than Max means that the host has failed.
+// ended records an exit at now, which must not precede earlier exits, and returns the number of
+// exits in (now-Within, now]. More than Max means that the host has failed.
 func (t *restartWindow) ended(now time.Time) int {
 	from := now.Add(-t.policy.Within)
 	t.ends = slices.DeleteFunc(t.ends, func(e time.Time) bool { return !e.After(from) })
 	t.ends = append(t.ends, now)
 	count := len(t.ends)
-	// Older ends cannot change the result any more.
+	// Older exits can no longer affect the result.
 	if keep := t.policy.Max + 1; keep > 0 && count > keep {
 		t.ends = slices.Delete(t.ends, 0, count-keep)
 	}

@@ -20,7 +20,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/handler"
 )
 
-func TestEndsAreCountedInASlidingWindow(t *testing.T) {
+func TestExitsAreCountedInSlidingWindow(t *testing.T) {
 	minutes := func(m ...float64) (ends []time.Duration) {
 		for _, x := range m {
 			ends = append(ends, time.Duration(x*float64(time.Minute)))
@@ -31,7 +31,7 @@ func TestEndsAreCountedInASlidingWindow(t *testing.T) {
 		name   string
 		policy RestartPolicy
 		ends   []time.Duration
-		first  int // index of the first end that exceeds the limit, -1: none
+		first  int // index of the first exit over the limit, or -1
 	}{
 		{"one end", defaultRestart, minutes(0), -1},
 		{"two at once", defaultRestart, minutes(0, 0), 1},
@@ -56,7 +56,7 @@ func TestEndsAreCountedInASlidingWindow(t *testing.T) {
 	}
 }
 
-// The window must agree with a plain count of all ends, although its memory is bounded.
+// The window must agree with a plain count of all exits, although its memory is bounded.
 func TestThresholdsAgreeWithAPlainCount(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		policy := RestartPolicy{
@@ -118,7 +118,7 @@ func startWith(l *launcher, change func(*Config)) (*Host, *failures) {
 	return Start(cfg), f
 }
 
-func TestASecondEndWithinTheWindowFailsTheHostOnce(t *testing.T) {
+func TestSecondExitInWindowFailsHostOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &launcher{}
 		h, f := startWith(l, nil)
@@ -134,7 +134,7 @@ func TestASecondEndWithinTheWindowFailsTheHostOnce(t *testing.T) {
 		l.last().end(errors.New("exit status 3"))
 		synctest.Wait()
 		told := f.reasons()
-		if len(told) != 1 || !strings.Contains(told[0], "handler ftp ended 2 times within 15m0s, where 1 is allowed; at last: exit status 3") {
+		if len(told) != 1 || !strings.Contains(told[0], "handler ftp exited 2 times within 15m0s (restart limit: 1); last error: exit status 3") {
 			t.Fatalf("failures %q", told)
 		}
 		time.Sleep(releaseWithin - time.Millisecond)
@@ -153,7 +153,7 @@ func TestASecondEndWithinTheWindowFailsTheHostOnce(t *testing.T) {
 	})
 }
 
-func TestASteadyRunForgetsEarlierEnds(t *testing.T) {
+func TestSteadyRunForgetsEarlierExits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &launcher{}
 		h, f := startWith(l, nil)
@@ -169,7 +169,7 @@ func TestASteadyRunForgetsEarlierEnds(t *testing.T) {
 	})
 }
 
-func TestFailedLaunchesCountAsEnds(t *testing.T) {
+func TestFailedLaunchesCountAsExits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &launcher{fail: func(int) error { return handler.ErrChecksum }}
 		h, f := startWith(l, func(c *Config) { c.Restart = RestartPolicy{Max: 2, Within: time.Hour} })
@@ -181,7 +181,7 @@ func TestFailedLaunchesCountAsEnds(t *testing.T) {
 	})
 }
 
-func TestTheEndOfTheLeaseIsNotTheHandlersFailure(t *testing.T) {
+func TestLeaseExpiryIsNotHandlerFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &launcher{fail: func(int) error { return fmt.Errorf("not started: %w", handler.ErrLeaseEnded) }}
 		h, f := startWith(l, nil)
@@ -193,9 +193,9 @@ func TestTheEndOfTheLeaseIsNotTheHandlersFailure(t *testing.T) {
 	})
 }
 
-// vippsas/manifold#555: a crash at the start caused another fork at once, for ever.
+// vippsas/manifold#555: a crash at startup caused an immediate, endless fork loop.
 // hashicorp/vault#3126: a crashed plugin was not restarted at all.
-func TestRegressionManifold555Vault3126RestartsAreBoundedAndGoOn(t *testing.T) {
+func TestRegressionManifold555Vault3126RestartsBackOffAndContinue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &launcher{fail: func(int) error { return errors.New("exited at start") }}
 		h, _ := startWith(l, func(c *Config) { c.Failed = nil })
@@ -213,7 +213,7 @@ func TestRegressionManifold555Vault3126RestartsAreBoundedAndGoOn(t *testing.T) {
 	})
 }
 
-func TestAProcessThatCannotBeKilledIsReportedAndNoneIsStartedBesideIt(t *testing.T) {
+func TestUnkillableProcessIsReportedAndBlocksRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &launcher{prepare: func(p *fakeProcess) { p.unkillable.Store(true) }}
 		h, f := startWith(l, nil)
@@ -245,7 +245,7 @@ func TestAProcessThatCannotBeKilledIsReportedAndNoneIsStartedBesideIt(t *testing
 	})
 }
 
-func TestTheEndOfOneThatCouldNotBeKilledLetsTheNextStart(t *testing.T) {
+func TestRestartProceedsAfterUnkillableProcessExits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &launcher{prepare: func(p *fakeProcess) { p.unkillable.Store(p.pid == 1001) }}
 		h, _ := startWith(l, nil)
@@ -262,7 +262,7 @@ func TestTheEndOfOneThatCouldNotBeKilledLetsTheNextStart(t *testing.T) {
 	})
 }
 
-func TestKillOfAProcessThatCannotBeKilledIsBounded(t *testing.T) {
+func TestKillOfUnkillableProcessIsBounded(t *testing.T) {
 	for name, end := range map[string]func(*Host) error{
 		"kill": (*Host).Kill,
 		"stop": func(h *Host) error {
@@ -292,7 +292,7 @@ func TestKillOfAProcessThatCannotBeKilledIsBounded(t *testing.T) {
 	}
 }
 
-func TestNoHandlerStartsBesideAnEarlierProcessOfItsEndpoints(t *testing.T) {
+func TestHandlerWaitsForPredecessor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var exists atomic.Bool
 		exists.Store(true)

@@ -9,21 +9,20 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// Stall is a running location without progress.
+// Stall describes a running location that is making no progress.
 type Stall struct {
 	Location string
-	// Since is the time of the last progress or, if that is unknown or was earlier, the
-	// beginning of the problem.
+	// Since is the time of the last progress or the start of the problem, whichever is later.
 	Since time.Time
 	// Error is the adapter's last error. It may be empty if Polling is set.
 	Error string
-	// Polling: the location does not finish a listing. Otherwise its source is unreachable.
+	// Polling means that the location is stuck in a listing. Otherwise its source is unreachable.
 	Polling bool
 }
 
-// recoveredAfter is how long a location must be idle after a disconnection to count as
-// healthy without further evidence: a location that waits for messages reports itself idle
-// while it is still trying to connect.
+// recoveredAfter is how long a location must be idle after a disconnection to count as healthy
+// without further evidence. A location that waits for messages reports itself as idle even while
+// it is still trying to connect.
 const recoveredAfter = 30 * time.Second
 
 // progress tracks the locations' progress from their handlers' messages. Callers pass the
@@ -44,7 +43,7 @@ type location struct {
 	// when the phase began.
 	since, changed time.Time
 	err            string
-	// progressed: the location has made progress since its last disconnection.
+	// progressed means that the location has made progress since its last disconnection.
 	progressed bool
 }
 
@@ -52,15 +51,15 @@ type phase int
 
 const (
 	disconnected phase = iota // the source is unreachable
-	polling                   // a listing is under way
-	healthy                   // neither of both
+	polling                   // a listing is in progress
+	healthy                   // neither disconnected nor polling
 )
 
 func newProgress(after, pollAfter time.Duration) *progress {
 	return &progress{after: after, pollAfter: pollAfter, locations: map[string]*location{}}
 }
 
-// note evaluates a message that an adapter sent at now.
+// note records a message that an adapter sent at now.
 func (p *progress) note(m *adapterpb.FromAdapter, now time.Time) {
 	if s := m.GetEndpointState(); s != nil {
 		if s.GetReceive() {
@@ -134,13 +133,13 @@ func (p *progress) stateLocked(s *adapterpb.EndpointState, now time.Time) {
 	case state == disconnected:
 		c.err, c.progressed = s.GetError().GetText(), false
 	case state == healthy && (c.err == "" || s.GetState() != adapterpb.EndpointState_IDLE):
-		// The location has finished its listing, its reachable source has refused it, or it
-		// has ended.
+		// The location has finished its listing, has been rejected by a reachable source, or has
+		// stopped.
 		delete(p.locations, name)
 	}
 }
 
-// forget removes locations whose handler has ended.
+// forget removes locations whose handler has exited.
 func (p *progress) forget(locations []string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -149,11 +148,11 @@ func (p *progress) forget(locations []string) {
 	}
 }
 
-// stalled returns the locations without progress for too long, by name.
+// stalled returns the locations that have made no progress for too long, sorted by name.
 func (p *progress) stalled(now time.Time) []Stall { return p.stalledFor(now, p.after, p.pollAfter) }
 
-// stalledFor returns the locations without progress for the time after, or pollAfter while
-// they list.
+// stalledFor is stalled with explicit limits: pollAfter for locations in a listing, and after
+// for the rest.
 func (p *progress) stalledFor(now time.Time, after, pollAfter time.Duration) []Stall {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -39,7 +39,7 @@ type step struct {
 	m  *adapterpb.FromAdapter
 }
 
-func TestWhatCountsAsAStall(t *testing.T) {
+func TestStallDetection(t *testing.T) {
 	const never = -1
 	for _, c := range []struct {
 		name  string
@@ -100,7 +100,7 @@ func TestSendPortsDoNotStall(t *testing.T) {
 	}
 }
 
-func TestAHostTellsWhichOfItsLocationsStallUntilTheHandlerEnds(t *testing.T) {
+func TestHostReportsStallsUntilHandlerExits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &launcher{}
 		h, _ := startWith(l, func(c *Config) { c.StallAfter = 10 * time.Second })

@@ -17,11 +17,12 @@ type runner struct {
 	h    *Host
 	spec Handler
 	log  *slog.Logger
-	// retry, of capacity 1, ends a rest.
+	// retry interrupts a backoff. It has capacity 1.
 	retry chan struct{}
 
 	mu sync.Mutex
-	// endpoints are those of the next process. open has those of the running one; nil: none runs.
+	// endpoints are used for the next process. open tracks those of the running process, and is
+	// nil if there is none.
 	endpoints []Endpoint
 	open      *openEndpoints
 	state     string // starting, running, failed or stopped
@@ -30,13 +31,14 @@ type runner struct {
 	restarts  int
 	lastEnd   End
 	waiting   bool // at the gate
-	// killSurvivor kills a process that has survived SIGKILL once more, and returns nil if
-	// it is gone. Nil if there is none. survivor is the last error about the process.
+	// killSurvivor kills a process that has survived SIGKILL again, and returns nil once it is
+	// gone. It is nil if there is no such process. survivor is the latest error about that
+	// process.
 	killSurvivor func() error
 	survivor     error
 }
 
-// loop starts the next process whenever one has ended, until the host stops.
+// loop restarts the process whenever it exits, until the host stops.
 func (r *runner) loop() {
 	defer r.set("stopped", nil, 0)
 	if !r.awaitPredecessor() {
@@ -46,7 +48,7 @@ func (r *runner) loop() {
 	for failures := 0; ; failures++ {
 		begun, err := r.enter()
 		if err != nil {
-			return // only because the host ends
+			return // the host is stopping
 		}
 		began := time.Now()
 		err = r.runProcess(begun)
@@ -62,13 +64,13 @@ func (r *runner) loop() {
 		r.noteEnd(now, err)
 		ends := 0
 		limits.policy = *r.h.restart.Load()
-		if !errors.Is(err, handler.ErrLeaseEnded) { // the end of the lease is the node's failure, not the handler's
+		if !errors.Is(err, handler.ErrLeaseEnded) { // an expired lease is the node's failure, not the handler's
 			ends = limits.ended(now)
 		}
 		if reason := r.failure(limits.policy, ends, err); reason != "" && r.h.fail(reason) {
 			wait = max(wait, releaseWithin)
 		}
-		r.log.Error("handler ended; it is started again", "error", err, "again_in", wait)
+		r.log.Error("handler exited; restarting", "error", err, "again_in", wait)
 		if !r.pause(wait) || !r.awaitSurvivor() {
 			return
 		}
@@ -78,8 +80,8 @@ func (r *runner) loop() {
 	}
 }
 
-// failure returns why the host has failed here, or "". ends is the number of the handler's
-// ends in the policy's period, err the reason of the last one.
+// failure returns the reason why the host has failed on this node, or "". ends is the number of
+// handler exits in the policy's window, and err is the cause of the last one.
 func (r *runner) failure(p RestartPolicy, ends int, err error) string {
 	switch {
 	case errors.Is(err, ErrSurvives):
@@ -89,7 +91,7 @@ func (r *runner) failure(p RestartPolicy, ends int, err error) string {
 		if ends == 1 {
 			times = "once"
 		}
-		return fmt.Sprintf("handler %s ended %s within %v, where %d is allowed; at last: %v",
+		return fmt.Sprintf("handler %s exited %s within %v (restart limit: %d); last error: %v",
 			r.spec.Adapter, times, p.Within, p.Max, err)
 	}
 	return ""
@@ -99,7 +101,7 @@ func (r *runner) failure(p RestartPolicy, ends int, err error) string {
 func (r *runner) pause(d time.Duration) bool {
 	t := time.NewTimer(d)
 	defer t.Stop()
-	select { // an order from before the rest does not count
+	select { // drop a Retry that predates this backoff
 	case <-r.retry:
 	default:
 	}
@@ -112,8 +114,8 @@ func (r *runner) pause(d time.Duration) bool {
 	return !r.stopping()
 }
 
-// awaitPredecessor waits until no earlier process of the endpoints is left. It returns false
-// if the host is stopping.
+// awaitPredecessor waits until no earlier process for the endpoints remains. It returns false if
+// the host is stopping.
 func (r *runner) awaitPredecessor() bool {
 	for r.spec.Predecessor != nil {
 		err := r.spec.Predecessor()
@@ -121,7 +123,7 @@ func (r *runner) awaitPredecessor() bool {
 			r.set("starting", nil, 0)
 			break
 		}
-		r.set("starting", fmt.Errorf("waits for an earlier process: %w", err), 0)
+		r.set("starting", fmt.Errorf("waiting for an earlier process to exit: %w", err), 0)
 		if !r.pause(predecessorEvery) {
 			return false
 		}
@@ -129,8 +131,8 @@ func (r *runner) awaitPredecessor() bool {
 	return !r.stopping()
 }
 
-// awaitSurvivor waits until a process that could not be killed has ended, because no other
-// may start beside it. It returns false if the host is stopping.
+// awaitSurvivor waits for a process that could not be killed to exit, because its replacement
+// must not run alongside it. It returns false if the host is stopping.
 func (r *runner) awaitSurvivor() bool {
 	for r.checkSurvivor() != nil {
 		if !r.pause(survivorEvery) {
@@ -179,13 +181,13 @@ func (r *runner) checkSurvivor() error {
 	return nil
 }
 
-// runProcess runs one process until it ends, and returns the reason. It calls begun when the
-// process has started, or failed to.
+// runProcess runs one process until it exits, and returns the reason. It calls begun once the
+// start has succeeded or failed.
 func (r *runner) runProcess(begun func()) error {
 	defer begun()
 	launch, cancel := context.WithTimeout(r.h.ctx, launchTimeout)
 	defer cancel()
-	// Messages of the process wait until the process is attached.
+	// Hold back the process's messages until it is attached.
 	attached, failed := make(chan struct{}), make(chan struct{})
 	r.mu.Lock()
 	endpoints := r.endpoints
@@ -212,7 +214,7 @@ func (r *runner) runProcess(begun func()) error {
 	defer open.detach()
 	defer r.setOpen(nil)
 	r.set("running", nil, p.PID())
-	r.log.Info("handler runs", "pid", p.PID())
+	r.log.Info("handler started", "pid", p.PID())
 	return r.attend(p)
 }
 
@@ -239,7 +241,7 @@ func (r *runner) enter() (begun func(), err error) {
 	return r.h.cfg.Gate.Enter(r.h.entering, first)
 }
 
-// attend renews the process's lease until the process ends or must end.
+// supervise renews the process's lease until the process exits or must be stopped.
 func (r *runner) attend(p Process) error {
 	for {
 		extended := r.h.cfg.Lease.Extended()
@@ -247,7 +249,7 @@ func (r *runner) attend(p Process) error {
 		select {
 		case <-extended:
 		case <-p.Done():
-			// Kill also ends remaining descendants.
+			// Kill also kills any remaining descendants.
 			if err := r.kill(p); err != nil {
 				return err
 			}
@@ -266,7 +268,7 @@ func (r *runner) kill(p Process) error {
 	return err
 }
 
-// stop drains and ends the process, and renews its lease meanwhile.
+// stop drains and stops the process, renewing its lease in the meantime.
 func (r *runner) stop(p Process) error {
 	stopped := make(chan error, 1)
 	go func() { // bounded by the context of Host.Stop
@@ -303,9 +305,10 @@ func (r *runner) set(state string, err error, pid int) {
 	}
 }
 
-// noteEnd keeps why the latest process ended, which set forgets when the next one runs.
+// recordExit saves the reason for the latest exit, because set clears the error when the next
+// process starts.
 func (r *runner) noteEnd(at time.Time, err error) {
-	reason := "its process ended without an error"
+	reason := "process exited without an error"
 	if err != nil {
 		reason = err.Error()
 	}
@@ -323,7 +326,7 @@ func (r *runner) snapshot() HandlerState {
 	}
 	text := r.err
 	if r.waiting && text == "" {
-		text = "waits until this node can start it without risk to running handlers"
+		text = "waiting to start; starts are throttled to protect running handlers"
 	}
 	return HandlerState{
 		Adapter: r.spec.Adapter, State: state, Error: text, PID: r.pid, Restarts: r.restarts, LastEnd: r.lastEnd, Waiting: r.waiting,

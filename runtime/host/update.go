@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// ErrRestartNeeded is returned by Update if only a new process can have the endpoints.
+// ErrRestartNeeded is returned by Update if the change requires a new process.
 var ErrRestartNeeded = errors.New("the handler must be restarted")
 
 // Reconfigurable reports whether the adapter's process is running and supports Update.
@@ -26,12 +26,12 @@ func (r *runner) reconfigurableLocked() bool {
 }
 
 // Update changes the endpoints of the adapter's process. Endpoints with an unchanged Fingerprint
-// keep running. Update returns when the others no longer act; ctx bounds the wait for their sends
+// keep running. Update returns once the others have stopped; ctx limits the wait for their sends
 // in flight. New endpoints are opened in the background; see Pending.
 //
-// The exchange should have drained the locations that close, and must already have those that
-// open. After an error, old endpoints may still act until the host is stopped. Update must not be
-// called concurrently for one adapter.
+// The exchange should already have drained the locations that close, and must already have added
+// those that open. After an error, old endpoints may remain active until the host is stopped.
+// Update must not be called concurrently for the same adapter.
 func (h *Host) Update(ctx context.Context, adapter string, endpoints []Endpoint) error {
 	r := h.runner(adapter)
 	if r == nil {
@@ -53,11 +53,11 @@ func (h *Host) Update(ctx context.Context, adapter string, endpoints []Endpoint)
 type PendingEndpoint struct {
 	Name    string
 	Receive bool
-	// Err is why the last attempt failed; nil during the first.
+	// Err is the error from the last attempt, or nil during the first attempt.
 	Err error
 }
 
-// Pending returns the endpoints that are still to be opened, by name.
+// Pending returns the endpoints that have yet to be opened, sorted by name.
 func (h *Host) Pending() (all []PendingEndpoint) {
 	for _, r := range h.runners {
 		r.mu.Lock()

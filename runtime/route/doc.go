@@ -1,7 +1,7 @@
-// Package route decides where a message goes: by conditions in the Common Expression Language
-// (CEL, https://cel.dev) over its location, adapter and properties.
+// Package route decides where a message goes. Routes are conditions in the Common Expression
+// Language (CEL, https://cel.dev) over a message's location, adapter and properties.
 //
-// A decision is a function of the message alone: the same at every attempt and on every node.
-// Therefore the language has neither a clock nor state. Conditions are compiled and type-checked
-// once; the work for one message is bounded.
+// Routing depends only on the message, so the result is the same on every attempt and every
+// node. Expressions therefore have no access to a clock or to state. Conditions are compiled and
+// type-checked once, and the cost of evaluating them is limited.
 package route

@@ -14,16 +14,17 @@ import (
 )
 
 const (
-	// MaxExpression bounds an expression, in bytes.
+	// MaxExpression is the maximum length of an expression, in bytes.
 	MaxExpression = 4 << 10
-	// maxCost bounds the work of one expression for one message, in CEL's own unit: about one
-	// operation, or ten compared characters. The limit is well below a millisecond.
+	// maxCost limits the cost of evaluating one expression for one message. CEL's unit is
+	// roughly one operation or ten compared characters, so the limit is well below a
+	// millisecond.
 	maxCost = 100_000
-	// These sizes are assumed when the cost is estimated, at compile time.
+	// The compile-time cost estimate assumes these sizes.
 	maxProperties, maxValue = 200, 8 << 10
 )
 
-// Message has the variables of an expression for one message.
+// Message holds the variables that an expression can use.
 type Message struct {
 	Location, Adapter string
 	// Context has the message's properties, such as "ftp.name".
@@ -32,7 +33,8 @@ type Message struct {
 
 // Error describes an error in an expression.
 type Error struct {
-	// Line and Column are the place in the expression, counted from 1; 0: the whole expression.
+	// Line and Column give the 1-based position in the expression. They are 0 if the error
+	// applies to the whole expression.
 	Line, Column int
 	Problem      string
 }
@@ -47,10 +49,10 @@ func (e *Error) Error() string {
 	return fmt.Sprintf("line %d, column %d: %s", e.Line, e.Column, e.Problem)
 }
 
-// errMissing: the expression uses a property that the message does not have.
+// errMissing means that the expression uses a property that the message does not have.
 var errMissing = errors.New("the message has no such property")
 
-// language is created once, because that takes some milliseconds.
+// language is created only once, because that takes a few milliseconds.
 var language = sync.OnceValues(func() (*cel.Env, error) {
 	return cel.NewEnv(
 		cel.Variable("location", cel.StringType), cel.Variable("adapter", cel.StringType),
@@ -69,27 +71,27 @@ type expression struct{ program cel.Program }
 func compile(text string, want *cel.Type) (*expression, error) {
 	switch {
 	case len(text) > MaxExpression:
-		return nil, &Error{Problem: fmt.Sprintf("has %d bytes, at most %d are possible", len(text), MaxExpression)}
+		return nil, &Error{Problem: fmt.Sprintf("is %d bytes long; the limit is %d", len(text), MaxExpression)}
 	case strings.TrimSpace(text) == "":
 		return nil, &Error{Problem: "is empty"}
 	}
 	env, err := language()
 	if err != nil {
-		return nil, fmt.Errorf("make the language of routes: %w", err)
+		return nil, fmt.Errorf("create CEL environment: %w", err)
 	}
 	ast, issues := env.Compile(text)
 	if issues.Err() != nil {
 		return nil, firstError(issues)
 	}
 	if !ast.OutputType().IsExactType(want) {
-		return nil, &Error{Problem: fmt.Sprintf("gives %s, want %s, such as %s", ast.OutputType(), want, examples[want.String()])}
+		return nil, &Error{Problem: fmt.Sprintf("evaluates to %s, but must be a %s, such as %s", ast.OutputType(), want, examples[want.String()])}
 	}
 	estimate, err := env.EstimateCost(ast, sizes{})
 	if err != nil {
-		return nil, &Error{Problem: "its cost cannot be told: " + err.Error()}
+		return nil, &Error{Problem: "cannot estimate its cost: " + err.Error()}
 	}
 	if estimate.Min > maxCost {
-		return nil, &Error{Problem: fmt.Sprintf("takes too much work for a single message (%d, at most %d); make it simpler", estimate.Min, maxCost)}
+		return nil, &Error{Problem: fmt.Sprintf("is too expensive to evaluate (cost %d, limit %d); simplify it", estimate.Min, maxCost)}
 	}
 	program, err := env.Program(ast, cel.EvalOptions(cel.OptOptimize), cel.CostLimit(maxCost))
 	if err != nil {
@@ -112,7 +114,7 @@ func firstError(issues *cel.Issues) error {
 	problem := all[0].Message
 	if name, ok := strings.CutPrefix(problem, "undeclared reference to '"); ok {
 		name, _, _ = strings.Cut(name, "'")
-		problem = fmt.Sprintf("there is no %q; known are %s; a property is written as context[%q]", name, variables, "ftp.name")
+		problem = fmt.Sprintf("unknown name %q; the variables are %s, and properties are written as context[%q]", name, variables, "ftp.name")
 	}
 	return &Error{Line: all[0].Location.Line(), Column: all[0].Location.Column() + 1, Problem: problem}
 }
@@ -130,7 +132,7 @@ func (e *expression) eval(m Message) (ref.Val, error) {
 	case strings.HasPrefix(err.Error(), "no such key"):
 		return nil, fmt.Errorf("%w (%s)", errMissing, strings.TrimPrefix(err.Error(), "no such key: "))
 	case strings.Contains(err.Error(), "cost limit exceeded"):
-		return nil, errors.New("takes too much work for this message; make it simpler")
+		return nil, errors.New("is too expensive to evaluate for this message; simplify it")
 	}
 	return nil, err
 }
@@ -140,7 +142,7 @@ func (e *expression) matches(m Message) (bool, error) {
 	return v == types.True, err
 }
 
-// sizes provides the estimate of the cost with the sizes of variables.
+// sizes supplies variable sizes to the cost estimator.
 type sizes struct{ cost.Estimator }
 
 func (sizes) EstimateSize(node cost.AstNode) *cost.SizeEstimate {

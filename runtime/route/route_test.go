@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestEveryRuleThatHoldsApplies(t *testing.T) {
+func TestAllMatchingRulesApply(t *testing.T) {
 	table, err := Compile([]Rule{
 		{When: `location == "orders" && context["ftp.name"].endsWith(".edi")`, To: []string{"erp", "archive"}},
 		{When: `adapter in ["pop3", "imap"]`, To: []string{"mails"}},
@@ -21,7 +21,7 @@ func TestEveryRuleThatHoldsApplies(t *testing.T) {
 	}
 	for _, c := range []struct {
 		m    Message
-		want string
+		must be a string
 	}{
 		{Message{"orders", "ftp", map[string]string{"ftp.name": "a.edi"}}, "erp archive dated all"},
 		{Message{"orders", "ftp", map[string]string{"ftp.name": "a.csv", "urgent": "4"}}, "pager erp dated all"},
@@ -36,7 +36,7 @@ func TestEveryRuleThatHoldsApplies(t *testing.T) {
 	}
 }
 
-func TestAnErrorOtherThanAMissingPropertyStopsTheMessage(t *testing.T) {
+func TestErrorOtherThanMissingPropertyFailsRouting(t *testing.T) {
 	table, err := Compile([]Rule{{To: []string{"all"}}, {When: `int(context["n"]) > 3`, To: []string{"x"}}})
 	if err != nil {
 		t.Fatal(err)
@@ -52,16 +52,16 @@ func TestAnErrorOtherThanAMissingPropertyStopsTheMessage(t *testing.T) {
 	}
 }
 
-func TestWrongConditionsAreExplained(t *testing.T) {
+func TestInvalidConditionErrors(t *testing.T) {
 	for text, want := range map[string]string{
-		`locaton == "x"`:               `column 1: there is no "locaton"; known are location, adapter, context`,
+		`locaton == "x"`:               `column 1: unknown name "locaton"; the variables are location, adapter, context`,
 		`location == `:                 "column",
 		"true &&\n context[1] == \"\"": "line 2, column",
-		`location`:                     "gives string, want bool",
-		`size(location)`:               "gives int, want bool",
-		`now > timestamp("2026-01-01T00:00:00Z")`: `there is no "now"`,
+		`location`:                     "evaluates to string, but must be a bool",
+		`size(location)`:               "evaluates to int, but must be a bool",
+		`now > timestamp("2026-01-01T00:00:00Z")`: `unknown name "now"`,
 		" ":                       "is empty",
-		strings.Repeat("x", 5000): "has 5000 bytes",
+		strings.Repeat("x", 5000): "is 5000 bytes long",
 	} {
 		_, err := Compile([]Rule{{}, {When: text}})
 		var at *RuleError
@@ -72,18 +72,18 @@ func TestWrongConditionsAreExplained(t *testing.T) {
 	}
 }
 
-func TestTheWorkForOneMessageIsBounded(t *testing.T) {
+func TestEvaluationCostIsLimited(t *testing.T) {
 	nested := `[1,2,3,4,5,6,7,8,9,10]`
 	text := `context.all(a, context.all(b, context.all(c, ` + nested + `.all(d, a + b + c != string(d)))))`
 	table, err := Compile([]Rule{{When: text, To: []string{"x"}}})
 	if err != nil {
-		return // refused at once is as good
+		return // rejecting it at compile time is also fine
 	}
 	many := map[string]string{}
 	for i := range 200 {
 		many[strings.Repeat("k", i+1)] = strings.Repeat("v", 100)
 	}
-	if _, err := table.Route(Message{Context: many}); err == nil || !strings.Contains(err.Error(), "too much work") {
+	if _, err := table.Route(Message{Context: many}); err == nil || !strings.Contains(err.Error(), "too expensive") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -99,12 +99,12 @@ func TestKeys(t *testing.T) {
 	if got, err := k.Of(Message{Location: "in"}); got != "" || err != nil {
 		t.Errorf("without the property: %q, %v", got, err)
 	}
-	if _, err := CompileKey(`location == "x"`); err == nil || !strings.Contains(err.Error(), "want string") {
+	if _, err := CompileKey(`location == "x"`); err == nil || !strings.Contains(err.Error(), "must be a string") {
 		t.Errorf("a condition as a key: %v", err)
 	}
 }
 
-func TestATableDoesNotChangeWithItsRules(t *testing.T) {
+func TestTableCopiesItsRules(t *testing.T) {
 	rules := []Rule{{To: []string{"a"}}}
 	table, err := Compile(rules)
 	if err != nil {
@@ -124,7 +124,7 @@ func FuzzCompile(f *testing.F) {
 		if err != nil {
 			return
 		}
-		// Whatever it says, it says the same again.
+		// Routing must be deterministic.
 		m := Message{"l", "a", map[string]string{"y": "aaa", "": ""}}
 		first, err1 := table.Route(m)
 		again, err2 := table.Route(m)

@@ -8,28 +8,28 @@ import (
 	"cel.dev/cel-go/cel"
 )
 
-// Rule is one route: messages that fulfil When go to all ports in To.
+// Rule is one route. Messages that match When go to all ports in To.
 type Rule struct {
-	// Name is for people, and may be empty.
+	// Name is an optional label.
 	Name string
-	// When is a condition in CEL. Empty: every message fulfils the condition.
+	// When is a CEL condition. An empty condition matches every message.
 	When string
 	To   []string
 }
 
 // RuleError describes an error in a rule of a table.
 type RuleError struct {
-	Index int // from 0
+	Index int // zero-based
 	Err   error
 }
 
 func (e *RuleError) Error() string { return fmt.Sprintf("route %d: %v", e.Index+1, e.Err) }
 func (e *RuleError) Unwrap() error { return e.Err }
 
-// Table has the compiled routes. Safe for concurrent use.
+// Table holds the compiled routes. Safe for concurrent use.
 type Table struct {
 	rules []Rule
-	when  []*expression // nil: always
+	when  []*expression // nil entries always match
 }
 
 // Compile compiles the rules. The error is a *[RuleError] for the first invalid rule, and wraps
@@ -58,13 +58,13 @@ func CompileWhen(text string) error {
 type Verdict struct {
 	Rule
 	Matched bool
-	// Err is why the condition could not be evaluated; the rule does not apply then.
+	// Err is set if the condition could not be evaluated, in which case the rule does not match.
 	Err error
 }
 
-// Route returns the ports of all rules that apply to a message, in the order of the rules, each
-// port once. A rule does not apply if it uses a property that the message does not have. Any
-// other error is returned as a *[RuleError]; the message must not be sent then.
+// Route returns the distinct ports of all rules that match a message, in rule order. A rule that
+// uses a property that the message lacks does not match. Any other error is returned as a
+// *[RuleError], and the message must not be sent.
 func (t *Table) Route(m Message) (to []string, err error) {
 	for i := range t.rules {
 		v := t.ask(i, m)
@@ -100,11 +100,11 @@ func (t *Table) ask(i int, m Message) Verdict {
 	return v
 }
 
-// Key is an expression with a text as result. Safe for concurrent use.
+// Key is an expression that evaluates to a string. Safe for concurrent use.
 type Key struct{ e *expression }
 
-// CompileKey compiles an expression with a text as result, such as context["ftp.directory"]. The
-// error is an *[Error].
+// CompileKey compiles a string expression, such as context["ftp.directory"]. The error is an
+// *[Error].
 func CompileKey(text string) (*Key, error) {
 	e, err := compile(text, cel.StringType)
 	if err != nil {
@@ -113,8 +113,8 @@ func CompileKey(text string) (*Key, error) {
 	return &Key{e}, nil
 }
 
-// Of returns the text for a message. The text is empty if the expression uses a property that the
-// message does not have.
+// Of evaluates the key for a message. The result is empty if the expression uses a property that
+// the message does not have.
 func (k *Key) Of(m Message) (string, error) {
 	v, err := k.e.eval(m)
 	switch {

@@ -9,8 +9,7 @@ import (
 	"github.com/robfig/cron/v3"
 )
 
-// Cron has the times of a cron expression in a time zone. Create it with [ParseCron]. It is
-// immutable.
+// Cron is a cron expression in a time zone. Create one with [ParseCron]. It is immutable.
 type Cron struct {
 	spec *cron.SpecSchedule
 	zone *time.Location
@@ -20,9 +19,9 @@ type Cron struct {
 // anyValue is the parser's mark for a field that matches every value.
 const anyValue = 1 << 63
 
-// ParseCron reads an expression of five fields (minute, hour, day of the month, month,
-// day of the week), as in crontab(5), or one of @hourly, @daily, @weekly, @monthly and
-// @yearly. The time zone is a name of the IANA database; empty: UTC.
+// ParseCron parses a five-field expression (minute, hour, day of month, month, day of week) as
+// in crontab(5), or one of @hourly, @daily, @weekly, @monthly and @yearly. timezone is an IANA
+// time zone name and defaults to UTC.
 func ParseCron(text, timezone string) (*Cron, error) {
 	zone, err := LoadZone(timezone)
 	if err != nil {
@@ -30,9 +29,9 @@ func ParseCron(text, timezone string) (*Cron, error) {
 	}
 	switch {
 	case strings.Contains(text, "TZ="):
-		return nil, errors.New("has a time zone in it: write it as timezone")
+		return nil, errors.New("must not contain a time zone; use the timezone key")
 	case strings.HasPrefix(text, "@every"):
-		return nil, errors.New("is an interval: write it as every")
+		return nil, errors.New("is an interval; use the every key")
 	}
 	parsed, err := cron.ParseStandard(text)
 	if err != nil {
@@ -44,7 +43,7 @@ func ParseCron(text, timezone string) (*Cron, error) {
 	}
 	c := &Cron{spec: spec, zone: zone, text: text}
 	if c.Next(time.Date(2024, 1, 1, 0, 0, 0, 0, time.UTC)).IsZero() {
-		return nil, errors.New("never comes: there is no such day")
+		return nil, errors.New("never fires, because that date does not exist")
 	}
 	return c, nil
 }
@@ -59,13 +58,13 @@ func (c *Cron) Next(t time.Time) time.Time {
 		spec.Location = c.zone
 		return spec.Next(t.In(c.zone))
 	}
-	// The parser's schedule is evaluated in UTC, which has no changes of the clock. The result is
-	// then converted to the time zone.
+	// Evaluate the schedule in UTC, which has no daylight saving time, and convert the result to
+	// the time zone.
 	spec := *c.spec
 	spec.Location = time.UTC
 	y, m, d := t.In(c.zone).Date()
 	wall := time.Date(y, m, d, 0, 0, 0, 0, time.UTC).Add(sinceMidnight(t.In(c.zone)))
-	wall = wall.Add(-25 * time.Hour) // the clock may have been put back or forward meanwhile
+	wall = wall.Add(-25 * time.Hour) // start early, in case a clock change falls in between
 	for {
 		if wall = spec.Next(wall); wall.IsZero() {
 			return wall
@@ -76,14 +75,14 @@ func (c *Cron) Next(t time.Time) time.Time {
 	}
 }
 
-// when returns the first moment with the given local time, or the moment of the change that skips
-// this local time.
+// when returns the first instant with the given local time. If a clock change skips that time,
+// it returns the instant of the change.
 func (c *Cron) when(wall time.Time) time.Time {
 	y, m, d := wall.Date()
 	if at := instants(y, m, d, sinceMidnight(wall), c.zone); len(at) > 0 {
 		return at[0].In(c.zone)
 	}
-	// Until the change, the earlier offset is valid.
+	// The earlier offset applies until the change.
 	_, before := wall.Add(-26 * time.Hour).In(c.zone).Zone()
 	at := wall.Add(-time.Duration(before) * time.Second)
 	start, _ := at.In(c.zone).ZoneBounds()

@@ -2,8 +2,8 @@ package schedule
 
 import "time"
 
-// EverWithin reports whether any time of the cron expression lies in the window. Both must have
-// the same time zone. Changes of the clock are ignored.
+// EverWithin reports whether the cron expression ever fires inside the window. Both must have
+// the same time zone. Daylight saving time is ignored.
 func (c *Cron) EverWithin(w *Window) bool {
 	onWallClock := Window{spans: w.spans, zone: time.UTC}
 	week := time.Date(2024, 1, 7, 0, 0, 0, 0, time.UTC)

@@ -2,7 +2,7 @@ package schedule
 
 import "testing"
 
-func TestWhetherACronEverFallsIntoAWindow(t *testing.T) {
+func TestCronEverWithinWindow(t *testing.T) {
 	for _, c := range []struct {
 		cron, window string
 		want         bool

@@ -26,7 +26,7 @@ func TestWindows(t *testing.T) {
 	for _, c := range []struct {
 		window, now string
 		open        bool
-		change      string // on the clock of Paris
+		change      string // in Paris time
 	}{
 		{"06:00-22:00", "2026-11-23 05:59", false, "2026-11-23 06:00 +0100"},
 		{"06:00-22:00", "2026-11-23 06:00", true, "2026-11-23 22:00 +0100"},
@@ -36,7 +36,7 @@ func TestWindows(t *testing.T) {
 		{"00:00-24:00", "2026-11-23 12:00", true, ""},
 		{"Mon-Fri 06:00-22:00", "2026-11-27 22:00", false, "2026-11-30 06:00 +0100"},
 		{"Mon-Fri 06:00-22:00, Sat 08:00-12:00", "2026-11-27 22:00", false, "2026-11-28 08:00 +0100"},
-		{"Fri-Mon 22:00-04:00", "2026-11-24 03:00", true, "2026-11-24 04:00 +0100"}, // Tuesday morning is Monday's
+		{"Fri-Mon 22:00-04:00", "2026-11-24 03:00", true, "2026-11-24 04:00 +0100"}, // Tuesday morning belongs to Monday's span
 		{"Fri-Mon 22:00-04:00", "2026-11-24 22:30", false, "2026-11-27 22:00 +0100"},
 		{"06:00-12:00,12:00-18:00", "2026-11-23 07:00", true, "2026-11-23 18:00 +0100"},
 		// In spring 02:00 becomes 03:00.
@@ -44,7 +44,7 @@ func TestWindows(t *testing.T) {
 		{"01:00-02:30", "2026-03-29 01:30", true, "2026-03-29 03:00 +0200"},
 		{"02:10-02:50", "2026-03-29 00:00", false, "2026-03-30 02:10 +0200"},
 		{"00:00-24:00", "2026-03-29 00:00", true, ""},
-		// In autumn 03:00 becomes 02:00.
+		// In fall 03:00 becomes 02:00.
 		{"02:30-05:00", "2026-10-25 01:00", false, "2026-10-25 02:30 +0200"},
 		{"02:30-05:00", "2026-10-25 04:00", true, "2026-10-25 05:00 +0100"},
 		{"01:00-02:30", "2026-10-25 01:30", true, "2026-10-25 02:30 +0200"},
@@ -66,8 +66,8 @@ func TestWindows(t *testing.T) {
 
 var zones = []string{"Europe/Paris", "America/New_York", "Australia/Lord_Howe", "Asia/Kolkata", "UTC", "America/Sao_Paulo", "Africa/Casablanca"}
 
-// At says what a look at every minute would say.
-func TestAWindowChangesWhenAMinuteByMinuteLookSaysSo(t *testing.T) {
+// At must agree with a minute-by-minute scan.
+func TestWindowAtMatchesBruteForce(t *testing.T) {
 	clock := rapid.SampledFrom([]string{"00:00", "00:30", "01:30", "02:00", "02:15", "02:30", "03:00", "12:00", "23:59"})
 	days := rapid.SampledFrom([]string{"", "Sun ", "Sat-Mon ", "Wed "})
 	rapid.Check(t, func(t *rapid.T) {
@@ -80,7 +80,7 @@ func TestAWindowChangesWhenAMinuteByMinuteLookSaysSo(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// Around the changes of clocks of 2026, and elsewhere.
+		// Around the clock changes of 2026, and at other times.
 		day := rapid.SampledFrom([]string{"2026-03-08", "2026-03-29", "2026-04-05", "2026-10-04", "2026-10-25", "2026-11-01", "2026-07-01"}).Draw(t, "day")
 		began, _ := time.Parse(time.DateOnly, day)
 		began = began.Add(-36*time.Hour + time.Duration(rapid.IntRange(0, 72*60).Draw(t, "minute"))*time.Minute)
@@ -101,21 +101,21 @@ func TestAWindowChangesWhenAMinuteByMinuteLookSaysSo(t *testing.T) {
 	})
 }
 
-func TestCronAtTheChangeOfClocks(t *testing.T) {
+func TestCronAcrossClockChanges(t *testing.T) {
 	for _, c := range []struct{ cron, zone, now, want string }{
 		{"30 6 * * 1-5", "Europe/Paris", "2026-11-20 06:30", "2026-11-23 06:30 +0100"},
 		{"@daily", "Europe/Paris", "2026-03-28 12:00", "2026-03-29 00:00 +0100"},
-		// Left out: at the moment of the jump, once.
+		// A skipped time fires once, at the moment of the change.
 		{"30 2 * * *", "Europe/Paris", "2026-03-28 12:00", "2026-03-29 03:00 +0200"},
 		{"30 2 * * *", "Europe/Paris", "2026-03-29 03:00", "2026-03-30 02:30 +0200"},
 		{"*/20 2 * * *", "Europe/Paris", "2026-03-29 03:00", "2026-03-30 02:00 +0200"},
-		// Twice: the first time.
+		// A repeated time fires at its first occurrence.
 		{"30 2 * * *", "Europe/Paris", "2026-10-24 12:00", "2026-10-25 02:30 +0200"},
 		{"30 1 * * *", "America/New_York", "2026-10-31 12:00", "2026-11-01 01:30 -0400"},
 		{"15 2 * * *", "Australia/Lord_Howe", "2026-10-03 12:00", "2026-10-04 02:30 +1100"},
 		{"45 1 * * *", "Australia/Lord_Howe", "2026-04-04 12:00", "2026-04-05 01:45 +1100"},
 		{"30 2 * * *", "Asia/Kolkata", "2026-03-28 12:00", "2026-03-29 02:30 +0530"},
-		// Every hour: by the time that passes.
+		// An hourly expression follows elapsed time.
 		{"*/30 * * * *", "Europe/Paris", "2026-03-29 01:30", "2026-03-29 03:00 +0200"},
 	} {
 		s, err := ParseCron(c.cron, c.zone)
@@ -128,8 +128,8 @@ func TestCronAtTheChangeOfClocks(t *testing.T) {
 	}
 }
 
-// Whatever the clocks do, a daily job comes once on each day, and times only grow.
-func TestADailyJobRunsOnceADay(t *testing.T) {
+// Despite clock changes, a daily job fires once per day, at increasing times.
+func TestDailyJobRunsOncePerDay(t *testing.T) {
 	for _, zone := range zones {
 		for _, text := range []string{"0 0 * * *", "15 1 * * *", "45 1 * * *", "30 2 * * *", "59 2 * * *", "0 3 * * *", "59 23 * * *"} {
 			s, err := ParseCron(text, zone)
@@ -149,7 +149,7 @@ func TestADailyJobRunsOnceADay(t *testing.T) {
 	}
 }
 
-func TestEveryHourRunsAsOftenAsHoursPass(t *testing.T) {
+func TestHourlyJobFollowsElapsedTime(t *testing.T) {
 	s, err := ParseCron("0 * * * *", "Europe/Paris")
 	if err != nil {
 		t.Fatal(err)
@@ -167,18 +167,18 @@ func TestEveryHourRunsAsOftenAsHoursPass(t *testing.T) {
 	}
 }
 
-func TestWrongSchedules(t *testing.T) {
+func TestInvalidSchedules(t *testing.T) {
 	for text, want := range map[string]string{
 		"6-22":                "is not a time",
 		"06:00":               "is not a window",
 		"06:00-25:00":         "from 00:00 to 24:00",
-		"24:00-06:00":         "begins at the end",
+		"24:00-06:00":         "starts at 24:00",
 		"06:00-06:00":         "never open",
-		"Mo-Fr 06:00-22:00":   "are not days",
+		"Mo-Fr 06:00-22:00":   "is not a day or range of days",
 		"x Mon 06:00-22:00":   "is not a window",
 		"06:00-22:00,":        "is not a window",
 		"06:60-22:00":         "from 00:00 to 24:00",
-		"06:00-22:00 Mon-Fri": "are not days",
+		"06:00-22:00 Mon-Fri": "is not a day or range of days",
 	} {
 		if _, err := ParseWindow(text, ""); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", text, err, want)
@@ -186,11 +186,11 @@ func TestWrongSchedules(t *testing.T) {
 	}
 	for text, want := range map[string]string{
 		"30 6 * *":              "cron expression",
-		"TZ=UTC 30 6 * * *":     "write it as timezone",
-		"@every 5m":             "write it as every",
-		"0 0 30 2 *":            "never comes",
+		"TZ=UTC 30 6 * * *":     "use the timezone key",
+		"@every 5m":             "use the every key",
+		"0 0 30 2 *":            "never fires",
 		"61 * * * *":            "cron expression",
-		"CRON_TZ=UTC 0 0 * * *": "write it as timezone",
+		"CRON_TZ=UTC 0 0 * * *": "use the timezone key",
 	} {
 		if _, err := ParseCron(text, ""); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", text, err, want)

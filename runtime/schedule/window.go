@@ -9,10 +9,10 @@ import (
 	_ "time/tzdata" // the machine need not have a database of time zones
 )
 
-// ErrLocal is returned for the time zone "Local": nodes may have different ones.
-var ErrLocal = errors.New("is another one on another machine")
+// ErrLocal is returned for the time zone "Local", because it can differ between nodes.
+var ErrLocal = errors.New("can differ between machines")
 
-// LoadZone returns a time zone by its name in the IANA database; empty: UTC.
+// LoadZone returns the time zone with the given IANA name. An empty name means UTC.
 func LoadZone(name string) (*time.Location, error) {
 	if name == "Local" {
 		return nil, ErrLocal
@@ -20,23 +20,24 @@ func LoadZone(name string) (*time.Location, error) {
 	return time.LoadLocation(name)
 }
 
-// Window consists of parts of the week. Create it with [ParseWindow]. It is immutable.
+// Window is a set of weekly time ranges. Create one with [ParseWindow]. It is immutable.
 type Window struct {
 	spans []span
 	zone  *time.Location
 	text  string
 }
 
-// span begins at from on each of its days, and ends at to, on the next day if to is not after
-// from.
+// span is a time range on each of its days. If to is not after from, the range ends on the next
+// day.
 type span struct {
 	days     [7]bool // Sunday first
 	from, to time.Duration
 }
 
-// ParseWindow reads parts of the day, such as 06:00-22:00 or, over midnight, 22:00-04:00. Days
-// may precede a part, such as Mon-Fri or Sat; the default is every day. Parts are separated by
-// commas. 00:00-24:00 is the whole day. The time zone is a name of the IANA database; empty: UTC.
+// ParseWindow parses a comma-separated list of time ranges, such as 06:00-22:00 or, across
+// midnight, 22:00-04:00. A range may be preceded by days, such as Mon-Fri or Sat; the default is
+// every day. 00:00-24:00 is the whole day. timezone is an IANA time zone name and defaults to
+// UTC.
 func ParseWindow(text, timezone string) (*Window, error) {
 	zone, err := LoadZone(timezone)
 	if err != nil {
@@ -76,10 +77,10 @@ func parseSpan(words []string) (s span, err error) {
 		return s, err
 	}
 	if s.from == 24*time.Hour {
-		return s, fmt.Errorf("%q begins at the end of the day: write 00:00", times)
+		return s, fmt.Errorf("%q starts at 24:00; use 00:00 instead", times)
 	}
 	if s.from == s.to {
-		return s, fmt.Errorf("%q is never open: it ends when it begins; write 00:00-24:00 for the whole day", times)
+		return s, fmt.Errorf("%q is never open, because it starts and ends at the same time; use 00:00-24:00 for the whole day", times)
 	}
 	return s, nil
 }
@@ -104,7 +105,7 @@ func parseDays(text string) (days [7]bool, err error) {
 		last = first
 	}
 	if first < 0 || last < 0 {
-		return days, fmt.Errorf("%q are not days, such as Mon-Fri or Sat", text)
+		return days, fmt.Errorf("%q is not a day or range of days, such as Sat or Mon-Fri", text)
 	}
 	for d := first; ; d = (d + 1) % 7 {
 		days[d] = true
@@ -120,8 +121,8 @@ func (w *Window) String() string { return fmt.Sprintf("%s (%s)", w.text, w.zone)
 // Zone returns the window's time zone.
 func (w *Window) Zone() *time.Location { return w.zone }
 
-// horizon exceeds the longest time between two changes of a window: a week, extended by a change
-// of the clock.
+// horizon is the number of days to search for the next change. It exceeds the longest possible
+// gap, which is a week plus a clock change.
 const horizon = 9
 
 // At reports whether the window is open at a time, and returns the next change, or the zero time
@@ -152,8 +153,8 @@ func (w *Window) open(t time.Time) bool {
 	return false
 }
 
-// boundaries returns the times of a day, counted from the day of t, at which the window may open
-// or close: midnight, the limits of its spans, and changes of the clock. They are sorted.
+// boundaries returns the sorted times at which the window may open or close on the given day
+// after t: midnight, the ends of its spans, and clock changes.
 func (w *Window) boundaries(t time.Time, day int) (all []time.Time) {
 	y, m, d := t.In(w.zone).Date()
 	d += day
@@ -164,7 +165,7 @@ func (w *Window) boundaries(t time.Time, day int) (all []time.Time) {
 	for _, c := range clocks {
 		all = append(all, instants(y, m, d, c, w.zone)...)
 	}
-	const half = 13 * time.Hour // of a day on which the clock is put back
+	const half = 13 * time.Hour // covers half of a day that a clock change lengthens
 	noon := time.Date(y, m, d, 12, 0, 0, 0, w.zone)
 	for _, near := range []time.Time{noon.Add(-half), noon.Add(half)} {
 		start, end := near.ZoneBounds()
@@ -178,14 +179,14 @@ func (w *Window) boundaries(t time.Time, day int) (all []time.Time) {
 	return all
 }
 
-// sinceMidnight returns the local time of day. On days with a change of the clock, that differs
-// from the time elapsed since midnight.
+// sinceMidnight returns the local time of day. On days with a clock change, that differs from
+// the time elapsed since midnight.
 func sinceMidnight(t time.Time) time.Duration {
 	hour, minute, second := t.Clock()
 	return time.Duration(hour)*time.Hour + time.Duration(minute)*time.Minute + time.Duration(second)*time.Second + time.Duration(t.Nanosecond())
 }
 
-// instants returns the moments with the given local time in a zone: none, one or two.
+// instants returns the zero, one or two instants that have the given local time in a zone.
 func instants(y int, m time.Month, d int, clock time.Duration, zone *time.Location) (all []time.Time) {
 	wall := time.Date(y, m, d, 0, 0, 0, 0, time.UTC).Add(clock)
 	seen := map[int]bool{}
@@ -204,11 +205,11 @@ func instants(y int, m time.Month, d int, clock time.Duration, zone *time.Locati
 	return all
 }
 
-// ParseClock reads a time of the day, from 00:00 to 24:00.
+// ParseClock parses a time of day from 00:00 to 24:00.
 func ParseClock(text string) (time.Duration, error) { return parseClock(text) }
 
-// ParseDays reads days of the week, such as Mon-Fri or Mon,Wed: Sunday is the first of the
-// result. Empty: all of them.
+// ParseDays parses days of the week, such as Mon-Fri or Mon,Wed. The result is indexed from
+// Sunday. An empty string means every day.
 func ParseDays(text string) (days [7]bool, err error) {
 	if text == "" {
 		return [7]bool{true, true, true, true, true, true, true}, nil

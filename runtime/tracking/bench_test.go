@@ -9,8 +9,8 @@ import (
 	"github.com/google/uuid"
 )
 
-// ways returns the steps of messages in the order in which a busy node notes them: many
-// messages at once, each with a received, routed, sent and settled step.
+// interleavedSteps returns steps in the order in which a busy node notes them: many concurrent
+// messages, each with a received, routed, sent and settled step.
 func ways(messages, locations int) []Step {
 	const abreast = 64
 	steps := make([]Step, 0, 4*messages)

@@ -3,8 +3,8 @@ package tracking
 import "sync"
 
 const (
-	// enough is how many bytes of steps make the writer write at once, maxBuffered the most
-	// that may wait for the writer.
+	// flushThreshold is the number of buffered bytes that triggers an immediate write.
+	// maxBuffered is the size of the buffer.
 	enough      = 256 << 10
 	maxBuffered = 2 << 20
 )
@@ -12,7 +12,7 @@ const (
 // buffer holds the encoded steps that the writer has not written yet.
 type buffer struct {
 	first chan struct{} // signals the first step in an empty buffer
-	full  chan struct{} // signals that enough steps wait
+	full  chan struct{} // signals that the buffer has reached flushThreshold
 
 	mu     sync.Mutex
 	frames []byte
@@ -59,16 +59,16 @@ func (b *buffer) swap(spare []byte) (frames []byte, steps int) {
 	return frames, steps
 }
 
-// shut makes the buffer refuse further steps.
+// shut makes the buffer reject further steps.
 func (b *buffer) shut() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.closed = true
 }
 
-// Note adds a step to the history. It never waits for the disk and never fails: steps that
-// find no room in the buffer, or cannot be written, are counted in [Store.Lost] and logged
-// at most once a minute. The caller may change the step and its context afterwards.
+// Note adds a step to the history. It never blocks on the disk and never fails. Steps that do
+// not fit in the buffer or cannot be written are counted in [Store.Lost] and logged at most once
+// a minute. The caller may modify the step and its context afterward.
 func (s *Store) Note(st Step) {
 	if now := s.cfg.Now(); st.At.IsZero() || st.At.After(now) {
 		st.At = now

@@ -11,7 +11,7 @@ import (
 const (
 	DefaultMaxBytes = 256 << 20
 	DefaultMaxAge   = 7 * 24 * time.Hour
-	// LeastMaxBytes is the smallest useful size of a history.
+	// LeastMaxBytes is the minimum value of [Config.MaxBytes].
 	LeastMaxBytes = 1 << 20
 )
 
@@ -19,12 +19,12 @@ const (
 type Config struct {
 	// Dir is the history's directory, created if necessary. Only one store may use it.
 	Dir string
-	// MaxBytes bounds the disk space of steps and content together; at least
-	// [LeastMaxBytes]. Content takes at most half of it. A deleted file that a query still
-	// reads keeps its space until the query has ended. Default [DefaultMaxBytes].
+	// MaxBytes limits the combined disk usage of steps and content. It must be at least
+	// [LeastMaxBytes]. Content uses at most half of it. A deleted file keeps its space until the
+	// last query that reads it has finished. Default [DefaultMaxBytes].
 	MaxBytes int64
-	// MaxAge bounds the age of steps and content. Queries do not return older ones, which
-	// may stay on disk for up to a sixteenth longer. Default [DefaultMaxAge].
+	// MaxAge is the retention period for steps and content. Queries never return older entries,
+	// although they may stay on disk for up to a sixteenth longer. Default [DefaultMaxAge].
 	MaxAge time.Duration
 	// Log receives the store's warnings. Default: none are logged.
 	Log *slog.Logger
@@ -36,19 +36,19 @@ type Config struct {
 // invalid.
 func (c Config) withDefaults() (Config, error) {
 	if c.Dir == "" {
-		return c, errors.New("the history needs a directory: set Dir")
+		return c, errors.New("history directory is not set")
 	}
 	if c.MaxBytes == 0 {
 		c.MaxBytes = DefaultMaxBytes
 	}
 	if c.MaxBytes < LeastMaxBytes {
-		return c, fmt.Errorf("%d bytes are too few for the history: give it %d or more", c.MaxBytes, LeastMaxBytes)
+		return c, fmt.Errorf("history size of %d bytes is too small; the minimum is %d", c.MaxBytes, LeastMaxBytes)
 	}
 	if c.MaxAge == 0 {
 		c.MaxAge = DefaultMaxAge
 	}
 	if c.MaxAge < 0 {
-		return c, fmt.Errorf("the history cannot be kept for %v: give a time above zero", c.MaxAge)
+		return c, fmt.Errorf("history retention must be positive, not %v", c.MaxAge)
 	}
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)

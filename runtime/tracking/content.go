@@ -20,11 +20,11 @@ import (
 //
 //	contentMagic       8 bytes
 //	the part's bytes
-//	their number       8 bytes
+//	their length       8 bytes
 //	their CRC-32C      4 bytes
 //
-// The file's name contains the hash of the message ID, which may not be valid in a file
-// name, and the part's number. The file's modification time is the copy's age.
+// The file name consists of a hash of the message ID, because the ID itself may not be a valid
+// file name, and the part number. The file's modification time determines the copy's age.
 const (
 	contentMagic  = "FLCOPY01"
 	contentTail   = 8 + 4
@@ -33,31 +33,31 @@ const (
 	contentSuffix = ".part"
 	unfinished    = ".unfinished"
 	contentChunk  = 64 << 10
-	// blockSize is the disk space of the smallest file. Rounding up to it bounds the number
-	// of small copies, and thus the memory for their names.
+	// blockSize is the disk space used by the smallest file. Rounding sizes up to it limits the
+	// number of small copies, and thus the memory used for their names.
 	blockSize = 4 << 10
 )
 
 // Errors about content.
 var (
-	// ErrNoContent: the part has no copy, because none was made or it was deleted.
-	ErrNoContent = errors.New("no copy of the content is kept")
-	// ErrTooLarge: the part does not fit into the space for copies.
-	ErrTooLarge = errors.New("the content is larger than the history may keep")
-	// ErrDamaged: the copy's file is corrupt.
-	ErrDamaged = errors.New("the copy of the content is damaged")
+	// ErrNoContent means that the part was never copied or its copy was deleted.
+	ErrNoContent = errors.New("no stored copy of the content")
+	// ErrTooLarge means that the part does not fit in the space available for copies.
+	ErrTooLarge = errors.New("content is too large for the history")
+	// ErrDamaged means that the copy's file is corrupt.
+	ErrDamaged = errors.New("stored copy of the content is corrupt")
 )
 
 // contents tracks the existing copies. The store's mutex guards it.
 type contents struct {
 	copies map[string]copied // by file name
-	order  []orderEntry      // the oldest first; may contain deleted and replaced copies
+	order  []orderEntry      // oldest first; may include deleted and replaced copies
 	bytes  int64             // on disk, including unfinished copies
 	budget int64
 	nextID uint64
 }
 
-// copied describes a copy: its disk space, its time in nanoseconds, and a unique number.
+// copyInfo holds a copy's disk usage, its time in nanoseconds, and a unique ID.
 type copied struct {
 	bytes, at int64
 	id        uint64
@@ -80,7 +80,7 @@ func (s *Store) contentPath(name string) string {
 	return filepath.Join(s.cfg.Dir, contentDir, name)
 }
 
-// loadContent finds the copies of earlier processes and removes unfinished ones.
+// loadContent indexes the copies left by earlier processes and removes unfinished ones.
 func (s *Store) loadContent() error {
 	s.content = contents{copies: make(map[string]copied), budget: s.cfg.MaxBytes / 2}
 	entries, err := os.ReadDir(s.contentPath(""))
@@ -120,7 +120,7 @@ func (c *contents) put(name string, bytes, at int64) {
 	}
 }
 
-// boundLocked deletes the oldest copies until more bytes fit into the budget.
+// evictLocked deletes the oldest copies until the budget has room for more additional bytes.
 func (c *contents) boundLocked(s *Store, more int64) {
 	c.dropLocked(s, func(copied) bool { return c.bytes+more > c.budget })
 }
@@ -130,7 +130,7 @@ func (c *contents) expireLocked(s *Store, before int64) {
 	c.dropLocked(s, func(what copied) bool { return what.at < before })
 }
 
-// dropLocked deletes copies, beginning with the oldest, while due returns true.
+// dropLocked deletes copies, oldest first, while due returns true.
 func (c *contents) dropLocked(s *Store, due func(copied) bool) {
 	n := 0
 	for ; n < len(c.order); n++ {
@@ -151,25 +151,24 @@ func (c *contents) dropLocked(s *Store, due func(copied) bool) {
 
 func (s *Store) removeContent(name string) {
 	if err := os.Remove(s.contentPath(name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		s.warnings.warn("a file of the history cannot be deleted: delete it by hand", "file", s.contentPath(name), "error", err)
+		s.warnings.warn("cannot delete history file; delete it manually", "file", s.contentPath(name), "error", err)
 	}
 }
 
-// Content stores a copy of one part of a message, read from r until io.EOF. It reads in the
-// calling goroutine in pieces of 64 KiB, so the call takes as long as r does. An existing
-// copy of the part is replaced.
+// Content stores a copy of one part of a message, replacing any existing copy. It reads r to
+// io.EOF in the calling goroutine, in chunks of 64 KiB, so the call takes as long as r does.
 //
-// To make room, the oldest copies are deleted, then the oldest steps. A part that is larger
-// than half of [Config.MaxBytes] returns [ErrTooLarge]. After an error, also one of r or the
-// disk, no partial copy remains. The message may continue after any error, because no
-// delivery depends on the copy.
+// To make room, it deletes the oldest copies and then the oldest steps. It returns [ErrTooLarge]
+// for a part larger than half of [Config.MaxBytes]. No partial copy remains after an error,
+// including a read or disk error. Delivery never depends on the copy, so it can continue after
+// any error.
 func (s *Store) Content(message string, part int, r io.Reader) error {
 	if err := s.begin(); err != nil {
 		return err
 	}
 	defer s.end()
 	if err := s.copyContent(contentName(message, part), r); err != nil {
-		return fmt.Errorf("keep a copy of part %d of message %s: %w", part, message, err)
+		return fmt.Errorf("store a copy of part %d of message %s: %w", part, message, err)
 	}
 	return nil
 }
@@ -200,7 +199,7 @@ func (s *Store) copyContent(name string, r io.Reader) (err error) {
 	return s.publish(&w, temporary, name)
 }
 
-// publish gives the finished file its final name, and counts it among the copies.
+// publish renames the finished file to its final name and adds it to the index.
 func (s *Store) publish(w *copyWriter, temporary, name string) error {
 	if err := w.f.Close(); err != nil {
 		return err
@@ -220,7 +219,7 @@ func (s *Store) publish(w *copyWriter, temporary, name string) error {
 	return nil
 }
 
-// reserveContent reserves the missing space for a file of the given size.
+// reserveContent grows the writer's reservation to fit a file of the given size.
 func (s *Store) reserveContent(w *copyWriter, size int64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -235,7 +234,7 @@ func (s *Store) reserveContent(w *copyWriter, size int64) error {
 	}
 	s.content.boundLocked(s, more)
 	if s.content.bytes+more > s.content.budget {
-		return fmt.Errorf("%w: other copies are being written at the same time and take up the room", ErrTooLarge)
+		return fmt.Errorf("%w: other copies being written are using the available space", ErrTooLarge)
 	}
 	s.boundLocked(more)
 	s.content.bytes += more
@@ -243,10 +242,10 @@ func (s *Store) reserveContent(w *copyWriter, size int64) error {
 	return nil
 }
 
-// OpenContent opens the copy of a part; the caller must close it. Reading returns io.EOF
-// after a complete copy, otherwise [ErrDamaged]. size is the part's size in bytes. The error
-// is [ErrNoContent] if the part has no copy. An open copy stays readable to its end even if
-// it is deleted to make room.
+// OpenContent opens the copy of a part and returns its size in bytes. The caller must close it.
+// Reading ends with io.EOF if the copy is intact, and with [ErrDamaged] otherwise. OpenContent
+// returns [ErrNoContent] if the part has no copy. An open copy stays readable even if it is
+// evicted.
 func (s *Store) OpenContent(message string, part int) (content io.ReadCloser, size int64, err error) {
 	if err := s.begin(); err != nil {
 		return nil, 0, err

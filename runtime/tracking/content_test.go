@@ -73,7 +73,7 @@ func TestContentIsKept(t *testing.T) {
 	}
 }
 
-func TestContentWrittenAgainReplaces(t *testing.T) {
+func TestRewritingContentReplacesIt(t *testing.T) {
 	w := newWorld(t, nil)
 	for i := range 100 {
 		w.keep("m", 0, sample(uint64(i), 10_000))
@@ -125,7 +125,7 @@ func TestManySmallCopiesAreBounded(t *testing.T) {
 	}
 }
 
-func TestContentThatIsTooLarge(t *testing.T) {
+func TestOversizedContentIsRejected(t *testing.T) {
 	w := newWorld(t, small)
 	w.keep("small", 0, sample(1, 1000))
 	endless := io.LimitReader(rand.NewChaCha8([32]byte{}), 1<<40)
@@ -140,7 +140,7 @@ func TestContentThatIsTooLarge(t *testing.T) {
 	}
 }
 
-func TestContentOfAFailingReader(t *testing.T) {
+func TestContentFromFailingReader(t *testing.T) {
 	w := newWorld(t, nil)
 	for _, broken := range []error{errors.New("the source is gone"), io.ErrUnexpectedEOF, fmt.Errorf("the source is gone: %w", io.EOF)} {
 		err := w.Content("m", 0, io.MultiReader(strings.NewReader("half"), iotest.ErrReader(broken)))
@@ -156,7 +156,7 @@ func TestContentOfAFailingReader(t *testing.T) {
 	}
 }
 
-func TestDamagedContentIsNotGivenAsWhole(t *testing.T) {
+func TestCorruptContentIsDetected(t *testing.T) {
 	w := newWorld(t, nil)
 	w.keep("m", 0, sample(1, 1000))
 	path := w.contentPath(contentName("m", 0))
@@ -181,7 +181,7 @@ func TestDamagedContentIsNotGivenAsWhole(t *testing.T) {
 	}
 }
 
-func TestContentAgesAndUnfinishedIsRemoved(t *testing.T) {
+func TestExpiredAndUnfinishedContentIsRemoved(t *testing.T) {
 	w := newWorld(t, nil)
 	w.keep("old", 0, sample(1, 1000))
 	w.clock.pass(4 * 24 * time.Hour)
@@ -207,7 +207,7 @@ func TestContentAgesAndUnfinishedIsRemoved(t *testing.T) {
 	}
 }
 
-func TestRemovedContentIsReadToItsEnd(t *testing.T) {
+func TestEvictedContentStaysReadable(t *testing.T) {
 	w := newWorld(t, small)
 	w.keep("m", 0, sample(1, 300_000))
 	r, _, err := w.OpenContent("m", 0)

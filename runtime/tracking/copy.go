@@ -22,8 +22,8 @@ func (w *copyWriter) copy(r io.Reader) error {
 	if err := w.write([]byte(contentMagic)); err != nil {
 		return err
 	}
-	// io.ReadFull would take an io.ErrUnexpectedEOF of the source for its regular end. The
-	// wrapper hides r's WriteTo, which may write larger pieces.
+	// io.ReadFull would mistake an io.ErrUnexpectedEOF from the source for the normal end. The
+	// wrapper hides r's WriteTo, which may write larger chunks.
 	piece := make([]byte, contentChunk)
 	if _, err := io.CopyBuffer(w, struct{ io.Reader }{r}, piece); err != nil {
 		return err

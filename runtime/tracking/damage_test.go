@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestTornTailIsCut(t *testing.T) {
+func TestTornTailIsTruncated(t *testing.T) {
 	w := newWorld(t, nil)
 	w.travel("m1")
 	w.settle()
@@ -41,13 +41,13 @@ func TestTornTailIsCut(t *testing.T) {
 		}
 		w.close()
 	}
-	if w.log.lines("not written completely") != last-1 {
-		t.Errorf("%d lines in the log about %d torn tails", w.log.lines("not written completely"), last-1)
+	if w.log.lines("truncated an incomplete write") != last-1 {
+		t.Errorf("%d lines in the log about %d torn tails", w.log.lines("truncated an incomplete write"), last-1)
 	}
 	w.open()
 }
 
-func TestTornTablesAreMadeAgain(t *testing.T) {
+func TestTornTablesAreRebuilt(t *testing.T) {
 	w := newWorld(t, small)
 	n := w.fill("m", 200<<10)
 	w.close()
@@ -85,7 +85,7 @@ func spoil(t *testing.T, path string, at int64) {
 	}
 }
 
-func TestDamagedStepIsLeftOut(t *testing.T) {
+func TestCorruptStepIsSkipped(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		closed bool
@@ -106,14 +106,14 @@ func TestDamagedStepIsLeftOut(t *testing.T) {
 			if got := w.query(Query{Limit: MaxLimit}); len(got) != n {
 				t.Errorf("%d messages are left of %d", len(got), n)
 			}
-			if w.Stats().Damaged == 0 || w.log.lines("damaged") != 1 {
-				t.Errorf("%+v, %d lines in the log", w.Stats(), w.log.lines("damaged"))
+			if w.Stats().Damaged == 0 || w.log.lines("corrupt history entr") != 1 {
+				t.Errorf("%+v, %d lines in the log", w.Stats(), w.log.lines("corrupt history entr"))
 			}
 		})
 	}
 }
 
-func TestUnreadableSegmentIsPassedOverAndGoesInTime(t *testing.T) {
+func TestUnreadableSegmentIsSkippedAndExpires(t *testing.T) {
 	w := newWorld(t, small)
 	w.fill("m", 100<<10)
 	w.close()
@@ -121,8 +121,8 @@ func TestUnreadableSegmentIsPassedOverAndGoesInTime(t *testing.T) {
 	spoil(t, first, 0)
 	old := noon.Add(-8 * 24 * time.Hour)
 	w.open()
-	if w.log.lines("passed over") != 1 || len(w.query(Query{})) == 0 {
-		t.Errorf("%d lines in the log, found %s", w.log.lines("passed over"), messages(w.query(Query{})))
+	if w.log.lines("skipping unreadable") != 1 || len(w.query(Query{})) == 0 {
+		t.Errorf("%d lines in the log, found %s", w.log.lines("skipping unreadable"), messages(w.query(Query{})))
 	}
 	w.close()
 	spoil(t, last, 0)
@@ -141,7 +141,7 @@ func TestUnreadableSegmentIsPassedOverAndGoesInTime(t *testing.T) {
 	}
 }
 
-func TestStrangeFilesAreLeftAlone(t *testing.T) {
+func TestUnrelatedFilesAreLeftAlone(t *testing.T) {
 	w := newWorld(t, nil)
 	w.close()
 	for _, name := range []string{"notes.txt", "1.steps", "x.steps"} {
@@ -155,7 +155,7 @@ func TestStrangeFilesAreLeftAlone(t *testing.T) {
 	}
 }
 
-func TestUnwritableDiskLosesStepsAndSaysSo(t *testing.T) {
+func TestUnwritableDiskDropsStepsAndLogs(t *testing.T) {
 	w := newWorld(t, small)
 	w.travel("m1")
 	w.settle()
@@ -169,7 +169,7 @@ func TestUnwritableDiskLosesStepsAndSaysSo(t *testing.T) {
 	if lost == 0 || lost > uint64(4*n) {
 		t.Fatalf("%d of %d steps are lost", lost, 4*n)
 	}
-	if w.log.lines("cannot be written: free space") != 1 || w.log.lines("are missing") != 1 {
+	if w.log.lines("cannot write the history; check the disk") != 1 || w.log.lines("entries were dropped") != 1 {
 		t.Errorf("log:\n%s", w.log.text.String())
 	}
 	if err := os.Remove(blocker); err != nil {

@@ -11,7 +11,7 @@ func (s *Store) Describe(ctx context.Context, messages []string) (records []Reco
 		if r.Name != "" {
 			records = append(records, Description(r.Message, r.Name, r.Size, r.Context))
 		}
-		return false // the steps are not wanted
+		return false // the steps are not needed
 	}}
 	_, _, err = s.search(ctx, q, func(f *finder) error {
 		for _, id := range messages {
@@ -24,7 +24,7 @@ func (s *Store) Describe(ctx context.Context, messages []string) (records []Reco
 	return records, err
 }
 
-// Description returns a record that has only a message's name, size and properties, limited and
+// Description returns a record with only a message's name, size and properties, truncated and
 // redacted as in the history.
 func Description(message, name string, size int64, properties map[string]string) Record {
 	st := Step{Message: message, Name: within(name, maxKey), Size: size}

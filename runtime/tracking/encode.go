@@ -26,11 +26,11 @@ const maxPayload = 16 << 10
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// errDamaged: the data is corrupt.
+// errDamaged means that the data is corrupt.
 var errDamaged = errors.New("damaged")
 
-// appendFrame appends the step as a frame, cut to its limits. The writer adds the checksum
-// with [stamp], so that the caller of Note need not wait for it.
+// appendFrame appends the step as a frame, truncating its fields to their limits. The writer
+// adds the checksum later with [addChecksum], to keep that work off the caller of Note.
 func appendFrame(b []byte, st *Step) []byte {
 	start := len(b)
 	b = append(b, make([]byte, frameHeader)...)
@@ -81,8 +81,7 @@ func appendContext(b []byte, context map[string]string) []byte {
 	return b
 }
 
-// stamp adds the checksum to the frame at the beginning of b, and returns the frame's
-// length.
+// addChecksum fills in the checksum of the frame at the start of b and returns the frame's length.
 func stamp(b []byte) int {
 	n := frameHeader + int(binary.LittleEndian.Uint32(b))
 	binary.LittleEndian.PutUint32(b[4:], crc32.Checksum(b[frameHeader:n], castagnoli))
@@ -107,8 +106,8 @@ func frame(b []byte) (payload []byte, length int, err error) {
 	return payload, length, nil
 }
 
-// head has a step's first fields, which a search needs. The slices share the payload's
-// memory.
+// head holds the leading fields of a step, which are all that a search needs. The slices alias
+// the payload.
 type head struct {
 	at                int64
 	message, location []byte
@@ -193,7 +192,7 @@ func (r *reader[T]) bytes() T {
 
 func (r *reader[T]) fail() { r.bad, r.rest = true, r.rest[:0] }
 
-// hashOf returns an FNV-1a hash of 32 bits. It is part of the file format.
+// hashOf returns a 32-bit hash based on FNV-1a. It is part of the file format.
 func hashOf[T string | []byte](s T) uint32 {
 	h := uint64(14695981039346656037)
 	for i := range len(s) {

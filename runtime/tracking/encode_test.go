@@ -87,7 +87,7 @@ func TestAnyStepFitsItsLimits(t *testing.T) {
 	})
 }
 
-func TestContextIsCutWithAMark(t *testing.T) {
+func TestContextIsTruncatedWithMarker(t *testing.T) {
 	st := full()
 	st.Context = map[string]string{"long": strings.Repeat("x", 10_000)}
 	for i := range 400 {

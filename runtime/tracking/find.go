@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// place is the position of a step.
+// position locates a step within a query's parts.
 type place struct {
 	part   int
 	offset int64
@@ -43,7 +43,7 @@ func newFinder(s *Store, q Query, parts []part) *finder {
 	if !q.Until.IsZero() {
 		f.until = nanoseconds(q.Until)
 	}
-	// Names are stored cut to their limit.
+	// Names are stored truncated.
 	f.q.Message, f.q.Location = within(q.Message, maxName), within(q.Location, maxName)
 	if f.q.Limit <= 0 {
 		f.q.Limit = DefaultLimit
@@ -52,7 +52,7 @@ func newFinder(s *Store, q Query, parts []part) *finder {
 	return f
 }
 
-// nanoseconds returns UnixNano, or the nearest possible value for a time out of its range.
+// nanoseconds returns t.UnixNano, clamped to the range of int64.
 func nanoseconds(t time.Time) int64 {
 	switch {
 	case t.Before(time.Unix(0, math.MinInt64)):
@@ -104,8 +104,8 @@ func (f *finder) search(ctx context.Context, i int) (full bool, err error) {
 	return false, nil
 }
 
-// candidates returns the offsets of the location's steps in ascending order. If there are
-// many, it reads the whole part for the following steps.
+// candidates returns the offsets of the location's steps in ascending order. If there are many,
+// it loads the whole part into memory for the reads that follow.
 func (f *finder) candidates(p *part) (offsets []int64, err error) {
 	if f.q.Location != "" {
 		offsets, err = p.locations.find(hashOf(f.q.Location), nil, &f.block)
@@ -128,8 +128,8 @@ func (f *finder) candidates(p *part) (offsets []int64, err error) {
 	return offsets, nil
 }
 
-// candidate adds the message whose step is at the given place, if that is the message's
-// newest matching step.
+// candidate adds the message of the step at the given position, if that is the message's newest
+// matching step.
 func (f *finder) candidate(at place) (full bool, err error) {
 	payload, err := f.payload(at)
 	if payload == nil || err != nil {
@@ -146,8 +146,8 @@ func (f *finder) candidate(at place) (full bool, err error) {
 	return f.gather(message)
 }
 
-// isNewest reports whether the step at the given place is the message's newest matching
-// step. Most candidates are rejected here, so it only searches the same and newer parts.
+// isNewest reports whether the step at the given position is the message's newest matching step.
+// Most candidates are rejected here, so it searches only the same and newer parts.
 func (f *finder) isNewest(message []byte, at place) (bool, error) {
 	if err := f.locate(message, at.part); err != nil {
 		return false, err
@@ -175,7 +175,7 @@ func (f *finder) gather(message []byte) (full bool, err error) {
 	if err := f.locate(message, 0); err != nil {
 		return false, err
 	}
-	// Of very many steps, keep the newest and the first, which describes the message.
+	// If there are too many steps, keep the newest ones and the first, which describes the message.
 	omitted := max(len(f.places)-maxSteps, 0)
 	if omitted > 0 {
 		f.places = slices.Delete(f.places, maxSteps-1, len(f.places)-1)
@@ -206,9 +206,8 @@ func (f *finder) gather(message []byte) (full bool, err error) {
 	return f.take(newRecord(steps, omitted), bytes), nil
 }
 
-// locate sets f.places to the positions of a message's steps, the newest first, from the
-// newest part back to part number oldest. Steps of other messages with the same hash may be
-// among them.
+// locate sets f.places to the positions of a message's steps, newest first, searching back to
+// part number oldest. The result may include steps of other messages with the same hash.
 func (f *finder) locate(message []byte, oldest int) (err error) {
 	f.places = f.places[:0]
 	hash := hashOf(message)
@@ -242,7 +241,7 @@ func (f *finder) payload(at place) ([]byte, error) {
 	return payload, nil
 }
 
-// read returns the data at the given place, at least one complete frame if there is one.
+// read returns the data at the given position, including a complete frame if there is one.
 func (f *finder) read(at place) ([]byte, error) {
 	p := &f.parts[at.part]
 	if at.offset >= p.end {
@@ -285,8 +284,8 @@ func (f *finder) take(r Record, bytes int) (full bool) {
 	return false
 }
 
-// damage counts and logs a damaged step.
+// noteDamaged counts and logs a corrupt step.
 func (s *Store) damage(path string, offset int64) {
 	s.damaged.Add(1)
-	s.warnings.warn("a step of the history is damaged and is left out: see whether the disk is sound", "file", path, "offset", offset)
+	s.warnings.warn("skipping corrupt history entry; check the disk", "file", path, "offset", offset)
 }

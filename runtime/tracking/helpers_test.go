@@ -122,7 +122,7 @@ func (w *world) note(message, kind string, set ...func(*Step)) {
 func at(port string) func(*Step)  { return func(st *Step) { st.Port = port } }
 func in(place string) func(*Step) { return func(st *Step) { st.Location = place } }
 
-// travel notes all steps of a message.
+// noteAll notes all steps of a message.
 func (w *world) travel(message string, set ...func(*Step)) {
 	w.note(message, Received, append(set, func(st *Step) {
 		st.Name, st.Size, st.Context = message+".xml", 4711, map[string]string{"ftp.name": message + ".xml"}

@@ -9,17 +9,16 @@ import (
 
 // Limits of a query's result.
 const (
-	// DefaultLimit and MaxLimit bound the number of records.
+	// DefaultLimit and MaxLimit are the default and maximum number of records.
 	DefaultLimit = 100
 	MaxLimit     = 10_000
-	// maxSteps bounds the steps of a record.
+	// maxSteps is the maximum number of steps in a record.
 	maxSteps = 1000
-	// maxAnswer bounds the encoded size of the result's steps, in bytes.
+	// maxAnswer is the maximum encoded size of the result's steps, in bytes.
 	maxAnswer = 16 << 20
-	// wholeFrom is the number of a location's steps from which on a segment is read as a
-	// whole.
+	// fullReadThreshold is the number of matching steps at which a segment is read in full.
 	wholeFrom = 512
-	// firstRead is how many bytes of a step are read first. Most steps are smaller.
+	// firstRead is the size of the initial read of a step. Most steps are smaller.
 	firstRead = 512
 )
 
@@ -32,22 +31,22 @@ type Query struct {
 	// Since and Until select messages with a step in that period, including Since and
 	// excluding Until. Zero means no bound.
 	Since, Until time.Time
-	// Limit bounds the number of records; 0 means [DefaultLimit], and the maximum is
+	// Limit is the maximum number of records. It defaults to [DefaultLimit] and is capped at
 	// [MaxLimit].
 	Limit int
-	// Match selects records further; nil selects all. It is called in the query's goroutine,
-	// for one record after the other, and must neither keep nor change the records. A record
-	// only has the steps and properties noted on this node.
+	// Match, if not nil, is an additional filter. It is called sequentially from the query's
+	// goroutine and must not retain or modify the records. A record contains only the steps and
+	// properties recorded on this node.
 	Match func(*Record) bool
 }
 
-// Query returns the selected messages, the latest first, each with all its steps on this
-// node, also those outside the period. It includes all steps noted before the call.
+// Query returns the selected messages, newest first. Each record has all of the message's steps
+// on this node, including those outside the period. All steps noted before the call are visible.
 //
-// truncated reports that more messages match, beyond the limit or the result's maximum size
-// of 16 MiB. If ctx ends, Query returns the messages found until then together with ctx's
-// error. Damaged steps are left out, counted and logged. At most four queries run at the
-// same time; further ones wait.
+// truncated reports that more messages match than fit within the limit or the maximum result
+// size of 16 MiB. If ctx is done, Query returns the messages found so far along with ctx's
+// error. Corrupt steps are skipped, counted and logged. At most four queries run concurrently;
+// others wait.
 func (s *Store) Query(ctx context.Context, q Query) (records []Record, truncated bool, err error) {
 	return s.search(ctx, q, func(f *finder) error {
 		if q.Message != "" {
@@ -91,17 +90,17 @@ func (s *Store) flush(ctx context.Context) error {
 	case <-s.ended:
 		return ErrClosed
 	case <-ctx.Done():
-		return fmt.Errorf("waiting for the disk of %s: %w", s.cfg.Dir, ctx.Err())
+		return fmt.Errorf("waiting for disk writes to %s: %w", s.cfg.Dir, ctx.Err())
 	}
 	select {
 	case <-done:
 		return nil
 	case <-ctx.Done():
-		return fmt.Errorf("waiting for the disk of %s: %w", s.cfg.Dir, ctx.Err())
+		return fmt.Errorf("waiting for disk writes to %s: %w", s.cfg.Dir, ctx.Err())
 	}
 }
 
-// part is a query's view of a segment, without steps that are written later.
+// part is a query's snapshot of a segment. It excludes steps that are written later.
 type part struct {
 	*segment            // only its immutable fields are used
 	end                 int64
@@ -109,11 +108,11 @@ type part struct {
 	sorted              bool
 	filter              bloom
 	oldest, newest      int64
-	all                 []byte // its frames, while the part is read as a whole
+	all                 []byte // all frames, while the part is loaded in full
 }
 
-// view returns the segments that have steps, the oldest first. Their files exist until
-// release is called.
+// view returns the non-empty segments, oldest first. Their files are not deleted until release
+// is called.
 func (s *Store) view() []part {
 	s.mu.Lock()
 	var parts []part
@@ -131,7 +130,7 @@ func (s *Store) view() []part {
 		parts = append(parts, p)
 	}
 	s.mu.Unlock()
-	// Sorting takes some milliseconds, so it happens without the lock.
+	// Sorting takes a few milliseconds, so do it outside the lock.
 	for i := range parts {
 		if p := &parts[i]; !p.sorted {
 			p.messages, p.locations = memoryTable(p.messages.all), memoryTable(p.locations.all)

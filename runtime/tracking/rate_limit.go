@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// rateLimiter logs each message at most once in logEvery, so that a full disk does not also
+// rateLimiter logs each message at most once per logInterval, so that a full disk does not also
 // flood the log.
 type rateLimiter struct {
 	log *slog.Logger

@@ -28,19 +28,20 @@ type Record struct {
 	Size int64 `json:"size"`
 	// State is one of the constants above; empty if unknown.
 	State string `json:"state"`
-	// Ports maps each send port to the kind of its last step, among the kinds that this package names.
+	// Ports maps each send port to the kind of its last step. Kinds that this package does not
+	// define are ignored.
 	Ports map[string]string `json:"ports,omitempty"`
-	// Steps has at least one step, in the order of their times.
+	// Steps has at least one step and is sorted by time.
 	Steps []Step `json:"steps"`
-	// Omitted is the number of steps that are missing in Steps: a message with very many
-	// steps only has the first and the newest ones.
+	// Omitted is the number of steps left out of Steps. A message with too many steps keeps only
+	// the first and the newest ones.
 	Omitted int `json:"omitted,omitempty"`
 	// First and Last are the times of the first and the last step.
 	First time.Time `json:"first"`
 	Last  time.Time `json:"last"`
 }
 
-// newRecord creates a record of steps in the order in which they were noted.
+// newRecord builds a record from steps, given in the order in which they were noted.
 func newRecord(steps []Step, omitted int) Record {
 	r := Record{Steps: steps, Omitted: omitted}
 	slices.SortStableFunc(r.Steps, func(a, b Step) int { return a.At.Compare(b.At) })
@@ -56,7 +57,7 @@ func newRecord(steps []Step, omitted int) Record {
 	return r
 }
 
-// sum derives the other fields from the steps. Fields that no step has stay unchanged.
+// sum derives the other fields from the steps. Fields that no step provides are left unchanged.
 func (r *Record) sum() {
 	r.State, r.Ports = "", nil
 	for i := range r.Steps {
@@ -74,8 +75,8 @@ func (r *Record) sum() {
 	r.First, r.Last = r.Steps[0].At, r.Steps[len(r.Steps)-1].At
 }
 
-// after returns the state after a step. A final step counts wherever it stands in the order,
-// because the clocks of several nodes differ.
+// after returns the state after a step. A terminal step wins regardless of its position, because
+// node clocks differ.
 func (r *Record) after(st *Step) string {
 	if r.State == StateDiscarded || r.State == StateSettled && st.Kind != Discarded {
 		return r.State
@@ -110,12 +111,12 @@ func (r *Record) deliveredEverywhere() bool {
 	return true
 }
 
-// ranks orders steps of different nodes with the same time.
+// ranks breaks ties between steps from different nodes that have the same time.
 var ranks = map[string]int{TakenAgain: 0, Received: 1, Asked: 2, Routed: 2, Failed: 3, Sent: 4, Suspended: 5, Resumed: 6, Discarded: 7, Settled: 8}
 
-// Merge combines the answers of several nodes to one record for each message, with all its
-// steps, the latest message first. Equal steps count once. Merge does not change the
-// answers, but the records share their contexts.
+// Merge combines the results from several nodes into one record per message, newest message
+// first. Duplicate steps are removed. Merge does not modify its arguments, but the returned
+// records share their contexts.
 //
 // The steps are ordered by the nodes' clocks. A node that was queried with a limit or a
 // period may have left out steps of a message that another node returned. To get all steps,
@@ -152,7 +153,7 @@ func (r *Record) join(o *Record) {
 	})
 	r.Steps = slices.CompactFunc(r.Steps, sameStep)
 	r.Omitted = max(r.Omitted, o.Omitted)
-	r.Location, r.Key, r.Size = "", "", 0 // the first step may be another one now
+	r.Location, r.Key, r.Size = "", "", 0 // the first step may have changed
 	r.sum()
 }
 
@@ -167,8 +168,8 @@ func sameStep(a, b Step) bool {
 	return a.At.Equal(b.At) && a.Kind == b.Kind && a.Node == b.Node && a.Port == b.Port && a.Attempt == b.Attempt && a.Text == b.Text
 }
 
-// newestFirst sorts by the time of the last step, then by descending ID: of the runtime's
-// IDs, the greater one is the later.
+// newestFirst sorts by the time of the last step, and then by descending ID, because the
+// runtime's IDs increase over time.
 func newestFirst(records []Record) {
 	slices.SortFunc(records, func(a, b Record) int {
 		return cmp.Or(b.Last.Compare(a.Last), cmp.Compare(b.Message, a.Message))

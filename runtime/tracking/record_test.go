@@ -75,7 +75,7 @@ func TestMergeAfterATakeover(t *testing.T) {
 	}
 }
 
-func TestMergeOrdersEqualTimesByTheWay(t *testing.T) {
+func TestMergeBreaksTiesByStepKind(t *testing.T) {
 	one := []Record{newRecord([]Step{step(5, "a", Settled, ""), step(5, "a", Routed, "p")}, 0)}
 	two := []Record{newRecord([]Step{step(5, "b", Sent, "p"), step(5, "b", Received, "")}, 7)}
 	got := Merge(one, two)

@@ -17,7 +17,7 @@ import (
 //	segmentMagic           8 bytes
 //	frames                 see encode.go
 //	and, once the segment is closed:
-//	tableMark              4 bytes, with which no frame begins
+//	tableMark              4 bytes, never the start of a frame
 //	table of messages      n entries of 8 bytes
 //	table of locations     n entries of 8 bytes
 //	end of the frames      8 bytes, an offset
@@ -35,8 +35,8 @@ const (
 	largestSegment = 64 << 20
 )
 
-// errForeign: the file is no segment, or has the format of another version.
-var errForeign = errors.New("not a segment that this version knows")
+// errUnknownFormat means that the file is not a segment or was written in another version's format.
+var errForeign = errors.New("unrecognized segment format")
 
 // segment is one file of steps. The store's mutex guards its mutable fields.
 type segment struct {
@@ -46,11 +46,10 @@ type segment struct {
 	size int64    // end of the frames
 	span
 
-	// born is the creation time of a growing segment, or its oldest step if the former is
-	// unknown after a restart.
+	// born is when the active segment was created or, after a restart, the time of its oldest step.
 	born int64
-	// messages and locations are a growing segment's entries in the order of the steps. They
-	// are only appended to.
+	// messages and locations are the active segment's index entries, in step order. They are
+	// append-only.
 	messages, locations []uint64
 	// Fields of a closed segment.
 	closed        bool
@@ -73,7 +72,7 @@ func (g *segment) disk() int64 {
 
 func tablesSize(n int) int64 { return tablesFixed + 2*entrySize*int64(n) }
 
-// span counts steps, and has the times of the oldest and newest in nanoseconds since 1970.
+// span holds a count of steps and their oldest and newest times, in Unix nanoseconds.
 type span struct {
 	n              int
 	oldest, newest int64
@@ -104,9 +103,9 @@ func createSegment(id uint64, path string, now time.Time) (*segment, error) {
 	return &segment{id: id, path: path, file: f, size: int64(len(segmentMagic)), born: now.UnixNano()}, nil
 }
 
-// openSegment opens an existing file. For a segment that was not closed, it searches the
-// complete steps; damaged counts the unreadable ones between them. The caller truncates the
-// file after the last complete step.
+// openSegment opens an existing file. If the segment was never closed, it scans for complete
+// steps, and damaged is the number of unreadable steps between them. The caller must truncate
+// the file after the last complete step.
 func openSegment(id uint64, path string) (g *segment, damaged int, err error) {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
@@ -135,8 +134,7 @@ func openSegment(id uint64, path string) (g *segment, damaged int, err error) {
 	return g, damaged, nil
 }
 
-// scan reads all frames and leaves g as a growing segment that ends after the last complete
-// frame.
+// scan reads all frames and leaves g as an active segment that ends after the last complete frame.
 func (g *segment) scan() (damaged int, err error) {
 	start := int64(len(segmentMagic))
 	r := bufio.NewReaderSize(io.NewSectionReader(g.file, start, largestSegment), 4*maxPayload)

@@ -10,12 +10,14 @@ import (
 	"github.com/fairlead-io/fairlead/internal/mask"
 )
 
-// Kinds of steps, in the order in which a message takes them.
+// Step kinds, in their usual order.
 const (
 	Received = "received" // the item was read from its source
-	// TakenAgain: the item was taken up again after an earlier attempt or owner; Text says why.
+	// TakenAgain means that the item was picked up again after an earlier attempt or owner. Text
+	// has the reason.
 	TakenAgain = "taken-again"
-	// Asked: Port was asked whether it has the message; Text has the answer, and what follows.
+	// Asked means that Port was probed for the message. Text has the result and the resulting
+	// action.
 	Asked     = "asked"
 	Routed    = "routed"    // the message goes to Port; one step for each port
 	Sent      = "sent"      // Port has acknowledged the message
@@ -23,10 +25,10 @@ const (
 	Suspended = "suspended" // the message waits for an operator's decision; Text has the reason
 	Resumed   = "resumed"   // an operator has resumed the message
 	Discarded = "discarded" // an operator has discarded the message
-	Settled   = "settled"   // the source has confirmed the last step of the item
+	Settled   = "settled"   // the source has confirmed the item's settlement
 )
 
-// Step is one event in the history of a message. Longer values are cut to their limits and
+// Step is one event in a message's history. Values that exceed their limits are truncated and
 // end in "… (cut)".
 type Step struct {
 	// At is the time of the event. The zero time and future times are replaced by the
@@ -39,13 +41,13 @@ type Step struct {
 	Location string `json:"location"`
 	// Key is the item's key at its source; at most 1 KiB.
 	Key string `json:"key,omitempty"`
-	// Kind is one of the constants above. Other kinds are stored, but change no state.
+	// Kind is one of the constants above. Other kinds are stored but do not affect the state.
 	Kind string `json:"kind"`
 	// Node is the node on which the event happened; at most 256 bytes.
 	Node string `json:"node,omitempty"`
-	// Port is the send port that the step concerns. Empty: the whole message.
+	// Port is the send port that the step applies to, or empty if it applies to the whole message.
 	Port string `json:"port,omitempty"`
-	// Attempt counts the attempts at Port from 1; 0 if the step is no attempt.
+	// Attempt is the attempt number at Port, starting at 1. It is 0 if the step is not an attempt.
 	Attempt int `json:"attempt,omitempty"`
 	// Size is the content's size in bytes; 0 if unknown.
 	Size int64 `json:"size,omitempty"`
@@ -54,10 +56,10 @@ type Step struct {
 	Text string `json:"text,omitempty"`
 	// Name is a readable name of the message, such as its file name; at most 1 KiB.
 	Name string `json:"name,omitempty"`
-	// Context has the message's properties, and is only stored with received steps. A value
-	// may have 2 KiB, all properties together 8 KiB. Properties that do not fit are left out
-	// in the order of their keys, and the property "(cut)" has their number. If a property's
-	// name suggests a secret, its value is replaced by "(not kept)".
+	// Context holds the message's properties and is stored only with received steps. Each value
+	// is limited to 2 KiB, and the total to 8 KiB. Properties are added in key order, and the
+	// property "(cut)" counts those that did not fit. If a property's name suggests a secret,
+	// its value is replaced by "(not kept)".
 	Context map[string]string `json:"context,omitempty"`
 }
 
@@ -75,7 +77,7 @@ const (
 	cutKey            = "(cut)"
 	notKept           = "(not kept)"
 	typicalProperties = 24 // enough for the properties of most messages
-	cutSpare          = 64 // bytes reserved for the property with the number of omitted ones
+	cutSpare          = 64 // bytes reserved for the "(cut)" property
 	lengths           = 4  // bytes for the lengths of a property's key and value
 )
 
@@ -92,7 +94,7 @@ func cut(s string, limit int) (kept, mark string) {
 	return s[:n], cutMark
 }
 
-// within returns s cut to the limit, as it is stored.
+// truncate returns s as it is stored, truncated to the limit.
 func within(s string, limit int) string {
 	kept, mark := cut(s, limit)
 	return kept + mark
@@ -122,7 +124,8 @@ func containsFold(s, word string) bool {
 	return false
 }
 
-// bounded calls add for each property that fits, in the order of the names.
+// eachStoredProperty calls add for each property that fits, in key order, with its value
+// truncated and redacted.
 func bounded(context map[string]string, add func(key, value, mark string)) {
 	var few [typicalProperties]string
 	keys := few[:0]

@@ -33,12 +33,12 @@ type Store struct {
 
 	buf     buffer
 	flushes chan chan struct{} // asks the writer to write all noted steps
-	ending  chan struct{}      // closed by Close: the writer writes the remaining steps and ends
+	ending  chan struct{}      // closed by Close to make the writer flush and exit
 	ended   chan struct{}      // closed by the writer
 	queries chan struct{}      // has an element for each running query
 
 	mu       sync.Mutex
-	segments []*segment // by ID; the last one grows, unless it is closed
+	segments []*segment // sorted by ID; the last one is active unless it is closed
 	nextID   uint64
 	writing  int64 // bytes that the writer is about to write
 	content  contents
@@ -51,11 +51,11 @@ type Store struct {
 	warnings rateLimiter
 }
 
-// maxQueries bounds the concurrent queries, and thus their memory.
+// maxQueries limits the number of concurrent queries, and thus their memory usage.
 const maxQueries = 4
 
-// Open opens the history in cfg.Dir and starts its writer, which [Store.Close] ends. It
-// truncates incomplete data of an earlier process, and skips and logs unreadable data. It
+// Open opens the history in cfg.Dir and starts its writer, which runs until [Store.Close]. It
+// truncates incomplete data left by an earlier process, and skips and logs unreadable data. It
 // fails if cfg is invalid or the directory cannot be used.
 func Open(cfg Config) (*Store, error) {
 	cfg, err := cfg.withDefaults()
@@ -117,19 +117,19 @@ func (s *Store) load(id uint64, last bool) *segment {
 	path := s.segmentPath(id)
 	g, damaged, err := openSegment(id, path)
 	if err != nil {
-		s.cfg.Log.Warn("a part of the history cannot be read and is passed over; its file goes when its time has come, or may be deleted now",
+		s.cfg.Log.Warn("skipping unreadable history file; it will be deleted when it expires, or you can delete it now",
 			"file", path, "error", err)
 		return foreignSegment(id, path)
 	}
 	if damaged > 0 {
 		s.damaged.Add(uint64(damaged))
-		s.cfg.Log.Warn("some steps of the history are damaged and are passed over", "file", path, "steps", damaged, "whole", g.n)
+		s.cfg.Log.Warn("skipping corrupt history entries", "file", path, "steps", damaged, "whole", g.n)
 	}
 	if g.closed {
 		return g
 	}
 	if cutOff := g.trim(); cutOff > 0 {
-		s.cfg.Log.Info("the end of the history was not written completely and is cut off", "file", path, "bytes", cutOff)
+		s.cfg.Log.Info("truncated an incomplete write at the end of the history", "file", path, "bytes", cutOff)
 	}
 	if !last {
 		s.finish(g)
@@ -141,7 +141,7 @@ func (s *Store) load(id uint64, last bool) *segment {
 func (s *Store) finish(g *segment) {
 	messages, locations, filter, err := g.writeTables()
 	if err != nil {
-		s.cfg.Log.Warn("a part of the history could not be closed and takes more memory until the next start: free space on its disk", "file", g.path, "error", err)
+		s.cfg.Log.Warn("cannot write the index of a history file, so it stays in memory until the next restart; free up disk space", "file", g.path, "error", err)
 		messages, locations = memoryTable(g.messages), memoryTable(g.locations)
 	}
 	g.close(messages, locations, filter)
@@ -159,7 +159,7 @@ func (g *segment) trim() int64 {
 	return info.Size() - g.size
 }
 
-// Stats has the numbers of a history.
+// Stats holds statistics about a history.
 type Stats struct {
 	// Bytes is the disk space of the steps, ContentBytes that of the content.
 	Bytes, ContentBytes int64
@@ -176,7 +176,7 @@ type Stats struct {
 	Damaged uint64
 }
 
-// Stats returns the current numbers, without the steps that the writer has not written yet.
+// Stats returns the current statistics. They exclude steps that are still buffered.
 func (s *Store) Stats() Stats {
 	st := Stats{Lost: s.lost.Load(), Damaged: s.damaged.Load()}
 	s.mu.Lock()
@@ -199,9 +199,9 @@ func (s *Store) Stats() Stats {
 // Lost returns how many steps since Open could not be stored.
 func (s *Store) Lost() uint64 { return s.lost.Load() }
 
-// Close writes the noted steps, waits for running calls, and closes the files. If ctx ends
-// first, Close returns its error, and another call continues. Steps noted after Close are
-// counted as lost; other methods return [ErrClosed].
+// Close flushes the buffered steps, waits for running calls, and closes the files. If ctx is
+// done first, Close returns its error and may be called again. Steps noted after Close are
+// counted as lost, and other methods return [ErrClosed].
 func (s *Store) Close(ctx context.Context) error {
 	s.mu.Lock()
 	if !s.closed {
@@ -215,7 +215,7 @@ func (s *Store) Close(ctx context.Context) error {
 		select {
 		case <-done:
 		case <-ctx.Done():
-			return fmt.Errorf("close the history: the disk of %s does not answer, or a query or copy does not end: %w", s.cfg.Dir, ctx.Err())
+			return fmt.Errorf("close the history: disk writes to %s, a query, or a copy are still in progress: %w", s.cfg.Dir, ctx.Err())
 		}
 	}
 	return s.closeFiles()
@@ -234,7 +234,7 @@ func (s *Store) closeFiles() error {
 	return errors.Join(errs...)
 }
 
-// begin registers a call that uses files. Without an error, end must follow.
+// begin registers a call that uses files. If it succeeds, the caller must call end.
 func (s *Store) begin() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -252,7 +252,7 @@ func (s *Store) end() {
 	s.endCallsLocked()
 }
 
-// endCallsLocked lets Close continue when no call uses the files any more.
+// endCallsLocked unblocks Close once no call is using the files.
 func (s *Store) endCallsLocked() {
 	if s.closed && s.calls == 0 {
 		close(s.idle)

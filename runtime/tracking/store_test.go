@@ -25,7 +25,7 @@ func TestQuerySeesEveryNoteBeforeIt(t *testing.T) {
 	}
 }
 
-func TestRecordTellsWhatWasNoted(t *testing.T) {
+func TestRecordReflectsNotedSteps(t *testing.T) {
 	w := newWorld(t, nil)
 	w.travel("m1")
 	r := w.query(Query{Message: "m1"})[0]
@@ -181,7 +181,7 @@ func TestAgeIsBounded(t *testing.T) {
 	}
 }
 
-func TestOldStepsMakeNoFilesOfTheirOwn(t *testing.T) {
+func TestOldStepsDoNotStartNewSegments(t *testing.T) {
 	w := newWorld(t, nil)
 	for i := range 20 {
 		w.note(fmt.Sprint("m", i), Received, func(st *Step) { st.At = noon.Add(-6 * 24 * time.Hour) })
@@ -192,7 +192,7 @@ func TestOldStepsMakeNoFilesOfTheirOwn(t *testing.T) {
 	}
 }
 
-func TestRestartsMakeNoFilesOfTheirOwn(t *testing.T) {
+func TestRestartsDoNotStartNewSegments(t *testing.T) {
 	w := newWorld(t, nil)
 	for i := range 20 {
 		w.travel(fmt.Sprint("m", i))
@@ -203,7 +203,7 @@ func TestRestartsMakeNoFilesOfTheirOwn(t *testing.T) {
 	}
 }
 
-func TestTimeOfAStepIsNeverToCome(t *testing.T) {
+func TestFutureStepTimeIsClamped(t *testing.T) {
 	w := newWorld(t, nil)
 	w.Note(Step{Message: "zero", Kind: Received})
 	w.Note(Step{Message: "future", Kind: Received, At: noon.Add(time.Hour)})
@@ -215,7 +215,7 @@ func TestTimeOfAStepIsNeverToCome(t *testing.T) {
 	}
 }
 
-func TestFullBufferLosesAndCounts(t *testing.T) {
+func TestFullBufferDropsAndCountsSteps(t *testing.T) {
 	b := newBuffer()
 	st := Step{Message: "m", Kind: Failed, Text: strings.Repeat("x", maxText)}
 	n := 0
@@ -249,7 +249,7 @@ func TestStepsAreWrittenWithoutAQuery(t *testing.T) {
 	})
 }
 
-func TestOldSegmentsGoWhileNothingIsNoted(t *testing.T) {
+func TestSegmentsExpireWhileIdle(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		s, err := Open(Config{Dir: dir, MaxAge: time.Hour})
@@ -271,7 +271,7 @@ func TestOldSegmentsGoWhileNothingIsNoted(t *testing.T) {
 	})
 }
 
-func TestCloseFlushesAndEnds(t *testing.T) {
+func TestCloseFlushesAndStops(t *testing.T) {
 	w := newWorld(t, nil)
 	w.travel("m1")
 	w.close()
@@ -292,7 +292,7 @@ func TestCloseFlushesAndEnds(t *testing.T) {
 	}
 }
 
-func TestCloseWaitsNoLongerThanItsContext(t *testing.T) {
+func TestCloseHonorsContext(t *testing.T) {
 	w := newWorld(t, nil)
 	started, release, copied := make(chan struct{}), make(chan struct{}), make(chan error)
 	go func() { copied <- w.Content("m", 0, &stuck{started: started, release: release}) }()
@@ -324,7 +324,7 @@ func (s *stuck) Read(b []byte) (int, error) {
 	return len(b), nil
 }
 
-func TestQueryEndsWithItsContext(t *testing.T) {
+func TestQueryHonorsContext(t *testing.T) {
 	w := newWorld(t, nil)
 	for range 3 {
 		w.travel("m1")
@@ -337,7 +337,7 @@ func TestQueryEndsWithItsContext(t *testing.T) {
 	}
 }
 
-func TestOnlySoManyQueriesAtOnce(t *testing.T) {
+func TestConcurrentQueriesAreLimited(t *testing.T) {
 	w := newWorld(t, nil)
 	w.travel("m1")
 	entered, release := make(chan struct{}), make(chan struct{})
@@ -381,7 +381,7 @@ func TestSegmentStaysWhileItIsRead(t *testing.T) {
 	}
 }
 
-func TestNoteQueryAndCloseAtTheSameTime(t *testing.T) {
+func TestConcurrentNoteQueryAndClose(t *testing.T) {
 	w := newWorld(t, small)
 	var wg sync.WaitGroup
 	for i := range 4 {
@@ -427,7 +427,7 @@ func TestNoteQueryAndCloseAtTheSameTime(t *testing.T) {
 	wg.Wait()
 }
 
-func TestRecordOfVeryManyStepsIsBounded(t *testing.T) {
+func TestStepsPerRecordAreLimited(t *testing.T) {
 	w := newWorld(t, nil)
 	w.note("m", Received, func(st *Step) { st.Name = "first.xml" })
 	for range 2 * maxSteps {
@@ -442,7 +442,7 @@ func TestRecordOfVeryManyStepsIsBounded(t *testing.T) {
 	}
 }
 
-func TestAnswerIsBoundedInBytes(t *testing.T) {
+func TestResultSizeIsLimited(t *testing.T) {
 	w := newWorld(t, nil)
 	long := strings.Repeat("x", maxText)
 	n := maxAnswer/maxText + 100

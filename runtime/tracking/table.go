@@ -8,12 +8,12 @@ import (
 	"slices"
 )
 
-// table maps the hashes of messages, or of locations, to the offsets of their steps in a
-// segment. It is a sorted list of entries with the hash in the high and the offset in the
-// low 32 bits. The table of a closed segment stays on disk, and only every stride-th entry
-// in memory, so that a search takes one read.
+// table maps message or location hashes to the offsets of their steps in a segment. It is a
+// sorted list of entries, each with the hash in the high 32 bits and the offset in the low 32
+// bits. A closed segment's table stays on disk, with every stride-th entry in memory, so that a
+// lookup takes one read.
 type table struct {
-	all    []uint64 // entries of a segment that still grows
+	all    []uint64 // entries of the active segment
 	file   io.ReaderAt
 	off    int64
 	n      int
@@ -123,7 +123,7 @@ func (t *table) offsets() []int64 {
 type bloom []uint64
 
 const (
-	bloomBits  = 10 // for each hash
+	bloomBits  = 10 // bits per hash
 	bloomTries = 7
 )
 

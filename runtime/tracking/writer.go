@@ -6,10 +6,9 @@ import (
 )
 
 const (
-	// flushEvery is how long a step may wait in memory.
+	// flushInterval is the longest that a step stays buffered in memory.
 	flushEvery = 200 * time.Millisecond
-	// cleanEvery is the interval at which expired segments and content are deleted if no
-	// steps are noted.
+	// cleanInterval is how often expired segments and content are deleted while the store is idle.
 	cleanEvery = time.Minute
 )
 
@@ -64,14 +63,14 @@ func (w *writer) flush() {
 	}
 	w.clean()
 	lost := w.lost.Load()
-	if lost != w.loggedLost && w.warnings.warn("steps are missing in the history: its disk is too slow for them or cannot be written, or they had no message ID",
+	if lost != w.loggedLost && w.warnings.warn("history entries were dropped: the disk is too slow or unwritable, or they had no message ID",
 		"dir", w.cfg.Dir, "steps_since_start", lost) {
 		w.loggedLost = lost
 	}
 }
 
 func (s *Store) unwritable(err error) {
-	s.warnings.warn("the history cannot be written: free space on its disk, or see what is wrong with it; messages are not held up",
+	s.warnings.warn("cannot write the history; check the disk and its free space (message delivery is not affected)",
 		"dir", s.cfg.Dir, "error", err)
 }
 
@@ -113,8 +112,8 @@ func (w *writer) writeSome(frames []byte) (n, steps int, err error) {
 	return n, times.n, nil
 }
 
-// growing returns the segment for the first of the frames: the current one, or a new one if
-// that is full, too old or missing.
+// activeSegment returns the segment to which the first frame should be written. It starts a new
+// one if the current one is full, too old or missing.
 func (w *writer) growing(frames []byte) (*segment, error) {
 	g := w.last()
 	if g != nil && !w.tooOld(g) && g.size+int64(stamp(frames)) <= w.segmentBytes {
@@ -140,7 +139,7 @@ func (w *writer) growing(frames []byte) (*segment, error) {
 	return g, nil
 }
 
-// last returns the growing segment, or nil.
+// last returns the active segment, or nil.
 func (s *Store) last() *segment {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -161,9 +160,9 @@ func (s *Store) closeGrowing(g *segment) error {
 	return nil
 }
 
-// tooOld reports whether the segment must be closed because of its age, so that it can be
-// deleted in time. The age counts from the segment's creation: steps may be noted long after
-// their time, and such steps must not each start a new segment.
+// tooOld reports whether the segment must be closed because of its age, so that it can expire on
+// time. Age is measured from the segment's creation, because steps can be noted long after they
+// happened and must not each start a new segment.
 func (s *Store) tooOld(g *segment) bool {
 	return g.n > 0 && s.cfg.Now().UnixNano()-g.born > int64(s.cfg.MaxAge/ageShare)
 }
@@ -195,7 +194,7 @@ func (s *Store) makeRoom(bytes int64) {
 	s.boundLocked(0)
 }
 
-// boundLocked deletes the oldest segments until more bytes fit.
+// evictLocked deletes the oldest segments until there is room for more additional bytes.
 func (s *Store) boundLocked(more int64) {
 	for len(s.segments) > 0 && s.segments[0].closed && s.stepBytesLocked()+s.writing+s.content.bytes+more > s.cfg.MaxBytes {
 		s.dropOldestLocked()
@@ -224,6 +223,6 @@ func (s *Store) dropOldestLocked() {
 
 func (s *Store) removeLocked(g *segment) {
 	if err := g.remove(); err != nil {
-		s.warnings.warn("a file of the history cannot be deleted: delete it by hand", "file", g.path, "error", err)
+		s.warnings.warn("cannot delete history file; delete it manually", "file", g.path, "error", err)
 	}
 }
