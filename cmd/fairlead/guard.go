@@ -28,7 +28,7 @@ func (c *cli) guard(cmd *cobra.Command, f runFlags) error {
 		return err
 	}
 	log = log.With("component", "guardian")
-	messenger := &guardian.Messenger{}
+	messenger := &guardian.Notifier{}
 	secured, err := peerTLS(cfg.TLS)
 	if err != nil {
 		return &usageError{err} // restarting would not help
@@ -61,7 +61,7 @@ func peerTLS(t config.TLSSection) (*tls.Config, error) {
 const refreshEvery = time.Minute
 
 // keepTLS keeps the messenger's certificate current until stop.
-func keepTLS(ctx context.Context, m *guardian.Messenger, t config.TLSSection, log *slog.Logger) (stop func()) {
+func keepTLS(ctx context.Context, m *guardian.Notifier, t config.TLSSection, log *slog.Logger) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var task sync.WaitGroup
 	task.Go(func() {
@@ -80,7 +80,7 @@ func keepTLS(ctx context.Context, m *guardian.Messenger, t config.TLSSection, lo
 }
 
 // refreshTLS loads the certificate that a newly started runtime would use.
-func refreshTLS(m *guardian.Messenger, t config.TLSSection, log *slog.Logger) {
+func refreshTLS(m *guardian.Notifier, t config.TLSSection, log *slog.Logger) {
 	secured, err := peerTLS(t)
 	if err != nil {
 		log.Warn("cannot reload the certificate; keeping the previous one", "error", err)

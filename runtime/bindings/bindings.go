@@ -47,7 +47,7 @@ type endpoint struct {
 	host    string
 	adapter string // BizTalk adapter name
 	address string
-	given   *properties
+	props   *properties
 	window  window
 	notes   []string // written as comments on the endpoint
 }
@@ -192,7 +192,7 @@ func (x *Export) readTransport(file string, t *element, title, of string) (*port
 		p.adapter = t.child("SendHandler").child("TransportType").attribute("Name")
 	}
 	var err error
-	if p.given, err = x.reader.properties(t.child("TransportTypeData")); err != nil {
+	if p.props, err = x.reader.properties(t.child("TransportTypeData")); err != nil {
 		return nil, fmt.Errorf("%s:%d: %s: %w", file, t.child("TransportTypeData").line, of, err)
 	}
 	if p.window, err = windowOf(t.value("ServiceWindowEnabled"), t.value("FromTime"), t.value("ToTime")); err != nil {
@@ -211,7 +211,7 @@ func wholeNumber(text string, otherwise int) int {
 }
 
 // trackBodies is the mask of the receive port tracking flags that enable message body tracking.
-const bodies = 1 | 2
+const trackBodies = 1 | 2
 
 func (x *Export) readReceivePort(file string, p *element) error {
 	title := p.attribute("Name")
@@ -220,13 +220,13 @@ func (x *Export) readReceivePort(file string, p *element) error {
 		return nil
 	}
 	for _, l := range p.child("ReceiveLocations").all("ReceiveLocation") {
-		found := &location{receivePort: title, enabled: isTrue(l.value("Enable")), track: wholeNumber(p.value("Tracking"), 0)&bodies != 0,
+		found := &location{receivePort: title, enabled: isTrue(l.value("Enable")), track: wholeNumber(p.value("Tracking"), 0)&trackBodies != 0,
 			endpoint: endpoint{file: file, at: l, title: l.attribute("Name"), address: l.value("Address"),
 				adapter: l.child("ReceiveLocationTransportType").attribute("Name"), host: l.child("ReceiveHandler").attribute("Name")}}
 		found.of = "receive location " + shortened(found.title)
 		data := l.child("ReceiveLocationTransportTypeData")
 		var err error
-		if found.given, err = x.reader.properties(data); err != nil {
+		if found.props, err = x.reader.properties(data); err != nil {
 			return fmt.Errorf("%s:%d: %s: %w", file, data.line, found.of, err)
 		}
 		if found.window, err = windowOf(l.value("ReceiveLocationServiceWindowEnabled"), l.value("ReceiveLocationFromTime"), l.value("ReceiveLocationToTime")); err != nil {
@@ -251,13 +251,13 @@ func (x *Export) readReceivePort(file string, p *element) error {
 }
 
 var (
-	notOfName = regexp.MustCompile(`[^a-z0-9]+`)
-	newWord   = regexp.MustCompile(`([a-z0-9])([A-Z])`)
+	nonNameChars  = regexp.MustCompile(`[^a-z0-9]+`)
+	camelBoundary = regexp.MustCompile(`([a-z0-9])([A-Z])`)
 )
 
 // slug converts text to a valid Fairlead name of at most the given length.
 func slug(text string, most int) string {
-	text = strings.Trim(notOfName.ReplaceAllString(strings.ToLower(newWord.ReplaceAllString(text, "$1-$2")), "-"), "-")
+	text = strings.Trim(nonNameChars.ReplaceAllString(strings.ToLower(camelBoundary.ReplaceAllString(text, "$1-$2")), "-"), "-")
 	return strings.TrimRight(text[:min(len(text), most)], "-")
 }
 

@@ -116,9 +116,9 @@ func (c *converter) hostSections() *section {
 		}
 	}
 	for _, p := range c.x.ports {
-		if c.written(p) {
+		if c.included(p) {
 			sending[p.host] = true
-			if p.secondary != nil && c.served(p.secondary) {
+			if p.secondary != nil && c.supported(p.secondary) {
 				sending[p.secondary.host] = true
 			}
 		}
@@ -236,7 +236,7 @@ func (e *entry) login(user, server string) {
 }
 
 // addWindow writes the service window to s.
-func (e *entry) hours(s *section) {
+func (e *entry) addWindow(s *section) {
 	if !e.window.on {
 		return
 	}
@@ -269,13 +269,13 @@ func (c *converter) locations() (all []*entry) {
 		}
 		schedule := &section{}
 		adapter, every := make(e, schedule)
-		for _, left := range l.given.rest() {
+		for _, left := range l.props.unhandled() {
 			e.note("%s has no equivalent", left)
 		}
-		if every > 0 || slices.Contains(l.given.names, "pollingInterval") { // an interval of 0 means continuous polling
+		if every > 0 || slices.Contains(l.props.names, "pollingInterval") { // an interval of 0 means continuous polling
 			schedule.fields = append([]field{{"every", duration(max(every, time.Second)), ""}}, schedule.fields...)
 		}
-		e.hours(schedule)
+		e.addWindow(schedule)
 		s := e.section
 		s.add("host", c.hosts[l.host], "")
 		s.add("adapter", adapter, "")
@@ -298,16 +298,16 @@ func (c *converter) locations() (all []*entry) {
 }
 
 // included reports whether a port is part of the deployment.
-func (c *converter) written(p *port) bool { return c.served(p) }
+func (c *converter) included(p *port) bool { return c.supported(p) }
 
-func (c *converter) served(p *port) bool {
+func (c *converter) supported(p *port) bool {
 	_, ok := c.senders()[strings.ToUpper(p.adapter)]
 	return ok
 }
 
 func (c *converter) ports() (all []*entry) {
 	for _, p := range c.x.ports {
-		if !c.served(p) {
+		if !c.supported(p) {
 			c.entry(&p.endpoint, p.name).note("skipped: there is no adapter for %s", shortened(p.adapter))
 			continue
 		}
@@ -334,7 +334,7 @@ func (c *converter) port(p *port, name string, source sourceName) (all []*entry)
 	e := c.entry(&p.endpoint, name)
 	s := e.section
 	adapter := c.senders()[strings.ToUpper(p.adapter)](e, source)
-	for _, left := range p.given.rest() {
+	for _, left := range p.props.unhandled() {
 		e.note("%s has no equivalent", left)
 	}
 	s.add("host", c.hosts[p.host], "")
@@ -346,11 +346,11 @@ func (c *converter) port(p *port, name string, source sourceName) (all []*entry)
 		retry.add("interval", duration(time.Duration(min(p.interval, 1<<20))*time.Minute), "")
 	}
 	s.add("retry", retry, "")
-	e.hours(s)
+	e.addWindow(s)
 	all = append(all, e)
 	switch second := p.secondary; {
 	case second == nil:
-	case !c.served(second):
+	case !c.supported(second):
 		c.entry(&second.endpoint, second.name).note("skipped: there is no adapter for %s", shortened(second.adapter))
 	case p.ordered:
 		e.note("backup %s was skipped: the port is ordered, and messages sent to a backup could overtake others", shortened(second.address))
@@ -378,7 +378,7 @@ func (c *converter) order(locations, ports []*entry) {
 	ordered := map[string]bool{}
 	for _, p := range c.x.ports {
 		if p.ordered && byName[p.name] != nil {
-			if conflict := c.backupBeside(p.name, byName); conflict != "" {
+			if conflict := c.conflictingBackup(p.name, byName); conflict != "" {
 				byName[p.name].note("ordered delivery was dropped: the same messages also go to %s, whose backup would break the order; remove either the ordering or that backup", conflict)
 				continue
 			}
@@ -412,7 +412,7 @@ func (c *converter) reaches(location, port string) bool {
 
 // conflictingBackup returns a port that has a backup and shares a source location with the given
 // ordered port, or "".
-func (c *converter) backupBeside(port string, ports map[string]*entry) string {
+func (c *converter) conflictingBackup(port string, ports map[string]*entry) string {
 	for _, l := range c.x.locations {
 		if !c.reaches(l.name, port) {
 			continue

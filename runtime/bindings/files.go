@@ -41,7 +41,7 @@ func (e *entry) folder(source sourceName) (last, adapter string) {
 	share, rest, _ := strings.Cut(rest, "/")
 	e.set("address", server)
 	e.set("share", share)
-	user, password := e.given.text("Username"), e.given.text("Password")
+	user, password := e.props.text("Username"), e.props.text("Password")
 	_ = password // never copied; it must be set as a secret
 	domain, name, inDomain := strings.Cut(user, `\`)
 	switch {
@@ -91,7 +91,7 @@ func (e *entry) mask(mask string, ignoreCase bool) {
 }
 
 func receiveFiles(e *entry, _ *section) (string, time.Duration) {
-	p := e.given
+	p := e.props
 	last, adapter := e.folder(noFile)
 	if mask := p.text("FileMask"); mask != "" {
 		last = mask
@@ -103,15 +103,15 @@ func receiveFiles(e *entry, _ *section) (string, time.Duration) {
 	p.ignore("Username", "Password", "BatchSize", "BatchSizeInBytes", "RemoveReceivedFileRetryCount", "RemoveReceivedFileDelay",
 		"RemoveReceivedFileMaxInterval", "FileNetFailRetryCount", "FileNetFailRetryInt", "uri")
 	// BizTalk used change notifications, so its polling interval was only a fallback.
-	const told = 5 * time.Second
-	if ms := p.number("PollingInterval"); ms > 0 && ms < int(told/time.Millisecond) {
+	const defaultInterval = 5 * time.Second
+	if ms := p.number("PollingInterval"); ms > 0 && ms < int(defaultInterval/time.Millisecond) {
 		return adapter, time.Duration(ms) * time.Millisecond
 	}
-	return adapter, told
+	return adapter, defaultInterval
 }
 
 func sendFiles(e *entry, source sourceName) string {
-	p := e.given
+	p := e.props
 	last, adapter := e.folder(source)
 	if name := p.text("FileName"); name != "" {
 		last = name
@@ -185,9 +185,9 @@ func (e *entry) commands(key, text string) {
 	}
 }
 
-// retention writes the settings for files that are kept after download.
-func (e *entry) kept(keep bool) {
-	p := e.given
+// retention writes the settings for files that are retention after download.
+func (e *entry) retention(keep bool) {
+	p := e.props
 	again, compare := p.interval("redownloadInterval", "pollingUnitOfMeasure"), p.flag("enableTimeComparison")
 	if !keep {
 		return
@@ -202,7 +202,7 @@ func (e *entry) kept(keep bool) {
 }
 
 func ftpCommon(e *entry) {
-	p := e.given
+	p := e.props
 	port, usual := p.text("serverPort"), "21"
 	tls := ""
 	if p.flag("useSsl") {
@@ -257,7 +257,7 @@ func (e *entry) remoteFolder(name string, source sourceName) {
 }
 
 func receiveFTP(e *entry, schedule *section) (string, time.Duration) {
-	p := e.given
+	p := e.props
 	ftpCommon(e)
 	e.remoteFolder(p.text("targetFolder"), noFile)
 	e.mask(p.text("fileMask"), false)
@@ -272,7 +272,7 @@ func receiveFTP(e *entry, schedule *section) (string, time.Duration) {
 	}
 	e.commands("commands_before", p.text("beforeGet"))
 	e.commands("commands_after", p.text("afterGet"))
-	e.kept(p.off("deleteAfterDownload"))
+	e.retention(p.off("deleteAfterDownload"))
 	if n := p.number("maximumNumberOfFiles"); n > 0 {
 		schedule.add("max_items", n, "")
 	}
@@ -283,7 +283,7 @@ func receiveFTP(e *entry, schedule *section) (string, time.Duration) {
 }
 
 func sendFTP(e *entry, source sourceName) string {
-	p := e.given
+	p := e.props
 	ftpCommon(e)
 	e.remoteFolder(p.text("targetFolder"), source)
 	e.connections(p.number("connectionLimit"))
@@ -300,7 +300,7 @@ func (e *entry) connections(most int) {
 }
 
 func sftpCommon(e *entry) {
-	p := e.given
+	p := e.props
 	host := e.server(p.text("ServerAddress"), p.text("Port"), "22")
 	user := p.text("UserName")
 	if user == "" {
@@ -363,19 +363,19 @@ func (e *entry) hostKey(host, given string, any bool) {
 }
 
 func receiveSFTP(e *entry, _ *section) (string, time.Duration) {
-	p := e.given
+	p := e.props
 	sftpCommon(e)
 	e.remoteFolder(p.text("FolderPath"), noFile)
 	e.mask(p.text("FileMask"), false)
 	p.values["pollingunitofmeasure"] = p.text("PollingIntervalUnit")
 	p.ignore("pollingUnitOfMeasure")
-	e.kept(p.flag("RetainAfterDownload"))
+	e.retention(p.flag("RetainAfterDownload"))
 	e.connections(p.number("ConnectionLimit"))
 	return "sftp", p.interval("PollingInterval", "PollingIntervalUnit")
 }
 
 func sendSFTP(e *entry, source sourceName) string {
-	p := e.given
+	p := e.props
 	sftpCommon(e)
 	e.remoteFolder(p.text("FolderPath"), source)
 	e.connections(p.number("ConnectionLimit"))

@@ -17,14 +17,14 @@ type route struct {
 // routes converts all subscriptions to routes, and adds a note for each that cannot be converted.
 func (c *converter) routes() {
 	for _, p := range c.x.ports {
-		if c.written(p) {
+		if c.included(p) {
 			c.subscription(p.file, p.filter, p.of, []string{p.name})
 		}
 	}
 	for _, g := range c.x.groups {
 		var to []string
 		for _, p := range c.x.ports {
-			if slices.Contains(g.ports, p.title) && c.written(p) {
+			if slices.Contains(g.ports, p.title) && c.included(p) {
 				to = append(to, p.name)
 			}
 		}
@@ -102,7 +102,7 @@ func statements(group *element) string {
 func (c *converter) conditions(group *element) (locations, conditions []string, missing string) {
 	for _, s := range group.all("Statement") {
 		property, op, value := s.attribute("Property"), operator(s), s.attribute("Value")
-		if chosen, ok := c.chosen(property, op, value); ok {
+		if chosen, ok := c.matchingLocations(property, op, value); ok {
 			if locations == nil {
 				locations = chosen
 			} else {
@@ -121,7 +121,7 @@ func (c *converter) conditions(group *element) (locations, conditions []string, 
 
 // matchingLocations returns the locations that a statement selects. ok is false if the statement
 // is not about locations.
-func (c *converter) chosen(property, op, value string) (names []string, ok bool) {
+func (c *converter) matchingLocations(property, op, value string) (names []string, ok bool) {
 	if op != "==" && op != "!=" && op != "exists" {
 		return nil, false
 	}
@@ -146,7 +146,7 @@ func (c *converter) chosen(property, op, value string) (names []string, ok bool)
 }
 
 // contextProperties maps BizTalk context properties to their Fairlead equivalents.
-var contextOf = map[string][]string{
+var contextProperties = map[string][]string{
 	"FILE.ReceivedFileName": {"file.name", "smb.name"},
 	"FTP.ReceivedFileName":  {"ftp.name"},
 	"SFTP.ReceivedFileName": {"sftp.name"},
@@ -162,7 +162,7 @@ func condition(property, op, value string) string {
 		value = value[strings.LastIndexAny(value, `/\`)+1:]
 	}
 	parts := []string{}
-	for _, name := range contextOf[property] {
+	for _, name := range contextProperties[property] {
 		name = strconv.Quote(name)
 		switch op {
 		case "==", "!=":

@@ -7,7 +7,7 @@ import (
 )
 
 func receivePOP3(e *entry, _ *section) (string, time.Duration) {
-	p := e.given
+	p := e.props
 	usual := "110"
 	if p.flag("sslRequired") {
 		usual = "995"
@@ -44,7 +44,7 @@ func receivePOP3(e *entry, _ *section) (string, time.Duration) {
 }
 
 func sendSMTP(e *entry, source sourceName) string {
-	p := e.given
+	p := e.props
 	host := p.text("SMTPHost")
 	if host == "" {
 		e.secret("address", "smtp-server", "SMTP server from the BizTalk send handler, such as mail.example:25 (or write it directly in this file)")

@@ -6,12 +6,12 @@ import (
 )
 
 // defaultBroker is the address of a broker on the same machine as the node.
-const usualBroker = "nats://127.0.0.1:4222"
+const defaultBroker = "nats://127.0.0.1:4222"
 
 // queueOf writes the broker settings and returns the queue's name, which is the last element of
 // FORMATNAME:DIRECT=OS:host\PRIVATE$\NAME.
 func (e *entry) queueOf() string {
-	address := e.given.text("queue")
+	address := e.props.text("queue")
 	if address == "" {
 		address = e.address
 	}
@@ -21,7 +21,7 @@ func (e *entry) queueOf() string {
 	}
 	broker := e.c.options.Broker
 	if broker == "" {
-		broker = usualBroker
+		broker = defaultBroker
 	}
 	e.note("MSMQ is not supported, so %s was replaced by a queue on broker %s (see --broker); the programs that use the queue must switch to it", shortened(address), broker)
 	e.settings.add("broker", broker, "")
@@ -33,10 +33,10 @@ func receiveMSMQ(e *entry, _ *section) (string, time.Duration) {
 	name := e.queueOf()
 	e.settings.add("subject", name, "")
 	e.settings.add("consumer", "fairlead", "")
-	if e.given.flag("serialProcessing") {
+	if e.props.flag("serialProcessing") {
 		e.note("used ordered processing; set ordered: true, provided that its ports have no backup")
 	}
-	e.given.ignore("batchSize", "transactional", "onFailure", "uri", "userName", "password")
+	e.props.ignore("batchSize", "transactional", "onFailure", "uri", "userName", "password")
 	return "queue", 0
 }
 
@@ -44,6 +44,6 @@ func sendMSMQ(e *entry, _ sourceName) string {
 	name := e.queueOf()
 	e.settings.add("subject", name, "")
 	e.settings.add("create", true, "")
-	e.given.ignore("transactional", "uri", "userName", "password", "maximumMessageSize", "timeOut", "timeOutUnits", "priority", "recoverable", "segmentationSupport", "sendBatchSize", "sendQueueName", "acknowledgeType", "bodyType", "useAuthentication", "useDeadLetterQueue", "useJournalQueue", "encryptionAlgorithm")
+	e.props.ignore("transactional", "uri", "userName", "password", "maximumMessageSize", "timeOut", "timeOutUnits", "priority", "recoverable", "segmentationSupport", "sendBatchSize", "sendQueueName", "acknowledgeType", "bodyType", "useAuthentication", "useDeadLetterQueue", "useJournalQueue", "encryptionAlgorithm")
 	return "queue"
 }

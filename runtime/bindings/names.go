@@ -31,9 +31,9 @@ func (l *location) adapterOf() string {
 // fileNames returns the placeholders that replace a port's %SourceFileName%. A port that gets
 // files from several adapters is split into one port per adapter.
 func (c *converter) fileNames(p *port) (found []sourceName) {
-	texts := []string{p.address, p.given.values["targetfilename"], p.given.values["filename"], p.given.values["subject"]}
+	texts := []string{p.address, p.props.values["targetfilename"], p.props.values["filename"], p.props.values["subject"]}
 	if p.secondary != nil {
-		texts = append(texts, p.secondary.address, p.secondary.given.values["targetfilename"])
+		texts = append(texts, p.secondary.address, p.secondary.props.values["targetfilename"])
 	}
 	if !strings.Contains(strings.ToLower(strings.Join(texts, " ")), "%sourcefilename%") {
 		return []sourceName{noFile}

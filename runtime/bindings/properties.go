@@ -83,7 +83,7 @@ func (p *properties) ignore(names ...string) {
 }
 
 // unhandled returns the settings that were not converted, except those whose value is empty or off.
-func (p *properties) rest() (found []string) {
+func (p *properties) unhandled() (found []string) {
 	for _, name := range p.names {
 		key := strings.ToLower(name)
 		value := p.values[key]

@@ -20,7 +20,7 @@ import (
 
 // Ledger is the replica that holds the deployment.
 type Ledger interface {
-	View(look func(*pb.State))
+	View(fn func(*pb.State))
 }
 
 // Cache holds a replica's newest deployment. Safe for concurrent use.
@@ -67,12 +67,12 @@ func Expectations(d *config.Deployment) map[string][]Expectation {
 
 // View wraps the ledger's View for callbacks that use this cache. It decodes a new deployment
 // before running the callback, because the ledger cannot renew leases while a callback runs.
-func (c *Cache) View(look func(*pb.State)) {
+func (c *Cache) View(fn func(*pb.State)) {
 	for {
 		var next *pb.Deployment
 		c.ledger.View(func(s *pb.State) {
 			if next = c.missing(s); next == nil {
-				look(s)
+				fn(s)
 			}
 		})
 		if next == nil {

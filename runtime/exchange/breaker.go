@@ -14,13 +14,13 @@ import (
 const (
 	// While a port is unreachable, the delay between trial sends doubles up to maxOutageDelay.
 	// Trials do not count against a message's retries.
-	firstOutage   = 500 * time.Millisecond
-	longestOutage = 30 * time.Second
+	minOutageDelay = 500 * time.Millisecond
+	maxOutageDelay = 30 * time.Second
 	// While the server cannot be reached at all, the delay is capped at the outage's duration
 	// divided by this number, so a broker that returns after 30 seconds is noticed within a
 	// second or two. A partner's server that does respond gets the full backoff, because it may
 	// count failed logins.
-	outagePart = 20
+	outageDelayDivisor = 20
 	// maxFailures is the number of consecutive failed sends, across all messages, after which
 	// the port counts as down. Further sends would only use up the messages' retries.
 	maxFailures = 5
@@ -56,7 +56,7 @@ func newBreaker(shut func(time.Time) (string, time.Time)) *breaker {
 
 // maxBreakerWait is the longest a message waits before rechecking a port that is paused or has a
 // trial in flight.
-const longestWait = time.Minute
+const maxBreakerWait = time.Minute
 
 var (
 	// errOutage means that the port has been down for longer than backup_after.
@@ -68,7 +68,7 @@ var (
 // wait blocks until a message may be sent. If it returns nil, the caller must report the result
 // of the send. It returns errHalted when stop is closed.
 func (b *breaker) wait(ctx context.Context, stop <-chan struct{}) error {
-	if b.passesNow(time.Now()) {
+	if b.allowsNow(time.Now()) {
 		return nil
 	}
 	b.mu.Lock()
@@ -153,9 +153,9 @@ func (b *breaker) try(now time.Time) (wait time.Duration, changed <-chan struct{
 		if why, until := b.shut(now); why != "" {
 			b.mu.Lock()
 			defer b.mu.Unlock()
-			wait = longestWait
+			wait = maxBreakerWait
 			if !until.IsZero() {
-				wait = min(max(until.Sub(now), time.Millisecond), longestWait)
+				wait = min(max(until.Sub(now), time.Millisecond), maxBreakerWait)
 			}
 			return wait, b.changed, false
 		}
@@ -166,7 +166,7 @@ func (b *breaker) try(now time.Time) (wait time.Duration, changed <-chan struct{
 	case !b.down:
 		return 0, nil, true
 	case b.trial:
-		return longestWait, b.changed, false // the trial's result wakes the waiting messages
+		return maxBreakerWait, b.changed, false // the trial's result wakes the waiting messages
 	case now.Before(b.retryAt):
 		return b.retryAt.Sub(now), b.changed, false
 	}
@@ -179,7 +179,7 @@ func (b *breaker) report(err error, now time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	kind := kindOf(err)
-	away := errors.Is(err, ErrInterrupted) || kind == adapterpb.Error_DISCONNECTED
+	unreachable := errors.Is(err, ErrInterrupted) || kind == adapterpb.Error_DISCONNECTED
 	switch {
 	case err != nil && b.down && !b.trial:
 		// The send began before the port was known to be down. Sends that fail together count as
@@ -190,13 +190,13 @@ func (b *breaker) report(err error, now time.Time) {
 	case err == nil || kind == adapterpb.Error_PERMANENT || kind == adapterpb.Error_GONE || kind == adapterpb.Error_BUSY:
 		// The port responded, even if it rejected the message.
 		b.down, b.failures, b.outages = false, 0, 0
-	case away || b.failures+1 >= maxFailures:
+	case unreachable || b.failures+1 >= maxFailures:
 		if !b.down {
 			b.downSince, b.trialAt = now, now
 		}
 		wait := outageDelay(b.outages)
 		if errors.Is(err, ErrInterrupted) || errors.As(err, new(*unreachedError)) {
-			wait = min(wait, max(firstOutage, now.Sub(b.downSince)/outagePart, now.Sub(b.trialAt)))
+			wait = min(wait, max(minOutageDelay, now.Sub(b.downSince)/outageDelayDivisor, now.Sub(b.trialAt)))
 		}
 		b.down, b.retryAt = true, now.Add(wait/2+rand.N(wait/2+1))
 		b.outages++
@@ -208,7 +208,7 @@ func (b *breaker) report(err error, now time.Time) {
 }
 
 // allowsNow reports whether a message would be sent immediately, and not as a trial.
-func (b *breaker) passesNow(now time.Time) bool {
+func (b *breaker) allowsNow(now time.Time) bool {
 	if b.shut != nil {
 		if why, _ := b.shut(now); why != "" {
 			return false
@@ -240,5 +240,5 @@ func (b *breaker) state() (down bool, since, again time.Time, waiting int) {
 }
 
 func outageDelay(n int) time.Duration {
-	return pause.Doubling(firstOutage, longestOutage, n)
+	return pause.Doubling(minOutageDelay, maxOutageDelay, n)
 }

@@ -15,8 +15,8 @@ func TestConcurrentFailuresCountAsOneOutage(t *testing.T) {
 	for range 7 {
 		g.report(ErrInterrupted, now)
 	}
-	if _, _, again, _ := g.state(); again.Sub(now) > firstOutage {
-		t.Errorf("the port is tried again after %v, want %v at most", again.Sub(now), firstOutage)
+	if _, _, again, _ := g.state(); again.Sub(now) > minOutageDelay {
+		t.Errorf("the port is tried again after %v, want %v at most", again.Sub(now), minOutageDelay)
 	}
 	// Each failed trial counts as another outage.
 	for n := 1; n < 4; n++ {
@@ -26,8 +26,8 @@ func TestConcurrentFailuresCountAsOneOutage(t *testing.T) {
 		}
 		g.report(ErrInterrupted, again)
 		_, _, next, _ := g.state()
-		if wait := next.Sub(again); wait < firstOutage/2 || wait > firstOutage {
-			t.Errorf("after %d failed trials %v, want up to %v", n, wait, firstOutage)
+		if wait := next.Sub(again); wait < minOutageDelay/2 || wait > minOutageDelay {
+			t.Errorf("after %d failed trials %v, want up to %v", n, wait, minOutageDelay)
 		}
 	}
 }
@@ -51,14 +51,14 @@ func tryFor(t *testing.T, outage time.Duration, err error) (trials int, last tim
 // login is retried less often.
 func TestBackoffDependsOnWhetherServerWasReached(t *testing.T) {
 	refused := &AdapterError{adapterpb.Error_DISCONNECTED, "login refused"}
-	if trials, last := tryFor(t, 2*time.Minute, refused); trials > 15 || last < longestOutage/2 {
+	if trials, last := tryFor(t, 2*time.Minute, refused); trials > 15 || last < maxOutageDelay/2 {
 		t.Errorf("%d logins in two minutes, the last after %v", trials, last)
 	}
 	for _, away := range []error{ErrInterrupted, Unreachable("no connection"), errorOf(ToWire(Unreachable("on another node")))} {
 		if _, last := tryFor(t, 30*time.Second, away); last > 2*time.Second {
 			t.Errorf("%v: after half a minute the port waits for %v", away, last)
 		}
-		if trials, last := tryFor(t, time.Hour, away); trials > 500 || last < longestOutage/2 {
+		if trials, last := tryFor(t, time.Hour, away); trials > 500 || last < maxOutageDelay/2 {
 			t.Errorf("%v: %d trials in an hour, the last after %v", away, trials, last)
 		}
 	}

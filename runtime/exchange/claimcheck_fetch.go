@@ -50,7 +50,7 @@ func (c *claimFiles) listedLocked(l *adapterpb.Listing) {
 	}
 	for _, item := range l.GetItems() {
 		c.next[nameOf(item)] = item
-		c.status.left.because(c.status.left.add(item.GetKey(), item), "no claim has arrived for these files")
+		c.status.backlog.setReason(c.status.backlog.add(item.GetKey(), item), "no claim has arrived for these files")
 	}
 	if !l.GetFinal() {
 		return
@@ -60,8 +60,8 @@ func (c *claimFiles) listedLocked(l *adapterpb.Listing) {
 	for _, item := range c.items {
 		there[item.GetKey()] = true
 	}
-	c.status.left.keepOnly(func(key string) bool { return there[key] })
-	c.status.left.forgetEarlier()
+	c.status.backlog.keepOnly(func(key string) bool { return there[key] })
+	c.status.backlog.forgetEarlier()
 	close(c.listedCh)
 	c.listedCh = make(chan struct{})
 }
@@ -78,7 +78,7 @@ func (c *claimFiles) find(ctx context.Context, name string) (*adapterpb.Item, er
 		if item != nil || listings == 2 {
 			return item, nil
 		}
-		c.handler.say(ctx, c.handler.pollRequest())
+		c.handler.notify(ctx, c.handler.pollRequest())
 		select {
 		case <-listedCh:
 		case <-ctx.Done():

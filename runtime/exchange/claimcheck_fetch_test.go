@@ -127,7 +127,7 @@ func TestClaimIsRedeemedOnceAcrossFailovers(t *testing.T) {
 			}
 			w.cutAt = cut
 			e, queue := files.start()
-			calm()
+			waitIdle()
 			done = w.steps < cut
 			queue.end()
 			close(files.done)
@@ -135,7 +135,7 @@ func TestClaimIsRedeemedOnceAcrossFailovers(t *testing.T) {
 			w.cutAt = 0
 			e, _ = files.start()
 			defer e.Close()
-			calm()
+			waitIdle()
 			if got := w.contents("broker"); !slices.Equal(got, []string{wholeContent}) {
 				t.Errorf("cut off at step %d: arrived %q", cut, got)
 			}
@@ -163,10 +163,10 @@ func TestClaimWithMissingOrCorruptFileIsSuspended(t *testing.T) {
 				e, queue := files.start()
 				defer e.Close()
 				for range maxReadFailures {
-					calm()
+					waitIdle()
 					offerClaims(queue)
 				}
-				calm()
+				waitIdle()
 				if w.fate("one") != pb.Fate_SUSPENDED || !strings.Contains(w.reason("one"), c.reason) {
 					t.Errorf("fate %v, reason %q, want %q", w.fate("one"), w.reason("one"), c.reason)
 				}
@@ -180,9 +180,9 @@ func TestClaimWithMissingOrCorruptFileIsSuspended(t *testing.T) {
 				if there != c.content {
 					t.Errorf("the suspended message's file has become %q", there)
 				}
-				w.order(e, pb.OrderItems_RESUME, "", "one")
+				w.command(e, pb.OrderItems_RESUME, "", "one")
 				offerClaims(queue)
-				calm()
+				waitIdle()
 				if got := w.contents("broker"); !slices.Equal(got, []string{wholeContent}) || len(files.files) != 0 {
 					t.Errorf("after the resumption arrived %q, and %d files are left", got, len(files.files))
 				}
@@ -210,7 +210,7 @@ func TestClaimWaitsForFileServer(t *testing.T) {
 		w.mu.Unlock()
 		time.Sleep(2 * listWait)
 		offerClaims(queue)
-		calm()
+		waitIdle()
 		if got := w.contents("broker"); !slices.Equal(got, []string{wholeContent}) {
 			t.Errorf("arrived %q", got)
 		}

@@ -101,7 +101,7 @@ func TestClaimContentIsStoredOnceBeforeClaimAcrossFailovers(t *testing.T) {
 					e, s = w.owner(w.ports)
 					defer e.Close()
 					s.list()
-					calm()
+					waitIdle()
 					want := []string{"files:content of one"}
 					for _, port := range to {
 						if port != "files" {
@@ -155,7 +155,7 @@ func TestClaimIsNotSentBeforeContent(t *testing.T) {
 		e, s := w.owner(w.ports)
 		defer e.Close()
 		s.list()
-		calm()
+		waitIdle()
 		if want := []string{"broker"}; !slices.Equal(w.bodies, want) {
 			t.Errorf("while the files' server is away arrived at %q, want %q: the small message", w.bodies, want)
 		}
@@ -194,9 +194,9 @@ func TestRejectedClaimContentSuspendsMessage(t *testing.T) {
 		w.mu.Lock()
 		refuse = false
 		w.mu.Unlock()
-		w.order(e, pb.OrderItems_RESUME, "", "one")
+		w.command(e, pb.OrderItems_RESUME, "", "one")
 		s.list()
-		calm()
+		waitIdle()
 		if got := fmt.Sprint(w.bodies); got != "[files:content of one broker:claim]" {
 			t.Errorf("after the resumption arrived %s", got)
 		}

@@ -37,8 +37,8 @@ const (
 	batchSiblings = 4
 	// proposeTimeout is the timeout for one proposal, and proposeRetryDelay the delay before the
 	// next.
-	proposeTimeout = 5 * time.Second
-	proposeAgain   = 50 * time.Millisecond
+	proposeTimeout    = 5 * time.Second
+	proposeRetryDelay = 50 * time.Millisecond
 )
 
 // committer batches the changes of many items into few ledger entries.
@@ -283,7 +283,7 @@ func (c *committer) proposeUntilAnswered(ctx context.Context, requests []commitR
 			warned = true
 			c.log.Warn("cannot commit delivery state; retrying", "error", err, "changes", len(fates.Changes))
 		}
-		if !pause.For(ctx, proposeAgain) {
+		if !pause.For(ctx, proposeRetryDelay) {
 			return ctx.Err()
 		}
 	}

@@ -9,10 +9,10 @@ import (
 // history.
 
 // minReportedWait is the shortest wait at the source that is recorded in the history.
-const waitedLong = time.Minute
+const minReportedWait = time.Minute
 
 // recordRetake records in the history why an item is being picked up again.
-func (d *delivery) tellTakenAgain() {
+func (d *delivery) recordRetake() {
 	fate := d.currentFate()
 	if fate == nil || d.m != nil {
 		return
@@ -34,8 +34,8 @@ func (d *delivery) tellTakenAgain() {
 func (s *subject) waited() string {
 	s.r.mu.Lock()
 	defer s.r.mu.Unlock()
-	i := s.r.status.left.items[s.item.GetKey()]
-	if i == nil || time.Since(i.since) < waitedLong {
+	i := s.r.status.backlog.items[s.item.GetKey()]
+	if i == nil || time.Since(i.since) < minReportedWait {
 		return ""
 	}
 	text := "waiting at the source since " + i.since.UTC().Format(time.RFC3339)

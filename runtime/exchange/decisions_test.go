@@ -11,7 +11,7 @@ import (
 )
 
 // eventTexts returns the texts of all events of one kind, in order.
-func (w *world) toldOf(kind string) (texts []string) {
+func (w *world) eventTexts(kind string) (texts []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, h := range w.happened {
@@ -28,15 +28,15 @@ func TestHistoryRecordsRetakeReason(t *testing.T) {
 		w.fail = func(string, *Message) error { return errBroken }
 		e, s := w.owner(map[string]PortPolicy{"out": retrying(1000)})
 		s.list()
-		calm()
+		waitIdle()
 		s.end()
 		e.Close()
 		w.fail = nil
 		e, s = w.owner(map[string]PortPolicy{"out": {}})
 		defer e.Close()
 		s.list()
-		calm()
-		again, asked := w.toldOf("taken-again"), w.toldOf("asked")
+		waitIdle()
+		again, asked := w.eventTexts("taken-again"), w.eventTexts("asked")
 		if len(again) != 1 || !strings.Contains(again[0], "a previous owner started this delivery (epoch 1, now 2)") {
 			t.Errorf("taken again because of %q", again)
 		}
@@ -67,8 +67,8 @@ func TestHistoryRecordsWaitTimeAndReason(t *testing.T) {
 		busy = false
 		w.mu.Unlock()
 		s.list()
-		calm()
-		received := w.toldOf("received")
+		waitIdle()
+		received := w.eventTexts("received")
 		if !slices.ContainsFunc(received, func(text string) bool {
 			return strings.Contains(text, "waiting at the source since") && strings.Contains(text, "another program has it open")
 		}) {
@@ -87,10 +87,10 @@ func TestHeldItemNamesItsBlocker(t *testing.T) {
 		e, s := w.owner(map[string]PortPolicy{"out": {}})
 		defer e.Close()
 		s.list()
-		calm()
+		waitIdle()
 		s.list()
-		calm()
-		if got := leftText(e); !strings.Contains(got, "held behind first, which is suspended") {
+		waitIdle()
+		if got := backlogText(e); !strings.Contains(got, "held behind first, which is suspended") {
 			t.Errorf("left is %q", got)
 		}
 	})

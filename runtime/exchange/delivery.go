@@ -82,7 +82,7 @@ func (d *delivery) run(ctx context.Context, a action) {
 		if d.halt.sleep(ctx, outageDelay(tries), nil) != nil {
 			return
 		}
-		if a = actionFor(d.currentFate(), d.item.GetKept(), d.pushed); a == nothing {
+		if a = actionFor(d.currentFate(), d.item.GetKept(), d.pushed); a == noAction {
 			return
 		}
 	}
@@ -123,10 +123,10 @@ func (d *delivery) transfer(ctx context.Context) error {
 		return err
 	}
 	if d.currentFate().GetUnclear() {
-		return d.suspendFor(ctx, unclearSource)
+		return d.suspendFor(ctx, reasonUnclearSource)
 	}
 	if d.m == nil {
-		d.tellTakenAgain()
+		d.recordRetake()
 		if err := d.read(ctx); err != nil {
 			return err
 		}
@@ -179,7 +179,7 @@ func (d *delivery) route(ctx context.Context, m *Message) error {
 		return err
 	}
 	if d.stream == nil { // a streamed item records this later, so that its history starts with "received"
-		d.tellRouted(ports)
+		d.recordRouted(ports)
 	}
 	d.routed = true
 	changes := []*pb.FateChange{d.intent(ports, d.sends.deferred(ctx, ports))}

@@ -138,3 +138,20 @@ func SendRemote(ctx context.Context, client peerpb.PeerClient, t ownership.Tenur
 	reply, err := CallRemote(ctx, client, t, r)
 	return reply.Arrival, err
 }
+
+// Looked is one part of an item's content, opened for an operator.
+//
+// Deprecated: Use [ContentView].
+type Looked = ContentView
+
+// LookMax is the size of the largest item that an operator can inspect.
+//
+// Deprecated: Use [InspectMax].
+const LookMax = InspectMax
+
+// Look rereads a suspended item from its source for an operator.
+//
+// Deprecated: Use [Exchange.Inspect].
+func (e *Exchange) Look(ctx context.Context, location, key string, part int) (*ContentView, error) {
+	return e.Inspect(ctx, location, key, part)
+}

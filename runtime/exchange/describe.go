@@ -14,7 +14,7 @@ func (e *Exchange) Describe(location, key string) (m api.Message, ok bool) {
 	if d := r.deliveries.inFlight[key]; d != nil {
 		return api.Message{Name: d.name(), Size: max(d.item.GetSize(), 0), Context: r.properties(d.item)}, true
 	}
-	if i := r.status.left.items[key]; i != nil {
+	if i := r.status.backlog.items[key]; i != nil {
 		return api.Message{Name: i.name}, true
 	}
 	return m, false

@@ -43,7 +43,7 @@ func TestDestinationChangeAffectsOnlyWaitingMessages(t *testing.T) {
 	e := &Exchange{sendPorts: newSendPorts(map[string]PortPolicy{"out": {Destination: laterDestination}, "slow": {}})}
 	for age, want := range map[time.Duration]bool{0: false, time.Hour: true} {
 		f := &pb.Fate{Delivered: []string{"out", "slow"}, IntendedAtMs: time.Now().Add(-age).UnixMilli()}
-		if got := e.overtaken(f); got != want {
+		if got := e.destinationChanged(f); got != want {
 			t.Errorf("intended %v ago: got %t, want %t", age, got, want)
 		}
 	}

@@ -17,21 +17,21 @@ func TestResubmissionAfterDiscardIsDelivered(t *testing.T) {
 				e, s := w.owner(map[string]PortPolicy{"out": {}})
 				defer e.Close()
 				e.Handle(s, offerOf("one", 3))
-				calm()
+				waitIdle()
 				w.mu.Lock()
 				w.fail = nil
 				w.mu.Unlock()
 				if early {
 					s.end() // the handler is restarting during the discard
 				}
-				w.order(e, pb.OrderItems_DISCARD, "", "one")
-				calm()
+				w.command(e, pb.OrderItems_DISCARD, "", "one")
+				waitIdle()
 				if early {
 					s = &source{w: w, e: e, done: make(chan struct{})}
 					e.receivers.get("in").attach(s)
 				}
 				e.Handle(s, offerOf("one", 3))
-				calm()
+				waitIdle()
 				w.mu.Lock()
 				defer w.mu.Unlock()
 				if got := len(w.arrived["out"]); got != 1 {

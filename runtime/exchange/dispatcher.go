@@ -15,7 +15,7 @@ type dispatcher struct {
 	*receiver
 	waiting      *lanes // items to deliver or settle, in source order
 	inFlight     map[string]*delivery
-	looked       *delivery            // reads an item for an operator; see inspect.go
+	inspecting   *delivery            // reads an item for an operator; see inspect.go
 	reoffered    map[string]candidate // offers of items in flight, to be answered after the delivery
 	retrying     int                  // deliveries waiting for a retry
 	pollLimit    pollLimit            // remaining quota for the last listing
@@ -33,8 +33,8 @@ func newDispatcher(r *receiver) dispatcher {
 	}
 }
 
-// behindLocked records which suspended item, if any, is blocking a candidate.
-func (p *dispatcher) behindLocked(c candidate) {
+// noteBlockerLocked records which suspended item, if any, is blocking a candidate.
+func (p *dispatcher) noteBlockerLocked(c candidate) {
 	holder := p.waiting.holderOf(c.lane, c.item.GetKey())
 	if holder == "" {
 		return
@@ -43,16 +43,16 @@ func (p *dispatcher) behindLocked(c candidate) {
 	if k := p.fates.byKey[holder]; k != nil && k.fate.GetName() != "" {
 		name = k.fate.GetName()
 	}
-	if i := p.status.left.items[c.item.GetKey()]; i != nil {
-		p.status.left.because(i, "held behind "+name+", which is suspended")
+	if i := p.status.backlog.items[c.item.GetKey()]; i != nil {
+		p.status.backlog.setReason(i, "held behind "+name+", which is suspended")
 	}
 }
 
 func (p *dispatcher) replyLocked(key string, m *adapterpb.FromAdapter) {
 	d := p.inFlight[key]
 	switch {
-	case p.looksAtLocked(key):
-		d = p.looked
+	case p.isInspectingLocked(key):
+		d = p.inspecting
 	case p.files != nil:
 		d = p.files.used[key]
 	}
@@ -61,8 +61,8 @@ func (p *dispatcher) replyLocked(key string, m *adapterpb.FromAdapter) {
 	}
 }
 
-func (p *dispatcher) looksAtLocked(key string) bool {
-	return p.looked != nil && p.looked.item.GetKey() == key
+func (p *dispatcher) isInspectingLocked(key string) bool {
+	return p.inspecting != nil && p.inspecting.item.GetKey() == key
 }
 
 // readingLocked records read progress for an item. Only the first report is forwarded to the
@@ -87,7 +87,7 @@ func (p *dispatcher) enqueueLocked(c candidate) {
 		}
 		c.lane = lane
 	}
-	p.behindLocked(c)
+	p.noteBlockerLocked(c)
 	p.waiting.add(c)
 }
 
@@ -115,7 +115,7 @@ func (p *dispatcher) startLocked() {
 			inDoubt = p.kept.has(key) // a previous owner's intent may have committed without a reply
 		}
 		action := actionFor(fate, next.item.GetKept(), next.pushed)
-		if action == nothing || p.looksAtLocked(key) || p.deferOfferLocked(next) { // the item is listed or queued again later
+		if action == noAction || p.isInspectingLocked(key) || p.deferOfferLocked(next) { // the item is listed or queued again later
 			p.waiting.done(next.lane)
 			continue
 		}
@@ -167,7 +167,7 @@ func (p *dispatcher) finished(d *delivery) {
 		p.fates.counts.update(key, k)
 	}
 	if d.fate.isDelivered() {
-		p.status.left.remove(key)
+		p.status.backlog.remove(key)
 	} else if !isDecided(p.fates.byKey[key]) {
 		p.schedule.poll.failed = true
 	}

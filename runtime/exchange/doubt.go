@@ -28,7 +28,7 @@ type doubt struct {
 }
 
 // raise records another attempt with an unknown outcome.
-func (d *doubt) arise() {
+func (d *doubt) raise() {
 	d.open, d.absent, d.permitted, d.reported = true, false, false, false
 }
 
@@ -59,7 +59,7 @@ func (s *portSend) resolveDoubt(ctx context.Context) (arrived bool, err error) {
 	s.doubt.absent = reply.Arrival == adapterpb.Arrival_ARRIVAL_ABSENT || s.doubt.harmless && !arrived
 	s.doubt.redelivered = !s.doubt.absent
 	s.f.log().Info("message in doubt", "port", s.port, "probe", reply.Arrival)
-	s.tellAnswer(arrived, policy)
+	s.recordProbeResult(arrived, policy)
 	switch {
 	case arrived, s.doubt.absent:
 		return arrived, nil
@@ -75,7 +75,7 @@ func (s *portSend) resolveDoubt(ctx context.Context) (arrived bool, err error) {
 
 // recordProbeResult adds a probe's result to the history. It skips the common case, in which an
 // attempt that just failed did not arrive.
-func (s *portSend) tellAnswer(arrived bool, policy PortPolicy) {
+func (s *portSend) recordProbeResult(arrived bool, policy PortPolicy) {
 	text := "cannot determine whether an earlier attempt arrived; sending again (in_doubt: resend)"
 	switch {
 	case arrived:

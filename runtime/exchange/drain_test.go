@@ -70,7 +70,7 @@ func TestDrainPreservesLaneOrder(t *testing.T) {
 		}
 		s, drain := drainBesideSlowLocations(t, w, retrying(5))
 		s.list()
-		calm() // a1 waits for its retry
+		waitIdle() // a1 waits for its retry
 		drain()()
 		if got := w.contents("out"); len(got) != 0 {
 			t.Errorf("%v overtook a1 during the drain", got)

@@ -37,7 +37,7 @@ func (s *subject) event(h Event) Event {
 	return h
 }
 
-func (s *subject) tellRouted(ports []string) {
+func (s *subject) recordRouted(ports []string) {
 	for _, port := range ports {
 		s.addEvent(Event{Kind: "routed", Port: port})
 	}

@@ -22,7 +22,7 @@ func TestItemsArriveOnceAndLeaveTheSource(t *testing.T) {
 		e, s := w.owner(map[string]PortPolicy{"out": retrying(3)})
 		defer e.Close()
 		s.list()
-		calm()
+		waitIdle()
 		if got := w.arrivals("out"); len(got) != 50 {
 			t.Fatalf("%d arrivals, want 50", len(got))
 		}
@@ -32,8 +32,8 @@ func TestItemsArriveOnceAndLeaveTheSource(t *testing.T) {
 		if got := w.fate("item-00"); got != pb.Fate_SETTLED {
 			t.Errorf("fate %v, want SETTLED", got)
 		}
-		time.Sleep(settledGrace + 2*housekeeping)
-		calm()
+		time.Sleep(settledGrace + 2*janitorInterval)
+		waitIdle()
 		if n := len(w.machine.State().GetLocations()); n != 0 {
 			t.Errorf("the ledger still knows %d locations' fates after the grace time", n)
 		}
@@ -105,7 +105,7 @@ func TestAmbiguousFailureIsProbedBeforeRetry(t *testing.T) {
 		defer e.Close()
 		s.list()
 		time.Sleep(5 * time.Second)
-		calm()
+		waitIdle()
 		if got := w.arrivals("out"); len(got) != 1 || w.probes != 1 {
 			t.Errorf("%d arrivals after %d probes, want 1 and 1", len(got), w.probes)
 		}

@@ -48,7 +48,7 @@ func (f *fanOut) deferred(ctx context.Context, ports []string) (unsent []string)
 		return nil
 	}
 	for _, port := range ports {
-		if state := f.r.e.sendPorts.get(port); state != nil && state.breaker.passesNow(time.Now()) {
+		if state := f.r.e.sendPorts.get(port); state != nil && state.breaker.allowsNow(time.Now()) {
 			if can := f.r.e.cfg.Caller.Abilities(ctx, port); can.Running && !can.Stages {
 				continue
 			}

@@ -128,7 +128,7 @@ func (t *fateTable) setLocked(key string, f *pb.Fate, inDoubt bool) {
 		k.likeness = f.GetLikeness()
 	}
 	if isDecided(k) {
-		t.status.left.remove(key)
+		t.status.backlog.remove(key)
 	}
 	t.holdLocked(key, f, true)
 	if f.GetState() == pb.Fate_SETTLED {

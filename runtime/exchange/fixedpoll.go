@@ -73,7 +73,7 @@ func (s *scheduler) pollUnfinishedLocked() bool {
 		return false
 	}
 	busy := len(s.deliveries.inFlight) > 0 || !s.deliveries.waiting.isEmpty()
-	return s.poll.unfinished(busy, s.status.left.reported, time.Now())
+	return s.poll.unfinished(busy, s.status.backlog.reported, time.Now())
 }
 
 // savePoll commits the progress of the poll if it has changed.

@@ -12,7 +12,7 @@ import (
 )
 
 // finalGrowthTimeout is the timeout for telling an adapter that the content is broken.
-const lastWord = 5 * time.Second
+const finalGrowthTimeout = 5 * time.Second
 
 // errAnswered ends reportGrowth when the port has answered.
 var errAnswered = errors.New("answered")
@@ -35,7 +35,7 @@ func reportGrowth(ctx context.Context, c *growing.Content, link Link, call uint6
 			return
 		case <-ctx.Done():
 			if !errors.Is(context.Cause(ctx), errAnswered) {
-				last, cancel := context.WithTimeout(context.Background(), lastWord)
+				last, cancel := context.WithTimeout(context.Background(), finalGrowthTimeout)
 				defer cancel()
 				_ = link.Send(last, growthMessage(call, growing.State{Broken: errors.New("the send was canceled")}))
 			}

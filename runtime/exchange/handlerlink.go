@@ -24,7 +24,7 @@ func (h *handlerLink) pollRequest() *adapterpb.ToAdapter {
 
 // notify sends the handler a message that needs no reply. If the handler has exited, its
 // replacement gets the same message.
-func (h *handlerLink) say(ctx context.Context, m *adapterpb.ToAdapter) {
+func (h *handlerLink) notify(ctx context.Context, m *adapterpb.ToAdapter) {
 	h.mu.Lock()
 	link := h.link
 	h.mu.Unlock()

@@ -154,10 +154,10 @@ func (s *subject) confirmKept() {
 // because the source may allow only one read.
 func (k *keptCopy) handleMissing() {
 	k.mu.Lock()
-	news := k.whole != nil && !k.gone && !k.pushed
-	k.gone = k.gone || news
+	newlyGone := k.whole != nil && !k.gone && !k.pushed
+	k.gone = k.gone || newlyGone
 	k.mu.Unlock()
-	if !news {
+	if !newlyGone {
 		return
 	}
 	if err := k.keep(k.r.e.ctx); err != nil && k.r.e.ctx.Err() == nil {
@@ -211,19 +211,19 @@ func CountKept(nodes map[string]int, f *pb.Fate, now time.Time) map[string]int {
 
 // reasonPrefixKept is the start of the suspension reason for an item whose content is on another
 // node's disk. Like the reasons in janitor.go, it must not change.
-const keptElsewhere = "its source does not have it any more, and its content is kept on "
+const reasonPrefixKept = "its source does not have it any more, and its content is kept on "
 
 // missingReason returns the suspension reason for an item whose content is neither at the source
 // nor on this node.
 func (k *knownItem) missingReason() string {
 	if k == nil || k.fate.GetKeptOn() == "" {
-		return gone
+		return reasonGone
 	}
-	return keptElsewhere + k.fate.GetKeptOn() + ": delivery resumes automatically when that node owns the location again"
+	return reasonPrefixKept + k.fate.GetKeptOn() + ": delivery resumes automatically when that node owns the location again"
 }
 
 // lacksContent reports whether missing content was the only reason for a suspension.
 func lacksContent(reason string) bool {
-	reason = strings.TrimSuffix(reason, contentGone)
-	return reason == gone || reason == leftOut || strings.HasPrefix(reason, keptElsewhere)
+	reason = strings.TrimSuffix(reason, reasonSuffixGone)
+	return reason == reasonGone || reason == reasonLeftOut || strings.HasPrefix(reason, reasonPrefixKept)
 }

@@ -15,14 +15,14 @@ import (
 )
 
 // readOnce returns a world whose source drops each item once it has been read.
-func givesOnce(t *testing.T, tells bool, items ...string) *world {
+func readOnce(t *testing.T, tells bool, items ...string) *world {
 	w := newWorld(t, items...)
 	w.once, w.tells = true, tells
 	return w
 }
 
 // setPortsDown makes every port unreachable, or reachable again.
-func (w *world) away(away bool) {
+func (w *world) setPortsDown(away bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.fail = nil
@@ -68,13 +68,13 @@ func (w *world) keepsNothing(when string) {
 func TestReadOnceItemArrivesOnceAcrossFailovers(t *testing.T) {
 	for cut := 1; cut <= 14; cut++ {
 		synctest.Test(t, func(t *testing.T) {
-			w := givesOnce(t, true, "one", "two")
+			w := readOnce(t, true, "one", "two")
 			for _, at := range []int{cut, (cut + 1) / 2, 0} {
 				w.steps, w.cutAt = 0, at
-				w.tenure("node-a", 3*housekeeping)
+				w.tenure("node-a", 3*janitorInterval)
 			}
 			w.arrivedOnce(fmt.Sprintf("cut at %d", cut), "out")
-			w.tenure("node-a", settledGrace+3*housekeeping)
+			w.tenure("node-a", settledGrace+3*janitorInterval)
 			w.keepsNothing(fmt.Sprintf("cut at %d", cut))
 		})
 	}
@@ -86,14 +86,14 @@ func TestReadOnceContentSurvivesRestart(t *testing.T) {
 	for _, tells := range []bool{true, false} {
 		t.Run(fmt.Sprintf("the adapter tells: %v", tells), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := givesOnce(t, tells, "one", "two")
-				w.away(true)
+				w := readOnce(t, tells, "one", "two")
+				w.setPortsDown(true)
 				w.tenure("node-a", time.Minute)
 				if got := w.keptOn("one"); got != "node-a" || w.fate("one") != pb.Fate_INTENDED {
 					t.Errorf("the ledger says %v, kept on %q; want intended, on node-a", w.fate("one"), got)
 				}
 				w.tenure("node-a", time.Minute)
-				w.away(false)
+				w.setPortsDown(false)
 				w.tenure("node-a", time.Minute)
 				w.arrivedOnce("after the start", "out")
 				w.keepsNothing("after the start")
@@ -104,10 +104,10 @@ func TestReadOnceContentSurvivesRestart(t *testing.T) {
 
 func TestNewOwnerNamesNodeWithContent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := givesOnce(t, true, "one", "two")
-		w.away(true)
+		w := readOnce(t, true, "one", "two")
+		w.setPortsDown(true)
 		w.tenure("node-a", time.Minute)
-		w.away(false)
+		w.setPortsDown(false)
 		w.tenure("node-b", time.Minute)
 		if got := w.reason("one"); w.fate("one") != pb.Fate_SUSPENDED || !strings.Contains(got, "kept on node-a") {
 			t.Errorf("on node-b it is %v: %q; want suspended, kept on node-a", w.fate("one"), got)
@@ -123,7 +123,7 @@ func TestNewOwnerNamesNodeWithContent(t *testing.T) {
 
 func TestSuspendedReadOnceItemCanBeResumedOrDiscarded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := givesOnce(t, true, "one", "two")
+		w := readOnce(t, true, "one", "two")
 		w.refused("out")
 		w.tenure("node-a", time.Minute)
 		e, s := w.owner(map[string]PortPolicy{"out": {}})
@@ -133,10 +133,10 @@ func TestSuspendedReadOnceItemCanBeResumedOrDiscarded(t *testing.T) {
 		if got := w.reason("one"); !strings.HasSuffix(got, "no such mailbox") {
 			t.Errorf("reason %q, want the port's", got)
 		}
-		w.away(false)
-		w.order(e, pb.OrderItems_RESUME, "", "one")
-		w.order(e, pb.OrderItems_DISCARD, "", "two")
-		time.Sleep(3 * housekeeping)
+		w.setPortsDown(false)
+		w.command(e, pb.OrderItems_RESUME, "", "one")
+		w.command(e, pb.OrderItems_DISCARD, "", "two")
+		time.Sleep(3 * janitorInterval)
 		synctest.Wait()
 		if got := w.contents("out"); len(got) != 1 || got[0] != "one" {
 			t.Errorf("arrived: %q, want one alone", got)
@@ -148,7 +148,7 @@ func TestSuspendedReadOnceItemCanBeResumedOrDiscarded(t *testing.T) {
 // When the store is full, the item stays in flight instead of being dropped.
 func TestReadOnceItemWaitsForStoreSpace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := givesOnce(t, true, "one", "two")
+		w := readOnce(t, true, "one", "two")
 		w.disks["node-a"] = w.disk(int64(len("content of one")))
 		w.refused("out")
 		e, s := w.owner(map[string]PortPolicy{"out": {}})
@@ -161,7 +161,7 @@ func TestReadOnceItemWaitsForStoreSpace(t *testing.T) {
 		}
 		for _, key := range []string{"one", "two"} {
 			if len(w.disks["node-a"].Items("in")) == 1 && w.disks["node-a"].Has("in", key) {
-				w.order(e, pb.OrderItems_DISCARD, "", key)
+				w.command(e, pb.OrderItems_DISCARD, "", key)
 				break
 			}
 		}
@@ -175,10 +175,10 @@ func TestReadOnceItemWaitsForStoreSpace(t *testing.T) {
 // Unreadable stored content is reported, and kept for operators to inspect.
 func TestCorruptStoredContentIsSuspended(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := givesOnce(t, true, "one")
-		w.away(true)
+		w := readOnce(t, true, "one")
+		w.setPortsDown(true)
 		w.tenure("node-a", time.Minute)
-		w.away(false)
+		w.setPortsDown(false)
 		w.disks["node-a"] = damaged{w.disks["node-a"]}
 		w.tenure("node-a", time.Minute)
 		if w.fate("one") != pb.Fate_SUSPENDED || !strings.Contains(w.reason("one"), "part-0 is not as it was written") {
@@ -269,11 +269,11 @@ func TestSharedContentArrivesOnceWithoutOwnersDisk(t *testing.T) {
 				w.keepShared()
 				for i, at := range []int{cut, (cut + 1) / 2, 0} {
 					w.steps, w.cutAt = 0, at
-					w.tenure(fmt.Sprintf("node-%d", i), 3*housekeeping)
+					w.tenure(fmt.Sprintf("node-%d", i), 3*janitorInterval)
 				}
 				when := fmt.Sprintf("cut at %d, still at the source: %v", cut, atSource)
 				w.arrivedOnce(when, "out")
-				w.tenure("node-last", settledGrace+3*housekeeping)
+				w.tenure("node-last", settledGrace+3*janitorInterval)
 				if left := w.servers.Items("in"); len(left) != 0 {
 					t.Errorf("%s: the queue servers still have %d items", when, len(left))
 				}
@@ -296,7 +296,7 @@ func TestIntakeStopsWhileQueueServersAreDown(t *testing.T) {
 			t.Errorf("%d messages arrived; the location is %s: %q", n, l[0].State, l[0].LastError)
 		}
 		w.servers.setAway("")
-		time.Sleep(2 * lookAtStore)
+		time.Sleep(2 * storeCheckInterval)
 		s.list()
 		time.Sleep(time.Second)
 		w.arrivedOnce("with the queue servers", "out")

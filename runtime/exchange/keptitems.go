@@ -29,11 +29,11 @@ func (c *keptItems) unavailable() string {
 }
 
 // storeCheckInterval is how often a location checks whether its store is ready.
-const lookAtStore = 250 * time.Millisecond
+const storeCheckInterval = 250 * time.Millisecond
 
 // watch resumes the location, and queues the stored items, as soon as the store is ready.
 func (c *keptItems) watch(ctx context.Context) {
-	tick := time.NewTicker(lookAtStore)
+	tick := time.NewTicker(storeCheckInterval)
 	defer tick.Stop()
 	for before := "not known yet"; ; {
 		if now := c.unavailable(); now != before {
@@ -117,7 +117,7 @@ func (c *keptItems) enqueueLocked() {
 	for _, item := range c.store.Items(c.loc.record()) {
 		key := item.Item.GetKey()
 		k := c.fates.byKey[key]
-		if c.queued[key] || c.deliveries.inFlight[key] != nil || k == nil && item.Known || k != nil && actionFor(k.fate, item.Item.GetKept(), false) == nothing {
+		if c.queued[key] || c.deliveries.inFlight[key] != nil || k == nil && item.Known || k != nil && actionFor(k.fate, item.Item.GetKept(), false) == noAction {
 			continue
 		}
 		c.queued[key] = true
@@ -138,5 +138,5 @@ func (c *keptItems) resume(ctx context.Context, key string, f *pb.Fate) {
 	if tell := c.e.cfg.Tell; tell != nil && !c.loc.Quiet {
 		tell(Event{At: time.Now(), Message: f.GetMessageId(), Location: c.loc.Name, Key: key, Name: f.GetName(), Kind: "resumed", Text: order.GetReason()})
 	}
-	c.recalls.applyOrder(key)
+	c.recalls.applyCommand(key)
 }

@@ -45,12 +45,12 @@ func (s *listingState) addLocked(l *adapterpb.Listing) {
 		k := s.fates.byKey[key]
 		if k != nil {
 			k.absent, k.listed, k.likeness = 0, true, s.keys[key]
-			if actionFor(k.fate, item.GetKept(), false) == nothing {
+			if actionFor(k.fate, item.GetKept(), false) == noAction {
 				continue
 			}
 		}
 		if !isDecided(k) {
-			s.status.left.add(key, item)
+			s.status.backlog.add(key, item)
 		}
 		if s.deliveries.inFlight[key] == nil {
 			s.partial = append(s.partial, candidate{item: item})
@@ -104,8 +104,8 @@ func (s *listingState) noteMissingLocked() {
 		}
 	}
 	if !s.handler.pushed {
-		s.status.left.keepOnly(func(key string) bool { _, listed := s.keys[key]; return listed || s.deliveries.inFlight[key] != nil })
-		s.status.left.forgetEarlier()
+		s.status.backlog.keepOnly(func(key string) bool { _, listed := s.keys[key]; return listed || s.deliveries.inFlight[key] != nil })
+		s.status.backlog.forgetEarlier()
 	}
 }
 

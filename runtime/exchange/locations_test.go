@@ -40,13 +40,13 @@ func TestMessageWaitingDuringRouteChangeStaysAtSource(t *testing.T) {
 		e, s := w.owner(map[string]PortPolicy{"old": {}, "new": {}})
 		defer e.Close()
 		s.list()
-		calm()
+		waitIdle()
 		e.SetRoute("in", to("old", "new"))
 		w.mu.Lock()
 		w.fail = nil
 		w.mu.Unlock()
 		e.RetryPort("old")
-		calm()
+		waitIdle()
 		if w.fate("one") != pb.Fate_SUSPENDED || w.left() != 1 {
 			t.Errorf("the item is %v although port new lacks it", w.fate("one"))
 		}
@@ -102,7 +102,7 @@ func TestRecurringItemsAreNotMistakenForRestoredSource(t *testing.T) {
 				}
 				w.mu.Unlock()
 				e.Handle(s, &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Listing{Listing: l}})
-				calm()
+				waitIdle()
 			}
 			if got := len(w.arrivals("out")); got != want {
 				t.Errorf("recurring %v: %d deliveries, want %d", recurring, got, want)
@@ -123,16 +123,16 @@ func TestNewHandlerRepeatsOnlyUnfinishedPoll(t *testing.T) {
 			}
 			e, s := w.owner(map[string]PortPolicy{"out": {}})
 			defer e.Close()
-			calm()
+			waitIdle()
 			e.Poll(t.Context(), "in")
 			s.list()
-			calm()
+			waitIdle()
 			s.end()
 			w.mu.Lock()
 			w.told = nil
 			w.mu.Unlock()
 			e.Attach(&source{w: w, e: e, done: make(chan struct{})}, []string{"in"})
-			calm()
+			waitIdle()
 			w.mu.Lock()
 			defer w.mu.Unlock()
 			if polled := slices.Contains(w.told, "poll"); polled != down {

@@ -15,7 +15,7 @@ import (
 
 // minReplaced is the number of items that must vanish at once to trigger the comparison.
 // Replacing individual files is routine.
-const fewestReplaced = 3
+const minReplaced = 3
 
 // likeness is a hash of the properties that survive a change of key: the item's size, and its
 // name unless the name is the key. It is 0 for an item that is never compared.
@@ -65,7 +65,7 @@ func (s *listingState) findReplacedLocked() {
 			gone[k.likeness] = append(gone[k.likeness], key)
 		}
 	}
-	if missing < fewestReplaced || 2*missing < all {
+	if missing < minReplaced || 2*missing < all {
 		return
 	}
 	left, appeared, undecided := map[uint64]int{}, 0, false

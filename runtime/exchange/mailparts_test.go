@@ -41,7 +41,7 @@ func TestOwnerCutOffBetweenMailParts(t *testing.T) {
 					time.Sleep(absentGrace) // opening mails can be slow
 					for range 3 {
 						s.list()
-						calm()
+						waitIdle()
 					}
 					s.end()
 					e.Close()
@@ -70,7 +70,7 @@ func TestForgottenMailPartIsDuplicated(t *testing.T) {
 				time.Sleep(2 * absentGrace)
 			}
 			s.list()
-			calm()
+			waitIdle()
 			s.end()
 			e.Close()
 		}
@@ -103,14 +103,14 @@ func TestSuspendedMailPartIsResumedAloneThenMailIsRemoved(t *testing.T) {
 			t.Errorf("the location says %q: that a part waits for others is no error", locations[0].LastError)
 		}
 		refuse = false
-		w.order(e, pb.OrderItems_RESUME, "", secondPart)
+		w.command(e, pb.OrderItems_RESUME, "", secondPart)
 		for range 3 {
 			s.list()
 			time.Sleep(time.Minute)
 		}
 		w.arrivedOnce("after the resume", "out")
 		time.Sleep(absentGrace)
-		calm()
+		waitIdle()
 		if n := len(w.machine.State().GetLocations()); n != 0 {
 			t.Errorf("the ledger still knows %d locations' fates", n)
 		}
@@ -132,10 +132,10 @@ func TestSettledMailPartIsNotSuspendedForNewDestination(t *testing.T) {
 		e, s := w.owner(map[string]PortPolicy{"out": {Destination: firstDestination}})
 		defer e.Close()
 		s.list()
-		calm()
+		waitIdle()
 		e.SetPorts(map[string]PortPolicy{"out": {Destination: laterDestination}})
 		s.list()
-		calm()
+		waitIdle()
 		if got := w.fate(firstPart); got != pb.Fate_DELIVERED {
 			t.Errorf("the first part is %v (%s), want it delivered", got, w.reason(firstPart))
 		}

@@ -34,15 +34,15 @@ func TestSuspendedItemIsResumed(t *testing.T) {
 				e, s := w.owner(map[string]PortPolicy{"out": {}, "other": {}})
 				defer e.Close()
 				s.list()
-				calm()
+				waitIdle()
 				if w.fate("one") != pb.Fate_SUSPENDED {
 					t.Fatalf("fate %v", w.fate("one"))
 				}
 				if to == "" {
 					w.fail = nil
 				}
-				w.order(e, pb.OrderItems_RESUME, to, "one")
-				calm() // the item is recalled, without waiting for the source to offer it
+				w.command(e, pb.OrderItems_RESUME, to, "one")
+				waitIdle() // the item is recalled, without waiting for the source to offer it
 				want := map[string]string{"": "out", "other": "other"}[to]
 				if len(w.arrivals(want)) != 1 || w.fate("one") != pb.Fate_SETTLED || w.left() != 0 {
 					t.Errorf("%d arrivals, fate %v, %d items left", len(w.arrivals(want)), w.fate("one"), w.left())
@@ -62,7 +62,7 @@ func TestSuspendedItemDetailsAreSharedWithReplica(t *testing.T) {
 		e, s := w.owner(map[string]PortPolicy{"out": {}})
 		defer e.Close()
 		s.list()
-		calm()
+		waitIdle()
 		r := e.receivers.get("in")
 		r.mu.Lock()
 		defer r.mu.Unlock()
@@ -79,9 +79,9 @@ func TestDiscardedItemIsRemovedWithoutSending(t *testing.T) {
 		e, s := w.owner(map[string]PortPolicy{"out": {}})
 		defer e.Close()
 		s.list()
-		calm()
-		w.order(e, pb.OrderItems_DISCARD, "", "one")
-		calm()
+		waitIdle()
+		w.command(e, pb.OrderItems_DISCARD, "", "one")
+		waitIdle()
 		if w.sends["out"] != 2 || w.fate("one") != pb.Fate_SETTLED || w.fate("two") != pb.Fate_SUSPENDED || w.left() != 1 {
 			t.Errorf("%d sends, fates %v and %v, %d items left", w.sends["out"], w.fate("one"), w.fate("two"), w.left())
 		}
@@ -102,12 +102,12 @@ func TestOperatorCommandSurvivesFailover(t *testing.T) {
 				s.end()
 				e.Close()
 				w.fail = nil
-				w.order(e, order, "", "one")
+				w.command(e, order, "", "one")
 				for _, at := range []int{cut, 0} {
 					w.steps, w.cutAt = 0, at
 					e, s = w.owner(map[string]PortPolicy{"out": {}})
 					s.list()
-					time.Sleep(2 * housekeeping)
+					time.Sleep(2 * janitorInterval)
 					synctest.Wait()
 					s.end()
 					e.Close()
@@ -139,14 +139,14 @@ func TestCommandRacingSuspensionIsApplied(t *testing.T) {
 					w.mu.Lock()
 					w.fail = nil
 					w.mu.Unlock()
-					w.order(e, pb.OrderItems_RESUME, "", "one")
+					w.command(e, pb.OrderItems_RESUME, "", "one")
 				}
 			}
 			return err
 		}
 		s.list()
-		time.Sleep(2 * housekeeping)
-		calm()
+		time.Sleep(2 * janitorInterval)
+		waitIdle()
 		if w.fate("one") != pb.Fate_SETTLED {
 			t.Errorf("fate %v", w.fate("one"))
 		}
@@ -160,17 +160,17 @@ func TestUnrecallableItemIsSuspendedAgain(t *testing.T) {
 		e, s := w.owner(map[string]PortPolicy{"out": {}})
 		defer e.Close()
 		e.Handle(s, offerOf("one", 3))
-		calm()
+		waitIdle()
 		w.mu.Lock()
 		delete(w.items, "one") // the dead-letter queue was purged
 		w.mu.Unlock()
-		w.order(e, pb.OrderItems_RESUME, "", "one")
-		calm()
-		if w.fate("one") != pb.Fate_SUSPENDED || w.reason("one") != gone {
+		w.command(e, pb.OrderItems_RESUME, "", "one")
+		waitIdle()
+		if w.fate("one") != pb.Fate_SUSPENDED || w.reason("one") != reasonGone {
 			t.Errorf("fate %v: %s", w.fate("one"), w.reason("one"))
 		}
-		w.order(e, pb.OrderItems_DISCARD, "", "one")
-		calm()
+		w.command(e, pb.OrderItems_DISCARD, "", "one")
+		waitIdle()
 		if w.fate("one") != pb.Fate_UNKNOWN {
 			t.Errorf("discarded and gone from its source, but its fate is %v", w.fate("one"))
 		}
@@ -185,17 +185,17 @@ func TestUnsupportedRecallIsReported(t *testing.T) {
 		e, s := w.owner(map[string]PortPolicy{"out": {}})
 		defer e.Close()
 		e.Handle(s, offerOf("one", 3))
-		calm()
+		waitIdle()
 		w.mu.Lock()
 		w.noRecall = true
 		w.mu.Unlock()
-		w.order(e, pb.OrderItems_RESUME, "", "one")
-		calm()
+		w.command(e, pb.OrderItems_RESUME, "", "one")
+		waitIdle()
 		if w.fate("one") != pb.Fate_SUSPENDED || w.reason("one") != "this adapter cannot" {
 			t.Errorf("fate %v: %s", w.fate("one"), w.reason("one"))
 		}
-		w.order(e, pb.OrderItems_DISCARD, "", "one")
-		calm()
+		w.command(e, pb.OrderItems_DISCARD, "", "one")
+		waitIdle()
 		if w.fate("one") != pb.Fate_UNKNOWN {
 			t.Errorf("discarded and gone from its source, but its fate is %v", w.fate("one"))
 		}
@@ -331,7 +331,7 @@ func TestFailedOrMissedScheduledPollIsRepeated(t *testing.T) {
 			t.Errorf("at its hour: %s", got)
 		}
 		e.Handle(s, failedPoll())
-		time.Sleep(firstPollAgain + time.Second)
+		time.Sleep(minPollRetryDelay + time.Second)
 		if got := told(); got != "poll" {
 			t.Errorf("after it failed: %s", got)
 		}
@@ -373,17 +373,17 @@ func TestCommandAppliesToOneSuspension(t *testing.T) {
 		e, s := w.owner(map[string]PortPolicy{"out": {}})
 		defer e.Close()
 		s.list()
-		calm()
-		w.order(e, pb.OrderItems_RESUME, "", "one")
+		waitIdle()
+		w.command(e, pb.OrderItems_RESUME, "", "one")
 		w.mu.Lock()
 		w.lagging = map[string]*pb.Fate{"one": proto.CloneOf(w.machine.State().GetLocations()["in"].GetFates()["one"])}
 		w.mu.Unlock()
 		s.list()
-		calm()
+		waitIdle()
 		for range 5 {
 			s.list()
 			e.Refresh()
-			calm()
+			waitIdle()
 		}
 		if w.sends["out"] != 2 {
 			t.Errorf("sent %d times, want once and once more by order", w.sends["out"])
@@ -391,9 +391,9 @@ func TestCommandAppliesToOneSuspension(t *testing.T) {
 		w.mu.Lock()
 		w.lagging = nil
 		w.mu.Unlock()
-		w.order(e, pb.OrderItems_DISCARD, "", "one")
+		w.command(e, pb.OrderItems_DISCARD, "", "one")
 		s.list()
-		calm()
+		waitIdle()
 		if w.left() != 0 || w.fate("one") != pb.Fate_SETTLED {
 			t.Errorf("%d items left, fate %v after it was discarded", w.left(), w.fate("one"))
 		}
@@ -408,21 +408,21 @@ func TestSuspendedItemsAreScannedOnlyAfterCommand(t *testing.T) {
 		e, s := w.owner(map[string]PortPolicy{"out": {}})
 		defer e.Close()
 		s.list()
-		calm()
+		waitIdle()
 		looks := func() int {
 			w.mu.Lock()
 			defer w.mu.Unlock()
 			return w.looks
 		}
 		before := looks()
-		time.Sleep(5 * housekeeping)
+		time.Sleep(5 * janitorInterval)
 		if n := looks() - before; n != 0 {
 			t.Errorf("looked %d times at items of which nothing has changed", n)
 		}
-		w.orderUnheard(pb.OrderItems_RESUME, "", "one")
-		time.Sleep(2 * housekeeping)
+		w.commandWithoutRefresh(pb.OrderItems_RESUME, "", "one")
+		time.Sleep(2 * janitorInterval)
 		s.list()
-		calm()
+		waitIdle()
 		if w.sends["out"] != 3 {
 			t.Errorf("sent %d times, want both once and one again, by an order that was missed", w.sends["out"])
 		}

@@ -144,7 +144,7 @@ func TestSuspendedItemHoldsLaneIfConfigured(t *testing.T) {
 				w.mu.Lock()
 				w.fail = nil
 				w.mu.Unlock()
-				w.order(e, pb.OrderItems_RESUME, "", "a01")
+				w.command(e, pb.OrderItems_RESUME, "", "a01")
 				s.list()
 				time.Sleep(time.Minute)
 				synctest.Wait()
@@ -170,7 +170,7 @@ func TestDiscardedItemReleasesLane(t *testing.T) {
 		defer e.Close()
 		s.list()
 		synctest.Wait()
-		w.order(e, pb.OrderItems_DISCARD, "", "a00")
+		w.command(e, pb.OrderItems_DISCARD, "", "a00")
 		synctest.Wait()
 		if got := w.contents("out"); !slices.Equal(got, []string{"a01", "a02"}) {
 			t.Errorf("arrived %v", got)
@@ -205,7 +205,7 @@ func TestAtLeastOnceSkipsLedgerUntilSuspension(t *testing.T) {
 			t.Errorf("%d arrivals at a, want one of each item", got)
 		}
 		w.fail = nil
-		w.order(e, pb.OrderItems_RESUME, "", "bad")
+		w.command(e, pb.OrderItems_RESUME, "", "bad")
 		synctest.Wait()
 		if len(w.arrivals("a")) != 2 || len(w.arrivals("b")) != 2 || w.left() != 0 {
 			t.Errorf("resumed: %d at a, %d at b, %d left", len(w.arrivals("a")), len(w.arrivals("b")), w.left())
@@ -242,7 +242,7 @@ func TestInlineOfferContentIsNotReadAgain(t *testing.T) {
 		offer := offerOf("one", 5)
 		offer.GetOffer().Content = &adapterpb.Content{Parts: []*adapterpb.Part{{Size: 5, Content: &adapterpb.Part_Inline{Inline: []byte("hello")}}}}
 		e.Handle(s, offer)
-		calm()
+		waitIdle()
 		if got := w.contents("out"); !slices.Equal(got, []string{"hello"}) || w.fate("one") != pb.Fate_SETTLED {
 			t.Errorf("arrived %q, fate %v", got, w.fate("one"))
 		}

@@ -45,7 +45,7 @@ type PortPolicy struct {
 }
 
 // maxRetryDelay is the maximum delay between two attempts.
-const longestRetry = 24 * time.Hour
+const maxRetryDelay = 24 * time.Hour
 
 // retryDecision describes how to continue after a failed send.
 type retryDecision struct {
@@ -72,7 +72,7 @@ func (p PortPolicy) afterFailure(err error, interrupted bool, failed int) retryD
 		return retryDecision{suspend: fmt.Sprintf("gave up after %d retries: %v", p.Attempts, err), mayHaveArrived: true}
 	default:
 		factor := math.Pow(max(p.Backoff, 1), float64(failed))
-		wait := min(float64(p.Interval)*factor, float64(longestRetry))
+		wait := min(float64(p.Interval)*factor, float64(maxRetryDelay))
 		wait *= 1 + p.Jitter*(2*rand.Float64()-1)
 		return retryDecision{wait: time.Duration(wait), counted: true, mayHaveArrived: true}
 	}
@@ -82,7 +82,7 @@ func (p PortPolicy) afterFailure(err error, interrupted bool, failed int) retryD
 type action int
 
 const (
-	nothing     action = iota // the item is suspended, kept at its source, or just settled
+	noAction    action = iota // the item is suspended, kept at its source, or just settled
 	deliverNew                // the item has no fate yet
 	deliverRest               // the intent is committed, but some ports do not have the message yet
 	settleItem                // delivered or discarded, and still at the source
@@ -99,7 +99,7 @@ func actionFor(f *pb.Fate, kept, pushed bool) action {
 		return deliverRest
 	case pb.Fate_DELIVERED, pb.Fate_DISCARDED:
 		if kept && !hasReceipts(f) {
-			return nothing
+			return noAction
 		}
 		return settleItem
 	case pb.Fate_SUSPENDED:
@@ -111,7 +111,7 @@ func actionFor(f *pb.Fate, kept, pushed bool) action {
 			return confirmItem
 		}
 	}
-	return nothing
+	return noAction
 }
 
 // absence is the change to make to an item's fate when it is missing from complete listings.
@@ -147,7 +147,7 @@ func absent(f *pb.Fate, removes bool, listings int, since, grace time.Duration) 
 		return keepFate
 	case pb.Fate_SUSPENDED:
 		// An operator has to decide, even if the partner removes the file meanwhile.
-		if listings >= 2 && since >= grace && !strings.HasSuffix(f.GetReason(), contentGone) && f.GetReason() != gone && f.GetReason() != leftOut {
+		if listings >= 2 && since >= grace && !strings.HasSuffix(f.GetReason(), reasonSuffixGone) && f.GetReason() != reasonGone && f.GetReason() != reasonLeftOut {
 			return noteGone
 		}
 		return keepFate

@@ -95,7 +95,7 @@ func (d *delivery) accept(ctx context.Context, content *adapterpb.Content) error
 		d.addEvent(Event{Kind: "received", Size: sizeOf(d.m), Context: d.m.GetContext(), Text: d.waited()})
 	}
 	if d.r.loc.Keep {
-		d.archive(ctx, d.m)
+		d.archiveContent(ctx, d.m)
 	}
 	d.at(StepTaken)
 	return nil

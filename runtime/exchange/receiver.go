@@ -48,7 +48,7 @@ func newReceiver(e *Exchange, l Location, fates map[string]*pb.Fate) *receiver {
 	r.holds = intakeHolds{receiver: r, stopped: l.Stopped, restored: l.Restored}
 	r.schedule = scheduler{receiver: r, wake: make(chan struct{}, 1), poll: newFixedPoll(l.Poll)}
 	r.kept = keptItems{receiver: r, store: e.cfg.storeFor(l), queued: map[string]bool{}}
-	r.status = locationStatus{receiver: r, endpointState: "idle", left: newLeftovers(l.Waiting)}
+	r.status = locationStatus{receiver: r, endpointState: "idle", backlog: newBacklog(l.Waiting)}
 	r.files = newClaimFiles(r)
 	r.fates = fateTable{receiver: r}
 	r.fates.load(fates)
@@ -65,7 +65,7 @@ func (r *receiver) attach(link Link) {
 	r.deliveries.waiting.clear()
 	clear(r.deliveries.reoffered)
 	clear(r.kept.queued)
-	r.status.left.reported = nil
+	r.status.backlog.reported = nil
 	for _, k := range r.fates.byKey {
 		k.recalled = time.Time{}
 	}
@@ -86,7 +86,7 @@ func (r *receiver) handle(link Link, m *adapterpb.FromAdapter) {
 			r.listing.addLocked(k.Listing)
 		}
 	case *adapterpb.FromAdapter_LeftOut:
-		r.status.left.report(k.LeftOut.GetGroups())
+		r.status.backlog.report(k.LeftOut.GetGroups())
 	case *adapterpb.FromAdapter_Offer:
 		r.handler.pushed = true
 		r.deliveries.enqueueLocked(candidate{item: k.Offer.GetItem(), content: k.Offer.GetContent(), pushed: true})

@@ -26,7 +26,7 @@ const chunkSize = 128 << 10
 
 // withdrawRetryDelay is the delay between withdrawal requests. They are repeated because one can
 // overtake the call that it withdraws.
-const withdrawAgain = 200 * time.Millisecond
+const withdrawRetryDelay = 200 * time.Millisecond
 
 // CallRemote passes a request to a port on another node. Nodes that predate staged sends treat
 // every request except a probe as a send, so the caller must rule them out by checking the
@@ -72,7 +72,7 @@ func forwardWithdrawal(ctx context.Context, client peerpb.PeerClient, r *Request
 	}
 	for {
 		_, err := client.Withdraw(ctx, &peerpb.WithdrawRequest{Port: r.Port, Message: r.Message.GetId()})
-		if err != nil || !pause.For(ctx, withdrawAgain) {
+		if err != nil || !pause.For(ctx, withdrawRetryDelay) {
 			return // older nodes do not support the request
 		}
 	}

@@ -66,7 +66,7 @@ func otherClient(t *testing.T, link func(*Ports) Link) peerpb.PeerClient {
 }
 
 // streamingHandler is a handler that reads growing content and confirms it once it is complete.
-type diligent struct {
+type streamingHandler struct {
 	ports *Ports
 	// refuse makes it reply at the first growth report.
 	refuse *adapterpb.Error
@@ -77,9 +77,9 @@ type diligent struct {
 	first   int64 // bytes available at the first growth report
 }
 
-func (l *diligent) Done() <-chan struct{} { return nil }
+func (l *streamingHandler) Done() <-chan struct{} { return nil }
 
-func (l *diligent) Send(_ context.Context, m *adapterpb.ToAdapter) error {
+func (l *streamingHandler) Send(_ context.Context, m *adapterpb.ToAdapter) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if s := m.GetSend(); s != nil {
@@ -132,8 +132,8 @@ func TestStreamingThroughRemotePort(t *testing.T) {
 			if err := os.WriteFile(path, []byte(content[:len(content)/2]), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			var link *diligent
-			client := otherClient(t, func(p *Ports) Link { link = &diligent{ports: p, refuse: c.refuse}; return link })
+			var link *streamingHandler
+			client := otherClient(t, func(p *Ports) Link { link = &streamingHandler{ports: p, refuse: c.refuse}; return link })
 			g := growing.NewContent()
 			g.Grow(int64(len(content) / 2))
 			m := &Message{Id: "m", Parts: []*adapterpb.Part{{Size: int64(len(content)), Growing: true, Content: &adapterpb.Part_Spooled{Spooled: path}}}}

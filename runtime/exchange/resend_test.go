@@ -45,7 +45,7 @@ func (c *doubtScenario) takeOver() {
 	c.e, c.s = c.owner(map[string]PortPolicy{"out": policy})
 }
 
-func (c *doubtScenario) resume() { c.order(c.e, pb.OrderItems_RESUME, "", "a") }
+func (c *doubtScenario) resume() { c.command(c.e, pb.OrderItems_RESUME, "", "a") }
 
 // expect waits out all retries, and then checks the number of sends and whether the item was
 // delivered or suspended.
@@ -94,7 +94,7 @@ func TestSuccessorDoesNotReuseResume(t *testing.T) {
 		c := newDoubtScenario(t, errBroken)
 		c.resume()
 		c.s.list()
-		calm() // the send has failed ambiguously, and waits for its retry
+		waitIdle() // the send has failed ambiguously, and waits for its retry
 		c.takeOver()
 		c.expect(2, false)
 		c.resume()
@@ -120,7 +120,7 @@ func TestStaleResumePermitsNothing(t *testing.T) {
 func TestResumeSurvivesFailover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newDoubtScenario(t)
-		c.orderUnheard(pb.OrderItems_RESUME, "", "a")
+		c.commandWithoutRefresh(pb.OrderItems_RESUME, "", "a")
 		c.takeOver()
 		c.expect(2, true)
 	})

@@ -9,7 +9,7 @@ import (
 
 // stagedFinishTimeout is how long a retiring port waits for a staged message to be published and
 // released. That takes two commits, unless the message's owner has failed.
-const finishWithin = 5 * time.Second
+const stagedFinishTimeout = 5 * time.Second
 
 // stagedHere is a message that a port on this node has staged or is staging.
 type stagedHere struct {
@@ -75,7 +75,7 @@ func (p *Ports) forgetAbandonedLocked() {
 func (p *Ports) beginStaging(port *port, r *Request) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if time.Since(p.forgotAt) > finishWithin {
+	if time.Since(p.forgotAt) > stagedFinishTimeout {
 		p.forgetAbandonedLocked()
 	}
 	p.staged[messageAtPort{r.Port, r.Message.GetId()}] = stagedHere{port: port}
@@ -87,7 +87,7 @@ func (p *Ports) noteStagingStep(r *Request, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if s, ok := p.staged[key]; ok && err == nil && (r.Op == OpStage || r.Op == OpPublish) {
-		p.staged[key] = stagedHere{port: s.port, until: time.Now().Add(finishWithin)}
+		p.staged[key] = stagedHere{port: s.port, until: time.Now().Add(stagedFinishTimeout)}
 	} else {
 		delete(p.staged, key)
 	}

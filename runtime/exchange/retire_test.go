@@ -84,7 +84,7 @@ func TestRetiringPortFinishesStagedMessages(t *testing.T) {
 	for name, c := range map[string]struct {
 		rest []Op
 		took time.Duration
-	}{"published and released": {[]Op{OpPublish, OpRelease}, 2 * time.Second}, "abandoned": {nil, finishWithin}} {
+	}{"published and released": {[]Op{OpPublish, OpRelease}, 2 * time.Second}, "abandoned": {nil, stagedFinishTimeout}} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				p := NewPorts()

@@ -155,7 +155,7 @@ func (s *portSend) attempt(ctx context.Context, port *sendPort) error {
 		}
 		return err
 	}
-	if !port.breaker.passesNow(time.Now()) {
+	if !port.breaker.allowsNow(time.Now()) {
 		s.f.waited.Store(true)
 	}
 	if err := port.breaker.wait(ctx, s.f.halt.closed); err != nil {
@@ -214,7 +214,7 @@ func (s *portSend) sendDirectly(ctx context.Context) (err error) {
 	case err == nil:
 		s.f.at(StepSent)
 	case mayHaveTakenEffect(err):
-		s.doubt.arise()
+		s.doubt.raise()
 	}
 	return err
 }

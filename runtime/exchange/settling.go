@@ -26,7 +26,7 @@ func (d *delivery) settle(ctx context.Context) error {
 			return err
 		}
 		if state == pb.Fate_DELIVERED {
-			if held, err := d.suspendIfOwed(ctx); held || err != nil {
+			if held, err := d.suspendIfUndelivered(ctx); held || err != nil {
 				return err
 			}
 		}

@@ -47,7 +47,7 @@ func testCutOff(t *testing.T, hand func(*source)) {
 						w.steps, w.cutAt = 0, at
 						e, s := w.owner(map[string]PortPolicy{"out": {}})
 						hand(s)
-						calm()
+						waitIdle()
 						s.end()
 						e.Close()
 					}
@@ -60,11 +60,11 @@ func testCutOff(t *testing.T, hand func(*source)) {
 
 func TestFailedSmallMessageIsRetried(t *testing.T) {
 	for from, hand := range sources {
-		t.Run(from, func(t *testing.T) { testGoesWrong(t, hand) })
+		t.Run(from, func(t *testing.T) { testFailedSend(t, hand) })
 	}
 }
 
-func testGoesWrong(t *testing.T, hand func(*source)) {
+func testFailedSend(t *testing.T, hand func(*source)) {
 	for name, c := range map[string]struct {
 		change func(*world)
 		want   pb.Fate_State
@@ -108,7 +108,7 @@ func testGoesWrong(t *testing.T, hand func(*source)) {
 				defer e.Close()
 				hand(s)
 				time.Sleep(30 * time.Second)
-				calm()
+				waitIdle()
 				if got := w.fate("one"); got != c.want || w.sends["out"] != c.sends {
 					t.Errorf("fate %v after %d sends, want %v after %d: %s", got, w.sends["out"], c.want, c.sends, w.reason("one"))
 				}
@@ -130,7 +130,7 @@ func (s deafSource) Send(ctx context.Context, m *adapterpb.ToAdapter) error {
 func TestDeliveryDoesNotWaitForExitedSource(t *testing.T) {
 	for name, end := range map[string]func(*source){
 		"it ends":         (*source).end,
-		"it is not heard": func(*source) { time.Sleep(answerLimit + time.Minute) },
+		"it is not heard": func(*source) { time.Sleep(answerTimeout + time.Minute) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -140,13 +140,13 @@ func TestDeliveryDoesNotWaitForExitedSource(t *testing.T) {
 				deaf := deafSource{s}
 				e.Attach(deaf, []string{"in"})
 				e.Handle(deaf, offerWithContent("one"))
-				calm()
+				waitIdle()
 				if locations, _ := e.States(); w.fate("one") != pb.Fate_DELIVERED || locations[0].InFlight != 1 {
 					t.Fatalf("fate %v, %d under way; want a delivered message that is still under way", w.fate("one"), locations[0].InFlight)
 				}
 				end(s)
 				s.end() // without a reply, the delivery returns the message and waits for that reply too
-				calm()
+				waitIdle()
 				if locations, _ := e.States(); locations[0].InFlight != 0 {
 					t.Errorf("%d deliveries wait for a handler that has ended", locations[0].InFlight)
 				}
@@ -195,7 +195,7 @@ func (s slowSource) Send(ctx context.Context, m *adapterpb.ToAdapter) error {
 // By the time its reply arrives, a read-once source no longer has the item.
 func TestContentArrivingDuringShutdownIsKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := givesOnce(t, true, "one", "three")
+		w := readOnce(t, true, "one", "three")
 		e, s := w.owner(map[string]PortPolicy{"out": {}})
 		slow := slowSource{s, make(chan string, 2)}
 		e.Attach(slow, []string{"in"})
@@ -214,7 +214,7 @@ func TestContentArrivingDuringShutdownIsKept(t *testing.T) {
 		if kept := w.disks["node-a"].Items("in"); len(kept) != 2 {
 			t.Fatalf("%d items are kept, want the 2 that their source has given away", len(kept))
 		}
-		w.tenure("node-a", 3*housekeeping)
+		w.tenure("node-a", 3*janitorInterval)
 		w.arrivedOnce("after the start", "out")
 	})
 }
@@ -231,14 +231,14 @@ func TestItemIsRereadByNextHandler(t *testing.T) {
 		slow.source.listFor(slow)
 		synctest.Wait()
 		s.end()
-		calm()
+		waitIdle()
 		if locations, _ := e.States(); locations[0].InFlight != 0 {
 			t.Fatalf("%d deliveries wait for a handler that has ended", locations[0].InFlight)
 		}
 		next := &source{w: w, e: e, done: make(chan struct{})}
 		e.Attach(next, []string{"in"})
 		next.list()
-		calm()
+		waitIdle()
 		w.arrivedOnce("by the next handler", "out")
 	})
 }

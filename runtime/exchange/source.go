@@ -11,10 +11,10 @@ import (
 const (
 	// answerTimeout is how long to wait for an adapter's reply. The SDK ends every adapter call
 	// within an hour, so no reply is expected after that.
-	answerLimit = 70 * time.Minute
+	answerTimeout = 70 * time.Minute
 	// lastAnswerTimeout is how long to wait for a handler that is still running when the
 	// exchange stops.
-	lastAnswerLimit = time.Second
+	lastAnswerTimeout = time.Second
 )
 
 // sourceLink sends requests about one item to the source's handler. The receiver passes the
@@ -48,7 +48,7 @@ func (s *sourceLink) ask(ctx context.Context, m *adapterpb.ToAdapter) (*adapterp
 }
 
 func (s *sourceLink) answer(ctx context.Context) (*adapterpb.FromAdapter, error) {
-	limit := time.NewTimer(answerLimit)
+	limit := time.NewTimer(answerTimeout)
 	defer limit.Stop()
 	select {
 	case reply := <-s.replies:
@@ -56,7 +56,7 @@ func (s *sourceLink) answer(ctx context.Context) (*adapterpb.FromAdapter, error)
 	case <-s.link.Done():
 		return s.lastAnswer(fmt.Errorf("source handler exited: %w", ErrInterrupted))
 	case <-limit.C:
-		return nil, fmt.Errorf("source handler did not respond within %v: %w", answerLimit, ErrInterrupted)
+		return nil, fmt.Errorf("source handler did not respond within %v: %w", answerTimeout, ErrInterrupted)
 	case <-ctx.Done():
 		return s.lastAnswer(ctx.Err())
 	}
@@ -66,7 +66,7 @@ func (s *sourceLink) answer(ctx context.Context) (*adapterpb.FromAdapter, error)
 // contain the only copy of a read-once item. Handlers stop before their exchange does, so there
 // is rarely anything to wait for.
 func (s *sourceLink) lastAnswer(err error) (*adapterpb.FromAdapter, error) {
-	limit := time.NewTimer(lastAnswerLimit)
+	limit := time.NewTimer(lastAnswerTimeout)
 	defer limit.Stop()
 	select {
 	case reply := <-s.replies:

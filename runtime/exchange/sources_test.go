@@ -35,7 +35,7 @@ func TestBackupGetsMessageOnce(t *testing.T) {
 				e, s := w.owner(test.ports)
 				defer e.Close()
 				s.list()
-				calm()
+				waitIdle()
 				if got := w.arrivals("c"); len(got) != 1 || w.left() != 0 {
 					t.Errorf("c got the message %d times, want once; %d items left", len(got), w.left())
 				}
@@ -56,7 +56,7 @@ func TestItemStaysAtSourceUntilCurrentPortsHaveIt(t *testing.T) {
 				ports := map[string]PortPolicy{"trial": {}, "real": {}}
 				e, s := w.owner(ports)
 				s.list()
-				calm()
+				waitIdle()
 				s.end()
 				e.Close()
 
@@ -70,14 +70,14 @@ func TestItemStaysAtSourceUntilCurrentPortsHaveIt(t *testing.T) {
 				e, s = w.owner(ports)
 				defer e.Close()
 				s.list()
-				calm()
+				waitIdle()
 				if w.left() != 2 || w.fate("one") != pb.Fate_SUSPENDED || !strings.Contains(w.reason("one"), "but not to real in the current one") {
 					t.Fatalf("%d items left, fate %v: %s; want both held", w.left(), w.fate("one"), w.reason("one"))
 				}
-				w.order(e, pb.OrderItems_RESUME, "", "one")
-				w.order(e, pb.OrderItems_DISCARD, "", "two")
+				w.command(e, pb.OrderItems_RESUME, "", "one")
+				w.command(e, pb.OrderItems_DISCARD, "", "two")
 				s.list()
-				calm()
+				waitIdle()
 				if got := w.contents("real"); len(got) != 1 || got[0] != "one" || w.left() != 0 || len(w.arrivals("trial")) != 2 {
 					t.Errorf("real got %v, want [one]; trial got %d messages, want 2; %d items left", got, len(w.arrivals("trial")), w.left())
 				}
@@ -99,7 +99,7 @@ func TestMessageForRemovedPortGoesToCurrentPorts(t *testing.T) {
 		}
 		e, s := w.owner(map[string]PortPolicy{"both": {}, "old": {}})
 		s.list()
-		calm()
+		waitIdle()
 		s.end()
 		e.Close()
 
@@ -107,13 +107,13 @@ func TestMessageForRemovedPortGoesToCurrentPorts(t *testing.T) {
 		e, s = w.owner(map[string]PortPolicy{"both": {}, "new": {}})
 		defer e.Close()
 		s.list()
-		calm()
+		waitIdle()
 		if got := w.reason("one"); !strings.Contains(got, "resuming sends it to new in the current deployment") {
 			t.Fatalf("fate %v: %s; want it suspended, with the port of today", w.fate("one"), got)
 		}
-		w.order(e, pb.OrderItems_RESUME, "", "one")
+		w.command(e, pb.OrderItems_RESUME, "", "one")
 		s.list()
-		calm()
+		waitIdle()
 		if len(w.arrivals("new")) != 1 || len(w.arrivals("both")) != 1 || w.left() != 0 {
 			t.Errorf("new got it %d times, both %d times, %d items left", len(w.arrivals("new")), len(w.arrivals("both")), w.left())
 		}
@@ -128,7 +128,7 @@ func TestSuspendedItemWithMissingContentStaysUntilDiscarded(t *testing.T) {
 		e, s := w.owner(map[string]PortPolicy{"out": {}})
 		defer e.Close()
 		s.list()
-		calm()
+		waitIdle()
 		gone := w.items
 		w.items = map[string]string{}
 		listFor := func(d time.Duration) {
@@ -138,16 +138,16 @@ func TestSuspendedItemWithMissingContentStaysUntilDiscarded(t *testing.T) {
 			}
 		}
 		listFor(2 * absentGrace)
-		if w.fate("one") != pb.Fate_SUSPENDED || !strings.HasSuffix(w.reason("one"), contentGone) {
+		if w.fate("one") != pb.Fate_SUSPENDED || !strings.HasSuffix(w.reason("one"), reasonSuffixGone) {
 			t.Fatalf("fate %v: %s", w.fate("one"), w.reason("one"))
 		}
 		w.items = gone
 		listFor(2 * time.Minute)
-		if strings.HasSuffix(w.reason("one"), contentGone) {
+		if strings.HasSuffix(w.reason("one"), reasonSuffixGone) {
 			t.Errorf("it is there again, and its reason is: %s", w.reason("one"))
 		}
 		w.items = map[string]string{}
-		w.order(e, pb.OrderItems_DISCARD, "", "one")
+		w.command(e, pb.OrderItems_DISCARD, "", "one")
 		listFor(3 * absentGrace)
 		if got := w.fate("one"); got != pb.Fate_UNKNOWN {
 			t.Errorf("fate %v after it was discarded", got)
@@ -174,7 +174,7 @@ func TestItemsReappearingUnderNewKeysAreNotResent(t *testing.T) {
 				}
 				e, s := w.owner(map[string]PortPolicy{"out": {}})
 				s.list()
-				calm()
+				waitIdle()
 				s.end()
 				e.Close()
 				clear(w.items)
@@ -232,7 +232,7 @@ func TestExcludedItemsAreForgottenWithOldSettings(t *testing.T) {
 		w.kept = true
 		e, s := w.owner(map[string]PortPolicy{"out": {}})
 		s.list()
-		calm()
+		waitIdle()
 		s.end()
 		e.Close()
 		w.items = map[string]string{}
@@ -265,7 +265,7 @@ func TestInFlightItemExcludedByNewSettingsIsSuspended(t *testing.T) {
 		w.fail = func(string, *Message) error { return Unreachable("down") }
 		e, s := w.owner(map[string]PortPolicy{"out": {}})
 		s.list()
-		calm()
+		waitIdle()
 		s.end()
 		e.Close()
 		w.fail = nil
@@ -278,15 +278,15 @@ func TestInFlightItemExcludedByNewSettingsIsSuspended(t *testing.T) {
 		defer e.Close()
 		for range 3 {
 			s.list()
-			time.Sleep(housekeeping)
+			time.Sleep(janitorInterval)
 		}
-		if w.fate("one") != pb.Fate_SUSPENDED || w.reason("one") != leftOut {
+		if w.fate("one") != pb.Fate_SUSPENDED || w.reason("one") != reasonLeftOut {
 			t.Fatalf("fate %v: %s; want it suspended, for the settings", w.fate("one"), w.reason("one"))
 		}
 		w.items = all
-		w.order(e, pb.OrderItems_RESUME, "", "one")
+		w.command(e, pb.OrderItems_RESUME, "", "one")
 		s.list()
-		calm()
+		waitIdle()
 		if got := w.arrivals("out"); len(got) != 1 || w.left() != 0 {
 			t.Errorf("the item was sent %d times, %d items left", len(got), w.left())
 		}
@@ -308,7 +308,7 @@ func TestItemIsRememberedWhileBrokerIsDown(t *testing.T) {
 		defer e.Close()
 		w.settleFails = true // the acknowledgement does not reach the broker
 		e.Handle(s, offerOf("one", 3))
-		calm()
+		waitIdle()
 		s.reports(adapterpb.EndpointState_BACKING_OFF)
 		time.Sleep(3 * pushedGrace)
 		if got := w.fate("one"); got != pb.Fate_DELIVERED {
@@ -330,7 +330,7 @@ func TestSettledItemIsRememberedUntilBrokerReturns(t *testing.T) {
 		e, s := w.owner(map[string]PortPolicy{"out": {}})
 		defer e.Close()
 		e.Handle(s, offerOf("one", 3))
-		calm()
+		waitIdle()
 		s.reports(adapterpb.EndpointState_BACKING_OFF)
 		time.Sleep(time.Hour)
 		s.reports(adapterpb.EndpointState_IDLE)
@@ -338,7 +338,7 @@ func TestSettledItemIsRememberedUntilBrokerReturns(t *testing.T) {
 		w.items["one"] = "content of one"
 		w.mu.Unlock()
 		e.Handle(s, offerOf("one", 3))
-		calm()
+		waitIdle()
 		if got := w.arrivals("out"); len(got) != 1 || w.left() != 0 {
 			t.Errorf("the item was sent %d times, and %d are left", len(got), w.left())
 		}
@@ -371,16 +371,16 @@ func TestHeldLocationPicksUpNothing(t *testing.T) {
 		e, s := w.owner(map[string]PortPolicy{"out": {}})
 		defer e.Close()
 		e.Hold("in", "another server")
-		calm()
+		waitIdle()
 		s.list() // a listing that was already in progress
-		calm()
+		waitIdle()
 		locations, _ := e.States()
 		if got := locations[0]; len(w.arrivals("out")) != 0 || got.State != "stopped" || got.LastError != "another server" {
 			t.Fatalf("%d messages, state %q: %s", len(w.arrivals("out")), got.State, got.LastError)
 		}
 		e.Hold("in", "")
 		s.list()
-		calm()
+		waitIdle()
 		if got := w.arrivals("out"); len(got) != 1 {
 			t.Errorf("%d messages after it was let go, want 1", len(got))
 		}

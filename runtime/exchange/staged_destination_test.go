@@ -29,7 +29,7 @@ func TestStagedMessageCountsForStagingDestination(t *testing.T) {
 		defer e.Close()
 		e.cfg.Caller = repointedAfterStaging{w}
 		s.list()
-		calm()
+		waitIdle()
 		if f := e.cfg.Fate("in", "one"); !before.Has(f, "out") || now.Has(f, "out") {
 			t.Errorf("recorded as %v, want a delivery to the earlier destination only", f)
 		}

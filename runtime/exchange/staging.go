@@ -24,8 +24,8 @@ const (
 	maxReceipt = 2048
 	// cleanUpTimeout limits the time spent aborting or releasing one receipt. Giving up only
 	// leaves temporary files at the destination.
-	cleanUpLimit = 10 * time.Second
-	cleanUpAgain = 200 * time.Millisecond
+	cleanUpTimeout    = 10 * time.Second
+	cleanUpRetryDelay = 200 * time.Millisecond
 )
 
 // errStagedLost means that a staged message is gone, and the port cannot determine why.
@@ -66,7 +66,7 @@ func (s *portSend) publish(ctx context.Context) error {
 	switch {
 	case err != nil:
 		if mayHaveTakenEffect(err) {
-			s.doubt.arise()
+			s.doubt.raise()
 		}
 		return err
 	case reply.Arrival == adapterpb.Arrival_ARRIVAL_ARRIVED:
@@ -74,7 +74,7 @@ func (s *portSend) publish(ctx context.Context) error {
 		s.f.at(StepSent)
 		return nil
 	}
-	s.doubt.arise()
+	s.doubt.raise()
 	if err := s.record(ctx, pb.Progress_NONE, ""); err != nil {
 		return err
 	}
@@ -103,7 +103,7 @@ func (s *portSend) abort(ctx context.Context) (arrived bool) {
 	if s.receipt == "" {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, cleanUpLimit)
+	ctx, cancel := context.WithTimeout(ctx, cleanUpTimeout)
 	defer cancel()
 	reply, err := s.f.call(ctx, Request{Op: OpAbort, Port: s.port, Message: &Message{Id: s.f.id}, Receipt: s.receipt})
 	switch {
@@ -117,7 +117,7 @@ func (s *portSend) abort(ctx context.Context) (arrived bool) {
 	case reply.Arrival == adapterpb.Arrival_ARRIVAL_ABSENT:
 		s.doubt.open = false
 	default:
-		s.doubt.arise() // another program has taken the staged message
+		s.doubt.raise() // another program has taken the staged message
 	}
 	s.receipt = ""
 	return false
@@ -165,14 +165,14 @@ func (f *fanOut) isReleased(receipt string) bool {
 // cleanUp retries a request for a while, because the port's handler may be restarting. It fails
 // only if the delivery ends first, in which case the next delivery continues the cleanup.
 func (f *fanOut) cleanUp(ctx context.Context, r Request) error {
-	limited, cancel := context.WithTimeout(ctx, cleanUpLimit)
+	limited, cancel := context.WithTimeout(ctx, cleanUpTimeout)
 	defer cancel()
 	for {
 		_, err := f.call(limited, r)
 		if err == nil {
 			return nil
 		}
-		again := kindOf(err) != adapterpb.Error_PERMANENT && f.r.e.sendPorts.get(r.Port) != nil && f.halt.sleep(limited, cleanUpAgain, nil) == nil
+		again := kindOf(err) != adapterpb.Error_PERMANENT && f.r.e.sendPorts.get(r.Port) != nil && f.halt.sleep(limited, cleanUpRetryDelay, nil) == nil
 		switch {
 		case again:
 		case ctx.Err() != nil:

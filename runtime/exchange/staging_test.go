@@ -224,7 +224,7 @@ func TestResumeStartsAtPrimaryPort(t *testing.T) {
 		ports := map[string]PortPolicy{"main": {Backup: "spare"}, "spare": {Backup: "last"}, "last": {}}
 		w.term(0, ports)
 		w.folder.fail = nil
-		w.orderUnheard(pb.OrderItems_RESUME, "", "one")
+		w.commandWithoutRefresh(pb.OrderItems_RESUME, "", "one")
 		w.term(0, ports)
 		if len(w.arrivals("main")) != 1 || len(w.arrived) != 1 || w.events("possible-duplicate") != 0 {
 			t.Errorf("arrived %v with %d possible duplicates; want one message at main", w.arrived, w.events("possible-duplicate"))
@@ -251,14 +251,14 @@ func TestMessagesGoToBackupAfterLongOutage(t *testing.T) {
 			t.Errorf("the backup got %v too early", got)
 		}
 		time.Sleep(2 * time.Second)
-		calm()
+		waitIdle()
 		w.arrivedOnce("after the outage", "spare")
 		time.Sleep(time.Minute)
 		w.mu.Lock()
 		down, w.items["four"] = false, "content of four"
 		w.mu.Unlock()
 		s.list()
-		calm()
+		waitIdle()
 		if got := w.contents("main"); !slices.Equal(got, []string{"four"}) {
 			t.Errorf("the primary port got %v after it was back", got)
 		}
@@ -351,8 +351,8 @@ func TestOperatorSuspendsMessageInFlight(t *testing.T) {
 				if err := e.Suspend(t.Context(), "in", "one", "by an operator"); err != nil || w.reason("one") != "by an operator" || w.folder.leftovers() > 0 {
 					t.Fatalf("Suspend: %v; reason %q, %d temporary files", err, w.reason("one"), w.folder.leftovers())
 				}
-				w.order(e, pb.OrderItems_RESUME, "other", "one")
-				calm()
+				w.command(e, pb.OrderItems_RESUME, "other", "one")
+				waitIdle()
 				if len(w.arrivals("other")) != 1 || w.left() != 0 || w.events("possible-duplicate") != 0 {
 					t.Errorf("arrived %v, %d items left, %d possible duplicates", w.arrived, w.left(), w.events("possible-duplicate"))
 				}
@@ -381,7 +381,7 @@ func TestAtLeastOnceSendsUnremovedItemOnlyOnce(t *testing.T) {
 		defer e.Close()
 		for range 3 {
 			s.list()
-			calm()
+			waitIdle()
 		}
 		if got := w.contents("out"); len(got) != 1 || w.reason("mail/2") != "processing failed: not an invoice" {
 			t.Errorf("arrived %v; the other part: %q", got, w.reason("mail/2"))
@@ -440,7 +440,7 @@ func TestStagedMessageFollowsPortToNewDestination(t *testing.T) {
 		e, s := w.owner(map[string]PortPolicy{"out": policy})
 		defer e.Close()
 		s.list()
-		calm()
+		waitIdle()
 		w.mu.Lock()
 		w.folder = &dropFolder{w: w, staged: map[string]string{}, markers: map[string]bool{}}
 		w.mu.Unlock()

@@ -15,7 +15,7 @@ type locationStatus struct {
 	lastItem      string
 	received      uint64
 	spooling      int // deliveries that wait for space in the spool
-	left          leftovers
+	backlog       backlog
 }
 
 // setLastError shows an error in the location's status.
@@ -31,9 +31,9 @@ func (t *locationStatus) noteUndelivered(item *adapterpb.Item, why string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if k := t.fates.byKey[item.GetKey()]; !isDecided(k) {
-		i := t.left.add(item.GetKey(), item)
+		i := t.backlog.add(item.GetKey(), item)
 		i.failed = time.Now()
-		t.left.because(i, why)
+		t.backlog.setReason(i, why)
 	}
 }
 
@@ -43,8 +43,8 @@ func (t *locationStatus) forgetUndelivered(now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.handler.pushed {
-		t.left.keepOnly(func(key string) bool {
-			return t.deliveries.inFlight[key] != nil || now.Sub(t.left.items[key].failed) < pushedGrace
+		t.backlog.keepOnly(func(key string) bool {
+			return t.deliveries.inFlight[key] != nil || now.Sub(t.backlog.items[key].failed) < pushedGrace
 		})
 	}
 }
@@ -99,7 +99,7 @@ func (t *locationStatus) snapshot(now time.Time) api.LocationStatus {
 		LastItem: t.lastItem, LastError: t.lastError, NextPoll: api.Time(t.schedule.nextPoll),
 	}
 	if !t.holds.stopped && open {
-		s.Left = t.left.sum()
+		s.Left = t.backlog.summary()
 	}
 	switch {
 	case t.holds.reasonLocked() != "":

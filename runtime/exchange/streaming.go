@@ -62,7 +62,7 @@ func (d *delivery) mayStream(ctx context.Context, m *Message) bool {
 	ports, err := d.r.portsOf(m)
 	for _, name := range ports {
 		port, policy := d.r.e.sendPorts.get(name), d.r.e.sendPorts.policy(name)
-		if port == nil || !port.breaker.passesNow(time.Now()) || policy.ClaimCheck != nil || policy.Process != nil ||
+		if port == nil || !port.breaker.allowsNow(time.Now()) || policy.ClaimCheck != nil || policy.Process != nil ||
 			!d.r.e.cfg.Caller.Abilities(ctx, name).Follows {
 			return false
 		}
@@ -89,7 +89,7 @@ func (d *delivery) finishReading(ctx context.Context) error {
 		s.growth.Break(err)
 		return err
 	}
-	d.tellRouted(d.currentFate().GetPending())
+	d.recordRouted(d.currentFate().GetPending())
 	d.reportArrival()
 	s.whole = d.m
 	complete(s.growth, content.GetParts())

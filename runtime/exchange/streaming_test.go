@@ -31,7 +31,7 @@ func TestLargeItemIsSentWhileBeingRead(t *testing.T) {
 			t.Errorf("it arrived before it was read: %v", got)
 		}
 		time.Sleep(time.Minute)
-		calm()
+		waitIdle()
 		for _, port := range []string{"a", "b"} {
 			if got := w.arrivals(port); len(got) != 1 {
 				t.Errorf("arrivals at %s: %v, want one", port, got)
@@ -58,14 +58,14 @@ func TestInterruptedReadLeavesNoTrace(t *testing.T) {
 		defer e.Close()
 		s.list()
 		time.Sleep(2 * time.Second)
-		calm()
+		waitIdle()
 		if got := w.fate("one"); w.followed != 1 || got != pb.Fate_UNKNOWN {
 			t.Fatalf("%d sends begun, fate %v; want one, and nothing known after it", w.followed, got)
 		}
 		w.readFail = nil
 		s.list()
 		time.Sleep(2 * time.Second)
-		calm()
+		waitIdle()
 		if got := w.arrivals("a"); len(got) != 1 || w.probes != 0 {
 			t.Errorf("arrivals %v, %d probes; want one, and no doubt", got, w.probes)
 		}
@@ -103,7 +103,7 @@ func TestFailedStreamingSendIsRetried(t *testing.T) {
 				defer e.Close()
 				s.list()
 				time.Sleep(time.Minute)
-				calm()
+				waitIdle()
 				if got := w.arrivals("a"); len(got) != 1 || w.left() != 0 {
 					t.Errorf("arrivals %v, %d left; want one, and nothing left: %s", got, w.left(), w.reason("one"))
 				}
@@ -129,7 +129,7 @@ func TestStreamingRequiresSupportFromAllPorts(t *testing.T) {
 				arrange(w, e)
 				s.list()
 				time.Sleep(time.Minute)
-				calm()
+				waitIdle()
 				if w.followed != 0 || len(w.arrivals("a")) != 1 || len(w.arrivals("b")) != 1 {
 					t.Errorf("%d sends ahead, arrivals %v and %v; want none, and one each", w.followed, w.arrivals("a"), w.arrivals("b"))
 				}

@@ -63,12 +63,12 @@ func (p *dispatcher) suspendIdle(ctx context.Context, key string, ended *deliver
 	if k := p.fates.byKey[key]; k != nil {
 		fate = k.fate
 	}
-	busy := p.looked != nil || p.inFlight[key] != nil && p.inFlight[key] != ended
+	busy := p.inspecting != nil || p.inFlight[key] != nil && p.inFlight[key] != ended
 	if fate.GetState() == pb.Fate_INTENDED && !busy {
-		p.looked = newDelivery(p.receiver, candidate{item: &adapterpb.Item{Key: key}}, fate, true) // keeps deliveries of the item from starting
+		p.inspecting = newDelivery(p.receiver, candidate{item: &adapterpb.Item{Key: key}}, fate, true) // keeps deliveries of the item from starting
 		p.fates.byKey[key].sourceUnaware = true
 	}
-	d := p.looked
+	d := p.inspecting
 	p.mu.Unlock()
 	switch {
 	case fate.GetState() == pb.Fate_SUSPENDED, fate.GetRecall() && fate.GetState() == pb.Fate_DISCARDED:
@@ -78,7 +78,7 @@ func (p *dispatcher) suspendIdle(ctx context.Context, key string, ended *deliver
 	case busy:
 		return errors.New("the location is busy with the message; try again")
 	}
-	defer p.endLook()
+	defer p.endInspect()
 	if ended != nil {
 		d.item = ended.item // for its name and properties
 	}
@@ -132,7 +132,7 @@ func (d *delivery) primaryOf(ctx context.Context, backup string) string {
 func (d *delivery) suspend(ctx context.Context, s *pb.Suspend) error {
 	d.log().Error("item suspended", "reason", s.Reason)
 	if d.r.loc.KeepSuspended && !d.r.loc.Keep {
-		d.archive(ctx, d.m)
+		d.archiveContent(ctx, d.m)
 	}
 	s.Name, s.Context, s.Attempts = d.name(), boundedContext(d.r.properties(d.item), d.m.GetContext()), d.sends.failedAttempts()
 	changes := append(d.missingChanges(), &pb.FateChange{Change: &pb.FateChange_Suspend{Suspend: s}})
@@ -147,7 +147,7 @@ func (d *delivery) suspend(ctx context.Context, s *pb.Suspend) error {
 	d.reportArrival()
 	d.addEvent(Event{Kind: "suspended", Text: s.Reason})
 	// An operator may have issued a command before this owner recorded the suspension locally.
-	d.r.recalls.applyOrder(d.item.GetKey())
+	d.r.recalls.applyCommand(d.item.GetKey())
 	if d.pushed {
 		return d.verdict(ctx, adapterpb.Verdict_VERDICT_SUSPENDED)
 	}

@@ -38,13 +38,13 @@ func (l Location) Paused(now time.Time) bool {
 const (
 	// maxSchedulerSleep limits the wait for the next change, because the system clock may be
 	// adjusted.
-	longestSleep = time.Minute
+	maxSchedulerSleep = time.Minute
 	// missedWithin is how far back a new handler catches up on a scheduled poll. The location
 	// may have had no owner when the poll was due.
 	missedWithin = time.Hour
 	// A failed scheduled poll is retried with exponential backoff.
-	firstPollAgain   = 30 * time.Second
-	longestPollAgain = 10 * time.Minute
+	minPollRetryDelay = 30 * time.Second
+	maxPollRetryDelay = 10 * time.Minute
 )
 
 // pollTimes schedules the polls of a location that is polled at fixed times.
@@ -73,10 +73,10 @@ func (a *pollTimes) due(now time.Time, fresh, failed bool) bool {
 	case !failed:
 		a.again, a.tries = time.Time{}, 0
 	case a.again.IsZero():
-		a.again = now.Add(firstPollAgain)
+		a.again = now.Add(minPollRetryDelay)
 	case !now.Before(a.again):
 		a.tries++
-		a.again = now.Add(pause.Doubling(firstPollAgain, longestPollAgain, a.tries))
+		a.again = now.Add(pause.Doubling(minPollRetryDelay, maxPollRetryDelay, a.tries))
 		due = true
 	}
 	return due
@@ -119,10 +119,10 @@ func (s *scheduler) run(ctx context.Context) {
 		due := polls.due(now, fresh, failed)
 		s.apply(ctx, stopped || !open || polls.next != nil, polls.at)
 		if open && !stopped && s.beginPoll(now, due, fresh) {
-			s.handler.say(ctx, s.handler.pollRequest())
+			s.handler.notify(ctx, s.handler.pollRequest())
 		}
 		s.savePoll(ctx)
-		nap := longestSleep
+		nap := maxSchedulerSleep
 		for _, t := range []time.Time{change, polls.at, polls.again} {
 			if !t.IsZero() {
 				nap = min(nap, max(time.Until(t), time.Millisecond))
@@ -166,19 +166,19 @@ func (s *scheduler) state() (stopped, fresh, failed bool) {
 func (s *scheduler) apply(ctx context.Context, paused bool, poll time.Time) {
 	s.mu.Lock()
 	s.nextPoll = poll
-	news := s.handler.link != nil && (s.paused == nil || *s.paused != paused)
-	if news {
+	changed := s.handler.link != nil && (s.paused == nil || *s.paused != paused)
+	if changed {
 		s.paused = &paused
 		if paused && !s.handler.pushed {
 			// Items in flight continue. So do a broker's offers, because the broker is waiting
 			// for an answer.
 			s.deliveries.waiting.clear()
-			s.status.left.forget() // waiting times restart when the location reopens
+			s.status.backlog.forget() // waiting times restart when the location reopens
 		}
 	}
 	s.mu.Unlock()
-	if news {
-		s.handler.say(ctx, &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Pause{Pause: &adapterpb.Pause{Location: s.loc.Name, Paused: paused}}})
+	if changed {
+		s.handler.notify(ctx, &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Pause{Pause: &adapterpb.Pause{Location: s.loc.Name, Paused: paused}}})
 	}
 }
 

@@ -32,16 +32,16 @@ const (
 )
 
 // unlistedEntry records when an entry was first excluded, and when the adapter last reported it.
-type unlistedEntry struct{ since, told time.Time }
+type unlistedEntry struct{ since, reportedAt time.Time }
 
-func newLeftovers(waiting []Waiting) leftovers {
-	l := leftovers{
-		items: map[string]*leftover{}, groups: map[string]*btree.BTreeG[*leftover]{},
+func newBacklog(waiting []Waiting) backlog {
+	l := backlog{
+		items: map[string]*backlogItem{}, groups: map[string]*btree.BTreeG[*backlogItem]{},
 		earlier: map[string]time.Time{}, unlisted: map[string]unlistedEntry{},
 	}
 	for _, w := range waiting {
 		if name, ok := strings.CutPrefix(w.Key, unlisted); ok {
-			l.unlisted[name] = unlistedEntry{since: w.Since, told: time.Now()}
+			l.unlisted[name] = unlistedEntry{since: w.Since, reportedAt: time.Now()}
 		} else {
 			l.earlier[w.Key] = w.Since
 		}
@@ -51,7 +51,7 @@ func newLeftovers(waiting []Waiting) leftovers {
 
 // report records which entries the adapter excludes. A group's waiting time starts when its
 // first entry was seen, even by an earlier process.
-func (l *leftovers) report(groups []*adapterpb.LeftOut_Group) {
+func (l *backlog) report(groups []*adapterpb.LeftOut_Group) {
 	now := time.Now()
 	for _, g := range groups {
 		if len(g.GetNames()) == 0 {
@@ -62,19 +62,19 @@ func (l *leftovers) report(groups []*adapterpb.LeftOut_Group) {
 			since = was.since
 			g.SinceMs = since.UnixMilli()
 		}
-		l.unlisted[name] = unlistedEntry{since: since, told: now}
+		l.unlisted[name] = unlistedEntry{since: since, reportedAt: now}
 	}
-	maps.DeleteFunc(l.unlisted, func(_ string, e unlistedEntry) bool { return now.Sub(e.told) > unlistedFor })
+	maps.DeleteFunc(l.unlisted, func(_ string, e unlistedEntry) bool { return now.Sub(e.reportedAt) > unlistedFor })
 	l.reported = groups
 }
 
 // forgetEarlier is called after a complete listing, which shows that entries seen only by a
 // previous owner are gone.
-func (l *leftovers) forgetEarlier() { clear(l.earlier) }
+func (l *backlog) forgetEarlier() { clear(l.earlier) }
 
 // oldest returns up to maxWaiting entries that have been waiting since before the given time,
 // oldest first.
-func (l *leftovers) oldest(before time.Time) (all []Waiting) {
+func (l *backlog) oldest(before time.Time) (all []Waiting) {
 	add := func(key string, since time.Time) bool {
 		if since.Before(before) {
 			all = append(all, Waiting{key, since})
@@ -91,7 +91,7 @@ func (l *leftovers) oldest(before time.Time) (all []Waiting) {
 	}
 	for _, group := range l.groups {
 		count := 0
-		group.Ascend(func(i *leftover) bool {
+		group.Ascend(func(i *backlogItem) bool {
 			count++
 			return add(i.key, i.since) && count < maxWaiting
 		})
@@ -109,5 +109,5 @@ func (e *Exchange) Waiting(location string, before time.Time) []Waiting {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.status.left.oldest(before)
+	return r.status.backlog.oldest(before)
 }

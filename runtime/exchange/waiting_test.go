@@ -25,8 +25,8 @@ func TestWaitTimeSurvivesFailover(t *testing.T) {
 			e, s := w.owner(map[string]PortPolicy{"out": {}})
 			s.list()
 			growing(e, s)
-			calm()
-			if got := leftText(e); strings.Count(got, fmt.Sprintf("1 for %v: ", time.Duration(owner)*20*time.Minute)) != 2 {
+			waitIdle()
+			if got := backlogText(e); strings.Count(got, fmt.Sprintf("1 for %v: ", time.Duration(owner)*20*time.Minute)) != 2 {
 				t.Errorf("owner %d: left is %q", owner, got)
 			}
 			time.Sleep(20 * time.Minute)
@@ -47,17 +47,17 @@ func TestWaitTimeSurvivesFailover(t *testing.T) {
 // The summary is requested every few seconds, so its cost must not grow with the backlog.
 func TestBacklogSummaryCostIsConstant(t *testing.T) {
 	cost := func(items int) float64 {
-		l := newLeftovers(nil)
+		l := newBacklog(nil)
 		for i := range items {
 			item := l.add(fmt.Sprint(i), &adapterpb.Item{})
 			if i%3 == 0 {
-				l.because(item, "port out did not take it")
+				l.setReason(item, "port out did not take it")
 			}
 		}
-		if sum := l.sum(); len(sum) != 2 || sum[0].Count+sum[1].Count != items {
+		if sum := l.summary(); len(sum) != 2 || sum[0].Count+sum[1].Count != items {
 			t.Errorf("left are %v, want %d items in two groups", sum, items)
 		}
-		return testing.AllocsPerRun(10, func() { l.sum(); l.oldest(time.Now()) })
+		return testing.AllocsPerRun(10, func() { l.summary(); l.oldest(time.Now()) })
 	}
 	if few, many := cost(100), cost(100_000); many > 2*few {
 		t.Errorf("%v allocations for 100,000 items, %v for 100", many, few)
@@ -65,11 +65,11 @@ func TestBacklogSummaryCostIsConstant(t *testing.T) {
 }
 
 func TestExcessReasonsShareOneGroup(t *testing.T) {
-	l := newLeftovers(nil)
+	l := newBacklog(nil)
 	for i := range 1000 {
-		l.because(l.add(fmt.Sprint(i), &adapterpb.Item{}), fmt.Sprint("error ", i))
+		l.setReason(l.add(fmt.Sprint(i), &adapterpb.Item{}), fmt.Sprint("error ", i))
 	}
-	sum := l.sum()
+	sum := l.summary()
 	count := 0
 	for _, g := range sum {
 		count += g.Count
@@ -80,7 +80,7 @@ func TestExcessReasonsShareOneGroup(t *testing.T) {
 	for i := range 1000 {
 		l.remove(fmt.Sprint(i))
 	}
-	if sum := l.sum(); len(sum) != 0 {
+	if sum := l.summary(); len(sum) != 0 {
 		t.Errorf("left are %v, want nothing", sum)
 	}
 }

@@ -506,13 +506,13 @@ func (w *world) left() int {
 }
 
 // command applies an operator's command and notifies the exchange.
-func (w *world) order(e *Exchange, order pb.OrderItems_Order, port string, keys ...string) {
+func (w *world) command(e *Exchange, order pb.OrderItems_Order, port string, keys ...string) {
 	w.t.Helper()
-	w.orderUnheard(order, port, keys...)
+	w.commandWithoutRefresh(order, port, keys...)
 	e.Refresh()
 }
 
-func (w *world) orderUnheard(order pb.OrderItems_Order, port string, keys ...string) {
+func (w *world) commandWithoutRefresh(order pb.OrderItems_Order, port string, keys ...string) {
 	w.t.Helper()
 	w.mu.Lock()
 	o := &pb.OrderItems{Order: order, Port: port}
@@ -548,7 +548,7 @@ func (w *world) contents(port string) (contents []string) {
 }
 
 // waitIdle returns once all activity has stopped, including asynchronous commits.
-func calm() {
+func waitIdle() {
 	time.Sleep(2 * maxLaterDelay)
 	synctest.Wait()
 }

@@ -36,7 +36,7 @@ func Attach(getenv func(string) string) (*Link, error) {
 	if err := file.Close(); err != nil {
 		return nil, fmt.Errorf("link to the guardian: %w", err)
 	}
-	return newLink(conn, die)
+	return newLink(conn, killSelf)
 }
 
 func isLink(fd int) bool {
@@ -46,4 +46,4 @@ func isLink(fd int) bool {
 
 // killSelf kills this process, as the kernel normally does when the guardian dies. The kernel
 // does not do so for binaries with file capabilities.
-func die() { _ = unix.Kill(unix.Getpid(), unix.SIGKILL) }
+func killSelf() { _ = unix.Kill(unix.Getpid(), unix.SIGKILL) }

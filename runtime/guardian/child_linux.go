@@ -189,11 +189,11 @@ func (c *child) code() int {
 	switch {
 	case c.status.Signaled():
 		return 128 + int(c.status.Signal())
-	case c.status.ExitStatus() == exitWrong && !c.refused:
+	case c.status.ExitStatus() == exitBadConfig && !c.refused:
 		return 1 // a panic has the same status
 	}
 	return c.status.ExitStatus()
 }
 
 // exitBadConfig is the exit status for an invalid configuration. A panic has the same status.
-const exitWrong = 2
+const exitBadConfig = 2

@@ -44,7 +44,7 @@ type Config struct {
 	// Prepare is called after the runtime has died and before its descendants are killed. It
 	// gets the peer addresses that the runtime last reported, in the same order, and must not
 	// block. If it is nil, no notices are sent.
-	Prepare func(peers []string) Errand
+	Prepare func(peers []string) Notification
 	// Starting, if not nil, is called before each start of the runtime, to reload settings
 	// that both processes use. It should take at most milliseconds.
 	Starting func()
@@ -52,8 +52,8 @@ type Config struct {
 	Log *slog.Logger
 
 	// For tests; zero fields get the defaults.
-	sweepLimit, longestDelay time.Duration
-	kill                     func(pid int) error
+	sweepLimit, maxRestartDelay time.Duration
+	kill                        func(pid int) error
 }
 
 func (c *Config) orDefault() error {
@@ -72,8 +72,8 @@ func (c *Config) orDefault() error {
 	if c.sweepLimit <= 0 {
 		c.sweepLimit = sweepLimit
 	}
-	if c.longestDelay <= 0 {
-		c.longestDelay = longestDelay
+	if c.maxRestartDelay <= 0 {
+		c.maxRestartDelay = maxRestartDelay
 	}
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
@@ -91,7 +91,7 @@ type Notice struct {
 }
 
 // Notification delivers one death notice to the peers.
-type Errand interface {
+type Notification interface {
 	// Deliver returns nil once a peer has accepted the notice, or an error if ctx is done first.
 	// It is called exactly once, and releases whatever Prepare opened. If there is nothing to
 	// deliver, ctx is already done.

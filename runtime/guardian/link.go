@@ -32,11 +32,11 @@ type handshake struct {
 // report is a message from the runtime to the guardian. The link preserves message
 // boundaries.
 type report struct {
-	Beat    bool     `json:"beat,omitempty"`
-	Ready   bool     `json:"ready,omitempty"`
-	Refused bool     `json:"refused,omitempty"`
-	Told    bool     `json:"told,omitempty"` // Peers is set, even if empty
-	Peers   []string `json:"peers,omitempty"`
+	Beat     bool     `json:"beat,omitempty"`
+	Ready    bool     `json:"ready,omitempty"`
+	Refused  bool     `json:"refused,omitempty"`
+	HasPeers bool     `json:"told,omitempty"` // Peers is set, even if empty
+	Peers    []string `json:"peers,omitempty"`
 }
 
 // merge combines r with an older unsent report.
@@ -44,8 +44,8 @@ func (r report) merge(older report) report {
 	r.Beat = r.Beat || older.Beat
 	r.Ready = r.Ready || older.Ready
 	r.Refused = r.Refused || older.Refused
-	if !r.Told {
-		r.Told, r.Peers = older.Told, older.Peers
+	if !r.HasPeers {
+		r.HasPeers, r.Peers = older.HasPeers, older.Peers
 	}
 	return r
 }
@@ -106,7 +106,7 @@ func (l *Link) Certifier() []byte {
 // first 64 are used.
 func (l *Link) SetPeers(addresses []string) {
 	addresses = addresses[:min(len(addresses), maxPeers)]
-	l.queue(report{Told: true, Peers: slices.Clone(addresses)})
+	l.queue(report{HasPeers: true, Peers: slices.Clone(addresses)})
 }
 
 // Ready reports that the node is serving.
@@ -176,7 +176,7 @@ func (l *Link) sendLoop() {
 }
 
 func (l *Link) send(r report) error {
-	if !r.Beat && !r.Ready && !r.Refused && !r.Told {
+	if !r.Beat && !r.Ready && !r.Refused && !r.HasPeers {
 		return nil
 	}
 	if err := l.conn.SetWriteDeadline(time.Now().Add(linkTimeout)); err != nil {

@@ -65,13 +65,13 @@ func TestLinkForwardsReports(t *testing.T) {
 	}{
 		{l.Ready, report{Ready: true}},
 		{l.Refuse, report{Refused: true}},
-		{func() { l.SetPeers([]string{"b:1", "a:1"}) }, report{Told: true, Peers: []string{"b:1", "a:1"}}},
-		{func() { l.SetPeers(many) }, report{Told: true, Peers: many[:maxPeers]}},
-		{func() { l.SetPeers(nil) }, report{Told: true}},
+		{func() { l.SetPeers([]string{"b:1", "a:1"}) }, report{HasPeers: true, Peers: []string{"b:1", "a:1"}}},
+		{func() { l.SetPeers(many) }, report{HasPeers: true, Peers: many[:maxPeers]}},
+		{func() { l.SetPeers(nil) }, report{HasPeers: true}},
 	} {
 		tt.say()
 		r, _ := next(t, guardian)
-		if r.Ready != tt.want.Ready || r.Refused != tt.want.Refused || r.Told != tt.want.Told || !slices.Equal(r.Peers, tt.want.Peers) {
+		if r.Ready != tt.want.Ready || r.Refused != tt.want.Refused || r.HasPeers != tt.want.HasPeers || !slices.Equal(r.Peers, tt.want.Peers) {
 			t.Errorf("got %+v, want %+v", r, tt.want)
 		}
 	}

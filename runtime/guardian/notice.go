@@ -21,25 +21,25 @@ const (
 	// which usually responds within this time.
 	stagger = 25 * time.Millisecond
 	// callTimeout is the timeout for one call. A peer without a leader may wait for an election.
-	callLimit = time.Second
+	callTimeout = time.Second
 	// minRetryDelay is the delay after a round in which no peer accepted the notice. It doubles
 	// up to maxRetryDelay.
-	firstRetry   = 50 * time.Millisecond
-	longestRetry = 500 * time.Millisecond
+	minRetryDelay = 50 * time.Millisecond
+	maxRetryDelay = 500 * time.Millisecond
 )
 
 var errNoPeers = errors.New("no other node is known")
 
 // Notifier delivers notices to the peers' cluster ports. Safe for concurrent use.
-type Messenger struct{ tls atomic.Pointer[tls.Config] }
+type Notifier struct{ tls atomic.Pointer[tls.Config] }
 
 // SetTLS sets the TLS configuration for later notices, or disables TLS if it is nil; see
 // transport.Config.
-func (m *Messenger) SetTLS(secured *tls.Config) { m.tls.Store(secured) }
+func (m *Notifier) SetTLS(secured *tls.Config) { m.tls.Store(secured) }
 
 // Prepare connects to the first peers; see Config.Prepare.
-func (m *Messenger) Prepare(peers []string) Errand {
-	e := &errand{peers: peers, conns: map[string]*grpc.ClientConn{}}
+func (m *Notifier) Prepare(peers []string) Notification {
+	e := &notification{peers: peers, conns: map[string]*grpc.ClientConn{}}
 	for i, address := range peers {
 		conn, err := transport.Dial(address, m.tls.Load())
 		if err != nil {
@@ -54,14 +54,14 @@ func (m *Messenger) Prepare(peers []string) Errand {
 	return e
 }
 
-type errand struct {
+type notification struct {
 	peers []string
 	conns map[string]*grpc.ClientConn
 	bad   []error
 }
 
 // Deliver implements Notification.
-func (e *errand) Deliver(ctx context.Context, n Notice) error {
+func (e *notification) Deliver(ctx context.Context, n Notice) error {
 	defer func() {
 		for _, conn := range e.conns {
 			_ = conn.Close()
@@ -87,7 +87,7 @@ func (e *errand) Deliver(ctx context.Context, n Notice) error {
 
 // deliver calls the peers in rounds until one accepts the notice or ctx ends.
 func deliver(ctx context.Context, peers []string, call func(ctx context.Context, address string) error) error {
-	for pause := firstRetry; ; pause = min(2*pause, longestRetry) {
+	for pause := minRetryDelay; ; pause = min(2*pause, maxRetryDelay) {
 		err := round(ctx, peers, call)
 		if err == nil {
 			return nil
@@ -129,7 +129,7 @@ func round(ctx context.Context, peers []string, call func(ctx context.Context, a
 			begun++
 			next.Reset(stagger)
 			go func() { // round receives the answer
-				ctx, cancel := context.WithTimeout(ctx, callLimit)
+				ctx, cancel := context.WithTimeout(ctx, callTimeout)
 				defer cancel()
 				answers <- call(ctx, address)
 			}()

@@ -12,14 +12,14 @@ import (
 )
 
 // callLog records the calls to peers and their times.
-type desk struct {
+type callLog struct {
 	mu    sync.Mutex
 	begun time.Time
 	calls []string
 	at    []time.Duration
 }
 
-func (d *desk) note(address string) {
+func (d *callLog) note(address string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.calls = append(d.calls, address)
@@ -28,7 +28,7 @@ func (d *desk) note(address string) {
 
 func TestOnlyLeaderIsCalledIfItRespondsQuickly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		d := &desk{begun: time.Now()}
+		d := &callLog{begun: time.Now()}
 		err := deliver(t.Context(), []string{"leader", "b", "c"}, func(_ context.Context, address string) error {
 			d.note(address)
 			time.Sleep(stagger / 2)
@@ -42,7 +42,7 @@ func TestOnlyLeaderIsCalledIfItRespondsQuickly(t *testing.T) {
 
 func TestOtherPeersAreCalledWhileLeaderIsUnresponsive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		d := &desk{begun: time.Now()}
+		d := &callLog{begun: time.Now()}
 		err := deliver(t.Context(), []string{"leader", "b", "c"}, func(ctx context.Context, address string) error {
 			d.note(address)
 			if address == "c" {
@@ -59,7 +59,7 @@ func TestOtherPeersAreCalledWhileLeaderIsUnresponsive(t *testing.T) {
 
 func TestNextPeerIsCalledImmediatelyAfterFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		d := &desk{begun: time.Now()}
+		d := &callLog{begun: time.Now()}
 		err := deliver(t.Context(), []string{"leader", "b", "c"}, func(_ context.Context, address string) error {
 			d.note(address)
 			if address == "c" {
@@ -76,7 +76,7 @@ func TestNextPeerIsCalledImmediatelyAfterFailure(t *testing.T) {
 // The dead node was the leader: no peer can accept the notice before the election.
 func TestNoticeIsRetriedUntilLeaderIsElected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		d := &desk{begun: time.Now()}
+		d := &callLog{begun: time.Now()}
 		err := deliver(t.Context(), []string{"a", "b"}, func(_ context.Context, address string) error {
 			d.note(address)
 			if time.Since(d.begun) < 700*time.Millisecond {
@@ -84,7 +84,7 @@ func TestNoticeIsRetriedUntilLeaderIsElected(t *testing.T) {
 			}
 			return nil
 		})
-		if took := time.Since(d.begun); err != nil || took > 700*time.Millisecond+longestRetry {
+		if took := time.Since(d.begun); err != nil || took > 700*time.Millisecond+maxRetryDelay {
 			t.Errorf("took %v, %v", took, err)
 		}
 		if len(d.calls) > 12 {
@@ -115,7 +115,7 @@ func TestDeliverHonorsContextAndReportsErrors(t *testing.T) {
 }
 
 func TestNoticeWithoutPeersFailsImmediately(t *testing.T) {
-	m := &Messenger{}
+	m := &Notifier{}
 	if err := m.Prepare(nil).Deliver(t.Context(), Notice{Node: "node-a"}); !errors.Is(err, errNoPeers) {
 		t.Errorf("got %v, want that nobody is known", err)
 	}

@@ -15,8 +15,8 @@ import (
 const (
 	// minReapWait is how long to wait for a child to exit before searching for new children. The
 	// wait doubles up to maxReapWait.
-	firstLook   = 5 * time.Millisecond
-	longestLook = time.Second
+	minReapWait = 5 * time.Millisecond
+	maxReapWait = time.Second
 )
 
 // reap reaps all children that have exited, and reports whether any remain. If it returns false,
@@ -46,7 +46,7 @@ func reap(ended func(pid int, status unix.WaitStatus)) (left bool) {
 // are reparented to the guardian. No other process can reap them, so their PIDs cannot have been
 // reused.
 func (g *guardian) killDescendants(c *child) error {
-	begun, complained, look := time.Now(), false, firstLook
+	begun, complained, wait := time.Now(), false, minReapWait
 	for g.reap(c) {
 		err := g.killChildren()
 		if time.Since(begun) >= g.cfg.sweepLimit {
@@ -56,11 +56,11 @@ func (g *guardian) killDescendants(c *child) error {
 			if !complained {
 				complained = true
 				g.log.Error("cannot kill some of the runtime's processes; the runtime will not be declared dead or restarted until they exit", "error", err)
-				g.manager.status("waiting for killed processes to exit")
+				g.systemd.status("waiting for killed processes to exit")
 			}
 		}
-		g.await(look)
-		look = min(2*look, longestLook)
+		g.await(wait)
+		wait = min(2*wait, maxReapWait)
 	}
 	return nil
 }
@@ -106,7 +106,7 @@ func (g *guardian) await(d time.Duration) {
 	case <-g.ended:
 	case <-timer.C:
 	case s := <-g.signals:
-		g.signalled(nil, s)
+		g.handleSignal(nil, s)
 	case <-g.ctx.Done():
 		g.stop(nil, unix.SIGTERM)
 		select { // wait without ctx, which has already ended

@@ -111,10 +111,10 @@ func (s spec) playGuardian() int {
 	code, err := Run(context.Background(), Config{
 		Node: "node-a", Path: "/proc/self/exe", Env: withRole("runtime"),
 		HangAfter: s.HangAfter, StopLimit: s.StopLimit,
-		Prepare: func(peers []string) Errand { return witness{s, peers} },
+		Prepare: func(peers []string) Notification { return witness{s, peers} },
 		Log:     slog.New(slog.NewTextHandler(os.Stderr, nil)),
 
-		sweepLimit: s.SweepLimit, longestDelay: 20 * time.Millisecond, kill: s.killer(),
+		sweepLimit: s.SweepLimit, maxRestartDelay: 20 * time.Millisecond, kill: s.killer(),
 	})
 	if err != nil {
 		say("guardian: %v", err)

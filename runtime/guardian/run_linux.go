@@ -21,14 +21,14 @@ import (
 const timerSlack = 2 * time.Millisecond
 
 // stopNoticeTimeout is how long to keep trying to notify the peers while the guardian is stopping.
-const stopNotice = time.Second
+const stopNoticeTimeout = time.Second
 
 // guardian is the state of Run. Only Run's goroutine uses it, except for notices.
 type guardian struct {
 	cfg     Config
 	log     *slog.Logger
 	ctx     context.Context
-	manager *manager
+	systemd *systemdNotifier
 
 	ended    chan os.Signal // signals that a child may have exited
 	signals  chan os.Signal
@@ -80,14 +80,14 @@ func Run(ctx context.Context, cfg Config) (code int, err error) {
 	g := &guardian{
 		cfg: cfg, log: cfg.Log, ctx: ctx,
 		ended: make(chan os.Signal, 1), signals: make(chan os.Signal, 8),
-		deadline: time.NewTimer(0), pace: restartDelay{longest: cfg.longestDelay},
+		deadline: time.NewTimer(0), pace: restartDelay{longest: cfg.maxRestartDelay},
 	}
 	<-g.deadline.C
 	g.noticeCtx, g.cancelNotices = context.WithCancel(context.WithoutCancel(ctx))
 	defer g.cancelNotices()
 	defer g.takeSignals()()
-	g.manager = newManager(cfg.Log)
-	defer g.manager.close()
+	g.systemd = newSystemdNotifier(cfg.Log)
+	defer g.systemd.close()
 	return g.run()
 }
 
@@ -160,15 +160,15 @@ func (g *guardian) runOnce() (code int, again bool, uptime time.Duration, err er
 	}
 	again = !g.stopping && !c.final()
 	if again {
-		g.manager.status(c.outcome() + "; restarting")
+		g.systemd.status(c.outcome() + "; restarting")
 	}
 	return c.code(), again, uptime, nil
 }
 
 // watch monitors the child until it exits or must be killed.
 func (g *guardian) watch(c *child) {
-	look := time.NewTicker(g.cfg.HangAfter / ticksToHang)
-	defer look.Stop()
+	check := time.NewTicker(g.cfg.HangAfter / ticksToHang)
+	defer check.Stop()
 	reports, done := c.reports, g.ctx.Done()
 	for !c.ended && c.killed == "" {
 		select {
@@ -179,15 +179,15 @@ func (g *guardian) watch(c *child) {
 				reports = nil // the child is about to exit; if not, the hang detector will notice
 				continue
 			}
-			g.heard(c, r)
+			g.handleReport(c, r)
 		case s := <-g.signals:
-			g.signalled(c, s)
+			g.handleSignal(c, s)
 		case <-done:
 			done = nil
 			g.stop(c, unix.SIGTERM)
 		case <-g.deadline.C:
 			c.killed = fmt.Sprintf("it did not stop within %v", g.cfg.StopLimit)
-		case <-look.C:
+		case <-check.C:
 			if c.hang.check() {
 				c.killed = fmt.Sprintf("it hung (no heartbeat for %v)", g.cfg.HangAfter)
 			}
@@ -196,7 +196,7 @@ func (g *guardian) watch(c *child) {
 }
 
 // handleReport handles a report from the child.
-func (g *guardian) heard(c *child, r report) {
+func (g *guardian) handleReport(c *child, r report) {
 	if !c.attached {
 		c.attached = true
 		for _, s := range c.early {
@@ -205,19 +205,19 @@ func (g *guardian) heard(c *child, r report) {
 	}
 	if r.Beat {
 		c.hang.beat()
-		g.manager.feed(time.Now())
+		g.systemd.feed(time.Now())
 	}
 	if r.Ready && !g.stopping {
-		g.manager.ready()
+		g.systemd.ready()
 	}
-	if r.Told {
+	if r.HasPeers {
 		g.peers = r.Peers
 	}
 	c.refused = c.refused || r.Refused
 }
 
 // handleSignal handles a signal sent to the guardian. c is nil if no runtime is running.
-func (g *guardian) signalled(c *child, s os.Signal) {
+func (g *guardian) handleSignal(c *child, s os.Signal) {
 	sig, ok := s.(syscall.Signal)
 	if !ok {
 		return
@@ -243,7 +243,7 @@ func (g *guardian) stop(c *child, s unix.Signal) {
 	}
 	g.stopping = true
 	g.deadline.Reset(g.cfg.StopLimit)
-	g.manager.stopping()
+	g.systemd.stopping()
 	if c != nil {
 		c.forward(s)
 	}
@@ -253,7 +253,7 @@ func (g *guardian) stop(c *child, s unix.Signal) {
 // returns an error, a process remains and no notice was sent.
 func (g *guardian) cleanUp(c *child) error {
 	begun := time.Now()
-	var e Errand
+	var e Notification
 	if g.cfg.Prepare != nil {
 		e = g.cfg.Prepare(g.peers)
 	}
@@ -269,7 +269,7 @@ func (g *guardian) cleanUp(c *child) error {
 	// left.
 	_ = c.conn.SetReadDeadline(time.Now().Add(linkTimeout))
 	for r := range c.reports {
-		g.heard(c, r)
+		g.handleReport(c, r)
 	}
 	_ = c.conn.Close()
 	if err != nil {
@@ -288,7 +288,7 @@ func level(c *child) slog.Level {
 
 // sendNotice delivers the notice in the background. A failure is logged at the same level as the
 // exit itself, because a runtime that shut down cleanly has already released its lease.
-func (g *guardian) sendNotice(e Errand, n Notice, death time.Time, failed slog.Level) {
+func (g *guardian) sendNotice(e Notification, n Notice, death time.Time, failed slog.Level) {
 	if e == nil {
 		return
 	}
@@ -319,11 +319,11 @@ func (g *guardian) pause(d time.Duration) bool {
 		case <-over.C:
 			return true
 		case <-feed.C:
-			g.manager.feed(time.Now()) // keep systemd's watchdog from firing during the backoff
+			g.systemd.feed(time.Now()) // keep systemd's watchdog from firing during the backoff
 		case <-g.ended:
 			g.reap(nil)
 		case s := <-g.signals:
-			g.signalled(nil, s)
+			g.handleSignal(nil, s)
 		case <-done:
 			done = nil
 			g.stop(nil, unix.SIGTERM)
@@ -339,7 +339,7 @@ func (g *guardian) awaitNotices() {
 		g.notices.Wait()
 		close(done)
 	}()
-	limit := time.NewTimer(stopNotice)
+	limit := time.NewTimer(stopNoticeTimeout)
 	defer limit.Stop()
 	select {
 	case <-done:

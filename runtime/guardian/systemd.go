@@ -10,7 +10,7 @@ import (
 
 // systemdNotifier reports the node's state to systemd. A separate goroutine sends the messages,
 // because systemd may be slow to receive them.
-type manager struct {
+type systemdNotifier struct {
 	log *slog.Logger
 	// every is the interval at which the watchdog must be fed; 0 without a watchdog.
 	every    time.Duration
@@ -19,8 +19,8 @@ type manager struct {
 	task     sync.WaitGroup
 }
 
-func newManager(log *slog.Logger) *manager {
-	m := &manager{log: log, messages: make(chan string, 16)}
+func newSystemdNotifier(log *slog.Logger) *systemdNotifier {
+	m := &systemdNotifier{log: log, messages: make(chan string, 16)}
 	interval, err := daemon.SdWatchdogEnabled(false)
 	if err != nil {
 		log.Warn("cannot use the systemd watchdog", "error", err)
@@ -30,10 +30,10 @@ func newManager(log *slog.Logger) *manager {
 	return m
 }
 
-func (m *manager) sendLoop() {
+func (m *systemdNotifier) sendLoop() {
 	failed := false
-	for word := range m.messages {
-		if _, err := daemon.SdNotify(false, word); err != nil && !failed {
+	for message := range m.messages {
+		if _, err := daemon.SdNotify(false, message); err != nil && !failed {
 			failed = true // log the error only once
 			m.log.Warn("cannot send status to systemd", "error", err)
 		}
@@ -41,27 +41,27 @@ func (m *manager) sendLoop() {
 }
 
 // send queues a message, or drops it if the queue is full.
-func (m *manager) say(word string) {
+func (m *systemdNotifier) send(message string) {
 	select {
-	case m.messages <- word:
+	case m.messages <- message:
 	default:
 	}
 }
 
-func (m *manager) ready()             { m.say(daemon.SdNotifyReady + "\nSTATUS=running") }
-func (m *manager) stopping()          { m.say(daemon.SdNotifyStopping + "\nSTATUS=stopping") }
-func (m *manager) status(text string) { m.say("STATUS=" + text) }
+func (m *systemdNotifier) ready()             { m.send(daemon.SdNotifyReady + "\nSTATUS=running") }
+func (m *systemdNotifier) stopping()          { m.send(daemon.SdNotifyStopping + "\nSTATUS=stopping") }
+func (m *systemdNotifier) status(text string) { m.send("STATUS=" + text) }
 
 // feed resets systemd's watchdog, at most once per interval.
-func (m *manager) feed(now time.Time) {
+func (m *systemdNotifier) feed(now time.Time) {
 	if m.every > 0 && now.Sub(m.fed) >= m.every {
 		m.fed = now
-		m.say(daemon.SdNotifyWatchdog)
+		m.send(daemon.SdNotifyWatchdog)
 	}
 }
 
 // close waits a limited time for the last messages.
-func (m *manager) close() {
+func (m *systemdNotifier) close() {
 	close(m.messages)
 	done := make(chan struct{})
 	go func() { // ends with sendLoop, or with the process

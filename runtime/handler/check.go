@@ -69,7 +69,7 @@ func (c *Checks) ask(ctx context.Context, receive bool, properties []byte) (prob
 // Close stops the process, if it is running.
 func (c *Checks) Close() {
 	if c.process != nil {
-		_ = c.process.close(exitWithin) // bounded, and close logs the error
+		_ = c.process.close(exitTimeout) // bounded, and close logs the error
 		c.process = nil
 	}
 }

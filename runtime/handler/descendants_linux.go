@@ -33,7 +33,7 @@ func killDescendants(mark string, group int, within time.Duration) *survivor {
 			return nil
 		}
 		found, ok := c.found[q]
-		if !ok && (!c.unclear || time.Since(began) > unclearWithin) {
+		if !ok && (!c.ambiguous || time.Since(began) > rescanTimeout) {
 			return nil
 		}
 		next := time.NewTimer(pause)
@@ -51,7 +51,7 @@ func killDescendants(mark string, group int, within time.Duration) *survivor {
 
 // rescanTimeout limits how long to rescan for processes that cannot be identified yet. On a busy
 // machine, a process can take 100 ms or more to start.
-const unclearWithin = 500 * time.Millisecond
+const rescanTimeout = 500 * time.Millisecond
 
 // scanTarget describes the descendants of one handler.
 type scanTarget struct {
@@ -68,7 +68,7 @@ type procScan struct {
 	found map[*scanTarget]survivor
 	// ambiguous means that some process could belong to any target, and only a later scan can
 	// identify it.
-	unclear bool
+	ambiguous bool
 }
 
 // procScanner runs scans back to back for as long as callers are waiting.
@@ -147,7 +147,7 @@ func (c *procScan) examine(pid int, marks map[string]*scanTarget, groups map[int
 	}
 	q := groups[p.group]
 	if q == nil {
-		c.unclear = c.unclear || p.inTransition()
+		c.ambiguous = c.ambiguous || p.inTransition()
 		// Do not read the environment of a process that is blocked in the kernel: its memory
 		// may be locked, and the read would block, too.
 		if p.state == 'D' {

@@ -92,7 +92,7 @@ const (
 	leaseMargin = 100 * time.Millisecond
 	// leaseCheckInterval is the longest time between two lease checks. Polling is needed because
 	// timers do not advance while the machine is suspended.
-	leaseCheckEvery = 250 * time.Millisecond
+	leaseCheckInterval = 250 * time.Millisecond
 	// contentQueue and controlQueue are the lengths of the two send queues. Long queues cost
 	// little, because the exchange holds the queued data in memory anyway.
 	contentQueue = 1024

@@ -39,7 +39,7 @@ func TestMessagesAreAnsweredInOrderAndStopIsClean(t *testing.T) {
 	if err := h.Err(); err != nil {
 		t.Errorf("running, but Err is %v", err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	if err := h.Stop(ctx); err != nil {
 		t.Errorf("stop: %v", err)
@@ -103,7 +103,7 @@ func TestStopKillsProcessThatDoesNotExit(t *testing.T) {
 	if err := h.Stop(t.Context()); err != nil {
 		t.Errorf("it drained, but Stop says %v", err)
 	}
-	if took := time.Since(begun); took > exitWithin+3*time.Second {
+	if took := time.Since(begun); took > exitTimeout+3*time.Second {
 		t.Errorf("stop took %v", took)
 	}
 	if alive(h.PID()) {
@@ -237,7 +237,7 @@ func TestStopIsBoundedForAStoppedProcess(t *testing.T) {
 	if err := h.Stop(ctx); err == nil {
 		t.Error("a stopped process did not drain, but Stop says so")
 	}
-	if took := time.Since(begun); took > exitWithin+3*time.Second {
+	if took := time.Since(begun); took > exitTimeout+3*time.Second {
 		t.Errorf("stop took %v", took)
 	}
 }

@@ -21,7 +21,7 @@ import (
 )
 
 // testTimeout is how long tests wait for an expected event.
-const patience = 20 * time.Second
+const testTimeout = 20 * time.Second
 
 // install links the test binary into a directory under the adapters' names.
 func install(t testing.TB, roles ...string) (dir string) {
@@ -75,14 +75,14 @@ func shortDir(t testing.TB) string {
 }
 
 // inbox collects the messages passed to Receive.
-type heard struct {
+type inbox struct {
 	ch chan *adapterpb.FromAdapter
 }
 
-func (h *heard) receive(m *adapterpb.FromAdapter) { h.ch <- m }
+func (h *inbox) receive(m *adapterpb.FromAdapter) { h.ch <- m }
 
 // state waits for the endpoint state with the given name and returns its text.
-func (h *heard) state(t testing.TB, what string) string {
+func (h *inbox) state(t testing.TB, what string) string {
 	t.Helper()
 	for {
 		m := await(t, h.ch, "state "+what)
@@ -97,8 +97,8 @@ func await[T any](t testing.TB, ch <-chan T, what string) T {
 	select {
 	case v := <-ch:
 		return v
-	case <-time.After(patience):
-		t.Fatalf("waited %v for %s", patience, what)
+	case <-time.After(testTimeout):
+		t.Fatalf("waited %v for %s", testTimeout, what)
 		panic("not reached")
 	}
 }
@@ -128,9 +128,9 @@ func (l *logBuffer) logger() *slog.Logger {
 }
 
 // spec returns a complete Spec with a long lease.
-func spec(t testing.TB, role string) (Spec, *heard, *logBuffer) {
+func spec(t testing.TB, role string) (Spec, *inbox, *logBuffer) {
 	t.Helper()
-	h, l := &heard{ch: make(chan *adapterpb.FromAdapter, 1<<14)}, &logBuffer{}
+	h, l := &inbox{ch: make(chan *adapterpb.FromAdapter, 1<<14)}, &logBuffer{}
 	return Spec{
 		Binary: binary(t, role), Host: "intake", Node: "node-a",
 		RuntimeDir: shortDir(t), Log: l.logger(),

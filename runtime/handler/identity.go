@@ -14,7 +14,7 @@ import (
 // The adapter's schema marks the properties that form the identity. If the schema marks
 // none, the identity consists of the network addresses and the property user.
 func (b Binary) Source(properties map[string]any) string {
-	schema := b.received()
+	schema := b.receiveProperties()
 	value := schema.valuesOf(properties)
 	of := func(p property) bool { return p.source }
 	if !slices.ContainsFunc(schema, of) {
@@ -47,7 +47,7 @@ func (b Binary) Source(properties map[string]any) string {
 // reads: the value of the first of the properties directory, mailbox and consumer that the
 // adapter has, or "". Locations with different folders have no item in common.
 func (b Binary) Folder(properties map[string]any) string {
-	value := b.received().valuesOf(properties)
+	value := b.receiveProperties().valuesOf(properties)
 	for _, name := range []string{"directory", "mailbox", "consumer"} {
 		if v, ok := value(name).(string); ok {
 			return v
@@ -58,7 +58,7 @@ func (b Binary) Folder(properties map[string]any) string {
 
 // receiveProperties returns the schema properties of receive locations. It returns nil if the
 // adapter cannot receive or is not installed on this node.
-func (b Binary) received() schemaProperties {
+func (b Binary) receiveProperties() schemaProperties {
 	if b.Receive == nil {
 		return nil
 	}

@@ -12,7 +12,7 @@ const (
 	// handler's private directory.
 	markEnv = "FAIRLEAD_HANDLER"
 	// descendantScanTimeout limits the search for descendants after the process has exited.
-	descendantsWithin = time.Second
+	descendantScanTimeout = time.Second
 )
 
 // zombie is the state of a process that has exited but has not been reaped.
@@ -107,7 +107,7 @@ func (p *process) checkDescendants() error {
 	if descendant == nil {
 		return nil
 	}
-	if descendant = p.killFuncs.descendants(p.dir, 0, descendantsWithin); descendant == nil {
+	if descendant = p.killFuncs.descendants(p.dir, 0, descendantScanTimeout); descendant == nil {
 		return nil
 	}
 	return p.survives(*descendant)

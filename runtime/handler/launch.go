@@ -26,9 +26,9 @@ const (
 	// is set. Only a process that is blocked in the kernel takes that long.
 	KillWithin = 2 * time.Second
 	// closeTimeout limits the cleanup after the process has exited.
-	closeWithin = 5 * time.Second
+	closeTimeout = 5 * time.Second
 	// exitTimeout is how long a plugin may take to exit on request.
-	exitWithin = 2500 * time.Millisecond
+	exitTimeout = 2500 * time.Millisecond
 )
 
 // launchSpec describes the file to run and how to run it.
@@ -135,7 +135,7 @@ func (i *instance) close(grace time.Duration) error {
 	case err != nil:
 		i.spec.log.Error("adapter process did not exit after SIGKILL",
 			"adapter", i.spec.name, "error", err)
-	case !i.waitClosed(closeWithin):
+	case !i.waitClosed(closeTimeout):
 		i.spec.log.Error("adapter process exited, but its connection is still open",
 			"adapter", i.spec.name)
 	}
@@ -154,7 +154,7 @@ func (i *instance) shutDown() {
 			if disconnect != nil {
 				disconnect()
 			}
-			if i.proc.pid() != 0 && i.proc.wait(closeWithin) {
+			if i.proc.pid() != 0 && i.proc.wait(closeTimeout) {
 				<-i.proc.drained
 			}
 			i.dir.remove()

@@ -70,7 +70,7 @@ func (i *instance) clientConfig(cert tls.Certificate, conns *connTracker) *plugi
 		// On Windows a plugin tries these ports in order; with 0 the system chooses one.
 		MinPort: 0, MaxPort: math.MaxUint16,
 		// The timeout in launch fires first and gives a better error.
-		StartTimeout: i.spec.timeout + closeWithin,
+		StartTimeout: i.spec.timeout + closeTimeout,
 		// go-plugin replaces the empty pool with the certificate from the handshake. An adapter that
 		// sends none is not trusted.
 		TLSConfig: &tls.Config{

@@ -35,8 +35,8 @@ const (
 	refillAfter = 2 * time.Second
 	// A failed preparation is retried with exponential backoff, from minRetryDelay to
 	// maxRetryDelay.
-	firstRetry   = time.Second
-	longestRetry = 5 * time.Minute
+	minRetryDelay = time.Second
+	maxRetryDelay = 5 * time.Minute
 )
 
 // Pool keeps prepared processes for the adapters that this node may soon have to start, and
@@ -278,7 +278,7 @@ func (p *Pool) launch(ctx context.Context, b Binary) {
 
 func (p *Pool) noteFailureLocked(key string) {
 	t := p.failed[key]
-	t.pause = min(max(2*t.pause, firstRetry), longestRetry)
+	t.pause = min(max(2*t.pause, minRetryDelay), maxRetryDelay)
 	t.again = time.Now().Add(t.pause)
 	p.failed[key] = t
 }

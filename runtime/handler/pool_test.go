@@ -110,7 +110,7 @@ func TestPoolRetriesBrokenBinaryWithBackoff(t *testing.T) {
 		time.Sleep(24 * time.Hour)
 		mu.Lock()
 		defer mu.Unlock()
-		if most, least := int(24*time.Hour/longestRetry)+10, int(24*time.Hour/longestRetry)-1; tries > most || tries < least {
+		if most, least := int(24*time.Hour/maxRetryDelay)+10, int(24*time.Hour/maxRetryDelay)-1; tries > most || tries < least {
 			t.Errorf("%d tries in a day, want %d to %d", tries, least, most)
 		}
 	})

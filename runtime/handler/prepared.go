@@ -40,7 +40,7 @@ type Prepared struct {
 }
 
 // livenessTimeout is how long a prepared process may take to respond before it is discarded.
-const aliveWithin = time.Second
+const livenessTimeout = time.Second
 
 // Prepare launches a process for a later Start, which then only has to configure it. ctx applies
 // only to the launch. It returns the same errors as Start.
@@ -87,7 +87,7 @@ func (p *Prepared) answers(ctx context.Context) bool {
 	if p.ended() {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, aliveWithin)
+	ctx, cancel := context.WithTimeout(ctx, livenessTimeout)
 	defer cancel()
 	return identify(ctx, p.inst, p.binary) == nil
 }

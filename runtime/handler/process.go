@@ -144,7 +144,7 @@ func (p *process) run(file *os.File, pp *pipes, forked chan<- error) {
 	// On Linux the process is still a zombie here, so its PID cannot have been reused: the
 	// signal reaches its own group or none.
 	p.killFuncs.signal(p.proc)
-	descendant := p.killFuncs.descendants(p.dir, p.proc.Pid, descendantsWithin)
+	descendant := p.killFuncs.descendants(p.dir, p.proc.Pid, descendantScanTimeout)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.descendant = descendant

@@ -22,7 +22,7 @@ import (
 )
 
 // maxConcurrentProbes is the number of binaries that Scan runs at the same time.
-const probesAtOnce = 2
+const maxConcurrentProbes = 2
 
 // fileID identifies a file's content without reading the file.
 type fileID struct {
@@ -48,7 +48,7 @@ func Scan(ctx context.Context, dirs []string, log *slog.Logger) []Binary {
 	log = orDiscard(log)
 	found := list(dirs, log)
 	var g errgroup.Group
-	g.SetLimit(probesAtOnce)
+	g.SetLimit(maxConcurrentProbes)
 	for i := range found {
 		g.Go(func() error {
 			found[i] = probe(ctx, found[i].Name, found[i].Path, log)
@@ -137,7 +137,7 @@ func (b *Binary) fill(ctx context.Context, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
-	defer i.close(exitWithin)
+	defer i.close(exitTimeout)
 	d, err := i.describe(ctx)
 	if err != nil {
 		return err
@@ -205,7 +205,7 @@ func ExamineWith(ctx context.Context, b Binary, env []string, r *adapterpb.Exami
 	if err != nil {
 		return nil, err
 	}
-	defer i.close(exitWithin)
+	defer i.close(exitTimeout)
 	found, err := i.adapter.Examine(ctx, r)
 	if status.Code(err) == codes.Unimplemented {
 		return nil, reasonf(ErrCannotExamine, "adapter %s was built with an SDK that cannot test connections; rebuild it with the current SDK", b.Name)

@@ -10,7 +10,7 @@ import (
 )
 
 // endStreamTimeout is how long a plugin may take to close its stream after Stop's ctx is done.
-const endStreamWithin = time.Second
+const endStreamTimeout = time.Second
 
 // Stop shuts the process down gracefully. The adapter stops accepting work, finishes its current
 // work until ctx is done, closes its endpoints, and exits; if it does not, it is killed. Until
@@ -52,12 +52,12 @@ func (h *Handler) Stop(ctx context.Context) error {
 // messages and exit. It kills a process that does not exit.
 func (h *Handler) closeStream(ctx context.Context) {
 	close(h.endStream)
-	grace := exitWithin
+	grace := exitTimeout
 	select {
 	case <-h.recvDone:
 	case <-ctx.Done():
-		if !closedWithin(h.recvDone, endStreamWithin) {
-			grace = endStreamWithin // the adapter does not respond
+		if !closedWithin(h.recvDone, endStreamTimeout) {
+			grace = endStreamTimeout // the adapter does not respond
 		}
 	}
 	select {

@@ -165,7 +165,7 @@ func pingMessage(number int64) *adapterpb.ToAdapter {
 }
 
 // maxEarlyMessages is the number of messages that an adapter may send before Ready.
-const earlyMessages = 4096
+const maxEarlyMessages = 4096
 
 // receiveLoop reads the stream until it ends, handles Pong, Ready and Drained, and passes
 // the other messages to Receive.
@@ -205,8 +205,8 @@ func (h *Handler) receiveLoop() {
 				continue
 			}
 			// Receive may wait for Start to return, and Start waits for Ready.
-			if early = append(early, m); len(early) > earlyMessages {
-				h.end(fmt.Errorf("sent more than %d messages before Ready", earlyMessages))
+			if early = append(early, m); len(early) > maxEarlyMessages {
+				h.end(fmt.Errorf("sent more than %d messages before Ready", maxEarlyMessages))
 				return
 			}
 		}

@@ -18,8 +18,8 @@ const exitAfterStream = 2 * time.Second
 func (h *Handler) watch() {
 	ping := time.NewTicker(h.spec.times.pingEvery)
 	defer ping.Stop()
-	look := time.NewTimer(0)
-	defer look.Stop()
+	check := time.NewTimer(0)
+	defer check.Stop()
 	ended, orphan := h.recvDone, (<-chan time.Time)(nil)
 	for {
 		select {
@@ -28,11 +28,11 @@ func (h *Handler) watch() {
 		case <-ping.C:
 			h.ping.Add(1)
 			h.wakeSender()
-		case <-look.C:
+		case <-check.C:
 			if silent := h.silentFor(); silent > h.spec.times.pongWithin {
 				h.end(fmt.Errorf("%w: no pong for %v", ErrNotAnswering, silent.Round(time.Millisecond)))
 			}
-			look.Reset(h.checkLease())
+			check.Reset(h.checkLease())
 			h.checkMemory()
 		case <-ended:
 			ended = nil
@@ -53,10 +53,10 @@ func (h *Handler) checkLease() time.Duration {
 	left := deadline.Sub(bootclock.Now()) - leaseMargin
 	if left <= 0 {
 		h.end(ErrLeaseEnded)
-		return leaseCheckEvery
+		return leaseCheckInterval
 	}
 	h.Renew(deadline)
-	return min(left, leaseCheckEvery)
+	return min(left, leaseCheckInterval)
 }
 
 // end kills the process and records the cause. Only the first cause is kept, and none if the
@@ -88,7 +88,7 @@ func (h *Handler) supervise() {
 	// doubt.
 	if !closedWithin(h.recvDone, exitAfterStream) {
 		h.cancel()
-		if !closedWithin(h.recvDone, closeWithin) {
+		if !closedWithin(h.recvDone, closeTimeout) {
 			h.log.Error("Receive is still blocked after the adapter exited", "pid", h.PID())
 		}
 	}

@@ -36,21 +36,21 @@ import (
 const (
 	// A handler that exits is restarted after minBackoff. The delay doubles each time up to
 	// maxBackoff, and resets once the handler has run for steadyAfter.
-	firstBackoff   = 200 * time.Millisecond
-	longestBackoff = 30 * time.Second
-	steadyAfter    = time.Minute
+	minBackoff  = 200 * time.Millisecond
+	maxBackoff  = 30 * time.Second
+	steadyAfter = time.Minute
 	// launchTimeout is the time allowed for a process to start and its endpoints to become ready.
 	launchTimeout = 30 * time.Second
 	// predecessorCheckInterval and survivorCheckInterval are how often a handler checks whether
 	// a process that it is waiting for is gone. Each survivor check also kills the process
 	// again.
-	predecessorEvery = 200 * time.Millisecond
-	survivorEvery    = 2 * time.Second
+	predecessorCheckInterval = 200 * time.Millisecond
+	survivorCheckInterval    = 2 * time.Second
 	// stopTimeout is the time allowed for an idle handler to stop.
 	stopTimeout = 5 * time.Second
 	// killTimeout is the overall timeout for Kill. It covers a launch in progress plus twice the
 	// time that a killed process may take to exit.
-	endWithin = 10 * time.Second
+	killTimeout = 10 * time.Second
 )
 
 // ErrSurvives is returned by Stop and Kill while a process of the host still exists after
@@ -245,13 +245,13 @@ func (h *Host) Stop(ctx context.Context) error {
 // during and after Stop. Each call rechecks.
 func (h *Host) Kill() error {
 	h.cancel()
-	t := time.NewTimer(endWithin)
+	t := time.NewTimer(killTimeout)
 	defer t.Stop()
 	select {
 	case <-h.done:
 	case <-t.C:
 		return fmt.Errorf("host %s: a process %w: handlers are still running after %v",
-			h.cfg.Name, ErrSurvives, endWithin)
+			h.cfg.Name, ErrSurvives, killTimeout)
 	}
 	left := make(chan error, len(h.runners))
 	for _, r := range h.runners {
@@ -304,15 +304,15 @@ func (h *Host) Remaining() []Survivor {
 }
 
 // fail reports that the host has failed on this node. Only the first call has an effect.
-func (h *Host) fail(reason string) (told bool) {
+func (h *Host) fail(reason string) (reported bool) {
 	if h.cfg.Failed == nil {
 		return false
 	}
 	h.failed.Do(func() {
-		told = true
+		reported = true
 		h.cfg.Failed(reason)
 	})
-	return told
+	return reported
 }
 
 // Retry immediately restarts the handlers that are in backoff, because the cause of their

@@ -181,10 +181,10 @@ func TestExitedHandlerRestartsWithBackoff(t *testing.T) {
 			t.Errorf("state %+v, want running after 6 restarts", s)
 		}
 		l.last().end(errors.New("exit status 2"))
-		time.Sleep(longestBackoff)
+		time.Sleep(maxBackoff)
 		if s := h.States()[0]; s.Restarts != 7 || s.State != "running" {
 			t.Errorf("state %+v, want running after 7 restarts", s)
-		} else if s.Error != "" || s.LastEnd.Reason != "exit status 2" || time.Since(s.LastEnd.At) != longestBackoff {
+		} else if s.Error != "" || s.LastEnd.Reason != "exit status 2" || time.Since(s.LastEnd.At) != maxBackoff {
 			t.Errorf("state %+v, want when and why the process before ended", s)
 		}
 	})

@@ -9,12 +9,12 @@ import (
 
 // releaseDelay is how long a handler stays down after its host has failed on this node, so that
 // the owner can release the group before another process starts.
-const releaseWithin = 2 * time.Second
+const releaseDelay = 2 * time.Second
 
 // backoff returns the delay before a restart after the given number of earlier consecutive
 // failures: 200 ms, 400 ms, and so on up to half a minute.
 func backoff(failures int) time.Duration {
-	return pause.Doubling(firstBackoff, longestBackoff, failures)
+	return pause.Doubling(minBackoff, maxBackoff, failures)
 }
 
 // restartWindow counts a handler's exits in a sliding window. The caller supplies the time. Not

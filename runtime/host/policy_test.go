@@ -125,7 +125,7 @@ func TestSecondExitInWindowFailsHostOnce(t *testing.T) {
 		defer h.Kill()
 		synctest.Wait()
 		l.last().end(errors.New("exit status 2"))
-		time.Sleep(firstBackoff)
+		time.Sleep(minBackoff)
 		synctest.Wait()
 		if n, told := len(l.times()), f.reasons(); n != 2 || len(told) != 0 {
 			t.Fatalf("after one end: %d launches, failures %q; want it started again at once, and no failure", n, told)
@@ -137,7 +137,7 @@ func TestSecondExitInWindowFailsHostOnce(t *testing.T) {
 		if len(told) != 1 || !strings.Contains(told[0], "handler ftp exited 2 times within 15m0s (restart limit: 1); last error: exit status 3") {
 			t.Fatalf("failures %q", told)
 		}
-		time.Sleep(releaseWithin - time.Millisecond)
+		time.Sleep(releaseDelay - time.Millisecond)
 		if n := len(l.times()); n != 2 {
 			t.Errorf("%d launches, want it kept down for its owner to take the host elsewhere", n)
 		}
@@ -201,10 +201,10 @@ func TestRegressionManifold555Vault3126RestartsBackOffAndContinue(t *testing.T) 
 		h, _ := startWith(l, func(c *Config) { c.Failed = nil })
 		time.Sleep(time.Hour)
 		n := len(l.times())
-		if most := int(time.Hour/longestBackoff) + 10; n > most {
+		if most := int(time.Hour/maxBackoff) + 10; n > most {
 			t.Errorf("%d launches in an hour, want at most %d", n, most)
 		}
-		if least := int(time.Hour / longestBackoff); n < least {
+		if least := int(time.Hour / maxBackoff); n < least {
 			t.Errorf("%d launches in an hour, want at least %d: it was given up", n, least)
 		}
 		if err := h.Kill(); err != nil {
@@ -221,7 +221,7 @@ func TestUnkillableProcessIsReportedAndBlocksRestart(t *testing.T) {
 		p := l.last()
 		// Like a handler that was killed because it hung, and survives.
 		p.end(fmt.Errorf("stopped answering: %w", ErrSurvives))
-		time.Sleep(2 * longestBackoff)
+		time.Sleep(2 * maxBackoff)
 		if n, told := len(l.times()), f.reasons(); n != 1 || len(told) != 1 || !strings.Contains(told[0], "uninterruptible sleep") {
 			t.Errorf("%d launches, failures %q; want one failure with the process's state, and nothing beside it", n, told)
 		}
@@ -232,7 +232,7 @@ func TestUnkillableProcessIsReportedAndBlocksRestart(t *testing.T) {
 		if !errors.Is(err, ErrSurvives) || !strings.Contains(err.Error(), fmt.Sprint(p.pid)) {
 			t.Errorf("stop: %v, want ErrSurvives with the number", err)
 		}
-		if took := time.Since(began); took > endWithin {
+		if took := time.Since(began); took > killTimeout {
 			t.Errorf("stop took %v", took)
 		}
 		if s := h.States()[0]; s.State != "failed" || s.Error == "" {
@@ -255,7 +255,7 @@ func TestRestartProceedsAfterUnkillableProcessExits(t *testing.T) {
 		first.end(ErrSurvives)
 		time.Sleep(time.Minute)
 		first.unkillable.Store(false)
-		time.Sleep(2 * longestBackoff)
+		time.Sleep(2 * maxBackoff)
 		if s := h.States()[0]; len(l.times()) != 2 || s.State != "running" {
 			t.Errorf("%d launches, state %+v; want another one, running", len(l.times()), s)
 		}
@@ -280,7 +280,7 @@ func TestKillOfUnkillableProcessIsBounded(t *testing.T) {
 				if err := end(h); !errors.Is(err, ErrSurvives) {
 					t.Errorf("got %v, want ErrSurvives", err)
 				}
-				if took := time.Since(began); took > endWithin {
+				if took := time.Since(began); took > killTimeout {
 					t.Errorf("took %v", took)
 				}
 				l.last().unkillable.Store(false)

@@ -61,14 +61,14 @@ func (r *runner) loop() {
 		}
 		wait := backoff(failures)
 		r.set("failed", err, 0)
-		r.noteEnd(now, err)
+		r.recordExit(now, err)
 		ends := 0
 		limits.policy = *r.h.restart.Load()
 		if !errors.Is(err, handler.ErrLeaseEnded) { // an expired lease is the node's failure, not the handler's
 			ends = limits.ended(now)
 		}
 		if reason := r.failure(limits.policy, ends, err); reason != "" && r.h.fail(reason) {
-			wait = max(wait, releaseWithin)
+			wait = max(wait, releaseDelay)
 		}
 		r.log.Error("handler exited; restarting", "error", err, "again_in", wait)
 		if !r.pause(wait) || !r.awaitSurvivor() {
@@ -124,7 +124,7 @@ func (r *runner) awaitPredecessor() bool {
 			break
 		}
 		r.set("starting", fmt.Errorf("waiting for an earlier process to exit: %w", err), 0)
-		if !r.pause(predecessorEvery) {
+		if !r.pause(predecessorCheckInterval) {
 			return false
 		}
 	}
@@ -135,7 +135,7 @@ func (r *runner) awaitPredecessor() bool {
 // must not run alongside it. It returns false if the host is stopping.
 func (r *runner) awaitSurvivor() bool {
 	for r.checkSurvivor() != nil {
-		if !r.pause(survivorEvery) {
+		if !r.pause(survivorCheckInterval) {
 			return false
 		}
 	}
@@ -215,7 +215,7 @@ func (r *runner) runProcess(begun func()) error {
 	defer r.setOpen(nil)
 	r.set("running", nil, p.PID())
 	r.log.Info("handler started", "pid", p.PID())
-	return r.attend(p)
+	return r.supervise(p)
 }
 
 func (r *runner) setOpen(open *openEndpoints) {
@@ -242,7 +242,7 @@ func (r *runner) enter() (begun func(), err error) {
 }
 
 // supervise renews the process's lease until the process exits or must be stopped.
-func (r *runner) attend(p Process) error {
+func (r *runner) supervise(p Process) error {
 	for {
 		extended := r.h.cfg.Lease.Extended()
 		p.Renew(r.h.cfg.Lease.Deadline())
@@ -307,7 +307,7 @@ func (r *runner) set(state string, err error, pid int) {
 
 // recordExit saves the reason for the latest exit, because set clears the error when the next
 // process starts.
-func (r *runner) noteEnd(at time.Time, err error) {
+func (r *runner) recordExit(at time.Time, err error) {
 	reason := "process exited without an error"
 	if err != nil {
 		reason = err.Error()

@@ -21,7 +21,7 @@ func TestAllMatchingRulesApply(t *testing.T) {
 	}
 	for _, c := range []struct {
 		m    Message
-		must be a string
+		want string
 	}{
 		{Message{"orders", "ftp", map[string]string{"ftp.name": "a.edi"}}, "erp archive dated all"},
 		{Message{"orders", "ftp", map[string]string{"ftp.name": "a.csv", "urgent": "4"}}, "pager erp dated all"},

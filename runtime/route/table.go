@@ -67,7 +67,7 @@ type Verdict struct {
 // *[RuleError], and the message must not be sent.
 func (t *Table) Route(m Message) (to []string, err error) {
 	for i := range t.rules {
-		v := t.ask(i, m)
+		v := t.evaluate(i, m)
 		if v.Err != nil && !errors.Is(v.Err, errMissing) {
 			return nil, &RuleError{i, v.Err}
 		}
@@ -87,12 +87,12 @@ func (t *Table) Route(m Message) (to []string, err error) {
 func (t *Table) Explain(m Message) []Verdict {
 	verdicts := make([]Verdict, len(t.rules))
 	for i := range t.rules {
-		verdicts[i] = t.ask(i, m)
+		verdicts[i] = t.evaluate(i, m)
 	}
 	return verdicts
 }
 
-func (t *Table) ask(i int, m Message) Verdict {
+func (t *Table) evaluate(i int, m Message) Verdict {
 	v := Verdict{Rule: t.rules[i], Matched: true}
 	if t.when[i] != nil {
 		v.Matched, v.Err = t.when[i].matches(m)

@@ -11,7 +11,7 @@ import (
 
 // interleavedSteps returns steps in the order in which a busy node notes them: many concurrent
 // messages, each with a received, routed, sent and settled step.
-func ways(messages, locations int) []Step {
+func interleavedSteps(messages, locations int) []Step {
 	const abreast = 64
 	steps := make([]Step, 0, 4*messages)
 	for first := 0; first < messages; first += abreast {
@@ -43,7 +43,7 @@ func ways(messages, locations int) []Step {
 // stocked returns a store with more than a million steps of a hundred locations.
 func stocked(b *testing.B) (*world, []Step) {
 	b.Helper()
-	steps := ways(250_000, 100)
+	steps := interleavedSteps(250_000, 100)
 	w := newWorld(b, func(c *Config) { c.Now = time.Now })
 	for i := range steps {
 		w.Note(steps[i])
@@ -60,7 +60,7 @@ func stocked(b *testing.B) (*world, []Step) {
 
 // BenchmarkNote measures the cost of Note for its caller, without the writer's work.
 func BenchmarkNote(b *testing.B) {
-	steps := ways(1<<12, 100)
+	steps := interleavedSteps(1<<12, 100)
 	w := newWorld(b, func(c *Config) { c.Now = time.Now })
 	b.ReportAllocs()
 	for i := range b.N {
@@ -78,7 +78,7 @@ func BenchmarkNote(b *testing.B) {
 
 // BenchmarkNoteAndWrite measures the whole work until the writer has written every step.
 func BenchmarkNoteAndWrite(b *testing.B) {
-	steps := ways(1<<14, 100)
+	steps := interleavedSteps(1<<14, 100)
 	w := newWorld(b, func(c *Config) { c.Now = time.Now })
 	b.ReportAllocs()
 	b.ResetTimer()

@@ -5,8 +5,8 @@ import "sync"
 const (
 	// flushThreshold is the number of buffered bytes that triggers an immediate write.
 	// maxBuffered is the size of the buffer.
-	enough      = 256 << 10
-	maxBuffered = 2 << 20
+	flushThreshold = 256 << 10
+	maxBuffered    = 2 << 20
 )
 
 // buffer holds the encoded steps that the writer has not written yet.
@@ -37,7 +37,7 @@ func (b *buffer) add(st *Step) bool {
 	if before == 0 {
 		notify(b.first)
 	}
-	if before < enough && len(b.frames) >= enough {
+	if before < flushThreshold && len(b.frames) >= flushThreshold {
 		notify(b.full)
 	}
 	return true

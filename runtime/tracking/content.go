@@ -50,15 +50,15 @@ var (
 
 // contents tracks the existing copies. The store's mutex guards it.
 type contents struct {
-	copies map[string]copied // by file name
-	order  []orderEntry      // oldest first; may include deleted and replaced copies
-	bytes  int64             // on disk, including unfinished copies
+	copies map[string]copyInfo // by file name
+	order  []orderEntry        // oldest first; may include deleted and replaced copies
+	bytes  int64               // on disk, including unfinished copies
 	budget int64
 	nextID uint64
 }
 
 // copyInfo holds a copy's disk usage, its time in nanoseconds, and a unique ID.
-type copied struct {
+type copyInfo struct {
 	bytes, at int64
 	id        uint64
 }
@@ -82,7 +82,7 @@ func (s *Store) contentPath(name string) string {
 
 // loadContent indexes the copies left by earlier processes and removes unfinished ones.
 func (s *Store) loadContent() error {
-	s.content = contents{copies: make(map[string]copied), budget: s.cfg.MaxBytes / 2}
+	s.content = contents{copies: make(map[string]copyInfo), budget: s.cfg.MaxBytes / 2}
 	entries, err := os.ReadDir(s.contentPath(""))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -105,14 +105,14 @@ func (s *Store) loadContent() error {
 	})
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.content.boundLocked(s, 0)
+	s.content.evictLocked(s, 0)
 	return nil
 }
 
 func (c *contents) put(name string, bytes, at int64) {
 	c.nextID++
 	c.bytes += bytes - c.copies[name].bytes
-	c.copies[name] = copied{bytes, at, c.nextID}
+	c.copies[name] = copyInfo{bytes, at, c.nextID}
 	c.order = append(c.order, orderEntry{name, c.nextID})
 	if len(c.order) > 2*len(c.copies)+typicalProperties {
 		// The same parts were written repeatedly: remove the replaced copies from the list.
@@ -121,17 +121,17 @@ func (c *contents) put(name string, bytes, at int64) {
 }
 
 // evictLocked deletes the oldest copies until the budget has room for more additional bytes.
-func (c *contents) boundLocked(s *Store, more int64) {
-	c.dropLocked(s, func(copied) bool { return c.bytes+more > c.budget })
+func (c *contents) evictLocked(s *Store, more int64) {
+	c.dropLocked(s, func(copyInfo) bool { return c.bytes+more > c.budget })
 }
 
 // expireLocked deletes the copies that are older than before.
 func (c *contents) expireLocked(s *Store, before int64) {
-	c.dropLocked(s, func(what copied) bool { return what.at < before })
+	c.dropLocked(s, func(what copyInfo) bool { return what.at < before })
 }
 
 // dropLocked deletes copies, oldest first, while due returns true.
-func (c *contents) dropLocked(s *Store, due func(copied) bool) {
+func (c *contents) dropLocked(s *Store, due func(copyInfo) bool) {
 	n := 0
 	for ; n < len(c.order); n++ {
 		a := c.order[n]
@@ -232,11 +232,11 @@ func (s *Store) reserveContent(w *copyWriter, size int64) error {
 	case onDisk(size) > s.content.budget:
 		return ErrTooLarge
 	}
-	s.content.boundLocked(s, more)
+	s.content.evictLocked(s, more)
 	if s.content.bytes+more > s.content.budget {
 		return fmt.Errorf("%w: other copies being written are using the available space", ErrTooLarge)
 	}
-	s.boundLocked(more)
+	s.evictLocked(more)
 	s.content.bytes += more
 	w.reserved += more
 	return nil

@@ -10,7 +10,7 @@ import (
 
 func TestTornTailIsTruncated(t *testing.T) {
 	w := newWorld(t, nil)
-	w.travel("m1")
+	w.noteAll("m1")
 	w.settle()
 	before := w.Stats().Bytes
 	w.note("m2", Received, func(st *Step) { st.Context = map[string]string{"a": "b"} })
@@ -92,7 +92,7 @@ func TestCorruptStepIsSkipped(t *testing.T) {
 	}{{"growing", false}, {"closed", true}} {
 		t.Run(c.name, func(t *testing.T) {
 			w := newWorld(t, small)
-			w.travel("m1")
+			w.noteAll("m1")
 			n := 1
 			if c.closed {
 				n += w.fill("m", 100<<10)
@@ -135,7 +135,7 @@ func TestUnreadableSegmentIsSkippedAndExpires(t *testing.T) {
 	if _, err := os.Stat(first); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("the unreadable file is still there after its time (%v)", err)
 	}
-	w.travel("next")
+	w.noteAll("next")
 	if got := messages(w.query(Query{Limit: 1})); got != "next" {
 		t.Errorf("got %s", got)
 	}
@@ -157,7 +157,7 @@ func TestUnrelatedFilesAreLeftAlone(t *testing.T) {
 
 func TestUnwritableDiskDropsStepsAndLogs(t *testing.T) {
 	w := newWorld(t, small)
-	w.travel("m1")
+	w.noteAll("m1")
 	w.settle()
 	// No new segment can be created while a directory has its name.
 	blocker := w.segmentPath(2)
@@ -175,7 +175,7 @@ func TestUnwritableDiskDropsStepsAndLogs(t *testing.T) {
 	if err := os.Remove(blocker); err != nil {
 		t.Fatal(err)
 	}
-	w.travel("m2")
+	w.noteAll("m2")
 	if got := messages(w.query(Query{Limit: 1})); got != "m2" || w.Lost() != lost {
 		t.Errorf("got %s, lost %d, before %d", got, w.Lost(), lost)
 	}

@@ -69,7 +69,7 @@ func appendContext(b []byte, context map[string]string) []byte {
 	// every number that fits into maxContext, because a property takes at least two bytes.
 	at, n := len(b), 0
 	b = append(b, 0, 0)
-	bounded(context, func(key, value, mark string) {
+	eachStoredProperty(context, func(key, value, mark string) {
 		n++
 		b = binary.AppendUvarint(b, uint64(len(key)))
 		b = append(b, key...)
@@ -82,7 +82,7 @@ func appendContext(b []byte, context map[string]string) []byte {
 }
 
 // addChecksum fills in the checksum of the frame at the start of b and returns the frame's length.
-func stamp(b []byte) int {
+func addChecksum(b []byte) int {
 	n := frameHeader + int(binary.LittleEndian.Uint32(b))
 	binary.LittleEndian.PutUint32(b[4:], crc32.Checksum(b[frameHeader:n], castagnoli))
 	return n

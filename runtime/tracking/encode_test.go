@@ -26,7 +26,7 @@ func roundTrip(t interface {
 }, st Step) Step {
 	t.Helper()
 	b := appendFrame([]byte("before"), &st)[len("before"):]
-	if n := stamp(b); n != len(b) || n > frameHeader+maxPayload {
+	if n := addChecksum(b); n != len(b) || n > frameHeader+maxPayload {
 		t.Fatalf("the frame has %d bytes, its length says %d", len(b), n)
 	}
 	payload, length, err := frame(b)
@@ -152,7 +152,7 @@ func TestSecretsAreNotKept(t *testing.T) {
 func FuzzDecodeStep(f *testing.F) {
 	for _, st := range []Step{full(), {}, {Message: "m", Kind: Sent}} {
 		b := appendFrame(nil, &st)
-		stamp(b)
+		addChecksum(b)
 		f.Add(b[frameHeader:])
 	}
 	f.Fuzz(func(t *testing.T, payload []byte) {
@@ -173,7 +173,7 @@ func FuzzDecodeStep(f *testing.F) {
 func FuzzOpenSegment(f *testing.F) {
 	st := full()
 	growing := appendFrame([]byte(segmentMagic), &st)
-	stamp(growing[len(segmentMagic):])
+	addChecksum(growing[len(segmentMagic):])
 	f.Add(growing, []byte{})
 	f.Add(append(growing, growing[len(segmentMagic):]...), []byte{0, 1, 2})
 	f.Add(closedSegment(f), []byte{})

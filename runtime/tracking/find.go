@@ -12,7 +12,7 @@ import (
 )
 
 // position locates a step within a query's parts.
-type place struct {
+type position struct {
 	part   int
 	offset int64
 }
@@ -31,7 +31,7 @@ type finder struct {
 	buf     [frameHeader + maxPayload]byte
 	block   [blockBytes]byte
 	offsets []int64
-	places  []place
+	places  []position
 }
 
 func newFinder(s *Store, q Query, parts []part) *finder {
@@ -44,7 +44,7 @@ func newFinder(s *Store, q Query, parts []part) *finder {
 		f.until = nanoseconds(q.Until)
 	}
 	// Names are stored truncated.
-	f.q.Message, f.q.Location = within(q.Message, maxName), within(q.Location, maxName)
+	f.q.Message, f.q.Location = truncate(q.Message, maxName), truncate(q.Location, maxName)
 	if f.q.Limit <= 0 {
 		f.q.Limit = DefaultLimit
 	}
@@ -97,7 +97,7 @@ func (f *finder) search(ctx context.Context, i int) (full bool, err error) {
 		if ctx.Err() != nil {
 			return false, ctx.Err()
 		}
-		if full, err := f.candidate(place{i, offset}); full || err != nil {
+		if full, err := f.candidate(position{i, offset}); full || err != nil {
 			return full, err
 		}
 	}
@@ -109,7 +109,7 @@ func (f *finder) search(ctx context.Context, i int) (full bool, err error) {
 func (f *finder) candidates(p *part) (offsets []int64, err error) {
 	if f.q.Location != "" {
 		offsets, err = p.locations.find(hashOf(f.q.Location), nil, &f.block)
-		if err != nil || len(offsets) < wholeFrom {
+		if err != nil || len(offsets) < fullReadThreshold {
 			return offsets, err
 		}
 	}
@@ -130,7 +130,7 @@ func (f *finder) candidates(p *part) (offsets []int64, err error) {
 
 // candidate adds the message of the step at the given position, if that is the message's newest
 // matching step.
-func (f *finder) candidate(at place) (full bool, err error) {
+func (f *finder) candidate(at position) (full bool, err error) {
 	payload, err := f.payload(at)
 	if payload == nil || err != nil {
 		return false, err
@@ -148,7 +148,7 @@ func (f *finder) candidate(at place) (full bool, err error) {
 
 // isNewest reports whether the step at the given position is the message's newest matching step.
 // Most candidates are rejected here, so it searches only the same and newer parts.
-func (f *finder) isNewest(message []byte, at place) (bool, error) {
+func (f *finder) isNewest(message []byte, at position) (bool, error) {
 	if err := f.locate(message, at.part); err != nil {
 		return false, err
 	}
@@ -193,7 +193,7 @@ func (f *finder) gather(message []byte) (full bool, err error) {
 		}
 		st, err := decodeStep(payload)
 		if err != nil {
-			f.s.damage(f.parts[p.part].path, p.offset)
+			f.s.noteDamaged(f.parts[p.part].path, p.offset)
 			continue
 		}
 		selected = selected || f.wanted(h)
@@ -220,7 +220,7 @@ func (f *finder) locate(message []byte, oldest int) (err error) {
 			return fmt.Errorf("read %s: %w", p.path, err)
 		}
 		for _, off := range slices.Backward(f.offsets) {
-			f.places = append(f.places, place{i, off})
+			f.places = append(f.places, position{i, off})
 		}
 	}
 	return nil
@@ -228,21 +228,21 @@ func (f *finder) locate(message []byte, oldest int) (err error) {
 
 // payload reads a step. The result is valid until the next call, and nil if the step is
 // damaged.
-func (f *finder) payload(at place) ([]byte, error) {
+func (f *finder) payload(at position) ([]byte, error) {
 	b, err := f.read(at)
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", f.parts[at.part].path, err)
 	}
 	payload, _, err := frame(b)
 	if err != nil {
-		f.s.damage(f.parts[at.part].path, at.offset)
+		f.s.noteDamaged(f.parts[at.part].path, at.offset)
 		return nil, nil
 	}
 	return payload, nil
 }
 
 // read returns the data at the given position, including a complete frame if there is one.
-func (f *finder) read(at place) ([]byte, error) {
+func (f *finder) read(at position) ([]byte, error) {
 	p := &f.parts[at.part]
 	if at.offset >= p.end {
 		return nil, nil
@@ -285,7 +285,7 @@ func (f *finder) take(r Record, bytes int) (full bool) {
 }
 
 // noteDamaged counts and logs a corrupt step.
-func (s *Store) damage(path string, offset int64) {
+func (s *Store) noteDamaged(path string, offset int64) {
 	s.damaged.Add(1)
 	s.warnings.warn("skipping corrupt history entry; check the disk", "file", path, "offset", offset)
 }

@@ -123,7 +123,7 @@ func at(port string) func(*Step)  { return func(st *Step) { st.Port = port } }
 func in(place string) func(*Step) { return func(st *Step) { st.Location = place } }
 
 // noteAll notes all steps of a message.
-func (w *world) travel(message string, set ...func(*Step)) {
+func (w *world) noteAll(message string, set ...func(*Step)) {
 	w.note(message, Received, append(set, func(st *Step) {
 		st.Name, st.Size, st.Context = message+".xml", 4711, map[string]string{"ftp.name": message + ".xml"}
 	})...)
@@ -138,7 +138,7 @@ func (w *world) fill(prefix string, bytes int64) int {
 	w.t.Helper()
 	n := 0
 	for written := int64(0); written < bytes; n++ {
-		w.travel(fmt.Sprintf("%s-%06d", prefix, n))
+		w.noteAll(fmt.Sprintf("%s-%06d", prefix, n))
 		written += 4 * 90
 		if n%500 == 0 {
 			w.settle()
@@ -248,7 +248,7 @@ func writeFile(t testing.TB, path string, data []byte) {
 func closedSegment(t testing.TB) []byte {
 	t.Helper()
 	w := newWorld(t, small)
-	w.travel("m1")
+	w.noteAll("m1")
 	w.settle()
 	w.clock.pass(DefaultMaxAge / 2)
 	w.settle()

@@ -17,7 +17,7 @@ const (
 	// maxAnswer is the maximum encoded size of the result's steps, in bytes.
 	maxAnswer = 16 << 20
 	// fullReadThreshold is the number of matching steps at which a segment is read in full.
-	wholeFrom = 512
+	fullReadThreshold = 512
 	// firstRead is the size of the initial read of a step. Most steps are smaller.
 	firstRead = 512
 )

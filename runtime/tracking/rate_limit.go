@@ -16,14 +16,14 @@ type rateLimiter struct {
 	last map[string]time.Time // by message; there are only a few fixed ones
 }
 
-const logEvery = time.Minute
+const logInterval = time.Minute
 
 // warn logs the message, unless it was logged recently, and reports whether it did.
 func (s *rateLimiter) warn(msg string, args ...any) bool {
 	now := s.now()
 	s.mu.Lock()
 	last, before := s.last[msg]
-	due := !before || now.Sub(last) >= logEvery || now.Before(last)
+	due := !before || now.Sub(last) >= logInterval || now.Before(last)
 	if due {
 		if s.last == nil {
 			s.last = make(map[string]time.Time)

@@ -47,7 +47,7 @@ func TestMergeAfterATakeover(t *testing.T) {
 	a.note("m1", Received, func(st *Step) { st.Name, st.Context = "one.xml", map[string]string{"by": "a"} })
 	a.note("m1", Routed, at("erp"))
 	a.note("m1", Failed, at("erp"))
-	a.travel("m0")
+	a.noteAll("m0")
 	b.note("m1", Received, func(st *Step) { st.Node, st.Name, st.Context = "node-b", "one.xml", map[string]string{"by": "b"} })
 	b.note("m1", Sent, at("erp"), func(st *Step) { st.Node = "node-b" })
 	b.note("m1", Settled, func(st *Step) { st.Node = "node-b" })

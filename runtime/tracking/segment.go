@@ -36,7 +36,7 @@ const (
 )
 
 // errUnknownFormat means that the file is not a segment or was written in another version's format.
-var errForeign = errors.New("unrecognized segment format")
+var errUnknownFormat = errors.New("unrecognized segment format")
 
 // segment is one file of steps. The store's mutex guards its mutable fields.
 type segment struct {
@@ -123,7 +123,7 @@ func openSegment(id uint64, path string) (g *segment, damaged int, err error) {
 		return nil, 0, err
 	}
 	if _, err := f.ReadAt(magic[:], 0); err != nil || string(magic[:]) != segmentMagic || info.Size() > largestSegment {
-		return nil, 0, errForeign
+		return nil, 0, errUnknownFormat
 	}
 	if err := g.readTables(info.Size()); err == nil {
 		return g, 0, nil

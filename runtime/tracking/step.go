@@ -95,7 +95,7 @@ func cut(s string, limit int) (kept, mark string) {
 }
 
 // truncate returns s as it is stored, truncated to the limit.
-func within(s string, limit int) string {
+func truncate(s string, limit int) string {
 	kept, mark := cut(s, limit)
 	return kept + mark
 }
@@ -126,7 +126,7 @@ func containsFold(s, word string) bool {
 
 // eachStoredProperty calls add for each property that fits, in key order, with its value
 // truncated and redacted.
-func bounded(context map[string]string, add func(key, value, mark string)) {
+func eachStoredProperty(context map[string]string, add func(key, value, mark string)) {
 	var few [typicalProperties]string
 	keys := few[:0]
 	for k := range context {

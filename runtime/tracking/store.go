@@ -17,10 +17,10 @@ import (
 // segmentShare and ageShare are the fractions of MaxBytes and MaxAge that one segment may
 // cover, because a segment is deleted as a whole.
 const (
-	segmentShare = 64
-	ageShare     = 16
-	leastSegment = 64 << 10
-	mostSegment  = 8 << 20
+	segmentShare    = 64
+	ageShare        = 16
+	minSegmentBytes = 64 << 10
+	maxSegmentBytes = 8 << 20
 )
 
 // ErrClosed is returned by the methods of a closed store.
@@ -64,7 +64,7 @@ func Open(cfg Config) (*Store, error) {
 	}
 	s := &Store{
 		cfg:          cfg,
-		segmentBytes: min(max(cfg.MaxBytes/segmentShare, leastSegment), mostSegment),
+		segmentBytes: min(max(cfg.MaxBytes/segmentShare, minSegmentBytes), maxSegmentBytes),
 		buf:          newBuffer(),
 		flushes:      make(chan chan struct{}),
 		ending:       make(chan struct{}),

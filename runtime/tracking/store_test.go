@@ -17,7 +17,7 @@ func TestQuerySeesEveryNoteBeforeIt(t *testing.T) {
 	w := newWorld(t, nil)
 	for i := range 50 {
 		id := fmt.Sprintf("m%d", i)
-		w.travel(id)
+		w.noteAll(id)
 		got := w.query(Query{Message: id})
 		if len(got) != 1 || kinds(got[0]) != "received routed sent settled" {
 			t.Fatalf("%s: got %+v", id, got)
@@ -27,7 +27,7 @@ func TestQuerySeesEveryNoteBeforeIt(t *testing.T) {
 
 func TestRecordReflectsNotedSteps(t *testing.T) {
 	w := newWorld(t, nil)
-	w.travel("m1")
+	w.noteAll("m1")
 	r := w.query(Query{Message: "m1"})[0]
 	if r.Location != "orders" || r.Key != "/in/m1" || r.Name != "m1.xml" || r.Size != 4711 || r.Context["ftp.name"] != "m1.xml" {
 		t.Errorf("got %+v", r)
@@ -67,9 +67,9 @@ func TestNewestFirstWithLimit(t *testing.T) {
 
 func TestQuerySelects(t *testing.T) {
 	w := newWorld(t, nil)
-	w.travel("o1")
-	w.travel("i1", in("invoices"))
-	w.travel("o2")
+	w.noteAll("o1")
+	w.noteAll("i1", in("invoices"))
+	w.noteAll("o2")
 	w.note("o3", Received)
 	w.note("o3", Suspended, func(st *Step) { st.Text = "no route" })
 	ms := func(n int) time.Time { return noon.Add(time.Duration(n) * time.Millisecond) }
@@ -158,10 +158,10 @@ func TestBytesAreBounded(t *testing.T) {
 
 func TestAgeIsBounded(t *testing.T) {
 	w := newWorld(t, nil)
-	w.travel("old")
+	w.noteAll("old")
 	w.settle()
 	w.clock.pass(6 * 24 * time.Hour)
-	w.travel("newer")
+	w.noteAll("newer")
 	if got := messages(w.query(Query{})); got != "newer old" {
 		t.Fatalf("got %s", got)
 	}
@@ -195,7 +195,7 @@ func TestOldStepsDoNotStartNewSegments(t *testing.T) {
 func TestRestartsDoNotStartNewSegments(t *testing.T) {
 	w := newWorld(t, nil)
 	for i := range 20 {
-		w.travel(fmt.Sprint("m", i))
+		w.noteAll(fmt.Sprint("m", i))
 		w.reopen()
 	}
 	if st := w.Stats(); st.Segments != 1 || st.Steps != 80 {
@@ -238,10 +238,10 @@ func TestStepsAreWrittenWithoutAQuery(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.Note(Step{Message: "m", Kind: Received})
-		time.Sleep(flushEvery) // simulated time
+		time.Sleep(flushInterval) // simulated time
 		synctest.Wait()
 		if st := s.Stats(); st.Steps != 1 {
-			t.Errorf("after %v: %+v", flushEvery, st)
+			t.Errorf("after %v: %+v", flushInterval, st)
 		}
 		if err := s.Close(t.Context()); err != nil {
 			t.Fatal(err)
@@ -260,7 +260,7 @@ func TestSegmentsExpireWhileIdle(t *testing.T) {
 		if err := s.Content("m", 0, strings.NewReader("content")); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(time.Hour + 2*cleanEvery) // simulated time
+		time.Sleep(time.Hour + 2*cleanInterval) // simulated time
 		synctest.Wait()
 		if st := s.Stats(); st.Steps != 0 || st.Segments != 0 || st.Contents != 0 || st.ContentBytes != 0 {
 			t.Errorf("after its time: %+v", st)
@@ -273,7 +273,7 @@ func TestSegmentsExpireWhileIdle(t *testing.T) {
 
 func TestCloseFlushesAndStops(t *testing.T) {
 	w := newWorld(t, nil)
-	w.travel("m1")
+	w.noteAll("m1")
 	w.close()
 	w.close() // a second call must have no effect
 	if _, _, err := w.Query(soon(t), Query{}); !errors.Is(err, ErrClosed) {
@@ -282,7 +282,7 @@ func TestCloseFlushesAndStops(t *testing.T) {
 	if err := w.Content("m1", 0, strings.NewReader("x")); !errors.Is(err, ErrClosed) {
 		t.Errorf("content: %v", err)
 	}
-	w.travel("m2")
+	w.noteAll("m2")
 	if w.Lost() != 4 {
 		t.Errorf("%d steps lost, want 4", w.Lost())
 	}
@@ -327,8 +327,8 @@ func (s *stuck) Read(b []byte) (int, error) {
 func TestQueryHonorsContext(t *testing.T) {
 	w := newWorld(t, nil)
 	for range 3 {
-		w.travel("m1")
-		w.travel("m2")
+		w.noteAll("m1")
+		w.noteAll("m2")
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	records, truncated, err := w.Query(ctx, Query{Match: func(*Record) bool { cancel(); return true }})
@@ -339,7 +339,7 @@ func TestQueryHonorsContext(t *testing.T) {
 
 func TestConcurrentQueriesAreLimited(t *testing.T) {
 	w := newWorld(t, nil)
-	w.travel("m1")
+	w.noteAll("m1")
 	entered, release := make(chan struct{}), make(chan struct{})
 	var wg sync.WaitGroup
 	for range maxQueries {
@@ -387,7 +387,7 @@ func TestConcurrentNoteQueryAndClose(t *testing.T) {
 	for i := range 4 {
 		wg.Go(func() {
 			for j := range 3000 {
-				w.travel(fmt.Sprintf("m-%d-%d", i, j))
+				w.noteAll(fmt.Sprintf("m-%d-%d", i, j))
 				if j%100 == 0 {
 					_ = w.Content(fmt.Sprintf("m-%d-%d", i, j), 0, strings.NewReader("content"))
 				}
@@ -418,7 +418,7 @@ func TestConcurrentNoteQueryAndClose(t *testing.T) {
 		})
 	}
 	for ctx := soon(t); w.begun() < 10; w.settle() {
-		w.travel("main")
+		w.noteAll("main")
 		if ctx.Err() != nil {
 			t.Fatalf("only %d segments were begun", w.begun())
 		}

@@ -7,27 +7,27 @@ import (
 
 const (
 	// flushInterval is the longest that a step stays buffered in memory.
-	flushEvery = 200 * time.Millisecond
+	flushInterval = 200 * time.Millisecond
 	// cleanInterval is how often expired segments and content are deleted while the store is idle.
-	cleanEvery = time.Minute
+	cleanInterval = time.Minute
 )
 
 // write is the writer's goroutine, the only one that changes segments' files.
 func (s *Store) write() {
 	defer close(s.ended)
-	due := time.NewTimer(flushEvery)
+	due := time.NewTimer(flushInterval)
 	defer due.Stop()
-	house := time.NewTicker(cleanEvery)
-	defer house.Stop()
+	cleanup := time.NewTicker(cleanInterval)
+	defer cleanup.Stop()
 	w := writer{Store: s}
 	for {
 		select {
 		case <-s.buf.first:
-			due.Reset(flushEvery)
+			due.Reset(flushInterval)
 			continue
 		case <-s.buf.full:
 		case <-due.C:
-		case <-house.C:
+		case <-cleanup.C:
 		case done := <-s.flushes:
 			w.flush()
 			close(done)
@@ -77,14 +77,14 @@ func (s *Store) unwritable(err error) {
 // writeSome writes as many frames as fit into the current segment, and returns their bytes
 // and number.
 func (w *writer) writeSome(frames []byte) (n, steps int, err error) {
-	g, err := w.growing(frames)
+	g, err := w.activeSegment(frames)
 	if err != nil {
 		return 0, 0, err
 	}
 	w.messages, w.locations = w.messages[:0], w.locations[:0]
 	var times span
 	for n < len(frames) {
-		length := stamp(frames[n:])
+		length := addChecksum(frames[n:])
 		if g.size+int64(n+length) > w.segmentBytes && n > 0 {
 			break
 		}
@@ -114,13 +114,13 @@ func (w *writer) writeSome(frames []byte) (n, steps int, err error) {
 
 // activeSegment returns the segment to which the first frame should be written. It starts a new
 // one if the current one is full, too old or missing.
-func (w *writer) growing(frames []byte) (*segment, error) {
+func (w *writer) activeSegment(frames []byte) (*segment, error) {
 	g := w.last()
-	if g != nil && !w.tooOld(g) && g.size+int64(stamp(frames)) <= w.segmentBytes {
+	if g != nil && !w.tooOld(g) && g.size+int64(addChecksum(frames)) <= w.segmentBytes {
 		return g, nil
 	}
 	if g != nil {
-		if err := w.closeGrowing(g); err != nil {
+		if err := w.closeActive(g); err != nil {
 			return nil, err
 		}
 	}
@@ -149,7 +149,7 @@ func (s *Store) last() *segment {
 	return nil
 }
 
-func (s *Store) closeGrowing(g *segment) error {
+func (s *Store) closeActive(g *segment) error {
 	messages, locations, filter, err := g.writeTables()
 	if err != nil {
 		return err
@@ -170,7 +170,7 @@ func (s *Store) tooOld(g *segment) bool {
 // clean deletes expired segments and content.
 func (s *Store) clean() {
 	if g := s.last(); g != nil && s.tooOld(g) {
-		if err := s.closeGrowing(g); err != nil {
+		if err := s.closeActive(g); err != nil {
 			s.unwritable(err)
 		}
 	}
@@ -182,7 +182,7 @@ func (s *Store) clean() {
 		s.dropOldestLocked()
 	}
 	s.content.expireLocked(s, expired)
-	s.boundLocked(0)
+	s.evictLocked(0)
 }
 
 // makeRoom deletes the oldest segments until the given number of bytes fits, and reserves
@@ -191,11 +191,11 @@ func (s *Store) makeRoom(bytes int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.writing = bytes
-	s.boundLocked(0)
+	s.evictLocked(0)
 }
 
 // evictLocked deletes the oldest segments until there is room for more additional bytes.
-func (s *Store) boundLocked(more int64) {
+func (s *Store) evictLocked(more int64) {
 	for len(s.segments) > 0 && s.segments[0].closed && s.stepBytesLocked()+s.writing+s.content.bytes+more > s.cfg.MaxBytes {
 		s.dropOldestLocked()
 	}

@@ -158,7 +158,7 @@ func (f *Finder) here(ctx context.Context, r *peerpb.ContentRequest) (*api.Conte
 	return contentOf(looked, from), nil
 }
 
-func contentOf(l *exchange.Looked, from string) *api.Content {
+func contentOf(l *exchange.ContentView, from string) *api.Content {
 	return &api.Content{Name: l.Name, Type: l.ContentType, Size: l.Size, Parts: l.Parts, From: from, Body: l.Body}
 }
 

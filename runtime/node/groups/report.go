@@ -68,9 +68,9 @@ func (gs *Groups) Poll(ctx context.Context, location string) bool {
 
 // Look reads one part of an item from its source. It returns nil if the location does not run on
 // this node.
-func (gs *Groups) Look(ctx context.Context, location, key string, part int) (*exchange.Looked, error) {
+func (gs *Groups) Look(ctx context.Context, location, key string, part int) (*exchange.ContentView, error) {
 	for _, e := range gs.exchanges() {
-		if looked, err := e.Look(ctx, location, key, part); looked != nil || err != nil {
+		if looked, err := e.Inspect(ctx, location, key, part); looked != nil || err != nil {
 			return looked, err
 		}
 	}

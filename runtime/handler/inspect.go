@@ -49,5 +49,5 @@ func (p *Prepared) Kill() error {
 // killed if it does not.
 func (p *Prepared) HangUp() error {
 	p.taken.Store(true)
-	return p.inst.close(exitWithin)
+	return p.inst.close(exitTimeout)
 }

@@ -18,7 +18,7 @@ import (
 
 const (
 	// relistInterval is how often a held location's source is polled until it responds.
-	listAgain = 2 * time.Second
+	relistInterval = 2 * time.Second
 	// openPause is the time between listings while an adapter opens mails.
 	openPause = 100 * time.Millisecond
 	// unstableReason is the prefix of the reason that the SDKs give for excluding unstable
@@ -77,10 +77,10 @@ func (h *intakeHolds) nextListing(ctx context.Context) ([]sourceItem, error) {
 		defer h.mu.Unlock()
 		delete(h.watchers, watcher)
 	}()
-	tick := time.NewTicker(listAgain)
+	tick := time.NewTicker(relistInterval)
 	defer tick.Stop()
 	for h.isRestored() {
-		h.handler.say(ctx, h.handler.pollRequest())
+		h.handler.notify(ctx, h.handler.pollRequest())
 		select {
 		case items := <-watcher:
 			if h.isRestored() {
@@ -131,7 +131,7 @@ func (e *Exchange) PreviewRelease(ctx context.Context, location string) (*api.Re
 	preview := &api.ReleasePreview{Location: location, Items: []api.ReleaseItem{}}
 	r.mu.Lock()
 	items = r.holds.undecidedLocked(items)
-	for _, g := range r.status.left.reported {
+	for _, g := range r.status.backlog.reported {
 		if !g.GetUnwanted() && !strings.HasPrefix(g.GetReason(), unstableReason) {
 			preview.LeftOut = append(preview.LeftOut, api.Left{
 				Reason: g.GetReason(), Count: int(g.GetCount()), Names: api.List(g.GetNames()), Since: time.UnixMilli(g.GetSinceMs()).UTC(),

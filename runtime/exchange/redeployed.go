@@ -15,7 +15,7 @@ import (
 
 // reasonUnclearSource is the suspension reason for an item whose fate was recorded before
 // sources had identities.
-const unclearSource = "this location previously read from another server or account, and it is unknown which one this item's delivery record belongs to; resume the message to send it to every port, or discard it to leave it undelivered"
+const reasonUnclearSource = "this location previously read from another server or account, and it is unknown which one this item's delivery record belongs to; resume the message to send it to every port, or discard it to leave it undelivered"
 
 // inFlightFor is how long after its intent a message counts as in flight rather than as waiting.
 const inFlightFor = time.Minute
@@ -23,16 +23,16 @@ const inFlightFor = time.Minute
 // suspendIfUndelivered suspends an item that was delivered under an earlier deployment if one of
 // its current destinations does not have it. An item must not leave its source until all of them
 // do.
-func (d *delivery) suspendIfOwed(ctx context.Context) (held bool, err error) {
+func (d *delivery) suspendIfUndelivered(ctx context.Context) (held bool, err error) {
 	fate := d.currentFate()
-	if d.routed && !d.rerouted() && !fate.GetUnclear() && !d.r.e.overtaken(fate) {
+	if d.routed && !d.rerouted() && !fate.GetUnclear() && !d.r.e.destinationChanged(fate) {
 		return false, nil
 	}
 	today, err := d.currentPorts(ctx)
 	if err != nil {
 		return false, err
 	}
-	missing, reason := today, unclearSource
+	missing, reason := today, reasonUnclearSource
 	if !fate.GetUnclear() {
 		missing = slices.DeleteFunc(slices.Clone(today), func(port string) bool { return d.r.e.hasMessage(fate, port) })
 		reason = fmt.Sprintf("delivered to %s under an earlier deployment, but not to %s in the current one; resume the message to send it there, or discard it to remove it from its source",
@@ -110,7 +110,7 @@ func (e *Exchange) hasMessage(f *pb.Fate, port string) bool {
 // destinationChanged reports whether a port that already delivered the message got a new
 // destination while the message waited for other ports. A message that was merely in flight
 // during a deployment counts as delivered before it.
-func (e *Exchange) overtaken(f *pb.Fate) bool {
+func (e *Exchange) destinationChanged(f *pb.Fate) bool {
 	if len(f.GetDelivered()) < 2 || time.Since(time.UnixMilli(f.GetIntendedAtMs())) < inFlightFor {
 		return false
 	}

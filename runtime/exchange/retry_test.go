@@ -30,7 +30,7 @@ func TestFailedMessageGoesToBackup(t *testing.T) {
 		defer e.Close()
 		s.list()
 		time.Sleep(time.Minute)
-		calm()
+		waitIdle()
 		if w.sends["main"] != 3 || w.sends["second"] != 2 || len(w.arrivals("last")) != 1 || w.fate("one") != pb.Fate_SETTLED {
 			t.Errorf("sends %v, fate %v", w.sends, w.fate("one"))
 		}
@@ -65,7 +65,7 @@ func TestBackupSkipsMessageThatArrived(t *testing.T) {
 				defer e.Close()
 				s.list()
 				time.Sleep(20 * time.Second)
-				calm()
+				waitIdle()
 				got := w.fate("one").String() + " " + string(rune('0'+len(w.arrivals("spare"))))
 				if got != c.want {
 					t.Errorf("got %s, want %s: %s", got, c.want, w.reason("one"))
@@ -289,7 +289,7 @@ func TestRoutingHappensAfterRead(t *testing.T) {
 		e, s := w.owner(map[string]PortPolicy{"x": {}, "y": {}})
 		defer e.Close()
 		s.list()
-		calm()
+		waitIdle()
 		if x, y := w.contents("x"), w.contents("y"); !slices.Equal(x, []string{"a"}) || len(y) != 2 {
 			t.Errorf("x got %v, y %v", x, y)
 		}
@@ -301,8 +301,8 @@ func TestRoutingHappensAfterRead(t *testing.T) {
 		}
 		// Once the routes are fixed, it is routed again.
 		e.receivers.get("in").loc.Route = func(map[string]string) ([]string, error) { return []string{"x"}, nil }
-		w.order(e, pb.OrderItems_RESUME, "", "d")
-		calm()
+		w.command(e, pb.OrderItems_RESUME, "", "d")
+		waitIdle()
 		if w.fate("d") != pb.Fate_SETTLED || !slices.Contains(w.contents("x"), "d") {
 			t.Errorf("d resumed is %v, x got %v", w.fate("d"), w.contents("x"))
 		}
@@ -323,7 +323,7 @@ func TestHistoryRecordsEachStep(t *testing.T) {
 		defer e.Close()
 		s.list()
 		time.Sleep(10 * time.Second)
-		calm()
+		waitIdle()
 		if got := strings.Join(w.kinds(), " "); got != "received routed failed sent settled" {
 			t.Errorf("history: %s", got)
 		}

@@ -62,7 +62,7 @@ func TestNoticeReachesAPeersClusterPort(t *testing.T) {
 	for _, name := range []string{"plain", "TLS"} {
 		t.Run(name, func(t *testing.T) {
 			var cfg transport.Config
-			m := &Messenger{}
+			m := &Notifier{}
 			if name == "TLS" {
 				cert, key := identity(t)
 				secured, err := transport.LoadTLS(cert, cert, key)
@@ -107,7 +107,7 @@ func TestNoticeNeedsTheNodesCertificate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := &Messenger{}
+	m := &Notifier{}
 	m.SetTLS(stranger)
 	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 	defer cancel()

@@ -18,7 +18,7 @@ func refusing(string, *Message) error {
 	return &AdapterError{adapterpb.Error_PERMANENT, "no such mailbox"}
 }
 
-func read(t *testing.T, found *Looked, err error) string {
+func read(t *testing.T, found *ContentView, err error) string {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
@@ -37,23 +37,23 @@ func TestSuspendedItemCanBeInspectedThenResumed(t *testing.T) {
 		e, s := w.owner(map[string]PortPolicy{"out": retrying(0)})
 		defer func() { s.end(); e.Close() }()
 		s.list()
-		calm()
-		found, err := e.Look(t.Context(), "in", "one", 0)
+		waitIdle()
+		found, err := e.Inspect(t.Context(), "in", "one", 0)
 		if got := read(t, found, err); got != w.items["one"] || w.fate("one") != pb.Fate_SUSPENDED {
 			t.Errorf("read %q, and it is %v", got, w.fate("one"))
 		}
-		if _, err := e.Look(t.Context(), "in", "one", 1); err == nil || !strings.Contains(err.Error(), "part 1 does not exist") {
+		if _, err := e.Inspect(t.Context(), "in", "one", 1); err == nil || !strings.Contains(err.Error(), "part 1 does not exist") {
 			t.Errorf("a part that is not there: %v", err)
 		}
-		if found, err := e.Look(t.Context(), "elsewhere", "one", 0); found != nil || err != nil {
+		if found, err := e.Inspect(t.Context(), "elsewhere", "one", 0); found != nil || err != nil {
 			t.Errorf("a location of another node: %v, %v", found, err)
 		}
 		w.mu.Lock()
 		w.fail = nil
 		w.mu.Unlock()
-		w.order(e, pb.OrderItems_RESUME, "", "one")
+		w.command(e, pb.OrderItems_RESUME, "", "one")
 		s.list()
-		calm()
+		waitIdle()
 		if got := w.arrivals("out"); len(got) != 1 {
 			t.Errorf("after a look there arrived %v", got)
 		}
@@ -73,20 +73,20 @@ func TestSlowInspectionBlocksOnlyThatItem(t *testing.T) {
 		e, s := w.owner(map[string]PortPolicy{"out": retrying(0)})
 		defer func() { s.end(); e.Close() }()
 		s.list()
-		calm()
+		waitIdle()
 		w.mu.Lock()
 		w.fail, w.reading = nil, time.Minute
 		w.items["three"] = "three's content"
 		w.mu.Unlock()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if _, err := e.Look(ctx, "in", "one", 0); err == nil {
+		if _, err := e.Inspect(ctx, "in", "one", 0); err == nil {
 			t.Error("a reading of a minute is over within a second")
 		}
-		if _, err := e.Look(t.Context(), "in", "two", 0); err == nil {
+		if _, err := e.Inspect(t.Context(), "in", "two", 0); err == nil {
 			t.Error("two are read at once")
 		}
-		w.order(e, pb.OrderItems_RESUME, "", "one")
+		w.command(e, pb.OrderItems_RESUME, "", "one")
 		for range 200 {
 			s.list()
 			time.Sleep(time.Second)
@@ -105,16 +105,16 @@ func TestInspectionPreservesReadOnceContent(t *testing.T) {
 		e, s := w.owner(map[string]PortPolicy{"out": retrying(0)})
 		defer func() { s.end(); e.Close() }()
 		s.list()
-		calm()
+		waitIdle()
 		w.mu.Lock()
 		w.fail, w.once, w.tells = nil, true, true
 		w.mu.Unlock()
-		found, err := e.Look(t.Context(), "in", "one", 0)
+		found, err := e.Inspect(t.Context(), "in", "one", 0)
 		read(t, found, err)
 		if w.keptOn("one") != "node-a" {
 			t.Errorf("kept on %q", w.keptOn("one"))
 		}
-		w.order(e, pb.OrderItems_RESUME, "", "one")
+		w.command(e, pb.OrderItems_RESUME, "", "one")
 		for range 60 {
 			s.list()
 			time.Sleep(time.Second)
@@ -143,7 +143,7 @@ func TestSuspendedContentIsArchived(t *testing.T) {
 			return nil
 		}
 		s.list()
-		calm()
+		waitIdle()
 		if len(copies) != 1 || <-copies != w.items["one"] {
 			t.Errorf("%d copies besides that of the suspended one", len(copies))
 		}

@@ -21,11 +21,11 @@ const (
 
 // backlog tracks a location's undelivered items, and the source entries that the adapter
 // excluded from its listings. The cost of a summary does not depend on the number of items.
-type leftovers struct {
-	items map[string]*leftover // by key
+type backlog struct {
+	items map[string]*backlogItem // by key
 	// groups indexes the same items by reason, oldest first. Reasons beyond maxLeftReasons share
 	// one group.
-	groups   map[string]*btree.BTreeG[*leftover]
+	groups   map[string]*btree.BTreeG[*backlogItem]
 	reported []*adapterpb.LeftOut_Group
 	// earlier holds the items that a previous owner saw and this one has not seen yet.
 	earlier map[string]time.Time
@@ -33,41 +33,41 @@ type leftovers struct {
 	unlisted map[string]unlistedEntry
 }
 
-type leftover struct {
+type backlogItem struct {
 	key, name     string
 	since, failed time.Time
 	why, group    string
 }
 
-func longerThere(a, b *leftover) bool {
+func olderFirst(a, b *backlogItem) bool {
 	return cmp.Or(a.since.Compare(b.since), cmp.Compare(a.key, b.key)) < 0
 }
 
 // add tracks an item that is listed and not delivered.
-func (l *leftovers) add(key string, item *adapterpb.Item) *leftover {
+func (l *backlog) add(key string, item *adapterpb.Item) *backlogItem {
 	i := l.items[key]
 	if i == nil {
-		i = &leftover{key: key, since: time.Now(), name: nameOf(item)}
+		i = &backlogItem{key: key, since: time.Now(), name: nameOf(item)}
 		if since, ok := l.earlier[key]; ok {
 			i.since = since
 			delete(l.earlier, key)
 		}
 		l.items[key] = i
-		l.enter(i)
+		l.addToGroup(i)
 	}
 	return i
 }
 
 // setReason records why an item has not been delivered.
-func (l *leftovers) because(i *leftover, why string) {
+func (l *backlog) setReason(i *backlogItem, why string) {
 	if i.why != why {
 		l.groups[i.group].Delete(i)
 		i.why = why
-		l.enter(i)
+		l.addToGroup(i)
 	}
 }
 
-func (l *leftovers) enter(i *leftover) {
+func (l *backlog) addToGroup(i *backlogItem) {
 	i.group = cmp.Or(i.why, waitsForTurn)
 	if l.groups[i.group] == nil {
 		for reason, group := range l.groups { // empty groups make room
@@ -81,20 +81,20 @@ func (l *leftovers) enter(i *leftover) {
 	}
 	group := l.groups[i.group]
 	if group == nil {
-		group = btree.NewG(32, longerThere)
+		group = btree.NewG(32, olderFirst)
 		l.groups[i.group] = group
 	}
 	group.ReplaceOrInsert(i)
 }
 
-func (l *leftovers) remove(key string) {
+func (l *backlog) remove(key string) {
 	if i := l.items[key]; i != nil {
 		l.groups[i.group].Delete(i)
 		delete(l.items, key)
 	}
 }
 
-func (l *leftovers) keepOnly(there func(key string) bool) {
+func (l *backlog) keepOnly(there func(key string) bool) {
 	for key := range l.items {
 		if !there(key) {
 			l.remove(key)
@@ -103,7 +103,7 @@ func (l *leftovers) keepOnly(there func(key string) bool) {
 }
 
 // forget drops all items, which resets their waiting times.
-func (l *leftovers) forget() {
+func (l *backlog) forget() {
 	clear(l.items)
 	clear(l.groups)
 	clear(l.earlier)
@@ -134,10 +134,10 @@ func (d *delivery) reportArrival() {
 }
 
 // summary groups the undelivered items by reason, oldest first.
-func (l *leftovers) sum() (all []api.Left) {
+func (l *backlog) summary() (all []api.Left) {
 	for reason, group := range l.groups {
 		left := api.Left{Reason: reason, Count: group.Len()}
-		group.Ascend(func(i *leftover) bool {
+		group.Ascend(func(i *backlogItem) bool {
 			if left.Names == nil {
 				left.Since = i.since.UTC()
 			}

@@ -6,8 +6,8 @@ const (
 	// The first restart happens after minRestartDelay. By then, other nodes own the runtime's
 	// groups and are starting them, perhaps on the same machine, while a single-node cluster
 	// loses little time. The delay doubles with each restart, up to maxRestartDelay.
-	firstDelay   = 250 * time.Millisecond
-	longestDelay = 30 * time.Second
+	minRestartDelay = 250 * time.Millisecond
+	maxRestartDelay = 30 * time.Second
 	// steadyAfter is the uptime after which the delay resets.
 	steadyAfter = time.Minute
 )
@@ -20,7 +20,7 @@ func (p *restartDelay) after(uptime time.Duration) time.Duration {
 	if uptime >= steadyAfter {
 		p.next = 0
 	}
-	delay := min(max(p.next, firstDelay), p.longest)
+	delay := min(max(p.next, minRestartDelay), p.longest)
 	p.next = min(2*delay, p.longest)
 	return delay
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // ContentView is one part of an item's content, opened for an operator. The caller must close Body.
-type Looked struct {
+type ContentView struct {
 	Name, ContentType string
 	Size              int64
 	Parts             int // number of parts in the item
@@ -22,29 +22,29 @@ type Looked struct {
 
 const (
 	// InspectMax is the size of the largest item that an operator can inspect.
-	LookMax = 64 << 20
+	InspectMax = 64 << 20
 	// inspectSpoolTimeout is how long Inspect waits for space in the spool.
-	lookRoom = 10 * time.Second
+	inspectSpoolTimeout = 10 * time.Second
 )
 
 // Inspect rereads a suspended item from its source for an operator, without changing the item.
 // It returns nil if the exchange has no such location. Only one item per location can be
 // inspected at a time.
-func (e *Exchange) Look(ctx context.Context, location, key string, part int) (*Looked, error) {
+func (e *Exchange) Inspect(ctx context.Context, location, key string, part int) (*ContentView, error) {
 	r := e.receivers.get(location)
 	if r == nil {
 		return nil, nil
 	}
 	type answer struct {
-		found *Looked
+		found *ContentView
 		err   error
 	}
 	answers := make(chan answer)
 	// Finish the read even if ctx is done, so that the source's reply cannot reach another
 	// delivery.
-	err := r.deliveries.beginLook(key, func(d *delivery) {
-		found, err := d.look(part)
-		r.deliveries.endLook()
+	err := r.deliveries.beginInspect(key, func(d *delivery) {
+		found, err := d.inspect(part)
+		r.deliveries.endInspect()
 		select {
 		case answers <- answer{found, err}:
 		case <-ctx.Done():
@@ -66,7 +66,7 @@ func (e *Exchange) Look(ctx context.Context, location, key string, part int) (*L
 
 // beginInspect starts reading the item. Delivery of the item is blocked in the meantime, because
 // the source's replies could be confused.
-func (p *dispatcher) beginLook(key string, look func(*delivery)) error {
+func (p *dispatcher) beginInspect(key string, look func(*delivery)) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	k := p.fates.byKey[key]
@@ -77,27 +77,27 @@ func (p *dispatcher) beginLook(key string, look func(*delivery)) error {
 		return errors.New("its source delivers each message only once")
 	case k == nil || p.inFlight[key] != nil:
 		return errors.New("the message is in flight")
-	case p.looked != nil:
+	case p.inspecting != nil:
 		return errors.New("another message at this location is being inspected; try again")
 	}
 	d := newDelivery(p.receiver, candidate{item: &adapterpb.Item{Key: key, Size: -1}}, k.fate, false)
-	p.looked = d
+	p.inspecting = d
 	p.tasks.start(func(context.Context) { look(d) })
 	return nil
 }
 
-func (p *dispatcher) endLook() {
+func (p *dispatcher) endInspect() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.looked = nil
+	p.inspecting = nil
 	p.startLocked()
 }
 
-func (d *delivery) look(part int) (*Looked, error) {
+func (d *delivery) inspect(part int) (*ContentView, error) {
 	e := d.r.e
-	ctx, cancel := context.WithTimeout(d.r.tasks.ctx, lookRoom)
+	ctx, cancel := context.WithTimeout(d.r.tasks.ctx, inspectSpoolTimeout)
 	defer cancel()
-	room, err := e.cfg.Spool.reserve(ctx, LookMax, func() {})
+	room, err := e.cfg.Spool.reserve(ctx, InspectMax, func() {})
 	if err != nil {
 		return nil, fmt.Errorf("the spool is full: %w", err)
 	}
@@ -107,7 +107,7 @@ func (d *delivery) look(part int) (*Looked, error) {
 		return nil, err
 	}
 	reply, err := d.source.ask(d.r.tasks.ctx, &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Take{Take: &adapterpb.Take{
-		Location: d.r.loc.Name, Key: d.item.GetKey(), SpoolDir: dir, InlineMax: inlineMax, MaxBytes: LookMax,
+		Location: d.r.loc.Name, Key: d.item.GetKey(), SpoolDir: dir, InlineMax: inlineMax, MaxBytes: InspectMax,
 	}}})
 	if failed := reply.GetReadFailed(); failed != nil {
 		err = errorOf(failed.GetError())
@@ -123,13 +123,13 @@ func (d *delivery) look(part int) (*Looked, error) {
 }
 
 // OpenPart opens one part of c. The part stays readable after the content's files are deleted.
-func OpenPart(c *adapterpb.Content, part int) (*Looked, error) {
+func OpenPart(c *adapterpb.Content, part int) (*ContentView, error) {
 	parts := c.GetParts()
 	if part < 0 || part >= len(parts) {
 		return nil, fmt.Errorf("part %d does not exist; the message has %d, numbered from 0", part, len(parts))
 	}
 	p := parts[part]
-	found := &Looked{Name: p.GetName(), ContentType: p.GetContentType(), Size: p.GetSize(), Parts: len(parts)}
+	found := &ContentView{Name: p.GetName(), ContentType: p.GetContentType(), Size: p.GetSize(), Parts: len(parts)}
 	if p.GetSpooled() == "" {
 		found.Body = io.NopCloser(bytes.NewReader(p.GetInline()))
 		return found, nil
@@ -143,7 +143,7 @@ func OpenPart(c *adapterpb.Content, part int) (*Looked, error) {
 }
 
 // archiveContent stores a copy of the content for operators. Delivery continues even if that fails.
-func (s *subject) archive(ctx context.Context, m *Message) {
+func (s *subject) archiveContent(ctx context.Context, m *Message) {
 	if m == nil || s.r.e.cfg.Keep == nil {
 		return
 	}

@@ -16,15 +16,15 @@ const (
 	settledGrace = time.Minute
 	// maxSettled is the number of settled fates above which the grace period shrinks, down to
 	// minSettledGrace, so that a busy queue cannot fill the ledger.
-	maxSettled    = 100_000
-	shortestGrace = 5 * time.Second
+	maxSettled      = 100_000
+	minSettledGrace = 5 * time.Second
 	// absentGrace is how long an item must be missing before its fate is forgotten.
 	absentGrace = 10 * time.Minute
 	// pushedGrace replaces absentGrace for brokers, which cannot be listed. A broker redelivers
 	// any message that it still holds well within this time.
 	pushedGrace = 24 * time.Hour
 	// janitorInterval is how often the janitor runs.
-	housekeeping = 5 * time.Second
+	janitorInterval = 5 * time.Second
 	// maxReadFailures is the number of failed reads after which an item is suspended, so that
 	// one malformed item cannot block a location. maxCountedReads limits the number of items
 	// whose failures are tracked.
@@ -47,7 +47,7 @@ type janitor struct {
 // run periodically removes unneeded fates from the ledger and retries pending requests to the
 // source.
 func (j *janitor) run(ctx context.Context) {
-	tick := time.NewTicker(housekeeping)
+	tick := time.NewTicker(janitorInterval)
 	defer tick.Stop()
 	for {
 		select {
@@ -55,7 +55,7 @@ func (j *janitor) run(ctx context.Context) {
 			return
 		case <-tick.C:
 			now := time.Now()
-			j.recalls.applyOrders()
+			j.recalls.applyCommands()
 			j.recalls.request(ctx, now)
 			j.kept.check(ctx)
 			if j.kept.unavailable() == "" { // otherwise the store's contents are unknown
@@ -76,7 +76,7 @@ func (j *janitor) expiredItems(now time.Time) map[string]absence {
 	for len(j.expiring) > 0 {
 		next := j.expiring[0]
 		age := now.Sub(next.since)
-		if age < settledGrace && (len(j.expiring) <= maxSettled || age < shortestGrace) || j.mayComeBackLocked(next.since, now) {
+		if age < settledGrace && (len(j.expiring) <= maxSettled || age < minSettledGrace) || j.mayRedeliverLocked(next.since, now) {
 			break
 		}
 		j.expiring = j.expiring[1:]
@@ -96,7 +96,7 @@ func (j *janitor) expiredItems(now time.Time) map[string]absence {
 // mayRedeliverLocked reports whether the broker may still redeliver a message that was settled
 // at the given time. A broker that crashes loses its latest acknowledgments and redelivers those
 // messages when it restarts.
-func (j *janitor) mayComeBackLocked(settled, now time.Time) bool {
+func (j *janitor) mayRedeliverLocked(settled, now time.Time) bool {
 	return j.handler.pushed && (j.handler.connected.IsZero() || settled.Before(j.handler.connected) && now.Sub(j.handler.connected) < settledGrace)
 }
 
@@ -120,7 +120,7 @@ func (j *janitor) absentItems(now time.Time) map[string]absence {
 			if what := absent(k.fate, j.listing.removes, k.absent, age, absentGrace); what != keepFate {
 				due[key] = what
 			}
-		case k.listed && state == pb.Fate_SUSPENDED && strings.HasSuffix(k.fate.GetReason(), contentGone):
+		case k.listed && state == pb.Fate_SUSPENDED && strings.HasSuffix(k.fate.GetReason(), reasonSuffixGone):
 			due[key] = noteBack
 		case j.handler.pushed && state == pb.Fate_DELIVERED && age >= pushedGrace && !j.handler.connected.IsZero() && now.Sub(j.handler.connected) >= pushedGrace:
 			due[key] = forgetFate
@@ -147,13 +147,13 @@ func (j *janitor) olderThanSettings(f *pb.Fate) bool {
 // stored reasons with them.
 const (
 	// reasonGone is the suspension reason for an item that left its source undelivered.
-	gone = "it is not at the source any more, and not every port has confirmed it: look at the destination"
+	reasonGone = "it is not at the source any more, and not every port has confirmed it: look at the destination"
 	// reasonLeftOut is the suspension reason for an unlisted item that predates the location's
 	// settings.
-	leftOut = "it is not listed any more, and not every port has confirmed it: it is gone, or the location's settings of today leave it out; " +
+	reasonLeftOut = "it is not listed any more, and not every port has confirmed it: it is gone, or the location's settings of today leave it out; " +
 		"resume it when they take it again, or look at the destination and discard it"
 	// reasonSuffixGone is appended to a suspended item's reason when the item leaves its source.
-	contentGone = "; it is not listed at its source any more"
+	reasonSuffixGone = "; it is not listed at its source any more"
 )
 
 // commitAbsences commits the fate changes for missing items, in batches.
@@ -180,16 +180,16 @@ func (j *janitor) absenceChange(key string, what absence, reason string) *pb.Fat
 		change.Change = &pb.FateChange_Settled{Settled: &pb.Settled{}}
 	case what == suspendFate:
 		reason = cmp.Or(reason, k.missingReason())
-		if reason == gone && k != nil && j.olderThanSettings(k.fate) {
-			reason = leftOut
+		if reason == reasonGone && k != nil && j.olderThanSettings(k.fate) {
+			reason = reasonLeftOut
 		}
 		j.log.Error("item suspended", "item", key, "reason", reason)
 		change.Change = &pb.FateChange_Suspend{Suspend: &pb.Suspend{Reason: reason}}
 	case k != nil && (what == noteGone || what == noteBack):
 		f := k.fate
-		reason := strings.TrimSuffix(f.GetReason(), contentGone)
+		reason := strings.TrimSuffix(f.GetReason(), reasonSuffixGone)
 		if what == noteGone {
-			reason += contentGone
+			reason += reasonSuffixGone
 		}
 		change.Change = &pb.FateChange_Suspend{Suspend: &pb.Suspend{Reason: reason, Name: f.GetName(), Context: f.GetContext(), Attempts: f.GetAttempts()}}
 	default:

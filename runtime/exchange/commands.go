@@ -11,14 +11,14 @@ import (
 
 // recallRetryInterval is how long to wait for a source to offer a recalled item before asking
 // again.
-const recallAgain = 30 * time.Second
+const recallRetryInterval = 30 * time.Second
 
 // Refresh applies operator commands: resuming or discarding suspended items, and stopping or
 // starting ports. Call it after the replica has changed. It does not block for long.
 func (e *Exchange) Refresh() {
 	e.sendPorts.wake()
 	for _, r := range e.receivers.all() {
-		if r.recalls.applyOrders() {
+		if r.recalls.applyCommands() {
 			r.tasks.start(func(ctx context.Context) { r.recalls.request(ctx, time.Now()) })
 		}
 	}
@@ -32,7 +32,7 @@ type recaller struct{ *receiver }
 // owner's. Comparing counts avoids scanning up to a million items, which takes seconds. A
 // command and a new suspension can cancel out in the count; the command is then detected as soon
 // as this owner has counted the suspension.
-func (c *recaller) ordersPending() bool {
+func (c *recaller) commandsPending() bool {
 	if c.e.cfg.Suspended == nil {
 		return true
 	}
@@ -44,8 +44,8 @@ func (c *recaller) ordersPending() bool {
 
 // applyCommands reloads from the replica the fates of items that are no longer suspended, and
 // reports whether there were any.
-func (c *recaller) applyOrders() bool {
-	if !c.ordersPending() {
+func (c *recaller) applyCommands() bool {
+	if !c.commandsPending() {
 		return false
 	}
 	c.mu.Lock()
@@ -58,13 +58,13 @@ func (c *recaller) applyOrders() bool {
 	c.mu.Unlock()
 	any := false
 	for _, key := range suspended {
-		any = c.applyOrder(key) || any
+		any = c.applyCommand(key) || any
 	}
 	return any
 }
 
 // applyCommand is applyCommands for one item. It reports whether the item's fate changed.
-func (c *recaller) applyOrder(key string) bool {
+func (c *recaller) applyCommand(key string) bool {
 	now := c.e.cfg.Fate(c.loc.record(), key)
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -97,7 +97,7 @@ func (c *recaller) request(ctx context.Context, now time.Time) {
 	link := c.handler.link
 	var keys []string
 	for key, k := range c.fates.byKey {
-		if k.fate.GetRecall() && k.fate.GetState() != pb.Fate_SUSPENDED && c.deliveries.inFlight[key] == nil && now.Sub(k.recalled) >= recallAgain {
+		if k.fate.GetRecall() && k.fate.GetState() != pb.Fate_SUSPENDED && c.deliveries.inFlight[key] == nil && now.Sub(k.recalled) >= recallRetryInterval {
 			k.recalled = now
 			keys = append(keys, key)
 		}
@@ -131,7 +131,7 @@ func (c *recaller) answeredLocked(m *adapterpb.Recalled) {
 	}
 	c.status.lastError = fmt.Sprintf("cannot recall item %q from the source: %s", m.GetKey(), m.GetError().GetText())
 	c.log.Warn("cannot recall item from the source", "item", m.GetKey(), "error", m.GetError().GetText())
-	kind, what, reason := m.GetError().GetKind(), settleFate, gone
+	kind, what, reason := m.GetError().GetKind(), settleFate, reasonGone
 	switch {
 	case kind != adapterpb.Error_GONE && kind != adapterpb.Error_PERMANENT:
 		return // request asks again
@@ -158,7 +158,7 @@ func (e *Exchange) Poll(ctx context.Context, location string) bool {
 	}
 	r.mu.Unlock()
 	if runs {
-		r.handler.say(ctx, r.handler.pollRequest())
+		r.handler.notify(ctx, r.handler.pollRequest())
 	}
 	return runs
 }

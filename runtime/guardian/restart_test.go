@@ -7,7 +7,7 @@ import (
 )
 
 func TestRestartBackoffResetsAfterSteadyRun(t *testing.T) {
-	p := restartDelay{longest: longestDelay}
+	p := restartDelay{longest: maxRestartDelay}
 	var got []time.Duration
 	for range 11 {
 		got = append(got, p.after(steadyAfter-1))
@@ -17,11 +17,11 @@ func TestRestartBackoffResetsAfterSteadyRun(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("delays %v, want %v", got, want)
 	}
-	if got := p.after(steadyAfter); got != firstDelay {
-		t.Errorf("after a minute without a fault: %v, want %v", got, firstDelay)
+	if got := p.after(steadyAfter); got != minRestartDelay {
+		t.Errorf("after a minute without a fault: %v, want %v", got, minRestartDelay)
 	}
-	if got := p.after(0); got != 2*firstDelay {
-		t.Errorf("and then: %v, want %v", got, 2*firstDelay)
+	if got := p.after(0); got != 2*minRestartDelay {
+		t.Errorf("and then: %v, want %v", got, 2*minRestartDelay)
 	}
 }
 

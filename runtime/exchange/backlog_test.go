@@ -11,7 +11,7 @@ import (
 )
 
 // backlogText describes the location's backlog: count, age and reason.
-func leftText(e *Exchange) string {
+func backlogText(e *Exchange) string {
 	locations, _ := e.States()
 	var out []string
 	for _, g := range locations[0].Left {
@@ -36,13 +36,13 @@ func TestBacklogCountsUndeliveredItems(t *testing.T) {
 			s.list()
 			time.Sleep(time.Minute)
 		}
-		if got := leftText(e); !strings.HasPrefix(got, "1 for 2h0m0s: ") || !strings.Contains(got, "another program has it open") {
+		if got := backlogText(e); !strings.HasPrefix(got, "1 for 2h0m0s: ") || !strings.Contains(got, "another program has it open") {
 			t.Errorf("left is %q", got)
 		}
 		mended = true
 		s.list()
-		calm()
-		if got := leftText(e); got != "" || w.left() != 0 {
+		waitIdle()
+		if got := backlogText(e); got != "" || w.left() != 0 {
 			t.Errorf("left is %q with %d items at the source, want nothing", got, w.left())
 		}
 	})
@@ -58,16 +58,16 @@ func TestBacklogCountsExcludedEntriesUntilHandlerExits(t *testing.T) {
 		}
 		since := time.Now().Add(-time.Hour).UnixMilli()
 		tell(&adapterpb.LeftOut_Group{Reason: "cannot be read", Count: 3, SinceMs: since})
-		if got := leftText(e); got != "3 for 1h0m0s: cannot be read" {
+		if got := backlogText(e); got != "3 for 1h0m0s: cannot be read" {
 			t.Errorf("left is %q", got)
 		}
 		e.SetStopped("in", true)
-		if got := leftText(e); got != "" {
+		if got := backlogText(e); got != "" {
 			t.Errorf("left is %q of a location that is stopped", got)
 		}
 		e.SetStopped("in", false)
 		tell()
-		if got := leftText(e); got != "" {
+		if got := backlogText(e); got != "" {
 			t.Errorf("left is %q, want nothing", got)
 		}
 	})
@@ -85,13 +85,13 @@ func TestArrivalIsReportedOnceDespiteRetries(t *testing.T) {
 		}
 		e, s := start()
 		s.list()
-		calm()
+		waitIdle()
 		s.end()
 		e.Close()
 		e, s = start()
 		defer e.Close()
 		s.list()
-		calm()
+		waitIdle()
 		if len(came) != 1 || came[0] != "in one" {
 			t.Errorf("told of %q, want one arrival", came)
 		}

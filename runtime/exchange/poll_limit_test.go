@@ -29,7 +29,7 @@ func TestPollRespectsLimits(t *testing.T) {
 				defer e.Close()
 				for poll, want := range c.polls {
 					s.list()
-					calm()
+					waitIdle()
 					if got := w.arrivals("out"); len(got) != want {
 						t.Fatalf("after poll %d: %q, want %d", poll+1, got, want)
 					}
@@ -49,7 +49,7 @@ func TestSmallItemDoesNotOvertakeItemOverPollLimit(t *testing.T) {
 		defer e.Close()
 		for range names {
 			s.list()
-			calm()
+			waitIdle()
 		}
 		if got := w.contents("out"); !slices.Equal(got, names) {
 			t.Errorf("arrived %q, want %q", got, names)
@@ -72,7 +72,7 @@ func TestUnreadableItemsDoNotUsePollLimit(t *testing.T) {
 		defer e.Close()
 		for range 3 {
 			s.list()
-			calm()
+			waitIdle()
 			time.Sleep(time.Second)
 		}
 		if got := w.arrivals("out"); len(got) != 3 {
@@ -102,7 +102,7 @@ func TestStartedDeliveriesBypassPollLimit(t *testing.T) {
 		next, s := w.owner(map[string]PortPolicy{"out": {}})
 		defer next.Close()
 		s.list()
-		calm()
+		waitIdle()
 		if left := w.left(); left != 8-4-1 {
 			t.Errorf("%d of 8 are left; 4 had been begun, and one more may be", left)
 		}
