@@ -156,7 +156,7 @@ func TestReadOnceItemWaitsForStoreSpace(t *testing.T) {
 		s.list()
 		time.Sleep(time.Minute)
 		l, _ := e.States()
-		if l[0].InFlight != 1 || !strings.Contains(l[0].LastError, "deliver or discard") {
+		if l[0].InFlight != 1 || !strings.Contains(l[0].LastError, "resume or discard") {
 			t.Errorf("%d items in flight, error %q; want one that waits, and the remedy", l[0].InFlight, l[0].LastError)
 		}
 		for _, key := range []string{"one", "two"} {
