@@ -150,7 +150,7 @@ func (e *entry) fileName(name string, source sourceName, ifExists string) {
 		e.note("all messages get the name %s, so each overwrites the previous one, as in BizTalk; to keep them all, add {{fairlead.id}} to the name and remove latest_only", shortened(name))
 	case !strings.Contains(name, "{{fairlead.id}}"):
 		e.set("if_exists", "fail")
-		e.note("BizTalk overwrote an existing file named %s, even if nobody had fetched it. This port retries instead, and then suspends the message. Set if_exists to rename to keep both files, or to replace to overwrite", shortened(name))
+		e.note("BizTalk overwrote an existing file named %s, even if no consumer had fetched it. This port retries instead, and then suspends the message. Set if_exists to rename to keep both files, or to replace to overwrite", shortened(name))
 	}
 }
 
