@@ -102,7 +102,7 @@ func (s *site) awaitMessages(location, state string, want int) {
 
 func (s *site) resumeAll() {
 	s.ask(func(ctx context.Context, n *api.Client) error {
-		_, err := n.ResumeMessages(ctx, api.MessageOrder{Filter: &api.MessageFilter{}})
+		_, err := n.ResumeMessages(ctx, api.MessageCommand{Filter: &api.MessageFilter{}})
 		return err
 	})
 }

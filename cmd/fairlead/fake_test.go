@@ -49,7 +49,7 @@ type fakeNode struct {
 	messaged []string
 	tested   []api.RouteRequest
 	route    api.RouteReply
-	done     api.OrderReply
+	done     api.CommandReply
 	// truncated marks the message list as incomplete.
 	truncated bool
 	live      chan api.Event
@@ -134,15 +134,15 @@ func (f *fakeNode) Message(_ context.Context, id string) (*api.Message, error) {
 	return nil, api.NotFound("no message %s", id)
 }
 
-func (f *fakeNode) ResumeMessages(_ context.Context, o api.MessageOrder) (*api.OrderReply, error) {
+func (f *fakeNode) ResumeMessages(_ context.Context, o api.MessageCommand) (*api.CommandReply, error) {
 	return f.carryOut("resume", o)
 }
 
-func (f *fakeNode) DiscardMessages(_ context.Context, o api.MessageOrder) (*api.OrderReply, error) {
+func (f *fakeNode) DiscardMessages(_ context.Context, o api.MessageCommand) (*api.CommandReply, error) {
 	return f.carryOut("discard", o)
 }
 
-func (f *fakeNode) carryOut(verb string, o api.MessageOrder) (*api.OrderReply, error) {
+func (f *fakeNode) carryOut(verb string, o api.MessageCommand) (*api.CommandReply, error) {
 	text := verb + " " + strings.Join(o.IDs, ",")
 	if o.Filter != nil {
 		text += "all of " + o.Filter.Location + " " + o.Filter.Port + " " + o.Filter.Where
@@ -280,7 +280,7 @@ func quietNode() *fakeNode {
 			{Index: 1, When: `context["mail.from"] == "x"`, To: []string{"erp"}, Error: "the message has no property mail.from"},
 			{Index: 2, Name: "rest", To: []string{"archive"}, Matched: true},
 		}},
-		done: api.OrderReply{Done: 1},
+		done: api.CommandReply{Done: 1},
 		adapters: []api.Adapter{
 			{Name: "broken", Path: "/usr/lib/fairlead/adapters/fairlead-adapter-broken", Error: "adapter broken: not executable"},
 			{Name: "ftp", Version: "1.0.0", Summary: "Files on an FTP server.", Path: "/usr/lib/fairlead/adapters/fairlead-adapter-ftp",

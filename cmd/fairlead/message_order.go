@@ -21,7 +21,7 @@ type messageOrder struct {
 	c *cli
 	// verb is the command's name, such as "discard". done is its past participle, "discarded".
 	verb, done string
-	carryOut   func(*api.Client, context.Context, api.MessageOrder) (*api.OrderReply, error)
+	carryOut   func(*api.Client, context.Context, api.MessageCommand) (*api.CommandReply, error)
 	// final is true if the action cannot be undone and therefore needs confirmation.
 	final bool
 
@@ -114,7 +114,7 @@ func (o *messageOrder) run(cmd *cobra.Command, ids []string) error {
 		return err
 	}
 	defer client.Close()
-	order := api.MessageOrder{IDs: ids, Port: o.to}
+	order := api.MessageCommand{IDs: ids, Port: o.to}
 	if len(ids) == 0 {
 		order.Filter = &o.filter
 	}
@@ -130,7 +130,7 @@ func (o *messageOrder) run(cmd *cobra.Command, ids []string) error {
 			return err
 		}
 		// Act only on the messages that were shown, not on any suspended since.
-		order = api.MessageOrder{IDs: idsOf(chosen)}
+		order = api.MessageCommand{IDs: idsOf(chosen)}
 	}
 	ctx, cancel := o.c.bounded(cmd, changeTimeout)
 	defer cancel()
@@ -217,7 +217,7 @@ func idsOf(messages []api.Message) []string {
 	return ids
 }
 
-func (o *messageOrder) render(p *page, r *api.OrderReply) {
+func (o *messageOrder) render(p *page, r *api.CommandReply) {
 	p.say(plain, "%s %s", o.done, plural(r.Done, "message"))
 	if len(r.Skipped) == 0 {
 		return

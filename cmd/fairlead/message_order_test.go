@@ -140,7 +140,7 @@ func TestPromptIsCanceledWithCommand(t *testing.T) {
 
 func TestSkippedMessagesAreListedAndFail(t *testing.T) {
 	node := quietNode()
-	node.done = api.OrderReply{Done: 3, Skipped: []api.SkippedMessage{{ID: suspendedID, Reason: "it is in flight"}}}
+	node.done = api.CommandReply{Done: 3, Skipped: []api.SkippedMessage{{ID: suspendedID, Reason: "it is in flight"}}}
 	r := fairlead(t, "message", "resume", "--all", "--address", serve(t, node))
 	if r.code != exitFailed || !strings.Contains(r.err, "1 message not resumed") {
 		t.Errorf("exit status %d, stderr %q", r.code, r.err)

@@ -19,11 +19,11 @@ func TestNodeAndHostCommandsReachNode(t *testing.T) {
 	node := quietNode()
 	address := serve(t, node)
 	var want []string
-	for _, order := range api.NodeOrders {
+	for _, order := range api.NodeCommands {
 		want = append(want, "node node-a "+order)
 		fairlead(t, "node", order, "node-a", "--address", address)
 	}
-	for _, order := range api.HostOrders {
+	for _, order := range api.HostCommands {
 		want = append(want, "host intake "+order)
 		fairlead(t, "host", order, "intake", "--address", address)
 	}

@@ -338,11 +338,11 @@ func (r *run) decide(v view, discard bool) error {
 	}
 	return r.command(func(ctx context.Context, c *api.Client) (err error) {
 		if len(toResume) > 0 {
-			_, err = c.ResumeMessages(ctx, api.MessageOrder{IDs: toResume})
+			_, err = c.ResumeMessages(ctx, api.MessageCommand{IDs: toResume})
 			toResume = nil // the next look shows what is still suspended
 		}
 		if len(toDiscard) > 0 {
-			_, err = c.DiscardMessages(ctx, api.MessageOrder{IDs: toDiscard})
+			_, err = c.DiscardMessages(ctx, api.MessageCommand{IDs: toDiscard})
 			toDiscard = nil
 		}
 		return err

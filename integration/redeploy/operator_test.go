@@ -112,12 +112,12 @@ func (o *operator) decide(ctx context.Context, m *api.Message) {
 	if discard {
 		// Noted before: what is discarded may be gone before the answer is here.
 		o.giveUp(item, -1)
-		_, err = client.DiscardMessages(ctx, api.MessageOrder{IDs: []string{m.ID}})
+		_, err = client.DiscardMessages(ctx, api.MessageCommand{IDs: []string{m.ID}})
 	} else {
 		if to != "" {
 			o.giveUp(item, p.port(to))
 		}
-		_, err = client.ResumeMessages(ctx, api.MessageOrder{IDs: []string{m.ID}, Port: to})
+		_, err = client.ResumeMessages(ctx, api.MessageCommand{IDs: []string{m.ID}, Port: to})
 	}
 	if err != nil {
 		o.count("order refused, or not answered") // decided about again

@@ -62,8 +62,8 @@ func TestADataDirectoryOfTheReleasedVersionOpensWhole(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if _, err := ask(t, n, func(ctx context.Context, c *api.Client) (*api.OrderReply, error) {
-		return c.ResumeMessages(ctx, api.MessageOrder{Filter: &api.MessageFilter{Location: "clash"}})
+	if _, err := ask(t, n, func(ctx context.Context, c *api.Client) (*api.CommandReply, error) {
+		return c.ResumeMessages(ctx, api.MessageCommand{Filter: &api.MessageFilter{Location: "clash"}})
 	}); err != nil {
 		t.Fatal(err)
 	}

@@ -21,7 +21,7 @@ import (
 func (s *Server) admit(r *http.Request) (*http.Request, *Problem) {
 	local, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
 	if local != nil && local.Network() == "unix" {
-		return r, refusesForm(r)
+		return r, requireJSON(r)
 	}
 	// Prevent DNS rebinding: if an attacker points a name at 127.0.0.1, the browser treats the
 	// attacker's page and this API as one origin. That is not possible with an IP address or
@@ -30,10 +30,10 @@ func (s *Server) admit(r *http.Request) (*http.Request, *Problem) {
 		return r, refused("host %q is not allowed on a loopback address; use 127.0.0.1 or localhost", r.Host)
 	}
 	here := fromLoopback(r)
-	if isOpen(r.URL.Path) {
+	if isPublic(r.URL.Path) {
 		return r, nil // these paths expose no cluster data, and are the only ones that accept forms
 	}
-	h, p := s.holderOf(r, here)
+	h, p := s.authenticate(r, here)
 	switch {
 	case p != nil:
 		return r, p
@@ -42,13 +42,13 @@ func (s *Server) admit(r *http.Request) (*http.Request, *Problem) {
 		if !here {
 			who += " from " + remoteIP(r).String()
 		}
-		return s.admitHolder(r.WithContext(WithHolder(WithCaller(r.Context(), who), h)), h)
+		return s.authorize(r.WithContext(WithHolder(WithCaller(r.Context(), who), h)), h)
 	case s.opts.CurrentTokensOnly(r.Context()):
 		return r, unauthorized("authentication required: create a token on the node with `fairlead token create NAME`, and pass it in FAIRLEAD_TOKEN")
 	case (r.Method == http.MethodPost || s.router.roleFor(r) != RoleViewer) && !here && !s.opts.RemoteChanges:
 		return r, refused("remote clients need a token or a certificate to make changes or read message content: run `fairlead token create NAME` on the node, or use its unix socket")
 	}
-	return r, refusesForm(r)
+	return r, requireJSON(r)
 }
 
 // remoteIP returns the client's address, or the zero value if it has none.
@@ -70,17 +70,17 @@ const TokenCookie = "fairlead_token"
 
 // isPublic reports whether a path needs no authentication: the sign-in pages, static files and
 // the health checks for load balancers, which reveal nothing about the cluster.
-func isOpen(path string) bool {
+func isPublic(path string) bool {
 	return path == SignInPath || strings.HasPrefix(path, SignInPath+"/") || strings.HasPrefix(path, AssetsPath) || path == "/healthz" || path == "/readyz"
 }
 
 // authenticate identifies the caller. It returns nil if the request has no credentials.
-func (s *Server) holderOf(r *http.Request, here bool) (*Holder, *Problem) {
+func (s *Server) authenticate(r *http.Request, here bool) (*Holder, *Problem) {
 	switch given := authorization(r); {
 	case given != "":
 		return s.bearer(r, given, here)
 	case r.TLS != nil && len(r.TLS.PeerCertificates) > 0:
-		return s.certified(r.TLS.PeerCertificates[0])
+		return s.certificatePrincipal(r.TLS.PeerCertificates[0])
 	}
 	return nil, nil
 }
@@ -96,7 +96,7 @@ func authorization(r *http.Request) string {
 
 func (s *Server) bearer(r *http.Request, given string, here bool) (*Holder, *Problem) {
 	secret, isBearer := strings.CutPrefix(given, "Bearer ")
-	keeper, ok := s.backend.(TokenKeeper)
+	keeper, ok := s.backend.(TokenStore)
 	if !isBearer || !ok {
 		return nil, unauthorized("the Authorization header must have the form \"Bearer TOKEN\"")
 	}
@@ -125,15 +125,15 @@ func (s *Server) bearer(r *http.Request, given string, here bool) (*Holder, *Pro
 }
 
 // Authenticator identifies users who sign in through an external identity provider.
-type People interface {
+type Authenticator interface {
 	// Holder returns the principal that the secret belongs to, or nil if it does not handle this
 	// kind of secret. An error explains why the secret was rejected, and must not include the
 	// secret.
 	Holder(ctx context.Context, secret string) (*Holder, error)
 }
 
-func (s *Server) certified(cert *x509.Certificate) (*Holder, *Problem) {
-	if keeper, ok := s.backend.(TokenKeeper); ok {
+func (s *Server) certificatePrincipal(cert *x509.Certificate) (*Holder, *Problem) {
+	if keeper, ok := s.backend.(TokenStore); ok {
 		if t := keeper.CertificateOf(cert); t != nil {
 			return t.holder("certificate "), nil
 		}
@@ -142,22 +142,22 @@ func (s *Server) certified(cert *x509.Certificate) (*Holder, *Problem) {
 }
 
 // authorize checks the request against the principal's role and scope.
-func (s *Server) admitHolder(r *http.Request, h *Holder) (*http.Request, *Problem) {
+func (s *Server) authorize(r *http.Request, h *Holder) (*http.Request, *Problem) {
 	if need := s.router.roleFor(r); slices.Index(Roles, h.Role) < slices.Index(Roles, need) {
 		return r, refused("%s has the role %s, but this request needs the role %s", h.Name, h.Role, need)
 	}
 	if !h.All() && strings.HasPrefix(r.URL.Path, "/v1/nodes/") && r.Method == http.MethodPost {
 		return r, refused("%s is limited to %s and cannot manage nodes", h.Name, h.Scope)
 	}
-	if p := s.refusesSession(r); p != nil {
+	if p := s.checkSession(r); p != nil {
 		return r, p
 	}
-	return r, refusesForm(r)
+	return r, requireJSON(r)
 }
 
 // isAdmin reports whether the caller is authenticated as an admin.
 func isAdmin(ctx context.Context) bool {
-	h := HolderIn(ctx)
+	h := PrincipalFrom(ctx)
 	return h != nil && h.Role == RoleAdmin
 }
 

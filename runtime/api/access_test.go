@@ -14,25 +14,25 @@ import (
 )
 
 // tokenBackend has a token for each role, whose secret is the role's name.
-type doorkeeper struct{ *keeper }
+type tokenBackend struct{ *secretBackend }
 
-func (doorkeeper) Tokens(context.Context) ([]Token, error) { return nil, nil }
+func (tokenBackend) Tokens(context.Context) ([]Token, error) { return nil, nil }
 
-func (doorkeeper) MakeToken(_ context.Context, name string, r TokenRequest) (*NewToken, error) {
+func (tokenBackend) MakeToken(_ context.Context, name string, r TokenRequest) (*NewToken, error) {
 	return &NewToken{Token: Token{Name: name, Role: r.Role}, Secret: "secret"}, nil
 }
 
-func (doorkeeper) RemoveToken(context.Context, string) error { return nil }
+func (tokenBackend) RemoveToken(context.Context, string) error { return nil }
 
 // CertificateOf accepts only anna's certificate.
-func (doorkeeper) CertificateOf(cert *x509.Certificate) *Token {
+func (tokenBackend) CertificateOf(cert *x509.Certificate) *Token {
 	if cert.Subject.CommonName == "anna" {
 		return &Token{Name: "anna", Role: RoleOperator, Certificate: true}
 	}
 	return nil
 }
 
-func (doorkeeper) TokenOf(secret string) *Token {
+func (tokenBackend) TokenOf(secret string) *Token {
 	for _, role := range Roles {
 		if secret == role {
 			return &Token{Name: "of-" + role, Role: role}
@@ -45,9 +45,9 @@ func (doorkeeper) TokenOf(secret string) *Token {
 }
 
 // responseTo returns a server's response to a request from the given address.
-func answerTo(t *testing.T, o Options, from, token, method, path string, encrypted bool) (status int, body string) {
+func responseTo(t *testing.T, o Options, from, token, method, path string, encrypted bool) (status int, body string) {
 	t.Helper()
-	s := NewServer(doorkeeper{&keeper{sample(), map[string]string{"bank": "x"}}}, o)
+	s := NewServer(tokenBackend{&secretBackend{sample(), map[string]string{"bank": "x"}}}, o)
 	r := httptest.NewRequestWithContext(t.Context(), method, "http://10.0.0.1:7948"+path, strings.NewReader("{}"))
 	r.Header.Set("Content-Type", "application/json")
 	r.RemoteAddr = from
@@ -67,14 +67,14 @@ func answerTo(t *testing.T, o Options, from, token, method, path string, encrypt
 // fullBackend implements every optional interface. Most of them are nil, because only the routes
 // matter.
 type everything struct {
-	doorkeeper
+	tokenBackend
 	Admitter
 	BackupMaker
 	SecretExporter
-	DeploymentKeeper
+	DeploymentStore
 	Driller
 	NotifyTester
-	ContentKeeper
+	ContentStore
 	QueueManager
 	ClusterSetter
 	SettingsEditor
@@ -97,7 +97,7 @@ func serves(s *Server, method, path string) (yes bool) {
 // Every route has a role, and each role can use exactly its documented routes. Add new routes to
 // rights.go.
 func TestEachRoleOnEachRoute(t *testing.T) {
-	s := NewServer(everything{doorkeeper: doorkeeper{&keeper{sample(), map[string]string{}}}}, Options{
+	s := NewServer(everything{tokenBackend: tokenBackend{&secretBackend{sample(), map[string]string{}}}}, Options{
 		TokensOnly: true, Metrics: http.NotFoundHandler(), Log: slog.New(slog.DiscardHandler),
 	})
 	said, found := Rights(), map[string]bool{}
@@ -158,7 +158,7 @@ func TestAccessDenials(t *testing.T) {
 		"a later version":      {only, here, RoleOperator, "POST", "/v1/of-a-later-version", true, 403, "needs the role admin"},
 		"the file for others":  {only, here, RoleOperator, "GET", "/v1/deployments/newest", true, 404, ""},
 	} {
-		status, body := answerTo(t, tt.o, tt.from, tt.token, tt.method, tt.path, tt.encrypted)
+		status, body := responseTo(t, tt.o, tt.from, tt.token, tt.method, tt.path, tt.encrypted)
 		if status != tt.status || !strings.Contains(body, tt.says) {
 			t.Errorf("%s: got %d %s, want %d with %q", name, status, body, tt.status, tt.says)
 		}
@@ -168,17 +168,17 @@ func TestAccessDenials(t *testing.T) {
 func TestOperatorScope(t *testing.T) {
 	night := &Holder{Name: "token night", Role: RoleOperator, Scope: Scope{Hosts: []string{"intake"}, Groups: []string{"mail"}, Locations: []string{"bank"}}}
 	ctx := WithHolder(t.Context(), night)
-	for _, p := range []Part{{"intake", "edi", ""}, {"intake", "edi", "orders"}, {"pop", "mail", ""}, {"payments", "payments", "bank"}} {
+	for _, p := range []Target{{"intake", "edi", ""}, {"intake", "edi", "orders"}, {"pop", "mail", ""}, {"payments", "payments", "bank"}} {
 		if err := AnswersFor(ctx, p); err != nil {
 			t.Error(err)
 		}
 	}
-	for _, p := range []Part{{"payments", "payments", ""}, {"payments", "payments", "salaries"}, {"", "", ""}} {
+	for _, p := range []Target{{"payments", "payments", ""}, {"payments", "payments", "salaries"}, {"", "", ""}} {
 		if err := AnswersFor(ctx, p); err == nil || !strings.Contains(err.Error(), "token night is limited to the hosts intake and the groups mail and the locations bank and has no access to") {
 			t.Errorf("an order about %v: %v", p, err)
 		}
 	}
-	if err := AnswersFor(t.Context(), Part{Host: "payments"}); err != nil {
+	if err := AnswersFor(t.Context(), Target{Host: "payments"}); err != nil {
 		t.Errorf("without a token: %v", err)
 	}
 }
@@ -187,7 +187,7 @@ func TestOperatorScope(t *testing.T) {
 // equivalent to the header, but does not let forms on other sites through.
 func TestBrowserSignIn(t *testing.T) {
 	page := func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusOK) }
-	s := NewServer(doorkeeper{&keeper{sample(), map[string]string{}}}, Options{TokensOnly: true, Pages: map[string]http.HandlerFunc{
+	s := NewServer(tokenBackend{&secretBackend{sample(), map[string]string{}}}, Options{TokensOnly: true, Pages: map[string]http.HandlerFunc{
 		"GET /{$}": page, "GET " + SignInPath: page, "POST " + SignInPath: page,
 	}})
 	ask := func(method, path, cookie, kind string) (int, string) {
@@ -227,7 +227,7 @@ func TestBrowserSignIn(t *testing.T) {
 func TestScopeRejectsEmptyName(t *testing.T) {
 	for _, r := range []TokenRequest{{Hosts: []string{""}}, {Groups: []string{"a", ""}}, {Locations: []string{""}}} {
 		r.Role = RoleOperator
-		if err := r.wrong("night"); err == nil || !strings.Contains(err.Error(), "empty name") {
+		if err := r.validate("night"); err == nil || !strings.Contains(err.Error(), "empty name") {
 			t.Errorf("%+v: %v", r, err)
 		}
 	}

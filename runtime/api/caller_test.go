@@ -7,25 +7,25 @@ import (
 )
 
 // callerBackend records the caller of a deployment, and can simulate a lost quorum.
-type asked struct {
+type callerBackend struct {
 	*fakeBackend
 	by   string
 	lost bool
 }
 
-func (a *asked) Deploy(ctx context.Context, r DeployRequest) (*DeployReply, error) {
+func (a *callerBackend) Deploy(ctx context.Context, r DeployRequest) (*DeployReply, error) {
 	a.by = Caller(ctx)
 	return a.fakeBackend.Deploy(ctx, r)
 }
 
-func (a *asked) HasQuorum() bool { return !a.lost }
+func (a *callerBackend) HasQuorum() bool { return !a.lost }
 
 func TestCommandCarriesCallerName(t *testing.T) {
 	me, err := user.Current()
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := &asked{fakeBackend: sample()}
+	b := &callerBackend{fakeBackend: sample()}
 	_, socket := serveOn(t, b, Options{})
 	if _, err := dial(t, socket).Deploy(within(t), DeployRequest{Source: "hosts: {}"}); err != nil {
 		t.Fatal(err)
@@ -36,7 +36,7 @@ func TestCommandCarriesCallerName(t *testing.T) {
 }
 
 func TestResponsesWithoutQuorumAreMarked(t *testing.T) {
-	b := &asked{fakeBackend: sample(), lost: true}
+	b := &callerBackend{fakeBackend: sample(), lost: true}
 	_, socket := serveOn(t, b, Options{})
 	c := dial(t, socket)
 	for _, lost := range []bool{true, false} {

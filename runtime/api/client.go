@@ -25,7 +25,7 @@ const (
 	// callTimeout applies if the caller's context has no deadline. It is longer than the
 	// server's own timeout, so that the server's more specific error arrives first.
 	callTimeout = changeTimeout + 2*writeSlack
-	maxAnswer   = 64 << 20
+	maxResponse = 64 << 20
 	maxProblem  = 1 << 20
 )
 
@@ -201,12 +201,12 @@ func (c *Client) call(ctx context.Context, method, path string, body, into any) 
 	if !isJSON(resp) {
 		return c.notANode(resp)
 	}
-	data, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer+1))
+	data, err := io.ReadAll(io.LimitReader(resp.Body, maxResponse+1))
 	if err != nil {
 		return c.unreachable(ctx, err)
 	}
-	if len(data) > maxAnswer {
-		return fmt.Errorf("the response from %s is larger than %d bytes", c.address, maxAnswer)
+	if len(data) > maxResponse {
+		return fmt.Errorf("the response from %s is larger than %d bytes", c.address, maxResponse)
 	}
 	if err := json.Unmarshal(data, into); err != nil {
 		return fmt.Errorf("decode the response from %s: %w; check that it is a Fairlead node of a compatible version", c.address, err)

@@ -29,7 +29,7 @@ type Content struct {
 }
 
 // ContentStore is a [Backend] that can retrieve message content.
-type ContentKeeper interface {
+type ContentStore interface {
 	// Content returns a part, numbered from 0, from a stored copy or from the source. It returns
 	// a NotFound problem if the content no longer exists.
 	Content(ctx context.Context, id string, part int) (*Content, error)
@@ -80,7 +80,7 @@ func (s *Server) content(w http.ResponseWriter, r *http.Request) {
 	if r.Method == http.MethodHead {
 		return
 	}
-	if err := copySlowly(w, body); err != nil {
+	if err := copyChunks(w, body); err != nil {
 		s.log.Warn("message content was only partially sent", "path", r.URL.Path, "error", err)
 		// Abort, so that the client does not mistake the truncated body for the whole.
 		panic(http.ErrAbortHandler)
@@ -88,7 +88,7 @@ func (s *Server) content(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *Server) findContent(w http.ResponseWriter, r *http.Request) (*Content, error) {
-	keeper, ok := s.backend.(ContentKeeper)
+	keeper, ok := s.backend.(ContentStore)
 	if !ok {
 		return nil, NotFound("no such path %s", r.URL.Path)
 	}
@@ -102,7 +102,7 @@ func (s *Server) findContent(w http.ResponseWriter, r *http.Request) (*Content, 
 	rc := http.NewResponseController(w)
 	_ = rc.SetReadDeadline(time.Now().Add(findContent + writeSlack))
 	_ = rc.SetWriteDeadline(time.Now().Add(findContent + writeSlack))
-	id, err := wholeIDOf(r.Context(), s.backend, r.PathValue("id"), true)
+	id, err := resolveID(r.Context(), s.backend, r.PathValue("id"), true)
 	if err != nil {
 		return nil, err
 	}
@@ -117,23 +117,23 @@ func (s *Server) findContent(w http.ResponseWriter, r *http.Request) (*Content, 
 		}
 		return nil, cmp.Or(err, context.DeadlineExceeded)
 	}
-	found.Body = &ending{found.Body, cancel}
+	found.Body = &closeNotifier{found.Body, cancel}
 	return found, nil
 }
 
 // closeNotifier calls a function after the body is closed.
-type ending struct {
+type closeNotifier struct {
 	io.ReadCloser
 	end func()
 }
 
-func (e *ending) Close() error {
+func (e *closeNotifier) Close() error {
 	defer e.end()
 	return e.ReadCloser.Close()
 }
 
 // copyChunks copies body with a deadline per chunk instead of one for the whole transfer.
-func copySlowly(w http.ResponseWriter, body io.Reader) error {
+func copyChunks(w http.ResponseWriter, body io.Reader) error {
 	rc := http.NewResponseController(w)
 	piece := make([]byte, 64<<10)
 	for {

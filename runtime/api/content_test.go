@@ -11,7 +11,7 @@ import (
 )
 
 // contentBackend is a tokenBackend whose messages all contain untrusted HTML.
-type holder struct{ doorkeeper }
+type contentBackend struct{ tokenBackend }
 
 const (
 	sentPage = "<script>alert(1)</script>"
@@ -19,8 +19,8 @@ const (
 	heldID   = "0199a0b0-0000-7000-8000-000000000001"
 )
 
-func (holder) Content(ctx context.Context, _ string, part int) (*Content, error) {
-	if err := AnswersFor(ctx, Part{Host: "mail"}); err != nil {
+func (contentBackend) Content(ctx context.Context, _ string, part int) (*Content, error) {
+	if err := AnswersFor(ctx, Target{Host: "mail"}); err != nil {
 		return nil, err
 	}
 	if part > 0 {
@@ -31,7 +31,7 @@ func (holder) Content(ctx context.Context, _ string, part int) (*Content, error)
 
 func contentTo(t *testing.T, from, token, query string) *httptest.ResponseRecorder {
 	t.Helper()
-	s := NewServer(holder{doorkeeper{&keeper{sample(), nil}}}, Options{})
+	s := NewServer(contentBackend{tokenBackend{&secretBackend{sample(), nil}}}, Options{})
 	r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "http://127.0.0.1/v1/messages/"+heldID+"/content"+query, nil)
 	r.RemoteAddr = from
 	if token != "" {
@@ -85,7 +85,7 @@ func TestContentAccess(t *testing.T) {
 }
 
 func TestClientDownloadsContent(t *testing.T) {
-	s := httptest.NewServer(NewServer(holder{doorkeeper{&keeper{sample(), nil}}}, Options{}).Handler())
+	s := httptest.NewServer(NewServer(contentBackend{tokenBackend{&secretBackend{sample(), nil}}}, Options{}).Handler())
 	defer s.Close()
 	c, err := Dial(s.URL)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 )
 
 // DeploymentStore is a [Backend] that stores recent deployments.
-type DeploymentKeeper interface {
+type DeploymentStore interface {
 	// Deployments returns the stored deployments, newest first.
 	Deployments(ctx context.Context) ([]Deployment, error)
 	// DeploymentFile returns the file of a deployment; version 0 is the newest.
@@ -43,7 +43,7 @@ type RestoreRequest struct {
 }
 
 func (s *Server) deploymentRoutes(mux *router) {
-	keeper, ok := s.backend.(DeploymentKeeper)
+	keeper, ok := s.backend.(DeploymentStore)
 	if !ok {
 		return
 	}
@@ -113,7 +113,7 @@ func pathOf(version uint64) string {
 	return "/v1/deployments/" + strconv.FormatUint(version, 10)
 }
 
-var _ DeploymentKeeper = (*Client)(nil)
+var _ DeploymentStore = (*Client)(nil)
 
 // Deployments implements DeploymentStore.
 func (c *Client) Deployments(ctx context.Context) ([]Deployment, error) {

@@ -17,13 +17,13 @@ func (s *Server) endpointRoutes(mux *router, get func(string, func(*http.Request
 	get("/v1/ports/{name}", func(r *http.Request, x Exchange) (any, error) {
 		return x.Port(r.Context(), r.PathValue("name"))
 	})
-	for _, order := range LocationOrders {
-		mux.Handle("/v1/locations/{name}/"+order, s.order(s.asking(func(r *http.Request, x Exchange) (any, error) {
+	for _, order := range LocationCommands {
+		mux.Handle("/v1/locations/{name}/"+order, s.order(s.withExchange(func(r *http.Request, x Exchange) (any, error) {
 			return x.SetLocation(r.Context(), r.PathValue("name"), order)
 		})))
 	}
-	for _, order := range PortOrders {
-		mux.Handle("/v1/ports/{name}/"+order, s.order(s.asking(func(r *http.Request, x Exchange) (any, error) {
+	for _, order := range PortCommands {
+		mux.Handle("/v1/ports/{name}/"+order, s.order(s.withExchange(func(r *http.Request, x Exchange) (any, error) {
 			return x.SetPort(r.Context(), r.PathValue("name"), order)
 		})))
 	}
@@ -91,7 +91,7 @@ func (c *Client) Location(ctx context.Context, name string) (*LocationStatus, er
 // SetLocation implements Exchange. It passes ctx's deadline to the node, capped at one hour.
 func (c *Client) SetLocation(ctx context.Context, name, order string) (*LocationStatus, error) {
 	var reply LocationStatus
-	err := c.order(ctx, "/v1/locations/"+url.PathEscape(name)+"/"+url.PathEscape(order), &reply)
+	err := c.command(ctx, "/v1/locations/"+url.PathEscape(name)+"/"+url.PathEscape(order), &reply)
 	return &reply, err
 }
 
@@ -103,7 +103,7 @@ func (c *Client) Port(ctx context.Context, name string) (*PortStatus, error) {
 // SetPort implements Exchange. It passes ctx's deadline to the node, capped at one hour.
 func (c *Client) SetPort(ctx context.Context, name, order string) (*PortStatus, error) {
 	var reply PortStatus
-	err := c.order(ctx, "/v1/ports/"+url.PathEscape(name)+"/"+url.PathEscape(order), &reply)
+	err := c.command(ctx, "/v1/ports/"+url.PathEscape(name)+"/"+url.PathEscape(order), &reply)
 	return &reply, err
 }
 

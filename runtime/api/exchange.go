@@ -22,10 +22,10 @@ type Exchange interface {
 	// ResumeMessages retries suspended messages and returns once the command is committed.
 	// Messages that are unknown or cannot be resumed are listed in the reply and are not an
 	// error. If a port is given, in-flight and in-doubt messages can also be selected by ID.
-	ResumeMessages(ctx context.Context, o MessageOrder) (*OrderReply, error)
+	ResumeMessages(ctx context.Context, o MessageCommand) (*CommandReply, error)
 	// DiscardMessages discards messages, selected as for ResumeMessages. They are sent to no
 	// further port and are settled at their source.
-	DiscardMessages(ctx context.Context, o MessageOrder) (*OrderReply, error)
+	DiscardMessages(ctx context.Context, o MessageCommand) (*CommandReply, error)
 
 	Location(ctx context.Context, name string) (*LocationStatus, error)
 	// SetLocation runs one of LocationCommands and returns the location's resulting state.
@@ -88,7 +88,7 @@ type MessageList struct {
 
 // MessageCommand is the body of POST /v1/messages/resume and POST /v1/messages/discard. It
 // selects messages either by ID or by filter.
-type MessageOrder struct {
+type MessageCommand struct {
 	// IDs has at most MaxMessageIDs entries. Each may be a unique prefix of at least minShortID
 	// characters.
 	IDs []string `json:"ids,omitempty"`
@@ -105,7 +105,7 @@ type MessageOrder struct {
 const MaxMessageIDs = 1000
 
 // CommandReply is the result of a MessageCommand.
-type OrderReply struct {
+type CommandReply struct {
 	// Done is the number of messages that the command was applied to.
 	Done int `json:"done"`
 	// Skipped lists the messages that it was not applied to.
@@ -136,7 +136,7 @@ const (
 )
 
 // LocationCommands lists the commands that the API accepts for a receive location.
-var LocationOrders = []string{LocationStart, LocationStop, LocationPoll, LocationAsNew, LocationAsDelivered}
+var LocationCommands = []string{LocationStart, LocationStop, LocationPoll, LocationAsNew, LocationAsDelivered}
 
 // Commands for a send port. They persist across restarts and deployments.
 const (
@@ -149,7 +149,7 @@ const (
 )
 
 // PortCommands lists the commands that the API accepts for a send port.
-var PortOrders = []string{PortStart, PortStop, PortAcknowledge}
+var PortCommands = []string{PortStart, PortStop, PortAcknowledge}
 
 // RouteRequest is the body of POST /v1/routes/test. It describes a hypothetical message.
 type RouteRequest struct {
@@ -196,28 +196,28 @@ type RouteRule struct {
 var _ Exchange = (*Client)(nil)
 
 // withExchange adapts a function that takes an Exchange to a jsonHandler.
-func (s *Server) asking(a func(*http.Request, Exchange) (any, error)) answer {
+func (s *Server) withExchange(a func(*http.Request, Exchange) (any, error)) answer {
 	return func(r *http.Request) (any, error) { return a(r, s.backend) }
 }
 
 // exchangeRoutes registers the routes of messages, locations, ports and routes.
 func (s *Server) exchangeRoutes(mux *router) {
 	get := func(path string, a func(*http.Request, Exchange) (any, error)) {
-		mux.Handle(path, s.only(http.MethodGet, requestTimeout, s.asking(a)))
+		mux.Handle(path, s.only(http.MethodGet, requestTimeout, s.withExchange(a)))
 	}
 	post := func(path string, a func(*http.Request, Exchange) (any, error)) {
-		mux.Handle(path, s.change(s.asking(a)))
+		mux.Handle(path, s.change(s.withExchange(a)))
 	}
 	get("/v1/messages", listMessages)
 	get("/v1/messages/{id}", showMessage)
 	mux.HandleFunc("/v1/messages/{id}"+contentSuffix, s.content)
 	post("/v1/messages/resume", func(r *http.Request, x Exchange) (any, error) {
-		return orderMessages(r, x, x.ResumeMessages, true)
+		return runMessageCommand(r, x, x.ResumeMessages, true)
 	})
 	post("/v1/messages/discard", func(r *http.Request, x Exchange) (any, error) {
-		return orderMessages(r, x, x.DiscardMessages, false)
+		return runMessageCommand(r, x, x.DiscardMessages, false)
 	})
 	s.endpointRoutes(mux, get)
 	s.releaseRoutes(mux)
-	mux.Handle("/v1/routes/test", s.only(http.MethodPost, changeTimeout, s.asking(testRoute)))
+	mux.Handle("/v1/routes/test", s.only(http.MethodPost, changeTimeout, s.withExchange(testRoute)))
 }

@@ -94,21 +94,21 @@ func TestMessageCommandsReachBackend(t *testing.T) {
 	_, socket := serveOn(t, b, Options{})
 	c, ctx := dial(t, socket), within(t)
 
-	reply, err := c.ResumeMessages(ctx, MessageOrder{IDs: []string{idA, "0199a0b2", idA}, Port: "archive"})
-	want(t, "resumed", reply, &OrderReply{Done: 2, Skipped: []SkippedMessage{}}, err)
-	if got, want := b.resumed[0], (MessageOrder{IDs: []string{idA, b.messages[3].ID}, Port: "archive"}); !reflect.DeepEqual(got, want) {
+	reply, err := c.ResumeMessages(ctx, MessageCommand{IDs: []string{idA, "0199a0b2", idA}, Port: "archive"})
+	want(t, "resumed", reply, &CommandReply{Done: 2, Skipped: []SkippedMessage{}}, err)
+	if got, want := b.resumed[0], (MessageCommand{IDs: []string{idA, b.messages[3].ID}, Port: "archive"}); !reflect.DeepEqual(got, want) {
 		t.Errorf("resumed %+v, want %+v", got, want)
 	}
 
 	filter := &MessageFilter{Location: "supplier", Port: "erp", Where: "attempts > 0", Limit: 5}
-	reply, err = c.DiscardMessages(ctx, MessageOrder{Filter: filter})
-	want(t, "discarded", reply, &OrderReply{Done: 1, Skipped: []SkippedMessage{{ID: idB, Reason: "it is in flight"}}}, err)
+	reply, err = c.DiscardMessages(ctx, MessageCommand{Filter: filter})
+	want(t, "discarded", reply, &CommandReply{Done: 1, Skipped: []SkippedMessage{{ID: idB, Reason: "it is in flight"}}}, err)
 	// A filter has no limit, and selects only suspended messages.
 	wanted := MessageFilter{Location: "supplier", Port: "erp", Where: "attempts > 0", State: MessageSuspended}
 	if got := b.given[0]; len(got.IDs) != 0 || got.Filter == nil || *got.Filter != wanted {
 		t.Errorf("discarded %+v, want %+v", got, wanted)
 	}
-	if _, err := c.ResumeMessages(ctx, MessageOrder{Filter: &MessageFilter{}}); err != nil || b.resumed[1].Filter == nil || b.resumed[1].Filter.State != MessageSuspended {
+	if _, err := c.ResumeMessages(ctx, MessageCommand{Filter: &MessageFilter{}}); err != nil || b.resumed[1].Filter == nil || b.resumed[1].Filter.State != MessageSuspended {
 		t.Errorf("an empty filter: %v, %+v; want all suspended messages", err, b.resumed)
 	}
 }
@@ -136,7 +136,7 @@ func TestInvalidMessageCommandsChangeNothing(t *testing.T) {
 		"ID of none":              {"POST", "/v1/messages/discard", `{"ids":["0199ffff"]}`, 404},
 		"settled, by a short ID":  {"POST", "/v1/messages/discard", `{"ids":["0199a0b1"]}`, 404},
 		"too many":                {"POST", "/v1/messages/discard", many, 400},
-		"too large":               {"POST", "/v1/messages/discard", `{"ids":["` + strings.Repeat("0", maxOrderBody) + `"]}`, 413},
+		"too large":               {"POST", "/v1/messages/discard", `{"ids":["` + strings.Repeat("0", maxCommandBody) + `"]}`, 413},
 		"order by GET":            {"GET", "/v1/messages/discard", "", 405},
 		"message by POST":         {"POST", "/v1/messages/" + idA, "{}", 405},
 		"list by POST":            {"POST", "/v1/messages", "{}", 405},
@@ -166,8 +166,8 @@ func TestInvalidMessageCommandsChangeNothing(t *testing.T) {
 			}
 		})
 	}
-	if len(b.resumed)+len(b.given)+len(b.orders)+len(b.tested) != 0 {
-		t.Errorf("refused requests reached the backend: %v %v %v %v", b.resumed, b.given, b.orders, b.tested)
+	if len(b.resumed)+len(b.given)+len(b.commands)+len(b.tested) != 0 {
+		t.Errorf("refused requests reached the backend: %v %v %v %v", b.resumed, b.given, b.commands, b.tested)
 	}
 }
 
@@ -176,23 +176,23 @@ func TestEndpointCommandsReachBackend(t *testing.T) {
 	_, socket := serveOn(t, b, Options{})
 	c, ctx := dial(t, socket), within(t)
 	var all []string
-	for _, order := range LocationOrders {
+	for _, order := range LocationCommands {
 		st, err := c.SetLocation(ctx, "supplier", order)
 		want(t, order, st, &b.status.ReceiveLocations[0], err)
 		all = append(all, "location supplier "+order)
 	}
-	for _, order := range PortOrders {
+	for _, order := range PortCommands {
 		st, err := c.SetPort(ctx, "erp", order)
 		want(t, order, st, &b.status.SendPorts[0], err)
 		all = append(all, "port erp "+order)
 	}
-	if !slices.Equal(b.orders, all) {
-		t.Errorf("got orders %q, want %q", b.orders, all)
+	if !slices.Equal(b.commands, all) {
+		t.Errorf("got orders %q, want %q", b.commands, all)
 	}
 	patient, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 	defer cancel()
-	if _, err := c.SetPort(patient, "erp", PortStop); err != nil || b.patience < 9*time.Minute {
-		t.Errorf("the node waits %s (%v), want as long as its caller", b.patience, err)
+	if _, err := c.SetPort(patient, "erp", PortStop); err != nil || b.timeout < 9*time.Minute {
+		t.Errorf("the node waits %s (%v), want as long as its caller", b.timeout, err)
 	}
 }
 
@@ -228,8 +228,8 @@ func TestRemoteExchangeCommandsAreRejected(t *testing.T) {
 			t.Errorf("%s: got %d, want 403", path, w.Code)
 		}
 	}
-	if len(b.resumed)+len(b.given)+len(b.orders) != 0 {
-		t.Errorf("orders from another machine were carried out: %v %v %v", b.resumed, b.given, b.orders)
+	if len(b.resumed)+len(b.given)+len(b.commands) != 0 {
+		t.Errorf("orders from another machine were carried out: %v %v %v", b.resumed, b.given, b.commands)
 	}
 }
 
@@ -242,8 +242,8 @@ func TestExchangeErrorsReachClient(t *testing.T) {
 	_, calls["messages"] = c.Messages(ctx, MessageFilter{})
 	_, calls["message"] = c.Message(ctx, idA)
 	_, calls["short ID"] = c.Message(ctx, idC[:8])
-	_, calls["resume"] = c.ResumeMessages(ctx, MessageOrder{IDs: []string{idA}})
-	_, calls["discard"] = c.DiscardMessages(ctx, MessageOrder{IDs: []string{idA}})
+	_, calls["resume"] = c.ResumeMessages(ctx, MessageCommand{IDs: []string{idA}})
+	_, calls["discard"] = c.DiscardMessages(ctx, MessageCommand{IDs: []string{idA}})
 	_, calls["locations"] = c.Locations(ctx)
 	_, calls["location"] = c.Location(ctx, "supplier")
 	_, calls["location order"] = c.SetLocation(ctx, "supplier", LocationPoll)

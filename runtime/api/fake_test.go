@@ -33,13 +33,13 @@ type fakeBackend struct {
 	deployed []DeployRequest
 	moved    []MoveRequest
 	asked    []MessageFilter
-	resumed  []MessageOrder
-	given    []MessageOrder // to discard
+	resumed  []MessageCommand
+	given    []MessageCommand // to discard
 	tested   []RouteRequest
 	// commands records the commands as "node NAME COMMAND". timeout is the time that remained on
 	// the last command's context.
-	orders   []string
-	patience time.Duration
+	commands []string
+	timeout  time.Duration
 	// live feeds followers after the stored events. Closing it ends the stream.
 	live chan Event
 	// following counts the open streams.
@@ -98,9 +98,9 @@ func (f *fakeBackend) SetHost(ctx context.Context, name, order string) (*HostSta
 func (f *fakeBackend) ordered(ctx context.Context, what string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.orders = append(f.orders, what)
+	f.commands = append(f.commands, what)
 	end, _ := ctx.Deadline()
-	f.patience = time.Until(end)
+	f.timeout = time.Until(end)
 }
 
 func (f *fakeBackend) Explain(_ context.Context, host string) ([]string, error) {
@@ -145,18 +145,18 @@ func (f *fakeBackend) Message(_ context.Context, id string) (*Message, error) {
 	return nil, NotFound("no message %s", id)
 }
 
-func (f *fakeBackend) ResumeMessages(_ context.Context, o MessageOrder) (*OrderReply, error) {
+func (f *fakeBackend) ResumeMessages(_ context.Context, o MessageCommand) (*CommandReply, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.resumed = append(f.resumed, o)
-	return &OrderReply{Done: 2}, f.err
+	return &CommandReply{Done: 2}, f.err
 }
 
-func (f *fakeBackend) DiscardMessages(_ context.Context, o MessageOrder) (*OrderReply, error) {
+func (f *fakeBackend) DiscardMessages(_ context.Context, o MessageCommand) (*CommandReply, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.given = append(f.given, o)
-	return &OrderReply{Done: 1, Skipped: []SkippedMessage{{ID: idB, Reason: "it is in flight"}}}, f.err
+	return &CommandReply{Done: 1, Skipped: []SkippedMessage{{ID: idB, Reason: "it is in flight"}}}, f.err
 }
 
 func (f *fakeBackend) Location(_ context.Context, name string) (*LocationStatus, error) {

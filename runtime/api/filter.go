@@ -51,7 +51,7 @@ const (
 	// minShortID is the minimum length of an ID prefix.
 	minShortID = 8
 	// fullIDLength is the length of a complete ID.
-	wholeID = 36
+	fullIDLength = 36
 )
 
 // MessageFilter selects messages. A message must match all fields that are set. The zero value
@@ -130,7 +130,7 @@ func (m *MessageMatcher) Matches(msg *Message) (bool, error) {
 	case f.State != "" && f.State != msg.State,
 		msg.State == MessageSettled && !f.History,
 		f.Location != "" && f.Location != msg.Location,
-		f.Port != "" && !msg.concerns(f.Port),
+		f.Port != "" && !msg.involves(f.Port),
 		f.Notice != "" && !msg.hasNotice(f.Notice, f.Port),
 		!strings.HasPrefix(msg.ID, f.ID):
 		return false, nil
@@ -145,10 +145,10 @@ func (m *MessageMatcher) Matches(msg *Message) (bool, error) {
 	if m.where == nil {
 		return true, nil
 	}
-	return m.answers(msg)
+	return m.evalWhere(msg)
 }
 
-func (m *MessageMatcher) answers(msg *Message) (bool, error) {
+func (m *MessageMatcher) evalWhere(msg *Message) (bool, error) {
 	facts := map[string]any{
 		"id": msg.ID, "location": msg.Location, "key": msg.Key, "name": msg.Name, "state": msg.State,
 		"reason": msg.Reason, "node": msg.Node, "attempts": int64(len(msg.Attempts)),
@@ -171,7 +171,7 @@ func (m *MessageMatcher) answers(msg *Message) (bool, error) {
 }
 
 // involves reports whether the message has anything to do with the port.
-func (m *Message) concerns(port string) bool {
+func (m *Message) involves(port string) bool {
 	return slices.Contains(m.Pending, port) || slices.Contains(m.Delivered, port) ||
 		slices.ContainsFunc(m.Attempts, func(a Attempt) bool { return a.Port == port }) ||
 		slices.ContainsFunc(m.History, func(s Step) bool { return s.Port == port }) ||
@@ -184,7 +184,7 @@ func (m *Message) hasNotice(kind, port string) bool {
 }
 
 // whereEnv is built once, because that takes several milliseconds.
-var whereLanguage = sync.OnceValues(func() (*cel.Env, error) {
+var whereEnv = sync.OnceValues(func() (*cel.Env, error) {
 	texts := cel.ListType(cel.StringType)
 	return cel.NewEnv(
 		cel.Variable("id", cel.StringType), cel.Variable("location", cel.StringType),
@@ -201,7 +201,7 @@ func compileWhere(text string) (cel.Program, error) {
 	if len(text) > maxWhere {
 		return nil, BadRequest("where: the condition is %d bytes long; the limit is %d", len(text), maxWhere)
 	}
-	env, err := whereLanguage()
+	env, err := whereEnv()
 	if err != nil {
 		return nil, fmt.Errorf("create the CEL environment: %w", err)
 	}

@@ -41,7 +41,7 @@ func wantsPage(r *http.Request) bool {
 }
 
 // requireJSON rejects POST requests that an HTML form could have sent.
-func refusesForm(r *http.Request) *Problem {
+func requireJSON(r *http.Request) *Problem {
 	if r.Method != http.MethodPost {
 		return nil
 	}

@@ -62,5 +62,5 @@ func (c *Client) MakeJoinToken(ctx context.Context, validFor time.Duration) (*Jo
 
 // RotateCredentials implements Admitter.
 func (c *Client) RotateCredentials(ctx context.Context) error {
-	return c.order(ctx, "/v1/credentials/rotate", &struct{}{})
+	return c.command(ctx, "/v1/credentials/rotate", &struct{}{})
 }

@@ -20,7 +20,7 @@ func TestOnlyChangesWaitForLeader(t *testing.T) {
 	b := &electing{fakeBackend: sample()}
 	s, socket := serveOn(t, b, Options{})
 	c, ctx := dial(t, socket), within(t)
-	ids := MessageOrder{IDs: []string{idA}}
+	ids := MessageCommand{IDs: []string{idA}}
 	for name, change := range map[string]func() error{
 		"deploy":   func() error { _, err := c.Deploy(ctx, DeployRequest{Source: "hosts: {}"}); return err },
 		"move":     func() error { _, err := c.MoveHost(ctx, "intake", "node-b"); return err },

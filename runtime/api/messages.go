@@ -13,9 +13,9 @@ import (
 
 const (
 	// maxCommandBody is the size limit of a MessageCommand. It fits MaxMessageIDs and a filter.
-	maxOrderBody = 256 << 10
+	maxCommandBody = 256 << 10
 	// maxAmbiguous is the number of IDs to list when a prefix matches several messages.
-	namedAlike = 5
+	maxAmbiguous = 5
 )
 
 func listMessages(r *http.Request, x Exchange) (any, error) {
@@ -42,7 +42,7 @@ func listMessages(r *http.Request, x Exchange) (any, error) {
 }
 
 func showMessage(r *http.Request, x Exchange) (any, error) {
-	id, err := wholeIDOf(r.Context(), x, r.PathValue("id"), true)
+	id, err := resolveID(r.Context(), x, r.PathValue("id"), true)
 	if err != nil {
 		return nil, err
 	}
@@ -71,9 +71,9 @@ func (m *Message) withoutNulls() Message {
 }
 
 // runMessageCommand decodes, validates and runs a MessageCommand.
-func orderMessages(r *http.Request, x Exchange, carryOut func(context.Context, MessageOrder) (*OrderReply, error), ports bool) (any, error) {
-	var o MessageOrder
-	if err := decode(r, maxOrderBody, &o); err != nil {
+func runMessageCommand(r *http.Request, x Exchange, carryOut func(context.Context, MessageCommand) (*CommandReply, error), ports bool) (any, error) {
+	var o MessageCommand
+	if err := decode(r, maxCommandBody, &o); err != nil {
 		return nil, err
 	}
 	if o.Port != "" && !ports {
@@ -91,7 +91,7 @@ func orderMessages(r *http.Request, x Exchange, carryOut func(context.Context, M
 	if o.Filter != nil {
 		o.Filter, err = orderFilter(*o.Filter)
 	} else {
-		o.IDs, err = wholeIDs(r.Context(), x, o.IDs)
+		o.IDs, err = resolveIDs(r.Context(), x, o.IDs)
 	}
 	if err != nil {
 		return nil, err
@@ -100,7 +100,7 @@ func orderMessages(r *http.Request, x Exchange, carryOut func(context.Context, M
 	if err != nil {
 		return nil, err
 	}
-	return OrderReply{Done: reply.Done, Skipped: orEmpty(reply.Skipped)}, nil
+	return CommandReply{Done: reply.Done, Skipped: orEmpty(reply.Skipped)}, nil
 }
 
 // commandFilter validates the filter of a command. Bulk commands apply only to suspended messages.
@@ -124,11 +124,11 @@ func orderFilter(f MessageFilter) (*MessageFilter, error) {
 }
 
 // resolveIDs expands ID prefixes and removes duplicates.
-func wholeIDs(ctx context.Context, x Exchange, ids []string) ([]string, error) {
+func resolveIDs(ctx context.Context, x Exchange, ids []string) ([]string, error) {
 	whole := make([]string, 0, len(ids))
 	seen := make(map[string]bool, len(ids))
 	for _, id := range ids {
-		id, err := wholeIDOf(ctx, x, id, false)
+		id, err := resolveID(ctx, x, id, false)
 		if err != nil {
 			return nil, err
 		}
@@ -141,15 +141,15 @@ func wholeIDs(ctx context.Context, x Exchange, ids []string) ([]string, error) {
 }
 
 // resolveID expands an ID prefix to the full ID.
-func wholeIDOf(ctx context.Context, x Exchange, id string, history bool) (string, error) {
+func resolveID(ctx context.Context, x Exchange, id string, history bool) (string, error) {
 	id = strings.ToLower(id)
 	switch {
 	case !isID(id):
 		return "", BadRequest("invalid message ID %q: use an ID from the message list, or a prefix of at least %d characters", id, minShortID)
-	case len(id) == wholeID:
+	case len(id) == fullIDLength:
 		return id, nil
 	}
-	found, err := x.Messages(ctx, MessageFilter{ID: id, Limit: namedAlike, History: history})
+	found, err := x.Messages(ctx, MessageFilter{ID: id, Limit: maxAmbiguous, History: history})
 	if err != nil {
 		return "", err
 	}
@@ -171,7 +171,7 @@ func wholeIDOf(ctx context.Context, x Exchange, id string, history bool) (string
 
 // isID reports whether text is a full ID or a valid prefix.
 func isID(text string) bool {
-	return len(text) >= minShortID && len(text) <= wholeID &&
+	return len(text) >= minShortID && len(text) <= fullIDLength &&
 		strings.Trim(text, "0123456789abcdef-") == ""
 }
 
@@ -186,15 +186,15 @@ func (c *Client) Message(ctx context.Context, id string) (*Message, error) {
 }
 
 // ResumeMessages implements Exchange.
-func (c *Client) ResumeMessages(ctx context.Context, o MessageOrder) (*OrderReply, error) {
-	var reply OrderReply
+func (c *Client) ResumeMessages(ctx context.Context, o MessageCommand) (*CommandReply, error) {
+	var reply CommandReply
 	err := c.call(ctx, http.MethodPost, "/v1/messages/resume", o, &reply)
 	return &reply, err
 }
 
 // DiscardMessages implements Exchange.
-func (c *Client) DiscardMessages(ctx context.Context, o MessageOrder) (*OrderReply, error) {
-	var reply OrderReply
+func (c *Client) DiscardMessages(ctx context.Context, o MessageCommand) (*CommandReply, error) {
+	var reply CommandReply
 	err := c.call(ctx, http.MethodPost, "/v1/messages/discard", o, &reply)
 	return &reply, err
 }

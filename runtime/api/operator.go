@@ -42,7 +42,7 @@ const (
 )
 
 // NodeCommands lists the commands that the API accepts for a node.
-var NodeOrders = []string{NodeDrain, NodePause, NodeResume, NodeRemove}
+var NodeCommands = []string{NodeDrain, NodePause, NodeResume, NodeRemove}
 
 // Commands for a host.
 const (
@@ -58,14 +58,14 @@ const (
 )
 
 // HostCommands lists the commands that the API accepts for a host.
-var HostOrders = []string{HostStart, HostStop, HostReset, HostResume}
+var HostCommands = []string{HostStart, HostStop, HostReset, HostResume}
 
 const (
 	// maxCommandTimeout is the longest timeout that a caller can request.
-	maxOrderTimeout = time.Hour
+	maxCommandTimeout = time.Hour
 	// replyMargin is the part of the client's timeout reserved for the node's response, which is
 	// more informative than a local timeout error.
-	orderAnswer = 2 * time.Second
+	replyMargin = 2 * time.Second
 )
 
 // operatorRoutes registers the routes for node and host commands.
@@ -73,7 +73,7 @@ func (s *Server) operatorRoutes(mux *router) {
 	mux.Handle("/v1/hosts/{name}/explain", s.only(http.MethodGet, requestTimeout, func(r *http.Request) (any, error) {
 		return list(s.backend.Explain(r.Context(), r.PathValue("name")))
 	}))
-	for _, order := range NodeOrders {
+	for _, order := range NodeCommands {
 		mux.Handle("/v1/nodes/{name}/"+order, s.order(func(r *http.Request) (any, error) {
 			reply, err := s.backend.SetNode(r.Context(), r.PathValue("name"), order)
 			if err != nil {
@@ -82,7 +82,7 @@ func (s *Server) operatorRoutes(mux *router) {
 			return NodeReply{Node: reply.Node, State: reply.State, Moved: orEmpty(reply.Moved), Readiness: reply.Readiness}, nil
 		}))
 	}
-	for _, order := range HostOrders {
+	for _, order := range HostCommands {
 		mux.Handle("/v1/hosts/{name}/"+order, s.order(func(r *http.Request) (any, error) {
 			return s.backend.SetHost(r.Context(), r.PathValue("name"), order)
 		}))
@@ -113,7 +113,7 @@ type LeaderAwaiter interface {
 // flight.
 func (s *Server) change(a answer) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		timeout, err := orderTimeout(r)
+		timeout, err := commandTimeout(r)
 		if err != nil {
 			s.fail(w, r, err)
 			return
@@ -123,7 +123,7 @@ func (s *Server) change(a answer) http.Handler {
 				b.AwaitLeader(r.Context())
 			}
 			// The node may only now have learned that the cluster requires authentication.
-			if HolderIn(r.Context()) == nil && peerOf(r) != unixPeer {
+			if PrincipalFrom(r.Context()) == nil && peerOf(r) != unixPeer {
 				if _, p := s.admit(r); p != nil {
 					return nil, p
 				}
@@ -133,14 +133,14 @@ func (s *Server) change(a answer) http.Handler {
 	})
 }
 
-func orderTimeout(r *http.Request) (time.Duration, error) {
+func commandTimeout(r *http.Request) (time.Duration, error) {
 	v := r.URL.Query().Get("timeout")
 	if v == "" {
 		return changeTimeout, nil
 	}
 	d, err := time.ParseDuration(v)
-	if err != nil || d <= 0 || d > maxOrderTimeout {
-		return 0, BadRequest("invalid timeout=%q: must be a duration such as 90s, at most %s", v, maxOrderTimeout)
+	if err != nil || d <= 0 || d > maxCommandTimeout {
+		return 0, BadRequest("invalid timeout=%q: must be a duration such as 90s, at most %s", v, maxCommandTimeout)
 	}
 	return d, nil
 }
@@ -161,18 +161,18 @@ func (c *Client) Nodes(ctx context.Context) ([]NodeStatus, error) {
 // SetNode implements Operator. It passes ctx's deadline to the node, capped at one hour.
 func (c *Client) SetNode(ctx context.Context, name, order string) (*NodeReply, error) {
 	var reply NodeReply
-	err := c.order(ctx, "/v1/nodes/"+url.PathEscape(name)+"/"+url.PathEscape(order), &reply)
+	err := c.command(ctx, "/v1/nodes/"+url.PathEscape(name)+"/"+url.PathEscape(order), &reply)
 	return &reply, err
 }
 
 // SetHost implements Operator. It passes ctx's deadline to the node, capped at one hour.
 func (c *Client) SetHost(ctx context.Context, name, order string) (*HostStatus, error) {
 	var reply HostStatus
-	err := c.order(ctx, "/v1/hosts/"+url.PathEscape(name)+"/"+url.PathEscape(order), &reply)
+	err := c.command(ctx, "/v1/hosts/"+url.PathEscape(name)+"/"+url.PathEscape(order), &reply)
 	return &reply, err
 }
 
-func (c *Client) order(ctx context.Context, path string, reply any) error {
+func (c *Client) command(ctx context.Context, path string, reply any) error {
 	return c.change(ctx, path, struct{}{}, reply)
 }
 
@@ -180,8 +180,8 @@ func (c *Client) order(ctx context.Context, path string, reply any) error {
 func (c *Client) change(ctx context.Context, path string, body, reply any) error {
 	if end, bounded := ctx.Deadline(); bounded {
 		left := time.Until(end)
-		if left -= min(orderAnswer, left/5); left > 0 {
-			path += "?timeout=" + min(left, maxOrderTimeout).String()
+		if left -= min(replyMargin, left/5); left > 0 {
+			path += "?timeout=" + min(left, maxCommandTimeout).String()
 		}
 	}
 	return c.call(ctx, http.MethodPost, path, body, reply)

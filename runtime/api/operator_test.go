@@ -16,13 +16,13 @@ func TestNodeAndHostCommandsReachBackend(t *testing.T) {
 	s, socket := serveOn(t, b, Options{})
 	c, ctx := dial(t, socket), within(t)
 	var all []string
-	for _, order := range NodeOrders {
+	for _, order := range NodeCommands {
 		if _, err := c.SetNode(ctx, "node-a", order); err != nil {
 			t.Errorf("%s: %v", order, err)
 		}
 		all = append(all, "node node-a "+order)
 	}
-	for _, order := range HostOrders {
+	for _, order := range HostCommands {
 		if _, err := c.SetHost(ctx, "intake", order); err != nil {
 			t.Errorf("%s: %v", order, err)
 		}
@@ -33,8 +33,8 @@ func TestNodeAndHostCommandsReachBackend(t *testing.T) {
 	if all = append(all, "node node-b pause"); resp.status != http.StatusOK {
 		t.Errorf("without a body: %d %s", resp.status, resp.body)
 	}
-	if !slices.Equal(b.orders, all) {
-		t.Errorf("got orders %q, want %q", b.orders, all)
+	if !slices.Equal(b.commands, all) {
+		t.Errorf("got orders %q, want %q", b.commands, all)
 	}
 }
 
@@ -65,8 +65,8 @@ func TestInvalidCommandsChangeNothing(t *testing.T) {
 			}
 		})
 	}
-	if len(b.orders) != 0 {
-		t.Errorf("refused orders reached the backend: %q", b.orders)
+	if len(b.commands) != 0 {
+		t.Errorf("refused orders reached the backend: %q", b.commands)
 	}
 }
 
@@ -74,10 +74,10 @@ func TestRemoteCommandsAreRejected(t *testing.T) {
 	b := sample()
 	s := NewServer(b, Options{})
 	var paths []string
-	for _, order := range NodeOrders {
+	for _, order := range NodeCommands {
 		paths = append(paths, "/v1/nodes/node-a/"+order)
 	}
-	for _, order := range HostOrders {
+	for _, order := range HostCommands {
 		paths = append(paths, "/v1/hosts/intake/"+order)
 	}
 	for _, path := range paths {
@@ -90,8 +90,8 @@ func TestRemoteCommandsAreRejected(t *testing.T) {
 			t.Errorf("%s: got %d, want 403", path, w.Code)
 		}
 	}
-	if len(b.orders) != 0 {
-		t.Errorf("orders from another machine were carried out: %q", b.orders)
+	if len(b.commands) != 0 {
+		t.Errorf("orders from another machine were carried out: %q", b.commands)
 	}
 }
 
@@ -114,8 +114,8 @@ func TestCommandUsesCallerTimeout(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if b.patience < tt.least || b.patience > tt.most {
-			t.Errorf("caller waits %s: the node waits %s, want %s to %s", tt.caller, b.patience, tt.least, tt.most)
+		if b.timeout < tt.least || b.timeout > tt.most {
+			t.Errorf("caller waits %s: the node waits %s, want %s to %s", tt.caller, b.timeout, tt.least, tt.most)
 		}
 	}
 }

@@ -149,7 +149,7 @@ func queueChange[Request, Reply any](limit int64, do func(context.Context, strin
 // unscoped refuses operators who are limited to a part of the deployment. A queue belongs to no host.
 func unscoped(a answer) answer {
 	return func(r *http.Request) (any, error) {
-		if h := HolderIn(r.Context()); h != nil && !h.All() {
+		if h := PrincipalFrom(r.Context()); h != nil && !h.All() {
 			return nil, refused("%s is limited to %s and cannot access queues; use an operator without limits", h.Name, h.Scope)
 		}
 		return a(r)

@@ -21,7 +21,7 @@ const (
 // serveAdmitted serves a request for as long as its credentials stay valid. Requests on the unix
 // socket have no credentials that could be revoked.
 func (s *Server) serveAdmitted(rec *recorder, r *http.Request, next http.Handler) {
-	if peerOf(r) == unixPeer || isOpen(r.URL.Path) {
+	if peerOf(r) == unixPeer || isPublic(r.URL.Path) {
 		next.ServeHTTP(rec, r)
 		return
 	}
@@ -32,7 +32,7 @@ func (s *Server) serveAdmitted(rec *recorder, r *http.Request, next http.Handler
 		}
 		return nil
 	}
-	if HolderIn(r.Context()) != nil && s.router.roleFor(r) != RoleViewer {
+	if PrincipalFrom(r.Context()) != nil && s.router.roleFor(r) != RoleViewer {
 		err := s.awaitCurrent(r.Context())
 		if err == nil {
 			err = recheck()
@@ -79,7 +79,7 @@ func (s *Server) awaitCurrent(ctx context.Context) error {
 		if err == nil {
 			return nil
 		}
-		if q, ok := s.backend.(QuorumKnower); !ok || !q.HasQuorum() || !pause.For(ctx, catchUpPoll) {
+		if q, ok := s.backend.(QuorumChecker); !ok || !q.HasQuorum() || !pause.For(ctx, catchUpPoll) {
 			return Unavailable("%v; this node cannot check whether your credentials were revoked: use another node, or this node's socket", err)
 		}
 	}

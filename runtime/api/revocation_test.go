@@ -16,7 +16,7 @@ import (
 
 // revocable is a backend whose tokens can be revoked, and whose node can be cut off.
 type revocable struct {
-	doorkeeper
+	tokenBackend
 
 	revoked, cutOff atomic.Bool
 	// checked receives a value when a token is checked. closed is closed when a download ends.
@@ -31,7 +31,7 @@ func (b *revocable) TokenOf(secret string) *Token {
 	case b.checked <- struct{}{}:
 	default:
 	}
-	return b.doorkeeper.TokenOf(secret)
+	return b.tokenBackend.TokenOf(secret)
 }
 
 func (b *revocable) Ready(context.Context) error {
@@ -55,7 +55,7 @@ func (e endless) Close() error             { close(e.closed); return nil }
 
 func serveRevocable(t *testing.T) (*revocable, func(method, path string, body io.Reader) *http.Response) {
 	t.Helper()
-	b := &revocable{doorkeeper: doorkeeper{&keeper{sample(), map[string]string{}}}, checked: make(chan struct{}, 16), closed: make(chan struct{})}
+	b := &revocable{tokenBackend: tokenBackend{&secretBackend{sample(), map[string]string{}}}, checked: make(chan struct{}, 16), closed: make(chan struct{})}
 	s := httptest.NewServer(NewServer(b, Options{TokensOnly: true, Log: slog.New(slog.DiscardHandler)}).Handler())
 	t.Cleanup(s.Close)
 	s.Client().Timeout = time.Minute

@@ -141,29 +141,29 @@ func (s Scope) String() string {
 
 // Target is the object of a command. Group is the host's group. Location is empty unless the
 // command applies to a single location.
-type Part struct{ Host, Group, Location string }
+type Target struct{ Host, Group, Location string }
 
-func (s Scope) has(p Part) bool {
+func (s Scope) has(p Target) bool {
 	return s.All() || slices.Contains(s.Hosts, p.Host) || slices.Contains(s.Groups, p.Group) || slices.Contains(s.Locations, p.Location)
 }
 
-type holderKey struct{}
+type principalKey struct{}
 
 // WithPrincipal returns a context that carries the authenticated caller.
 func WithHolder(ctx context.Context, h *Holder) context.Context {
-	return context.WithValue(ctx, holderKey{}, h)
+	return context.WithValue(ctx, principalKey{}, h)
 }
 
 // PrincipalFrom returns the authenticated caller, or nil if the caller sent no credentials and
 // is known only by its socket or address.
-func HolderIn(ctx context.Context) *Holder {
-	h, _ := ctx.Value(holderKey{}).(*Holder)
+func PrincipalFrom(ctx context.Context) *Holder {
+	h, _ := ctx.Value(principalKey{}).(*Holder)
 	return h
 }
 
 // Authorize returns an error if the target is outside the caller's scope.
-func AnswersFor(ctx context.Context, p Part) error {
-	h := HolderIn(ctx)
+func AnswersFor(ctx context.Context, p Target) error {
+	h := PrincipalFrom(ctx)
 	if h == nil || h.has(p) {
 		return nil
 	}

@@ -172,7 +172,7 @@ func (s *Server) only(method string, timeout time.Duration, a answer) http.Handl
 			s.fail(w, r, err)
 			return
 		}
-		if q, ok := s.backend.(QuorumKnower); ok && !q.HasQuorum() {
+		if q, ok := s.backend.(QuorumChecker); ok && !q.HasQuorum() {
 			w.Header().Set(noQuorumHeader, "true")
 		}
 		writeJSON(w, http.StatusOK, "application/json", v)
@@ -181,7 +181,7 @@ func (s *Server) only(method string, timeout time.Duration, a answer) http.Handl
 
 // QuorumChecker is a [Backend] that knows whether the cluster has a quorum. Without one,
 // responses may be stale, and a response header tells the client so.
-type QuorumKnower interface{ HasQuorum() bool }
+type QuorumChecker interface{ HasQuorum() bool }
 
 const noQuorumHeader = "Fairlead-No-Quorum"
 

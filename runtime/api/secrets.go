@@ -10,7 +10,7 @@ import (
 )
 
 // SecretStore is a [Backend] that stores the cluster's secrets. It never returns their values.
-type SecretKeeper interface {
+type SecretStore interface {
 	// Secrets returns all secrets, sorted by name.
 	Secrets(ctx context.Context) ([]Secret, error)
 	// SetSecret creates or updates a secret. Endpoints that use it are reopened.
@@ -39,7 +39,7 @@ type SecretValue struct {
 const maxSecretBody = 6*secrets.MaxValue + 1<<10
 
 func (s *Server) secretRoutes(mux *router) {
-	keeper, ok := s.backend.(SecretKeeper)
+	keeper, ok := s.backend.(SecretStore)
 	if !ok {
 		return
 	}
@@ -70,7 +70,7 @@ func (s *Server) secretRoutes(mux *router) {
 	}))
 }
 
-var _ SecretKeeper = (*Client)(nil)
+var _ SecretStore = (*Client)(nil)
 
 // Secrets implements SecretStore.
 func (c *Client) Secrets(ctx context.Context) ([]Secret, error) {
@@ -84,10 +84,10 @@ func (c *Client) SetSecret(ctx context.Context, name, value string) error {
 
 // RemoveSecret implements SecretStore.
 func (c *Client) RemoveSecret(ctx context.Context, name string) error {
-	return c.order(ctx, "/v1/secrets/"+url.PathEscape(name)+"/remove", &struct{}{})
+	return c.command(ctx, "/v1/secrets/"+url.PathEscape(name)+"/remove", &struct{}{})
 }
 
 // RotateKey implements SecretStore.
 func (c *Client) RotateKey(ctx context.Context) error {
-	return c.order(ctx, "/v1/secret-key/rotate", &struct{}{})
+	return c.command(ctx, "/v1/secret-key/rotate", &struct{}{})
 }

@@ -10,12 +10,12 @@ import (
 )
 
 // secretBackend stores secrets unencrypted.
-type keeper struct {
+type secretBackend struct {
 	*fakeBackend
 	values map[string]string
 }
 
-func (k *keeper) Secrets(context.Context) ([]Secret, error) {
+func (k *secretBackend) Secrets(context.Context) ([]Secret, error) {
 	var list []Secret
 	for name := range k.values {
 		list = append(list, Secret{Name: name})
@@ -23,12 +23,12 @@ func (k *keeper) Secrets(context.Context) ([]Secret, error) {
 	return list, nil
 }
 
-func (k *keeper) SetSecret(_ context.Context, name, value string) error {
+func (k *secretBackend) SetSecret(_ context.Context, name, value string) error {
 	k.values[name] = value
 	return nil
 }
 
-func (k *keeper) RemoveSecret(_ context.Context, name string) error {
+func (k *secretBackend) RemoveSecret(_ context.Context, name string) error {
 	if _, ok := k.values[name]; !ok {
 		return NotFound("the cluster has no secret %q", name)
 	}
@@ -36,10 +36,10 @@ func (k *keeper) RemoveSecret(_ context.Context, name string) error {
 	return nil
 }
 
-func (k *keeper) RotateKey(context.Context) error { return nil }
+func (k *secretBackend) RotateKey(context.Context) error { return nil }
 
 func TestSecretsThroughTheAPI(t *testing.T) {
-	k := &keeper{fakeBackend: sample(), values: map[string]string{}}
+	k := &secretBackend{fakeBackend: sample(), values: map[string]string{}}
 	s, socket := serveOn(t, k, Options{})
 	c, ctx := dial(t, socket), within(t)
 	longest := strings.Repeat("\x01", secrets.MaxValue) // each character takes six bytes in JSON

@@ -45,11 +45,11 @@ type Options struct {
 	TokensOnly bool
 	// People authenticates users of an external identity provider. If it is nil, only tokens and
 	// certificates are accepted.
-	People People
+	People Authenticator
 	// CurrentTokensOnly and CurrentPeople, if not nil, replace TokensOnly and People. They are
 	// called for each request, so that access can change while the server runs.
 	CurrentTokensOnly func(context.Context) bool
-	CurrentPeople     func() People
+	CurrentPeople     func() Authenticator
 	// TLS enables TLS on the TCP address. If it is nil, the address serves plain HTTP.
 	TLS *tls.Config
 	// Heartbeat is the interval between heartbeats on an event stream. The default is 15
@@ -96,7 +96,7 @@ func NewServer(b Backend, o Options) *Server {
 		o.CurrentTokensOnly = func(context.Context) bool { return o.TokensOnly }
 	}
 	if o.CurrentPeople == nil {
-		o.CurrentPeople = func() People { return o.People }
+		o.CurrentPeople = func() Authenticator { return o.People }
 	}
 	s := &Server{
 		backend: b,

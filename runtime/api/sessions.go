@@ -40,7 +40,7 @@ func EndSession(r *http.Request, id string) {
 // checkSession limits sessions to the routes that the web console uses. Browsers send a cookie
 // to every port of a host, so a session must not be enough to create a token, deploy a new file
 // or download the secrets.
-func (s *Server) refusesSession(r *http.Request) *Problem {
+func (s *Server) checkSession(r *http.Request) *Problem {
 	credential := strings.TrimPrefix(authorization(r), "Bearer ")
 	if !sessions.IsID(credential) || s.router.roleFor(r) != RoleAdmin {
 		return nil

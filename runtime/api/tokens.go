@@ -13,7 +13,7 @@ import (
 )
 
 // TokenStore is a [Backend] that manages API tokens and client certificates.
-type TokenKeeper interface {
+type TokenStore interface {
 	// Tokens returns all tokens, sorted by name.
 	Tokens(ctx context.Context) ([]Token, error)
 	// MakeToken creates a token. Its secret is returned once and is not stored.
@@ -78,7 +78,7 @@ type NewToken struct {
 	PEM string `json:"pem,omitempty"`
 }
 
-func (q *TokenRequest) wrong(name string) error {
+func (q *TokenRequest) validate(name string) error {
 	scope := Scope{q.Hosts, q.Groups, q.Locations}
 	switch {
 	case !secrets.ValidName(name):
@@ -104,7 +104,7 @@ func (q *TokenRequest) wrong(name string) error {
 }
 
 func (s *Server) tokenRoutes(mux *router) {
-	keeper, ok := s.backend.(TokenKeeper)
+	keeper, ok := s.backend.(TokenStore)
 	if !ok {
 		return
 	}
@@ -117,7 +117,7 @@ func (s *Server) tokenRoutes(mux *router) {
 			return nil, err
 		}
 		name := r.PathValue("name")
-		if err := q.wrong(name); err != nil {
+		if err := q.validate(name); err != nil {
 			return nil, err
 		}
 		return keeper.MakeToken(r.Context(), name, q)
@@ -141,5 +141,5 @@ func (c *Client) MakeToken(ctx context.Context, name string, r TokenRequest) (*N
 
 // RemoveToken revokes a token.
 func (c *Client) RemoveToken(ctx context.Context, name string) error {
-	return c.order(ctx, "/v1/tokens/"+url.PathEscape(name)+"/remove", &struct{}{})
+	return c.command(ctx, "/v1/tokens/"+url.PathEscape(name)+"/remove", &struct{}{})
 }

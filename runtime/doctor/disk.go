@@ -15,7 +15,7 @@ const (
 	// syncTrials is the number of small writes with fsync to time, like the ledger's.
 	syncTrials = 20
 	// minFree is the free space that the ledger, spool and history need.
-	leastFree = 1 << 30
+	minFree = 1 << 30
 )
 
 // Disk measures the fsync latency and free space of the data directory's disk. An fsync that
@@ -39,7 +39,7 @@ func Disk(dir string, limit time.Duration) []Finding {
 	findings := []Finding{f}
 	if free, _, ok := datadir.Space(dir); ok {
 		space := Finding{About: "free space", State: Fine, Text: fmt.Sprintf("%.1f GiB in %s", float64(free)/(1<<30), dir)}
-		if free < leastFree {
+		if free < minFree {
 			space.State, space.Remedy = Wrong, "free up space; nothing can be received while the disk is full"
 		}
 		findings = append(findings, space)

@@ -63,9 +63,9 @@ func Parse(s Spec) (*Rule, error) {
 		return nil, &Problem{"by", "or every is required, but not both", "set either by: \"06:30\" or every: 1h"}
 	}
 	if s.By != "" {
-		err = r.once()
+		err = r.parseDaily()
 	} else {
-		err = r.often()
+		err = r.parseInterval()
 	}
 	if err != nil {
 		return nil, err
@@ -87,7 +87,7 @@ func clock(key, text string) (time.Duration, error) {
 	return c, nil
 }
 
-func (r *Rule) once() (err error) {
+func (r *Rule) parseDaily() (err error) {
 	s := r.spec
 	if s.Between != "" {
 		return &Problem{"between", "requires every", "with by, use since to set when counting starts"}
@@ -109,7 +109,7 @@ func (r *Rule) once() (err error) {
 	return nil
 }
 
-func (r *Rule) often() error {
+func (r *Rule) parseInterval() error {
 	s := r.spec
 	if s.Since != "" {
 		return &Problem{"since", "requires by", "with every, use between to set the hours in which items are expected"}

@@ -177,7 +177,7 @@ func (n *Node) Message(ctx context.Context, id string) (*api.Message, error) {
 }
 
 // ResumeMessages retries suspended messages.
-func (n *Node) ResumeMessages(ctx context.Context, o api.MessageOrder) (*api.OrderReply, error) {
+func (n *Node) ResumeMessages(ctx context.Context, o api.MessageCommand) (*api.CommandReply, error) {
 	if err := n.checkStarted(); err != nil {
 		return nil, err
 	}
@@ -185,7 +185,7 @@ func (n *Node) ResumeMessages(ctx context.Context, o api.MessageOrder) (*api.Ord
 }
 
 // DiscardMessages drops messages without delivering them and settles them at their source.
-func (n *Node) DiscardMessages(ctx context.Context, o api.MessageOrder) (*api.OrderReply, error) {
+func (n *Node) DiscardMessages(ctx context.Context, o api.MessageCommand) (*api.CommandReply, error) {
 	if err := n.checkStarted(); err != nil {
 		return nil, err
 	}

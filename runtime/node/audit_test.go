@@ -59,7 +59,7 @@ func withAdapter(t *testing.T, name string) (dir string) {
 }
 
 // command is an operator command and the kind of event that records it.
-type order struct {
+type command struct {
 	give func() error
 	kind string
 }
@@ -109,7 +109,7 @@ func TestEveryCommandIsRecorded(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	var suspended []api.Message
-	letter := func(i int) api.MessageOrder { return api.MessageOrder{IDs: []string{suspended[i].ID}} }
+	letter := func(i int) api.MessageCommand { return api.MessageCommand{IDs: []string{suspended[i].ID}} }
 	host := func(name, order string) func() error {
 		return func() error { _, err := c.SetHost(ctx, name, order); return err }
 	}
@@ -122,7 +122,7 @@ func TestEveryCommandIsRecorded(t *testing.T) {
 	node := func(name, order string) func() error {
 		return func() error { _, err := c.SetNode(ctx, name, order); return err }
 	}
-	orders := map[string]order{
+	orders := map[string]command{
 		"/v1/deployments": {func() error {
 			_, err := c.Deploy(ctx, api.DeployRequest{Name: "b", Source: strings.Replace(desks, "mail:", "bank: {}, mail:", 1)})
 			return err
@@ -213,7 +213,7 @@ func TestEveryCommandIsRecorded(t *testing.T) {
 }
 
 // recorded runs a command and checks its event.
-func recorded(ctx context.Context, t *testing.T, c *api.Client, path string, o order) {
+func recorded(ctx context.Context, t *testing.T, c *api.Client, path string, o command) {
 	t.Helper()
 	before, err := c.Events(ctx, 0)
 	if err != nil {

@@ -28,17 +28,17 @@ import (
 )
 
 var (
-	_ api.Backend          = (*backend)(nil)
-	_ api.Exchange         = (*backend)(nil)
-	_ api.LeaderAwaiter    = (*backend)(nil)
-	_ api.DeploymentKeeper = (*backend)(nil)
-	_ api.SecretKeeper     = (*backend)(nil)
-	_ api.SecretExporter   = (*backend)(nil)
-	_ api.TokenKeeper      = (*backend)(nil)
-	_ api.Admitter         = (*backend)(nil)
-	_ api.QueueManager     = (*backend)(nil)
-	_ api.ContentKeeper    = (*backend)(nil)
-	_ api.ClusterSetter    = (*backend)(nil)
+	_ api.Backend         = (*backend)(nil)
+	_ api.Exchange        = (*backend)(nil)
+	_ api.LeaderAwaiter   = (*backend)(nil)
+	_ api.DeploymentStore = (*backend)(nil)
+	_ api.SecretStore     = (*backend)(nil)
+	_ api.SecretExporter  = (*backend)(nil)
+	_ api.TokenStore      = (*backend)(nil)
+	_ api.Admitter        = (*backend)(nil)
+	_ api.QueueManager    = (*backend)(nil)
+	_ api.ContentStore    = (*backend)(nil)
+	_ api.ClusterSetter   = (*backend)(nil)
 )
 
 // backend implements the API by delegating each request to the responsible component.
@@ -122,7 +122,7 @@ func (n *Node) openAPI(context.Context) error {
 	pages := &console{node: n}
 	options := api.Options{
 		Log: n.log, Version: n.cfg.Version, Metrics: telemetry.NewMetrics(n.snapshot),
-		TLS: encrypted, CurrentTokensOnly: n.settings.RequiresToken, CurrentPeople: pages.people,
+		TLS: encrypted, CurrentTokensOnly: n.settings.RequiresToken, CurrentPeople: pages.authenticator,
 	}
 	if n.cfg.File.Listen.HTTP != "" && !n.settings.Current().RequiresAuthentication() {
 		n.log.Warn("listen.http gives every local user full access without authentication; run `fairlead cluster set listen.http_access=token`, or set http_access: token in the node file", "address", n.cfg.File.Listen.HTTP)

@@ -45,7 +45,7 @@ func (b *backend) Backup(ctx context.Context, passphrase string) ([]byte, error)
 	// most. So continue if recording fails, unless the caller's credentials may have been
 	// revoked in the meantime.
 	if err := n.peers.Note(ctx, ledger.NoteBackup, "with all secrets, encrypted with a passphrase"); err != nil {
-		if api.HolderIn(ctx) != nil {
+		if api.PrincipalFrom(ctx) != nil {
 			return nil, api.Unavailable("the cluster did not record the backup: %v; without a quorum, create backups through the node's socket", err)
 		}
 		n.log.Warn("backup created, but not recorded in the event log", "by", api.Caller(ctx), "error", err)

@@ -22,18 +22,18 @@ type console struct {
 
 // consoleState is the console for one sign_in section.
 type consoleState struct {
-	section config.SignInSection
-	people  *signin.People // nil without an issuer
-	pages   map[string]http.HandlerFunc
+	section  config.SignInSection
+	provider *signin.Provider // nil without an issuer
+	pages    map[string]http.HandlerFunc
 }
 
 func (c *console) build(section config.SignInSection) (s *consoleState, err error) {
 	n := c.node
 	s = &consoleState{section: section}
 	if section.Issuer != "" {
-		s.people = signin.New(signin.Config{Section: section, Secret: n.resolver().Text, Log: n.log})
+		s.provider = signin.New(signin.Config{Section: section, Secret: n.resolver().Text, Log: n.log})
 	}
-	s.pages, err = web.New(&n.backend, n.log, s.people)
+	s.pages, err = web.New(&n.backend, n.log, s.provider)
 	return s, err
 }
 
@@ -47,8 +47,8 @@ func (c *console) state() *consoleState {
 }
 
 // authenticator returns the OpenID Connect authenticator, or nil.
-func (c *console) people() api.People {
-	if people := c.state().people; people != nil {
+func (c *console) authenticator() api.Authenticator {
+	if people := c.state().provider; people != nil {
 		return people
 	}
 	return nil

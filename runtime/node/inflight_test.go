@@ -72,17 +72,17 @@ func TestWaitingMessageIsFoundByName(t *testing.T) {
 func TestInFlightRedirectAndDiscardFromAnyNode(t *testing.T) {
 	owner, other, waiting := waitForStoppedPort(t, "headers")
 	redirected, discarded := waiting[0].ID, waiting[1].ID
-	reply, err := other.ResumeMessages(t.Context(), api.MessageOrder{IDs: []string{redirected}})
+	reply, err := other.ResumeMessages(t.Context(), api.MessageCommand{IDs: []string{redirected}})
 	if err != nil || reply.Done != 0 || len(reply.Skipped) != 1 || !strings.Contains(reply.Skipped[0].Reason, "--to") {
 		t.Errorf("resume without a port: got %+v, %v, want it skipped", reply, err)
 	}
-	if reply, err = other.DiscardMessages(t.Context(), api.MessageOrder{Filter: &api.MessageFilter{}}); err != nil || reply.Done != 0 {
+	if reply, err = other.DiscardMessages(t.Context(), api.MessageCommand{Filter: &api.MessageFilter{}}); err != nil || reply.Done != 0 {
 		t.Errorf("discard by filter: got %+v, %v, want none", reply, err)
 	}
-	if reply, err = other.ResumeMessages(t.Context(), api.MessageOrder{IDs: []string{redirected}, Port: "archive"}); err != nil || reply.Done != 1 {
+	if reply, err = other.ResumeMessages(t.Context(), api.MessageCommand{IDs: []string{redirected}, Port: "archive"}); err != nil || reply.Done != 1 {
 		t.Fatalf("redirect: got %+v, %v", reply, err)
 	}
-	if reply, err = clientOf(t, owner).DiscardMessages(t.Context(), api.MessageOrder{IDs: []string{discarded}}); err != nil || reply.Done != 1 {
+	if reply, err = clientOf(t, owner).DiscardMessages(t.Context(), api.MessageCommand{IDs: []string{discarded}}); err != nil || reply.Done != 1 {
 		t.Fatalf("discard: got %+v, %v", reply, err)
 	}
 	until(t, "the other port is tried", func() bool {

@@ -81,7 +81,7 @@ func TestListCostScalesWithResultSize(t *testing.T) {
 	if err != nil || m.State != api.MessageSuspended || m.Context["ftp.name"] != "order-0000007.edi" {
 		t.Errorf("got %+v, %v", m, err)
 	}
-	reply, err := n.backend.DiscardMessages(t.Context(), api.MessageOrder{IDs: []string{idOf(7), idOf(items)}})
+	reply, err := n.backend.DiscardMessages(t.Context(), api.MessageCommand{IDs: []string{idOf(7), idOf(items)}})
 	if err != nil || reply.Done != 1 || len(reply.Skipped) != 1 {
 		t.Errorf("discarded: %+v, %v", reply, err)
 	}

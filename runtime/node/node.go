@@ -86,7 +86,7 @@ type Node struct {
 
 	// Ownership.
 	deployed    *deployed.Cache
-	succession  *succession.Succession
+	succession  *succession.FailoverPlanner
 	coordinator *ownership.Coordinator
 	tenant      *ownership.LeaseHolder
 	gate        *host.Gate

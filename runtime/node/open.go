@@ -172,12 +172,12 @@ func (n *Node) openMembership(context.Context) error {
 
 // deployedLedger is the ledger as the coordinator sees it. Its views can access the parsed
 // deployment.
-type planned struct {
+type deployedLedger struct {
 	*ledger.Ledger
 	deployed *deployed.Cache
 }
 
-func (p planned) View(look func(*pb.State)) { p.deployed.View(look) }
+func (p deployedLedger) View(look func(*pb.State)) { p.deployed.View(look) }
 
 func (n *Node) openOwnership(context.Context) error {
 	// Renewals are due every quarter of the lease. A renewal that leaves less than late counts
@@ -189,12 +189,12 @@ func (n *Node) openOwnership(context.Context) error {
 	}
 	n.gate = host.NewGate(n.bears)
 	start := n.settings.Start()
-	n.succession = &succession.Succession{Node: n.name, Deployed: n.deployed, Burdened: func(node string) bool {
+	n.succession = &succession.FailoverPlanner{Node: n.name, Deployed: n.deployed, Burdened: func(node string) bool {
 		m, _ := n.membership.Member(node)
 		return m.Burdened
 	}}
 	n.coordinator = ownership.NewCoordinator(ownership.CoordinatorConfig{
-		Log: planned{n.ledger, n.deployed}, TTL: start.Lease, Profile: start.Name, Lease: settings.LeaseBy,
+		Log: deployedLedger{n.ledger, n.deployed}, TTL: start.Lease, Profile: start.Name, Lease: settings.LeaseBy,
 		Plan: n.succession.Cluster, Heard: n.ledger.Heard, Digest: n.ledger.Digest, Now: bootclock.Now, Logger: n.log,
 	})
 	n.peers = peers.New(peers.Config{

@@ -93,7 +93,7 @@ func TestOverloadedNodeShedsGroups(t *testing.T) {
 	until(t, "the first lines say that hosts wait", func() bool { return says("still starting") })
 	until(t, "node-a says that it cannot bear that", func() bool {
 		st := nodes[1].nodeStatus(t, "node-a")
-		return st.State == "quarantined" && strings.Contains(st.Reason, succession.Burdened) && says("node node-a is quarantined: "+succession.Burdened)
+		return st.State == "quarantined" && strings.Contains(st.Reason, succession.Overloaded) && says("node node-a is quarantined: "+succession.Overloaded)
 	})
 	until(t, "the others run everything", func() bool { a, running := owned(status()); return a == 0 && running == 6 })
 	until(t, "nothing needs attention", func() bool { return len(status().Attention) == 0 })

@@ -13,8 +13,8 @@ import (
 const (
 	// publishWithin is the timeout for committing the node's adapters, and publishAgain is the
 	// delay before a retry.
-	tellWithin = 5 * time.Second
-	tellAgain  = time.Second
+	tellWithin   = 5 * time.Second
+	publishAgain = time.Second
 )
 
 // publishRebuilt records reloaded adapters in the ledger, which placement, validation and status
@@ -25,7 +25,7 @@ func (n *Node) tellRebuilt(ctx context.Context) {
 		for now != told {
 			if err := n.tellAdapters(ctx); err == nil {
 				told = now
-			} else if n.log.Debug("cannot record the rebuilt adapters yet; retrying", "error", err); !pause.For(ctx, tellAgain) {
+			} else if n.log.Debug("cannot record the rebuilt adapters yet; retrying", "error", err); !pause.For(ctx, publishAgain) {
 				return
 			}
 		}

@@ -20,7 +20,7 @@ type HTTP struct {
 }
 
 // errRejected means that the server responded with a status other than 2xx.
-var errAnswered = errors.New("the server rejected the request")
+var errRejected = errors.New("the server rejected the request")
 
 // Send returns nil when the server has accepted the report.
 func (h *HTTP) Send(ctx context.Context, r Report) error {
@@ -61,7 +61,7 @@ func (h *HTTP) Send(ctx context.Context, r Report) error {
 	defer func() { _ = response.Body.Close() }()
 	_, _ = io.CopyN(io.Discard, response.Body, 64<<10)
 	if response.StatusCode/100 != 2 {
-		return fmt.Errorf("notify %s: %w: %s", u.Host, errAnswered, response.Status)
+		return fmt.Errorf("notify %s: %w: %s", u.Host, errRejected, response.Status)
 	}
 	return nil
 }

@@ -20,13 +20,13 @@ const (
 	callTimeout = 10 * time.Second
 	// retryAfter is how long a failure to reach the issuer is cached, so that other callers do
 	// not wait for the same timeout.
-	askAgain = 5 * time.Second
+	retryAfter = 5 * time.Second
 	// maxResponse is the maximum number of bytes read from one response.
-	maxAnswer = 1 << 20
+	maxResponse = 1 << 20
 	// A token signed with an unknown key triggers a fetch of the issuer's keys. These fetches
 	// are limited to one per keysEvery, with bursts of keysBurst.
 	keysEvery = 5 * time.Second
-	keysAhead = 3
+	keysBurst = 3
 )
 
 // issuer is the OpenID Connect provider. Its metadata and keys are fetched on first use and cached.
@@ -34,26 +34,26 @@ type issuer struct {
 	url, clientID string
 
 	mu     sync.Mutex
-	known  *known
+	known  *issuerMetadata
 	asking chan struct{} // closed when the in-flight request finishes; nil if there is none
 	err    error         // from the last request; cached until retry
 	retry  time.Time
 }
 
-type known struct {
+type issuerMetadata struct {
 	endpoint oauth2.Endpoint
 	verifier *oidc.IDTokenVerifier
 }
 
 // limitedTransport limits the size of responses and the rate of requests.
-type limited struct {
+type limitedTransport struct {
 	http.RoundTripper
 
 	rate *rate.Limiter // nil means no rate limit
 }
 
 // RoundTrip implements [http.RoundTripper].
-func (l limited) RoundTrip(r *http.Request) (*http.Response, error) {
+func (l limitedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if l.rate != nil && !l.rate.Allow() {
 		return nil, errors.New("too many requests to the issuer; try again in a few seconds")
 	}
@@ -62,18 +62,18 @@ func (l limited) RoundTrip(r *http.Request) (*http.Response, error) {
 		resp.Body = struct {
 			io.Reader
 			io.Closer
-		}{io.LimitReader(resp.Body, maxAnswer), resp.Body}
+		}{io.LimitReader(resp.Body, maxResponse), resp.Body}
 	}
 	return resp, err
 }
 
 // withClient returns a context for go-oidc and oauth2, which take their HTTP client from it.
-func reaching(ctx context.Context, l *rate.Limiter) context.Context {
-	return oidc.ClientContext(ctx, &http.Client{Timeout: callTimeout, Transport: limited{http.DefaultTransport, l}})
+func withClient(ctx context.Context, l *rate.Limiter) context.Context {
+	return oidc.ClientContext(ctx, &http.Client{Timeout: callTimeout, Transport: limitedTransport{http.DefaultTransport, l}})
 }
 
 // metadata returns the issuer's endpoints and keys. Concurrent callers share one request.
-func (i *issuer) ask(ctx context.Context) (*known, error) {
+func (i *issuer) metadata(ctx context.Context) (*issuerMetadata, error) {
 	for {
 		i.mu.Lock()
 		if i.known != nil || i.err != nil && time.Now().Before(i.retry) {
@@ -97,8 +97,8 @@ func (i *issuer) ask(ctx context.Context) (*known, error) {
 func (i *issuer) discover(done chan struct{}) {
 	ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
 	defer cancel()
-	var found *known
-	provider, err := oidc.NewProvider(reaching(ctx, nil), i.url)
+	var found *issuerMetadata
+	provider, err := oidc.NewProvider(withClient(ctx, nil), i.url)
 	var methods struct {
 		Supported []string `json:"token_endpoint_auth_methods_supported"`
 	}
@@ -111,20 +111,20 @@ func (i *issuer) discover(done chan struct{}) {
 		if len(methods.Supported) > 0 && !slices.Contains(methods.Supported, "client_secret_basic") {
 			endpoint.AuthStyle = oauth2.AuthStyleInParams
 		}
-		keys := reaching(context.Background(), rate.NewLimiter(rate.Every(keysEvery), keysAhead))
-		found = &known{endpoint, provider.VerifierContext(keys, &oidc.Config{ClientID: i.clientID})}
+		keys := withClient(context.Background(), rate.NewLimiter(rate.Every(keysEvery), keysBurst))
+		found = &issuerMetadata{endpoint, provider.VerifierContext(keys, &oidc.Config{ClientID: i.clientID})}
 	} else {
 		err = fmt.Errorf("cannot reach the issuer %s: %.300s", i.url, err.Error()) // the error may contain a whole HTML page
 	}
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	i.known, i.err, i.retry, i.asking = found, err, time.Now().Add(askAgain), nil
+	i.known, i.err, i.retry, i.asking = found, err, time.Now().Add(retryAfter), nil
 	close(done)
 }
 
 // verify checks that the issuer signed the token for this client, and returns it.
 func (i *issuer) verify(ctx context.Context, token string) (*oidc.IDToken, error) {
-	known, err := i.ask(ctx)
+	known, err := i.metadata(ctx)
 	if err != nil {
 		return nil, err
 	}

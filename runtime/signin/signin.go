@@ -31,17 +31,17 @@ type Config struct {
 
 // Provider signs users in through an OpenID Connect issuer. Create it with New. It is safe for
 // concurrent use.
-type People struct {
+type Provider struct {
 	cfg      Config
 	issuer   issuer
 	rules    rules
 	sessions sessions.Store[*api.Holder]
 }
 
-var _ api.People = (*People)(nil)
+var _ api.Authenticator = (*Provider)(nil)
 
 // New returns a Provider. It does not contact the issuer yet.
-func New(c Config) *People {
+func New(c Config) *Provider {
 	s := &c.Section
 	if s.Claim == "" {
 		s.Claim = "groups"
@@ -49,14 +49,14 @@ func New(c Config) *People {
 	if len(s.Scopes) == 0 {
 		s.Scopes = []string{"profile", "email"}
 	}
-	return &People{
+	return &Provider{
 		cfg: c, issuer: issuer{url: s.Issuer, clientID: s.ClientID},
 		rules: rules{claim: s.Claim, roles: s.Roles, groups: s.Groups},
 	}
 }
 
 // Holder implements api.Authenticator for browser sessions and the issuer's ID tokens.
-func (p *People) Holder(ctx context.Context, secret string) (*api.Holder, error) {
+func (p *Provider) Holder(ctx context.Context, secret string) (*api.Holder, error) {
 	if h, ok := p.sessions.Lookup(secret, time.Now()); ok {
 		return h, nil
 	} else if sessions.IsID(secret) {
@@ -69,10 +69,10 @@ func (p *People) Holder(ctx context.Context, secret string) (*api.Holder, error)
 	if err != nil {
 		return nil, err
 	}
-	return p.holder(token)
+	return p.principal(token)
 }
 
-func (p *People) holder(token *oidc.IDToken) (*api.Holder, error) {
+func (p *Provider) principal(token *oidc.IDToken) (*api.Holder, error) {
 	var claims map[string]any
 	if err := token.Claims(&claims); err != nil {
 		return nil, err
@@ -87,7 +87,7 @@ const (
 )
 
 // Pages returns the handlers for browser sign-in, keyed by [http.ServeMux] pattern.
-func (p *People) Pages() map[string]http.HandlerFunc {
+func (p *Provider) Pages() map[string]http.HandlerFunc {
 	return map[string]http.HandlerFunc{"GET " + BeginPath: p.begin, "GET " + donePath: p.done}
 }
 
@@ -108,12 +108,12 @@ const (
 // attempt is a sign-in in progress. It is stored only in the browser.
 type attempt struct{ state, nonce, verifier string }
 
-func (p *People) begin(w http.ResponseWriter, r *http.Request) {
-	if strings.HasPrefix(p.address(r), "http://") && !fromHere(r) {
+func (p *Provider) begin(w http.ResponseWriter, r *http.Request) {
+	if strings.HasPrefix(p.address(r), "http://") && !fromLoopback(r) {
 		back(w, r, WhyInsecure)
 		return
 	}
-	known, err := p.issuer.ask(r.Context())
+	known, err := p.issuer.metadata(r.Context())
 	if err != nil {
 		p.cfg.Log.Warn("cannot start sign-in", "error", err)
 		back(w, r, WhyIssuer)
@@ -129,7 +129,7 @@ func (p *People) begin(w http.ResponseWriter, r *http.Request) {
 	http.Redirect(w, r, to, http.StatusSeeOther) //nolint:gosec // to the issuer of the node file
 }
 
-func (p *People) done(w http.ResponseWriter, r *http.Request) {
+func (p *Provider) done(w http.ResponseWriter, r *http.Request) {
 	a, ok := attemptOf(r)
 	p.setCookie(w, r, http.Cookie{Name: attemptCookie, Path: api.SignInPath, MaxAge: -1, SameSite: http.SameSiteLaxMode}) //nolint:gosec // setCookie adds HttpOnly and Secure
 	if !ok || subtle.ConstantTimeCompare([]byte(a.state), []byte(r.URL.Query().Get("state"))) != 1 {
@@ -170,12 +170,12 @@ func attemptOf(r *http.Request) (a attempt, ok bool) {
 }
 
 // redeem exchanges the authorization code for an ID token and returns its principal.
-func (p *People) redeem(r *http.Request, a attempt) (*api.Holder, error) {
+func (p *Provider) redeem(r *http.Request, a attempt) (*api.Holder, error) {
 	q := r.URL.Query()
 	if refusal := q.Get("error"); refusal != "" {
 		return nil, fmt.Errorf("the issuer rejected the sign-in: %.100s %.200s", refusal, q.Get("error_description"))
 	}
-	known, err := p.issuer.ask(r.Context())
+	known, err := p.issuer.metadata(r.Context())
 	if err != nil {
 		return nil, err
 	}
@@ -185,7 +185,7 @@ func (p *People) redeem(r *http.Request, a attempt) (*api.Holder, error) {
 			return nil, err
 		}
 	}
-	token, err := p.oauth(r, known, secret).Exchange(reaching(r.Context(), nil), q.Get("code"), oauth2.VerifierOption(a.verifier))
+	token, err := p.oauth(r, known, secret).Exchange(withClient(r.Context(), nil), q.Get("code"), oauth2.VerifierOption(a.verifier))
 	if err != nil {
 		return nil, err
 	}
@@ -197,10 +197,10 @@ func (p *People) redeem(r *http.Request, a attempt) (*api.Holder, error) {
 	if subtle.ConstantTimeCompare([]byte(id.Nonce), []byte(a.nonce)) != 1 {
 		return nil, errors.New("the ID token's nonce does not match this sign-in")
 	}
-	return p.holder(id)
+	return p.principal(id)
 }
 
-func (p *People) oauth(r *http.Request, k *known, secret string) *oauth2.Config {
+func (p *Provider) oauth(r *http.Request, k *issuerMetadata, secret string) *oauth2.Config {
 	endpoint := k.endpoint
 	if secret == "" {
 		endpoint.AuthStyle = oauth2.AuthStyleInParams // a public client sends only its ID
@@ -212,7 +212,7 @@ func (p *People) oauth(r *http.Request, k *known, secret string) *oauth2.Config 
 }
 
 // address returns the URL at which the browser reaches this node.
-func (p *People) address(r *http.Request) string {
+func (p *Provider) address(r *http.Request) string {
 	if given := p.cfg.Section.Address; given != "" {
 		return strings.TrimSuffix(given, "/")
 	}
@@ -223,19 +223,19 @@ func (p *People) address(r *http.Request) string {
 }
 
 // setCookie sets a cookie. The caller chooses SameSite; a page without TLS cannot have a Secure cookie.
-func (p *People) setCookie(w http.ResponseWriter, r *http.Request, c http.Cookie) { //nolint:gosec // see above
+func (p *Provider) setCookie(w http.ResponseWriter, r *http.Request, c http.Cookie) { //nolint:gosec // see above
 	c.HttpOnly, c.Secure = true, strings.HasPrefix(p.address(r), "https://")
 	http.SetCookie(w, &c)
 }
 
 // fromLoopback reports whether a request comes from this machine.
-func fromHere(r *http.Request) bool {
+func fromLoopback(r *http.Request) bool {
 	at, err := netip.ParseAddrPort(r.RemoteAddr)
 	return err == nil && at.Addr().Unmap().IsLoopback()
 }
 
 // Issuer returns the issuer's host name, for display on the sign-in page.
-func (p *People) Issuer() string {
+func (p *Provider) Issuer() string {
 	u, err := url.Parse(p.cfg.Section.Issuer)
 	if err != nil {
 		return p.cfg.Section.Issuer
@@ -244,7 +244,7 @@ func (p *People) Issuer() string {
 }
 
 // End ends the session with the given secret, if there is one.
-func (p *People) End(secret string) { p.sessions.End(secret) }
+func (p *Provider) End(secret string) { p.sessions.End(secret) }
 
 func back(w http.ResponseWriter, r *http.Request, why string) {
 	http.Redirect(w, r, api.SignInPath+"?why="+why, http.StatusSeeOther)

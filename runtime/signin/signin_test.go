@@ -116,7 +116,7 @@ func (s *server) sign(claims map[string]any) string {
 	return oidctest.SignIDToken(s.key, "one", oidc.RS256, string(data))
 }
 
-func (s *server) people(t *testing.T) *People {
+func (s *server) people(t *testing.T) *Provider {
 	t.Helper()
 	return New(Config{
 		Section: config.SignInSection{
@@ -203,7 +203,7 @@ func TestIssuerOutage(t *testing.T) {
 }
 
 // pages serves the sign-in pages, and the caller's name at /.
-func pages(t *testing.T, p *People) string {
+func pages(t *testing.T, p *Provider) string {
 	t.Helper()
 	mux := http.NewServeMux()
 	for pattern, page := range p.Pages() {

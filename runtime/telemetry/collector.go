@@ -27,7 +27,7 @@ func (c *collector) Describe(ch chan<- *prometheus.Desc) {
 // Collect implements prometheus.Collector.
 func (c *collector) Collect(ch chan<- prometheus.Metric) {
 	s := c.snapshot()
-	out := page{ch}
+	out := emitter{ch}
 	out.node(&s)
 	for _, g := range s.Groups {
 		out.group(g)
@@ -58,11 +58,11 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 }
 
 // emitter sends the samples of a scrape.
-type page struct {
+type emitter struct {
 	ch chan<- prometheus.Metric
 }
 
-func (p page) add(m metric, value float64, labels ...string) {
+func (p emitter) add(m metric, value float64, labels ...string) {
 	sample, err := prometheus.NewConstMetric(m.desc, m.kind, value, labels...)
 	if err != nil {
 		// A label is not valid UTF-8. Report a scrape error, because a panic would crash the node.
@@ -71,7 +71,7 @@ func (p page) add(m metric, value float64, labels ...string) {
 	p.ch <- sample
 }
 
-func (p page) queueServer(s *QueueServerSample) {
+func (p emitter) queueServer(s *QueueServerSample) {
 	if s == nil {
 		return
 	}
@@ -84,7 +84,7 @@ func (p page) queueServer(s *QueueServerSample) {
 	}
 }
 
-func (p page) flag(m metric, on bool, labels ...string) {
+func (p emitter) flag(m metric, on bool, labels ...string) {
 	value := 0.0
 	if on {
 		value = 1
@@ -93,7 +93,7 @@ func (p page) flag(m metric, on bool, labels ...string) {
 }
 
 // state adds a series for each known state, and for the current state if it is not a known one.
-func (p page) state(m metric, name, state string, known []string) {
+func (p emitter) state(m metric, name, state string, known []string) {
 	for _, s := range known {
 		p.flag(m, s == state, name, s)
 	}
@@ -102,7 +102,7 @@ func (p page) state(m metric, name, state string, known []string) {
 	}
 }
 
-func (p page) node(s *Snapshot) {
+func (p emitter) node(s *Snapshot) {
 	p.add(nodeInfo, 1, s.Node)
 	p.flag(nodeLeader, s.Leader)
 	p.add(nodeLease, s.LeaseSeconds)
@@ -127,7 +127,7 @@ func (p page) node(s *Snapshot) {
 	}
 }
 
-func (p page) group(g GroupSample) {
+func (p emitter) group(g GroupSample) {
 	p.add(groupOwners, float64(g.Owners), g.Name)
 	if g.Owner != "" {
 		p.add(groupOwnerInfo, 1, g.Name, g.Owner)
@@ -142,7 +142,7 @@ func (p page) group(g GroupSample) {
 	}
 }
 
-func (p page) location(l *api.LocationStatus, now time.Time) {
+func (p emitter) location(l *api.LocationStatus, now time.Time) {
 	p.state(locationState, l.Name, l.State, locationStates)
 	p.add(locationReceived, float64(l.Received), l.Name)
 	p.add(locationInFlight, float64(l.InFlight), l.Name)

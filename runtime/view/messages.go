@@ -195,7 +195,7 @@ func (v *View) Message(ctx context.Context, id string) (*api.Message, error) {
 }
 
 // Selected returns the messages that a command selects, and the skipped ones with the reasons.
-func (v *View) Selected(ctx context.Context, o api.MessageOrder) (chosen []api.Message, skipped []api.SkippedMessage, err error) {
+func (v *View) Selected(ctx context.Context, o api.MessageCommand) (chosen []api.Message, skipped []api.SkippedMessage, err error) {
 	if o.Filter != nil {
 		f := *o.Filter
 		f.Limit = api.MaxMessages

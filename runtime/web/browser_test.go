@@ -90,14 +90,14 @@ func (c *cluster) Message(_ context.Context, id string) (*api.Message, error) {
 	return nil, api.NotFound("no message %s", id)
 }
 
-func (c *cluster) ResumeMessages(_ context.Context, o api.MessageOrder) (*api.OrderReply, error) {
+func (c *cluster) ResumeMessages(_ context.Context, o api.MessageCommand) (*api.CommandReply, error) {
 	c.note("resume %d %s", len(o.IDs), o.Port)
-	return &api.OrderReply{Done: len(o.IDs)}, nil
+	return &api.CommandReply{Done: len(o.IDs)}, nil
 }
 
-func (c *cluster) DiscardMessages(_ context.Context, o api.MessageOrder) (*api.OrderReply, error) {
+func (c *cluster) DiscardMessages(_ context.Context, o api.MessageCommand) (*api.CommandReply, error) {
 	c.note("discard %d", len(o.IDs))
-	return &api.OrderReply{Done: len(o.IDs) - 1, Skipped: []api.SkippedMessage{{ID: o.IDs[0], Reason: attack}}}, nil
+	return &api.CommandReply{Done: len(o.IDs) - 1, Skipped: []api.SkippedMessage{{ID: o.IDs[0], Reason: attack}}}, nil
 }
 
 func (c *cluster) SetLocation(_ context.Context, name, order string) (*api.LocationStatus, error) {

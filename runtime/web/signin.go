@@ -42,8 +42,8 @@ func (p *pages) signIn(w http.ResponseWriter, r *http.Request) {
 		why = "token" // the cookie was rejected
 	}
 	form := signInForm{Reason: reasons[why]}
-	if p.people != nil {
-		form.Issuer, form.Begin = p.people.Issuer(), signin.BeginPath
+	if p.provider != nil {
+		form.Issuer, form.Begin = p.provider.Issuer(), signin.BeginPath
 	}
 	p.show(w, r, "signin", view{Title: "Sign in", Content: form}, nil)
 }
@@ -80,8 +80,8 @@ func (p *pages) endSession(r *http.Request) {
 		return
 	}
 	api.EndSession(r, c.Value)
-	if p.people != nil {
-		p.people.End(c.Value)
+	if p.provider != nil {
+		p.provider.End(c.Value)
 	}
 }
 

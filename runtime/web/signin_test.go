@@ -15,7 +15,7 @@ import (
 // console is a node behind the real API, with one admin token.
 type console struct {
 	*cluster
-	api.TokenKeeper
+	api.TokenStore
 
 	t       *testing.T
 	handler http.Handler

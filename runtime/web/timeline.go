@@ -14,13 +14,13 @@ const shownEvents = 300
 // history has the events, and the owners of each group over time.
 type history struct {
 	Events []api.Event
-	Groups []line
+	Groups []timeline
 	From   time.Time
 	To     time.Time
 }
 
 // timeline is a group's owners over time.
-type line struct {
+type timeline struct {
 	Group string
 	Spans []period
 }
@@ -81,7 +81,7 @@ func historyOf(events []api.Event, now time.Time) history {
 	slices.Sort(groups)
 	slices.Sort(nodes)
 	for _, group := range groups {
-		h.Groups = append(h.Groups, line{group, placed(owned[group], h.From, now, nodes)})
+		h.Groups = append(h.Groups, timeline{group, placed(owned[group], h.From, now, nodes)})
 	}
 	return h
 }

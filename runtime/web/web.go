@@ -35,16 +35,16 @@ const (
 )
 
 type pages struct {
-	backend Backend
-	log     *slog.Logger
-	people  *signin.People
-	pages   map[string]*template.Template
+	backend  Backend
+	log      *slog.Logger
+	provider *signin.Provider
+	pages    map[string]*template.Template
 }
 
 // New returns the console's handlers, keyed by [http.ServeMux] pattern. provider is nil if
 // OpenID Connect is not configured.
-func New(b Backend, log *slog.Logger, people *signin.People) (map[string]http.HandlerFunc, error) {
-	p := &pages{backend: b, log: log, people: people, pages: map[string]*template.Template{}}
+func New(b Backend, log *slog.Logger, provider *signin.Provider) (map[string]http.HandlerFunc, error) {
+	p := &pages{backend: b, log: log, provider: provider, pages: map[string]*template.Template{}}
 	for _, name := range []string{"overview", "location", "messages", "message", "events", "deployments", "signin", "problem"} {
 		t, err := template.New("layout.html").Funcs(functions).ParseFS(assets, "assets/layout.html", "assets/"+name+".html")
 		if err != nil {
@@ -60,8 +60,8 @@ func New(b Backend, log *slog.Logger, people *signin.People) (map[string]http.Ha
 		"GET /{$}": p.overview, "GET /locations/{name}": p.location, "GET /messages": p.messages, "GET /messages/{id}": p.message, "GET /events": p.events,
 		"GET /deployments": p.deployments, "GET " + api.SignInPath: p.signIn, "POST " + api.SignInPath: p.signedIn, "POST " + signOutPath: p.signOut,
 	}
-	if people != nil {
-		maps.Copy(all, people.Pages())
+	if provider != nil {
+		maps.Copy(all, provider.Pages())
 	}
 	for _, name := range []string{"page.css", "page.js", "icon.svg"} { // not the templates
 		all["GET "+api.AssetsPath+name] = func(w http.ResponseWriter, r *http.Request) {
@@ -98,8 +98,8 @@ func (p *pages) show(w http.ResponseWriter, r *http.Request, name string, v view
 			v.Content = "This page could not be rendered. See the node's log for details."
 		}
 	}
-	v.Here, v.Who = r.URL.Path, api.HolderIn(r.Context())
-	v.CanSignIn = p.people != nil && v.Who == nil
+	v.Here, v.Who = r.URL.Path, api.PrincipalFrom(r.Context())
+	v.CanSignIn = p.provider != nil && v.Who == nil
 	if v.Here == api.SignInPath { // reveal nothing to unauthenticated users
 		p.write(w, r, name, status, v)
 		return

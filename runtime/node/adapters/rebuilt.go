@@ -26,7 +26,7 @@ func (b *Binaries) FollowRebuilt(ctx context.Context, pinned func() map[string]c
 	pause.Every(ctx, rebuiltEvery, func() {
 		now := filesIn(b.dirs)
 		if now == last && now != taken {
-			b.takeRebuilt(ctx, pinned())
+			b.reload(ctx, pinned())
 			taken = now
 		}
 		last = now
@@ -48,7 +48,7 @@ func filesIn(dirs []string) string {
 }
 
 // reload replaces the binaries that have changed and are usable.
-func (b *Binaries) takeRebuilt(ctx context.Context, pins map[string]config.AdapterPin) {
+func (b *Binaries) reload(ctx context.Context, pins map[string]config.AdapterPin) {
 	known, changed := slices.Clone(b.List()), false
 	for _, found := range handler.Scan(ctx, b.dirs, b.log) {
 		i := slices.IndexFunc(known, func(k handler.Binary) bool { return k.Name == found.Name })

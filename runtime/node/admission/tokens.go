@@ -25,7 +25,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/node/peers"
 )
 
-var _ api.TokenKeeper = (*Admission)(nil)
+var _ api.TokenStore = (*Admission)(nil)
 
 // Config configures a node's Admission.
 type Config struct {

@@ -34,12 +34,12 @@ type Arrivals struct {
 	taken map[string]bool
 	// counts holds the arrivals by location and rule text. waiting holds those not recorded in
 	// the ledger yet.
-	counts  map[[2]string]*counted
+	counts  map[[2]string]*periodCount
 	waiting map[[2]string]*pb.Arrival
 }
 
 // periodCount is the number of arrivals in one period.
-type counted struct {
+type periodCount struct {
 	period expect.Period
 	looked time.Time
 	items  int64
@@ -52,7 +52,7 @@ const periodFor = time.Second
 func New(cfg Config) *Arrivals {
 	return &Arrivals{
 		cfg: cfg, wake: make(chan struct{}, 1), taken: map[string]bool{},
-		counts: map[[2]string]*counted{}, waiting: map[[2]string]*pb.Arrival{},
+		counts: map[[2]string]*periodCount{}, waiting: map[[2]string]*pb.Arrival{},
 	}
 }
 
@@ -95,7 +95,7 @@ func (a *Arrivals) countLocked(location string, e deployed.Expectation, now time
 	at := [2]string{location, e.Text}
 	c := a.counts[at]
 	if c == nil {
-		c = &counted{}
+		c = &periodCount{}
 		a.counts[at] = c
 	}
 	if now.Sub(c.looked).Abs() >= periodFor {
@@ -132,7 +132,7 @@ func (a *Arrivals) Begin(location string) {
 		}
 	}
 	for text, e := range known {
-		a.counts[[2]string{location, text}] = &counted{period: expect.Period{Start: time.UnixMilli(e.PeriodMs)}, items: e.Count}
+		a.counts[[2]string{location, text}] = &periodCount{period: expect.Period{Start: time.UnixMilli(e.PeriodMs)}, items: e.Count}
 	}
 }
 

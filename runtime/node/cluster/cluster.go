@@ -211,7 +211,7 @@ func (c *Cluster) Quorum(alive func(node string) bool) (ledger.Quorum, error) {
 	if err != nil || q.OK {
 		return q, err
 	}
-	others, err := c.standings()
+	others, err := c.trustOfPeers()
 	if err == nil {
 		explain(&q, c.cfg.Node, others)
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 // peerTrust records whether this node and another node accept each other's certificates.
-type standing struct {
+type peerTrust struct {
 	node string
 	// refused is why this node rejects the other node's certificate. refuses is why the other
 	// node rejects this node's. Each is nil if no rejection is known.
@@ -22,7 +22,7 @@ type standing struct {
 
 // trustOfPeers returns the peerTrust of every node known to gossip or the ledger. A node that
 // missed a key rotation knows the other nodes' addresses only from its ledger.
-func (c *Cluster) standings() ([]standing, error) {
+func (c *Cluster) trustOfPeers() ([]peerTrust, error) {
 	addresses := map[string]string{}
 	servers, err := c.cfg.Ledger.Servers()
 	if err != nil {
@@ -37,16 +37,16 @@ func (c *Cluster) standings() ([]standing, error) {
 		alive[m.Name] = m.State == membership.Alive
 	}
 	delete(addresses, c.cfg.Node)
-	var all []standing
+	var all []peerTrust
 	for _, node := range slices.Sorted(maps.Keys(addresses)) {
 		t, address := c.cfg.Transport, addresses[node]
-		all = append(all, standing{node, t.Refuses(address), t.RefusedBy(address), alive[node]})
+		all = append(all, peerTrust{node, t.Refuses(address), t.RefusedBy(address), alive[node]})
 	}
 	return all, nil
 }
 
 // explain replaces the text for a missing quorum if certificates are the cause.
-func explain(q *ledger.Quorum, node string, others []standing) {
+func explain(q *ledger.Quorum, node string, others []peerTrust) {
 	var refused, refusing []string
 	var theirs, ours error // the latest reasons
 	trusted := false

@@ -11,16 +11,16 @@ import (
 func TestQuorumTextExplainsRejectedCertificates(t *testing.T) {
 	bad, unknown := errors.New("tls: bad certificate"), errors.New("unknown authority")
 	for name, c := range map[string]struct {
-		others  []standing
+		others  []peerTrust
 		refused bool
 		want    string
 	}{
-		"the others are down":                {[]standing{{node: "a"}, {node: "b"}}, false, "cannot be reached"},
-		"removed":                            {[]standing{{"a", nil, bad, true}, {"b", nil, bad, true}}, true, "rejected by a, b (tls: bad certificate), for example after `fairlead node remove c`"},
-		"removed, and one other is down":     {[]standing{{"a", nil, bad, true}, {node: "b"}}, true, "rejected by a (tls: bad certificate)"},
-		"refused by one of two that live":    {[]standing{{"a", nil, bad, true}, {node: "b", alive: true}}, false, "cannot be reached"},
-		"the keys were rotated without it":   {[]standing{{"a", unknown, nil, false}, {"b", unknown, nil, false}}, true, "a different CA than a, b"},
-		"another node has another authority": {[]standing{{"a", unknown, nil, true}, {node: "b"}}, false, "this node rejects the certificate of a: unknown authority"},
+		"the others are down":                {[]peerTrust{{node: "a"}, {node: "b"}}, false, "cannot be reached"},
+		"removed":                            {[]peerTrust{{"a", nil, bad, true}, {"b", nil, bad, true}}, true, "rejected by a, b (tls: bad certificate), for example after `fairlead node remove c`"},
+		"removed, and one other is down":     {[]peerTrust{{"a", nil, bad, true}, {node: "b"}}, true, "rejected by a (tls: bad certificate)"},
+		"refused by one of two that live":    {[]peerTrust{{"a", nil, bad, true}, {node: "b", alive: true}}, false, "cannot be reached"},
+		"the keys were rotated without it":   {[]peerTrust{{"a", unknown, nil, false}, {"b", unknown, nil, false}}, true, "a different CA than a, b"},
+		"another node has another authority": {[]peerTrust{{"a", unknown, nil, true}, {node: "b"}}, false, "this node rejects the certificate of a: unknown authority"},
 	} {
 		q := ledger.Quorum{Text: "2 of 3 voting nodes cannot be reached"}
 		explain(&q, "c", c.others)

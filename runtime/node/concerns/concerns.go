@@ -67,7 +67,7 @@ func New(cfg Config) *Watch { return &Watch{cfg: cfg} }
 // Run records alerts while this node is the leader, and sends notifications, until ctx is done.
 func (w *Watch) Run(ctx context.Context) {
 	var tasks sync.WaitGroup
-	tasks.Go(func() { w.note(ctx) })
+	tasks.Go(func() { w.record(ctx) })
 	tasks.Go(func() { w.notify(ctx) })
 	tasks.Wait()
 }
@@ -82,11 +82,11 @@ func (w *Watch) Failure() string {
 
 // record commits the start and end of every alert to the ledger while this node is the leader.
 // The next leader continues from there.
-func (w *Watch) note(ctx context.Context) {
-	seen := sightings{lasts: w.cfg.Patience.Lasts}
+func (w *Watch) record(ctx context.Context) {
+	seen := debouncer{lasts: w.cfg.Patience.Lasts}
 	pause.Every(ctx, w.cfg.Patience.Look, func() {
 		if !w.cfg.Ledger.Leading() {
-			seen = sightings{lasts: w.cfg.Patience.Lasts}
+			seen = debouncer{lasts: w.cfg.Patience.Lasts}
 			return
 		}
 		within, cancel := context.WithTimeout(ctx, commitWithin)

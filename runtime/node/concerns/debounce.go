@@ -9,13 +9,13 @@ import (
 )
 
 // debouncer tracks when new alerts first appeared and when recorded alerts first disappeared.
-type sightings struct {
+type debouncer struct {
 	lasts      time.Duration
 	news, over map[string]time.Time
 }
 
 // changes returns the changes to record in the ledger, or nil if there are none.
-func (g *sightings) changes(now []api.Attention, known map[string]*pb.Concern, at time.Time) *pb.Attend {
+func (g *debouncer) changes(now []api.Attention, known map[string]*pb.Concern, at time.Time) *pb.Attend {
 	if known == nil {
 		return nil
 	}

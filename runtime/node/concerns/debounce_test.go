@@ -12,7 +12,7 @@ func TestOnlyLastingAlertsAreRecorded(t *testing.T) {
 	start := time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
 	trouble := []api.Attention{{Key: "port/erp", Text: "down"}, {Key: "node/a", Planned: true}}
 	known := map[string]*pb.Concern{}
-	seen := sightings{lasts: 30 * time.Second}
+	seen := debouncer{lasts: 30 * time.Second}
 	step := func(after time.Duration, now []api.Attention) string {
 		change := seen.changes(now, known, start.Add(after))
 		for _, c := range change.GetBegin() {

@@ -34,8 +34,8 @@ type channel struct {
 	seen  map[string]time.Time
 	again time.Time
 	// lost is when the quorum was lost. reportedLost is true once that has been reported.
-	lost     time.Time
-	toldLost bool
+	lost         time.Time
+	reportedLost bool
 }
 
 // resolveNotify returns a notify section with its references resolved.
@@ -84,9 +84,9 @@ func (w *Watch) notify(ctx context.Context) {
 			w.failure.Store(nil) // the error applied to the old destination
 		}
 		for _, c := range channels {
-			w.tellOfQuorum(ctx, c)
+			w.reportQuorum(ctx, c)
 			if begun, over := c.due(w.Known(), w.turn(), time.Now()); len(begun)+len(over) > 0 {
-				w.tellOfConcerns(ctx, c, begun, over)
+				w.reportConcerns(ctx, c, begun, over)
 			}
 		}
 	})
@@ -129,7 +129,7 @@ func (c *channel) due(known map[string]*pb.Concern, turn time.Duration, now time
 	return begun, over
 }
 
-func (w *Watch) tellOfConcerns(ctx context.Context, c *channel, begun, over []*pb.Concern) {
+func (w *Watch) reportConcerns(ctx context.Context, c *channel, begun, over []*pb.Concern) {
 	propose := func(done bool) error {
 		return w.commit(ctx, &pb.Attend{Telling: &pb.Telling{
 			Way: c.name, Node: w.cfg.Node, Begun: keysOf(begun), Over: keysOf(over), Done: done,
@@ -169,23 +169,23 @@ func linesOf(concerns []*pb.Concern) (lines []notify.Line) {
 
 // reportQuorum reports a lost quorum, which the ledger cannot record. On each side of a
 // partition, the live node whose name sorts first sends the notification.
-func (w *Watch) tellOfQuorum(ctx context.Context, c *channel) {
+func (w *Watch) reportQuorum(ctx context.Context, c *channel) {
 	now := time.Now()
 	switch {
 	case w.cfg.Ledger.Leader() != "":
-		if c.lost = (time.Time{}); !c.toldLost {
+		if c.lost = (time.Time{}); !c.reportedLost {
 			return
 		}
 	case c.lost.IsZero():
 		c.lost = now
 		return
-	case c.toldLost || now.Sub(c.lost) < lostFor || now.Before(c.again) || !w.speaksFirst():
+	case c.reportedLost || now.Sub(c.lost) < lostFor || now.Before(c.again) || !w.sortsFirst():
 		return
 	}
 	line := []notify.Line{{Kind: "cluster", Name: w.cfg.Cluster, Since: cmp.Or(c.lost, now).UTC(),
 		Text: "no quorum, as seen by " + w.cfg.Node + ": " + w.quorumAdvice(ctx)}}
 	report := notify.NewReport(w.cfg.Cluster, w.cfg.Node, line, nil)
-	if c.toldLost {
+	if c.reportedLost {
 		report = notify.NewReport(w.cfg.Cluster, w.cfg.Node, nil, line)
 	}
 	within, cancel := context.WithTimeout(ctx, notifyWithin)
@@ -195,7 +195,7 @@ func (w *Watch) tellOfQuorum(ctx context.Context, c *channel) {
 		w.cfg.Log.Warn("cannot send quorum notification", "way", c.name, "error", err)
 		return
 	}
-	c.toldLost = !c.toldLost
+	c.reportedLost = !c.reportedLost
 }
 
 // quorumAdvice says what to do about a lost quorum.
@@ -211,7 +211,7 @@ func (w *Watch) quorumAdvice(ctx context.Context) string {
 }
 
 // sortsFirst reports whether this node's name sorts first among the live nodes.
-func (w *Watch) speaksFirst() bool {
+func (w *Watch) sortsFirst() bool {
 	return !slices.ContainsFunc(w.cfg.Members(), func(m membership.Member) bool {
 		return m.State == membership.Alive && strings.Compare(m.Name, w.cfg.Node) < 0
 	})

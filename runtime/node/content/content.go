@@ -30,7 +30,7 @@ import (
 const (
 	contentPiece = 64 << 10
 	// maxParts is the maximum number of parts to search for among a message's copies.
-	mostParts = 1000
+	maxParts = 1000
 )
 
 // Config configures a node's Finder.
@@ -54,7 +54,7 @@ type Finder struct{ cfg Config }
 // New returns a Finder.
 func New(cfg Config) *Finder { return &Finder{cfg: cfg} }
 
-var _ api.ContentKeeper = (*Finder)(nil)
+var _ api.ContentStore = (*Finder)(nil)
 
 // Content implements api.ContentStore.
 func (f *Finder) Content(ctx context.Context, id string, part int) (*api.Content, error) {
@@ -62,10 +62,10 @@ func (f *Finder) Content(ctx context.Context, id string, part int) (*api.Content
 	if err != nil {
 		return nil, err
 	}
-	if err := api.AnswersFor(ctx, f.partOf(m.Location)); err != nil {
+	if err := api.AnswersFor(ctx, f.targetOf(m.Location)); err != nil {
 		return nil, err
 	}
-	ask := &peerpb.ContentRequest{Message: m.ID, Record: cmp.Or(m.Record, m.Location), Key: m.Key, Location: m.Location, Part: int32(min(part, mostParts))}
+	ask := &peerpb.ContentRequest{Message: m.ID, Record: cmp.Or(m.Record, m.Location), Key: m.Key, Location: m.Location, Part: int32(min(part, maxParts))}
 	found, err := f.copyOf(ctx, ask)
 	if err != nil {
 		return nil, api.NotFound("message %s: %v", m.ID, err)
@@ -74,7 +74,7 @@ func (f *Finder) Content(ctx context.Context, id string, part int) (*api.Content
 	undecided := m.State == api.MessageSuspended || m.State == api.MessageInFlight || m.State == api.MessageInDoubt
 	if found == nil && undecided && !m.Former {
 		ask.Source = true
-		if found, err = f.on(ctx, m.Node, ask); err != nil {
+		if found, err = f.findOn(ctx, m.Node, ask); err != nil {
 			why = "it cannot be read from its source: " + err.Error() + "; " + why
 		}
 	}
@@ -86,8 +86,8 @@ func (f *Finder) Content(ctx context.Context, id string, part int) (*api.Content
 }
 
 // targetOf returns a location with its host and group, which are empty if it is not deployed.
-func (f *Finder) partOf(location string) api.Part {
-	part := api.Part{Location: location}
+func (f *Finder) targetOf(location string) api.Target {
+	part := api.Target{Location: location}
 	f.cfg.Deployed.View(func(s *pb.State) {
 		if d := f.cfg.Deployed.Of(s); d != nil {
 			part.Host, part.Group = d.ReceiveLocations[location].Host, d.LocationGroup(location)
@@ -98,7 +98,7 @@ func (f *Finder) partOf(location string) api.Part {
 
 // copyOf searches this node and then the others for a copy. It returns nil if there is none.
 func (f *Finder) copyOf(ctx context.Context, r *peerpb.ContentRequest) (*api.Content, error) {
-	found, err := f.here(ctx, r)
+	found, err := f.findLocal(ctx, r)
 	for _, m := range f.cfg.Members() {
 		if found != nil || ctx.Err() != nil {
 			break
@@ -106,7 +106,7 @@ func (f *Finder) copyOf(ctx context.Context, r *peerpb.ContentRequest) (*api.Con
 		if m.Name == f.cfg.Node || m.State != membership.Alive {
 			continue
 		}
-		there, failure := f.on(ctx, m.Name, r)
+		there, failure := f.findOn(ctx, m.Name, r)
 		if status.Code(failure) == codes.Unimplemented {
 			failure = nil // an older version, which stores copies but cannot serve them
 		}
@@ -119,7 +119,7 @@ func (f *Finder) copyOf(ctx context.Context, r *peerpb.ContentRequest) (*api.Con
 }
 
 // findLocal finds content on this node, or reads it from the source if the request asks for that.
-func (f *Finder) here(ctx context.Context, r *peerpb.ContentRequest) (*api.Content, error) {
+func (f *Finder) findLocal(ctx context.Context, r *peerpb.ContentRequest) (*api.Content, error) {
 	part := int(r.GetPart())
 	if r.GetSource() {
 		looked, err := f.cfg.Groups.Look(ctx, r.GetLocation(), r.GetKey(), part)
@@ -131,7 +131,7 @@ func (f *Finder) here(ctx context.Context, r *peerpb.ContentRequest) (*api.Conte
 		}
 		return contentOf(looked, "its source, read by "+f.cfg.Node), nil
 	}
-	if there := f.cfg.Copies.HasContent(r.GetMessage(), mostParts); len(there) > 0 {
+	if there := f.cfg.Copies.HasContent(r.GetMessage(), maxParts); len(there) > 0 {
 		if !slices.Contains(there, part) {
 			return nil, fmt.Errorf("it has no part %d; it has %d parts, numbered from 0", part, len(there))
 		}
@@ -163,9 +163,9 @@ func contentOf(l *exchange.ContentView, from string) *api.Content {
 }
 
 // findOn requests content from a node. It returns nil if the node does not have it.
-func (f *Finder) on(ctx context.Context, node string, r *peerpb.ContentRequest) (*api.Content, error) {
+func (f *Finder) findOn(ctx context.Context, node string, r *peerpb.ContentRequest) (*api.Content, error) {
 	if node == f.cfg.Node {
-		return f.here(ctx, r)
+		return f.findLocal(ctx, r)
 	}
 	if node == "" {
 		return nil, errors.New("no node is currently running its location")
@@ -227,7 +227,7 @@ func (c *remoteContent) Close() error {
 // Serve streams this node's content to another node. An empty stream means that there is no
 // content.
 func (f *Finder) Serve(r *peerpb.ContentRequest, stream peerpb.Peer_ContentServer) error {
-	found, err := f.here(stream.Context(), r)
+	found, err := f.findLocal(stream.Context(), r)
 	if err != nil {
 		return status.Error(codes.FailedPrecondition, err.Error())
 	}

@@ -153,7 +153,7 @@ func (c *Credentials) Expiry(now time.Time) (end *time.Time, late bool) {
 }
 
 // checkEvery is how often the files are checked.
-const lookEvery = 5 * time.Second
+const checkEvery = 5 * time.Second
 
 // follow renews the node's certificate in time if the cluster has a built-in CA, and reloads the
 // files whenever they change.
@@ -161,7 +161,7 @@ func (c *Credentials) follow(ctx context.Context) {
 	if c.current.Load() == nil {
 		return
 	}
-	tick := time.NewTicker(lookEvery)
+	tick := time.NewTicker(checkEvery)
 	defer tick.Stop()
 	changes, stop := c.cfg.Ledger.Changes()
 	defer stop()

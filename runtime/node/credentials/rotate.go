@@ -96,9 +96,9 @@ func (c *Credentials) InUse() view.Credentials {
 const (
 	// rotationStep is how long to wait for all nodes to complete one step.
 	rotationStep = 40 * time.Second
-	rotationLook = 250 * time.Millisecond
+	rotationPoll = 250 * time.Millisecond
 	// reachWithin is how long a busy node may take to respond before a step starts.
-	askedWithin = 5 * time.Second
+	reachWithin = 5 * time.Second
 )
 
 // RotateCredentials implements api.Admitter. All nodes complete each step before the next one
@@ -124,25 +124,25 @@ func (c *Credentials) RotateCredentials(ctx context.Context) error {
 		return api.Conflict("gossip is not encrypted on this node: set cluster.gossip_key in every node file first")
 	}
 	both := append(old.PEM(), next.PEM()...)
-	if err := c.spread(ctx, wantedFiles{both, [][]byte{before[0], key}}, old); err != nil {
+	if err := c.distribute(ctx, wantedFiles{both, [][]byte{before[0], key}}, old); err != nil {
 		return err
 	}
 	if err := c.cfg.Vault.SetSecret(ctx, secrets.Authority, string(encoded)); err != nil {
 		return err
 	}
-	if err := c.spread(ctx, wantedFiles{both, [][]byte{key, before[0]}}, next); err != nil {
+	if err := c.distribute(ctx, wantedFiles{both, [][]byte{key, before[0]}}, next); err != nil {
 		return err
 	}
-	return c.spread(ctx, wantedFiles{next.PEM(), [][]byte{key}}, next)
+	return c.distribute(ctx, wantedFiles{next.PEM(), [][]byte{key}}, next)
 }
 
 // distribute returns once every node has the credentials and a certificate from the issuer.
-func (c *Credentials) spread(ctx context.Context, w wantedFiles, issuer *authority.Authority) error {
+func (c *Credentials) distribute(ctx context.Context, w wantedFiles, issuer *authority.Authority) error {
 	text, err := json.Marshal(w)
 	if err != nil {
 		return err
 	}
-	if missing := c.await(ctx, askedWithin, nil); len(missing) > 0 {
+	if missing := c.await(ctx, reachWithin, nil); len(missing) > 0 {
 		return api.Conflict("cannot reach %s: start it, or remove it with `fairlead node remove`, then run the command again", strings.Join(missing, ", "))
 	}
 	if err := c.cfg.Vault.SetSecret(ctx, secrets.Credentials, string(text)); err != nil {
@@ -160,18 +160,18 @@ func (c *Credentials) await(ctx context.Context, limit time.Duration, want *view
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	for {
-		missing, err := c.without(ctx, want)
+		missing, err := c.lagging(ctx, want)
 		if err != nil {
 			missing = []string{err.Error()}
 		}
-		if len(missing) == 0 || !pause.For(ctx, rotationLook) {
+		if len(missing) == 0 || !pause.For(ctx, rotationPoll) {
 			return missing
 		}
 	}
 }
 
 // lagging returns the ledger's servers that do not respond or do not have the wanted credentials.
-func (c *Credentials) without(ctx context.Context, want *view.Credentials) (names []string, err error) {
+func (c *Credentials) lagging(ctx context.Context, want *view.Credentials) (names []string, err error) {
 	servers, err := c.cfg.Ledger.Servers()
 	if err != nil {
 		return nil, err

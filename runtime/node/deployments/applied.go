@@ -22,10 +22,10 @@ const (
 	// in flight may take longer, and are then reported as pending.
 	appliedWithin = 10 * time.Second
 	// queryWithin limits one request to another node, whose lease may expire in the meantime.
-	askedWithin = time.Second
+	queryWithin = time.Second
 	// minPoll and maxPoll are the limits of the backoff when polling for progress.
-	firstLook = 10 * time.Millisecond
-	lastLook  = 500 * time.Millisecond
+	minPoll = 10 * time.Millisecond
+	maxPoll = 500 * time.Millisecond
 	// maxPending is the maximum number of pending items in a reply.
 	maxPending = 20
 )
@@ -98,7 +98,7 @@ func (dp *Deployer) awaitOwners(ctx context.Context) (unowned []string) {
 				unowned = append(unowned, fmt.Sprintf("group %s is not running on any node: %s", d.Group, d.Reason))
 			}
 		})
-		if !waits || !pause.For(ctx, pause.Doubling(firstLook, lastLook, looks)) {
+		if !waits || !pause.For(ctx, pause.Doubling(minPoll, maxPoll, looks)) {
 			return unowned
 		}
 	}
@@ -134,7 +134,7 @@ func (m *member) await(ctx context.Context) []string {
 				return missing // its lease has expired, and other nodes have taken over its hosts
 			}
 		}
-		if !waits || !pause.For(ctx, pause.Doubling(firstLook, lastLook, looks)) {
+		if !waits || !pause.For(ctx, pause.Doubling(minPoll, maxPoll, looks)) {
 			return missing
 		}
 		known = missing
@@ -150,8 +150,8 @@ func (dp *Deployer) askMember(ctx context.Context, name string, deployment uint6
 	if err != nil {
 		return nil, false, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, 2*askedWithin)
+	ctx, cancel := context.WithTimeout(ctx, 2*queryWithin)
 	defer cancel()
-	reply, err := client.Applied(ctx, &peerpb.AppliedRequest{Deployment: deployment, WaitMs: askedWithin.Milliseconds()})
+	reply, err := client.Applied(ctx, &peerpb.AppliedRequest{Deployment: deployment, WaitMs: queryWithin.Milliseconds()})
 	return reply.GetMissing(), reply.GetWaits(), err
 }

@@ -17,7 +17,7 @@ func TestSlowNodeIsNotReportedAsUnresponsive(t *testing.T) {
 		busy := []string{"node node-b: group edi is finishing work in flight from the previous deployment"}
 		m := member{name: "node-b", live: func() bool { return true }, ask: func(ctx context.Context) ([]string, bool, error) {
 			select {
-			case <-time.After(askedWithin):
+			case <-time.After(queryWithin):
 				return busy, true, nil
 			case <-ctx.Done():
 				return nil, false, ctx.Err()

@@ -119,7 +119,7 @@ func (dp *Deployer) Deploy(ctx context.Context, r api.DeployRequest) (*api.Deplo
 		return nil, err
 	}
 	reply.Warnings = append(reply.Warnings, warnings...)
-	if reply.Effects, err = dp.followSources(c, d); err != nil || r.DryRun {
+	if reply.Effects, err = dp.addSources(c, d); err != nil || r.DryRun {
 		return reply, err
 	}
 	if err := dp.commit(ctx, c, d); err != nil {

@@ -14,7 +14,7 @@ import (
 
 // addSources adds the locations' sources to a deployment, and describes how the change affects
 // known items.
-func (dp *Deployer) followSources(c *pb.Deploy, d *config.Deployment) (effects []string, err error) {
+func (dp *Deployer) addSources(c *pb.Deploy, d *config.Deployment) (effects []string, err error) {
 	if c.Sources, err = dp.cfg.Adapters.Sources(d); err != nil {
 		return nil, err
 	}

@@ -10,7 +10,7 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-var _ api.DeploymentKeeper = (*Deployer)(nil)
+var _ api.DeploymentStore = (*Deployer)(nil)
 
 // Deployments implements api.DeploymentStore.
 func (dp *Deployer) Deployments(context.Context) ([]api.Deployment, error) {
@@ -29,7 +29,7 @@ func described(d *pb.Deployment) api.Deployment {
 
 // storedDeployment returns the deployment with the given version. For version 0, it counts back
 // from the newest by before. Deployments are immutable once they are in the ledger.
-func (dp *Deployer) keptDeployment(version uint64, before int) (*pb.Deployment, error) {
+func (dp *Deployer) storedDeployment(version uint64, before int) (*pb.Deployment, error) {
 	var all []*pb.Deployment
 	dp.cfg.Ledger.View(func(s *pb.State) { all = slices.Clone(s.GetDeployments()) })
 	if version == 0 {
@@ -47,7 +47,7 @@ func (dp *Deployer) keptDeployment(version uint64, before int) (*pb.Deployment, 
 
 // DeploymentFile implements api.DeploymentStore.
 func (dp *Deployer) DeploymentFile(_ context.Context, version uint64) (*api.DeploymentFile, error) {
-	d, err := dp.keptDeployment(version, 0)
+	d, err := dp.storedDeployment(version, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -56,11 +56,11 @@ func (dp *Deployer) DeploymentFile(_ context.Context, version uint64) (*api.Depl
 
 // Compare implements api.DeploymentStore.
 func (dp *Deployer) Compare(_ context.Context, before, after uint64) ([]string, error) {
-	from, err := dp.keptDeployment(before, 0)
+	from, err := dp.storedDeployment(before, 0)
 	if err != nil {
 		return nil, err
 	}
-	to, err := dp.keptDeployment(after, 0)
+	to, err := dp.storedDeployment(after, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -88,7 +88,7 @@ func (dp *Deployer) differences(before []byte, after *config.Deployment) ([]stri
 
 // Restore implements api.DeploymentStore.
 func (dp *Deployer) Restore(ctx context.Context, version uint64, dryRun bool) (*api.DeployReply, error) {
-	d, err := dp.keptDeployment(version, 1)
+	d, err := dp.storedDeployment(version, 1)
 	if err != nil {
 		return nil, err
 	}

@@ -13,23 +13,23 @@ import (
 
 // minPoll and maxPoll are the limits of the backoff when polling for progress.
 const (
-	firstLook = 10 * time.Millisecond
-	lastLook  = 500 * time.Millisecond
+	minPoll = 10 * time.Millisecond
+	maxPoll = 500 * time.Millisecond
 )
 
 // AwaitApplied waits until this node has fully applied a deployment, or until ctx is done. It
 // returns what is still pending, one sentence each. waits is true if that may change soon.
 func (gs *Groups) AwaitApplied(ctx context.Context, deployment uint64) (missing []string, waits bool) {
 	for looks := 0; ; looks++ {
-		missing, waits = gs.behind(deployment)
-		if !waits || !pause.For(ctx, pause.Doubling(firstLook, lastLook, looks)) {
+		missing, waits = gs.pending(deployment)
+		if !waits || !pause.For(ctx, pause.Doubling(minPoll, maxPoll, looks)) {
 			return missing, waits
 		}
 	}
 }
 
 // pending returns the parts of this node that have not applied the deployment.
-func (gs *Groups) behind(deployment uint64) (missing []string, waits bool) {
+func (gs *Groups) pending(deployment uint64) (missing []string, waits bool) {
 	say := func(format string, args ...any) {
 		missing = append(missing, fmt.Sprintf("node %s: ", gs.cfg.Node)+fmt.Sprintf(format, args...))
 	}

@@ -192,7 +192,7 @@ func (g *group) start(next *plan) {
 			g.addLocation(l)
 		}
 	}
-	g.stopOrders = g.startOrders(next.Locations)
+	g.stopOrders = g.startCommands(next.Locations)
 	stuck := false
 	for _, id := range slices.SortedFunc(maps.Keys(next.handlers), handlerID.compare) {
 		h := g.handlers[id]

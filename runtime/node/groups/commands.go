@@ -16,14 +16,14 @@ import (
 
 // commandMarks holds the indexes of the latest relevant events. A group compares them to detect
 // new operator commands.
-type orders struct {
+type commandMarks struct {
 	event, items uint64
 	// reset is the index of the group's latest reset.
 	reset uint64
 }
 
-func ordersOf(s *pb.State, group string) orders {
-	o := orders{event: ledger.LastEvent(s)}
+func commandMarksOf(s *pb.State, group string) commandMarks {
+	o := commandMarks{event: ledger.LastEvent(s)}
 	for _, e := range slices.Backward(s.GetEvents()) {
 		if e.GetKind() == "group-reset" && e.GetGroup() == group {
 			o.reset = e.GetIndex()
@@ -41,28 +41,28 @@ func ordersOf(s *pb.State, group string) orders {
 }
 
 // startCommands runs followCommands until stop is called.
-func (g *group) startOrders(locations []exchange.Location) (stop func()) {
+func (g *group) startCommands(locations []exchange.Location) (stop func()) {
 	if g.tenure.Group == ownership.Local {
 		return func() {}
 	}
 	ctx, cancel := context.WithCancel(g.ctx)
 	var following sync.WaitGroup
-	following.Go(func() { g.followOrders(ctx, locations) })
+	following.Go(func() { g.followCommands(ctx, locations) })
 	return func() { cancel(); following.Wait() }
 }
 
 // followCommands passes operator commands to the exchange, along with the time since which each
 // location has had its current settings, until ctx is done.
-func (g *group) followOrders(ctx context.Context, locations []exchange.Location) {
+func (g *group) followCommands(ctx context.Context, locations []exchange.Location) {
 	changes, stop := g.cfg.Ledger.Changes()
 	defer stop()
-	var known orders
+	var known commandMarks
 	for {
 		stopped, since := map[string]bool{}, map[string]time.Time{}
 		held := map[string]*pb.Hold{}
-		var now orders
+		var now commandMarks
 		g.cfg.Ledger.View(func(s *pb.State) {
-			if now = ordersOf(s, g.tenure.Group); now == known {
+			if now = commandMarksOf(s, g.tenure.Group); now == known {
 				return
 			}
 			for _, l := range locations {

@@ -29,7 +29,7 @@ func (g *group) watchStalls(ctx context.Context, h *runningHandler) {
 		case <-tick.C:
 		}
 		for _, s := range h.Stalled(time.Now()) {
-			if why := g.betterOff(ctx, g.tenure.Group, s); why != "" {
+			if why := g.failoverReason(ctx, g.tenure.Group, s); why != "" {
 				g.fail(ctx, "host "+h.id.host+": "+why, func() bool { return len(h.Stalled(time.Now())) > 0 })
 				return
 			}
@@ -39,7 +39,7 @@ func (g *group) watchStalls(ctx context.Context, h *runningHandler) {
 
 // failoverReason explains why a stalled location would work better on another node, or returns
 // "" if it would not.
-func (gs *Groups) betterOff(ctx context.Context, group string, s host.Stall) string {
+func (gs *Groups) failoverReason(ctx context.Context, group string, s host.Stall) string {
 	next := gs.cfg.Succession.Elsewhere(group)
 	if next == "" {
 		return ""

@@ -34,7 +34,7 @@ type Config struct {
 	Ledger     *ledger.Ledger
 	Deployed   *deployed.Cache
 	Peers      *peers.Peers
-	Succession *succession.Succession
+	Succession *succession.FailoverPlanner
 	Adapters   *adapters.Binaries
 	Launcher   *processes.Launcher
 	Gate       *host.Gate
@@ -65,7 +65,7 @@ type Config struct {
 // Groups are the running groups of a node. Safe for concurrent use.
 type Groups struct {
 	cfg       Config
-	survivors survivors.Survivors
+	survivors survivors.StuckProcesses
 
 	mu      sync.Mutex
 	running map[*group]bool
@@ -80,7 +80,7 @@ func (gs *Groups) Run(ctx context.Context) {
 	var tasks sync.WaitGroup
 	tasks.Go(func() { gs.survivors.Run(ctx, gs.cfg.Log) })
 	tasks.Go(func() { gs.reportWaiting(ctx) })
-	tasks.Go(func() { gs.followBurden(ctx) })
+	tasks.Go(func() { gs.watchOverload(ctx) })
 	tasks.Wait()
 }
 

@@ -18,7 +18,7 @@ func (g *group) newExchange() *exchange.Exchange {
 		Tenure: g.tenure, Fate: g.Fate,
 		Suspended: func(record string) int { return g.cfg.Ledger.Tally(record).Suspended },
 		Propose:   g.cfg.Peers.Propose, Caller: g.cfg.Caller, Spool: g.cfg.Spool, Kept: g.cfg.Kept,
-		Node: g.cfg.Node, NewID: g.cfg.NewID, Tell: g.tell, Keep: g.keep,
+		Node: g.cfg.Node, NewID: g.cfg.NewID, Tell: g.recordStep, Keep: g.keep,
 		Arrived: func(location, name string, _ map[string]string) { g.cfg.Arrivals.Note(location, name) },
 		Steps:   g.cfg.Steps, Log: g.log, LedgerVersion: g.cfg.Peers.Version,
 		Deliverer: g.cfg.Sender, //nolint:staticcheck // both are deprecated
@@ -32,7 +32,7 @@ func (gs *Groups) Fate(record, key string) (f *pb.Fate) {
 }
 
 // recordStep adds an event to the message's history on this node.
-func (gs *Groups) tell(h exchange.Event) {
+func (gs *Groups) recordStep(h exchange.Event) {
 	gs.cfg.History.Note(tracking.Step{
 		At: h.At, Message: h.Message, Location: h.Location, Key: h.Key, Kind: h.Kind, Node: gs.cfg.Node, Port: h.Port,
 		Attempt: h.Attempt, Size: h.Size, Text: h.Text, Name: h.Name, Context: h.Context,

@@ -16,27 +16,27 @@ import (
 
 const (
 	// overloadedAfter is how long a process may wait to start before the node counts as overloaded.
-	burdenedAfter = 15 * time.Second
+	overloadedAfter = 15 * time.Second
 	// overloadEvery is how often the node checks for overload and sheds waiting groups.
-	burdenEvery = time.Second
+	overloadEvery = time.Second
 )
 
 // OverloadReason explains why this node is overloaded, or returns "" if it is not.
-func (gs *Groups) Burden() string {
+func (gs *Groups) OverloadReason() string {
 	count, since := gs.cfg.Gate.Waiting()
-	if count == 0 || time.Since(since) < burdenedAfter {
+	if count == 0 || time.Since(since) < overloadedAfter {
 		return ""
 	}
 	return fmt.Sprintf("%s: %d adapter processes are waiting to start, the oldest since %s; add CPUs to the node or nodes to the cluster",
-		succession.Burdened, count, since.UTC().Format(time.RFC3339))
+		succession.Overloaded, count, since.UTC().Format(time.RFC3339))
 }
 
 // watchOverload announces when this node is overloaded, so that it is assigned no more groups,
 // and hands over waiting groups, until ctx is done.
-func (gs *Groups) followBurden(ctx context.Context) {
+func (gs *Groups) watchOverload(ctx context.Context) {
 	told := false
-	pause.Every(ctx, burdenEvery, func() {
-		why := gs.Burden()
+	pause.Every(ctx, overloadEvery, func() {
+		why := gs.OverloadReason()
 		if is := why != ""; is != told {
 			told = is
 			if is {
@@ -49,7 +49,7 @@ func (gs *Groups) followBurden(ctx context.Context) {
 			}
 		}
 		if told {
-			gs.giveBack(ctx)
+			gs.shedGroups(ctx)
 		}
 	})
 }
@@ -57,7 +57,7 @@ func (gs *Groups) followBurden(ctx context.Context) {
 // shedGroups hands over a quarter of the waiting groups, if other nodes can take them. It does
 // not hand over all of them, because a node's capacity becomes apparent only once it runs the
 // groups.
-func (gs *Groups) giveBack(ctx context.Context) {
+func (gs *Groups) shedGroups(ctx context.Context) {
 	var waiting []*group
 	for _, g := range gs.list() {
 		if g.tenure.Group != ownership.Local && g.waits() {
@@ -73,7 +73,7 @@ func (gs *Groups) giveBack(ctx context.Context) {
 		within, cancel := context.WithTimeout(ctx, gs.cfg.Lease())
 		err := gs.cfg.Peers.Propose(within, &pb.Command{Kind: &pb.Command_Move{Move: &pb.Move{
 			Group: g.tenure.Group, To: to, Epoch: g.tenure.Epoch, Cause: placement.CauseBalance,
-			Reason: gs.cfg.Node + " is overloaded: " + succession.Burdened,
+			Reason: gs.cfg.Node + " is overloaded: " + succession.Overloaded,
 		}}})
 		cancel()
 		if err != nil {

@@ -21,7 +21,7 @@ func (gs *Groups) Report(to *view.Report) {
 			running = append(running, g.report(to, p)...)
 		}
 	}
-	to.Burden, to.Stuck = gs.Burden(), gs.survivors.Report(running)
+	to.Burden, to.Stuck = gs.OverloadReason(), gs.survivors.Report(running)
 }
 
 func (g *group) report(to *view.Report, p *plan) (running []survivors.Hosts) {

@@ -18,7 +18,7 @@ func (o *Orders) SetLocation(ctx context.Context, name, order string) (*api.Loca
 	if err != nil {
 		return nil, err
 	}
-	if err := o.answersFor(ctx, l.Host, name); err != nil {
+	if err := o.authorize(ctx, l.Host, name); err != nil {
 		return nil, err
 	}
 	switch order {
@@ -38,28 +38,28 @@ func (o *Orders) SetLocation(ctx context.Context, name, order string) (*api.Loca
 	if err != nil {
 		return nil, err
 	}
-	off := o.isOff(name)
+	off := o.isDisabled(name)
 	l, err = o.awaitLocation(ctx, name, order == api.LocationStop || off)
 	if err == nil && off && order == api.LocationStart {
-		l.LastError = offRemedy
+		l.LastError = disabledRemedy
 	}
 	return l, err
 }
 
-const offRemedy = "the deployment sets enabled: false; deploy it with enabled: true"
+const disabledRemedy = "the deployment sets enabled: false; deploy it with enabled: true"
 
 // isDisabled reports whether the deployment disables a location, which no command overrides.
-func (o *Orders) isOff(location string) bool {
+func (o *Orders) isDisabled(location string) bool {
 	d, err := o.deployment()
 	return err == nil && !d.ReceiveLocations[location].Enabled
 }
 
 // locationWait is how long to wait for a location's handler to apply a command. After that, the
 // location's state shows its progress.
-const obeyedWithin = 2 * time.Second
+const locationWait = 2 * time.Second
 
 func (o *Orders) awaitLocation(ctx context.Context, name string, stopped bool) (l *api.LocationStatus, err error) {
-	within, cancel := context.WithTimeout(ctx, obeyedWithin)
+	within, cancel := context.WithTimeout(ctx, locationWait)
 	defer cancel()
 	_ = until(within, func() bool {
 		l, err = o.cfg.View.Location(ctx, name)
@@ -142,8 +142,8 @@ func (o *Orders) poll(ctx context.Context, l *api.LocationStatus) error {
 		return api.Conflict("location %s was stopped by an operator; start it with `fairlead location start %s`", l.Name, l.Name)
 	case l.State == "outside-window":
 		return api.Conflict("location %s is outside its window (%s)", l.Name, l.Window)
-	case o.isOff(l.Name):
-		return api.Conflict("location %s is disabled: %s", l.Name, offRemedy)
+	case o.isDisabled(l.Name):
+		return api.Conflict("location %s is disabled: %s", l.Name, disabledRemedy)
 	case l.Node == "":
 		return api.Conflict("location %s is not running on any node; see `fairlead host show %s`", l.Name, l.Host)
 	case l.Node == o.cfg.Node:

@@ -16,7 +16,7 @@ import (
 func (o *Orders) SetHost(ctx context.Context, name, order string) (*api.HostStatus, error) {
 	answers := o.answersForGroup
 	if order == api.HostStart || order == api.HostStop {
-		answers = o.answersForHost
+		answers = o.authorizeHost
 	}
 	if err := answers(ctx, name); err != nil {
 		return nil, err

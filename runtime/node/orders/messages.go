@@ -14,7 +14,7 @@ import (
 )
 
 // ResumeMessages implements api.Exchange.
-func (o *Orders) ResumeMessages(ctx context.Context, order api.MessageOrder) (*api.OrderReply, error) {
+func (o *Orders) ResumeMessages(ctx context.Context, order api.MessageCommand) (*api.CommandReply, error) {
 	if order.Port != "" {
 		d, err := o.deployment()
 		if err != nil {
@@ -32,14 +32,14 @@ func (o *Orders) ResumeMessages(ctx context.Context, order api.MessageOrder) (*a
 }
 
 // DiscardMessages implements api.Exchange.
-func (o *Orders) DiscardMessages(ctx context.Context, order api.MessageOrder) (*api.OrderReply, error) {
+func (o *Orders) DiscardMessages(ctx context.Context, order api.MessageCommand) (*api.CommandReply, error) {
 	return o.messages(ctx, order, pb.OrderItems_DISCARD)
 }
 
 // itemsPerEntry is the maximum number of items in one ledger entry.
-const ordersPerEntry = 500
+const itemsPerEntry = 500
 
-func (o *Orders) messages(ctx context.Context, order api.MessageOrder, kind pb.OrderItems_Order) (*api.OrderReply, error) {
+func (o *Orders) messages(ctx context.Context, order api.MessageCommand, kind pb.OrderItems_Order) (*api.CommandReply, error) {
 	if err := o.awaitOrders(ctx); err != nil {
 		return nil, err
 	}
@@ -57,8 +57,8 @@ func (o *Orders) messages(ctx context.Context, order api.MessageOrder, kind pb.O
 		})
 	}
 	chosen = o.suspendInFlight(ctx, chosen, &pb.OrderItems{Order: kind, Port: order.Port}, &skipped)
-	reply := &api.OrderReply{Skipped: skipped}
-	for batch := range slices.Chunk(chosen, ordersPerEntry) {
+	reply := &api.CommandReply{Skipped: skipped}
+	for batch := range slices.Chunk(chosen, itemsPerEntry) {
 		items := &pb.OrderItems{Order: kind, Port: order.Port}
 		for _, m := range batch {
 			items.Items = append(items.Items, &pb.ItemRef{Location: cmp.Or(m.Record, m.Location), Key: m.Key, MessageId: m.ID})
@@ -81,7 +81,7 @@ func (o *Orders) answeredFor(ctx context.Context, chosen []api.Message, skipped 
 		locations = d.ReceiveLocations
 	}
 	return slices.DeleteFunc(chosen, func(m api.Message) bool {
-		err := o.answersFor(ctx, locations[m.Location].Host, m.Location)
+		err := o.authorize(ctx, locations[m.Location].Host, m.Location)
 		if err != nil {
 			*skipped = append(*skipped, api.SkippedMessage{ID: m.ID, Reason: err.Error()})
 		}

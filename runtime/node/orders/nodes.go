@@ -79,13 +79,13 @@ func (o *Orders) awaitDrained(ctx context.Context, name string) error {
 		return len(left) == 0
 	})
 	if err != nil {
-		return api.Conflict("node %s is draining and still owns %s: %s", name, strings.Join(left, ", "), o.whyLeft(left[0], name))
+		return api.Conflict("node %s is draining and still owns %s: %s", name, strings.Join(left, ", "), o.drainBlocker(left[0], name))
 	}
 	return nil
 }
 
 // drainBlocker explains why a group is still on a draining node.
-func (o *Orders) whyLeft(group, node string) (why string) {
+func (o *Orders) drainBlocker(group, node string) (why string) {
 	o.cfg.Deployed.View(func(s *pb.State) {
 		if s.GetGroups()[group].GetMovingTo() != "" {
 			why = group + " is finishing its work in flight"

@@ -28,7 +28,7 @@ type Config struct {
 	Ledger     *ledger.Ledger
 	Deployed   *deployed.Cache
 	Peers      *peers.Peers
-	Succession *succession.Succession
+	Succession *succession.FailoverPlanner
 	Groups     *groups.Groups
 	History    *tracking.Store
 	Messages   MessageClients
@@ -54,14 +54,14 @@ func New(cfg Config) *Orders { return &Orders{cfg: cfg} }
 // minPoll and maxPoll are the limits of the backoff when polling the status for a command's
 // effect. Each poll queries all nodes.
 const (
-	firstLook = 20 * time.Millisecond
-	lastLook  = 500 * time.Millisecond
+	minPoll = 20 * time.Millisecond
+	maxPoll = 500 * time.Millisecond
 )
 
 // until polls until effective returns true, or returns ctx's error.
 func until(ctx context.Context, effective func() bool) error {
 	for looks := 0; !effective(); looks++ {
-		if !pause.For(ctx, pause.Doubling(firstLook, lastLook, looks/4)) {
+		if !pause.For(ctx, pause.Doubling(minPoll, maxPoll, looks/4)) {
 			return ctx.Err()
 		}
 	}
@@ -77,12 +77,12 @@ func (o *Orders) commit(ctx context.Context, c *pb.Command) error {
 }
 
 // commandVersion is the first ledger version that supports commands for items and endpoints.
-const orderVersion = 2
+const commandVersion = 2
 
 // awaitSupport returns an error unless every node supports commands for messages and endpoints.
 // In a new or just upgraded cluster, it waits briefly for the ledger to reach that version.
 func (o *Orders) awaitOrders(ctx context.Context) error {
-	return o.cfg.Peers.AwaitVersion(ctx, orderVersion, "this command")
+	return o.cfg.Peers.AwaitVersion(ctx, commandVersion, "this command")
 }
 
 // deployment returns the running deployment.

@@ -23,7 +23,7 @@ func (o *Orders) PreviewRelease(ctx context.Context, name string) (*api.ReleaseP
 	if err != nil {
 		return nil, err
 	}
-	if err := o.answersFor(ctx, l.Host, name); err != nil {
+	if err := o.authorize(ctx, l.Host, name); err != nil {
 		return nil, err
 	}
 	held := false

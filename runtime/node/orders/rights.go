@@ -10,24 +10,24 @@ import (
 
 // authorize returns an error unless the caller may manage the given location of the host. An
 // empty location means the host itself.
-func (o *Orders) answersFor(ctx context.Context, host, location string) error {
-	if api.HolderIn(ctx) == nil {
+func (o *Orders) authorize(ctx context.Context, host, location string) error {
+	if api.PrincipalFrom(ctx) == nil {
 		return nil
 	}
 	d, err := o.deployment()
 	if err != nil {
 		d = &config.Deployment{} // every host then counts as its own group
 	}
-	return api.AnswersFor(ctx, api.Part{Host: host, Group: d.GroupOf(host), Location: location})
+	return api.AnswersFor(ctx, api.Target{Host: host, Group: d.GroupOf(host), Location: location})
 }
 
-func (o *Orders) answersForHost(ctx context.Context, host string) error {
-	return o.answersFor(ctx, host, "")
+func (o *Orders) authorizeHost(ctx context.Context, host string) error {
+	return o.authorize(ctx, host, "")
 }
 
 // authorizePort returns an error unless the caller may use or control a send port of the host.
 func (o *Orders) authorizePort(ctx context.Context, host, port string) error {
-	err := o.answersForHost(ctx, host)
+	err := o.authorizeHost(ctx, host)
 	var refusal *api.Problem
 	if errors.As(err, &refusal) {
 		refusal.Detail += ", which has send port " + port
@@ -37,7 +37,7 @@ func (o *Orders) authorizePort(ctx context.Context, host, port string) error {
 
 // authorizeGroup returns an error unless the caller may manage every host in the host's group.
 func (o *Orders) answersForGroup(ctx context.Context, host string) error {
-	if err := o.answersForHost(ctx, host); err != nil || api.HolderIn(ctx) == nil {
+	if err := o.authorizeHost(ctx, host); err != nil || api.PrincipalFrom(ctx) == nil {
 		return err
 	}
 	d, err := o.deployment()
@@ -48,7 +48,7 @@ func (o *Orders) answersForGroup(ctx context.Context, host string) error {
 		if d.GroupOf(other) != d.GroupOf(host) {
 			continue
 		}
-		if err := o.answersForHost(ctx, other); err != nil {
+		if err := o.authorizeHost(ctx, other); err != nil {
 			return err
 		}
 	}

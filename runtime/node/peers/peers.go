@@ -124,7 +124,7 @@ func (p *Peers) propose(ctx context.Context, c *pb.Command) (index uint64, err e
 }
 
 // leaderCheckEvery is how often a pending proposal checks whether the leader has changed.
-const lookForLeader = 250 * time.Millisecond
+const leaderCheckEvery = 250 * time.Millisecond
 
 var errOtherLeader = errors.New("the leader has changed: try again")
 
@@ -133,7 +133,7 @@ var errOtherLeader = errors.New("the leader has changed: try again")
 func (p *Peers) whileLeads(ctx context.Context, leader string) (context.Context, func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	go func() { // ends with ctx
-		tick := time.NewTicker(lookForLeader)
+		tick := time.NewTicker(leaderCheckEvery)
 		defer tick.Stop()
 		for {
 			select {

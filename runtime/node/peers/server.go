@@ -76,7 +76,7 @@ func (s *Server) Died(ctx context.Context, r *peerpb.DiedRequest) (*peerpb.DiedR
 				s.Log.Warn("cannot start an election", "error", err)
 			}
 		}
-		reply, err := s.tellLeader(ctx, r)
+		reply, err := s.forwardDeath(ctx, r)
 		if err == nil {
 			s.Log.Info("a guardian certified that a node is dead", "node", r.GetNode(), "incarnations", reply.GetExpired(), "reason", r.GetReason())
 			return reply, nil
@@ -113,7 +113,7 @@ func (s *Server) turn(dead string) time.Duration {
 }
 
 // forwardDeath makes one attempt to deliver a death notice to the leader.
-func (s *Server) tellLeader(ctx context.Context, r *peerpb.DiedRequest) (*peerpb.DiedReply, error) {
+func (s *Server) forwardDeath(ctx context.Context, r *peerpb.DiedRequest) (*peerpb.DiedReply, error) {
 	ctx, cancel := context.WithTimeout(ctx, diedAttempt)
 	defer cancel()
 	if s.Peers.cfg.Ledger.Leader() == r.GetNode() && s.certified(r) {

@@ -33,7 +33,7 @@ type Config struct {
 	Deployed   *deployed.Cache
 	Peers      *peers.Peers
 	Adapters   *adapters.Binaries
-	Succession *succession.Succession
+	Succession *succession.FailoverPlanner
 	// Resolver resolves references in endpoints.
 	Resolver config.Resolver
 	// Commands has the node's rules for the programs that endpoints run.

@@ -162,7 +162,7 @@ const (
 	// settledWithin is how long to wait until the ledger knows the duration of every node's
 	// lease, which takes a moment after an upgrade.
 	settledWithin = 5 * time.Second
-	settledLook   = 100 * time.Millisecond
+	settledPoll   = 100 * time.Millisecond
 )
 
 // SetCluster implements api.ClusterSetter.
@@ -180,7 +180,7 @@ func (s *Settings) SetCluster(ctx context.Context, c api.ClusterChange) (*api.Cl
 		if err == nil {
 			return s.ClusterSettings(ctx)
 		}
-		if !errors.Is(err, ledger.ErrStale) || !pause.For(waiting, settledLook) {
+		if !errors.Is(err, ledger.ErrStale) || !pause.For(waiting, settledPoll) {
 			return nil, api.Unavailable("cannot change the profile: %v", err)
 		}
 	}

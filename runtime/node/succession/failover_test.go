@@ -17,11 +17,11 @@ func TestFailoversAreCountedWithinTheirWindow(t *testing.T) {
 		want  bool
 	}{{2 * time.Hour, false}, {50 * time.Minute, false}, {time.Minute, true}} {
 		g.Failures = append(g.Failures, &pb.Failure{AtMs: noon.Add(-c.since).UnixMilli()})
-		if p.usedUp(g, noon) != c.want {
+		if p.exhausted(g, noon) != c.want {
 			t.Errorf("after failure %d: used up %v", i+1, !c.want)
 		}
 	}
-	if (failoverPolicy{max: 0, within: time.Hour}).usedUp(&pb.Group{}, noon) != true {
+	if (failoverPolicy{max: 0, within: time.Hour}).exhausted(&pb.Group{}, noon) != true {
 		t.Error("none allowed, yet not used up")
 	}
 }

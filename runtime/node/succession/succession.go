@@ -15,10 +15,10 @@ import (
 )
 
 // Overloaded is the quarantine reason that placement gets for an overloaded node.
-const Burdened = "it cannot start all its hosts without risking its lease"
+const Overloaded = "it cannot start all its hosts without risking its lease"
 
 // FailoverPlanner chooses the nodes that take over this node's groups. Safe for concurrent use.
-type Succession struct {
+type FailoverPlanner struct {
 	// Node is this node's name.
 	Node     string
 	Deployed *deployed.Cache
@@ -28,24 +28,24 @@ type Succession struct {
 
 // Cluster converts the ledger's state to the input of placement. The state must come from
 // Deployed.View.
-func (s *Succession) Cluster(state *pb.State) placement.Cluster {
+func (s *FailoverPlanner) Cluster(state *pb.State) placement.Cluster {
 	return planning.Cluster(state, s.Deployed.GroupsOf(state), func(node string) string {
 		if s.Burdened(node) {
-			return Burdened
+			return Overloaded
 		}
 		return ""
 	})
 }
 
 // Elsewhere returns the node that would take over the group, or "" if there is none.
-func (s *Succession) Elsewhere(group string) (node string) {
+func (s *FailoverPlanner) Elsewhere(group string) (node string) {
 	s.Deployed.View(func(state *pb.State) { node = placement.Elsewhere(s.Cluster(state), group, s.Node).Node })
 	return node
 }
 
 // Relief returns a node that can take over the group and is not overloaded itself. It returns ""
 // if there is none, if the group is already moving, or if it is pinned to this node.
-func (s *Succession) Relief(group string) (node string) {
+func (s *FailoverPlanner) Relief(group string) (node string) {
 	s.Deployed.View(func(state *pb.State) {
 		if g := state.GetGroups()[group]; g.GetMovingTo() != "" || g.GetPinned() == s.Node {
 			return
@@ -58,11 +58,11 @@ func (s *Succession) Relief(group string) (node string) {
 }
 
 // Next chooses the placement after a release; see ownership.LeaseHolderConfig.Successor.
-func (s *Succession) Next(h ownership.Handover) (next *pb.Placement, failedUntil int64) {
+func (s *FailoverPlanner) Next(h ownership.Handover) (next *pb.Placement, failedUntil int64) {
 	now := time.Now()
 	s.Deployed.View(func(state *pb.State) {
 		p := s.failoverPolicy(state, h.Group)
-		if h.Cause == causeFailure && p.usedUp(state.GetGroups()[h.Group], now) {
+		if h.Cause == causeFailure && p.exhausted(state.GetGroups()[h.Group], now) {
 			until := now.Add(p.retryAfter)
 			next = &pb.Placement{Group: h.Group, Reason: fmt.Sprintf("%s; the limit of %d failovers in %v is reached, retrying at %s",
 				h.Reason, p.max, p.within, until.UTC().Format(time.RFC3339))}
@@ -95,7 +95,7 @@ type failoverPolicy struct {
 }
 
 // exhausted reports whether the policy allows no further failover.
-func (p failoverPolicy) usedUp(g *pb.Group, now time.Time) bool {
+func (p failoverPolicy) exhausted(g *pb.Group, now time.Time) bool {
 	count := 0
 	for _, f := range g.GetFailures() {
 		if now.Sub(time.UnixMilli(f.GetAtMs())) < p.within {
@@ -106,7 +106,7 @@ func (p failoverPolicy) usedUp(g *pb.Group, now time.Time) bool {
 }
 
 // failoverPolicy returns the failover policy of a group's hosts.
-func (s *Succession) failoverPolicy(state *pb.State, group string) failoverPolicy {
+func (s *FailoverPlanner) failoverPolicy(state *pb.State, group string) failoverPolicy {
 	g, ok := s.Deployed.Group(state, group)
 	if !ok {
 		return failoverPolicy{}

@@ -24,9 +24,9 @@ const killEvery = time.Second
 // StuckProcesses tracks the stuck processes of a node's stopped hosts. No new process is started
 // for the same endpoints while one exists, and the node keeps the group while one could still
 // modify a file. The zero value is ready to use. Safe for concurrent use.
-type Survivors struct {
+type StuckProcesses struct {
 	mu  sync.Mutex
-	all map[process]*survivor
+	all map[process]*stuckEntry
 }
 
 // process identifies a process: a host has one for each adapter.
@@ -35,7 +35,7 @@ type process struct {
 	adapter string
 }
 
-type survivor struct {
+type stuckEntry struct {
 	group, host string
 	since       time.Time
 	endpoints   []Endpoint
@@ -72,17 +72,17 @@ func EndpointsOf(g *planning.Group, h planning.Host, adapter string) []Endpoint 
 }
 
 // Add tracks the remaining processes of stopped hosts.
-func (s *Survivors) Add(of Hosts) {
+func (s *StuckProcesses) Add(of Hosts) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.all == nil {
-		s.all = map[process]*survivor{}
+		s.all = map[process]*stuckEntry{}
 	}
 	for _, p := range of.Plan.Hosts {
 		for _, left := range of.Hosts[p.Name].Remaining() {
 			key := process{of.Hosts[p.Name], left.Adapter}
 			if s.all[key] == nil {
-				s.all[key] = &survivor{
+				s.all[key] = &stuckEntry{
 					group: of.Group, host: p.Name, since: time.Now(), Survivor: left,
 					endpoints: EndpointsOf(of.Plan, p, left.Adapter), shares: networkShares(p.Endpoints[left.Adapter]),
 				}
@@ -92,7 +92,7 @@ func (s *Survivors) Add(of Hosts) {
 }
 
 // Run keeps killing the stuck processes until they exit, and returns when ctx is done.
-func (s *Survivors) Run(ctx context.Context, log *slog.Logger) {
+func (s *StuckProcesses) Run(ctx context.Context, log *slog.Logger) {
 	pause.Every(ctx, killEvery, func() {
 		var killing sync.WaitGroup
 		for key, p := range s.list() {
@@ -113,10 +113,10 @@ func (s *Survivors) Run(ctx context.Context, log *slog.Logger) {
 }
 
 // list returns a copy of the tracked processes.
-func (s *Survivors) list() map[process]survivor {
+func (s *StuckProcesses) list() map[process]stuckEntry {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	all := make(map[process]survivor, len(s.all))
+	all := make(map[process]stuckEntry, len(s.all))
 	for key, p := range s.all {
 		all[key] = *p
 	}
@@ -124,7 +124,7 @@ func (s *Survivors) list() map[process]survivor {
 }
 
 // At returns an error while a stuck process exists for any of the endpoints.
-func (s *Survivors) At(endpoints []Endpoint) error {
+func (s *StuckProcesses) At(endpoints []Endpoint) error {
 	for _, p := range s.list() {
 		if slices.ContainsFunc(p.endpoints, func(e Endpoint) bool { return slices.Contains(endpoints, e) }) {
 			return p.Err
@@ -134,7 +134,7 @@ func (s *Survivors) At(endpoints []Endpoint) error {
 }
 
 // Holding returns an error while a stuck process of the group could still modify a file.
-func (s *Survivors) Holding(group string) (err error) {
+func (s *StuckProcesses) Holding(group string) (err error) {
 	for _, p := range s.list() {
 		if p.group == group && mayChange(p.Err) {
 			err = errors.Join(err, fmt.Errorf("host %s: %w", p.host, p.Err))
@@ -150,7 +150,7 @@ func mayChange(err error) bool {
 }
 
 // Report describes this node's stuck processes, including those of hosts that are still running.
-func (s *Survivors) Report(running []Hosts) (list []api.StuckProcess) {
+func (s *StuckProcesses) Report(running []Hosts) (list []api.StuckProcess) {
 	for _, p := range s.list() {
 		list = append(list, stuckProcess(p.host, p.Survivor, p.since, p.shares))
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/secrets"
 )
 
-var _ api.SecretKeeper = (*Vault)(nil)
+var _ api.SecretStore = (*Vault)(nil)
 
 // Secrets implements api.SecretStore.
 func (v *Vault) Secrets(context.Context) ([]api.Secret, error) {
