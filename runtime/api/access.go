@@ -42,7 +42,7 @@ func (s *Server) admit(r *http.Request) (*http.Request, *Problem) {
 		if !here {
 			who += " from " + remoteIP(r).String()
 		}
-		return s.authorize(r.WithContext(WithHolder(WithCaller(r.Context(), who), h)), h)
+		return s.authorize(r.WithContext(WithPrincipal(WithCaller(r.Context(), who), h)), h)
 	case s.opts.CurrentTokensOnly(r.Context()):
 		return r, unauthorized("authentication required: create a token on the node with `fairlead token create NAME`, and pass it in FAIRLEAD_TOKEN")
 	case (r.Method == http.MethodPost || s.router.roleFor(r) != RoleViewer) && !here && !s.opts.RemoteChanges:
@@ -75,7 +75,7 @@ func isPublic(path string) bool {
 }
 
 // authenticate identifies the caller. It returns nil if the request has no credentials.
-func (s *Server) authenticate(r *http.Request, here bool) (*Holder, *Problem) {
+func (s *Server) authenticate(r *http.Request, here bool) (*Principal, *Problem) {
 	switch given := authorization(r); {
 	case given != "":
 		return s.bearer(r, given, here)
@@ -94,7 +94,7 @@ func authorization(r *http.Request) string {
 	return given
 }
 
-func (s *Server) bearer(r *http.Request, given string, here bool) (*Holder, *Problem) {
+func (s *Server) bearer(r *http.Request, given string, here bool) (*Principal, *Problem) {
 	secret, isBearer := strings.CutPrefix(given, "Bearer ")
 	keeper, ok := s.backend.(TokenStore)
 	if !isBearer || !ok {
@@ -107,7 +107,7 @@ func (s *Server) bearer(r *http.Request, given string, here bool) (*Holder, *Pro
 		secret = token
 	}
 	if t := keeper.TokenOf(secret); t != nil {
-		return t.holder("token "), nil
+		return t.principal("token "), nil
 	}
 	if people := s.opts.CurrentPeople(); people != nil {
 		h, err := people.Holder(r.Context(), secret)
@@ -129,20 +129,20 @@ type Authenticator interface {
 	// Holder returns the principal that the secret belongs to, or nil if it does not handle this
 	// kind of secret. An error explains why the secret was rejected, and must not include the
 	// secret.
-	Holder(ctx context.Context, secret string) (*Holder, error)
+	Holder(ctx context.Context, secret string) (*Principal, error)
 }
 
-func (s *Server) certificatePrincipal(cert *x509.Certificate) (*Holder, *Problem) {
+func (s *Server) certificatePrincipal(cert *x509.Certificate) (*Principal, *Problem) {
 	if keeper, ok := s.backend.(TokenStore); ok {
 		if t := keeper.CertificateOf(cert); t != nil {
-			return t.holder("certificate "), nil
+			return t.principal("certificate "), nil
 		}
 	}
 	return nil, unauthorized("the certificate of %q is not valid: it is unknown, expired or revoked; check `fairlead token list` on the node", cert.Subject.CommonName)
 }
 
 // authorize checks the request against the principal's role and scope.
-func (s *Server) authorize(r *http.Request, h *Holder) (*http.Request, *Problem) {
+func (s *Server) authorize(r *http.Request, h *Principal) (*http.Request, *Problem) {
 	if need := s.router.roleFor(r); slices.Index(Roles, h.Role) < slices.Index(Roles, need) {
 		return r, refused("%s has the role %s, but this request needs the role %s", h.Name, h.Role, need)
 	}

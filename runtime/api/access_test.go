@@ -66,7 +66,7 @@ func responseTo(t *testing.T, o Options, from, token, method, path string, encry
 
 // fullBackend implements every optional interface. Most of them are nil, because only the routes
 // matter.
-type everything struct {
+type fullBackend struct {
 	tokenBackend
 	Admitter
 	BackupMaker
@@ -97,7 +97,7 @@ func serves(s *Server, method, path string) (yes bool) {
 // Every route has a role, and each role can use exactly its documented routes. Add new routes to
 // rights.go.
 func TestEachRoleOnEachRoute(t *testing.T) {
-	s := NewServer(everything{tokenBackend: tokenBackend{&secretBackend{sample(), map[string]string{}}}}, Options{
+	s := NewServer(fullBackend{tokenBackend: tokenBackend{&secretBackend{sample(), map[string]string{}}}}, Options{
 		TokensOnly: true, Metrics: http.NotFoundHandler(), Log: slog.New(slog.DiscardHandler),
 	})
 	said, found := Rights(), map[string]bool{}
@@ -166,19 +166,19 @@ func TestAccessDenials(t *testing.T) {
 }
 
 func TestOperatorScope(t *testing.T) {
-	night := &Holder{Name: "token night", Role: RoleOperator, Scope: Scope{Hosts: []string{"intake"}, Groups: []string{"mail"}, Locations: []string{"bank"}}}
-	ctx := WithHolder(t.Context(), night)
+	night := &Principal{Name: "token night", Role: RoleOperator, Scope: Scope{Hosts: []string{"intake"}, Groups: []string{"mail"}, Locations: []string{"bank"}}}
+	ctx := WithPrincipal(t.Context(), night)
 	for _, p := range []Target{{"intake", "edi", ""}, {"intake", "edi", "orders"}, {"pop", "mail", ""}, {"payments", "payments", "bank"}} {
-		if err := AnswersFor(ctx, p); err != nil {
+		if err := Authorize(ctx, p); err != nil {
 			t.Error(err)
 		}
 	}
 	for _, p := range []Target{{"payments", "payments", ""}, {"payments", "payments", "salaries"}, {"", "", ""}} {
-		if err := AnswersFor(ctx, p); err == nil || !strings.Contains(err.Error(), "token night is limited to the hosts intake and the groups mail and the locations bank and has no access to") {
+		if err := Authorize(ctx, p); err == nil || !strings.Contains(err.Error(), "token night is limited to the hosts intake and the groups mail and the locations bank and has no access to") {
 			t.Errorf("an order about %v: %v", p, err)
 		}
 	}
-	if err := AnswersFor(t.Context(), Target{Host: "payments"}); err != nil {
+	if err := Authorize(t.Context(), Target{Host: "payments"}); err != nil {
 		t.Errorf("without a token: %v", err)
 	}
 }

@@ -20,7 +20,7 @@ const (
 )
 
 func (contentBackend) Content(ctx context.Context, _ string, part int) (*Content, error) {
-	if err := AnswersFor(ctx, Target{Host: "mail"}); err != nil {
+	if err := Authorize(ctx, Target{Host: "mail"}); err != nil {
 		return nil, err
 	}
 	if part > 0 {

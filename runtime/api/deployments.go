@@ -47,7 +47,7 @@ func (s *Server) deploymentRoutes(mux *router) {
 	if !ok {
 		return
 	}
-	get := func(path string, a answer) { mux.Handle("GET "+path, s.only(http.MethodGet, requestTimeout, a)) }
+	get := func(path string, a jsonHandler) { mux.Handle("GET "+path, s.only(http.MethodGet, requestTimeout, a)) }
 	get("/v1/deployments", func(r *http.Request) (any, error) { return list(keeper.Deployments(r.Context())) })
 	get("/v1/deployments/{version}", func(r *http.Request) (any, error) {
 		// Reads may be open to anyone who can reach the address, and the file may contain
@@ -55,25 +55,25 @@ func (s *Server) deploymentRoutes(mux *router) {
 		if local, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr); !isAdmin(r.Context()) && (local == nil || local.Network() != "unix") {
 			return nil, refused("a deployment file may contain secrets: use the node's unix socket or an admin token")
 		}
-		version, err := versionIn(r.PathValue("version"))
+		version, err := parseVersion(r.PathValue("version"))
 		if err != nil {
 			return nil, err
 		}
 		return keeper.DeploymentFile(r.Context(), version)
 	})
 	get("/v1/deployments/{version}/differences", func(r *http.Request) (any, error) {
-		after, err := versionIn(r.PathValue("version"))
+		after, err := parseVersion(r.PathValue("version"))
 		if err != nil {
 			return nil, err
 		}
-		before, err := versionIn(r.URL.Query().Get("from"))
+		before, err := parseVersion(r.URL.Query().Get("from"))
 		if err != nil {
 			return nil, err
 		}
 		return list(keeper.Compare(r.Context(), before, after))
 	})
 	mux.Handle("/v1/deployments/{version}/restore", s.change(func(r *http.Request) (any, error) {
-		version, err := versionIn(r.PathValue("version"))
+		version, err := parseVersion(r.PathValue("version"))
 		if err != nil {
 			return nil, err
 		}
@@ -92,7 +92,7 @@ func (s *Server) deploymentRoutes(mux *router) {
 }
 
 // parseVersion parses a deployment version. "newest" and the empty string yield 0.
-func versionIn(text string) (uint64, error) {
+func parseVersion(text string) (uint64, error) {
 	if text == "" || text == newest {
 		return 0, nil
 	}

@@ -18,12 +18,12 @@ func (s *Server) endpointRoutes(mux *router, get func(string, func(*http.Request
 		return x.Port(r.Context(), r.PathValue("name"))
 	})
 	for _, order := range LocationCommands {
-		mux.Handle("/v1/locations/{name}/"+order, s.order(s.withExchange(func(r *http.Request, x Exchange) (any, error) {
+		mux.Handle("/v1/locations/{name}/"+order, s.command(s.withExchange(func(r *http.Request, x Exchange) (any, error) {
 			return x.SetLocation(r.Context(), r.PathValue("name"), order)
 		})))
 	}
 	for _, order := range PortCommands {
-		mux.Handle("/v1/ports/{name}/"+order, s.order(s.withExchange(func(r *http.Request, x Exchange) (any, error) {
+		mux.Handle("/v1/ports/{name}/"+order, s.command(s.withExchange(func(r *http.Request, x Exchange) (any, error) {
 			return x.SetPort(r.Context(), r.PathValue("name"), order)
 		})))
 	}

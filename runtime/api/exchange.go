@@ -196,7 +196,7 @@ type RouteRule struct {
 var _ Exchange = (*Client)(nil)
 
 // withExchange adapts a function that takes an Exchange to a jsonHandler.
-func (s *Server) withExchange(a func(*http.Request, Exchange) (any, error)) answer {
+func (s *Server) withExchange(a func(*http.Request, Exchange) (any, error)) jsonHandler {
 	return func(r *http.Request) (any, error) { return a(r, s.backend) }
 }
 

@@ -46,7 +46,7 @@ func (s *Server) joinRoutes(mux *router) {
 		}
 		return admitter.MakeJoinToken(r.Context(), validFor)
 	}))
-	mux.Handle("/v1/credentials/rotate", s.order(func(r *http.Request) (any, error) {
+	mux.Handle("/v1/credentials/rotate", s.command(func(r *http.Request) (any, error) {
 		return struct{}{}, admitter.RotateCredentials(r.Context())
 	}))
 }

@@ -89,7 +89,7 @@ func runMessageCommand(r *http.Request, x Exchange, carryOut func(context.Contex
 	}
 	var err error
 	if o.Filter != nil {
-		o.Filter, err = orderFilter(*o.Filter)
+		o.Filter, err = commandFilter(*o.Filter)
 	} else {
 		o.IDs, err = resolveIDs(r.Context(), x, o.IDs)
 	}
@@ -104,7 +104,7 @@ func runMessageCommand(r *http.Request, x Exchange, carryOut func(context.Contex
 }
 
 // commandFilter validates the filter of a command. Bulk commands apply only to suspended messages.
-func orderFilter(f MessageFilter) (*MessageFilter, error) {
+func commandFilter(f MessageFilter) (*MessageFilter, error) {
 	if f.State != "" && f.State != MessageSuspended {
 		return nil, BadRequest("state %q: a filter can only resume or discard suspended messages; select other messages by ID", f.State)
 	}

@@ -74,7 +74,7 @@ func (s *Server) operatorRoutes(mux *router) {
 		return list(s.backend.Explain(r.Context(), r.PathValue("name")))
 	}))
 	for _, order := range NodeCommands {
-		mux.Handle("/v1/nodes/{name}/"+order, s.order(func(r *http.Request) (any, error) {
+		mux.Handle("/v1/nodes/{name}/"+order, s.command(func(r *http.Request) (any, error) {
 			reply, err := s.backend.SetNode(r.Context(), r.PathValue("name"), order)
 			if err != nil {
 				return nil, err
@@ -83,14 +83,14 @@ func (s *Server) operatorRoutes(mux *router) {
 		}))
 	}
 	for _, order := range HostCommands {
-		mux.Handle("/v1/hosts/{name}/"+order, s.order(func(r *http.Request) (any, error) {
+		mux.Handle("/v1/hosts/{name}/"+order, s.command(func(r *http.Request) (any, error) {
 			return s.backend.SetHost(r.Context(), r.PathValue("name"), order)
 		}))
 	}
 }
 
 // command handles a command without parameters. The body must be absent or an empty object.
-func (s *Server) order(a answer) http.Handler {
+func (s *Server) command(a jsonHandler) http.Handler {
 	return s.change(func(r *http.Request) (any, error) {
 		if r.ContentLength != 0 {
 			if err := decode(r, maxSmallBody, &struct{}{}); err != nil {
@@ -111,7 +111,7 @@ type LeaderAwaiter interface {
 // change handles a mutating request. During a leader election, the request waits for the result.
 // The caller can set the timeout with ?timeout=10m, since a drain takes as long as the work in
 // flight.
-func (s *Server) change(a answer) http.Handler {
+func (s *Server) change(a jsonHandler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		timeout, err := commandTimeout(r)
 		if err != nil {

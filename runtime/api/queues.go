@@ -114,7 +114,7 @@ func (s *Server) queueRoutes(mux *router) {
 	if !ok {
 		return
 	}
-	get := func(path string, a answer) { mux.Handle(path, s.only(http.MethodGet, requestTimeout, a)) }
+	get := func(path string, a jsonHandler) { mux.Handle(path, s.only(http.MethodGet, requestTimeout, a)) }
 	get("/v1/queues", func(r *http.Request) (any, error) { return list(queues.ListQueues(r.Context())) })
 	get("/v1/queues/{name}", func(r *http.Request) (any, error) { return queues.ShowQueue(r.Context(), r.PathValue("name")) })
 	get("/v1/queues/{name}/messages", unscoped(func(r *http.Request) (any, error) {
@@ -136,7 +136,7 @@ func (s *Server) queueRoutes(mux *router) {
 	mux.Handle("/v1/queues/{name}/delete", s.change(queueChange(maxSmallBody, queues.DeleteQueue)))
 }
 
-func queueChange[Request, Reply any](limit int64, do func(context.Context, string, Request) (Reply, error)) answer {
+func queueChange[Request, Reply any](limit int64, do func(context.Context, string, Request) (Reply, error)) jsonHandler {
 	return unscoped(func(r *http.Request) (any, error) {
 		var request Request
 		if err := decode(r, limit, &request); err != nil {
@@ -147,7 +147,7 @@ func queueChange[Request, Reply any](limit int64, do func(context.Context, strin
 }
 
 // unscoped refuses operators who are limited to a part of the deployment. A queue belongs to no host.
-func unscoped(a answer) answer {
+func unscoped(a jsonHandler) jsonHandler {
 	return func(r *http.Request) (any, error) {
 		if h := PrincipalFrom(r.Context()); h != nil && !h.All() {
 			return nil, refused("%s is limited to %s and cannot access queues; use an operator without limits", h.Name, h.Scope)

@@ -107,7 +107,7 @@ func (m *router) roleFor(r *http.Request) string {
 }
 
 // Principal is a caller authenticated by a token, a certificate or a sign-in.
-type Holder struct {
+type Principal struct {
 	// Name is how the principal appears in events, such as "token night" or "anna@example.com".
 	Name string
 	Role string
@@ -150,19 +150,19 @@ func (s Scope) has(p Target) bool {
 type principalKey struct{}
 
 // WithPrincipal returns a context that carries the authenticated caller.
-func WithHolder(ctx context.Context, h *Holder) context.Context {
+func WithPrincipal(ctx context.Context, h *Principal) context.Context {
 	return context.WithValue(ctx, principalKey{}, h)
 }
 
 // PrincipalFrom returns the authenticated caller, or nil if the caller sent no credentials and
 // is known only by its socket or address.
-func PrincipalFrom(ctx context.Context) *Holder {
-	h, _ := ctx.Value(principalKey{}).(*Holder)
+func PrincipalFrom(ctx context.Context) *Principal {
+	h, _ := ctx.Value(principalKey{}).(*Principal)
 	return h
 }
 
 // Authorize returns an error if the target is outside the caller's scope.
-func AnswersFor(ctx context.Context, p Target) error {
+func Authorize(ctx context.Context, p Target) error {
 	h := PrincipalFrom(ctx)
 	if h == nil || h.has(p) {
 		return nil

@@ -23,15 +23,15 @@ const (
 const MaxDeployment = 1 << 20
 
 // jsonHandler handles one request. Its result is written as JSON and its error as a problem.
-type answer func(r *http.Request) (any, error)
+type jsonHandler func(r *http.Request) (any, error)
 
 func (s *Server) routes() http.Handler {
 	mux := &router{ServeMux: http.NewServeMux(), pages: map[string]bool{}}
 	s.router = mux
-	get := func(path string, timeout time.Duration, a answer) {
+	get := func(path string, timeout time.Duration, a jsonHandler) {
 		mux.Handle(path, s.only(http.MethodGet, timeout, a))
 	}
-	post := func(path string, a answer) {
+	post := func(path string, a jsonHandler) {
 		mux.Handle(path, s.change(a))
 	}
 	get("/v1/status", requestTimeout, s.status)
@@ -165,7 +165,7 @@ func (s *Server) ready(r *http.Request) (any, error) {
 }
 
 // only turns a jsonHandler into an http.Handler for one method, with a timeout.
-func (s *Server) only(method string, timeout time.Duration, a answer) http.Handler {
+func (s *Server) only(method string, timeout time.Duration, a jsonHandler) http.Handler {
 	return s.timed(method, timeout, func(w http.ResponseWriter, r *http.Request) {
 		v, err := a(r)
 		if err != nil {

@@ -62,10 +62,10 @@ func (s *Server) secretRoutes(mux *router) {
 		}
 		return struct{}{}, keeper.SetSecret(r.Context(), name, v.Value)
 	}))
-	mux.Handle("/v1/secrets/{name}/remove", s.order(func(r *http.Request) (any, error) {
+	mux.Handle("/v1/secrets/{name}/remove", s.command(func(r *http.Request) (any, error) {
 		return struct{}{}, keeper.RemoveSecret(r.Context(), r.PathValue("name"))
 	}))
-	mux.Handle("/v1/secret-key/rotate", s.order(func(r *http.Request) (any, error) {
+	mux.Handle("/v1/secret-key/rotate", s.command(func(r *http.Request) (any, error) {
 		return struct{}{}, keeper.RotateKey(r.Context())
 	}))
 }

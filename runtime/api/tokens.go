@@ -45,8 +45,8 @@ type Token struct {
 
 // principal returns the token's principal. kind is a name prefix that distinguishes tokens from
 // certificates.
-func (t *Token) holder(kind string) *Holder {
-	return &Holder{Name: kind + t.Name, Role: t.Role, Scope: t.Scope}
+func (t *Token) principal(kind string) *Principal {
+	return &Principal{Name: kind + t.Name, Role: t.Role, Scope: t.Scope}
 }
 
 // TokenRequest is the body of POST /v1/tokens/{name}.
@@ -122,7 +122,7 @@ func (s *Server) tokenRoutes(mux *router) {
 		}
 		return keeper.MakeToken(r.Context(), name, q)
 	}))
-	mux.Handle("/v1/tokens/{name}/remove", s.order(func(r *http.Request) (any, error) {
+	mux.Handle("/v1/tokens/{name}/remove", s.command(func(r *http.Request) (any, error) {
 		return struct{}{}, keeper.RemoveToken(r.Context(), r.PathValue("name"))
 	}))
 }

@@ -89,11 +89,11 @@ func (n *Node) openBackend(context.Context) error {
 	})
 	n.concerns = concerns.New(concerns.Config{
 		Node: n.name, Cluster: n.cfg.File.Cluster.Name, Ledger: n.ledger, Peers: n.peers, Status: b.Status,
-		Members: n.membership.Members, CurrentNotify: n.settings.Notify, Patience: n.patience, Log: n.log,
+		Members: n.membership.Members, CurrentNotify: n.settings.Notify, Patience: n.thresholds, Log: n.log,
 	})
 	n.credentials.Serve(credentials.Config{
 		Ledger: n.ledger, Peers: n.peers, Membership: n.membership, Transport: n.transport, Vault: n.vault, Reports: b.Reports,
-		Incarnation: n.tenant.Incarnation,
+		Incarnation: n.leaseHolder.Incarnation,
 	})
 	return nil
 }
@@ -158,7 +158,7 @@ func (n *Node) httpTLS() (*tls.Config, error) {
 
 // Ready implements api.Backend.
 func (b *backend) Ready(context.Context) error {
-	t := b.node.tenant
+	t := b.node.leaseHolder
 	switch {
 	case !b.HasQuorum():
 		return api.Unavailable("%v", b.NoLeader())

@@ -24,7 +24,7 @@ func (n *Node) sweepKept(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
-			if !n.tenant.Lease().Valid() {
+			if !n.leaseHolder.Lease().Valid() {
 				continue
 			}
 			if err := n.kept.Sweep(keptSwept, func(record, key string) bool { return n.groups.Fate(record, key) != nil }); err != nil {

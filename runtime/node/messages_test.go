@@ -92,7 +92,7 @@ func TestListCostScalesWithResultSize(t *testing.T) {
 func BenchmarkMessageList(b *testing.B) {
 	n := startNodes(b, "local")[0]
 	suspendItems(b, n, 1_000_000)
-	lost := n.tenant.Counts().Lost
+	lost := n.leaseHolder.Counts().Lost
 	b.Run("oldest", func(b *testing.B) {
 		for b.Loop() {
 			if _, err := n.backend.Messages(b.Context(), api.MessageFilter{Limit: 10}); err != nil {
@@ -118,7 +118,7 @@ func BenchmarkMessageList(b *testing.B) {
 			}
 		}
 	})
-	if now := n.tenant.Counts().Lost; now != lost {
+	if now := n.leaseHolder.Counts().Lost; now != lost {
 		b.Errorf("%d leases were lost", now-lost)
 	}
 }

@@ -88,9 +88,9 @@ type Node struct {
 	deployed    *deployed.Cache
 	succession  *succession.FailoverPlanner
 	coordinator *ownership.Coordinator
-	tenant      *ownership.LeaseHolder
+	leaseHolder *ownership.LeaseHolder
 	gate        *host.Gate
-	bears       func() bool   // reports whether a process may start now; see host.Gate
+	mayStart    func() bool   // reports whether a process may start now; see host.Gate
 	hurry       chan struct{} // see ownership.LeaseHolderConfig
 
 	// Running hosts.
@@ -110,9 +110,9 @@ type Node struct {
 	monitor     *datadir.Monitor
 
 	// API and alerts.
-	backend  backend
-	concerns *concerns.Watch
-	patience concerns.Patience
+	backend    backend
+	concerns   *concerns.Watch
+	thresholds concerns.Thresholds
 
 	ctx    context.Context // canceled when Stop begins
 	cancel context.CancelFunc
@@ -139,7 +139,7 @@ func New(cfg Config) (*Node, error) {
 	log := mask.Logger(cfg.Log)
 	n := &Node{
 		cfg: cfg, name: cfg.File.Node.Name, log: log,
-		patience: concerns.UsualPatience, ports: exchange.NewPorts(), hurry: make(chan struct{}, 1),
+		thresholds: concerns.DefaultThresholds, ports: exchange.NewPorts(), hurry: make(chan struct{}, 1),
 		ctx: ctx, cancel: cancel, done: make(chan struct{}),
 	}
 	return n, nil
@@ -150,7 +150,7 @@ func New(cfg Config) (*Node, error) {
 func (n *Node) Start(ctx context.Context) (err error) {
 	defer func() {
 		if err != nil {
-			err = errors.Join(err, n.undo(context.WithoutCancel(ctx)))
+			err = errors.Join(err, n.closeAll(context.WithoutCancel(ctx)))
 		}
 	}()
 	for _, open := range []func(context.Context) error{
@@ -184,11 +184,11 @@ func (n *Node) run() {
 	}
 	if n.cfg.File.Node.TakeRebuilt {
 		n.tasks.Go(func() { n.adapters.FollowRebuilt(n.ctx, n.deployed.Pinned) })
-		n.tasks.Go(func() { n.tellRebuilt(n.ctx) })
+		n.tasks.Go(func() { n.publishRebuilt(n.ctx) })
 	}
 	tenure, leave := context.WithCancel(context.Background())
 	n.leave = leave
-	n.tenure.Go(func() { n.tenant.Run(tenure, leaveLimit) })
+	n.tenure.Go(func() { n.leaseHolder.Run(tenure, leaveLimit) })
 }
 
 // leaveLimit is how long a stopping node may take to drain its groups. Stop's context may expire
@@ -199,7 +199,7 @@ const leaveLimit = 45 * time.Second
 // responded, and blocks if the node is hung. Call it after Start.
 func (n *Node) Answer() {
 	n.ledger.View(func(*pb.State) {})
-	n.tenant.Lease()
+	n.leaseHolder.Lease()
 	n.groups.Names()
 	n.membership.Members()
 }
@@ -246,13 +246,13 @@ func (n *Node) stop(ctx context.Context) error {
 			n.groups.Kill()
 		}
 	}
-	err = errors.Join(err, n.undo(ctx))
+	err = errors.Join(err, n.closeAll(ctx))
 	n.failed.Do(func() { close(n.done) })
 	return err
 }
 
 // closeAll closes everything that Start opened.
-func (n *Node) undo(ctx context.Context) error {
+func (n *Node) closeAll(ctx context.Context) error {
 	// Closing must finish even if ctx is already done.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeLimit)
 	defer cancel()

@@ -99,7 +99,7 @@ func TestNodeAdoptsClusterProfile(t *testing.T) {
 		return s
 	}
 	until(t, "every node has a lease and the cluster a profile", func() bool {
-		return !slices.ContainsFunc(nodes, func(n *Node) bool { return !n.tenant.Lease().Valid() || profileOf(n) == "" })
+		return !slices.ContainsFunc(nodes, func(n *Node) bool { return !n.leaseHolder.Lease().Valid() || profileOf(n) == "" })
 	})
 	made := profileOf(nodes[0]) // the first leader's profile
 	for _, n := range nodes {
@@ -114,7 +114,7 @@ func TestNodeAdoptsClusterProfile(t *testing.T) {
 	for _, n := range nodes {
 		until(t, n.name+" has a long lease and keeps the profile for its next start", func() bool {
 			kept, _ := os.ReadFile(n.cfg.File.ProfileFile())
-			return n.tenant.TTL() == 8*time.Second && n.tenant.Lease().Left() > 2*time.Second && string(kept) == "wan\n"
+			return n.leaseHolder.TTL() == 8*time.Second && n.leaseHolder.Lease().Left() > 2*time.Second && string(kept) == "wan\n"
 		})
 		if next, err := settings.Open(n.cfg.File, n.log); err != nil || next.Start().Name != "wan" {
 			t.Errorf("%s would not start with profile wan: %v", n.name, err)

@@ -44,7 +44,7 @@ func TestNotifiesOnceAcrossLeaderChange(t *testing.T) {
 	}
 	nodes := startPrepared(t, func(n *Node) {
 		// Keep status checks from resolving the alert that this test records.
-		n.patience = concerns.Patience{Look: 50 * time.Millisecond, Lasts: time.Hour, Turn: 200 * time.Millisecond}
+		n.thresholds = concerns.Thresholds{Look: 50 * time.Millisecond, Lasts: time.Hour, Turn: 200 * time.Millisecond}
 		n.cfg.File.Notify.URL = sdk.Secret(server.URL)
 	}, "lan", "lan", "lan")
 	leader := func() (leads *Node) {

@@ -158,7 +158,7 @@ func (n *Node) openMembership(context.Context) error {
 	n.onStop(n.membership.Stop)
 	n.cluster = cluster.New(cluster.Config{
 		Node: n.name, Ledger: n.ledger, Membership: n.membership, Transport: n.transport, Founders: founders,
-		Incarnation: func() string { return n.tenant.Incarnation() },
+		Incarnation: func() string { return n.leaseHolder.Incarnation() },
 		LeaderChanged: func() {
 			select {
 			case n.hurry <- struct{}{}:
@@ -183,11 +183,11 @@ func (n *Node) openOwnership(context.Context) error {
 	// Renewals are due every quarter of the lease. A renewal that leaves less than late counts
 	// as late. With less than short remaining, no process starts. A consistently slow leader
 	// still leaves more than that.
-	late, short := func() time.Duration { return n.tenant.TTL() * 5 / 8 }, func() time.Duration { return n.tenant.TTL() * 3 / 8 }
-	if n.bears == nil { // tests set their own
-		n.bears = func() bool { return n.tenant.Lease().Left() > short() }
+	late, short := func() time.Duration { return n.leaseHolder.TTL() * 5 / 8 }, func() time.Duration { return n.leaseHolder.TTL() * 3 / 8 }
+	if n.mayStart == nil { // tests set their own
+		n.mayStart = func() bool { return n.leaseHolder.Lease().Left() > short() }
 	}
-	n.gate = host.NewGate(n.bears)
+	n.gate = host.NewGate(n.mayStart)
 	start := n.settings.Start()
 	n.succession = &succession.FailoverPlanner{Node: n.name, Deployed: n.deployed, Burdened: func(node string) bool {
 		m, _ := n.membership.Member(node)
@@ -204,7 +204,7 @@ func (n *Node) openOwnership(context.Context) error {
 		File: n.cfg.File, Node: n.name, Identity: n.identity, Nodes: nodeDialer{n}, Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers, Log: n.log,
 	})
 	n.openGroups()
-	n.tenant = ownership.NewLeaseHolder(ownership.LeaseHolderConfig{
+	n.leaseHolder = ownership.NewLeaseHolder(ownership.LeaseHolderConfig{
 		Replica: n.ledger, Session: n.session, NewIncarnation: newID,
 		Lease: n.peers.Renew, Renewed: func(left time.Duration) { n.gate.Renewed(left > late()) }, Hurry: n.hurry,
 		Propose: n.peers.Propose, Begin: n.groups.Begin, Successor: n.succession.Next, DrainTimeout: n.groups.DrainTimeout,
@@ -254,7 +254,7 @@ func (n *Node) openGroups() {
 		Node: n.name, Ports: n.ports, Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers, Spool: n.remoteSpool,
 	}
 	n.groups = groups.New(groups.Config{
-		Node: n.name, Witness: n.cfg.File.Node.Role == "witness", Lease: func() time.Duration { return n.tenant.TTL() },
+		Node: n.name, Witness: n.cfg.File.Node.Role == "witness", Lease: func() time.Duration { return n.leaseHolder.TTL() },
 		Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers, Succession: n.succession, Adapters: n.adapters, Launcher: n.launcher,
 		Gate: n.gate, Arrivals: n.arrivals, Ports: n.ports, Caller: n.sender, Spool: n.spool, Kept: n.kept, KeptServers: n.keptServers, History: n.history,
 		TellBurdened: func(burdened bool) error {

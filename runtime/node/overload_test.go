@@ -52,7 +52,7 @@ func TestOverloadedNodeShedsGroups(t *testing.T) {
 	nodes := startPrepared(t, func(n *Node) {
 		n.cfg.File.Node.AdapterDirs = []string{dir}
 		if n.name == "node-a" {
-			n.bears = func() bool { return false }
+			n.mayStart = func() bool { return false }
 		}
 	}, "lan", "lan", "lan")
 	var hosts, ports strings.Builder

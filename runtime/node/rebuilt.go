@@ -13,17 +13,17 @@ import (
 const (
 	// publishWithin is the timeout for committing the node's adapters, and publishAgain is the
 	// delay before a retry.
-	tellWithin   = 5 * time.Second
-	publishAgain = time.Second
+	publishWithin = 5 * time.Second
+	publishAgain  = time.Second
 )
 
 // publishRebuilt records reloaded adapters in the ledger, which placement, validation and status
 // rely on, until ctx is done.
-func (n *Node) tellRebuilt(ctx context.Context) {
+func (n *Node) publishRebuilt(ctx context.Context) {
 	for told := uint64(0); ; {
 		now, next := n.adapters.Changes()
 		for now != told {
-			if err := n.tellAdapters(ctx); err == nil {
+			if err := n.publishAdapters(ctx); err == nil {
 				told = now
 			} else if n.log.Debug("cannot record the rebuilt adapters yet; retrying", "error", err); !pause.For(ctx, publishAgain) {
 				return
@@ -37,12 +37,12 @@ func (n *Node) tellRebuilt(ctx context.Context) {
 	}
 }
 
-func (n *Node) tellAdapters(ctx context.Context) error {
+func (n *Node) publishAdapters(ctx context.Context) error {
 	if n.peers.Version() < ledger.VersionOfSettings {
 		return errors.New("the ledger is at an earlier version")
 	}
-	ctx, cancel := context.WithTimeout(ctx, tellWithin)
+	ctx, cancel := context.WithTimeout(ctx, publishWithin)
 	defer cancel()
 	// Without Seen, the ledger rejects an expired incarnation.
-	return n.peers.Propose(ctx, &pb.Command{Kind: &pb.Command_Register{Register: &pb.Register{Session: n.session(n.tenant.Incarnation())}}})
+	return n.peers.Propose(ctx, &pb.Command{Kind: &pb.Command_Register{Register: &pb.Register{Session: n.session(n.leaseHolder.Incarnation())}}})
 }

@@ -11,7 +11,7 @@ import (
 // report returns this node's own status report.
 func (n *Node) report() view.Report {
 	s := view.Report{
-		LeaseMS: max(0, n.tenant.Lease().Left().Milliseconds()),
+		LeaseMS: max(0, n.leaseHolder.Lease().Left().Milliseconds()),
 		Hosts:   map[string]view.HostReport{}, Locations: map[string]api.LocationStatus{}, Ports: map[string]api.PortStatus{},
 		Kept: n.kept.Unknown(keptUnknown), Queues: n.queues.Status(), Mute: n.concerns.Failure(), Credentials: n.credentials.InUse(),
 		DataDir: n.dataDir(), Obstacles: n.selfCheck.Obstacles(), DeployFileError: n.backend.FileError(),
@@ -19,7 +19,7 @@ func (n *Node) report() view.Report {
 	for _, c := range n.membership.Clones() {
 		s.Clones = append(s.Clones, api.Clone(c))
 	}
-	if err := n.tenant.Unfit(); err != nil {
+	if err := n.leaseHolder.Unfit(); err != nil {
 		s.Unfit = err.Error()
 	}
 	s.Expires, s.Late = n.credentials.Expiry(time.Now())
@@ -30,11 +30,11 @@ func (n *Node) report() view.Report {
 // snapshot returns the input for the metrics.
 func (n *Node) snapshot() telemetry.Snapshot {
 	now := time.Now()
-	counts := n.tenant.Counts()
+	counts := n.leaseHolder.Counts()
 	snap := telemetry.Snapshot{
 		At:   now,
 		Node: n.name, Leader: n.ledger.Leading(), Quorum: n.backend.Ready(n.ctx) == nil,
-		LeaseSeconds:  max(0, n.tenant.Lease().Left().Seconds()),
+		LeaseSeconds:  max(0, n.leaseHolder.Lease().Left().Seconds()),
 		LeaseRenewals: counts.Renewals, LeaseRenewalFailures: counts.RenewalFailures, LeaseLost: counts.Lost,
 	}
 	if end, _ := n.credentials.Expiry(now); end != nil {
@@ -43,7 +43,7 @@ func (n *Node) snapshot() telemetry.Snapshot {
 	disk := n.monitor.Health()
 	snap.DiskFreeBytes, snap.DiskTotalBytes = disk.Free, disk.Total
 	acting := map[string]bool{}
-	if n.tenant.Lease().Valid() {
+	if n.leaseHolder.Lease().Valid() {
 		for _, group := range n.groups.Names() {
 			acting[group] = true
 		}

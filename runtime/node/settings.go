@@ -10,7 +10,7 @@ import (
 // API and notifications read them at each use.
 func (n *Node) followSettings() {
 	n.settings.Follow(settings.Config{
-		Incarnation: n.tenant.Incarnation, NewDisk: n.newDisk, Resolver: n.resolver(),
+		Incarnation: n.leaseHolder.Incarnation, NewDisk: n.newDisk, Resolver: n.resolver(),
 		Changed:               func(e *settings.Effective) { n.queues.Configure(e.QueueServer, e.Err) },
 		QueueServersAnnounced: n.queues.Announced,
 		QueueUser: func() string {

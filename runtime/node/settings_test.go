@@ -23,7 +23,7 @@ func TestNotificationsFollowTheClusterSettings(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { path.Store(r.URL.Path) }))
 	t.Cleanup(server.Close)
 	n := startPrepared(t, func(n *Node) {
-		n.patience = concerns.Patience{Look: 50 * time.Millisecond, Lasts: time.Hour}
+		n.thresholds = concerns.Thresholds{Look: 50 * time.Millisecond, Lasts: time.Hour}
 	}, "lan")[0]
 	ctx := t.Context()
 	until(t, "the secret is set", func() bool { return n.vault.SetSecret(ctx, "hook", server.URL+"/key") == nil })

@@ -17,7 +17,7 @@ func TestMissingAdaptersAndRefusedDeployFileAreAlerts(t *testing.T) {
 		}
 	}
 	write(desks)
-	n := startPrepared(t, func(n *Node) { n.cfg.File.Deploy, n.patience.Look = file, 100*time.Millisecond }, "lan")[0]
+	n := startPrepared(t, func(n *Node) { n.cfg.File.Deploy, n.thresholds.Look = file, 100*time.Millisecond }, "lan")[0]
 	alertsAre := func(keys ...string) func() bool {
 		return func() bool { return slices.Equal(alertKeys(t, n, ""), keys) }
 	}

@@ -96,7 +96,7 @@ func startTrays(t *testing.T, nodes int) *trays {
 	c := &trays{t: t, root: t.TempDir()}
 	c.nodes = startPrepared(t, func(n *Node) { n.cfg.File.Node.AdapterDirs = []string{dir} }, slices.Repeat([]string{"lan"}, nodes)...)
 	until(t, "every node has a lease", func() bool {
-		return !slices.ContainsFunc(c.nodes, func(n *Node) bool { return !n.tenant.Lease().Valid() })
+		return !slices.ContainsFunc(c.nodes, func(n *Node) bool { return !n.leaseHolder.Lease().Valid() })
 	})
 	return c
 }

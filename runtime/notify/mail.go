@@ -78,11 +78,11 @@ func (m *Mail) send(ctx context.Context, r Report) error {
 			return fmt.Errorf("log in as %s: %w", m.User, err)
 		}
 	}
-	return m.hand(c, r)
+	return m.transmit(c, r)
 }
 
 // transmit sends the mail over an established session.
-func (m *Mail) hand(c *smtp.Client, r Report) error {
+func (m *Mail) transmit(c *smtp.Client, r Report) error {
 	if err := c.Mail(m.From); err != nil {
 		return err
 	}

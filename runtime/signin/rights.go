@@ -23,8 +23,8 @@ var errNoRole = errors.New("none of your groups has a role in this cluster: ask 
 
 // principal returns a principal with the highest role that any claim value grants. An operator's
 // scope is the union of the groups of all values that grant the operator role.
-func (r rules) holder(claims map[string]any) (*api.Holder, error) {
-	h := &api.Holder{Name: nameIn(claims)}
+func (r rules) principal(claims map[string]any) (*api.Principal, error) {
+	h := &api.Principal{Name: displayName(claims)}
 	limited := true
 	for _, value := range valuesAt(claims, r.claim) {
 		role := r.roles[value]
@@ -80,7 +80,7 @@ const maxName = 100
 
 // displayName returns the user's name for events: the email address if the issuer has verified
 // it, otherwise the subject, which the issuer never reassigns.
-func nameIn(claims map[string]any) string {
+func displayName(claims map[string]any) string {
 	text := func(claim string) string { s, _ := claims[claim].(string); return s }
 	email := text("email")
 	if checked, _ := claims["email_verified"].(bool); !checked {

@@ -35,7 +35,7 @@ type Provider struct {
 	cfg      Config
 	issuer   issuer
 	rules    rules
-	sessions sessions.Store[*api.Holder]
+	sessions sessions.Store[*api.Principal]
 }
 
 var _ api.Authenticator = (*Provider)(nil)
@@ -56,7 +56,7 @@ func New(c Config) *Provider {
 }
 
 // Holder implements api.Authenticator for browser sessions and the issuer's ID tokens.
-func (p *Provider) Holder(ctx context.Context, secret string) (*api.Holder, error) {
+func (p *Provider) Holder(ctx context.Context, secret string) (*api.Principal, error) {
 	if h, ok := p.sessions.Lookup(secret, time.Now()); ok {
 		return h, nil
 	} else if sessions.IsID(secret) {
@@ -72,12 +72,12 @@ func (p *Provider) Holder(ctx context.Context, secret string) (*api.Holder, erro
 	return p.principal(token)
 }
 
-func (p *Provider) principal(token *oidc.IDToken) (*api.Holder, error) {
+func (p *Provider) principal(token *oidc.IDToken) (*api.Principal, error) {
 	var claims map[string]any
 	if err := token.Claims(&claims); err != nil {
 		return nil, err
 	}
-	return p.rules.holder(claims)
+	return p.rules.principal(claims)
 }
 
 // Paths of the pages. The issuer sends browsers back to donePath.
@@ -170,7 +170,7 @@ func attemptOf(r *http.Request) (a attempt, ok bool) {
 }
 
 // redeem exchanges the authorization code for an ID token and returns its principal.
-func (p *Provider) redeem(r *http.Request, a attempt) (*api.Holder, error) {
+func (p *Provider) redeem(r *http.Request, a attempt) (*api.Principal, error) {
 	q := r.URL.Query()
 	if refusal := q.Get("error"); refusal != "" {
 		return nil, fmt.Errorf("the issuer rejected the sign-in: %.100s %.200s", refusal, q.Get("error_description"))

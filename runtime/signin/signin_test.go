@@ -308,7 +308,7 @@ func TestClaims(t *testing.T) {
 		for v := range strings.FieldsSeq(values) {
 			list = append(list, v)
 		}
-		h, err := r.holder(map[string]any{"realm_access": map[string]any{"roles": list}, "sub": "1\x1b[2J", "preferred_username": "bo"})
+		h, err := r.principal(map[string]any{"realm_access": map[string]any{"roles": list}, "sub": "1\x1b[2J", "preferred_username": "bo"})
 		if err != nil || h.Role+" of "+h.Scope.String() != want || h.Name != "bo (1_[2J)" {
 			t.Errorf("%s: got %+v, %v, want %s", values, h, err, want)
 		}

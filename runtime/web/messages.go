@@ -89,7 +89,7 @@ func (p *pages) messages(w http.ResponseWriter, r *http.Request) {
 	if err == nil {
 		var list *api.MessageList
 		if list, err = p.backend.Messages(r.Context(), f); err == nil {
-			found.turnTo(q, list)
+			found.paginate(q, list)
 		}
 	}
 	found.Ports = p.ports(r)
@@ -97,7 +97,7 @@ func (p *pages) messages(w http.ResponseWriter, r *http.Request) {
 }
 
 // paginate selects one page of messages, newest first.
-func (s *search) turnTo(q url.Values, list *api.MessageList) {
+func (s *search) paginate(q url.Values, list *api.MessageList) {
 	all := list.Messages
 	slices.Reverse(all)
 	s.Total, s.Truncated = len(all), list.Truncated

@@ -14,7 +14,7 @@ import (
 type overview struct {
 	*api.Status
 
-	Needs []need
+	Needs []alert
 	// Find is the search text for locations, ports and hosts. Hidden is the number that do not
 	// match.
 	Find   string
@@ -22,7 +22,7 @@ type overview struct {
 }
 
 // alert is an alert with the node that owns its host and the API request that resolves it.
-type need struct {
+type alert struct {
 	api.Attention
 
 	Owner string
@@ -40,7 +40,7 @@ func (p *pages) overview(w http.ResponseWriter, r *http.Request) {
 			if noticeIn.MatchString(a.Order) {
 				post, verb = "/v1/ports/"+url.PathEscape(a.Name)+"/"+api.PortAcknowledge, api.PortAcknowledge
 			}
-			page.Needs = append(page.Needs, need{a, ownerOf(s, a), post, verb, pageOf(a)})
+			page.Needs = append(page.Needs, alert{a, ownerOf(s, a), post, verb, pageOf(a)})
 		}
 		page.search(r.URL.Query().Get("find"))
 	}

@@ -77,7 +77,7 @@ type view struct {
 	Title, Here string
 	Cluster     string
 	// Who is the authenticated user, or nil.
-	Who *api.Holder
+	Who *api.Principal
 	// CanSignIn is true if an issuer is configured and the user is not signed in.
 	CanSignIn bool
 	// Newest is the index of the newest event at render time. The script follows later ones.

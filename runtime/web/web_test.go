@@ -139,7 +139,7 @@ func TestSignInPageRevealsNothing(t *testing.T) {
 // A user who is sent back to the sign-in page sees why, and a signed-in user can sign out.
 func TestSignInStateIsShown(t *testing.T) {
 	r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", nil)
-	r = r.WithContext(api.WithHolder(r.Context(), &api.Holder{Name: "anna@example.com", Role: api.RoleViewer}))
+	r = r.WithContext(api.WithPrincipal(r.Context(), &api.Principal{Name: "anna@example.com", Role: api.RoleViewer}))
 	if body := serve(t, &node{}, r).Body.String(); !strings.Contains(body, "anna@example.com, viewer") || !strings.Contains(body, `<body class="viewer">`) {
 		t.Errorf("the page does not say who has signed in: %s", body)
 	}

@@ -58,7 +58,7 @@ func New(cfg Config) *Cluster { return &Cluster{cfg: cfg, began: time.Now()} }
 func (c *Cluster) Run(ctx context.Context) {
 	var tasks sync.WaitGroup
 	tasks.Go(func() { c.cfg.Ledger.KeepVoters(ctx, c.others) })
-	tasks.Go(func() { c.found(ctx) })
+	tasks.Go(func() { c.bootstrap(ctx) })
 	tasks.Go(func() { c.followLeader(ctx) })
 	tasks.Go(func() { c.followSuccessor(ctx) })
 	tasks.Wait()
@@ -94,11 +94,11 @@ func (c *Cluster) revoked() map[string]bool {
 }
 
 // bootstrapEvery is how often the node checks whether all founding nodes are present.
-const foundEvery = 50 * time.Millisecond
+const bootstrapEvery = 50 * time.Millisecond
 
 // bootstrap creates the cluster once the expected number of nodes is present and none of them
 // has belonged to a cluster before.
-func (c *Cluster) found(ctx context.Context) {
+func (c *Cluster) bootstrap(ctx context.Context) {
 	for told := false; ; {
 		if has, err := c.cfg.Ledger.HasState(); err == nil && has {
 			c.announce()
@@ -114,7 +114,7 @@ func (c *Cluster) found(ctx context.Context) {
 			told = true
 			c.cfg.Log.Info("waiting for other nodes to bootstrap or join a cluster", "bootstrap_expect", c.cfg.Founders)
 		}
-		if !pause.For(ctx, foundEvery) {
+		if !pause.For(ctx, bootstrapEvery) {
 			return
 		}
 	}
@@ -238,7 +238,7 @@ const (
 
 // lacksMajority reports whether electing a leader is currently impossible, as far as this node
 // knows.
-func (c *Cluster) majorityLacks() bool {
+func (c *Cluster) lacksMajority() bool {
 	q, err := c.quorum()
 	if err != nil {
 		return true
@@ -256,7 +256,7 @@ func (c *Cluster) AwaitLeader(ctx context.Context) {
 	defer context.AfterFunc(c.cfg.Lifetime, cancel)()
 	for {
 		if !c.HasQuorum() {
-			if c.majorityLacks() {
+			if c.lacksMajority() {
 				return
 			}
 		} else if c.hasRegistered() {

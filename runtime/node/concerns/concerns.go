@@ -22,7 +22,7 @@ import (
 )
 
 // Thresholds holds the timing of alerts. Tests use shorter values.
-type Patience struct {
+type Thresholds struct {
 	// Look is how often the leader checks the cluster's status, and how often each node checks
 	// for pending notifications.
 	Look time.Duration
@@ -35,7 +35,7 @@ type Patience struct {
 }
 
 // DefaultThresholds are the thresholds used in production.
-var UsualPatience = Patience{Look: 10 * time.Second, Lasts: 30 * time.Second, Turn: 30 * time.Second}
+var DefaultThresholds = Thresholds{Look: 10 * time.Second, Lasts: 30 * time.Second, Turn: 30 * time.Second}
 
 // commitWithin is the timeout for a status request or a commit.
 const commitWithin = 5 * time.Second
@@ -51,7 +51,7 @@ type Config struct {
 	// CurrentNotify, if not nil, replaces Notify. It returns the section that is in effect, and a
 	// function that resolves its references.
 	CurrentNotify func() (config.NotifySection, func(context.Context) (config.NotifySection, error))
-	Patience      Patience
+	Patience      Thresholds
 	Log           *slog.Logger
 }
 

@@ -62,7 +62,7 @@ func (f *Finder) Content(ctx context.Context, id string, part int) (*api.Content
 	if err != nil {
 		return nil, err
 	}
-	if err := api.AnswersFor(ctx, f.targetOf(m.Location)); err != nil {
+	if err := api.Authorize(ctx, f.targetOf(m.Location)); err != nil {
 		return nil, err
 	}
 	ask := &peerpb.ContentRequest{Message: m.ID, Record: cmp.Or(m.Record, m.Location), Key: m.Key, Location: m.Location, Part: int32(min(part, maxParts))}

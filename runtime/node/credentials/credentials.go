@@ -90,7 +90,7 @@ func (c *Credentials) Serve(cfg Config) {
 // done.
 func (c *Credentials) Run(ctx context.Context) {
 	var tasks sync.WaitGroup
-	tasks.Go(func() { c.keepAuthority(ctx) })
+	tasks.Go(func() { c.storeAuthority(ctx) })
 	tasks.Go(func() { c.follow(ctx) })
 	tasks.Go(func() { c.followRevocations(ctx) })
 	tasks.Wait()
@@ -177,7 +177,7 @@ func (c *Credentials) follow(ctx context.Context) {
 			err = c.renew(time.Now())
 		}
 		if err == nil {
-			err = c.takeFiles()
+			err = c.reloadFiles()
 		}
 		if err != nil && err.Error() != told {
 			c.log.Warn("cannot update the node's certificate; keeping the current one", "until", c.leaf().NotAfter, "error", err)
@@ -212,7 +212,7 @@ func (c *Credentials) catchUp() bool {
 }
 
 // reloadFiles loads the files for new connections if they have changed.
-func (c *Credentials) takeFiles() error {
+func (c *Credentials) reloadFiles() error {
 	now := c.contents()
 	if slices.EqualFunc(now, c.read, bytes.Equal) {
 		return nil
@@ -342,11 +342,11 @@ func (c *Credentials) followRevocations(ctx context.Context) {
 }
 
 // storeRetry is the delay between attempts to store the CA in the ledger.
-const keepAgain = 200 * time.Millisecond
+const storeRetry = 200 * time.Millisecond
 
 // storeAuthority stores a new cluster's CA in the ledger, and then deletes its key from this
 // node's disk.
-func (c *Credentials) keepAuthority(ctx context.Context) {
+func (c *Credentials) storeAuthority(ctx context.Context) {
 	if c.founding == nil {
 		return
 	}
@@ -359,7 +359,7 @@ func (c *Credentials) keepAuthority(ctx context.Context) {
 			return
 		}
 		c.log.Debug("cannot store the CA in the ledger yet", "error", err)
-		if !pause.For(ctx, keepAgain) {
+		if !pause.For(ctx, storeRetry) {
 			return
 		}
 	}

@@ -143,7 +143,7 @@ func (s *Sender) nodeOf(port string) (where string, err error) {
 		case !ok:
 			err = exchange.Unreachable("send port %s is not deployed", port)
 		case !h.Clustered:
-			where, err = s.offering(state, port, p.Adapter)
+			where, err = s.nodeWithAdapter(state, port, p.Adapter)
 		default:
 			g := state.GetGroups()[d.GroupOf(p.Host)]
 			if where = g.GetOwner(); where == "" {
@@ -155,7 +155,7 @@ func (s *Sender) nodeOf(port string) (where string, err error) {
 }
 
 // nodeWithAdapter returns a member that has the adapter, preferring this node.
-func (s *Sender) offering(state *pb.State, port, adapter string) (string, error) {
+func (s *Sender) nodeWithAdapter(state *pb.State, port, adapter string) (string, error) {
 	sessions := planning.NewestSessions(state)
 	for _, name := range append([]string{s.Node}, sorted.Keys(sessions)...) {
 		offers := slices.ContainsFunc(sessions[name].GetAdapters(), func(a *pb.AdapterInfo) bool { return a.GetName() == adapter })

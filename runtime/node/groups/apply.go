@@ -186,13 +186,13 @@ func (g *group) awaitOwnCommits() bool {
 // start starts the locations and handlers of the plan that are not running. New locations start
 // only now, after all old ones have stopped, because they may read the same folder.
 func (g *group) start(next *plan) {
-	g.stopOrders()
+	g.stopCommands()
 	for name, l := range next.locations {
 		if g.locations[name] == nil {
 			g.addLocation(l)
 		}
 	}
-	g.stopOrders = g.startCommands(next.Locations)
+	g.stopCommands = g.startCommands(next.Locations)
 	stuck := false
 	for _, id := range slices.SortedFunc(maps.Keys(next.handlers), handlerID.compare) {
 		h := g.handlers[id]

@@ -37,7 +37,7 @@ type group struct {
 	// follows is the newest deployment that the group has applied.
 	follows atomic.Uint64
 	// stopCommands stops followCommands. Only run uses it.
-	stopOrders func()
+	stopCommands func()
 
 	// Only run changes the fields below, so it reads them without the lock.
 	mu        sync.Mutex
@@ -67,7 +67,7 @@ func (g *group) run() {
 func (g *group) cleanUp() {
 	g.cancel()
 	g.killHandlers()
-	g.stopOrders()
+	g.stopCommands()
 	g.exchange.Close()
 	for _, l := range g.locations {
 		l.closeStore()

@@ -94,7 +94,7 @@ func (gs *Groups) Begin(t ownership.Tenure, lease *ownership.Lease) ownership.Wo
 	g := &group{
 		Groups: gs, tenure: t, lease: lease, log: log,
 		ctx: ctx, cancel: cancel, drain: make(chan context.Context, 1), done: make(chan struct{}),
-		failed: make(chan string, 1), stopOrders: func() {},
+		failed: make(chan string, 1), stopCommands: func() {},
 		handlers: map[handlerID]*runningHandler{}, locations: map[string]*runningLocation{},
 	}
 	g.planning, g.cancelPlanning = context.WithCancel(ctx)

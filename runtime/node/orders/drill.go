@@ -38,7 +38,7 @@ type drillTarget struct {
 
 // DrillHost implements api.Driller.
 func (o *Orders) DrillHost(ctx context.Context, name string, r api.DrillRequest) (*api.Drill, error) {
-	if err := o.answersForGroup(ctx, name); err != nil {
+	if err := o.authorizeGroup(ctx, name); err != nil {
 		return nil, err
 	}
 	t, err := o.drillTarget(ctx, name)

@@ -115,7 +115,7 @@ func (o *Orders) acknowledge(ctx context.Context, port string) error {
 
 // setEndpoint stops or starts an endpoint, and returns when this node has applied that.
 func (o *Orders) setEndpoint(ctx context.Context, name string, receive, stopped bool) error {
-	if err := o.awaitOrders(ctx); err != nil {
+	if err := o.awaitSupport(ctx); err != nil {
 		return err
 	}
 	err := o.commit(ctx, &pb.Command{Kind: &pb.Command_SetEndpoint{SetEndpoint: &pb.SetEndpoint{Name: name, Receive: receive, Stopped: stopped}}})

@@ -14,7 +14,7 @@ import (
 
 // SetHost implements api.Operator.
 func (o *Orders) SetHost(ctx context.Context, name, order string) (*api.HostStatus, error) {
-	answers := o.answersForGroup
+	answers := o.authorizeGroup
 	if order == api.HostStart || order == api.HostStop {
 		answers = o.authorizeHost
 	}
@@ -86,7 +86,7 @@ func (o *Orders) Explain(_ context.Context, host string) (why []string, err erro
 
 // MoveHost implements api.Backend.
 func (o *Orders) MoveHost(ctx context.Context, name, to string) (*api.MoveReply, error) {
-	if err := o.answersForGroup(ctx, name); err != nil {
+	if err := o.authorizeGroup(ctx, name); err != nil {
 		return nil, err
 	}
 	group, from, epoch, err := o.movable(name)

@@ -40,14 +40,14 @@ func (o *Orders) DiscardMessages(ctx context.Context, order api.MessageCommand) 
 const itemsPerEntry = 500
 
 func (o *Orders) messages(ctx context.Context, order api.MessageCommand, kind pb.OrderItems_Order) (*api.CommandReply, error) {
-	if err := o.awaitOrders(ctx); err != nil {
+	if err := o.awaitSupport(ctx); err != nil {
 		return nil, err
 	}
 	chosen, skipped, err := o.cfg.View.Selected(ctx, order)
 	if err != nil {
 		return nil, err
 	}
-	chosen = o.answeredFor(ctx, chosen, &skipped)
+	chosen = o.authorizedMessages(ctx, chosen, &skipped)
 	if kind == pb.OrderItems_RESUME {
 		chosen = slices.DeleteFunc(chosen, func(m api.Message) bool {
 			if m.Former {
@@ -75,7 +75,7 @@ func (o *Orders) messages(ctx context.Context, order api.MessageCommand, kind pb
 
 // authorizedMessages drops the messages that are outside the caller's scope, and adds them to
 // skipped.
-func (o *Orders) answeredFor(ctx context.Context, chosen []api.Message, skipped *[]api.SkippedMessage) []api.Message {
+func (o *Orders) authorizedMessages(ctx context.Context, chosen []api.Message, skipped *[]api.SkippedMessage) []api.Message {
 	locations := map[string]config.ReceiveLocation{}
 	if d, err := o.deployment(); err == nil {
 		locations = d.ReceiveLocations

@@ -81,7 +81,7 @@ const commandVersion = 2
 
 // awaitSupport returns an error unless every node supports commands for messages and endpoints.
 // In a new or just upgraded cluster, it waits briefly for the ledger to reach that version.
-func (o *Orders) awaitOrders(ctx context.Context) error {
+func (o *Orders) awaitSupport(ctx context.Context) error {
 	return o.cfg.Peers.AwaitVersion(ctx, commandVersion, "this command")
 }
 

@@ -18,7 +18,7 @@ func (o *Orders) authorize(ctx context.Context, host, location string) error {
 	if err != nil {
 		d = &config.Deployment{} // every host then counts as its own group
 	}
-	return api.AnswersFor(ctx, api.Target{Host: host, Group: d.GroupOf(host), Location: location})
+	return api.Authorize(ctx, api.Target{Host: host, Group: d.GroupOf(host), Location: location})
 }
 
 func (o *Orders) authorizeHost(ctx context.Context, host string) error {
@@ -36,7 +36,7 @@ func (o *Orders) authorizePort(ctx context.Context, host, port string) error {
 }
 
 // authorizeGroup returns an error unless the caller may manage every host in the host's group.
-func (o *Orders) answersForGroup(ctx context.Context, host string) error {
+func (o *Orders) authorizeGroup(ctx context.Context, host string) error {
 	if err := o.authorizeHost(ctx, host); err != nil || api.PrincipalFrom(ctx) == nil {
 		return err
 	}
