@@ -44,7 +44,7 @@ type receiveProperties struct {
 	Auth          string   `json:"auth" jsonschema:"enum=auto,enum=plain,enum=login,enum=xoauth2,enum=oauthbearer,default=auto" jsonschema_description:"Authentication method: plain, login, xoauth2, oauthbearer, or auto to choose from those that the server offers. xoauth2 and oauthbearer require an access token."`
 	Idle          bool     `json:"idle" jsonschema:"default=true" jsonschema_description:"Use IMAP IDLE, if the server supports it, to pick up new emails between polls. Only the mailbox named by the mailbox property is watched."`
 	Content       string   `json:"content" several:"parts" several_refused_with:"body_index,body_type,text_charset" jsonschema:"enum=raw,enum=parts,enum=body,default=raw" jsonschema_description:"Form of the message: raw (the whole email, byte for byte), parts (its decoded MIME parts, body first) or body (only the body). An email that cannot be parsed is always delivered raw."`
-	mail.Division
+	mail.PartOptions
 }
 
 // Reads declares which emails a location reads.
@@ -61,7 +61,7 @@ var _ sdk.Properties = receiveProperties{}
 
 // Validate returns the errors that the schema cannot express.
 func (p receiveProperties) Validate() error {
-	errs := append(p.Server.Problems(), p.Division.Problems(p.Content)...)
+	errs := append(p.Server.Problems(), p.PartOptions.Problems(p.Content)...)
 	errs = append(errs,
 		mail.OneOf("search", p.Search, searchUnseen, searchAll),
 		mail.OneOf("after_delivery", p.AfterDelivery, afterMark, afterDelete, afterMove, afterKeep),

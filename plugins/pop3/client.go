@@ -23,7 +23,7 @@ import (
 
 // disconnectTimeout is how long to wait for the server to close its side of the connection. Once
 // it has, it has also released the maildrop.
-const partingTime = time.Second
+const disconnectTimeout = time.Second
 
 // client is a connection to a POP3 server. One goroutine uses it at a time. Every read and write
 // has a timeout, and bind adds cancellation.
@@ -341,7 +341,7 @@ func (c *client) leave() {
 // awaitEnd waits up to disconnectTimeout for the server to close the connection.
 func (c *client) awaitEnd() {
 	// Bypass the rolling timeout. This wait is shorter, and its outcome does not matter.
-	_ = c.raw.Conn.SetReadDeadline(time.Now().Add(partingTime))
+	_ = c.raw.Conn.SetReadDeadline(time.Now().Add(disconnectTimeout))
 	var sink [512]byte
 	for {
 		if _, err := c.raw.Conn.Read(sink[:]); err != nil {

@@ -30,12 +30,12 @@ const (
 )
 
 // loginLimiter tracks when the server allows the next login.
-type logins struct {
+type loginLimiter struct {
 	last  time.Time // last successful login
 	delay time.Duration
 }
 
-func (l *logins) until() time.Duration {
+func (l *loginLimiter) until() time.Duration {
 	if l.delay == 0 {
 		return 0
 	}
@@ -43,7 +43,7 @@ func (l *logins) until() time.Duration {
 }
 
 // note updates the delay from the result of a login.
-func (l *logins) note(c *session, err error) {
+func (l *loginLimiter) note(c *session, err error) {
 	now := time.Now()
 	if err == nil {
 		l.last = now
@@ -109,7 +109,7 @@ func (s *source) postpone() error {
 	default:
 		return nil
 	}
-	s.later.Store(true)
+	s.postponed.Store(true)
 	return sdk.Busy(fmt.Errorf("deletion is postponed until the session ends: %w", why))
 }
 
@@ -130,19 +130,19 @@ func (s *source) isHeld() bool {
 	if s.session == nil || time.Since(s.logins.last) >= holdTime {
 		return false
 	}
-	return s.awaitsOthers() || s.later.Load() && s.left() >= manyLeft
+	return s.awaitsOthers() || s.postponed.Load() && s.left() >= manyLeft
 }
 
 // awaitsOthers reports whether the session should last until more of the emails read in it are
 // delivered. Otherwise other locations would receive them, or a large maildrop would have to be
 // reopened to delete them.
 func (s *source) awaitsOthers() bool {
-	return (s.props.SessionLock || s.later.Load()) && s.session != nil && !s.session.mayQuit(s.settled)
+	return (s.props.SessionLock || s.postponed.Load()) && s.session != nil && !s.session.mayQuit(s.settled)
 }
 
 // catchUp opens a new session for deletions that the previous one could not apply.
 func (s *source) catchUp(ctx context.Context) {
-	if !s.later.Load() || len(s.settled) == 0 || s.logins.until() > 0 {
+	if !s.postponed.Load() || len(s.settled) == 0 || s.logins.until() > 0 {
 		return
 	}
 	s.removeEarly(ctx)
@@ -150,7 +150,7 @@ func (s *source) catchUp(ctx context.Context) {
 
 // finish ends the session, and applies the postponed deletions, for which no Flush is coming.
 func (s *source) finish(ctx context.Context) {
-	if !s.later.Load() || len(s.settled) == 0 || s.session == nil || !s.session.mayQuit(s.settled) {
+	if !s.postponed.Load() || len(s.settled) == 0 || s.session == nil || !s.session.mayQuit(s.settled) {
 		s.end(ctx)
 		return
 	}
@@ -162,7 +162,7 @@ func (s *source) finish(ctx context.Context) {
 func (s *source) removeEarly(ctx context.Context) {
 	if err := s.remove(ctx); err != nil {
 		s.log.Warn("cannot delete delivered emails yet", "error", err)
-		s.unsaid = err
+		s.unreported = err
 	}
 	s.changed() // do not let the time spent here delay the next listing
 }

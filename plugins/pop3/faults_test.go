@@ -131,7 +131,7 @@ func TestTemporaryServerFailureIsDisconnected(t *testing.T) {
 		mustRead(t, s, item)
 	}
 	for code, passes := range map[string]bool{"SYS/TEMP": true, "SYS/TEMP/DISK": true, "IN-USE": true, "SYS/PERM": false, "": false} {
-		if err := withTrouble(&refusal{code: code}); sdk.IsDisconnected(err) != passes {
+		if err := markTemporary(&refusal{code: code}); sdk.IsDisconnected(err) != passes {
 			t.Errorf("code %q: marked as disconnected: %v, want %v", code, !passes, passes)
 		}
 	}

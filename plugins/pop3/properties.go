@@ -31,7 +31,7 @@ type receiveProperties struct {
 	KeepLatest    int    `json:"keep_latest" jsonschema:"minimum=0,default=0" jsonschema_description:"Keep only this many of the newest emails, and delete older ones once they are delivered. 0 keeps all. Requires after_delivery: keep."`
 	SessionLock   bool   `json:"session_lock" jsonschema:"default=false" jsonschema_description:"Set to true if several locations read this mailbox and the server allows only one session at a time. Each email is then deleted in the session that read it, so that only one location receives it."`
 	Content       string `json:"content" several:"parts" several_refused_with:"body_index,body_type,text_charset" jsonschema:"enum=raw,enum=parts,enum=body,default=raw" jsonschema_description:"Form of the message: raw (the whole email, byte for byte), parts (its decoded MIME parts, body first) or body (only the body). An email that cannot be parsed is always delivered raw."`
-	mail.Division
+	mail.PartOptions
 }
 
 // Reads declares that a location reads the whole mailbox of its account.
@@ -47,7 +47,7 @@ var _ sdk.Properties = receiveProperties{}
 
 // Validate returns the errors that the schema cannot express.
 func (p receiveProperties) Validate() error {
-	errs := append(p.Server.Problems(), p.Division.Problems(p.Content)...)
+	errs := append(p.Server.Problems(), p.PartOptions.Problems(p.Content)...)
 	errs = append(errs, p.AuthProblems(p.Auth, authUser, authAPOP)...)
 	errs = append(errs,
 		mail.OneOf("after_delivery", p.AfterDelivery, afterDelete, afterKeep),

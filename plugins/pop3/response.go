@@ -49,15 +49,15 @@ func (r *refusal) locked() bool {
 
 // temporary reports whether the response code indicates a temporary failure (RFC 3206, RFC 2449,
 // 8).
-func (r *refusal) passing() bool {
+func (r *refusal) temporary() bool {
 	return r.code == "SYS/TEMP" || strings.HasPrefix(r.code, "SYS/TEMP/") || r.code == "IN-USE" || r.code == "LOGIN-DELAY"
 }
 
 // markTemporary marks temporary server failures as [sdk.Disconnected], because the requested
 // email is not at fault.
-func withTrouble(err error) error {
+func markTemporary(err error) error {
 	var r *refusal
-	if errors.As(err, &r) && r.passing() {
+	if errors.As(err, &r) && r.temporary() {
 		return sdk.Disconnected(err)
 	}
 	return err

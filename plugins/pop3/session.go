@@ -131,12 +131,12 @@ func copyKey(uidl string, taken map[string]int) string {
 }
 
 // emptyMaildrop matches the errors that some servers return when listing an empty maildrop.
-var nothingThere = regexp.MustCompile(`(?i)^(there (is|are) )?no (new )?(mails?|messages?)\b|\bempty\b`)
+var emptyMaildrop = regexp.MustCompile(`(?i)^(there (is|are) )?no (new )?(mails?|messages?)\b|\bempty\b`)
 
 func (se *session) octets() (map[int]int64, error) {
 	octets := map[int]int64{}
 	if _, err := se.command("LIST"); err != nil {
-		if r := (*refusal)(nil); errors.As(err, &r) && r.code == "" && nothingThere.MatchString(r.text) {
+		if r := (*refusal)(nil); errors.As(err, &r) && r.code == "" && emptyMaildrop.MatchString(r.text) {
 			return octets, nil
 		}
 		return nil, fmt.Errorf("list sizes: %w", err)

@@ -19,7 +19,7 @@ import (
 
 // idleTimeout is how long an idle session stays open. It is short because the session's lock
 // blocks other clients and the next owner.
-const idleEnd = 2 * time.Second
+const idleTimeout = 2 * time.Second
 
 // closeTime limits the time to end a session that has no pending work.
 const closeTime = 2 * time.Second
@@ -27,12 +27,12 @@ const closeTime = 2 * time.Second
 // source reads one maildrop, with at most one session at a time. It opens a session on demand,
 // and ends it for a new listing, for a flush, or when idle.
 type source struct {
-	props   receiveProperties
-	tls     *tls.Config // nil without TLS
-	log     *slog.Logger
-	note    func(text string) // shown in the status
-	changed func()            // makes the SDK list immediately
-	idleEnd time.Duration
+	props       receiveProperties
+	tls         *tls.Config // nil without TLS
+	log         *slog.Logger
+	note        func(text string) // shown in the status
+	changed     func()            // makes the SDK list immediately
+	idleTimeout time.Duration
 
 	// busyCh is a semaphore that guards session and the fields after it.
 	busyCh chan struct{}
@@ -42,16 +42,16 @@ type source struct {
 	// because a session in which other emails were read may have to end without QUIT.
 	settled map[string]bool
 	// postponed is true if some deletions are waiting for the session to end.
-	later atomic.Bool
+	postponed atomic.Bool
 	// unreported is a deletion error that Flush has not returned yet.
-	unsaid error
+	unreported error
 	// refused holds each email's deletion error until its next Settle returns it.
 	refused map[string]error
 	// known holds the UIDLs from the latest listing.
 	known map[string]bool
 	// warned is set once the warning about server-side expiry was logged.
 	warned bool
-	logins logins
+	logins loginLimiter
 	// dates holds the arrival times fetched so far. Zero means that the header has no date.
 	dates map[string]time.Time
 	// copies is the last reported number of duplicate UIDLs.
@@ -78,12 +78,12 @@ func openSource(_ context.Context, p receiveProperties, env sdk.Env) (sdk.Polled
 		return nil, err
 	}
 	p.KeepToken()
-	return p.Source(newSource(p, cfg, env, idleEnd), env.Log), nil
+	return p.Source(newSource(p, cfg, env, idleTimeout), env.Log), nil
 }
 
 func newSource(p receiveProperties, cfg *tls.Config, env sdk.Env, idle time.Duration) *source {
 	s := &source{
-		props: p, tls: cfg, log: env.Log, note: env.Note, changed: env.Changed, idleEnd: idle,
+		props: p, tls: cfg, log: env.Log, note: env.Note, changed: env.Changed, idleTimeout: idle,
 		settled: map[string]bool{}, refused: map[string]error{}, wanted: map[string]int{},
 		busyCh:  make(chan struct{}, 1),
 		touchCh: make(chan struct{}, 1),
@@ -143,7 +143,7 @@ func (s *source) List(ctx context.Context) ([]sdk.Item, error) {
 		s.view = items
 	}
 	s.mu.Unlock()
-	s.tellOfCopies()
+	s.reportCopies()
 	if !s.learn(items) {
 		s.finish(ctx)
 	}
@@ -157,7 +157,7 @@ func (s *source) viewWhileReading() ([]sdk.Item, error) {
 	switch {
 	case s.opens == 0:
 		return nil, nil
-	case s.later.Load():
+	case s.postponed.Load():
 		return nil, errHeld // the listing would cause postponed emails to be settled again
 	}
 	return s.view, nil
@@ -208,7 +208,7 @@ func (s *source) warnOfExpiry(se *session) {
 }
 
 // reportCopies reports emails with duplicate UIDLs and updates the status note.
-func (s *source) tellOfCopies() {
+func (s *source) reportCopies() {
 	if s.session != nil && s.session.copies != s.copies {
 		if s.copies = s.session.copies; s.copies > 0 {
 			s.log.Warn("several emails have the same UIDL; each is delivered after the previous one is deleted", "mails", s.copies)
@@ -284,7 +284,7 @@ func (s *source) retrieve(ctx context.Context, uidl string) error {
 			s.end(ctx)
 		}
 		if !again {
-			return withTrouble(fmt.Errorf("RETR %d (UIDL %s): %w", number, uidl, mail.Ended(ctx, err)))
+			return markTemporary(fmt.Errorf("RETR %d (UIDL %s): %w", number, uidl, mail.Ended(ctx, err)))
 		}
 	}
 }
@@ -376,14 +376,14 @@ func (r *retrieval) Close() error {
 
 // watchIdle ends sessions that have no work.
 func (s *source) watchIdle() {
-	timer := time.NewTimer(s.idleEnd)
+	timer := time.NewTimer(s.idleTimeout)
 	defer timer.Stop()
 	for {
 		select {
 		case <-s.endCh:
 			return
 		case <-s.touchCh:
-			timer.Reset(s.idleEnd)
+			timer.Reset(s.idleTimeout)
 		case <-timer.C:
 			s.endIdle()
 		}

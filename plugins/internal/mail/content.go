@@ -27,7 +27,7 @@ const rawType = "message/rfc822"
 
 // Open is like [PartOptions.Open] with default options.
 func Open(r io.ReadCloser, content, uid string) (*sdk.Content, error) {
-	return Division{}.Open(r, content, uid)
+	return PartOptions{}.Open(r, content, uid)
 }
 
 // Open converts the email in r to a message. It closes r, immediately on failure. An error from
@@ -37,7 +37,7 @@ func Open(r io.ReadCloser, content, uid string) (*sdk.Content, error) {
 // ContentParts yields the body and then the other parts in order, and ContentBody yields only
 // the body. Parsing depends only on the email's bytes. An email that cannot be parsed is
 // delivered whole, with the reason in the context property mail.parse_error.
-func (d Division) Open(r io.ReadCloser, content, uid string) (*sdk.Content, error) {
+func (d PartOptions) Open(r io.ReadCloser, content, uid string) (*sdk.Content, error) {
 	if content == "" || content == ContentRaw {
 		return openRaw(r, uid)
 	}
@@ -100,7 +100,7 @@ func contextOf(m *parts.Mail, uid string) map[string]string {
 }
 
 // part returns one part of a message, converted to UTF-8 if necessary.
-func (d Division) part(m *parts.Mail, i int) sdk.Part {
+func (d PartOptions) part(m *parts.Mail, i int) sdk.Part {
 	p := m.Parts[i]
 	out := sdk.Part{Name: fileName(p.Name), ContentType: cut(p.ContentType, valueMax), Reader: m.Open(i)}
 	if !d.converts(p) {
@@ -115,7 +115,7 @@ func (d Division) part(m *parts.Mail, i int) sdk.Part {
 
 // converts reports whether a part must be converted to UTF-8. XML never is, because that would
 // invalidate its encoding declaration.
-func (d Division) converts(p parts.Part) bool {
+func (d PartOptions) converts(p parts.Part) bool {
 	switch p.Charset {
 	case "", "utf-8", "utf8", "us-ascii":
 		return false

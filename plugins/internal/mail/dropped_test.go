@@ -31,7 +31,7 @@ func TestSplitDropsOnlyProvenPartsAndRecordsThem(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			const begin = "\n--b\nContent-Type: "
 			text := "Content-Type: multipart/" + c.multipart + "; boundary=b\n" + begin + strings.Join(c.parts, begin) + "\n--b--\n"
-			s := newSplitSource(t, newBox(text), Division{Split: SplitAttachments, PartNames: c.names})
+			s := newSplitSource(t, newBox(text), PartOptions{Split: SplitAttachments, PartNames: c.names})
 			items := list(t, s)
 			if got := keys(items); got != c.keys {
 				t.Fatalf("items are %q, want %q", got, c.keys)

@@ -45,11 +45,11 @@ type Mailbox interface {
 }
 
 // Source returns box itself or, with split, a source whose items are the selected parts.
-func (d Division) Source(box Mailbox, log *slog.Logger) sdk.PolledSource {
+func (d PartOptions) Source(box Mailbox, log *slog.Logger) sdk.PolledSource {
 	if d.Split == SplitNone || d.Split == "" {
 		return box
 	}
-	s := &splitSource{Division: d, box: box, log: log, mails: map[string]*mailState{}, cache: newMailCache()}
+	s := &splitSource{PartOptions: d, box: box, log: log, mails: map[string]*mailState{}, cache: newMailCache()}
 	if batcher, ok := box.(sdk.Batcher); ok {
 		return &splitBatchSource{s, batcher}
 	}
@@ -58,7 +58,7 @@ func (d Division) Source(box Mailbox, log *slog.Logger) sdk.PolledSource {
 
 // splitSource is a mailbox whose items are the parts of its emails.
 type splitSource struct {
-	Division
+	PartOptions
 	box   Mailbox
 	log   *slog.Logger
 	cache *mailCache

@@ -83,7 +83,7 @@ func newBox(mails ...string) *box {
 	return b
 }
 
-func newSplitSource(t *testing.T, b *box, d Division) sdk.PolledSource {
+func newSplitSource(t *testing.T, b *box, d PartOptions) sdk.PolledSource {
 	t.Helper()
 	s := d.Source(b, slog.New(slog.NewTextHandler(io.Discard, nil)))
 	t.Cleanup(func() { _ = s.Close() })
@@ -135,7 +135,7 @@ func take(t *testing.T, s sdk.PolledSource, item sdk.Item) (content string, out 
 
 func TestEmailIsSettledWithLastAttachment(t *testing.T) {
 	b := newBox(orderMail)
-	s := newSplitSource(t, b, Division{Split: SplitAttachments, Unmatched: UnmatchedSuspend})
+	s := newSplitSource(t, b, PartOptions{Split: SplitAttachments, Unmatched: UnmatchedSuspend})
 	items := list(t, s)
 	if got := keys(items); got != "u1/2 u1/3 u1/4" {
 		t.Fatalf("items are %s", got)
@@ -166,7 +166,7 @@ func TestEmailIsSettledWithLastAttachment(t *testing.T) {
 // The next owner does not know which parts were settled, so the runtime settles them again.
 func TestPartKeysAreStableAcrossOwners(t *testing.T) {
 	b := newBox(orderMail)
-	d := Division{Split: SplitParts, Unmatched: UnmatchedSuspend}
+	d := PartOptions{Split: SplitParts, Unmatched: UnmatchedSuspend}
 	first := keys(list(t, newSplitSource(t, b, d)))
 	next := newSplitSource(t, b, d)
 	items := list(t, next)
@@ -183,16 +183,16 @@ func TestPartKeysAreStableAcrossOwners(t *testing.T) {
 
 func TestPartsAreChosenByNameTypeAndSize(t *testing.T) {
 	for _, c := range []struct {
-		d    Division
+		d    PartOptions
 		want string
 	}{
-		{Division{Split: SplitAttachments, PartNames: []string{"*.XML"}}, "u1/2"},
-		{Division{Split: SplitAttachments, PartNames: []string{"*.xml", "a*"}}, "u1/2 u1/3 u1/4"},
-		{Division{Split: SplitAttachments, PartTypes: []string{"application/*"}}, "u1/3 u1/4"},
-		{Division{Split: SplitParts, PartTypes: []string{"Text/Plain"}}, "u1/1"},
-		{Division{Split: SplitParts, PartMinSize: 4, PartMaxSize: 10}, "u1/4"},
-		{Division{Split: SplitParts, PartNames: []string{"x"}}, "u1"},
-		{Division{Split: SplitParts, PartNames: []string{"x"}, Unmatched: UnmatchedLeave}, ""},
+		{PartOptions{Split: SplitAttachments, PartNames: []string{"*.XML"}}, "u1/2"},
+		{PartOptions{Split: SplitAttachments, PartNames: []string{"*.xml", "a*"}}, "u1/2 u1/3 u1/4"},
+		{PartOptions{Split: SplitAttachments, PartTypes: []string{"application/*"}}, "u1/3 u1/4"},
+		{PartOptions{Split: SplitParts, PartTypes: []string{"Text/Plain"}}, "u1/1"},
+		{PartOptions{Split: SplitParts, PartMinSize: 4, PartMaxSize: 10}, "u1/4"},
+		{PartOptions{Split: SplitParts, PartNames: []string{"x"}}, "u1"},
+		{PartOptions{Split: SplitParts, PartNames: []string{"x"}, Unmatched: UnmatchedLeave}, ""},
 	} {
 		if got := keys(list(t, newSplitSource(t, newBox(orderMail), c.d))); got != c.want {
 			t.Errorf("%+v takes %q, want %q", c.d, got, c.want)
@@ -203,11 +203,11 @@ func TestPartsAreChosenByNameTypeAndSize(t *testing.T) {
 func TestUnmatchedEmail(t *testing.T) {
 	mail := "Subject: s\n\nhello\n"
 	b := newBox(mail)
-	s := newSplitSource(t, b, Division{Split: SplitAttachments, Unmatched: UnmatchedSuspend})
+	s := newSplitSource(t, b, PartOptions{Split: SplitAttachments, Unmatched: UnmatchedSuspend})
 	if _, err := s.Open(t.Context(), list(t, s)[0]); !sdk.IsPermanent(err) {
 		t.Errorf("suspend: %v, want a permanent error", err)
 	}
-	s = newSplitSource(t, b, Division{Split: SplitAttachments, Unmatched: UnmatchedDeliver})
+	s = newSplitSource(t, b, PartOptions{Split: SplitAttachments, Unmatched: UnmatchedDeliver})
 	item := list(t, s)[0]
 	if content, c := take(t, s, item); content != crlf(mail) || c.Context["mail.parse_error"] == "" || c.Context["mail.attachment"] != "s.eml" {
 		t.Errorf("deliver: %q, %v", content, c.Context)
@@ -219,7 +219,7 @@ func TestUnmatchedEmail(t *testing.T) {
 
 func TestUnparsableEmailIsDeliveredWhole(t *testing.T) {
 	mail := "Content-Type: multipart/mixed\n\nno boundary\n"
-	s := newSplitSource(t, newBox(mail), Division{Split: SplitAttachments, Unmatched: UnmatchedSuspend})
+	s := newSplitSource(t, newBox(mail), PartOptions{Split: SplitAttachments, Unmatched: UnmatchedSuspend})
 	if content, c := take(t, s, list(t, s)[0]); content != crlf(mail) || !strings.Contains(c.Context["mail.parse_error"], "boundary") {
 		t.Errorf("%q, %v", content, c.Context)
 	}
@@ -234,7 +234,7 @@ func TestUnreadableEmailDoesNotBlockOthers(t *testing.T) {
 		}
 		return nil
 	}
-	s := newSplitSource(t, b, Division{Split: SplitAttachments, PartNames: []string{"*.xml"}, Unmatched: UnmatchedSuspend})
+	s := newSplitSource(t, b, PartOptions{Split: SplitAttachments, PartNames: []string{"*.xml"}, Unmatched: UnmatchedSuspend})
 	for range maxInspections - 1 {
 		if got := keys(list(t, s)); got != "u1? u2/2" {
 			t.Fatalf("items are %s", got)
@@ -259,7 +259,7 @@ func TestUnreadableEmailDoesNotBlockOthers(t *testing.T) {
 func TestDisconnectFailsListing(t *testing.T) {
 	b := newBox(orderMail)
 	b.fail = func(string) error { return sdk.Disconnected(errors.New("connection refused")) }
-	s := newSplitSource(t, b, Division{Split: SplitAttachments})
+	s := newSplitSource(t, b, PartOptions{Split: SplitAttachments})
 	if _, err := s.List(t.Context()); !sdk.IsDisconnected(err) {
 		t.Errorf("list: %v", err)
 	}
@@ -300,7 +300,7 @@ func TestBodyIsChosenByIndexAndType(t *testing.T) {
 		{0, "", `<order no="1"/>`}, {1, "", "see attachments"}, {3, "", "PDF"}, {9, "", ""},
 		{0, "application/pdf", "PDF"}, {2, "application/*", "PDF 2"}, {3, "application/pdf", ""}, {0, "image/png", ""},
 	} {
-		d := Division{BodyIndex: c.index, BodyType: c.kind}
+		d := PartOptions{BodyIndex: c.index, BodyType: c.kind}
 		out, err := d.Open(io.NopCloser(strings.NewReader(crlf(orderMail))), ContentBody, "1")
 		if c.want == "" {
 			if !sdk.IsPermanent(err) {
@@ -326,7 +326,7 @@ func TestBodyIsChosenByIndexAndType(t *testing.T) {
 
 func TestTextIsConvertedToUTF8OnRequest(t *testing.T) {
 	mail := "Content-Type: text/plain; charset=iso-8859-1\r\n\r\nGr\xfc\xdfe"
-	d := Division{TextCharset: CharsetUTF8}
+	d := PartOptions{TextCharset: CharsetUTF8}
 	c, err := d.Open(io.NopCloser(strings.NewReader(mail)), ContentParts, "1")
 	if err != nil {
 		t.Fatal(err)
@@ -356,7 +356,7 @@ func TestDeletedEmailIsNotListedAfterSlowInspection(t *testing.T) {
 			}
 			return nil
 		}
-		s := newSplitSource(t, b, Division{Split: SplitParts, Unmatched: UnmatchedSuspend})
+		s := newSplitSource(t, b, PartOptions{Split: SplitParts, Unmatched: UnmatchedSuspend})
 		items := list(t, s)
 		if got := keys(items); got != "u1/1 u1/2 u1/3 u1/4 u2?" {
 			t.Fatalf("items are %s", got)

@@ -53,20 +53,20 @@ func (s *source) Flush(ctx context.Context) error {
 			s.changed() // a listing that waited for this flush would otherwise delay the next one
 		}
 	}(time.Now())
-	unsaid := s.unsaid
-	s.unsaid = nil
-	return errors.Join(unsaid, s.remove(ctx))
+	unreported := s.unreported
+	s.unreported = nil
+	return errors.Join(unreported, s.remove(ctx))
 }
 
 // remove implements Flush. The caller must hold the session.
 func (s *source) remove(ctx context.Context) error {
 	if s.awaitsOthers() && s.isHeld() {
-		s.later.Store(true)
+		s.postponed.Store(true)
 		return sdk.Busy(errors.New("other emails from this session are still in flight"))
 	}
 	settled := s.settled
 	s.settled = map[string]bool{}
-	s.later.Store(false)
+	s.postponed.Store(false)
 	if len(settled) == 0 {
 		return nil
 	}

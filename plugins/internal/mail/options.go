@@ -31,7 +31,7 @@ const (
 )
 
 // PartOptions holds the properties that control which parts of an email become messages, and how.
-type Division struct {
+type PartOptions struct {
 	Split       string   `json:"split" jsonschema:"enum=none,enum=attachments,enum=parts,default=none" jsonschema_description:"Deliver each attachment (attachments) or each MIME part (parts) as a separate single-part message. The email is settled once all of them are delivered. With none, each email is one message."`
 	PartNames   []string `json:"part_names,omitempty" jsonschema:"example=*.pdf" jsonschema_description:"Deliver only parts whose file name matches one of these patterns, such as *.pdf. Matching ignores case. Requires split. Default: any name."`
 	PartTypes   []string `json:"part_types,omitempty" jsonschema:"example=application/pdf" jsonschema_description:"Deliver only parts that have one of these content types, such as application/pdf or image/*. Requires split. Default: any type."`
@@ -45,7 +45,7 @@ type Division struct {
 
 // Problems returns the errors that the schema cannot express. content is the value of the
 // content property.
-func (d Division) Problems(content string) []error {
+func (d PartOptions) Problems(content string) []error {
 	d.Split, d.Unmatched, d.TextCharset = cmp.Or(d.Split, SplitNone), cmp.Or(d.Unmatched, UnmatchedSuspend), cmp.Or(d.TextCharset, CharsetKeep)
 	errs := []error{
 		OneOf("content", content, ContentRaw, ContentParts, ContentBody),
@@ -109,7 +109,7 @@ func isOfType(mediaType, wanted string) bool {
 }
 
 // dropReason returns why a part does not become a message of its own, or "" if it does.
-func (d Division) dropReason(p parts.Part) string {
+func (d PartOptions) dropReason(p parts.Part) string {
 	matches := func(wanted []string, fits func(string) bool) bool {
 		return len(wanted) == 0 || slices.ContainsFunc(wanted, fits)
 	}
@@ -141,7 +141,7 @@ func (d Division) dropReason(p parts.Part) string {
 const droppedMax = 2000
 
 // dropped describes each part that does not become a message.
-func (d Division) dropped(all []parts.Part) (list []string) {
+func (d PartOptions) dropped(all []parts.Part) (list []string) {
 	for i, p := range all {
 		if why := d.dropReason(p); why != "" {
 			list = append(list, fmt.Sprintf("%d %s (%d bytes): %s", i+1, parts.OneLine(cmp.Or(p.Name, p.MediaType)), p.Size, why))
@@ -153,7 +153,7 @@ func (d Division) dropped(all []parts.Part) (list []string) {
 // body chooses the body the way BizTalk's POP3 adapter does. The default order of preference is
 // the first part described as "body", the first text/xml, the first text/plain, the first other
 // text, and the first part.
-func (d Division) body(all []parts.Part) (int, error) {
+func (d PartOptions) body(all []parts.Part) (int, error) {
 	if d.BodyType != "" || d.BodyIndex > 0 {
 		left := max(d.BodyIndex, 1)
 		for i, p := range all {

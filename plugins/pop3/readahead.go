@@ -47,7 +47,7 @@ func (s *source) takeAhead(ctx context.Context, uidl string) io.ReadCloser {
 	}
 	se := s.session
 	if se.ahead[uidl] == nil && se.pipelines() {
-		if batch := s.together(uidl); len(batch) > 1 {
+		if batch := s.batchWith(uidl); len(batch) > 1 {
 			release := se.bind(ctx)
 			err := se.readAhead(batch)
 			release()
@@ -66,7 +66,7 @@ func (s *source) takeAhead(ctx context.Context, uidl string) io.ReadCloser {
 }
 
 // batchWith chooses the emails to request together with this one.
-func (s *source) together(uidl string) []string {
+func (s *source) batchWith(uidl string) []string {
 	total := s.session.sizeOf(uidl)
 	if total <= 0 || total > aheadSize {
 		return nil

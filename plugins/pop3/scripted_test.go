@@ -22,8 +22,8 @@ import (
 type scripted struct {
 	answers map[string][]string // keyed by command name or whole line; the last response repeats
 
-	mu   sync.Mutex
-	said []string
+	mu       sync.Mutex
+	received []string
 }
 
 // startScripted starts the server and returns endpoint properties for it.
@@ -69,13 +69,13 @@ func (s *scripted) serve(conn net.Conn) {
 func (s *scripted) commands() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.Clone(s.said)
+	return slices.Clone(s.received)
 }
 
 func (s *scripted) answer(line string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.said = append(s.said, line)
+	s.received = append(s.received, line)
 	word, _, _ := strings.Cut(line, " ")
 	for _, key := range []string{line, word} {
 		if all := s.answers[key]; len(all) > 0 {
@@ -99,7 +99,7 @@ func TestNonstandardServers(t *testing.T) {
 		answers map[string]string
 		props   []any
 		want    string // the keys
-		said    string // a command that must have been sent
+		sent    string // a command that must have been sent
 	}{
 		{"UIDLs with spaces", map[string]string{"UIDL": "+OK\r\n1 batch 1\r\n2 batch 2\r\n."}, nil, "batch 1,batch 2", ""},
 		{"one UIDL for two mails", map[string]string{"UIDL": "+OK\r\n1 a\r\n2 a\r\n."}, []any{"after_delivery", "keep"}, "a,a copy 2", ""},
@@ -128,8 +128,8 @@ func TestNonstandardServers(t *testing.T) {
 			if got := strings.Join(keys, ","); got != c.want {
 				t.Errorf("keys %q, want %q", got, c.want)
 			}
-			if c.said != "" && !slices.Contains(s.commands(), c.said) {
-				t.Errorf("%q was not sent: %q", c.said, s.commands())
+			if c.sent != "" && !slices.Contains(s.commands(), c.sent) {
+				t.Errorf("%q was not sent: %q", c.sent, s.commands())
 			}
 		})
 	}
