@@ -55,7 +55,7 @@ func TestUnconfirmedAckFailsAndCanBeRetried(t *testing.T) {
 	}
 	p.dropReplies.Store(false)
 	p.cut() // the dropped bytes would desynchronize the client
-	waitFor(t, "a second acknowledgement", func() bool { return h.Settle(t.Context(), sdk.Delivered) == nil })
+	waitFor(t, "a second acknowledgment", func() bool { return h.Settle(t.Context(), sdk.Delivered) == nil })
 	h.end(nil)
 	if info := b.consumer(t); info.NumAckPending != 0 || info.AckFloor.Stream != 1 {
 		t.Errorf("%d pending, floor %d", info.NumAckPending, info.AckFloor.Stream)

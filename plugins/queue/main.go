@@ -22,7 +22,7 @@ func adapter() sdk.Adapter {
 		Version: version,
 		Summary: "Message queues: NATS JetStream, RabbitMQ, AMQP 1.0, Kafka.",
 		Receive: sdk.Pushed(openSource, sdk.SuspendedAt(
-			"in the dead-letter stream, under the subject {{dead_letter_subject}}",
+			"in the dead-letter queue, under the subject {{dead_letter_subject}}",
 			"in the dead-letter queue {{dead_letter_queue}}",
 			"in the stream {{stream}} (not redelivered)",
 			"in the topic {{topic}} (not redelivered)",

@@ -93,12 +93,9 @@ func (r *rabbit) refusesLoss(t *testing.T, scheme string) {
 		make func() error
 		want string
 	}{
-		"gone": {func() error { return nil }, "gone"},
-		"transient": {func() error {
-			_, err := ch.QueueDeclare("use a durable queue", false, false, false, false, nil)
-			return err
-		}, "make it durable"},
-		"deleted": {func() error { _, err := ch.QueueDeclare("deleted", true, true, false, false, nil); return err }, "auto-delete"},
+		"gone":      {func() error { return nil }, "gone"},
+		"transient": {func() error { _, err := ch.QueueDeclare("transient", false, false, false, false, nil); return err }, "use a durable queue"},
+		"deleted":   {func() error { _, err := ch.QueueDeclare("deleted", true, true, false, false, nil); return err }, "auto-delete"},
 	} {
 		if scheme != "amqp" && r.version == 3 && name == "deleted" {
 			continue // checking the queue would delete it

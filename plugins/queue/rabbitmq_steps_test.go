@@ -110,7 +110,7 @@ func (s *steps) finish(t *testing.T, late *adaptertest.Handler, forgets bool) {
 	s.r.noConsumer(t, s.answered)
 	for _, m := range s.r.messages(t, s.answered) {
 		if key := "id:" + m.MessageId; slices.Contains(s.acknowledged, key) && !forgets {
-			t.Errorf("%s: %s is back after its acknowledgement was confirmed", s.scheme, key)
+			t.Errorf("%s: %s is back after its acknowledgment was confirmed", s.scheme, key)
 		}
 	}
 	confirmed, arrived := s.sending.end(), s.r.bodies(t, s.sent)

@@ -266,7 +266,7 @@ func TestRecreatedStreamGivesNewKeys(t *testing.T) {
 		t.Error("a message of the old stream was settled")
 	}
 	if info := b.consumer(t); info.NumAckPending != 1 {
-		t.Errorf("%d messages wait for an acknowledgement, want 1", info.NumAckPending)
+		t.Errorf("%d messages wait for an acknowledgment, want 1", info.NumAckPending)
 	}
 	old.end(context.Canceled)
 	if err := r.ended(); err == nil {

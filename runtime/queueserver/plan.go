@@ -86,7 +86,7 @@ func routes(peers []Peer, servers int, formed bool) ([]string, error) {
 		if servers == 0 && !formed {
 			hint = "; queues do not work until another node joins. If this node stays alone, run `fairlead cluster set queue_server.servers=1`"
 		}
-		return nil, fmt.Errorf("waiting for other queue servers: %d of %d are up%s", alive, want, hint)
+		return nil, fmt.Errorf("is waiting for other queue servers: %d of %d are up%s", alive, want, hint)
 	}
 	slices.Sort(all)
 	return slices.Compact(all), nil
