@@ -128,12 +128,12 @@ func TestNothingIsDroppedSilently(t *testing.T) {
 		i := slices.IndexFunc(made.Notes, func(n Note) bool { return n.Of == want.of && strings.Contains(n.Text, want.text) })
 		if want.line == "" {
 			if i >= 0 {
-				t.Errorf("%v is no news", made.Notes[i])
+				t.Errorf("unexpected note %v", made.Notes[i])
 			}
 			continue
 		}
 		if i < 0 {
-			t.Errorf("no word of %s: %s", want.of, want.text)
+			t.Errorf("no note about %s: %s", want.of, want.text)
 		} else if at := made.Notes[i].Line; at < 1 || at > len(lines) || !strings.Contains(lines[at-1], want.line) {
 			t.Errorf("%v: line %d does not have %s", made.Notes[i], at, want.line)
 		}
@@ -192,7 +192,7 @@ func TestWindowsEncodingsAreRead(t *testing.T) {
 	a, errA := want.Encode()
 	b, errB := got.Encode()
 	if err := errors.Join(errA, errB); err != nil || !bytes.Equal(a, b) {
-		t.Errorf("UTF-16 gives another deployment than UTF-8: %v", err)
+		t.Errorf("UTF-16 and UTF-8 yield different deployments: %v", err)
 	}
 }
 

@@ -46,7 +46,7 @@ func TestDecodingDoesNotBlockLedger(t *testing.T) {
 	}
 	select {
 	case <-groups:
-		t.Fatal("the look had a deployment that nobody has decoded")
+		t.Fatal("the callback saw a deployment that was not decoded")
 	default:
 	}
 	c.decoding.Unlock()

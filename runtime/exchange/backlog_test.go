@@ -93,7 +93,7 @@ func TestArrivalIsReportedOnceDespiteRetries(t *testing.T) {
 		s.list()
 		waitIdle()
 		if len(came) != 1 || came[0] != "in one" {
-			t.Errorf("told of %q, want one arrival", came)
+			t.Errorf("reported %q, want one arrival", came)
 		}
 	})
 }

@@ -22,7 +22,7 @@ func TestConcurrentFailuresCountAsOneOutage(t *testing.T) {
 	for n := 1; n < 4; n++ {
 		_, _, again, _ := g.state()
 		if _, _, ok := g.try(again); !ok {
-			t.Fatal("no trial when its time has come")
+			t.Fatal("no trial was allowed when one was due")
 		}
 		g.report(ErrInterrupted, again)
 		_, _, next, _ := g.state()
@@ -41,7 +41,7 @@ func tryFor(t *testing.T, outage time.Duration, err error) (trials int, last tim
 		_, _, again, _ := b.state()
 		last, now = again.Sub(now), again
 		if _, _, ok := b.try(now); !ok {
-			t.Fatal("no trial when its time has come")
+			t.Fatal("no trial was allowed when one was due")
 		}
 	}
 	return trials, last

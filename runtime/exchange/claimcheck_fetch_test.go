@@ -184,7 +184,7 @@ func TestClaimWithMissingOrCorruptFileIsSuspended(t *testing.T) {
 				offerClaims(queue)
 				waitIdle()
 				if got := w.contents("broker"); !slices.Equal(got, []string{wholeContent}) || len(files.files) != 0 {
-					t.Errorf("after the resumption arrived %q, and %d files are left", got, len(files.files))
+					t.Errorf("after the resume: arrivals %q, %d files left", got, len(files.files))
 				}
 			})
 		})

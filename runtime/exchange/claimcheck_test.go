@@ -157,7 +157,7 @@ func TestClaimIsNotSentBeforeContent(t *testing.T) {
 		s.list()
 		waitIdle()
 		if want := []string{"broker"}; !slices.Equal(w.bodies, want) {
-			t.Errorf("while the files' server is away arrived at %q, want %q: the small message", w.bodies, want)
+			t.Errorf("arrivals while the file server is down: %q, want %q (the small message)", w.bodies, want)
 		}
 		w.mu.Lock()
 		away = false

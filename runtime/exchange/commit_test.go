@@ -90,10 +90,10 @@ func TestChangesAreBatched(t *testing.T) {
 		entries         int
 		longest         time.Duration
 	}{
-		{"one item waits for nobody", 1, 20, time.Millisecond, 20, 0},
-		{"few items wait for nobody", batchSiblings, 20, time.Millisecond, 20, 0},
+		{"a single item does not wait", 1, 20, time.Millisecond, 20, 0},
+		{"a few items do not wait", batchSiblings, 20, time.Millisecond, 20, 0},
 		{"of many, half share an entry", 20, 40, time.Millisecond / 2, 4, 9 * time.Millisecond / 2},
-		{"of many, nobody waits for long", 64, 20, 3 * time.Millisecond, 3, batchDelay},
+		{"many items wait only briefly", 64, 20, 3 * time.Millisecond, 3, batchDelay},
 	} {
 		t.Run(c.what, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

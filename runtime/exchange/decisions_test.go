@@ -44,7 +44,7 @@ func TestHistoryRecordsRetakeReason(t *testing.T) {
 			t.Errorf("the port has answered %q", asked)
 		}
 		if got := w.arrivals("out"); len(got) != 1 || w.left() != 0 {
-			t.Errorf("arrived are %v, %d items are left", got, w.left())
+			t.Errorf("arrivals %v, %d items left", got, w.left())
 		}
 	})
 }

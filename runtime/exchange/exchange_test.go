@@ -86,7 +86,7 @@ func TestFailoverWithoutProbeDuplicatesMessages(t *testing.T) {
 		})
 	}
 	if !doubled {
-		t.Error("no message was doubled although probing was switched off: the test proves nothing")
+		t.Error("no message was duplicated with probing disabled, so the test proves nothing")
 	}
 }
 
@@ -296,7 +296,7 @@ func TestStaleOwnerIsFencedAndStops(t *testing.T) {
 		oldSource.list()
 		synctest.Wait()
 		if old.ctx.Err() == nil {
-			t.Error("the old owner's exchange goes on after its commit was refused")
+			t.Error("the old owner's exchange is still running after its commit was rejected")
 		}
 		if len(w.arrivals("out")) != 0 {
 			t.Error("the old owner sent something")

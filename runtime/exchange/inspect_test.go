@@ -55,7 +55,7 @@ func TestSuspendedItemCanBeInspectedThenResumed(t *testing.T) {
 		s.list()
 		waitIdle()
 		if got := w.arrivals("out"); len(got) != 1 {
-			t.Errorf("after a look there arrived %v", got)
+			t.Errorf("arrivals after an inspection: %v", got)
 		}
 	})
 }
@@ -84,7 +84,7 @@ func TestSlowInspectionBlocksOnlyThatItem(t *testing.T) {
 			t.Error("a reading of a minute is over within a second")
 		}
 		if _, err := e.Inspect(t.Context(), "in", "two", 0); err == nil {
-			t.Error("two are read at once")
+			t.Error("two items were inspected concurrently")
 		}
 		w.command(e, pb.OrderItems_RESUME, "", "one")
 		for range 200 {
@@ -92,7 +92,7 @@ func TestSlowInspectionBlocksOnlyThatItem(t *testing.T) {
 			time.Sleep(time.Second)
 		}
 		if got := w.arrivals("out"); len(got) != 3 || len(slices.Compact(slices.Sorted(slices.Values(got)))) != 3 {
-			t.Errorf("after a long look there arrived %v, want three messages once each", got)
+			t.Errorf("arrivals after a slow inspection: %v, want three messages once each", got)
 		}
 	})
 }

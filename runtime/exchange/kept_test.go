@@ -84,7 +84,7 @@ func TestReadOnceItemArrivesOnceAcrossFailovers(t *testing.T) {
 // reports that the item is gone or only the next listing shows it.
 func TestReadOnceContentSurvivesRestart(t *testing.T) {
 	for _, tells := range []bool{true, false} {
-		t.Run(fmt.Sprintf("the adapter tells: %v", tells), func(t *testing.T) {
+		t.Run(fmt.Sprintf("adapter reports removal: %v", tells), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := readOnce(t, tells, "one", "two")
 				w.setPortsDown(true)

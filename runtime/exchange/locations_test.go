@@ -24,7 +24,7 @@ func TestRemoveWaitsForCommitsInFlight(t *testing.T) {
 			t.Error("Remove returned before the commit, so the next location would miss the fate")
 		}
 		if locations, _ := e.States(); len(locations) > 0 || len(w.arrivals("out")) > 0 {
-			t.Errorf("the location goes on: %+v", locations)
+			t.Errorf("the location is still running: %+v", locations)
 		}
 	})
 }

@@ -100,7 +100,7 @@ func TestSuspendedMailPartIsResumedAloneThenMailIsRemoved(t *testing.T) {
 			t.Fatalf("fates %v and %v, %d parts left", w.fate(firstPart), w.fate(secondPart), w.left())
 		}
 		if locations, _ := e.States(); locations[0].LastError != "" && !strings.Contains(locations[0].LastError, "refused") {
-			t.Errorf("the location says %q: that a part waits for others is no error", locations[0].LastError)
+			t.Errorf("location error %q; a part waiting for the others is not an error", locations[0].LastError)
 		}
 		refuse = false
 		w.command(e, pb.OrderItems_RESUME, "", secondPart)

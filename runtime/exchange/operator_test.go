@@ -263,7 +263,7 @@ func TestLocationPausesOutsideWindowAndWhenStopped(t *testing.T) {
 		e.SetStopped("in", false)
 		synctest.Wait()
 		if !e.Poll(t.Context(), "in") || e.Poll(t.Context(), "none") {
-			t.Error("poll now: says nothing of whether a handler was asked")
+			t.Error("Poll does not report whether a handler was asked")
 		}
 		if want := []string{"pause true", "pause false", "pause true", "pause false", "poll"}; !slices.Equal(w.told, want) {
 			t.Errorf("told %v, want %v", w.told, want)
@@ -290,10 +290,10 @@ func TestScheduledLocationIsPolledOnSchedule(t *testing.T) {
 		s.list()
 		synctest.Wait()
 		if len(w.arrivals("out")) != 1 {
-			t.Error("what the poll found was not taken")
+			t.Error("the polled item was not picked up")
 		}
 		if l, _ := e.States(); l[0].NextPoll == nil {
-			t.Error("nobody says when it is polled next")
+			t.Error("the status has no next poll time")
 		}
 	})
 }

@@ -104,7 +104,7 @@ func TestStartedDeliveriesBypassPollLimit(t *testing.T) {
 		s.list()
 		waitIdle()
 		if left := w.left(); left != 8-4-1 {
-			t.Errorf("%d of 8 are left; 4 had been begun, and one more may be", left)
+			t.Errorf("%d of 8 items left; 4 were already started, and the limit allows one more", left)
 		}
 	})
 }

@@ -123,7 +123,7 @@ func TestStreamingThroughRemotePort(t *testing.T) {
 		{"damaged", func(g *growing.Content) {
 			complete(g, []*adapterpb.Part{{Size: int64(len(content)), Sha256: []byte("other")}})
 		}, nil, "checksum mismatch"},
-		{"refused at once", func(g *growing.Content) {
+		{"rejected immediately", func(g *growing.Content) {
 			complete(g, []*adapterpb.Part{{Size: int64(len(content)), Sha256: sum[:]}})
 		}, &adapterpb.Error{Kind: adapterpb.Error_PERMANENT, Text: "no such name"}, "no such name"},
 	} {
@@ -142,7 +142,7 @@ func TestStreamingThroughRemotePort(t *testing.T) {
 				_, err := SendRemote(t.Context(), client, ownership.Tenure{}, "out", m, g, false)
 				sent <- err
 			}()
-			eventually(t, "the other node's handler hears of the first half", func() bool {
+			eventually(t, "the other node's handler sees the first half", func() bool {
 				link.mu.Lock()
 				defer link.mu.Unlock()
 				return link.first > 0 || c.refuse != nil
@@ -165,10 +165,10 @@ func TestStreamingThroughRemotePort(t *testing.T) {
 				t.Errorf("send: %v, want %q", err, c.want)
 			}
 			if c.want != "" && link.content != "" {
-				t.Error("the port was told that the content is whole")
+				t.Error("the port was told that the content is complete")
 			}
 			if a := (*AdapterError)(nil); c.name == "breaks off" && !errors.As(err, &a) {
-				t.Errorf("%v: want what the adapter said, so that nothing is in doubt", err)
+				t.Errorf("%v: want the adapter's error, so that nothing is in doubt", err)
 			}
 		})
 	}

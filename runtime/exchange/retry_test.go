@@ -45,10 +45,10 @@ func TestBackupSkipsMessageThatArrived(t *testing.T) {
 		suspend bool
 		want    string // state, arrivals at the backup
 	}{
-		"it is there":              {adapterpb.Arrival_ARRIVAL_ARRIVED, false, "SETTLED 0"},
-		"it is not":                {adapterpb.Arrival_ARRIVAL_ABSENT, true, "SETTLED 1"},
-		"nobody knows":             {adapterpb.Arrival_ARRIVAL_UNKNOWN, false, "SETTLED 1"},
-		"nobody knows: to suspend": {adapterpb.Arrival_ARRIVAL_UNKNOWN, true, "SUSPENDED 0"},
+		"it is there":                          {adapterpb.Arrival_ARRIVAL_ARRIVED, false, "SETTLED 0"},
+		"it is not":                            {adapterpb.Arrival_ARRIVAL_ABSENT, true, "SETTLED 1"},
+		"outcome unknown":                      {adapterpb.Arrival_ARRIVAL_UNKNOWN, false, "SETTLED 1"},
+		"outcome unknown, in_doubt is suspend": {adapterpb.Arrival_ARRIVAL_UNKNOWN, true, "SUSPENDED 0"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -194,7 +194,7 @@ func TestBusyDestinationUsesNoRetryAndDoesNotBlockOthers(t *testing.T) {
 		time.Sleep(time.Hour)
 		synctest.Wait()
 		if got := len(w.arrivals("out")); got != 3 {
-			t.Errorf("%d arrived when none was held any more, want 3", got)
+			t.Errorf("%d arrived after the destination stopped being busy, want 3", got)
 		}
 	})
 }

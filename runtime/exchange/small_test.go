@@ -129,8 +129,8 @@ func (s deafSource) Send(ctx context.Context, m *adapterpb.ToAdapter) error {
 
 func TestDeliveryDoesNotWaitForExitedSource(t *testing.T) {
 	for name, end := range map[string]func(*source){
-		"it ends":         (*source).end,
-		"it is not heard": func(*source) { time.Sleep(answerTimeout + time.Minute) },
+		"it ends":           (*source).end,
+		"it does not reply": func(*source) { time.Sleep(answerTimeout + time.Minute) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -142,7 +142,7 @@ func TestDeliveryDoesNotWaitForExitedSource(t *testing.T) {
 				e.Handle(deaf, offerWithContent("one"))
 				waitIdle()
 				if locations, _ := e.States(); w.fate("one") != pb.Fate_DELIVERED || locations[0].InFlight != 1 {
-					t.Fatalf("fate %v, %d under way; want a delivered message that is still under way", w.fate("one"), locations[0].InFlight)
+					t.Fatalf("fate %v, %d in flight; want a delivered message that is still in flight", w.fate("one"), locations[0].InFlight)
 				}
 				end(s)
 				s.end() // without a reply, the delivery returns the message and waits for that reply too
@@ -212,7 +212,7 @@ func TestContentArrivingDuringShutdownIsKept(t *testing.T) {
 		}
 		<-closed
 		if kept := w.disks["node-a"].Items("in"); len(kept) != 2 {
-			t.Fatalf("%d items are kept, want the 2 that their source has given away", len(kept))
+			t.Fatalf("%d items are kept, want the 2 that their source no longer has", len(kept))
 		}
 		w.tenure("node-a", 3*janitorInterval)
 		w.arrivedOnce("after the start", "out")

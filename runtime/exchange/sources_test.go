@@ -109,7 +109,7 @@ func TestMessageForRemovedPortGoesToCurrentPorts(t *testing.T) {
 		s.list()
 		waitIdle()
 		if got := w.reason("one"); !strings.Contains(got, "resuming sends it to new in the current deployment") {
-			t.Fatalf("fate %v: %s; want it suspended, with the port of today", w.fate("one"), got)
+			t.Fatalf("fate %v: %s; want it suspended, naming the current port", w.fate("one"), got)
 		}
 		w.command(e, pb.OrderItems_RESUME, "", "one")
 		s.list()
@@ -162,8 +162,8 @@ func TestItemsReappearingUnderNewKeysAreNotResent(t *testing.T) {
 		content string // of the items that replace the known ones
 		sent    int
 	}{
-		"a restored mailbox":              {"content of item %02d", items},
-		"files of a size, with news each": {"CONTENT of item %02d", 2 * items},
+		"a restored mailbox":           {"content of item %02d", items},
+		"same size, different content": {"CONTENT of item %02d", 2 * items},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -248,7 +248,7 @@ func TestExcludedItemsAreForgottenWithOldSettings(t *testing.T) {
 			return w.fate("one")
 		}
 		if got := listFor(); got != pb.Fate_DELIVERED {
-			t.Fatalf("fate %v while the settings of before can come back", got)
+			t.Fatalf("fate %v while the old settings can be restored", got)
 		}
 		e.SetLookingSince("in", time.Time{})
 		if got := listFor(); got != pb.Fate_UNKNOWN {
@@ -312,7 +312,7 @@ func TestItemIsRememberedWhileBrokerIsDown(t *testing.T) {
 		s.reports(adapterpb.EndpointState_BACKING_OFF)
 		time.Sleep(3 * pushedGrace)
 		if got := w.fate("one"); got != pb.Fate_DELIVERED {
-			t.Fatalf("fate %v while the broker is away", got)
+			t.Fatalf("fate %v while the broker is down", got)
 		}
 		s.reports(adapterpb.EndpointState_IDLE)
 		time.Sleep(pushedGrace + time.Minute)

@@ -39,6 +39,6 @@ func TestSpoolIsEmptiedAndNotReplaced(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(left) != 1 || left[0].Name() != "lost+found" {
-		t.Errorf("left in the spool: %v, want what belongs to the file system alone", left)
+		t.Errorf("left in the spool: %v, want only lost+found", left)
 	}
 }

@@ -25,7 +25,7 @@ func TestLargeItemIsSentWhileBeingRead(t *testing.T) {
 		time.Sleep(time.Second)
 		synctest.Wait()
 		if got := w.fate("one"); w.followed != 2 || got != pb.Fate_INTENDED {
-			t.Errorf("%d sends begun while it is read, fate %v; want 2, and INTENDED before them", w.followed, got)
+			t.Errorf("%d sends started during the read, fate %v; want 2, and INTENDED before them", w.followed, got)
 		}
 		if got := w.arrivals("a"); len(got) != 0 {
 			t.Errorf("it arrived before it was read: %v", got)
@@ -60,7 +60,7 @@ func TestInterruptedReadLeavesNoTrace(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		waitIdle()
 		if got := w.fate("one"); w.followed != 1 || got != pb.Fate_UNKNOWN {
-			t.Fatalf("%d sends begun, fate %v; want one, and nothing known after it", w.followed, got)
+			t.Fatalf("%d sends started, fate %v; want one, and no fate afterward", w.followed, got)
 		}
 		w.readFail = nil
 		s.list()
@@ -117,8 +117,8 @@ func TestFailedStreamingSendIsRetried(t *testing.T) {
 
 func TestStreamingRequiresSupportFromAllPorts(t *testing.T) {
 	for name, arrange := range map[string]func(*world, *Exchange){
-		"one takes only what is whole": func(w *world, _ *Exchange) { w.deaf = "b" },
-		"one is down":                  func(_ *world, e *Exchange) { e.sendPorts.get("b").breaker.report(Unreachable("down"), time.Now()) },
+		"one port cannot stream": func(w *world, _ *Exchange) { w.deaf = "b" },
+		"one is down":            func(_ *world, e *Exchange) { e.sendPorts.get("b").breaker.report(Unreachable("down"), time.Now()) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -194,7 +194,7 @@ func TestCanceledStreamingSendNotifiesPort(t *testing.T) {
 		}
 		synctest.Wait()
 		if got := l.last.GetGrowth().GetBroken(); got == "" {
-			t.Errorf("the adapter heard last %v, want that the content is broken", l.last)
+			t.Errorf("the adapter's last message was %v, want a broken-content report", l.last)
 		}
 		close(l.done)
 		p.Wait()

@@ -26,7 +26,7 @@ func certified(t *testing.T, notice, runtime string) {
 		t.Errorf("the proof does not fit the certifier %s of %q", got, runtime)
 	}
 	if field(t, notice, "node") != "node-a" || field(t, notice, "lock") != "free" || field(t, notice, "zombies") != "0" {
-		t.Errorf("%q, want the lock that all descendants inherited free, and nobody to be reaped", notice)
+		t.Errorf("%q, want the inherited lock to be free and no zombies", notice)
 	}
 }
 
@@ -44,7 +44,7 @@ func TestEveryDescendantIsDeadAndReapedBeforeTheNotice(t *testing.T) {
 	t.Logf("from the kill to the notice: %v", time.Since(begun))
 	certified(t, notice, first)
 	if got := field(t, notice, "peers"); got != "leader:1,other:2" {
-		t.Errorf("told %q, want the peers in the runtime's order", got)
+		t.Errorf("notified %q, want the peers in the runtime's order", got)
 	}
 	if got := field(t, notice, "reason"); got != "runtime was terminated by signal 9 (killed)" {
 		t.Errorf("reason %q", got)
@@ -129,7 +129,7 @@ func TestSurvivorBlocksNoticeAndRestart(t *testing.T) {
 		if i == len(pids)-1 {
 			// The guardian has searched many times by now, at least once after each death.
 			if n := st.count("notice "); n > 0 || len(st.heard) != before {
-				t.Fatalf("told before the last descendant was dead:\n%s", strings.Join(st.heard[before:], "\n"))
+				t.Fatalf("notice sent before the last descendant was dead:\n%s", strings.Join(st.heard[before:], "\n"))
 			}
 		}
 		kill(t, pid, unix.SIGKILL)
@@ -153,14 +153,14 @@ func TestStopGivesUpOnUnkillableProcesses(t *testing.T) {
 	st.runtime(t, 1)
 	st.signal(t, unix.SIGTERM)
 	if line := st.expect(t, "guardian: "); !strings.Contains(line, "processes still alive after SIGKILL") || !strings.Contains(line, "spared") {
-		t.Errorf("%q does not say what is left and why", line)
+		t.Errorf("%q does not name the remaining processes and the cause", line)
 	}
 	for _, pid := range st.descendants(t) {
 		kill(t, pid, unix.SIGKILL)
 	}
 	st.over(t, 98)
 	if n := st.count("notice "); n > 0 {
-		t.Error("peers were told of a death that is not certain")
+		t.Error("peers were notified of an unconfirmed death")
 	}
 }
 

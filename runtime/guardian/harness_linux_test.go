@@ -90,7 +90,7 @@ func (st *stage) clear(t *testing.T) {
 			}
 			st.heard = append(st.heard, line)
 		case <-limit:
-			t.Errorf("processes are left after:\n%s", strings.Join(st.heard, "\n"))
+			t.Errorf("processes remain after:\n%s", strings.Join(st.heard, "\n"))
 			return
 		}
 	}
@@ -104,14 +104,14 @@ func (st *stage) expect(t *testing.T, begin string) string {
 		select {
 		case line, ok := <-st.lines:
 			if !ok {
-				t.Fatalf("all ended without %q; heard:\n%s", begin, strings.Join(st.heard, "\n"))
+				t.Fatalf("all processes exited without printing %q; output:\n%s", begin, strings.Join(st.heard, "\n"))
 			}
 			st.heard = append(st.heard, line)
 			if strings.HasPrefix(line, begin) {
 				return line
 			}
 		case <-limit:
-			t.Fatalf("no %q; heard:\n%s", begin, strings.Join(st.heard, "\n"))
+			t.Fatalf("no %q; output:\n%s", begin, strings.Join(st.heard, "\n"))
 		}
 	}
 }
@@ -128,7 +128,7 @@ func (st *stage) over(t *testing.T, code int) {
 				st.heard = append(st.heard, line)
 			}
 		case <-limit:
-			t.Fatalf("processes are left; heard:\n%s", strings.Join(st.heard, "\n"))
+			t.Fatalf("processes remain; output:\n%s", strings.Join(st.heard, "\n"))
 		}
 	}
 	err := st.cmd.Wait()
@@ -137,7 +137,7 @@ func (st *stage) over(t *testing.T, code int) {
 		t.Fatal(err)
 	}
 	if got := st.cmd.ProcessState.ExitCode(); got != code {
-		t.Errorf("the guardian ended with %v, want status %d; heard:\n%s", st.cmd.ProcessState, code, strings.Join(st.heard, "\n"))
+		t.Errorf("the guardian exited with %v, want status %d; output:\n%s", st.cmd.ProcessState, code, strings.Join(st.heard, "\n"))
 	}
 }
 
@@ -171,7 +171,7 @@ func field(t *testing.T, line, key string) string {
 	t.Helper()
 	m := regexp.MustCompile(`(?:^| )` + key + `=("[^"]*"|\S*)`).FindStringSubmatch(line)
 	if m == nil {
-		t.Fatalf("%q says no %s", line, key)
+		t.Fatalf("%q has no field %s", line, key)
 	}
 	return strings.Trim(m[1], `"`)
 }

@@ -42,7 +42,7 @@ func next(t *testing.T, conn net.Conn) (r report, ok bool) {
 	}
 	err := receive(conn, &r)
 	if errors.Is(err, os.ErrDeadlineExceeded) {
-		t.Fatal("nothing was said")
+		t.Fatal("no report arrived")
 	}
 	return r, err == nil
 }
@@ -105,7 +105,7 @@ func TestLinkNeverWaitsForTheGuardian(t *testing.T) {
 	}
 	<-closed
 	if !all.Beat || !all.Ready || !slices.Equal(all.Peers, []string{"last:1"}) {
-		t.Errorf("heard in the end: %+v", all)
+		t.Errorf("last report: %+v", all)
 	}
 }
 
@@ -144,7 +144,7 @@ func TestRuntimeDetectsGuardianExit(t *testing.T) {
 	select {
 	case <-orphaned:
 	case <-time.After(10 * time.Second):
-		t.Error("the runtime does not know that it has no guardian any more")
+		t.Error("the runtime did not detect that its guardian exited")
 	}
 }
 
@@ -158,7 +158,7 @@ func TestLinkWithoutGuardianDoesNothing(t *testing.T) {
 	l.Refuse()
 	l.SetPeers([]string{"a:1"})
 	if l.Certifier() != nil || l.Close() != nil {
-		t.Error("a link to nobody has a certifier, or cannot be closed")
+		t.Error("a nil link has a certifier or cannot be closed")
 	}
 }
 

@@ -117,6 +117,6 @@ func TestDeliverHonorsContextAndReportsErrors(t *testing.T) {
 func TestNoticeWithoutPeersFailsImmediately(t *testing.T) {
 	m := &Notifier{}
 	if err := m.Prepare(nil).Deliver(t.Context(), Notice{Node: "node-a"}); !errors.Is(err, errNoPeers) {
-		t.Errorf("got %v, want that nobody is known", err)
+		t.Errorf("got %v, want errNoPeers", err)
 	}
 }

@@ -86,9 +86,9 @@ func TestNoticeReachesAPeersClusterPort(t *testing.T) {
 			if err := e.Deliver(ctx, notice); err != nil {
 				t.Fatal(err)
 			}
-			t.Logf("told in %v", time.Since(begun))
+			t.Logf("notified in %v", time.Since(begun))
 			if r := <-p.told; r.Node != "node-a" || string(r.Proof) != "proof" || r.Reason != "killed" {
-				t.Errorf("the peer heard %v", r)
+				t.Errorf("the peer received %v", r)
 			}
 		})
 	}
@@ -115,6 +115,6 @@ func TestNoticeNeedsTheNodesCertificate(t *testing.T) {
 		t.Error("a stranger's notice was taken")
 	}
 	if len(p.told) > 0 {
-		t.Error("a stranger's notice was heard")
+		t.Error("a notice from an untrusted caller was accepted")
 	}
 }

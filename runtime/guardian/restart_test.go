@@ -37,7 +37,7 @@ func TestHangRequiresConsecutiveMissedHeartbeats(t *testing.T) {
 	}
 	for i := range ticksToHang + 1 {
 		if hung := s.check(); hung != (i == ticksToHang) {
-			t.Fatalf("look %d: hung %v", i, hung)
+			t.Fatalf("check %d: hung %v", i, hung)
 		}
 	}
 }

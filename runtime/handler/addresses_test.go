@@ -71,7 +71,7 @@ func TestEndpointAddresses(t *testing.T) {
 	}
 	odd := []byte(`{"properties":{"address":{"x-fairlead-reach":"yes"},"mirror":true,"tls":{"x-fairlead-reach":true,"x-fairlead-default-ports":7}}}`)
 	if got := (Binary{Send: &Side{Schema: odd}}).Addresses(false, map[string]any{"address": "a:1", "mirror": "b:1", "tls": "c:3"}); fmt.Sprint(got) != "[c:3]" {
-		t.Errorf("of keywords of another make: %v, want what can be understood", got)
+		t.Errorf("with malformed keywords: %v, want the valid addresses", got)
 	}
 }
 

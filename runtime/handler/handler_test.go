@@ -101,7 +101,7 @@ func TestStopKillsProcessThatDoesNotExit(t *testing.T) {
 	h := start(t, s)
 	begun := time.Now()
 	if err := h.Stop(t.Context()); err != nil {
-		t.Errorf("it drained, but Stop says %v", err)
+		t.Errorf("it drained, but Stop returned %v", err)
 	}
 	if took := time.Since(begun); took > exitTimeout+3*time.Second {
 		t.Errorf("stop took %v", took)
@@ -123,7 +123,7 @@ func TestSecondStopWithShorterDeadlineKills(t *testing.T) {
 		t.Errorf("second stop: %v", err)
 	}
 	if err := await(t, first, "the first stop"); err == nil {
-		t.Error("the first stop did not drain, but says so")
+		t.Error("the first Stop reported success without draining")
 	}
 }
 
@@ -189,7 +189,7 @@ func TestQueuedAcknowledgmentsAreReceivedAfterExit(t *testing.T) {
 	}
 	await(t, h.Done(), "the end of the handler")
 	if got := sent.Load(); got != burst {
-		t.Errorf("%d of %d acknowledgements were heard", got, burst)
+		t.Errorf("%d of %d acknowledgments were received", got, burst)
 	}
 }
 
@@ -235,7 +235,7 @@ func TestStopIsBoundedForAStoppedProcess(t *testing.T) {
 	defer cancel()
 	begun := time.Now()
 	if err := h.Stop(ctx); err == nil {
-		t.Error("a stopped process did not drain, but Stop says so")
+		t.Error("Stop reported success for a frozen process")
 	}
 	if took := time.Since(begun); took > exitTimeout+3*time.Second {
 		t.Errorf("stop took %v", took)

@@ -62,7 +62,7 @@ func TestUnkillableProcessIsReportedInBoundedTime(t *testing.T) {
 				t.Errorf("got %+v, want the process's number and name", left)
 			}
 			if runtime.GOOS == "linux" && !strings.HasPrefix(left.State, "stopped") {
-				t.Errorf("state %q, want what it does", left.State)
+				t.Errorf("state %q, want the process's kernel state", left.State)
 			}
 			await(t, h.Done(), "the handler to be given up")
 			if err := h.Err(); !errors.Is(err, ErrSurvives) {
@@ -76,9 +76,9 @@ func TestUnkillableProcessIsReportedInBoundedTime(t *testing.T) {
 				t.Errorf("again, when it can be killed: %v", err)
 			}
 			if err := h.Kill(); err != nil {
-				t.Errorf("kill of what is gone: %v", err)
+				t.Errorf("Kill of an exited process: %v", err)
 			}
-			eventually(t, "what belongs to it is removed", func() bool {
+			eventually(t, "its resources are removed", func() bool {
 				left, err := os.ReadDir(s.RuntimeDir)
 				return err == nil && len(left) == 0
 			})
@@ -99,7 +99,7 @@ func TestStartFailsInBoundedTimeIfProcessIsUnkillable(t *testing.T) {
 	if err := left.Again(); err != nil {
 		t.Errorf("again, when it can be killed: %v", err)
 	}
-	eventually(t, "what belongs to it is removed", func() bool {
+	eventually(t, "its resources are removed", func() bool {
 		left, err := os.ReadDir(s.RuntimeDir)
 		return err == nil && len(left) == 0
 	})

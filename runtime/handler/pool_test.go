@@ -19,7 +19,7 @@ func startPool(t *testing.T, s Spec, most int) *Pool {
 
 func waitFor(t *testing.T, p *Pool, n int) {
 	t.Helper()
-	eventually(t, "the pool has what it is to have", func() bool { return p.Len() == n })
+	eventually(t, "the pool reaches the wanted size", func() bool { return p.Len() == n })
 }
 
 func TestPoolMaintainsWantedCount(t *testing.T) {
@@ -36,7 +36,7 @@ func TestPoolMaintainsWantedCount(t *testing.T) {
 	}
 	h := start(t, s)
 	if h.PID() != s.Prepared.PID() {
-		t.Error("what the pool gave was not used")
+		t.Error("the pooled process was not used")
 	}
 	waitFor(t, p, 2)
 

@@ -42,7 +42,7 @@ func TestStartUsesPreparedProcess(t *testing.T) {
 		t.Errorf("process %d, want the prepared one, %d", h.PID(), p.PID())
 	}
 	if err := p.Close(); err != nil || !alive(h.PID()) {
-		t.Fatalf("closing what a handler has: %v, alive %v; want no effect", err, alive(h.PID()))
+		t.Fatalf("Close after Start: %v, alive %v; want no effect", err, alive(h.PID()))
 	}
 	if err := h.Send(t.Context(), sendMessage(7)); err != nil {
 		t.Fatal(err)
@@ -85,7 +85,7 @@ func TestUnusablePreparedProcessIsReplaced(t *testing.T) {
 				t.Errorf("the start took %v", took)
 			}
 			if alive(p.PID()) {
-				t.Error("it is left")
+				t.Error("the process still exists")
 			}
 		})
 	}

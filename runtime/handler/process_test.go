@@ -187,7 +187,7 @@ func TestKillBeforeStartPreventsStart(t *testing.T) {
 
 func TestAllAdapterThreadsHaveLowerPriority(t *testing.T) {
 	if runtime.GOOS != "linux" {
-		t.Skip("looks at threads in /proc")
+		t.Skip("needs /proc to inspect threads")
 	}
 	for _, role := range []string{"echo", "good"} { // with and without the SDK
 		t.Run(role, func(t *testing.T) {

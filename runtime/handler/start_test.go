@@ -70,7 +70,7 @@ func TestStartErrors(t *testing.T) {
 		{name: "never ready", role: "unready", is: ErrStartTimeout,
 			change: func(t *testing.T, s *Spec) { s.times.ready = 200 * time.Millisecond },
 			want:   []string{"did not become ready within 200ms"}},
-		{name: "ends its stream and stays", role: "hangs-up",
+		{name: "closes its stream but keeps running", role: "hangs-up",
 			want: []string{"kept running after its stream ended: the frobnicator was refused"}},
 		{name: "lease has ended", role: "good", is: ErrLeaseEnded,
 			change: func(t *testing.T, s *Spec) { s.Lease = bootclock.Now },

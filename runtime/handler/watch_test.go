@@ -53,7 +53,7 @@ func TestSlowReceiveDoesNotCountAgainstAdapter(t *testing.T) {
 	}
 	close(release)
 	poll(t, h, "again")
-	eventually(t, "it goes on", func() bool { return calls.Load() == 2 })
+	eventually(t, "it continues", func() bool { return calls.Load() == 2 })
 }
 
 func TestLeaseExpiryKillsProcess(t *testing.T) {

@@ -44,7 +44,7 @@ func (s *starts) want(n int) {
 	s.t.Helper()
 	synctest.Wait()
 	if len(s.begun) != n {
-		s.t.Errorf("%v have begun, want %d", s.begun, n)
+		s.t.Errorf("%v have started, want %d", s.begun, n)
 	}
 }
 

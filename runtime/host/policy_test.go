@@ -128,7 +128,7 @@ func TestSecondExitInWindowFailsHostOnce(t *testing.T) {
 		time.Sleep(minBackoff)
 		synctest.Wait()
 		if n, told := len(l.times()), f.reasons(); n != 2 || len(told) != 0 {
-			t.Fatalf("after one end: %d launches, failures %q; want it started again at once, and no failure", n, told)
+			t.Fatalf("after one exit: %d launches, failures %q; want a prompt restart and no failure", n, told)
 		}
 		time.Sleep(10 * time.Minute)
 		l.last().end(errors.New("exit status 3"))
@@ -205,7 +205,7 @@ func TestRegressionManifold555Vault3126RestartsBackOffAndContinue(t *testing.T) 
 			t.Errorf("%d launches in an hour, want at most %d", n, most)
 		}
 		if least := int(time.Hour / maxBackoff); n < least {
-			t.Errorf("%d launches in an hour, want at least %d: it was given up", n, least)
+			t.Errorf("%d launches in an hour, want at least %d; restarts stopped", n, least)
 		}
 		if err := h.Kill(); err != nil {
 			t.Errorf("kill: %v", err)

@@ -47,7 +47,7 @@ func TestStallDetection(t *testing.T) {
 		look  int // time of the check in seconds
 		since int // in seconds, or never
 	}{
-		{"nothing heard", nil, 3600, never},
+		{"no messages", nil, 3600, never},
 		{"idle for a day", []step{{0, isIdle()}}, 86400, never},
 		{"out of reach, for a moment", []step{{10, isAway("refused")}}, 69, never},
 		{"out of reach, for long", []step{{10, isAway("refused")}}, 70, 10},
@@ -55,8 +55,8 @@ func TestStallDetection(t *testing.T) {
 		{"another kind of error", []step{{10, state("in", adapterpb.EndpointState_BACKING_OFF, adapterpb.Error_RETRYABLE, "550 no such directory")}}, 3600, never},
 		{"reached, but refused", []step{{0, isAway("refused")}, {50, state("in", adapterpb.EndpointState_BACKING_OFF, adapterpb.Error_RETRYABLE, "530 login")}}, 3600, never},
 		{"back in time", []step{{0, isAway("refused")}, {50, listing()}, {50, isIdle()}}, 3600, never},
-		{"back, and away again", []step{{0, isAway("refused")}, {50, listing()}, {50, isIdle()}, {100, isAway("refused")}}, 159, never},
-		{"back, and away for long", []step{{0, isAway("refused")}, {50, listing()}, {50, isIdle()}, {100, isAway("refused")}}, 160, 100},
+		{"reconnects, then disconnects again", []step{{0, isAway("refused")}, {50, listing()}, {50, isIdle()}, {100, isAway("refused")}}, 159, never},
+		{"reconnects, then disconnects for long", []step{{0, isAway("refused")}, {50, listing()}, {50, isIdle()}, {100, isAway("refused")}}, 160, 100},
 		{"idle between two attempts only", []step{{0, isAway("refused")}, {20, isIdle()}, {30, isAway("refused")}, {50, isIdle()}, {58, isAway("refused")}}, 60, 0},
 		{"idle now", []step{{0, isAway("refused")}, {50, isIdle()}}, 70, never},
 		{"idle for long enough", []step{{0, isAway("refused")}, {50, isIdle()}, {80, isAway("refused")}}, 139, never},
@@ -64,7 +64,7 @@ func TestStallDetection(t *testing.T) {
 		{"failing to settle for it", []step{{0, isAway("refused")}, {50, settleFailed(adapterpb.Error_DISCONNECTED)}}, 60, 0},
 		{"a settle that was answered", []step{{0, isAway("refused")}, {50, settleFailed(adapterpb.Error_GONE)}}, 60, never},
 		{"listing for minutes", []step{{0, lists()}}, 300, never},
-		{"listing without an end", []step{{0, lists()}}, 360, 0},
+		{"listing never finishes", []step{{0, lists()}}, 360, 0},
 		{"listing in pieces", []step{{0, lists()}, {300, listing()}}, 659, never},
 		{"listing in pieces, then stuck", []step{{0, lists()}, {300, listing()}}, 660, 300},
 		{"listed", []step{{0, lists()}, {1, listing()}, {1, isIdle()}}, 86400, never},

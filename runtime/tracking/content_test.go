@@ -111,7 +111,7 @@ func TestContentIsBounded(t *testing.T) {
 		t.Errorf("%d bytes on the disk after more steps", got)
 	}
 	if after := w.Stats(); after.Contents != st.Contents {
-		t.Errorf("steps drove content out: %d of %d copies are left", after.Contents, st.Contents)
+		t.Errorf("steps evicted content: %d of %d copies left", after.Contents, st.Contents)
 	}
 }
 

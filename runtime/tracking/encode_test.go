@@ -105,7 +105,7 @@ func TestContextIsTruncatedWithMarker(t *testing.T) {
 		t.Errorf("%d bytes are kept, %q, want %q", bytes, got[cutKey], want)
 	}
 	if got["p000"] == "" || got["p399"] != "" {
-		t.Error("what is left out is not the last in order")
+		t.Error("the omitted properties are not the last in key order")
 	}
 }
 

@@ -374,7 +374,7 @@ func TestSegmentStaysWhileItIsRead(t *testing.T) {
 		t.Errorf("%d records, %+v", len(records), w.Stats())
 	}
 	if got := w.query(Query{Message: "m-000000"}); got != nil {
-		t.Errorf("what was to go is still there: %+v", got)
+		t.Errorf("the evicted segment still exists: %+v", got)
 	}
 	if got := w.onDiskBytes(); got > w.cfg.MaxBytes {
 		t.Errorf("%d bytes on the disk", got)
@@ -420,7 +420,7 @@ func TestConcurrentNoteQueryAndClose(t *testing.T) {
 	for ctx := soon(t); w.begun() < 10; w.settle() {
 		w.noteAll("main")
 		if ctx.Err() != nil {
-			t.Fatalf("only %d segments were begun", w.begun())
+			t.Fatalf("only %d segments were created", w.begun())
 		}
 	}
 	w.close()
