@@ -19,7 +19,7 @@ type applications struct {
 }
 
 func newApplications(q *queues) *applications {
-	a, js := &applications{}, q.keeper.js
+	a, js := &applications{}, q.janitor.js
 	a.gateway = queuegateway.New(queuegateway.Config{
 		Server: q.ns.Addr().String(), User: q.settings.User, Password: q.settings.Password,
 		Version: server.VERSION, MaxPayload: maxPayload, Log: q.log,

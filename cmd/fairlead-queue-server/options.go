@@ -71,5 +71,5 @@ func (q *queues) options(s queueserver.Settings) (*server.Options, error) {
 	return o, err
 }
 
-// startWithin is the startup timeout. The server reads all queues from disk first.
-const startWithin = 5 * time.Minute
+// startTimeout is the startup timeout. The server reads all queues from disk first.
+const startTimeout = 5 * time.Minute

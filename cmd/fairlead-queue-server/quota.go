@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// quotaEvery is the interval between two measurements of the store.
-	quotaEvery = 200 * time.Millisecond
+	// quotaInterval is the interval between two measurements of the store.
+	quotaInterval = 200 * time.Millisecond
 	// fullSubject is the system account subject on which a full server publishes after every
 	// measurement. Each announcement is valid for fullFor.
 	fullSubject = "fairlead.full"
@@ -52,7 +52,7 @@ func startQuota(ns *server.Server, peers *nats.Conn, maxBytes int64, log *slog.L
 	}
 	q.enforce()
 	q.task.Go(func() {
-		tick := time.NewTicker(quotaEvery)
+		tick := time.NewTicker(quotaInterval)
 		defer tick.Stop()
 		for {
 			select {

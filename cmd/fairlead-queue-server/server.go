@@ -16,14 +16,14 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/queueserver"
 )
 
-// reportEvery is the interval between status reports to the node.
-const reportEvery = time.Second
+// reportInterval is the interval between status reports to the node.
+const reportInterval = time.Second
 
 // queues is the running server.
 type queues struct {
 	settings queueserver.Settings
 	ns       *server.Server
-	keeper   *keeper
+	janitor  *janitor
 	quota    *quota
 	trust    trust
 	apps     *applications
@@ -47,16 +47,16 @@ func serve(s queueserver.Settings, log *slog.Logger) (*queues, error) {
 	q.ns = ns
 	ns.SetLoggerV2(logger{log}, false, false, false)
 	ns.Start()
-	if !ns.ReadyForConnections(startWithin) || !ns.JetStreamEnabled() {
+	if !ns.ReadyForConnections(startTimeout) || !ns.JetStreamEnabled() {
 		ns.Shutdown()
 		return nil, errors.New("cannot open the queues; see the preceding log lines")
 	}
-	if q.keeper, err = newKeeper(ns, s, q.adminPassword, log); err != nil {
+	if q.janitor, err = newJanitor(ns, s, q.adminPassword, log); err != nil {
 		ns.Shutdown()
 		return nil, err
 	}
-	if q.quota, err = startQuota(ns, q.keeper.admin, s.MaxBytes, log); err != nil {
-		q.keeper.close()
+	if q.quota, err = startQuota(ns, q.janitor.admin, s.MaxBytes, log); err != nil {
+		q.janitor.close()
 		ns.Shutdown()
 		return nil, err
 	}
@@ -67,14 +67,14 @@ func serve(s queueserver.Settings, log *slog.Logger) (*queues, error) {
 func (q *queues) close() {
 	q.apps.gateway.Close()
 	q.quota.close()
-	q.keeper.close()
+	q.janitor.close()
 	q.ns.Shutdown()
 	q.ns.WaitForShutdown()
 }
 
 // follow reports the server's state and applies changed settings, until changes is closed.
 func (q *queues) follow(changes <-chan queueserver.Settings, out *json.Encoder) error {
-	tick := time.NewTicker(reportEvery)
+	tick := time.NewTicker(reportInterval)
 	defer tick.Stop()
 	for {
 		r := q.report()
@@ -103,7 +103,7 @@ func (q *queues) follow(changes <-chan queueserver.Settings, out *json.Encoder) 
 
 // change applies new settings.
 func (q *queues) change(s queueserver.Settings) error {
-	q.keeper.setMembers(s.Members)
+	q.janitor.setMembers(s.Members)
 	q.trust.set(s)
 	q.apps.set(s)
 	if len(s.Routes) == 0 || slices.Equal(s.Routes, q.settings.Routes) && bytes.Equal(s.Cert, q.settings.Cert) && bytes.Equal(s.CA, q.settings.CA) {
@@ -122,7 +122,7 @@ func (q *queues) change(s queueserver.Settings) error {
 
 func (q *queues) report() queueserver.Report {
 	r := queueserver.Report{Address: q.ns.Addr().String(), MaxBytes: uint64(q.settings.MaxBytes)}
-	r.Queues, r.Positions, r.Deleted = q.keeper.list()
+	r.Queues, r.Positions, r.Deleted = q.janitor.list()
 	info, err := q.ns.Jsz(&server.JSzOptions{})
 	if err != nil {
 		r.Problem = err.Error()

@@ -136,9 +136,9 @@ func TestAcknowledgedMessagesSurvivePermanentServerLoss(t *testing.T) {
 	members := []string{"a", "b", "d"}
 	now := time.Now()
 	for _, q := range servers[:2] {
-		q.keeper.setMembers(members)
+		q.janitor.setMembers(members)
 	}
-	replacement.keeper.setMembers(members)
+	replacement.janitor.setMembers(members)
 	ready(t, servers[0], servers[1], replacement)
 	all := []*queues{servers[0], servers[1], replacement}
 	eventually(t, time.Minute, func() string {
@@ -146,10 +146,10 @@ func TestAcknowledgedMessagesSurvivePermanentServerLoss(t *testing.T) {
 			if !q.ns.JetStreamIsLeader() {
 				continue
 			}
-			q.keeper.mu.Lock()
-			q.keeper.goneSince = map[string]time.Time{peerID("c"): now.Add(-goneFor)}
-			q.keeper.mu.Unlock()
-			if err := q.keeper.forget(t.Context(), time.Now()); err != nil {
+			q.janitor.mu.Lock()
+			q.janitor.goneSince = map[string]time.Time{peerID("c"): now.Add(-departureGrace)}
+			q.janitor.mu.Unlock()
+			if err := q.janitor.removeDeparted(t.Context(), time.Now()); err != nil {
 				return err.Error()
 			}
 		}

@@ -21,7 +21,7 @@ func newAdapterCommand(c *cli) *cobra.Command {
 	cmd.PersistentFlags().StringSliceVar(&dirs, "adapters", nil, "read the adapters in these directories instead of querying a node")
 	cmd.AddCommand(
 		newAdapterInstallCommand(c),
-		newAdapterNewCommand(c),
+		newAdapterCreateCommand(c),
 		newAdapterTestCommand(c),
 		&cobra.Command{
 			Use:     "list",
@@ -30,7 +30,7 @@ func newAdapterCommand(c *cli) *cobra.Command {
 			Args:    cobra.NoArgs,
 			RunE: func(cmd *cobra.Command, _ []string) error {
 				if len(dirs) == 0 {
-					return ask(c, cmd, readTimeout,
+					return callNode(c, cmd, readTimeout,
 						func(ctx context.Context, n *api.Client) ([]api.Adapter, error) { return n.Adapters(ctx) },
 						renderAdapters)
 				}
@@ -48,7 +48,7 @@ func newAdapterCommand(c *cli) *cobra.Command {
 			Args:    cobra.ExactArgs(1),
 			RunE: func(cmd *cobra.Command, args []string) error {
 				if len(dirs) == 0 {
-					return ask(c, cmd, readTimeout,
+					return callNode(c, cmd, readTimeout,
 						func(ctx context.Context, n *api.Client) (*api.Adapter, error) { return n.Adapter(ctx, args[0]) },
 						renderAdapter)
 				}
@@ -80,7 +80,7 @@ func (c *cli) localAdapters(cmd *cobra.Command, dirs []string) ([]api.Adapter, e
 
 // scan finds the adapters in dirs. As on a node, a missing directory is only a warning.
 func (c *cli) scan(cmd *cobra.Command, dirs []string) ([]handler.Binary, error) {
-	ctx, cancel := c.bounded(cmd, changeTimeout)
+	ctx, cancel := c.withTimeout(cmd, changeTimeout)
 	defer cancel()
 	log := slog.New(slog.NewTextHandler(c.env.err, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	found := handler.Scan(ctx, dirs, log)
@@ -101,9 +101,9 @@ func fromBinary(b handler.Binary) api.Adapter {
 	return a
 }
 
-// factsOf returns the adapter information that a deployment is validated against. checks runs
+// adapterFactsOf returns the adapter information that a deployment is validated against. checks runs
 // the binary's own validation.
-func factsOf(b handler.Binary, checks *handler.Checks) config.AdapterFacts {
+func adapterFactsOf(b handler.Binary, checks *handler.Checks) config.AdapterFacts {
 	facts := config.AdapterFacts{Version: b.Version, Source: b.Source}
 	if b.Receive != nil {
 		facts.ReceiveSchema, facts.Exclusive = b.Receive.Schema, b.Receive.Exclusive
@@ -145,12 +145,12 @@ func renderAdapters(p *page, adapters []api.Adapter) {
 		if a.Error != "" {
 			summary = cell{"unusable: " + a.Error, bad}
 		}
-		rows = append(rows, []cell{{a.Name, bold}, {text: a.Version}, {text: yes(a.Receive != nil)}, {text: yes(a.Send != nil)}, summary})
+		rows = append(rows, []cell{{a.Name, bold}, {text: a.Version}, {text: yesNo(a.Receive != nil)}, {text: yesNo(a.Send != nil)}, summary})
 	}
 	p.table([]string{"NAME", "VERSION", "RECEIVES", "SENDS", "SUMMARY"}, rows)
 }
 
-func yes(b bool) string {
+func yesNo(b bool) string {
 	if b {
 		return "yes"
 	}

@@ -12,27 +12,27 @@ import (
 
 // renderAdapter prints the reference of an adapter's endpoint properties.
 func renderAdapter(p *page, a *api.Adapter) {
-	p.say(bold, "%s", strings.TrimSpace("adapter "+a.Name+" "+a.Version))
+	p.linef(bold, "%s", strings.TrimSpace("adapter "+a.Name+" "+a.Version))
 	if a.Summary != "" {
-		p.say(plain, "%s", a.Summary)
+		p.linef(plain, "%s", a.Summary)
 	}
 	if a.Error != "" {
-		p.say(bad, "unusable: %s", a.Error)
+		p.linef(bad, "unusable: %s", a.Error)
 		return
 	}
 	if a.Path != "" {
-		p.say(dim, "%s", a.Path)
+		p.linef(dim, "%s", a.Path)
 	}
 	if a.Receive != nil {
 		renderSide(p, "RECEIVE LOCATIONS", a.Receive)
 		if a.Receive.Exclusive {
-			p.say(warn, "A host with these locations must be clustered, because two readers would receive items twice.")
+			p.linef(warn, "A host with these locations must be clustered, because two readers would receive items twice.")
 		}
 	}
 	if a.Send != nil {
 		renderSide(p, "SEND PORTS", a.Send)
 		if a.Send.Probes {
-			p.say(plain, "This adapter can check whether a message arrived, which resolves in-doubt deliveries.")
+			p.linef(plain, "This adapter can check whether a message arrived, which resolves in-doubt deliveries.")
 		}
 	}
 }
@@ -41,24 +41,24 @@ func renderSide(p *page, title string, side *api.AdapterSide) {
 	props, err := properties("", side.Schema)
 	if err != nil {
 		p.section(title, nil, nil)
-		p.say(bad, "cannot read the adapter's schema: %v", err)
+		p.linef(bad, "cannot read the adapter's schema: %v", err)
 		return
 	}
 	rows := make([][]cell, 0, len(props))
 	for _, r := range props {
-		required := cell{text: yes(r.required)}
+		required := cell{text: yesNo(r.required)}
 		if r.required {
 			required.style = bold
 		}
-		rows = append(rows, []cell{{r.name, bold}, {text: r.kind}, required, {text: r.value}, {text: r.meaning}})
+		rows = append(rows, []cell{{r.name, bold}, {text: r.kind}, required, {text: r.value}, {text: r.description}})
 	}
 	p.section(title, []string{"PROPERTY", "TYPE", "REQUIRED", "DEFAULT", "DESCRIPTION"}, rows)
 }
 
 // property is one row of the reference.
 type property struct {
-	name, kind, value, meaning string
-	required                   bool
+	name, kind, value, description string
+	required                       bool
 }
 
 // schema is the part of JSON Schema that endpoint properties use.
@@ -116,11 +116,11 @@ func properties(prefix string, raw json.RawMessage) ([]property, error) {
 			return nil, fmt.Errorf("property %s: %w", named.name, err)
 		}
 		all = append(all, property{
-			name:     prefix + named.name,
-			kind:     inner.kind(),
-			required: slices.Contains(s.Required, named.name),
-			value:    literal(inner.Default),
-			meaning:  inner.meaning(),
+			name:        prefix + named.name,
+			kind:        inner.kind(),
+			required:    slices.Contains(s.Required, named.name),
+			value:       literal(inner.Default),
+			description: inner.description(),
 		})
 		if len(inner.Properties) == 0 {
 			continue
@@ -168,7 +168,7 @@ func (s schema) kind() string {
 	}
 }
 
-func (s schema) meaning() string {
+func (s schema) description() string {
 	text := s.Description
 	add := func(format string, args ...any) {
 		if text != "" {

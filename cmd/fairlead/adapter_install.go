@@ -64,15 +64,15 @@ If this binary was built in a checkout, specify that checkout with --source.`,
 			} else {
 				next = "Add the directory to node.adapter_dirs and restart the node."
 			}
-			ctx, cancel := c.bounded(cmd, installTimeout)
+			ctx, cancel := c.withTimeout(cmd, installTimeout)
 			defer cancel()
 			names, err := installAdapters(ctx, c.env.goInstall, source, dir)
 			if err != nil {
 				return err
 			}
 			return c.print(names, func(p *page) {
-				p.say(good, "Installed %s in %s", plural(len(names), "program"), dir)
-				p.say(plain, "%s", next)
+				p.linef(good, "Installed %s in %s", plural(len(names), "program"), dir)
+				p.linef(plain, "%s", next)
 			})
 		},
 	}

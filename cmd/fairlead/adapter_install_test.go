@@ -21,10 +21,10 @@ func fakeInstall(_ context.Context, source, bin string, _ []string) error {
 
 func TestAdapterInstallPutsAdaptersWhereNodesLook(t *testing.T) {
 	c := &cli{env: environment{executable: filepath.Join(t.TempDir(), "fairlead"), goInstall: fakeInstall}}
-	if r := fairleadIn(t, c.env, "adapter", "install"); r.code != exitWrong || !strings.Contains(r.err, "--source") {
+	if r := fairleadIn(t, c.env, "adapter", "install"); r.code != exitInvalid || !strings.Contains(r.err, "--source") {
 		t.Errorf("without a published version or --source: %+v", r)
 	}
-	if r := fairleadIn(t, c.env, strings.Fields(installHint())[1:]...); r.code != exitDone {
+	if r := fairleadIn(t, c.env, strings.Fields(installHint())[1:]...); r.code != exitOK {
 		t.Fatalf("%s: %+v", installHint(), r)
 	}
 	dirs := c.adapterDirs(nil)

@@ -12,29 +12,29 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
-// errTaken means that another process listens on one of the node's addresses.
-var errTaken = errors.New("address already in use")
+// errAddressInUse means that another process listens on one of the node's addresses.
+var errAddressInUse = errors.New("address already in use")
 
 const (
 	// addressWait is how long the node waits for an address before it gives up. That is enough
 	// for a process that is exiting, or that got the port as an ephemeral one, to release it.
-	addressWait  = 5 * time.Second
-	addressEvery = 250 * time.Millisecond
+	addressWait          = 5 * time.Second
+	addressRetryInterval = 250 * time.Millisecond
 )
 
 // awaitAddresses checks whether the node could not start because an address is in use. It
-// returns nil once all are free, or errTaken after addressWait.
+// returns nil once all are free, or errAddressInUse after addressWait.
 func awaitAddresses(ctx context.Context, l config.ListenSection) error {
 	for began := time.Now(); ; {
-		err := tryAddresses(ctx, l)
-		if err == nil || time.Since(began) > addressWait || !pause.For(ctx, addressEvery) {
+		err := probeAddresses(ctx, l)
+		if err == nil || time.Since(began) > addressWait || !pause.For(ctx, addressRetryInterval) {
 			return err
 		}
 	}
 }
 
-// tryAddresses briefly listens on each of the node's addresses.
-func tryAddresses(ctx context.Context, l config.ListenSection) error {
+// probeAddresses briefly listens on each of the node's addresses.
+func probeAddresses(ctx context.Context, l config.ListenSection) error {
 	var lc net.ListenConfig
 	for _, a := range []struct{ key, address string }{{"gossip", l.Gossip}, {"cluster", l.Cluster}, {"http", l.HTTP}} {
 		listener, err := lc.Listen(ctx, "tcp", a.address)
@@ -42,7 +42,7 @@ func tryAddresses(ctx context.Context, l config.ListenSection) error {
 			err = listener.Close()
 		}
 		if errors.Is(err, syscall.EADDRINUSE) {
-			return fmt.Errorf("listen.%s: %s: %w; stop the other process (find it with ss -ltnp) or choose another port", a.key, a.address, errTaken)
+			return fmt.Errorf("listen.%s: %s: %w; stop the other process (find it with ss -ltnp) or choose another port", a.key, a.address, errAddressInUse)
 		}
 	}
 	return nil

@@ -20,17 +20,17 @@ func alertsOf(s *api.Status) []api.Attention {
 func renderAlerts(p *page, alerts []api.Attention) {
 	switch len(alerts) {
 	case 0:
-		p.say(good, "nothing needs attention")
+		p.linef(good, "nothing needs attention")
 	case 1:
-		p.say(bad, "1 thing needs attention:")
+		p.linef(bad, "1 thing needs attention:")
 	default:
-		p.say(bad, "%d things need attention:", len(alerts))
+		p.linef(bad, "%d things need attention:", len(alerts))
 	}
 	for i := range alerts {
 		if p.terminal {
 			renderAlert(p, &alerts[i])
 		} else {
-			p.say(plain, "  %s", attention.Line(&alerts[i]))
+			p.linef(plain, "  %s", attention.Line(&alerts[i]))
 		}
 	}
 }
@@ -41,7 +41,7 @@ func renderAlert(p *page, a *api.Attention) {
 	// Older nodes send only Text, which usually ends with the command.
 	title := cmp.Or(a.Title, strings.TrimSuffix(a.Text, ": "+a.Order))
 	if a.Since != nil && !strings.Contains(a.Text, " since ") {
-		title += " (since " + local(a.Since) + ")"
+		title += " (since " + localTime(a.Since) + ")"
 	}
 	p.WriteByte('\n')
 	p.paragraph(bold, "  ", title)
@@ -53,7 +53,7 @@ func renderAlert(p *page, a *api.Attention) {
 	if a.Action != "" {
 		p.paragraph(plain, "    ", capitalize(a.Action)+":")
 	}
-	p.say(command, "      %s", a.Order)
+	p.linef(command, "      %s", a.Order)
 }
 
 func capitalize(text string) string {

@@ -28,24 +28,24 @@ message content, which stays at the sources. Restore it with 'fairlead restore'.
 				return err
 			}
 			defer client.Close()
-			ctx, cancel := c.bounded(cmd, changeTimeout)
+			ctx, cancel := c.withTimeout(cmd, changeTimeout)
 			defer cancel()
 			data, err := client.Backup(ctx, text)
 			if err != nil {
-				return c.withQuorum(cmd.Context(), client, err)
+				return c.explainNoQuorum(cmd.Context(), client, err)
 			}
 			if err := durable.Replace(args[0], data); err != nil {
 				return fmt.Errorf("write the backup: %w", err)
 			}
-			made := backupMade{args[0], len(data)}
-			return c.print(made, func(p *page) { p.say(good, "Backup written to %s (%d bytes)", made.File, made.Bytes) })
+			made := backupResult{args[0], len(data)}
+			return c.print(made, func(p *page) { p.linef(good, "Backup written to %s (%d bytes)", made.File, made.Bytes) })
 		},
 	}
 	phrase.add(cmd)
 	return cmd
 }
 
-type backupMade struct {
+type backupResult struct {
 	File  string `json:"file"`
 	Bytes int    `json:"bytes"`
 }

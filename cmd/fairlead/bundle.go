@@ -27,7 +27,7 @@ func (c *cli) writeBundle(cmd *cobra.Command, to, file, log string, findings []d
 		parts = append(parts, jsonPart("node.json", n, err)) // secrets are marshaled as ***
 	}
 	if log != "" {
-		data, err := endOf(log)
+		data, err := readLogTail(log)
 		parts = append(parts, doctor.Part{Name: "log.txt", Data: data, Err: err})
 	}
 	client, err := c.dial()
@@ -35,9 +35,9 @@ func (c *cli) writeBundle(cmd *cobra.Command, to, file, log string, findings []d
 		return err
 	}
 	defer client.Close()
-	ctx, cancel := c.bounded(cmd, changeTimeout)
+	ctx, cancel := c.withTimeout(cmd, changeTimeout)
 	defer cancel()
-	data, err := doctor.Bundle(append(parts, askedParts(ctx, client)...), time.Now())
+	data, err := doctor.Bundle(append(parts, fetchBundleParts(ctx, client)...), time.Now())
 	if err != nil {
 		return err
 	}
@@ -48,8 +48,8 @@ func (c *cli) writeBundle(cmd *cobra.Command, to, file, log string, findings []d
 	return nil
 }
 
-// askedParts fetches the parts of the bundle that come from the node.
-func askedParts(ctx context.Context, n *api.Client) []doctor.Part {
+// fetchBundleParts fetches the parts of the bundle that come from the node.
+func fetchBundleParts(ctx context.Context, n *api.Client) []doctor.Part {
 	status, err := n.Status(ctx)
 	parts := []doctor.Part{jsonPart("status.json", status, err)}
 	events, err := n.Events(ctx, 0)
@@ -91,8 +91,8 @@ func jsonPart(name string, v any, err error) doctor.Part {
 	return doctor.Part{Name: name, Data: data, Err: err}
 }
 
-// endOf reads the end of a log.
-func endOf(path string) ([]byte, error) {
+// readLogTail reads the end of a log.
+func readLogTail(path string) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err

@@ -18,11 +18,11 @@ import (
 )
 
 const (
-	// stoppedWithin is the timeout for locking the data directory of a node that should already
+	// lockTimeout is the timeout for locking the data directory of a node that should already
 	// be stopped.
-	stoppedWithin = 3 * time.Second
-	// answerWithin is the timeout for checking whether another voter is reachable.
-	answerWithin = 3 * time.Second
+	lockTimeout = 3 * time.Second
+	// voterProbeTimeout is the timeout for checking whether another voter is reachable.
+	voterProbeTimeout = 3 * time.Second
 )
 
 func newClusterCommand(c *cli) *cobra.Command {
@@ -85,7 +85,7 @@ func (c *cli) recover(ctx context.Context, cfg *config.Node, confirm string) err
 	if err := ownedByCaller(cfg.Node.DataDir); err != nil {
 		return &usageError{err}
 	}
-	waiting, cancel := context.WithTimeout(ctx, stoppedWithin)
+	waiting, cancel := context.WithTimeout(ctx, lockTimeout)
 	lock, err := datadir.Open(waiting, cfg.Node.DataDir)
 	cancel()
 	if err != nil {
@@ -103,7 +103,7 @@ func (c *cli) recover(ctx context.Context, cfg *config.Node, confirm string) err
 		c.warnf("%s is a witness and has no key for the cluster's secrets and certificate authority; recover on a member, or use `fairlead restore`", cfg.Node.Name)
 	}
 	if confirm != "" {
-		if err := refuseIfAnyAnswers(ctx, remains.Others(cfg.Node.Name)); err != nil {
+		if err := checkVotersUnreachable(ctx, remains.Others(cfg.Node.Name)); err != nil {
 			return err
 		}
 		if remains, err = ledger.Recover(cfg.Node.Name, cfg.Node.DataDir, cfg.Listen.Cluster); err != nil {
@@ -123,10 +123,10 @@ func (c *cli) recover(ctx context.Context, cfg *config.Node, confirm string) err
 	return c.print(r, func(p *page) { r.table(p, cfg.Cluster.Name) })
 }
 
-// refuseIfAnyAnswers returns an error if another voter is reachable. An accepted TCP connection
+// checkVotersUnreachable returns an error if another voter is reachable. An accepted TCP connection
 // is enough: a node that is frozen or rejects our certificate is not lost.
-func refuseIfAnyAnswers(ctx context.Context, others []ledger.Server) error {
-	ctx, cancel := context.WithTimeout(ctx, answerWithin)
+func checkVotersUnreachable(ctx context.Context, others []ledger.Server) error {
+	ctx, cancel := context.WithTimeout(ctx, voterProbeTimeout)
 	defer cancel()
 	answers := make([]error, len(others))
 	var asked sync.WaitGroup
@@ -154,17 +154,17 @@ func (r recovery) table(p *page, name string) {
 	if !r.NewestAt.IsZero() {
 		newest = "last event at " + r.NewestAt.Format(time.RFC3339)
 	}
-	p.say(plain, "node %s: index %d, %s, deployment %d", r.Node, r.Index, newest, r.Deployment)
-	p.say(plain, "cluster %s; other servers: %s; other voters: %s", r.Cluster, some(r.Others), some(r.Voters))
+	p.linef(plain, "node %s: index %d, %s, deployment %d", r.Node, r.Index, newest, r.Deployment)
+	p.linef(plain, "cluster %s; other servers: %s; other voters: %s", r.Cluster, joinOrNone(r.Others), joinOrNone(r.Voters))
 	if !r.Recovered {
-		p.say(plain, "Recovery would lose anything that other nodes committed after index %d.", r.Index)
-		p.say(plain, "Nothing was changed. To turn this node into a one-node cluster, add --confirm %s", name)
+		p.linef(plain, "Recovery would lose anything that other nodes committed after index %d.", r.Index)
+		p.linef(plain, "Nothing was changed. To turn this node into a one-node cluster, add --confirm %s", name)
 		return
 	}
-	p.say(plain, "Cluster recovered. Start this node. Then, on each other node, run `mv raft raft.lost` in the data directory and start the node so that it rejoins.")
+	p.linef(plain, "Cluster recovered. Start this node. Then, on each other node, run `mv raft raft.lost` in the data directory and start the node so that it rejoins.")
 }
 
-func some(names []string) string {
+func joinOrNone(names []string) string {
 	if len(names) == 0 {
 		return "none"
 	}

@@ -18,7 +18,7 @@ import (
 )
 
 func newClusterInitCommand(c *cli) *cobra.Command {
-	p := newNodePlace()
+	p := newNodeSetup()
 	var profile string
 	cmd := &cobra.Command{
 		Use:   "init CLUSTER",
@@ -38,7 +38,7 @@ this machine use the node's Unix socket.`,
 			if err := p.completeWithHost(); err != nil {
 				return &usageError{err}
 			}
-			credentials, err := found(args[0], p)
+			credentials, err := newClusterCredentials(args[0], p)
 			if err != nil {
 				return err
 			}
@@ -48,7 +48,7 @@ this machine use the node's Unix socket.`,
 			}
 			return c.print(made, func(page *page) {
 				made.table(page)
-				page.say(plain, "Add more nodes:  fairlead cluster token%s", made.configFlag())
+				page.linef(plain, "Add more nodes:  fairlead cluster token%s", made.configFlag())
 			})
 		},
 	}
@@ -58,8 +58,8 @@ this machine use the node's Unix socket.`,
 	return cmd
 }
 
-// found creates the credentials of a new cluster and its first node.
-func found(cluster string, p *nodePlace) (authority.Credentials, error) {
+// newClusterCredentials creates the credentials of a new cluster and its first node.
+func newClusterCredentials(cluster string, p *nodeSetup) (authority.Credentials, error) {
 	now := time.Now()
 	a, err := authority.New(cluster, now)
 	if err != nil {
@@ -79,8 +79,8 @@ func found(cluster string, p *nodePlace) (authority.Credentials, error) {
 	return authority.Credentials{CA: a.PEM(), Node: node, GossipKey: []byte(gossip), Founding: founding}, nil
 }
 
-// onlyAddress returns this machine's IPv4 address, or an error if it has several.
-func onlyAddress(addresses func() ([]net.Addr, error)) (string, error) {
+// detectAddress returns this machine's IPv4 address, or an error if it has several.
+func detectAddress(addresses func() ([]net.Addr, error)) (string, error) {
 	all, err := addresses()
 	if err != nil {
 		return "", fmt.Errorf("list this machine's addresses: %w; specify one with --host", err)
@@ -100,24 +100,24 @@ func onlyAddress(addresses func() ([]net.Addr, error)) (string, error) {
 	return "", errors.New("this machine has several addresses; use --host to choose the one that other nodes can reach: " + strings.Join(found, ", "))
 }
 
-// packaged is the node file that packages install. Its data directory and socket have their own
+// packagedNodeFile is the node file that packages install. Its data directory and socket have their own
 // default paths.
-const packaged = "/etc/fairlead/node.yaml"
+const packagedNodeFile = "/etc/fairlead/node.yaml"
 
-// nodePlace holds the paths, name and address of a new node.
-type nodePlace struct {
+// nodeSetup holds the paths, name and address of a new node.
+type nodeSetup struct {
 	file, dataDir, socket string
 	node, host            string
 	port                  int
 }
 
-func newNodePlace() *nodePlace { return &nodePlace{} }
+func newNodeSetup() *nodeSetup { return &nodeSetup{} }
 
-func (p *nodePlace) flags(cmd *cobra.Command) {
+func (p *nodeSetup) flags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringVarP(&p.file, "config", "c", "node.yaml", "node file to write")
-	f.StringVar(&p.dataDir, "data-dir", "", "data directory (default: data next to the node file, or /var/lib/fairlead for "+packaged+")")
-	f.StringVar(&p.socket, "socket", "", "Unix socket for CLI commands (default: in the data directory, or /run/fairlead/fairlead.sock for "+packaged+")")
+	f.StringVar(&p.dataDir, "data-dir", "", "data directory (default: data next to the node file, or /var/lib/fairlead for "+packagedNodeFile+")")
+	f.StringVar(&p.socket, "socket", "", "Unix socket for CLI commands (default: in the data directory, or /run/fairlead/fairlead.sock for "+packagedNodeFile+")")
 	f.StringVar(&p.node, "node", "", "node name (default: the hostname)")
 	f.StringVar(&p.host, "host", "", "IP address or DNS name at which other nodes reach this machine")
 	f.IntVar(&p.port, "port", 7946, "first of three consecutive ports: gossip, cluster and HTTP")
@@ -127,24 +127,24 @@ func (p *nodePlace) flags(cmd *cobra.Command) {
 
 // completeWithHost is like complete, but also detects the host address. It is for the first
 // node, which cannot learn its address from a peer.
-func (p *nodePlace) completeWithHost() (err error) {
+func (p *nodeSetup) completeWithHost() (err error) {
 	if p.host == "" {
-		if p.host, err = onlyAddress(net.InterfaceAddrs); err != nil {
+		if p.host, err = detectAddress(net.InterfaceAddrs); err != nil {
 			return err
 		}
 	}
 	return p.complete()
 }
 
-var errDataDirTaken = errors.New("already belongs to a node")
+var errDataDirInUse = errors.New("already belongs to a node")
 
 // complete fills in the defaults. It refuses a data directory that is in use.
-func (p *nodePlace) complete() (err error) {
+func (p *nodeSetup) complete() (err error) {
 	if p.file, err = filepath.Abs(p.file); err != nil {
 		return err
 	}
 	dataDir, socket := filepath.Join(filepath.Dir(p.file), "data"), ""
-	if p.file == packaged {
+	if p.file == packagedNodeFile {
 		dataDir, socket = "/var/lib/fairlead", "/run/fairlead/fairlead.sock"
 	}
 	if p.dataDir == "" {
@@ -177,7 +177,7 @@ func (p *nodePlace) complete() (err error) {
 	}
 	for _, taken := range []string{"raft", "tls"} {
 		if _, err := os.Stat(filepath.Join(p.dataDir, taken)); err == nil {
-			return fmt.Errorf("%s %w: stop that node and move the raft and tls directories away, or choose another --data-dir", p.dataDir, errDataDirTaken)
+			return fmt.Errorf("%s %w: stop that node and move the raft and tls directories away, or choose another --data-dir", p.dataDir, errDataDirInUse)
 		}
 	}
 	return nil

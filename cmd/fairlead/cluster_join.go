@@ -27,11 +27,11 @@ identifies the cluster's certificate authority, so the new node sends it only to
 			if validFor < time.Second || validFor > api.MaxJoinToken {
 				return &usageError{fmt.Errorf("invalid --valid-for %s: must be between 1s and %s", validFor, api.MaxJoinToken)}
 			}
-			return ask(c, cmd, changeTimeout,
+			return callNode(c, cmd, changeTimeout,
 				func(ctx context.Context, n *api.Client) (*api.JoinToken, error) {
 					return n.MakeJoinToken(ctx, validFor)
 				},
-				func(p *page, t *api.JoinToken) { p.say(plain, "fairlead cluster join %s %s", t.Address, t.Token) })
+				func(p *page, t *api.JoinToken) { p.linef(plain, "fairlead cluster join %s %s", t.Address, t.Token) })
 		},
 	}
 	cmd.Flags().DurationVar(&validFor, "valid-for", time.Hour, "time until the token expires")
@@ -39,7 +39,7 @@ identifies the cluster's certificate authority, so the new node sends it only to
 }
 
 func newClusterJoinCommand(c *cli) *cobra.Command {
-	p := newNodePlace()
+	p := newNodeSetup()
 	var witness bool
 	cmd := &cobra.Command{
 		Use:   "join ADDRESS TOKEN",
@@ -68,7 +68,7 @@ list, use "-" as TOKEN and pass it on standard input.`,
 			if err := p.complete(); err != nil {
 				return &usageError{err}
 			}
-			ctx, cancel := c.bounded(cmd, changeTimeout)
+			ctx, cancel := c.withTimeout(cmd, changeTimeout)
 			defer cancel()
 			made, err := p.join(ctx, args[0], token, witness)
 			if err != nil {
@@ -82,7 +82,7 @@ list, use "-" as TOKEN and pass it on standard input.`,
 	return cmd
 }
 
-func (p *nodePlace) join(ctx context.Context, address string, token authority.Token, witness bool) (*madeNode, error) {
+func (p *nodeSetup) join(ctx context.Context, address string, token authority.Token, witness bool) (*setupResult, error) {
 	applicant := authority.Applicant{Node: p.node, Host: p.host, Protocol: transport.JoinProtocol}
 	admitted, host, key, err := applicant.Join(ctx, address, token)
 	switch {
@@ -111,7 +111,7 @@ rotation fails partway, it is safe to run it again.`,
 		Example: "  fairlead cluster rotate-keys",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return c.orderSecret(cmd, "", "all nodes have new certificates and a new gossip key", func(ctx context.Context, n *api.Client) error { return n.RotateCredentials(ctx) })
+			return c.changeSecrets(cmd, "", "all nodes have new certificates and a new gossip key", func(ctx context.Context, n *api.Client) error { return n.RotateCredentials(ctx) })
 		},
 	}
 }

@@ -51,8 +51,8 @@ func (m *machine) credentials() authority.Files {
 }
 func (m *machine) address(port int) string { return fmt.Sprintf("127.0.0.1:%d", m.port+port) }
 
-// make runs `cluster init` or `cluster join`.
-func (m *machine) make(node string, args ...string) result {
+// setUp runs `cluster init` or `cluster join`.
+func (m *machine) setUp(node string, args ...string) result {
 	m.t.Helper()
 	return fairlead(m.t, append([]string{"cluster"}, append(args, "-c", m.file(), "--node", node, "--port", fmt.Sprint(m.port))...)...)
 }
@@ -82,28 +82,28 @@ func (m *machine) start() (stop func()) {
 	return stop
 }
 
-// order runs a command against the node's socket.
-func (m *machine) order(args ...string) result {
+// run runs a command against the node's socket.
+func (m *machine) run(args ...string) result {
 	m.t.Helper()
 	return fairlead(m.t, append([]string{"--address", "unix:" + filepath.Join(m.dir, "data", "fairlead.sock")}, args...)...)
 }
 
-// says waits until a command's output contains text.
-func (m *machine) says(text string, args ...string) {
+// awaitOutput waits until a command's output contains text.
+func (m *machine) awaitOutput(text string, args ...string) {
 	m.t.Helper()
 	var r result
 	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
-		if r = m.order(args...); strings.Contains(r.out, text) {
+		if r = m.run(args...); strings.Contains(r.out, text) {
 			return
 		}
 	}
 	m.t.Fatalf("%q never printed %q; last output: %q %q", args, text, r.out, r.err)
 }
 
-// joining returns the end of the command that `cluster token` prints: join ADDRESS TOKEN.
-func (m *machine) joining(args ...string) []string {
+// joinArgs returns the end of the command that `cluster token` prints: join ADDRESS TOKEN.
+func (m *machine) joinArgs(args ...string) []string {
 	m.t.Helper()
-	r := m.order(append([]string{"cluster", "token"}, args...)...)
+	r := m.run(append([]string{"cluster", "token"}, args...)...)
 	words := strings.Fields(r.out)
 	if r.code != 0 || len(words) != 5 {
 		m.t.Fatalf("cluster token: %d %q %q", r.code, r.out, r.err)
@@ -111,8 +111,8 @@ func (m *machine) joining(args ...string) []string {
 	return words[2:]
 }
 
-// as returns the TLS configuration of a peer with this certificate and key.
-func (m *machine) as(credentials []byte) *tls.Config {
+// peerTLS returns the TLS configuration of a peer with this certificate and key.
+func (m *machine) peerTLS(credentials []byte) *tls.Config {
 	m.t.Helper()
 	own := filepath.Join(m.t.TempDir(), "own.pem")
 	if err := os.WriteFile(own, credentials, 0o600); err != nil {
@@ -128,7 +128,7 @@ func (m *machine) as(credentials []byte) *tls.Config {
 // accepts returns nil if the node serves a peer with this certificate and key.
 func (m *machine) accepts(credentials []byte) error {
 	m.t.Helper()
-	conn, err := transport.Dial(m.address(1), m.as(credentials))
+	conn, err := transport.Dial(m.address(1), m.peerTLS(credentials))
 	if err != nil {
 		m.t.Fatal(err)
 	}
@@ -162,7 +162,7 @@ func TestJoinFromEmptyDirectory(t *testing.T) {
 		t.Skip("slow: starts real nodes")
 	}
 	a, b, c := newMachine(t), newMachine(t), newMachine(t)
-	if r := a.make("node-a", "init", "edi", "--host", "127.0.0.1", "--profile", "local"); r.code != 0 {
+	if r := a.setUp("node-a", "init", "edi", "--host", "127.0.0.1", "--profile", "local"); r.code != 0 {
 		t.Fatalf("init: %d %q", r.code, r.err)
 	}
 	founding, err := a.credentials().Founding()
@@ -179,24 +179,24 @@ func TestJoinFromEmptyDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 	a.start()
-	a.says("node-a", "status")
+	a.awaitOutput("node-a", "status")
 
-	join := a.joining()
-	if r := b.make("node-b", join...); r.code != 0 {
+	join := a.joinArgs()
+	if r := b.setUp("node-b", join...); r.code != 0 {
 		t.Fatalf("join: %d %q", r.code, r.err)
 	}
 	if left, err := a.credentials().Founding(); err != nil || left != nil {
 		t.Errorf("the CA key is still on disk: %v", err)
 	}
-	if r := c.make("node-c", join...); r.code != 1 || !strings.Contains(r.err, "used already") {
+	if r := c.setUp("node-c", join...); r.code != 1 || !strings.Contains(r.err, "used already") {
 		t.Errorf("reused token: %d %q", r.code, r.err)
 	}
-	if r := b.make("node-b", join...); r.code != 2 || !strings.Contains(r.err, "already belongs to a node: stop that node and move the raft and tls directories away") {
+	if r := b.setUp("node-b", join...); r.code != 2 || !strings.Contains(r.err, "already belongs to a node: stop that node and move the raft and tls directories away") {
 		t.Errorf("data directory in use: %d %q", r.code, r.err)
 	}
 	stop := b.start()
-	a.says("node-b can open the cluster's secrets", "events")
-	b.says("node-a", "node", "list")
+	a.awaitOutput("node-b can open the cluster's secrets", "events")
+	b.awaitOutput("node-a", "node", "list")
 
 	if err := a.accepts(read(t, b.credentials().Node())); err != nil {
 		t.Errorf("a member is refused: %v", err)
@@ -214,14 +214,14 @@ func TestJoinFromEmptyDirectory(t *testing.T) {
 		}
 	}
 	before := read(t, b.credentials().Node())
-	secured := a.as(before)
+	secured := a.peerTLS(before)
 	secured.NextProtos = []string{"fairlead-raft/1"}
 	open, err := tls.Dial("tcp", a.address(1), secured)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer open.Close()
-	if r := a.order("cluster", "rotate-keys"); r.code != 0 {
+	if r := a.run("cluster", "rotate-keys"); r.code != 0 {
 		t.Errorf("rotate: %d %q", r.code, r.err)
 	}
 	if err := open.SetReadDeadline(time.Now().Add(time.Minute)); err != nil {
@@ -241,10 +241,10 @@ func TestJoinFromEmptyDirectory(t *testing.T) {
 	}
 	stop()
 	stop = b.start() // the new keys were saved to disk
-	b.says("node-a  member  alive", "status")
+	b.awaitOutput("node-a  member  alive", "status")
 	stop()
 	removed := read(t, b.credentials().Node())
-	for end := time.Now().Add(time.Minute); a.order("node", "remove", "node-b").code != 0; time.Sleep(50 * time.Millisecond) {
+	for end := time.Now().Add(time.Minute); a.run("node", "remove", "node-b").code != 0; time.Sleep(50 * time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatal("node-b has stopped, and cannot be removed")
 		}
@@ -253,11 +253,11 @@ func TestJoinFromEmptyDirectory(t *testing.T) {
 		t.Error("the certificate of a removed node is accepted")
 	}
 	stop = b.start()
-	b.says("certificate is refused by node-a", "status")
-	b.says("`fairlead cluster token` on another node", "doctor")
+	b.awaitOutput("certificate is refused by node-a", "status")
+	b.awaitOutput("`fairlead cluster token` on another node", "doctor")
 	stop()
 	again := newMachine(t)
-	if r := again.make("node-b", a.joining()...); r.code != 0 {
+	if r := again.setUp("node-b", a.joinArgs()...); r.code != 0 {
 		t.Fatalf("join again: %d %q", r.code, r.err)
 	}
 	if err := a.accepts(read(t, again.credentials().Node())); err != nil {
@@ -273,27 +273,27 @@ func TestNodesReconnectAfterKeyRotationAndFullRestart(t *testing.T) {
 		t.Skip("slow: starts real nodes")
 	}
 	a, b := newMachine(t), newMachine(t)
-	if r := a.make("node-a", "init", "edi", "--host", "127.0.0.1", "--profile", "local"); r.code != 0 {
+	if r := a.setUp("node-a", "init", "edi", "--host", "127.0.0.1", "--profile", "local"); r.code != 0 {
 		t.Fatalf("init: %d %q", r.code, r.err)
 	}
 	stopA := a.start()
-	a.says("node-a", "status")
-	if r := b.make("node-b", a.joining()...); r.code != 0 {
+	a.awaitOutput("node-a", "status")
+	if r := b.setUp("node-b", a.joinArgs()...); r.code != 0 {
 		t.Fatalf("join: %d %q", r.code, r.err)
 	}
 	stopB := b.start()
-	a.says("node-b can open the cluster's secrets", "events")
-	b.says("node-a", "node", "list")
+	a.awaitOutput("node-b can open the cluster's secrets", "events")
+	b.awaitOutput("node-a", "node", "list")
 	passphrase := filepath.Join(t.TempDir(), "pass")
 	write(t, passphrase, "correct horse battery staple")
 	rotate := func() {
 		t.Helper()
-		if r := a.order("cluster", "rotate-keys"); r.code != 0 {
+		if r := a.run("cluster", "rotate-keys"); r.code != 0 {
 			t.Fatalf("rotate: %d %q", r.code, r.err)
 		}
 	}
 	rotate() // from now on the keys come from the ledger
-	if r := b.order("backup", filepath.Join(b.dir, "backup"), "--passphrase-file", passphrase); r.code != 0 {
+	if r := b.run("backup", filepath.Join(b.dir, "backup"), "--passphrase-file", passphrase); r.code != 0 {
 		t.Fatalf("make a snapshot: %d %q", r.code, r.err)
 	}
 	rotate()
@@ -301,9 +301,9 @@ func TestNodesReconnectAfterKeyRotationAndFullRestart(t *testing.T) {
 	stopA()
 	b.start() // alone, with its snapshot
 	wantSame := read(t, b.credentials().Node())
-	b.says("NO QUORUM", "status")
+	b.awaitOutput("NO QUORUM", "status")
 	a.start()
-	a.says("node-b  member  alive", "status")
+	a.awaitOutput("node-b  member  alive", "status")
 	if !bytes.Equal(wantSame, read(t, b.credentials().Node())) {
 		t.Error("the node issued itself a new certificate")
 	}
@@ -345,14 +345,14 @@ func TestJoinRejectsBadTokens(t *testing.T) {
 	}
 	a, stranger := newMachine(t), newMachine(t)
 	for _, m := range []*machine{a, stranger} {
-		if r := m.make("node-a", "init", "edi", "--host", "127.0.0.1", "--profile", "local"); r.code != 0 {
+		if r := m.setUp("node-a", "init", "edi", "--host", "127.0.0.1", "--profile", "local"); r.code != 0 {
 			t.Fatalf("init: %d %q", r.code, r.err)
 		}
 		m.start()
-		m.says("node-a", "status")
+		m.awaitOutput("node-a", "status")
 	}
 	b, nobody := newMachine(t), refusingAddress(t)
-	expired, foreign := a.joining("--valid-for", "1s"), stranger.joining()
+	expired, foreign := a.joinArgs("--valid-for", "1s"), stranger.joinArgs()
 	for end := time.Now().Add(time.Second); !time.Now().After(end); { // tokens expire by the wall clock
 		time.Sleep(10 * time.Millisecond)
 	}
@@ -366,7 +366,7 @@ func TestJoinRejectsBadTokens(t *testing.T) {
 		"not a token": {expired[1], "hunter2", "no token for a node", 2},
 		"unreachable": {nobody, expired[2], "connect to " + nobody, 1},
 	} {
-		r := b.make("node-b", "join", tt.address, tt.token)
+		r := b.setUp("node-b", "join", tt.address, tt.token)
 		if r.code != tt.code || !strings.Contains(r.err, tt.want) || strings.Contains(r.err, "hunter2") {
 			t.Errorf("%s: %d %q, want %d and %q", what, r.code, r.err, tt.code, tt.want)
 		}
@@ -380,7 +380,7 @@ func TestJoinRejectsBadTokens(t *testing.T) {
 // their position in the node file.
 func TestValidateReadsCertificates(t *testing.T) {
 	m := newMachine(t)
-	if r := m.make("node-a", "init", "edi", "--host", "127.0.0.1"); r.code != 0 {
+	if r := m.setUp("node-a", "init", "edi", "--host", "127.0.0.1"); r.code != 0 {
 		t.Fatalf("init: %d %q", r.code, r.err)
 	}
 	founding, err := m.credentials().Founding()

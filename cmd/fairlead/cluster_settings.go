@@ -27,7 +27,7 @@ Passwords and webhook URLs are hidden. Change settings with 'fairlead cluster se
 		Example: "  fairlead cluster settings -o json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return ask(c, cmd, readTimeout,
+			return callNode(c, cmd, readTimeout,
 				func(ctx context.Context, n *api.Client) (*api.ClusterSettings, error) { return n.ClusterSettings(ctx) }, showSettings)
 		},
 	}
@@ -67,7 +67,7 @@ restarts.`,
 			} else if len(args) == 0 {
 				return &usageError{errors.New("nothing to set: specify KEY=VALUE or --file")}
 			}
-			return ask(c, cmd, changeTimeout, func(ctx context.Context, n *api.Client) (*api.ClusterSettings, error) {
+			return callNode(c, cmd, changeTimeout, func(ctx context.Context, n *api.Client) (*api.ClusterSettings, error) {
 				if profile != "" {
 					return n.SetCluster(ctx, api.ClusterChange{Profile: profile})
 				}
@@ -134,7 +134,7 @@ Each node then uses the value in its node file, or the default.`,
 			if slices.ContainsFunc(args, func(a string) bool { return strings.Contains(a, "=") }) {
 				return &usageError{errors.New("specify only the keys to unset, without values")}
 			}
-			return ask(c, cmd, changeTimeout, func(ctx context.Context, n *api.Client) (*api.ClusterSettings, error) {
+			return callNode(c, cmd, changeTimeout, func(ctx context.Context, n *api.Client) (*api.ClusterSettings, error) {
 				return n.EditSettings(ctx, api.SettingsEdit{Unset: args})
 			}, showSettings)
 		},
@@ -162,7 +162,7 @@ func showSettings(p *page, s *api.ClusterSettings) {
 		p.section("SETTINGS", []string{"KEY", "VALUE", "SOURCE"}, settingRows(s.Values))
 	}
 	for _, warning := range s.Warnings {
-		p.say(warn, "%s", warning)
+		p.linef(warn, "%s", warning)
 	}
 	var restart, others []string
 	for _, n := range s.Nodes {
@@ -174,12 +174,12 @@ func showSettings(p *page, s *api.ClusterSettings) {
 		}
 	}
 	if len(restart) > 0 {
-		p.say(warn, "Restart these nodes, one at a time, to apply the new timeouts: %s", strings.Join(restart, ", "))
+		p.linef(warn, "Restart these nodes, one at a time, to apply the new timeouts: %s", strings.Join(restart, ", "))
 	}
 	if lease != later {
-		p.say(warn, "The lease duration will then be %s", later)
+		p.linef(warn, "The lease duration will then be %s", later)
 	}
 	if len(others) > 0 {
-		p.say(plain, "cluster.profile is ignored in the node files of %s", strings.Join(others, ", "))
+		p.linef(plain, "cluster.profile is ignored in the node files of %s", strings.Join(others, ", "))
 	}
 }

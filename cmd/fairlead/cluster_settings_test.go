@@ -9,17 +9,17 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// settledNode is a fake node whose cluster profile can be changed.
-type settledNode struct {
+// settingsNode is a fake node whose cluster profile can be changed.
+type settingsNode struct {
 	*fakeNode
 	now api.ClusterSettings
 }
 
-func (n *settledNode) ClusterSettings(context.Context) (*api.ClusterSettings, error) {
+func (n *settingsNode) ClusterSettings(context.Context) (*api.ClusterSettings, error) {
 	return &n.now, nil
 }
 
-func (n *settledNode) SetCluster(_ context.Context, c api.ClusterChange) (*api.ClusterSettings, error) {
+func (n *settingsNode) SetCluster(_ context.Context, c api.ClusterChange) (*api.ClusterSettings, error) {
 	if c.Profile == "moon" {
 		return nil, api.BadRequest("cluster.profile %q: want local, lan or wan", c.Profile)
 	}
@@ -31,7 +31,7 @@ func (n *settledNode) SetCluster(_ context.Context, c api.ClusterChange) (*api.C
 }
 
 func TestClusterSetProfile(t *testing.T) {
-	n := &settledNode{quietNode(), api.ClusterSettings{Profile: "wan", LeaseMS: 8000, ProfileLeaseMS: 8000, Nodes: []api.NodeSettings{
+	n := &settingsNode{healthyNode(), api.ClusterSettings{Profile: "wan", LeaseMS: 8000, ProfileLeaseMS: 8000, Nodes: []api.NodeSettings{
 		{Node: "node-a", Profile: "wan", FileProfile: "wan"}, {Node: "node-b", Profile: "wan", FileProfile: "lan"},
 	}}}
 	address := serve(t, n)

@@ -81,11 +81,11 @@ func voters(t *testing.T, dir string) (names []string) {
 func TestRecoverWithoutConfirmChangesNothing(t *testing.T) {
 	file, dir := stoppedNode(t, refusingAddress(t))
 	r := fairlead(t, "cluster", "recover", "-c", file)
-	if r.code != exitDone || !strings.Contains(r.out, "Nothing was changed. To turn this node into a one-node cluster, add --confirm edi") || !strings.Contains(r.out, "other voters: node-b, node-c") {
+	if r.code != exitOK || !strings.Contains(r.out, "Nothing was changed. To turn this node into a one-node cluster, add --confirm edi") || !strings.Contains(r.out, "other voters: node-b, node-c") {
 		t.Errorf("exit status %d:\n%s%s", r.code, r.out, r.err)
 	}
 	r = fairlead(t, "cluster", "recover", "-c", file, "--confirm", "edo")
-	if r.code != exitWrong || !strings.Contains(r.err, "the cluster's name, edi") {
+	if r.code != exitInvalid || !strings.Contains(r.err, "the cluster's name, edi") {
 		t.Errorf("exit status %d:\n%s", r.code, r.err)
 	}
 	if got := voters(t, dir); len(got) != 3 {
@@ -97,7 +97,7 @@ func TestRecoverCreatesOneNodeCluster(t *testing.T) {
 	file, dir := stoppedNode(t, refusingAddress(t))
 	r := fairlead(t, "cluster", "recover", "-c", file, "--confirm", "edi", "-o", "json")
 	var got recovery
-	if err := json.Unmarshal([]byte(r.out), &got); err != nil || r.code != exitDone {
+	if err := json.Unmarshal([]byte(r.out), &got); err != nil || r.code != exitOK {
 		t.Fatalf("exit status %d, %v: %s%s", r.code, err, r.out, r.err)
 	}
 	if !got.Recovered || got.Cluster == "" || !slices.Equal(got.Voters, []string{"node-b", "node-c"}) {
@@ -141,7 +141,7 @@ func TestRecoverRefusesRunningNode(t *testing.T) {
 func TestRecoverRefusesDirectoryWithoutLedger(t *testing.T) {
 	for name, dir := range map[string]string{"empty": t.TempDir(), "missing": filepath.Join(t.TempDir(), "data")} {
 		r := fairlead(t, "cluster", "recover", "-c", ledgerNodeFile(t, dir), "--confirm", "edi")
-		if r.code != exitWrong || !strings.Contains(r.err, map[string]string{"empty": "no ledger", "missing": "does not exist"}[name]) {
+		if r.code != exitInvalid || !strings.Contains(r.err, map[string]string{"empty": "no ledger", "missing": "does not exist"}[name]) {
 			t.Errorf("%s: exit status %d: %s", name, r.code, r.err)
 		}
 	}
@@ -156,7 +156,7 @@ func TestRecoverRefusesOtherUser(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := fairlead(t, "cluster", "recover", "-c", file, "--confirm", "edi")
-	if r.code != exitWrong || !strings.Contains(r.err, "sudo -u") {
+	if r.code != exitInvalid || !strings.Contains(r.err, "sudo -u") {
 		t.Errorf("exit status %d: %s", r.code, r.err)
 	}
 }

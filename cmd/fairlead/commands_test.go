@@ -26,66 +26,66 @@ func TestOutputOfEachCommand(t *testing.T) {
 		node *fakeNode
 		args []string
 	}{
-		"status":             {quietNode(), []string{"status"}},
-		"status-trouble":     {troubledNode(), []string{"status"}},
+		"status":             {healthyNode(), []string{"status"}},
+		"status-trouble":     {unhealthyNode(), []string{"status"}},
 		"status-empty":       {&fakeNode{}, []string{"status"}},
 		"status-no-quorum":   {isolatedNode(), []string{"status"}},
-		"node-list":          {troubledNode(), []string{"node", "list"}},
-		"node-list-json":     {quietNode(), []string{"node", "list", "-o", "json"}},
-		"node-drain":         {quietNode(), []string{"node", "drain", "node-a"}},
-		"node-drain-json":    {quietNode(), []string{"node", "drain", "node-a", "-o", "json"}},
+		"node-list":          {unhealthyNode(), []string{"node", "list"}},
+		"node-list-json":     {healthyNode(), []string{"node", "list", "-o", "json"}},
+		"node-drain":         {healthyNode(), []string{"node", "drain", "node-a"}},
+		"node-drain-json":    {healthyNode(), []string{"node", "drain", "node-a", "-o", "json"}},
 		"node-resume":        {&fakeNode{nodeDone: api.NodeReply{Node: "node-a", State: "alive"}}, []string{"node", "uncordon", "node-a"}},
-		"host-show-json":     {quietNode(), []string{"host", "show", "intake", "-o", "json"}},
+		"host-show-json":     {healthyNode(), []string{"host", "show", "intake", "-o", "json"}},
 		"host-stop":          {&fakeNode{host: api.HostStatus{Name: "intake", State: "stopped", Reason: "stopped by an operator"}}, []string{"host", "stop", "intake"}},
-		"host-resume":        {quietNode(), []string{"host", "unpin", "intake"}},
-		"events-of-a-node":   {quietNode(), []string{"events", "--node", "node-a"}},
-		"events-of-a-group":  {quietNode(), []string{"events", "--group", "edi", "-o", "json"}},
-		"status-json":        {quietNode(), []string{"status", "-o", "json"}},
-		"status-yaml":        {quietNode(), []string{"status", "-o", "yaml"}},
-		"host-list":          {quietNode(), []string{"host", "list"}},
-		"host-show":          {quietNode(), []string{"host", "show", "intake"}},
-		"host-move":          {quietNode(), []string{"host", "move", "intake", "node-b"}},
-		"host-move-json":     {quietNode(), []string{"host", "move", "intake", "-o", "json"}},
-		"message-list":       {quietNode(), []string{"message", "list", "--state", "suspended"}},
+		"host-resume":        {healthyNode(), []string{"host", "unpin", "intake"}},
+		"events-of-a-node":   {healthyNode(), []string{"events", "--node", "node-a"}},
+		"events-of-a-group":  {healthyNode(), []string{"events", "--group", "edi", "-o", "json"}},
+		"status-json":        {healthyNode(), []string{"status", "-o", "json"}},
+		"status-yaml":        {healthyNode(), []string{"status", "-o", "yaml"}},
+		"host-list":          {healthyNode(), []string{"host", "list"}},
+		"host-show":          {healthyNode(), []string{"host", "show", "intake"}},
+		"host-move":          {healthyNode(), []string{"host", "move", "intake", "node-b"}},
+		"host-move-json":     {healthyNode(), []string{"host", "move", "intake", "-o", "json"}},
+		"message-list":       {healthyNode(), []string{"message", "list", "--state", "suspended"}},
 		"message-list-empty": {&fakeNode{}, []string{"message", "list"}},
 		"message-list-none":  {&fakeNode{}, []string{"message", "list", "-o", "json"}},
-		"message-history":    {quietNode(), []string{"message", "list", "--history"}},
-		"message-list-json":  {quietNode(), []string{"message", "list", "-o", "json"}},
-		"message-show":       {quietNode(), []string{"message", "show", suspendedID}},
-		"message-show-short": {quietNode(), []string{"message", "show", settledID[:8]}},
-		"message-show-json":  {quietNode(), []string{"message", "show", suspendedID, "-o", "json"}},
-		"message-resume":     {quietNode(), []string{"message", "resume", suspendedID}},
-		"message-dry-run":    {quietNode(), []string{"message", "discard", "--all", "--location", "supplier-orders", "--dry-run"}},
-		"message-discard":    {quietNode(), []string{"message", "discard", "--all", "--yes", "-o", "json"}},
-		"location-list":      {troubledNode(), []string{"location", "list"}},
-		"location-list-json": {troubledNode(), []string{"location", "list", "-o", "json"}},
-		"location-show":      {troubledNode(), []string{"location", "show", "supplier-orders"}},
-		"location-quiet":     {quietNode(), []string{"location", "show", "supplier-orders"}},
+		"message-history":    {healthyNode(), []string{"message", "list", "--history"}},
+		"message-list-json":  {healthyNode(), []string{"message", "list", "-o", "json"}},
+		"message-show":       {healthyNode(), []string{"message", "show", suspendedID}},
+		"message-show-short": {healthyNode(), []string{"message", "show", settledID[:8]}},
+		"message-show-json":  {healthyNode(), []string{"message", "show", suspendedID, "-o", "json"}},
+		"message-resume":     {healthyNode(), []string{"message", "resume", suspendedID}},
+		"message-dry-run":    {healthyNode(), []string{"message", "discard", "--all", "--location", "supplier-orders", "--dry-run"}},
+		"message-discard":    {healthyNode(), []string{"message", "discard", "--all", "--yes", "-o", "json"}},
+		"location-list":      {unhealthyNode(), []string{"location", "list"}},
+		"location-list-json": {unhealthyNode(), []string{"location", "list", "-o", "json"}},
+		"location-show":      {unhealthyNode(), []string{"location", "show", "supplier-orders"}},
+		"location-quiet":     {healthyNode(), []string{"location", "show", "supplier-orders"}},
 		"location-stop":      {haltedNode(), []string{"location", "stop", "supplier-orders"}},
 		"location-disabled":  {disabledNode(), []string{"location", "start", "supplier-orders"}},
-		"location-poll":      {troubledNode(), []string{"location", "poll", "supplier-orders"}},
-		"port-list":          {troubledNode(), []string{"port", "list"}},
-		"port-list-json":     {troubledNode(), []string{"port", "list", "-o", "json"}},
-		"port-show":          {troubledNode(), []string{"port", "show", "erp"}},
+		"location-poll":      {unhealthyNode(), []string{"location", "poll", "supplier-orders"}},
+		"port-list":          {unhealthyNode(), []string{"port", "list"}},
+		"port-list-json":     {unhealthyNode(), []string{"port", "list", "-o", "json"}},
+		"port-show":          {unhealthyNode(), []string{"port", "show", "erp"}},
 		"port-stop":          {haltedNode(), []string{"port", "stop", "erp"}},
-		"port-start":         {quietNode(), []string{"port", "start", "erp"}},
+		"port-start":         {healthyNode(), []string{"port", "start", "erp"}},
 		"status-stopped":     {haltedNode(), []string{"status"}},
-		"route-test":         {quietNode(), []string{"route", "test", "--location", "supplier-orders"}},
-		"route-test-json":    {quietNode(), []string{"route", "test", "--location", "supplier-orders", "-o", "json"}},
+		"route-test":         {healthyNode(), []string{"route", "test", "--location", "supplier-orders"}},
+		"route-test-json":    {healthyNode(), []string{"route", "test", "--location", "supplier-orders", "-o", "json"}},
 		"route-nowhere":      {&fakeNode{route: api.RouteReply{Reason: "there are no routes"}}, []string{"route", "test", "--location", "x"}},
-		"events-of-a-kind":   {quietNode(), []string{"events", "--kind", "deployed"}},
-		"adapter-list":       {quietNode(), []string{"adapter", "list"}},
-		"adapter-describe":   {quietNode(), []string{"adapter", "describe", "ftp"}},
-		"adapter-broken":     {quietNode(), []string{"adapter", "describe", "broken"}},
-		"events":             {quietNode(), []string{"events"}},
-		"events-after":       {quietNode(), []string{"events", "--after", "12", "-o", "json"}},
-		"deploy":             {quietNode(), []string{"deploy", app}},
-		"deploy-dry-run":     {quietNode(), []string{"deploy", app, "--dry-run"}},
+		"events-of-a-kind":   {healthyNode(), []string{"events", "--kind", "deployed"}},
+		"adapter-list":       {healthyNode(), []string{"adapter", "list"}},
+		"adapter-describe":   {healthyNode(), []string{"adapter", "describe", "ftp"}},
+		"adapter-broken":     {healthyNode(), []string{"adapter", "describe", "broken"}},
+		"events":             {healthyNode(), []string{"events"}},
+		"events-after":       {healthyNode(), []string{"events", "--after", "12", "-o", "json"}},
+		"deploy":             {healthyNode(), []string{"deploy", app}},
+		"deploy-dry-run":     {healthyNode(), []string{"deploy", app, "--dry-run"}},
 		"deploy-unchanged":   {&fakeNode{reply: api.DeployReply{Version: 7}}, []string{"deploy", app}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := fairlead(t, append(tt.args, "--address", serve(t, tt.node))...)
-			if r.code != exitDone {
+			if r.code != exitOK {
 				t.Fatalf("exit status %d: %s", r.code, r.err)
 			}
 			golden(t, name, r.out)
@@ -94,7 +94,7 @@ func TestOutputOfEachCommand(t *testing.T) {
 }
 
 func TestYAMLMatchesJSON(t *testing.T) {
-	node := troubledNode()
+	node := unhealthyNode()
 	node.status.Cluster.Name = "true" // must stay a string
 	node.status.Hosts[0].Epoch = 1<<63 + 1
 	node.status.Hosts[0].Reason = "Muller\u0092s.pdf \u0085\u007f\ufeff \u2028 \u00fc \U0001f600" // from a name in another encoding
@@ -131,7 +131,7 @@ func TestYAMLMatchesJSON(t *testing.T) {
 }
 
 func TestRequestsSentToNode(t *testing.T) {
-	node := quietNode()
+	node := healthyNode()
 	address := serve(t, node)
 	fairlead(t, "host", "move", "intake", "node-b", "--address", address)
 	fairlead(t, "host", "move", "intake", "--address", address)
@@ -153,9 +153,9 @@ func TestRequestsSentToNode(t *testing.T) {
 }
 
 func TestExitStatus(t *testing.T) {
-	good := serve(t, quietNode())
+	good := serve(t, healthyNode())
 	failing := func(err error) string { return serve(t, &fakeNode{err: err}) }
-	outside := quietNode()
+	outside := healthyNode()
 	outside.err = api.Conflict("location supplier-orders is outside its window until 06:00")
 	closed := serve(t, outside)
 	nobody := "unix:" + filepath.Join(t.TempDir(), "none")
@@ -236,20 +236,20 @@ func TestClusterFindingsArePrintedWithPositions(t *testing.T) {
 	address := serve(t, &fakeNode{err: api.Invalid("app.yaml:3:5: hosts.x: unknown key", "app.yaml:9:1: wrong\x1b[2J")})
 	r := fairleadIn(t, environment{in: strings.NewReader("x: 1")}, "deploy", "-", "--address", address)
 	want := "app.yaml:3:5: hosts.x: unknown key\napp.yaml:9:1: wrong\uFFFD[2J\nfairlead: the input has 2 problems; nothing was changed\n"
-	if r.code != exitWrong || r.err != want {
+	if r.code != exitInvalid || r.err != want {
 		t.Errorf("exit status %d, stderr %q, want %q", r.code, r.err, want)
 	}
 }
 
 func TestAddressComesFromFlagThenEnvironment(t *testing.T) {
-	address := serve(t, quietNode())
+	address := serve(t, healthyNode())
 	env := environment{getenv: func(name string) string {
 		if name == addressEnv {
 			return address
 		}
 		return ""
 	}}
-	if r := fairleadIn(t, env, "status"); r.code != exitDone {
+	if r := fairleadIn(t, env, "status"); r.code != exitOK {
 		t.Errorf("by environment: exit status %d: %s", r.code, r.err)
 	}
 	if r := fairleadIn(t, env, "status", "--address", "unix:/nonexistent/s"); r.code != exitUnreachable {
@@ -263,7 +263,7 @@ func TestAddressComesFromFlagThenEnvironment(t *testing.T) {
 }
 
 func TestColorOnlyOnCapableTerminal(t *testing.T) {
-	address := serve(t, troubledNode())
+	address := serve(t, unhealthyNode())
 	no := func(name string) func(string) string {
 		return func(asked string) string {
 			if asked == name {
@@ -292,7 +292,7 @@ func TestColorOnlyOnCapableTerminal(t *testing.T) {
 }
 
 func TestEventsFollowStreams(t *testing.T) {
-	node := quietNode()
+	node := healthyNode()
 	out := &lines{}
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
@@ -338,19 +338,19 @@ func TestVersionNamesBuildAndPlatform(t *testing.T) {
 	if err := json.Unmarshal([]byte(r.out), &v); err != nil || v.Version == "" || v.Go == "" || v.Platform == "" {
 		t.Errorf("got %q: %v", r.out, err)
 	}
-	if r := fairlead(t, "--version"); r.code != exitDone || !strings.Contains(r.out, v.Version) {
+	if r := fairlead(t, "--version"); r.code != exitOK || !strings.Contains(r.out, v.Version) {
 		t.Errorf("--version: exit status %d, %q", r.code, r.out)
 	}
 }
 
 func TestCompletionKnowsCommandsAndStates(t *testing.T) {
-	if r := fairlead(t, "completion", "bash"); r.code != exitDone || !strings.Contains(r.out, "fairlead") {
+	if r := fairlead(t, "completion", "bash"); r.code != exitOK || !strings.Contains(r.out, "fairlead") {
 		t.Errorf("bash: exit status %d: %s", r.code, r.err)
 	}
 	if r := fairlead(t, "__complete", "message", "list", "--state", ""); !strings.Contains(r.out, "in-doubt") {
 		t.Errorf("states are not completed: %q", r.out)
 	}
-	if r := fairlead(t, "completion", "csh"); r.code != exitWrong {
+	if r := fairlead(t, "completion", "csh"); r.code != exitInvalid {
 		t.Errorf("unknown shell: exit status %d", r.code)
 	}
 }

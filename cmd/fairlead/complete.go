@@ -12,29 +12,29 @@ import (
 // completeTimeout limits how long tab completion waits for the node.
 const completeTimeout = time.Second
 
-// names fetches completion candidates from a node.
-type names func(context.Context, *api.Client) ([]string, error)
+// nameLister fetches completion candidates from a node.
+type nameLister func(context.Context, *api.Client) ([]string, error)
 
 // complete returns a completion function with one list of names per argument. If the node is
 // unreachable, it offers nothing and reports no error, which would appear in the middle of the
 // command line.
-func (c *cli) complete(arguments ...names) cobra.CompletionFunc {
+func (c *cli) complete(arguments ...nameLister) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		if len(args) >= len(arguments) {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
-		return c.offer(cmd, arguments[len(args)])
+		return c.completeWith(cmd, arguments[len(args)])
 	}
 }
 
 // completeFlag returns a completion function for a flag's value.
-func (c *cli) completeFlag(n names) cobra.CompletionFunc {
+func (c *cli) completeFlag(n nameLister) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
-		return c.offer(cmd, n)
+		return c.completeWith(cmd, n)
 	}
 }
 
-func (c *cli) offer(cmd *cobra.Command, n names) ([]cobra.Completion, cobra.ShellCompDirective) {
+func (c *cli) completeWith(cmd *cobra.Command, n nameLister) ([]cobra.Completion, cobra.ShellCompDirective) {
 	client, err := c.dial()
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp

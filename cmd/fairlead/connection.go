@@ -145,8 +145,8 @@ func (c *cli) useCertificate(client *api.Client, to connection) error {
 			return nil
 		}
 		if cert = c.env.getenv(certificateEnv); cert == "" {
-			cert = filepath.Join(c.env.settings, "fairlead", "client.pem")
-			if _, err := os.Stat(cert); err != nil || c.env.settings == "" {
+			cert = filepath.Join(c.env.configDir, "fairlead", "client.pem")
+			if _, err := os.Stat(cert); err != nil || c.env.configDir == "" {
 				return nil
 			}
 		}

@@ -172,12 +172,12 @@ func (c *cli) activeContext() (connection, error) {
 }
 
 func (c *cli) contextsFile() string {
-	return filepath.Join(c.env.settings, "fairlead", "contexts.yaml")
+	return filepath.Join(c.env.configDir, "fairlead", "contexts.yaml")
 }
 
 func (c *cli) loadContexts() (*savedContexts, error) {
 	saved := &savedContexts{}
-	if c.env.settings != "" {
+	if c.env.configDir != "" {
 		data, err := os.ReadFile(c.contextsFile())
 		// Under sudo, $HOME may belong to another user.
 		if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission) && !errors.Is(err, syscall.ENOTDIR) {
@@ -195,7 +195,7 @@ func (c *cli) loadContexts() (*savedContexts, error) {
 
 // editContexts applies edit to the contexts file and prints result.
 func (c *cli) editContexts(result string, edit func(*savedContexts) error) error {
-	if c.env.settings == "" {
+	if c.env.configDir == "" {
 		return errors.New("cannot find your configuration directory: set $HOME")
 	}
 	if _, err := os.ReadFile(c.contextsFile()); errors.Is(err, fs.ErrPermission) {
@@ -218,7 +218,7 @@ func (c *cli) editContexts(result string, edit func(*savedContexts) error) error
 	if err := durable.Replace(c.contextsFile(), data); err != nil {
 		return fmt.Errorf("save the contexts: %w", err)
 	}
-	return c.print(saved, func(p *page) { p.say(good, "%s", result) })
+	return c.print(saved, func(p *page) { p.linef(good, "%s", result) })
 }
 
 func (s *savedContexts) check(name string) error {
@@ -232,7 +232,7 @@ func (s *savedContexts) table(p *page) {
 	var rows [][]cell
 	for _, name := range sorted.Keys(s.Contexts) {
 		to := s.Contexts[name]
-		rows = append(rows, []cell{{name, bold}, {yes(name == s.Current), bold}, {text: to.Address}, {text: cmp.Or(to.TokenFile, to.Cert)}})
+		rows = append(rows, []cell{{name, bold}, {yesNo(name == s.Current), bold}, {text: to.Address}, {text: cmp.Or(to.TokenFile, to.Cert)}})
 	}
 	p.table([]string{"NAME", "CURRENT", "ADDRESS", "CREDENTIALS"}, rows)
 }

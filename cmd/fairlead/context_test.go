@@ -12,9 +12,9 @@ func TestConnectionPrecedence(t *testing.T) {
 	t.Chdir(dir)
 	write(t, "prod.token", "secret-token\n")
 	write(t, "node.yaml", "node: {name: node-a, data_dir: /data}\nlisten: {socket: /data/s}\ncluster: {gossip_key: \"${file:/missing}\"}\n")
-	env := environment{settings: dir, getenv: func(string) string { return "" }}
+	env := environment{configDir: dir, getenv: func(string) string { return "" }}
 	for _, args := range []string{"create prod --address https://prod:7948 --token-file prod.token", "create test --address test.sock", "use prod"} {
-		if r := fairleadIn(t, env, strings.Fields("context "+args)...); r.code != exitDone {
+		if r := fairleadIn(t, env, strings.Fields("context "+args)...); r.code != exitOK {
 			t.Fatalf("context %s: %+v", args, r)
 		}
 	}
@@ -37,7 +37,7 @@ func TestConnectionPrecedence(t *testing.T) {
 			want:  connection{Address: "https://prod2:7948", TokenFile: token},
 		},
 	} {
-		c := &cli{flags: tt.flags, env: environment{settings: dir, getenv: func(name string) string { return tt.vars[name] }}}
+		c := &cli{flags: tt.flags, env: environment{configDir: dir, getenv: func(name string) string { return tt.vars[name] }}}
 		if got, err := c.selectConnection(); got != tt.want || err != nil {
 			t.Errorf("%s: got %+v, %v; want %+v", name, got, err, tt.want)
 		}
@@ -48,23 +48,23 @@ func TestConnectionPrecedence(t *testing.T) {
 }
 
 func TestContextLifecycle(t *testing.T) {
-	address := serve(t, quietNode())
-	env := environment{settings: t.TempDir(), getenv: func(string) string { return "" }}
+	address := serve(t, healthyNode())
+	env := environment{configDir: t.TempDir(), getenv: func(string) string { return "" }}
 	for _, step := range []struct {
 		args, want string
 		code       int
 	}{
-		{"context create edi", "needs --address", exitWrong},
-		{"context create edi --token=x --address=" + address, "does not store tokens", exitWrong},
-		{"context create edi --address=" + address, "Saved context edi", exitDone},
-		{"context use other", `no context "other"`, exitNoSuchThing},
-		{"host ls --context=edi", "intake", exitDone},
-		{"context use edi", "Using context edi", exitDone},
-		{"context ls", "edi   yes", exitDone},
-		{"context unset -o json", `"current": ""`, exitDone},
-		{"context use edi", "Using context edi", exitDone},
-		{"context delete edi -o json", `"current": ""`, exitDone},
-		{"host ls --context=edi", `no context "edi"`, exitWrong},
+		{"context create edi", "needs --address", exitInvalid},
+		{"context create edi --token=x --address=" + address, "does not store tokens", exitInvalid},
+		{"context create edi --address=" + address, "Saved context edi", exitOK},
+		{"context use other", `no context "other"`, exitNotFound},
+		{"host ls --context=edi", "intake", exitOK},
+		{"context use edi", "Using context edi", exitOK},
+		{"context ls", "edi   yes", exitOK},
+		{"context unset -o json", `"current": ""`, exitOK},
+		{"context use edi", "Using context edi", exitOK},
+		{"context delete edi -o json", `"current": ""`, exitOK},
+		{"host ls --context=edi", `no context "edi"`, exitInvalid},
 	} {
 		if r := fairleadIn(t, env, strings.Fields(step.args)...); r.code != step.code || !strings.Contains(r.out+r.err, step.want) {
 			t.Fatalf("%s: got %+v, want exit status %d and %q", step.args, r, step.code, step.want)

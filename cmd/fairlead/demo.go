@@ -49,7 +49,7 @@ The exit status is 0 only if no message was lost or duplicated.`,
 					args = append(args, "--"+f.Name+"="+f.Value.String())
 				}
 			})
-			return c.env.become(program, args)
+			return c.env.execProgram(program, args)
 		},
 	}
 	o.Flags(cmd.Flags())

@@ -27,7 +27,7 @@ func demoDir(t *testing.T, dir string) string {
 func TestDemoPassesItsFlagsToTheDemoProgram(t *testing.T) {
 	adapters := demoDir(t, t.TempDir())
 	var got options.Options
-	env := environment{executable: "/opt/fairlead", become: func(_ string, args []string) error {
+	env := environment{executable: "/opt/fairlead", execProgram: func(_ string, args []string) error {
 		flags := pflag.NewFlagSet(options.Program, pflag.ContinueOnError)
 		flags.String("binary", "", "")
 		got.Flags(flags)
@@ -37,7 +37,7 @@ func TestDemoPassesItsFlagsToTheDemoProgram(t *testing.T) {
 	r := fairleadIn(t, env, "demo", "--timeout=1m", "--adapters", adapters,
 		"--nodes=5", "--items=7", "--size=9", "--rate=11", "--cause=stop", "--keep", "--json")
 	want := options.Options{Adapters: adapters, Nodes: 5, Items: 7, Size: 9, Rate: 11, Cause: "stop", Keep: true, JSON: true}
-	if r.code != exitDone || got != want {
+	if r.code != exitOK || got != want {
 		t.Errorf("exit status %d %s\n got %+v\nwant %+v", r.code, r.err, got, want)
 	}
 }

@@ -29,13 +29,13 @@ example to use the same files in test and production.`,
 		Example: "  fairlead deploy app.yaml\n  fairlead deploy hosts.yaml suppliers.yaml --values test.yaml --set routes=[]",
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			d, err := c.readDescription(args, over)
+			d, err := c.readDeployment(args, over)
 			if err != nil {
 				return err
 			}
-			return ask(c, cmd, changeTimeout,
+			return callNode(c, cmd, changeTimeout,
 				func(ctx context.Context, n *api.Client) (reply *api.DeployReply, err error) {
-					err = whileNodeStarts(ctx, func() error { reply, err = d.deploy(ctx, n, dry); return err })
+					err = retryUnreachable(ctx, func() error { reply, err = d.deploy(ctx, n, dry); return err })
 					return reply, err
 				},
 				func(p *page, r *api.DeployReply) { c.renderDeploy(p, r, dry) })
@@ -47,16 +47,16 @@ example to use the same files in test and production.`,
 }
 
 const (
-	// startingFor is how long deploy retries an unreachable node, because scripts often deploy
+	// nodeStartTimeout is how long deploy retries an unreachable node, because scripts often deploy
 	// right after starting one.
-	startingFor = 5 * time.Second
-	// startingPause is the delay between retries.
-	startingPause = 100 * time.Millisecond
+	nodeStartTimeout = 5 * time.Second
+	// nodeStartRetry is the delay between retries.
+	nodeStartRetry = 100 * time.Millisecond
 )
 
-// whileNodeStarts retries call while the node is unreachable, for up to startingFor.
-func whileNodeStarts(ctx context.Context, call func() error) error {
-	over := time.NewTimer(startingFor)
+// retryUnreachable retries call while the node is unreachable, for up to nodeStartTimeout.
+func retryUnreachable(ctx context.Context, call func() error) error {
+	over := time.NewTimer(nodeStartTimeout)
 	defer over.Stop()
 	for {
 		err := call()
@@ -64,7 +64,7 @@ func whileNodeStarts(ctx context.Context, call func() error) error {
 			return err
 		}
 		select {
-		case <-time.After(startingPause):
+		case <-time.After(nodeStartRetry):
 		case <-over.C:
 			return err
 		case <-ctx.Done():
@@ -79,24 +79,24 @@ func (c *cli) renderDeploy(p *page, r *api.DeployReply, dry bool) {
 	}
 	if dry {
 		for _, d := range r.Differences {
-			p.say(plain, "%s", d)
+			p.linef(plain, "%s", d)
 		}
 	}
 	for _, e := range r.Effects {
-		p.say(warn, "%s", e)
+		p.linef(warn, "%s", e)
 	}
 	switch {
 	case dry && r.Changed:
-		p.say(plain, "Deployment is valid; changes are pending")
+		p.linef(plain, "Deployment is valid; changes are pending")
 	case dry:
-		p.say(plain, "Deployment is valid; no changes from version %d", r.Version)
+		p.linef(plain, "Deployment is valid; no changes from version %d", r.Version)
 	case r.Changed:
-		p.say(good, "deployment %d accepted", r.Version)
+		p.linef(good, "deployment %d accepted", r.Version)
 		for _, w := range r.Pending {
-			p.say(warn, "pending: %s", w)
+			p.linef(warn, "pending: %s", w)
 		}
 	default:
-		p.say(plain, "unchanged: deployment %d is already running", r.Version)
+		p.linef(plain, "unchanged: deployment %d is already running", r.Version)
 	}
 }
 

@@ -25,7 +25,7 @@ func TestDeployWaitsForStartingNode(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				began := time.Now()
-				err := whileNodeStarts(t.Context(), func() error {
+				err := retryUnreachable(t.Context(), func() error {
 					if time.Since(began) < tt.answerAfter {
 						return unreachable
 					}
@@ -34,7 +34,7 @@ func TestDeployWaitsForStartingNode(t *testing.T) {
 				if !errors.Is(err, tt.want) {
 					t.Errorf("got %v, want %v", err, tt.want)
 				}
-				if took := time.Since(began); took > startingFor+startingPause {
+				if took := time.Since(began); took > nodeStartTimeout+nodeStartRetry {
 					t.Errorf("it took %v", took)
 				}
 			})

@@ -29,7 +29,7 @@ func deploymentList(c *cli) *cobra.Command {
 		Example: "  fairlead deployment list -o json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return ask(c, cmd, readTimeout,
+			return callNode(c, cmd, readTimeout,
 				func(ctx context.Context, n *api.Client) ([]api.Deployment, error) { return n.Deployments(ctx) },
 				func(p *page, all []api.Deployment) {
 					var rows [][]cell
@@ -53,7 +53,7 @@ func deploymentShow(c *cli) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return ask(c, cmd, readTimeout,
+			return callNode(c, cmd, readTimeout,
 				func(ctx context.Context, n *api.Client) (*api.DeploymentFile, error) {
 					return n.DeploymentFile(ctx, version)
 				},
@@ -89,7 +89,7 @@ Secret values are hidden. To see the effect on items in flight, use 'deploy --dr
 			if err != nil {
 				return err
 			}
-			return ask(c, cmd, readTimeout,
+			return callNode(c, cmd, readTimeout,
 				func(ctx context.Context, n *api.Client) ([]string, error) { return n.Compare(ctx, from, to) },
 				renderDifferences)
 		},
@@ -100,20 +100,20 @@ Secret values are hidden. To see the effect on items in flight, use 'deploy --dr
 
 func renderDifferences(p *page, lines []string) {
 	for _, line := range lines {
-		p.say(plain, "%s", line)
+		p.linef(plain, "%s", line)
 	}
 	if len(lines) == 0 {
-		p.say(plain, "No differences")
+		p.linef(plain, "No differences")
 	}
 }
 
 // diffFiles prints what deploying the files would change.
 func (c *cli) diffFiles(cmd *cobra.Command, files []string, over overlays) error {
-	d, err := c.readDescription(files, over)
+	d, err := c.readDeployment(files, over)
 	if err != nil {
 		return err
 	}
-	return ask(c, cmd, changeTimeout,
+	return callNode(c, cmd, changeTimeout,
 		func(ctx context.Context, n *api.Client) ([]string, error) {
 			reply, err := d.deploy(ctx, n, true)
 			if err != nil {
@@ -139,7 +139,7 @@ The delivery state of items carries over.`,
 			if err != nil {
 				return err
 			}
-			return ask(c, cmd, changeTimeout,
+			return callNode(c, cmd, changeTimeout,
 				func(ctx context.Context, n *api.Client) (*api.DeployReply, error) {
 					return n.Restore(ctx, version, dry)
 				},

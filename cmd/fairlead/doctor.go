@@ -70,7 +70,7 @@ func (c *cli) examineNode(cmd *cobra.Command, file string) ([]doctor.Finding, er
 		return nil, err
 	}
 	defer client.Close()
-	ctx, cancel := c.bounded(cmd, readTimeout)
+	ctx, cancel := c.withTimeout(cmd, readTimeout)
 	defer cancel()
 	s, err := client.Status(ctx)
 	if err != nil && file == "" {
@@ -85,9 +85,9 @@ func (c *cli) examineNode(cmd *cobra.Command, file string) ([]doctor.Finding, er
 func renderFindings(p *page, findings []doctor.Finding) {
 	styles := map[doctor.State]style{doctor.Fine: good, doctor.Warning: warn, doctor.Wrong: bad}
 	for _, f := range findings {
-		p.say(styles[f.State], "%-8s %s: %s", f.State, f.About, f.Text)
+		p.linef(styles[f.State], "%-8s %s: %s", f.State, f.About, f.Text)
 		if f.Remedy != "" {
-			p.say(plain, "         %s", f.Remedy)
+			p.linef(plain, "         %s", f.Remedy)
 		}
 	}
 }

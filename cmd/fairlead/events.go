@@ -14,8 +14,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/secrets"
 )
 
-// followAgain is the delay before reconnecting a broken event stream.
-const followAgain = time.Second
+// reconnectDelay is the delay before reconnecting a broken event stream.
+const reconnectDelay = time.Second
 
 // eventFilter selects the events to show. The zero value shows all.
 type eventFilter struct {
@@ -30,7 +30,7 @@ type eventFilter struct {
 	brief bool
 }
 
-func (f *eventFilter) shows(e api.Event) bool {
+func (f *eventFilter) matches(e api.Event) bool {
 	switch {
 	case f.group != "" && e.Group != f.group:
 		return false
@@ -38,7 +38,7 @@ func (f *eventFilter) shows(e api.Event) bool {
 		return false
 	case len(f.kinds) > 0 && !slices.Contains(f.kinds, e.Kind):
 		return false
-	case f.brief && ownSecret(e) == secrets.Credentials: // one rotate-keys emits three of these
+	case f.brief && internalSecret(e) == secrets.Credentials: // one rotate-keys emits three of these
 		return false
 	}
 	return f.from.IsZero() || !e.At.Before(f.from)
@@ -94,15 +94,15 @@ func (c *cli) events(cmd *cobra.Command, filter eventFilter, after uint64, follo
 		return err
 	}
 	defer client.Close()
-	ctx, cancel := c.bounded(cmd, readTimeout)
+	ctx, cancel := c.withTimeout(cmd, readTimeout)
 	defer cancel()
 	all, err := client.Events(ctx, after)
 	if err != nil {
-		return c.withQuorum(cmd.Context(), client, err)
+		return c.explainNoQuorum(cmd.Context(), client, err)
 	}
 	past := make([]api.Event, 0, len(all))
 	for _, e := range all {
-		if filter.shows(e) {
+		if filter.matches(e) {
 			past = append(past, e)
 		}
 		after = e.Index
@@ -126,12 +126,12 @@ func (c *cli) events(cmd *cobra.Command, filter eventFilter, after uint64, follo
 // left off.
 func (c *cli) followEvents(ctx context.Context, client *api.Client, filter eventFilter, after uint64) error {
 	c.stopProgress()
-	place := newPlace(after)
+	place := newEventCursor(after)
 	lost := false
 	for {
 		err := client.FollowEvents(ctx, place.resume(), func(e api.Event) error {
 			lost = false
-			if !place.isNew(e) || !filter.shows(e) {
+			if !place.isNew(e) || !filter.matches(e) {
 				return nil
 			}
 			return c.printEvent(e)
@@ -146,7 +146,7 @@ func (c *cli) followEvents(ctx context.Context, client *api.Client, filter event
 			c.warnf("fairlead: %v; retrying", err)
 			lost = true
 		}
-		pause := time.NewTimer(followAgain)
+		pause := time.NewTimer(reconnectDelay)
 		select {
 		case <-pause.C:
 		case <-ctx.Done():
@@ -156,20 +156,20 @@ func (c *cli) followEvents(ctx context.Context, client *api.Client, filter event
 	}
 }
 
-// place is a position in the event stream. One ledger entry can produce several events with the
+// eventCursor is a position in the event stream. One ledger entry can produce several events with the
 // same index, for example when a node dies and its groups get new owners. The stream can break
 // between them, so it is reopened at that index and the events already seen are skipped.
-type place struct {
-	index uint64 // highest index seen
-	seen  int    // number of events seen at index, or -1 for all
-	again int    // number of events received at index since the stream was opened
+type eventCursor struct {
+	index    uint64 // highest index seen
+	seen     int    // number of events seen at index, or -1 for all
+	received int    // number of events received at index since the stream was opened
 }
 
-func newPlace(after uint64) *place { return &place{index: after, seen: -1} }
+func newEventCursor(after uint64) *eventCursor { return &eventCursor{index: after, seen: -1} }
 
 // resume returns the index after which to open the stream.
-func (p *place) resume() uint64 {
-	p.again = 0
+func (p *eventCursor) resume() uint64 {
+	p.received = 0
 	if p.seen < 0 {
 		return p.index
 	}
@@ -177,15 +177,15 @@ func (p *place) resume() uint64 {
 }
 
 // isNew reports whether the stream's next event was not seen before.
-func (p *place) isNew(e api.Event) bool {
+func (p *eventCursor) isNew(e api.Event) bool {
 	if e.Index > p.index {
-		p.index, p.seen, p.again = e.Index, 1, 1
+		p.index, p.seen, p.received = e.Index, 1, 1
 		return true
 	}
-	if p.again++; e.Index < p.index || p.again <= p.seen {
+	if p.received++; e.Index < p.index || p.received <= p.seen {
 		return false
 	}
-	p.seen = p.again
+	p.seen = p.received
 	return true
 }
 
@@ -217,13 +217,13 @@ func renderEvent(p *page, e api.Event) {
 	if !e.At.IsZero() {
 		at = e.At.Local().Format(time.DateTime)
 	}
-	first, text := fmt.Sprintf("%-19s  %6d  %-16s  ", at, e.Index, e.Kind), clean(eventText(e))
+	first, text := fmt.Sprintf("%-19s  %6d  %-16s  ", at, e.Index, e.Kind), sanitize(eventText(e))
 	if p.columns == 0 {
-		p.say(eventStyle(e.Kind), "%s%s", first, text)
+		p.linef(eventStyle(e.Kind), "%s%s", first, text)
 		return
 	}
-	for line := range strings.SplitSeq(hang(first, text, p.columns), "\n") {
-		p.say(eventStyle(e.Kind), "%s", line)
+	for line := range strings.SplitSeq(hangingIndent(first, text, p.columns), "\n") {
+		p.linef(eventStyle(e.Kind), "%s", line)
 	}
 }
 
@@ -236,9 +236,9 @@ func eventStyle(kind string) style {
 	}
 }
 
-// ownSecret returns the name of the internal secret that e sets, or "". Users do not know these
+// internalSecret returns the name of the internal secret that e sets, or "". Users do not know these
 // names.
-func ownSecret(e api.Event) string {
+func internalSecret(e api.Event) string {
 	name, _, _ := strings.Cut(e.Text, ",")
 	if e.Kind != "secret-set" || !secrets.Own(name) {
 		return ""
@@ -274,7 +274,7 @@ func eventText(e api.Event) string {
 		add("gap %d ms", *e.GapMS)
 	}
 	text := e.Text
-	switch own := ownSecret(e); {
+	switch own := internalSecret(e); {
 	case own == secrets.Authority && e.By != "":
 		text = "`fairlead cluster rotate-keys` is replacing the node certificates and the gossip key"
 	case own != "":

@@ -17,20 +17,20 @@ import (
 )
 
 const (
-	exitDone        = 0
+	exitOK          = 0
 	exitFailed      = 1
-	exitWrong       = 2
+	exitInvalid     = 2
 	exitUnreachable = 3
-	exitNoSuchThing = 4
+	exitNotFound    = 4
 )
 
 // exitMeanings documents the exit statuses, by value.
 var exitMeanings = []string{
-	exitDone:        "success",
+	exitOK:          "success",
 	exitFailed:      "the operation failed",
-	exitWrong:       "invalid usage or input",
+	exitInvalid:     "invalid usage or input",
 	exitUnreachable: "node unreachable or no quorum",
-	exitNoSuchThing: "not found",
+	exitNotFound:    "not found",
 }
 
 func exitSummary() string {
@@ -66,14 +66,14 @@ func exitCode(err error) int {
 	var p *api.Problem
 	switch {
 	case err == nil:
-		return exitDone
+		return exitOK
 	case errors.As(err, &status):
 		return status.code
 	case errors.As(err, &usage), errors.As(err, &counted), errors.As(err, &findings):
-		return exitWrong
+		return exitInvalid
 	case errors.Is(err, ledger.ErrDamaged), errors.Is(err, ledger.ErrClusterReplaced),
-		errors.Is(err, datadir.ErrUnusable), errors.Is(err, errTaken): // restarting would not help
-		return exitWrong
+		errors.Is(err, datadir.ErrUnusable), errors.Is(err, errAddressInUse): // restarting would not help
+		return exitInvalid
 	case errors.As(err, &p):
 		return problemExit(p)
 	case errors.Is(err, api.ErrUnreachable):
@@ -86,12 +86,12 @@ func exitCode(err error) int {
 func problemExit(p *api.Problem) int {
 	switch p.Status {
 	case http.StatusNotFound:
-		return exitNoSuchThing
+		return exitNotFound
 	case http.StatusServiceUnavailable:
 		return exitUnreachable
 	case http.StatusBadRequest, http.StatusUnprocessableEntity,
 		http.StatusRequestEntityTooLarge, http.StatusUnsupportedMediaType:
-		return exitWrong
+		return exitInvalid
 	default:
 		return exitFailed
 	}
@@ -100,7 +100,7 @@ func problemExit(p *api.Problem) int {
 // report prints the error with its remedy and returns the exit status.
 func report(w io.Writer, err error) int {
 	if err == nil {
-		return exitDone
+		return exitOK
 	}
 	var status *statusError
 	if errors.As(err, &status) {
@@ -122,7 +122,7 @@ func report(w io.Writer, err error) int {
 		}
 		err = &findingsError{findings.Errors()}
 	}
-	fmt.Fprintf(w, "fairlead: %s\n", cleanLines(message(err)))
+	fmt.Fprintf(w, "fairlead: %s\n", sanitizeLines(message(err)))
 	return exitCode(err)
 }
 

@@ -42,7 +42,7 @@ type fakeNode struct {
 	drained <-chan struct{}
 
 	mu       sync.Mutex
-	orders   []string
+	commands []string
 	deployed []api.DeployRequest
 	moved    []string
 	asked    api.MessageFilter
@@ -75,7 +75,7 @@ func (f *fakeNode) MoveHost(_ context.Context, name, to string) (*api.MoveReply,
 }
 
 func (f *fakeNode) SetNode(ctx context.Context, name, order string) (*api.NodeReply, error) {
-	f.ordered("node " + name + " " + order)
+	f.record("node " + name + " " + order)
 	if f.err != nil {
 		return nil, f.err
 	}
@@ -90,20 +90,20 @@ func (f *fakeNode) SetNode(ctx context.Context, name, order string) (*api.NodeRe
 }
 
 func (f *fakeNode) SetHost(ctx context.Context, name, order string) (*api.HostStatus, error) {
-	f.ordered("host " + name + " " + order)
+	f.record("host " + name + " " + order)
 	return f.Host(ctx, name)
 }
 
-func (f *fakeNode) ordered(what string) {
+func (f *fakeNode) record(what string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.orders = append(f.orders, what)
+	f.commands = append(f.commands, what)
 }
 
-func (f *fakeNode) given() []string {
+func (f *fakeNode) received() []string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return slices.Clone(f.orders)
+	return slices.Clone(f.commands)
 }
 
 func (f *fakeNode) Explain(context.Context, string) ([]string, error) { return f.explain, f.err }
@@ -135,14 +135,14 @@ func (f *fakeNode) Message(_ context.Context, id string) (*api.Message, error) {
 }
 
 func (f *fakeNode) ResumeMessages(_ context.Context, o api.MessageCommand) (*api.CommandReply, error) {
-	return f.carryOut("resume", o)
+	return f.recordMessageCommand("resume", o)
 }
 
 func (f *fakeNode) DiscardMessages(_ context.Context, o api.MessageCommand) (*api.CommandReply, error) {
-	return f.carryOut("discard", o)
+	return f.recordMessageCommand("discard", o)
 }
 
-func (f *fakeNode) carryOut(verb string, o api.MessageCommand) (*api.CommandReply, error) {
+func (f *fakeNode) recordMessageCommand(verb string, o api.MessageCommand) (*api.CommandReply, error) {
 	text := verb + " " + strings.Join(o.IDs, ",")
 	if o.Filter != nil {
 		text += "all of " + o.Filter.Location + " " + o.Filter.Port + " " + o.Filter.Where
@@ -153,8 +153,8 @@ func (f *fakeNode) carryOut(verb string, o api.MessageCommand) (*api.CommandRepl
 	return &f.done, f.err
 }
 
-// messagesGiven returns the resume and discard requests received.
-func (f *fakeNode) messagesGiven() []string {
+// messageCommands returns the resume and discard requests received.
+func (f *fakeNode) messageCommands() []string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return slices.Clone(f.messaged)
@@ -170,7 +170,7 @@ func (f *fakeNode) Location(_ context.Context, name string) (*api.LocationStatus
 }
 
 func (f *fakeNode) SetLocation(ctx context.Context, name, order string) (*api.LocationStatus, error) {
-	f.ordered("location " + name + " " + order)
+	f.record("location " + name + " " + order)
 	return f.Location(ctx, name)
 }
 
@@ -184,7 +184,7 @@ func (f *fakeNode) Port(_ context.Context, name string) (*api.PortStatus, error)
 }
 
 func (f *fakeNode) SetPort(ctx context.Context, name, order string) (*api.PortStatus, error) {
-	f.ordered("port " + name + " " + order)
+	f.record("port " + name + " " + order)
 	return f.Port(ctx, name)
 }
 
@@ -234,8 +234,8 @@ func (f *fakeNode) FollowEvents(ctx context.Context, _ uint64, each func(api.Eve
 
 func (f *fakeNode) Ready(context.Context) error { return f.err }
 
-// quietNode returns a node of a healthy cluster.
-func quietNode() *fakeNode {
+// healthyNode returns a node of a healthy cluster.
+func healthyNode() *fakeNode {
 	adapters := []api.AdapterStatus{{Name: "ftp", Version: "1.0.0"}, {Name: "queue", Version: "1.0.0"}}
 	return &fakeNode{
 		live: make(chan api.Event),
@@ -319,9 +319,9 @@ const ftpSchema = `{"type":"object","required":["address"],"properties":{
   "port_range":{"type":"object","description":"Local ports.","required":["from"],"properties":{"from":{"type":"integer","minimum":1024,"maximum":65535}}},
   "patterns":{"type":"array","items":{"type":"string"},"default":["*"]}}}`
 
-// troubledNode returns the same cluster with many failures.
-func troubledNode() *fakeNode {
-	f := quietNode()
+// unhealthyNode returns the same cluster with many failures.
+func unhealthyNode() *fakeNode {
+	f := healthyNode()
 	f.status.Nodes[0].State, f.status.Nodes[0].LeaseMS, f.status.Nodes[0].Owns = "dead", 0, nil
 	f.status.Nodes[1].State, f.status.Nodes[1].Reason = "quarantined", "expired 5 times in 10 minutes: fairlead node resume node-b"
 	f.status.Hosts[0] = api.HostStatus{Name: "intake", Group: "edi", Clustered: true, Epoch: 5, State: "unowned", Reason: "node-b: adapter ftp 1.0.0 missing"}
@@ -338,7 +338,7 @@ func troubledNode() *fakeNode {
 
 // haltedNode returns the healthy cluster with its endpoints stopped by an operator.
 func haltedNode() *fakeNode {
-	f := quietNode()
+	f := healthyNode()
 	l, p := &f.status.ReceiveLocations[0], &f.status.SendPorts[0]
 	l.State, l.Stopped = "stopped", true
 	p.State, p.Stopped = "stopped", true
@@ -347,7 +347,7 @@ func haltedNode() *fakeNode {
 
 // disabledNode returns the healthy cluster with a location that is disabled in the deployment.
 func disabledNode() *fakeNode {
-	f := quietNode()
+	f := healthyNode()
 	l := &f.status.ReceiveLocations[0]
 	l.State, l.Disabled = "stopped", true
 	return f
@@ -355,7 +355,7 @@ func disabledNode() *fakeNode {
 
 // isolatedNode returns a node that is cut off from the other two.
 func isolatedNode() *fakeNode {
-	f := quietNode()
+	f := healthyNode()
 	f.status.Cluster.Quorum, f.status.Cluster.Leader = false, ""
 	f.status.Cluster.QuorumText = "1 of 3 voters is reachable, 2 are needed: node-b and node-c are unreachable since 12:01"
 	return f

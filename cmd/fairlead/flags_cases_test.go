@@ -191,17 +191,17 @@ func startCluster(t *testing.T) *machine {
 		t.Skip("starts a node")
 	}
 	m := newMachine(t)
-	if r := m.make("node-a", "init", "edi", "--host", "127.0.0.1", "--profile", "local"); r.code != exitDone {
+	if r := m.setUp("node-a", "init", "edi", "--host", "127.0.0.1", "--profile", "local"); r.code != exitOK {
 		t.Fatal(r.err)
 	}
 	m.start()
-	m.says(": quorum, leader", "status") // this node has no adapters, which is an alert
+	m.awaitOutput(": quorum, leader", "status") // this node has no adapters, which is an alert
 	return m
 }
 
 func withCluster(t *testing.T) map[string]string {
 	m := once(t, func() *machine { return startCluster(t) })
-	return effects(withPort(t), map[string]string{"JOIN": strings.Join(m.joining()[1:], " ")})
+	return effects(withPort(t), map[string]string{"JOIN": strings.Join(m.joinArgs()[1:], " ")})
 }
 
 func withBackup(t *testing.T) map[string]string {
@@ -209,7 +209,7 @@ func withBackup(t *testing.T) map[string]string {
 		m := startCluster(t)
 		backup, passphrase := filepath.Join(m.dir, "backup.age"), filepath.Join(m.dir, "passphrase")
 		write(t, passphrase, flagPassphrase)
-		if r := m.order("backup", backup, "--passphrase-file", passphrase); r.code != exitDone {
+		if r := m.run("backup", backup, "--passphrase-file", passphrase); r.code != exitOK {
 			t.Fatal(r.err)
 		}
 		writeEncrypted(t, backup, must2(secrets.OpenFile(flagPassphrase, read(t, backup))))

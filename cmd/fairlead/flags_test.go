@@ -121,13 +121,13 @@ func (c flagCase) observe(t *testing.T, flag string) (observed string) {
 	}
 	fixture := func(path string) bool { _, ok := flagFixtures[path]; return ok }
 
-	proxy := newRecordingProxy(t, serve(t, quietNode()))
+	proxy := newRecordingProxy(t, serve(t, healthyNode()))
 	env := environment{
 		getenv: func(name string) string {
 			return map[string]string{addressEnv: proxy.URL, passphraseEnv: values["PASSPHRASE"]}[name]
 		},
-		goInstall: fakeInstall,
-		become:    func(_ string, args []string) error { observed += fmt.Sprintln("exec", args); return nil },
+		goInstall:   fakeInstall,
+		execProgram: func(_ string, args []string) error { observed += fmt.Sprintln("exec", args); return nil },
 	}
 	limit := time.Minute
 	if c.limit > 0 {

@@ -8,15 +8,15 @@ import (
 )
 
 const (
-	// heapRoom is the minimum allocation between garbage collections. A node with few hosts has
+	// minHeapGrowth is the minimum allocation between garbage collections. A node with few hosts has
 	// a small heap, and would otherwise spend a tenth of its CPU time collecting it.
-	heapRoom = 64 << 20
+	minHeapGrowth = 64 << 20
 	// busyGrowth is the percentage by which a large heap grows between collections.
 	busyGrowth = 50
-	// quietGrowth replaces busyGrowth while collections are at least quietFor apart. A node with
+	// quietGrowth replaces busyGrowth while collections are at least quietInterval apart. A node with
 	// a million suspended messages is mostly idle, and one collection takes less than a second.
-	quietGrowth = 20
-	quietFor    = 20 * time.Second
+	quietGrowth   = 20
+	quietInterval = 20 * time.Second
 )
 
 // paceCollector adjusts the GC percentage to the heap size after every collection, for the life
@@ -52,9 +52,9 @@ func awaitCollection(before pace) {
 // each change briefly stops the world. sinceLast is the time between the last two collections.
 func heapGrowth(live uint64, sinceLast time.Duration) int {
 	least := busyGrowth
-	if sinceLast >= quietFor {
+	if sinceLast >= quietInterval {
 		least = quietGrowth
 	}
-	growth := int(100 * heapRoom / max(live, 8<<20))
+	growth := int(100 * minHeapGrowth / max(live, 8<<20))
 	return max(growth/25*25, least)
 }

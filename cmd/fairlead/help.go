@@ -24,11 +24,11 @@ func inheritedFlags(cmd *cobra.Command) string {
 			group.AddFlag(f)
 		}
 	})
-	return group.FlagUsages() + hang("  ", strings.Join(global, ", ")+" (see `fairlead --help`)", 80)
+	return group.FlagUsages() + hangingIndent("  ", strings.Join(global, ", ")+" (see `fairlead --help`)", 80)
 }
 
-// fitHelp wraps help text to the terminal width.
-func (c *cli) fitHelp(root *cobra.Command) {
+// setUpHelp wraps help text to the terminal width.
+func (c *cli) setUpHelp(root *cobra.Command) {
 	// Subcommands only name the global flags, so that their own flags stand out.
 	root.SetUsageTemplate(strings.Replace(root.UsageTemplate(), "{{.InheritedFlags.FlagUsages | trimTrailingWhitespaces}}", "{{inheritedFlags .}}", 1))
 	show := root.HelpFunc()
@@ -63,17 +63,17 @@ func joinLines(text string) string {
 	return strings.Join(joined, "\n")
 }
 
-// described matches the name column of a command or flag list. The name is followed by at least
+// listEntry matches the name column of a command or flag list. The name is followed by at least
 // two spaces, or by one if it is the longest command.
-var described = regexp.MustCompile(`^ +\S.*?  +|^  [a-z-]+ `)
+var listEntry = regexp.MustCompile(`^ +\S.*?  +|^  [a-z-]+ `)
 
 // wrap breaks long lines, except for examples, which users copy.
 func wrap(text string, columns int) string {
 	var b strings.Builder
 	for _, line := range strings.Split(strings.TrimSuffix(text, "\n"), "\n") {
 		if utf8.RuneCountInString(line) > columns && !strings.HasPrefix(line, "  fairlead ") {
-			first := described.FindString(line)
-			line = hang(first, line[len(first):], columns)
+			first := listEntry.FindString(line)
+			line = hangingIndent(first, line[len(first):], columns)
 		}
 		b.WriteString(line + "\n")
 	}
@@ -83,11 +83,11 @@ func wrap(text string, columns int) string {
 // unbreakable matches a word. A command in backquotes counts as one word.
 var unbreakable = regexp.MustCompile("(?:`[^`]*`|\\S)+")
 
-// hang returns first followed by text, wrapped to columns. Continuation lines are aligned with
+// hangingIndent returns first followed by text, wrapped to columns. Continuation lines are aligned with
 // the text, or indented less if that would leave little room.
-func hang(first, text string, columns int) string {
+func hangingIndent(first, text string, columns int) string {
 	at := utf8.RuneCountInString(first)
-	indent := strings.Repeat(" ", min(at, columns*2/5))
+	indent := strings.Repeat(" ", min(at, columns*9/20))
 	var b strings.Builder
 	b.WriteString(first)
 	for i, word := range unbreakable.FindAllString(text, -1) {

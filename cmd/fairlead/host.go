@@ -22,7 +22,7 @@ func newHostCommand(c *cli) *cobra.Command {
 			Example: "  fairlead host list -o json",
 			Args:    cobra.NoArgs,
 			RunE: func(cmd *cobra.Command, _ []string) error {
-				return ask(c, cmd, readTimeout,
+				return callNode(c, cmd, readTimeout,
 					func(ctx context.Context, n *api.Client) ([]api.HostStatus, error) { return n.Hosts(ctx) },
 					func(p *page, hosts []api.HostStatus) { p.table(hostHeader, hostRows(hosts)) })
 			},
@@ -34,31 +34,31 @@ func newHostCommand(c *cli) *cobra.Command {
 			Args:              cobra.ExactArgs(1),
 			ValidArgsFunction: c.complete(hostNames),
 			RunE: func(cmd *cobra.Command, args []string) error {
-				return ask(c, cmd, readTimeout,
+				return callNode(c, cmd, readTimeout,
 					func(ctx context.Context, n *api.Client) (*hostDetail, error) { return getHost(ctx, n, args[0]) },
 					renderHost)
 			},
 		},
 		newMoveCommand(c),
 		newDrillCommand(c),
-		newHostOrderCommand(c, api.HostStart, "Start a stopped host",
+		newHostActionCommand(c, api.HostStart, "Start a stopped host",
 			`Start a host that an operator stopped. It runs on the best available node.`),
-		newHostOrderCommand(c, api.HostStop, "Stop a host until it is started again",
+		newHostActionCommand(c, api.HostStop, "Stop a host until it is started again",
 			`Finish the host's in-flight work, then stop its handlers on all nodes. The host stays stopped
 across failovers and restarts until you start it. Other hosts in its group keep running.`),
-		newHostOrderCommand(c, api.HostReset, "Clear a host's failure count and retry it now",
+		newHostActionCommand(c, api.HostReset, "Clear a host's failure count and retry it now",
 			`Clear the failure count of a host's group. A group that has reached its failover limit is retried
 immediately.`),
-		newHostOrderCommand(c, api.HostResume, "Let a host move automatically again",
+		newHostActionCommand(c, api.HostResume, "Let a host move automatically again",
 			`'fairlead host move HOST NODE' pins a host to that node for as long as the node can own it. This
 command removes the pin, so that failback and balancing apply again.`),
 	)
 	return cmd
 }
 
-func newHostOrderCommand(c *cli, order, short, long string) *cobra.Command {
-	name := order
-	if order == api.HostResume {
+func newHostActionCommand(c *cli, action, short, long string) *cobra.Command {
+	name := action
+	if action == api.HostResume {
 		name = "unpin"
 	}
 	return &cobra.Command{
@@ -69,11 +69,11 @@ func newHostOrderCommand(c *cli, order, short, long string) *cobra.Command {
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.complete(hostNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return ask(c, cmd, changeTimeout,
+			return callNode(c, cmd, changeTimeout,
 				func(ctx context.Context, n *api.Client) (*api.HostStatus, error) {
-					return n.SetHost(ctx, args[0], order)
+					return n.SetHost(ctx, args[0], action)
 				},
-				func(p *page, h *api.HostStatus) { p.say(look(h.State), "%s", attention.HostLine(h)) })
+				func(p *page, h *api.HostStatus) { p.linef(stateStyle(h.State), "%s", attention.HostLine(h)) })
 		},
 	}
 }
@@ -95,10 +95,10 @@ If you specify NODE, the host is pinned there until you run 'fairlead host unpin
 			if len(args) == 2 {
 				to = args[1]
 			}
-			return ask(c, cmd, changeTimeout,
+			return callNode(c, cmd, changeTimeout,
 				func(ctx context.Context, n *api.Client) (*api.MoveReply, error) { return n.MoveHost(ctx, args[0], to) },
 				func(p *page, m *api.MoveReply) {
-					p.say(plain, "group %s moved from %s to %s (epoch %d)", m.Group, orNone(m.From), m.To, m.Epoch)
+					p.linef(plain, "group %s moved from %s to %s (epoch %d)", m.Group, orNone(m.From), m.To, m.Epoch)
 				})
 		},
 	}
@@ -130,16 +130,16 @@ func renderHost(p *page, h *hostDetail) {
 			kind += ", since " + h.Since.Local().Format(time.DateTime)
 		}
 	}
-	p.say(bold, "host %s (group %s): %s", h.Name, h.Group, kind)
-	p.say(look(h.State), "%s%s", h.State, because(attention.HostReason(&h.HostStatus)))
+	p.linef(bold, "host %s (group %s): %s", h.Name, h.Group, kind)
+	p.linef(stateStyle(h.State), "%s%s", h.State, withReason(attention.HostReason(&h.HostStatus)))
 	if h.Clustered {
-		p.say(plain, "previous owner: %s; standby: %s; %s counted toward the limit",
+		p.linef(plain, "previous owner: %s; standby: %s; %s counted toward the limit",
 			orNone(h.LastOwner), orNone(h.Standby), plural(h.Failures, "failover"))
 	}
 	if d := h.LastDrill; d != nil && d.Passed {
-		p.say(plain, "last drill passed at %s: %s", attention.Local(&d.At), d.Summary)
+		p.linef(plain, "last drill passed at %s: %s", attention.Local(&d.At), d.Summary)
 	} else if d != nil {
-		p.say(bad, "last drill failed at %s: %s", attention.Local(&d.At), d.Summary)
+		p.linef(bad, "last drill failed at %s: %s", attention.Local(&d.At), d.Summary)
 	}
 	rows := make([][]cell, 0, len(h.Handlers))
 	for _, d := range h.Handlers {
@@ -152,15 +152,15 @@ func renderHost(p *page, h *hostDetail) {
 	}
 	if len(h.Explain) > 0 {
 		p.WriteByte('\n')
-		p.say(bold, "NODES")
+		p.linef(bold, "NODES")
 		for _, why := range h.Explain {
-			p.say(plain, "%s", why)
+			p.linef(plain, "%s", why)
 		}
 	}
 	p.section("HANDLERS", []string{"ADAPTER", "NODE", "PID", "STATE", "RESTARTS", "LAST-ERROR"}, rows)
 	for _, d := range h.Handlers {
 		if end := d.LastEnd; end != nil { // the reason is too long for a column
-			p.say(plain, "%s on %s last exited at %s: %s", d.Adapter, d.Node, attention.Local(&end.At), end.Reason)
+			p.linef(plain, "%s on %s last exited at %s: %s", d.Adapter, d.Node, attention.Local(&end.At), end.Reason)
 		}
 	}
 }

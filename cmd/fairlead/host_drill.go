@@ -30,7 +30,7 @@ A failed drill exits with status 1 and raises an alert until a drill passes.`,
 		ValidArgsFunction: c.complete(hostNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var drill *api.Drill
-			err := ask(c, cmd, drillTimeout, func(ctx context.Context, n *api.Client) (_ *api.Drill, err error) {
+			err := callNode(c, cmd, drillTimeout, func(ctx context.Context, n *api.Client) (_ *api.Drill, err error) {
 				drill, err = n.DrillHost(ctx, args[0], request)
 				return drill, err
 			}, renderDrill)
@@ -47,31 +47,31 @@ A failed drill exits with status 1 and raises an alert until a drill passes.`,
 func renderDrill(p *page, d *api.Drill) {
 	styles := map[string]style{api.DrillPassed: good, api.DrillFailed: bad, api.DrillSkipped: warn}
 	for _, n := range d.Nodes {
-		p.say(styles[n.Result], "%s: %s%s", n.Node, n.Result, because(n.Reason))
+		p.linef(styles[n.Result], "%s: %s%s", n.Node, n.Result, withReason(n.Reason))
 		for _, e := range n.Endpoints {
 			if e.Problem == "" {
-				p.say(plain, "  %s %s: ok", e.Kind, e.Name)
+				p.linef(plain, "  %s %s: ok", e.Kind, e.Name)
 			} else {
-				p.say(bad, "  %s %s: %s", e.Kind, e.Name, e.Problem)
+				p.linef(bad, "  %s %s: %s", e.Kind, e.Name, e.Problem)
 			}
 			for _, w := range e.Warnings {
-				p.say(warn, "    warning: %s", w)
+				p.linef(warn, "    warning: %s", w)
 			}
 		}
 	}
 	for _, m := range d.Moves {
 		if m.Problem == "" {
-			p.say(good, "moved from %s to %s with a gap of %d ms", m.From, m.To, m.GapMS)
+			p.linef(good, "moved from %s to %s with a gap of %d ms", m.From, m.To, m.GapMS)
 		} else {
-			p.say(bad, "move from %s to %s failed: %s", m.From, m.To, m.Problem)
+			p.linef(bad, "move from %s to %s failed: %s", m.From, m.To, m.Problem)
 		}
 	}
 	switch {
 	case d.Passed:
-		p.say(good, "Drill of host %s passed", d.Host)
+		p.linef(good, "Drill of host %s passed", d.Host)
 	case d.Recorded:
-		p.say(bad, "Drill of host %s failed; it raises an alert until a drill passes", d.Host)
+		p.linef(bad, "Drill of host %s failed; it raises an alert until a drill passes", d.Host)
 	default:
-		p.say(bad, "Drill of host %s failed: %s", d.Host, d.Summary)
+		p.linef(bad, "Drill of host %s failed: %s", d.Host, d.Summary)
 	}
 }

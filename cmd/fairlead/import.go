@@ -82,16 +82,16 @@ file subscribe to locations in another, pass all files together. No running node
 func (o *bindingsOptions) ask(ctx context.Context, c *cli, export *bindings.Export) error {
 	question := func(format string, args ...any) (string, error) {
 		fmt.Fprintf(c.env.err, format, args...)
-		return c.answer(ctx)
+		return c.readAnswer(ctx)
 	}
 	var err error
-	if o.timezone == "" && export.HasWindows() && c.canAsk() {
+	if o.timezone == "" && export.HasWindows() && c.canPrompt() {
 		if o.timezone, err = question("Service windows are exported in UTC. Which time zone were they set in (such as Europe/Paris; empty to keep UTC)? "); err != nil {
 			return err
 		}
 	}
-	if hosts := export.SendingHosts(); len(hosts) > 0 && o.clustered == nil && c.canAsk() {
-		answer, err := question("Bindings do not record which hosts were clustered. Which of %s were (names, all, or empty for none)? ", clean(strings.Join(hosts, ", ")))
+	if hosts := export.SendingHosts(); len(hosts) > 0 && o.clustered == nil && c.canPrompt() {
+		answer, err := question("Bindings do not record which hosts were clustered. Which of %s were (names, all, or empty for none)? ", sanitize(strings.Join(hosts, ", ")))
 		if err != nil {
 			return err
 		}
@@ -118,7 +118,7 @@ func (o *bindingsOptions) options(export *bindings.Export) (bindings.Options, er
 	}
 	for _, host := range o.clustered {
 		if host != "all" && !slices.Contains(export.Hosts(), host) {
-			return made, fmt.Errorf("no host %q in the bindings; the hosts are %s", host, clean(strings.Join(export.Hosts(), ", ")))
+			return made, fmt.Errorf("no host %q in the bindings; the hosts are %s", host, sanitize(strings.Join(export.Hosts(), ", ")))
 		}
 	}
 	return made, nil

@@ -24,7 +24,7 @@ func newLocationCommand(c *cli) *cobra.Command {
 			Example: "  fairlead location list -o json",
 			Args:    cobra.NoArgs,
 			RunE: func(cmd *cobra.Command, _ []string) error {
-				return ask(c, cmd, readTimeout,
+				return callNode(c, cmd, readTimeout,
 					func(ctx context.Context, n *api.Client) ([]api.LocationStatus, error) { return n.Locations(ctx) },
 					renderLocations)
 			},
@@ -36,19 +36,19 @@ func newLocationCommand(c *cli) *cobra.Command {
 			Args:              cobra.ExactArgs(1),
 			ValidArgsFunction: c.complete(locationNames),
 			RunE: func(cmd *cobra.Command, args []string) error {
-				return ask(c, cmd, readTimeout,
+				return callNode(c, cmd, readTimeout,
 					func(ctx context.Context, n *api.Client) (*api.LocationStatus, error) {
 						return n.Location(ctx, args[0])
 					},
 					renderLocation)
 			},
 		},
-		newLocationOrderCommand(c, api.LocationStart, "Start a stopped receive location",
+		newLocationActionCommand(c, api.LocationStart, "Start a stopped receive location",
 			`Start receiving again at a location that an operator stopped.`),
-		newLocationOrderCommand(c, api.LocationStop, "Stop receiving at a location until it is started again",
+		newLocationActionCommand(c, api.LocationStop, "Stop receiving at a location until it is started again",
 			`Stop picking up items from the location's source. Items in flight are delivered and settled. The
 location stays stopped across failovers, restarts and deployments until you start it.`),
-		newLocationOrderCommand(c, api.LocationPoll, "Poll a source now, regardless of its schedule",
+		newLocationActionCommand(c, api.LocationPoll, "Poll a source now, regardless of its schedule",
 			`Poll a location's source now. The command returns when the poll is requested and does not wait for
 it to finish. It fails if the location is stopped or outside its service window.`),
 		newLocationReleaseCommand(c),
@@ -56,20 +56,20 @@ it to finish. It fails if the location is stopped or outside its service window.
 	return cmd
 }
 
-func newLocationOrderCommand(c *cli, order, short, long string) *cobra.Command {
+func newLocationActionCommand(c *cli, action, short, long string) *cobra.Command {
 	return &cobra.Command{
-		Use:               order + " LOCATION",
+		Use:               action + " LOCATION",
 		Short:             short,
 		Long:              long,
-		Example:           "  fairlead location " + order + " supplier-orders",
+		Example:           "  fairlead location " + action + " supplier-orders",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.complete(locationNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return ask(c, cmd, changeTimeout,
+			return callNode(c, cmd, changeTimeout,
 				func(ctx context.Context, n *api.Client) (*api.LocationStatus, error) {
-					return n.SetLocation(ctx, args[0], order)
+					return n.SetLocation(ctx, args[0], action)
 				},
-				func(p *page, l *api.LocationStatus) { p.say(look(l.State), "%s", locationLine(l)) })
+				func(p *page, l *api.LocationStatus) { p.linef(stateStyle(l.State), "%s", locationLine(l)) })
 		},
 	}
 }
@@ -87,9 +87,9 @@ func locationLine(l *api.LocationStatus) string {
 		line += " on " + l.Node
 	}
 	if l.NextPoll != nil {
-		line += ", next poll at " + local(l.NextPoll)
+		line += ", next poll at " + localTime(l.NextPoll)
 	}
-	return line + because(l.LastError)
+	return line + withReason(l.LastError)
 }
 
 func renderLocations(p *page, locations []api.LocationStatus) {
@@ -98,23 +98,23 @@ func renderLocations(p *page, locations []api.LocationStatus) {
 		l := &locations[i]
 		rows = append(rows, []cell{{l.Name, bold}, {text: l.Host}, {text: l.Node}, state(l.State), count(l.Received, plain),
 			count(l.InFlight, plain), count(l.Settling, plain), count(l.InDoubt, warn), count(l.Suspended, warn), count(l.Held, warn),
-			{text: local(l.NextPoll)}, {l.LastError, warn}})
+			{text: localTime(l.NextPoll)}, {l.LastError, warn}})
 	}
 	p.table([]string{"NAME", "HOST", "NODE", "STATE", "RECEIVED", "IN-FLIGHT", "SETTLING", "IN-DOUBT", "SUSPENDED", "HELD",
 		"NEXT-POLL", "LAST-ERROR"}, rows)
 }
 
 func renderLocation(p *page, l *api.LocationStatus) {
-	p.say(bold, "location %s (adapter %s, host %s)", l.Name, l.Adapter, l.Host)
-	p.say(look(l.State), "%s", locationLine(l))
+	p.linef(bold, "location %s (adapter %s, host %s)", l.Name, l.Adapter, l.Host)
+	p.linef(stateStyle(l.State), "%s", locationLine(l))
 	p.facts([]fact{
 		{"source", l.Source}, {"window", l.Window}, {"received", fmt.Sprint(l.Received)}, {"in flight", fmt.Sprint(l.InFlight)},
 		{"settling", fmt.Sprint(l.Settling)}, {"in doubt", fmt.Sprint(l.InDoubt)}, {"suspended", fmt.Sprint(l.Suspended)},
 		{"held", fmt.Sprint(l.Held)}, {"undelivered", undelivered(l)}, {"last item", l.LastItem},
 	})
-	renderLeft(p, l)
+	renderBacklog(p, l)
 	if l.InDoubt+l.Suspended+l.Held > 0 {
-		p.say(dim, "List the messages: fairlead message list --location %s", l.Name)
+		p.linef(dim, "List the messages: fairlead message list --location %s", l.Name)
 	}
 }
 
@@ -123,18 +123,18 @@ func undelivered(l *api.LocationStatus) string {
 	if l.UndeliveredSince == nil {
 		return fmt.Sprint(l.Undelivered)
 	}
-	return fmt.Sprintf("%d, oldest since %s", l.Undelivered, local(l.UndeliveredSince))
+	return fmt.Sprintf("%d, oldest since %s", l.Undelivered, localTime(l.UndeliveredSince))
 }
 
-// renderLeft shows why items remain at the source, and which items are expected.
-func renderLeft(p *page, l *api.LocationStatus) {
+// renderBacklog shows why items remain at the source, and which items are expected.
+func renderBacklog(p *page, l *api.LocationStatus) {
 	rows := make([][]cell, 0, len(l.Left))
 	for _, g := range l.Left {
 		st := plain
 		if g.Late {
 			st = warn
 		}
-		rows = append(rows, []cell{count(g.Count, st), {text: local(&g.Since)}, {g.Reason, st}, {text: strings.Join(g.Names, ", ")}})
+		rows = append(rows, []cell{count(g.Count, st), {text: localTime(&g.Since)}, {g.Reason, st}, {text: strings.Join(g.Names, ", ")}})
 	}
 	if len(rows) > 0 {
 		p.section("UNDELIVERED AT THE SOURCE", []string{"COUNT", "SINCE", "REASON", "EXAMPLES"}, rows)
@@ -148,7 +148,7 @@ func renderLeft(p *page, l *api.LocationStatus) {
 		case e.Came < e.AtLeast:
 			st, what = plain, "waiting"
 		}
-		rows = append(rows, []cell{{text: e.Rule}, {what, st}, {text: fmt.Sprintf("%d of %d", e.Came, e.AtLeast)}, {text: local(e.Due)}})
+		rows = append(rows, []cell{{text: e.Rule}, {what, st}, {text: fmt.Sprintf("%d of %d", e.Came, e.AtLeast)}, {text: localTime(e.Due)}})
 	}
 	if len(rows) > 0 {
 		p.section("EXPECTED", []string{"RULE", "STATE", "RECEIVED", "DUE"}, rows)

@@ -56,27 +56,27 @@ confirmation; in a script it continues. --dry-run only lists them.`,
 }
 
 func (r *locationRelease) run(cmd *cobra.Command, names []string) error {
-	order := map[string]string{"new": api.LocationAsNew, "delivered": api.LocationAsDelivered}[r.as]
+	action := map[string]string{"new": api.LocationAsNew, "delivered": api.LocationAsDelivered}[r.as]
 	switch {
-	case order == "":
+	case action == "":
 		return &usageError{errors.New("specify --as new or --as delivered")}
 	case r.all != (len(names) == 0):
 		return &usageError{errors.New("specify either location names or --all")}
 	}
-	if r.dry || order == api.LocationAsDelivered {
+	if r.dry || action == api.LocationAsDelivered {
 		var proceed bool
 		var err error
 		if names, proceed, err = r.review(cmd, names); err != nil || !proceed {
 			return err
 		}
 	}
-	return ask(r.c, cmd, changeTimeout,
+	return callNode(r.c, cmd, changeTimeout,
 		func(ctx context.Context, n *api.Client) ([]api.LocationStatus, error) {
-			return release(ctx, n, names, order)
+			return release(ctx, n, names, action)
 		},
 		func(p *page, released []api.LocationStatus) {
 			for i := range released {
-				p.say(look(released[i].State), "%s", locationLine(&released[i]))
+				p.linef(stateStyle(released[i].State), "%s", locationLine(&released[i]))
 			}
 		})
 }
@@ -89,9 +89,9 @@ func (r *locationRelease) review(cmd *cobra.Command, names []string) (_ []string
 		return nil, false, err
 	case r.dry:
 		return nil, false, r.c.print(previews, func(p *page) { r.render(p, previews, api.MaxReleaseItems) })
-	case r.c.canAsk() && !r.yes && err != nil:
+	case r.c.canPrompt() && !r.yes && err != nil:
 		return nil, false, fmt.Errorf("%w; nothing was released: use --yes to release without listing the items", err)
-	case r.c.canAsk() && !r.yes:
+	case r.c.canPrompt() && !r.yes:
 		return r.confirm(cmd, previews)
 	}
 	// Unlike `message discard`, this continues without --yes: released versions had no such flag.
@@ -118,7 +118,7 @@ func (r *locationRelease) confirm(cmd *cobra.Command, shown []api.ReleasePreview
 		if err := r.show(shown, releaseShown, question); err != nil {
 			return nil, false, err
 		}
-		answer, err := r.c.answer(cmd.Context())
+		answer, err := r.c.readAnswer(cmd.Context())
 		if err != nil {
 			return nil, false, fmt.Errorf("%w: nothing was released", err)
 		}
@@ -146,7 +146,7 @@ func (r *locationRelease) preview(cmd *cobra.Command, names []string) ([]api.Rel
 		return nil, err
 	}
 	defer client.Close()
-	ctx, cancel := r.c.bounded(cmd, changeTimeout)
+	ctx, cancel := r.c.withTimeout(cmd, changeTimeout)
 	defer cancel()
 	all := len(names) == 0
 	if names, err = namedOrAll(ctx, client, names); err != nil {
@@ -186,7 +186,7 @@ func (r *locationRelease) show(previews []api.ReleasePreview, limit int, questio
 
 func (r *locationRelease) render(p *page, previews []api.ReleasePreview, limit int) {
 	if len(previews) == 0 {
-		p.say(plain, "No locations are held")
+		p.linef(plain, "No locations are held")
 	}
 	for _, v := range previews {
 		title := fmt.Sprintf("%s: %s to send", v.Location, plural(v.Count, "item"))
@@ -197,7 +197,7 @@ func (r *locationRelease) render(p *page, previews []api.ReleasePreview, limit i
 		for _, item := range v.Items[:min(len(v.Items), limit)] {
 			size, after := "", cell{"deleted or moved", warn}
 			if item.Size >= 0 {
-				size = bytesOf(item.Size)
+				size = formatBytes(item.Size)
 			}
 			if item.Kept {
 				after = cell{text: "kept"}
@@ -206,10 +206,10 @@ func (r *locationRelease) render(p *page, previews []api.ReleasePreview, limit i
 		}
 		p.section(title, []string{"ITEM", "SIZE", "AT-SOURCE"}, rows)
 		if more := v.Count - len(rows); more > 0 {
-			p.say(dim, "and %d more; --dry-run lists up to %d", more, api.MaxReleaseItems)
+			p.linef(dim, "and %d more; --dry-run lists up to %d", more, api.MaxReleaseItems)
 		}
 		for _, left := range v.LeftOut {
-			p.say(warn, "Not included, and sent when ready: %s such as %s (%s)", plural(left.Count, "file"), strings.Join(left.Names, ", "), left.Reason)
+			p.linef(warn, "Not included, and sent when ready: %s such as %s (%s)", plural(left.Count, "file"), strings.Join(left.Names, ", "), left.Reason)
 		}
 	}
 }
@@ -239,7 +239,7 @@ func isNotHeld(err error) bool {
 }
 
 // release releases the named locations, or all that are held.
-func release(ctx context.Context, n *api.Client, names []string, order string) ([]api.LocationStatus, error) {
+func release(ctx context.Context, n *api.Client, names []string, action string) ([]api.LocationStatus, error) {
 	all := len(names) == 0
 	names, err := namedOrAll(ctx, n, names)
 	if err != nil {
@@ -247,7 +247,7 @@ func release(ctx context.Context, n *api.Client, names []string, order string) (
 	}
 	released := []api.LocationStatus{}
 	for _, name := range names {
-		l, err := n.SetLocation(ctx, name, order)
+		l, err := n.SetLocation(ctx, name, action)
 		if all && isNotHeld(err) {
 			continue
 		}

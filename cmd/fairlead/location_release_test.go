@@ -62,12 +62,12 @@ func TestReleaseAsDeliveredAsksFirst(t *testing.T) {
 		"script without a listing": {[]int{-1}, nil, "", true, "the share is not mounted"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			node := &heldNode{fakeNode: quietNode(), counts: tt.counts}
+			node := &heldNode{fakeNode: healthyNode(), counts: tt.counts}
 			env := environment{in: lineByLine(tt.typed...), terminal: tt.typed != nil, keyboard: tt.typed != nil}
 			r := fairleadIn(t, env, strings.Fields("location release orders --as delivered "+tt.flag+" --address "+serve(t, node))...)
 			node.heldMu.Lock()
 			defer node.heldMu.Unlock()
-			if node.released != tt.released || (r.code == exitDone) != (tt.released || tt.flag == "--dry-run") || !strings.Contains(r.out+r.err, tt.says) {
+			if node.released != tt.released || (r.code == exitOK) != (tt.released || tt.flag == "--dry-run") || !strings.Contains(r.out+r.err, tt.says) {
 				t.Errorf("released: %t, exit status %d, want %t and %q in:\n%s%s", node.released, r.code, tt.released, tt.says, r.out, r.err)
 			}
 		})

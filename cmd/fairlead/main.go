@@ -31,7 +31,7 @@ func run(ctx context.Context, args []string, env environment) error {
 	root.SetArgs(args)
 	cmd, err := root.ExecuteContextC(ctx)
 	c.stopProgress()
-	if err != nil && !c.began {
+	if err != nil && !c.started {
 		// The command did not run, so the error is about a flag, an argument or a command name.
 		err = &usageError{fmt.Errorf("%w\nusage: %s", err, cmd.UseLine())}
 	}

@@ -34,7 +34,7 @@ available for as long as their history is kept.`,
 			Args:              cobra.ExactArgs(1),
 			ValidArgsFunction: c.complete(messageIDs),
 			RunE: func(cmd *cobra.Command, args []string) error {
-				return ask(c, cmd, readTimeout,
+				return callNode(c, cmd, readTimeout,
 					func(ctx context.Context, n *api.Client) (*api.Message, error) { return n.Message(ctx, args[0]) },
 					renderMessage)
 			},
@@ -64,10 +64,10 @@ since, pending, delivered and context.`,
   fairlead message list --where 'context["ftp.name"].endsWith(".edi") && attempts > 1'`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := wrongFilter(f); err != nil {
+			if err := validateFilter(f); err != nil {
 				return err
 			}
-			return ask(c, cmd, readTimeout,
+			return callNode(c, cmd, readTimeout,
 				func(ctx context.Context, n *api.Client) ([]api.Message, error) { return c.listMessages(ctx, n, f) },
 				renderMessages)
 		},
@@ -87,15 +87,15 @@ func (c *cli) filterFlags(cmd *cobra.Command, f *api.MessageFilter) {
 	flags := cmd.Flags()
 	flags.StringVar(&f.Location, "location", "", "only messages from this receive location")
 	flags.StringVar(&f.Port, "port", "", "only messages that are pending, delivered or failed at this send port")
-	flags.Var((*moment)(&f.Since), "since", "only messages received since this time: a duration such as 2h, or 2026-03-29T01:30:00Z")
-	flags.Var((*moment)(&f.Until), "until", "only messages received before this time, in the format of --since")
+	flags.Var((*timeFlag)(&f.Since), "since", "only messages received since this time: a duration such as 2h, or 2026-03-29T01:30:00Z")
+	flags.Var((*timeFlag)(&f.Until), "until", "only messages received before this time, in the format of --since")
 	flags.StringVar(&f.Where, "where", "", "only messages that match this CEL expression")
 	must(cmd.RegisterFlagCompletionFunc("location", c.completeFlag(locationNames)))
 	must(cmd.RegisterFlagCompletionFunc("port", c.completeFlag(portNames)))
 }
 
-// wrongFilter validates a filter without contacting a node.
-func wrongFilter(f api.MessageFilter) error {
+// validateFilter validates a filter without contacting a node.
+func validateFilter(f api.MessageFilter) error {
 	if _, err := f.Matcher(); err != nil {
 		return &usageError{err}
 	}
@@ -114,11 +114,11 @@ func (c *cli) listMessages(ctx context.Context, n *api.Client, f api.MessageFilt
 	return found.Messages, nil
 }
 
-// moment is a time flag that also accepts a duration, meaning that long ago.
-type moment time.Time
+// timeFlag is a time flag that also accepts a duration, meaning that long ago.
+type timeFlag time.Time
 
 // String implements pflag.Value.
-func (m *moment) String() string {
+func (m *timeFlag) String() string {
 	if t := time.Time(*m); !t.IsZero() {
 		return t.Format(time.RFC3339)
 	}
@@ -126,17 +126,17 @@ func (m *moment) String() string {
 }
 
 // Type implements pflag.Value.
-func (m *moment) Type() string { return "time" }
+func (m *timeFlag) Type() string { return "time" }
 
 // Set implements pflag.Value. Besides RFC 3339, it accepts the local time format that tables use.
-func (m *moment) Set(text string) error {
+func (m *timeFlag) Set(text string) error {
 	if ago, err := time.ParseDuration(text); err == nil && ago >= 0 {
-		*m = moment(time.Now().Add(-ago))
+		*m = timeFlag(time.Now().Add(-ago))
 		return nil
 	}
 	for _, layout := range []string{time.RFC3339, time.DateTime, time.DateOnly} {
 		if t, err := time.ParseInLocation(layout, text, time.Local); err == nil {
-			*m = moment(t)
+			*m = timeFlag(t)
 			return nil
 		}
 	}
@@ -150,7 +150,7 @@ func messageIDs(ctx context.Context, client *api.Client) ([]string, error) {
 	}
 	list := make([]string, 0, len(found.Messages))
 	for _, m := range found.Messages {
-		list = append(list, cobra.CompletionWithDesc(m.ID, clean(nameOf(&m))))
+		list = append(list, cobra.CompletionWithDesc(m.ID, sanitize(nameOf(&m))))
 	}
 	return list, nil
 }
@@ -167,7 +167,7 @@ func renderMessages(p *page, messages []api.Message) {
 	rows := make([][]cell, 0, len(messages))
 	for _, m := range messages {
 		// Highlighted columns survive on a narrow terminal; see narrow.
-		rows = append(rows, []cell{{text: m.ID}, {text: m.Location}, {m.State, messageStyle(m.State)}, {text: local(&m.Since)},
+		rows = append(rows, []cell{{text: m.ID}, {text: m.Location}, {m.State, messageStyle(m.State)}, {text: localTime(&m.Since)},
 			{text: strings.Join(m.Pending, ",")}, {p.fit(m.Name, 40), bold}, {text: p.fit(m.Key, 48)}, {cmp.Or(m.Reason, noticeSummary(m.Notices)), warn}})
 	}
 	p.table([]string{"ID", "LOCATION", "STATE", "SINCE", "PENDING", "NAME", "KEY", "REASON"}, rows)
@@ -193,8 +193,8 @@ func messageStyle(state string) style {
 	}
 }
 
-// local formats t in the local time zone. It returns "" for a nil or zero time.
-func local(t *time.Time) string {
+// localTime formats t in the localTime time zone. It returns "" for a nil or zero time.
+func localTime(t *time.Time) string {
 	if t == nil || t.IsZero() {
 		return ""
 	}
@@ -204,26 +204,26 @@ func local(t *time.Time) string {
 func renderMessage(p *page, m *api.Message) {
 	since := ""
 	if !m.Since.IsZero() {
-		since = " since " + local(&m.Since)
+		since = " since " + localTime(&m.Since)
 	}
-	p.say(bold, "message %s of location %s", m.ID, m.Location)
-	p.say(messageStyle(m.State), "%s%s%s", m.State, since, because(m.Reason))
+	p.linef(bold, "message %s of location %s", m.ID, m.Location)
+	p.linef(messageStyle(m.State), "%s%s%s", m.State, since, withReason(m.Reason))
 	p.facts([]fact{
-		{"name", m.Name}, {"key", m.Key}, {"size", bytesOf(m.Size)}, {"node", m.Node},
-		{"received", local(m.Received)}, {"settled", local(m.Settled)},
+		{"name", m.Name}, {"key", m.Key}, {"size", formatBytes(m.Size)}, {"node", m.Node},
+		{"received", localTime(m.Received)}, {"settled", localTime(m.Settled)},
 		{"pending", strings.Join(m.Pending, ", ")}, {"delivered", strings.Join(m.Delivered, ", ")},
 		{"content", m.Where},
 	})
 	for _, n := range m.Notices {
-		p.say(eventStyle(n.Kind), "%s at port %s, %s%s", n.Kind, n.Port, local(&n.At), because(n.Text))
+		p.linef(eventStyle(n.Kind), "%s at port %s, %s%s", n.Kind, n.Port, localTime(&n.At), withReason(n.Text))
 	}
 	switch m.State {
 	case api.MessageSuspended:
-		p.say(dim, "Retry:    fairlead message resume %s [--to PORT]", m.ID)
-		p.say(dim, "Discard:  fairlead message discard %s", m.ID)
+		p.linef(dim, "Retry:    fairlead message resume %s [--to PORT]", m.ID)
+		p.linef(dim, "Discard:  fairlead message discard %s", m.ID)
 	case api.MessageInFlight, api.MessageInDoubt:
-		p.say(dim, "Redirect: fairlead message resume %s --to PORT", m.ID)
-		p.say(dim, "Discard:  fairlead message discard %s", m.ID)
+		p.linef(dim, "Redirect: fairlead message resume %s --to PORT", m.ID)
+		p.linef(dim, "Discard:  fairlead message discard %s", m.ID)
 	}
 	rows := make([][]cell, 0, len(m.Context))
 	for _, name := range slices.Sorted(maps.Keys(m.Context)) {
@@ -232,7 +232,7 @@ func renderMessage(p *page, m *api.Message) {
 	p.section("CONTEXT", []string{"PROPERTY", "VALUE"}, rows)
 	rows = nil
 	for _, a := range m.Attempts {
-		rows = append(rows, []cell{{text: local(&a.At)}, {a.Port, bold}, {a.Error, warn}})
+		rows = append(rows, []cell{{text: localTime(&a.At)}, {a.Port, bold}, {a.Error, warn}})
 	}
 	p.section("FAILED ATTEMPTS", []string{"AT", "PORT", "ERROR"}, rows)
 	rows = nil
@@ -241,13 +241,13 @@ func renderMessage(p *page, m *api.Message) {
 		if s.Attempt > 0 {
 			attempt = fmt.Sprint(s.Attempt)
 		}
-		rows = append(rows, []cell{{text: local(&s.At)}, {s.Kind, bold}, {text: s.Node}, {text: s.Port}, {text: attempt},
-			{text: bytesOf(s.Size)}, {text: s.Text}})
+		rows = append(rows, []cell{{text: localTime(&s.At)}, {s.Kind, bold}, {text: s.Node}, {text: s.Port}, {text: attempt},
+			{text: formatBytes(s.Size)}, {text: s.Text}})
 	}
 	p.section("HISTORY", []string{"AT", "STEP", "NODE", "PORT", "ATTEMPT", "SIZE", "TEXT"}, rows)
 }
 
-func bytesOf(n int64) string {
+func formatBytes(n int64) string {
 	if n <= 0 {
 		return ""
 	}

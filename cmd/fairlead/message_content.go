@@ -29,7 +29,7 @@ Binary content is not printed to a terminal. Use --file or redirect the output.`
 				return err
 			}
 			defer client.Close()
-			ctx, cancel := c.bounded(cmd, changeTimeout)
+			ctx, cancel := c.withTimeout(cmd, changeTimeout)
 			defer cancel()
 			found, err := client.Content(ctx, args[0], part)
 			if err != nil {

@@ -11,18 +11,18 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// holding is a fake node whose messages all have the same content.
-type holding struct {
+// contentNode is a fake node whose messages all have the same content.
+type contentNode struct {
 	*fakeNode
 	content string
 }
 
-func (h holding) Content(context.Context, string, int) (*api.Content, error) {
+func (h contentNode) Content(context.Context, string, int) (*api.Content, error) {
 	return &api.Content{Name: "a.edi", Size: int64(len(h.content)), Parts: 1, From: "its source", Body: io.NopCloser(strings.NewReader(h.content))}, nil
 }
 
 func TestMessageContent(t *testing.T) {
-	address := serve(t, holding{quietNode(), "UNA:+.?"})
+	address := serve(t, contentNode{healthyNode(), "UNA:+.?"})
 	if r := fairlead(t, "--address", address, "message", "content", suspendedID); r.code != 0 || r.out != "UNA:+.?" || !strings.Contains(r.err, "a.edi: 7 bytes, from its source") {
 		t.Errorf("%+v", r)
 	}
@@ -40,7 +40,7 @@ func TestMessageContent(t *testing.T) {
 
 // A partner's content must not be able to send escape sequences to a terminal.
 func TestMessageContentIsTextOnATerminal(t *testing.T) {
-	address := serve(t, holding{quietNode(), "\x1b]0;owned\x07"})
+	address := serve(t, contentNode{healthyNode(), "\x1b]0;owned\x07"})
 	r := fairleadIn(t, environment{terminal: true}, "--address", address, "message", "content", suspendedID)
 	if r.code != 1 || strings.Contains(r.out, "\x1b") || !strings.Contains(r.err, "--file") {
 		t.Errorf("%+v", r)

@@ -18,7 +18,7 @@ func newNodeShowCommand(c *cli) *cobra.Command {
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.complete(nodeNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return ask(c, cmd, readTimeout,
+			return callNode(c, cmd, readTimeout,
 				func(ctx context.Context, n *api.Client) (*api.NodeStatus, error) { return getNode(ctx, n, args[0]) },
 				renderNode)
 		},
@@ -38,13 +38,13 @@ func getNode(ctx context.Context, client *api.Client, name string) (*api.NodeSta
 }
 
 func renderNode(p *page, n *api.NodeStatus) {
-	p.say(look(n.State), "node %s is %s%s", n.Name, n.State, because(n.Reason))
+	p.linef(stateStyle(n.State), "node %s is %s%s", n.Name, n.State, withReason(n.Reason))
 	role, queueServer := n.Role, ""
 	if n.Voter {
 		role += ", voter"
 	}
 	if q := n.QueueServer; q != nil {
-		queueServer = q.State + because(q.Reason)
+		queueServer = q.State + withReason(q.Reason)
 	}
 	p.facts([]fact{
 		{"role", role}, {"version", n.Version}, {"owns", strings.Join(n.Owns, ", ")},
@@ -55,7 +55,7 @@ func renderNode(p *page, n *api.NodeStatus) {
 	}
 	p.WriteByte('\n')
 	if n.Readiness == nil {
-		p.say(warn, "Failover readiness is unknown: the cluster has no quorum, or the answering node runs an older version.")
+		p.linef(warn, "Failover readiness is unknown: the cluster has no quorum, or the answering node runs an older version.")
 		return
 	}
 	renderReadiness(p, "If "+n.Name+" fails now", n.Readiness)
@@ -64,15 +64,15 @@ func renderNode(p *page, n *api.NodeStatus) {
 // renderReadiness lists the risks. Consecutive risks with the same cause share its explanation.
 func renderReadiness(p *page, condition string, r *api.Readiness) {
 	if len(r.Risks) == 0 {
-		p.say(good, "%s, nothing stops and nothing is lost.", condition)
+		p.linef(good, "%s, nothing stops and nothing is lost.", condition)
 		return
 	}
-	p.say(bad, "%s:", condition)
+	p.linef(bad, "%s:", condition)
 	for i, risk := range r.Risks {
-		p.say(plain, "  %s", risk.Effect)
+		p.linef(plain, "  %s", risk.Effect)
 		if i+1 == len(r.Risks) || r.Risks[i+1].Cause != risk.Cause {
-			p.say(plain, "    cause: %s", risk.Cause)
-			p.say(plain, "    fix:   %s", risk.Remedy)
+			p.linef(plain, "    cause: %s", risk.Cause)
+			p.linef(plain, "    fix:   %s", risk.Remedy)
 		}
 	}
 }

@@ -67,8 +67,8 @@ queue_server: {enabled: true, servers: 1}
 
 func quoteYAML(text string) string { return strconv.Quote(text) }
 
-// madeNode is the output of `cluster init` and `cluster join`.
-type madeNode struct {
+// setupResult is the output of `cluster init` and `cluster join`.
+type setupResult struct {
 	Node string `json:"node"`
 	// Config is the node file, DataDir the data directory with the credentials.
 	Config  string `json:"config"`
@@ -80,7 +80,7 @@ type madeNode struct {
 
 // write creates the node file and the credentials. The credentials belong to the owner of the
 // data directory, which is the service user, even if root runs the command.
-func (p *nodePlace) write(v nodeFileValues, c authority.Credentials) (*madeNode, error) {
+func (p *nodeSetup) write(v nodeFileValues, c authority.Credentials) (*setupResult, error) {
 	files := authority.FilesIn(p.dataDir)
 	address := func(i int) string { return net.JoinHostPort(p.host, strconv.Itoa(p.port+i)) }
 	var text bytes.Buffer
@@ -101,7 +101,7 @@ func (p *nodePlace) write(v nodeFileValues, c authority.Credentials) (*madeNode,
 	if err := giveToOwner(p.dataDir); err != nil {
 		return nil, fmt.Errorf("transfer certificates and keys to the owner of %s: %w", p.dataDir, err)
 	}
-	made := &madeNode{Node: p.node, Config: p.file, DataDir: p.dataDir, Socket: p.socket}
+	made := &setupResult{Node: p.node, Config: p.file, DataDir: p.dataDir, Socket: p.socket}
 	if err := os.MkdirAll(filepath.Dir(p.file), 0o755); err != nil {
 		return nil, err
 	}
@@ -114,20 +114,20 @@ func (p *nodePlace) write(v nodeFileValues, c authority.Credentials) (*madeNode,
 	return made, os.WriteFile(p.file, text.Bytes(), 0o644)
 }
 
-func (m *madeNode) table(p *page) {
+func (m *setupResult) table(p *page) {
 	if m.Earlier != "" {
-		p.say(plain, "Moved the previous node file to %s", m.Earlier)
+		p.linef(plain, "Moved the previous node file to %s", m.Earlier)
 	}
-	p.say(good, "Node %s is ready to start: wrote %s, and its certificate in %s", m.Node, m.Config, m.DataDir)
-	if m.Config == packaged {
-		p.say(plain, "Start the node:  systemctl restart fairlead")
+	p.linef(good, "Node %s is ready to start: wrote %s, and its certificate in %s", m.Node, m.Config, m.DataDir)
+	if m.Config == packagedNodeFile {
+		p.linef(plain, "Start the node:  systemctl restart fairlead")
 		return
 	}
-	p.say(plain, "Start the node:  fairlead run -c %s", m.Config)
+	p.linef(plain, "Start the node:  fairlead run -c %s", m.Config)
 }
 
 // configFlag returns the flag that commands need to find the node, or "" for the default socket.
-func (m *madeNode) configFlag() string {
+func (m *setupResult) configFlag() string {
 	if "unix:"+m.Socket == defaultAddress {
 		return ""
 	}

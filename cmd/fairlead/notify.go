@@ -24,7 +24,7 @@ The exit status is 1 if a channel fails or none is configured.`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var results []api.NotifyResult
-			err := ask(c, cmd, changeTimeout, func(ctx context.Context, n *api.Client) (_ []api.NotifyResult, err error) {
+			err := callNode(c, cmd, changeTimeout, func(ctx context.Context, n *api.Client) (_ []api.NotifyResult, err error) {
 				results, err = n.TestNotify(ctx)
 				return results, err
 			}, renderNotifyResults)
@@ -40,9 +40,9 @@ The exit status is 1 if a channel fails or none is configured.`,
 func renderNotifyResults(p *page, results []api.NotifyResult) {
 	for _, r := range results {
 		if r.Error != "" {
-			p.say(bad, "%s: cannot send from %s: %s", r.Channel, r.Node, r.Error)
+			p.linef(bad, "%s: cannot send from %s: %s", r.Channel, r.Node, r.Error)
 		} else {
-			p.say(good, "%s: test notification sent from %s", r.Channel, r.Node)
+			p.linef(good, "%s: test notification sent from %s", r.Channel, r.Node)
 		}
 	}
 }

@@ -40,11 +40,11 @@ func TestNotifyTest(t *testing.T) {
 		url, want string
 		code      int
 	}{
-		{webhook.URL, "http: test notification sent from node-a", exitDone},
+		{webhook.URL, "http: test notification sent from node-a", exitOK},
 		{webhook.URL + "/broken", "403", exitFailed},
 		{"", "notifications are not configured", exitFailed},
 	} {
-		r := fairlead(t, "notify", "test", "--address", serve(t, notifyingNode{quietNode(), tt.url}))
+		r := fairlead(t, "notify", "test", "--address", serve(t, notifyingNode{healthyNode(), tt.url}))
 		if r.code != tt.code || !strings.Contains(r.out+r.err, tt.want) {
 			t.Errorf("%q: got exit status %d, %s%s; want %d, %q", tt.url, r.code, r.out, r.err, tt.code, tt.want)
 		}

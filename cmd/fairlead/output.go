@@ -46,19 +46,19 @@ func toJSON(v any, indent string) ([]byte, error) {
 	e.SetEscapeHTML(false)
 	e.SetIndent("", indent)
 	err := e.Encode(v)
-	return escaped(b.Bytes()), err
+	return escapeControls(b.Bytes()), err
 }
 
-// escaped escapes the control characters that JSON allows but YAML and terminals do not. They
+// escapeControls escapes the control characters that JSON allows but YAML and terminals do not. They
 // occur only inside strings, such as file names.
-func escaped(json []byte) []byte {
-	foreign := func(r rune) bool { return r >= 0x7f && r < 0xa0 || r == 0xfeff || r == 0xfffe || r == 0xffff }
-	if !bytes.ContainsFunc(json, foreign) {
+func escapeControls(json []byte) []byte {
+	needsEscape := func(r rune) bool { return r >= 0x7f && r < 0xa0 || r == 0xfeff || r == 0xfffe || r == 0xffff }
+	if !bytes.ContainsFunc(json, needsEscape) {
 		return json
 	}
 	var b bytes.Buffer
 	for _, r := range string(json) {
-		if foreign(r) {
+		if needsEscape(r) {
 			fmt.Fprintf(&b, `\u%04x`, r)
 		} else {
 			b.WriteRune(r)
@@ -118,24 +118,24 @@ type cell struct {
 // page buffers human-readable output. When it is piped, it has no color and loses no text.
 type page struct {
 	bytes.Buffer
-	colour   bool
+	color    bool
 	terminal bool
 	wide     bool // nothing is truncated
 	columns  int  // terminal width, or 0 if unknown
 }
 
 func (c *cli) newPage() *page {
-	colour := c.env.terminal && c.env.getenv("NO_COLOR") == "" && c.env.getenv("TERM") != "dumb"
-	p := &page{colour: colour, terminal: c.env.terminal, wide: c.wide}
+	color := c.env.terminal && c.env.getenv("NO_COLOR") == "" && c.env.getenv("TERM") != "dumb"
+	p := &page{color: color, terminal: c.env.terminal, wide: c.wide}
 	if c.env.terminal && c.env.columns != nil {
 		p.columns = c.env.columns()
 	}
 	return p
 }
 
-// say writes one line.
-func (p *page) say(s style, format string, args ...any) {
-	p.WriteString(p.paint(s, clean(fmt.Sprintf(format, args...))))
+// linef writes one line.
+func (p *page) linef(s style, format string, args ...any) {
+	p.WriteString(p.paint(s, sanitize(fmt.Sprintf(format, args...))))
 	p.WriteByte('\n')
 }
 
@@ -145,11 +145,11 @@ func (p *page) paragraph(s style, prefix, text string) {
 		return
 	}
 	if p.columns == 0 {
-		p.say(s, "%s%s", prefix, text)
+		p.linef(s, "%s%s", prefix, text)
 		return
 	}
-	for line := range strings.SplitSeq(hang(clean(prefix), clean(text), p.columns), "\n") {
-		p.say(s, "%s", line)
+	for line := range strings.SplitSeq(hangingIndent(sanitize(prefix), sanitize(text), p.columns), "\n") {
+		p.linef(s, "%s", line)
 	}
 }
 
@@ -158,7 +158,7 @@ func (p *page) fit(text string, width int) string {
 	if !p.terminal || p.wide {
 		return text
 	}
-	return cut(text, width)
+	return truncate(text, width)
 }
 
 // section writes a title and a table under it, with an empty line before it.
@@ -166,9 +166,9 @@ func (p *page) section(title string, header []string, rows [][]cell) {
 	if p.Len() > 0 {
 		p.WriteByte('\n')
 	}
-	p.say(bold, "%s", title)
+	p.linef(bold, "%s", title)
 	if len(rows) == 0 {
-		p.say(dim, "none")
+		p.linef(dim, "none")
 		return
 	}
 	p.writeTable(header, rows, !p.wide)
@@ -184,7 +184,7 @@ func (p *page) facts(all []fact) {
 		width = max(width, utf8.RuneCountInString(f.name))
 	}
 	for _, f := range all {
-		value := cell{text: clean(f.value)}
+		value := cell{text: sanitize(f.value)}
 		if value.text == "" {
 			value = cell{"-", dim}
 		}
@@ -204,7 +204,7 @@ func (p *page) table(header []string, rows [][]cell) {
 func (p *page) writeTable(header []string, rows [][]cell, shorten bool) {
 	for _, row := range rows {
 		for i := range row {
-			row[i].text = clean(row[i].text)
+			row[i].text = sanitize(row[i].text)
 			if row[i].text == "" {
 				row[i] = cell{"-", dim}
 			}
@@ -241,15 +241,15 @@ func (p *page) row(row []cell, width []int) {
 }
 
 func (p *page) paint(s style, text string) string {
-	if !p.colour || s == plain {
+	if !p.color || s == plain {
 		return text
 	}
 	return "\x1b[" + string(s) + "m" + text + "\x1b[0m"
 }
 
-// clean makes text safe to print on a terminal. Names and errors come from remote servers and
+// sanitize makes text safe to print on a terminal. Names and errors come from remote servers and
 // may contain escape sequences.
-func clean(text string) string {
+func sanitize(text string) string {
 	return strings.Map(func(r rune) rune {
 		switch {
 		case r == '\n', r == '\t', r == '\r':
@@ -262,11 +262,11 @@ func clean(text string) string {
 	}, text)
 }
 
-// cleanLines is like clean, but keeps line breaks.
-func cleanLines(text string) string {
+// sanitizeLines is like clean, but keeps line breaks.
+func sanitizeLines(text string) string {
 	lines := strings.Split(text, "\n")
 	for i := range lines {
-		lines[i] = clean(lines[i])
+		lines[i] = sanitize(lines[i])
 	}
 	return strings.Join(lines, "\n")
 }
@@ -283,5 +283,5 @@ func (c *cli) stderr() io.Writer {
 }
 
 func warnTo(w io.Writer, format string, args ...any) {
-	fmt.Fprintln(w, clean(fmt.Sprintf(format, args...)))
+	fmt.Fprintln(w, sanitize(fmt.Sprintf(format, args...)))
 }

@@ -24,7 +24,7 @@ func newPortCommand(c *cli) *cobra.Command {
 			Example: "  fairlead port list -o json",
 			Args:    cobra.NoArgs,
 			RunE: func(cmd *cobra.Command, _ []string) error {
-				return ask(c, cmd, readTimeout,
+				return callNode(c, cmd, readTimeout,
 					func(ctx context.Context, n *api.Client) ([]api.PortStatus, error) { return n.Ports(ctx) },
 					renderPorts)
 			},
@@ -36,18 +36,18 @@ func newPortCommand(c *cli) *cobra.Command {
 			Args:              cobra.ExactArgs(1),
 			ValidArgsFunction: c.complete(portNames),
 			RunE: func(cmd *cobra.Command, args []string) error {
-				return ask(c, cmd, readTimeout,
+				return callNode(c, cmd, readTimeout,
 					func(ctx context.Context, n *api.Client) (*api.PortStatus, error) { return n.Port(ctx, args[0]) },
 					renderPort)
 			},
 		},
-		newPortOrderCommand(c, api.PortStart, "Start a stopped send port",
+		newPortActionCommand(c, api.PortStart, "Start a stopped send port",
 			`Start sending again through a port that an operator stopped. Waiting messages are sent first.`),
-		newPortOrderCommand(c, api.PortStop, "Stop sending through a port until it is started again",
+		newPortActionCommand(c, api.PortStop, "Stop sending through a port until it is started again",
 			`Stop sending through a port. Sends in progress finish. Other messages wait without using up their
 retries, and their locations stop receiving when they reach their in-flight limit. The port stays
 stopped across failovers, restarts and deployments until you start it.`),
-		newPortOrderCommand(c, api.PortAcknowledge, "Clear a port's alerts about possible duplicates and replaced files",
+		newPortActionCommand(c, api.PortAcknowledge, "Clear a port's alerts about possible duplicates and replaced files",
 			`Clear a port's alerts about possible duplicates and replaced files after you have checked the
 destination. Otherwise they clear 24 hours after the last incident. The next incident raises a
 new alert, and 'fairlead message list --notice' still finds the acknowledged messages.`),
@@ -55,20 +55,20 @@ new alert, and 'fairlead message list --notice' still finds the acknowledged mes
 	return cmd
 }
 
-func newPortOrderCommand(c *cli, order, short, long string) *cobra.Command {
+func newPortActionCommand(c *cli, action, short, long string) *cobra.Command {
 	return &cobra.Command{
-		Use:               order + " PORT",
+		Use:               action + " PORT",
 		Short:             short,
 		Long:              long,
-		Example:           "  fairlead port " + order + " erp",
+		Example:           "  fairlead port " + action + " erp",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.complete(portNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return ask(c, cmd, changeTimeout,
+			return callNode(c, cmd, changeTimeout,
 				func(ctx context.Context, n *api.Client) (*api.PortStatus, error) {
-					return n.SetPort(ctx, args[0], order)
+					return n.SetPort(ctx, args[0], action)
 				},
-				func(p *page, s *api.PortStatus) { p.say(look(s.State), "%s", portLine(s)) })
+				func(p *page, s *api.PortStatus) { p.linef(stateStyle(s.State), "%s", portLine(s)) })
 		},
 	}
 }
@@ -82,7 +82,7 @@ func portLine(s *api.PortStatus) string {
 	case s.Down:
 		line += attention.DownText(s)
 	}
-	return line + because(s.LastError)
+	return line + withReason(s.LastError)
 }
 
 func renderPorts(p *page, ports []api.PortStatus) {
@@ -90,24 +90,24 @@ func renderPorts(p *page, ports []api.PortStatus) {
 	for i := range ports {
 		s := &ports[i]
 		rows = append(rows, []cell{{s.Name, bold}, {text: s.Host}, state(s.State), count(s.Sent, plain), count(s.Retrying, warn),
-			{local(s.DownSince), warn}, {text: local(s.RetryAt)}, {text: s.Rate}, {s.LastError, warn}})
+			{localTime(s.DownSince), warn}, {text: localTime(s.RetryAt)}, {text: s.Rate}, {s.LastError, warn}})
 	}
 	p.table([]string{"NAME", "HOST", "STATE", "SENT", "RETRYING", "DOWN-SINCE", "RETRY-AT", "RATE", "LAST-ERROR"}, rows)
 }
 
 func renderPort(p *page, s *api.PortStatus) {
-	p.say(bold, "port %s (adapter %s, host %s)", s.Name, s.Adapter, s.Host)
-	p.say(look(s.State), "%s", portLine(s))
+	p.linef(bold, "port %s (adapter %s, host %s)", s.Name, s.Adapter, s.Host)
+	p.linef(stateStyle(s.State), "%s", portLine(s))
 	p.facts([]fact{
 		{"window", s.Window}, {"rate", s.Rate}, {"sent", fmt.Sprint(s.Sent)}, {"retrying", fmt.Sprint(s.Retrying)},
 	})
 	if n := s.PossibleDuplicates; n != nil {
-		p.say(warn, "%s: fairlead message list --notice %s --port %s", plural(n.Messages, "possible duplicate"), api.NoticePossibleDuplicate, s.Name)
+		p.linef(warn, "%s: fairlead message list --notice %s --port %s", plural(n.Messages, "possible duplicate"), api.NoticePossibleDuplicate, s.Name)
 	}
 	if n := s.ReplacedFiles; n != nil {
-		p.say(warn, "%s: fairlead message list --notice %s --port %s", plural(n.Messages, "replaced file"), api.NoticeFileReplaced, s.Name)
+		p.linef(warn, "%s: fairlead message list --notice %s --port %s", plural(n.Messages, "replaced file"), api.NoticeFileReplaced, s.Name)
 	}
 	if s.Retrying > 0 {
-		p.say(dim, "List the messages: fairlead message list --port %s", s.Name)
+		p.linef(dim, "List the messages: fairlead message list --port %s", s.Name)
 	}
 }

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	progressEvery = 500 * time.Millisecond
-	eraseLine     = "\r\x1b[K"
+	progressInterval = 500 * time.Millisecond
+	eraseLine        = "\r\x1b[K"
 )
 
 // progressLabels describes what the commands that are often slow are waiting for.
@@ -72,9 +72,9 @@ func (c *cli) startProgress(ctx context.Context, label string, detail func(conte
 			if detail != nil {
 				text = detail(ctx)
 			}
-			line := fmt.Sprintf("%s (%s)%s", label, time.Since(start).Truncate(time.Second), because(text))
-			fmt.Fprint(out, eraseLine+cut(clean(line), width))
-			if !pause.For(ctx, progressEvery) {
+			line := fmt.Sprintf("%s (%s)%s", label, time.Since(start).Truncate(time.Second), withReason(text))
+			fmt.Fprint(out, eraseLine+truncate(sanitize(line), width))
+			if !pause.For(ctx, progressInterval) {
 				return
 			}
 		}

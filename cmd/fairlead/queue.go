@@ -26,7 +26,7 @@ func newQueueCommand(c *cli) *cobra.Command {
 			Example: "  fairlead queue list -o json",
 			Args:    cobra.NoArgs,
 			RunE: func(cmd *cobra.Command, _ []string) error {
-				return ask(c, cmd, readTimeout,
+				return callNode(c, cmd, readTimeout,
 					func(ctx context.Context, n *api.Client) ([]api.QueueDetail, error) { return n.ListQueues(ctx) },
 					renderQueueList)
 			},
@@ -38,7 +38,7 @@ func newQueueCommand(c *cli) *cobra.Command {
 			Args:              cobra.ExactArgs(1),
 			ValidArgsFunction: c.complete(queueNames),
 			RunE: func(cmd *cobra.Command, args []string) error {
-				return ask(c, cmd, readTimeout,
+				return callNode(c, cmd, readTimeout,
 					func(ctx context.Context, n *api.Client) (*api.QueueDetail, error) { return n.ShowQueue(ctx, args[0]) },
 					renderQueue)
 			},
@@ -68,16 +68,16 @@ func renderQueueList(p *page, queues []api.QueueDetail) {
 		for _, r := range q.Readers {
 			readers = append(readers, r.Name)
 		}
-		rows = append(rows, []cell{{q.Name, bold}, count(q.Waiting, plain), {text: local(q.Oldest)}, count(q.DeadLetters, warn),
+		rows = append(rows, []cell{{q.Name, bold}, count(q.Waiting, plain), {text: localTime(q.Oldest)}, count(q.DeadLetters, warn),
 			{text: fmt.Sprint(q.Replicas)}, {text: strings.Join(readers, ", ")}, {}})
 	}
 	p.section("QUEUES", []string{"NAME", "WAITING", "OLDEST", "DEAD-LETTERS", "REPLICAS", "READERS", "PROBLEM"}, rows)
 }
 
 func renderQueue(p *page, q *api.QueueDetail) {
-	p.say(bold, "queue %s", q.Name)
+	p.linef(bold, "queue %s", q.Name)
 	p.facts([]fact{
-		{"waiting", fmt.Sprint(q.Waiting)}, {"oldest waiting", local(q.Oldest)},
+		{"waiting", fmt.Sprint(q.Waiting)}, {"oldest waiting", localTime(q.Oldest)},
 		{"stored", plural(int(q.Messages), "message") + ", " + plural(int(q.Bytes), "byte")},
 		{"last sequence", fmt.Sprint(q.LastSequence)}, {"dead letters", fmt.Sprint(q.DeadLetters)}, {"replicas", fmt.Sprint(q.Replicas)},
 		{"send ports", strings.Join(q.Ports, ", ")}, {"receive locations", strings.Join(q.Locations, ", ")}, {"tokens", strings.Join(q.Tokens, ", ")},
@@ -171,7 +171,7 @@ func (r *queueRemoval) command(cmd *cobra.Command) *cobra.Command {
 }
 
 func (r *queueRemoval) run(cmd *cobra.Command, args []string) error {
-	if !r.yes && !r.dry && !r.c.canAsk() {
+	if !r.yes && !r.dry && !r.c.canPrompt() {
 		return &usageError{fmt.Errorf("queue %s cannot be undone: add --yes to confirm, or --dry-run to see what would be deleted", cmd.Name())}
 	}
 	client, err := r.c.dial()
@@ -179,7 +179,7 @@ func (r *queueRemoval) run(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	defer client.Close()
-	ctx, cancel := r.c.bounded(cmd, readTimeout)
+	ctx, cancel := r.c.withTimeout(cmd, readTimeout)
 	defer cancel()
 	shown, err := client.ShowQueue(ctx, args[0])
 	if err != nil {
@@ -190,29 +190,29 @@ func (r *queueRemoval) run(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	if r.dry {
-		return r.c.print(shown, func(p *page) { p.say(plain, "would delete %s", what) })
+		return r.c.print(shown, func(p *page) { p.linef(plain, "would delete %s", what) })
 	}
 	if !r.yes {
 		if agreed, err := r.confirm(cmd.Context(), shown, what); err != nil || !agreed {
 			return err
 		}
 	}
-	ctx, cancel = r.c.bounded(cmd, changeTimeout)
+	ctx, cancel = r.c.withTimeout(cmd, changeTimeout)
 	defer cancel()
 	if _, err := r.remove(ctx, client, shown); err != nil {
 		return err
 	}
-	return r.c.print(shown, func(p *page) { p.say(good, "deleted %s", what) })
+	return r.c.print(shown, func(p *page) { p.linef(good, "deleted %s", what) })
 }
 
 func (r *queueRemoval) confirm(ctx context.Context, q *api.QueueDetail, what string) (bool, error) {
 	p := r.c.newPage()
 	renderQueue(p, q)
-	fmt.Fprintf(p, "\ndelete %s? This cannot be undone. [y/N] ", clean(what))
+	fmt.Fprintf(p, "\ndelete %s? This cannot be undone. [y/N] ", sanitize(what))
 	if _, err := r.c.stderr().Write(p.Bytes()); err != nil {
 		return false, fmt.Errorf("ask for confirmation: %w", err)
 	}
-	answer, err := r.c.answer(ctx)
+	answer, err := r.c.readAnswer(ctx)
 	if err != nil {
 		return false, fmt.Errorf("%w: nothing was deleted", err)
 	}

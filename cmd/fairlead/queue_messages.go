@@ -34,7 +34,7 @@ With -o json the output includes the headers, and the content is in Base64.`,
 		ValidArgsFunction: c.complete(queueNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 {
-				return ask(c, cmd, readTimeout,
+				return callNode(c, cmd, readTimeout,
 					func(ctx context.Context, n *api.Client) ([]api.QueueMessage, error) {
 						return n.PeekQueue(ctx, args[0], from, limit)
 					}, renderQueueMessages)
@@ -46,7 +46,7 @@ With -o json the output includes the headers, and the content is in Base64.`,
 			if cmd.Flags().Changed("from") || cmd.Flags().Changed("limit") {
 				return &usageError{errors.New("--from and --limit cannot be combined with a sequence number")}
 			}
-			return ask(c, cmd, readTimeout,
+			return callNode(c, cmd, readTimeout,
 				func(ctx context.Context, n *api.Client) (*api.QueueMessage, error) {
 					return n.QueueMessage(ctx, args[0], sequence)
 				}, renderQueueContent)
@@ -60,8 +60,8 @@ With -o json the output includes the headers, and the content is in Base64.`,
 func renderQueueMessages(p *page, messages []api.QueueMessage) {
 	var rows [][]cell
 	for _, m := range messages {
-		rows = append(rows, []cell{{fmt.Sprint(m.Sequence), bold}, {text: local(&m.Stored)}, {text: fmt.Sprint(m.Size)},
-			{text: cut(clean(string(m.Data)), previewWidth)}})
+		rows = append(rows, []cell{{fmt.Sprint(m.Sequence), bold}, {text: localTime(&m.Stored)}, {text: fmt.Sprint(m.Size)},
+			{text: truncate(sanitize(string(m.Data)), previewWidth)}})
 	}
 	p.section("MESSAGES", []string{"SEQUENCE", "STORED", "BYTES", "CONTENT"}, rows)
 }
@@ -71,7 +71,7 @@ func renderQueueContent(p *page, m *api.QueueMessage) {
 		p.Write(m.Data)
 		return
 	}
-	p.WriteString(strings.TrimSuffix(cleanLines(string(m.Data)), "\n") + "\n")
+	p.WriteString(strings.TrimSuffix(sanitizeLines(string(m.Data)), "\n") + "\n")
 }
 
 func newQueuePutCommand(c *cli) *cobra.Command {
@@ -91,7 +91,7 @@ The queue must exist, or be named by the deployment or a token.`,
 			if len(args) > 0 {
 				return nil, cobra.ShellCompDirectiveDefault
 			}
-			return c.offer(cmd, queueNames)
+			return c.completeWith(cmd, queueNames)
 		},
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			request.Headers = map[string]string{}
@@ -105,16 +105,16 @@ The queue must exist, or be named by the deployment or a token.`,
 			if request.Data, err = c.readQueueMessage(args[1:]); err != nil {
 				return &usageError{err}
 			}
-			return ask(c, cmd, changeTimeout,
+			return callNode(c, cmd, changeTimeout,
 				func(ctx context.Context, n *api.Client) (*api.QueuePutReply, error) {
 					return n.PutQueue(ctx, args[0], request)
 				},
 				func(p *page, r *api.QueuePutReply) {
 					if r.Duplicate {
-						p.say(warn, "queue %s already has this ID, as message %d", args[0], r.Sequence)
+						p.linef(warn, "queue %s already has this ID, as message %d", args[0], r.Sequence)
 						return
 					}
-					p.say(good, "added message %d to queue %s", r.Sequence, args[0])
+					p.linef(good, "added message %d to queue %s", r.Sequence, args[0])
 				})
 		},
 	}

@@ -42,11 +42,11 @@ func (n *queueNode) DeleteQueue(ctx context.Context, name string, _ api.QueueDel
 }
 
 func TestQueuePeekWritesNoControlCharactersToATerminal(t *testing.T) {
-	address := serve(t, &queueNode{fakeNode: quietNode()})
+	address := serve(t, &queueNode{fakeNode: healthyNode()})
 	terminal := environment{terminal: true, getenv: func(name string) string { return map[string]string{"NO_COLOR": "1"}[name] }}
 	for _, args := range []string{"orders", "orders 1", "orders -o json", "orders 1 -o yaml"} {
 		r := fairleadIn(t, terminal, append(strings.Fields("queue peek "+args), "--address", address)...)
-		if r.code != exitDone || r.out != strings.ToValidUTF8(r.out, "") || strings.ContainsFunc(r.out, func(r rune) bool { return r != '\n' && !unicode.IsPrint(r) }) {
+		if r.code != exitOK || r.out != strings.ToValidUTF8(r.out, "") || strings.ContainsFunc(r.out, func(r rune) bool { return r != '\n' && !unicode.IsPrint(r) }) {
 			t.Errorf("peek %s: exit status %d, output %q %s", args, r.code, r.out, r.err)
 		}
 	}
@@ -56,14 +56,14 @@ func TestQueuePeekWritesNoControlCharactersToATerminal(t *testing.T) {
 }
 
 func TestQueuePurgeAndDeleteNeedConfirmation(t *testing.T) {
-	node := &queueNode{fakeNode: quietNode()}
+	node := &queueNode{fakeNode: healthyNode()}
 	address := serve(t, node)
 	for _, command := range []string{"purge", "delete"} {
 		for _, tt := range []struct {
 			flags, answer string
 			removals      int32
 			code          int
-		}{{"", "", 0, exitWrong}, {"--dry-run --yes", "", 0, exitDone}, {"--yes", "", 1, exitDone}, {"", "\n", 0, exitDone}, {"", "y\n", 1, exitDone}} {
+		}{{"", "", 0, exitInvalid}, {"--dry-run --yes", "", 0, exitOK}, {"--yes", "", 1, exitOK}, {"", "\n", 0, exitOK}, {"", "y\n", 1, exitOK}} {
 			env := environment{terminal: tt.answer != "", keyboard: tt.answer != "", in: strings.NewReader(tt.answer)}
 			r := fairleadIn(t, env, append(strings.Fields("queue "+command+" orders "+tt.flags), "--address", address)...)
 			if got := node.removals.Swap(0); got != tt.removals || r.code != tt.code {

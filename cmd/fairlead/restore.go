@@ -28,7 +28,7 @@ import (
 func newRestoreCommand(c *cli) *cobra.Command {
 	var phrase passphraseFlag
 	var revoke []string
-	p := newNodePlace()
+	p := newNodeSetup()
 	cmd := &cobra.Command{
 		Use:   "restore FILE",
 		Short: "Create a one-node cluster from a backup, after all disks are lost",
@@ -181,13 +181,13 @@ type restored struct {
 }
 
 func (r *restored) table(p *page) {
-	p.say(good, "Restored the backup of %s to node %s, with deployment %d", r.At.Format(time.RFC3339), r.Node, r.Deployment)
+	p.linef(good, "Restored the backup of %s to node %s, with deployment %d", r.At.Format(time.RFC3339), r.Node, r.Deployment)
 	p.facts([]fact{
 		{"node file", r.Config}, {"TLS between nodes", map[bool]string{true: "on", false: "off"}[r.TLS]},
 		{"HTTP access", r.HTTPAccess}, {"cluster settings", strings.Join(r.Settings, ", ")},
 	})
 	for _, note := range r.Notes {
-		p.say(warn, "%s", note)
+		p.linef(warn, "%s", note)
 	}
 	var rows [][]cell
 	for i := range r.Tokens {
@@ -195,14 +195,14 @@ func (r *restored) table(p *page) {
 	}
 	p.section("VALID TOKENS", tokenHeader, rows)
 	if len(rows) > 0 {
-		p.say(warn, "These tokens work even if they were revoked after the backup. Revoke them again with `fairlead token revoke NAME`.")
+		p.linef(warn, "These tokens work even if they were revoked after the backup. Revoke them again with `fairlead token revoke NAME`.")
 	}
 	p.WriteByte('\n')
-	p.say(plain, "Start the node and repeat the deployments made after the backup. Locations are held until you release them: see `fairlead status`.")
+	p.linef(plain, "Start the node and repeat the deployments made after the backup. Locations are held until you release them: see `fairlead status`.")
 }
 
 // restore writes the backup to the node's empty disk.
-func restore(ctx context.Context, p *nodePlace, b backup, revoke []string) (*restored, error) {
+func restore(ctx context.Context, p *nodeSetup, b backup, revoke []string) (*restored, error) {
 	for _, name := range revoke {
 		if b.state.GetTokens()[name] == nil {
 			return nil, &usageError{fmt.Errorf("the backup has no token %q; its tokens are: %s", name, strings.Join(sorted.Keys(b.state.GetTokens()), ", "))}
@@ -262,7 +262,7 @@ func lockForRestore(ctx context.Context, dir string) (*datadir.Lock, error) {
 	if err := ownedByCaller(dir); err != nil && os.Geteuid() != 0 {
 		return nil, &usageError{err}
 	}
-	ctx, cancel := context.WithTimeout(ctx, stoppedWithin)
+	ctx, cancel := context.WithTimeout(ctx, lockTimeout)
 	defer cancel()
 	lock, err := datadir.Open(ctx, dir)
 	if err != nil {

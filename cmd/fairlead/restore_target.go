@@ -18,7 +18,7 @@ import (
 
 // restoreTarget is the node that a backup is restored to.
 type restoreTarget struct {
-	place  *nodePlace
+	setup  *nodeSetup
 	backup backup
 	// existing is the node file that was found, or nil. keep is true if it is used as it is.
 	existing *config.Node
@@ -28,8 +28,8 @@ type restoreTarget struct {
 
 // planTarget decides whether to use, replace or refuse the node file, and sets the place's data
 // directory. It changes nothing on disk.
-func planTarget(p *nodePlace, b backup) (*restoreTarget, error) {
-	t := &restoreTarget{place: p, backup: b}
+func planTarget(p *nodeSetup, b backup) (*restoreTarget, error) {
+	t := &restoreTarget{setup: p, backup: b}
 	data, err := os.ReadFile(p.file)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, &usageError{err}
@@ -38,31 +38,31 @@ func planTarget(p *nodePlace, b backup) (*restoreTarget, error) {
 		if t.existing, err = config.ParseNode(p.file, data, config.Offline()); err != nil { // its files may be lost, too
 			return nil, err
 		}
-		misfit := t.misfit()
-		if t.keep = misfit == ""; t.keep {
+		mismatch := t.mismatch()
+		if t.keep = mismatch == ""; t.keep {
 			p.dataDir = t.existing.Node.DataDir
 			return t, nil
 		}
 		if !isDefaultNodeFile(t.existing) {
-			return nil, &usageError{fmt.Errorf("%s: correct the file, or move it away so that restore writes a new one", misfit)}
+			return nil, &usageError{fmt.Errorf("%s: correct the file, or move it away so that restore writes a new one", mismatch)}
 		}
 		p.dataDir, p.socket = cmp.Or(p.dataDir, t.existing.Node.DataDir), cmp.Or(p.socket, t.existing.Listen.Socket)
 		p.node = cmp.Or(p.node, t.existing.Node.Name)
 	}
-	if err := p.completeWithHost(); err != nil && !errors.Is(err, errDataDirTaken) { // prepare checks again, under the lock
+	if err := p.completeWithHost(); err != nil && !errors.Is(err, errDataDirInUse) { // prepare checks again, under the lock
 		return nil, &usageError{err}
 	}
 	return t, nil
 }
 
-// misfit explains why the existing node file does not match the backup's cluster, or returns "".
-func (t *restoreTarget) misfit() string {
+// mismatch explains why the existing node file does not match the backup's cluster, or returns "".
+func (t *restoreTarget) mismatch() string {
 	file, b := t.existing, t.backup
 	switch {
 	case file.Cluster.Name != b.GetCluster():
-		return fmt.Sprintf("the backup is for cluster %s, but %s is for cluster %s", b.GetCluster(), t.place.file, file.Cluster.Name)
+		return fmt.Sprintf("the backup is for cluster %s, but %s is for cluster %s", b.GetCluster(), t.setup.file, file.Cluster.Name)
 	case !file.TLS.Enabled() && (b.ca != nil || b.GetSource().GetTls()):
-		return fmt.Sprintf("the cluster used TLS, but %s has no tls section", t.place.file)
+		return fmt.Sprintf("the cluster used TLS, but %s has no tls section", t.setup.file)
 	}
 	return ""
 }
@@ -95,17 +95,17 @@ func (t *restoreTarget) prepare() (*config.Node, error) {
 	if t.backup.GetSource() == nil && !t.keep {
 		t.notes = append(t.notes, "This backup has no node file settings. If you used notify, sign_in or queue_server, set them with `fairlead cluster set`.")
 	}
-	return config.LoadNode(t.place.file)
+	return config.LoadNode(t.setup.file)
 }
 
 // setAsideUnusedLedger moves away the ledger that a fresh package installation creates. A ledger
 // that has had a deployment is left in place, which makes the restore fail.
 func (t *restoreTarget) setAsideUnusedLedger() error {
-	dir := filepath.Join(t.place.dataDir, "raft")
+	dir := filepath.Join(t.setup.dataDir, "raft")
 	if _, err := os.Stat(dir); err != nil || t.existing == nil || !isDefaultNodeFile(t.existing) {
 		return nil //nolint:nilerr // there is no ledger
 	}
-	if remains, err := ledger.Inspect(t.existing.Node.Name, t.place.dataDir); err != nil || remains.Deployment != 0 {
+	if remains, err := ledger.Inspect(t.existing.Node.Name, t.setup.dataDir); err != nil || remains.Deployment != 0 {
 		return nil //nolint:nilerr // ledger.Restore fails with a more helpful error
 	}
 	aside := dir + ".unused-" + time.Now().UTC().Format("20060102T150405")
@@ -137,7 +137,7 @@ func (t *restoreTarget) completeExisting() error {
 }
 
 func (t *restoreTarget) writeNodeFile() error {
-	p, b := t.place, t.backup
+	p, b := t.setup, t.backup
 	if err := p.complete(); err != nil {
 		return &usageError{err}
 	}
@@ -161,7 +161,7 @@ func (t *restoreTarget) credentials(node, host string) (authority.Credentials, e
 	b := t.backup
 	if b.ca == nil {
 		t.notes = append(t.notes, "The backup has no certificate authority, so the cluster has a new one. Add other nodes with `fairlead cluster token`.")
-		return found(b.GetCluster(), &nodePlace{node: node, host: host})
+		return newClusterCredentials(b.GetCluster(), &nodeSetup{node: node, host: host})
 	}
 	cert, err := b.ca.Issue(node, host, time.Now())
 	return authority.Credentials{

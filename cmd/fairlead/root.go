@@ -37,10 +37,10 @@ type environment struct {
 	progressAfter time.Duration
 	// executable is the path of this binary.
 	executable string
-	// settings is the user's configuration directory, or "" if there is none.
-	settings string
-	// become replaces this process with another program.
-	become func(program string, args []string) error
+	// configDir is the user's configuration directory, or "" if there is none.
+	configDir string
+	// execProgram replaces this process with another program.
+	execProgram func(program string, args []string) error
 	// goInstall builds Go programs.
 	goInstall installer
 }
@@ -54,14 +54,14 @@ func osEnvironment() environment {
 	}
 	return environment{
 		in: os.Stdin, out: os.Stdout, err: os.Stderr,
-		getenv:     os.Getenv,
-		terminal:   isTerminal(os.Stdout),
-		columns:    terminalColumns,
-		keyboard:   isTerminal(os.Stdin),
-		executable: exe,
-		settings:   settings,
-		become:     become,
-		goInstall:  goInstall,
+		getenv:      os.Getenv,
+		terminal:    isTerminal(os.Stdout),
+		columns:     terminalColumns,
+		keyboard:    isTerminal(os.Stdin),
+		executable:  exe,
+		configDir:   settings,
+		execProgram: execProgram,
+		goInstall:   goInstall,
 
 		progressAfter: progressAfter,
 	}
@@ -86,8 +86,8 @@ type cli struct {
 	output  string
 	wide    bool
 	timeout time.Duration
-	// began is set once the command line has been parsed and the command is running.
-	began bool
+	// started is set once the command line has been parsed and the command is running.
+	started bool
 	// endProgress removes the current progress line. It is nil if there is none.
 	endProgress func()
 }
@@ -128,7 +128,7 @@ Exit status: ` + exitSummary() + ".",
 		groupOnly(completion)
 		completion.GroupID = otherGroup
 	}
-	c.fitHelp(root)
+	c.setUpHelp(root)
 	return root
 }
 
@@ -162,7 +162,7 @@ func (c *cli) begin() error {
 	if c.output == "wide" {
 		c.output, c.wide = "table", true
 	}
-	c.began = true
+	c.started = true
 	return nil
 }
 
@@ -210,28 +210,28 @@ func groupOnly(cmd *cobra.Command) {
 	cmd.SuggestionsMinimumDistance = 2
 }
 
-// bounded returns the command's context with a timeout, and shows progress until it is canceled.
-func (c *cli) bounded(cmd *cobra.Command, otherwise time.Duration) (context.Context, context.CancelFunc) {
+// withTimeout returns the command's context with a timeout, and shows progress until it is canceled.
+func (c *cli) withTimeout(cmd *cobra.Command, timeout time.Duration) (context.Context, context.CancelFunc) {
 	if c.timeout > 0 {
-		otherwise = c.timeout
+		timeout = c.timeout
 	}
-	ctx, cancel := context.WithTimeout(cmd.Context(), otherwise)
+	ctx, cancel := context.WithTimeout(cmd.Context(), timeout)
 	c.startProgress(ctx, progressLabel(cmd), nil)
 	return ctx, cancel
 }
 
-// ask calls the node and prints the result.
-func ask[T any](c *cli, cmd *cobra.Command, timeout time.Duration, call func(context.Context, *api.Client) (T, error), table func(*page, T)) error {
+// callNode calls the node and prints the result.
+func callNode[T any](c *cli, cmd *cobra.Command, timeout time.Duration, call func(context.Context, *api.Client) (T, error), table func(*page, T)) error {
 	client, err := c.dial()
 	if err != nil {
 		return err
 	}
 	defer client.Close()
-	ctx, cancel := c.bounded(cmd, timeout)
+	ctx, cancel := c.withTimeout(cmd, timeout)
 	defer cancel()
 	v, err := call(ctx, client)
 	if err != nil {
-		return c.withQuorum(cmd.Context(), client, err)
+		return c.explainNoQuorum(cmd.Context(), client, err)
 	}
 	if err := c.print(v, func(p *page) { table(p, v) }); err != nil {
 		return err
@@ -243,16 +243,16 @@ func ask[T any](c *cli, cmd *cobra.Command, timeout time.Duration, call func(con
 	return nil
 }
 
-// askAgain is the timeout for a follow-up request that explains a failure.
-const askAgain = 3 * time.Second
+// followUpTimeout is the timeout for a follow-up request that explains a failure.
+const followUpTimeout = 3 * time.Second
 
-// withQuorum adds the missing nodes to a no-quorum error.
-func (c *cli) withQuorum(ctx context.Context, client *api.Client, err error) error {
+// explainNoQuorum adds the missing nodes to a no-quorum error.
+func (c *cli) explainNoQuorum(ctx context.Context, client *api.Client, err error) error {
 	var p *api.Problem
 	if !errors.As(err, &p) || p.Type != api.TypeNoQuorum {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, askAgain)
+	ctx, cancel := context.WithTimeout(ctx, followUpTimeout)
 	defer cancel()
 	st, statusErr := client.Status(ctx)
 	if statusErr != nil || st.Cluster.QuorumText == "" || strings.Contains(p.Detail, st.Cluster.QuorumText) {

@@ -51,7 +51,7 @@ $FAIRLEAD_CONTEXT.`,
 			if err := t.read(c); err != nil {
 				return err
 			}
-			return ask(c, cmd, readTimeout, t.ask, renderRoutes)
+			return callNode(c, cmd, readTimeout, t.ask, renderRoutes)
 		},
 	}
 	f := cmd.Flags()
@@ -117,9 +117,9 @@ func (t *routeTest) ask(ctx context.Context, n *api.Client) (*api.RouteReply, er
 
 func renderRoutes(p *page, r *api.RouteReply) {
 	if len(r.To) > 0 {
-		p.say(good, "would be sent to %s%s", strings.Join(r.To, ", "), because(r.Reason))
+		p.linef(good, "would be sent to %s%s", strings.Join(r.To, ", "), withReason(r.Reason))
 	} else {
-		p.say(warn, "has no destination and would be suspended%s", because(r.Reason))
+		p.linef(warn, "has no destination and would be suspended%s", withReason(r.Reason))
 	}
 	if len(r.Rules) == 0 {
 		return

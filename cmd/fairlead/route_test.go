@@ -26,10 +26,10 @@ func TestRouteTestRequest(t *testing.T) {
 			api.RouteRequest{Location: "supplier-orders", Context: map[string]string{"ftp.name": "b"}}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			node := quietNode()
+			node := healthyNode()
 			env := environment{in: strings.NewReader("hosts: {}")}
 			r := fairleadIn(t, env, append([]string{"route", "test", "--address", serve(t, node)}, tt.args...)...)
-			if r.code != exitDone || len(node.tested) != 1 {
+			if r.code != exitOK || len(node.tested) != 1 {
 				t.Fatalf("exit status %d (%s), asked %d times", r.code, r.err, len(node.tested))
 			}
 			if got := node.tested[0]; !reflect.DeepEqual(got, tt.want) {
@@ -40,7 +40,7 @@ func TestRouteTestRequest(t *testing.T) {
 }
 
 func TestEndpointAndMessageCompletion(t *testing.T) {
-	address := serve(t, quietNode())
+	address := serve(t, healthyNode())
 	for _, tt := range []struct {
 		args []string
 		want string

@@ -45,17 +45,17 @@ type attachments struct {
 	Lock *datadir.Lock
 }
 
-// nodeMaker creates a node from its configuration. Tests supply a fake.
-type nodeMaker func(*config.Node, *slog.Logger, attachments) (daemon, error)
+// nodeFactory creates a node from its configuration. Tests supply a fake.
+type nodeFactory func(*config.Node, *slog.Logger, attachments) (daemon, error)
 
 // runFlags are the flags of `run` that are not node file keys.
 type runFlags struct {
-	file       string
-	patience   time.Duration
-	noGuardian bool
+	file        string
+	stopTimeout time.Duration
+	noGuardian  bool
 }
 
-func newRunCommand(c *cli, newNode nodeMaker) *cobra.Command {
+func newRunCommand(c *cli, newNode nodeFactory) *cobra.Command {
 	var f runFlags
 	cmd := &cobra.Command{
 		Use:   "run",
@@ -72,8 +72,8 @@ You can set any node file key with a flag or an environment variable. For exampl
 		Example: "  fairlead run -c /etc/fairlead/node.yaml\n  fairlead run -c node.yaml --log.level debug",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if f.patience <= 0 {
-				return &usageError{fmt.Errorf("invalid --stop-timeout %s: must be positive", f.patience)}
+			if f.stopTimeout <= 0 {
+				return &usageError{fmt.Errorf("invalid --stop-timeout %s: must be positive", f.stopTimeout)}
 			}
 			if guardian.Supported && !f.noGuardian && c.env.getenv(guardian.LinkEnv) == "" {
 				return c.guard(cmd, f)
@@ -82,7 +82,7 @@ You can set any node file key with a flag or an environment variable. For exampl
 		},
 	}
 	cmd.Flags().StringVarP(&f.file, "config", "c", "", "node file (default: use the default for every key)")
-	cmd.Flags().DurationVar(&f.patience, "stop-timeout", stopTimeout, "maximum time to drain after a signal")
+	cmd.Flags().DurationVar(&f.stopTimeout, "stop-timeout", stopTimeout, "maximum time to drain after a signal")
 	cmd.Flags().BoolVar(&f.noGuardian, "no-guardian", false, "run the node in this process, for debugging; if it crashes, other nodes must wait for its lease to expire")
 	must(cmd.MarkFlagFilename("config", "yaml", "yml", "toml", "json"))
 	must(config.AddFlags(cmd.Flags()))
@@ -90,7 +90,7 @@ You can set any node file key with a flag or an environment variable. For exampl
 }
 
 // runRuntime runs the node in this process, attached to its guardian if it has one.
-func (c *cli) runRuntime(cmd *cobra.Command, f runFlags, newNode nodeMaker) (err error) {
+func (c *cli) runRuntime(cmd *cobra.Command, f runFlags, newNode nodeFactory) (err error) {
 	paceCollector(c.env.getenv)
 	link, err := guardian.Attach(c.env.getenv)
 	if err != nil {
@@ -98,13 +98,13 @@ func (c *cli) runRuntime(cmd *cobra.Command, f runFlags, newNode nodeMaker) (err
 	}
 	defer link.Close()
 	defer func() {
-		if exitCode(err) == exitWrong {
+		if exitCode(err) == exitInvalid {
 			link.Refuse()
 		}
 	}()
-	beats := keepBeating(link)
+	beats := startHeartbeat(link)
 	defer beats.stop()
-	cfg, log, err := c.nodeSettings(cmd.Flags(), f.file)
+	cfg, log, err := c.loadNodeConfig(cmd.Flags(), f.file)
 	if err != nil {
 		return err
 	}
@@ -127,7 +127,7 @@ func (c *cli) runRuntime(cmd *cobra.Command, f runFlags, newNode nodeMaker) (err
 	if err != nil {
 		return fmt.Errorf("set up node %s: %w", cfg.Node.Name, err)
 	}
-	err = runNode(cmd.Context(), n, beats, f.patience, log)
+	err = runNode(cmd.Context(), n, beats, f.stopTimeout, log)
 	if errors.Is(err, errNotStarted) {
 		err = errors.Join(awaitAddresses(cmd.Context(), cfg.Listen), err)
 	}
@@ -153,27 +153,27 @@ func lockDataDir(ctx context.Context, cfg *config.Node, log *slog.Logger) (*data
 	return datadir.Open(ctx, cfg.Node.DataDir, datadir.WithLog(log))
 }
 
-// beatEvery is the heartbeat interval. It is well below the guardian's hang timeout.
-const beatEvery = 500 * time.Millisecond
+// heartbeatInterval is the heartbeat interval. It is well below the guardian's hang timeout.
+const heartbeatInterval = 500 * time.Millisecond
 
-// beats sends heartbeats to the guardian. They show that this process is running and, once the
-// node has started, that it is responsive. The methods of a nil *beats do nothing.
-type beats struct {
+// heartbeat sends heartbeats to the guardian. They show that this process is running and, once the
+// node has started, that it is responsive. The methods of a nil *heartbeat do nothing.
+type heartbeat struct {
 	link   *guardian.Link
 	probe  atomic.Pointer[func()]
 	cancel context.CancelFunc
 	task   sync.WaitGroup
 }
 
-// keepBeating starts the heartbeats. It returns nil if there is no guardian.
-func keepBeating(link *guardian.Link) *beats {
+// startHeartbeat starts the heartbeats. It returns nil if there is no guardian.
+func startHeartbeat(link *guardian.Link) *heartbeat {
 	if link == nil {
 		return nil
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	b := &beats{link: link, cancel: cancel}
+	b := &heartbeat{link: link, cancel: cancel}
 	b.task.Go(func() {
-		tick := time.NewTicker(beatEvery)
+		tick := time.NewTicker(heartbeatInterval)
 		defer tick.Stop()
 		for {
 			select {
@@ -191,22 +191,22 @@ func keepBeating(link *guardian.Link) *beats {
 }
 
 // ready tells the guardian that the node is serving. Later heartbeats require probe to return.
-func (b *beats) ready(probe func()) {
+func (b *heartbeat) ready(probe func()) {
 	if b != nil {
 		b.probe.Store(&probe)
 		b.link.Ready()
 	}
 }
 
-func (b *beats) stop() {
+func (b *heartbeat) stop() {
 	if b != nil {
 		b.cancel()
 		b.task.Wait()
 	}
 }
 
-// nodeSettings loads the node file with its environment and flag overrides, and creates the logger.
-func (c *cli) nodeSettings(flags *pflag.FlagSet, file string) (*config.Node, *slog.Logger, error) {
+// loadNodeConfig loads the node file with its environment and flag overrides, and creates the logger.
+func (c *cli) loadNodeConfig(flags *pflag.FlagSet, file string) (*config.Node, *slog.Logger, error) {
 	cfg, err := config.LoadNode(file, config.WithEnvironment(os.Environ), config.WithFlags(flags), config.WithAdapterDirs(c.adapterDirs(nil)))
 	if err != nil {
 		return nil, nil, err
@@ -223,15 +223,15 @@ func (c *cli) nodeSettings(flags *pflag.FlagSet, file string) (*config.Node, *sl
 var errNotStarted = errors.New("start node")
 
 // runNode starts the node and waits until it stops or ctx is canceled. It then shuts the node
-// down within patience. It returns nil only for a requested shutdown.
-func runNode(ctx context.Context, n daemon, b *beats, patience time.Duration, log *slog.Logger) error {
+// down within timeout. It returns nil only for a requested shutdown.
+func runNode(ctx context.Context, n daemon, b *heartbeat, timeout time.Duration, log *slog.Logger) error {
 	err := n.Start(ctx)
 	if err == nil {
 		b.ready(n.Answer)
 		log.Info("node started", "version", buildVersion().Version)
 		select {
 		case <-ctx.Done():
-			log.Info("draining; send a second signal to stop immediately", "longest", patience)
+			log.Info("draining; send a second signal to stop immediately", "longest", timeout)
 		case <-n.Done():
 			if err = n.Err(); err == nil {
 				err = errors.New("the node stopped unexpectedly")
@@ -243,7 +243,7 @@ func runNode(ctx context.Context, n daemon, b *beats, patience time.Duration, lo
 		err = fmt.Errorf("%w: %w", errNotStarted, err)
 	}
 	// ctx may already be canceled, so shutdown gets its own timeout.
-	stopCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), patience)
+	stopCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
 	defer cancel()
 	if stopErr := n.Stop(stopCtx); stopErr != nil {
 		err = errors.Join(err, fmt.Errorf("stop node: %w", stopErr))

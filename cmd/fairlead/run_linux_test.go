@@ -33,21 +33,21 @@ func playRun() int {
 	c := &cli{env: osEnvironment()}
 	cmd := newRunCommand(c, func(_ *config.Node, _ *slog.Logger, a attachments) (daemon, error) {
 		fmt.Printf("node pid=%d guarded=%v certifier=%d lock=%v\n", os.Getpid(), a.Link != nil, len(a.Link.Certifier()), a.Lock != nil)
-		return talker{}, nil
+		return printingNode{}, nil
 	})
 	cmd.SetArgs(os.Args[1:])
 	cmd.SilenceUsage, cmd.SilenceErrors = true, true
 	return report(os.Stderr, cmd.ExecuteContext(ctx))
 }
 
-// talker is a fake node that prints its lifecycle events.
-type talker struct{}
+// printingNode is a fake node that prints its lifecycle events.
+type printingNode struct{}
 
-func (talker) Start(context.Context) error { fmt.Println("started"); return nil }
-func (talker) Done() <-chan struct{}       { return nil }
-func (talker) Err() error                  { return nil }
-func (talker) Answer()                     {}
-func (talker) Stop(context.Context) error  { fmt.Println("stopped"); return nil }
+func (printingNode) Start(context.Context) error { fmt.Println("started"); return nil }
+func (printingNode) Done() <-chan struct{}       { return nil }
+func (printingNode) Err() error                  { return nil }
+func (printingNode) Answer()                     {}
+func (printingNode) Stop(context.Context) error  { fmt.Println("stopped"); return nil }
 
 // running is a `fairlead run` with its node.
 type running struct {
@@ -127,8 +127,8 @@ func (r *running) node(t *testing.T, guarded bool) (pid int) {
 	return pid
 }
 
-// over waits for all processes to exit and checks the exit status.
-func (r *running) over(t *testing.T, code int) {
+// awaitExit waits for all processes to exit and checks the exit status.
+func (r *running) awaitExit(t *testing.T, code int) {
 	t.Helper()
 	limit := time.After(20 * time.Second)
 	for open := true; open; {
@@ -160,7 +160,7 @@ func TestGuardianRestartsKilledNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.expect(t, "stopped")
-	r.over(t, exitDone)
+	r.awaitExit(t, exitOK)
 }
 
 func TestGuardianExitsWhenNodeFileBecomesInvalid(t *testing.T) {
@@ -170,13 +170,13 @@ func TestGuardianExitsWhenNodeFileBecomesInvalid(t *testing.T) {
 	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	r.over(t, exitWrong)
+	r.awaitExit(t, exitInvalid)
 }
 
 func TestGuardianExitsWhenDataDirIsAFile(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "file")
 	write(t, file, "")
-	startRun(t, "--node.data-dir", file).over(t, exitWrong)
+	startRun(t, "--node.data-dir", file).awaitExit(t, exitInvalid)
 }
 
 func TestRunWithoutGuardianIsOneProcess(t *testing.T) {
@@ -188,5 +188,5 @@ func TestRunWithoutGuardianIsOneProcess(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.expect(t, "stopped")
-	r.over(t, exitDone)
+	r.awaitExit(t, exitOK)
 }

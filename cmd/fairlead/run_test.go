@@ -143,15 +143,15 @@ func TestRunReportsPositionsInInvalidNodeFile(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "node.yaml")
 	write(t, file, "node:\n  nmae: node-a\n  role: boss\n")
 	r := fairlead(t, "run", "-c", file)
-	if r.code != exitWrong {
-		t.Errorf("exit status %d, want %d", r.code, exitWrong)
+	if r.code != exitInvalid {
+		t.Errorf("exit status %d, want %d", r.code, exitInvalid)
 	}
 	for _, place := range []string{file + ":2:3: ", file + ":3:9: "} {
 		if !strings.Contains(r.err, place) {
 			t.Errorf("stderr does not name %s:\n%s", place, r.err)
 		}
 	}
-	if r := fairlead(t, "run", "-c", filepath.Join(t.TempDir(), "none.yaml")); r.code != exitWrong || !strings.Contains(r.err, "no such file") {
+	if r := fairlead(t, "run", "-c", filepath.Join(t.TempDir(), "none.yaml")); r.code != exitInvalid || !strings.Contains(r.err, "no such file") {
 		t.Errorf("missing file: exit status %d: %s", r.code, r.err)
 	}
 }
@@ -174,8 +174,8 @@ func TestRunNamesAddressInUse(t *testing.T) {
 listen: {gossip: "127.0.0.1:%d", cluster: %q, http: "127.0.0.1:%d", socket: %q}
 `, filepath.Join(dir, "data"), port, taken.Addr(), port+2, filepath.Join(dir, "s")))
 	r := fairlead(t, "run", "--no-guardian", "-c", file)
-	if want := "listen.cluster: " + taken.Addr().String(); r.code != exitWrong || !strings.Contains(r.err, want) {
-		t.Errorf("exit status %d, want %d and %q in:\n%s", r.code, exitWrong, want, r.err)
+	if want := "listen.cluster: " + taken.Addr().String(); r.code != exitInvalid || !strings.Contains(r.err, want) {
+		t.Errorf("exit status %d, want %d and %q in:\n%s", r.code, exitInvalid, want, r.err)
 	}
 }
 

@@ -25,7 +25,7 @@ to a secret as ${secret:NAME}. No command prints a secret's value.`,
 		Example: "  fairlead secret set bank-sftp",
 	}
 	groupOnly(cmd)
-	cmd.AddCommand(secretSet(c), secretList(c), secretRemove(c), secretRotate(c), secretExport(c), secretImport(c))
+	cmd.AddCommand(secretSet(c), secretList(c), secretDelete(c), secretRotate(c), secretExport(c), secretImport(c))
 	return cmd
 }
 
@@ -45,7 +45,7 @@ newline is removed. Endpoints that use the secret are reopened with the new valu
 			if err != nil {
 				return err
 			}
-			return c.orderSecret(cmd, args[0], "is set", func(ctx context.Context, n *api.Client) error {
+			return c.changeSecrets(cmd, args[0], "is set", func(ctx context.Context, n *api.Client) error {
 				return n.SetSecret(ctx, args[0], value)
 			})
 		},
@@ -91,7 +91,7 @@ func secretList(c *cli) *cobra.Command {
 		Example: "  fairlead secret list -o json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return ask(c, cmd, readTimeout,
+			return callNode(c, cmd, readTimeout,
 				func(ctx context.Context, n *api.Client) ([]api.Secret, error) { return n.Secrets(ctx) },
 				func(p *page, all []api.Secret) {
 					var rows [][]cell
@@ -104,7 +104,7 @@ func secretList(c *cli) *cobra.Command {
 	}
 }
 
-func secretRemove(c *cli) *cobra.Command {
+func secretDelete(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:               "delete NAME",
 		Short:             "Delete a secret that the deployment does not use",
@@ -112,7 +112,7 @@ func secretRemove(c *cli) *cobra.Command {
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.complete(secretNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return c.orderSecret(cmd, args[0], "is deleted", func(ctx context.Context, n *api.Client) error { return n.RemoveSecret(ctx, args[0]) })
+			return c.changeSecrets(cmd, args[0], "is deleted", func(ctx context.Context, n *api.Client) error { return n.RemoveSecret(ctx, args[0]) })
 		},
 	}
 }
@@ -126,7 +126,7 @@ a node whose disk someone else could read, and also change the secret values tha
 		Example: "  fairlead secret rotate-key",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return c.orderSecret(cmd, "", "all secrets are encrypted with a new key", func(ctx context.Context, n *api.Client) error { return n.RotateKey(ctx) })
+			return c.changeSecrets(cmd, "", "all secrets are encrypted with a new key", func(ctx context.Context, n *api.Client) error { return n.RotateKey(ctx) })
 		},
 	}
 }
@@ -137,17 +137,17 @@ type secretDone struct {
 	Done   string `json:"done"`
 }
 
-func (c *cli) orderSecret(cmd *cobra.Command, name, done string, order func(context.Context, *api.Client) error) error {
-	return ask(c, cmd, changeTimeout,
+func (c *cli) changeSecrets(cmd *cobra.Command, name, done string, call func(context.Context, *api.Client) error) error {
+	return callNode(c, cmd, changeTimeout,
 		func(ctx context.Context, n *api.Client) (secretDone, error) {
-			return secretDone{name, done}, order(ctx, n)
+			return secretDone{name, done}, call(ctx, n)
 		},
 		func(p *page, d secretDone) {
 			if d.Secret != "" {
-				p.say(good, "secret %s %s", d.Secret, d.Done)
+				p.linef(good, "secret %s %s", d.Secret, d.Done)
 				return
 			}
-			p.say(good, "%s", d.Done)
+			p.linef(good, "%s", d.Done)
 		})
 }
 

@@ -30,7 +30,7 @@ func secretExport(c *cli) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return c.orderSecret(cmd, "", "exported all secrets to "+args[0], func(ctx context.Context, n *api.Client) error {
+			return c.changeSecrets(cmd, "", "exported all secrets to "+args[0], func(ctx context.Context, n *api.Client) error {
 				data, err := n.ExportSecrets(ctx, text)
 				if err != nil {
 					return err
@@ -64,8 +64,8 @@ imported unless you add --replace.`,
 				return &usageError{fmt.Errorf("%s: %w", args[0], err)}
 			}
 			names := slices.Sorted(maps.Keys(values))
-			return c.orderSecret(cmd, "", "imported: "+some(names), func(ctx context.Context, n *api.Client) error {
-				if err := refuseKnown(ctx, n, names, replace); err != nil {
+			return c.changeSecrets(cmd, "", "imported: "+joinOrNone(names), func(ctx context.Context, n *api.Client) error {
+				if err := checkNoOverwrite(ctx, n, names, replace); err != nil {
 					return err
 				}
 				for _, name := range names {
@@ -103,7 +103,7 @@ func openSecrets(sealed []byte, passphrase string) (map[string]string, error) {
 	return values, nil
 }
 
-func refuseKnown(ctx context.Context, n *api.Client, names []string, replace bool) error {
+func checkNoOverwrite(ctx context.Context, n *api.Client, names []string, replace bool) error {
 	if replace {
 		return nil
 	}

@@ -11,29 +11,29 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/secrets"
 )
 
-// keepingNode is a fake node that stores secrets.
-type keepingNode struct {
+// secretsNode is a fake node that stores secrets.
+type secretsNode struct {
 	*fakeNode
 	values map[string]string
 }
 
-func (n *keepingNode) Secrets(context.Context) ([]api.Secret, error) {
+func (n *secretsNode) Secrets(context.Context) ([]api.Secret, error) {
 	return []api.Secret{{Name: "bank", Changed: *at(1763812800), UsedBy: []string{"orders", "erp"}}}, nil
 }
 
-func (n *keepingNode) SetSecret(_ context.Context, name, value string) error {
+func (n *secretsNode) SetSecret(_ context.Context, name, value string) error {
 	n.values[name] = value
 	return nil
 }
 
-func (n *keepingNode) RemoveSecret(_ context.Context, name string) error {
+func (n *secretsNode) RemoveSecret(_ context.Context, name string) error {
 	return api.Conflict("secret %s is used by orders; deploy without it first", name)
 }
 
-func (n *keepingNode) RotateKey(context.Context) error { return nil }
+func (n *secretsNode) RotateKey(context.Context) error { return nil }
 
 func TestSecretsAreReadFromInputOrFileAndNeverPrinted(t *testing.T) {
-	n := &keepingNode{quietNode(), map[string]string{}}
+	n := &secretsNode{healthyNode(), map[string]string{}}
 	address := serve(t, n)
 	file := filepath.Join(t.TempDir(), "key")
 	if err := os.WriteFile(file, []byte("line one\nline two\r\n"), 0o600); err != nil {

@@ -24,7 +24,7 @@ func newStatusCommand(c *cli) *cobra.Command {
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if !watch {
-				return ask(c, cmd, readTimeout, getStatus, renderStatus)
+				return callNode(c, cmd, readTimeout, getStatus, renderStatus)
 			}
 			if interval < 100*time.Millisecond {
 				return &usageError{fmt.Errorf("invalid --interval %s: must be at least 100ms", interval)}
@@ -50,7 +50,7 @@ func (c *cli) watchStatus(cmd *cobra.Command, interval time.Duration) error {
 	for {
 		var frame bytes.Buffer
 		c.env.out = &frame
-		err := ask(c, cmd, readTimeout, getStatus, renderStatus)
+		err := callNode(c, cmd, readTimeout, getStatus, renderStatus)
 		c.env.out = whole
 		if cmd.Context().Err() != nil {
 			return nil
@@ -82,7 +82,7 @@ func (c *cli) showFrame(frame []byte, failure error) error {
 	}
 	b.Write(frame)
 	if failure != nil && c.output == "table" {
-		fmt.Fprintf(&b, "%s\n", cleanLines(message(failure)))
+		fmt.Fprintf(&b, "%s\n", sanitizeLines(message(failure)))
 	} else if failure != nil {
 		c.warnf("fairlead: %s", message(failure))
 	}
@@ -105,7 +105,7 @@ func renderStatus(p *page, s *api.Status) {
 	if s.Cluster.Deployment == 0 && !s.Cluster.Quorum {
 		deployment = "not known yet" // a restarted node replays its ledger only once there is a leader
 	}
-	p.say(st, "cluster %s: %s, leader %s, deployment %s", s.Cluster.Name, quorum, orNone(s.Cluster.Leader), deployment)
+	p.linef(st, "cluster %s: %s, leader %s, deployment %s", s.Cluster.Name, quorum, orNone(s.Cluster.Leader), deployment)
 	if text := s.Cluster.QuorumText; text != "" {
 		p.paragraph(bad, "", text)
 	}
@@ -156,7 +156,7 @@ func hostRows(hosts []api.HostStatus) [][]cell {
 	return rows
 }
 
-func because(reason string) string {
+func withReason(reason string) string {
 	if reason == "" {
 		return ""
 	}
@@ -166,9 +166,9 @@ func because(reason string) string {
 func plural(n int, noun string) string { return attention.Count(n, noun) }
 
 // state returns a cell with a state name in its color.
-func state(s string) cell { return cell{s, look(s)} }
+func state(s string) cell { return cell{s, stateStyle(s)} }
 
-func look(state string) style {
+func stateStyle(state string) style {
 	switch state {
 	case "alive", "running", "idle", "polling", "ready":
 		return good

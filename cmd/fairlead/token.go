@@ -30,18 +30,18 @@ or fairlead/client.pem in your configuration directory.`,
 		Example: "  fairlead token create grafana",
 	}
 	groupOnly(cmd)
-	cmd.AddCommand(tokenMake(c), tokenList(c), &cobra.Command{
+	cmd.AddCommand(tokenCreate(c), tokenList(c), &cobra.Command{
 		Use:               "revoke NAME",
 		Short:             "Revoke a token or client certificate immediately",
 		Example:           "  fairlead token revoke grafana",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.complete(tokenNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return ask(c, cmd, changeTimeout,
+			return callNode(c, cmd, changeTimeout,
 				func(ctx context.Context, n *api.Client) (tokenRemoved, error) {
 					return tokenRemoved{args[0]}, n.RemoveToken(ctx, args[0])
 				},
-				func(p *page, r tokenRemoved) { p.say(good, "token %s is revoked", r.Removed) })
+				func(p *page, r tokenRemoved) { p.linef(good, "token %s is revoked", r.Removed) })
 		},
 	})
 	return cmd
@@ -51,10 +51,10 @@ type tokenRemoved struct {
 	Removed string `json:"removed"`
 }
 
-// certificateLasts is the default lifetime of a client certificate.
-const certificateLasts = 90 * 24 * time.Hour
+// certificateLifetime is the default lifetime of a client certificate.
+const certificateLifetime = 90 * 24 * time.Hour
 
-func tokenMake(c *cli) *cobra.Command {
+func tokenCreate(c *cli) *cobra.Command {
 	var request api.TokenRequest
 	var validFor time.Duration
 	var file string
@@ -86,17 +86,17 @@ locally and never sent to a node.`,
 				return &usageError{fmt.Errorf("invalid --valid-for %s: must be at least 1s", validFor)}
 			}
 			if file != "" && validFor == 0 {
-				validFor = certificateLasts
+				validFor = certificateLifetime
 			}
 			request.ValidForMS = validFor.Milliseconds()
 			if file != "" {
-				return c.makeCertificate(cmd, args[0], file, request)
+				return c.createCertificate(cmd, args[0], file, request)
 			}
-			return ask(c, cmd, changeTimeout,
+			return callNode(c, cmd, changeTimeout,
 				func(ctx context.Context, n *api.Client) (*api.NewToken, error) {
 					return n.MakeToken(ctx, args[0], request)
 				},
-				func(p *page, t *api.NewToken) { p.say(plain, "%s", t.Secret) })
+				func(p *page, t *api.NewToken) { p.linef(plain, "%s", t.Secret) })
 		},
 	}
 	f := cmd.Flags()
@@ -113,16 +113,16 @@ locally and never sent to a node.`,
 	return cmd
 }
 
-// madeCertificate is the output of `token create --certificate`.
-type madeCertificate struct {
+// certificateResult is the output of `token create --certificate`.
+type certificateResult struct {
 	api.Token
 
 	File string `json:"file"`
 }
 
-// makeCertificate writes a certificate with its key. It creates the file first, because a
+// createCertificate writes a certificate with its key. It creates the file first, because a
 // certificate whose key cannot be saved would have to be revoked.
-func (c *cli) makeCertificate(cmd *cobra.Command, name, path string, request api.TokenRequest) error {
+func (c *cli) createCertificate(cmd *cobra.Command, name, path string, request api.TokenRequest) error {
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, fs.ErrExist) {
 		return &usageError{fmt.Errorf("%s already exists: choose a new file", path)}
@@ -142,8 +142,8 @@ func (c *cli) makeCertificate(cmd *cobra.Command, name, path string, request api
 		return err
 	}
 	request.CertificateRequest = string(csr)
-	return ask(c, cmd, changeTimeout,
-		func(ctx context.Context, n *api.Client) (*madeCertificate, error) {
+	return callNode(c, cmd, changeTimeout,
+		func(ctx context.Context, n *api.Client) (*certificateResult, error) {
 			made, err := n.MakeToken(ctx, name, request)
 			if err != nil {
 				return nil, err
@@ -153,11 +153,11 @@ func (c *cli) makeCertificate(cmd *cobra.Command, name, path string, request api
 				return nil, fmt.Errorf("%w; the certificate is unusable, so revoke it with `fairlead token revoke %s`", err, name)
 			}
 			written = true
-			return &madeCertificate{made.Token, path}, nil
+			return &certificateResult{made.Token, path}, nil
 		},
-		func(p *page, made *madeCertificate) {
-			p.say(good, "Wrote %s with the certificate and key for %s, valid until %s", made.File, made.Name, made.Expires.Local().Format(time.DateTime))
-			p.say(plain, "To use it: fairlead --address https://NODE:7948 --cert %s status", made.File)
+		func(p *page, made *certificateResult) {
+			p.linef(good, "Wrote %s with the certificate and key for %s, valid until %s", made.File, made.Name, made.Expires.Local().Format(time.DateTime))
+			p.linef(plain, "To use it: fairlead --address https://NODE:7948 --cert %s status", made.File)
 		})
 }
 
@@ -168,7 +168,7 @@ func tokenList(c *cli) *cobra.Command {
 		Example: "  fairlead token list -o json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return ask(c, cmd, readTimeout,
+			return callNode(c, cmd, readTimeout,
 				func(ctx context.Context, n *api.Client) ([]api.Token, error) { return n.Tokens(ctx) },
 				func(p *page, all []api.Token) {
 					var rows [][]cell
@@ -184,7 +184,7 @@ func tokenList(c *cli) *cobra.Command {
 var tokenHeader = []string{"NAME", "ROLE", "KIND", "EXPIRES", "CREATED", "SCOPE"}
 
 func tokenRow(t *api.Token, now time.Time) []cell {
-	kind, expires, answers := "token", cell{text: "never"}, cell{text: t.Scope.String()}
+	kind, expires, scope := "token", cell{text: "never"}, cell{text: t.Scope.String()}
 	if t.Certificate {
 		kind = "certificate"
 	}
@@ -195,11 +195,11 @@ func tokenRow(t *api.Token, now time.Time) []cell {
 		}
 	}
 	if len(t.Queues) > 0 {
-		answers.text = "queues " + strings.Join(t.Queues, ", ")
+		scope.text = "queues " + strings.Join(t.Queues, ", ")
 	} else if t.All() {
-		answers.text = "everything"
+		scope.text = "everything"
 	}
-	return []cell{{text: t.Name}, {text: t.Role}, {text: kind}, expires, {text: t.Made.Local().Format(time.DateOnly)}, answers}
+	return []cell{{text: t.Name}, {text: t.Role}, {text: kind}, expires, {text: t.Made.Local().Format(time.DateOnly)}, scope}
 }
 
 func tokenNames(ctx context.Context, n *api.Client) ([]string, error) {

@@ -18,10 +18,10 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/authority"
 )
 
-// admittingNode is a fake node that issues client certificates.
-type admittingNode struct{ *fakeNode }
+// tokensNode is a fake node that issues client certificates.
+type tokensNode struct{ *fakeNode }
 
-func (admittingNode) Tokens(context.Context) ([]api.Token, error) {
+func (tokensNode) Tokens(context.Context) ([]api.Token, error) {
 	end, past := time.Date(2126, 3, 1, 8, 0, 0, 0, time.Local), time.Now().Add(-time.Hour)
 	return []api.Token{
 		{Name: "anna", Role: api.RoleAdmin, Made: *at(1763812800), Expires: &end, Certificate: true},
@@ -30,7 +30,7 @@ func (admittingNode) Tokens(context.Context) ([]api.Token, error) {
 	}, nil
 }
 
-func (admittingNode) MakeToken(_ context.Context, name string, r api.TokenRequest) (*api.NewToken, error) {
+func (tokensNode) MakeToken(_ context.Context, name string, r api.TokenRequest) (*api.NewToken, error) {
 	if name == "taken" {
 		return nil, api.Conflict("there is a token taken already")
 	}
@@ -42,12 +42,12 @@ func (admittingNode) MakeToken(_ context.Context, name string, r api.TokenReques
 	return &api.NewToken{Token: api.Token{Name: name, Role: r.Role, Expires: &end, Certificate: true}, PEM: string(authority.EncodeCertificate(cert))}, nil
 }
 
-func (admittingNode) RemoveToken(context.Context, string) error         { return nil }
-func (admittingNode) TokenOf(string) *api.Token                         { return nil }
-func (admittingNode) CertificateOf(*x509.Certificate) (none *api.Token) { return none }
+func (tokensNode) RemoveToken(context.Context, string) error         { return nil }
+func (tokensNode) TokenOf(string) *api.Token                         { return nil }
+func (tokensNode) CertificateOf(*x509.Certificate) (none *api.Token) { return none }
 
 func TestTokenCreateWritesCertificateAndKey(t *testing.T) {
-	address := serve(t, admittingNode{quietNode()})
+	address := serve(t, tokensNode{healthyNode()})
 	file := filepath.Join(t.TempDir(), "anna.pem")
 	r := fairlead(t, "--address", address, "token", "create", "anna", "--role", "operator", "--certificate", file)
 	if r.code != 0 || !strings.Contains(r.out, "--cert "+file) {
@@ -63,7 +63,7 @@ func TestTokenCreateWritesCertificateAndKey(t *testing.T) {
 	if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("the key is readable by others: %v, %v", info, err)
 	}
-	if r := fairlead(t, "--address", address, "token", "create", "bo", "--certificate", file); r.code != exitWrong || !strings.Contains(r.err, "already exists") {
+	if r := fairlead(t, "--address", address, "token", "create", "bo", "--certificate", file); r.code != exitInvalid || !strings.Contains(r.err, "already exists") {
 		t.Errorf("existing file: %d %q", r.code, r.err)
 	}
 	other := file + "-of-nobody"
@@ -73,7 +73,7 @@ func TestTokenCreateWritesCertificateAndKey(t *testing.T) {
 	if _, err := os.Stat(other); err == nil {
 		t.Error("a refused certificate leaves a file")
 	}
-	if r := fairlead(t, "--address", "http://"+refusingAddress(t), "--cert", file, "status"); r.code != exitWrong || !strings.Contains(r.err, "https://") {
+	if r := fairlead(t, "--address", "http://"+refusingAddress(t), "--cert", file, "status"); r.code != exitInvalid || !strings.Contains(r.err, "https://") {
 		t.Errorf("without https: %d %q", r.code, r.err)
 	}
 	if r := fairlead(t, "--address", "https://"+refusingAddress(t), "--cert", file, "status"); r.code != exitUnreachable {
@@ -97,10 +97,10 @@ func TestHTTPSErrorsExplainTheFix(t *testing.T) {
 // A script's variable may be empty, and an empty scope would give the operator access to
 // everything.
 func TestTokenCreateRejectsEmptyScope(t *testing.T) {
-	address := serve(t, admittingNode{quietNode()})
+	address := serve(t, tokensNode{healthyNode()})
 	for _, flag := range []string{"--hosts=", "--groups=", "--locations=", "--hosts=a,,b"} {
 		r := fairlead(t, "--address", address, "token", "create", "night", "--role", "operator", flag)
-		if name, _, _ := strings.Cut(flag, "="); r.code != exitWrong || !strings.Contains(r.err, name) {
+		if name, _, _ := strings.Cut(flag, "="); r.code != exitInvalid || !strings.Contains(r.err, name) {
 			t.Errorf("%s: %d %q %q", flag, r.code, r.out, r.err)
 		}
 	}
@@ -108,16 +108,16 @@ func TestTokenCreateRejectsEmptyScope(t *testing.T) {
 
 // The API counts in milliseconds, and 0 means that the token never expires.
 func TestTokenCreateRejectsSubsecondLifetime(t *testing.T) {
-	address := serve(t, admittingNode{quietNode()})
+	address := serve(t, tokensNode{healthyNode()})
 	for _, value := range []string{"500us", "-500us"} {
-		if r := fairlead(t, "--address", address, "token", "create", "night", "--valid-for", value); r.code != exitWrong || !strings.Contains(r.err, "at least 1s") {
+		if r := fairlead(t, "--address", address, "token", "create", "night", "--valid-for", value); r.code != exitInvalid || !strings.Contains(r.err, "at least 1s") {
 			t.Errorf("%s: %d %q %q", value, r.code, r.out, r.err)
 		}
 	}
 }
 
 func TestTokenListShowsExpiry(t *testing.T) {
-	r := fairlead(t, "--address", serve(t, admittingNode{quietNode()}), "token", "list")
+	r := fairlead(t, "--address", serve(t, tokensNode{healthyNode()}), "token", "list")
 	for _, want := range []string{"anna", "certificate", "2126-03-01 08:00", "never", "expired", "the hosts intake and the groups mail"} {
 		if !strings.Contains(r.out, want) {
 			t.Errorf("%q is missing in\n%s", want, r.out)

@@ -27,14 +27,14 @@ const (
 	deploymentFile = "deployment"
 )
 
-// verdict is the validation result for one file.
-type verdict struct {
+// fileResult is the validation result for one file.
+type fileResult struct {
 	File     string          `json:"file"`
 	Kind     string          `json:"kind"`
 	OK       bool            `json:"ok"`
 	Findings config.Findings `json:"findings"`
 	// Live has the results of the --live checks.
-	Live []examined `json:"live,omitempty"`
+	Live []endpointResult `json:"live,omitempty"`
 }
 
 func newValidateCommand(c *cli) *cobra.Command {
@@ -69,9 +69,9 @@ role or the node's socket, and is recorded as an event.`,
 			}
 			v := &validator{c: c, cmd: cmd, live: live, inputs: map[string]input{}}
 			defer v.close()
-			verdicts := make([]verdict, 0, len(args))
+			verdicts := make([]fileResult, 0, len(args))
 			if together || over.given() {
-				d, err := c.readDescription(args, over)
+				d, err := c.readDeployment(args, over)
 				if err != nil {
 					return err
 				}
@@ -87,10 +87,10 @@ role or the node's socket, and is recorded as an event.`,
 				}
 				verdicts = append(verdicts, found)
 			}
-			if err := c.print(verdicts, func(p *page) { renderVerdicts(p, verdicts) }); err != nil {
+			if err := c.print(verdicts, func(p *page) { renderFileResults(p, verdicts) }); err != nil {
 				return err
 			}
-			if wrong := countWrong(verdicts); wrong > 0 {
+			if wrong := countErrors(verdicts); wrong > 0 {
 				return &findingsError{wrong}
 			}
 			return nil
@@ -114,7 +114,7 @@ type validator struct {
 	dirs  []string
 	facts *config.Facts
 	live  liveOptions
-	parts *description // if not nil, validated instead of the files
+	parts *deploymentSource // if not nil, validated instead of the files
 	// binaries maps adapter names to binaries, once dirs has been scanned.
 	binaries map[string]handler.Binary
 	checks   []*handler.Checks
@@ -179,12 +179,12 @@ func (v *validator) close() {
 	}
 }
 
-func (v *validator) validate(path string) (verdict, error) {
+func (v *validator) validate(path string) (fileResult, error) {
 	name, data, err := v.read(path)
 	if err != nil {
-		return verdict{}, err
+		return fileResult{}, err
 	}
-	found := verdict{File: name, Kind: kindOf(name, data)}
+	found := fileResult{File: name, Kind: kindOf(name, data)}
 	if found.Kind == nodeFile {
 		var n *config.Node
 		if n, err = config.ParseNode(name, data, config.Offline(), config.WithCertificates(doctor.CertificateProblem)); err == nil {
@@ -193,7 +193,7 @@ func (v *validator) validate(path string) (verdict, error) {
 	} else {
 		facts, factsErr := v.adapterFacts()
 		if factsErr != nil {
-			return verdict{}, factsErr
+			return fileResult{}, factsErr
 		}
 		var d *config.Deployment
 		if d, err = config.ParseDeployment(name, data, facts); err == nil {
@@ -204,7 +204,7 @@ func (v *validator) validate(path string) (verdict, error) {
 		}
 	}
 	if err != nil && !errors.As(err, &found.Findings) {
-		return verdict{}, err
+		return fileResult{}, err
 	}
 	if found.Findings == nil {
 		found.Findings = config.Findings{}
@@ -212,7 +212,7 @@ func (v *validator) validate(path string) (verdict, error) {
 	if v.parts != nil && v.parts.merged != nil {
 		found.Findings = v.parts.merged.Place(found.Findings)
 	}
-	found.OK = !found.Findings.Failed() && !slices.ContainsFunc(found.Live, examined.failed)
+	found.OK = !found.Findings.Failed() && !slices.ContainsFunc(found.Live, endpointResult.failed)
 	return found, nil
 }
 
@@ -251,7 +251,7 @@ func (v *validator) adapterFacts() (config.Facts, error) {
 		}
 		checks := handler.NewChecks(b)
 		v.checks = append(v.checks, checks)
-		v.facts.Adapters[b.Name] = factsOf(b, checks)
+		v.facts.Adapters[b.Name] = adapterFactsOf(b, checks)
 		v.binaries[b.Name] = b
 	}
 	return *v.facts, nil
@@ -315,23 +315,23 @@ func firstKeys(name string, data []byte) []string {
 	return keys
 }
 
-func renderVerdicts(p *page, verdicts []verdict) {
+func renderFileResults(p *page, verdicts []fileResult) {
 	for _, v := range verdicts {
 		for _, f := range v.Findings {
 			s := warn
 			if f.Severity == config.Error {
 				s = bad
 			}
-			p.say(s, "%s", f)
+			p.linef(s, "%s", f)
 		}
 		if v.OK {
-			p.say(good, "%s: ok (%s)", v.File, v.Kind)
+			p.linef(good, "%s: ok (%s)", v.File, v.Kind)
 		}
 		renderLive(p, v.Live)
 	}
 }
 
-func countWrong(verdicts []verdict) int {
+func countErrors(verdicts []fileResult) int {
 	n := 0
 	for _, v := range verdicts {
 		n += v.Findings.Errors()

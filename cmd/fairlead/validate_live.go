@@ -17,8 +17,8 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// examineAtOnce is the maximum number of concurrent adapter processes for `validate --live`.
-const examineAtOnce = 4
+// liveConcurrency is the maximum number of concurrent adapter processes for `validate --live`.
+const liveConcurrency = 4
 
 // liveOptions are the flags that go with --live.
 type liveOptions struct {
@@ -41,8 +41,8 @@ func (o liveOptions) check(cmd *cobra.Command) error {
 	return nil
 }
 
-// examined is the result of checking one endpoint.
-type examined struct {
+// endpointResult is the result of checking one endpoint.
+type endpointResult struct {
 	Name    string `json:"name"`
 	Side    string `json:"side"` // receive location or send port
 	Adapter string `json:"adapter"`
@@ -56,10 +56,10 @@ type examined struct {
 	Rejected []liveRejected `json:"rejected"`
 }
 
-func (e examined) failed() bool { return e.Problem != "" }
+func (e endpointResult) failed() bool { return e.Problem != "" }
 
 // key returns the path of the endpoint's properties in the deployment.
-func (e examined) key() string {
+func (e endpointResult) key() string {
 	if e.Side == locationSide {
 		return "receive_locations." + e.Name + ".endpoint"
 	}
@@ -90,21 +90,21 @@ const (
 )
 
 // examine checks the deployment's endpoints that --only selects.
-func (v *validator) examine(d *config.Deployment) []examined {
+func (v *validator) examine(d *config.Deployment) []endpointResult {
 	v.c.startProgress(v.cmd.Context(), "Connecting to the endpoints", nil)
-	var all []examined
+	var all []endpointResult
 	var properties []map[string]any
 	for _, name := range slices.Sorted(maps.Keys(d.ReceiveLocations)) {
 		l := d.ReceiveLocations[name]
-		all, properties = append(all, examined{Name: name, Side: locationSide, Adapter: l.Adapter}), append(properties, l.Endpoint)
+		all, properties = append(all, endpointResult{Name: name, Side: locationSide, Adapter: l.Adapter}), append(properties, l.Endpoint)
 	}
 	for _, name := range slices.Sorted(maps.Keys(d.SendPorts)) {
 		p := d.SendPorts[name]
-		all, properties = append(all, examined{Name: name, Side: portSide, Adapter: p.Adapter}), append(properties, p.Endpoint)
+		all, properties = append(all, endpointResult{Name: name, Side: portSide, Adapter: p.Adapter}), append(properties, p.Endpoint)
 	}
 	asked := make([]bool, len(all))
 	var group errgroup.Group
-	group.SetLimit(examineAtOnce)
+	group.SetLimit(liveConcurrency)
 	for i := range all {
 		if len(v.live.only) > 0 && !slices.Contains(v.live.only, all[i].Name) {
 			continue
@@ -116,21 +116,21 @@ func (v *validator) examine(d *config.Deployment) []examined {
 		})
 	}
 	_ = group.Wait() // each result holds its own error
-	var chosen []examined
+	var chosen []endpointResult
 	for i, e := range all {
 		if asked[i] {
 			chosen = append(chosen, e)
 		}
 	}
 	for _, name := range v.live.only {
-		if !slices.ContainsFunc(all, func(e examined) bool { return e.Name == name }) {
-			chosen = append(chosen, examined{Name: name, Side: "endpoint", Problem: "the deployment has no receive location or send port with this name"})
+		if !slices.ContainsFunc(all, func(e endpointResult) bool { return e.Name == name }) {
+			chosen = append(chosen, endpointResult{Name: name, Side: "endpoint", Problem: "the deployment has no receive location or send port with this name"})
 		}
 	}
 	return chosen
 }
 
-func (v *validator) examineOne(e *examined, properties map[string]any) {
+func (v *validator) examineOne(e *endpointResult, properties map[string]any) {
 	e.Steps, e.Warnings, e.Items, e.Rejected = []liveStep{}, []string{}, []liveItem{}, []liveRejected{}
 	binary, ok := v.binaries[e.Adapter]
 	if !ok {
@@ -156,11 +156,11 @@ func (v *validator) examineOne(e *examined, properties map[string]any) {
 	case err != nil:
 		e.Problem = err.Error()
 	default:
-		e.take(found)
+		e.fill(found)
 	}
 }
 
-func (e *examined) take(found *adapterpb.Examination) {
+func (e *endpointResult) fill(found *adapterpb.Examination) {
 	for _, s := range found.GetSteps() {
 		if s.GetProblem() != "" {
 			e.Problem = fmt.Sprintf("%s: %s", s.GetName(), s.GetProblem())
@@ -183,28 +183,28 @@ func (e *examined) take(found *adapterpb.Examination) {
 	}
 }
 
-func renderLive(p *page, all []examined) {
+func renderLive(p *page, all []endpointResult) {
 	for _, e := range all {
-		p.say(plain, "")
-		p.say(plain, "%s %s (%s)", e.Side, e.Name, e.Adapter)
+		p.linef(plain, "")
+		p.linef(plain, "%s %s (%s)", e.Side, e.Name, e.Adapter)
 		for _, s := range e.Steps {
-			p.say(good, "  %s: %s", s.Name, s.Detail)
+			p.linef(good, "  %s: %s", s.Name, s.Detail)
 		}
 		for _, w := range e.Warnings {
-			p.say(warn, "  warning: %s", w)
+			p.linef(warn, "  warning: %s", w)
 		}
 		if e.failed() {
-			p.say(bad, "  error: %s", e.Problem)
+			p.linef(bad, "  error: %s", e.Problem)
 			continue
 		}
 		if e.Side == locationSide {
-			renderTaken(p, e)
+			renderItems(p, e)
 		}
 	}
 }
 
-func renderTaken(p *page, e examined) {
-	p.say(plain, "  would be picked up: %d", e.Count)
+func renderItems(p *page, e endpointResult) {
+	p.linef(plain, "  would be picked up: %d", e.Count)
 	for _, i := range e.Items {
 		about := "unknown size"
 		if i.Size >= 0 {
@@ -213,19 +213,19 @@ func renderTaken(p *page, e examined) {
 		if i.Modified != nil {
 			about += ", " + i.Modified.Format(time.RFC3339)
 		}
-		p.say(plain, "    %s (%s)", i.Name, about)
+		p.linef(plain, "    %s (%s)", i.Name, about)
 	}
 	if more := e.Count - int64(len(e.Items)); more > 0 && len(e.Items) > 0 {
-		p.say(plain, "    and %d more", more)
+		p.linef(plain, "    and %d more", more)
 	}
 	for _, r := range e.Rejected {
 		names := strings.Join(r.Names, ", ")
 		if more := r.Count - int64(len(r.Names)); more > 0 && len(r.Names) > 0 {
 			names += fmt.Sprintf(", and %d more", more)
 		}
-		p.say(plain, "  skipped: %d: %s", r.Count, r.Reason)
+		p.linef(plain, "  skipped: %d: %s", r.Count, r.Reason)
 		if names != "" {
-			p.say(plain, "    %s", names)
+			p.linef(plain, "    %s", names)
 		}
 	}
 }

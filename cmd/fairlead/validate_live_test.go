@@ -31,8 +31,8 @@ func builtAdapters(t *testing.T, names ...string) string {
 	return dir
 }
 
-// silence returns the address of a server that accepts connections and never responds.
-func silence(t *testing.T) (addr string) {
+// silentServer returns the address of a server that accepts connections and never responds.
+func silentServer(t *testing.T) (addr string) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -61,10 +61,10 @@ receive_locations:
   secret: {host: h, adapter: ftp, endpoint: {address: "127.0.0.1:2", user: u, password: "${secret:bank}"}, to: [out]}
 send_ports:
   out: {host: h, adapter: file, endpoint: {directory: %q}}
-`, in, silence(t), filepath.Join(dir, "missing")))
+`, in, silentServer(t), filepath.Join(dir, "missing")))
 
 	r := fairlead(t, "validate", app, "--adapters", adapters, "--live", "--items", "1", "--endpoint-timeout", "2s")
-	if r.code != exitWrong || !strings.Contains(r.err, "4 problems") {
+	if r.code != exitInvalid || !strings.Contains(r.err, "4 problems") {
 		t.Errorf("exit status %d: %s", r.code, r.err)
 	}
 	for _, want := range []string{
@@ -82,8 +82,8 @@ send_ports:
 	}
 
 	r = fairlead(t, "validate", app, "--adapters", adapters, "--live", "--only", "good", "-o", "json")
-	var all []verdict
-	if err := json.Unmarshal([]byte(r.out), &all); err != nil || r.code != exitDone {
+	var all []fileResult
+	if err := json.Unmarshal([]byte(r.out), &all); err != nil || r.code != exitOK {
 		t.Fatalf("exit status %d, %v:\n%s%s", r.code, err, r.out, r.err)
 	}
 	if !all[0].OK || len(all[0].Live) != 1 || all[0].Live[0].Count != 2 || all[0].Live[0].Rejected[0].Names[0] != "c.txt" {
@@ -95,15 +95,15 @@ func TestValidateLiveFlags(t *testing.T) {
 	app := filepath.Join(t.TempDir(), "app.yaml")
 	write(t, app, goodDeployment)
 	for _, args := range [][]string{{"--only", "x"}, {"--items", "3"}, {"--live", "--items", "-1"}, {"--live", "--endpoint-timeout", "0s"}} {
-		if r := fairlead(t, append([]string{"validate", app}, args...)...); r.code != exitWrong {
+		if r := fairlead(t, append([]string{"validate", app}, args...)...); r.code != exitInvalid {
 			t.Errorf("%q: exit status %d: %s", args, r.code, r.err)
 		}
 	}
 	r := fairlead(t, "validate", app, "--live", "--only", "nobody")
-	if r.code != exitWrong || !strings.Contains(r.out, "no receive location or send port with this name") {
+	if r.code != exitInvalid || !strings.Contains(r.out, "no receive location or send port with this name") {
 		t.Errorf("exit status %d:\n%s%s", r.code, r.out, r.err)
 	}
-	if r := fairlead(t, "validate", app, "--live"); r.code != exitWrong || !strings.Contains(r.out, "adapter ftp is not installed; specify its directory with --adapters") {
+	if r := fairlead(t, "validate", app, "--live"); r.code != exitInvalid || !strings.Contains(r.out, "adapter ftp is not installed; specify its directory with --adapters") {
 		t.Errorf("exit status %d:\n%s%s", r.code, r.out, r.err)
 	}
 }
@@ -122,7 +122,7 @@ func (n *exportingNode) ExportSecrets(_ context.Context, passphrase string) ([]b
 }
 
 func TestValidateLiveReadsSecretsFromNodeOfNodeFile(t *testing.T) {
-	node := &exportingNode{fakeNode: quietNode(), value: "value-of-bank"}
+	node := &exportingNode{fakeNode: healthyNode(), value: "value-of-bank"}
 	file := filepath.Join(t.TempDir(), "node.yaml")
 	write(t, file, fmt.Sprintf("node: {name: node-a}\nlisten: {socket: %q}\n", strings.TrimPrefix(serve(t, node), "unix:")))
 	cmd := &cobra.Command{}

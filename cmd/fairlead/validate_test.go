@@ -31,7 +31,7 @@ func TestValidateAcceptsValidFiles(t *testing.T) {
 	write(t, app, goodDeployment)
 	write(t, node, "node: {name: node-a}\ncluster: {gossip_key: \"${file:/etc/fairlead/gossip.key}\"}\n")
 	r := fairlead(t, "validate", app, node)
-	if r.code != exitDone {
+	if r.code != exitOK {
 		t.Fatalf("exit status %d:\n%s%s", r.code, r.out, r.err)
 	}
 	for _, want := range []string{app + ": ok (deployment)", node + ": ok (node)"} {
@@ -50,7 +50,7 @@ func TestValidateReportsAllFindings(t *testing.T) {
 	write(t, app, strings.Replace(strings.Replace(goodDeployment, "clustered:", "clusterd:", 1), "to: [erp]", "to: [epr]", 1))
 	write(t, node, "node:\n  role: boss\n")
 	r := fairlead(t, "validate", app, node)
-	if r.code != exitWrong || !strings.Contains(r.err, "problems found") {
+	if r.code != exitInvalid || !strings.Contains(r.err, "problems found") {
 		t.Errorf("exit status %d, want 2: %s", r.code, r.err)
 	}
 	for _, place := range []string{app + ":2:12: ", app + ":8:10: ", node + ":2:9: "} {
@@ -67,7 +67,7 @@ func TestValidateJSONOutput(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "node.yaml")
 	write(t, file, "node:\n  role: boss\n")
 	r := fairlead(t, "validate", file, "-o", "json")
-	var got []verdict
+	var got []fileResult
 	if err := json.Unmarshal([]byte(r.out), &got); err != nil {
 		t.Fatalf("%q: %v", r.out, err)
 	}
@@ -88,7 +88,7 @@ func TestValidateUnreadableFileIsUsageError(t *testing.T) {
 		dir:                             "is a directory",
 		broken:                          "1 problem found",
 	} {
-		if r := fairlead(t, "validate", path); r.code != exitWrong || !strings.Contains(r.err, says) {
+		if r := fairlead(t, "validate", path); r.code != exitInvalid || !strings.Contains(r.err, says) {
 			t.Errorf("%s: exit status %d, %q, want 2 and %q", path, r.code, r.err, says)
 		}
 	}
@@ -136,10 +136,10 @@ func TestDefaultAdapterDirs(t *testing.T) {
 
 func TestAdapterListWithoutNode(t *testing.T) {
 	dir := t.TempDir()
-	if r := fairlead(t, "adapter", "list", "--adapters", dir); r.code != exitDone {
+	if r := fairlead(t, "adapter", "list", "--adapters", dir); r.code != exitOK {
 		t.Errorf("empty directory: exit status %d: %s", r.code, r.err)
 	}
-	if r := fairlead(t, "adapter", "describe", "ftp", "--adapters", dir); r.code != exitNoSuchThing || !strings.Contains(r.err, dir) {
+	if r := fairlead(t, "adapter", "describe", "ftp", "--adapters", dir); r.code != exitNotFound || !strings.Contains(r.err, dir) {
 		t.Errorf("missing adapter: exit status %d: %s", r.code, r.err)
 	}
 	broken := filepath.Join(dir, "fairlead-adapter-broken")
@@ -147,7 +147,7 @@ func TestAdapterListWithoutNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := fairlead(t, "adapter", "list", "--adapters", dir, "-o", "json")
-	if r.code != exitDone || !strings.Contains(r.out, `"name": "broken"`) || !strings.Contains(r.out, `"error"`) {
+	if r.code != exitOK || !strings.Contains(r.out, `"name": "broken"`) || !strings.Contains(r.out, `"error"`) {
 		t.Errorf("invalid adapter binary: exit status %d: %s", r.code, r.out)
 	}
 }

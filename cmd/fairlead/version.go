@@ -26,7 +26,7 @@ func newVersionCommand(c *cli) *cobra.Command {
 				if v.Commit != "" {
 					from = "commit " + v.Commit + ", "
 				}
-				p.say(plain, "fairlead %s (%s%s, %s)", v.Version, from, v.Go, v.Platform)
+				p.linef(plain, "fairlead %s (%s%s, %s)", v.Version, from, v.Go, v.Platform)
 			})
 		},
 	}

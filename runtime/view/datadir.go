@@ -9,9 +9,9 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// explainByDisks reports unwritable disks as the cause of a lost quorum. missing lists the
+// explainUnwritableDisks reports unwritable disks as the cause of a lost quorum. missing lists the
 // unreachable voters.
-func explainByDisks(s *api.Status, missing []string) {
+func explainUnwritableDisks(s *api.Status, missing []string) {
 	why := attention.UnwritableVoters(s)
 	switch {
 	case why == "":
@@ -22,14 +22,14 @@ func explainByDisks(s *api.Status, missing []string) {
 	}
 }
 
-// judgeCopies raises the alert for copied data directories if the cluster may have lost commits.
+// flagCopiedDataDirs raises the alert for copied data directories if the cluster may have lost commits.
 // That is the case if a majority of the voters run on copies, and none of those directories was
 // still in use when the first copy was started. Moving nodes to new disks one at a time raises
 // no alert.
-func judgeCopies(nodes []api.NodeStatus, voters int, events []*pb.Event, now time.Time) {
+func flagCopiedDataDirs(nodes []api.NodeStatus, voters int, events []*pb.Event, now time.Time) {
 	copies, first := map[string]*api.DataDirCopy{}, now
 	for i := range nodes {
-		if d := nodes[i].DataDir; nodes[i].Voter && d != nil && d.Copy != nil && now.Sub(d.Copy.Found) < alertFor {
+		if d := nodes[i].DataDir; nodes[i].Voter && d != nil && d.Copy != nil && now.Sub(d.Copy.Found) < incidentAlertPeriod {
 			copies[nodes[i].Name] = d.Copy
 			if d.Copy.Found.Before(first) {
 				first = d.Copy.Found

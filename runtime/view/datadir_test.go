@@ -34,7 +34,7 @@ func TestCopiedDataDirectoryAlert(t *testing.T) {
 		for i, one := range c.copies {
 			nodes = append(nodes, api.NodeStatus{Name: fmt.Sprint(i), Voter: true, DataDir: &api.DataDir{Copy: one}})
 		}
-		if judgeCopies(nodes, len(nodes), c.events, now); c.copies[0].Alert != c.want {
+		if flagCopiedDataDirs(nodes, len(nodes), c.events, now); c.copies[0].Alert != c.want {
 			t.Errorf("%s: alert is %v, want %v", c.name, !c.want, c.want)
 		}
 	}

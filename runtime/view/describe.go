@@ -17,8 +17,8 @@ import (
 // delivery, or from a node's history.
 
 const (
-	// describeAtOnce limits the messages per request, so that the reply fits in one gRPC message.
-	describeAtOnce = 250
+	// describeBatchSize limits the messages per request, so that the reply fits in one gRPC message.
+	describeBatchSize = 250
 	// describeTimeout is the timeout for one request. It is short, because operators need the
 	// list most when a node or disk hangs.
 	describeTimeout = 2 * time.Second
@@ -37,7 +37,7 @@ func (v *View) describe(ctx context.Context, messages []api.Message) error {
 			unnamed = append(unnamed, m)
 		}
 	}
-	for some := range slices.Chunk(unnamed, describeAtOnce) {
+	for some := range slices.Chunk(unnamed, describeBatchSize) {
 		request, byID := &peerpb.HistoryRequest{Limit: 1}, map[string]*api.Message{} // the limit is for older nodes
 		for _, m := range some {
 			request.Describe = append(request.Describe, &peerpb.MessageRef{Id: m.ID, Location: m.Location, Key: m.Key})

@@ -62,10 +62,10 @@ func locationStatuses(state *pb.State, plan *deployed.Version, reports map[strin
 		if w, _, err := l.Schedule.Times(); err == nil {
 			st.Window = windowText(w, now)
 		}
-		judgeLeft(&st, l, state.GetVersion() < ledger.VersionOfAttention || state.GetRecords()[record].GetTakenMs() != 0, now)
-		judgeListing(&st, l, now)
+		markOverdueItems(&st, l, state.GetVersion() < ledger.VersionOfAttention || state.GetRecords()[record].GetTakenMs() != 0, now)
+		clearRecentListing(&st, l, now)
 		if l.Enabled && !st.Stopped {
-			st.Expected = judgeExpected(plan.Expected()[name], state.GetExpecting()[name], now)
+			st.Expected = checkExpectations(plan.Expected()[name], state.GetExpecting()[name], now)
 		}
 		list = append(list, st)
 	}

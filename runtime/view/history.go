@@ -39,7 +39,7 @@ func (v *View) histories(ctx context.Context, r *peerpb.HistoryRequest) (records
 	ctx, cancel := context.WithTimeout(ctx, historyTimeout)
 	defer cancel()
 	var mu sync.Mutex
-	v.askOthers(func(node string) {
+	v.forEachPeer(func(node string) {
 		list, more, err := v.historyOf(ctx, node, r)
 		if err != nil {
 			v.cfg.Log.Debug("cannot fetch another node's history", "of", node, "error", err)

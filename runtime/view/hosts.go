@@ -142,9 +142,9 @@ func localState(name string, reports map[string]Report, st *api.HostStatus) stri
 	return worst
 }
 
-// restartWithin is how long a node may stay down after a clean shutdown before its absence no
+// plannedRestartGrace is how long a node may stay down after a clean shutdown before its absence no
 // longer counts as planned.
-const restartWithin = 15 * time.Minute
+const plannedRestartGrace = 15 * time.Minute
 
 // isPlanned reports whether a group has no owner because of an operator's action.
 func isPlanned(s *pb.State, g *pb.Group, now time.Time) bool {
@@ -157,7 +157,7 @@ func isPlanned(s *pb.State, g *pb.Group, now time.Time) bool {
 	case placement.CauseDrain:
 		return s.GetNodes()[g.GetLastOwner()].GetOrder() == pb.SetNode_DRAIN
 	case "leave":
-		return now.Sub(time.UnixMilli(g.GetSinceMs())) < restartWithin
+		return now.Sub(time.UnixMilli(g.GetSinceMs())) < plannedRestartGrace
 	}
 	return false
 }

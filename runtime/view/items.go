@@ -85,9 +85,9 @@ func (x *items) candidates(f *api.MessageFilter) (candidates iter.Seq[ledger.Ite
 	return x.v.cfg.Ledger.Undecided().OldestFirst(), true
 }
 
-// passes reports whether an item can be skipped without building its message: it is settled, it
+// skips reports whether an item can be skipped without building its message: it is settled, it
 // is delivered or discarded and the filter does not ask for that, or it clearly does not match.
-func (x *items) passes(f *api.MessageFilter, i ledger.Item) bool {
+func (x *items) skips(f *api.MessageFilter, i ledger.Item) bool {
 	state := i.Fate.GetState()
 	switch {
 	case state == pb.Fate_SETTLED,
@@ -154,7 +154,7 @@ func (x *items) message(i ledger.Item) api.Message {
 	switch f.GetState() {
 	case pb.Fate_SUSPENDED:
 		m.State = api.MessageSuspended
-		m.Where = cmp.Or(leftSource(m.Reason), x.v.cfg.SuspendedAt(r.location, i.Key), undeclaredPlace(r.location, m.Context, i.Key))
+		m.Where = cmp.Or(missingFromSource(m.Reason), x.v.cfg.SuspendedAt(r.location, i.Key), inferStorage(r.location, m.Context, i.Key))
 	case pb.Fate_INTENDED: // in flight on this owner, or started by an earlier one
 		m.State = api.MessageInDoubt
 		if r.owner != "" && (r.epoch == f.GetEpoch() || f.IsUnsent() && !f.GetRecall()) {
@@ -181,20 +181,20 @@ func (x *items) message(i ledger.Item) api.Message {
 	return m
 }
 
-// leftSource returns the content location of a suspended item whose reason says that it has left
+// missingFromSource returns the content location of a suspended item whose reason says that it has left
 // its source, and "" otherwise. Every version writes these exact phrases to the ledger; see
 // package exchange.
-func leftSource(reason string) string {
+func missingFromSource(reason string) string {
 	if strings.Contains(reason, "it is not at the source any more") || strings.Contains(reason, "it is not listed at its source any more") {
 		return "no longer at its source; `fairlead message content` shows any stored copy"
 	}
 	return ""
 }
 
-// undeclaredPlace infers where a suspended item is stored from the location's properties and the
+// inferStorage infers where a suspended item is stored from the location's properties and the
 // item's context. It is the fallback for an adapter that was built with an earlier SDK or is not
 // installed on this node.
-func undeclaredPlace(l config.ReceiveLocation, context map[string]string, key string) string {
+func inferStorage(l config.ReceiveLocation, context map[string]string, key string) string {
 	subject, _ := l.Endpoint["dead_letter_subject"].(string)
 	switch {
 	case l.Endpoint["directory"] != nil:

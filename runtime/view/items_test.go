@@ -12,7 +12,7 @@ func TestLeftSourceDetectsMissingItems(t *testing.T) {
 		"550 no such stream; it is not listed at its source any more":                                    true,
 		"550 no such stream": false,
 	} {
-		if got := leftSource(reason); (got != "") != gone {
+		if got := missingFromSource(reason); (got != "") != gone {
 			t.Errorf("%s: %q", reason, got)
 		}
 	}
@@ -33,7 +33,7 @@ func TestUndeclaredPlaceInfersStorage(t *testing.T) {
 		{"something else", map[string]any{"address": "x.example"}, map[string]string{"webdav.name": "a"}, "at its source"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			if got := undeclaredPlace(config.ReceiveLocation{Endpoint: test.endpoint}, test.context, "key"); got != test.want {
+			if got := inferStorage(config.ReceiveLocation{Endpoint: test.endpoint}, test.context, "key"); got != test.want {
 				t.Errorf("got %q, want %q", got, test.want)
 			}
 		})

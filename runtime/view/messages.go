@@ -18,7 +18,7 @@ func (v *View) Messages(ctx context.Context, f api.MessageFilter) (*api.MessageL
 	}
 	filter, x, truncated := &matcher.Filter, v.items(), false
 	s := &selection{matcher: matcher, newest: filter.History}
-	told := map[string]bool{}
+	seen := map[string]bool{}
 	if filter.History {
 		all, more, err := v.withHistory(ctx, *filter, x)
 		if err != nil {
@@ -26,13 +26,13 @@ func (v *View) Messages(ctx context.Context, f api.MessageFilter) (*api.MessageL
 		}
 		truncated = more
 		for i := range all {
-			told[all[i].ID] = true
+			seen[all[i].ID] = true
 			if _, err := s.add(all[i]); err != nil {
 				return nil, err
 			}
 		}
 	}
-	if err := x.selectFromLedger(ctx, s, told); err != nil {
+	if err := x.selectFromLedger(ctx, s, seen); err != nil {
 		return nil, err
 	}
 	s.cut()
@@ -52,7 +52,7 @@ func (x *items) selectFromLedger(ctx context.Context, s *selection, skip map[str
 	filter := &s.matcher.Filter
 	describe, batchSize := needsDescriptions(filter), 1
 	if describe {
-		batchSize = describeAtOnce
+		batchSize = describeBatchSize
 	}
 	var batch []api.Message
 	looked, matched := 0, 0
@@ -77,7 +77,7 @@ func (x *items) selectFromLedger(ctx context.Context, s *selection, skip map[str
 		if looked++; looked%1000 == 0 && ctx.Err() != nil {
 			return ctx.Err()
 		}
-		if outside(filter, i.SinceMs) || x.passes(filter, i) || skip[i.Fate.GetMessageId()] {
+		if outside(filter, i.SinceMs) || x.skips(filter, i) || skip[i.Fate.GetMessageId()] {
 			continue
 		}
 		if batch = append(batch, x.message(i)); len(batch) < batchSize {
@@ -93,7 +93,7 @@ func (x *items) selectFromLedger(ctx context.Context, s *selection, skip map[str
 // withHistory returns the messages in the nodes' histories, merged with their state in the ledger.
 func (v *View) withHistory(ctx context.Context, f api.MessageFilter, x *items) (all []api.Message, truncated bool, err error) {
 	r := &peerpb.HistoryRequest{Location: f.Location, StepKind: f.Notice, Limit: tracking.MaxLimit}
-	if len(f.ID) == wholeID {
+	if len(f.ID) == messageIDLen {
 		r.Message = f.ID
 	}
 	if !f.Since.IsZero() {
@@ -109,8 +109,8 @@ func (v *View) withHistory(ctx context.Context, f api.MessageFilter, x *items) (
 	records = append(records, x.noticedOnly(records)...)
 	known := x.find(records)
 	for i := range records {
-		m := x.forgotten(&records[i])
-		if item, ok := known[m.ID]; ok && !x.passes(&f, item) {
+		m := x.fromHistory(&records[i])
+		if item, ok := known[m.ID]; ok && !x.skips(&f, item) {
 			m = x.message(item)
 		}
 		enrich(&m, &records[i])
@@ -119,11 +119,11 @@ func (v *View) withHistory(ctx context.Context, f api.MessageFilter, x *items) (
 	return all, truncated, nil
 }
 
-// wholeID is the length of a message ID.
-const wholeID = 36
+// messageIDLen is the length of a message ID.
+const messageIDLen = 36
 
-// forgotten describes a message whose fate is no longer in the ledger.
-func (x *items) forgotten(r *tracking.Record) api.Message {
+// fromHistory describes a message whose fate is no longer in the ledger.
+func (x *items) fromHistory(r *tracking.Record) api.Message {
 	m := api.Message{ID: r.Message, Location: r.Location, Key: r.Key, State: api.MessageSettled, Since: r.Last.UTC(), Notices: x.noticesOf(r.Message)}
 	if r.State == tracking.StateDiscarded {
 		m.State = api.MessageDiscarded
@@ -182,7 +182,7 @@ func (v *View) Message(ctx context.Context, id string) (*api.Message, error) {
 	if known {
 		m = x.message(item)
 	} else {
-		m = x.forgotten(&records[0])
+		m = x.fromHistory(&records[0])
 	}
 	if len(records) > 0 {
 		enrich(&m, &records[0])
@@ -210,7 +210,7 @@ func (v *View) Selected(ctx context.Context, o api.MessageCommand) (chosen []api
 		byID[id] = api.Message{}
 	}
 	for i := range x.all() {
-		if _, named := byID[i.Fate.GetMessageId()]; named && !x.passes(&api.MessageFilter{State: api.MessageDelivered}, i) {
+		if _, named := byID[i.Fate.GetMessageId()]; named && !x.skips(&api.MessageFilter{State: api.MessageDelivered}, i) {
 			byID[i.Fate.GetMessageId()] = x.message(i)
 		}
 	}

@@ -16,15 +16,15 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/telemetry"
 )
 
-// tally counts the ownership changes that this node has seen since it started.
-type tally struct {
+// ownerChanges counts the ownership changes that this node has seen since it started.
+type ownerChanges struct {
 	mu       sync.Mutex
 	changes  map[string]map[string]uint64 // by group and cause
 	takeover map[string]float64           // by group: seconds without an owner before this node took over
 }
 
 // follow counts until ctx is canceled.
-func (t *tally) follow(ctx context.Context, l *ledger.Ledger, node string) {
+func (t *ownerChanges) follow(ctx context.Context, l *ledger.Ledger, node string) {
 	changes, stop := l.Changes()
 	defer stop()
 	var last uint64
@@ -47,7 +47,7 @@ func (t *tally) follow(ctx context.Context, l *ledger.Ledger, node string) {
 	}
 }
 
-func (t *tally) add(es []*pb.Event, self string) {
+func (t *ownerChanges) add(es []*pb.Event, self string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, e := range es {
@@ -67,20 +67,20 @@ func (t *tally) add(es []*pb.Event, self string) {
 	}
 }
 
-func (t *tally) of(group string) map[string]uint64 {
+func (t *ownerChanges) of(group string) map[string]uint64 {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return maps.Clone(t.changes[group])
 }
 
-func (t *tally) takeovers() map[string]float64 {
+func (t *ownerChanges) takeovers() map[string]float64 {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return maps.Clone(t.takeover)
 }
 
-// concernSamples counts the active alerts.
-func concernSamples(s *pb.State) (samples []telemetry.ConcernSample) {
+// alertSamples counts the active alerts.
+func alertSamples(s *pb.State) (samples []telemetry.ConcernSample) {
 	counts := map[[2]string]int{}
 	for _, c := range s.GetConcerns() {
 		if c.GetEndedMs() == 0 {
@@ -109,7 +109,7 @@ func missing(plan *deployed.Version, s *pb.State, now time.Time) map[string]int 
 	counts := map[string]int{}
 	for location, expected := range plan.Expected() {
 		counts[location] = 0
-		for _, e := range judgeExpected(expected, s.GetExpecting()[location], now) {
+		for _, e := range checkExpectations(expected, s.GetExpecting()[location], now) {
 			if e.Missing && !planning.EndpointStopped(s, location, true) {
 				counts[location]++
 			}
@@ -156,7 +156,7 @@ func (v *View) AddTo(snap *telemetry.Snapshot, acting map[string]bool) {
 		for _, name := range sorted.Keys(s.GetGroups()) {
 			snap.Groups = append(snap.Groups, v.groupSample(s, name, acting[name], now))
 		}
-		snap.Concerns = concernSamples(s)
+		snap.Concerns = alertSamples(s)
 		if newest := v.cfg.Deployed.Newest(); newest != nil {
 			snap.Missing = missing(newest, s, now)
 			for name, p := range newest.Deployment.SendPorts {

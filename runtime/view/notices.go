@@ -12,8 +12,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 )
 
-// alertFor is how long an alert about a past incident lasts unless an operator acknowledges it.
-const alertFor = 24 * time.Hour
+// incidentAlertPeriod is how long an alert about a past incident lasts unless an operator acknowledges it.
+const incidentAlertPeriod = 24 * time.Hour
 
 // addRecentNotices adds the notices that raise an alert to a port's status.
 func addRecentNotices(st *api.PortStatus, s *pb.State, p config.SendPort, now time.Time) {
@@ -24,12 +24,12 @@ func addRecentNotices(st *api.PortStatus, s *pb.State, p config.SendPort, now ti
 	}
 }
 
-// recentNotices summarizes the unacknowledged notices of the last alertFor, or returns nil.
+// recentNotices summarizes the unacknowledged notices within incidentAlertPeriod, or returns nil.
 func recentNotices(all []*pb.RecordedNotice, now time.Time) (sum *api.RecentNotices) {
 	messages := map[string]bool{}
 	for _, r := range all {
 		at := time.UnixMilli(r.GetAtMs()).UTC()
-		if r.GetAcknowledged() || now.Sub(at) >= alertFor {
+		if r.GetAcknowledged() || now.Sub(at) >= incidentAlertPeriod {
 			continue
 		}
 		if sum == nil {

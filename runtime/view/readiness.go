@@ -17,7 +17,7 @@ func (v *View) addReadiness(s *api.Status, c placement.Cluster, reports map[stri
 		facts.Obstacles[node] = r.Obstacles
 	}
 	for _, m := range v.cfg.Members() {
-		facts.Restarting[m.Name] = m.State == membership.Left && time.Since(m.Since) < restartWithin
+		facts.Restarting[m.Name] = m.State == membership.Left && time.Since(m.Since) < plannedRestartGrace
 	}
 	assessed := readiness.Assess(facts)
 	for i := range s.Nodes {

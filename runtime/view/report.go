@@ -56,16 +56,16 @@ type HostReport struct {
 	Handlers []api.HandlerStatus
 }
 
-// askTimeout is the timeout for fetching another node's report.
-const askTimeout = time.Second
+// reportTimeout is the timeout for fetching another node's report.
+const reportTimeout = time.Second
 
 // Reports fetches the reports of all live nodes concurrently. Nodes that do not respond are
 // omitted.
 func (v *View) Reports(ctx context.Context) map[string]Report {
 	all := map[string]Report{v.cfg.Node: v.cfg.Report()}
 	var mu sync.Mutex
-	v.askOthers(func(node string) {
-		if r, ok := v.ask(ctx, node); ok {
+	v.forEachPeer(func(node string) {
+		if r, ok := v.fetchReport(ctx, node); ok {
 			mu.Lock()
 			defer mu.Unlock()
 			all[node] = r
@@ -74,8 +74,8 @@ func (v *View) Reports(ctx context.Context) map[string]Report {
 	return all
 }
 
-// askOthers calls ask concurrently for every other live node, and waits for all calls.
-func (v *View) askOthers(ask func(node string)) {
+// forEachPeer calls ask concurrently for every other live node, and waits for all calls.
+func (v *View) forEachPeer(ask func(node string)) {
 	var asked sync.WaitGroup
 	for _, m := range v.cfg.Members() {
 		if m.Name != v.cfg.Node && m.State == membership.Alive {
@@ -85,12 +85,12 @@ func (v *View) askOthers(ask func(node string)) {
 	asked.Wait()
 }
 
-func (v *View) ask(ctx context.Context, name string) (r Report, ok bool) {
+func (v *View) fetchReport(ctx context.Context, name string) (r Report, ok bool) {
 	client, err := v.cfg.Peer(name)
 	if err != nil {
 		return r, false
 	}
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
 	reply, err := client.Status(ctx, &peerpb.StatusRequest{})
 	if err != nil {

@@ -46,14 +46,14 @@ func (v *View) Status(ctx context.Context) (*api.Status, error) {
 	s.Cluster.Clones = clonesIn(reports)
 	var cluster placement.Cluster
 	v.cfg.Deployed.View(func(state *pb.State) {
-		since, cluster = concernedSince(state), v.cfg.Placement(state)
+		since, cluster = alertStartTimes(state), v.cfg.Placement(state)
 		s.Cluster.ID = state.GetClusterId()
 		if ds := state.GetDeployments(); len(ds) > 0 {
 			s.Cluster.Deployment = ds[len(ds)-1].GetVersion()
 			s.Cluster.Findings = v.cfg.Findings(s.Cluster.Deployment)
 		}
 		s.Nodes = v.nodeStatuses(state, reports, voters)
-		judgeCopies(s.Nodes, len(voters), state.GetEvents(), time.Now())
+		flagCopiedDataDirs(s.Nodes, len(voters), state.GetEvents(), time.Now())
 		if d := v.cfg.Deployed.Of(state); d != nil {
 			s.Hosts = hostStatuses(state, d, cluster, reports)
 			s.ReceiveLocations = locationStatuses(state, v.cfg.Deployed.Now(state), reports, undecided, kept)
@@ -65,15 +65,15 @@ func (v *View) Status(ctx context.Context) (*api.Status, error) {
 		v.addReadiness(s, cluster, reports)
 	} else {
 		withoutQuorum(s)
-		explainByDisks(s, quorum.Missing)
+		explainUnwritableDisks(s, quorum.Missing)
 	}
 	s.Attention = attention.Of(s)
-	date(s.Attention, since)
+	setStartTimes(s.Attention, since)
 	return s, nil
 }
 
-// date sets the start time of alerts that have none to the time recorded in the ledger.
-func date(lines []api.Attention, since map[string]time.Time) {
+// setStartTimes sets the start time of alerts that have none to the time recorded in the ledger.
+func setStartTimes(lines []api.Attention, since map[string]time.Time) {
 	for i := range lines {
 		if at, known := since[lines[i].Key]; known && lines[i].Since == nil {
 			lines[i].Since = &at
@@ -81,8 +81,8 @@ func date(lines []api.Attention, since map[string]time.Time) {
 	}
 }
 
-// concernedSince returns the start time of each active alert in the ledger, by key.
-func concernedSince(state *pb.State) map[string]time.Time {
+// alertStartTimes returns the start time of each active alert in the ledger, by key.
+func alertStartTimes(state *pb.State) map[string]time.Time {
 	since := map[string]time.Time{}
 	for key, c := range state.GetConcerns() {
 		if c.GetEndedMs() == 0 {
@@ -111,7 +111,7 @@ func (v *View) nodeStatuses(state *pb.State, reports map[string]Report, voters [
 	}
 	list := []api.NodeStatus{}
 	for _, m := range v.cfg.Members() {
-		if isForgotten(m.State, state.GetNodes()[m.Name]) {
+		if isRemoved(m.State, state.GetNodes()[m.Name]) {
 			continue
 		}
 		st := api.NodeStatus{
@@ -143,9 +143,9 @@ func (v *View) nodeStatuses(state *pb.State, reports map[string]Report, voters [
 	return list
 }
 
-// isForgotten reports whether a stopped node was removed by an operator. Gossip still lists it
+// isRemoved reports whether a stopped node was removed by an operator. Gossip still lists it
 // for a while.
-func isForgotten(state membership.State, record *pb.Node) bool {
+func isRemoved(state membership.State, record *pb.Node) bool {
 	return state != membership.Alive && record.GetOrder() == pb.SetNode_REMOVE
 }
 

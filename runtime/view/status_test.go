@@ -41,7 +41,7 @@ func TestUndeliveredItemsBecomeOverdue(t *testing.T) {
 		"never":                              {0, false, ""},
 	} {
 		st := left()
-		judgeLeft(st, config.ReceiveLocation{Attention: sdk.Duration(c.after)}, c.taken, now)
+		markOverdueItems(st, config.ReceiveLocation{Attention: sdk.Duration(c.after)}, c.taken, now)
 		late := ""
 		for _, g := range st.Left {
 			if g.Late {
@@ -111,7 +111,7 @@ func TestRemovedNodeIsHiddenUnlessRunning(t *testing.T) {
 		{membership.Dead, removed, true}, {membership.Left, removed, true},
 		{membership.Alive, removed, false}, {membership.Dead, nil, false}, {membership.Dead, &pb.Node{Order: pb.SetNode_DRAIN}, false},
 	} {
-		if got := isForgotten(c.state, c.record); got != c.want {
+		if got := isRemoved(c.state, c.record); got != c.want {
 			t.Errorf("%s, %v: got %v", c.state, c.record, got)
 		}
 	}
@@ -128,7 +128,7 @@ func TestDeadNodeReportsLeaseExpiry(t *testing.T) {
 }
 
 func TestOwnerChangesAreCountedByCause(t *testing.T) {
-	var count tally
+	var count ownerChanges
 	count.add([]*pb.Event{
 		{Kind: "group-owned", Group: "edi", To: "a", Cause: "start", GapMs: -1},
 		{Kind: "group-owned", Group: "edi", To: "b", Cause: "death", GapMs: 1500},
@@ -151,7 +151,7 @@ func TestAlertsGetStartTimes(t *testing.T) {
 	}}
 	own := noon.Add(-time.Minute)
 	lines := []api.Attention{{Key: "backs off"}, {Key: "over"}, {Key: "port", Since: &own}, {Key: "new"}}
-	date(lines, concernedSince(state))
+	setStartTimes(lines, alertStartTimes(state))
 	if at := lines[0].Since; at == nil || !at.Equal(noon) {
 		t.Errorf("a location that backs off since noon: %v", at)
 	}

@@ -49,7 +49,7 @@ type Config struct {
 // View shows the cluster from one node's replica. Safe for concurrent use.
 type View struct {
 	cfg   Config
-	tally tally
+	tally ownerChanges
 	risks riskCounts
 }
 

@@ -27,9 +27,9 @@ func TestResumeAndDiscardRequests(t *testing.T) {
 		"discard without keyboard": {[]string{"discard", suspendedID, "--yes"}, "discard " + suspendedID + " to"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			node := quietNode()
+			node := healthyNode()
 			r := fairlead(t, append(append([]string{"message"}, tt.args...), "--address", serve(t, node))...)
-			if got := node.messagesGiven(); r.code != exitDone || !slices.Equal(got, []string{tt.want}) {
+			if got := node.messageCommands(); r.code != exitOK || !slices.Equal(got, []string{tt.want}) {
 				t.Errorf("exit status %d (%s), orders %q, want %q", r.code, r.err, got, tt.want)
 			}
 		})
@@ -37,7 +37,7 @@ func TestResumeAndDiscardRequests(t *testing.T) {
 }
 
 func TestAmbiguousMessageSelectionIsRejected(t *testing.T) {
-	node := quietNode()
+	node := healthyNode()
 	address := serve(t, node)
 	for name, tt := range map[string]struct {
 		args []string
@@ -54,28 +54,28 @@ func TestAmbiguousMessageSelectionIsRejected(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := fairlead(t, append(append([]string{"message"}, tt.args...), "--address", address)...)
-			if r.code != exitWrong || !strings.Contains(r.err, tt.says) {
-				t.Errorf("exit status %d, stderr %q; want %d and %q", r.code, r.err, exitWrong, tt.says)
+			if r.code != exitInvalid || !strings.Contains(r.err, tt.says) {
+				t.Errorf("exit status %d, stderr %q; want %d and %q", r.code, r.err, exitInvalid, tt.says)
 			}
 		})
 	}
-	if got := node.messagesGiven(); len(got) != 0 {
+	if got := node.messageCommands(); len(got) != 0 {
 		t.Errorf("rejected commands were sent: %q", got)
 	}
 }
 
 func TestDryRunChangesNothing(t *testing.T) {
-	node := quietNode()
+	node := healthyNode()
 	address := serve(t, node)
 	for _, args := range [][]string{
 		{"discard", suspendedID, "--dry-run"}, {"discard", "--all", "--dry-run", "--yes"}, {"resume", "--all", "--dry-run"},
 	} {
 		r := fairlead(t, append(append([]string{"message"}, args...), "--address", address)...)
-		if r.code != exitDone || !strings.Contains(r.out, "order-7.edi") || strings.Contains(r.out, "order-6.edi") {
+		if r.code != exitOK || !strings.Contains(r.out, "order-7.edi") || strings.Contains(r.out, "order-6.edi") {
 			t.Errorf("%q: exit status %d, %q; want the suspended message", args, r.code, r.out)
 		}
 	}
-	if got := node.messagesGiven(); len(got) != 0 {
+	if got := node.messageCommands(); len(got) != 0 {
 		t.Errorf("commands were sent: %q", got)
 	}
 }
@@ -94,10 +94,10 @@ func TestDiscardPromptsAndActsOnlyOnShownMessages(t *testing.T) {
 		"something":    {"yesterday\n", nil, "nothing was discarded"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			node := quietNode()
+			node := healthyNode()
 			env := environment{in: strings.NewReader(tt.typed), terminal: true, keyboard: true}
 			r := fairleadIn(t, env, "message", "discard", "--all", "--address", serve(t, node))
-			if got := node.messagesGiven(); r.code != exitDone || !slices.Equal(got, tt.want) {
+			if got := node.messageCommands(); r.code != exitOK || !slices.Equal(got, tt.want) {
 				t.Errorf("exit status %d, orders %q, want %q", r.code, got, tt.want)
 			}
 			if !strings.Contains(r.err, tt.says) {
@@ -108,16 +108,16 @@ func TestDiscardPromptsAndActsOnlyOnShownMessages(t *testing.T) {
 }
 
 func TestDiscardWithoutMatchesDoesNotPrompt(t *testing.T) {
-	node := quietNode()
+	node := healthyNode()
 	env := environment{in: strings.NewReader("y\n"), terminal: true, keyboard: true}
 	r := fairleadIn(t, env, "message", "discard", "--all", "--location", "other", "--address", serve(t, node))
-	if r.code != exitDone || len(node.messagesGiven()) != 0 || !strings.Contains(r.err, "no suspended messages match") {
-		t.Errorf("exit status %d, %q, orders %q", r.code, r.err, node.messagesGiven())
+	if r.code != exitOK || len(node.messageCommands()) != 0 || !strings.Contains(r.err, "no suspended messages match") {
+		t.Errorf("exit status %d, %q, orders %q", r.code, r.err, node.messageCommands())
 	}
 }
 
 func TestPromptIsCanceledWithCommand(t *testing.T) {
-	node := quietNode()
+	node := healthyNode()
 	typed, keyboard := io.Pipe()
 	defer func() { _ = keyboard.Close() }() // unblocks the abandoned read
 	asked := &lines{}
@@ -133,13 +133,13 @@ func TestPromptIsCanceledWithCommand(t *testing.T) {
 	if err := <-ended; !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "nothing was discarded") {
 		t.Errorf("got %v", err)
 	}
-	if got := node.messagesGiven(); len(got) != 0 {
+	if got := node.messageCommands(); len(got) != 0 {
 		t.Errorf("commands were sent: %q", got)
 	}
 }
 
 func TestSkippedMessagesAreListedAndFail(t *testing.T) {
-	node := quietNode()
+	node := healthyNode()
 	node.done = api.CommandReply{Done: 3, Skipped: []api.SkippedMessage{{ID: suspendedID, Reason: "it is in flight"}}}
 	r := fairlead(t, "message", "resume", "--all", "--address", serve(t, node))
 	if r.code != exitFailed || !strings.Contains(r.err, "1 message not resumed") {
@@ -149,7 +149,7 @@ func TestSkippedMessagesAreListedAndFail(t *testing.T) {
 }
 
 func TestTruncatedMessageListWarns(t *testing.T) {
-	node := quietNode()
+	node := healthyNode()
 	node.truncated = true
 	r := fairlead(t, "message", "list", "-o", "json", "--address", serve(t, node))
 	var list []api.Message
@@ -162,10 +162,10 @@ func TestTruncatedMessageListWarns(t *testing.T) {
 }
 
 func TestMessageListSendsFilters(t *testing.T) {
-	node := quietNode()
+	node := healthyNode()
 	r := fairlead(t, "message", "list", "--location", "l", "--port", "p", "--state", "held", "--where", "true", "--history", "--limit", "7",
 		"--since", "2026-03-29T01:30:00+01:00", "--until", "2026-03-29 02:00:00", "--address", serve(t, node))
-	if r.code != exitDone {
+	if r.code != exitOK {
 		t.Fatal(r.err)
 	}
 	want := api.MessageFilter{Location: "l", Port: "p", State: "held", Where: "true", History: true, Limit: 7,
@@ -185,12 +185,12 @@ func TestTimeFlagFormats(t *testing.T) {
 		"2026-03-29 01:30:00":  time.Date(2026, 3, 29, 1, 30, 0, 0, time.Local),
 		"2026-03-29":           time.Date(2026, 3, 29, 0, 0, 0, 0, time.Local),
 	} {
-		var m moment
+		var m timeFlag
 		if err := m.Set(text); err != nil || !time.Time(m).Equal(want) {
 			t.Errorf("%s: got %s, %v; want %s", text, &m, err, want)
 		}
 	}
-	var m moment
+	var m timeFlag
 	before := time.Now().Add(-2 * time.Hour)
 	if err := m.Set("2h"); err != nil || time.Time(m).Before(before) || time.Time(m).After(time.Now().Add(-2*time.Hour)) {
 		t.Errorf("2h: got %s, %v; want two hours ago", &m, err)

@@ -26,7 +26,7 @@ func TestTrimDeletesOnlySettledMessagesAfterRetention(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		found, err := q.keeper.tend(t.Context(), info, now)
+		found, err := q.janitor.trim(t.Context(), info, now)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -35,7 +35,7 @@ func TestTrimDeletesOnlySettledMessagesAfterRetention(t *testing.T) {
 		}
 		return found, info.State.Msgs
 	}
-	later := time.Now().Add(2 * keptFor)
+	later := time.Now().Add(2 * retention)
 	if found, left := tend(later); left != 10 || found.Waiting != 10 {
 		t.Fatalf("without a reader %d of 10 messages are left, %d wait", left, found.Waiting)
 	}
@@ -112,11 +112,11 @@ func TestDepartedServerIsRemovedOnlyWithReplacement(t *testing.T) {
 		want    string
 	}{
 		"all online":                         {[]peer{{b, false}, {c, false}}, []string{"a", "b", "c"}, 0, ""},
-		"member offline":                     {[]peer{{b, false}, {c, true}, {peerID("d"), false}}, []string{"a", "b", "c", "d"}, goneFor, ""},
-		"one has left and is replaced":       {[]peer{{b, false}, {c, true}, {peerID("d"), false}}, []string{"a", "b", "d"}, goneFor, c},
+		"member offline":                     {[]peer{{b, false}, {c, true}, {peerID("d"), false}}, []string{"a", "b", "c", "d"}, departureGrace, ""},
+		"one has left and is replaced":       {[]peer{{b, false}, {c, true}, {peerID("d"), false}}, []string{"a", "b", "d"}, departureGrace, c},
 		"one has left just now":              {[]peer{{b, false}, {c, true}, {peerID("d"), false}}, []string{"a", "b", "d"}, 0, ""},
-		"one has left without a replacement": {[]peer{{b, false}, {c, true}}, []string{"a", "b"}, goneFor, ""},
-		"online but not yet a member":        {[]peer{{b, false}, {c, false}, {peerID("d"), false}}, []string{"a", "b", "d"}, goneFor, ""},
+		"one has left without a replacement": {[]peer{{b, false}, {c, true}}, []string{"a", "b"}, departureGrace, ""},
+		"online but not yet a member":        {[]peer{{b, false}, {c, false}, {peerID("d"), false}}, []string{"a", "b", "d"}, departureGrace, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			since := map[string]time.Time{}

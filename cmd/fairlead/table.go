@@ -9,8 +9,8 @@ import (
 const (
 	// columnGap is the space between two columns.
 	columnGap = 2
-	// leastText and leastHeader are the minimum widths to which cells and headers are truncated.
-	leastText, leastHeader = 12, 4
+	// minCellWidth and minHeaderWidth are the minimum widths to which cells and headers are truncated.
+	minCellWidth, minHeaderWidth = 12, 4
 )
 
 // narrow fits a table to a terminal. It drops columns from the right until the rest fit when
@@ -23,15 +23,15 @@ func narrow(header []string, rows [][]cell, limit int) ([]string, [][]cell) {
 		rows[i] = slices.Clone(rows[i])
 	}
 	for _, stage := range []struct {
-		least int             // width to which cells are truncated before a column is dropped
-		says  func(cell) bool // reports whether a cell is worth keeping its column for
+		minWidth int             // width to which cells are truncated before a column is dropped
+		keeps    func(cell) bool // reports whether a cell is worth keeping its column for
 	}{
 		{1 << 20, func(c cell) bool { return c.text != "-" }},
 		{1 << 20, func(c cell) bool { return c.text != "-" && c.text != "0" }},
-		{leastText, func(c cell) bool { return c.style != plain && c.style != dim }},
+		{minCellWidth, func(c cell) bool { return c.style != plain && c.style != dim }},
 	} {
-		for i := len(header) - 1; i > 0 && lineWidth(widthsOf(header, rows), stage.least) > limit; i-- {
-			if slices.ContainsFunc(rows, func(row []cell) bool { return stage.says(row[i]) }) {
+		for i := len(header) - 1; i > 0 && lineWidth(widthsOf(header, rows), stage.minWidth) > limit; i-- {
+			if slices.ContainsFunc(rows, func(row []cell) bool { return stage.keeps(row[i]) }) {
 				continue
 			}
 			header = slices.Delete(header, i, i+1)
@@ -40,17 +40,17 @@ func narrow(header []string, rows [][]cell, limit int) ([]string, [][]cell) {
 			}
 		}
 	}
-	if lineWidth(widthsOf(header, rows), leastText) > limit {
+	if lineWidth(widthsOf(header, rows), minCellWidth) > limit {
 		for i, width := range widthsOf(make([]string, len(header)), rows) {
-			header[i] = cut(header[i], max(width, leastHeader))
+			header[i] = truncate(header[i], max(width, minHeaderWidth))
 		}
 	}
-	cutTexts(rows, widthsOf(header, rows), limit)
+	truncateCells(rows, widthsOf(header, rows), limit)
 	return header, rows
 }
 
-// cutTexts truncates the widest columns until a line has at most limit characters.
-func cutTexts(rows [][]cell, width []int, limit int) {
+// truncateCells truncates the widest columns until a line has at most limit characters.
+func truncateCells(rows [][]cell, width []int, limit int) {
 	for lineWidth(width, 1<<20) > limit && len(width) > 1 {
 		widest := 1
 		for i := 2; i < len(width); i++ {
@@ -58,19 +58,19 @@ func cutTexts(rows [][]cell, width []int, limit int) {
 				widest = i
 			}
 		}
-		if width[widest] <= leastText {
+		if width[widest] <= minCellWidth {
 			break
 		}
 		width[widest]--
 	}
 	for _, row := range rows {
 		for i := range row {
-			row[i].text = cut(row[i].text, width[i])
+			row[i].text = truncate(row[i].text, width[i])
 		}
 	}
 }
 
-func cut(text string, width int) string {
+func truncate(text string, width int) string {
 	if letters := []rune(text); len(letters) > width {
 		return string(letters[:width-1]) + "…"
 	}
@@ -90,11 +90,11 @@ func widthsOf(header []string, rows [][]cell) []int {
 }
 
 // lineWidth returns the length of a line in which every column but the first is truncated to
-// most characters.
-func lineWidth(width []int, most int) int {
+// maxWidth characters.
+func lineWidth(width []int, maxWidth int) int {
 	total := width[0]
 	for _, w := range width[1:] {
-		total += columnGap + min(w, most)
+		total += columnGap + min(w, maxWidth)
 	}
 	return total
 }
@@ -121,7 +121,7 @@ func truncateErrors(header []string, rows [][]cell) (errs []rowError) {
 		for _, row := range rows {
 			if row[i].text != "-" {
 				errs = append(errs, rowError{row[0].text, row[i].text})
-				row[i].text = cut(row[i].text, maxErrorWidth)
+				row[i].text = truncate(row[i].text, maxErrorWidth)
 			}
 		}
 	}
@@ -145,7 +145,7 @@ func (p *page) footnotes(errs []rowError) {
 			continue
 		}
 		if printed++; p.terminal && printed > maxFootnotes {
-			p.say(dim, "  Use -o wide to see all errors in full.")
+			p.linef(dim, "  Use -o wide to see all errors in full.")
 			return
 		}
 		p.paragraph(plain, "  ", e.row+": "+e.text)

@@ -13,17 +13,17 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// answerTimeout limits how long a prompt waits for an answer.
-const answerTimeout = 5 * time.Minute
+// promptTimeout limits how long a prompt waits for an answer.
+const promptTimeout = 5 * time.Minute
 
-// messageOrder is a command that acts on selected messages: resume or discard.
-type messageOrder struct {
+// messageAction is a command that acts on selected messages: resume or discard.
+type messageAction struct {
 	c *cli
 	// verb is the command's name, such as "discard". done is its past participle, "discarded".
 	verb, done string
-	carryOut   func(*api.Client, context.Context, api.MessageCommand) (*api.CommandReply, error)
-	// final is true if the action cannot be undone and therefore needs confirmation.
-	final bool
+	call       func(*api.Client, context.Context, api.MessageCommand) (*api.CommandReply, error)
+	// irreversible is true if the action cannot be undone and therefore needs confirmation.
+	irreversible bool
 
 	filter        api.MessageFilter
 	to            string
@@ -31,7 +31,7 @@ type messageOrder struct {
 }
 
 func newResumeCommand(c *cli) *cobra.Command {
-	o := &messageOrder{c: c, verb: "resume", done: "resumed", carryOut: (*api.Client).ResumeMessages}
+	o := &messageAction{c: c, verb: "resume", done: "resumed", call: (*api.Client).ResumeMessages}
 	cmd := o.command("Retry suspended messages, or redirect messages to another port", `Send suspended messages again to the ports that have not confirmed them, with a full set of retries.
 With --to, send them to another port instead. A message that matched no route is routed again
 with the current deployment.
@@ -53,7 +53,7 @@ prefix of at least eight characters. If any message is skipped, the reason is pr
 exit status is 1.`
 
 func newDiscardCommand(c *cli) *cobra.Command {
-	o := &messageOrder{c: c, verb: "discard", done: "discarded", carryOut: (*api.Client).DiscardMessages, final: true}
+	o := &messageAction{c: c, verb: "discard", done: "discarded", call: (*api.Client).DiscardMessages, irreversible: true}
 	cmd := o.command("Discard messages without delivering them", `Discard suspended messages. They are not sent to any more ports, and are settled at their source as
 if they had been delivered: a file is deleted or moved, an email is deleted, and a queue message
 is acknowledged. This cannot be undone. On a terminal the command lists the messages and asks
@@ -67,13 +67,13 @@ You can also discard a message that is in flight or in doubt, by its ID.
 	return cmd
 }
 
-func (o *messageOrder) command(short, long string) *cobra.Command {
+func (o *messageAction) command(short, long string) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   o.verb + " ID...",
 		Short: short,
 		Long:  long,
 		ValidArgsFunction: func(cmd *cobra.Command, _ []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
-			return o.c.offer(cmd, messageIDs)
+			return o.c.completeWith(cmd, messageIDs)
 		},
 		RunE: func(cmd *cobra.Command, ids []string) error {
 			if err := o.check(ids); err != nil {
@@ -89,7 +89,7 @@ func (o *messageOrder) command(short, long string) *cobra.Command {
 }
 
 // check rejects command lines that could affect more messages than intended.
-func (o *messageOrder) check(ids []string) error {
+func (o *messageAction) check(ids []string) error {
 	narrowed := o.filter != api.MessageFilter{}
 	switch {
 	case len(ids) > 0 && (o.all || narrowed):
@@ -100,7 +100,7 @@ func (o *messageOrder) check(ids []string) error {
 		return fmt.Errorf("add --all to %s every suspended message that matches the filters; use --dry-run to list them first", o.verb)
 	case len(ids) == 0 && !o.all:
 		return errors.New("specify message IDs, or --all with optional filters (--location, --port, --since, --until, --where)")
-	case o.final && !o.yes && !o.dry && !o.c.canAsk():
+	case o.irreversible && !o.yes && !o.dry && !o.c.canPrompt():
 		return fmt.Errorf("%s messages cannot be recovered: add --yes to confirm, or --dry-run to list them", o.done)
 	}
 	o.filter.State = api.MessageSuspended
@@ -108,20 +108,20 @@ func (o *messageOrder) check(ids []string) error {
 	return err
 }
 
-func (o *messageOrder) run(cmd *cobra.Command, ids []string) error {
+func (o *messageAction) run(cmd *cobra.Command, ids []string) error {
 	client, err := o.c.dial()
 	if err != nil {
 		return err
 	}
 	defer client.Close()
-	order := api.MessageCommand{IDs: ids, Port: o.to}
+	request := api.MessageCommand{IDs: ids, Port: o.to}
 	if len(ids) == 0 {
-		order.Filter = &o.filter
+		request.Filter = &o.filter
 	}
-	if o.dry || o.final && !o.yes {
-		chosen, err := o.chosen(cmd, client, ids)
+	if o.dry || o.irreversible && !o.yes {
+		chosen, err := o.selected(cmd, client, ids)
 		if err != nil {
-			return o.c.withQuorum(cmd.Context(), client, err)
+			return o.c.explainNoQuorum(cmd.Context(), client, err)
 		}
 		if o.dry {
 			return o.c.print(chosen, func(p *page) { renderMessages(p, chosen) })
@@ -130,13 +130,13 @@ func (o *messageOrder) run(cmd *cobra.Command, ids []string) error {
 			return err
 		}
 		// Act only on the messages that were shown, not on any suspended since.
-		order = api.MessageCommand{IDs: idsOf(chosen)}
+		request = api.MessageCommand{IDs: idsOf(chosen)}
 	}
-	ctx, cancel := o.c.bounded(cmd, changeTimeout)
+	ctx, cancel := o.c.withTimeout(cmd, changeTimeout)
 	defer cancel()
-	reply, err := o.carryOut(client, ctx, order)
+	reply, err := o.call(client, ctx, request)
 	if err != nil {
-		return o.c.withQuorum(cmd.Context(), client, err)
+		return o.c.explainNoQuorum(cmd.Context(), client, err)
 	}
 	if err := o.c.print(reply, func(p *page) { o.render(p, reply) }); err != nil {
 		return err
@@ -147,9 +147,9 @@ func (o *messageOrder) run(cmd *cobra.Command, ids []string) error {
 	return nil
 }
 
-// chosen returns the messages that the command would affect.
-func (o *messageOrder) chosen(cmd *cobra.Command, client *api.Client, ids []string) ([]api.Message, error) {
-	ctx, cancel := o.c.bounded(cmd, readTimeout)
+// selected returns the messages that the command would affect.
+func (o *messageAction) selected(cmd *cobra.Command, client *api.Client, ids []string) ([]api.Message, error) {
+	ctx, cancel := o.c.withTimeout(cmd, readTimeout)
 	defer cancel()
 	if len(ids) == 0 {
 		return o.c.listMessages(ctx, client, o.filter)
@@ -166,7 +166,7 @@ func (o *messageOrder) chosen(cmd *cobra.Command, client *api.Client, ids []stri
 }
 
 // confirm shows the messages to the user and returns the answer.
-func (o *messageOrder) confirm(ctx context.Context, chosen []api.Message) (bool, error) {
+func (o *messageAction) confirm(ctx context.Context, chosen []api.Message) (bool, error) {
 	if len(chosen) == 0 {
 		o.c.warnf("no suspended messages match")
 		return false, nil
@@ -177,7 +177,7 @@ func (o *messageOrder) confirm(ctx context.Context, chosen []api.Message) (bool,
 	if _, err := o.c.stderr().Write(p.Bytes()); err != nil {
 		return false, fmt.Errorf("ask before %sing: %w", o.verb, err)
 	}
-	answer, err := o.c.answer(ctx)
+	answer, err := o.c.readAnswer(ctx)
 	if err != nil {
 		return false, fmt.Errorf("%w: nothing was %s", err, o.done)
 	}
@@ -188,13 +188,13 @@ func (o *messageOrder) confirm(ctx context.Context, chosen []api.Message) (bool,
 	return true, nil
 }
 
-// canAsk reports whether a user can see and answer a prompt.
-func (c *cli) canAsk() bool { return c.env.terminal && c.env.keyboard }
+// canPrompt reports whether a user can see and answer a prompt.
+func (c *cli) canPrompt() bool { return c.env.terminal && c.env.keyboard }
 
-// answer reads a line from the keyboard. The read cannot be canceled, so after a timeout it
+// readAnswer reads a line from the keyboard. The read cannot be canceled, so after a timeout it
 // continues in the background until the process exits.
-func (c *cli) answer(ctx context.Context) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+func (c *cli) readAnswer(ctx context.Context) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, promptTimeout)
 	defer cancel()
 	lines := make(chan string, 1)
 	go func() {
@@ -217,8 +217,8 @@ func idsOf(messages []api.Message) []string {
 	return ids
 }
 
-func (o *messageOrder) render(p *page, r *api.CommandReply) {
-	p.say(plain, "%s %s", o.done, plural(r.Done, "message"))
+func (o *messageAction) render(p *page, r *api.CommandReply) {
+	p.linef(plain, "%s %s", o.done, plural(r.Done, "message"))
 	if len(r.Skipped) == 0 {
 		return
 	}

@@ -20,7 +20,7 @@ func TestDeployMergesFilesAndOverrides(t *testing.T) {
 	ports := file("ports.yaml", "send_ports:\n  out: {host: files, adapter: file, endpoint: {directory: /out}}\n")
 	values := file("test.yaml", "send_ports: {out: {endpoint: {directory: /test}}}\n")
 
-	n := quietNode()
+	n := healthyNode()
 	address := serve(t, n)
 	r := fairlead(t, "--address", address, "deploy", hosts, ports, "--values", values, "--set", "hosts.files.group=edi")
 	if r.code != 0 || len(n.deployed) != 1 {

@@ -16,7 +16,7 @@ import (
 )
 
 func TestNodeAndHostCommandsReachNode(t *testing.T) {
-	node := quietNode()
+	node := healthyNode()
 	address := serve(t, node)
 	var want []string
 	for _, order := range api.NodeCommands {
@@ -27,13 +27,13 @@ func TestNodeAndHostCommandsReachNode(t *testing.T) {
 		want = append(want, "host intake "+order)
 		fairlead(t, "host", order, "intake", "--address", address)
 	}
-	if got := node.given(); !slices.Equal(got, want) {
+	if got := node.received(); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
 func TestDrainTimeoutListsRemainingGroups(t *testing.T) {
-	node := quietNode()
+	node := healthyNode()
 	node.drained = make(chan struct{})
 	node.status.Nodes[0].Owns = []string{"edi", "mail"}
 	r := fairlead(t, "node", "drain", "node-a", "--timeout", "200ms", "--address", serve(t, node))
@@ -44,7 +44,7 @@ func TestDrainTimeoutListsRemainingGroups(t *testing.T) {
 
 func TestDrainShowsProgressOnlyOnTerminal(t *testing.T) {
 	for _, terminal := range []bool{true, false} {
-		node := quietNode()
+		node := healthyNode()
 		node.status.Nodes[0].Owns = []string{"edi", "mail\x1b[2J"}
 		drained := make(chan struct{})
 		node.drained = drained
@@ -77,7 +77,7 @@ func TestDrainShowsProgressOnlyOnTerminal(t *testing.T) {
 }
 
 func TestInterruptedDrainReportsThatItContinues(t *testing.T) {
-	node := quietNode()
+	node := healthyNode()
 	node.drained = make(chan struct{})
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
@@ -85,7 +85,7 @@ func TestInterruptedDrainReportsThatItContinues(t *testing.T) {
 	go func() {
 		ended <- run(ctx, args, environment{in: strings.NewReader(""), out: io.Discard, err: io.Discard, getenv: func(string) string { return "" }})
 	}()
-	for len(node.given()) == 0 {
+	for len(node.received()) == 0 {
 		select {
 		case err := <-ended:
 			t.Fatalf("exited before sending the request: %v", err)
@@ -100,7 +100,7 @@ func TestInterruptedDrainReportsThatItContinues(t *testing.T) {
 
 func TestNoQuorumErrorNamesMissingNodes(t *testing.T) {
 	node := isolatedNode()
-	address := serve(t, &orderless{fakeNode: node, refusal: api.Unavailable("command not committed: no leader")})
+	address := serve(t, &refusingNode{fakeNode: node, refusal: api.Unavailable("command not committed: no leader")})
 	for _, args := range [][]string{{"host", "stop", "intake"}, {"node", "pause", "node-a"}, {"node", "drain", "node-a"}} {
 		r := fairlead(t, append(args, "--address", address)...)
 		if r.code != exitUnreachable || !strings.Contains(r.err, "command not committed: no leader: 1 of 3 voters is reachable") {
@@ -109,17 +109,17 @@ func TestNoQuorumErrorNamesMissingNodes(t *testing.T) {
 	}
 }
 
-// orderless rejects node and host commands, but reports its status.
-type orderless struct {
+// refusingNode rejects node and host commands, but reports its status.
+type refusingNode struct {
 	*fakeNode
 	refusal error
 }
 
-func (o *orderless) SetNode(context.Context, string, string) (*api.NodeReply, error) {
+func (o *refusingNode) SetNode(context.Context, string, string) (*api.NodeReply, error) {
 	return nil, o.refusal
 }
 
-func (o *orderless) SetHost(context.Context, string, string) (*api.HostStatus, error) {
+func (o *refusingNode) SetHost(context.Context, string, string) (*api.HostStatus, error) {
 	return nil, o.refusal
 }
 
@@ -151,7 +151,7 @@ func TestEventStreamResumesWithoutLossOrDuplicates(t *testing.T) {
 	// Break the stream once or twice, at every possible position.
 	for first := range len(all) + 1 {
 		for second := range len(all) + 1 {
-			p := newPlace(12)
+			p := newEventCursor(12)
 			var got string
 			read := func(limit int) {
 				after := p.resume()
@@ -178,7 +178,7 @@ func TestEventStreamResumesWithoutLossOrDuplicates(t *testing.T) {
 }
 
 func TestFollowedEventsAreFiltered(t *testing.T) {
-	node := quietNode()
+	node := healthyNode()
 	out := &lines{}
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
@@ -199,7 +199,7 @@ func TestFollowedEventsAreFiltered(t *testing.T) {
 }
 
 func TestCompletionOffersNames(t *testing.T) {
-	address := serve(t, quietNode())
+	address := serve(t, healthyNode())
 	for _, tt := range []struct{ args, want []string }{
 		{[]string{"node", "drain", ""}, []string{"node-a", "node-b", "node-c"}},
 		{[]string{"node", "drain", "node-a", ""}, nil},
@@ -223,7 +223,7 @@ func TestCompletionOffersNames(t *testing.T) {
 	}
 	// An unreachable node yields no completions and no error.
 	r := fairlead(t, "__complete", "node", "drain", "", "--address", "unix:/nonexistent/s")
-	if r.code != exitDone {
+	if r.code != exitOK {
 		t.Errorf("no node: exit status %d: %s", r.code, r.err)
 	}
 }

@@ -21,18 +21,18 @@ import (
 )
 
 const (
-	// keepEvery is the interval between sweeps.
-	keepEvery = 10 * time.Second
-	// watchChangeFor is how long the janitor sweeps every second after a server joins or leaves.
-	watchChangeFor = 30 * time.Second
-	// keepWithin is the timeout for one sweep.
-	keepWithin = 30 * time.Second
-	// listWithin is the timeout on followers, whose request goes unanswered during an election.
-	listWithin = 5 * time.Second
+	// sweepInterval is the interval between sweeps.
+	sweepInterval = 10 * time.Second
+	// fastSweepPeriod is how long the janitor sweeps every second after a server joins or leaves.
+	fastSweepPeriod = 30 * time.Second
+	// sweepTimeout is the timeout for one sweep.
+	sweepTimeout = 30 * time.Second
+	// followerTimeout is the timeout on followers, whose request goes unanswered during an election.
+	followerTimeout = 5 * time.Second
 )
 
-// keeper maintains the queues of all servers. Only the leader modifies them.
-type keeper struct {
+// janitor maintains the queues of all servers. Only the leader modifies them.
+type janitor struct {
 	ns       *server.Server
 	settings queueserver.Settings
 	log      *slog.Logger
@@ -51,8 +51,8 @@ type keeper struct {
 	goneSince map[string]time.Time
 }
 
-func newKeeper(ns *server.Server, s queueserver.Settings, adminPassword string, log *slog.Logger) (*keeper, error) {
-	k := &keeper{ns: ns, settings: s, log: log, members: s.Members, goneSince: map[string]time.Time{}}
+func newJanitor(ns *server.Server, s queueserver.Settings, adminPassword string, log *slog.Logger) (*janitor, error) {
+	k := &janitor{ns: ns, settings: s, log: log, members: s.Members, goneSince: map[string]time.Time{}}
 	connect := func(user, password string) (*nats.Conn, error) {
 		return nats.Connect("", nats.InProcessServer(ns), nats.UserInfo(user, password), nats.MaxReconnects(-1))
 	}
@@ -73,14 +73,14 @@ func newKeeper(ns *server.Server, s queueserver.Settings, adminPassword string, 
 	return k, nil
 }
 
-func (k *keeper) close() {
+func (k *janitor) close() {
 	k.cancel()
 	k.task.Wait()
 	k.user.Close()
 	k.admin.Close()
 }
 
-func (k *keeper) setMembers(names []string) {
+func (k *janitor) setMembers(names []string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.members = names
@@ -88,14 +88,14 @@ func (k *keeper) setMembers(names []string) {
 
 // list returns the results of the last sweep: the queue states (on the leader only), the queue
 // positions, and the deleted queues.
-func (k *keeper) list() ([]queueserver.Queue, map[string]queueserver.Position, map[string]time.Time) {
+func (k *janitor) list() ([]queueserver.Queue, map[string]queueserver.Position, map[string]time.Time) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.queues, k.positions, k.deleted
 }
 
-func (k *keeper) run(ctx context.Context) {
-	tick := time.NewTicker(reportEvery)
+func (k *janitor) run(ctx context.Context) {
+	tick := time.NewTicker(reportInterval)
 	defer tick.Stop()
 	var due, changed time.Time
 	for servers := 0; ; {
@@ -103,9 +103,9 @@ func (k *keeper) run(ctx context.Context) {
 		if online := onlineServers(k.ns); online != servers {
 			servers, changed = online, time.Now()
 		}
-		if time.Since(changed) < watchChangeFor || !time.Now().Before(due) {
-			due = time.Now().Add(keepEvery)
-			if err := k.look(ctx); err != nil && ctx.Err() == nil {
+		if time.Since(changed) < fastSweepPeriod || !time.Now().Before(due) {
+			due = time.Now().Add(sweepInterval)
+			if err := k.sweep(ctx); err != nil && ctx.Err() == nil {
 				k.log.Debug("cannot list the queues", "error", err)
 			}
 		}
@@ -117,9 +117,9 @@ func (k *keeper) run(ctx context.Context) {
 	}
 }
 
-// look records the positions of the queues. On the leader it also adds replicas, deletes settled
+// sweep records the positions of the queues. On the leader it also adds replicas, deletes settled
 // messages and removes former servers.
-func (k *keeper) look(ctx context.Context) error {
+func (k *janitor) sweep(ctx context.Context) error {
 	var found []queueserver.Queue
 	var deleted map[string]time.Time
 	positions := map[string]queueserver.Position{}
@@ -129,14 +129,14 @@ func (k *keeper) look(ctx context.Context) error {
 		k.queues, k.positions, k.deleted = found, positions, deleted
 	}()
 	leads, online := len(k.settings.Routes) == 0 || k.ns.JetStreamIsLeader(), onlineServers(k.ns)
-	limit := keepWithin
+	limit := sweepTimeout
 	if !leads {
-		limit = listWithin
+		limit = followerTimeout
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	if leads {
-		if err := k.forget(ctx, time.Now()); err != nil {
+		if err := k.removeDeparted(ctx, time.Now()); err != nil {
 			k.log.Warn("cannot remove a former queue server", "error", err)
 		}
 	}
@@ -161,7 +161,7 @@ func (k *keeper) look(ctx context.Context) error {
 		if internal {
 			continue
 		}
-		q, err := k.tend(ctx, info, time.Now())
+		q, err := k.trim(ctx, info, time.Now())
 		if err != nil {
 			k.log.Debug("cannot check a queue", "queue", info.Config.Name, "error", err)
 		}
@@ -171,17 +171,17 @@ func (k *keeper) look(ctx context.Context) error {
 }
 
 const (
-	// keptFor is how long a message is retained after every reader has settled it. During this
+	// retention is how long a message is retained after every reader has settled it. During this
 	// time, a send port can check whether its message arrived.
-	keptFor = time.Hour
-	// keptInNeed replaces keptFor when half of the disk quota is used. It is longer than the
+	retention = time.Hour
+	// lowSpaceRetention replaces retention when half of the disk quota is used. It is longer than the
 	// server's deduplication window.
-	keptInNeed = 10 * time.Minute
+	lowSpaceRetention = 10 * time.Minute
 )
 
-// tend counts a queue's waiting messages, and deletes the messages that every reader has settled
+// trim counts a queue's waiting messages, and deletes the messages that every reader has settled
 // and whose retention has passed.
-func (k *keeper) tend(ctx context.Context, info *jetstream.StreamInfo, now time.Time) (queueserver.Queue, error) {
+func (k *janitor) trim(ctx context.Context, info *jetstream.StreamInfo, now time.Time) (queueserver.Queue, error) {
 	q := queueserver.Queue{Name: info.Config.Name, Waiting: info.State.Msgs, Replicas: copies(info)}
 	if c := info.Cluster; c != nil {
 		k.mu.Lock()
@@ -230,9 +230,9 @@ func (k *keeper) tend(ctx context.Context, info *jetstream.StreamInfo, now time.
 	if settled < info.State.FirstSeq {
 		return q, nil
 	}
-	keep := keptFor
+	keep := retention
 	if jsz, err := k.ns.Jsz(&server.JSzOptions{}); err == nil && int64(jsz.Store) > k.settings.MaxBytes/2 {
-		keep = keptInNeed
+		keep = lowSpaceRetention
 	}
 	first, err := firstSince(ctx, stream, info.State.FirstSeq, settled+1, now.Add(-keep))
 	if err != nil || first == info.State.FirstSeq {
@@ -261,13 +261,13 @@ func firstSince(ctx context.Context, stream jetstream.Stream, first, end uint64,
 	return first, nil
 }
 
-// goneFor is how long a server must be absent from the members before its queues are copied to
+// departureGrace is how long a server must be absent from the members before its queues are copied to
 // other servers. The delay covers a node that has just joined and is not listed yet.
-const goneFor = time.Minute
+const departureGrace = time.Minute
 
-// forget removes a server whose node has left the cluster or has a new disk, provided that
+// removeDeparted removes a server whose node has left the cluster or has a new disk, provided that
 // enough other servers are available for its queues.
-func (k *keeper) forget(ctx context.Context, now time.Time) error {
+func (k *janitor) removeDeparted(ctx context.Context, now time.Time) error {
 	k.mu.Lock()
 	members := k.members
 	k.mu.Unlock()
@@ -280,7 +280,7 @@ func (k *keeper) forget(ctx context.Context, now time.Time) error {
 	for _, r := range others {
 		peers = append(peers, peer{r.Peer, r.Offline})
 		if r.Offline && superseded(r.Name, members) {
-			k.goneSince[r.Peer] = now.Add(-goneFor)
+			k.goneSince[r.Peer] = now.Add(-departureGrace)
 		}
 	}
 	id := departed(peers, members, k.goneSince, now, queueserver.FullReplicas)
@@ -340,7 +340,7 @@ func departed(peers []peer, members []string, goneSince map[string]time.Time, no
 		if goneSince[p.id].IsZero() {
 			goneSince[p.id] = now
 		}
-		if now.Sub(goneSince[p.id]) >= goneFor {
+		if now.Sub(goneSince[p.id]) >= departureGrace {
 			gone = p.id
 		}
 	}

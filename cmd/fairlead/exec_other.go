@@ -9,8 +9,8 @@ import (
 	"os/exec"
 )
 
-// become runs another program, and exits with its status.
-func become(program string, args []string) error {
+// execProgram runs another program, and exits with its status.
+func execProgram(program string, args []string) error {
 	cmd := exec.Command(program, args[1:]...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	err := cmd.Run()

@@ -15,8 +15,8 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
-// tryTimeout limits the total time of all checks.
-const tryTimeout = 30 * time.Minute
+// conformanceTimeout limits the total time of all checks.
+const conformanceTimeout = 30 * time.Minute
 
 // outcome is the JSON result of one check.
 type outcome struct {
@@ -60,13 +60,13 @@ Each check gets its own empty directory and port. See docs/writing-an-adapter.md
 			if err != nil {
 				return &usageError{err}
 			}
-			ctx, cancel := c.bounded(cmd, tryTimeout)
+			ctx, cancel := c.withTimeout(cmd, conformanceTimeout)
 			defer cancel()
 			binary := handler.Inspect(ctx, args[0], slog.New(slog.NewTextHandler(c.env.err, &slog.HandlerOptions{Level: slog.LevelWarn})))
 			if binary.Err != nil {
 				return &usageError{binary.Err}
 			}
-			return c.try(ctx, binary, adapterCase, only)
+			return c.runChecks(ctx, binary, adapterCase, only)
 		},
 	}
 	f := cmd.Flags()
@@ -76,14 +76,14 @@ Each check gets its own empty directory and port. See docs/writing-an-adapter.md
 	return cmd
 }
 
-// try runs the checks concurrently and prints the results in order.
-func (c *cli) try(ctx context.Context, b handler.Binary, adapterCase *adaptercase.Case, only string) error {
+// runChecks runs the checks concurrently and prints the results in order.
+func (c *cli) runChecks(ctx context.Context, b handler.Binary, adapterCase *adaptercase.Case, only string) error {
 	type running struct {
 		side    string
 		outcome chan adaptertest.Outcome
 	}
 	var all []running
-	places := make(chan struct{}, max(2, runtime.NumCPU()))
+	slots := make(chan struct{}, max(2, runtime.NumCPU()))
 	receive, send := adapterCase.Checks(b)
 	for side, checks := range [][]adaptertest.Check{receive, send} {
 		for _, check := range checks {
@@ -93,8 +93,8 @@ func (c *cli) try(ctx context.Context, b handler.Binary, adapterCase *adaptercas
 			r := running{[]string{"receive", "send"}[side], make(chan adaptertest.Outcome, 1)}
 			all = append(all, r)
 			go func() { // every wait in a check has a timeout, so this goroutine exits
-				places <- struct{}{}
-				defer func() { <-places }()
+				slots <- struct{}{}
+				defer func() { <-slots }()
 				if ctx.Err() != nil {
 					r.outcome <- adaptertest.Outcome{Check: check.Name, Skipped: "interrupted"}
 					return
@@ -126,7 +126,7 @@ func (c *cli) try(ctx context.Context, b handler.Binary, adapterCase *adaptercas
 		}
 	}
 	if err := c.print(outcomes, func(p *page) {
-		p.say(plain, "%s: %s, %d failed, %d skipped", b.Name, plural(len(outcomes), "check"), failed, skipped)
+		p.linef(plain, "%s: %s, %d failed, %d skipped", b.Name, plural(len(outcomes), "check"), failed, skipped)
 	}); err != nil {
 		return err
 	}
@@ -143,17 +143,17 @@ func (c *cli) try(ctx context.Context, b handler.Binary, adapterCase *adaptercas
 func renderOutcome(p *page, o outcome) {
 	switch {
 	case len(o.Problems) > 0:
-		p.say(bad, "FAILED  %s: %s", o.Side, o.Check)
+		p.linef(bad, "FAILED  %s: %s", o.Side, o.Check)
 		for _, problem := range o.Problems {
-			p.say(plain, "        %s", problem)
+			p.linef(plain, "        %s", problem)
 		}
-		p.say(plain, "        Why it matters: %s", o.Duty)
+		p.linef(plain, "        Why it matters: %s", o.Duty)
 		for _, line := range o.Log {
-			p.say(dim, "        | %s", line)
+			p.linef(dim, "        | %s", line)
 		}
 	case o.Skipped != "":
-		p.say(dim, "-       %s: %s (%s)", o.Side, o.Check, o.Skipped)
+		p.linef(dim, "-       %s: %s (%s)", o.Side, o.Check, o.Skipped)
 	default:
-		p.say(good, "ok      %s: %s", o.Side, o.Check)
+		p.linef(good, "ok      %s: %s", o.Side, o.Check)
 	}
 }

@@ -10,13 +10,13 @@ import (
 
 // At 80 columns, tables keep their names and highlighted columns, and no row wraps.
 func TestTablesFitATerminal(t *testing.T) {
-	s := troubledNode().status
+	s := unhealthyNode().status
 	s.ReceiveLocations[0].Name = "erp-inbound-invoices-credit-notes"
 	for name, show := range map[string]func(*page){
 		"locations": func(p *page) { renderLocations(p, s.ReceiveLocations) },
 		"hosts":     func(p *page) { renderHosts(p, s.Hosts) },
 		"tokens": func(p *page) {
-			all, _ := admittingNode{}.Tokens(t.Context())
+			all, _ := tokensNode{}.Tokens(t.Context())
 			var rows [][]cell
 			for _, token := range all {
 				rows = append(rows, tokenRow(&token, *at(1763812800)))
@@ -56,7 +56,7 @@ func TestNarrowDropsColumns(t *testing.T) {
 }
 
 func TestLongErrorDoesNotWidenTable(t *testing.T) {
-	node := quietNode()
+	node := healthyNode()
 	long := strings.Repeat("connection refused, ", 20) + "giving up"
 	node.status.Attention = []api.Attention{{Text: "another alert"}}
 	node.status.ReceiveLocations[0].LastError = long

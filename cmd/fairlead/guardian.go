@@ -23,27 +23,27 @@ const stopReserve = 20 * time.Second
 // anything.
 func (c *cli) guard(cmd *cobra.Command, f runFlags) error {
 	debug.SetTraceback("crash") // a panic must exit by signal; its default status 2 means invalid configuration
-	cfg, log, err := c.nodeSettings(cmd.Flags(), f.file)
+	cfg, log, err := c.loadNodeConfig(cmd.Flags(), f.file)
 	if err != nil {
 		return err
 	}
 	log = log.With("component", "guardian")
-	messenger := &guardian.Notifier{}
+	notifier := &guardian.Notifier{}
 	secured, err := peerTLS(cfg.TLS)
 	if err != nil {
 		return &usageError{err} // restarting would not help
 	}
-	messenger.SetTLS(secured)
-	stop := keepTLS(cmd.Context(), messenger, cfg.TLS, log)
+	notifier.SetTLS(secured)
+	stop := startTLSReload(cmd.Context(), notifier, cfg.TLS, log)
 	defer stop()
 	code, err := guardian.Run(cmd.Context(), guardian.Config{
-		Node: cfg.Node.Name, StopLimit: f.patience + stopReserve, Log: log,
-		Prepare: messenger.Prepare, Starting: func() { refreshTLS(messenger, cfg.TLS, log) },
+		Node: cfg.Node.Name, StopLimit: f.stopTimeout + stopReserve, Log: log,
+		Prepare: notifier.Prepare, Starting: func() { refreshTLS(notifier, cfg.TLS, log) },
 	})
 	if err != nil {
 		return fmt.Errorf("guardian of node %s: %w", cfg.Node.Name, err)
 	}
-	if code != exitDone {
+	if code != exitOK {
 		return &statusError{code}
 	}
 	return nil
@@ -56,16 +56,16 @@ func peerTLS(t config.TLSSection) (*tls.Config, error) {
 	return transport.LoadTLS(t.CA, t.Cert, t.Key)
 }
 
-// refreshEvery is how often the guardian reloads the certificate, which can be renewed while the
+// tlsReloadInterval is how often the guardian reloads the certificate, which can be renewed while the
 // runtime is running.
-const refreshEvery = time.Minute
+const tlsReloadInterval = time.Minute
 
-// keepTLS keeps the messenger's certificate current until stop.
-func keepTLS(ctx context.Context, m *guardian.Notifier, t config.TLSSection, log *slog.Logger) (stop func()) {
+// startTLSReload keeps the notifier's certificate current until stop is called.
+func startTLSReload(ctx context.Context, m *guardian.Notifier, t config.TLSSection, log *slog.Logger) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var task sync.WaitGroup
 	task.Go(func() {
-		tick := time.NewTicker(refreshEvery)
+		tick := time.NewTicker(tlsReloadInterval)
 		defer tick.Stop()
 		for {
 			select {

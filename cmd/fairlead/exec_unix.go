@@ -8,8 +8,8 @@ import (
 	"syscall"
 )
 
-// become replaces this process with another program, which keeps the process ID and therefore
+// execProgram replaces this process with another program, which keeps the process ID and therefore
 // receives the signals sent to this process.
-func become(program string, args []string) error {
+func execProgram(program string, args []string) error {
 	return fmt.Errorf("start %s: %w", program, syscall.Exec(program, args, os.Environ()))
 }

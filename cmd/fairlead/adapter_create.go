@@ -39,7 +39,7 @@ var starterLanguages = []string{"go", "python"}
 // adapterName matches the names that the SDKs accept.
 var adapterName = regexp.MustCompile(`^[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
 
-const longestAdapterName = 31
+const maxAdapterNameLen = 31
 
 // project is the data for the templates.
 type project struct {
@@ -51,7 +51,7 @@ type project struct {
 	Go  string
 }
 
-func newAdapterNewCommand(c *cli) *cobra.Command {
+func newAdapterCreateCommand(c *cli) *cobra.Command {
 	var language, kind, dir, sdk string
 	cmd := &cobra.Command{
 		Use:   "create NAME",
@@ -64,8 +64,8 @@ that reloads the adapter whenever you rebuild it. Replace the folder code with y
 		RunE: func(_ *cobra.Command, args []string) error {
 			does, known := starterKinds[kind]
 			switch {
-			case !adapterName.MatchString(args[0]) || len(args[0]) > longestAdapterName:
-				return &usageError{fmt.Errorf("invalid adapter name %q: use up to %d lowercase letters, digits and single dashes, starting with a letter", args[0], longestAdapterName)}
+			case !adapterName.MatchString(args[0]) || len(args[0]) > maxAdapterNameLen:
+				return &usageError{fmt.Errorf("invalid adapter name %q: use up to %d lowercase letters, digits and single dashes, starting with a letter", args[0], maxAdapterNameLen)}
 			case !known:
 				return &usageError{fmt.Errorf("invalid --kind %q: must be one of %s", kind, strings.Join(sortedKinds(), ", "))}
 			case !slices.Contains(starterLanguages, language):
@@ -85,12 +85,12 @@ that reloads the adapter whenever you rebuild it. Replace the folder code with y
 				return err
 			}
 			return c.print(files, func(out *page) {
-				out.say(good, "Created %s with %s", p.Dir, strings.Join(files, ", "))
+				out.linef(good, "Created %s with %s", p.Dir, strings.Join(files, ", "))
 				first := ""
 				if language == "go" {
 					first = "go mod tidy && "
 				}
-				out.say(plain, "Next: cd %s && %smake test", p.Dir, first)
+				out.linef(plain, "Next: cd %s && %smake test", p.Dir, first)
 			})
 		},
 	}

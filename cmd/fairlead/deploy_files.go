@@ -21,15 +21,15 @@ func (o *overlays) flags(cmd *cobra.Command) {
 
 func (o *overlays) given() bool { return len(o.values)+len(o.set) > 0 }
 
-// description is a deployment's source, read from one or more files.
-type description struct {
+// deploymentSource is a deployment's source, read from one or more files.
+type deploymentSource struct {
 	name   string
 	source []byte
 	merged *config.Merged // nil for a single file without overrides
 }
 
-// readDescription reads a deployment's files and merges them if there are several.
-func (c *cli) readDescription(files []string, over overlays) (*description, error) {
+// readDeployment reads a deployment's files and merges them if there are several.
+func (c *cli) readDeployment(files []string, over overlays) (*deploymentSource, error) {
 	var parts []config.Part
 	for i, path := range append(files[:len(files):len(files)], over.values...) {
 		name, data, err := c.readInput(path, api.MaxDeployment)
@@ -39,17 +39,17 @@ func (c *cli) readDescription(files []string, over overlays) (*description, erro
 		parts = append(parts, config.Part{Name: name, Data: data, Overlay: i >= len(files)})
 	}
 	if len(parts) == 1 && !over.given() {
-		return &description{name: parts[0].Name, source: parts[0].Data}, nil
+		return &deploymentSource{name: parts[0].Name, source: parts[0].Data}, nil
 	}
 	merged, err := config.Merge(parts, over.set)
 	if err != nil {
 		return nil, err
 	}
-	return &description{merged.Name, merged.Data, merged}, nil
+	return &deploymentSource{merged.Name, merged.Data, merged}, nil
 }
 
-// placed maps the positions in a node's validation errors back to the original files.
-func (d *description) placed(err error) error {
+// mapPositions maps the positions in a node's validation errors back to the original files.
+func (d *deploymentSource) mapPositions(err error) error {
 	var p *api.Problem
 	if d.merged != nil && errors.As(err, &p) {
 		p.Findings = d.merged.PlaceTexts(p.Findings)
@@ -58,10 +58,10 @@ func (d *description) placed(err error) error {
 }
 
 // deploy sends the deployment to a node.
-func (d *description) deploy(ctx context.Context, n *api.Client, dry bool) (*api.DeployReply, error) {
+func (d *deploymentSource) deploy(ctx context.Context, n *api.Client, dry bool) (*api.DeployReply, error) {
 	reply, err := n.Deploy(ctx, api.DeployRequest{Name: d.name, Source: string(d.source), DryRun: dry})
 	if err == nil && d.merged != nil {
 		reply.Warnings = d.merged.PlaceTexts(reply.Warnings)
 	}
-	return reply, d.placed(err)
+	return reply, d.mapPositions(err)
 }

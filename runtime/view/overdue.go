@@ -10,9 +10,9 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// judgeLeft counts a location's undelivered items and marks the overdue ones. Items that the
+// markOverdueItems counts a location's undelivered items and marks the overdue ones. Items that the
 // location's filters exclude count as overdue only if the location has never accepted any item.
-func judgeLeft(st *api.LocationStatus, l config.ReceiveLocation, taken bool, now time.Time) {
+func markOverdueItems(st *api.LocationStatus, l config.ReceiveLocation, taken bool, now time.Time) {
 	countUndelivered(st)
 	for i := range st.Left {
 		g := &st.Left[i]
@@ -37,19 +37,19 @@ func countUndelivered(st *api.LocationStatus) {
 	}
 }
 
-// longestListing is the maximum duration of a listing. Adapters time out after five minutes.
-const longestListing = 6 * time.Minute
+// maxListingTime is the maximum duration of a listing. Adapters time out after five minutes.
+const maxListingTime = 6 * time.Minute
 
-// judgeListing clears ListingSince unless the listing is overdue.
-func judgeListing(st *api.LocationStatus, l config.ReceiveLocation, now time.Time) {
-	after := min(time.Duration(l.Attention), longestListing)
+// clearRecentListing clears ListingSince unless the listing is overdue.
+func clearRecentListing(st *api.LocationStatus, l config.ReceiveLocation, now time.Time) {
+	after := min(time.Duration(l.Attention), maxListingTime)
 	if st.ListingSince != nil && (after <= 0 || now.Sub(*st.ListingSince) < after) {
 		st.ListingSince = nil
 	}
 }
 
-// judgeExpected compares a location's arrivals with its expectations.
-func judgeExpected(expected []deployed.Expectation, known *pb.Expecting, now time.Time) (list []api.Expected) {
+// checkExpectations compares a location's arrivals with its expectations.
+func checkExpectations(expected []deployed.Expectation, known *pb.Expecting, now time.Time) (list []api.Expected) {
 	for _, e := range expected {
 		x := known.GetByText()[e.Text]
 		if x == nil { // some nodes run a version that does not track expectations
