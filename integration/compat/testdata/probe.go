@@ -25,7 +25,7 @@ func init() {
 	if os.Getenv("FAIRLEAD_PRINT_SURFACE") == "" {
 		return
 	}
-	lines := probeCommand(newRootCommand(&cli{env: osEnvironment()}))
+	lines := probeCommand(newRootCommand(&cli{env: osEnvironment()}), "fairlead")
 	causes := map[string]error{
 		"success": nil, "failure": errors.New("failed"), "usage": &usageError{errors.New("usage")},
 		"invalid-config": config.Findings{{}}, "unreachable": api.ErrUnreachable,
@@ -54,20 +54,20 @@ func init() {
 	os.Exit(0)
 }
 
-func probeCommand(cmd *cobra.Command) []string {
-	lines := []string{"command " + cmd.CommandPath()}
-	for _, alias := range cmd.Aliases {
-		lines = append(lines, "command "+cmd.Parent().CommandPath()+" "+alias)
-	}
+// probeCommand lists a command with its flags and subcommands. path ends with its name or an alias.
+func probeCommand(cmd *cobra.Command, path string) []string {
+	lines := []string{"command " + path}
 	cmd.InitDefaultVersionFlag()
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
-		lines = append(lines, "flag "+cmd.CommandPath()+" --"+f.Name+" "+f.Value.Type())
+		lines = append(lines, "flag "+path+" --"+f.Name+" "+f.Value.Type())
 		if f.Shorthand != "" {
-			lines = append(lines, "flag "+cmd.CommandPath()+" --"+f.Name+" -"+f.Shorthand)
+			lines = append(lines, "flag "+path+" --"+f.Name+" -"+f.Shorthand)
 		}
 	})
 	for _, sub := range cmd.Commands() {
-		lines = append(lines, probeCommand(sub)...)
+		for _, name := range append([]string{sub.Name()}, sub.Aliases...) {
+			lines = append(lines, probeCommand(sub, path+" "+name)...)
+		}
 	}
 	return lines
 }
