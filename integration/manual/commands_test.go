@@ -35,9 +35,10 @@ func (c *commandTree) help(command []string) string {
 	return c.cache[key]
 }
 
-// flag reports whether the command has the flag, and whether the flag takes a value.
+// flag reports whether the command has the flag, and whether the flag takes a value. Global flags
+// are listed in the root command's help.
 func (c *commandTree) flag(command []string, name string) (known, takesValue bool) {
-	for _, match := range flagHelp.FindAllStringSubmatch(c.help(command), -1) {
+	for _, match := range flagHelp.FindAllStringSubmatch(c.help(nil)+c.help(command), -1) {
 		if match[1] == name || match[2] == name {
 			return true, match[3] != ""
 		}

@@ -2,6 +2,7 @@ package manual
 
 import (
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -29,28 +30,42 @@ func (b block) deployment() (string, bool) {
 // Every complete deployment must validate, and those in the README, the tutorial and the recipes
 // must do so without warnings.
 func TestExampleDeploymentsValidate(t *testing.T) {
-	fairlead := filepath.Join(binDir(t), "fairlead")
+	dir := t.TempDir()
+	var files []string
+	strict := map[string]bool{}
 	for _, p := range allPages(t) {
 		showcase := p.path == "README.md" || p.path == "docs/tutorial.md" ||
 			strings.HasPrefix(p.path, "docs/recipes/") && p.path != "docs/recipes/README.md"
-		found := false
+		before := len(files)
 		for _, b := range p.blocks {
 			deployment, ok := b.deployment()
 			if !ok {
 				continue
 			}
-			found = true
-			t.Run(fmt.Sprintf("%s:%d", p.path, b.line), func(t *testing.T) {
-				validate := exec.CommandContext(t.Context(), fairlead, "validate", "-")
-				validate.Stdin = strings.NewReader(deployment)
-				out, err := validate.CombinedOutput()
-				if err != nil || showcase && strings.Contains(strings.ToLower(string(out)), "warning") {
-					t.Errorf("fairlead validate: %v\n%s", err, out)
-				}
-			})
+			// The name and the padding make errors point to the line in the page.
+			file := fmt.Sprintf("%s.%d.yaml", strings.ReplaceAll(p.path, "/", "_"), b.line)
+			if err := os.WriteFile(filepath.Join(dir, file), []byte(strings.Repeat("\n", b.line)+deployment), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			files, strict[file] = append(files, file), showcase
 		}
-		if showcase && !found {
+		if showcase && len(files) == before {
 			t.Errorf("%s has no complete deployment", p.path)
+		}
+	}
+
+	// One run for all files starts each adapter only once.
+	validate := exec.CommandContext(t.Context(), filepath.Join(binDir(t), "fairlead"), append([]string{"validate"}, files...)...)
+	validate.Dir = dir
+	out, err := validate.CombinedOutput()
+	if err != nil {
+		t.Fatalf("fairlead validate: %v\n%s", err, out)
+	}
+	for line := range strings.Lines(string(out)) {
+		file, _, _ := strings.Cut(line, ":")
+		isStrict, isFile := strict[file]
+		if strings.Contains(strings.ToLower(line), "warning") && (isStrict || !isFile) {
+			t.Error(line)
 		}
 	}
 }

@@ -4,6 +4,7 @@
 # throwaway namespaces. BIN is the directory of the programs, and DIR is an empty directory.
 set -euo pipefail
 export PATH="$DIR/tools:$BIN:$PATH" FAIRLEAD_NODE__ADAPTER_DIRS="$BIN/adapters"
+export XDG_CONFIG_HOME=/var/lib/config # saved contexts stay on the simulated machine
 declare -A pid
 
 # A fake systemctl that can only restart fairlead. It returns when the node's socket exists.
@@ -112,9 +113,9 @@ wait_for node-c "night-shift" "FAIRLEAD_TOKEN=$out fairlead --address http://127
 
 # maintenance.md
 typed node-a 'fairlead host move intake node-b'
-typed node-a 'fairlead host resume intake'
+typed node-a 'fairlead host unpin intake'
 typed node-a 'fairlead node drain node-c'
-typed node-a 'fairlead node resume node-c'
+typed node-a 'fairlead node uncordon node-c'
 typed node-a 'fairlead events --group edi --since 24h'
 typed node-a 'timeout 2 fairlead events --follow --node node-a -o json || [ $? = 124 ]'
 
@@ -129,6 +130,8 @@ typed node-a 'fairlead token create anna --role admin --certificate anna.pem'
 cp "$DIR/node-a/etc/fairlead/anna.pem" "$DIR/node-b/etc/fairlead/"
 wait_for node-b 'night-shift' 'fairlead --address https://10.0.0.11:7948 --cert anna.pem token list'
 typed node-b 'fairlead --address https://10.0.0.11:7948 --cert anna.pem status'
+typed node-b 'fairlead context create prod --address https://10.0.0.11:7948 --cert anna.pem'
+typed node-b 'fairlead context use prod'
 typed node-a 'fairlead token list'
 typed node-a 'fairlead token revoke night-shift'
 
