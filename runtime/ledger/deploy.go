@@ -39,7 +39,7 @@ func (m *Machine) deploy(d *pb.Deploy) error {
 	}
 	for _, name := range d.GetGroups() {
 		if m.s.Groups[name] == nil {
-			m.s.Groups[name] = &pb.Group{Name: name, Epoch: firstEpoch, Reason: "new in the deployment", SinceMs: m.at}
+			m.s.Groups[name] = &pb.Group{Name: name, Epoch: firstEpoch, Reason: "newly deployed", SinceMs: m.at}
 		}
 	}
 	m.retry("", "there is a new deployment")
@@ -87,7 +87,7 @@ func (m *Machine) transferLocations(group string) {
 			delete(m.s.Holders, location)
 		default:
 			m.s.Holders[location] = to
-			m.event(&pb.Event{Kind: "location-moved", Group: to, GapMs: -1, Text: fmt.Sprintf("location %s goes from group %s to %s", location, group, to)})
+			m.event(&pb.Event{Kind: "location-moved", Group: to, GapMs: -1, Text: fmt.Sprintf("location %s moved from group %s to %s", location, group, to)})
 		}
 	}
 }

@@ -126,14 +126,14 @@ func (m *Machine) setFate(location, key string, f *pb.Fate) {
 // no epoch: it only changes suspended items, which no owner is working on, and the owner sees
 // the change in its replica.
 func (m *Machine) orderItems(o *pb.OrderItems) error {
-	kind, text := "items-resumed", "tried again, by order"
+	kind, text := "items-resumed", "resumed by an operator"
 	switch o.GetOrder() {
 	case pb.OrderItems_RESUME:
 		if o.GetPort() != "" {
-			text = fmt.Sprintf("to be sent to %s instead, by order", o.GetPort())
+			text = fmt.Sprintf("redirected to %s by an operator", o.GetPort())
 		}
 	case pb.OrderItems_DISCARD:
-		kind, text = "items-discarded", "discarded, by order"
+		kind, text = "items-discarded", "discarded by an operator"
 	default:
 		return fmt.Errorf("%w: item command %v", ErrUnknown, o.GetOrder())
 	}

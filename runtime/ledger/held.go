@@ -51,7 +51,7 @@ func (m *Machine) releaseLocation(o *pb.ReleaseLocation) error {
 			return fmt.Errorf("release %s: %w", o.GetRecord(), ErrStale)
 		}
 		delete(m.s.Held, o.GetRecord())
-		m.event(&pb.Event{Kind: "location-released", GapMs: -1, Text: m.locationOf(o.GetRecord()) + ": what its source had is noted as delivered"})
+		m.event(&pb.Event{Kind: "location-released", GapMs: -1, Text: m.locationOf(o.GetRecord()) + ": existing items were marked as delivered"})
 		return nil
 	}
 	record := RecordOf(m.s, o.GetLocation())
@@ -59,9 +59,9 @@ func (m *Machine) releaseLocation(o *pb.ReleaseLocation) error {
 	if h == nil {
 		return fmt.Errorf("location %s is not on hold: %w", o.GetLocation(), ErrUnknown)
 	}
-	text := "what is not known at its source is new, by order"
+	text := "an operator chose to treat unknown items as new"
 	if o.GetDelivered() {
-		text = "what its source has counts as delivered, by order"
+		text = "an operator chose to treat existing items as delivered"
 		m.s.Held[record] = &pb.Hold{BackupMs: h.GetBackupMs(), Delivered: true, ItemKeys: h.GetItemKeys()}
 	} else {
 		delete(m.s.Held, record)

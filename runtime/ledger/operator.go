@@ -36,7 +36,7 @@ func (m *Machine) setNode(o *pb.SetNode) error {
 	if o.GetOrder() == pb.SetNode_RESUME {
 		n.ExpiredAtMs = nil
 	}
-	m.event(&pb.Event{Kind: kind, Node: o.GetNode(), Text: "by order"})
+	m.event(&pb.Event{Kind: kind, Node: o.GetNode(), Text: "by an operator"})
 	return nil
 }
 
@@ -87,7 +87,7 @@ func (m *Machine) setHost(o *pb.SetHost) error {
 	} else {
 		delete(m.s.Hosts, o.GetHost())
 	}
-	m.event(&pb.Event{Kind: kind, Host: o.GetHost(), Text: "by order"})
+	m.event(&pb.Event{Kind: kind, Host: o.GetHost(), Text: "by an operator"})
 	return nil
 }
 
@@ -99,11 +99,11 @@ func (m *Machine) setGroup(o *pb.SetGroup) error {
 	}
 	if o.GetReset_() {
 		g.Failures, g.FailedUntilMs = nil, 0
-		m.event(&pb.Event{Kind: "group-reset", Group: g.Name, Epoch: g.Epoch, Text: "its failures are forgotten, by order"})
+		m.event(&pb.Event{Kind: "group-reset", Group: g.Name, Epoch: g.Epoch, Text: "failures cleared by an operator"})
 	}
 	if o.GetResume() {
 		g.Pinned = ""
-		m.event(&pb.Event{Kind: "group-resumed", Group: g.Name, Epoch: g.Epoch, Text: "it may move by itself again, by order"})
+		m.event(&pb.Event{Kind: "group-resumed", Group: g.Name, Epoch: g.Epoch, Text: "unpinned by an operator"})
 	}
 	return nil
 }
@@ -124,6 +124,6 @@ func (m *Machine) setEndpoint(o *pb.SetEndpoint) error {
 		delete(of, o.GetName())
 		kind += "-started"
 	}
-	m.event(&pb.Event{Kind: kind, GapMs: -1, Text: o.GetName() + ", by order"})
+	m.event(&pb.Event{Kind: kind, GapMs: -1, Text: o.GetName() + ", by an operator"})
 	return nil
 }

@@ -203,7 +203,7 @@ func TestGroupFailuresAreCountedUntilReset(t *testing.T) {
 
 func TestManualMovePinsGroupUntilResumed(t *testing.T) {
 	m := running(t)
-	m2 := &pb.Command{Kind: &pb.Command_Move{Move: &pb.Move{Group: "g", To: "b", Epoch: 1, Pin: true, Cause: "move", Reason: "by order"}}}
+	m2 := &pb.Command{Kind: &pb.Command_Move{Move: &pb.Move{Group: "g", To: "b", Epoch: 1, Pin: true, Cause: "move", Reason: "by an operator"}}}
 	released := release("g", "a1", 1, place("g", "b", "b1"))
 	released.GetRelease().Cause = "move"
 	play(t, m, m2, released)

@@ -208,7 +208,7 @@ func (m *Machine) inheritResolved(key string) {
 	}
 	was := m.s.Records[own[0]]
 	m.event(&pb.Event{Kind: "location-moved", GapMs: -1, Text: fmt.Sprintf(
-		"location %s reads the same source as location %s before, with %s", r.Location, was.Location, countOf(len(m.s.Locations[own[0]].GetFates()), "known item"))})
+		"location %s took over the source of location %s, with %s", r.Location, was.Location, countOf(len(m.s.Locations[own[0]].GetFates()), "known item"))})
 	if was.Location != r.Location {
 		m.nameRecord(own[0], r.Location)
 	}

@@ -43,7 +43,7 @@ func (m *Machine) register(r *pb.Register) error {
 	}
 	m.supersede(in)
 	m.forgetOldSessions(in.Node)
-	m.retry(in.Node, in.Node+" has started anew")
+	m.retry(in.Node, in.Node+" restarted")
 	return nil
 }
 
@@ -62,7 +62,7 @@ func (m *Machine) retry(node, why string) {
 		if g.FailedUntilMs = 0; node == "" {
 			g.Failures = nil
 		}
-		m.event(&pb.Event{Kind: "group-reset", Group: name, Epoch: g.Epoch, Text: "it is tried again: " + why})
+		m.event(&pb.Event{Kind: "group-reset", Group: name, Epoch: g.Epoch, Text: "retrying because " + why})
 	}
 }
 
@@ -75,7 +75,7 @@ func (m *Machine) supersede(in *pb.Session) {
 	for _, id := range sortedKeys(m.s.Sessions) {
 		old := m.s.Sessions[id]
 		if id != in.Incarnation && !old.Expired && old.Node == in.Node && old.Lock == in.Lock {
-			m.endSession(old, causeDeath, "nothing of "+old.Node+"'s earlier incarnation is left: a new one holds its lock", nil)
+			m.endSession(old, causeDeath, old.Node+" restarted, and all its earlier processes have exited", nil)
 		}
 	}
 }
@@ -203,6 +203,6 @@ func (m *Machine) leave(l *pb.Leave) error {
 		return fmt.Errorf("leave %s: it still owns groups: %w", s.Node, ErrStale)
 	}
 	s.Expired, s.Left, s.ExpiredReason = true, true, "left"
-	m.event(&pb.Event{Kind: "node-left", Node: s.Node, Text: s.Node + " left in order"})
+	m.event(&pb.Event{Kind: "node-left", Node: s.Node, Text: s.Node + " shut down cleanly"})
 	return nil
 }

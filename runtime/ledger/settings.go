@@ -66,7 +66,7 @@ func (m *Machine) setCluster(o *pb.SetCluster) error {
 	m.s.Settings = &pb.Settings{Profile: o.GetProfile(), Values: old.GetValues(), Revision: old.GetRevision()}
 	text := "profile " + o.GetProfile()
 	if was != "" {
-		text += ", before " + was
+		text += ", previously " + was
 	}
 	m.event(&pb.Event{Kind: "cluster-set", Text: text})
 	return nil

@@ -122,7 +122,7 @@ func TestProfileChangeRequiresLeasesWithTTL(t *testing.T) {
 	l.must(c) // retried after an indeterminate result
 	events := l.m.State().GetEvents()
 	last := events[len(events)-1]
-	if l.m.State().GetSettings().GetProfile() != "wan" || last.GetKind() != "cluster-set" || last.GetBy() != "ada on node-a" || last.GetText() != "profile wan, before lan" {
+	if l.m.State().GetSettings().GetProfile() != "wan" || last.GetKind() != "cluster-set" || last.GetBy() != "ada on node-a" || last.GetText() != "profile wan, previously lan" {
 		t.Errorf("settings %v, last event %v", l.m.State().GetSettings(), last)
 	}
 	if events[len(events)-2].GetText() != "profile lan" {

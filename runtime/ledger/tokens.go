@@ -27,7 +27,7 @@ func (m *Machine) setToken(o *pb.SetToken) error {
 		return m.admit(o.GetName(), known, o.GetAdmits())
 	case t == nil:
 		delete(m.s.Tokens, o.GetName())
-		m.event(&pb.Event{Kind: "token-removed", Text: o.GetName() + ", by order"})
+		m.event(&pb.Event{Kind: "token-removed", Text: o.GetName() + ", by an operator"})
 		return nil
 	case known != nil:
 		return fmt.Errorf("%w: token %s already exists", ErrIllegal, o.GetName())
@@ -43,7 +43,7 @@ func (m *Machine) setToken(o *pb.SetToken) error {
 		delete(m.s.Tokens, spent)
 	}
 	m.s.Tokens[o.GetName()] = t
-	m.event(&pb.Event{Kind: "token-made", Text: o.GetName() + " as " + rightsOf(t) + ", by order"})
+	m.event(&pb.Event{Kind: "token-made", Text: o.GetName() + " as " + rightsOf(t) + ", by an operator"})
 	return nil
 }
 
@@ -55,7 +55,7 @@ func rightsOf(t *pb.Token) string {
 		names []string
 	}{{"hosts", t.GetHosts()}, {"groups", t.GetGroups()}, {"locations", t.GetLocations()}, {"queues", t.GetQueues()}} {
 		if len(part.names) > 0 {
-			text += " of the " + part.what + " " + strings.Join(part.names, ", ")
+			text += " for " + part.what + " " + strings.Join(part.names, ", ")
 		}
 	}
 	if t.GetCertificate() {

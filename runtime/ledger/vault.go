@@ -39,7 +39,7 @@ func (m *Machine) setSecret(o *pb.SetSecret) error {
 		}
 		delete(v.Secrets, o.GetName())
 		v.Changed = m.index
-		m.event(&pb.Event{Kind: "secret-removed", Text: o.GetName() + ", by order"})
+		m.event(&pb.Event{Kind: "secret-removed", Text: o.GetName() + ", by an operator"})
 		return nil
 	}
 	if v.Secrets[o.GetName()] == nil && len(v.Secrets) >= MaxSecrets {
@@ -50,7 +50,7 @@ func (m *Machine) setSecret(o *pb.SetSecret) error {
 	}
 	v.Secrets[o.GetName()] = &pb.Secret{Sealed: o.GetSealed(), Changed: m.index, AtMs: m.at}
 	v.Changed = m.index
-	m.event(&pb.Event{Kind: "secret-set", Text: o.GetName() + ", by order"})
+	m.event(&pb.Event{Kind: "secret-set", Text: o.GetName() + ", by an operator"})
 	return nil
 }
 
@@ -72,7 +72,7 @@ func (m *Machine) setKey(o *pb.SetKey) error {
 		next.Secrets[name] = &pb.Secret{Sealed: sealed, Changed: was.GetChanged(), AtMs: was.GetAtMs()}
 	}
 	m.s.Vault = next
-	m.event(&pb.Event{Kind: "key-changed", Text: "the cluster has a new key for its secrets; it is on " + strings.Join(sortedKeys(o.GetShares()), ", ")})
+	m.event(&pb.Event{Kind: "key-changed", Text: "the secrets key was rotated and shared with " + strings.Join(sortedKeys(o.GetShares()), ", ")})
 	return nil
 }
 
@@ -95,7 +95,7 @@ func (m *Machine) shareKey(o *pb.ShareKey) error {
 	if len(given) == 0 {
 		return fmt.Errorf("share the cluster's key: another node has already shared it: %w", ErrStale)
 	}
-	m.event(&pb.Event{Kind: "key-shared", Text: strings.Join(given, ", ") + " can open the cluster's secrets"})
+	m.event(&pb.Event{Kind: "key-shared", Text: strings.Join(given, ", ") + " can decrypt the cluster's secrets"})
 	return nil
 }
 

@@ -79,9 +79,9 @@ func stopped(g config.Group, s *pb.State) string {
 		}
 	}
 	if len(g.Hosts) == 1 {
-		return fmt.Sprintf("host %s is stopped by order", g.Hosts[0])
+		return fmt.Sprintf("host %s is stopped by order of an operator", g.Hosts[0])
 	}
-	return fmt.Sprintf("its %d hosts are stopped by order", len(g.Hosts))
+	return fmt.Sprintf("its %d hosts are stopped by order of an operator", len(g.Hosts))
 }
 
 // NewestSessions returns each node's newest live incarnation.

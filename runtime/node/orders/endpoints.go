@@ -26,7 +26,7 @@ func (o *Orders) SetLocation(ctx context.Context, name, order string) (*api.Loca
 		if err := o.poll(ctx, l); err != nil {
 			return nil, err
 		}
-		if err := o.cfg.Peers.Note(ctx, ledger.NotePoll, name+", by order"); err != nil {
+		if err := o.cfg.Peers.Note(ctx, ledger.NotePoll, name+", by an operator"); err != nil {
 			o.cfg.Log.Warn("cannot record the poll in the event log", "location", name, "by", api.Caller(ctx), "error", err)
 		}
 		return o.cfg.View.Location(ctx, name)
