@@ -24,7 +24,7 @@ const (
 
 // quota enforces queue_server.max_bytes: while any server is full, all servers refuse new messages.
 //
-// The server's own storage limit cannot do this. A server that reaches it gives up its leaderships
+// The server's own storage limit cannot do this. A server that reaches it steps down as leader
 // and stops voting, which also stops readers. An account limit only refuses publishes, but it counts
 // the total of all servers, so in a cluster it is used as a switch.
 type quota struct {

@@ -323,7 +323,7 @@ const ftpSchema = `{"type":"object","required":["address"],"properties":{
 func unhealthyNode() *fakeNode {
 	f := healthyNode()
 	f.status.Nodes[0].State, f.status.Nodes[0].LeaseMS, f.status.Nodes[0].Owns = "dead", 0, nil
-	f.status.Nodes[1].State, f.status.Nodes[1].Reason = "quarantined", "expired 5 times in 10 minutes: fairlead node resume node-b"
+	f.status.Nodes[1].State, f.status.Nodes[1].Reason = "quarantined", "its lease expired 5 times within 10m0s; wait until 13:00 or run `fairlead node uncordon`"
 	f.status.Hosts[0] = api.HostStatus{Name: "intake", Group: "edi", Clustered: true, Epoch: 5, State: "unowned", Reason: "node-b: adapter ftp 1.0.0 missing"}
 	f.status.Hosts = append(f.status.Hosts, api.HostStatus{Name: "mail", Group: "mail", Clustered: true, Epoch: 9, State: "failed",
 		Reason: "2 failovers in 6h0m0s", Failures: 2, FailedUntil: at(1763816400), LastOwner: "node-b"})

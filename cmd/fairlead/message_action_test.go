@@ -47,7 +47,7 @@ func TestAmbiguousMessageSelectionIsRejected(t *testing.T) {
 		"narrowed without --all":     {[]string{"discard", "--location", "supplier-orders", "--yes"}, "add --all"},
 		"IDs and --all":              {[]string{"resume", suspendedID, "--all"}, "cannot be combined"},
 		"IDs and a location":         {[]string{"resume", suspendedID, "--location", "x"}, "cannot be combined"},
-		"wrong condition":            {[]string{"resume", "--all", "--where", "attempts"}, "want true or false"},
+		"wrong condition":            {[]string{"resume", "--all", "--where", "attempts"}, "must be true or false"},
 		"discard without a terminal": {[]string{"discard", suspendedID}, "add --yes"},
 		"discard to a port":          {[]string{"discard", suspendedID, "--yes", "--to", "x"}, "unknown flag: --to"},
 		"too many":                   {append([]string{"resume"}, slices.Repeat([]string{suspendedID}, api.MaxMessageIDs+1)...), "the limit is 1000"},

@@ -17,7 +17,7 @@ const (
 	eraseLine        = "\r\x1b[K"
 )
 
-// progressLabels describes what the commands that are often slow are waiting for.
+// progressLabels holds the progress text of the commands that are often slow.
 var progressLabels = map[string]string{
 	"adapter describe":    "Loading adapters",
 	"adapter install":     "Building adapters",

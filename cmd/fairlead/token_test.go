@@ -89,7 +89,7 @@ func TestHTTPSErrorsExplainTheFix(t *testing.T) {
 	if r := fairlead(t, "--address", node.URL, "status"); r.code != exitUnreachable || !strings.Contains(r.err, "--ca or $FAIRLEAD_CA") {
 		t.Errorf("unknown CA: %d %q", r.code, r.err)
 	}
-	if r := fairlead(t, "--address", node.Listener.Addr().String(), "status"); r.code != exitFailed || !strings.Contains(r.err, "write https://") {
+	if r := fairlead(t, "--address", node.Listener.Addr().String(), "status"); r.code != exitFailed || !strings.Contains(r.err, "use an https:// address") {
 		t.Errorf("without https: %d %q", r.code, r.err)
 	}
 }

@@ -38,7 +38,7 @@ func HostReason(h *api.HostStatus) string {
 	}
 	switch {
 	case h.Pinned != "" && h.Pinned == h.Owner:
-		parts = append(parts, "pinned to "+h.Pinned+" until resumed")
+		parts = append(parts, "pinned to "+h.Pinned)
 	case h.Pinned != "":
 		parts = append(parts, "an operator moved it to "+h.Pinned+", which could not keep it")
 	}

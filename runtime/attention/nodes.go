@@ -7,7 +7,11 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-const resumeCommand = "fairlead node resume"
+const (
+	// nodeCommand starts the command in the reason for a quarantine. Older nodes name "resume" there.
+	nodeCommand     = "fairlead node "
+	uncordonCommand = nodeCommand + "uncordon"
+)
 
 func (l *list) node(n *api.NodeStatus) {
 	of := subject{"node", n.Name}
@@ -38,7 +42,7 @@ func (l *list) node(n *api.NodeStatus) {
 func (l *list) nodeState(n *api.NodeStatus) {
 	of := subject{"node", n.Name}
 	a := alert{id: n.State, title: "node " + n.Name + " is " + n.State, cause: n.Reason}
-	resume := resumeCommand + " " + n.Name
+	uncordon := uncordonCommand + " " + n.Name
 	switch {
 	case n.State == "alive", n.State == "left":
 	case n.State == "dead":
@@ -49,14 +53,14 @@ func (l *list) nodeState(n *api.NodeStatus) {
 			a.typ = typeNodeDraining
 		}
 		a.cause, _, _ = strings.Cut(n.Reason, ";") // the rest repeats the action
-		a.planned, a.action, a.command = true, "resume it when maintenance is done", resume
-		l.addNeedingQuorum(of, a, "resume it after quorum is restored")
-	case n.State == "quarantined" && strings.Contains(n.Reason, resumeCommand):
+		a.planned, a.action, a.command = true, "uncordon it when maintenance is done", uncordon
+		l.addNeedingQuorum(of, a, "uncordon it after quorum is restored")
+	case n.State == "quarantined" && strings.Contains(n.Reason, nodeCommand):
 		// Drop the reason's last clause, which repeats the command.
-		if end := strings.LastIndexAny(n.Reason[:strings.Index(n.Reason, resumeCommand)], ",;"); end > 0 {
+		if end := strings.LastIndexAny(n.Reason[:strings.Index(n.Reason, nodeCommand)], ",;"); end > 0 {
 			a.cause = n.Reason[:end]
 		}
-		a.typ, a.action, a.command = typeNodeQuarantined, "check its log for the cause, then wait or end the quarantine", resume
+		a.typ, a.action, a.command = typeNodeQuarantined, "check its log for the cause, then wait or end the quarantine", uncordon
 		l.addNeedingQuorum(of, a, "check its log for the cause")
 	case n.State == "quarantined": // overloaded, which no command fixes
 		a.cause, _, _ = strings.Cut(n.Reason, ";")

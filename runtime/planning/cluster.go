@@ -116,7 +116,7 @@ func Quarantined(record *pb.Node, now time.Time) string {
 	if last.Sub(first) > flapWithin || now.After(until) {
 		return ""
 	}
-	return fmt.Sprintf("its lease expired %d times within %v; wait until %s or run `fairlead node resume`",
+	return fmt.Sprintf("its lease expired %d times within %v; wait until %s or run `fairlead node uncordon`",
 		flapCount, last.Sub(first).Round(time.Second), until.UTC().Format(time.RFC3339))
 }
 

@@ -108,7 +108,7 @@ func (a *assessment) unavailable(node string) cause {
 	case !a.healthy(node):
 		return cause{text: "node " + node + " is unhealthy", remedy: "see `fairlead status`", reported: true}
 	default:
-		return cause{text: fmt.Sprintf("node %s is %s", node, n.State), remedy: "run `fairlead node resume " + node + "`", reported: true}
+		return cause{text: fmt.Sprintf("node %s is %s", node, n.State), remedy: "run `fairlead node uncordon " + node + "`", reported: true}
 	}
 }
 

@@ -68,7 +68,7 @@ func (o *Orders) unpin(ctx context.Context, group string) {
 	ctx, cancel := context.WithTimeout(ctx, recordTimeout)
 	defer cancel()
 	if err := o.commit(ctx, &pb.Command{Kind: &pb.Command_SetGroup{SetGroup: &pb.SetGroup{Group: group, Resume: true}}}); err != nil {
-		o.cfg.Log.Warn("group is still pinned after a drill; run `fairlead host resume`", "group", group, "error", err)
+		o.cfg.Log.Warn("group is still pinned after a drill; run `fairlead host unpin`", "group", group, "error", err)
 	}
 }
 
