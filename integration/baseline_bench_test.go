@@ -26,7 +26,7 @@ func baseline(b *testing.B) func(*cluster.Config) {
 	}
 }
 
-// paired runs rounds of both builds in turn, and reports the median rates and their ratio.
+// paired alternates rounds between the two builds and reports the median rates and their ratio.
 func paired(b *testing.B, count int, ours, other func() time.Duration) {
 	b.Helper()
 	const rounds = 7

@@ -25,20 +25,20 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// The benchmarks compare Fairlead with plain loops on the same FTP client library, in
-// the same run and against the same server, because only the ratio means something
-// on a shared machine. The rounds take turns, and each time another begins: a disk or a
-// processor that is slow for a while is slow for all. Figures are medians.
+// These benchmarks compare Fairlead with plain loops that use the same FTP client library, in
+// the same run and against the same server, because only the ratio is meaningful on a shared
+// machine. The contenders run in rotating order, so a temporarily slow disk or CPU affects all
+// of them. Results are medians.
 //
-// One loop writes files without any sync, as most scripts do. The other gives what
-// Fairlead gives, one file after the other: the content synced, the rename, the
-// directory synced, and only then the deletion at the source.
+// One loop writes files without fsync, as most scripts do. The other matches Fairlead's
+// durability, one file at a time: it fsyncs the content, renames the file, fsyncs the directory,
+// and only then deletes the source file.
 
-// onOrder is an interval of polls that no benchmark lasts for. A location is polled when the files are
-// there, as a loop or a tool is started: each lists them once.
+// manualPolling is a poll interval longer than any benchmark. The benchmark triggers a poll once
+// the files exist, just as it starts a loop or tool, so each contender lists them once.
 const onOrder = time.Hour
 
-// poll orders a poll of a location.
+// poll returns a function that triggers a poll of a location.
 func poll(c *cluster.Cluster, location string) func(ctx context.Context) error {
 	return func(ctx context.Context) error {
 		client, err := c.Nodes[0].Client()
@@ -51,10 +51,9 @@ func poll(c *cluster.Cluster, location string) func(ctx context.Context) error {
 	}
 }
 
-// prepareMachine gives every round the same start. What was written before is not to be paid for in
-// the measured time. And a virtual machine may give memory that is free for some seconds back to its
-// host, after which the first use takes several times as long: so memory for three copies of a large
-// file is used once.
+// prepareMachine gives every round the same starting conditions. It flushes earlier writes so
+// that they are not measured. It also touches enough memory for three copies of a large file: a
+// VM may return idle memory to its host, which makes the next access several times slower.
 func prepareMachine(b *testing.B, size int) {
 	b.Helper()
 	syscall.Sync()
@@ -73,8 +72,8 @@ func prepareMachine(b *testing.B, size int) {
 	}
 }
 
-// usualLog has the server log transfers, as distributions configure it. For tests it logs every command
-// and reply, with three system calls for each.
+// usualLog makes the server log only transfers, as distributions configure it. In tests it logs
+// every command and reply, which costs three system calls each.
 const usualLog = "EXTRA=log_ftp_protocol=NO"
 
 // receiveBench is one server, and a one-node cluster that receives from it into a
@@ -110,7 +109,7 @@ send_ports:
 	return r
 }
 
-// run takes so many rounds of each and reports the medians.
+// run runs the given number of rounds for each contender and reports the medians.
 func (r *receiveBench) run(b *testing.B, rounds int) {
 	ways := []func(*testing.B) figures{
 		func(b *testing.B) figures { return figures{"plain": r.plainLoop(b, false)} },
@@ -135,7 +134,7 @@ func (r *receiveBench) run(b *testing.B, rounds int) {
 	r.report(b, took)
 }
 
-// figures are those of one round, by name: seconds unless the name says otherwise.
+// figures holds one round's measurements by name, in seconds unless the name says otherwise.
 type figures map[string]float64
 
 func (r *receiveBench) report(b *testing.B, median figures) {
@@ -153,10 +152,10 @@ func (r *receiveBench) report(b *testing.B, median figures) {
 	for name, value := range median {
 		b.ReportMetric(value, name)
 	}
-	b.ReportMetric(0, "ns/op") // says nothing here
+	b.ReportMetric(0, "ns/op") // not meaningful here
 }
 
-// ours lets the files appear, has the cluster poll, and waits until none is left.
+// ours publishes the source files, triggers a poll and waits until the source is empty.
 func (r *receiveBench) ours(b *testing.B) figures {
 	r.emptyDestination(b)
 	appear := r.fill(b, "out")
@@ -177,9 +176,9 @@ func (r *receiveBench) ours(b *testing.B) figures {
 	return f
 }
 
-// emptyDestination moves the files of the last round away. Small ones are not deleted
-// until the end: ext4 is slow to find room for new files where many were deleted within
-// the last seconds, and the next round would pay for it.
+// emptyDestination moves the previous round's files away. Small files are not deleted until the
+// end, because ext4 allocates slowly right after many deletions, which would penalize the next
+// round.
 func (r *receiveBench) emptyDestination(b *testing.B) {
 	away, err := os.MkdirTemp(filepath.Dir(r.dst), "away-")
 	if err != nil {
@@ -205,8 +204,8 @@ func (r *receiveBench) discard(b *testing.B, dir string) {
 	}
 }
 
-// fill writes the files into a folder that nobody reads, and returns what lets them
-// appear in another. That folder stays the same one, so that no poll misses it.
+// fill writes the files to a staging folder and returns a function that moves them to the source
+// folder. The source folder itself is never replaced, so no poll finds it missing.
 func (r *receiveBench) fill(b *testing.B, folder string) (appear func()) {
 	b.Helper()
 	hidden := r.src.folder(b, "hidden")
@@ -234,13 +233,13 @@ func (r *receiveBench) fill(b *testing.B, folder string) (appear func()) {
 	}
 }
 
-// linkedFrom is the size from which a file that is to be moved is a link to one that is
-// written once: to write it for every round would keep the disk busy, with which the
-// cluster has its ledger, beyond the beginning of the measured time.
+// linkedFrom is the minimum size at which source files are hard links to one master file.
+// Rewriting them for every round would keep the disk, which also holds the ledger, busy into the
+// measured time.
 const linkedFrom = 64 << 20
 
-// linkLarge makes the file as a link to the master. It has another time than those before,
-// so that it is a new file to whoever looks, and one long past, so that nobody holds it back.
+// linkLarge creates a hard link to the master file. It sets a new modification time so that the
+// file counts as new, and one far in the past so that no minimum age delays it.
 func linkLarge(b *testing.B, master, path string, size int, block []byte) {
 	b.Helper()
 	_, err := os.Stat(master)
@@ -272,8 +271,8 @@ func (r *receiveBench) create(b *testing.B, path string, block []byte) {
 	}
 }
 
-// plainLoop fetches and deletes all files of a folder with as many connections, as
-// a script on the same client library would. It returns the seconds.
+// plainLoop downloads and deletes all files in a folder, using the same client library and
+// number of connections as Fairlead. It returns the elapsed seconds.
 func (r *receiveBench) plainLoop(b *testing.B, durable bool) float64 {
 	b.Helper()
 	dst, err := os.MkdirTemp(filepath.Dir(r.dst), "plain-")
@@ -395,9 +394,9 @@ func BenchmarkFTPReceiveOneGiB(b *testing.B) {
 	b.ReportMetric(most()-idle, "MiB-above-idle-most")
 }
 
-// awaitEmpty waits until a directory has no entry. It reads a single name at each look: to read
-// thousands would take a tenth of a core from Fairlead, and nothing from a loop or tool, whose end
-// is known without a look.
+// awaitEmpty waits until a directory is empty. It reads one name per check: reading thousands
+// would cost Fairlead a tenth of a core, while loops and tools signal completion and need no
+// checks.
 func awaitEmpty(b *testing.B, path string, within time.Duration) {
 	b.Helper()
 	eventually(b, within, func() string {
@@ -414,9 +413,8 @@ func awaitEmpty(b *testing.B, path string, within time.Duration) {
 	})
 }
 
-// usage is the processor time that was used so far: by the node, by each adapter, and
-// by the whole machine, which includes the server, the kernel's own work, and whoever
-// else uses it.
+// usage returns the CPU time used so far by the node, by each adapter, and by the whole machine,
+// which includes the server, the kernel and unrelated processes.
 func (r *receiveBench) usage(b *testing.B) map[string]time.Duration {
 	all, err := r.c.Nodes[0].Processes()
 	if err != nil {
@@ -434,8 +432,7 @@ func (r *receiveBench) usage(b *testing.B) map[string]time.Duration {
 	return used
 }
 
-// clockTick is the unit of /proc: USER_HZ, which is 100 on every platform of Linux that
-// this runs on.
+// clockTick is the time unit of /proc. USER_HZ is 100 on every supported Linux platform.
 const clockTick = 10 * time.Millisecond
 
 // processTime reads user and system time, the fields 14 and 15 of proc(5)'s stat.
@@ -444,7 +441,7 @@ func processTime(pid int) time.Duration {
 	if err != nil {
 		return 0
 	}
-	// The command's name, in parentheses, may have blanks. After it comes field 3.
+	// The command name, in parentheses, may contain spaces. Field 3 follows it.
 	fields := strings.Fields(string(data[strings.LastIndex(string(data), ")")+1:]))
 	if len(fields) < 13 {
 		return 0
@@ -452,7 +449,7 @@ func processTime(pid int) time.Duration {
 	return ticks(fields[11]) + ticks(fields[12])
 }
 
-// machineTime is what all processors have been busy with.
+// machineTime returns the total busy time of all CPUs.
 func machineTime(b *testing.B) time.Duration {
 	data, err := os.ReadFile("/proc/stat")
 	if errors.Is(err, fs.ErrNotExist) {
@@ -474,7 +471,7 @@ func ticks(field string) time.Duration {
 	return time.Duration(n) * clockTick
 }
 
-// memory is the resident memory in MiB of the runtime and its plugins together.
+// memory returns the combined resident memory of the runtime and its plugins, in MiB.
 func memory(tb testing.TB, c *cluster.Cluster) float64 {
 	all, err := c.Nodes[0].Processes()
 	if err != nil {
@@ -503,7 +500,7 @@ func resident(pid int) float64 {
 	return kib / 1024
 }
 
-// watchMemory notes the most memory used until it is stopped.
+// watchMemory records peak memory use until stop is called.
 func watchMemory(b *testing.B, c *cluster.Cluster) (stop func() float64) {
 	ctx, cancel := context.WithCancel(b.Context())
 	done := make(chan struct{})

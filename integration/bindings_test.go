@@ -15,8 +15,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/bindings"
 )
 
-// exported are bindings of BizTalk Server for a folder whose files go to an FTP server, and that
-// server's, which come back into another folder.
+// exported holds BizTalk Server bindings that send files from a folder to an FTP server, and
+// from that server to another folder.
 const exported = `<?xml version="1.0" encoding="utf-16"?>
 <BindingInfo>
   <SendPortCollection>
@@ -45,7 +45,7 @@ const exported = `<?xml version="1.0" encoding="utf-16"?>
   </ReceivePortCollection>
 </BindingInfo>`
 
-// What is made of exported bindings is accepted by a node with its adapters, and moves files.
+// A node accepts a deployment imported from BizTalk bindings, and the deployment moves files.
 func TestImportedBindingsAreDeployed(t *testing.T) {
 	partner, disk := t.TempDir(), t.TempDir()
 	for _, dir := range []string{filepath.Join(partner, "in"), filepath.Join(disk, "orders"), filepath.Join(disk, "back")} {
@@ -66,7 +66,7 @@ func TestImportedBindingsAreDeployed(t *testing.T) {
 	defer cancel()
 	c := startCluster(t, 1)
 
-	// Larger ones are only checked: their servers are nobody's here.
+	// Larger bindings are only validated, because their servers do not exist here.
 	others := map[string]string{"estate.xml": "../runtime/bindings/testdata/estate.xml", "sample.xml": "../../shared/reference/bindings-sample.xml"}
 	for name, path := range others {
 		data, err := os.ReadFile(path)
@@ -100,7 +100,7 @@ func TestImportedBindingsAreDeployed(t *testing.T) {
 	})
 }
 
-// imported makes a deployment of bindings, and gives the cluster the secrets that it names.
+// imported converts bindings to a deployment and creates the secrets that it references.
 func imported(ctx context.Context, t *testing.T, c *cluster.Cluster, disk, name, text string) string {
 	t.Helper()
 	export, err := bindings.Read([]bindings.File{{Name: name, Data: []byte(text)}})

@@ -39,9 +39,9 @@ func claimBroker(t *testing.T) (string, jetstream.Stream) {
 	return broker.URL(), stream
 }
 
-// What is larger than the broker accepts goes through a port for files, and the receiver of the small
-// message finds it there: by the message's content, and by the properties of a receive location.
-func TestLargeMessagesGoByClaimCheck(t *testing.T) {
+// A message above the broker's size limit is stored through a file port. The consumer of the
+// claim can find the file from the claim's body and from the receive location's properties.
+func TestLargeMessagesUseClaimCheck(t *testing.T) {
 	broker, stream := claimBroker(t)
 	in, contents, told := t.TempDir(), t.TempDir(), t.TempDir()
 	deploy(t, startCluster(t, 1), fmt.Sprintf(`
@@ -78,15 +78,16 @@ routes: [{when: '"claim.name" in context', to: [told]}]
 	}
 	got, err := os.ReadFile(filepath.Join(claim.Directory, claim.Name))
 	if err != nil || !bytes.Equal(got, large) || claim.Size != len(large) {
-		t.Errorf("the claim %+v leads to %d bytes, %v; want %d", claim, len(got), err, len(large))
+		t.Errorf("claim %+v resolves to %d bytes, %v; want %d", claim, len(got), err, len(large))
 	}
 	if found, _ := filepath.Glob(filepath.Join(told, claim.Name)); len(found) != 1 {
-		t.Errorf("the receive location told nothing of %s", claim.Name)
+		t.Errorf("the receive location reported no properties for %s", claim.Name)
 	}
 }
 
-// A second location gets the whole message back, and the file is gone then. Small messages pass beside.
-func TestLargeMessagesComeBackWhole(t *testing.T) {
+// A second location retrieves the full message and removes the file. Small messages bypass the
+// claim check.
+func TestClaimCheckRestoresLargeMessages(t *testing.T) {
 	broker, _ := claimBroker(t)
 	in, contents, out := t.TempDir(), t.TempDir(), t.TempDir()
 	deploy(t, startCluster(t, 1), fmt.Sprintf(`

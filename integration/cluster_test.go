@@ -10,9 +10,9 @@ import (
 	"github.com/fairlead-io/fairlead/demo/cluster"
 )
 
-// Everything between the nodes is mutual TLS here: raft, leases, and content on its
-// way from the node that reads to the node that sends.
-func TestThreeNodesOverMutualTLSDeliverThroughEachOther(t *testing.T) {
+// All traffic between nodes uses mutual TLS here: Raft, leases, and content forwarded from the
+// receiving node to the sending node.
+func TestCrossNodeDeliveryOverMutualTLS(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs the built binaries")
 	}
@@ -38,7 +38,7 @@ send_ports:
 		}
 		owner(t, c, "delivery", a)
 	}
-	files := cluster.Files(3, 40, 3<<20) // some larger than what stays in memory
+	files := cluster.Files(3, 40, 3<<20) // some are large enough to be spooled
 	for _, f := range files {
 		if err := os.WriteFile(filepath.Join(in, "."+f.Name), f.Content, 0o600); err != nil {
 			t.Fatal(err)

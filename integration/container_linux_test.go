@@ -14,9 +14,9 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// A node runs as process 1 with nothing around it but what packaging/Containerfile puts there,
-// and ends in good order when it is told to.
-func TestTheContainerNeedsNothingElse(t *testing.T) {
+// A node runs as PID 1 with only the files from packaging/Containerfile, and shuts down cleanly
+// when signaled.
+func TestContainerIsSelfContained(t *testing.T) {
 	if os.Getuid() != 0 || exec.Command("unshare", "--net", "--pid", "--fork", "--mount-proc", "true").Run() != nil {
 		t.Skip("needs root, and a machine that permits namespaces")
 	}
@@ -80,7 +80,7 @@ send_ports:
 	if err != nil {
 		t.Fatal(err)
 	}
-	first, err := strconv.Atoi(strings.TrimSpace(string(children))) // process 1 in there
+	first, err := strconv.Atoi(strings.TrimSpace(string(children))) // PID 1 in the container
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,9 +90,9 @@ send_ports:
 	select {
 	case err := <-ended:
 		if err != nil {
-			t.Errorf("process 1 ends with %v", err)
+			t.Errorf("PID 1 exited with %v", err)
 		}
 	case <-time.After(time.Minute):
-		t.Error("process 1 does not end when it is told to")
+		t.Error("PID 1 did not exit when signaled")
 	}
 }

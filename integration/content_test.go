@@ -15,9 +15,9 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// What a suspended message holds is read at its source by the owner, whichever node is asked, and
-// from a copy when its source has lost it.
-func TestTheContentOfASuspendedMessageIsHad(t *testing.T) {
+// Any node can serve the content of a suspended message. The owner reads it from the source, or
+// from a copy if the source has lost it.
+func TestSuspendedContentIsAvailableFromAnyNode(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	c := startCluster(t, 3)
@@ -31,7 +31,7 @@ send_ports:
   out: {host: intake, adapter: file, endpoint: {directory: %q}}
 routes: [{when: 'location == "nowhere"', to: [out]}]
 `, plain, copied, t.TempDir()), "intake")
-	large := bytes.Repeat([]byte("Größe 1234567890\x00\n"), 1<<16) // more than stays in memory
+	large := bytes.Repeat([]byte("Größe 1234567890\x00\n"), 1<<16) // large enough to be spooled
 	for name, content := range map[string][]byte{
 		filepath.Join(plain, "small.txt"): []byte("from the source"), filepath.Join(plain, "large.bin"): large, filepath.Join(copied, "lost.txt"): large,
 	} {

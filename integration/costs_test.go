@@ -13,15 +13,14 @@ import (
 	"github.com/fairlead-io/fairlead/demo/cluster"
 )
 
-// costs is what each process spends on a benchmark's messages.
+// costs records the resources that each process uses for a benchmark's messages.
 type costs struct {
-	// processes has the processes' IDs by their part: broker, node, adapter, client.
+	// processes holds PIDs by role: broker, node, adapter, client.
 	processes map[string][]int
 	spent     map[string]cost
 }
 
-// cost is processor time, how often a process gave up a processor or lost it, and its system
-// calls that read and write.
+// cost counts CPU time, context switches, and read and write system calls.
 type cost struct {
 	time                    time.Duration
 	switches, reads, writes int64
@@ -61,7 +60,7 @@ func processesOf(dir string) (pids []int) {
 	return pids
 }
 
-// count adds what the processes spend while f runs, under the prefix and their part.
+// count adds the resources used while f runs, keyed by prefix and role.
 func (c costs) count(prefix string, f func()) {
 	before := map[string]cost{}
 	for part, pids := range c.processes {

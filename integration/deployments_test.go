@@ -14,7 +14,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// An earlier deployment comes back whole, and what differs is said before.
+// A rollback restores an earlier deployment in full, and the differences can be previewed.
 func TestDeploymentsAreComparedAndRestored(t *testing.T) {
 	c := startCluster(t, 1)
 	in, one, two := t.TempDir(), t.TempDir(), t.TempDir()
@@ -61,7 +61,7 @@ send_ports:
 		}
 		_, err = n.Restore(ctx, 17, false)
 		if err == nil || !strings.Contains(err.Error(), "deployment list") {
-			t.Errorf("restore what is not there: %v", err)
+			t.Errorf("rollback to a nonexistent deployment: %v", err)
 		}
 		return nil
 	})
@@ -76,7 +76,7 @@ send_ports:
 	})
 }
 
-// answer deploys a file through a node that runs, and returns the answer.
+// answer deploys a file through a running node and returns the reply.
 func answer(t *testing.T, c *cluster.Cluster, source string, dry bool) (reply *api.DeployReply) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -97,7 +97,7 @@ func answer(t *testing.T, c *cluster.Cluster, source string, dry bool) (reply *a
 	}
 }
 
-// folders is a deployment with a host for each folder, which its location reads.
+// folders returns a deployment with one host and one location per folder.
 func folders(every string, names ...string) string {
 	var hosts, locations string
 	for i, name := range names {
@@ -109,7 +109,7 @@ func folders(every string, names ...string) string {
 		fmt.Sprintf("send_ports:\n  out: {host: out, adapter: file, endpoint: {directory: %q, name: \"{{file.name}}\", if_exists: replace}}\n", names[0]+".out")
 }
 
-// processes are the handlers of all hosts, by host.
+// processes returns the handler PIDs by host.
 func processes(t *testing.T, c *cluster.Cluster) map[string]int {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
@@ -129,7 +129,7 @@ func processes(t *testing.T, c *cluster.Cluster) map[string]int {
 	return pids
 }
 
-func TestTheAnswerToADeploymentComesWhenEveryNodeWorksByIt(t *testing.T) {
+func TestDeployReturnsAfterAllNodesApply(t *testing.T) {
 	c := startCluster(t, 3)
 	dirs := []string{t.TempDir(), t.TempDir(), t.TempDir(), t.TempDir()}
 	deploy(t, c, folders("100ms", dirs...), "host-0", "host-3")
@@ -138,15 +138,15 @@ func TestTheAnswerToADeploymentComesWhenEveryNodeWorksByIt(t *testing.T) {
 	reply := answer(t, c, strings.Replace(folders("200ms", dirs...), "host-0: {", "host-0: {limits: {memory: 1GiB}, ", 1), false)
 	after := processes(t, c)
 	if len(reply.Pending) > 0 || len(reply.Warnings) > 0 {
-		t.Errorf("the answer is %+v, and every node is there", reply)
+		t.Errorf("got reply %+v although all nodes are up", reply)
 	}
 	for host, pid := range after {
 		if changed := host == "host-0"; changed == (before[host] == pid) {
-			t.Errorf("%s had the process %d and has %d when the answer has come; only host-0 has changed", host, before[host], pid)
+			t.Errorf("%s changed from PID %d to %d by the time of the reply; only host-0 was modified", host, before[host], pid)
 		}
 	}
 	if len(after) != len(before) {
-		t.Errorf("when the answer has come %v run, want all of %v", after, before)
+		t.Errorf("running at the time of the reply: %v, want all of %v", after, before)
 	}
 
 	last := c.Nodes[2]
@@ -155,10 +155,10 @@ func TestTheAnswerToADeploymentComesWhenEveryNodeWorksByIt(t *testing.T) {
 	}
 	reply = answer(t, c, folders("300ms", dirs...), false)
 	if !slices.ContainsFunc(reply.Pending, func(s string) bool {
-		// The second is said if the frozen node led the ledger, which takes longer.
+		// The second text appears if the frozen node was the Raft leader, which takes longer.
 		return strings.Contains(s, last.Name+" does not answer") || strings.Contains(s, last.Name+" is down")
 	}) {
-		t.Errorf("%s is cut off, and the answer says of it: %q", last.Name, reply.Pending)
+		t.Errorf("%s is unreachable, but the reply lists as pending: %q", last.Name, reply.Pending)
 	}
 	if err := last.Kill(); err != nil {
 		t.Fatal(err)
@@ -172,11 +172,11 @@ func TestTheAnswerToADeploymentComesWhenEveryNodeWorksByIt(t *testing.T) {
 	}
 	reply = answer(t, c, folders("400ms", dirs...), false)
 	if want := "node " + last.Name + " is down; it takes the deployment when it starts"; !slices.Equal(reply.Pending, []string{want}) {
-		t.Errorf("%s is dead, and the answer says %q, want %q", last.Name, reply.Pending, want)
+		t.Errorf("%s is dead; the reply lists as pending %q, want %q", last.Name, reply.Pending, want)
 	}
 }
 
-func TestAdaptersThatAreMissingOrDifferAreNamedBefore(t *testing.T) {
+func TestDeployReportsMissingOrMismatchedAdapters(t *testing.T) {
 	c := startCluster(t, 3)
 	has, err := os.ReadFile(filepath.Join(repo(t), "bin", "adapters", "fairlead-adapter-file"))
 	if err != nil {
@@ -216,6 +216,6 @@ func TestAdaptersThatAreMissingOrDifferAreNamedBefore(t *testing.T) {
 		return ""
 	})
 	if reply := answer(t, c, source, false); len(reply.Warnings) != 2 || len(reply.Pending) > 0 {
-		t.Errorf("the answer is %+v; the host can run on two nodes", reply)
+		t.Errorf("got reply %+v although the host can run on two nodes", reply)
 	}
 }

@@ -132,7 +132,7 @@ func TestItemsStayUntilARepointedPortHasThem(t *testing.T) {
 	}
 }
 
-func TestARenamedPortKeepsItsDeliveredAndWaitingMessages(t *testing.T) {
+func TestRenamedPortKeepsMessages(t *testing.T) {
 	s := newSite(t, "a")
 	s.deploy("erp", "real", "orders in "+keepsFiles)
 	s.awaitMessages("orders", "delivered", 1)
@@ -150,7 +150,7 @@ func TestARenamedPortKeepsItsDeliveredAndWaitingMessages(t *testing.T) {
 	s.await("real", "a", "b")
 }
 
-func TestDividedAndMergedLocationsSendNothingAgain(t *testing.T) {
+func TestSplitAndMergedLocationsDoNotResend(t *testing.T) {
 	s := newSite(t, "a.csv", "b.xml", "sub/c.csv")
 	s.deploy("erp", "real", "all in max_depth: 1, "+keepsFiles)
 	s.awaitMessages("all", "delivered", 3)
@@ -167,7 +167,7 @@ func TestDividedAndMergedLocationsSendNothingAgain(t *testing.T) {
 	s.await("real", "a.csv", "b.xml", "sub/c.csv", "d.xml", "sub/e.csv")
 }
 
-func TestADividedLocationSendsToANewDestination(t *testing.T) {
+func TestSplitLocationSendsToNewDestination(t *testing.T) {
 	s := newSite(t, "a.csv", "b.xml")
 	s.deploy("erp", "test", "all in "+keepsFiles)
 	s.awaitMessages("all", "delivered", 2)
@@ -175,7 +175,7 @@ func TestADividedLocationSendsToANewDestination(t *testing.T) {
 	s.await("real", "b.xml")
 }
 
-func TestALocationIsHeldWhenItsItemsGetOtherKeys(t *testing.T) {
+func TestLocationIsHeldWhenItemKeysChange(t *testing.T) {
 	s := newSite(t, "a")
 	s.deploy("erp", "real", "orders in retake: never, "+keepsFiles)
 	s.awaitMessages("orders", "delivered", 1)

@@ -1,8 +1,6 @@
-// Package integration holds the tests with real processes and real servers: node
-// processes that are killed and frozen, between FTP, POP3 and queue servers that
-// know nothing of it. What went in is compared with what came out, and the
-// servers' own logs say who was there when.
+// Package integration tests real node processes against real FTP, POP3 and queue servers. The
+// tests kill and freeze nodes, compare inputs with outputs, and use the servers' logs to
+// determine which node was active at each moment.
 //
-// They need `make` to have built the binaries, and `make servers` to have installed the
-// servers.
+// Run `make` to build the binaries and `make servers` to install the servers first.
 package integration

@@ -74,8 +74,8 @@ func (c *eagerConsumer) count() int {
 	return c.total
 }
 
-// killUnderBacklog kills a node so many times while it sends a backlog to an eager consumer, and
-// returns how many files were lost and duplicated, and the temporary files that are left.
+// killUnderBacklog kills a node repeatedly while it sends a backlog to an eager consumer. It
+// returns the number of lost and duplicated files, and the leftover temporary files.
 func killUnderBacklog(t testing.TB, adapter string, kills int, options ...func(*cluster.Config)) (files, lost, duplicated int, temporary []string) {
 	t.Helper()
 	const backlog = 100

@@ -13,8 +13,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// throughTheQueue carries files into a queue of the nodes themselves, and from there to a
-// directory. A message that is twice in the queue makes two files, because of its ID.
+// throughTheQueue moves files to an embedded queue and from there to a directory. Files are
+// named by message ID, so a duplicate in the queue produces two files.
 const throughTheQueue = `
 hosts:
   intake: {clustered: true}
@@ -27,7 +27,8 @@ send_ports:
   partner: {host: outbound, adapter: file, endpoint: {directory: %q, name: "{{file.name}}.{{fairlead.id}}"}}
 `
 
-// hurtFor is how long nodes are killed; FAIRLEAD_SOAK, which the soak uses, makes it two minutes.
+// faultDuration is how long the test keeps killing nodes. It is two minutes if FAIRLEAD_SOAK is
+// set.
 func hurtFor() time.Duration {
 	if os.Getenv("FAIRLEAD_SOAK") != "" {
 		return 2 * time.Minute
@@ -37,7 +38,7 @@ func hurtFor() time.Duration {
 
 const killEvery = 10 * time.Second
 
-func TestTheEmbeddedQueueLosesAndDoublesNothingWhileItsNodesAreKilled(t *testing.T) {
+func TestTheEmbeddedQueueDeliversOnceAcrossNodeKills(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs the built binaries")
 	}
@@ -56,7 +57,7 @@ func TestTheEmbeddedQueueLosesAndDoublesNothingWhileItsNodesAreKilled(t *testing
 			t.Error(err)
 		}
 	})
-	// A queue is made when it is first used, and that needs all three servers at once.
+	// A queue is created on first use, which requires all three servers.
 	awaitFiles(t, out, 1)
 	for i, end := 0, time.Now().Add(hurt); time.Now().Before(end); i++ {
 		next := time.Now().Add(killEvery)
@@ -72,12 +73,12 @@ func TestTheEmbeddedQueueLosesAndDoublesNothingWhileItsNodesAreKilled(t *testing
 	}
 	fed.Wait()
 	awaitFiles(t, out, len(files))
-	// Whatever would come twice is still in the queue, or on its way.
+	// Any duplicate would still be queued or in flight.
 	eventually(t, 60*time.Second, func() string { return stillWaits(t, c) })
 	judgeDirectory(t, files, out)
 }
 
-// awaitFiles waits for so many files, as long as some arrive now and then.
+// awaitFiles waits for want files, for as long as files keep arriving.
 func awaitFiles(t *testing.T, dir string, want int) {
 	t.Helper()
 	for have := -1; have < want; {
@@ -91,7 +92,7 @@ func awaitFiles(t *testing.T, dir string, want int) {
 	}
 }
 
-// awaitQueueServers waits until messages can be put into queues on every node.
+// awaitQueueServers waits until the queue server on every node accepts messages.
 func awaitQueueServers(t testing.TB, c *cluster.Cluster) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -110,7 +111,7 @@ func awaitQueueServers(t testing.TB, c *cluster.Cluster) {
 	}
 }
 
-// stillWaits says what is not settled yet.
+// unsettled describes the messages that are not settled yet.
 func stillWaits(t *testing.T, c *cluster.Cluster) string {
 	t.Helper()
 	s, err := c.Status(t.Context())
@@ -141,7 +142,7 @@ func stillWaits(t *testing.T, c *cluster.Cluster) string {
 	return strings.Join(left, "; ")
 }
 
-func TestADeploymentThatNeedsQueueServersIsRefusedWithoutThem(t *testing.T) {
+func TestDeployRequiresQueueServers(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs the built binaries")
 	}
@@ -150,6 +151,6 @@ func TestADeploymentThatNeedsQueueServersIsRefusedWithoutThem(t *testing.T) {
 	defer cancel()
 	err := c.Deploy(ctx, "test.yaml", fmt.Sprintf(throughTheQueue, t.TempDir(), t.TempDir()))
 	if err == nil || !strings.Contains(err.Error(), "cluster set queue_server.enabled=true") || !strings.Contains(err.Error(), "node-a") {
-		t.Errorf("got %v, want the remedy and the node", err)
+		t.Errorf("got %v, want an error that names the fix and the node", err)
 	}
 }

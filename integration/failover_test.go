@@ -16,7 +16,7 @@ import (
 	"github.com/fairlead-io/fairlead/demo/cluster"
 )
 
-// rounds is how many faults a test makes; CHAOS_ROUNDS raises it.
+// rounds returns the number of faults to inject. CHAOS_ROUNDS overrides it.
 func rounds(t *testing.T, usual int) int {
 	if given := os.Getenv("CHAOS_ROUNDS"); given != "" {
 		n, err := strconv.Atoi(given)
@@ -28,8 +28,8 @@ func rounds(t *testing.T, usual int) int {
 	return usual
 }
 
-// torment kills or moves the host's owner at random moments, until it has done so
-// the given number of times, and brings every node back.
+// disruptOwner kills the host's owner or moves the host the given number of times, at random
+// moments. It restarts every node that it kills.
 func torment(t *testing.T, c *cluster.Cluster, rng *rand.Rand, host string, times int) {
 	t.Helper()
 	for i := range times {
@@ -58,8 +58,7 @@ func torment(t *testing.T, c *cluster.Cluster, rng *rand.Rand, host string, time
 	}
 }
 
-// wait lets the traffic run for a randomised time: the moment of a fault is the
-// test's input, not something to be waited for.
+// wait lets traffic run for d. It sleeps deliberately: the timing of a fault is a test input.
 func wait(t *testing.T, d time.Duration) {
 	t.Helper()
 	select {
@@ -68,7 +67,7 @@ func wait(t *testing.T, d time.Duration) {
 	}
 }
 
-// feed puts the items at the source, spread over about the given time.
+// feed adds the items to the source, spread over roughly the given duration.
 func feed(t *testing.T, items []cluster.Item, over time.Duration, put func(i int, item cluster.Item)) *sync.WaitGroup {
 	var wg sync.WaitGroup
 	wg.Go(func() {
@@ -119,8 +118,8 @@ send_ports:
 	}
 }
 
-// ftpDir is where a folder of the server's data is for a session: vsftpd confines
-// its sessions to the data, ProFTPD may not.
+// ftpDir returns a folder's path as an FTP session sees it. vsftpd chroots sessions to the data
+// directory; ProFTPD may not.
 func ftpDir(name string, s *server, folder string) string {
 	if name == "vsftpd" {
 		return "/" + folder
@@ -214,7 +213,7 @@ send_ports:
 	sizes := map[string]int{}
 	for i := range files {
 		if adapter == "smb" {
-			files[i].Name = strings.ReplaceAll(files[i].Name, `"`, "_") // which Windows does not have
+			files[i].Name = strings.ReplaceAll(files[i].Name, `"`, "_") // not allowed in Windows file names
 		}
 		sizes[files[i].Name] = len(files[i].Content)
 	}
@@ -239,15 +238,14 @@ send_ports:
 	judge(t, files, hashes)
 }
 
-// watchWhole looks again and again whether any file has its final name but not its
-// whole size.
+// watchWhole repeatedly checks that no incomplete file is visible under its final name.
 func watchWhole(ctx context.Context, t *testing.T, dir string, sizes map[string]int) {
 	tick := time.NewTicker(2 * time.Millisecond)
 	defer tick.Stop()
 	for looks := 0; ; looks++ {
 		select {
 		case <-ctx.Done():
-			t.Logf("looked at the destination %d times", looks)
+			t.Logf("checked the destination %d times", looks)
 			return
 		case <-tick.C:
 		}
@@ -264,7 +262,7 @@ func watchWhole(ctx context.Context, t *testing.T, dir string, sizes map[string]
 	}
 }
 
-// finalNames are the files that a partner would take: not the temporary ones.
+// finalNames lists the files in dir, excluding temporary ones.
 func finalNames(t testing.TB, dir string) []string {
 	entries, err := os.ReadDir(dir)
 	if err != nil && !os.IsNotExist(err) {

@@ -28,7 +28,7 @@ func repo(t testing.TB) string {
 	return dir
 }
 
-// seed of the test's random choices: printed, and settable to repeat a run.
+// seed returns the test's random source. It logs the seed, and FAIRLEAD_SEED overrides it.
 func seed(t testing.TB) *rand.Rand {
 	t.Helper()
 	s := uint64(time.Now().UnixNano())
@@ -112,8 +112,7 @@ func startServer(t testing.TB, name string, settings ...string) *server {
 
 func (s *server) addr() string { return s.Address(0) }
 
-// put makes a file appear at once and whole in a server's directory, owned by the
-// user of its sessions.
+// put atomically creates a file in a server's directory, owned by the session user.
 func (s *server) put(t testing.TB, folder, name string, content []byte) {
 	t.Helper()
 	staged := filepath.Join(s.Dir, "staged")
@@ -132,7 +131,7 @@ func (s *server) put(t testing.TB, folder, name string, content []byte) {
 	}
 }
 
-// folder makes a directory in the server's data that its sessions may write to.
+// folder creates a directory in the server's data that sessions can write to.
 func (s *server) folder(t testing.TB, name string) string {
 	t.Helper()
 	dir := filepath.Join(s.Data, name)
@@ -178,7 +177,7 @@ func eventually(t testing.TB, within time.Duration, missing func() string) {
 	}
 }
 
-// broker is a real NATS server with a stream, and what arrived in it.
+// broker is a real NATS server with one stream.
 type broker struct {
 	*server
 	stream jetstream.Stream
@@ -269,7 +268,7 @@ func owner(t testing.TB, c *cluster.Cluster, host, not string) string {
 	return cluster.Owner(s, host)
 }
 
-// through does something by the first node that takes it.
+// through calls do on each node in turn until one succeeds.
 func through(ctx context.Context, c *cluster.Cluster, do func(context.Context, *api.Client) error) (err error) {
 	for _, n := range c.Nodes {
 		var client *api.Client
@@ -294,7 +293,7 @@ func judge(t testing.TB, in []cluster.Item, out []string) {
 	}
 }
 
-// judgeDirectory wants each item once among the files of a directory.
+// verifyDirectory checks that the directory contains each item exactly once.
 func judgeDirectory(t testing.TB, in []cluster.Item, dir string) {
 	t.Helper()
 	var hashes []string
@@ -308,7 +307,7 @@ func judgeDirectory(t testing.TB, in []cluster.Item, dir string) {
 	judge(t, in, hashes)
 }
 
-// orderPartner starts or stops the send port "partner".
+// setPartnerPort starts or stops the send port "partner".
 func orderPartner(t *testing.T, c *cluster.Cluster, order string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

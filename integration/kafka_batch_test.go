@@ -16,8 +16,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// A topic becomes files of lines. The node is killed when it has written a batch that was not full, and
-// before the broker knows; the next one finds more records. Another file becomes records.
+// Records from a topic are batched into files, one per line. The node is killed after it writes
+// a partial batch but before it commits the offsets, and more records arrive before it restarts.
+// The test also splits a file into records.
 func TestKafkaRecordsBecomeLinesOnceThroughTheDeathOfTheirNode(t *testing.T) {
 	const some, kills = 10, 3
 	broker, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, "orders", "lines"))
@@ -43,7 +44,7 @@ send_ports:
   lines: {host: h, adapter: queue, endpoint: {broker: %[1]q, topic: lines, split: {}}}
 `, "kafka://"+broker.ListenAddrs()[0], files, drop), "h")
 
-	// What is produced together is read together, and so in one batch.
+	// Records produced together are fetched together, so they form one batch.
 	producer, err := kgo.NewClient(kgo.SeedBrokers(broker.ListenAddrs()...), kgo.ProducerLinger(100*time.Millisecond))
 	if err != nil {
 		t.Fatal(err)
@@ -117,8 +118,8 @@ send_ports:
 	}
 }
 
-// refuseOffsets makes the broker refuse, at times, to set a group's offsets forward. It stores the
-// metadata with them. The result is the last offset that it has accepted.
+// refuseOffsets makes the broker reject offset advances while refusing is set. It still stores
+// the commit's metadata. The result holds the last accepted offset.
 func refuseOffsets(broker *kfake.Cluster, refusing *atomic.Bool) *atomic.Int64 {
 	last := new(atomic.Int64)
 	broker.ControlKey(int16(kmsg.OffsetCommit), func(r kmsg.Request) (kmsg.Response, error, bool) {

@@ -15,19 +15,19 @@ import (
 	"github.com/fairlead-io/fairlead/demo/cluster"
 )
 
-// kafkaPartitions are those of each topic.
+// kafkaPartitions is the number of partitions per topic.
 const kafkaPartitions = 4
 
-// BenchmarkKafkaToKafka carries messages from one topic to another, as BenchmarkQueueToQueue does
-// with JetStream. The broker is franz-go's kfake in the test's process: it keeps messages in
-// memory, so the ratio says more of the clients than of Kafka. The plain loop sends what it has
-// polled and then commits the offsets. By batches, the adapter handles as many records at a time as
-// the loop, and they are as many records again in the other topic.
+// BenchmarkKafkaToKafka moves messages between two topics, as BenchmarkQueueToQueue does for
+// JetStream. The broker is franz-go's in-process kfake, which keeps messages in memory, so the
+// ratio reflects the clients more than Kafka. The plain loop produces what it polled and then
+// commits the offsets. In batch mode, the adapter handles as many records at a time as the loop,
+// and writes them as separate records.
 func BenchmarkKafkaToKafka(b *testing.B) {
 	single, batch := fmt.Sprintf("prefetch: %d", queueWindow), fmt.Sprintf("batch: {messages: %d, wait: 5ms}", queueWindow)
 	for _, way := range []struct {
 		name, delivery, receive, send string
-		messages                      int // a round
+		messages                      int // per round
 	}{
 		{"exactly-once", "exactly-once", single, "", queueMessages},
 		{"at-least-once", "at-least-once", single, "", queueMessages},
@@ -72,14 +72,14 @@ var kafkaOrders = func() (all [1000][]byte) {
 	return all
 }()
 
-// kafkaBench is a broker with four topics, two for each way.
+// kafkaBench is a broker with four topics: two for Fairlead and two for the plain loop.
 type kafkaBench struct {
 	*kfake.Cluster
 	producer *kgo.Client
 	node     *cluster.Node
 }
 
-// newKafkaBench has more properties for the location and the port.
+// newKafkaBench takes extra properties for the location and the port.
 func newKafkaBench(b *testing.B, delivery, receive, send string) *kafkaBench {
 	b.Helper()
 	broker, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(kafkaPartitions, "plain-in", "plain-out", "in", "out"))
@@ -150,7 +150,7 @@ func copyRecords(ctx context.Context, b *testing.B, in, out *kgo.Client) {
 	}
 }
 
-// stored counts the messages of a topic, with the markers of transactions: less than one in a hundred.
+// stored counts the messages in a topic, including transaction markers (under 1%).
 func (q *kafkaBench) stored(topic string) (n int64) {
 	for _, p := range q.PartitionInfos(topic) {
 		n += p.HighWatermark

@@ -13,7 +13,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/queueserver"
 )
 
-// keptOnServers carries files whose source gives them once: the test deletes them.
+// keptOnServers moves files that can be read only once, because the test deletes them.
 const keptOnServers = `
 hosts: {intake: {clustered: true}}
 receive_locations:
@@ -22,8 +22,8 @@ send_ports:
   partner: {host: intake, adapter: file, endpoint: {directory: %q, name: "{{file.name}}.{{fairlead.id}}"}}
 `
 
-// The disk of the owner is lost between taking and delivering.
-func TestWhatASourceGivesOnceOutlivesTheDiskOfItsOwner(t *testing.T) {
+// The owner's disk is lost after it receives the items and before it delivers them.
+func TestKeptContentSurvivesLossOfOwnersDisk(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs the built binaries")
 	}
@@ -51,14 +51,15 @@ func TestWhatASourceGivesOnceOutlivesTheDiskOfItsOwner(t *testing.T) {
 	if err := os.RemoveAll(filepath.Join(lost.Dir, "data")); err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("%s and its disk are gone; %s has taken over", lost.Name, owner(t, c, "intake", lost.Name))
+	t.Logf("destroyed %s and its disk; %s took over", lost.Name, owner(t, c, "intake", lost.Name))
 	orderPartner(t, c, "start")
 	awaitFiles(t, out, len(files))
 	eventually(t, time.Minute, func() string { return keptOnQueueServers(t, c, 0) })
 	judgeDirectory(t, files, out)
 }
 
-// keptOnQueueServers says how many items the queue servers keep, unless there are as many as wanted.
+// keptOnQueueServers returns "" if the queue servers hold want items, and otherwise describes
+// the count.
 func keptOnQueueServers(t *testing.T, c *cluster.Cluster, want int) string {
 	t.Helper()
 	s, err := c.Status(t.Context())
@@ -89,6 +90,6 @@ func TestKeepClusterIsRefusedWithoutQueueServers(t *testing.T) {
 	defer cancel()
 	err := c.Deploy(ctx, "test.yaml", fmt.Sprintf(keptOnServers, t.TempDir(), t.TempDir()))
 	if err == nil || !strings.Contains(err.Error(), "keep: cluster needs a queue server") || !strings.Contains(err.Error(), "cluster set queue_server.enabled=true") {
-		t.Errorf("got %v, want the setting and the remedy", err)
+		t.Errorf("got %v, want an error that names the setting and the fix", err)
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/fairlead-io/fairlead/demo/cluster"
 )
 
-// loadFor is how long the cluster is kept under load; FAIRLEAD_LOAD sets it, such
-// as to 1h.
+// loadFor returns how long the cluster stays under load. FAIRLEAD_LOAD overrides it, for example
+// with 1h.
 func loadFor(t *testing.T) time.Duration {
 	t.Helper()
 	given := os.Getenv("FAIRLEAD_LOAD")
@@ -27,7 +27,7 @@ func loadFor(t *testing.T) time.Duration {
 	return d
 }
 
-// burn keeps every core busy, and the disk with synced writes, until the test ends.
+// burn saturates the CPUs, and the disk with synced writes, until the test ends.
 func burn(t *testing.T) {
 	var wg sync.WaitGroup
 	for range 2 * runtime.NumCPU() {
@@ -103,12 +103,12 @@ send_ports:
 		return ""
 	})
 	if after := ownership(t, c); after != before {
-		t.Errorf("ownership has changed for no reason but load:\n%s\nafter it:\n%s", before, after)
+		t.Errorf("load alone changed ownership; before:\n%s\nafter:\n%s", before, after)
 	}
 	t.Logf("%d files in %v", sent, loadFor(t))
 }
 
-// ownership is who owns what, under which epochs and incarnations.
+// ownership describes the current owners, epochs and incarnations.
 func ownership(t *testing.T, c *cluster.Cluster) string {
 	t.Helper()
 	s, err := c.Status(t.Context())

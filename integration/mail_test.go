@@ -16,7 +16,7 @@ import (
 	"github.com/fairlead-io/fairlead/demo/cluster"
 )
 
-// withAttachments is a mail that brings these files.
+// withAttachments returns an email with the files attached.
 func withAttachments(subject string, files []cluster.Item) []byte {
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "From: a@example.org\r\nSubject: %s\r\nMIME-Version: 1.0\r\nContent-Type: multipart/mixed; boundary=xx\r\n\r\n--xx\r\n\r\nsee attachments\r\n", subject)
@@ -30,7 +30,7 @@ func withAttachments(subject string, files []cluster.Item) []byte {
 	return b.Bytes()
 }
 
-// Each attachment is a message of its own: owners die between those of one mail.
+// Each attachment is a separate message, so owners can die between attachments of one email.
 func TestAttachmentsArriveOnceThroughTheDeathOfTheirOwner(t *testing.T) {
 	rng := seed(t)
 	pop, queue := startServer(t, "dovecot"), startBroker(t)
@@ -70,8 +70,9 @@ send_ports:
 	judge(t, files, queue.hashes(t))
 }
 
-// BenchmarkPOP3AgainstTools: 2,000 mails of 5 KiB from Dovecot into a directory, and deleted.
-// Each has a mailbox of its own; a tool ends when it is done, Fairlead polls.
+// BenchmarkPOP3AgainstTools downloads 2,000 emails of 5 KiB from Dovecot to a directory and
+// deletes them. Each contender has its own mailbox. A tool exits when it is done; Fairlead
+// polls.
 func BenchmarkPOP3AgainstTools(b *testing.B) {
 	tool(b, "fetchmail")
 	tool(b, "mpop")
@@ -94,7 +95,7 @@ func BenchmarkPOP3AgainstTools(b *testing.B) {
 			return exec.CommandContext(ctx, "mpop", "--host=127.0.0.1", fmt.Sprintf("--port=%d", theirs.Port), "--user=tester", "--passwordeval=echo secret",
 				"--auth=user", "--tls=off", "--keep=off", "--received-header=off", "--delivery=maildir,"+out["mpop"], "--uidls-file="+filepath.Join(b.TempDir(), "uidls"))
 		},
-		"fetchmail": func(ctx context.Context) *exec.Cmd { // into one file, which is the least that it can do
+		"fetchmail": func(ctx context.Context) *exec.Cmd { // appends to one file, its cheapest mode
 			rc := filepath.Join(b.TempDir(), "rc")
 			text := fmt.Sprintf("poll 127.0.0.1 service %d protocol pop3 user tester password secret nokeep sslproto '' bsmtp %q\n", theirs.Port, box)
 			if err := os.WriteFile(rc, []byte(text), 0o600); err != nil {
@@ -122,7 +123,7 @@ func BenchmarkPOP3AgainstTools(b *testing.B) {
 		b.ReportMetric(mails/all[len(all)/2], name+"-mails/s")
 		b.ReportMetric(all[len(all)/2]/median(seconds["fairlead"]), "ratio-to-"+name)
 	}
-	b.ReportMetric(0, "ns/op") // says nothing here
+	b.ReportMetric(0, "ns/op") // not meaningful here
 }
 
 func median(all []float64) float64 {
@@ -130,7 +131,7 @@ func median(all []float64) float64 {
 	return sorted[len(sorted)/2]
 }
 
-// fetchAll has so many mails fetched, and returns how long the mailbox took to be empty.
+// fetchAll fills a mailbox, has it downloaded, and returns the seconds until it is empty.
 func fetchAll(b *testing.B, s *server, mails int, mail []byte, run func(context.Context) *exec.Cmd) float64 {
 	b.Helper()
 	staged := filepath.Join(s.Data, "tmp")

@@ -11,9 +11,9 @@ import (
 	"github.com/fairlead-io/fairlead/demo/popd"
 )
 
-// A full maildrop on a server that rations logins, and that another client holds at first: its mails
-// arrive once, in few sessions, each of which lists it once.
-func TestAMaildropOfThousandsIsEmptiedInFewSessions(t *testing.T) {
+// The server rate-limits logins, and another client initially holds the maildrop's lock. Every
+// email must arrive once, in few sessions, each of which lists the maildrop once.
+func TestLargeMaildropDrainsInFewSessions(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs the built binaries")
 	}
@@ -29,7 +29,7 @@ func TestAMaildropOfThousandsIsEmptiedInFewSessions(t *testing.T) {
 		server.Deliver(all[i].Content)
 	}
 	if !server.Lock() {
-		t.Fatal("somebody holds the maildrop")
+		t.Fatal("the maildrop is already locked")
 	}
 	out := t.TempDir()
 	c := startCluster(t, 1)
@@ -82,7 +82,7 @@ send_ports:
 	if n["RETR"] != mails {
 		t.Errorf("%d mails were read %d times", mails, n["RETR"])
 	}
-	// Whatever the machine's speed: a login for each delay, and one for each batch of deletions.
+	// Regardless of machine speed, allow one login per login delay and one per batch of deletions.
 	if most := 3 + int(took/delay); n["AUTH"] > most || n["LIST"] > most {
 		t.Errorf("%d logins and %d listings, want at most %d", n["AUTH"], n["LIST"], most)
 	}

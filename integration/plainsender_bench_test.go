@@ -122,7 +122,7 @@ func dialSFTP(s *server, directory string) func() (uploader, error) {
 	}
 }
 
-// upload also has the server put the file on its disk, as the adapter does.
+// upload also makes the server fsync the file, as the adapter does.
 func (u sftpUploader) upload(name string, content io.Reader) error {
 	to := path.Join(u.directory, name)
 	f, err := u.Create(to + ".part")

@@ -14,7 +14,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// traffic puts one file after the other into a folder until it is stopped.
+// traffic keeps adding files to a folder until it is stopped.
 type traffic struct {
 	stop chan struct{}
 	done chan []cluster.Item
@@ -47,7 +47,7 @@ func (f *traffic) end() []cluster.Item {
 	return <-f.done
 }
 
-// leasesLost sums up how often nodes have lost their lease since they started.
+// leasesLost describes how often nodes have lost their lease since they started.
 func leasesLost(t *testing.T, c *cluster.Cluster) (lost string) {
 	t.Helper()
 	for _, n := range c.Nodes {
@@ -83,7 +83,7 @@ func settings(t *testing.T, c *cluster.Cluster, do func(context.Context, *api.Cl
 	return s
 }
 
-func TestTheProfileChangesUnderTraffic(t *testing.T) {
+func TestProfileChangeUnderTraffic(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs the built binaries")
 	}
@@ -101,7 +101,7 @@ send_ports:
 	for _, step := range []struct {
 		profile string
 		lease   int64
-	}{{"wan", 8000}, {"local", 1500}} { // raft has the times of lan until the nodes start again
+	}{{"wan", 8000}, {"local", 1500}} { // Raft keeps the lan timeouts until the nodes restart
 		s := settings(t, c, func(ctx context.Context, n *api.Client) (*api.ClusterSettings, error) {
 			return n.SetCluster(ctx, api.ClusterChange{Profile: step.profile})
 		})
@@ -111,17 +111,17 @@ send_ports:
 		wantLeases(t, c, step.lease)
 	}
 	if now := owner(t, c, "intake", ""); now != first {
-		t.Errorf("the host went from %s to %s", first, now)
+		t.Errorf("the host moved from %s to %s", first, now)
 	}
 	if lost := leasesLost(t, c); lost != "" {
 		t.Error(lost)
 	}
-	for _, n := range c.Nodes { // one after the other, as after an update
+	for _, n := range c.Nodes { // rolling restart
 		restart(t, c, n)
 	}
 	s := settings(t, c, func(ctx context.Context, n *api.Client) (*api.ClusterSettings, error) { return n.ClusterSettings(ctx) })
 	if s.Profile != "local" || s.LeaseMS != 1200 || s.Nodes[0].Restart || s.Nodes[0].FileProfile != "lan" {
-		t.Errorf("after the nodes have started again the settings are %+v", s)
+		t.Errorf("settings after restarting the nodes: %+v", s)
 	}
 	wantLeases(t, c, 1200)
 	sent := under.end()
@@ -134,8 +134,8 @@ send_ports:
 	judgeDirectory(t, sent, out)
 }
 
-// wantLeases waits until every node's lease lasts about as long as it should: after a renewal more
-// than half of it is left, and never more than the whole.
+// wantLeases waits until every node's lease has the expected duration: after a renewal, the
+// remaining time is between half of it and all of it.
 func wantLeases(t *testing.T, c *cluster.Cluster, ms int64) {
 	t.Helper()
 	for _, n := range c.Nodes {
@@ -154,7 +154,7 @@ func wantLeases(t *testing.T, c *cluster.Cluster, ms int64) {
 	}
 }
 
-// restart stops a node in order and starts it, and waits until it is a member again.
+// restart cleanly restarts a node and waits until it has rejoined.
 func restart(t *testing.T, c *cluster.Cluster, n *cluster.Node) {
 	t.Helper()
 	pid := n.PID()

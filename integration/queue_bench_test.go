@@ -17,19 +17,18 @@ import (
 )
 
 const (
-	// queueMessages is how many messages one round has, of queueSize bytes.
+	// queueMessages is the number of messages per round. Each has queueSize bytes.
 	queueMessages = 10_000
 	queueSize     = 1 << 10
-	// queueWindow is how many are under way at once, here and there.
+	// queueWindow is the number of messages in flight, for both Fairlead and the plain loop.
 	queueWindow = 256
 	queueRounds = 3
 )
 
-// BenchmarkQueueToQueue carries messages from one stream to another. The plain loop
-// uses the same client library and as large a window, and waits for the same two
-// confirmations of each message: that the other stream has stored it, and that its
-// acknowledgement was taken. It keeps no record: what it had published when it was
-// killed would be published again, deduplicated by the broker for two minutes.
+// BenchmarkQueueToQueue moves messages from one stream to another. The plain loop uses the same
+// client library and window, and waits for the same two confirmations per message: the publish
+// and the acknowledgment. It keeps no state, so after a crash it would republish messages and
+// rely on the broker's two-minute deduplication window.
 func BenchmarkQueueToQueue(b *testing.B) {
 	for _, nodes := range []int{1, 3} {
 		for _, delivery := range []string{"exactly-once", "at-least-once"} {
@@ -40,7 +39,7 @@ func BenchmarkQueueToQueue(b *testing.B) {
 	}
 }
 
-// queueBench is a broker with four streams, two for each way.
+// queueBench is a broker with four streams: two for Fairlead and two for the plain loop.
 type queueBench struct {
 	js       jetstream.JetStream
 	streams  map[string]jetstream.Stream
@@ -91,7 +90,7 @@ send_ports:
 	return q
 }
 
-// compare times both ways in turn, and reports their medians.
+// compare alternates between Fairlead and the plain loop, and reports their medians.
 func (q *queueBench) compare(b *testing.B) {
 	var ours, plain []float64
 	for b.Loop() {
@@ -139,7 +138,7 @@ func (q *queueBench) count(b *testing.B, stream string) uint64 {
 	return info.State.Msgs
 }
 
-// ours is the time from the first message stored to the last one at the other end.
+// ours returns the time from storing the first message until Fairlead delivers the last.
 func (q *queueBench) ours(b *testing.B) time.Duration {
 	b.Helper()
 	want := q.count(b, "OUT") + queueMessages
@@ -154,7 +153,7 @@ func (q *queueBench) ours(b *testing.B) time.Duration {
 	return time.Since(began)
 }
 
-// plain does the same with a loop.
+// plain measures the same for the plain loop.
 func (q *queueBench) plain(b *testing.B) time.Duration {
 	b.Helper()
 	consumer, err := q.streams["PLAININ"].CreateOrUpdateConsumer(b.Context(), jetstream.ConsumerConfig{

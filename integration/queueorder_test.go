@@ -12,8 +12,7 @@ import (
 	amqp "github.com/rabbitmq/amqp091-go"
 )
 
-// orderedMessages is how many numbered messages go through; with FAIRLEAD_SOAK, which the soak
-// uses, it is 100,000.
+// orderedMessages returns the number of messages to send. It is 100,000 if FAIRLEAD_SOAK is set.
 func orderedMessages() int {
 	if os.Getenv("FAIRLEAD_SOAK") != "" {
 		return 100_000
@@ -21,8 +20,8 @@ func orderedMessages() int {
 	return 600
 }
 
-// orderedFor is how long messages may take that are not needed for a verdict: FAIRLEAD_SOAK, if it is
-// a duration.
+// orderedFor returns the time limit after which the test checks the messages delivered so far.
+// It is FAIRLEAD_SOAK if that is a duration.
 func orderedFor() time.Duration {
 	if d, err := time.ParseDuration(os.Getenv("FAIRLEAD_SOAK")); err == nil {
 		return d
@@ -58,7 +57,7 @@ func TestMessagesOfAQueueKeepTheirOrderThroughTheDeathsOfTheirOwners(t *testing.
 	})
 	t.Run("RabbitMQ", func(t *testing.T) {
 		if os.Getenv("FAIRLEAD_SOAK") == "" {
-			t.Skip("takes a minute: part of the soak")
+			t.Skip("takes a minute; runs in make soak")
 		}
 		rabbit := startServer(t, "rabbitmq", "START_TIMEOUT=300")
 		b := startBroker(t)
@@ -86,10 +85,10 @@ func TestMessagesOfAQueueKeepTheirOrderThroughTheDeathsOfTheirOwners(t *testing.
 	})
 }
 
-// messagesInPeace is how many messages pass between faults.
+// messagesBetweenFaults is the number of messages delivered between faults.
 const messagesInPeace = 5000
 
-// awaitMore waits for so many messages, as long as some arrive now and then.
+// awaitMore waits for want messages, for as long as messages keep arriving.
 func (b *broker) awaitMore(t *testing.T, want int) (have int) {
 	t.Helper()
 	for have = b.count(t); have < want; {
@@ -104,8 +103,8 @@ func (b *broker) awaitMore(t *testing.T, want int) (have int) {
 	return have
 }
 
-// keepsOrder carries numbered messages into a stream while their owners are killed and moved, and
-// wants each there once, in its place.
+// keepsOrder moves numbered messages to a stream while owners are killed and moved, and checks
+// that each arrives once and in order.
 func keepsOrder(t *testing.T, b *broker, endpoint string) {
 	t.Helper()
 	c := startCluster(t, 3)
@@ -117,16 +116,16 @@ send_ports:
   out: {host: carrier, adapter: queue, endpoint: %s, retry: {attempts: 50, interval: 1s}}
 `, endpoint, b.port("out.x")), "carrier")
 	want, rng := orderedMessages(), seed(t)
-	// After each death the broker holds the message under way back for its ack_wait: without some
-	// peace between the faults, little would pass.
+	// After each kill, the broker withholds the in-flight message for ack_wait. Without a pause
+	// between faults, few messages would be delivered.
 	have := 0
 	for end := time.Now().Add(orderedFor()); have < want && time.Now().Before(end); {
 		torment(t, c, rng, "carrier", 3)
 		have = b.awaitMore(t, min(b.count(t)+messagesInPeace, want))
 		t.Logf("%d of %d messages have arrived", have, want)
 	}
-	if have < want { // what came until now is judged
-		t.Logf("the time is over")
+	if have < want { // check the messages delivered so far
+		t.Logf("time limit reached")
 		want = have
 		if err := c.Close(); err != nil {
 			t.Fatal(err)
@@ -142,10 +141,10 @@ send_ports:
 			t.Fatalf("after %d messages: %v", i, err)
 		}
 		if got := string(m.Data()); got != strconv.Itoa(i) {
-			t.Fatalf("message %s is in the place of %d", got, i)
+			t.Fatalf("got message %s at position %d", got, i)
 		}
 	}
 	if have := b.count(t); have < want || have > orderedMessages() {
-		t.Errorf("%d messages are there, want %d", have, want)
+		t.Errorf("got %d messages, want %d", have, want)
 	}
 }

@@ -12,9 +12,9 @@ import (
 	"github.com/fairlead-io/fairlead/demo/cluster"
 )
 
-// Two of three nodes lose the ledger, and the third node goes on alone. The queues of all three
-// nodes are intact.
-func TestQueuesOutliveTheLossOfTheLedgersMajority(t *testing.T) {
+// Two of three nodes lose the ledger, and the third node recovers alone. The queues of all three
+// nodes remain intact.
+func TestQueuesSurviveLossOfLedgerMajority(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs the built binaries")
 	}

@@ -42,7 +42,7 @@ func BenchmarkRabbitToRabbit(b *testing.B) {
 	}
 }
 
-// processorTime is what a node's processes have used: the runtime, and its adapters together.
+// processorTime is the CPU time of a node's runtime and of all its adapters.
 type processorTime struct{ runtime, adapters time.Duration }
 
 func processorTimeOf(b *testing.B, n *cluster.Node) (used processorTime) {
@@ -75,7 +75,7 @@ func (u processorTime) report(b *testing.B, messages int) {
 	b.ReportMetric(float64(u.adapters.Microseconds())/float64(messages), "adapter-µs/msg")
 }
 
-// rabbitBench is a broker with four queues, two for each way.
+// rabbitBench is a broker with four queues: two for Fairlead and two for the plain loop.
 type rabbitBench struct {
 	node *cluster.Node
 	conn *amqp.Connection
@@ -129,7 +129,7 @@ func (q *rabbitBench) channel(b *testing.B) *amqp.Channel {
 	return ch
 }
 
-// carry is the time from the first message in one queue to the last one in the other.
+// carry returns the time from the first message in one queue to the last message in the other.
 func (q *rabbitBench) carry(b *testing.B, from, to string, way func(b *testing.B, done <-chan struct{})) time.Duration {
 	b.Helper()
 	ch := q.channel(b)
@@ -166,7 +166,7 @@ func (q *rabbitBench) carry(b *testing.B, from, to string, way func(b *testing.B
 	return took
 }
 
-// plain copies messages with as large a window as the adapter has.
+// plain copies messages with the same window as the adapter.
 func (q *rabbitBench) plain(b *testing.B, done <-chan struct{}) {
 	in, out := q.channel(b), q.channel(b)
 	defer in.Close()

@@ -13,9 +13,9 @@ import (
 	"github.com/fairlead-io/fairlead/demo/cluster"
 )
 
-// A runtime that is frozen with live plugins is the worst case for a lease: only
-// the plugins themselves can keep it.
-func TestPluginsOfAFrozenRuntimeAreGoneBeforeTheNewOwnerComes(t *testing.T) {
+// A frozen runtime with live plugins is the worst case for a lease, because only the plugins
+// themselves can enforce it.
+func TestFrozenRuntimesPluginsExitBeforeTakeover(t *testing.T) {
 	const logged = "LogFormat fairlead \"%{iso8601} %P %m\"\nExtendedLog %s ALL fairlead"
 	dir := t.TempDir()
 	if err := os.Chmod(dir, 0o755); err != nil {
@@ -76,10 +76,10 @@ send_ports:
 	}
 	queue.waitFor(t, 40, 30*time.Second)
 	first := firstLoginAfter(t, journal, frozen)
-	t.Logf("plugins gone %d ms after the freeze; %s's first command %d ms after it",
+	t.Logf("plugins exited %d ms after the freeze; first command from %s came %d ms after it",
 		ended.Sub(frozen).Milliseconds(), to, first.Sub(frozen).Milliseconds())
 	if first.Before(ended) {
-		t.Errorf("%s reached the FTP server at %v, %v before the frozen node's plugins were gone", to, first, ended.Sub(first))
+		t.Errorf("%s reached the FTP server at %v, %v before the frozen node's plugins exited", to, first, ended.Sub(first))
 	}
 
 	if err := old.Thaw(cluster.Runtime); err != nil {
@@ -97,12 +97,12 @@ send_ports:
 	queue.waitFor(t, 60, 30*time.Second)
 	ftp.drained(t, "out", 30*time.Second)
 	if now := owner(t, c, "intake", ""); now != to {
-		t.Errorf("the group went to %s although %s was well", now, to)
+		t.Errorf("the group moved to %s although %s was healthy", now, to)
 	}
 	judge(t, files, queue.hashes(t))
 }
 
-// plugins are the node's adapter processes.
+// plugins returns the PIDs of the node's adapter processes.
 func plugins(t testing.TB, n *cluster.Node) []int {
 	t.Helper()
 	pids, err := n.PIDs(cluster.Plugin)
@@ -112,7 +112,7 @@ func plugins(t testing.TB, n *cluster.Node) []int {
 	return pids
 }
 
-// alive reports whether any of the processes still runs; a zombie does not act.
+// alive reports whether any of the processes is still running. Zombies do not count.
 func alive(pids []int) bool {
 	for _, pid := range pids {
 		data, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
@@ -140,8 +140,8 @@ func incarnation(t *testing.T, c *cluster.Cluster, node string) string {
 	return ""
 }
 
-// firstLoginAfter is when the server's own log shows the first login after at. A
-// session that began before belongs to the frozen node.
+// firstLoginAfter returns the time of the first login after at in the server's log. Earlier
+// sessions belong to the frozen node.
 func firstLoginAfter(t *testing.T, journal string, at time.Time) time.Time {
 	t.Helper()
 	f, err := os.Open(journal)
@@ -166,7 +166,7 @@ func firstLoginAfter(t *testing.T, journal string, at time.Time) time.Time {
 	return time.Time{}
 }
 
-func TestWithoutAMajorityNobodyActsAndWorkResumesWhenOneComesBack(t *testing.T) {
+func TestWorkStopsWithoutQuorumAndResumes(t *testing.T) {
 	ftp, queue := startServer(t, "vsftpd"), startBroker(t)
 	ftp.folder(t, "out")
 	c := startCluster(t, 3)
@@ -206,18 +206,18 @@ send_ports:
 		return ""
 	})
 	if _, err := c.Status(t.Context()); err == nil {
-		t.Error("one node of three says that it has a quorum")
+		t.Error("one node out of three reports a quorum")
 	}
 	for _, f := range files[20:] {
 		ftp.put(t, "out", f.Name, f.Content)
 	}
-	// Many polls' and leases' time: nobody may come.
+	// No node may connect for many polls and leases.
 	logged := size(t, filepath.Join(ftp.Dir, "ftp.log"))
 	quiet, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 	defer cancel()
 	<-quiet.Done()
 	if now := size(t, filepath.Join(ftp.Dir, "ftp.log")); now != logged {
-		t.Error("somebody talked to the FTP server without a majority")
+		t.Error("a node contacted the FTP server without a quorum")
 	}
 	if n := queue.count(t); n != 20 {
 		t.Errorf("%d messages, want the 20 from before", n)
@@ -245,8 +245,8 @@ func size(t *testing.T, file string) int64 {
 	return info.Size()
 }
 
-// One node is a whole cluster. What it knows survives its death.
-func TestAClusterOfOneGoesOnFromItsDisk(t *testing.T) {
+// A single node is a complete cluster, and its state survives a crash.
+func TestSingleNodeRecoversFromDisk(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs the built binaries")
 	}
@@ -266,8 +266,8 @@ func TestAClusterOfOneGoesOnFromItsDisk(t *testing.T) {
 			return ""
 		})
 	}
-	// The source keeps its items, so only the ledger knows what is done; and every
-	// delivery gets a name of its own, so that one too many would show.
+	// The source keeps its items, so only the ledger knows which are done. Every delivery gets a
+	// unique name, so duplicates are visible.
 	put("one", "1")
 	put("two", "2")
 	deploy(t, c, fmt.Sprintf(`

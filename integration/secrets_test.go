@@ -20,15 +20,15 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// The values of secrets, which stand nowhere in plain text.
+// Secret values, which must never appear in plain text.
 const (
 	wrongCanary = "canary-of-yesterday-7f3a"
 	rightCanary = "canary-of-today-91bc"
 )
 
-// A password that the cluster keeps opens the partner's server on every node, a changed one
-// without a new deployment, and neither is found anywhere in plain text.
-func TestSecretsOfTheClusterAreUsedAndNeverSeen(t *testing.T) {
+// Every node can log in to the partner's server with a password stored in the cluster. Changing
+// the password needs no deployment, and neither value appears anywhere in plain text.
+func TestClusterSecretsWorkAndDoNotLeak(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	partner, out := t.TempDir(), t.TempDir()
@@ -87,7 +87,7 @@ send_ports:
 	if err := c.Node(was).Kill(); err != nil {
 		t.Fatal(err)
 	}
-	arrives("second") // the next owner opens the secret by itself
+	arrives("second") // the new owner decrypts the secret itself
 	now := c.Node(owner(t, c, "intake", was))
 	unseenInAnswers(t, now)
 	crash(t, now)
@@ -100,8 +100,8 @@ send_ports:
 	}
 }
 
-// crash ends a node's runtime as a fault of the program would: with everything that it does on its
-// standard error, which is the node's log.
+// crash crashes a node's runtime as a bug would, which dumps its goroutines to stderr, the
+// node's log.
 func crash(t *testing.T, n *cluster.Node) {
 	t.Helper()
 	if _, err := n.SignalParts(syscall.SIGABRT, cluster.Runtime); err != nil {
@@ -116,7 +116,7 @@ func crash(t *testing.T, n *cluster.Node) {
 	})
 }
 
-// unseenInAnswers looks into everything that the API tells without being asked for a certain thing.
+// checkAPIForLeaks searches the responses of all API routes that take no parameters.
 func unseenInAnswers(t *testing.T, n *cluster.Node) {
 	t.Helper()
 	client := &http.Client{Timeout: 30 * time.Second, Transport: &http.Transport{
@@ -140,18 +140,18 @@ func unseenInAnswers(t *testing.T, n *cluster.Node) {
 		data, err := io.ReadAll(resp.Body)
 		resp.Body.Close()
 		if err != nil || bytes.Contains(data, []byte("canary")) {
-			t.Errorf("GET %s tells a secret, or breaks off: %v", path, err)
+			t.Errorf("GET %s leaks a secret or was cut short: %v", path, err)
 		}
 		if resp.StatusCode == http.StatusOK {
 			asked++
 		}
 	}
 	if asked < 15 {
-		t.Errorf("only %d answers were looked into", asked)
+		t.Errorf("only %d responses were checked", asked)
 	}
 }
 
-// unseen looks into what every user of the machine may see of a node's processes.
+// checkProcessesForLeaks searches the process information that any local user can read.
 func unseen(t *testing.T, n *cluster.Node) {
 	t.Helper()
 	pids, err := n.PIDs(cluster.Guardian, cluster.Runtime, cluster.Plugin)
@@ -168,13 +168,13 @@ func unseen(t *testing.T, n *cluster.Node) {
 	}
 }
 
-// unseenIn looks into a node's ledger, history, spool and log.
+// checkFilesForLeaks searches a node's ledger, history, spool and log.
 func unseenIn(t *testing.T, dir string) {
 	t.Helper()
 	files := 0
 	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.Type().IsRegular() {
-			return nil // the node goes on, and removes files
+			return nil // the running node may remove files
 		}
 		data, err := os.ReadFile(path)
 		if err != nil {
@@ -187,6 +187,6 @@ func unseenIn(t *testing.T, dir string) {
 		return nil
 	})
 	if err != nil || files < 5 {
-		t.Errorf("only %d files were looked into, %v", files, err)
+		t.Errorf("only %d files were checked, %v", files, err)
 	}
 }

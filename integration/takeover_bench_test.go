@@ -22,21 +22,19 @@ import (
 // changes it.
 const usualTrials = 30
 
-// takeoverHost is the host that is taken over; its group has its name.
+// takeoverHost is the host that is taken over. Its group has the same name.
 const takeoverHost = "intake"
 
-// takeover is one cause for which a host goes from its owner to another node.
+// takeover is one cause of a host moving to another node.
 type takeover struct {
 	name string
-	// leads says where the ledger's leader has to be: at the owner or not. Nil: it
-	// does not matter.
+	// leads is whether the owner must also be the Raft leader, or nil if it does not matter.
 	leads *bool
-	// hurt does it to the owner.
+	// inject applies the fault to the owner.
 	hurt func(ctx context.Context, s *takeoverStage, owner *cluster.Node) error
 	// heal brings the owner back.
 	heal func(ctx context.Context, s *takeoverStage, owner *cluster.Node) error
-	// restarts is how often the policy lets a failed host start again at the same
-	// place.
+	// restarts is how often the policy restarts a failed host on the same node.
 	restarts int
 }
 
@@ -52,8 +50,8 @@ func takeovers() []takeover {
 		_, err := owner.SignalParts(syscall.SIGKILL, cluster.Runtime)
 		return err
 	}
-	// A guardian starts a runtime that dies again and again later and later; the next
-	// trial gets a new one.
+	// The guardian backs off when its runtime crashes repeatedly, so each trial gets a new
+	// guardian.
 	start := func(_ context.Context, _ *takeoverStage, owner *cluster.Node) error {
 		if owner.PID() != 0 {
 			if err := owner.Kill(); err != nil {
@@ -94,10 +92,10 @@ func takeovers() []takeover {
 	}
 }
 
-// BenchmarkTakeover measures, for each cause, the time from the fault to the next
-// owner's first command at the FTP server: three nodes on one machine, an idle host
-// and the lan profile. Source of the times is the server's own journal, on the clock
-// of the process that makes the fault. One iteration is all trials of one cause.
+// BenchmarkTakeover measures, for each cause, the time from the fault to the new owner's first
+// FTP command. It uses three nodes on one machine, an idle host and the lan profile. Times come
+// from the server's journal, on the clock of the process that injects the fault. One iteration
+// runs all trials for one cause.
 func BenchmarkTakeover(b *testing.B) {
 	if testing.Short() {
 		b.Skip("needs the built binaries and some minutes")
@@ -128,15 +126,15 @@ func takeoverTrials(b *testing.B) int {
 	return n
 }
 
-// takeoverStage is a cluster that polls an FTP server, and what the server saw.
+// takeoverStage is a cluster that polls an FTP server, with the server's observations.
 type takeoverStage struct {
 	b   *testing.B
 	c   *cluster.Cluster
 	rng *rand.Rand
 
 	mu sync.Mutex
-	// newest is the highest number of a session so far; logins are the times of first
-	// commands, by session.
+	// newest is the highest session number so far. logins holds the time of each session's first
+	// command.
 	newest uint32
 	logins map[uint32]time.Time
 	// arrived is closed and replaced at each login.
@@ -176,7 +174,7 @@ send_ports:
 	return s
 }
 
-// saw is called by the server for everything that a client does.
+// saw is called by the server for every client event.
 func (s *takeoverStage) saw(e ftpd.Event) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -213,12 +211,12 @@ func (s *takeoverStage) loginAfter(ctx context.Context, session uint32) (time.Ti
 		select {
 		case <-arrived:
 		case <-ctx.Done():
-			return first, fmt.Errorf("nobody logged in at the FTP server: %w", ctx.Err())
+			return first, fmt.Errorf("no node logged in to the FTP server: %w", ctx.Err())
 		}
 	}
 }
 
-// measure does the trials and reports their distribution.
+// measure runs the trials and reports their distribution.
 func (s *takeoverStage) measure(cause takeover, trials int) {
 	gaps := make([]time.Duration, 0, trials)
 	for len(gaps) < trials {
@@ -233,15 +231,15 @@ func (s *takeoverStage) measure(cause takeover, trials int) {
 		name string
 		at   float64
 	}{{"min", 0}, {"median", 0.5}, {"p95", 0.95}, {"max", 1}} {
-		// The smallest value that so large a share of the trials does not exceed.
+		// Nearest-rank percentile.
 		i := max(0, int(q.at*float64(len(gaps))+0.999999)-1)
 		s.b.ReportMetric(float64(gaps[i].Microseconds())/1000, q.name+"-ms")
 	}
-	s.b.ReportMetric(0, "ns/op") // an iteration is many trials: its time says nothing
+	s.b.ReportMetric(0, "ns/op") // not meaningful, since an iteration has many trials
 	s.b.ReportMetric(float64(len(gaps)), "trials")
 }
 
-// trial does the fault once and brings everything back.
+// trial injects the fault once and then restores the cluster.
 func (s *takeoverStage) trial(cause takeover) (time.Duration, error) {
 	ctx, cancel := context.WithTimeout(s.b.Context(), 90*time.Second)
 	defer cancel()
@@ -249,7 +247,7 @@ func (s *takeoverStage) trial(cause takeover) (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
-	// Somewhere between two polls, renewals and heartbeats.
+	// Inject the fault at a random point between polls, renewals and heartbeats.
 	select {
 	case <-time.After(time.Duration(s.rng.IntN(600)) * time.Millisecond):
 	case <-ctx.Done():
@@ -271,8 +269,8 @@ func (s *takeoverStage) trial(cause takeover) (time.Duration, error) {
 	return login.Sub(at), nil
 }
 
-// ready waits until all nodes are in, nothing moves, and the leader is where it has to
-// be, which it brings about by moving the host.
+// ready waits until the cluster is complete and stable. It moves the host if necessary, so that
+// the owner is or is not the leader, as leads requires.
 func (s *takeoverStage) ready(ctx context.Context, leads *bool) (*cluster.Node, error) {
 	for {
 		st, err := s.settled(ctx)
@@ -298,8 +296,8 @@ func (s *takeoverStage) ready(ctx context.Context, leads *bool) (*cluster.Node, 
 	}
 }
 
-// settled waits until one owner and one leader have been the same for a while and all
-// nodes are in. What earlier trials left, such as a quarantine, is undone.
+// settled waits until all nodes have rejoined and the owner and leader have been stable for a
+// while. It undoes the effects of earlier trials, such as a quarantine.
 func (s *takeoverStage) settled(ctx context.Context) (*api.Status, error) {
 	const steady = time.Second
 	var since time.Time
@@ -311,7 +309,7 @@ func (s *takeoverStage) settled(ctx context.Context) (*api.Status, error) {
 			switch n.State {
 			case "alive":
 			case "quarantined", "draining":
-				_ = s.order(ctx, s.c.Node(n.Name), api.NodeResume) // seen at the next look
+				_ = s.order(ctx, s.c.Node(n.Name), api.NodeResume) // verified by the next check
 				since = time.Time{}
 				return false
 			default:
@@ -326,7 +324,7 @@ func (s *takeoverStage) settled(ctx context.Context) (*api.Status, error) {
 	})
 }
 
-// order gives an order about the node, to another one: it may be the order to leave.
+// order sends a node command through a different node, since the command may make its target leave.
 func (s *takeoverStage) order(ctx context.Context, about *cluster.Node, order string) error {
 	return through(ctx, s.c, func(ctx context.Context, c *api.Client) error {
 		_, err := c.SetNode(ctx, about.Name, order)
@@ -334,7 +332,7 @@ func (s *takeoverStage) order(ctx context.Context, about *cluster.Node, order st
 	})
 }
 
-// unpin lets the host move by itself again.
+// unpin re-enables automatic placement of the host.
 func (s *takeoverStage) unpin(ctx context.Context) error {
 	return through(ctx, s.c, func(ctx context.Context, c *api.Client) error {
 		_, err := c.SetHost(ctx, takeoverHost, api.HostResume)

@@ -18,21 +18,21 @@ import (
 	"github.com/fairlead-io/fairlead/integration/servers"
 )
 
-// These benchmarks compare a cluster of one with the tools that people move files with,
-// over the same server, in the same run, in turn; figures are medians. Both ends of each
-// way are directories of this machine: files appear in one, and it ends when all are
-// in the other and none is left in the first. The tools sync nothing, keep no fates and
-// look at nothing twice; Fairlead does. When sending, a plain loop that makes the same syncs takes
-// part as well: see plainSender.
+// These benchmarks compare a single-node cluster with common file transfer tools. The contenders
+// alternate in the same run against the same server, and results are medians. Source and
+// destination are both directories on this machine; a round ends when the destination has all
+// files and the source is empty. Unlike Fairlead, the tools do not fsync, track delivery state
+// or recheck files. The send benchmarks also include plainSender, a plain loop with the same
+// fsyncs.
 
 // carrier moves files from one directory to the other.
 type carrier struct {
 	from, to string
-	// run moves the files, or has them moved.
+	// run performs or triggers the transfer.
 	run func(ctx context.Context) error
 }
 
-// command has a tool move the files.
+// command returns a function that runs an external tool.
 func command(start func(ctx context.Context) *exec.Cmd) func(ctx context.Context) error {
 	return func(ctx context.Context) error {
 		if out, err := start(ctx).CombinedOutput(); err != nil {
@@ -47,7 +47,7 @@ const (
 	toolLimit  = 4 * time.Minute
 )
 
-// race has the carriers move so many files, by turns.
+// race has the carriers take turns moving the given number of files.
 func race(b *testing.B, files, size int, carriers map[string]carrier) {
 	names := make([]string, 0, len(carriers))
 	for name := range carriers {
@@ -81,11 +81,11 @@ func race(b *testing.B, files, size int, carriers map[string]carrier) {
 			b.ReportMetric(s/median["fairlead"], "ratio-to-"+name)
 		}
 	}
-	b.ReportMetric(0, "ns/op") // says nothing here
+	b.ReportMetric(0, "ns/op") // not meaningful here
 }
 
-// move returns the seconds, and the milliseconds that all processors were busy: with the server's work,
-// the kernel's, and that of others, if the machine is not quiet.
+// move returns the elapsed seconds and the total CPU milliseconds, which include the server, the
+// kernel and unrelated processes.
 func (c carrier) move(b *testing.B, files, size int) (took, busy float64) {
 	b.Helper()
 	block := bytes.Repeat([]byte("0123456789abcdef"), 1<<16)
@@ -121,8 +121,8 @@ func (c carrier) move(b *testing.B, files, size int) (took, busy float64) {
 	if arrived := len(finalNames(b, c.to)); arrived != files {
 		b.Fatalf("%d of %d files have arrived", arrived, files)
 	}
-	// The next round begins with an empty directory: this one stays until the end, because
-	// ext4 is slow to find room where many files were deleted just before.
+	// Give the next round an empty directory, but keep this one until the end, because ext4
+	// allocates slowly right after many deletions.
 	away, err := os.MkdirTemp(filepath.Dir(c.to), "away-")
 	if err != nil {
 		b.Fatal(err)
@@ -150,7 +150,7 @@ func writeBlocks(path string, size int, block []byte) error {
 	return errors.Join(err, f.Close())
 }
 
-// own gives a file to the FTP servers' user.
+// own changes a file's owner to the FTP servers' user.
 func own(path string) error {
 	if os.Getuid() != 0 {
 		return nil
@@ -181,14 +181,14 @@ func lftp(url, login, script string, settings ...string) func(ctx context.Contex
 	})
 }
 
-// way is one transfer: the endpoints, and what the tool does.
+// transfer describes the endpoints of one benchmark and the tools to compare with.
 type way struct {
 	receive, send string // adapter and endpoint, in YAML
 	ours          carrier
 	tools         map[string]carrier // by name
 }
 
-// deployWay starts a cluster of one that carries files on the way.
+// deployTransfer starts a single-node cluster that performs the transfer.
 func deployWay(b *testing.B, w way, pollEvery time.Duration) *cluster.Cluster {
 	b.Helper()
 	c := startCluster(b, 1)
@@ -216,7 +216,7 @@ func benchWays(b *testing.B, make func(b *testing.B, connections int) way) {
 			b.Run(fmt.Sprintf("%s/connections-%d", s.name, connections), func(b *testing.B) {
 				w := make(b, connections)
 				w.ours.run = poll(deployWay(b, w, onOrder), "in")
-				// It breaks off downloads of this size from vsftpd: 426.
+				// It aborts downloads of this size from vsftpd with reply 426.
 				if _, err := exec.LookPath("rclone"); err != nil || s.files == 1 {
 					delete(w.tools, "rclone")
 				}
@@ -227,13 +227,13 @@ func benchWays(b *testing.B, make func(b *testing.B, connections int) way) {
 	}
 }
 
-// local makes a directory that is no server's.
+// local creates a directory outside any server.
 func local(b *testing.B) string {
 	b.Helper()
 	return b.TempDir()
 }
 
-// rclone moves all files between a directory here and one of the FTP server.
+// rclone moves all files between a local directory and one on the FTP server.
 func rclone(s *server, transfers int, from, to string) func(ctx context.Context) error {
 	return command(func(ctx context.Context) *exec.Cmd {
 		cmd := exec.CommandContext(ctx, "rclone", "move", "--transfers", fmt.Sprint(transfers), "--checkers", "1", "--retries", "1", from, to)
@@ -243,7 +243,7 @@ func rclone(s *server, transfers int, from, to string) func(ctx context.Context)
 	})
 }
 
-// obscured is a password as rclone wants it.
+// obscured encodes a password for rclone.
 func obscured(ctx context.Context, password string) string {
 	out, _ := exec.CommandContext(ctx, "rclone", "obscure", password).Output()
 	return strings.TrimSpace(string(out))
@@ -286,7 +286,7 @@ func BenchmarkFTPSendAgainstTools(b *testing.B) {
 	})
 }
 
-// sshd is OpenSSH with its own user, and the properties to reach it.
+// sshd starts OpenSSH and returns the endpoint properties for it.
 func sshd(b testing.TB) (s *server, endpoint string) {
 	b.Helper()
 	s = startServer(b, "sshd")

@@ -81,7 +81,7 @@ func TestNoPlantedSecretIsEmitted(t *testing.T) {
 	all := emitted(t, n)
 	for _, a := range adapters {
 		if !regexp.MustCompile(`=` + a.Name + `-(in|out)-.*\$\{secret:`).MatchString(all[n.LogFile()]) {
-			t.Errorf("no error of adapter %s names a secret, so the test proves nothing about it", a.Name)
+			t.Errorf("no error from adapter %s mentions a secret, so the test does not cover this adapter", a.Name)
 		}
 	}
 	for place, text := range all {

@@ -57,7 +57,7 @@ func witnessWorksWithoutTheKey(t *testing.T, c *cluster.Cluster) {
 	_, backedUp := witness.Backup(t.Context(), "passphrase")
 	for _, err := range []error{exported, backedUp} {
 		if err == nil || !strings.Contains(err.Error(), "run the command on a member") {
-			t.Errorf("the witness opens the secrets: %v", err)
+			t.Errorf("the witness can decrypt the secrets: %v", err)
 		}
 	}
 	events, err := member.Events(t.Context(), 0)

@@ -8,18 +8,19 @@ import (
 	"testing"
 )
 
-// way is one way to stand still.
+// stall is one way for processing to stop.
 type way struct {
 	name string
-	// happen makes it happen, in a folder of its own.
+	// cause triggers the stall in a separate folder.
 	happen func(p *place, folder string)
-	// says is what a line says then. What the line names is ordered; mend does what is to be
-	// done outside, or what the line leaves to choose. Nil: the order is enough.
+	// alert is the expected alert text. The test runs the command that the alert suggests. fix
+	// repairs anything outside Fairlead, or makes a choice that the alert leaves open; it is nil
+	// if the command is enough.
 	says string
 	mend func(p *place, folder string)
 }
 
-// restarted is a change of a host that restarts its processes.
+// restarted is a host change that restarts the host's processes.
 const restarted = "clustered: true, limits: {memory: 1GiB}"
 
 var ways = []way{
@@ -139,7 +140,7 @@ var ways = []way{
 	}, "node node-a is draining", nil},
 }
 
-func TestEveryWayToStandStillIsNamedWithWhatMendsIt(t *testing.T) {
+func TestEveryStallRaisesAlertWithFix(t *testing.T) {
 	p := start(t, 1)
 	for _, w := range ways {
 		t.Run(w.name, func(t *testing.T) {
@@ -150,7 +151,7 @@ func TestEveryWayToStandStillIsNamedWithWhatMendsIt(t *testing.T) {
 			t.Log(line)
 			words := named(line)
 			if len(words) == 0 && !strings.Contains(line, "change ") && !strings.Contains(line, "by itself") {
-				t.Errorf("the line names nothing that mends it: %s", line)
+				t.Errorf("the alert suggests no fix: %s", line)
 			}
 			if len(words) > 0 {
 				if out, status := p.order(words...); status != 0 {
@@ -165,7 +166,7 @@ func TestEveryWayToStandStillIsNamedWithWhatMendsIt(t *testing.T) {
 	}
 }
 
-func TestNodesThatStandStillAreNamed(t *testing.T) {
+func TestStalledNodesRaiseAlerts(t *testing.T) {
 	t.Parallel()
 	p := start(t, 3)
 	p.deploy("three")
@@ -181,9 +182,9 @@ func TestNodesThatStandStillAreNamed(t *testing.T) {
 		}
 	}
 	kill(0)
-	// Once the node's lease has run out, the line also says when.
+	// Once the node's lease has expired, the alert also says when.
 	if line := p.await("node " + p.c.Nodes[0].Name + " is dead"); !strings.Contains(line, ": start it") {
-		t.Errorf("the line names nothing that mends it: %s", line)
+		t.Errorf("the alert suggests no fix: %s", line)
 	}
 	kill(1)
 	t.Log(p.await("no quorum: nothing is owned"))
@@ -195,8 +196,8 @@ func TestNodesThatStandStillAreNamed(t *testing.T) {
 	p.await(nothing)
 }
 
-// goBackToTheOnlyCopy loses an item at its source while it is being delivered, and moves its
-// host away from the node that has the content.
+// goBackToTheOnlyCopy removes an item from its source during delivery, then moves the host away
+// from the node that has the content.
 func (p *place) goBackToTheOnlyCopy() {
 	p.t.Helper()
 	first := p.owner("h")
@@ -222,7 +223,8 @@ func (p *place) goBackToTheOnlyCopy() {
 	p.await(nothing)
 }
 
-// useAnotherProfile starts a node with another profile in its file, where the cluster's counts.
+// useAnotherProfile starts a node whose node file sets a profile that the cluster's setting
+// overrides.
 func (p *place) useAnotherProfile(i int) {
 	p.t.Helper()
 	n := p.c.Nodes[i]
@@ -237,13 +239,13 @@ func (p *place) useAnotherProfile(i int) {
 	edit("profile: local", "profile: lan")
 	p.await(nothing)
 	if out, _ := p.order("cluster", "settings"); !strings.Contains(out, "no effect in the node files of "+n.Name+" (lan)") {
-		p.t.Errorf("the settings of the cluster say nothing of %s's node file:\n%s", n.Name, out)
+		p.t.Errorf("the cluster settings do not mention the node file of %s:\n%s", n.Name, out)
 	}
 	edit("profile: lan", "profile: local")
 	p.await(nothing)
 }
 
-// dieAgainAndAgain kills a node until the cluster does not trust it any more.
+// crashRepeatedly kills a node until the cluster quarantines it.
 func (p *place) dieAgainAndAgain(i int) {
 	p.t.Helper()
 	name, line := p.c.Nodes[i].Name, ""
@@ -258,7 +260,7 @@ func (p *place) dieAgainAndAgain(i int) {
 	p.await(nothing)
 }
 
-func TestANodeThatCannotTellPeopleIsNamed(t *testing.T) {
+func TestNotificationFailureRaisesAlert(t *testing.T) {
 	t.Parallel() // it waits most of the time
 	p := start(t, 1)
 	refuses := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }))

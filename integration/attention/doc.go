@@ -1,4 +1,4 @@
-// Package attention makes real nodes stand still in every way that docs/operations.md lists,
-// and asks of `fairlead status` that its first lines say so, name what mends it, and say
-// nothing any more when that was done.
+// Package attention stalls real nodes in each way that docs/how-to/troubleshooting.md lists. It
+// checks that `fairlead status` shows an alert, that the alert suggests a fix, and that the fix
+// clears the alert.
 package attention

@@ -14,7 +14,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// process waits for the adapter process of a host that runs, and returns its ID.
+// process waits for a host to run and returns the PID of its adapter process.
 func (p *place) process(host string) int {
 	p.t.Helper()
 	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
@@ -24,21 +24,22 @@ func (p *place) process(host string) int {
 			return h.Handlers[0].PID
 		}
 	}
-	p.t.Fatalf("after a minute host %s does not run", host)
+	p.t.Fatalf("host %s is not running after a minute", host)
 	return 0
 }
 
-// The main thread stays with the main goroutine. Go ends every other thread with the goroutine that has
-// locked it, but not this one: as the debugger of hold it would never let go.
+// Pin the main goroutine to the main thread. Go terminates any other locked thread when its
+// goroutine exits, but not the main thread, so if hold used it as the tracer, it would never
+// detach.
 func init() { runtime.LockOSThread() }
 
-// hold keeps a process from ending when it is killed, until release: like a system call to a
-// share that does not answer, a debugger stops its main thread on the way to its end.
+// hold prevents a killed process from exiting until release is called. It simulates a system
+// call blocked on an unresponsive share by using ptrace to stop the main thread during exit.
 func (p *place) hold(pid int) {
 	p.t.Helper()
 	held, release := make(chan syscall.Errno), make(chan struct{})
-	go func() { // ends with release
-		// The thread is the debugger. It ends with this function, and the process is free.
+	go func() { // exits on release
+		// This thread is the tracer. It exits with this function, which releases the process.
 		runtime.LockOSThread()
 		_, _, err := syscall.RawSyscall6(syscall.SYS_PTRACE, unix.PTRACE_SEIZE, uintptr(pid), 0, unix.PTRACE_O_TRACEEXIT, 0, 0)
 		held <- err
@@ -66,11 +67,11 @@ func (p *place) arrives(folder string) {
 			return
 		}
 	}
-	p.t.Fatalf("after a minute nothing has arrived in %s", folder)
+	p.t.Fatalf("no file arrived in %s within a minute", folder)
 }
 
-// passOnFromAHungShare has another node take a host whose process was reading from a share that
-// does not answer, while the first node keeps its lease.
+// failOverFromHungShare moves a host whose process is blocked on an unresponsive share to
+// another node, while the first node keeps its lease.
 func (p *place) passOnFromAHungShare() {
 	p.t.Helper()
 	before := p.owner("h")

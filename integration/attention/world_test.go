@@ -14,13 +14,13 @@ import (
 	"github.com/fairlead-io/fairlead/demo/cluster"
 )
 
-// place is a cluster with folders to receive from and send to.
+// site is a cluster with source and destination folders.
 type place struct {
 	t   *testing.T
 	c   *cluster.Cluster
 	bin string
 	dir string
-	// free ends hold.
+	// free releases the process that hold stopped.
 	free func()
 }
 
@@ -59,8 +59,7 @@ func start(t *testing.T, nodes int) *place {
 	return p
 }
 
-// order runs a command against a node that is up, and returns what it printed and its exit
-// status.
+// run runs a command against a running node and returns its output and exit status.
 func (p *place) order(words ...string) (string, int) {
 	p.t.Helper()
 	socket := ""
@@ -81,14 +80,14 @@ func (p *place) order(words ...string) (string, int) {
 	return string(out), cmd.ProcessState.ExitCode()
 }
 
-// lines are those of the status before the first table: what needs attention.
+// alerts returns the part of the status output before the first table.
 func (p *place) lines() string {
 	out, _ := p.order("status")
 	first, _, _ := strings.Cut(out, "\n\n")
 	return first
 }
 
-// await waits until the first lines hold one of the texts, and returns the line with it.
+// await waits until an alert contains one of the texts, and returns that alert.
 func (p *place) await(texts ...string) string {
 	p.t.Helper()
 	first := ""
@@ -102,11 +101,11 @@ func (p *place) await(texts ...string) string {
 			}
 		}
 	}
-	p.t.Fatalf("after a minute and a half the first lines do not say %q:\n%s", texts, first)
+	p.t.Fatalf("no alert contains %q after 90s:\n%s", texts, first)
 	return ""
 }
 
-// mustOrder gives an order that is obeyed.
+// mustRun runs a command that must succeed.
 func (p *place) mustOrder(words ...string) {
 	p.t.Helper()
 	if out, status := p.order(words...); status != 0 {
@@ -114,7 +113,7 @@ func (p *place) mustOrder(words ...string) {
 	}
 }
 
-// begin starts a node that is down.
+// startNode starts a stopped node.
 func (p *place) begin(i int) {
 	p.t.Helper()
 	if err := p.c.Nodes[i].Start(); err != nil {
@@ -131,7 +130,7 @@ func (p *place) restart(i int) {
 	p.begin(i)
 }
 
-// edit changes a text in a file.
+// edit replaces text in a file.
 func (p *place) edit(file, from, to string) {
 	p.t.Helper()
 	text, err := os.ReadFile(file)
@@ -145,14 +144,14 @@ func (p *place) edit(file, from, to string) {
 
 const nothing = "nothing needs attention"
 
-// named is the command that a line names: what follows its last "fairlead ".
+// suggestedCommand returns the arguments that follow the last "fairlead " in an alert.
 func named(line string) []string {
 	i := strings.LastIndex(line, ": fairlead ")
 	if i < 0 {
 		return nil
 	}
 	words := strings.Fields(line[i+len(": fairlead "):])
-	for i, word := range words { // what a sentence adds
+	for i, word := range words { // drop the rest of the sentence
 		if word == "says" || word == "tries" {
 			return words[:i]
 		}
@@ -160,7 +159,7 @@ func named(line string) []string {
 	return words
 }
 
-// deploy deploys a location in and a port out, with their folders in one of its own.
+// deploy deploys the location "in" and the port "out", with their directories under folder.
 func (p *place) deploy(folder string, change ...string) {
 	p.t.Helper()
 	p.make(folder + "/in")
@@ -197,7 +196,7 @@ func (p *place) make(name string) {
 	}
 }
 
-// put writes a file under another name first, as good partners do.
+// put creates a file atomically, by writing it under a temporary name first.
 func (p *place) put(name string) {
 	p.t.Helper()
 	if err := os.WriteFile(p.path(name)+"~", []byte(name), 0o600); err != nil {

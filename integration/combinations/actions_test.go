@@ -19,7 +19,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// actions has what each event does.
+// actions maps each event to its implementation.
 var actions = map[string]func(*run, event) error{
 	// Partners.
 	"put":     (*run).put,
@@ -256,7 +256,7 @@ func (r *run) changeSecret(event) error {
 	})
 }
 
-// operate gives a command that may restart hosts. A full disk would refuse it.
+// operate runs a command that may restart hosts. It would be rejected on a full disk.
 func (r *run) operate(call func(context.Context, *api.Client) error) error {
 	if r.diskFull {
 		return nil
@@ -303,7 +303,7 @@ func (r *run) owner(host string) *cluster.Node {
 }
 
 func (r *run) move(e event) error {
-	// A refusal is no violation: the host may be stopped, or between two owners.
+	// A rejected move is not a violation: the host may be stopped or changing owners.
 	_, err := r.cluster.Move(r.ctx, e.At, "")
 	r.logf("moved; error: %v", err)
 	r.restarted = time.Now()
@@ -370,7 +370,7 @@ func (r *run) kill(e event) error {
 		r.world.atStep.Store(&hook)
 		select {
 		case <-struck:
-		case <-time.After(600 * time.Millisecond): // no message has come to that step
+		case <-time.After(600 * time.Millisecond): // no message reached that step
 		}
 		r.world.atStep.Store(nil)
 	}

@@ -17,9 +17,10 @@ import (
 const (
 	// defaultSeeds is how many seeds run without FAIRLEAD_SEEDS.
 	defaultSeeds = 6
-	// defaultPatience outlasts the longest back-off of a port.
+	// defaultTimeout exceeds the longest backoff of a port.
 	defaultPatience = 45 * time.Second
-	// atOnce is the default of -parallel. Scenarios mostly wait, so it exceeds the number of cores.
+	// defaultParallel is the default for -parallel. Scenarios mostly wait, so it exceeds the
+	// number of cores.
 	atOnce = "4"
 )
 

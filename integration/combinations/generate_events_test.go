@@ -54,7 +54,7 @@ func (g *generator) underLoad(f *flow) {
 	}
 }
 
-// whileBlocked puts an obstacle in the way of some traffic, and removes it later.
+// whileBlocked blocks some traffic and unblocks it later.
 func (g *generator) whileBlocked(f *flow) {
 	port := pick(g, f.ports...)
 	p := get[tree](g.d, ports, port)

@@ -9,24 +9,24 @@ import (
 	"time"
 )
 
-// This file says what a deployment promises for an input. It shares no code with the product.
+// This file models what a deployment guarantees for an input. It shares no code with the product.
 
 // retakeInterval is the only value of retake_interval that scenarios use.
 const retakeInterval = 2 * time.Second
 
 // target is a destination that an input must reach.
 type target struct {
-	// port is the last port on the way. backup is its backup port, or nil.
+	// port is the last port on the path. backup is its backup port, or nil.
 	port, backup tree
-	// names are the deployed names of the locations and ports on the way.
+	// names are the deployed names of the locations and ports on the path.
 	names []string
-	// queued: the way leads through a queue.
+	// queued is set if the path includes a queue.
 	queued bool
-	// The other fields combine the settings of the whole way.
+	// The other fields combine the settings along the whole path.
 	ordered, atLeastOnce, suspendsInDoubt, paused bool
 }
 
-// places returns the destinations of which one must get the input.
+// places returns the destinations, one of which must receive the input.
 func (t target) places() []string {
 	if t.backup == nil {
 		return []string{text(t.port, "at")}
@@ -71,7 +71,7 @@ func (p plan) queued() bool {
 	return slices.ContainsFunc(p.targets, func(t target) bool { return t.queued })
 }
 
-// targetsOf follows an input from a location to its destinations. way describes the way so far.
+// targetsOf follows an input from a location to its destinations. way describes the path so far.
 func targetsOf(d tree, id string, in *input, way target) (targets []target) {
 	l := get[tree](d, locations, id)
 	way.ordered = way.ordered && get[bool](l, "ordered")

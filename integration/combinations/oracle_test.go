@@ -17,11 +17,11 @@ const (
 	duplicated  = "duplicated"  // without a fault that allows it, or without a report
 	reordered   = "reordered"   // at a destination of an ordered location
 	misrouted   = "misrouted"   // an input reached a destination that was never meant to get it
-	corrupted   = "corrupted"   // a consumer took something that is no input
+	corrupted   = "corrupted"   // a consumer received data that matches no input
 	suspended   = "suspended"   // a message was suspended without a cause
 	unresumable = "unresumable" // a resumed message was suspended again after its cause was gone
 	silent      = "silent"      // an input is not delivered, and no alert says so
-	stuck       = "stuck"       // an input is not delivered although nothing is in its way
+	stuck       = "stuck"       // an input is not delivered although nothing blocks it
 	unnamed     = "unnamed"     // a message is not listed under its name
 	leftover    = "leftover"    // a temporary file or a claim remains at the end
 	refused     = "refused"     // a valid deployment was refused
@@ -46,11 +46,12 @@ type input struct {
 	// batch is shared by inputs that appeared at their source at the same instant. 0: none.
 	batch int
 
-	// first is the oldest deployment that can have picked the input up. seen is the newest under
-	// which it was seen at its source, and stayed the oldest that can still have removed it.
+	// first is the oldest deployment that can have picked up the input. seen is the newest one
+	// under which it was seen at its source, and stayed is the oldest one that can still have
+	// removed it.
 	first, seen, stayed int
 	atSource            bool
-	// polled: a manual poll has found the input, and nothing since excuses Fairlead from it.
+	// polled is set if a manual poll found the input, so that Fairlead must deliver it.
 	polled bool
 	// replaced: the partner overwrote the delivered file with a newer one.
 	replaced                         bool
@@ -90,7 +91,7 @@ type history struct {
 	inputs   []*input
 	versions []version
 	faults   []fault
-	// arrivals are indexed by destination and input number. garbage has the lines that are no
+	// arrivals is indexed by destination and input number. garbage holds the lines that match no
 	// input, by destination.
 	arrivals map[string]map[int][]arrival
 	garbage  map[string][]string
@@ -322,8 +323,8 @@ func (h *history) changedTargets(in *input) bool {
 	return len(sets) > 1
 }
 
-// lane returns the same text for inputs that must arrive at a place in order, and "" for an input
-// without such a promise.
+// lane returns the same key for inputs that must arrive at a place in order, and "" for an input
+// with no ordering guarantee.
 func (h *history) lane(in *input, place string) string {
 	plans := h.allPlans(in)
 	if len(plans) == 0 || h.changedReader(in) || h.changedTargets(in) {
@@ -341,11 +342,11 @@ func (h *history) lane(in *input, place string) string {
 	return plans[0].id
 }
 
-// listingTime bounds how long a directory listing takes. A listing can miss a file and show a
-// younger one that appeared while it ran, so such files have no defined order.
+// listingTime is the maximum duration of a directory listing. A listing can miss a file and show
+// a newer one that appeared while it ran, so such files have no defined order.
 const listingTime = time.Second
 
-// overtaken returns an input whose first copy arrived at a place after that of a younger one.
+// overtaken returns an input whose first copy arrived at a place after that of a newer input.
 func (h *history) overtaken(place string) (older, younger *input) {
 	lanes := map[string][]*input{}
 	for _, b := range h.inputs {

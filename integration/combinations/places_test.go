@@ -151,7 +151,8 @@ func (f *folder) setDown(down bool) (err error) {
 	return err
 }
 
-// firstModified is the time of input 0. Later inputs are whole seconds younger, which FTP can show.
+// firstModified is the modification time of input 0. Later inputs are whole seconds newer, which
+// FTP can report.
 var firstModified = time.Now().Add(-48 * time.Hour).Truncate(time.Second)
 
 // put prepares all files first, so that they appear complete and in quick succession.
@@ -185,7 +186,7 @@ func (f *folder) has(name string) bool {
 	return err == nil
 }
 
-// present identifies files by content, because a claim changes the name. It looks twice, because
+// present identifies files by content, because a claim changes the name. It scans twice, because
 // one pass can miss a file that is being renamed.
 func (f *folder) present() (map[int]bool, error) {
 	found := map[int]bool{}
@@ -218,7 +219,7 @@ func filesIn(dir string) (files []string) {
 	return files
 }
 
-// temporary matches the names that docs/reference/files.md tells consumers to leave alone.
+// temporary matches the names that docs/reference/files.md tells consumers to ignore.
 var temporary = regexp.MustCompile(`^\.|\.part$|\.TMP$`)
 
 func (f *folder) take() (got []taken, err error) {

@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// commandWithin bounds a command, including the retries while a node starts.
+	// commandWithin is the timeout for a command, including retries while a node starts.
 	commandWithin = 90 * time.Second
 	lookEvery     = 60 * time.Millisecond
 	secretName    = "account"
@@ -28,9 +28,9 @@ const (
 
 // options are the settings of a run that are not part of its scenario.
 type options struct {
-	// bin has fairlead and the directory adapters.
+	// bin contains fairlead and the adapters directory.
 	bin string
-	// patience is how long a run waits without any progress before it reports a violation.
+	// timeout is how long a run waits without any progress before it reports a violation.
 	patience time.Duration
 	// stopAt ends the run at the first violation of this kind.
 	stopAt string
@@ -217,7 +217,8 @@ func (r *run) within(limit, every time.Duration, holds func() bool) bool {
 	return true
 }
 
-// awaitArrivals times an event. It gives up early, since the traffic may be blocked or over.
+// awaitArrivals delays an event until n messages arrive. Its timeout is short, since traffic may
+// be blocked or finished.
 func (r *run) awaitArrivals(n int) {
 	want := r.world.arrived.Load() + int64(n)
 	r.within(600*time.Millisecond, time.Millisecond, func() bool { return r.world.arrived.Load() >= want })

@@ -12,7 +12,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-func TestAScenarioSurvivesItsFile(t *testing.T) {
+func TestScenarioRoundTripsThroughFile(t *testing.T) {
 	for seed := range uint64(200) {
 		s := generate(seed)
 		again, err := parseScenario([]byte(s.String()))
@@ -35,7 +35,7 @@ func TestEveryEventIsGenerated(t *testing.T) {
 	}
 }
 
-func TestNamedScenariosSayWhatTheyProtect(t *testing.T) {
+func TestNamedScenariosHaveDescription(t *testing.T) {
 	files, _ := filepath.Glob(filepath.Join("testdata", "*.yaml"))
 	for _, file := range files {
 		if s, err := loadScenario(file); err != nil || s.About == "" {
@@ -44,7 +44,7 @@ func TestNamedScenariosSayWhatTheyProtect(t *testing.T) {
 	}
 }
 
-func TestShrinkingKeepsOnlyWhatTheFailureNeeds(t *testing.T) {
+func TestShrinkingMinimizesScenario(t *testing.T) {
 	fails := func(s scenario) bool {
 		return s.has("kill") && anyLocation(s.Deployment, func(l tree) bool { return get[bool](l, "endpoint", "claim") })
 	}
@@ -63,7 +63,7 @@ func TestShrinkingKeepsOnlyWhatTheFailureNeeds(t *testing.T) {
 	}
 }
 
-func TestTheOracleAllowsOnlyWhatIsGuaranteed(t *testing.T) {
+func TestOracleDetectsViolations(t *testing.T) {
 	const in, out = "receive_locations.in.", "send_ports.out."
 	base := tree{
 		locations: tree{"in": tree{"at": "file-in", "to": list("out")}},

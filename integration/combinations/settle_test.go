@@ -16,7 +16,7 @@ import (
 )
 
 // watchFor is how long a run keeps watching after its condition holds. It spans several polls,
-// so that a message which is sent again and again shows.
+// to catch a message that is sent repeatedly.
 const watchFor = 350 * time.Millisecond
 
 // view is what an operator sees at one moment.
@@ -32,7 +32,8 @@ type resume struct {
 	reason string
 }
 
-// removalTime bounds how long a removal that started before a deployment takes on a busy machine.
+// removalTime is the maximum duration, on a busy machine, of a removal that started before a
+// deployment.
 const removalTime = 10 * time.Second
 
 func (r *run) lookAtSources() error {
@@ -55,8 +56,8 @@ func (r *run) lookAtSources() error {
 	return nil
 }
 
-// observe updates the history. It looks at the sources before the destinations, so that an input
-// which is gone from its source has had its chance to arrive.
+// observe updates the history. It checks sources before destinations, so that an input that has
+// left its source has had a chance to arrive.
 func (r *run) observe() (v view, err error) {
 	if err := r.lookAtSources(); err != nil {
 		return v, err
@@ -93,7 +94,7 @@ func (r *run) observe() (v view, err error) {
 	return v, err
 }
 
-// noteEvents also counts a lost lease as a crash: a busy machine causes those by itself.
+// noteEvents also counts a lost lease as a crash, because machine load alone can cause one.
 func (r *run) noteEvents(events []api.Event) {
 	for _, e := range events {
 		r.events = append(r.events, e)
@@ -141,7 +142,7 @@ func (r *run) inputsOf(m api.Message) (inputs []*input, exact bool) {
 	return inputs, false
 }
 
-// checkMessages judges the open messages, and what has arrived so far.
+// checkMessages checks the open messages and the arrivals so far.
 func (r *run) checkMessages(v view) {
 	for _, m := range v.open {
 		if m.State != api.MessageSuspended {
@@ -180,7 +181,8 @@ func (r *run) checkNames(v view) {
 }
 
 // await observes until missing returns nothing, and deliveries and suspensions have paused for
-// watchFor. If there is no progress for the run's patience, it returns the last result of missing.
+// watchFor. If there is no progress within the run's timeout, it returns the last result of
+// missing.
 func (r *run) await(missing func(view) (*violation, error)) (v view, last *violation, err error) {
 	progress, progressAt, heldSince := "", time.Now(), time.Time{}
 	mostSuspended := 0
@@ -339,7 +341,7 @@ func (r *run) decide(v view, discard bool) error {
 	return r.command(func(ctx context.Context, c *api.Client) (err error) {
 		if len(toResume) > 0 {
 			_, err = c.ResumeMessages(ctx, api.MessageCommand{IDs: toResume})
-			toResume = nil // the next look shows what is still suspended
+			toResume = nil // the next check shows what is still suspended
 		}
 		if len(toDiscard) > 0 {
 			_, err = c.DiscardMessages(ctx, api.MessageCommand{IDs: toDiscard})
@@ -349,7 +351,7 @@ func (r *run) decide(v view, discard bool) error {
 	})
 }
 
-// finish removes every obstacle, lets the operator deal with suspended messages, and judges.
+// finish clears all faults, lets the operator handle suspended messages, and checks the result.
 func (r *run) finish() error {
 	r.logf("finish")
 	err := r.freeDisk(event{})

@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// consumeEvery is how often an eager consumer looks at its destination.
+// consumeEvery is how often an eager consumer checks its destination.
 const consumeEvery = 8 * time.Millisecond
 
 // world has the places of one run, and their consumers.

@@ -12,9 +12,9 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 )
 
-// An adapter in Python takes part like one in Go: the node dies at every step, and the
-// adapter's processes at theirs.
-func TestAPythonAdapterDeliversOnceWhateverDies(t *testing.T) {
+// A Python adapter has the same guarantees as a Go adapter. The test kills the node at every
+// step, and the adapter's processes at the steps that involve them.
+func TestPythonAdapterDeliversOnceAcrossCrashes(t *testing.T) {
 	const interpreter = "/usr/bin/python3"
 	if out, err := exec.Command(interpreter, "-c", "import grpc, google.protobuf").CombinedOutput(); err != nil {
 		t.Skipf("%s has no grpcio (Debian: python3-grpcio; `make servers` installs it): %v: %s", interpreter, err, out)
@@ -30,7 +30,7 @@ func TestAPythonAdapterDeliversOnceWhateverDies(t *testing.T) {
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Fatalf("%v: %s", err, out)
 		}
-		c.node.kill() // the next one finds the adapter
+		c.node.kill() // the restarted node finds the adapter
 		c.node.start()
 		c.node.deploy(plan(python, c.from.endpoint(), polled(python), python, c.to.endpoint(), ""))
 		return c
@@ -43,7 +43,7 @@ func TestAPythonAdapterDeliversOnceWhateverDies(t *testing.T) {
 		}
 		c.epilogue()
 	})
-	// The steps before and after each of its answers.
+	// The steps before and after each of the adapter's replies.
 	for host, steps := range map[string][]exchange.Step{
 		sourceHost: {exchange.StepOffered, exchange.StepTaken, exchange.StepSettling, exchange.StepSettled},
 		sinkHost:   {exchange.StepSending, exchange.StepSent},
@@ -51,7 +51,7 @@ func TestAPythonAdapterDeliversOnceWhateverDies(t *testing.T) {
 		t.Run(host, func(t *testing.T) {
 			t.Parallel()
 			if testing.Short() {
-				t.Skip("the crash of the node stands for it in a short run")
+				t.Skip("-short covers only node crashes")
 			}
 			c := install(t, "python-"+host)
 			for _, step := range steps {
@@ -62,8 +62,8 @@ func TestAPythonAdapterDeliversOnceWhateverDies(t *testing.T) {
 	}
 }
 
-// A node takes a binary that was built anew, while items are under way.
-func TestARebuiltAdapterIsTakenAndNothingIsLostOrDoubled(t *testing.T) {
+// A node switches to a rebuilt adapter binary while items are in flight.
+func TestRebuiltAdapterDeliversOnce(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	c := newCampaign(t, w, "rebuilt", "file", "file")
@@ -74,7 +74,7 @@ func TestARebuiltAdapterIsTakenAndNothingIsLostOrDoubled(t *testing.T) {
 	for build := range 3 {
 		before := map[string]int{sourceHost: c.node.handler(sourceHost), sinkHost: c.node.handler(sinkHost)}
 		c.put()
-		// What follows a program is not read when it runs.
+		// Bytes appended to an executable do not affect how it runs.
 		binary = append(bytes.Clone(binary), byte(build))
 		staged := filepath.Join(c.node.own(), ".new")
 		if err := os.WriteFile(staged, binary, 0o755); err != nil {
@@ -86,7 +86,7 @@ func TestARebuiltAdapterIsTakenAndNothingIsLostOrDoubled(t *testing.T) {
 		batches := 0
 		eventually(t, answerWithin, func() string {
 			if batches++; batches < 10 {
-				c.put() // there is always something under way
+				c.put() // keep items in flight
 			}
 			for host, pid := range before {
 				if h := c.node.running()[host].Handlers; len(h) != 1 || h[0].PID == 0 || h[0].PID == pid {

@@ -9,33 +9,32 @@ import (
 	"github.com/fairlead-io/fairlead/demo/cluster"
 )
 
-// campaign is one node between one source and one destination that goes from crash to
-// crash.
+// campaign runs a series of crashes on one node with one source and one destination.
 type campaign struct {
 	t    testing.TB
 	node *victim
 	from source
 	to   destination
-	// pushed: the source offers its items by itself.
+	// pushed is set if the source pushes items instead of being polled.
 	pushed bool
-	// all is what was put into the source so far.
+	// all holds every item put into the source so far.
 	all []cluster.Item
 	rng *rand.Rand
-	// handlerCrashes are those so far.
+	// handlerCrashes counts the handler crashes so far.
 	handlerCrashes int
-	// sizes are those of a batch's items.
+	// sizes are the sizes of the items in a batch.
 	sizes []int
 }
 
-// Names in the campaigns' deployment. Source and destination have hosts of their own,
-// so that each has a process of its own, also where both are of one kind.
+// Names in a campaign's deployment. The source and destination use separate hosts, so they run
+// in separate processes even if they use the same adapter.
 const (
 	sourceHost = "intake"
 	sinkHost   = "delivery"
 )
 
-// plan is a deployment of one location and one port. location and port are further
-// lines of theirs.
+// plan returns a deployment with one location and one port. location and port are extra YAML
+// lines for each.
 func plan(from, fromEndpoint, location, to, toEndpoint, port string) string {
 	return fmt.Sprintf(`
 hosts:
@@ -65,7 +64,7 @@ func indented(lines string) string {
 	return "    " + strings.ReplaceAll(strings.TrimSpace(lines), "\n", "\n    ")
 }
 
-// polled has a listing source asked as often as may be.
+// polled returns the schedule that polls a listing source as often as possible.
 func polled(kind string) string {
 	if kind == "queue" {
 		return ""
@@ -73,8 +72,7 @@ func polled(kind string) string {
 	return "schedule: {every: 100ms}"
 }
 
-// newCampaign deploys to a node of its own. The name tells its places from others of
-// the world.
+// newCampaign deploys to a new node. name keeps its source and destination apart from others in w.
 func newCampaign(t testing.TB, w *world, name, from, to string) *campaign {
 	t.Helper()
 	c := between(t, w.source(t, from, name), w.destination(t, to, name))
@@ -84,16 +82,16 @@ func newCampaign(t testing.TB, w *world, name, from, to string) *campaign {
 	return c
 }
 
-// between starts a node to which nothing is deployed yet.
+// between starts a node with no deployment.
 func between(t testing.TB, from source, to destination) *campaign {
 	t.Helper()
 	return &campaign{t: t, node: newVictim(t), from: from, to: to, rng: rand.New(rand.NewPCG(1, 2)), sizes: sizes}
 }
 
-// sizes of a batch: inline, empty, through the spool, and in between.
+// Item sizes in a batch: inline, empty, spooled and intermediate.
 var sizes = []int{1 << 10, 0, 300 << 10, 70 << 10, 10 << 10}
 
-// batch makes the next items, no two alike but the empty ones.
+// batch generates the next items. All non-empty items are distinct.
 func (c *campaign) batch() []cluster.Item {
 	items := make([]cluster.Item, len(c.sizes))
 	for i, size := range c.sizes {
@@ -106,7 +104,7 @@ func (c *campaign) batch() []cluster.Item {
 	return items
 }
 
-// put gives the source one batch more.
+// put adds one more batch to the source.
 func (c *campaign) put() {
 	c.t.Helper()
 	items := c.batch()
@@ -114,8 +112,7 @@ func (c *campaign) put() {
 	c.from.put(c.t, items...)
 }
 
-// settled waits until the node rests, and judges what has arrived in the whole
-// campaign.
+// settled waits until the node is idle, then checks all arrivals of the campaign.
 func (c *campaign) settled() {
 	c.t.Helper()
 	c.rests()
@@ -124,7 +121,7 @@ func (c *campaign) settled() {
 	}
 }
 
-// rests waits until the source is empty and nothing is left to do.
+// awaitIdle waits until the source is empty and the node has no pending work.
 func (c *campaign) rests() {
 	c.t.Helper()
 	eventually(c.t, settledWithin, func() string {
@@ -135,7 +132,7 @@ func (c *campaign) rests() {
 	})
 }
 
-// verdict compares all that went in with all that came out.
+// verdict compares all inputs with all outputs.
 func (c *campaign) verdict() cluster.Verdict {
 	c.t.Helper()
 	return cluster.Judge(c.all, c.to.hashes(c.t))

@@ -9,10 +9,10 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 )
 
-// The other tests are worth something only if this one finds a duplicate: at a
-// destination that neither remembers an ID for as long as the node is away, nor can be
-// asked for it, a message is sent twice if the node dies after it was sent.
-func TestADuplicateIsSeenWhereNothingPreventsIt(t *testing.T) {
+// This test shows that the harness can detect duplicates. If a destination's deduplication
+// window is shorter than the node's downtime and it cannot be probed, a crash after a send
+// causes a duplicate.
+func TestHarnessDetectsDuplicate(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	from := w.source(t, "file", "forgetful")
@@ -33,13 +33,12 @@ func TestADuplicateIsSeenWhereNothingPreventsIt(t *testing.T) {
 		t.Errorf("the verdict is %v, want something duplicated and nothing lost", v)
 	}
 	if v.OK() {
-		t.Errorf("the verdict %v passes for good", v)
+		t.Errorf("verdict %v counts as OK", v)
 	}
 }
 
-// A loss is seen as well: an item that somebody else takes from the source before the
-// node has it.
-func TestALossIsSeen(t *testing.T) {
+// The test simulates a loss by removing an item from the source before the node reads it.
+func TestHarnessDetectsLoss(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	c := newCampaign(t, w, "items", "file", "file")
@@ -52,8 +51,8 @@ func TestALossIsSeen(t *testing.T) {
 	}
 }
 
-// What a node has still to do is seen: a message whose destination is away.
-func TestAnUnfinishedMessageIsSeen(t *testing.T) {
+// A message whose destination is unavailable counts as pending work.
+func TestHarnessDetectsUnfinishedMessage(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	c := newCampaign(t, w, "items", "file", "ftp")

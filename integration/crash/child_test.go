@@ -17,19 +17,19 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/node"
 )
 
-// What the node under test says on its standard output, and is told on its input:
-// "STEP N PID" arms it to kill the process at the Nth time of the step.
+// Lines that the node under test writes to stdout. On stdin, "STEP N PID" arms it to kill the
+// process when it reaches the step for the Nth time.
 const (
 	saysStarted = "started"
 	saysArmed   = "armed"
 	saysStruck  = "struck"
 )
 
-// stopWithin bounds the end of a node under test that nobody needs any more.
+// stopWithin is the shutdown timeout for a node under test.
 const stopWithin = 10 * time.Second
 
-// runNode runs the node of the file as `fairlead run --no-guardian` does, until its
-// input ends: that is when the test ends, however it ends.
+// runNode runs a node like `fairlead run --no-guardian` until stdin closes, which happens
+// whenever the test process exits.
 func runNode(file string) error {
 	cfg, err := config.LoadNode(file)
 	if err != nil {
@@ -38,7 +38,7 @@ func runNode(file string) error {
 	log := slog.New(slog.NewTextHandler(os.Stderr, nil))
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
-	// What is left of the adapters of the run before holds it for some milliseconds.
+	// Adapters from the previous run may hold the lock for a few more milliseconds.
 	lock, err := datadir.Open(ctx, cfg.Node.DataDir, datadir.WithLog(log))
 	if err != nil {
 		return err
@@ -64,15 +64,15 @@ func runNode(file string) error {
 	return errors.Join(err, n.Stop(ctx))
 }
 
-// striker kills a process at a step.
+// crashInjector kills a process at a step.
 type striker struct {
 	mu   sync.Mutex
-	step exchange.Step // empty: it is not armed
-	left int           // times until the one that counts
+	step exchange.Step // empty if not armed
+	left int           // occurrences left before the kill
 	pid  int
 }
 
-// obey takes orders from the standard input until it ends.
+// readCommands reads commands from stdin until EOF.
 func (s *striker) obey() error {
 	orders := bufio.NewScanner(os.Stdin)
 	for orders.Scan() {
@@ -89,8 +89,8 @@ func (s *striker) obey() error {
 	return orders.Err()
 }
 
-// at is called by the exchange at every step. The other items wait at theirs while it
-// strikes, so that nothing goes on beside a process that is being killed.
+// at is called by the exchange at every step. Other items block at their steps during a kill, so
+// nothing runs concurrently with it.
 func (s *striker) at(step exchange.Step) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -102,14 +102,14 @@ func (s *striker) at(step exchange.Step) {
 	}
 	s.step = ""
 	if err := s.strike(); err != nil {
-		fmt.Println(err) // the test takes it for a wrong answer
+		fmt.Println(err) // the test reports this as an unexpected reply
 		return
 	}
 	fmt.Println(saysStruck)
 }
 
-// strike kills and returns when the process is gone; of its own end it does not
-// return.
+// strike kills the process and waits for it to exit. It does not return if the target is this
+// process.
 func (s *striker) strike() error {
 	if err := syscall.Kill(s.pid, syscall.SIGKILL); err != nil {
 		return fmt.Errorf("kill %d: %w", s.pid, err)
@@ -120,7 +120,7 @@ func (s *striker) strike() error {
 	tick := time.NewTicker(time.Millisecond)
 	defer tick.Stop()
 	for end := time.Now().Add(stopWithin); ; <-tick.C {
-		// The node waits for its children, so a dead one is gone soon.
+		// The node reaps its children, so a killed one disappears quickly.
 		if errors.Is(syscall.Kill(s.pid, 0), syscall.ESRCH) {
 			return nil
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 )
 
-// mailPlan sends what all locations take to one port.
+// mailPlan returns a deployment in which all locations send to one port.
 func mailPlan(adapter string, endpoints map[string]string, to *queue) string {
 	var b strings.Builder
 	b.WriteString("hosts:\n  mail: {clustered: true}\n  outbound: {clustered: false}\nreceive_locations:\n")
@@ -45,9 +45,9 @@ func (o popOffice) left() string {
 	return ""
 }
 
-// An owner dies when the server gets RETR, DELE or QUIT, and between them when the ledger gets what
-// became of a mail.
-func TestMailsOfPOP3ArriveOnceWhereverTheirOwnerDies(t *testing.T) {
+// The owner is killed when the server receives RETR, DELE or QUIT, and at the ledger commits
+// between them.
+func TestPOP3DeliversOnceAcrossOwnerCrashes(t *testing.T) {
 	t.Parallel()
 	server, err := popd.Start(popd.Config{User: user, Password: password})
 	if err != nil {
@@ -95,8 +95,8 @@ func (o imapOffice) left() string {
 	return ""
 }
 
-// The same with FETCH, and with each of the ways in which IMAP is done with a mail.
-func TestMailsOfIMAPArriveOnceWhereverTheirOwnerDies(t *testing.T) {
+// The owner is killed at FETCH, and at each of the commands with which IMAP settles a message.
+func TestIMAPDeliversOnceAcrossOwnerCrashes(t *testing.T) {
 	t.Parallel()
 	server, err := imapd.Start(imapd.Config{
 		User: user, Password: password, Mailboxes: []string{"marked", "deleted", "moved", "done"},

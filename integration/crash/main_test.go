@@ -8,11 +8,11 @@ import (
 	"testing"
 )
 
-// nodeEnv names the node file that this binary is to run instead of the tests.
+// nodeEnv names a node file. If it is set, this binary runs that node instead of the tests.
 const nodeEnv = "FAIRLEAD_CRASH_NODE"
 
-// atOnce is how many nodes run side by side. They wait for leases, polls and brokers
-// most of the time, so it is more than there are cores.
+// defaultParallel is the number of nodes that run concurrently. They mostly wait for leases,
+// polls and brokers, so it exceeds the number of cores.
 const atOnce = 4
 
 func TestMain(m *testing.M) {

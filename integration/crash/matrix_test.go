@@ -7,9 +7,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 )
 
-// times are how often a step is reached before the crash: at the first item, and in
-// the middle of a batch, when others are further on or not so far. A short run has the
-// latter only.
+// times returns the occurrences of a step at which to crash: the first item, and the middle of a
+// batch, when other items are at different steps. -short uses only the latter.
 func times() []int {
 	if testing.Short() {
 		return []int{3}
@@ -17,7 +16,7 @@ func times() []int {
 	return []int{1, 3}
 }
 
-// pairs are all of a source and a destination; in a short run one.
+// pairs returns every combination of source and destination, or just one under -short.
 func pairs() (all [][2]string) {
 	for _, from := range kinds {
 		for _, to := range kinds {
@@ -30,9 +29,8 @@ func pairs() (all [][2]string) {
 	return append(all, [2]string{claimedFTP, "file"})
 }
 
-// A node that dies at any step goes on from its ledger: each item is at the
-// destination once.
-func TestEachItemArrivesOnceWhereverTheNodeDies(t *testing.T) {
+// After a crash at any step, the node recovers from its ledger and delivers each item once.
+func TestNodeCrashAtAnyStepDeliversOnce(t *testing.T) {
 	w := newWorld(t)
 	for _, p := range pairs() {
 		t.Run(p[0]+" to "+p[1], func(t *testing.T) {
@@ -48,9 +46,9 @@ func TestEachItemArrivesOnceWhereverTheNodeDies(t *testing.T) {
 	}
 }
 
-// A large item is sent while it is still being read: its temporary file grows before
-// anybody knows whether the item is whole.
-func TestALargeItemArrivesOnceWhereverTheNodeDies(t *testing.T) {
+// A large item is sent while it is still being read, so its temporary file grows before the item
+// is known to be complete.
+func TestNodeCrashAtAnyStepDeliversLargeItemOnce(t *testing.T) {
 	w := newWorld(t)
 	c := newCampaign(t, w, "large", "ftp", "file")
 	c.sizes = []int{20 << 20}
@@ -60,7 +58,7 @@ func TestALargeItemArrivesOnceWhereverTheNodeDies(t *testing.T) {
 	c.epilogue()
 }
 
-// crash has the node die at the step and judges what the next one makes of it.
+// crash kills the node at the step, restarts it and checks the result.
 func (c *campaign) crash(step exchange.Step, times int) {
 	c.t.Helper()
 	c.scene(fmt.Sprintf("the node dies at step %q, time %d", step, times), func() {
@@ -73,8 +71,8 @@ func (c *campaign) crash(step exchange.Step, times int) {
 	})
 }
 
-// epilogue lets one more batch through in peace. What an earlier crash left behind has
-// been listed and offered again by then, and would be there twice.
+// epilogue delivers one more batch without faults. By then, anything left by an earlier crash
+// has been listed again and would show up as a duplicate.
 func (c *campaign) epilogue() {
 	c.t.Helper()
 	c.scene("in peace after all crashes", func() {
@@ -83,7 +81,7 @@ func (c *campaign) epilogue() {
 	})
 }
 
-// scene names what is done, if it fails.
+// scene runs do and logs its description if it fails.
 func (c *campaign) scene(what string, do func()) {
 	c.t.Helper()
 	done := false
@@ -96,11 +94,11 @@ func (c *campaign) scene(what string, do func()) {
 	done = true
 }
 
-// A handler that dies at any step is started again, and the node knows what it cannot
-// know: whether that one was sent.
-func TestEachItemArrivesOnceWhereverAHandlerDies(t *testing.T) {
+// A handler that crashes at any step is restarted, and the node treats the outcome of an
+// interrupted send as unknown.
+func TestHandlerCrashAtAnyStepDeliversOnce(t *testing.T) {
 	if testing.Short() {
-		t.Skip("the crash of the node stands for it in a short run")
+		t.Skip("-short covers only node crashes")
 	}
 	w := newWorld(t)
 	for _, p := range [][2]string{{"ftp", "file"}, {"queue", "queue"}, {"file", "ftp"}} {
@@ -117,12 +115,11 @@ func TestEachItemArrivesOnceWhereverAHandlerDies(t *testing.T) {
 	}
 }
 
-// maxHandlerCrashes is how often a handler is killed in one run of a node: the pause
-// before it is started again doubles each time.
+// maxHandlerCrashes limits handler kills per node run, because the restart backoff doubles each
+// time.
 const maxHandlerCrashes = 3
 
-// crashHandler has the host's handler die at the step, and judges what the node makes
-// of it.
+// crashHandler kills the host's handler at the step and checks the result.
 func (c *campaign) crashHandler(host string, step exchange.Step, times int) {
 	c.t.Helper()
 	c.scene(fmt.Sprintf("the handler of %s dies at step %q, time %d", host, step, times), func() {

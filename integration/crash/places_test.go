@@ -21,30 +21,30 @@ import (
 // kinds are the adapters under test.
 var kinds = []string{"ftp", "file", "queue"}
 
-// claimedFTP is a source besides them: ftp whose files are renamed before they are read.
+// claimedFTP is an additional source: ftp with files that are renamed before they are read.
 const claimedFTP = "ftp-claimed"
 
-// python is the adapter that the Python SDK has as its example. Its temporary files count as
-// arrived: none may be left.
+// python is the Python SDK's example adapter. Its temporary files count as arrivals, so none may
+// remain.
 const python = "folder"
 
 // A source holds items until the node has settled them.
 type source interface {
-	// endpoint is the location's, as one line of YAML.
+	// endpoint returns the location's endpoint as one line of YAML.
 	endpoint() string
 	put(t testing.TB, items ...cluster.Item)
-	// left says in words what has not been settled; empty: nothing.
+	// left describes the unsettled items, or returns "" if there are none.
 	left(t testing.TB) string
 }
 
-// A destination keeps every arrival apart, so that one too many can be seen.
+// A destination stores each arrival separately, so that duplicates are visible.
 type destination interface {
 	endpoint() string
-	// hashes are those of all contents that have arrived.
+	// hashes returns the hashes of all contents that have arrived.
 	hashes(t testing.TB) []string
 }
 
-// world is what is outside of the node: servers that go on when it dies.
+// world holds the external servers, which outlive the node.
 type world struct {
 	root string // of the FTP server
 	ftp  *ftpd.Server
@@ -55,7 +55,7 @@ type world struct {
 const (
 	user     = "crash"
 	password = "dummy-password"
-	// maxItem bounds the items in bytes, and what the broker takes.
+	// maxItem is the maximum item size and the broker's message size limit, in bytes.
 	maxItem = 4 << 20
 )
 
@@ -79,7 +79,7 @@ func newWorld(t testing.TB) *world {
 	return w
 }
 
-// serveFTP starts the FTP server, in the place of an earlier one.
+// serveFTP starts the FTP server, replacing any previous one.
 func (w *world) serveFTP(t testing.TB, cfg ftpd.Config) {
 	t.Helper()
 	cfg.User, cfg.Password = user, password
@@ -95,7 +95,7 @@ func (w *world) serveFTP(t testing.TB, cfg ftpd.Config) {
 	w.ftp = s
 }
 
-// source makes a source of the kind. The name tells it from others.
+// source creates a source of the given kind. name must be unique.
 func (w *world) source(t testing.TB, kind, name string) source {
 	t.Helper()
 	switch kind {
@@ -114,12 +114,12 @@ func (w *world) source(t testing.TB, kind, name string) source {
 	case "queue":
 		return w.inbox(t, name)
 	}
-	t.Fatalf("no source of the kind %q", kind)
+	t.Fatalf("unknown source kind %q", kind)
 	return nil
 }
 
-// destination makes a destination of the kind. Files are named by the message's ID:
-// a message that comes twice under two IDs is there twice.
+// destination creates a destination of the given kind. Files are named by message ID, so an item
+// delivered under two IDs appears twice.
 func (w *world) destination(t testing.TB, kind, name string) destination {
 	t.Helper()
 	switch kind {
@@ -134,20 +134,20 @@ func (w *world) destination(t testing.TB, kind, name string) destination {
 	case "queue":
 		return w.outbox(t, name, jetstream.StreamConfig{Duplicates: 2 * time.Minute})
 	}
-	t.Fatalf("no destination of the kind %q", kind)
+	t.Fatalf("unknown destination kind %q", kind)
 	return nil
 }
 
-// ftpEndpoint is an endpoint's beginning.
+// ftpEndpoint returns the first part of an FTP endpoint.
 func (w *world) ftpEndpoint(directory string) string {
 	return fmt.Sprintf("{address: %q, user: %s, password: %s, directory: /%s", w.ftp.Addr(), user, password, directory)
 }
 
-// folder is a directory, of the FTP server or read by the node itself.
+// folder is a directory that the node accesses directly or through the FTP server.
 type folder struct {
 	dir, staging string
 	text         string
-	server       *ftpd.Server // of a destination on it; nil: none
+	server       *ftpd.Server // set for a destination on the FTP server
 }
 
 func (w *world) folder(t testing.TB, name string) *folder {
@@ -161,7 +161,7 @@ func (w *world) folder(t testing.TB, name string) *folder {
 
 func (f *folder) endpoint() string { return f.text }
 
-// put lets the items appear whole, in their order.
+// put creates the items atomically and in order.
 func (f *folder) put(t testing.TB, items ...cluster.Item) {
 	t.Helper()
 	for _, item := range items {
@@ -187,7 +187,7 @@ func (f *folder) left(t testing.TB) string {
 	return ""
 }
 
-// hashes leaves out what has a temporary name: nobody would take it.
+// hashes skips temporary files, which consumers ignore.
 func (f *folder) hashes(t testing.TB) (hashes []string) {
 	t.Helper()
 	entries, err := os.ReadDir(f.dir)
@@ -209,10 +209,10 @@ func (f *folder) hashes(t testing.TB) (hashes []string) {
 		}
 		renames := f.renames(e.Name())
 		if renames == 0 {
-			t.Errorf("the server's journal does not tell how %s got its name: it cannot be judged", e.Name())
+			t.Errorf("cannot check %s: the server's journal has no rename to that name", e.Name())
 		}
-		// A file that was put there again over itself has arrived again: somebody may
-		// have taken the first.
+		// Overwriting a file counts as another arrival, because a consumer may have taken the
+		// first copy.
 		for range renames - 1 {
 			hashes = append(hashes, hash)
 		}
@@ -220,7 +220,7 @@ func (f *folder) hashes(t testing.TB) (hashes []string) {
 	return hashes
 }
 
-// renames is how often a client of the FTP server gave a file its final name.
+// renames counts how often an FTP client renamed a file to this name.
 func (f *folder) renames(name string) (n int) {
 	for _, e := range f.server.Events() {
 		if e.Command == "RNTO" && e.Err == nil && e.To == path.Join("/", filepath.Base(f.dir), name) {
@@ -236,10 +236,10 @@ type queue struct {
 	text    string
 	stream  jetstream.Stream
 	subject string
-	dead    jetstream.Stream // of a source: where given up messages go
+	dead    jetstream.Stream // dead-letter stream of a source
 }
 
-// inbox is a work queue: what is acknowledged is gone from it.
+// inbox creates a work queue, which removes messages when they are acknowledged.
 func (w *world) inbox(t testing.TB, name string) *queue {
 	t.Helper()
 	q := &queue{w: w, subject: "in." + name}
@@ -252,7 +252,7 @@ func (w *world) inbox(t testing.TB, name string) *queue {
 	return q
 }
 
-// outbox is a stream that keeps all that came, with the given properties.
+// outbox creates a stream with the given configuration that retains every message.
 func (w *world) outbox(t testing.TB, name string, cfg jetstream.StreamConfig) *queue {
 	t.Helper()
 	q := &queue{w: w, subject: "out." + name}

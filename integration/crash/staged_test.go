@@ -29,7 +29,7 @@ func (f *folder) take(t testing.TB, pattern string) (hashes []string) {
 }
 
 // The consumer empties the folder while the node is down.
-func TestAConsumerThatTakesItsFilesGetsEachOnce(t *testing.T) {
+func TestEagerConsumerGetsEachFileOnce(t *testing.T) {
 	w := newWorld(t)
 	for _, to := range []string{"file", "ftp"} {
 		t.Run(to, func(t *testing.T) {
@@ -54,8 +54,8 @@ func TestAConsumerThatTakesItsFilesGetsEachOnce(t *testing.T) {
 	}
 }
 
-// A missing staged file must not pass for a published one.
-func TestACleanupOfTemporaryFilesLosesNothing(t *testing.T) {
+// A missing staged file must not be mistaken for a published one.
+func TestTemporaryFileCleanupLosesNothing(t *testing.T) {
 	w := newWorld(t)
 	for _, policy := range []string{"resend", "suspend"} {
 		t.Run(policy, func(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 )
 
-// crew is a cluster of nodes under test: when the owner of a host dies another takes over.
+// nodeSet is a cluster of nodes under test. When the owner of a host dies, another node takes over.
 type crew struct {
 	t     testing.TB
 	nodes []*victim
@@ -24,7 +24,7 @@ func newCrew(t testing.TB) *crew {
 	return &crew{t: t, nodes: newVictims(t, 3)}
 }
 
-// status asks the nodes that run.
+// status queries the running nodes.
 func (c *crew) status() (*api.Status, error) {
 	err := errors.New("no node runs")
 	for _, v := range c.nodes {
@@ -39,8 +39,7 @@ func (c *crew) status() (*api.Status, error) {
 	return nil, errors.Join(err, errors.New("no node has a quorum"))
 }
 
-// owner waits until the host runs on a node other than the given one, and every node that is
-// not dead counts for the majority.
+// owner waits until the host runs on a node other than not, and every live node is a voter.
 func (c *crew) owner(host string, not *victim) (owner *victim) {
 	c.t.Helper()
 	eventually(c.t, answerWithin, func() string {
@@ -72,7 +71,7 @@ func (c *crew) named(name string) *victim {
 	return nil
 }
 
-// deploy deploys by the first node that takes it.
+// deploy deploys through the first node that accepts the request.
 func (c *crew) deploy(source string) {
 	c.t.Helper()
 	eventually(c.t, answerWithin, func() string {
@@ -85,7 +84,7 @@ func (c *crew) deploy(source string) {
 	})
 }
 
-// restart starts a node again, and takes it out of the quarantine of those that die often.
+// restart restarts a node and releases it from quarantine.
 func (c *crew) restart(v *victim) {
 	c.t.Helper()
 	v.start()
@@ -99,27 +98,27 @@ func (c *crew) restart(v *victim) {
 	})
 }
 
-// A moment is where an owner dies: when a server gets a command, or at a step of the exchange.
+// A crashPoint is where an owner is killed: at a server command or at a step of the exchange.
 type moment struct {
 	name string
-	// mailbox that gets the mails.
+	// mailbox receives the mail.
 	mailbox string
 	command string
-	// done: the server carries the command out, though its client is dead.
+	// done makes the server execute the command even though its client is dead.
 	done bool
 	step exchange.Step
 }
 
-// halt makes a server wait at a command.
+// halt pauses a server at a command.
 type halt struct {
-	// cameCh is closed when the command has come, goOn lets the server go on.
+	// reachedCh is closed when the command arrives. resume lets the server continue.
 	cameCh chan struct{}
 	onCh   chan struct{}
 	goOn   func()
 	done   bool
 
 	mu   sync.Mutex
-	left int // times until the one that counts
+	left int // occurrences left before the pause
 }
 
 func newHalt(t testing.TB, times int, done bool) *halt {
@@ -129,7 +128,7 @@ func newHalt(t testing.TB, times int, done bool) *halt {
 	return h
 }
 
-// at reports whether the command is to be carried out.
+// at reports whether the server should execute the command.
 func (h *halt) at() bool {
 	h.mu.Lock()
 	h.left--
@@ -143,21 +142,23 @@ func (h *halt) at() bool {
 	return h.done
 }
 
-// A post office has mailboxes and stops at a command when told so.
+// A mailServer has mailboxes and can pause at a command.
 type postOffice interface {
 	deliver(t testing.TB, mailbox string, mail []byte)
 	haltAt(command string, h *halt)
-	// left says in words what has not been settled; empty: nothing.
+	// left describes the unsettled messages, or returns "" if there are none.
 	left() string
 }
 
-// haltedCommand is which of a command's times the owner dies at: in the middle of a batch.
+// haltedCommand is the occurrence of a command at which the owner is killed. It falls in the
+// middle of a batch.
 const (
 	haltedCommand = 2
 	mailsAtOnce   = 3
 )
 
-// letOwnersDie has an owner die at each moment, another take over, and every mail arrive once.
+// crashOwners kills the owner at each crash point, waits for a takeover, and checks that every
+// message arrives once.
 func letOwnersDie(t *testing.T, c *crew, office postOffice, to *queue, moments []moment) {
 	t.Helper()
 	var all []cluster.Item
@@ -205,7 +206,7 @@ func letOwnersDie(t *testing.T, c *crew, office postOffice, to *queue, moments [
 	owner = c.owner("mail", nil)
 	put(moments[0].mailbox)
 	eventually(t, settledWithin, func() string { return owner.unfinished(false) })
-	arrived() // and nothing of the earlier deaths again
+	arrived() // also catches duplicates from earlier crashes
 }
 
 func await(t testing.TB, ch <-chan struct{}, what string) {

@@ -19,11 +19,11 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 )
 
-// These are faults of other products that cost their users messages or gave them
-// duplicates, each with the number of its thread.
+// These tests reproduce bugs that lost or duplicated messages in other products. Each cites the
+// upstream report.
 
-// kept makes a campaign whose source keeps what was delivered: only the ledger knows
-// what is done.
+// kept creates a campaign whose source keeps delivered items, so only the ledger knows which are
+// done.
 func kept(t *testing.T, w *world, to string) (*campaign, *folder) {
 	t.Helper()
 	from := w.folder(t, "kept-in")
@@ -33,8 +33,7 @@ func kept(t *testing.T, w *world, to string) (*campaign, *folder) {
 	return c, from
 }
 
-// arrived waits until the destination has as many contents as were put in, and judges
-// them.
+// arrived waits until the destination has as many items as were put in, and checks them.
 func (c *campaign) arrived() {
 	c.t.Helper()
 	eventually(c.t, settledWithin, func() string {
@@ -49,8 +48,7 @@ func (c *campaign) arrived() {
 	}
 }
 
-// sentinel puts one item in and waits for it: whatever was listed before it has been
-// looked at.
+// sentinel adds one item and waits for it, which shows that all earlier items have been processed.
 func (c *campaign) sentinel() {
 	c.t.Helper()
 	one := c.batch()[:1]
@@ -59,9 +57,9 @@ func (c *campaign) sentinel() {
 	c.arrived()
 }
 
-// apache/camel#25726: the mark of what was done was removed by another attempt at a
-// file of the same name that failed; the file was taken again.
-func TestADoneMarkOutlivesAFailedAttemptAtTheSameName(t *testing.T) {
+// apache/camel#25726: a failed attempt on a file with the same name removed the done mark, so
+// the file was processed again.
+func TestDoneMarkSurvivesFailedAttemptWithSameName(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	c, from := kept(t, w, "queue")
@@ -73,7 +71,7 @@ func TestADoneMarkOutlivesAFailedAttemptAtTheSameName(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// Another version of it is more than the broker takes, and is suspended.
+	// A second version exceeds the broker's size limit and is suspended.
 	from.put(t, cluster.Item{Name: done.Name, Content: make([]byte, maxItem+1)})
 	eventually(t, settledWithin, func() string {
 		s, err := c.node.status()
@@ -85,7 +83,7 @@ func TestADoneMarkOutlivesAFailedAttemptAtTheSameName(t *testing.T) {
 		}
 		return ""
 	})
-	// The first version is there again, the same to the byte and the nanosecond.
+	// Restore the first version, with identical content and modification time.
 	staged := filepath.Join(from.staging, done.Name)
 	if err := os.WriteFile(staged, done.Content, 0o600); err != nil {
 		t.Fatal(err)
@@ -97,7 +95,7 @@ func TestADoneMarkOutlivesAFailedAttemptAtTheSameName(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.sentinel()
-	// Nor does a crash with another item under way remove it.
+	// The mark also survives a crash while another item is in flight.
 	c.node.arm(exchange.StepSending, 1, c.node.pid())
 	c.put()
 	c.node.died(exchange.StepSending, 1)
@@ -123,7 +121,7 @@ func TestLaterFilesOfTheSameNameAreReadAfterAMove(t *testing.T) {
 			c.node.deploy(plan(kind, from.endpoint(), polled(kind), "file", c.to.endpoint(), ""))
 			content := []byte("order 0")
 			for i := range 4 {
-				// The same name and size, one minute apart, as a partner's nightly export.
+				// Same name and size, one minute apart, like a partner's recurring export.
 				content[len(content)-1]++
 				item := cluster.Item{Name: "orders.edi", Content: slices.Clone(content)}
 				c.all = append(c.all, item)
@@ -141,7 +139,7 @@ func TestLaterFilesOfTheSameNameAreReadAfterAMove(t *testing.T) {
 	}
 }
 
-// putAt lets an item appear with the given time.
+// putAt creates an item with the given modification time.
 func (f *folder) putAt(t testing.TB, item cluster.Item, at time.Time) {
 	t.Helper()
 	staged := filepath.Join(f.staging, item.Name)
@@ -156,9 +154,9 @@ func (f *folder) putAt(t testing.TB, item cluster.Item, at time.Time) {
 	}
 }
 
-// apache/camel#24747: an I/O error while a lock was taken counted as having it, and the
-// file was read without one. A node that cannot lock its data directory ends.
-func TestWhereTheLockCannotBeTakenNothingIsRead(t *testing.T) {
+// apache/camel#24747: an I/O error while acquiring a lock counted as success, and the file was
+// read unlocked. A node that cannot lock its data directory must exit.
+func TestLockFailurePreventsReads(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	c := newCampaign(t, w, "items", "file", "file")
@@ -183,10 +181,10 @@ func TestWhereTheLockCannotBeTakenNothingIsRead(t *testing.T) {
 	cmd.Env = append(os.Environ(), nodeEnv+"="+c.node.file())
 	out, err := cmd.CombinedOutput()
 	if err == nil || ctx.Err() != nil || !strings.Contains(string(out), lock) {
-		t.Errorf("the node ended with %v and the words below, want an error that names %s\n%s", err, lock, out)
+		t.Errorf("the node exited with %v, want an error that mentions %s; output:\n%s", err, lock, out)
 	}
 	if v := c.verdict(); v.Lost != len(sizes) {
-		t.Errorf("without its lock the node went on: %v", v)
+		t.Errorf("the node kept running without its lock: %v", v)
 	}
 	if err := os.Remove(lock); err != nil {
 		t.Fatal(err)
@@ -198,9 +196,9 @@ func TestWhereTheLockCannotBeTakenNothingIsRead(t *testing.T) {
 	c.settled()
 }
 
-// apache/camel#4004: the connection was gone when the file was to be deleted; that was
-// skipped without an error, and the file was there at the next poll.
-func TestAConnectionThatIsGoneAtTheEndDoublesNothing(t *testing.T) {
+// apache/camel#4004: the connection was lost before the file was deleted. The deletion was
+// silently skipped, and the next poll found the file again.
+func TestDisconnectBeforeDeleteCausesNoDuplicate(t *testing.T) {
 	t.Parallel()
 	for name, command := range map[string]string{"before the deletion": "MLST", "after the deletion": "DELE"} {
 		t.Run(name, func(t *testing.T) {
@@ -221,9 +219,8 @@ func TestAConnectionThatIsGoneAtTheEndDoublesNothing(t *testing.T) {
 	}
 }
 
-// The same, with a server that refuses to delete for a while: an error that no new
-// connection mends.
-func TestADeletionThatIsRefusedIsTriedAgain(t *testing.T) {
+// Here the server temporarily refuses to delete, which reconnecting does not fix.
+func TestRefusedDeleteIsRetried(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	const refusals = 8
@@ -253,8 +250,8 @@ func (u *undeletable) Remove(name string) error {
 	return u.Fs.Remove(name)
 }
 
-// cutter cuts all sessions of an FTP server when a client that has read a file comes
-// back to it with the command.
+// cutter disconnects all sessions of an FTP server when a client sends the command for a file
+// that it has read.
 type cutter struct {
 	command string
 
@@ -290,11 +287,11 @@ func (c *cutter) remaining() int {
 
 // spring-projects/spring-integration#2191: files were marked as seen before the work
 // was done; a crash lost them.
-func TestWhatWasOnlySeenIsTakenAgainAfterACrash(t *testing.T) {
+func TestUnfinishedItemsAreRetriedAfterCrash(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	c := newCampaign(t, w, "items", "ftp", "queue")
-	// Every item of the batch has come so far, and none further than the step.
+	// No item of the batch has passed the step.
 	for _, step := range []exchange.Step{exchange.StepOffered, exchange.StepTaken, exchange.StepIntended} {
 		c.crash(step, len(sizes))
 	}
@@ -340,7 +337,7 @@ func TestANewOwnerKnowsWhatWasDone(t *testing.T) {
 	c.more()
 }
 
-// more puts one item more in, and sees that it alone arrives.
+// more adds one item and checks that only that item arrives.
 func (c *campaign) more() {
 	c.t.Helper()
 	one := cluster.Item{Name: "late-" + time.Now().Format("150405.000000"), Content: []byte(time.Now().String())}
@@ -373,10 +370,10 @@ func startCluster(t *testing.T, nodes int) *cluster.Cluster {
 	return c
 }
 
-// jcustenborder/kafka-connect-spooldir#72: a task that was stopped left its marker
-// behind, and the file was skipped for ever. Here it is the temporary file of an owner
-// that died in the middle of an upload.
-func TestWhatADeadOwnerLeftBehindIsInNobodysWay(t *testing.T) {
+// jcustenborder/kafka-connect-spooldir#72: a stopped task left its marker behind, and the file
+// was skipped forever. The equivalent here is the temporary file of an owner that died during an
+// upload.
+func TestDeadOwnersTemporaryFileDoesNotBlockDelivery(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	stall := newStall(afero.NewBasePathFs(afero.NewOsFs(), w.root))
@@ -387,12 +384,12 @@ func TestWhatADeadOwnerLeftBehindIsInNobodysWay(t *testing.T) {
 	select {
 	case <-stall.reached:
 	case <-time.After(settledWithin):
-		t.Fatal("no upload has begun")
+		t.Fatal("no upload started")
 	}
 	c.node.kill()
 	close(stall.release)
 	if len(out.temporary(t)) == 0 {
-		t.Fatal("the dead node has left no temporary file behind: nothing is tested")
+		t.Fatal("test setup: the killed node left no temporary file")
 	}
 	c.node.start()
 	c.settled()
@@ -401,7 +398,7 @@ func TestWhatADeadOwnerLeftBehindIsInNobodysWay(t *testing.T) {
 	}
 }
 
-// temporary are the names of files that are not whole.
+// temporary returns the names of incomplete files.
 func (f *folder) temporary(t testing.TB) (names []string) {
 	t.Helper()
 	entries, err := os.ReadDir(f.dir)
@@ -416,8 +413,7 @@ func (f *folder) temporary(t testing.TB) (names []string) {
 	return names
 }
 
-// stall is a file system in which the first upload of the largest item stops in the
-// middle.
+// stall is a file system that blocks the first upload of the largest item partway through.
 type stall struct {
 	afero.Fs
 	once             sync.Once
@@ -443,7 +439,7 @@ type stalled struct {
 	written int
 }
 
-// stallAfter is less than the largest item of a batch and more than the others.
+// stallAfter is smaller than the largest item of a batch and larger than the others.
 const stallAfter = 100 << 10
 
 func (f *stalled) Write(p []byte) (int, error) {
@@ -451,7 +447,7 @@ func (f *stalled) Write(p []byte) (int, error) {
 	if f.written += n; f.written > stallAfter {
 		f.s.once.Do(func() {
 			close(f.s.reached)
-			<-f.s.release // bounded: the test closes it, or ends with its server
+			<-f.s.release // closed by the test
 		})
 	}
 	return n, err

@@ -19,14 +19,14 @@ import (
 )
 
 const (
-	// answerWithin bounds the wait for what a node under test says: starting takes it
-	// one to two seconds, and the machine may be busy.
+	// answerWithin is the timeout for output from a node under test. Startup takes one to two
+	// seconds, and the machine may be busy.
 	answerWithin = 40 * time.Second
-	// settledWithin bounds the wait until everything is at its destination.
+	// settledWithin is the timeout for all items to reach their destination.
 	settledWithin = 40 * time.Second
 )
 
-// victim is the node under test: a directory that outlives its processes.
+// victim is the node under test. Its directory persists across restarts.
 type victim struct {
 	t      testing.TB
 	name   string
@@ -39,7 +39,7 @@ type victim struct {
 	done chan struct{} // closed when the process has been reaped
 }
 
-// newVictim starts a node, a cluster of its own.
+// newVictim starts a single-node cluster.
 func newVictim(t testing.TB) *victim {
 	t.Helper()
 	return newVictims(t, 1)[0]
@@ -88,7 +88,7 @@ cluster: {name: crash, bootstrap_expect: %d, join: [%s], profile: local}
 	return nodes
 }
 
-// own is a folder of adapters for this node alone.
+// own returns this node's private adapter directory.
 func (v *victim) own() string    { return filepath.Join(v.dir, "adapters") }
 func (v *victim) data() string   { return filepath.Join(v.dir, "data") }
 func (v *victim) socket() string { return filepath.Join(v.dir, "sock") }
@@ -113,7 +113,7 @@ func adapters(t testing.TB) string {
 	return dir
 }
 
-// start starts the node's process and returns when it serves.
+// start starts the node and waits until it is serving.
 func (v *victim) start() {
 	v.t.Helper()
 	v.launch()
@@ -133,7 +133,7 @@ func (v *victim) launch() {
 	}
 	defer log.Close()
 	v.cmd = exec.Command(self)
-	// A data race, where the tests look for them, ends the node: nobody reads its log.
+	// Under -race, make a data race terminate the node. It would go unnoticed in the log.
 	v.cmd.Env = append(os.Environ(), nodeEnv+"="+v.file(), "GORACE=halt_on_error=1")
 	v.cmd.Stderr = log
 	if v.in, err = v.cmd.StdinPipe(); err != nil {
@@ -150,34 +150,34 @@ func (v *victim) launch() {
 	go v.listen(out, v.cmd, v.says, v.done) // ends with the process, which clean kills
 }
 
-// listen passes on what the process says and reaps it.
+// listen forwards the process's output and reaps the process.
 func (v *victim) listen(out io.Reader, cmd *exec.Cmd, says chan<- string, done chan<- struct{}) {
 	defer close(done)
 	defer close(says)
 	for lines := bufio.NewScanner(out); lines.Scan(); {
 		says <- lines.Text()
 	}
-	_ = cmd.Wait() // how it ended is asked of its state
+	_ = cmd.Wait() // callers check ProcessState
 }
 
-// expect waits until the node says so.
+// expect waits for the node to print want.
 func (v *victim) expect(want string) {
 	v.t.Helper()
 	select {
 	case got, ok := <-v.says:
 		if !ok {
 			<-v.done
-			v.t.Fatalf("the node ended (%v), want it to say %q", v.cmd.ProcessState, want)
+			v.t.Fatalf("the node exited (%v) before printing %q", v.cmd.ProcessState, want)
 		}
 		if got != want {
-			v.t.Fatalf("the node says %q, want %q", got, want)
+			v.t.Fatalf("the node printed %q, want %q", got, want)
 		}
 	case <-time.After(answerWithin):
-		v.t.Fatalf("the node has not said %q for %v", want, answerWithin)
+		v.t.Fatalf("the node did not print %q within %v", want, answerWithin)
 	}
 }
 
-// arm has the process killed when the step is reached for the given time.
+// arm schedules a kill of pid for the given occurrence of the step.
 func (v *victim) arm(step exchange.Step, times, pid int) {
 	v.t.Helper()
 	if _, err := fmt.Fprintln(v.in, step, times, pid); err != nil {
@@ -188,16 +188,16 @@ func (v *victim) arm(step exchange.Step, times, pid int) {
 
 func (v *victim) pid() int { return v.cmd.Process.Pid }
 
-// died waits until the node has killed itself; any other end is a failure.
+// died waits until the node kills itself. Any other exit fails the test.
 func (v *victim) died(step exchange.Step, times int) {
 	v.t.Helper()
 	select {
 	case <-v.done:
 	case <-time.After(answerWithin):
-		v.t.Fatalf("the node still runs after %v: step %q did not come %d times", answerWithin, step, times)
+		v.t.Fatalf("the node is still running after %v: step %q was not reached %d times", answerWithin, step, times)
 	}
 	if how := v.cmd.ProcessState.Sys().(syscall.WaitStatus); !how.Signaled() || how.Signal() != syscall.SIGKILL {
-		v.t.Fatalf("the node ended with %v, want it killed at step %q", v.cmd.ProcessState, step)
+		v.t.Fatalf("the node exited with %v, want it killed at step %q", v.cmd.ProcessState, step)
 	}
 }
 
@@ -211,20 +211,20 @@ func (v *victim) dead() bool {
 	}
 }
 
-// kill kills the node from outside and waits for its end.
+// kill kills the node and waits for it to exit.
 func (v *victim) kill() {
 	v.t.Helper()
 	if err := v.cmd.Process.Kill(); err != nil {
 		v.t.Fatal(err)
 	}
-	<-v.done // bounded: SIGKILL
+	<-v.done // SIGKILL guarantees the exit
 }
 
-// clean ends the node and removes its directory; of a test that failed the log stays.
+// clean kills the node and removes its directory, unless the test failed.
 func (v *victim) clean() {
 	if v.cmd != nil && v.cmd.Process != nil {
 		_ = v.cmd.Process.Kill()
-		<-v.done // bounded: SIGKILL
+		<-v.done // SIGKILL guarantees the exit
 	}
 	if v.client != nil {
 		v.client.Close()
@@ -284,7 +284,7 @@ func (v *victim) running() (hosts map[string]api.HostStatus) {
 	return hosts
 }
 
-// handler is the process of the host's only handler.
+// handler returns the PID of the host's only handler.
 func (v *victim) handler(host string) int {
 	v.t.Helper()
 	handlers := v.running()[host].Handlers
@@ -300,10 +300,9 @@ func (v *victim) status() (*api.Status, error) {
 	return v.client.Status(ctx)
 }
 
-// unfinished says in words what the node still has to do; empty: nothing. Of a source
-// that pushes, items may be left that have arrived: if the node died between the
-// broker's confirmation and its own note of it, nobody offers the item again, and the
-// fate is forgotten a day later.
+// unfinished describes the node's pending work, or returns "" if there is none. With a push
+// source, delivered items may remain listed: if the node died after the broker confirmed but
+// before recording that, the item is never redelivered and its fate expires a day later.
 func (v *victim) unfinished(pushed bool) string {
 	ctx, cancel := context.WithTimeout(v.t.Context(), answerWithin)
 	defer cancel()
@@ -332,7 +331,7 @@ func (v *victim) unfinished(pushed bool) string {
 	return v.spooled()
 }
 
-// spooled names what is left in the node's spools.
+// spooled describes the files left in the node's spools.
 func (v *victim) spooled() string {
 	for _, spool := range []string{"spool", "spool-remote"} {
 		left, err := os.ReadDir(filepath.Join(v.data(), spool))

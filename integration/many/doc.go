@@ -1,3 +1,3 @@
-// Package many has clusters of real processes bear many hosts: all started at once, taken
-// over at once, and deployed anew, on machines that have other work.
+// Package many tests real clusters with many hosts on a busy machine. The hosts start, fail over
+// and are redeployed all at the same time.
 package many

@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// From the start of a node after a loss of power until its 100 hosts act.
+// BenchmarkColdStart measures the time from starting a node after a power failure until its 100
+// hosts are active.
 func BenchmarkColdStart(b *testing.B) {
 	w := newWorld(b, 1, 100)
 	w.deploy(b, 2*time.Second)
@@ -26,7 +27,8 @@ func BenchmarkColdStart(b *testing.B) {
 	b.ReportMetric(float64(w.leasesLost(b)), "leases-lost")
 }
 
-// From the loss of one of three nodes, which owned 50 of 150 hosts, until all act again.
+// BenchmarkDeath measures the time from losing one of three nodes, which owned 50 of 150 hosts,
+// until all hosts are active again.
 func BenchmarkDeath(b *testing.B) {
 	w := newWorld(b, 3, 150)
 	w.deploy(b, 2*time.Second)

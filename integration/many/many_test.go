@@ -10,15 +10,15 @@ import (
 )
 
 const (
-	// patience is how long one upheaval may take on a machine that is busy otherwise.
+	// recoveryTimeout is how long recovery from one disruption may take on a busy machine.
 	patience = time.Minute
 	hosts    = 150
 )
 
-// 150 hosts on three nodes live through what a site has to expect, while a neighbour keeps
-// every core busy. No node may lose its lease by it: that would stop all its hosts, and have
-// others start them, who would lose theirs.
-func TestManyHostsCostNoLease(t *testing.T) {
+// 150 hosts on three nodes go through routine disruptions while another process saturates the
+// CPUs. No node may lose its lease: its hosts would move to other nodes, and the extra load
+// would cost those nodes their leases too.
+func TestManyHostsCauseNoLeaseLoss(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs the built binaries, and every core for a while")
 	}
@@ -60,7 +60,7 @@ func TestManyHostsCostNoLease(t *testing.T) {
 	}
 }
 
-// restart ends a node in order and starts it again.
+// restart shuts a node down cleanly and starts it again.
 func (w *world) restart(t *testing.T, n *cluster.Node) {
 	t.Helper()
 	w.ready(t, n)
@@ -77,7 +77,7 @@ func (w *world) restart(t *testing.T, n *cluster.Node) {
 	w.ready(t, n)
 }
 
-// ready waits until a node takes part.
+// ready waits until a node has rejoined the cluster.
 func (w *world) ready(t *testing.T, n *cluster.Node) {
 	t.Helper()
 	eventually(t, n.Name+" takes part", patience, func() error {

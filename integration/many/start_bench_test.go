@@ -16,8 +16,8 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// What the start of a process costs: processor time of the adapter until it is ready, and of the
-// node for it, and the adapter's memory then.
+// BenchmarkProcess measures the cost of starting an adapter process: the CPU time that the
+// adapter and the node use until it is ready, and the adapter's memory at that point.
 func BenchmarkProcess(b *testing.B) {
 	for _, name := range []string{"file", "ftp", "sftp", "pop3", "imap", "queue"} {
 		b.Run(name, func(b *testing.B) {
@@ -56,7 +56,7 @@ func BenchmarkProcess(b *testing.B) {
 	}
 }
 
-// processorTime is what this process has used.
+// processorTime returns the CPU time that this process has used.
 func processorTime(b *testing.B) time.Duration {
 	b.Helper()
 	var u unix.Rusage
@@ -66,7 +66,7 @@ func processorTime(b *testing.B) time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// threadTimes is the processor time of a process's threads.
+// threadTimes returns the total CPU time of a process's threads.
 func threadTimes(b *testing.B, pid int) (sum time.Duration) {
 	b.Helper()
 	files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", pid))
@@ -84,7 +84,7 @@ func threadTimes(b *testing.B, pid int) (sum time.Duration) {
 	return sum
 }
 
-// memory is what a process holds, and what of it no other process shares, in KiB.
+// memory returns a process's resident and private memory, in KiB.
 func memory(b *testing.B, pid int) (resident, own int) {
 	b.Helper()
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/smaps_rollup", pid))

@@ -15,8 +15,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// world is a cluster with many hosts, each with a location that reads a directory of its
-// own. All send into one directory.
+// world is a cluster with many hosts. Each host reads its own directory, and all send to one
+// directory.
 type world struct {
 	*cluster.Cluster
 	hosts int
@@ -69,7 +69,7 @@ func (w *world) sources() (dirs []string) {
 	return dirs
 }
 
-// deploy deploys all hosts. Another every changes them all.
+// deploy deploys all hosts. Changing every modifies all of them.
 func (w *world) deploy(t testing.TB, every time.Duration) {
 	t.Helper()
 	var hosts, locations strings.Builder
@@ -97,7 +97,7 @@ func (w *world) put(t testing.TB) {
 	}
 }
 
-// act waits until every host runs and has delivered what was put in, once.
+// awaitActive waits until every host is running and has delivered its files exactly once.
 func (w *world) act(t testing.TB, what string, within time.Duration) {
 	t.Helper()
 	began := time.Now()
@@ -116,10 +116,10 @@ func (w *world) act(t testing.TB, what string, within time.Duration) {
 		}
 		return allRun(s)
 	})
-	t.Logf("%s: every host acts after %v", what, time.Since(began).Round(100*time.Millisecond))
+	t.Logf("%s: all hosts active after %v", what, time.Since(began).Round(100*time.Millisecond))
 }
 
-// allRun says which hosts do not run.
+// allRun returns an error if any host is not running.
 func allRun(s *api.Status) error {
 	var not []string
 	for _, h := range s.Hosts {
@@ -128,12 +128,12 @@ func allRun(s *api.Status) error {
 		}
 	}
 	if len(not) > 0 {
-		return fmt.Errorf("%d hosts do not run, such as %s", len(not), not[0])
+		return fmt.Errorf("%d hosts are not running, including %s", len(not), not[0])
 	}
 	return nil
 }
 
-// judge compares what has arrived with what was put in.
+// verify compares the outputs with the inputs.
 func (w *world) judge(t testing.TB) cluster.Verdict {
 	t.Helper()
 	entries, err := os.ReadDir(w.out())
@@ -154,7 +154,7 @@ func (w *world) judge(t testing.TB) cluster.Verdict {
 	return cluster.Judge(w.in, out)
 }
 
-// leasesLost counts, in the nodes' logs, the leases that ran out while their nodes lived.
+// leasesLost counts the leases that expired on running nodes, according to the logs.
 func (w *world) leasesLost(t testing.TB) (lost int) {
 	t.Helper()
 	for _, n := range w.Nodes {
@@ -188,7 +188,7 @@ func burn(t testing.TB) {
 	t.Cleanup(wg.Wait)
 }
 
-// eventually waits until nothing is missing.
+// eventually waits until missing returns nil.
 func eventually(t testing.TB, what string, within time.Duration, missing func() error) {
 	t.Helper()
 	tick := time.NewTicker(200 * time.Millisecond)

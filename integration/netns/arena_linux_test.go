@@ -20,24 +20,23 @@ import (
 
 const (
 	nodes = 5
-	// host is the clustered host that everything is about; its group has its name.
+	// host is the clustered host under test. Its group has the same name.
 	host = "intake"
-	// diskSize is each node's data directory, a file system of its own that can be
-	// filled up.
+	// diskSize is the size of each node's data directory, a separate file system that the test
+	// can fill.
 	diskSize = "96m"
 
-	// takeoverWithin bounds the time from a fault that takes the owner away to another
-	// owner that runs. It is the bound of docs/guarantees.md for the profile, and what
-	// a busy machine with two cores adds.
+	// takeoverWithin is the time limit from losing the owner until a new owner is running: the
+	// documented limit for the profile, plus a margin for a busy two-core machine.
 	takeoverWithin = 10 * time.Second
-	// convergeWithin bounds the time from the end of a fault until all nodes are in
-	// again and agree.
+	// convergeWithin is the time limit from the end of a fault until all nodes have rejoined and
+	// agree.
 	convergeWithin = 20 * time.Second
-	// listedWithin is the longest pause between two listings: docs/architecture.md.
+	// listedWithin is the longest pause between two listings.
 	listedWithin = time.Minute
-	// backlogWithin bounds the time until what a fault has held up is through.
+	// backlogWithin is the time limit for delivering the backlog that a fault caused.
 	backlogWithin = 3 * time.Minute
-	// askWithin bounds the wait for one node's answer.
+	// askWithin is the timeout for one node's reply.
 	askWithin = time.Second
 )
 
@@ -63,7 +62,7 @@ send_ports:
     retry: {attempts: 1000, interval: 500ms}
 `
 
-// arena is the cluster, its network, its servers and what watches it.
+// arena holds the cluster, its network, its servers and the observers.
 type arena struct {
 	net  *network
 	c    *cluster.Cluster
@@ -73,7 +72,7 @@ type arena struct {
 	// bin is where the binaries are.
 	bin string
 
-	// owners is the ledger's history of the group: node by epoch.
+	// owners maps each epoch of the group to its node, according to the ledger.
 	owners map[uint64]string
 }
 
@@ -129,7 +128,7 @@ func newArena(t *testing.T) *arena {
 	return a
 }
 
-// seeded makes the source of the test's random choices, which is printed.
+// seeded returns the test's random source and logs the seed.
 func seeded(t *testing.T) *rand.Rand {
 	t.Helper()
 	s := uint64(time.Now().UnixNano())
@@ -143,7 +142,7 @@ func seeded(t *testing.T) *rand.Rand {
 	return rand.New(rand.NewPCG(s, 0))
 }
 
-// remember notes the ledger's history of owners, which the ledger keeps for a while.
+// remember copies the ledger's ownership history, which the ledger retains only for a while.
 func (a *arena) remember(ctx context.Context) error {
 	err := errors.New("no node runs")
 	for _, n := range a.c.Nodes {
@@ -177,7 +176,7 @@ func (a *arena) rememberFrom(ctx context.Context, n *cluster.Node) error {
 	return nil
 }
 
-// history is the addresses of the owners in the ledger's order.
+// history returns the owners' addresses in ledger order.
 func (a *arena) history() ([]string, error) {
 	var epochs []uint64
 	for e := range a.owners {
@@ -188,14 +187,14 @@ func (a *arena) history() ([]string, error) {
 	for _, e := range epochs {
 		i := a.number(a.owners[e])
 		if i < 0 {
-			return nil, fmt.Errorf("epoch %d belongs to %q, which is no node", e, a.owners[e])
+			return nil, fmt.Errorf("epoch %d belongs to unknown node %q", e, a.owners[e])
 		}
 		all = append(all, address(i))
 	}
 	return all, nil
 }
 
-// dump puts the end of every node's log into the test's.
+// dump writes the tail of every node's log to the test log.
 func (a *arena) dump(t *testing.T) {
 	for _, n := range a.c.Nodes {
 		t.Logf("--- %s\n%s", n.Name, lastLines(n.LogFile(), 40))

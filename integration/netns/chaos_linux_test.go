@@ -17,20 +17,19 @@ import (
 	"github.com/fairlead-io/fairlead/internal/pause"
 )
 
-// usualRounds of random faults come when CHAOS_ROUNDS does not say otherwise.
+// usualRounds is the number of random faults if CHAOS_ROUNDS is not set.
 const usualRounds = 4
 
-// quietFor is how long nobody may be seen at the server without a majority: many
-// polls and several leases.
+// quietFor is how long the server must see no activity after quorum is lost. It spans many polls
+// and several leases.
 const quietFor = 5 * time.Second
 
-// drainWithin bounds the time until all that was put has arrived, in the end.
+// drainWithin is the time limit for all items to arrive at the end.
 const drainWithin = time.Minute
 
-// One cluster goes through everything, because what one fault leaves is what the
-// next one meets. After each it has to find together again; the verdict on the whole
-// comes in the end.
-func TestFiveNodesInNetworksOfTheirOwn(t *testing.T) {
+// One cluster goes through all faults, so that each fault meets the state left by the previous
+// one. The cluster must converge after each, and deliveries are checked at the end.
+func TestFiveNodesSurviveFaults(t *testing.T) {
 	needNamespaces(t)
 	a := newArena(t)
 	step := func(name string, do func(ctx context.Context) (string, error)) bool {
@@ -93,7 +92,7 @@ func rounds(t *testing.T) int {
 	return n
 }
 
-// strikeOwner does the fault to the owner, if that has the process that it is about.
+// strikeOwner injects the fault into the owner, if it has the process that the fault targets.
 func (a *arena) strikeOwner(ctx context.Context, f fault) (string, error) {
 	owner, _, err := a.roles(ctx)
 	if err != nil {
@@ -105,7 +104,7 @@ func (a *arena) strikeOwner(ctx context.Context, f fault) (string, error) {
 	return a.strike(ctx, f, owner)
 }
 
-// strikeLeader does the fault to the leader, whatever it owns.
+// strikeLeader injects the fault into the Raft leader, whether or not it is the owner.
 func (a *arena) strikeLeader(ctx context.Context, f fault) (string, error) {
 	_, leader, err := a.roles(ctx)
 	if err != nil {
@@ -114,7 +113,7 @@ func (a *arena) strikeLeader(ctx context.Context, f fault) (string, error) {
 	return a.strike(ctx, f, leader)
 }
 
-// has reports whether the node has a process of the part now.
+// has reports whether the node currently has a process of the given part.
 func (a *arena) has(i int, part cluster.Part) bool {
 	if part == "" {
 		return true
@@ -148,7 +147,7 @@ func (a *arena) isolateLeader(ctx context.Context) (string, error) {
 	return story, errors.Join(err, a.net.reconcile(leader), a.revive(leader))
 }
 
-// killTwo kills the owner and the leader, or somebody else if they are one.
+// killTwo kills the owner and the leader. If they are the same node, it kills one other node too.
 func (a *arena) killTwo(ctx context.Context) (string, error) {
 	owner, leader, err := a.roles(ctx)
 	if err != nil {
@@ -175,8 +174,8 @@ func (a *arena) killTwo(ctx context.Context) (string, error) {
 	return story, err
 }
 
-// killThree leaves the owner and one more: they have to stop when their leases are
-// over, and to say why.
+// killThree leaves only the owner and one other node. They must stop when their leases expire,
+// and report why.
 func (a *arena) killThree(ctx context.Context) (string, error) {
 	owner, _, err := a.roles(ctx)
 	if err != nil {
@@ -203,8 +202,8 @@ func (a *arena) killThree(ctx context.Context) (string, error) {
 	return story, err
 }
 
-// quiet waits until the lease must be over, and sees that nobody talks to the server
-// from then on. It returns when the last one did.
+// quiet waits until the lease must have expired, then checks that no node contacts the server.
+// It returns the time of the last contact.
 func (a *arena) quiet(ctx context.Context) (time.Duration, error) {
 	began := time.Now()
 	size, last := int64(-1), began
@@ -222,12 +221,12 @@ func (a *arena) quiet(ctx context.Context) (time.Duration, error) {
 		return ""
 	})
 	if err == nil && last.Sub(began) > takeoverWithin {
-		err = fmt.Errorf("somebody talked to the server %v after the majority was lost", last.Sub(began))
+		err = fmt.Errorf("a node contacted the server %v after quorum was lost", last.Sub(began))
 	}
 	return last.Sub(began), err
 }
 
-// saysNoQuorum asks a node as an operator would.
+// reportsNoQuorum checks that `fairlead status` on the node reports the lost quorum.
 func (a *arena) saysNoQuorum(ctx context.Context, i int) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
@@ -238,12 +237,12 @@ func (a *arena) saysNoQuorum(ctx context.Context, i int) error {
 		return fmt.Errorf("fairlead status: %w", err)
 	}
 	if !strings.Contains(strings.ToLower(string(out)), "quorum") {
-		return fmt.Errorf("fairlead status on %s does not speak of the quorum:\n%s", n.Name, out)
+		return fmt.Errorf("fairlead status on %s does not mention the quorum:\n%s", n.Name, out)
 	}
 	return nil
 }
 
-// mixed does one fault, or two at the same time to two nodes, which leaves a majority.
+// mixed injects one fault, or two simultaneous faults on two nodes, which preserves the quorum.
 func (a *arena) mixed(ctx context.Context) (string, error) {
 	owner, leader, err := a.roles(ctx)
 	if err != nil {
@@ -262,11 +261,11 @@ func (a *arena) mixed(ctx context.Context) (string, error) {
 		if !a.has(i, f.part) {
 			f = all[2] // all processes killed: every node has some
 		}
-		f.takeover = false // the other's fault may be in the way
+		f.takeover = false // the other fault may prevent a takeover
 		if f.hold == 0 {
 			f.hold = time.Duration(1000+a.rng.IntN(3000)) * time.Millisecond
 		}
-		go func() { // ends within the fault's bounds
+		go func() { // exits within the fault's time limits
 			defer func() { done <- struct{}{} }()
 			stories[k], errs[k] = a.strike(ctx, f, i)
 		}()
@@ -277,7 +276,7 @@ func (a *arena) mixed(ctx context.Context) (string, error) {
 	return strings.Join(stories, ", and "), errors.Join(errs...)
 }
 
-// verdict waits until all that was put has arrived, and judges the whole.
+// verdict waits for all items to arrive and checks the whole run.
 func (a *arena) verdict(t *testing.T) {
 	in, err := a.feed.stop()
 	if err != nil {
@@ -298,7 +297,7 @@ func (a *arena) verdict(t *testing.T) {
 	if err := a.remember(t.Context()); err != nil {
 		t.Error(err)
 	}
-	// Nobody works any more, so nobody writes while the judge reads.
+	// All work has stopped, so the files and the log no longer change.
 	if err := a.c.Close(); err != nil {
 		t.Error(err)
 	}
@@ -334,10 +333,10 @@ func (a *arena) judgeArrivals(t *testing.T, in []cluster.Item) {
 func (a *arena) judgeLog(t *testing.T) {
 	commands := a.ftp.commands(t)
 	o := judgeOverlaps(commands)
-	t.Logf("%d commands of %d owners in turn, %d epochs; %d commands were on their way when their node was hurt",
+	t.Logf("%d commands from %d successive owners, %d epochs; %d commands were in flight when their node failed",
 		len(commands), len(o.owners), len(a.owners), len(o.late))
 	for _, c := range o.late {
-		t.Logf("on its way, line %d: %s (reply %d)", c.line, c.text, c.reply)
+		t.Logf("in flight, line %d: %s (reply %d)", c.line, c.text, c.reply)
 	}
 	for _, v := range o.violations[:min(len(o.violations), 10)] {
 		t.Errorf("two owners at a time: %s", v)

@@ -9,22 +9,21 @@ import (
 	"strings"
 )
 
-// command is one command as the FTP server logged it when it came in. The server's
-// processes append to one file under a lock, so the order of lines is the order of
-// commands, for all sessions together.
+// command is one FTP command, logged by the server on receipt. The server's processes append to
+// one file under a lock, so line order is command order across all sessions.
 type command struct {
-	// line is where it stands in the log, from 1; text the line itself.
+	// line is the 1-based line number in the log, and text is the line.
 	line int
 	text string
-	// client is the address, which tells the node; session numbers the sessions.
+	// client is the address, which identifies the node. session numbers the sessions.
 	client  string
 	session int
 	verb    string
 	arg     string
-	// connected is the line at which the session's client connected or logged in; 0: not
-	// in the log.
+	// connected is the line at which the session's client connected or logged in, or 0 if that
+	// is not in the log.
 	connected int
-	// reply is the last reply's code to it, 0 if there was none.
+	// reply is the code of the last reply to the command, or 0 if there was none.
 	reply int
 }
 
@@ -34,8 +33,7 @@ type command struct {
 //	Mon Nov 23 03:44:01 2026 [pid 2469] CONNECT: Client "10.77.0.11"
 var logLine = regexp.MustCompile(`\[pid (\d+)\] (?:\[[^\]]*\] )?(FTP command|FTP response|CONNECT): Client "([^"]*)"(?:, "(.*)")?$`)
 
-// readLog reads the server's log. Lines that are neither commands nor replies are
-// passed over.
+// readLog parses the server's log. It skips lines that are neither commands nor replies.
 func readLog(r io.Reader) ([]command, error) {
 	var commands []command
 	sessions, open, line := map[string]int{}, map[string]int{}, 0 // both by process
@@ -51,8 +49,8 @@ func readLog(r io.Reader) ([]command, error) {
 		}
 		pid, what, client, text := m[1], m[2], m[3], m[4]
 		code, _ := strconv.Atoi(text[:min(3, len(text))])
-		// One process takes the login and another the session after it; either may
-		// have the number of one that ended long ago.
+		// One process handles the login and another the rest of the session. Either may reuse
+		// the PID of an earlier process.
 		if what == "CONNECT" || sessions[pid] == 0 || what == "FTP response" && code == 230 {
 			next++
 			sessions[pid] = next
@@ -61,7 +59,7 @@ func readLog(r io.Reader) ([]command, error) {
 			switch open := logins[client]; {
 			case what != "FTP command":
 				connected[pid] = line
-			case len(open) > 0: // the process after the login has another number
+			case len(open) > 0: // the post-login process has a different PID
 				connected[pid] = open[len(open)-1]
 				logins[client] = open[:len(open)-1]
 			}
@@ -89,29 +87,27 @@ func readLog(r io.Reader) ([]command, error) {
 	return commands, nil
 }
 
-// overlaps is what the log says about two owners at a time.
+// overlaps holds the log's evidence of concurrent owners.
 type overlaps struct {
-	// late are the commands that are tolerated. Each is the single and last command
-	// of a session that comes after another node's first one: it had left its process
-	// before that was killed, frozen or cut off, and no lease can call it back
-	// (docs/guarantees.md). FTP's client sends one command and waits for its reply, so
-	// a session has one such command at most. The first command of a connection that
-	// was made while its node owned is of the same kind, if no other followed it: the
-	// kernel of a node that is cut off sends it again when the cut is over, whether its
-	// process still lives or not.
+	// late holds the tolerated commands. Each is the last command of its session, and the only
+	// one that follows another node's first command. It was sent before its process was killed,
+	// frozen or partitioned, and no lease can recall it (see docs/guarantees.md). The FTP client
+	// waits for each reply, so a session has at most one such command. The first command on a
+	// connection opened while its node was the owner is also tolerated if no other follows: a
+	// partitioned node's kernel retransmits it when the partition heals, even if the process has
+	// exited.
 	late []command
-	// violations are told in words, with the lines.
+	// violations describes each violation, with its log lines.
 	violations []string
-	// owners are the clients in the order in which they acted, without late ones;
-	// lines where each began.
+	// owners lists the clients in the order in which they acted, ignoring late commands. lines
+	// holds the line at which each started.
 	owners []string
 	lines  []int
 }
 
-// judgeOverlaps finds sessions of different clients that overlap: one session's
-// commands go on after the first command of another client's session that began later.
-// What a node does after it has lost a group and got it back is a new session, because
-// its plugin has been a new process in between.
+// checkOverlaps finds sessions that continue after the first command of a later session from
+// another client. A node that loses a group and regains it starts a new session, because its
+// plugin is restarted in between.
 func judgeOverlaps(commands []command) overlaps {
 	var o overlaps
 	first := map[int]int{} // by session: index of its first command
@@ -160,16 +156,16 @@ func judgeOverlaps(commands []command) overlaps {
 	return o
 }
 
-// strays finds the sessions of a single command whose client connected, or logged in,
-// as the owner, and was not the owner any more when the command came. There may be
-// several at a time: they do not speak for each other.
+// strays finds single-command sessions whose client connected or logged in as the owner, but had
+// lost ownership when the command arrived. There may be several at a time; each is evaluated
+// independently.
 func strays(commands []command, own map[int][]int) map[int]bool {
 	isStray := map[int]bool{}
 	for i, c := range commands {
 		if len(own[c.session]) > 1 || c.connected == 0 {
 			continue
 		}
-		actedLast := func(line int) string { // who did before that line
+		actedLast := func(line int) string { // the last client to act before that line
 			for j := i - 1; j >= 0; j-- {
 				if !isStray[j] && commands[j].line < line {
 					return commands[j].client
@@ -184,9 +180,9 @@ func strays(commands []command, own map[int][]int) map[int]bool {
 	return isStray
 }
 
-// judgeOrder says which change of clients in the log is none of the ledger's: owners
-// as the server saw them have to be owners of the ledger, in its order. An owner of
-// the ledger that did not get to act does not show in the log.
+// checkOrder describes the first owner change in the log that the ledger does not contain. The
+// owners that the server saw must be a subsequence of the ledger's owners, since an owner that
+// never acted does not appear in the log.
 func judgeOrder(o overlaps, ledger []string) string {
 	at := 0
 	for i, client := range o.owners {
@@ -201,8 +197,8 @@ func judgeOrder(o overlaps, ledger []string) string {
 	return ""
 }
 
-// judgeRenames returns the names that were given to an upload more than once: messages
-// that were visibly sent twice. A temporary name may be given again by each attempt to stage.
+// checkRenames returns the final names that were used for more than one upload, which indicates
+// a duplicate. A temporary name may be reused by each staging attempt.
 func judgeRenames(commands []command) []string {
 	times, found := map[string]int{}, []string(nil)
 	for _, c := range commands {

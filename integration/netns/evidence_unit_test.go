@@ -34,7 +34,7 @@ func commandsOf(t *testing.T, steps ...string) []command {
 	return commands
 }
 
-func TestTheJudgeSeesTwoOwnersAtATime(t *testing.T) {
+func TestCheckerDetectsConcurrentOwners(t *testing.T) {
 	rows := map[string]struct {
 		steps            []string
 		violations, late int
@@ -103,7 +103,7 @@ func TestTheJudgeSeesTwoOwnersAtATime(t *testing.T) {
 	}
 }
 
-func TestTheJudgeComparesTheServersOwnersWithTheLedgers(t *testing.T) {
+func TestCheckerComparesOwnersWithLedger(t *testing.T) {
 	o := judgeOverlaps(commandsOf(t, "1 11 LIST", "2 12 LIST", "3 11 LIST"))
 	for ledger, ok := range map[string]bool{"11 12 11": true, "11 13 12 11": true, "11 12": false, "12 11": false} {
 		var owners []string
@@ -116,7 +116,7 @@ func TestTheJudgeComparesTheServersOwnersWithTheLedgers(t *testing.T) {
 	}
 }
 
-func TestTheJudgeSeesAMessageThatWasSentTwice(t *testing.T) {
+func TestCheckerDetectsDuplicate(t *testing.T) {
 	found := judgeRenames(commandsOf(t,
 		"1 11 RNTO /in/a~1", "1 11 250 ok", "1 11 RNTO /in/b~2", "1 11 550 no",
 		"1 11 RNTO /in/.fairlead-3.staged.part", "1 11 250 ok", "2 12 RNTO /in/.fairlead-3.staged.part", "2 12 250 ok",

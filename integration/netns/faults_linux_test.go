@@ -14,27 +14,25 @@ import (
 	"github.com/fairlead-io/fairlead/internal/pause"
 )
 
-// beyondLease is longer than the lease of the profile and the leader's wait after it.
+// beyondLease exceeds the profile's lease plus the leader's grace period.
 const beyondLease = 5 * time.Second
 
-// fault is one thing that happens to one node.
+// fault is a failure injected into one node.
 type fault struct {
 	name string
-	// inject does it to node i, heal ends it.
+	// inject starts the fault on node i, and heal ends it.
 	inject, heal func(a *arena, i int) error
 	// hold is how long it lasts.
 	hold time.Duration
-	// takeover says that an owner that it happens to has to be replaced while it
-	// lasts.
+	// takeover is set if an affected owner must be replaced while the fault lasts.
 	takeover bool
-	// part has to exist for it, if any.
+	// part, if set, is the process that the fault requires.
 	part cluster.Part
-	// leader says that it is to happen to the ledger's leader too.
+	// leader is set if the fault is also injected into the Raft leader.
 	leader bool
 }
 
-// faults are all that happen to one node, which is the owner unless the dice say
-// otherwise.
+// faults returns all single-node faults. They target the owner, except in random rounds.
 func faults() []fault {
 	all := []fault{
 		{
@@ -114,8 +112,7 @@ func (a *arena) kill(i int, part cluster.Part) error {
 
 func (a *arena) freeze(i int, part cluster.Part) error { return a.c.Nodes[i].Freeze(part) }
 
-// revive lets what is frozen go on and starts a node that has ended, as its service
-// manager would.
+// revive resumes frozen processes and restarts a node that has exited, as a service manager would.
 func (a *arena) revive(i int) error {
 	n := a.c.Nodes[i]
 	if n.PID() != 0 {
@@ -123,14 +120,14 @@ func (a *arena) revive(i int) error {
 			return err
 		}
 	}
-	// One that is about to end is no reason to start another.
+	// Do not start a second process while the first is still exiting.
 	if n.PID() == 0 {
 		return n.Start()
 	}
 	return nil
 }
 
-// filler is the file that takes the room on node i's disk.
+// filler returns the file that fills node i's disk.
 func (a *arena) filler(i int) string { return filepath.Join(a.c.Nodes[i].Dir, "data", "filler") }
 
 // fill writes to the file until the disk is full.
@@ -142,15 +139,15 @@ func fill(name string) error {
 	block := make([]byte, 1<<20)
 	for len(block) > 0 && err == nil {
 		_, err = f.Write(block)
-		if errors.Is(err, unix.ENOSPC) { // and then to the last byte
+		if errors.Is(err, unix.ENOSPC) { // then fill the remaining bytes
 			err, block = nil, block[:len(block)/2]
 		}
 	}
 	return errors.Join(err, f.Close())
 }
 
-// strike does one fault to node i, sees that another takes over where one must, and
-// heals it. It returns what happened in words.
+// strike injects a fault into node i, checks for a takeover if one is required, and heals the
+// fault. It returns a description of what happened.
 func (a *arena) strike(ctx context.Context, f fault, i int) (string, error) {
 	owner, _, err := a.roles(ctx)
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// ask asks every node that runs, all at once, and returns the answers by node. The
-// nodes except are left out: one that is frozen would cost a second.
+// ask queries all running nodes concurrently and returns their statuses by node. It skips the
+// nodes in except, because a frozen node would take a second to time out.
 func (a *arena) ask(ctx context.Context, except ...int) map[int]*api.Status {
 	ctx, cancel := context.WithTimeout(ctx, askWithin)
 	defer cancel()
@@ -38,8 +38,7 @@ func (a *arena) ask(ctx context.Context, except ...int) map[int]*api.Status {
 	return found
 }
 
-// view is the newest of the nodes' views: of those that have a quorum the one that
-// knows the highest epoch.
+// view returns the status with the highest epoch among the nodes that have a quorum.
 func (a *arena) view(ctx context.Context, except ...int) *api.Status {
 	var best *api.Status
 	for _, s := range a.ask(ctx, except...) {
@@ -61,7 +60,7 @@ func hostStatus(s *api.Status) *api.HostStatus {
 
 func epoch(s *api.Status) uint64 { return hostStatus(s).Epoch }
 
-// number is the node's number, -1 for none.
+// number returns the node's index, or -1 if there is no such node.
 func (a *arena) number(name string) int {
 	return slices.IndexFunc(a.c.Nodes, func(n *cluster.Node) bool { return n.Name == name })
 }
@@ -79,7 +78,7 @@ func until(ctx context.Context, within time.Duration, missing func(context.Conte
 			return time.Since(began), nil
 		}
 		if ctx.Err() == nil {
-			last = what // what is asked when the time is over says nothing
+			last = what // a check interrupted by the timeout is meaningless
 		}
 		select {
 		case <-ctx.Done():
@@ -89,7 +88,7 @@ func until(ctx context.Context, within time.Duration, missing func(context.Conte
 	}
 }
 
-// roles waits for an owner that runs and returns its number and the leader's.
+// roles waits for a running owner and returns its index and the leader's.
 func (a *arena) roles(ctx context.Context) (owner, leader int, err error) {
 	_, err = until(ctx, convergeWithin, func(ctx context.Context) string {
 		s := a.view(ctx)
@@ -105,7 +104,7 @@ func (a *arena) roles(ctx context.Context) (owner, leader int, err error) {
 	return owner, leader, err
 }
 
-// takenOver waits until a node that is not among the hurt ones runs the host.
+// takenOver waits until a node that is not in hurt runs the host.
 func (a *arena) takenOver(ctx context.Context, hurt []int) (to int, took time.Duration, err error) {
 	took, err = until(ctx, takeoverWithin, func(ctx context.Context) string {
 		s := a.view(ctx, hurt...)
@@ -120,8 +119,8 @@ func (a *arena) takenOver(ctx context.Context, hurt []int) (to int, took time.Du
 	return to, took, err
 }
 
-// converged waits until all nodes are in and of one mind, and until new files arrive.
-// It returns in words how long it took and what came last.
+// converged waits until all nodes have rejoined and agree, and new files arrive. It describes
+// how long that took and which condition was met last.
 func (a *arena) converged(ctx context.Context) (story string, err error) {
 	probe, last := a.feed.next(), "nothing"
 	took, err := until(ctx, convergeWithin, func(ctx context.Context) string {
@@ -139,10 +138,9 @@ func (a *arena) converged(ctx context.Context) (story string, err error) {
 		took.Milliseconds(), last, probe, through.Milliseconds()), err
 }
 
-// arrives waits for a file that was put after a fault. What the fault has held up comes
-// first, and how soon the machine is through with that is not the question: something has to
-// arrive again and again. The pause between two listings is part of that, for it grows with
-// the time that the last one took over a bad link.
+// arrives waits for a file created after a fault. The backlog comes first and its duration
+// depends on the machine, so arrives requires only steady progress. It allows for the pause
+// between listings, which grows after a slow listing over a bad link.
 func (a *arena) arrives(ctx context.Context, name string) (took time.Duration, err error) {
 	ctx, cancel := context.WithTimeout(ctx, backlogWithin)
 	defer cancel()
@@ -164,7 +162,7 @@ func (a *arena) arrives(ctx context.Context, name string) (took time.Duration, e
 	return time.Since(began), err
 }
 
-// diverging says what keeps the cluster from being whole again.
+// diverging describes why the cluster has not converged.
 func (a *arena) diverging(ctx context.Context) string {
 	answers := a.ask(ctx)
 	if len(answers) < nodes {
@@ -183,8 +181,8 @@ func (a *arena) diverging(ctx context.Context) string {
 	return ""
 }
 
-// move has the host moved by order, and sees that every node learns of it: the replica
-// of one that has only stopped following would not show otherwise.
+// move moves the host and checks that every node sees the move. This exposes a replica that has
+// silently stopped following the leader.
 func (a *arena) move(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, convergeWithin)
 	defer cancel()
@@ -204,7 +202,7 @@ func (a *arena) move(ctx context.Context) error {
 	return err
 }
 
-// present counts the nodes that are in. One that flaps may be kept from owning.
+// present counts the nodes that have rejoined, including any quarantined for flapping.
 func present(s *api.Status) int {
 	n := 0
 	for _, node := range s.Nodes {
@@ -215,8 +213,8 @@ func present(s *api.Status) int {
 	return n
 }
 
-// pardon ends the quarantine of nodes, as an operator does who knows why they flapped:
-// what the nemesis does to one node must not decide what the next fault meets.
+// unquarantine releases quarantined nodes, as an operator would, so that one fault does not
+// affect the next.
 func (a *arena) pardon(ctx context.Context) error {
 	_, err := until(ctx, convergeWithin, func(ctx context.Context) string {
 		s := a.view(ctx)
@@ -241,7 +239,7 @@ func (a *arena) pardon(ctx context.Context) error {
 	return err
 }
 
-// order gives an order about a node, to the node itself.
+// order sends a node command to the node that it concerns.
 func (a *arena) order(ctx context.Context, name, order string) error {
 	client, err := a.c.Node(name).Client()
 	if err != nil {

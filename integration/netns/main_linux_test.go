@@ -14,12 +14,12 @@ import (
 const (
 	// insideEnv marks the process in the new namespaces.
 	insideEnv = "FAIRLEAD_NETNS_INSIDE"
-	// requireEnv makes a test of what else is only skipped.
+	// requireEnv turns a skip into a failure.
 	requireEnv = "FAIRLEAD_REQUIRE_NETNS"
 )
 
-// errUnavailable says why there are no namespaces to test in; nil inside of them.
-var errUnavailable = errors.New("not in a namespace of its own")
+// errUnavailable explains why namespaces are unavailable. It is nil inside them.
+var errUnavailable = errors.New("not in a private namespace")
 
 func TestMain(m *testing.M) {
 	flag.Parse()
@@ -38,8 +38,8 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// again runs this test binary in namespaces of its own and returns its exit status.
-// An error means that it could not be started there.
+// reexec runs this test binary in new namespaces and returns its exit status. An error means
+// that it could not be started.
 func again() (int, error) {
 	if os.Getuid() != 0 {
 		return 0, errors.New("network namespaces need root")
@@ -56,7 +56,7 @@ func again() (int, error) {
 		Cloneflags: syscall.CLONE_NEWNS | syscall.CLONE_NEWNET,
 		Pdeathsig:  syscall.SIGKILL,
 	}
-	runtime.LockOSThread() // Pdeathsig is about the thread; it stays with this call
+	runtime.LockOSThread() // Pdeathsig is tied to the parent thread
 	defer runtime.UnlockOSThread()
 	if err := cmd.Start(); err != nil {
 		return 0, fmt.Errorf("new network and mount namespaces: %w", err)
@@ -66,15 +66,15 @@ func again() (int, error) {
 	switch {
 	case errors.As(err, &exit) && exit.ExitCode() >= 0:
 		return exit.ExitCode(), nil
-	case err != nil: // it was killed: that is no reason to skip anything
+	case err != nil: // it was killed, which is a failure and not a skip
 		fmt.Fprintln(os.Stderr, "the test process in the namespaces:", err)
 		return 1, nil
 	}
 	return 0, nil
 }
 
-// settle makes the new mount namespace private and gives ip a place of its own for
-// the names of namespaces.
+// setupMounts makes the new mount namespace private and gives ip a private directory for named
+// namespaces.
 func settle() error {
 	if err := syscall.Mount("", "/", "", syscall.MS_REC|syscall.MS_PRIVATE, ""); err != nil {
 		return fmt.Errorf("make the mounts private: %w", err)
@@ -83,21 +83,20 @@ func settle() error {
 		return fmt.Errorf("directory for namespaces: %w", err)
 	}
 	if err := syscall.Mount("fairlead", "/run/netns", "tmpfs", 0, "size=1m"); err != nil {
-		return fmt.Errorf("a file system for the names of namespaces: %w", err)
+		return fmt.Errorf("mount a file system for named namespaces: %w", err)
 	}
 	return nil
 }
 
-// needNamespaces skips the test where there are none, and fails it where they are
-// required.
+// needNamespaces skips the test if namespaces are unavailable, or fails it if they are required.
 func needNamespaces(t *testing.T) {
 	t.Helper()
 	switch {
 	case testing.Short():
-		t.Skip("needs root, namespaces, and some minutes")
+		t.Skip("needs root, namespaces and several minutes")
 	case errUnavailable == nil:
 	case os.Getenv(requireEnv) == "1":
-		t.Fatalf("network namespaces are required here (%s=1) and not to be had: %v", requireEnv, errUnavailable)
+		t.Fatalf("network namespaces are required (%s=1) but unavailable: %v", requireEnv, errUnavailable)
 	default:
 		line := fmt.Sprintf("*** NOT TESTED: the cluster under network faults. No namespaces: %v", errUnavailable)
 		fmt.Fprintln(os.Stderr, line)

@@ -10,14 +10,14 @@ import (
 	"time"
 )
 
-// toolTimeout bounds every call of ip, tc and bridge.
+// toolTimeout is the timeout for each call of ip, tc and bridge.
 const toolTimeout = 10 * time.Second
 
 // hubAddress is where the nodes reach the servers.
 const hubAddress = "10.77.0.1"
 
-// network is a bridge with one cable per node. This end of node i's cable is hub(i)
-// in the test's own namespace, the other end eth0 in the namespace space(i).
+// network is a bridge with one veth pair per node. One end of node i's pair is hub(i) in the
+// test's namespace; the other is eth0 in the namespace space(i).
 type network struct {
 	nodes int
 	slow  map[int]*relay
@@ -49,12 +49,12 @@ func runAll(lines ...string) error {
 	return nil
 }
 
-// newNetwork lays the cables. They vanish with the test's namespace.
+// newNetwork creates the bridge and links. They disappear with the test's namespace.
 func newNetwork(nodes int) (*network, error) {
 	err := runAll(
 		"ip link set lo up",
-		// Without an address of its own the bridge has the lowest of its ports', and
-		// nobody would find it any more after a port was added.
+		// Without a fixed MAC address the bridge uses the lowest one among its ports, so adding
+		// a port could make it unreachable.
 		"ip link add br0 address 02:00:0a:4d:00:01 type bridge",
 		"ip addr add "+hubAddress+"/24 dev br0",
 		"ip link set br0 up",
@@ -72,19 +72,18 @@ func newNetwork(nodes int) (*network, error) {
 	return &network{nodes: nodes, slow: map[int]*relay{}}, err
 }
 
-// wrap runs a command in node i's namespace. ip becomes the command by exec.
+// wrap returns a command line that runs command in node i's namespace. ip execs the command.
 func (n *network) wrap(i int, command []string) []string {
 	return append([]string{"ip", "netns", "exec", space(i)}, command...)
 }
 
-// unplug pulls node i's cable: both ends see that there is no link.
+// unplug takes node i's link down. Both ends see the loss of carrier.
 func (n *network) unplug(i int) error { return run("ip", "link", "set", hub(i), "down") }
 
-// plug puts it back.
+// plug undoes unplug.
 func (n *network) plug(i int) error { return run("ip", "link", "set", hub(i), "up") }
 
-// tc changes what leaves an interface: node i's own, or the hub's end, by which the
-// node receives.
+// tc returns a tc command for node i's outgoing traffic or, at the hub's end, its incoming traffic.
 func (n *network) tc(i int, outgoing bool, what string) string {
 	if outgoing {
 		return fmt.Sprintf("tc -n %s %s", space(i), strings.ReplaceAll(what, "DEV", "eth0"))
@@ -92,19 +91,18 @@ func (n *network) tc(i int, outgoing bool, what string) string {
 	return "tc " + strings.ReplaceAll(what, "DEV", hub(i))
 }
 
-// lose loses all that node i sends, or all that is sent to it, without a sign: a
-// queue of one byte takes no packet.
+// dropPackets silently drops all of node i's outgoing or incoming packets, using a one-byte queue.
 func (n *network) lose(i int, outgoing bool) error {
 	return runAll(n.tc(i, outgoing, "qdisc replace dev DEV root bfifo limit 1"))
 }
 
-// found makes lose good.
+// restorePackets undoes dropPackets.
 func (n *network) found(i int, outgoing bool) error {
 	return runAll(n.tc(i, outgoing, "qdisc del dev DEV root"))
 }
 
-// estrange loses all between node i and the other nodes, in both directions; the
-// servers stay in reach.
+// partition drops all traffic between node i and the other nodes, in both directions. The
+// servers remain reachable.
 func (n *network) estrange(i int) error {
 	for _, outgoing := range []bool{true, false} {
 		end := "src" // at the hub's end the packets come from the peers
@@ -130,12 +128,12 @@ func (n *network) estrange(i int) error {
 	return nil
 }
 
-// reconcile makes estrange good.
+// healPartition undoes partition.
 func (n *network) reconcile(i int) error {
 	return errors.Join(n.found(i, true), n.found(i, false))
 }
 
-// slowDown puts a relay between node i's cable and the bridge.
+// slowDown inserts a relay between node i's link and the bridge.
 func (n *network) slowDown(i int, q quality) error {
 	near, far := fmt.Sprintf("near%d", i), fmt.Sprintf("far%d", i)
 	err := runAll(
@@ -155,7 +153,7 @@ func (n *network) slowDown(i int, q quality) error {
 	return nil
 }
 
-// speedUp makes slowDown good.
+// speedUp undoes slowDown.
 func (n *network) speedUp(i int) error {
 	r := n.slow[i]
 	if r == nil {
@@ -168,7 +166,7 @@ func (n *network) speedUp(i int) error {
 	))
 }
 
-// remove takes everything away again.
+// remove tears down the network.
 func (n *network) remove() error {
 	var errs []error
 	for i := range n.slow {
@@ -180,7 +178,7 @@ func (n *network) remove() error {
 	return errors.Join(append(errs, run("ip", "link", "del", "br0"))...)
 }
 
-// addresses of all nodes.
+// addresses returns the addresses of all nodes.
 func (n *network) addresses() []string {
 	var all []string
 	for i := range n.nodes {

@@ -43,7 +43,7 @@ func dialFrom(i int, to string, within time.Duration) (net.Conn, error) {
 	return r.c, r.err
 }
 
-// echo sends back what it gets, in the test's own namespace.
+// echo starts an echo server in the test's namespace.
 func echo(t *testing.T, address string) string {
 	t.Helper()
 	l, err := net.Listen("tcp4", address)
@@ -66,8 +66,8 @@ func echo(t *testing.T, address string) string {
 	return l.Addr().String()
 }
 
-// reaches says whether node 0 gets to the hub and to node 1. Nobody listens there, but
-// a refusal is an answer too.
+// reaches reports whether node 0 can reach the hub and node 1. A refused connection counts as
+// reachable.
 func reaches(server string) (hub, peer bool) {
 	const within = 400 * time.Millisecond
 	answered := func(to string) bool {
@@ -81,8 +81,8 @@ func reaches(server string) (hub, peer bool) {
 	return answered(server), answered(address(1) + ":9")
 }
 
-// The faults have to be faults: each cuts what it says, and nothing remains of it.
-func TestCutsCutAndHeal(t *testing.T) {
+// Each fault must cut exactly the traffic that it claims to, and heal completely.
+func TestNetworkFaultsApplyAndHeal(t *testing.T) {
 	needNamespaces(t)
 	n, err := newNetwork(2)
 	if err != nil {
@@ -96,7 +96,7 @@ func TestCutsCutAndHeal(t *testing.T) {
 	server := echo(t, hubAddress+":0")
 	expect := func(when string, hub, peer bool) {
 		t.Helper()
-		// A link that comes back takes a moment until it carries something.
+		// A restored link takes a moment to carry traffic.
 		_, err := until(t.Context(), 5*time.Second, func(context.Context) string {
 			if h, p := reaches(server); h != hub || p != peer {
 				return fmt.Sprintf("the hub is reached: %t, the other node: %t; want %t, %t", h, p, hub, peer)
@@ -129,7 +129,7 @@ func TestCutsCutAndHeal(t *testing.T) {
 	}
 }
 
-func TestTheSlowLinkIsSlowAndCarriesEverything(t *testing.T) {
+func TestSlowLinkDelaysWithoutCorruption(t *testing.T) {
 	needNamespaces(t)
 	n, err := newNetwork(2)
 	if err != nil {
@@ -167,7 +167,7 @@ func TestTheSlowLinkIsSlowAndCarriesEverything(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !bytes.Equal(got, sent) {
-			t.Fatal("what comes back is not what was sent")
+			t.Fatal("the echoed data differs from the data sent")
 		}
 		return time.Since(began)
 	}
@@ -175,9 +175,9 @@ func TestTheSlowLinkIsSlowAndCarriesEverything(t *testing.T) {
 	if err := n.slowDown(0, quality{delay: 50 * time.Millisecond, jitter: 20 * time.Millisecond, loss: 0.02, seed: 1}); err != nil {
 		t.Fatal(err)
 	}
-	// A handshake and an exchange: four ways of at least 30 ms.
+	// A handshake and an exchange take four one-way trips of at least 30 ms each.
 	if during := roundTrip(1); during < 120*time.Millisecond {
-		t.Errorf("over the slow link it takes %v, without %v", during, before)
+		t.Errorf("took %v over the slow link and %v without it", during, before)
 	}
 	large := roundTrip(300 << 10)
 	if err := n.speedUp(0); err != nil {
@@ -194,6 +194,6 @@ func TestTheSlowLinkIsSlowAndCarriesEverything(t *testing.T) {
 	after := roundTrip(300 << 10)
 	t.Logf("1 byte before: %v; 300 KiB during: %v, after: %v", before, large, after)
 	if after > large/2 {
-		t.Errorf("afterwards 300 KiB still take %v, %v before", after, large)
+		t.Errorf("300 KiB took %v after healing and %v over the slow link", after, large)
 	}
 }

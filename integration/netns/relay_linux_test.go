@@ -14,7 +14,7 @@ import (
 
 // quality is what a slow link does to each packet, in each direction.
 type quality struct {
-	// delay comes with up to jitter more or less.
+	// delay varies by up to jitter in either direction.
 	delay, jitter time.Duration
 	// loss is the share of packets that are lost, from 0 to 1.
 	loss float64
@@ -22,19 +22,18 @@ type quality struct {
 }
 
 const (
-	// relayQueue bounds the packets on their way in one direction; more are lost, as
-	// on any link.
+	// relayQueue is the maximum number of packets in flight in one direction. Excess packets are
+	// dropped.
 	relayQueue = 4096
-	// relayPoll is how often a reader looks whether the relay is to stop.
+	// relayPoll is how often a reader checks whether the relay has been stopped.
 	relayPoll = 50 * time.Millisecond
-	// frameMax holds the largest packet that the kernel has not cut into segments
-	// yet, with the header that says so.
+	// frameMax is the size of the largest unsegmented packet, including its offload header.
 	frameMax = 1<<16 + 128
 )
 
-// relay carries frames between two interfaces, late and not all of them. With each
-// frame goes the kernel's note on checksums and segments that are still to be made
-// (PACKET_VNET_HDR, packet(7)), so that large packets pass as they are.
+// relay forwards frames between two interfaces, with delay and loss. It preserves each frame's
+// checksum and segmentation offload header (PACKET_VNET_HDR, see packet(7)), so large packets
+// pass unchanged.
 type relay struct {
 	ends     [2]int
 	stopping atomic.Bool
@@ -63,7 +62,7 @@ func openInterface(name string) (int, error) {
 	if err != nil {
 		return 0, fmt.Errorf("interface %s: %w", name, err)
 	}
-	// Protocol 0: it takes nothing before it is bound to the interface.
+	// With protocol 0, the socket receives nothing until it is bound to the interface.
 	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_RAW|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return 0, fmt.Errorf("packet socket: %w", err)
@@ -99,13 +98,13 @@ func (r *relay) carry(from, to int, q quality, direction uint64) {
 		for !r.stopping.Load() {
 			n, err := unix.Read(from, buf)
 			if err != nil || n == 0 {
-				continue // the poll's time is over, or the interface is down for now
+				continue // the poll timed out, or the interface is temporarily down
 			}
 			if rng.Float64() < q.loss {
 				continue
 			}
 			due := time.Now().Add(q.delay + time.Duration((2*rng.Float64()-1)*float64(q.jitter)))
-			if due.Before(last) { // late, but in order
+			if due.Before(last) { // preserve packet order
 				due = last
 			}
 			last = due
@@ -127,7 +126,7 @@ func (r *relay) carry(from, to int, q quality, direction uint64) {
 	})
 }
 
-// stop loses what is on its way.
+// stop stops the relay and drops the packets in flight.
 func (r *relay) stop() error {
 	r.stopping.Store(true)
 	r.pumps.Wait()

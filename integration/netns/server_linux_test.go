@@ -33,7 +33,7 @@ func startFTP(t *testing.T) *ftpServer {
 	return s
 }
 
-// put makes a file appear at once and whole at the source.
+// put atomically creates a file at the source.
 func (s *ftpServer) put(item cluster.Item) error {
 	staged := filepath.Join(s.dir, "staged")
 	if err := os.WriteFile(staged, item.Content, 0o644); err != nil {
@@ -60,7 +60,7 @@ func (s *ftpServer) commands(t *testing.T) []command {
 	return commands
 }
 
-// arrivals are the files that a partner would take, by the name of their source.
+// arrivals returns the delivered files, keyed by source file name.
 func (s *ftpServer) arrivals() (map[string][]string, error) {
 	entries, err := os.ReadDir(s.folder("in"))
 	if err != nil {
@@ -98,8 +98,8 @@ func binaries(t *testing.T) string {
 	return dir
 }
 
-// shortDir is a directory whose path leaves room for the names of sockets, and that
-// everybody may enter. It stays when the test fails.
+// shortDir creates a world-searchable directory whose path is short enough for Unix sockets. It
+// is kept if the test fails.
 func shortDir(t *testing.T) string {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "fl-ns-")
@@ -108,7 +108,7 @@ func shortDir(t *testing.T) string {
 	}
 	t.Cleanup(func() {
 		if t.Failed() {
-			t.Logf("evidence is left in %s", dir)
+			t.Logf("logs and files are in %s", dir)
 			return
 		}
 		_ = os.RemoveAll(dir)

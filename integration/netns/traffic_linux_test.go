@@ -14,11 +14,11 @@ import (
 const (
 	// everyItem is the pause between two files.
 	everyItem = 40 * time.Millisecond
-	// One file of bigEvery has bigSize: more than what stays in a node's memory.
+	// One file in bigEvery has bigSize, which is large enough to be spooled.
 	bigEvery, bigSize = 400, 5 << 20
 )
 
-// traffic puts files at the source, one after the other, until it is stopped.
+// traffic keeps adding files to the source until it is stopped.
 type traffic struct {
 	server *ftpServer
 	cancel context.CancelFunc
@@ -44,7 +44,7 @@ func (f *traffic) feed(ctx context.Context, rng *rand.Rand) {
 	defer tick.Stop()
 	for n := 0; ; n++ {
 		item := newItem(n, rng)
-		// Known before it is there, so that nothing can arrive that is not known.
+		// Record the item before creating it, so that every arrival is known.
 		f.mu.Lock()
 		f.items = append(f.items, item)
 		f.mu.Unlock()
@@ -62,7 +62,7 @@ func (f *traffic) feed(ctx context.Context, rng *rand.Rand) {
 	}
 }
 
-// newItem makes a file whose content no other file has.
+// newItem generates a file with unique content.
 func newItem(n int, rng *rand.Rand) cluster.Item {
 	size := rng.IntN(8 << 10)
 	if n%bigEvery == bigEvery/2 {
@@ -76,7 +76,7 @@ func newItem(n int, rng *rand.Rand) cluster.Item {
 	return cluster.Item{Name: name, Content: append([]byte(name+"\n"), content...)}
 }
 
-// stop ends the traffic and returns all that went in.
+// stop stops the traffic and returns all items that it created.
 func (f *traffic) stop() ([]cluster.Item, error) {
 	f.cancel()
 	<-f.done
@@ -85,7 +85,7 @@ func (f *traffic) stop() ([]cluster.Item, error) {
 	return f.items, f.err
 }
 
-// next is the name of a file that is put after this call.
+// next returns the name of a file that will be created after this call.
 func (f *traffic) next() string {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -9,8 +9,9 @@ import (
 	"testing"
 )
 
-// What helpers get says what runs, and holds no secret, wherever one was written.
-func TestABundleForSupportHoldsNoSecret(t *testing.T) {
+// A support bundle describes the running system and contains no secrets, wherever they were
+// configured.
+func TestSupportBundleContainsNoSecrets(t *testing.T) {
 	m, other := newMachine(t), newMachine(t)
 	for _, each := range []*machine{m, other} {
 		each.make("cluster", "init", "edi", "--host", "127.0.0.1", "--profile", "local")
@@ -61,7 +62,7 @@ send_ports:
 		}
 	}
 
-	// Secrets go to another cluster in a file that says nothing by itself.
+	// Secrets move to another cluster in an encrypted file.
 	m.run("secret", "export", "secrets.age")
 	sealed, err := os.ReadFile(filepath.Join(m.dir, "secrets.age"))
 	if err != nil {
@@ -73,6 +74,6 @@ send_ports:
 	other.run("secret", "import", from)
 	other.says("partner", "secret", "list")
 	if out, err := other.try("secret", "import", from); err == nil || !strings.Contains(out, "--replace") {
-		t.Errorf("secrets are replaced without a word: %v %s", err, out)
+		t.Errorf("secrets were overwritten without a warning: %v %s", err, out)
 	}
 }

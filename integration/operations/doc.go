@@ -1,3 +1,3 @@
-// Package operations tests what operators do to whole nodes, with the built programs: it gives the
-// commands of the documentation, and looks at files and sources as a person would.
+// Package operations tests operator procedures on whole nodes. It runs the documented commands
+// with the built programs and inspects the resulting files and sources.
 package operations

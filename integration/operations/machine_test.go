@@ -15,13 +15,13 @@ import (
 	"github.com/fairlead-io/fairlead/internal/freeport"
 )
 
-// machine is a machine with at most one node. Its directory is small and short: sockets have
-// short names.
+// machine simulates a machine with at most one node. Its directory path is short enough for Unix
+// sockets.
 type machine struct {
 	t    testing.TB
 	dir  string
 	port int
-	node *exec.Cmd // nil: it does not run
+	node *exec.Cmd // nil if not running
 }
 
 func programs(t testing.TB) string {
@@ -88,7 +88,7 @@ func (m *machine) run(args ...string) string {
 	return out
 }
 
-// make runs a command that makes a node here.
+// make runs a command that creates a node on this machine.
 func (m *machine) make(args ...string) {
 	m.t.Helper()
 	m.run(append(args, "--port", strconv.Itoa(m.port), "--node", "node-"+filepath.Base(m.dir)[3:])...)
@@ -119,11 +119,11 @@ func (m *machine) stop() {
 		return
 	}
 	_ = m.node.Process.Signal(syscall.SIGTERM)
-	_ = m.node.Wait() // its guardian ends within its own bound
+	_ = m.node.Wait() // the guardian enforces a shutdown timeout
 	m.node = nil
 }
 
-// says waits until the output of a command has the text.
+// awaitOutput waits until a command's output contains the text.
 func (m *machine) says(text string, args ...string) {
 	m.t.Helper()
 	out := ""
@@ -149,7 +149,7 @@ func until(t testing.TB, missing func() string) {
 	}
 }
 
-// folder is a directory of a partner.
+// folder is a partner's directory.
 type folder struct {
 	t   testing.TB
 	dir string
@@ -188,7 +188,7 @@ func (f folder) list() string {
 	return strings.Join(names, " ")
 }
 
-// has waits until these names and no others are there.
+// has waits until the folder contains exactly these names.
 func (f folder) has(names ...string) {
 	f.t.Helper()
 	want := strings.Join(names, " ")
@@ -200,11 +200,11 @@ func (f folder) has(names ...string) {
 	})
 }
 
-// unseen fails if a file under the machine's directory has the text.
+// unseen fails the test if data contains the text.
 func (m *machine) unseen(text string, data []byte) {
 	m.t.Helper()
 	if bytes.Contains(data, []byte(text)) {
-		m.t.Errorf("%q stands in plain text", text)
+		m.t.Errorf("%q appears in plain text", text)
 	}
 }
 
@@ -223,8 +223,8 @@ func (m *machine) deploy(text string) {
 	m.run("deploy", m.file("app.yaml", text))
 }
 
-// counts waits until each item has arrived, and fails if one comes more often: the port names files
-// as ITEM-ID.
+// counts waits for each item to arrive, and fails if one arrives more often than wanted. The
+// port names files ITEM-ID.
 func (f folder) counts(want map[string]int) {
 	f.t.Helper()
 	until(f.t, func() string {

@@ -10,8 +10,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// Each node reads the port's directory from a file in its own working directory, which stands for a
-// mount that differs between machines.
+// Each node reads the port's directory from a file in its own working directory. This simulates
+// a mount that differs between machines.
 const drilled = `
 hosts: {intake: {clustered: true, preferred_owners: [OWNER], failback: immediate}}
 receive_locations:
@@ -49,7 +49,7 @@ func (m *machine) drill(want func(*api.Drill) bool, flags ...string) *api.Drill 
 	return d
 }
 
-func TestReadinessAndDrillsFindWhatWouldBreakAFailover(t *testing.T) {
+func TestReadinessAndDrillDetectFailoverProblems(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs the built binaries")
 	}

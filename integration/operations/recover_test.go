@@ -11,7 +11,7 @@ const onlyTwoNodes = "the cluster has only two nodes"
 
 // After cluster recover, the other nodes join with an empty folder for the ledger. They keep the
 // rest of the data directory: their certificates, and content that exists nowhere else.
-func TestTheOthersJoinARecoveredCluster(t *testing.T) {
+func TestNodesRejoinRecoveredCluster(t *testing.T) {
 	lost, left := newMachine(t), newMachine(t)
 	lost.make("cluster", "init", "edi", "--host", "127.0.0.1", "--profile", "local")
 	lost.start()

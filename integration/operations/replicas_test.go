@@ -122,7 +122,7 @@ func TestQueuesGetThreeReplicasWhenAThirdNodeJoins(t *testing.T) {
 	}
 }
 
-func TestQueueThatComesBackEmptyIsAnAlert(t *testing.T) {
+func TestEmptiedQueueRaisesAlert(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs the built binaries")
 	}

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// installed is a machine on which the package has been installed, and has started its node.
+// installed returns a machine on which the package is installed and its node is running.
 func installed(t *testing.T) *machine {
 	t.Helper()
 	m := newMachine(t)
@@ -28,7 +28,7 @@ func installed(t *testing.T) *machine {
 	return m
 }
 
-func TestRestoreOnANewInstallationKeepsTheClustersSecurity(t *testing.T) {
+func TestRestoreOnNewMachineKeepsSecurity(t *testing.T) {
 	old := newMachine(t)
 	old.make("cluster", "init", "edi", "--host", "127.0.0.1")
 	old.file("node.yaml", old.readFile("node.yaml")+"notify: {url: 'http://127.0.0.1:"+strconv.Itoa(old.port+2)+"/hook'}\n")
@@ -44,7 +44,7 @@ func TestRestoreOnANewInstallationKeepsTheClustersSecurity(t *testing.T) {
 	m.stop()
 	printed := m.run(restore...)
 	if !strings.Contains(printed, "night") || strings.Contains(printed, "leaked") {
-		t.Errorf("restore does not list exactly the tokens that return:\n%s", printed)
+		t.Errorf("restore does not list exactly the restored tokens:\n%s", printed)
 	}
 	if m.readFile("data/tls/ca.pem") != old.readFile("data/tls/ca.pem") || !strings.Contains(m.readFile("node.yaml"), "tls/ca.pem") {
 		t.Errorf("the node does not use the cluster's CA:\n%s", m.readFile("node.yaml"))
@@ -60,7 +60,7 @@ func TestRestoreOnANewInstallationKeepsTheClustersSecurity(t *testing.T) {
 	}
 }
 
-func TestABackupWithoutACARestoresWithoutANodeFile(t *testing.T) {
+func TestBackupWithoutCARestoresWithoutNodeFile(t *testing.T) {
 	old := installed(t)
 	old.deploy(`hosts: {files: {clustered: true}}`)
 	old.run("backup", "edi.age")
@@ -79,7 +79,7 @@ func TestABackupWithoutACARestoresWithoutANodeFile(t *testing.T) {
 }
 
 // Files that appear after the node has started, and are not yet stable when the command runs, count.
-func TestReleaseAsDeliveredListsAndCoversEverythingAtTheSource(t *testing.T) {
+func TestReleaseAsDeliveredCoversAllSourceItems(t *testing.T) {
 	m := newMachine(t)
 	m.make("cluster", "init", "edi", "--host", "127.0.0.1")
 	m.startHeld()

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// keepAndDelete reads two folders, one of which keeps what is delivered.
+// keepAndDelete reads two folders, one of which keeps delivered files.
 const keepAndDelete = `
 hosts: {files: {clustered: true}}
 receive_locations:
@@ -18,9 +18,9 @@ send_ports:
   out: {host: files, adapter: file, endpoint: {directory: DIR/out, name: "{{file.name}}-{{fairlead.id}}"}}
 `
 
-// After all disks are lost, a backup brings the cluster back, and nothing is sent twice: neither what
-// was delivered before the backup, nor what was delivered after it and is still at its source.
-func TestARestoredBackupSendsNothingTwice(t *testing.T) {
+// After all disks are lost, a backup restores the cluster. Nothing is resent: neither items
+// delivered before the backup, nor items delivered after it that are still at their source.
+func TestRestoreCausesNoDuplicates(t *testing.T) {
 	m := newMachine(t)
 	m.make("cluster", "init", "edi", "--host", "127.0.0.1", "--profile", "local")
 	m.start()
@@ -50,7 +50,7 @@ func TestARestoredBackupSendsNothingTwice(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	deletes.put("d3") // comes while nobody is there
+	deletes.put("d3") // arrives while the cluster is down
 	m.make("restore", "edi.age", "--host", "127.0.0.1")
 	m.startHeld()
 	m.says("location keeps takes nothing", "status")
@@ -68,20 +68,19 @@ func TestARestoredBackupSendsNothingTwice(t *testing.T) {
 	keeps.has("k1", "k2", "k3")
 	m.says("nothing needs attention", "status")
 
-	// What is known now outlives a restart as ever.
+	// The restored state survives a restart.
 	m.stop()
 	m.start()
 	keeps.put("k4")
 	out.counts(map[string]int{"k1": 1, "d1": 1, "k2": 1, "d2": 1, "d3": 1, "k3": 1, "k4": 1})
 
 	if text, err := m.try("restore", "edi.age"); err == nil {
-		t.Errorf("a backup is restored over a cluster: %s", text)
+		t.Errorf("restore overwrote an existing cluster: %s", text)
 	}
 }
 
-// What was delivered and is still in a folder that is cleared after each delivery is removed there,
-// as after any delivery.
-func TestItemsThatCountAsDeliveredAreCleared(t *testing.T) {
+// If a location deletes files after delivery, it also deletes files that are released as delivered.
+func TestItemsReleasedAsDeliveredAreRemoved(t *testing.T) {
 	m := newMachine(t)
 	m.make("cluster", "init", "edi", "--host", "127.0.0.1", "--profile", "local")
 	m.start()
@@ -94,7 +93,7 @@ func TestItemsThatCountAsDeliveredAreCleared(t *testing.T) {
 	if err := os.RemoveAll(filepath.Join(m.dir, "data")); err != nil {
 		t.Fatal(err)
 	}
-	deletes.put("d1") // stands for one whose removal the disaster has prevented
+	deletes.put("d1") // simulates a file that the failure prevented from being removed
 	m.run("restore", "edi.age", "-c", "node.yaml")
 	m.startHeld()
 	m.says("location deletes takes nothing", "status")

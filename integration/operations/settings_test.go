@@ -74,7 +74,7 @@ func TestClusterSettingsReachEveryNodeWithoutARestart(t *testing.T) {
 		t.Fatalf("a node file with open access answers %d", status)
 	}
 
-	issuer := fmt.Sprintf("127.0.0.1:%d", a.port+2) // is never asked
+	issuer := fmt.Sprintf("127.0.0.1:%d", a.port+2) // never contacted
 	printed := a.run("cluster", "set", "queue_server.enabled=true", "notify.url=http://"+issuer+"/canary-51f0", "--file",
 		a.file("settings.yaml", "sign_in: {issuer: 'http://"+issuer+"', client_id: edi, client_secret: canary-51f0, roles: {admins: admin}}"))
 	b.says("sign_in.issuer", "cluster", "settings")

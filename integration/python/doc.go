@@ -1,7 +1,6 @@
-// Package python has adapters that are not written in Go take part in a node: the example of
-// sdk/python, packed into one executable as its users do, and one in Ruby after nothing but
-// docs/protocol.md.
+// Package python tests adapters that are not written in Go: the sdk/python example, packaged as
+// a single executable, and a Ruby adapter written from docs/protocol.md alone.
 //
-// It needs `make` to have built the node, and Debian's python3-grpcio and ruby-grpc, which `make
-// servers` installs.
+// Run `make` to build the node, and `make servers` to install Debian's python3-grpcio and
+// ruby-grpc.
 package python

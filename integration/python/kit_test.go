@@ -11,16 +11,16 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/handler"
 )
 
-// The example keeps every promise that Go adapters keep: the kit is the same.
-func TestTheExamplePassesTheKit(t *testing.T) {
+// The Python example must pass the same conformance kit as the Go adapters.
+func TestExamplePassesKit(t *testing.T) {
 	dir := sdk(t)
 	path := filepath.Join(t.TempDir(), "fairlead-adapter-folder")
 	python(t, dir, "-m", "fairlead_sdk", "examples/folder.py", "-o", path)
 	passesTheKit(t, path, filepath.Join(dir, "examples", "case.yaml"))
 }
 
-// Over a network there is more to go wrong: the server is stopped, and connections are cut.
-func TestAnAdapterOfAServerPassesTheKit(t *testing.T) {
+// For a network adapter, the kit also stops the server and cuts connections.
+func TestNetworkAdapterPassesKit(t *testing.T) {
 	dir := sdk(t)
 	path := filepath.Join(t.TempDir(), "fairlead-adapter-shelf")
 	main, err := filepath.Abs("testdata/shelf.py")
@@ -41,7 +41,7 @@ func TestAnAdapterOfAServerPassesTheKit(t *testing.T) {
 		"sends once over connections that break", "says that it is disconnected, and recovers", "is killed at each step and delivers once")
 }
 
-// passesTheKit runs all checks, or those that are named.
+// passesTheKit runs the named checks, or all checks if none are named.
 func passesTheKit(t *testing.T, path, file string, only ...string) {
 	t.Helper()
 	c, err := adaptercase.Load(file)

@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// An adapter in Ruby, without any SDK, does what docs/protocol.md says and nothing else. A change
-// that it does not survive has to be told to the authors of such adapters.
-func TestAnAdapterAfterTheProtocolsPageAlone(t *testing.T) {
+// The Ruby adapter uses no SDK and implements only docs/protocol.md. A change that breaks it
+// must be announced to adapter authors.
+func TestAdapterWithoutSDK(t *testing.T) {
 	if out, err := exec.Command("/usr/bin/ruby", "-e", `require "grpc"`).CombinedOutput(); err != nil {
 		t.Skipf("no Ruby with gRPC (Debian: ruby-grpc; `make servers` installs it): %v: %s", err, out)
 	}

@@ -55,17 +55,17 @@ func TestTypes(t *testing.T) {
 	python(t, dir, "-m", "mypy", "--cache-dir", t.TempDir())
 }
 
-// Files go through the example, in and out, while its process is killed again and again. Each is
-// there once at the end.
-func TestFilesArriveOnceThoughTheAdapterIsKilled(t *testing.T) {
+// Files are received and sent through the example while its process is repeatedly killed. Each
+// must arrive once.
+func TestFilesArriveOnceAcrossAdapterKills(t *testing.T) {
 	dir := sdk(t)
 	filesArriveOnce(t, "folder", "stable_for: 0s", func(output string) {
 		python(t, dir, "-m", "fairlead_sdk", "examples/folder.py", "-o", output)
 	})
 }
 
-// filesArriveOnce sends files through an adapter, which install puts into a node of one, and kills
-// its process twice meanwhile.
+// filesArriveOnce sends files through an adapter and kills its process twice. install adds the
+// adapter to a single-node cluster.
 func filesArriveOnce(t *testing.T, adapter, property string, install func(output string)) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
@@ -106,7 +106,7 @@ send_ports:
 	}
 }
 
-// startNode starts a node of one with one adapter.
+// startNode starts a single-node cluster with one adapter.
 func startNode(t *testing.T, adapter string, install func(output string)) *cluster.Cluster {
 	t.Helper()
 	binary, err := filepath.Abs("../../bin/fairlead")
@@ -140,7 +140,7 @@ func startNode(t *testing.T, adapter string, install func(output string)) *clust
 	return c
 }
 
-// kill ends the adapter's process at once.
+// kill kills the adapter's process.
 func kill(ctx context.Context, t *testing.T, c *cluster.Cluster) {
 	t.Helper()
 	pid := 0
@@ -161,7 +161,7 @@ func kill(ctx context.Context, t *testing.T, c *cluster.Cluster) {
 	}
 }
 
-// visible are the names in a folder that are final ones.
+// visible lists the files in dir, excluding temporary ones.
 func visible(t *testing.T, dir string) (names []string) {
 	t.Helper()
 	entries, err := os.ReadDir(dir)

@@ -9,7 +9,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/handler"
 )
 
-func TestTheStagingExamplePassesTheKit(t *testing.T) {
+func TestStagingExamplePassesKit(t *testing.T) {
 	dir := sdk(t)
 	path := filepath.Join(t.TempDir(), "fairlead-adapter-dropfolder")
 	python(t, dir, "-m", "fairlead_sdk", "examples/dropfolder.py", "-o", path)

@@ -35,7 +35,7 @@ send_ports:
   out: {host: edi, adapter: file, endpoint: {directory: DIR/out, name: "{{fairlead.id}}"}}
 `
 
-func TestEveryMessageArrivesOnceWhileEachNodeIsReplacedWithItsDisk(t *testing.T) {
+func TestReplacingEachNodeDeliversOnce(t *testing.T) {
 	s := newSite(t, 3, "in", "once", "out")
 	s.awaitRedundancy()
 	s.deploy(fmt.Sprintf(twoQueues, false))

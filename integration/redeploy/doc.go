@@ -1,11 +1,10 @@
-// Package redeploy changes what runs, again and again under traffic, and looks from
-// outside whether everything that went in came out once.
+// Package redeploy repeatedly changes the deployment under traffic and checks that every item is
+// delivered exactly once.
 //
-// A test deploys at random: other servers, names, hosts, groups, windows, patterns, ports,
-// and earlier deployments again, while owners are killed and hosts moved. Where Fairlead
-// asks for a decision about a message, the test decides as an operator would. Servers are
-// those of the demo, in the test's process.
+// The test randomly changes servers, names, hosts, groups, windows, patterns and ports, and
+// rolls back to earlier deployments, while it kills owners and moves hosts. It handles suspended
+// messages as an operator would. It uses the demo's servers, in the test process.
 //
-// It needs `make` to have built the binaries. FAIRLEAD_SEED repeats a run's choices,
-// FAIRLEAD_DEPLOYMENTS says how many deployments there are.
+// Run `make` first to build the binaries. FAIRLEAD_SEED reproduces a run's random choices, and
+// FAIRLEAD_DEPLOYMENTS sets the number of deployments.
 package redeploy

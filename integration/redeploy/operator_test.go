@@ -15,8 +15,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// operator decides about suspended messages: it looks at the destinations and sends a
-// message where it lacks, or gives it up.
+// operator handles suspended messages. It checks the destinations, then resumes a message to
+// those that lack it or discards it.
 type operator struct {
 	t   *testing.T
 	c   *cluster.Cluster
@@ -24,12 +24,12 @@ type operator struct {
 	rng *rand.Rand
 
 	mu      sync.Mutex
-	plan    plan              // that runs
-	gaveUp  map[string][]bool // by item, the outlets that need not get it
-	reasons map[string]int    // how often it was asked, by reason
+	plan    plan              // currently deployed
+	gaveUp  map[string][]bool // by item, the outlets that need not receive it
+	reasons map[string]int    // number of suspensions, by reason
 }
 
-// The reasons for which a deployment makes Fairlead ask.
+// The reasons for which a deployment can suspend a message.
 var expected = map[string]*regexp.Regexp{
 	"ports of today":       regexp.MustCompile(`^it was delivered to .* under an earlier deployment, and .* of today has not got it`),
 	"new destination":      regexp.MustCompile(`^it was delivered to an earlier destination`),
@@ -40,7 +40,7 @@ var expected = map[string]*regexp.Regexp{
 // inKey finds an item's name in its key.
 var inKey = regexp.MustCompile(`(orders|bills|drop)-\d+\.(edi|xml)`)
 
-// attend decides until ctx ends.
+// attend handles suspended messages until ctx is canceled.
 func (o *operator) attend(ctx context.Context) {
 	tick := time.NewTicker(250 * time.Millisecond)
 	defer tick.Stop()
@@ -63,7 +63,7 @@ func (o *operator) attend(ctx context.Context) {
 	}
 }
 
-// client is one of a node that runs.
+// client returns a client for a running node.
 func (o *operator) client() (*api.Client, error) {
 	for _, n := range o.c.Nodes {
 		if n.PID() != 0 {
@@ -93,7 +93,7 @@ func (o *operator) decide(ctx context.Context, m *api.Message) {
 		return // until its source is deployed again
 	}
 	if expected["settings of today"].MatchString(m.Reason) && o.rng.IntN(10) != 0 {
-		return // until they take it again, as far as the operator knows
+		return // until the operator expects them to accept it
 	}
 	item := inKey.FindString(m.Key)
 	o.mu.Lock()
@@ -110,7 +110,7 @@ func (o *operator) decide(ctx context.Context, m *api.Message) {
 
 	to, discard := o.choose(&p, m, item)
 	if discard {
-		// Noted before: what is discarded may be gone before the answer is here.
+		// Record this first: a discarded item may be removed before the reply arrives.
 		o.giveUp(item, -1)
 		_, err = client.DiscardMessages(ctx, api.MessageCommand{IDs: []string{m.ID}})
 	} else {
@@ -124,10 +124,10 @@ func (o *operator) decide(ctx context.Context, m *api.Message) {
 	}
 }
 
-// choose says whether to discard a message, or else to which port it is to go; empty: to
-// all that it waits for.
+// choose decides whether to discard a message and, if not, which port to resume it to. An empty
+// port means all pending ports.
 func (o *operator) choose(p *plan, m *api.Message, item string) (to string, discard bool) {
-	clear := true // each that it waits for is there, and lacks it
+	clear := true // every pending port exists and lacks the item
 	for _, name := range m.Pending {
 		outlet := p.port(name)
 		clear = clear && outlet >= 0 && !o.w.has(outlet, item)
@@ -146,7 +146,7 @@ func (o *operator) choose(p *plan, m *api.Message, item string) (to string, disc
 	return "", true
 }
 
-// giveUp notes that an item need not arrive anywhere but at an outlet; -1: nowhere.
+// giveUp records that an item is required only at the outlet but, or nowhere if but is -1.
 func (o *operator) giveUp(item string, but int) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -166,8 +166,7 @@ func (o *operator) count(reason string) {
 	o.reasons[reason]++
 }
 
-// reason is in short why a message is suspended. A reason that is none of a deployment is
-// a fault.
+// reason classifies why a message is suspended. A reason unrelated to a deployment fails the test.
 func (o *operator) reason(m *api.Message) string {
 	for name, r := range expected {
 		if r.MatchString(m.Reason) {
@@ -177,11 +176,11 @@ func (o *operator) reason(m *api.Message) string {
 	if strings.Contains(m.Where, "no deployed location reads") {
 		return "former source"
 	}
-	o.t.Errorf("message of %s, item %s, is suspended for no reason of a deployment: %s", m.Location, m.Key, m.Reason)
+	o.t.Errorf("message of %s, item %s, was suspended for a reason unrelated to a deployment: %s", m.Location, m.Key, m.Reason)
 	return m.Reason
 }
 
-// undecided are the messages that are neither delivered nor given up.
+// undecided returns the messages that are neither delivered nor discarded.
 func (o *operator) undecided(ctx context.Context) (open []string, err error) {
 	list, err := o.messages(ctx, "")
 	for _, m := range list {

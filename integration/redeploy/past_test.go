@@ -7,8 +7,8 @@ import (
 )
 
 const (
-	// remembered is for how many deployments known items outlive a source that none of
-	// them reads; rollback how far an earlier deployment is taken back.
+	// remembered is the number of deployments for which the ledger retains the items of an
+	// unread source. rollback is how far back a rollback can go.
 	remembered = 20
 	rollback   = 8
 )
@@ -19,7 +19,7 @@ type version struct {
 	at   time.Time
 }
 
-// past is what was deployed so far.
+// past is the deployment history.
 type past struct {
 	history []version
 	read    [feeds][2]int // the newest deployment that reads each place, by number
@@ -36,11 +36,11 @@ func (h *past) add(p plan) {
 	}
 }
 
-// next is a plan that may follow, and says what it changes.
+// next returns a valid next plan and a description of the change.
 func (h *past) next(rng *rand.Rand) (p plan, what string) {
 	if len(h.history) == 1 {
-		// A name that passes to a folder which nobody has read would stand for a location
-		// whose folder was changed.
+		// Reusing a name for a folder that was never read would look like a location whose
+		// folder changed.
 		return h.newest().last(1), "everything at its other place"
 	}
 	p, what = h.newest().changed(rng)
@@ -48,7 +48,7 @@ func (h *past) next(rng *rand.Rand) (p plan, what string) {
 		back := 2 + rng.IntN(min(rollback, n-1))
 		p, what = h.history[n-back].plan, fmt.Sprintf("back to deployment %d", n-back+1)
 	}
-	// A source that nothing reads for long is forgotten, as documented.
+	// A source that stays unread for too long is forgotten, as documented.
 	for f := range p.Feeds {
 		for place := range places[f] {
 			if len(h.history)-h.read[f][place] > remembered-rollback {

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// A feed is what a receive location is there for, whatever its name is: files of one
-// folder, at one of the places that the location reads in turn.
+// A feed identifies a receive location across renames. It is one folder, at one of the places
+// that the location alternates between.
 const (
 	orders = iota // FTP
 	bills         // FTP, on the same servers and accounts as orders
@@ -18,11 +18,11 @@ const (
 
 var (
 	folders = [feeds]string{"orders", "bills", "drop"}
-	// places are how many each feed has: for FTP, servers.
+	// places is the number of places per feed. For FTP, a place is a server.
 	places = [feeds]int{2, 2, 1}
 )
 
-// outlets are the folders that send ports lead to, whatever the ports' names are.
+// outlets are the destination folders. They identify send ports across renames.
 const outlets = 2
 
 var outletNames = [outlets]string{"bank", "archive"}
@@ -32,7 +32,7 @@ type location struct {
 	Name, Was string
 	Out       bool // not in the deployment
 	Place     int
-	Moved     bool // the server's other address, with its identity written out
+	Moved     bool // uses the server's other address, with an explicit source identity
 	Keep      bool
 	Pattern   string
 	Closed    bool // outside its window
@@ -41,13 +41,13 @@ type location struct {
 	Routed    bool
 }
 
-// plan is what a deployment file is made of.
+// plan describes a deployment file.
 type plan struct {
 	Feeds   [feeds]location
 	Hosts   [2]string
 	Grouped bool
 	Ports   [outlets]string
-	Drain   int // seconds that hosts have to drain; a change that needs no new start
+	Drain   int // drain timeout in seconds; changing it requires no restart
 }
 
 func firstPlan() plan {
@@ -58,7 +58,7 @@ func firstPlan() plan {
 	return p
 }
 
-// last reads everything at a place, and removes what is delivered.
+// last returns a plan that reads everything at a place and removes delivered files.
 func (p plan) last(place int) plan {
 	for f := range p.Feeds {
 		l := &p.Feeds[f]
@@ -67,7 +67,7 @@ func (p plan) last(place int) plan {
 	return p
 }
 
-// changed is the plan with one or a few random changes, and says which.
+// changed returns the plan with a few random changes, and their description.
 func (p plan) changed(rng *rand.Rand) (plan, string) {
 	before := p
 	var what []string
@@ -132,7 +132,7 @@ func (p *plan) change(rng *rand.Rand) string {
 	}
 }
 
-// another is a name that nobody has today.
+// another returns a name that is not currently in use.
 func another(rng *rand.Rand, base string, today ...string) string {
 	for {
 		if name := base + []string{"", "-new", "-2027"}[rng.IntN(3)]; !slices.Contains(today, name) {
@@ -141,8 +141,8 @@ func another(rng *rand.Rand, base string, today ...string) string {
 	}
 }
 
-// nameFormer writes `was` where the documentation asks for it: locations of one source get
-// other names at once.
+// nameFormer sets `was` where the documentation requires it: when several locations of one
+// source are renamed in the same deployment.
 func (p *plan) nameFormer(before *plan) {
 	renamed := func(f int) bool { return p.Feeds[f].Name != before.Feeds[f].Name }
 	for f := range p.Feeds {
@@ -153,10 +153,10 @@ func (p *plan) nameFormer(before *plan) {
 	}
 }
 
-// port is the outlet that a port leads to, -1 if there is none of that name.
+// port returns the outlet of the named port, or -1 if there is no such port.
 func (p *plan) port(name string) int { return slices.Index(p.Ports[:], name) }
 
-// file is the plan as a deployment file.
+// file renders the plan as a deployment file.
 func (p *plan) file(w *world) string {
 	var b strings.Builder
 	b.WriteString("hosts:\n")

@@ -11,9 +11,9 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// The same deployments as in the run with real nodes, thousands of them, on the ledger's
-// state machine alone: who reads a place again knows what was delivered from there.
-func TestEveryFeedFindsWhatIsKnownOfItsItems(t *testing.T) {
+// This test applies thousands of generated deployments to the ledger's state machine alone. A
+// location that returns to a place must know which items were delivered from it.
+func TestFeedsKeepDeliveryStateAcrossDeployments(t *testing.T) {
 	for seed := range uint64(200) {
 		rng := rand.New(rand.NewPCG(seed, 2))
 		l := newLedger(t)
@@ -88,7 +88,7 @@ func (l *ledgerAlone) deploy(version uint64, p *plan) {
 	}
 }
 
-// take has an item of a record delivered.
+// take records an item as delivered.
 func (l *ledgerAlone) take(record, item string) {
 	l.t.Helper()
 	l.apply(&pb.Command{Kind: &pb.Command_Fates{Fates: &pb.FateBatch{Group: "all", Incarnation: "n.1", Epoch: l.m.State().GetGroups()["all"].GetEpoch(), Changes: []*pb.FateChange{

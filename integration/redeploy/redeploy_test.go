@@ -19,11 +19,11 @@ import (
 )
 
 const (
-	// fewDeployments are as many as fit into the time of every change's tests.
+	// fewDeployments is the default number of deployments, small enough for CI.
 	fewDeployments = 12
-	// longest is the longest time between two deployments.
+	// longest is the maximum time between two deployments.
 	longest = 1500 * time.Millisecond
-	// settleWithin bounds each wait for the cluster.
+	// settleWithin is the timeout for each wait on the cluster.
 	settleWithin = 2 * time.Minute
 )
 
@@ -81,7 +81,7 @@ type run struct {
 	past
 }
 
-func TestEverythingArrivesOnceWhateverIsDeployed(t *testing.T) {
+func TestRandomDeploymentsDeliverOnce(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs the built binaries")
 	}
@@ -119,7 +119,7 @@ func TestEverythingArrivesOnceWhateverIsDeployed(t *testing.T) {
 	r.verdict()
 }
 
-// next deploys something else.
+// next deploys a changed plan.
 func (r *run) next() {
 	r.t.Helper()
 	r.deploy(r.past.next(r.rng))
@@ -140,7 +140,7 @@ func (r *run) deploy(p plan, what string) {
 	r.t.Logf("%s deployment %d: %s", time.Now().Format("15:04:05.000"), len(r.history), what)
 }
 
-// hurt kills an owner or moves a host, now and then.
+// disrupt occasionally kills an owner or moves a host.
 func (r *run) hurt() {
 	r.t.Helper()
 	host := r.newest().Hosts[r.rng.IntN(2)]
@@ -155,7 +155,7 @@ func (r *run) hurt() {
 				node = owner
 			}
 		}
-		r.t.Logf("%s %s is killed", time.Now().Format("15:04:05.000"), node.Name)
+		r.t.Logf("%s killed %s", time.Now().Format("15:04:05.000"), node.Name)
 		if err := node.Kill(); err != nil {
 			r.t.Fatal(err)
 		}
@@ -164,11 +164,11 @@ func (r *run) hurt() {
 		}
 	case 2, 3:
 		_, err := r.c.Move(ctx, host, "")
-		r.t.Logf("%s %s is moved: %v", time.Now().Format("15:04:05.000"), host, err) // it may have no owner yet
+		r.t.Logf("%s moved %s: %v", time.Now().Format("15:04:05.000"), host, err) // it may have no owner yet
 	}
 }
 
-// pause lets the traffic run: how long a deployment lasts is the test's input.
+// pause lets traffic run. It sleeps deliberately: a deployment's lifetime is a test input.
 func (r *run) pause() {
 	timer := time.NewTimer(time.Duration(r.rng.Int64N(int64(longest))))
 	defer timer.Stop()
@@ -178,7 +178,7 @@ func (r *run) pause() {
 	}
 }
 
-// finish deploys again what has items left, until everything has drained.
+// finish redeploys each place that has items left, until all are drained.
 func (r *run) finish() {
 	r.t.Helper()
 	for place := range 2 {
@@ -186,14 +186,14 @@ func (r *run) finish() {
 		r.until("nothing is left at its place", func(context.Context) (left []string, err error) { return r.w.left(place) })
 	}
 	r.until("nothing waits for a decision", r.o.undecided)
-	// Sources that no kept deployment reads are forgotten, but for what was not delivered.
+	// Sources that no retained deployment reads are forgotten, except for their undelivered items.
 	for range remembered {
 		p := r.newest()
 		p.Drain++
 		r.deploy(p, "the same")
 	}
-	// An owner that has listed an item learns that its source removes what is delivered: what
-	// is missing there was settled, though its predecessor could not say so any more.
+	// Once an owner has listed an item, it learns that the source removes delivered items. It
+	// then treats missing items as settled, even if the previous owner could not record that.
 	for f, l := range r.newest().Feeds {
 		if err := r.w.add(f, l.Place, fmt.Sprintf("%s-999999.edi", folders[f]), 10); err != nil {
 			r.t.Fatal(err)
@@ -213,7 +213,7 @@ func (r *run) finish() {
 	})
 }
 
-// until waits until nothing is left of something, as long as it becomes less.
+// until waits until left returns no items, for as long as their number keeps falling.
 func (r *run) until(what string, left func(context.Context) ([]string, error)) {
 	r.t.Helper()
 	tick := time.NewTicker(100 * time.Millisecond)
@@ -228,7 +228,7 @@ func (r *run) until(what string, left func(context.Context) ([]string, error)) {
 			least, end = len(items), time.Now().Add(settleWithin)
 		}
 		if time.Now().After(end) {
-			r.t.Errorf("not so after %v: %s: %d items, %v\n%s", settleWithin, what, len(items), err, strings.Join(items[:min(len(items), 10)], "\n"))
+			r.t.Errorf("timed out after %v waiting until %s: %d items, %v\n%s", settleWithin, what, len(items), err, strings.Join(items[:min(len(items), 10)], "\n"))
 			return
 		}
 	}

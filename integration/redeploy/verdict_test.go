@@ -8,11 +8,11 @@ import (
 	"time"
 )
 
-// handover is how long an owner may go on by the deployment before, on a busy machine.
+// handover is how long an owner may keep using the previous deployment on a busy machine.
 const handover = 15 * time.Second
 
-// judge compares what came out with what went in: every item once, at every outlet that
-// it was to go to when it left its source, unless the operator has decided otherwise.
+// verify checks that every item arrived once at each outlet that was configured when it left its
+// source, unless the operator decided otherwise.
 func judge(w *world, history []version, gaveUp map[string][]bool) (problems []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -42,8 +42,8 @@ func judge(w *world, history []version, gaveUp map[string][]bool) (problems []st
 	return problems
 }
 
-// enough reports whether those outlets are all that a deployment of the time named for the
-// feed. Of a feed without FTP nobody has noted the time: any deployment will do.
+// enough reports whether got covers the feed's outlets in a deployment that was active at the
+// removal time. Only FTP feeds record that time; for other feeds, any deployment counts.
 func enough(got []int, feed int, removed time.Time, history []version) bool {
 	for i, v := range history {
 		over := i+1 < len(history) && history[i+1].at.Add(handover).Before(removed)
@@ -57,7 +57,7 @@ func enough(got []int, feed int, removed time.Time, history []version) bool {
 	return false
 }
 
-func TestTheJudgeSeesWhatIsLostAndDoubled(t *testing.T) {
+func TestVerifyDetectsLossAndDuplicates(t *testing.T) {
 	start := time.Now()
 	both, first := firstPlan(), firstPlan()
 	first.Feeds[orders].To = []int{0}

@@ -20,8 +20,7 @@ import (
 
 const password = "dummy-password"
 
-// world is what the cluster works with: servers and folders, what was put into them, and
-// what came out.
+// world holds the external servers and folders, with their inputs and outputs.
 type world struct {
 	root    string
 	servers [2][2]*ftpd.Server // of each place; the second is another address of the first
@@ -78,7 +77,7 @@ func (w *world) outlet(i int) string           { return filepath.Join(w.root, "o
 func (w *world) place(i int) string            { return filepath.Join(w.root, "in", fmt.Sprint(i)) }
 func (w *world) folder(feed, place int) string { return filepath.Join(w.place(place), folders[feed]) }
 
-// endpoint is the part of a receive location that says what it reads.
+// endpoint returns the endpoint section of a receive location.
 func (w *world) endpoint(feed int, l location) string {
 	after := "delete"
 	if l.Keep {
@@ -97,7 +96,7 @@ func (w *world) endpoint(feed int, l location) string {
 		server.Addr(), account(l.Place), password, folders[feed], common, source)
 }
 
-// note keeps when an item was removed from an FTP server.
+// note records when an item was removed from an FTP server.
 func (w *world) note(e ftpd.Event) {
 	if e.Command != "DELE" || e.Err != nil {
 		return
@@ -110,7 +109,7 @@ func (w *world) note(e ftpd.Event) {
 // every is the time between two items.
 const every = 40 * time.Millisecond
 
-// feed puts items everywhere until ctx ends.
+// feed adds items to all places until ctx is canceled.
 func (w *world) feed(ctx context.Context, rng *rand.Rand) error {
 	tick := time.NewTicker(every)
 	defer tick.Stop()
@@ -128,7 +127,7 @@ func (w *world) feed(ctx context.Context, rng *rand.Rand) error {
 	}
 }
 
-// add makes an item appear at once and whole.
+// add atomically creates an item.
 func (w *world) add(feed, place int, name string, size int) error {
 	w.mu.Lock()
 	w.put[name] = feed
@@ -139,7 +138,7 @@ func (w *world) add(feed, place int, name string, size int) error {
 	return errors.Join(os.WriteFile(hidden, content, 0o600), os.Rename(hidden, filepath.Join(dir, name)))
 }
 
-// look counts what has arrived since the last look.
+// scan counts the arrivals since the previous scan.
 func (w *world) look() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -167,14 +166,14 @@ func (w *world) look() error {
 	return nil
 }
 
-// has reports whether an item has arrived at an outlet, as far as was looked.
+// has reports whether an item had arrived at an outlet as of the last scan.
 func (w *world) has(outlet int, item string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.arrived[outlet][item] > 0
 }
 
-// left are the items that are still at a place.
+// left returns the items that are still at a place.
 func (w *world) left(place int) (items []string, err error) {
 	for f := range feeds {
 		if place >= places[f] {

@@ -1,6 +1,6 @@
-// Package servers starts real FTP, SFTP, mail, queue and SMB servers for tests, by the scripts
-// beside it: README.md says what each is like and what settings it takes. `make servers`
-// installs those that tests use.
+// Package servers starts real FTP, SFTP, mail, queue and SMB servers for tests, using the
+// scripts in this directory. README.md describes each server and its settings. `make servers`
+// installs the ones that tests use.
 package servers
 
 import (
@@ -18,27 +18,28 @@ import (
 	"github.com/fairlead-io/fairlead/internal/freeport"
 )
 
-// SessionUID is the user whom the servers' sessions run as, when root starts them.
+// SessionUID is the user ID of the servers' sessions when root starts them.
 const SessionUID = 20021
 
-// portsEach is how many ports a server has: some use those behind the first, too.
+// portsEach is the number of consecutive ports reserved per server.
 const portsEach = 6
 
-// Server is one that runs.
+// Server is a running server.
 type Server struct {
 	// Port is the first of its ports, on 127.0.0.1.
 	Port int
-	// Dir is where it keeps all it has, Data where its users' files are.
+	// Dir holds all of the server's state. Data holds its users' files.
 	Dir, Data string
-	// Info is what its script says of it: user, password, cert and others.
+	// Info holds the values that the start script prints, such as user, password and cert.
 	Info map[string]string
 
 	name, scripts string
 	settings      []string
 }
 
-// Start starts a server, such as vsftpd, which ends with the test. Settings are those of the
-// script, such as FTPS=explicit. Where the server is not installed the test is skipped.
+// Start starts a server, such as vsftpd, and stops it when the test ends. The settings, such as
+// FTPS=explicit, are passed to the start script. The test is skipped if the server is not
+// installed.
 func Start(t testing.TB, name string, settings ...string) *Server {
 	t.Helper()
 	if testing.Short() {
@@ -52,10 +53,10 @@ func Start(t testing.TB, name string, settings ...string) *Server {
 	return StartAt(t, name, port, settings...)
 }
 
-// StartAt is Start with the port given.
+// StartAt is like Start but uses the given port.
 func StartAt(t testing.TB, name string, port int, settings ...string) *Server {
 	t.Helper()
-	// Not below t.TempDir, where the sessions' user could not enter.
+	// Avoid t.TempDir, which the session user cannot enter.
 	dir, err := os.MkdirTemp("", "fl-srv-")
 	if err != nil {
 		t.Fatal(err)
@@ -85,7 +86,7 @@ func scripts(t testing.TB) string {
 	return filepath.Join(dir, "integration", "servers")
 }
 
-// Restart starts a server that was stopped, with the files it had.
+// Restart starts a stopped server with its existing files.
 func (s *Server) Restart(t testing.TB) {
 	t.Helper()
 	cmd := exec.Command(filepath.Join(s.scripts, "start-"+s.name), s.Dir, strconv.Itoa(s.Port))
@@ -106,7 +107,7 @@ func (s *Server) Restart(t testing.TB) {
 	}
 }
 
-// Stop ends the server, and does nothing if it does not run.
+// Stop stops the server. It does nothing if the server is not running.
 func (s *Server) Stop(t testing.TB) {
 	t.Helper()
 	if out, err := exec.Command(filepath.Join(s.scripts, "stop"), s.Dir).CombinedOutput(); err != nil {
@@ -114,7 +115,7 @@ func (s *Server) Stop(t testing.TB) {
 	}
 }
 
-// Kill ends the server as a crash does.
+// Kill kills the server to simulate a crash.
 func (s *Server) Kill(t testing.TB) {
 	t.Helper()
 	if out, err := exec.Command(filepath.Join(s.scripts, "stop"), s.Dir, "KILL").CombinedOutput(); err != nil {
@@ -122,7 +123,7 @@ func (s *Server) Kill(t testing.TB) {
 	}
 }
 
-// Control runs the server's own tool, such as rabbitmqctl, and returns what that says.
+// Control runs the server's admin tool, such as rabbitmqctl, and returns its output.
 func (s *Server) Control(t testing.TB, tool string, args ...string) string {
 	t.Helper()
 	out, err := exec.Command(filepath.Join(s.scripts, tool), append([]string{s.Dir}, args...)...).CombinedOutput()
@@ -132,7 +133,7 @@ func (s *Server) Control(t testing.TB, tool string, args ...string) string {
 	return string(out)
 }
 
-// Address is that of the port which lies so far behind the first.
+// Address returns the address of the port at the given offset from Port.
 func (s *Server) Address(offset int) string {
 	return net.JoinHostPort("127.0.0.1", strconv.Itoa(s.Port+offset))
 }

@@ -1,12 +1,11 @@
-// Package soak keeps a cluster of three nodes busy for as long as FAIRLEAD_SOAK says,
-// such as 30m, and looks whether it stays the same: nothing is lost or doubled, and
-// memory, goroutines, descriptors and spool do not grow.
+// Package soak runs traffic through a three-node cluster for the duration in FAIRLEAD_SOAK, such
+// as 30m. It checks that nothing is lost or duplicated, and that memory, goroutines, file
+// descriptors and the spool do not grow.
 //
-// Files and queue messages go through it at a steady rate, from and to servers that
-// live in the test's process and that go down now and then; an owner is killed every
-// few minutes. The judgement of growth is a function of the samples and is tested
-// without a cluster, always.
+// Files and queue messages flow at a steady rate between in-process servers that have occasional
+// outages, and an owner is killed every few minutes. Growth detection is a pure function of the
+// samples, and its unit test always runs.
 //
-// It needs `make` to have built the binaries. Without FAIRLEAD_SOAK it is skipped: it
-// is too long for every change.
+// Run `make` first to build the binaries. The soak test is skipped unless FAIRLEAD_SOAK is set,
+// because it is too slow for CI.
 package soak

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// sample is what the cluster used at one moment: sums over its processes, by quantity.
+// sample is the cluster's resource usage at one moment, summed over its processes.
 type sample map[quantity]float64
 
 // quantity is something that must not grow.
@@ -22,8 +22,8 @@ const (
 	spooled      quantity = "spool, MiB"
 )
 
-// slack is what a quantity may have more at the end, besides a quarter of what it was:
-// so much differs between two moments of a healthy cluster.
+// slack is the absolute growth allowed in addition to factor. It covers the normal variation of
+// a healthy cluster.
 var slack = map[quantity]float64{
 	nodeMemory:   48,
 	pluginMemory: 48,
@@ -33,16 +33,15 @@ var slack = map[quantity]float64{
 	spooled:      4,
 }
 
-// factor is the growth that counts as none.
+// factor is the relative growth that is tolerated.
 const factor = 1.25
 
-// fifths is how many parts the samples are cut into. The first is left out: caches
-// fill, and the heap finds its size.
+// fifths is the number of parts that the samples are split into. The first is ignored as warm-up
+// for caches and the heap.
 const fifths = 5
 
-// growth names every quantity whose median in the last fifth of the samples is more
-// than the factor times the one in the second, plus the slack. Too few samples are a
-// finding, too.
+// growth reports every quantity whose median in the last fifth of the samples exceeds factor
+// times its median in the second fifth, plus slack. It also reports having too few samples.
 func growth(samples []sample) (findings []string) {
 	if len(samples) < 2*fifths {
 		return []string{fmt.Sprintf("%d samples: too few to judge, want at least %d", len(samples), 2*fifths)}
@@ -81,8 +80,8 @@ func table(samples []sample) string {
 	return b.String()
 }
 
-func TestGrowthIsSeenAndNoiseIsNot(t *testing.T) {
-	// made makes samples of one quantity; the others stay at 100.
+func TestGrowthDetectionIgnoresNoise(t *testing.T) {
+	// made generates samples of one quantity; the others stay at 100.
 	made := func(q quantity, n int, value func(i int) float64) (samples []sample) {
 		for i := range n {
 			s := sample{}
@@ -120,6 +119,6 @@ func TestGrowthIsSeenAndNoiseIsNot(t *testing.T) {
 		})
 	}
 	if got := growth(made(spooled, 9, func(int) float64 { return 0 })); len(got) != 1 {
-		t.Errorf("findings on nine samples: %q, want that they are too few", got)
+		t.Errorf("findings for nine samples: %q, want a report of too few samples", got)
 	}
 }

@@ -18,15 +18,15 @@ import (
 )
 
 const (
-	// sampleWithin bounds one look at the cluster.
+	// sampleWithin is the timeout for taking one sample.
 	sampleWithin = 5 * time.Second
 	mebibyte     = 1 << 20
 )
 
-// errIncomplete says that not every node ran: its share would be missing.
+// errIncomplete means that a node was down, so the sample would be too low.
 var errIncomplete = errors.New("a node is down")
 
-// look takes one sample of the whole cluster.
+// takeSample samples the whole cluster.
 func look(ctx context.Context, c *cluster.Cluster) (sample, error) {
 	ctx, cancel := context.WithTimeout(ctx, sampleWithin)
 	defer cancel()
@@ -39,7 +39,7 @@ func look(ctx context.Context, c *cluster.Cluster) (sample, error) {
 	return s, nil
 }
 
-// add adds what one node uses, with its plugins.
+// add adds the usage of one node and its plugins.
 func (s sample) add(ctx context.Context, n *cluster.Node) error {
 	processes, err := n.Processes()
 	if err != nil {
@@ -67,7 +67,7 @@ func (s sample) add(ctx context.Context, n *cluster.Node) error {
 	return s.addSpool(filepath.Join(n.Dir, "data"))
 }
 
-// addProcess reads /proc. A process that ended since it was found counts nothing.
+// addProcess reads /proc. It ignores a process that has already exited.
 func (s sample) addProcess(pid int, memory, files quantity) error {
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if ended(err) {
@@ -99,7 +99,7 @@ func ended(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, os.ErrProcessDone)
 }
 
-// addSpool adds what lies in the node's spools.
+// addSpool adds the contents of the node's spools.
 func (s sample) addSpool(data string) error {
 	for _, spool := range []string{"spool", "spool-remote"} {
 		err := filepath.WalkDir(filepath.Join(data, spool), func(_ string, e fs.DirEntry, err error) error {
@@ -125,7 +125,7 @@ func (s sample) addSpool(data string) error {
 	return nil
 }
 
-// goroutinesOf asks the node's metrics.
+// goroutinesOf reads the goroutine count from the node's metrics.
 func goroutinesOf(ctx context.Context, n *cluster.Node) (float64, error) {
 	transport := &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return (&net.Dialer{}).DialContext(ctx, "unix", n.Socket())
@@ -146,5 +146,5 @@ func goroutinesOf(ctx context.Context, n *cluster.Node) (float64, error) {
 			return strconv.ParseFloat(value, 64)
 		}
 	}
-	return 0, errors.Join(lines.Err(), errors.New("its metrics do not tell the number of goroutines"))
+	return 0, errors.Join(lines.Err(), errors.New("the metrics have no goroutine count"))
 }

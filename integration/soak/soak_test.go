@@ -19,33 +19,33 @@ import (
 )
 
 const (
-	// shortest is less than any soak that says something.
+	// shortest is the minimum duration of a soak.
 	shortest = time.Minute
-	// sampleEvery is the time between two samples, and fewest how many there have to be
-	// at least: a short soak is sampled more often.
+	// sampleEvery is the sampling interval, and fewest is the minimum number of samples. A short
+	// soak is sampled more often.
 	sampleEvery = 10 * time.Second
 	fewest      = 50
-	// drainWithin bounds the time until all has arrived when nothing is put in any more.
+	// drainWithin is the time limit for all items to arrive after input stops.
 	drainWithin = 3 * time.Minute
-	// recoverWithin bounds the time until the hosts run again after a fault.
+	// recoverWithin is the time limit for hosts to run again after a fault.
 	recoverWithin = time.Minute
 )
 
-// soakFor is how long; the test is skipped without it.
+// soakFor returns the duration in FAIRLEAD_SOAK, and skips the test if it is not set.
 func soakFor(t *testing.T) time.Duration {
 	t.Helper()
 	given := os.Getenv("FAIRLEAD_SOAK")
 	if given == "" {
-		t.Skip("takes long: give its time in FAIRLEAD_SOAK, such as 30m")
+		t.Skip("set FAIRLEAD_SOAK to a duration, such as 30m, to run the soak test")
 	}
 	d, err := time.ParseDuration(given)
 	if err != nil || d < shortest {
-		t.Fatalf("FAIRLEAD_SOAK=%q: want a time of %v or more, such as 30m", given, shortest)
+		t.Fatalf("FAIRLEAD_SOAK=%q: want a duration of at least %v, such as 30m", given, shortest)
 	}
 	return d
 }
 
-func TestAClusterStaysTheSame(t *testing.T) {
+func TestSoak(t *testing.T) {
 	d := soakFor(t)
 	o := newOutside(t)
 	c := startCluster(t)
@@ -114,7 +114,7 @@ func startCluster(t *testing.T) *cluster.Cluster {
 	return c
 }
 
-// outages takes one server after the other down, eight times in all.
+// outages takes the servers down in turn, eight times in total.
 func outages(ctx context.Context, t *testing.T, o *outside, d time.Duration) {
 	lasts := min(15*time.Second, d/40)
 	down := []func(context.Context, time.Duration) error{o.ftpOutage, o.brokerOutage}
@@ -124,7 +124,7 @@ func outages(ctx context.Context, t *testing.T, o *outside, d time.Duration) {
 			return
 		}
 		if err := down[i%len(down)](ctx, lasts); err != nil {
-			t.Errorf("outage %d: a server is not back: %v", i, err)
+			t.Errorf("outage %d: a server did not restart: %v", i, err)
 			return
 		}
 		t.Logf("outage %d is over after %v", i, lasts)
@@ -148,8 +148,7 @@ func kills(ctx context.Context, t *testing.T, c *cluster.Cluster, d time.Duratio
 	}
 }
 
-// killOwner kills the owner of a host, waits for the new one, and starts the dead node
-// again, whatever happens.
+// killOwner kills the owner of a host and waits for a new one. It always restarts the killed node.
 func killOwner(ctx context.Context, c *cluster.Cluster, host string) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), recoverWithin)
 	defer cancel()
@@ -165,7 +164,7 @@ func killOwner(ctx context.Context, c *cluster.Cluster, host string) error {
 	return errors.Join(err, owner.Start())
 }
 
-// watch samples until ctx ends. Moments at which a node is down are left out.
+// watch takes samples until ctx is canceled, skipping those during which a node is down.
 func watch(ctx context.Context, t *testing.T, c *cluster.Cluster, every time.Duration) (samples []sample) {
 	tick := time.NewTicker(every)
 	defer tick.Stop()
@@ -185,7 +184,7 @@ func watch(ctx context.Context, t *testing.T, c *cluster.Cluster, every time.Dur
 	}
 }
 
-// drained waits until the sources are empty and no message waits for anything.
+// drained waits until the sources are empty and no messages are pending.
 func drained(t *testing.T, c *cluster.Cluster, flows []*flow) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), drainWithin)
@@ -206,7 +205,7 @@ func drained(t *testing.T, c *cluster.Cluster, flows []*flow) {
 	}
 }
 
-// remaining says in words what is still to be done; empty: nothing.
+// remaining describes the pending work, or returns "" if there is none.
 func remaining(ctx context.Context, c *cluster.Cluster, flows []*flow) string {
 	for _, f := range flows {
 		n, err := f.waiting(ctx)
@@ -226,8 +225,8 @@ func remaining(ctx context.Context, c *cluster.Cluster, flows []*flow) string {
 	if err != nil {
 		return err.Error()
 	}
-	// What has arrived is done: a broker that confirmed to a node that died then does
-	// not offer the message again, and its fate is forgotten a day later.
+	// Delivered messages count as done. If the broker confirmed to a node that then died, it
+	// does not redeliver the message, and the fate expires a day later.
 	left := slices.DeleteFunc(list.Messages, func(m api.Message) bool { return m.State == api.MessageDelivered })
 	if len(left) > 0 {
 		m := left[0]

@@ -31,7 +31,7 @@ const (
 	smallItem, largeItem, largeEvery = 12 << 10, 400 << 10, 40
 )
 
-// outside is what the cluster works with: servers, and the folders behind them.
+// outside holds the external servers and their folders.
 type outside struct {
 	t    *testing.T
 	root string // of the FTP servers, with the folders ftp-in, file-in, file-out, ...
@@ -132,8 +132,7 @@ func (o *outside) brokerOutage(ctx context.Context, d time.Duration) error {
 	return err
 }
 
-// plan is the deployment: four flows, over hosts that move and hosts that are
-// everywhere.
+// plan returns the deployment: four flows, on both clustered and unclustered hosts.
 func (o *outside) plan() string {
 	login := fmt.Sprintf("user: %s, password: %s", user, password)
 	return fmt.Sprintf(`
@@ -161,19 +160,19 @@ send_ports:
 		filepath.Join(o.root, "file-in"), filepath.Join(o.root, "from-ftp"), filepath.Join(o.root, "from-queue"))
 }
 
-// movingHosts are those with an owner.
+// movingHosts are the clustered hosts.
 var movingHosts = []string{"ftp-intake", "file-intake", "queue-intake", "delivery"}
 
-// flow is one way through the cluster.
+// flow is one path through the cluster.
 type flow struct {
 	name string
-	// put gives the source one item; it waits out the source's outages.
+	// put adds one item to the source, retrying during outages.
 	put func(ctx context.Context, number int, content []byte) error
 	// waiting is how many items the source still has.
 	waiting func(ctx context.Context) (int, error)
 	// out returns the hashes of what has arrived.
 	out func(ctx context.Context) ([]string, error)
-	// in are the hashes of what was put in.
+	// in holds the hashes of the inputs.
 	in []string
 }
 
@@ -199,7 +198,7 @@ func (f *flow) feed(ctx context.Context, seed uint64) error {
 		case <-tick.C:
 		}
 		content := made(rng, n, seed)
-		// An item that was begun is finished: whether it is there must be known.
+		// Finish an item once it is started, so that the test knows whether it exists.
 		if err := f.put(context.WithoutCancel(ctx), n, content); err != nil {
 			return fmt.Errorf("%s: item %d: %w", f.name, n, err)
 		}
@@ -207,7 +206,7 @@ func (f *flow) feed(ctx context.Context, seed uint64) error {
 	}
 }
 
-// made makes a content unlike all others.
+// uniqueContent generates unique content for an item.
 func made(rng *rand.Rand, number int, seed uint64) []byte {
 	size := 16 + rng.IntN(smallItem)
 	if number%largeEvery == largeEvery-1 {
@@ -222,7 +221,7 @@ func made(rng *rand.Rand, number int, seed uint64) []byte {
 	return content
 }
 
-// verdict says what is lost or doubled; empty: nothing.
+// verdict describes the lost and duplicated items, or returns "" if there are none.
 func (f *flow) verdict(out []string) string {
 	balance := map[string]int{}
 	for _, h := range f.in {
@@ -253,14 +252,14 @@ func (o *outside) toFolder(name string) func(context.Context, int, []byte) error
 	}
 }
 
-// publishWithin bounds the attempts to publish one item, outages included.
+// publishWithin is the time limit for publishing one item, including outages.
 const publishWithin = 2 * time.Minute
 
 func (o *outside) toQueue(subject string) func(context.Context, int, []byte) error {
 	return func(ctx context.Context, number int, content []byte) error {
 		ctx, cancel := context.WithTimeout(ctx, publishWithin)
 		defer cancel()
-		// With an ID, so that it can be tried again when the answer was lost.
+		// The ID makes it safe to retry if the reply is lost.
 		id := jetstream.WithMsgID(fmt.Sprintf("%s-%d", subject, number))
 		for {
 			attempt, done := context.WithTimeout(ctx, 2*time.Second)
@@ -291,7 +290,7 @@ func (o *outside) inStream(name string) func(context.Context) (int, error) {
 	}
 }
 
-// ofFolder leaves out what has a temporary name.
+// ofFolder skips temporary files.
 func (o *outside) ofFolder(name string) func(context.Context) ([]string, error) {
 	return func(context.Context) (hashes []string, err error) {
 		entries, err := os.ReadDir(filepath.Join(o.root, name))
@@ -331,7 +330,7 @@ func (o *outside) ofStream(ctx context.Context) (hashes []string, err error) {
 	return hashes, nil
 }
 
-func TestAVerdictFindsWhatIsLostAndDoubled(t *testing.T) {
+func TestVerdictDetectsLossAndDuplicates(t *testing.T) {
 	in := []string{"a", "b", "c"}
 	for _, c := range []struct {
 		name string

@@ -12,9 +12,10 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// A node of the released version leaves delivered items that are kept, suspended messages,
-// one under way, and a location that is stopped by order. This version goes on with all.
-func TestADataDirectoryOfTheReleasedVersionOpensWhole(t *testing.T) {
+// A released node leaves behind delivered items kept at their source, suspended messages, one
+// in-flight message and a location stopped by an operator. The current version must preserve all
+// of them.
+func TestReleasedDataDirectoryOpensIntact(t *testing.T) {
 	before, now := firstRelease.build(t), today(t)
 	dir := t.TempDir()
 	for _, d := range []string{"kept", "copies", "clash", "taken", "broken", "stopped", "later"} {
@@ -80,8 +81,9 @@ func TestADataDirectoryOfTheReleasedVersionOpensWhole(t *testing.T) {
 	arrived(t, in("later"), later)
 }
 
-// setLocation gives an order about a location. The released version refuses orders in the first
-// second of a cluster, until its ledger has come to the version that knows them.
+// setLocation sends a location command. It retries, because the released version rejects
+// commands during a cluster's first second, until the ledger is upgraded to a version that
+// supports them.
 func setLocation(t *testing.T, n *cluster.Node, order string) {
 	t.Helper()
 	eventually(t, "the order "+order+" is taken", func() error {

@@ -1,4 +1,3 @@
-// Package upgrade has clusters go from the released version to this one, node after node
-// and back, while messages pass through them. It builds the released version from the
-// repository's history.
+// Package upgrade tests rolling upgrades and downgrades between released versions and the
+// current one, under traffic. It builds the released versions from the repository's history.
 package upgrade

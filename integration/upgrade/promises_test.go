@@ -11,8 +11,8 @@ import (
 	"testing"
 )
 
-// Scripts written for the released version find every command and flag again.
-func TestCommandsAndFlagsOfTheReleasedVersionAreThere(t *testing.T) {
+// Scripts written for the released version must keep working.
+func TestReleasedCommandsAndFlagsExist(t *testing.T) {
 	before, now := commandTree(t, firstRelease.build(t).binary), commandTree(t, today(t).binary)
 	if len(before) < 40 {
 		t.Fatalf("found only %d commands of the released version", len(before))
@@ -20,12 +20,12 @@ func TestCommandsAndFlagsOfTheReleasedVersionAreThere(t *testing.T) {
 	for command, flags := range before {
 		have, there := now[command]
 		if !there {
-			t.Errorf("the command `fairlead %s` is gone", command)
+			t.Errorf("the command `fairlead %s` was removed", command)
 			continue
 		}
 		for _, flag := range flags {
 			if !slices.Contains(have, flag) {
-				t.Errorf("`fairlead %s` has no flag %s any more", command, flag)
+				t.Errorf("`fairlead %s` no longer has the flag %s", command, flag)
 			}
 		}
 	}
@@ -36,7 +36,7 @@ var (
 	commandLine = regexp.MustCompile(`(?m)^  (\S+)\s`)
 )
 
-// commandTree has the flags of each command, by its words.
+// commandTree returns the flags of each command, keyed by command path.
 func commandTree(t *testing.T, binary string) map[string][]string {
 	t.Helper()
 	tree := map[string][]string{}
@@ -63,10 +63,10 @@ func commandTree(t *testing.T, binary string) map[string][]string {
 	return tree
 }
 
-// Node files and deployments written for the released version use keys that are still there,
-// with values that are still allowed, and need no others.
-func TestKeysOfTheReleasedVersionsFilesAreThere(t *testing.T) {
-	firstRelease.build(t) // skips where the history is not there
+// Node files and deployments written for the released version must stay valid: no key or allowed
+// value is removed, and no key becomes required.
+func TestReleasedConfigKeysExist(t *testing.T) {
+	firstRelease.build(t) // skips if the history is unavailable
 	for _, name := range []string{"node.json", "deployment.json"} {
 		path := "configs/schema/" + name
 		old, err := exec.CommandContext(t.Context(), "git", "show", firstRelease.commit+":"+path).Output()
@@ -90,7 +90,7 @@ func TestKeysOfTheReleasedVersionsFilesAreThere(t *testing.T) {
 	}
 }
 
-// keySchema is what the comparison needs of a JSON Schema.
+// keySchema is the subset of JSON Schema that the comparison needs.
 type keySchema struct {
 	Properties           map[string]*keySchema `json:"properties"`
 	AdditionalProperties json.RawMessage       `json:"additionalProperties"` // false, or a schema
@@ -99,17 +99,17 @@ type keySchema struct {
 	Required             []string              `json:"required"`
 }
 
-// compare reports what files of the old schema lose with the new one, and how many keys it has seen.
+// compare reports incompatible changes from s to now, and returns the number of keys compared.
 func (s *keySchema) compare(t *testing.T, at string, now *keySchema) (compared int) {
 	t.Helper()
 	for _, key := range now.Required {
 		if !slices.Contains(s.Required, key) {
-			t.Errorf("%s: %s is needed now", at, key)
+			t.Errorf("%s: %s is now required", at, key)
 		}
 	}
 	for _, value := range s.Enum {
 		if len(now.Enum) > 0 && !slices.Contains(now.Enum, value) {
-			t.Errorf("%s: the value %s is gone", at, value)
+			t.Errorf("%s: the value %s was removed", at, value)
 		}
 	}
 	for key, old := range s.Properties {
@@ -117,7 +117,7 @@ func (s *keySchema) compare(t *testing.T, at string, now *keySchema) (compared i
 		if current := now.Properties[key]; current != nil {
 			compared += old.compare(t, at+"."+key, current)
 		} else {
-			t.Errorf("%s: the key %s is gone", at, key)
+			t.Errorf("%s: the key %s was removed", at, key)
 		}
 	}
 	if s.Items != nil && now.Items != nil {
@@ -129,7 +129,7 @@ func (s *keySchema) compare(t *testing.T, at string, now *keySchema) (compared i
 	return compared
 }
 
-// free is the schema of what stands under free names; nil: there are none.
+// free returns the schema of additional properties, or nil if none are allowed.
 func (s *keySchema) free(t *testing.T) *keySchema {
 	t.Helper()
 	if len(s.AdditionalProperties) == 0 || s.AdditionalProperties[0] != '{' {

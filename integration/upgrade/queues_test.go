@@ -191,7 +191,7 @@ func TestRollingUpgradeWithSecretsTokensAndQueues(t *testing.T) {
 	f.wantStoredMessages(t)
 }
 
-func TestDataAndBackupOfTheSecondReleaseOpenWhole(t *testing.T) {
+func TestSecondReleaseDataAndBackupOpenIntact(t *testing.T) {
 	now := today(t)
 	secondRelease.build(t)
 	t.Parallel()

@@ -34,7 +34,7 @@ var (
 // build is one build of Fairlead: its binary and its adapters.
 type build struct{ binary, adapters string }
 
-// today is what `make` has built of this checkout.
+// currentBuild returns the binaries that `make` built from this checkout.
 func today(t *testing.T) build {
 	t.Helper()
 	bin, err := filepath.Abs("../../bin")
@@ -114,7 +114,7 @@ func (r *release) compile(t *testing.T) error {
 	return nil
 }
 
-// fleet is a cluster whose nodes run builds of their own.
+// fleet is a cluster whose nodes can run different builds.
 type fleet struct {
 	*cluster.Cluster
 	mu     sync.Mutex
@@ -163,7 +163,7 @@ func startFleet(t *testing.T, nodes int, b build, options ...func(*cluster.Confi
 	return f
 }
 
-// replace stops a node in order, and starts it with another build and the same data.
+// replace shuts a node down cleanly and starts it with another build and the same data.
 func (f *fleet) replace(t *testing.T, name string, b build) {
 	t.Helper()
 	n := f.Node(name)
@@ -182,7 +182,7 @@ func (f *fleet) replace(t *testing.T, name string, b build) {
 	})
 }
 
-// set has the next start of a node use another build.
+// set selects the build for a node's next start.
 func (f *fleet) set(t *testing.T, name string, b build) {
 	t.Helper()
 	file := filepath.Join(f.Node(name).Dir, "node.yaml")

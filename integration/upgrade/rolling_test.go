@@ -14,7 +14,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 )
 
-// application moves files of one directory and copies those of another, which stay.
+// application moves files from one directory and copies files from another.
 func application(in, out, kept, copies, more string) string {
 	return fmt.Sprintf(`
 hosts: {edi: {clustered: true}}
@@ -38,9 +38,9 @@ send_ports:
 `, in, kept, more, out, copies)
 }
 
-// Three nodes of the released version come to this one while orders pass through them: one
-// goes back once, one is killed, and deployments are made in between.
-func TestNodesAreUpgradedOneAfterTheOtherUnderTraffic(t *testing.T) {
+// Three nodes are upgraded from the released version under traffic. One is downgraded once, one
+// is killed, and deployments happen in between.
+func TestRollingUpgradeUnderTraffic(t *testing.T) {
 	before, now := firstRelease.build(t), today(t)
 	in, out, kept, copies := t.TempDir(), t.TempDir(), t.TempDir(), t.TempDir()
 	app := func(more string) string { return application(in, out, kept, copies, more) }
@@ -57,13 +57,13 @@ func TestNodesAreUpgradedOneAfterTheOtherUnderTraffic(t *testing.T) {
 		f.deliverThrough(t, node, out)
 	}
 
-	f.replace(t, a.Name, build{now.binary, before.adapters}) // the adapters may come later
+	f.replace(t, a.Name, build{now.binary, before.adapters}) // adapters may be upgraded later
 	act(a.Name)
 	if _, err := deploy(t, a, app("    source: elsewhere")); !isConflict(err, "receive_locations.catalogue.source", b.Name+", "+c.Name) {
-		t.Errorf("a key that the other nodes do not know: got %v, want it refused with their names", err)
+		t.Errorf("deploy a key unknown to the other nodes: got %v, want an error that names them", err)
 	}
 	if _, err := setProfile(t, a, "wan"); !isConflict(err, "another profile", b.Name+", "+c.Name) {
-		t.Errorf("a change of the profile, which the other nodes do not know: got %v, want it refused with their names", err)
+		t.Errorf("profile change unsupported by the other nodes: got %v, want an error that names them", err)
 	}
 	for n, why := range map[*cluster.Node]string{a: b.Name + ", " + c.Name, b: "upgrade every node"} {
 		_, err := ask(t, n, func(ctx context.Context, c *api.Client) (*api.ClusterSettings, error) {
@@ -90,7 +90,7 @@ func TestNodesAreUpgradedOneAfterTheOtherUnderTraffic(t *testing.T) {
 		t.Fatal(err)
 	}
 	owner(t, f, "edi")
-	f.set(t, b.Name, build{before.binary, now.adapters}) // back, on what the new one has written
+	f.set(t, b.Name, build{before.binary, now.adapters}) // downgrade, using data written by the new version
 	if err := b.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -121,10 +121,10 @@ func TestNodesAreUpgradedOneAfterTheOtherUnderTraffic(t *testing.T) {
 	if err := b.Start(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the released version says that it cannot go back any more", func() error {
+	eventually(t, "the released version reports that a downgrade is no longer possible", func() error {
 		log, err := os.ReadFile(b.LogFile())
 		if err == nil && !strings.Contains(string(log), "older than the cluster's ledger") {
-			err = errors.New("its log does not")
+			err = errors.New("not in its log")
 		}
 		return err
 	})
@@ -143,7 +143,7 @@ func (f *fleet) deliverThrough(t *testing.T, node, out string) {
 	from := len(files(t, out))
 	eventually(t, node+" delivers", func() error {
 		if owner(t, f, "edi") != node || len(files(t, out)) < from+20 {
-			return errors.New("it does not yet")
+			return errors.New("not delivered yet")
 		}
 		return nil
 	})
@@ -156,7 +156,7 @@ func setProfile(t *testing.T, n *cluster.Node, profile string) (*api.ClusterSett
 	})
 }
 
-// isConflict reports whether the API has refused something for a reason with all the words.
+// isConflict reports whether err is an API conflict whose message contains all the words.
 func isConflict(err error, words ...string) bool {
 	var p *api.Problem
 	return errors.As(err, &p) && p.Status == 409 && !slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(p.Error(), w) })

@@ -15,7 +15,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// eventually waits until nothing is missing.
+// eventually waits until missing returns nil.
 func eventually(t *testing.T, what string, missing func() error) {
 	t.Helper()
 	tick := time.NewTicker(20 * time.Millisecond)
@@ -26,12 +26,12 @@ func eventually(t *testing.T, what string, missing func() error) {
 			return
 		}
 		if time.Now().After(end) {
-			t.Fatalf("after a minute still not: %s: %v", what, err)
+			t.Fatalf("timed out after a minute waiting until %s: %v", what, err)
 		}
 	}
 }
 
-// stop ends a node in order, and waits until none of its processes is left.
+// stop shuts a node down cleanly and waits until all its processes have exited.
 func stop(t *testing.T, n *cluster.Node) {
 	t.Helper()
 	pids, err := n.PIDs()
@@ -43,12 +43,12 @@ func stop(t *testing.T, n *cluster.Node) {
 	}
 }
 
-// order is the n-th file.
+// order returns the nth test file.
 func order(n int) cluster.Item {
 	return cluster.Item{Name: fmt.Sprintf("order-%05d.edi", n), Content: fmt.Appendf(nil, "order %d\n%s", n, strings.Repeat("x", n%3000))}
 }
 
-// put makes a file appear at once and whole.
+// put atomically creates a file.
 func put(dir string, item cluster.Item) error {
 	staged := filepath.Join(dir, item.Name+".part")
 	if err := os.WriteFile(staged, item.Content, 0o600); err != nil {
@@ -57,7 +57,7 @@ func put(dir string, item cluster.Item) error {
 	return os.Rename(staged, filepath.Join(dir, item.Name))
 }
 
-// putAll makes n files appear.
+// putAll creates n files.
 func putAll(t *testing.T, dir string, n int) (in []cluster.Item) {
 	t.Helper()
 	for i := range n {
@@ -69,7 +69,7 @@ func putAll(t *testing.T, dir string, n int) (in []cluster.Item) {
 	return in
 }
 
-// stream drops files into a directory until it is ended.
+// stream writes files to a directory until it is stopped.
 type stream struct {
 	dir  string
 	end  context.CancelFunc
@@ -78,7 +78,7 @@ type stream struct {
 	err  error
 }
 
-// startStream drops a file every few moments.
+// startStream writes files at short intervals.
 func startStream(t *testing.T, dir string) *stream {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -102,7 +102,7 @@ func startStream(t *testing.T, dir string) *stream {
 	return s
 }
 
-// finish ends the stream and returns what it has put in.
+// finish stops the stream and returns the items that it wrote.
 func (s *stream) finish(t *testing.T) []cluster.Item {
 	t.Helper()
 	s.end()
@@ -113,7 +113,7 @@ func (s *stream) finish(t *testing.T) []cluster.Item {
 	return s.in
 }
 
-// files are the names in a directory that are final.
+// files lists the files in dir, excluding temporary ones.
 func files(t *testing.T, dir string) (names []string) {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
@@ -128,7 +128,7 @@ func files(t *testing.T, dir string) (names []string) {
 	return names
 }
 
-// arrived waits for as many messages in a directory as went in, and judges them.
+// arrived waits until dir has as many files as there were inputs, and verifies them.
 func arrived(t *testing.T, dir string, in []cluster.Item) {
 	t.Helper()
 	eventually(t, fmt.Sprintf("%d messages are in %s", len(in), filepath.Base(dir)), func() error {
@@ -140,7 +140,7 @@ func arrived(t *testing.T, dir string, in []cluster.Item) {
 	judge(t, dir, in)
 }
 
-// judge compares what is in a directory with what went in.
+// verify compares the contents of dir with the inputs.
 func judge(t *testing.T, dir string, in []cluster.Item) {
 	t.Helper()
 	var out []string
@@ -192,7 +192,7 @@ func owner(t *testing.T, f *fleet, host string) string {
 	return cluster.Owner(s, host)
 }
 
-// ledgerVersion is what the last upgrade of the ledger has made of its version.
+// ledgerVersion returns the text of the most recent ledger upgrade event.
 func ledgerVersion(t *testing.T, n *cluster.Node) (text string, err error) {
 	t.Helper()
 	events, err := ask(t, n, func(ctx context.Context, c *api.Client) ([]api.Event, error) { return c.Events(ctx, 0) })
