@@ -63,7 +63,7 @@ receive_locations:
   in: {host: h, adapter: %s, endpoint: {%s, stable_for: 0s}, schedule: {every: %s}, max_in_flight: 64, to: [out]}
 send_ports:
   out: {host: h, adapter: %s, endpoint: {%s}, max_in_flight: 64}
-`, from, source, onOrder, to, destination), "h")
+`, from, source, manualPolling, to, destination), "h")
 	files, content := 0, make([]byte, 10<<10)
 	return func() time.Duration {
 		for range smallFiles {

@@ -36,7 +36,7 @@ import (
 
 // manualPolling is a poll interval longer than any benchmark. The benchmark triggers a poll once
 // the files exist, just as it starts a loop or tool, so each contender lists them once.
-const onOrder = time.Hour
+const manualPolling = time.Hour
 
 // poll returns a function that triggers a poll of a location.
 func poll(c *cluster.Cluster, location string) func(ctx context.Context) error {
@@ -105,7 +105,7 @@ receive_locations:
     to: [disk]
 send_ports:
   disk: {host: intake, adapter: file, max_in_flight: 64, endpoint: {directory: %q, name: "{{ftp.name}}"}}
-`, r.src.addr(), connections, onOrder, r.dst), "intake")
+`, r.src.addr(), connections, manualPolling, r.dst), "intake")
 	return r
 }
 

@@ -61,5 +61,5 @@ send_ports:
 		}
 		hashes = append(hashes, cluster.Hash(data))
 	}
-	judge(t, files, hashes)
+	verify(t, files, hashes)
 }

@@ -29,7 +29,7 @@ send_ports:
 
 // faultDuration is how long the test keeps killing nodes. It is two minutes if FAIRLEAD_SOAK is
 // set.
-func hurtFor() time.Duration {
+func faultDuration() time.Duration {
 	if os.Getenv("FAIRLEAD_SOAK") != "" {
 		return 2 * time.Minute
 	}
@@ -47,7 +47,7 @@ func TestTheEmbeddedQueueDeliversOnceAcrossNodeKills(t *testing.T) {
 	awaitQueueServers(t, c)
 	deploy(t, c, fmt.Sprintf(throughTheQueue, in, out), "intake", "outbound")
 
-	hurt := hurtFor()
+	hurt := faultDuration()
 	files := cluster.Files(5, 25*int(hurt/time.Second), 8<<10)
 	fed := feed(t, files, hurt, func(_ int, f cluster.Item) {
 		hidden := filepath.Join(in, "."+f.Name)
@@ -74,8 +74,8 @@ func TestTheEmbeddedQueueDeliversOnceAcrossNodeKills(t *testing.T) {
 	fed.Wait()
 	awaitFiles(t, out, len(files))
 	// Any duplicate would still be queued or in flight.
-	eventually(t, 60*time.Second, func() string { return stillWaits(t, c) })
-	judgeDirectory(t, files, out)
+	eventually(t, 60*time.Second, func() string { return unsettled(t, c) })
+	verifyDirectory(t, files, out)
 }
 
 // awaitFiles waits for want files, for as long as files keep arriving.
@@ -112,7 +112,7 @@ func awaitQueueServers(t testing.TB, c *cluster.Cluster) {
 }
 
 // unsettled describes the messages that are not settled yet.
-func stillWaits(t *testing.T, c *cluster.Cluster) string {
+func unsettled(t *testing.T, c *cluster.Cluster) string {
 	t.Helper()
 	s, err := c.Status(t.Context())
 	if err != nil {

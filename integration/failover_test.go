@@ -30,7 +30,7 @@ func rounds(t *testing.T, usual int) int {
 
 // disruptOwner kills the host's owner or moves the host the given number of times, at random
 // moments. It restarts every node that it kills.
-func torment(t *testing.T, c *cluster.Cluster, rng *rand.Rand, host string, times int) {
+func disruptOwner(t *testing.T, c *cluster.Cluster, rng *rand.Rand, host string, times int) {
 	t.Helper()
 	for i := range times {
 		wait(t, time.Duration(200+rng.IntN(1800))*time.Millisecond)
@@ -109,11 +109,11 @@ send_ports:
 `, ftp.addr(), ftpDir(name, ftp, "out"), queue.port("out.files")), "intake", "outbound")
 			files := cluster.Files(rng.Uint64(), 300, 4<<20)
 			fed := feed(t, files, 12*time.Second, func(_ int, f cluster.Item) { ftp.put(t, "out", f.Name, f.Content) })
-			torment(t, c, rng, "intake", rounds(t, 5))
+			disruptOwner(t, c, rng, "intake", rounds(t, 5))
 			fed.Wait()
 			queue.waitFor(t, len(files), time.Minute)
 			ftp.drained(t, "out", 30*time.Second)
-			judge(t, files, queue.hashes(t))
+			verify(t, files, queue.hashes(t))
 		})
 	}
 }
@@ -149,7 +149,7 @@ send_ports:
 	fed := feed(t, mails, 10*time.Second, func(i int, m cluster.Item) {
 		pop.put(t, "new", fmt.Sprintf("%d.M%d.test", time.Now().Unix(), i), m.Content)
 	})
-	torment(t, c, rng, "mail", rounds(t, 4))
+	disruptOwner(t, c, rng, "mail", rounds(t, 4))
 	fed.Wait()
 	queue.waitFor(t, len(mails), time.Minute)
 	eventually(t, 30*time.Second, func() string {
@@ -158,7 +158,7 @@ send_ports:
 		}
 		return ""
 	})
-	judge(t, mails, queue.hashes(t))
+	verify(t, mails, queue.hashes(t))
 }
 
 func maildir(dir string) int {
@@ -221,8 +221,8 @@ send_ports:
 	var watch sync.WaitGroup
 	watch.Go(func() { watchWhole(watching, t, in, sizes) })
 	fed := feed(t, files, 10*time.Second, func(_ int, f cluster.Item) { src.put(t, "out", f.Name, f.Content) })
-	torment(t, c, rng, "intake", rounds(t, 3))
-	torment(t, c, rng, "delivery", rounds(t, 3))
+	disruptOwner(t, c, rng, "intake", rounds(t, 3))
+	disruptOwner(t, c, rng, "delivery", rounds(t, 3))
 	fed.Wait()
 	src.drained(t, "out", time.Minute)
 	stop()
@@ -235,7 +235,7 @@ send_ports:
 		}
 		hashes = append(hashes, cluster.Hash(data))
 	}
-	judge(t, files, hashes)
+	verify(t, files, hashes)
 }
 
 // watchWhole repeatedly checks that no incomplete file is visible under its final name.

@@ -284,7 +284,7 @@ func through(ctx context.Context, c *cluster.Cluster, do func(context.Context, *
 	return err
 }
 
-func judge(t testing.TB, in []cluster.Item, out []string) {
+func verify(t testing.TB, in []cluster.Item, out []string) {
 	t.Helper()
 	v := cluster.Judge(in, out)
 	t.Log(v)
@@ -294,7 +294,7 @@ func judge(t testing.TB, in []cluster.Item, out []string) {
 }
 
 // verifyDirectory checks that the directory contains each item exactly once.
-func judgeDirectory(t testing.TB, in []cluster.Item, dir string) {
+func verifyDirectory(t testing.TB, in []cluster.Item, dir string) {
 	t.Helper()
 	var hashes []string
 	for _, name := range finalNames(t, dir) {
@@ -304,11 +304,11 @@ func judgeDirectory(t testing.TB, in []cluster.Item, dir string) {
 		}
 		hashes = append(hashes, cluster.Hash(data))
 	}
-	judge(t, in, hashes)
+	verify(t, in, hashes)
 }
 
 // setPartnerPort starts or stops the send port "partner".
-func orderPartner(t *testing.T, c *cluster.Cluster, order string) {
+func setPartnerPort(t *testing.T, c *cluster.Cluster, order string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()

@@ -158,7 +158,7 @@ func (q *kafkaBench) stored(topic string) (n int64) {
 	return n
 }
 
-// carry is the time from the first message in one topic to the last one in the other.
+// carry returns the time from the first message in one topic to the last message in the other.
 func (q *kafkaBench) carry(b *testing.B, messages int, from, to string) time.Duration {
 	b.Helper()
 	want := q.stored(to) + int64(messages)

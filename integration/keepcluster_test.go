@@ -31,7 +31,7 @@ func TestKeptContentSurvivesLossOfOwnersDisk(t *testing.T) {
 	in, out := t.TempDir(), t.TempDir()
 	awaitQueueServers(t, c)
 	deploy(t, c, fmt.Sprintf(keptOnServers, in, out), "intake")
-	orderPartner(t, c, "stop")
+	setPartnerPort(t, c, "stop")
 	files := cluster.Files(7, 51, 3<<20) // the last one is that large
 	for _, f := range files {
 		if err := os.WriteFile(filepath.Join(in, f.Name), f.Content, 0o600); err != nil {
@@ -52,10 +52,10 @@ func TestKeptContentSurvivesLossOfOwnersDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Logf("destroyed %s and its disk; %s took over", lost.Name, owner(t, c, "intake", lost.Name))
-	orderPartner(t, c, "start")
+	setPartnerPort(t, c, "start")
 	awaitFiles(t, out, len(files))
 	eventually(t, time.Minute, func() string { return keptOnQueueServers(t, c, 0) })
-	judgeDirectory(t, files, out)
+	verifyDirectory(t, files, out)
 }
 
 // keptOnQueueServers returns "" if the queue servers hold want items, and otherwise describes

@@ -58,7 +58,7 @@ send_ports:
 	fed := feed(t, mails, 6*time.Second, func(i int, m cluster.Item) {
 		pop.put(t, "new", fmt.Sprintf("%d.M%d.test", time.Now().Unix(), i), m.Content)
 	})
-	torment(t, c, rng, "mail", rounds(t, 3))
+	disruptOwner(t, c, rng, "mail", rounds(t, 3))
 	fed.Wait()
 	queue.waitFor(t, len(files), time.Minute)
 	eventually(t, 30*time.Second, func() string {
@@ -67,7 +67,7 @@ send_ports:
 		}
 		return ""
 	})
-	judge(t, files, queue.hashes(t))
+	verify(t, files, queue.hashes(t))
 }
 
 // BenchmarkPOP3AgainstTools downloads 2,000 emails of 5 KiB from Dovecot to a directory and
@@ -85,7 +85,7 @@ func BenchmarkPOP3AgainstTools(b *testing.B) {
 			b.Fatal(err)
 		}
 	}
-	deployWay(b, way{
+	deployTransfer(b, transfer{
 		receive: fmt.Sprintf("adapter: pop3, endpoint: {address: %q, user: tester, password: secret}", ours.addr()),
 		send:    fmt.Sprintf("adapter: file, endpoint: {directory: %q}", out["fairlead"]),
 	}, 100*time.Millisecond)

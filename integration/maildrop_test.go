@@ -76,7 +76,7 @@ send_ports:
 		}
 		arrived = append(arrived, cluster.Hash(content))
 	}
-	judge(t, all, arrived)
+	verify(t, all, arrived)
 	n := commands()
 	t.Logf("%d mails in %v: %v", mails, took, n)
 	if n["RETR"] != mails {

@@ -131,7 +131,7 @@ send_ports:
 		}
 		return ""
 	})
-	judgeDirectory(t, sent, out)
+	verifyDirectory(t, sent, out)
 }
 
 // wantLeases waits until every node's lease has the expected duration: after a renewal, the

@@ -86,7 +86,7 @@ func TestMessagesOfAQueueKeepTheirOrderThroughTheDeathsOfTheirOwners(t *testing.
 }
 
 // messagesBetweenFaults is the number of messages delivered between faults.
-const messagesInPeace = 5000
+const messagesBetweenFaults = 5000
 
 // awaitMore waits for want messages, for as long as messages keep arriving.
 func (b *broker) awaitMore(t *testing.T, want int) (have int) {
@@ -120,8 +120,8 @@ send_ports:
 	// between faults, few messages would be delivered.
 	have := 0
 	for end := time.Now().Add(orderedFor()); have < want && time.Now().Before(end); {
-		torment(t, c, rng, "carrier", 3)
-		have = b.awaitMore(t, min(b.count(t)+messagesInPeace, want))
+		disruptOwner(t, c, rng, "carrier", 3)
+		have = b.awaitMore(t, min(b.count(t)+messagesBetweenFaults, want))
 		t.Logf("%d of %d messages have arrived", have, want)
 	}
 	if have < want { // check the messages delivered so far

@@ -24,7 +24,7 @@ func TestQueuesSurviveLossOfLedgerMajority(t *testing.T) {
 	in, out := t.TempDir(), t.TempDir()
 	awaitQueueServers(t, c)
 	deploy(t, c, fmt.Sprintf(throughTheQueue, in, out), "intake", "outbound")
-	orderPartner(t, c, "stop")
+	setPartnerPort(t, c, "stop")
 	files := cluster.Files(9, 10, 1<<10)
 	for _, f := range files {
 		if err := os.WriteFile(filepath.Join(in, f.Name), f.Content, 0o600); err != nil {
@@ -59,7 +59,7 @@ func TestQueuesSurviveLossOfLedgerMajority(t *testing.T) {
 		}
 	}
 	awaitQueueServers(t, c)
-	orderPartner(t, c, "start")
+	setPartnerPort(t, c, "start")
 	awaitFiles(t, out, len(files))
-	judgeDirectory(t, files, out)
+	verifyDirectory(t, files, out)
 }

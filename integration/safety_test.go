@@ -99,7 +99,7 @@ send_ports:
 	if now := owner(t, c, "intake", ""); now != to {
 		t.Errorf("the group moved to %s although %s was healthy", now, to)
 	}
-	judge(t, files, queue.hashes(t))
+	verify(t, files, queue.hashes(t))
 }
 
 // plugins returns the PIDs of the node's adapter processes.
@@ -233,7 +233,7 @@ send_ports:
 	}
 	queue.waitFor(t, 60, 30*time.Second)
 	ftp.drained(t, "out", 30*time.Second)
-	judge(t, files, queue.hashes(t))
+	verify(t, files, queue.hashes(t))
 }
 
 func size(t *testing.T, file string) int64 {

@@ -89,14 +89,14 @@ send_ports:
 	}
 	arrives("second") // the new owner decrypts the secret itself
 	now := c.Node(owner(t, c, "intake", was))
-	unseenInAnswers(t, now)
+	checkAPIForLeaks(t, now)
 	crash(t, now)
 	arrives("third")
 	for _, n := range c.Nodes {
 		if n.Name != was {
-			unseen(t, n)
+			checkProcessesForLeaks(t, n)
 		}
-		unseenIn(t, n.Dir)
+		checkFilesForLeaks(t, n.Dir)
 	}
 }
 
@@ -117,7 +117,7 @@ func crash(t *testing.T, n *cluster.Node) {
 }
 
 // checkAPIForLeaks searches the responses of all API routes that take no parameters.
-func unseenInAnswers(t *testing.T, n *cluster.Node) {
+func checkAPIForLeaks(t *testing.T, n *cluster.Node) {
 	t.Helper()
 	client := &http.Client{Timeout: 30 * time.Second, Transport: &http.Transport{
 		DisableKeepAlives: true,
@@ -152,7 +152,7 @@ func unseenInAnswers(t *testing.T, n *cluster.Node) {
 }
 
 // checkProcessesForLeaks searches the process information that any local user can read.
-func unseen(t *testing.T, n *cluster.Node) {
+func checkProcessesForLeaks(t *testing.T, n *cluster.Node) {
 	t.Helper()
 	pids, err := n.PIDs(cluster.Guardian, cluster.Runtime, cluster.Plugin)
 	if err != nil || len(pids) == 0 {
@@ -169,7 +169,7 @@ func unseen(t *testing.T, n *cluster.Node) {
 }
 
 // checkFilesForLeaks searches a node's ledger, history, spool and log.
-func unseenIn(t *testing.T, dir string) {
+func checkFilesForLeaks(t *testing.T, dir string) {
 	t.Helper()
 	files := 0
 	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {

@@ -31,7 +31,7 @@ type takeover struct {
 	// leads is whether the owner must also be the Raft leader, or nil if it does not matter.
 	leads *bool
 	// inject applies the fault to the owner.
-	hurt func(ctx context.Context, s *takeoverStage, owner *cluster.Node) error
+	inject func(ctx context.Context, s *takeoverStage, owner *cluster.Node) error
 	// heal brings the owner back.
 	heal func(ctx context.Context, s *takeoverStage, owner *cluster.Node) error
 	// restarts is how often the policy restarts a failed host on the same node.
@@ -63,11 +63,11 @@ func takeovers() []takeover {
 	freeze := func(_ context.Context, _ *takeoverStage, owner *cluster.Node) error { return owner.Freeze() }
 	thaw := func(_ context.Context, _ *takeoverStage, owner *cluster.Node) error { return owner.Thaw() }
 	return []takeover{
-		{name: "runtime-killed/leader-elsewhere", restarts: 1, leads: &no, hurt: kill, heal: start},
-		{name: "runtime-killed/it-led-too", restarts: 1, leads: &yes, hurt: kill, heal: start},
+		{name: "runtime-killed/leader-elsewhere", restarts: 1, leads: &no, inject: kill, heal: start},
+		{name: "runtime-killed/it-led-too", restarts: 1, leads: &yes, inject: kill, heal: start},
 		{
 			name: "plugin-killed",
-			hurt: func(_ context.Context, _ *takeoverStage, owner *cluster.Node) error {
+			inject: func(_ context.Context, _ *takeoverStage, owner *cluster.Node) error {
 				all, err := owner.Processes()
 				for _, p := range all {
 					if p.Adapter == "ftp" {
@@ -80,15 +80,15 @@ func takeovers() []takeover {
 		},
 		{
 			name: "moved", restarts: 1,
-			hurt: func(ctx context.Context, s *takeoverStage, _ *cluster.Node) error {
+			inject: func(ctx context.Context, s *takeoverStage, _ *cluster.Node) error {
 				_, err := s.c.Move(ctx, takeoverHost, "")
 				return err
 			},
 			heal: nothing,
 		},
-		{name: "drained", restarts: 1, hurt: order(api.NodeDrain), heal: order(api.NodeResume)},
-		{name: "node-gone/leader-elsewhere", restarts: 1, leads: &no, hurt: freeze, heal: thaw},
-		{name: "node-gone/it-led-too", restarts: 1, leads: &yes, hurt: freeze, heal: thaw},
+		{name: "drained", restarts: 1, inject: order(api.NodeDrain), heal: order(api.NodeResume)},
+		{name: "node-gone/leader-elsewhere", restarts: 1, leads: &no, inject: freeze, heal: thaw},
+		{name: "node-gone/it-led-too", restarts: 1, leads: &yes, inject: freeze, heal: thaw},
 	}
 }
 
@@ -253,7 +253,7 @@ func (s *takeoverStage) trial(cause takeover) (time.Duration, error) {
 	case <-ctx.Done():
 	}
 	before, at := s.sessions(), time.Now()
-	if err := cause.hurt(ctx, s, owner); err != nil {
+	if err := cause.inject(ctx, s, owner); err != nil {
 		return 0, fmt.Errorf("%s of %s: %w", cause.name, owner.Name, err)
 	}
 	login, err := s.loginAfter(ctx, before)

@@ -182,14 +182,14 @@ func lftp(url, login, script string, settings ...string) func(ctx context.Contex
 }
 
 // transfer describes the endpoints of one benchmark and the tools to compare with.
-type way struct {
+type transfer struct {
 	receive, send string // adapter and endpoint, in YAML
 	ours          carrier
 	tools         map[string]carrier // by name
 }
 
 // deployTransfer starts a single-node cluster that performs the transfer.
-func deployWay(b *testing.B, w way, pollEvery time.Duration) *cluster.Cluster {
+func deployTransfer(b *testing.B, w transfer, pollEvery time.Duration) *cluster.Cluster {
 	b.Helper()
 	c := startCluster(b, 1)
 	deploy(b, c, fmt.Sprintf(`
@@ -207,7 +207,7 @@ var toolSizes = []struct {
 	files, size int
 }{{"2000x10KiB", 2000, 10 << 10}, {"1GiB", 1, 1 << 30}}
 
-func benchWays(b *testing.B, make func(b *testing.B, connections int) way) {
+func benchTransfers(b *testing.B, make func(b *testing.B, connections int) transfer) {
 	for _, s := range toolSizes {
 		for _, connections := range []int{1, 4} {
 			if s.files == 1 && connections > 1 {
@@ -215,7 +215,7 @@ func benchWays(b *testing.B, make func(b *testing.B, connections int) way) {
 			}
 			b.Run(fmt.Sprintf("%s/connections-%d", s.name, connections), func(b *testing.B) {
 				w := make(b, connections)
-				w.ours.run = poll(deployWay(b, w, onOrder), "in")
+				w.ours.run = poll(deployTransfer(b, w, manualPolling), "in")
 				// It aborts downloads of this size from vsftpd with reply 426.
 				if _, err := exec.LookPath("rclone"); err != nil || s.files == 1 {
 					delete(w.tools, "rclone")
@@ -251,10 +251,10 @@ func obscured(ctx context.Context, password string) string {
 
 func BenchmarkFTPReceiveAgainstTools(b *testing.B) {
 	tool(b, "lftp")
-	benchWays(b, func(b *testing.B, connections int) way {
+	benchTransfers(b, func(b *testing.B, connections int) transfer {
 		s := startServer(b, "vsftpd", usualLog)
 		dst, byLFTP, byRclone := local(b), local(b), local(b)
-		return way{
+		return transfer{
 			receive: fmt.Sprintf("adapter: ftp, endpoint: {address: %q, user: tester, password: secret, directory: /ours, stable_for: 0s, connections: %d}", s.addr(), connections),
 			send:    fmt.Sprintf(`adapter: file, endpoint: {directory: %q, name: "{{ftp.name}}"}`, dst),
 			ours:    carrier{from: s.folder(b, "ours"), to: dst},
@@ -269,10 +269,10 @@ func BenchmarkFTPReceiveAgainstTools(b *testing.B) {
 
 func BenchmarkFTPSendAgainstTools(b *testing.B) {
 	tool(b, "lftp")
-	benchWays(b, func(b *testing.B, connections int) way {
+	benchTransfers(b, func(b *testing.B, connections int) transfer {
 		s := startServer(b, "vsftpd", usualLog)
 		src, byLFTP, byRclone, byLoop := local(b), local(b), local(b), local(b)
-		return way{
+		return transfer{
 			receive: fmt.Sprintf("adapter: file, endpoint: {directory: %q, stable_for: 0s}", src),
 			send:    fmt.Sprintf(`adapter: ftp, endpoint: {address: %q, user: tester, password: secret, directory: /ours, name: "{{file.name}}", connections: %d}`, s.addr(), connections),
 			ours:    carrier{from: src, to: s.folder(b, "ours")},
@@ -310,10 +310,10 @@ func sftpBatch(s *server, batch string) func(ctx context.Context) error {
 func BenchmarkSFTPReceiveAgainstTools(b *testing.B) {
 	tool(b, "sftp")
 	tool(b, "lftp")
-	benchWays(b, func(b *testing.B, connections int) way {
+	benchTransfers(b, func(b *testing.B, connections int) transfer {
 		s, endpoint := sshd(b)
 		dst, bySFTP, byLFTP := local(b), local(b), local(b)
-		return way{
+		return transfer{
 			receive: fmt.Sprintf("adapter: sftp, endpoint: {%s, directory: ours, stable_for: 0s, connections: %d}", endpoint, connections),
 			send:    fmt.Sprintf(`adapter: file, endpoint: {directory: %q, name: "{{sftp.name}}"}`, dst),
 			ours:    carrier{from: s.folder(b, "ours"), to: dst},
@@ -328,10 +328,10 @@ func BenchmarkSFTPReceiveAgainstTools(b *testing.B) {
 func BenchmarkSFTPSendAgainstTools(b *testing.B) {
 	tool(b, "sftp")
 	tool(b, "lftp")
-	benchWays(b, func(b *testing.B, connections int) way {
+	benchTransfers(b, func(b *testing.B, connections int) transfer {
 		s, endpoint := sshd(b)
 		src, bySFTP, byLFTP, byLoop := local(b), local(b), local(b), local(b)
-		return way{
+		return transfer{
 			receive: fmt.Sprintf("adapter: file, endpoint: {directory: %q, stable_for: 0s}", src),
 			send:    fmt.Sprintf(`adapter: sftp, endpoint: {%s, directory: ours, name: "{{file.name}}", connections: %d}`, endpoint, connections),
 			ours:    carrier{from: src, to: s.folder(b, "ours")},

@@ -8,120 +8,120 @@ import (
 	"testing"
 )
 
-// stall is one way for processing to stop.
-type way struct {
+// stall is one stall for processing to stop.
+type stall struct {
 	name string
 	// cause triggers the stall in a separate folder.
-	happen func(p *place, folder string)
+	cause func(p *site, folder string)
 	// alert is the expected alert text. The test runs the command that the alert suggests. fix
 	// repairs anything outside Fairlead, or makes a choice that the alert leaves open; it is nil
 	// if the command is enough.
-	says string
-	mend func(p *place, folder string)
+	alert string
+	fix   func(p *site, folder string)
 }
 
 // restarted is a host change that restarts the host's processes.
 const restarted = "clustered: true, limits: {memory: 1GiB}"
 
-var ways = []way{
-	{"an item that its writer has given up", func(p *place, f string) {
+var ways = []stall{
+	{"an item that its writer has given up", func(p *site, f string) {
 		p.deploy(f)
 		p.put(f + "/in/a.edi.part")
-	}, "location in has not delivered 1 item", func(p *place, f string) { p.rename(f+"/in/a.edi.part", f+"/in/a.edi") }},
+	}, "location in has not delivered 1 item", func(p *site, f string) { p.rename(f+"/in/a.edi.part", f+"/in/a.edi") }},
 
-	{"a pattern that matches nothing", func(p *place, f string) {
+	{"a pattern that matches nothing", func(p *site, f string) {
 		p.deploy(f)
 		p.put(f + "/in/a.txt")
-	}, `location in has taken nothing`, func(p *place, f string) { p.deploy(f, "*.edi", "*.txt") }},
+	}, `location in has taken nothing`, func(p *site, f string) { p.deploy(f, "*.edi", "*.txt") }},
 
-	{"nothing comes", func(p *place, f string) { p.deploy(f, "to: [out]", "to: [out]\n    expect: [{every: 4s}]") },
-		"location in lacks what was due", func(p *place, f string) { p.put(f + "/in/a.edi") }},
+	{"nothing comes", func(p *site, f string) { p.deploy(f, "to: [out]", "to: [out]\n    expect: [{every: 4s}]") },
+		"location in lacks what was due", func(p *site, f string) { p.put(f + "/in/a.edi") }},
 
-	{"a location that is stopped", func(p *place, f string) {
+	{"a location that is stopped", func(p *site, f string) {
 		p.deploy(f)
-		p.order("location", "stop", "in")
+		p.run("location", "stop", "in")
 	}, "location in is stopped by order", nil},
 
-	{"a source that is away", func(p *place, f string) {
+	{"a source that is away", func(p *site, f string) {
 		p.deploy(f)
 		p.rename(f+"/in", f+"/away")
-	}, "location in is backing-off", func(p *place, f string) { p.rename(f+"/away", f+"/in") }},
+	}, "location in is backing-off", func(p *site, f string) { p.rename(f+"/away", f+"/in") }},
 
-	{"an item that no route matches", func(p *place, f string) {
+	{"an item that no route matches", func(p *site, f string) {
 		p.deploy(f, "to: [out]", "track: headers", "send_ports:", "routes: [{when: 'location == \"x\"', to: [out]}]\nsend_ports:")
 		p.put(f + "/in/a.edi")
-	}, "location in has 1 suspended message", func(p *place, _ string) { p.order("message", "discard", "--all", "--yes") }},
+	}, "location in has 1 suspended message", func(p *site, _ string) { p.run("message", "discard", "--all", "--yes") }},
 
-	{"items behind one that is suspended", func(p *place, f string) {
+	{"items behind one that is suspended", func(p *site, f string) {
 		p.deploy(f, "to: [out]", "ordered: true\n    on_failure: hold", "send_ports:",
 			"routes: [{when: 'context[\"file.name\"] != \"a.edi\"', to: [out]}]\nsend_ports:")
 		p.put(f + "/in/a.edi")
 		p.await("1 suspended message")
 		p.put(f + "/in/b.edi")
-	}, "held behind a suspended one", func(p *place, _ string) { p.order("message", "discard", "--all", "--yes") }},
+	}, "held behind a suspended one", func(p *site, _ string) { p.run("message", "discard", "--all", "--yes") }},
 
-	{"an item whose location is not deployed any more", func(p *place, f string) {
+	{"an item whose location is not deployed any more", func(p *site, f string) {
 		p.deploy(f, "to: [out]", "track: headers", "send_ports:", "routes: [{when: 'location == \"x\"', to: [out]}]\nsend_ports:")
 		p.put(f + "/in/a.edi")
 		p.await("1 suspended message")
 		p.deploy(f, "  in:\n", "  other:\n", f+"/in", f)
-	}, "which no location reads now", func(p *place, _ string) { p.order("message", "discard", "--all", "--yes") }},
+	}, "which no location reads now", func(p *site, _ string) { p.run("message", "discard", "--all", "--yes") }},
 
-	{"a port that is stopped", func(p *place, f string) {
+	{"a port that is stopped", func(p *site, f string) {
 		p.deploy(f)
-		p.order("port", "stop", "out")
+		p.run("port", "stop", "out")
 	}, "port out is stopped by order", nil},
 
-	{"a destination that is away", func(p *place, f string) {
+	{"a destination that is away", func(p *site, f string) {
 		p.deploy(f)
 		p.rename(f+"/out", f+"/away")
 		p.put(f + "/in/a.edi")
-	}, "port out is", func(p *place, f string) { p.rename(f+"/away", f+"/out") }},
+	}, "port out is", func(p *site, f string) { p.rename(f+"/away", f+"/out") }},
 
-	{"a host that is stopped", func(p *place, f string) {
+	{"a host that is stopped", func(p *site, f string) {
 		p.deploy(f)
-		p.order("host", "stop", "h")
+		p.run("host", "stop", "h")
 	}, "host h is stopped by order", nil},
 
-	{"a host that no node may own", func(p *place, f string) {
+	{"a host that no node may own", func(p *site, f string) {
 		p.deploy(f, "hosts: {h: {clustered: true}}", "hosts: {h: {clustered: true}, apart: {clustered: true, anti_affinity: [{group: h, hard: true}]}}",
 			"out: {host: h", "out: {host: apart")
-	}, "is unowned", func(p *place, f string) { p.deploy(f) }},
+	}, "is unowned", func(p *site, f string) { p.deploy(f) }},
 
-	{"a message of which nobody knows whether it has arrived", func(p *place, f string) {
+	{"a message of which nobody knows whether it has arrived", func(p *site, f string) {
 		p.deploy(f, `/out"}`, `/out", name: all.log, if_exists: append}`) // a port that stages leaves no doubt
 		p.rename(f+"/out", f+"/away")
 		p.put(f + "/in/a.edi")
 		p.await("port out is")
 		p.restart(0)
 		p.await("port out is") // the new owner has tried, too
-	}, "1 message in doubt", func(p *place, f string) {
+	}, "1 message in doubt", func(p *site, f string) {
 		p.rename(f+"/away", f+"/out")
 		p.await("may have delivered")
-		p.mustOrder("port", "acknowledge", "out")
+		p.mustRun("port", "acknowledge", "out")
 	}},
 
-	{"a process that a hung share keeps", func(p *place, f string) {
+	{"a process that a hung share keeps", func(p *site, f string) {
 		p.deploy(f)
 		pid := p.process("h")
 		p.hold(pid)
 		p.deploy(f, "clustered: true", restarted)
-	}, "although it was killed", func(p *place, f string) {
+	}, "although it was killed", func(p *site, f string) {
 		p.release()
 		p.put(f + "/in/a.edi")
 		p.arrives(f + "/out")
 	}},
 
-	{"a changed location whose secret is missing", func(p *place, f string) {
+	{"a changed location whose secret is missing", func(p *site, f string) {
 		p.deploy(f)
 		p.deploy(f, `pattern: "*.edi"`, `pattern: "${file:`+p.path(f+"/pattern")+`}"`)
-	}, "does not exist on this node", func(p *place, f string) {
+	}, "does not exist on this node", func(p *site, f string) {
 		if err := os.WriteFile(p.path(f+"/pattern"), []byte("*.edi"), 0o600); err != nil {
 			p.t.Fatal(err)
 		}
 	}},
 
-	{"a host whose secret is missing", func(p *place, f string) {
+	{"a host whose secret is missing", func(p *site, f string) {
 		p.deploy(f, "clustered: true", restarted, `pattern: "*.edi"`, `pattern: "${file:`+p.path(f+"/pattern")+`}"`)
 		p.await("host h is failed")
 		if err := os.WriteFile(p.path(f+"/pattern"), []byte("*.edi"), 0o600); err != nil {
@@ -129,14 +129,14 @@ var ways = []way{
 		}
 	}, "host h is failed", nil},
 
-	{"a node that is paused", func(p *place, f string) {
+	{"a node that is paused", func(p *site, f string) {
 		p.deploy(f)
-		p.order("node", "pause", "node-a")
+		p.run("node", "pause", "node-a")
 	}, "node node-a is paused", nil},
 
-	{"a node that is drained", func(p *place, f string) {
+	{"a node that is drained", func(p *site, f string) {
 		p.deploy(f)
-		p.order("node", "drain", "node-a", "--timeout", "1s")
+		p.run("node", "drain", "node-a", "--timeout", "1s")
 	}, "node node-a is draining", nil},
 }
 
@@ -146,20 +146,20 @@ func TestEveryStallRaisesAlertWithFix(t *testing.T) {
 		t.Run(w.name, func(t *testing.T) {
 			p.t = t
 			folder := strings.ReplaceAll(w.name, " ", "-")
-			w.happen(p, folder)
-			line := p.await(w.says)
+			w.cause(p, folder)
+			line := p.await(w.alert)
 			t.Log(line)
-			words := named(line)
+			words := suggestedCommand(line)
 			if len(words) == 0 && !strings.Contains(line, "change ") && !strings.Contains(line, "by itself") {
 				t.Errorf("the alert suggests no fix: %s", line)
 			}
 			if len(words) > 0 {
-				if out, status := p.order(words...); status != 0 {
+				if out, status := p.run(words...); status != 0 {
 					t.Errorf("%v: exit status %d\n%s", words, status, out)
 				}
 			}
-			if w.mend != nil {
-				w.mend(p, folder)
+			if w.fix != nil {
+				w.fix(p, folder)
 			}
 			p.await(nothing)
 		})
@@ -171,10 +171,10 @@ func TestStalledNodesRaiseAlerts(t *testing.T) {
 	p := start(t, 3)
 	p.deploy("three")
 	p.await(nothing)
-	p.passOnFromAHungShare()
+	p.failOverFromHungShare()
 	p.goBackToTheOnlyCopy()
 	p.useAnotherProfile(2)
-	p.dieAgainAndAgain(2)
+	p.crashRepeatedly(2)
 	kill := func(i int) {
 		t.Helper()
 		if err := p.c.Nodes[i].Kill(); err != nil {
@@ -188,17 +188,17 @@ func TestStalledNodesRaiseAlerts(t *testing.T) {
 	}
 	kill(1)
 	t.Log(p.await("no quorum: nothing is owned"))
-	if out, status := p.order("host", "list"); status != 3 || strings.Contains(out, "starting") {
+	if out, status := p.run("host", "list"); status != 3 || strings.Contains(out, "starting") {
 		t.Errorf("host list without a quorum: exit status %d, want 3\n%s", status, out)
 	}
-	p.begin(0)
-	p.begin(1)
+	p.startNode(0)
+	p.startNode(1)
 	p.await(nothing)
 }
 
 // goBackToTheOnlyCopy removes an item from its source during delivery, then moves the host away
 // from the node that has the content.
-func (p *place) goBackToTheOnlyCopy() {
+func (p *site) goBackToTheOnlyCopy() {
 	p.t.Helper()
 	first := p.owner("h")
 	p.rename("three/out", "three/away")
@@ -210,22 +210,22 @@ func (p *place) goBackToTheOnlyCopy() {
 	p.await("is on the disk of node " + first + " alone")
 	for _, n := range p.c.Nodes {
 		if n.Name != first {
-			p.mustOrder("host", "move", "h", n.Name)
+			p.mustRun("host", "move", "h", n.Name)
 			break
 		}
 	}
 	line := p.await("is on the disk of node " + first + " alone")
 	p.t.Log(line)
-	p.mustOrder(named(line)...)
+	p.mustRun(suggestedCommand(line)...)
 	p.rename("three/away", "three/out")
 	p.arrives("three/out")
-	p.mustOrder("host", "resume", "h")
+	p.mustRun("host", "resume", "h")
 	p.await(nothing)
 }
 
 // useAnotherProfile starts a node whose node file sets a profile that the cluster's setting
 // overrides.
-func (p *place) useAnotherProfile(i int) {
+func (p *site) useAnotherProfile(i int) {
 	p.t.Helper()
 	n := p.c.Nodes[i]
 	edit := func(from, to string) {
@@ -234,11 +234,11 @@ func (p *place) useAnotherProfile(i int) {
 			p.t.Fatal(err)
 		}
 		p.edit(n.Dir+"/node.yaml", from, to)
-		p.begin(i)
+		p.startNode(i)
 	}
 	edit("profile: local", "profile: lan")
 	p.await(nothing)
-	if out, _ := p.order("cluster", "settings"); !strings.Contains(out, "no effect in the node files of "+n.Name+" (lan)") {
+	if out, _ := p.run("cluster", "settings"); !strings.Contains(out, "no effect in the node files of "+n.Name+" (lan)") {
 		p.t.Errorf("the cluster settings do not mention the node file of %s:\n%s", n.Name, out)
 	}
 	edit("profile: lan", "profile: local")
@@ -246,7 +246,7 @@ func (p *place) useAnotherProfile(i int) {
 }
 
 // crashRepeatedly kills a node until the cluster quarantines it.
-func (p *place) dieAgainAndAgain(i int) {
+func (p *site) crashRepeatedly(i int) {
 	p.t.Helper()
 	name, line := p.c.Nodes[i].Name, ""
 	for range 5 {
@@ -256,7 +256,7 @@ func (p *place) dieAgainAndAgain(i int) {
 		}
 	}
 	p.t.Log(line)
-	p.mustOrder(named(line)...)
+	p.mustRun(suggestedCommand(line)...)
 	p.await(nothing)
 }
 

@@ -15,11 +15,11 @@ import (
 )
 
 // process waits for a host to run and returns the PID of its adapter process.
-func (p *place) process(host string) int {
+func (p *site) process(host string) int {
 	p.t.Helper()
 	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 		var h api.HostStatus
-		out, _ := p.order("host", "show", host, "-o", "json")
+		out, _ := p.run("host", "show", host, "-o", "json")
 		if json.Unmarshal([]byte(out), &h) == nil && h.State == "running" && len(h.Handlers) > 0 {
 			return h.Handlers[0].PID
 		}
@@ -35,7 +35,7 @@ func init() { runtime.LockOSThread() }
 
 // hold prevents a killed process from exiting until release is called. It simulates a system
 // call blocked on an unresponsive share by using ptrace to stop the main thread during exit.
-func (p *place) hold(pid int) {
+func (p *site) hold(pid int) {
 	p.t.Helper()
 	held, release := make(chan syscall.Errno), make(chan struct{})
 	go func() { // exits on release
@@ -52,7 +52,7 @@ func (p *place) hold(pid int) {
 	p.t.Cleanup(p.release)
 }
 
-func (p *place) release() {
+func (p *site) release() {
 	if p.free != nil {
 		p.free()
 	}
@@ -60,7 +60,7 @@ func (p *place) release() {
 }
 
 // arrives waits for a file in a folder.
-func (p *place) arrives(folder string) {
+func (p *site) arrives(folder string) {
 	p.t.Helper()
 	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 		if files, err := os.ReadDir(p.path(folder)); err == nil && len(files) > 0 {
@@ -72,11 +72,11 @@ func (p *place) arrives(folder string) {
 
 // failOverFromHungShare moves a host whose process is blocked on an unresponsive share to
 // another node, while the first node keeps its lease.
-func (p *place) passOnFromAHungShare() {
+func (p *site) failOverFromHungShare() {
 	p.t.Helper()
 	before := p.owner("h")
 	p.hold(p.process("h"))
-	if out, status := p.order("host", "move", "h"); status != 0 {
+	if out, status := p.run("host", "move", "h"); status != 0 {
 		p.t.Fatalf("host move: exit status %d\n%s", status, out)
 	}
 	p.t.Log(p.await("on " + before + " has not ended"))
@@ -88,10 +88,10 @@ func (p *place) passOnFromAHungShare() {
 	p.await(nothing)
 }
 
-func (p *place) owner(host string) string {
+func (p *site) owner(host string) string {
 	p.t.Helper()
 	var h api.HostStatus
-	out, _ := p.order("host", "show", host, "-o", "json")
+	out, _ := p.run("host", "show", host, "-o", "json")
 	if err := json.Unmarshal([]byte(out), &h); err != nil {
 		p.t.Fatalf("%v\n%s", err, out)
 	}

@@ -198,7 +198,7 @@ func (r *run) deploy(d tree, number uint64) error {
 	if hasTwoReaders(d) {
 		return errors.New("two locations of the scenario take the same files")
 	}
-	if err := errors.Join(r.world.prepare(d), r.lookAtSources()); err != nil {
+	if err := errors.Join(r.world.prepare(d), r.scanSources()); err != nil {
 		return err
 	}
 	file, err := yaml.Marshal(render(d, r.world.address, r.symbols))

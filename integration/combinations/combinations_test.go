@@ -18,14 +18,14 @@ const (
 	// defaultSeeds is how many seeds run without FAIRLEAD_SEEDS.
 	defaultSeeds = 6
 	// defaultTimeout exceeds the longest backoff of a port.
-	defaultPatience = 45 * time.Second
+	defaultTimeout = 45 * time.Second
 	// defaultParallel is the default for -parallel. Scenarios mostly wait, so it exceeds the
 	// number of cores.
-	atOnce = "4"
+	defaultParallel = "4"
 )
 
 func TestMain(m *testing.M) {
-	_ = flag.Set("test.parallel", atOnce)
+	_ = flag.Set("test.parallel", defaultParallel)
 	flag.Parse()
 	os.Exit(m.Run())
 }
@@ -51,11 +51,11 @@ func optionsFromEnv(t *testing.T) options {
 	if _, err := os.Stat(filepath.Join(bin, "fairlead")); err != nil {
 		t.Fatalf("%v: run `make` first", err)
 	}
-	patience, err := time.ParseDuration(cmp.Or(os.Getenv("FAIRLEAD_PATIENCE"), defaultPatience.String()))
+	patience, err := time.ParseDuration(cmp.Or(os.Getenv("FAIRLEAD_PATIENCE"), defaultTimeout.String()))
 	if err != nil {
 		t.Fatalf("FAIRLEAD_PATIENCE: %v", err)
 	}
-	return options{bin: bin, patience: patience}
+	return options{bin: bin, timeout: patience}
 }
 
 // chosen returns the scenario that FAIRLEAD_SCENARIO or FAIRLEAD_SEED selects.

@@ -31,7 +31,7 @@ type options struct {
 	// bin contains fairlead and the adapters directory.
 	bin string
 	// timeout is how long a run waits without any progress before it reports a violation.
-	patience time.Duration
+	timeout time.Duration
 	// stopAt ends the run at the first violation of this kind.
 	stopAt string
 }

@@ -36,7 +36,7 @@ type resume struct {
 // deployment.
 const removalTime = 10 * time.Second
 
-func (r *run) lookAtSources() error {
+func (r *run) scanSources() error {
 	present := map[string]map[int]bool{}
 	for _, in := range r.inputs {
 		if present[in.source] == nil {
@@ -59,7 +59,7 @@ func (r *run) lookAtSources() error {
 // observe updates the history. It checks sources before destinations, so that an input that has
 // left its source has had a chance to arrive.
 func (r *run) observe() (v view, err error) {
-	if err := r.lookAtSources(); err != nil {
+	if err := r.scanSources(); err != nil {
 		return v, err
 	}
 	err = r.command(func(ctx context.Context, c *api.Client) error {
@@ -207,7 +207,7 @@ func (r *run) await(missing func(view) (*violation, error)) (v view, last *viola
 			heldSince = time.Now()
 		case last == nil && time.Since(heldSince) > watchFor:
 			return v, nil, nil
-		case last != nil && time.Since(progressAt) > r.patience:
+		case last != nil && time.Since(progressAt) > r.timeout:
 			return v, last, nil
 		}
 	}

@@ -115,14 +115,14 @@ func (c *campaign) put() {
 // settled waits until the node is idle, then checks all arrivals of the campaign.
 func (c *campaign) settled() {
 	c.t.Helper()
-	c.rests()
+	c.awaitIdle()
 	if v := c.verdict(); !v.OK() {
 		c.t.Fatalf("%v\n%s", v, strings.Join(v.Problems, "\n"))
 	}
 }
 
 // awaitIdle waits until the source is empty and the node has no pending work.
-func (c *campaign) rests() {
+func (c *campaign) awaitIdle() {
 	c.t.Helper()
 	eventually(c.t, settledWithin, func() string {
 		if left := c.from.left(c.t); left != "" {

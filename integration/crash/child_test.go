@@ -44,7 +44,7 @@ func runNode(file string) error {
 		return err
 	}
 	defer lock.Close()
-	s := &striker{}
+	s := &crashInjector{}
 	n, err := node.New(node.Config{
 		File: cfg, Version: "0.1.0", Log: log, Lock: lock.File(), LockID: lock.ID(), Steps: s.at,
 	})
@@ -55,7 +55,7 @@ func runNode(file string) error {
 		return err
 	}
 	fmt.Println(saysStarted)
-	err = s.obey()
+	err = s.readCommands()
 	if n.Err() != nil {
 		err = n.Err()
 	}
@@ -65,7 +65,7 @@ func runNode(file string) error {
 }
 
 // crashInjector kills a process at a step.
-type striker struct {
+type crashInjector struct {
 	mu   sync.Mutex
 	step exchange.Step // empty if not armed
 	left int           // occurrences left before the kill
@@ -73,7 +73,7 @@ type striker struct {
 }
 
 // readCommands reads commands from stdin until EOF.
-func (s *striker) obey() error {
+func (s *crashInjector) readCommands() error {
 	orders := bufio.NewScanner(os.Stdin)
 	for orders.Scan() {
 		var step exchange.Step
@@ -91,7 +91,7 @@ func (s *striker) obey() error {
 
 // at is called by the exchange at every step. Other items block at their steps during a kill, so
 // nothing runs concurrently with it.
-func (s *striker) at(step exchange.Step) {
+func (s *crashInjector) at(step exchange.Step) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if step != s.step {
@@ -110,7 +110,7 @@ func (s *striker) at(step exchange.Step) {
 
 // strike kills the process and waits for it to exit. It does not return if the target is this
 // process.
-func (s *striker) strike() error {
+func (s *crashInjector) strike() error {
 	if err := syscall.Kill(s.pid, syscall.SIGKILL); err != nil {
 		return fmt.Errorf("kill %d: %w", s.pid, err)
 	}

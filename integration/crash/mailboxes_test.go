@@ -25,11 +25,11 @@ func mailPlan(adapter string, endpoints map[string]string, to *queue) string {
 	return b.String()
 }
 
-type popOffice struct{ *popd.Server }
+type popServer struct{ *popd.Server }
 
-func (o popOffice) deliver(_ testing.TB, _ string, mail []byte) { o.Deliver(mail) }
+func (o popServer) deliver(_ testing.TB, _ string, mail []byte) { o.Deliver(mail) }
 
-func (o popOffice) haltAt(command string, h *halt) {
+func (o popServer) haltAt(command string, h *halt) {
 	o.SetFault(func(e popd.Event) popd.Fault {
 		if e.Command == command && !h.at() {
 			return popd.DropBefore
@@ -38,7 +38,7 @@ func (o popOffice) haltAt(command string, h *halt) {
 	})
 }
 
-func (o popOffice) left() string {
+func (o popServer) left() string {
 	if n := o.Count(); n > 0 {
 		return fmt.Sprintf("%d mails are still in the maildrop", n)
 	}
@@ -55,11 +55,11 @@ func TestPOP3DeliversOnceAcrossOwnerCrashes(t *testing.T) {
 	}
 	t.Cleanup(func() { _ = server.Stop() })
 	to := newWorld(t).outbox(t, "pop3", jetstream.StreamConfig{Duplicates: 2 * time.Minute})
-	c := newCrew(t)
+	c := newNodeSet(t)
 	c.deploy(mailPlan("pop3", map[string]string{
 		"mails": fmt.Sprintf("{address: %q, user: %s, password: %s}", server.Addr(), user, password),
 	}, to))
-	letOwnersDie(t, c, popOffice{server}, to, []moment{
+	crashOwners(t, c, popServer{server}, to, []crashPoint{
 		{name: "RETR", command: "RETR"},
 		{name: "before the commit", step: exchange.StepSent},
 		{name: "after the commit", step: exchange.StepDelivered},
@@ -69,20 +69,20 @@ func TestPOP3DeliversOnceAcrossOwnerCrashes(t *testing.T) {
 	})
 }
 
-type imapOffice struct{ *imapd.Server }
+type imapServer struct{ *imapd.Server }
 
-func (o imapOffice) deliver(t testing.TB, mailbox string, mail []byte) {
+func (o imapServer) deliver(t testing.TB, mailbox string, mail []byte) {
 	t.Helper()
 	if _, err := o.Deliver(mailbox, mail, imap.AppendOptions{}); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func (o imapOffice) haltAt(command string, h *halt) {
+func (o imapServer) haltAt(command string, h *halt) {
 	o.Watch(func(said string) bool { return !strings.Contains(said, command) || h.at() })
 }
 
-func (o imapOffice) left() string {
+func (o imapServer) left() string {
 	for _, mailbox := range []string{"marked", "deleted", "moved"} {
 		s, err := o.Account.Status(mailbox, &imap.StatusOptions{NumMessages: true, NumUnseen: true})
 		switch {
@@ -107,14 +107,14 @@ func TestIMAPDeliversOnceAcrossOwnerCrashes(t *testing.T) {
 	}
 	t.Cleanup(server.Down)
 	to := newWorld(t).outbox(t, "imap", jetstream.StreamConfig{Duplicates: 2 * time.Minute})
-	c := newCrew(t)
+	c := newNodeSet(t)
 	endpoint := func(mailbox, after string) string {
 		return fmt.Sprintf("{address: %q, user: %s, password: %s, mailbox: %s, after_delivery: %s}", server.Addr(), user, password, mailbox, after)
 	}
 	c.deploy(mailPlan("imap", map[string]string{
 		"marked": endpoint("marked", "mark"), "deleted": endpoint("deleted", "delete"), "moved": endpoint("moved", "move, move_to: done"),
 	}, to))
-	moments := []moment{
+	moments := []crashPoint{
 		{name: "FETCH", mailbox: "marked", command: "BODY.PEEK"},
 		{name: "before the commit", mailbox: "deleted", step: exchange.StepSent},
 		{name: "after the commit", mailbox: "moved", step: exchange.StepDelivered},
@@ -124,7 +124,7 @@ func TestIMAPDeliversOnceAcrossOwnerCrashes(t *testing.T) {
 		{name: "EXPUNGE, which the server does not get", mailbox: "deleted", command: "EXPUNGE"},
 		{name: "EXPUNGE, which the server carries out", mailbox: "deleted", command: "EXPUNGE", done: true},
 	}
-	letOwnersDie(t, c, imapOffice{server}, to, moments)
+	crashOwners(t, c, imapServer{server}, to, moments)
 	moved := 0
 	for _, m := range moments {
 		if m.mailbox == "moved" {

@@ -13,7 +13,7 @@ const nodeEnv = "FAIRLEAD_CRASH_NODE"
 
 // defaultParallel is the number of nodes that run concurrently. They mostly wait for leases,
 // polls and brokers, so it exceeds the number of cores.
-const atOnce = 4
+const defaultParallel = 4
 
 func TestMain(m *testing.M) {
 	if file := os.Getenv(nodeEnv); file != "" {
@@ -24,7 +24,7 @@ func TestMain(m *testing.M) {
 		return
 	}
 	flag.Parse()
-	if err := flag.Set("test.parallel", strconv.Itoa(atOnce)); err != nil {
+	if err := flag.Set("test.parallel", strconv.Itoa(defaultParallel)); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}

@@ -44,7 +44,7 @@ func TestEagerConsumerGetsEachFileOnce(t *testing.T) {
 				c.node.died(step, 3)
 				taken = append(taken, out.take(t, "[^.]*")...)
 				c.node.start()
-				c.rests()
+				c.awaitIdle()
 				taken = append(taken, out.take(t, "[^.]*")...)
 				if v, left := cluster.Judge(c.all, taken), out.take(t, ".*"); !v.OK() || len(left) > 0 {
 					t.Fatalf("after a crash at step %q: %v; %d temporary files are left", step, v, len(left))

@@ -14,18 +14,18 @@ import (
 )
 
 // nodeSet is a cluster of nodes under test. When the owner of a host dies, another node takes over.
-type crew struct {
+type nodeSet struct {
 	t     testing.TB
 	nodes []*victim
 }
 
-func newCrew(t testing.TB) *crew {
+func newNodeSet(t testing.TB) *nodeSet {
 	t.Helper()
-	return &crew{t: t, nodes: newVictims(t, 3)}
+	return &nodeSet{t: t, nodes: newVictims(t, 3)}
 }
 
 // status queries the running nodes.
-func (c *crew) status() (*api.Status, error) {
+func (c *nodeSet) status() (*api.Status, error) {
 	err := errors.New("no node runs")
 	for _, v := range c.nodes {
 		if v.dead() {
@@ -40,7 +40,7 @@ func (c *crew) status() (*api.Status, error) {
 }
 
 // owner waits until the host runs on a node other than not, and every live node is a voter.
-func (c *crew) owner(host string, not *victim) (owner *victim) {
+func (c *nodeSet) owner(host string, not *victim) (owner *victim) {
 	c.t.Helper()
 	eventually(c.t, answerWithin, func() string {
 		s, err := c.status()
@@ -61,7 +61,7 @@ func (c *crew) owner(host string, not *victim) (owner *victim) {
 	return owner
 }
 
-func (c *crew) named(name string) *victim {
+func (c *nodeSet) named(name string) *victim {
 	for _, v := range c.nodes {
 		if v.name == name {
 			return v
@@ -72,7 +72,7 @@ func (c *crew) named(name string) *victim {
 }
 
 // deploy deploys through the first node that accepts the request.
-func (c *crew) deploy(source string) {
+func (c *nodeSet) deploy(source string) {
 	c.t.Helper()
 	eventually(c.t, answerWithin, func() string {
 		ctx, cancel := context.WithTimeout(c.t.Context(), answerWithin)
@@ -85,7 +85,7 @@ func (c *crew) deploy(source string) {
 }
 
 // restart restarts a node and releases it from quarantine.
-func (c *crew) restart(v *victim) {
+func (c *nodeSet) restart(v *victim) {
 	c.t.Helper()
 	v.start()
 	eventually(c.t, answerWithin, func() string {
@@ -99,7 +99,7 @@ func (c *crew) restart(v *victim) {
 }
 
 // A crashPoint is where an owner is killed: at a server command or at a step of the exchange.
-type moment struct {
+type crashPoint struct {
 	name string
 	// mailbox receives the mail.
 	mailbox string
@@ -112,19 +112,19 @@ type moment struct {
 // halt pauses a server at a command.
 type halt struct {
 	// reachedCh is closed when the command arrives. resume lets the server continue.
-	cameCh chan struct{}
-	onCh   chan struct{}
-	goOn   func()
-	done   bool
+	reachedCh chan struct{}
+	onCh      chan struct{}
+	resume    func()
+	done      bool
 
 	mu   sync.Mutex
 	left int // occurrences left before the pause
 }
 
 func newHalt(t testing.TB, times int, done bool) *halt {
-	h := &halt{cameCh: make(chan struct{}), onCh: make(chan struct{}), left: times, done: done}
-	h.goOn = sync.OnceFunc(func() { close(h.onCh) })
-	t.Cleanup(h.goOn)
+	h := &halt{reachedCh: make(chan struct{}), onCh: make(chan struct{}), left: times, done: done}
+	h.resume = sync.OnceFunc(func() { close(h.onCh) })
+	t.Cleanup(h.resume)
 	return h
 }
 
@@ -137,13 +137,13 @@ func (h *halt) at() bool {
 	if !now {
 		return true
 	}
-	close(h.cameCh)
+	close(h.reachedCh)
 	<-h.onCh
 	return h.done
 }
 
 // A mailServer has mailboxes and can pause at a command.
-type postOffice interface {
+type mailServer interface {
 	deliver(t testing.TB, mailbox string, mail []byte)
 	haltAt(command string, h *halt)
 	// left describes the unsettled messages, or returns "" if there are none.
@@ -159,7 +159,7 @@ const (
 
 // crashOwners kills the owner at each crash point, waits for a takeover, and checks that every
 // message arrives once.
-func letOwnersDie(t *testing.T, c *crew, office postOffice, to *queue, moments []moment) {
+func crashOwners(t *testing.T, c *nodeSet, office mailServer, to *queue, moments []crashPoint) {
 	t.Helper()
 	var all []cluster.Item
 	put := func(mailbox string) {
@@ -194,9 +194,9 @@ func letOwnersDie(t *testing.T, c *crew, office postOffice, to *queue, moments [
 			h := newHalt(t, haltedCommand, m.done)
 			office.haltAt(m.command, h)
 			put(m.mailbox)
-			await(t, h.cameCh, m.name)
+			await(t, h.reachedCh, m.name)
 			owner.kill()
-			h.goOn()
+			h.resume()
 		}
 		next := c.owner("mail", owner)
 		c.restart(owner)

@@ -33,10 +33,10 @@ type victim struct {
 	dir    string // short, because of the socket
 	client *api.Client
 
-	cmd  *exec.Cmd
-	in   io.WriteCloser
-	says chan string   // closed when the process has closed its output
-	done chan struct{} // closed when the process has been reaped
+	cmd    *exec.Cmd
+	in     io.WriteCloser
+	output chan string   // closed when the process has closed its output
+	done   chan struct{} // closed when the process has been reaped
 }
 
 // newVictim starts a single-node cluster.
@@ -146,8 +146,8 @@ func (v *victim) launch() {
 	if err := v.cmd.Start(); err != nil {
 		v.t.Fatal(err)
 	}
-	v.says, v.done = make(chan string, 16), make(chan struct{})
-	go v.listen(out, v.cmd, v.says, v.done) // ends with the process, which clean kills
+	v.output, v.done = make(chan string, 16), make(chan struct{})
+	go v.listen(out, v.cmd, v.output, v.done) // ends with the process, which clean kills
 }
 
 // listen forwards the process's output and reaps the process.
@@ -164,7 +164,7 @@ func (v *victim) listen(out io.Reader, cmd *exec.Cmd, says chan<- string, done c
 func (v *victim) expect(want string) {
 	v.t.Helper()
 	select {
-	case got, ok := <-v.says:
+	case got, ok := <-v.output:
 		if !ok {
 			<-v.done
 			v.t.Fatalf("the node exited (%v) before printing %q", v.cmd.ProcessState, want)

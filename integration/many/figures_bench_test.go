@@ -10,7 +10,7 @@ import (
 func BenchmarkColdStart(b *testing.B) {
 	w := newWorld(b, 1, 100)
 	w.deploy(b, 2*time.Second)
-	w.act(b, "deployed", patience)
+	w.awaitActive(b, "deployed", recoveryTimeout)
 	var took time.Duration
 	for b.Loop() {
 		if err := w.Nodes[0].Kill(); err != nil {
@@ -20,7 +20,7 @@ func BenchmarkColdStart(b *testing.B) {
 		if err := w.Nodes[0].Start(); err != nil {
 			b.Fatal(err)
 		}
-		w.act(b, "cold start", patience)
+		w.awaitActive(b, "cold start", recoveryTimeout)
 		took += time.Since(began)
 	}
 	b.ReportMetric(took.Seconds()/float64(b.N), "s/start")
@@ -32,14 +32,14 @@ func BenchmarkColdStart(b *testing.B) {
 func BenchmarkDeath(b *testing.B) {
 	w := newWorld(b, 3, 150)
 	w.deploy(b, 2*time.Second)
-	w.act(b, "deployed", patience)
+	w.awaitActive(b, "deployed", recoveryTimeout)
 	var took time.Duration
 	for b.Loop() {
 		began := time.Now()
 		if err := w.Nodes[0].Kill(); err != nil {
 			b.Fatal(err)
 		}
-		w.act(b, "death of a node", patience)
+		w.awaitActive(b, "death of a node", recoveryTimeout)
 		took += time.Since(began)
 		if err := w.Nodes[0].Start(); err != nil {
 			b.Fatal(err)

@@ -11,8 +11,8 @@ import (
 
 const (
 	// recoveryTimeout is how long recovery from one disruption may take on a busy machine.
-	patience = time.Minute
-	hosts    = 150
+	recoveryTimeout = time.Minute
+	hosts           = 150
 )
 
 // 150 hosts on three nodes go through routine disruptions while another process saturates the
@@ -25,7 +25,7 @@ func TestManyHostsCauseNoLeaseLoss(t *testing.T) {
 	w := newWorld(t, 3, hosts)
 	w.deploy(t, 2*time.Second)
 	burn(t)
-	w.act(t, "deployed for the first time", patience)
+	w.awaitActive(t, "deployed for the first time", recoveryTimeout)
 
 	for _, n := range w.Nodes {
 		if err := n.Kill(); err != nil {
@@ -37,12 +37,12 @@ func TestManyHostsCauseNoLeaseLoss(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	w.act(t, "cold start of all nodes", patience)
+	w.awaitActive(t, "cold start of all nodes", recoveryTimeout)
 
 	if err := w.Nodes[0].Kill(); err != nil {
 		t.Fatal(err)
 	}
-	w.act(t, "death of a node", patience)
+	w.awaitActive(t, "death of a node", recoveryTimeout)
 
 	if err := w.Nodes[0].Start(); err != nil {
 		t.Fatal(err)
@@ -50,10 +50,10 @@ func TestManyHostsCauseNoLeaseLoss(t *testing.T) {
 	for _, n := range w.Nodes {
 		w.restart(t, n)
 	}
-	w.act(t, "rolling restart", patience)
+	w.awaitActive(t, "rolling restart", recoveryTimeout)
 
 	w.deploy(t, 3*time.Second)
-	w.act(t, "deployment that changes all hosts", patience)
+	w.awaitActive(t, "deployment that changes all hosts", recoveryTimeout)
 
 	if lost := w.leasesLost(t); lost > 0 {
 		t.Errorf("%d leases were lost", lost)
@@ -66,7 +66,7 @@ func (w *world) restart(t *testing.T, n *cluster.Node) {
 	w.ready(t, n)
 	pids, err := n.PIDs()
 	if err == nil {
-		err = errors.Join(n.Signal(syscall.SIGTERM), cluster.Gone(pids, patience))
+		err = errors.Join(n.Signal(syscall.SIGTERM), cluster.Gone(pids, recoveryTimeout))
 	}
 	if err == nil {
 		err = n.Start()
@@ -80,7 +80,7 @@ func (w *world) restart(t *testing.T, n *cluster.Node) {
 // ready waits until a node has rejoined the cluster.
 func (w *world) ready(t *testing.T, n *cluster.Node) {
 	t.Helper()
-	eventually(t, n.Name+" takes part", patience, func() error {
+	eventually(t, n.Name+" takes part", recoveryTimeout, func() error {
 		client, err := n.Client()
 		if err != nil {
 			return err

@@ -98,13 +98,13 @@ func (w *world) put(t testing.TB) {
 }
 
 // awaitActive waits until every host is running and has delivered its files exactly once.
-func (w *world) act(t testing.TB, what string, within time.Duration) {
+func (w *world) awaitActive(t testing.TB, what string, within time.Duration) {
 	t.Helper()
 	began := time.Now()
 	w.put(t)
 	var verdict cluster.Verdict
 	eventually(t, what, within, func() error {
-		if verdict = w.judge(t); !verdict.OK() {
+		if verdict = w.verify(t); !verdict.OK() {
 			return errors.New(verdict.String())
 		}
 		return nil
@@ -134,7 +134,7 @@ func allRun(s *api.Status) error {
 }
 
 // verify compares the outputs with the inputs.
-func (w *world) judge(t testing.TB) cluster.Verdict {
+func (w *world) verify(t testing.TB) cluster.Verdict {
 	t.Helper()
 	entries, err := os.ReadDir(w.out())
 	if err != nil {

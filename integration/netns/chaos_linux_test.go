@@ -42,7 +42,7 @@ func TestFiveNodesSurviveFaults(t *testing.T) {
 			if err != nil {
 				t.Fatalf("%s: does not converge: %v", story, err)
 			}
-			err = errors.Join(a.pardon(t.Context()), a.move(t.Context()), a.remember(t.Context()))
+			err = errors.Join(a.unquarantine(t.Context()), a.move(t.Context()), a.remember(t.Context()))
 			if err != nil {
 				t.Fatalf("%s: %v", story, err)
 			}
@@ -127,8 +127,8 @@ func (a *arena) isolateLeader(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if err := a.net.estrange(leader); err != nil {
-		return "", errors.Join(err, a.net.reconcile(leader))
+	if err := a.net.partition(leader); err != nil {
+		return "", errors.Join(err, a.net.healPartition(leader))
 	}
 	began := time.Now()
 	story := a.c.Nodes[leader].Name + " led and is cut off from the nodes"
@@ -144,7 +144,7 @@ func (a *arena) isolateLeader(ctx context.Context) (string, error) {
 	})
 	story += fmt.Sprintf("; another leads after %d ms", took.Milliseconds())
 	pause.For(ctx, beyondLease-time.Since(began))
-	return story, errors.Join(err, a.net.reconcile(leader), a.revive(leader))
+	return story, errors.Join(err, a.net.healPartition(leader), a.revive(leader))
 }
 
 // killTwo kills the owner and the leader. If they are the same node, it kills one other node too.
@@ -194,7 +194,7 @@ func (a *arena) killThree(ctx context.Context) (string, error) {
 	quiet, err := a.quiet(ctx)
 	if err == nil {
 		story += fmt.Sprintf("; nobody at the server after %d ms", quiet.Milliseconds())
-		err = a.saysNoQuorum(ctx, owner)
+		err = a.reportsNoQuorum(ctx, owner)
 	}
 	for _, i := range dead {
 		err = errors.Join(err, a.revive(i))
@@ -227,7 +227,7 @@ func (a *arena) quiet(ctx context.Context) (time.Duration, error) {
 }
 
 // reportsNoQuorum checks that `fairlead status` on the node reports the lost quorum.
-func (a *arena) saysNoQuorum(ctx context.Context, i int) error {
+func (a *arena) reportsNoQuorum(ctx context.Context, i int) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
 	n := a.c.Nodes[i]
@@ -301,11 +301,11 @@ func (a *arena) verdict(t *testing.T) {
 	if err := a.c.Close(); err != nil {
 		t.Error(err)
 	}
-	a.judgeArrivals(t, in)
-	a.judgeLog(t)
+	a.checkArrivals(t, in)
+	a.checkLog(t)
 }
 
-func (a *arena) judgeArrivals(t *testing.T, in []cluster.Item) {
+func (a *arena) checkArrivals(t *testing.T, in []cluster.Item) {
 	arrived, err := a.ftp.arrivals()
 	if err != nil {
 		t.Fatal(err)
@@ -330,9 +330,9 @@ func (a *arena) judgeArrivals(t *testing.T, in []cluster.Item) {
 	}
 }
 
-func (a *arena) judgeLog(t *testing.T) {
+func (a *arena) checkLog(t *testing.T) {
 	commands := a.ftp.commands(t)
-	o := judgeOverlaps(commands)
+	o := checkOverlaps(commands)
 	t.Logf("%d commands from %d successive owners, %d epochs; %d commands were in flight when their node failed",
 		len(commands), len(o.owners), len(a.owners), len(o.late))
 	for _, c := range o.late {
@@ -345,10 +345,10 @@ func (a *arena) judgeLog(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if wrong := judgeOrder(o, history); wrong != "" {
+	if wrong := checkOrder(o, history); wrong != "" {
 		t.Error(wrong)
 	}
-	if twice := judgeRenames(commands); len(twice) > 0 {
+	if twice := checkRenames(commands); len(twice) > 0 {
 		t.Errorf("sent twice: %v", slices.Clip(twice[:min(len(twice), 10)]))
 	}
 }

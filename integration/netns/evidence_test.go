@@ -108,7 +108,7 @@ type overlaps struct {
 // checkOverlaps finds sessions that continue after the first command of a later session from
 // another client. A node that loses a group and regains it starts a new session, because its
 // plugin is restarted in between.
-func judgeOverlaps(commands []command) overlaps {
+func checkOverlaps(commands []command) overlaps {
 	var o overlaps
 	first := map[int]int{} // by session: index of its first command
 	own := map[int][]int{} // by session: indexes of its commands
@@ -183,7 +183,7 @@ func strays(commands []command, own map[int][]int) map[int]bool {
 // checkOrder describes the first owner change in the log that the ledger does not contain. The
 // owners that the server saw must be a subsequence of the ledger's owners, since an owner that
 // never acted does not appear in the log.
-func judgeOrder(o overlaps, ledger []string) string {
+func checkOrder(o overlaps, ledger []string) string {
 	at := 0
 	for i, client := range o.owners {
 		for at < len(ledger) && ledger[at] != client {
@@ -199,7 +199,7 @@ func judgeOrder(o overlaps, ledger []string) string {
 
 // checkRenames returns the final names that were used for more than one upload, which indicates
 // a duplicate. A temporary name may be reused by each staging attempt.
-func judgeRenames(commands []command) []string {
+func checkRenames(commands []command) []string {
 	times, found := map[string]int{}, []string(nil)
 	for _, c := range commands {
 		if c.verb == "RNTO" && c.reply == 250 && !strings.Contains(c.arg, "/.fairlead-") {

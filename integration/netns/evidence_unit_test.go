@@ -93,7 +93,7 @@ func TestCheckerDetectsConcurrentOwners(t *testing.T) {
 	}
 	for name, row := range rows {
 		t.Run(name, func(t *testing.T) {
-			o := judgeOverlaps(commandsOf(t, row.steps...))
+			o := checkOverlaps(commandsOf(t, row.steps...))
 			owners := strings.ReplaceAll(strings.Join(o.owners, " "), "10.77.0.", "")
 			if len(o.violations) != row.violations || len(o.late) != row.late || owners != row.owners {
 				t.Errorf("%d violations, %d late, owners %s; want %d, %d, %s\n%s", len(o.violations), len(o.late), owners,
@@ -104,20 +104,20 @@ func TestCheckerDetectsConcurrentOwners(t *testing.T) {
 }
 
 func TestCheckerComparesOwnersWithLedger(t *testing.T) {
-	o := judgeOverlaps(commandsOf(t, "1 11 LIST", "2 12 LIST", "3 11 LIST"))
+	o := checkOverlaps(commandsOf(t, "1 11 LIST", "2 12 LIST", "3 11 LIST"))
 	for ledger, ok := range map[string]bool{"11 12 11": true, "11 13 12 11": true, "11 12": false, "12 11": false} {
 		var owners []string
 		for _, last := range strings.Fields(ledger) {
 			owners = append(owners, "10.77.0."+last)
 		}
-		if got := judgeOrder(o, owners); (got == "") != ok {
+		if got := checkOrder(o, owners); (got == "") != ok {
 			t.Errorf("ledger %s: %q", ledger, got)
 		}
 	}
 }
 
 func TestCheckerDetectsDuplicate(t *testing.T) {
-	found := judgeRenames(commandsOf(t,
+	found := checkRenames(commandsOf(t,
 		"1 11 RNTO /in/a~1", "1 11 250 ok", "1 11 RNTO /in/b~2", "1 11 550 no",
 		"1 11 RNTO /in/.fairlead-3.staged.part", "1 11 250 ok", "2 12 RNTO /in/.fairlead-3.staged.part", "2 12 250 ok",
 		"2 12 RNTO /in/b~2", "2 12 250 ok", "2 12 RNTO /in/a~1", "2 12 250 ok"))

@@ -71,18 +71,18 @@ func faults() []fault {
 		},
 		fault{
 			name: "what it sends is lost", leader: true, takeover: true, hold: beyondLease,
-			inject: func(a *arena, i int) error { return a.net.lose(i, true) },
-			heal:   func(a *arena, i int) error { return errors.Join(a.net.found(i, true), a.revive(i)) },
+			inject: func(a *arena, i int) error { return a.net.dropPackets(i, true) },
+			heal:   func(a *arena, i int) error { return errors.Join(a.net.restorePackets(i, true), a.revive(i)) },
 		},
 		fault{
 			name: "what is sent to it is lost", leader: true, takeover: true, hold: beyondLease,
-			inject: func(a *arena, i int) error { return a.net.lose(i, false) },
-			heal:   func(a *arena, i int) error { return errors.Join(a.net.found(i, false), a.revive(i)) },
+			inject: func(a *arena, i int) error { return a.net.dropPackets(i, false) },
+			heal:   func(a *arena, i int) error { return errors.Join(a.net.restorePackets(i, false), a.revive(i)) },
 		},
 		fault{
 			name: "it is cut off from the nodes but not from the server", takeover: true, hold: beyondLease,
-			inject: func(a *arena, i int) error { return a.net.estrange(i) },
-			heal:   func(a *arena, i int) error { return errors.Join(a.net.reconcile(i), a.revive(i)) },
+			inject: func(a *arena, i int) error { return a.net.partition(i) },
+			heal:   func(a *arena, i int) error { return errors.Join(a.net.healPartition(i), a.revive(i)) },
 		},
 		fault{
 			name: "its link is slow and loses packets", leader: true, hold: beyondLease,

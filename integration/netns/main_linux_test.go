@@ -27,10 +27,10 @@ func TestMain(m *testing.M) {
 		os.Exit(m.Run())
 	}
 	if os.Getenv(insideEnv) != "" {
-		errUnavailable = settle()
+		errUnavailable = setupMounts()
 		os.Exit(m.Run())
 	}
-	code, err := again()
+	code, err := reexec()
 	if err != nil {
 		errUnavailable = err
 		code = m.Run()
@@ -40,7 +40,7 @@ func TestMain(m *testing.M) {
 
 // reexec runs this test binary in new namespaces and returns its exit status. An error means
 // that it could not be started.
-func again() (int, error) {
+func reexec() (int, error) {
 	if os.Getuid() != 0 {
 		return 0, errors.New("network namespaces need root")
 	}
@@ -75,7 +75,7 @@ func again() (int, error) {
 
 // setupMounts makes the new mount namespace private and gives ip a private directory for named
 // namespaces.
-func settle() error {
+func setupMounts() error {
 	if err := syscall.Mount("", "/", "", syscall.MS_REC|syscall.MS_PRIVATE, ""); err != nil {
 		return fmt.Errorf("make the mounts private: %w", err)
 	}

@@ -92,18 +92,18 @@ func (n *network) tc(i int, outgoing bool, what string) string {
 }
 
 // dropPackets silently drops all of node i's outgoing or incoming packets, using a one-byte queue.
-func (n *network) lose(i int, outgoing bool) error {
+func (n *network) dropPackets(i int, outgoing bool) error {
 	return runAll(n.tc(i, outgoing, "qdisc replace dev DEV root bfifo limit 1"))
 }
 
 // restorePackets undoes dropPackets.
-func (n *network) found(i int, outgoing bool) error {
+func (n *network) restorePackets(i int, outgoing bool) error {
 	return runAll(n.tc(i, outgoing, "qdisc del dev DEV root"))
 }
 
 // partition drops all traffic between node i and the other nodes, in both directions. The
 // servers remain reachable.
-func (n *network) estrange(i int) error {
+func (n *network) partition(i int) error {
 	for _, outgoing := range []bool{true, false} {
 		end := "src" // at the hub's end the packets come from the peers
 		if outgoing {
@@ -129,8 +129,8 @@ func (n *network) estrange(i int) error {
 }
 
 // healPartition undoes partition.
-func (n *network) reconcile(i int) error {
-	return errors.Join(n.found(i, true), n.found(i, false))
+func (n *network) healPartition(i int) error {
+	return errors.Join(n.restorePackets(i, true), n.restorePackets(i, false))
 }
 
 // slowDown inserts a relay between node i's link and the bridge.

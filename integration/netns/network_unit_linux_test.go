@@ -114,9 +114,9 @@ func TestNetworkFaultsApplyAndHeal(t *testing.T) {
 		hub      bool
 	}{
 		{"unplugged", func() error { return n.unplug(0) }, func() error { return n.plug(0) }, false},
-		{"sending is lost", func() error { return n.lose(0, true) }, func() error { return n.found(0, true) }, false},
-		{"receiving is lost", func() error { return n.lose(0, false) }, func() error { return n.found(0, false) }, false},
-		{"estranged", func() error { return n.estrange(0) }, func() error { return n.reconcile(0) }, true},
+		{"sending is lost", func() error { return n.dropPackets(0, true) }, func() error { return n.restorePackets(0, true) }, false},
+		{"receiving is lost", func() error { return n.dropPackets(0, false) }, func() error { return n.restorePackets(0, false) }, false},
+		{"estranged", func() error { return n.partition(0) }, func() error { return n.healPartition(0) }, true},
 	} {
 		if err := cut.do(); err != nil {
 			t.Fatal(err)

@@ -25,7 +25,7 @@ send_ports:
   out: {host: files, adapter: ftp, endpoint: {address: "127.0.0.1:1", user: me, password: canary-in-the-file}}
   safe: {host: files, adapter: ftp, endpoint: {address: "127.0.0.1:1", user: me, password: "${secret:partner}"}}
 `)
-	m.says("safe", "status")
+	m.awaitOutput("safe", "status")
 	_, _ = m.try("doctor", "-c", "node.yaml", "--bundle", "support.zip", "--log", "log") // it may have findings
 	z, err := zip.OpenReader(filepath.Join(m.dir, "support.zip"))
 	if err != nil {
@@ -72,7 +72,7 @@ send_ports:
 	m.unseen("partner", sealed)
 	from := filepath.Join(m.dir, "secrets.age")
 	other.run("secret", "import", from)
-	other.says("partner", "secret", "list")
+	other.awaitOutput("partner", "secret", "list")
 	if out, err := other.try("secret", "import", from); err == nil || !strings.Contains(out, "--replace") {
 		t.Errorf("secrets were overwritten without a warning: %v %s", err, out)
 	}

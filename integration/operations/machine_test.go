@@ -97,7 +97,7 @@ func (m *machine) make(args ...string) {
 func (m *machine) start() {
 	m.t.Helper()
 	m.startNode()
-	m.says("nothing needs attention", "status")
+	m.awaitOutput("nothing needs attention", "status")
 }
 
 func (m *machine) startNode() {
@@ -124,7 +124,7 @@ func (m *machine) stop() {
 }
 
 // awaitOutput waits until a command's output contains the text.
-func (m *machine) says(text string, args ...string) {
+func (m *machine) awaitOutput(text string, args ...string) {
 	m.t.Helper()
 	out := ""
 	until(m.t, func() string {
@@ -248,5 +248,5 @@ func (f folder) counts(want map[string]int) {
 func (m *machine) startHeld() {
 	m.t.Helper()
 	m.startNode()
-	m.says("quorum, leader", "status")
+	m.awaitOutput("quorum, leader", "status")
 }

@@ -58,19 +58,19 @@ func TestReadinessAndDrillDetectFailoverProblems(t *testing.T) {
 	a.make("cluster", "init", "edi", "--host", "127.0.0.1", "--profile", "lan")
 	a.start()
 	b := a.admit()
-	a.says(onlyTwoNodes, "status")
-	a.says("does not survive the loss of", "doctor")
+	a.awaitOutput(onlyTwoNodes, "status")
+	a.awaitOutput("does not survive the loss of", "doctor")
 	witness := a.admit("--witness")
-	a.says("nothing needs attention", "status")
+	a.awaitOutput("nothing needs attention", "status")
 
 	in, out := a.folder("in"), a.folder("out")
 	a.file("mount", filepath.Join(a.dir, "out"))
 	a.deploy(strings.Replace(drilled, "OWNER", a.nodeName(), 1))
-	witness.says("node "+b.nodeName()+" cannot resolve a reference (file /proc/self/cwd/mount does not exist", "status")
-	a.says("host intake may stall", "node", "show", a.nodeName())
+	witness.awaitOutput("node "+b.nodeName()+" cannot resolve a reference (file /proc/self/cwd/mount does not exist", "status")
+	a.awaitOutput("host intake may stall", "node", "show", a.nodeName())
 
 	b.file("mount", filepath.Join(a.dir, "not-mounted"))
-	a.says("nothing stops and nothing is lost", "node", "show", a.nodeName())
+	a.awaitOutput("nothing stops and nothing is lost", "node", "show", a.nodeName())
 	failed := witness.drill(func(d *api.Drill) bool { return strings.Contains(d.Summary, "on "+b.nodeName()+", port erp: ") }, "--move")
 	if failed.Passed || len(failed.Moves) > 0 {
 		t.Errorf("a drill with a missing directory: %+v", failed)
@@ -78,8 +78,8 @@ func TestReadinessAndDrillDetectFailoverProblems(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(a.dir, "not-mounted")); err == nil {
 		t.Error("the drill created the directory")
 	}
-	a.says("host intake failed its failover drill", "status")
-	a.says("port erp", "events", "--kind", "drill-failed")
+	a.awaitOutput("host intake failed its failover drill", "status")
+	a.awaitOutput("port erp", "events", "--kind", "drill-failed")
 
 	b.file("mount", filepath.Join(a.dir, "out"))
 	in.put("1", "2")
@@ -88,13 +88,13 @@ func TestReadinessAndDrillDetectFailoverProblems(t *testing.T) {
 		t.Errorf("moves are %+v, want there and back", passed.Moves)
 	}
 	out.has("1", "2")
-	a.says(`"pinned": ""`, "host", "show", "intake", "-o", "json")
-	a.says("last drill passed", "host", "show", "intake")
+	a.awaitOutput(`"pinned": ""`, "host", "show", "intake", "-o", "json")
+	a.awaitOutput("last drill passed", "host", "show", "intake")
 
-	a.says("If you stop "+b.nodeName()+" now, nothing stops", "node", "drain", b.nodeName())
-	a.says("host intake stops", "node", "show", a.nodeName())
+	a.awaitOutput("If you stop "+b.nodeName()+" now, nothing stops", "node", "drain", b.nodeName())
+	a.awaitOutput("host intake stops", "node", "show", a.nodeName())
 	a.run("node", "resume", b.nodeName())
-	a.says("nothing needs attention", "status")
+	a.awaitOutput("nothing needs attention", "status")
 	witness.stop()
-	a.says("node "+witness.nodeName()+" is shut down: if ", "status")
+	a.awaitOutput("node "+witness.nodeName()+" is shut down: if ", "status")
 }

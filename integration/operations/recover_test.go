@@ -18,7 +18,7 @@ func TestNodesRejoinRecoveredCluster(t *testing.T) {
 	join := strings.Fields(lost.run("cluster", "token"))
 	left.make(append(join[1:5], "--host", "127.0.0.1")...)
 	left.startNode()
-	left.says(onlyTwoNodes, "status")
+	left.awaitOutput(onlyTwoNodes, "status")
 	for _, name := range []string{"keeps", "deletes", "out"} {
 		left.folder(name)
 	}
@@ -42,6 +42,6 @@ func TestNodesRejoinRecoveredCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	lost.startNode()
-	lost.says("deployment 1", "status")
-	lost.says(onlyTwoNodes, "status")
+	lost.awaitOutput("deployment 1", "status")
+	lost.awaitOutput(onlyTwoNodes, "status")
 }

@@ -88,19 +88,19 @@ func TestQueuesGetThreeReplicasWhenAThirdNodeJoins(t *testing.T) {
 	a.make("cluster", "init", "edi", "--host", "127.0.0.1", "--profile", "lan")
 	a.enableQueueServer("")
 	a.startNode()
-	a.says("waits for other nodes with a queue server", "status")
-	a.says("quorum, leader", "status")
+	a.awaitOutput("waits for other nodes with a queue server", "status")
+	a.awaitOutput("quorum, leader", "status")
 	b := a.addQueueNode()
-	b.says("quorum, leader", "status")
+	b.awaitOutput("quorum, leader", "status")
 	in, out := a.folder("in"), a.folder("out")
 	in.put("1", "2", "3", "4", "5")
 	a.deploy(fmt.Sprintf(throughQueue, false))
 	in.has()
-	a.says("queue orders has 1 of 3 replicas", "status")
+	a.awaitOutput("queue orders has 1 of 3 replicas", "status")
 
 	c := a.addQueueNode()
 	a.awaitQueues(func(q api.Queue) bool { return q.Replicas == 3 && len(q.Missing) == 0 }, "orders", "orders~dead", "kept~content")
-	a.says("nothing needs attention", "status")
+	a.awaitOutput("nothing needs attention", "status")
 	for _, m := range []*machine{a, b, c} {
 		access, err := os.ReadFile(filepath.Join(m.dir, "data", "queue", "access.json"))
 		var told struct{ Replicas int }
@@ -140,7 +140,7 @@ func TestEmptiedQueueRaisesAlert(t *testing.T) {
 		t.Fatal(err)
 	}
 	m.startNode()
-	m.says("quorum, leader", "status")
+	m.awaitOutput("quorum, leader", "status")
 	m.deploy(fmt.Sprintf(throughQueue, true))
-	m.says("queue orders came back empty", "status")
+	m.awaitOutput("queue orders came back empty", "status")
 }

@@ -53,8 +53,8 @@ func TestRestoreOnNewMachineKeepsSecurity(t *testing.T) {
 	if status := m.firstAnswer(); status != http.StatusUnauthorized {
 		t.Errorf("an anonymous request gets %d", status)
 	}
-	m.says("notify.url", "cluster", "settings")
-	m.says("queue_server.max_bytes", "cluster", "settings")
+	m.awaitOutput("notify.url", "cluster", "settings")
+	m.awaitOutput("queue_server.max_bytes", "cluster", "settings")
 	if tokens := m.run("token", "list"); !strings.Contains(tokens, "night") || strings.Contains(tokens, "leaked") {
 		t.Errorf("tokens after the restore:\n%s", tokens)
 	}
@@ -74,8 +74,8 @@ func TestBackupWithoutCARestoresWithoutNodeFile(t *testing.T) {
 	if status := m.firstAnswer(); status != http.StatusUnauthorized {
 		t.Errorf("an anonymous request gets %d", status)
 	}
-	m.says("deployment 1", "status")
-	m.says("fairlead cluster join", "cluster", "token")
+	m.awaitOutput("deployment 1", "status")
+	m.awaitOutput("fairlead cluster join", "cluster", "token")
 }
 
 // Files that appear after the node has started, and are not yet stable when the command runs, count.
@@ -93,8 +93,8 @@ func TestReleaseAsDeliveredCoversAllSourceItems(t *testing.T) {
 	m.run("restore", "edi.age")
 	m.startHeld()
 	dryRun := []string{"location", "release", "--all", "--as", "delivered", "--dry-run"}
-	m.says("deletes: 0 items", dryRun...)
-	m.says("keeps: 0 items", dryRun...)
+	m.awaitOutput("deletes: 0 items", dryRun...)
+	m.awaitOutput("keeps: 0 items", dryRun...)
 
 	deletes.put("d1")
 	if printed := m.run(dryRun...); !strings.Contains(printed, "deletes: 1 item to treat as delivered, 1 of them to delete or move") || !strings.Contains(printed, "d1") {
@@ -106,8 +106,8 @@ func TestReleaseAsDeliveredCoversAllSourceItems(t *testing.T) {
 	if printed := m.run("location", "release", "--all", "--as", "delivered"); !strings.Contains(printed, "k1") || !strings.Contains(printed, "d2") {
 		t.Errorf("the release does not list its items:\n%s", printed)
 	}
-	m.says("keeps: what its source had is noted as delivered", "events")
-	m.says("deletes: what its source had is noted as delivered", "events")
+	m.awaitOutput("keeps: what its source had is noted as delivered", "events")
+	m.awaitOutput("deletes: what its source had is noted as delivered", "events")
 	keeps.put("k2")
 	deletes.put("d3")
 	out.counts(map[string]int{"k2": 1, "d3": 1})

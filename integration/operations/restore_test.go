@@ -53,20 +53,20 @@ func TestRestoreCausesNoDuplicates(t *testing.T) {
 	deletes.put("d3") // arrives while the cluster is down
 	m.make("restore", "edi.age", "--host", "127.0.0.1")
 	m.startHeld()
-	m.says("location keeps takes nothing", "status")
-	m.says("the ledger is from the backup of", "status")
-	m.says("fairlead location release deletes --as new", "status")
-	m.says("partner", "secret", "list")
+	m.awaitOutput("location keeps takes nothing", "status")
+	m.awaitOutput("the ledger is from the backup of", "status")
+	m.awaitOutput("fairlead location release deletes --as new", "status")
+	m.awaitOutput("partner", "secret", "list")
 
 	m.run("location", "release", "deletes", "--as", "new")
 	out.counts(map[string]int{"k1": 1, "d1": 1, "k2": 1, "d2": 1, "d3": 1})
 	deletes.has()
 	m.run("location", "release", "--all", "--as", "delivered")
-	m.says("what its source had is noted as delivered", "events")
+	m.awaitOutput("what its source had is noted as delivered", "events")
 	keeps.put("k3")
 	out.counts(map[string]int{"k1": 1, "d1": 1, "k2": 1, "d2": 1, "d3": 1, "k3": 1})
 	keeps.has("k1", "k2", "k3")
-	m.says("nothing needs attention", "status")
+	m.awaitOutput("nothing needs attention", "status")
 
 	// The restored state survives a restart.
 	m.stop()
@@ -96,7 +96,7 @@ func TestItemsReleasedAsDeliveredAreRemoved(t *testing.T) {
 	deletes.put("d1") // simulates a file that the failure prevented from being removed
 	m.run("restore", "edi.age", "-c", "node.yaml")
 	m.startHeld()
-	m.says("location deletes takes nothing", "status")
+	m.awaitOutput("location deletes takes nothing", "status")
 	m.run("location", "release", "deletes", "keeps", "--as", "delivered")
 	deletes.has()
 	deletes.put("d2")

@@ -77,14 +77,14 @@ func TestClusterSettingsReachEveryNodeWithoutARestart(t *testing.T) {
 	issuer := fmt.Sprintf("127.0.0.1:%d", a.port+2) // never contacted
 	printed := a.run("cluster", "set", "queue_server.enabled=true", "notify.url=http://"+issuer+"/canary-51f0", "--file",
 		a.file("settings.yaml", "sign_in: {issuer: 'http://"+issuer+"', client_id: edi, client_secret: canary-51f0, roles: {admins: admin}}"))
-	b.says("sign_in.issuer", "cluster", "settings")
+	b.awaitOutput("sign_in.issuer", "cluster", "settings")
 	if status, _ := b.anonymous("/v1/status"); status != http.StatusUnauthorized {
 		t.Errorf("with sign_in, an anonymous request gets %d", status)
 	}
 
 	witness.joinBy(b, "--witness")
 	witness.startHeld()
-	witness.says("sign_in.issuer", "cluster", "settings")
+	witness.awaitOutput("sign_in.issuer", "cluster", "settings")
 	for _, m := range []*machine{a, b, witness} {
 		if _, page := m.anonymous("/sign-in"); !strings.Contains(page, issuer) {
 			t.Errorf("the sign-in page does not offer the issuer:\n%s", page)
@@ -118,5 +118,5 @@ func TestClusterSettingsReachEveryNodeWithoutARestart(t *testing.T) {
 	if status := b.firstAnswer(); status != http.StatusUnauthorized {
 		t.Errorf("after a restart without a quorum, an anonymous request gets %d", status)
 	}
-	b.says("queue_server.enabled", "cluster", "settings")
+	b.awaitOutput("queue_server.enabled", "cluster", "settings")
 }

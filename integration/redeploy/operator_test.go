@@ -54,7 +54,7 @@ func (o *operator) attend(ctx context.Context) {
 		if err != nil {
 			continue // no quorum, or its node was killed
 		}
-		if err := o.w.look(); err != nil {
+		if err := o.w.scan(); err != nil {
 			o.t.Error(err)
 		}
 		for i := range list {

@@ -106,7 +106,7 @@ func TestRandomDeploymentsDeliverOnce(t *testing.T) {
 
 	for range number(t, "FAIRLEAD_DEPLOYMENTS", fewDeployments) {
 		r.next()
-		r.hurt()
+		r.disrupt()
 		r.pause()
 	}
 	stop()
@@ -141,7 +141,7 @@ func (r *run) deploy(p plan, what string) {
 }
 
 // disrupt occasionally kills an owner or moves a host.
-func (r *run) hurt() {
+func (r *run) disrupt() {
 	r.t.Helper()
 	host := r.newest().Hosts[r.rng.IntN(2)]
 	node := r.c.Nodes[r.rng.IntN(len(r.c.Nodes))]
@@ -236,10 +236,10 @@ func (r *run) until(what string, left func(context.Context) ([]string, error)) {
 
 func (r *run) verdict() {
 	r.t.Helper()
-	if err := r.w.look(); err != nil {
+	if err := r.w.scan(); err != nil {
 		r.t.Fatal(err)
 	}
-	problems := judge(r.w, r.history, r.o.gaveUp)
+	problems := verify(r.w, r.history, r.o.gaveUp)
 	r.t.Logf("%d items, %d deployments, decisions: %v", len(r.w.put), len(r.history), r.o.reasons)
 	if len(problems) > 0 {
 		r.t.Errorf("%d problems:\n%s", len(problems), strings.Join(problems[:min(len(problems), 20)], "\n"))

@@ -13,7 +13,7 @@ const handover = 15 * time.Second
 
 // verify checks that every item arrived once at each outlet that was configured when it left its
 // source, unless the operator decided otherwise.
-func judge(w *world, history []version, gaveUp map[string][]bool) (problems []string) {
+func verify(w *world, history []version, gaveUp map[string][]bool) (problems []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for item, feed := range w.put {
@@ -80,7 +80,7 @@ func TestVerifyDetectsLossAndDuplicates(t *testing.T) {
 			for outlet, n := range test.arrived {
 				w.arrived[outlet] = map[string]int{"one": n}
 			}
-			got := strings.Join(judge(w, history, map[string][]bool{"one": test.gaveUp}), "; ")
+			got := strings.Join(verify(w, history, map[string][]bool{"one": test.gaveUp}), "; ")
 			if test.want == "" && got != "" || !strings.Contains(got, test.want) {
 				t.Errorf("got %q, want %q", got, test.want)
 			}

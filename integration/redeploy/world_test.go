@@ -139,7 +139,7 @@ func (w *world) add(feed, place int, name string, size int) error {
 }
 
 // scan counts the arrivals since the previous scan.
-func (w *world) look() error {
+func (w *world) scan() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for outlet := range outlets {

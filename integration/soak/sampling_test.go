@@ -27,7 +27,7 @@ const (
 var errIncomplete = errors.New("a node is down")
 
 // takeSample samples the whole cluster.
-func look(ctx context.Context, c *cluster.Cluster) (sample, error) {
+func takeSample(ctx context.Context, c *cluster.Cluster) (sample, error) {
 	ctx, cancel := context.WithTimeout(ctx, sampleWithin)
 	defer cancel()
 	s := sample{}

@@ -76,7 +76,7 @@ func TestSoak(t *testing.T) {
 
 	drained(t, c, flows)
 	for _, f := range flows {
-		judge(t, f)
+		verify(t, f)
 	}
 	t.Logf("medians of the fifths of %d samples:%s", len(samples), table(samples))
 	for _, finding := range growth(samples) {
@@ -174,7 +174,7 @@ func watch(ctx context.Context, t *testing.T, c *cluster.Cluster, every time.Dur
 			return samples
 		case <-tick.C:
 		}
-		s, err := look(ctx, c)
+		s, err := takeSample(ctx, c)
 		switch {
 		case err == nil:
 			samples = append(samples, s)
@@ -235,7 +235,7 @@ func remaining(ctx context.Context, c *cluster.Cluster, flows []*flow) string {
 	return ""
 }
 
-func judge(t *testing.T, f *flow) {
+func verify(t *testing.T, f *flow) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), drainWithin)
 	defer cancel()

@@ -197,7 +197,7 @@ func (f *flow) feed(ctx context.Context, seed uint64) error {
 			return nil
 		case <-tick.C:
 		}
-		content := made(rng, n, seed)
+		content := uniqueContent(rng, n, seed)
 		// Finish an item once it is started, so that the test knows whether it exists.
 		if err := f.put(context.WithoutCancel(ctx), n, content); err != nil {
 			return fmt.Errorf("%s: item %d: %w", f.name, n, err)
@@ -207,7 +207,7 @@ func (f *flow) feed(ctx context.Context, seed uint64) error {
 }
 
 // uniqueContent generates unique content for an item.
-func made(rng *rand.Rand, number int, seed uint64) []byte {
+func uniqueContent(rng *rand.Rand, number int, seed uint64) []byte {
 	size := 16 + rng.IntN(smallItem)
 	if number%largeEvery == largeEvery-1 {
 		size = largeItem

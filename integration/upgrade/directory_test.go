@@ -16,7 +16,7 @@ import (
 // in-flight message and a location stopped by an operator. The current version must preserve all
 // of them.
 func TestReleasedDataDirectoryOpensIntact(t *testing.T) {
-	before, now := firstRelease.build(t), today(t)
+	before, now := firstRelease.build(t), currentBuild(t)
 	dir := t.TempDir()
 	for _, d := range []string{"kept", "copies", "clash", "taken", "broken", "stopped", "later"} {
 		if err := os.Mkdir(filepath.Join(dir, d), 0o700); err != nil {
@@ -73,7 +73,7 @@ func TestReleasedDataDirectoryOpensIntact(t *testing.T) {
 		t.Fatal(err)
 	}
 	arrived(t, in("missing"), under)
-	judge(t, in("copies"), known)
+	verify(t, in("copies"), known)
 	if have := files(t, in("later")); len(have) != 0 {
 		t.Errorf("the stopped location has delivered %v", have)
 	}

@@ -163,12 +163,12 @@ func (f *queuedFleet) wantStoredMessages(t *testing.T) {
 	f.deploy(t, true)
 	arrived(t, f.path("drained"), f.backlog)
 	arrived(t, f.path("missing"), f.once)
-	judge(t, f.path("copies"), f.catalog)
+	verify(t, f.path("copies"), f.catalog)
 	f.awaitQueueServers(t)
 }
 
 func TestRollingUpgradeWithSecretsTokensAndQueues(t *testing.T) {
-	before, now := secondRelease.build(t), today(t)
+	before, now := secondRelease.build(t), currentBuild(t)
 	t.Parallel()
 	f := startQueuedFleet(t, 3)
 	a, b, c := f.Nodes[0], f.Nodes[1], f.Nodes[2]
@@ -192,7 +192,7 @@ func TestRollingUpgradeWithSecretsTokensAndQueues(t *testing.T) {
 }
 
 func TestSecondReleaseDataAndBackupOpenIntact(t *testing.T) {
-	now := today(t)
+	now := currentBuild(t)
 	secondRelease.build(t)
 	t.Parallel()
 	f := startQueuedFleet(t, 1)

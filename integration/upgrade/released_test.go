@@ -35,7 +35,7 @@ var (
 type build struct{ binary, adapters string }
 
 // currentBuild returns the binaries that `make` built from this checkout.
-func today(t *testing.T) build {
+func currentBuild(t *testing.T) build {
 	t.Helper()
 	bin, err := filepath.Abs("../../bin")
 	if err != nil {

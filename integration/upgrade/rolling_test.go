@@ -41,7 +41,7 @@ send_ports:
 // Three nodes are upgraded from the released version under traffic. One is downgraded once, one
 // is killed, and deployments happen in between.
 func TestRollingUpgradeUnderTraffic(t *testing.T) {
-	before, now := firstRelease.build(t), today(t)
+	before, now := firstRelease.build(t), currentBuild(t)
 	in, out, kept, copies := t.TempDir(), t.TempDir(), t.TempDir(), t.TempDir()
 	app := func(more string) string { return application(in, out, kept, copies, more) }
 	f := startFleet(t, 3, before)
@@ -114,7 +114,7 @@ func TestRollingUpgradeUnderTraffic(t *testing.T) {
 	}
 	act(c.Name)
 	arrived(t, out, orders.finish(t))
-	judge(t, copies, known)
+	verify(t, copies, known)
 
 	stop(t, b)
 	f.set(t, b.Name, before)

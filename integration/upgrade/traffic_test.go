@@ -137,11 +137,11 @@ func arrived(t *testing.T, dir string, in []cluster.Item) {
 		}
 		return nil
 	})
-	judge(t, dir, in)
+	verify(t, dir, in)
 }
 
 // verify compares the contents of dir with the inputs.
-func judge(t *testing.T, dir string, in []cluster.Item) {
+func verify(t *testing.T, dir string, in []cluster.Item) {
 	t.Helper()
 	var out []string
 	for _, name := range files(t, dir) {

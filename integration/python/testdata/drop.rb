@@ -1,8 +1,8 @@
 #!/usr/bin/ruby
 # frozen_string_literal: true
 
-# An adapter without an SDK, written after docs/protocol.md alone: it takes the files of a folder and
-# puts files into one. It connects in the second way, with TLS.
+# An adapter without an SDK, written from docs/protocol.md alone. It receives files from a folder
+# and sends files to one. It uses the protocol's second connection method, with TLS.
 require "digest/sha2" # "digest" alone loads SHA256 at its first use, which fails when threads do so at once
 require "grpc"
 require "google/protobuf/empty_pb"
@@ -21,7 +21,7 @@ end
 Thread.new { $stdin.read; exit!(76) }
 trap("INT", "IGNORE")
 
-# The lease: nothing is done before it, and the process ends with it.
+# The lease: no work starts before it is granted, and the process exits when it expires.
 module Lease
   @deadline = nil
   def self.now = Process.clock_gettime(Process::CLOCK_BOOTTIME, :nanosecond)
@@ -89,7 +89,7 @@ class Session
 
   def key(path) = File.stat(path).then { |s| "#{File.basename(path)}|#{s.size}|#{s.mtime.to_r}" }
 
-  # Settled and listings keep their order: both are said under the lock.
+  # Settled and listings are both sent under the lock, which keeps them in order.
   def list(location)
     Lease.check
     @lock.synchronize do
@@ -106,7 +106,7 @@ class Session
     fares(location, true, e)
   end
 
-  # The runtime hears when an endpoint begins to fail, and when that is over.
+  # Reports to the runtime when an endpoint starts failing and when it recovers.
   def fares(endpoint, receive, err = nil)
     return if @failing[[receive, endpoint]] == !err.nil?
 
@@ -167,7 +167,7 @@ class Session
   end
 end
 
-# The service of the protocol's version 2.
+# The service for protocol version 2.
 class Adapter
   include GRPC::GenericService
   self.marshal_class_method = :encode
@@ -191,7 +191,7 @@ class Adapter
   end
 end
 
-# What go-plugin calls at the end.
+# go-plugin calls this to shut the adapter down.
 class Controller
   include GRPC::GenericService
   self.marshal_class_method = :encode

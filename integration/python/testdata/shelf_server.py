@@ -1,4 +1,4 @@
-"""A web server with two folders, in and out: PUT makes a file appear whole, DELETE takes the version that it names."""
+"""A web server with two folders, in and out: PUT creates a file atomically, DELETE removes the named version."""
 
 import http.server
 import json

@@ -15,7 +15,7 @@ import (
 )
 
 // site is a cluster with source and destination folders.
-type place struct {
+type site struct {
 	t   *testing.T
 	c   *cluster.Cluster
 	bin string
@@ -24,7 +24,7 @@ type place struct {
 	free func()
 }
 
-func start(t *testing.T, nodes int) *place {
+func start(t *testing.T, nodes int) *site {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("runs real nodes")
@@ -54,13 +54,13 @@ func start(t *testing.T, nodes int) *place {
 		}
 		os.RemoveAll(dir)
 	})
-	p := &place{t: t, c: c, bin: filepath.Join(bin, "fairlead"), dir: dir}
+	p := &site{t: t, c: c, bin: filepath.Join(bin, "fairlead"), dir: dir}
 	p.await(": quorum, leader")
 	return p
 }
 
 // run runs a command against a running node and returns its output and exit status.
-func (p *place) order(words ...string) (string, int) {
+func (p *site) run(words ...string) (string, int) {
 	p.t.Helper()
 	socket := ""
 	for _, n := range p.c.Nodes {
@@ -81,18 +81,18 @@ func (p *place) order(words ...string) (string, int) {
 }
 
 // alerts returns the part of the status output before the first table.
-func (p *place) lines() string {
-	out, _ := p.order("status")
+func (p *site) alerts() string {
+	out, _ := p.run("status")
 	first, _, _ := strings.Cut(out, "\n\n")
 	return first
 }
 
 // await waits until an alert contains one of the texts, and returns that alert.
-func (p *place) await(texts ...string) string {
+func (p *site) await(texts ...string) string {
 	p.t.Helper()
 	first := ""
 	for end := time.Now().Add(90 * time.Second); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
-		first = p.lines()
+		first = p.alerts()
 		for line := range strings.Lines(first) {
 			for _, text := range texts {
 				if strings.Contains(line, text) {
@@ -106,15 +106,15 @@ func (p *place) await(texts ...string) string {
 }
 
 // mustRun runs a command that must succeed.
-func (p *place) mustOrder(words ...string) {
+func (p *site) mustRun(words ...string) {
 	p.t.Helper()
-	if out, status := p.order(words...); status != 0 {
+	if out, status := p.run(words...); status != 0 {
 		p.t.Fatalf("%v: exit status %d\n%s", words, status, out)
 	}
 }
 
 // startNode starts a stopped node.
-func (p *place) begin(i int) {
+func (p *site) startNode(i int) {
 	p.t.Helper()
 	if err := p.c.Nodes[i].Start(); err != nil {
 		p.t.Fatal(err)
@@ -122,16 +122,16 @@ func (p *place) begin(i int) {
 }
 
 // restart kills a node and starts it again.
-func (p *place) restart(i int) {
+func (p *site) restart(i int) {
 	p.t.Helper()
 	if err := p.c.Nodes[i].Kill(); err != nil {
 		p.t.Fatal(err)
 	}
-	p.begin(i)
+	p.startNode(i)
 }
 
 // edit replaces text in a file.
-func (p *place) edit(file, from, to string) {
+func (p *site) edit(file, from, to string) {
 	p.t.Helper()
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -145,7 +145,7 @@ func (p *place) edit(file, from, to string) {
 const nothing = "nothing needs attention"
 
 // suggestedCommand returns the arguments that follow the last "fairlead " in an alert.
-func named(line string) []string {
+func suggestedCommand(line string) []string {
 	i := strings.LastIndex(line, ": fairlead ")
 	if i < 0 {
 		return nil
@@ -160,7 +160,7 @@ func named(line string) []string {
 }
 
 // deploy deploys the location "in" and the port "out", with their directories under folder.
-func (p *place) deploy(folder string, change ...string) {
+func (p *site) deploy(folder string, change ...string) {
 	p.t.Helper()
 	p.make(folder + "/in")
 	p.make(folder + "/out")
@@ -182,14 +182,14 @@ send_ports:
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		p.t.Fatal(err)
 	}
-	if out, status := p.order("deploy", file, "--timeout", "50s"); status != 0 {
+	if out, status := p.run("deploy", file, "--timeout", "50s"); status != 0 {
 		p.t.Fatalf("deploy: exit status %d\n%s\n%s", status, out, text)
 	}
 }
 
-func (p *place) path(name string) string { return filepath.Join(p.dir, name) }
+func (p *site) path(name string) string { return filepath.Join(p.dir, name) }
 
-func (p *place) make(name string) {
+func (p *site) make(name string) {
 	p.t.Helper()
 	if err := os.MkdirAll(p.path(name), 0o700); err != nil {
 		p.t.Fatal(err)
@@ -197,7 +197,7 @@ func (p *place) make(name string) {
 }
 
 // put creates a file atomically, by writing it under a temporary name first.
-func (p *place) put(name string) {
+func (p *site) put(name string) {
 	p.t.Helper()
 	if err := os.WriteFile(p.path(name)+"~", []byte(name), 0o600); err != nil {
 		p.t.Fatal(err)
@@ -205,7 +205,7 @@ func (p *place) put(name string) {
 	p.rename(name+"~", name)
 }
 
-func (p *place) rename(from, to string) {
+func (p *site) rename(from, to string) {
 	p.t.Helper()
 	if err := os.Rename(p.path(from), p.path(to)); err != nil {
 		p.t.Fatal(err)

@@ -13,7 +13,7 @@ import (
 
 // Scripts written for the released version must keep working.
 func TestReleasedCommandsAndFlagsExist(t *testing.T) {
-	before, now := commandTree(t, firstRelease.build(t).binary), commandTree(t, today(t).binary)
+	before, now := commandTree(t, firstRelease.build(t).binary), commandTree(t, currentBuild(t).binary)
 	if len(before) < 40 {
 		t.Fatalf("found only %d commands of the released version", len(before))
 	}

@@ -215,7 +215,7 @@ func present(s *api.Status) int {
 
 // unquarantine releases quarantined nodes, as an operator would, so that one fault does not
 // affect the next.
-func (a *arena) pardon(ctx context.Context) error {
+func (a *arena) unquarantine(ctx context.Context) error {
 	_, err := until(ctx, convergeWithin, func(ctx context.Context) string {
 		s := a.view(ctx)
 		if s == nil {

@@ -27,7 +27,7 @@ func TestHarnessDetectsDuplicate(t *testing.T) {
 	c.put()
 	c.node.died(exchange.StepSent, 1)
 	c.node.start()
-	c.rests()
+	c.awaitIdle()
 	v := c.verdict()
 	if v.Duplicated == 0 || v.Lost > 0 {
 		t.Errorf("the verdict is %v, want something duplicated and nothing lost", v)
@@ -45,7 +45,7 @@ func TestHarnessDetectsLoss(t *testing.T) {
 	c.put()
 	c.settled()
 	c.all = append(c.all, c.batch()[0])
-	c.rests()
+	c.awaitIdle()
 	if v := c.verdict(); v.Lost != 1 || v.OK() {
 		t.Errorf("the verdict is %v, want one lost", v)
 	}
