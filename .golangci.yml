@@ -1,4 +1,4 @@
-# golangci-lint 2.15.0. A rule that is here matters: its message says why.
+# golangci-lint 2.15.0. Each rule's message explains why it exists.
 version: "2"
 
 run:
@@ -48,7 +48,7 @@ linters:
             - pkg: github.com/fairlead-io/fairlead/cmd
               desc: "each plugin could be a repository of its own"
     errorlint:
-      # Two errors in one message are often meant: one is for errors.Is.
+      # Wrapping only one of two errors is often intentional: that one is for errors.Is.
       errorf: false
     forbidigo:
       analyze-types: true
@@ -57,9 +57,9 @@ linters:
           msg: "pure code knows no clock: take the time as an argument"
     gosec:
       excludes:
-        - G104 # errcheck decides which errors may be left
-        - G115 # sizes and times are far from their types' bounds
-        - G304 # whoever runs a command names its files
+        - G104 # errcheck covers unchecked errors
+        - G115 # sizes and times are far from their types' limits
+        - G304 # users supply the file paths that commands open
     nolintlint:
       require-explanation: true
       require-specific: true
@@ -87,10 +87,10 @@ linters:
         path-except: runtime/(placement/|ledger/(machine|fates)\.go)
       - linters: [errcheck, bodyclose, revive, misspell, gosec]
         path: _test\.go$
-      # What handles keys and strangers. Add new packages here; older ones are as they were.
+      # gosec runs only on packages that handle keys or untrusted input. Add new packages here.
       - linters: [gosec]
         path-except: runtime/(authority|secrets|signin|transport|doctor|membership)/
-      # "Name: what it means" is a comment, too.
+      # Allow doc comments of the form "Name: description".
       - linters: [revive]
         text: should be of the form
 

@@ -45,7 +45,7 @@ SERIAL  := -p 1 -count=1
 # server and the demo
 all: bin/fairlead bin/adapters/fairlead-queue-server bin/adapters/fairlead-demo $(ADAPTERS:%=bin/adapters/fairlead-adapter-%)
 
-# Go knows itself what is up to date, so these always run.
+# These targets always run, because Go's build cache decides what is up to date.
 bin/fairlead:
 	$(BUILD) -o $@ ./cmd/fairlead
 
@@ -61,7 +61,7 @@ bin/adapters/fairlead-demo: FORCE
 .PHONY: FORCE
 FORCE:
 
-# demo: three nodes, real protocols, a killed owner, and a computed verdict
+# demo: three nodes move messages while the owner is killed, then check for loss and duplicates
 demo: all
 	bin/fairlead demo
 
@@ -132,7 +132,7 @@ define linter
 		echo "lint: $(1) did not run: install $(2) (.ci/run names the versions)" >&2; [ -z "$(CI)" ]; fi
 endef
 
-# vuln: known vulnerabilities in what the programs call; asks https://vuln.go.dev, or GOVULNDB
+# vuln: check for known vulnerabilities in reachable code, using https://vuln.go.dev or GOVULNDB
 vuln: $(TOOLS)/govulncheck-$(GOVULNCHECK)
 	$< $(if $(GOVULNDB),-db $(GOVULNDB)) ./...
 
@@ -157,8 +157,8 @@ fuzz:
 		$(GO) test -run '^$$' -fuzz "^$${func#func }\$$" -fuzztime $(FUZZTIME) "./$$(dirname "$$file")"; \
 	done
 
-# chaos: SEEDS (100000) simulated schedules, owners hurt under load, CHAOS_ROUNDS (20) times,
-# DEPLOYMENTS (100) one after the other, and SCENARIOS (500) generated combinations of features
+# chaos: SEEDS (100000) simulated schedules, CHAOS_ROUNDS (20) owner faults under load,
+# DEPLOYMENTS (100) successive deployments, and SCENARIOS (500) generated feature combinations
 chaos: all servers
 	FAIRLEAD_SEEDS=$(SEEDS) $(GO) test -count=1 -timeout 600m -run TestSchedules ./runtime/simulation
 	CHAOS_ROUNDS=$(CHAOS_ROUNDS) $(GO) test -count=1 -timeout 120m -run 'ThroughTheDeath|NeverVisible' -v ./integration
@@ -166,7 +166,7 @@ chaos: all servers
 	FAIRLEAD_DEPLOYMENTS=$(DEPLOYMENTS) $(GO) test -count=1 -timeout 60m -v ./integration/redeploy
 	FAIRLEAD_SEEDS=$(SCENARIOS) $(GO) test -count=1 -timeout 240m ./integration/combinations
 
-# soak: traffic between all adapters for SOAK (30m), with faults, judged by growth
+# soak: traffic between all adapters for SOAK (30m), with faults, checking for resource growth
 soak: all servers
 	FAIRLEAD_SOAK=$(SOAK) $(GO) test -count=1 -timeout 600m -v ./integration/soak
 	FAIRLEAD_SOAK=$(SOAK) $(GO) test -count=1 -timeout 120m -v -run 'TestTheEmbeddedQueue|TestMessagesOfAQueue' ./integration
@@ -180,7 +180,7 @@ packages: all $(TOOLS)/nfpm-$(NFPM)
 	rm -rf bin/packages
 	$(foreach os,$(SYSTEMS),$(foreach arch,$(ARCHES),$(MAKE) --no-print-directory bin/packages/$(os)-$(arch) &&)) true
 
-# What is the same in every package, and the programs of one system.
+# SHARED copies the files common to all packages; programs builds the binaries for one system.
 SHARED = mkdir -p $@/adapters $@/man $@/completion $@/examples $@/schema && \
 	cp LICENSE README.md $@/ && cp configs/*.yaml $@/examples/ && cp configs/schema/*.json $@/schema/ && \
 	bin/fairlead man $@/man && bin/fairlead completion bash >$@/completion/fairlead.bash && \
@@ -213,7 +213,7 @@ bin/packages/linux-%:
 clean:
 	rm -rf bin
 
-# Tools carry their version in their name, so a new pin is a new file.
+# Tool file names include the version, so changing a pin triggers a rebuild.
 $(TOOLS)/golangci-lint-$(GOLANGCI_LINT):
 	$(call tool,github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$(GOLANGCI_LINT))
 

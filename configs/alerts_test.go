@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// promtoolOf finds Prometheus' own checker, or skips the test.
+// promtoolOf returns the path of promtool, or skips the test.
 func promtoolOf(t *testing.T) string {
 	t.Helper()
 	promtool, err := exec.LookPath("promtool")
@@ -21,8 +21,7 @@ func promtoolOf(t *testing.T) string {
 	return promtool
 }
 
-// Prometheus itself says whether the rules are right, and what they make of planned work and
-// of each trouble.
+// promtool validates the rules and tests how they respond to planned work and to each failure.
 func TestAlertRules(t *testing.T) {
 	promtool := promtoolOf(t)
 	for _, args := range [][]string{

@@ -13,7 +13,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// queries are those of the dashboard, as Grafana sends them.
+// queries returns the dashboard's queries as Grafana would send them.
 func queries(t *testing.T) (all []string) {
 	t.Helper()
 	data, err := os.ReadFile("grafana/fairlead.json")
@@ -39,7 +39,7 @@ func queries(t *testing.T) (all []string) {
 
 var metricName = regexp.MustCompile(`fairlead_[a-z_]+`)
 
-// Prometheus answers each query of the dashboard with something, given what nodes tell it.
+// Every dashboard query must return data, given the metrics that nodes export.
 func TestDashboardQueries(t *testing.T) {
 	promtool := promtoolOf(t)
 	code, err := os.ReadFile("../runtime/telemetry/metrics.go")
@@ -51,9 +51,9 @@ func TestDashboardQueries(t *testing.T) {
 	for _, query := range queries(t) {
 		for _, name := range metricName.FindAllString(query, -1) {
 			if !seen[name] && !strings.Contains(string(code), `"`+strings.TrimPrefix(name, "fairlead_")+`"`) {
-				t.Errorf("no node tells of %s", name)
+				t.Errorf("no node exports %s", name)
 			}
-			if !seen[name] { // one that grows has rates, too
+			if !seen[name] { // an increasing series also has rates
 				series = append(series, map[string]any{"values": "1+1x40",
 					"series": name + `{job="edi", instance="a", group="in", node="a", cause="death", location="orders", port="erp", kind="port", name="erp"}`})
 			}
@@ -64,7 +64,7 @@ func TestDashboardQueries(t *testing.T) {
 		})
 	}
 	for _, check := range checks {
-		if !strings.Contains(check["expr"].(string), "quorum") { // which is 1 at the beginning only
+		if !strings.Contains(check["expr"].(string), "quorum") { // which is 1 only at the start
 			check["eval_time"] = "5m"
 		}
 	}

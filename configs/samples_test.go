@@ -37,7 +37,7 @@ func TestEveryNodeFileLoadsWithoutWarnings(t *testing.T) {
 	}
 }
 
-func TestTheNodesOfTheClusterSampleAgreeAndDoNotCollide(t *testing.T) {
+func TestClusterSampleNodesAreConsistent(t *testing.T) {
 	seen := map[string]string{}
 	var join []string
 	for _, file := range nodeFiles(t)[:3] {
@@ -61,7 +61,7 @@ func TestTheNodesOfTheClusterSampleAgreeAndDoNotCollide(t *testing.T) {
 	}
 }
 
-func TestTheFullNodeFileStaysValidWithItsCommentedKeys(t *testing.T) {
+func TestFullNodeFileIsValidUncommented(t *testing.T) {
 	data, err := os.ReadFile("node-a.yaml")
 	if err != nil {
 		t.Fatal(err)
@@ -96,14 +96,14 @@ func TestEveryDeploymentLoads(t *testing.T) {
 			t.Errorf("%v", err)
 			continue
 		}
-		// The adapters are not known here: that is the one warning.
+		// The only expected warning is that the adapters are unknown.
 		if len(d.Warnings) != 1 || !strings.Contains(d.Warnings[0].Problem, "adapters") {
 			t.Errorf("%s: got warnings\n%v\nwant the one about adapters", file, d.Warnings)
 		}
 	}
 }
 
-func TestTheFullSamplesShowEveryKey(t *testing.T) {
+func TestFullSamplesShowEveryKey(t *testing.T) {
 	for sample, schema := range map[string]string{"node-a.yaml": "schema/node.json", "ftp-to-queue.yaml": "schema/deployment.json"} {
 		text, err := os.ReadFile(sample)
 		if err != nil {

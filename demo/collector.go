@@ -12,8 +12,8 @@ import (
 	"github.com/fairlead-io/fairlead/demo/cluster"
 )
 
-// duplicateWindow is the stream's. It is short, so that the broker's own
-// deduplication covers no more than a takeover.
+// duplicateWindow is the stream's deduplication window. It is short, so that the broker's own
+// deduplication covers little more than a takeover.
 const duplicateWindow = time.Minute
 
 // collector reads everything that reaches the stream.
@@ -74,7 +74,7 @@ func (c *collector) count() int {
 	return len(c.hashes)
 }
 
-// waitFor waits until n messages are there.
+// waitFor waits until n messages have arrived.
 func (c *collector) waitFor(ctx context.Context, n int, limit time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -88,16 +88,16 @@ func (c *collector) waitFor(ctx context.Context, n int, limit time.Duration) err
 		select {
 		case <-more:
 		case <-ctx.Done():
-			return fmt.Errorf("%d of %d messages came out: %w", have, n, ctx.Err())
+			return fmt.Errorf("only %d of %d messages were delivered: %w", have, n, ctx.Err())
 		}
 	}
 }
 
-// drain returns the hashes of all that the stream holds by its own count.
+// drain waits until it has read every message in the stream, and returns their hashes.
 func (c *collector) drain(ctx context.Context) ([]string, error) {
 	info, err := c.stream.Info(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("count the stream: %w", err)
+		return nil, fmt.Errorf("count the messages in the stream: %w", err)
 	}
 	if err := c.waitFor(ctx, int(info.State.Msgs), 30*time.Second); err != nil {
 		return nil, err

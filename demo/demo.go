@@ -1,6 +1,6 @@
-// Package demo shows Fairlead's main job on one machine: three nodes move files
-// from an FTP server and mails from a POP3 server into a stream, while their owner
-// is killed and moved; then what went in is compared with what came out.
+// Package demo demonstrates failover on one machine. Three nodes move files from an FTP server
+// and emails from a POP3 server to a JetStream stream while the demo kills the owner and moves
+// the work. It then compares the inputs with the outputs.
 package demo
 
 import (
@@ -21,15 +21,15 @@ import (
 	"github.com/fairlead-io/fairlead/demo/popd"
 )
 
-// Options are the demo's flags and what it runs with.
+// Options holds the demo's flags and environment.
 type Options struct {
 	options.Options
-	// Binary is fairlead's own.
+	// Binary is the path of the fairlead program.
 	Binary string
 	Out    io.Writer
 }
 
-// Failover is one fault and what it cost.
+// Failover describes one fault and the takeover that followed.
 type Failover struct {
 	Cause string `json:"cause"`
 	Group string `json:"group"`
@@ -39,7 +39,7 @@ type Failover struct {
 	GapMS int64 `json:"gap_ms"`
 }
 
-// Result is what the demo found.
+// Result is the outcome of the demo.
 type Result struct {
 	ItemsIn     int        `json:"items_in"`
 	MessagesOut int        `json:"messages_out"`
@@ -49,8 +49,8 @@ type Result struct {
 	OK          bool       `json:"ok"`
 }
 
-// ErrVerdict is returned when something was lost or doubled.
-var ErrVerdict = errors.New("the demo's verdict is not ok")
+// ErrVerdict is returned if any item was lost or duplicated.
+var ErrVerdict = errors.New("demo failed: items were lost or duplicated")
 
 const (
 	user, password = "demo", "demo-secret"
@@ -68,7 +68,7 @@ func Run(ctx context.Context, o Options) error {
 	}
 	dir, err := os.MkdirTemp("", "fairlead-demo-")
 	if err != nil {
-		return fmt.Errorf("demo directory: %w", err)
+		return fmt.Errorf("create the demo directory: %w", err)
 	}
 	defer os.RemoveAll(dir)
 	s, err := newStage(o, dir)
@@ -84,7 +84,7 @@ func Run(ctx context.Context, o Options) error {
 		return err
 	}
 	if o.Keep {
-		s.say("Left running until you press Ctrl-C. Look at it with:\n  %s status --address unix:%s\n", o.Binary, s.cluster.Nodes[0].Socket())
+		s.say("The cluster keeps running until you press Ctrl-C. To inspect it, run:\n  %s status --address unix:%s\n", o.Binary, s.cluster.Nodes[0].Socket())
 		<-ctx.Done()
 	}
 	if !r.OK {
@@ -97,20 +97,20 @@ func (o Options) check() error {
 	switch o.Cause {
 	case "kill", "stop", "move":
 	case "partition":
-		return errors.New("--cause partition is not served yet: it needs network namespaces; use kill, stop or move")
+		return errors.New("--cause partition is not supported because it needs network namespaces; use kill, stop or move")
 	default:
-		return fmt.Errorf("--cause %q: want kill, stop or move", o.Cause)
+		return fmt.Errorf("invalid --cause %q: use kill, stop or move", o.Cause)
 	}
 	if o.Nodes < 3 {
-		return fmt.Errorf("--nodes %d: with fewer than 3 no majority survives the loss of one", o.Nodes)
+		return fmt.Errorf("invalid --nodes %d: a cluster needs at least 3 nodes to survive the loss of one", o.Nodes)
 	}
 	if o.Items < 1 || o.Rate < 1 || o.Size < 0 {
-		return errors.New("--items and --rate must be at least 1, --size at least 0")
+		return errors.New("--items and --rate must be at least 1, and --size must not be negative")
 	}
 	return nil
 }
 
-// stage is everything that runs during the demo.
+// stage holds the servers and the cluster that run during the demo.
 type stage struct {
 	o       Options
 	dir     string
@@ -140,14 +140,14 @@ func newStage(o Options, dir string) (s *stage, err error) {
 	}
 	s.ftp, err = ftpd.Start(ftpd.Config{Root: filepath.Join(dir, "ftp"), User: user, Password: password, Log: s.noteFTP})
 	if err != nil {
-		return nil, fmt.Errorf("FTP server: %w", err)
+		return nil, fmt.Errorf("start the FTP server: %w", err)
 	}
 	if s.pop, err = popd.Start(popd.Config{User: user, Password: password}); err != nil {
-		return nil, fmt.Errorf("POP3 server: %w", err)
+		return nil, fmt.Errorf("start the POP3 server: %w", err)
 	}
 	s.nats, err = natsd.Start(natsd.Config{Dir: filepath.Join(dir, "nats"), MaxPayload: max(o.Size, 1<<20) + 64<<10})
 	if err != nil {
-		return nil, fmt.Errorf("JetStream broker: %w", err)
+		return nil, fmt.Errorf("start the JetStream broker: %w", err)
 	}
 	if s.out, err = newCollector(s.nats.URL()); err != nil {
 		return nil, err
@@ -182,7 +182,7 @@ func (s *stage) say(format string, args ...any) {
 	}
 }
 
-// deployment is what the three nodes are told to do.
+// deployment returns the demo's deployment file.
 func (s *stage) deployment() string {
 	return fmt.Sprintf(`hosts:
   %s: {clustered: true, group: %s}
@@ -210,19 +210,19 @@ send_ports:
 `, host, group, group, host, s.ftp.Addr(), user, password, s.pop.Addr(), user, password, s.nats.URL(), stream)
 }
 
-// play runs the traffic and the faults, and judges.
+// play generates the traffic, injects the faults and checks the deliveries.
 func (s *stage) play(ctx context.Context) (*Result, error) {
-	s.say("Fairlead demo: %d nodes, %d files over FTP and %d mails over POP3 into JetStream.\n", s.o.Nodes, len(s.files), len(s.mails))
+	s.say("Fairlead demo: %d nodes deliver %d files (FTP) and %d emails (POP3) to a NATS JetStream stream.\n", s.o.Nodes, len(s.files), len(s.mails))
 	ready, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
 	if err := s.cluster.Deploy(ready, "demo.yaml", s.deployment()); err != nil {
 		return nil, err
 	}
-	st, err := s.cluster.WaitStatus(ready, "the hosts run", cluster.Running(host, "mail", "outbound"))
+	st, err := s.cluster.WaitStatus(ready, "all hosts are running", cluster.Running(host, "mail", "outbound"))
 	if err != nil {
 		return nil, err
 	}
-	s.say("Node %s leads the ledger, node %s owns group %s.\n\n", st.Cluster.Leader, cluster.Owner(st, host), group)
+	s.say("The cluster is up. %s is the Raft leader; %s owns group %s, which polls both sources.\n\n", st.Cluster.Leader, cluster.Owner(st, host), group)
 
 	traffic, stop := context.WithCancel(ctx)
 	var feeding sync.WaitGroup
@@ -236,7 +236,7 @@ func (s *stage) play(ctx context.Context) (*Result, error) {
 		if err := s.out.waitFor(ctx, total*(i+1)/5, settleTimeout); err != nil {
 			return nil, fmt.Errorf("before fault %d: %w", i+1, err)
 		}
-		f, err := s.hurt(ctx, cause)
+		f, err := s.injectFault(ctx, cause)
 		if err != nil {
 			return nil, err
 		}
@@ -247,7 +247,7 @@ func (s *stage) play(ctx context.Context) (*Result, error) {
 		return nil, feedErr
 	}
 	if err := s.out.waitFor(ctx, total, settleTimeout); err != nil {
-		s.say("%v\n", err) // the verdict will say what is missing
+		s.say("%v\n", err) // the result will list the missing items
 	}
 	if err := s.waitEmpty(ctx); err != nil {
 		s.say("%v\n", err)
@@ -264,7 +264,7 @@ func (s *stage) play(ctx context.Context) (*Result, error) {
 	return r, nil
 }
 
-// feed puts the items at the sources at the given rate, each at once and whole.
+// feed adds the items to the sources at the configured rate. Each item appears atomically.
 func (s *stage) feed(ctx context.Context) error {
 	tick := time.NewTicker(time.Second / time.Duration(s.o.Rate))
 	defer tick.Stop()
@@ -293,8 +293,11 @@ func (s *stage) feed(ctx context.Context) error {
 	return nil
 }
 
-// hurt does one fault to the owner and waits for the takeover.
-func (s *stage) hurt(ctx context.Context, cause string) (*Failover, error) {
+// faultActions describes each --cause for the progress output.
+var faultActions = map[string]string{"kill": "Killed", "stop": "Froze", "move": "Moved the work off"}
+
+// injectFault applies one fault to the owner and waits for the takeover.
+func (s *stage) injectFault(ctx context.Context, cause string) (*Failover, error) {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
 	st, err := s.cluster.WaitStatus(ctx, "the group has an owner", cluster.OwnedBy(host, ""))
@@ -324,7 +327,7 @@ func (s *stage) hurt(ctx context.Context, cause string) (*Failover, error) {
 		return nil, err
 	}
 	f := &Failover{Cause: cause, Group: group, From: from, To: cluster.Owner(st, host), GapMS: login.Sub(at).Milliseconds()}
-	s.say("%-5s %s: %s acts for %s after %d ms (%d of %d messages out)\n", cause, from, f.To, group, f.GapMS, s.out.count(), len(s.files)+len(s.mails))
+	s.say("%s %s: %s took over in %d ms (%d of %d messages delivered)\n", faultActions[cause], from, f.To, f.GapMS, s.out.count(), len(s.files)+len(s.mails))
 	switch cause {
 	case "kill":
 		err = node.Start()
@@ -332,7 +335,7 @@ func (s *stage) hurt(ctx context.Context, cause string) (*Failover, error) {
 		err = node.Thaw(cluster.Guardian, cluster.Runtime)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("bring back %s: %w", from, err)
+		return nil, fmt.Errorf("restore %s after the fault: %w", from, err)
 	}
 	return f, nil
 }
@@ -359,13 +362,13 @@ func (s *stage) loginAfter(ctx context.Context, at time.Time) (time.Time, error)
 		s.mu.Unlock()
 		select {
 		case <-ctx.Done():
-			return time.Time{}, fmt.Errorf("no client came to the FTP server after the fault: %w", ctx.Err())
+			return time.Time{}, fmt.Errorf("no node connected to the FTP server after the fault: %w", ctx.Err())
 		case <-time.After(5 * time.Millisecond):
 		}
 	}
 }
 
-// waitEmpty waits until the sources have been told that everything is delivered.
+// waitEmpty waits until all delivered items have been removed from the sources.
 func (s *stage) waitEmpty(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
@@ -379,7 +382,7 @@ func (s *stage) waitEmpty(ctx context.Context) error {
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("%d files and %d mails are still at their source", len(left), s.pop.Count())
+			return fmt.Errorf("%d files and %d emails are still at their source", len(left), s.pop.Count())
 		case <-time.After(50 * time.Millisecond):
 		}
 	}
@@ -396,12 +399,12 @@ func (s *stage) report(r *Result) error {
 	}
 	s.say("\n%d items in, %d messages out: %d lost, %d duplicated.\n", r.ItemsIn, r.MessagesOut, r.Lost, r.Duplicated)
 	for _, f := range r.Failovers {
-		s.say("  %-5s %s → %s: %d ms without an owner at work\n", f.Cause, f.From, f.To, f.GapMS)
+		s.say("  %-5s %s → %s: polling paused for %d ms\n", f.Cause, f.From, f.To, f.GapMS)
 	}
 	if r.OK {
-		s.say("Verdict: ok, in = out.\n")
+		s.say("PASS: every item was delivered exactly once.\n")
 	} else {
-		s.say("Verdict: NOT OK.\n")
+		s.say("FAIL: items were lost or duplicated.\n")
 	}
 	return nil
 }

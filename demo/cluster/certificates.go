@@ -10,8 +10,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/certificates"
 )
 
-// issue writes ca.pem, cert.pem and key.pem for one node, reached at the address, into its
-// directory.
+// issue writes ca.pem, cert.pem and key.pem to dir, for the node with the given name and address.
 func issue(ca *certificates.Certificate, dir, name, address string) error {
 	cert, err := certificates.New(ca, func(c *x509.Certificate) {
 		c.Subject.CommonName, c.IPAddresses = name, append(c.IPAddresses, net.ParseIP(address))
@@ -23,7 +22,7 @@ func issue(ca *certificates.Certificate, dir, name, address string) error {
 		err = os.WriteFile(filepath.Join(dir, "ca.pem"), ca.PEM(), 0o600)
 	}
 	if err != nil {
-		return fmt.Errorf("certificate of %s: %w", name, err)
+		return fmt.Errorf("issue a certificate for %s: %w", name, err)
 	}
 	return nil
 }

@@ -1,8 +1,7 @@
-// Package cluster runs a Fairlead cluster as processes on one machine, for the demo
-// and for tests: real binaries, real ports, real signals. It answers for starting,
-// hurting and stopping them, and for asking what they say; it judges nothing. The
-// nodes share loopback, or get what [Config] gives them: addresses, and a command
-// around theirs that puts them elsewhere, such as into a network namespace.
+// Package cluster runs a Fairlead cluster as real processes on one machine, for the demo and for
+// tests. It starts, signals, queries and stops the nodes. By default they listen on loopback;
+// [Config] can give them other addresses and a wrapper command, for example to run each in a
+// network namespace.
 package cluster
 
 import (
@@ -22,38 +21,39 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// Config is what Start needs.
+// Config configures [Start].
 type Config struct {
-	// Binary is fairlead's; Adapters the directory of the adapter binaries.
+	// Binary is the path of the fairlead program. Adapters is the directory of the adapter
+	// binaries.
 	Binary, Adapters string
-	// Dir holds the nodes' data, sockets and logs; short, because of the sockets.
+	// Dir holds the nodes' data, sockets and logs. Its path must be short enough for Unix sockets.
 	Dir   string
 	Nodes int
 	// Profile is the node file's cluster.profile, default local.
 	Profile string
-	// TLS makes an authority and certificates, and has the nodes use them. Addresses
-	// beyond loopback need it.
+	// TLS generates a CA and node certificates, and enables TLS. Non-loopback addresses require it.
 	TLS bool
-	// Addresses are the nodes' IP addresses, one for each, which all use the same
-	// ports. Default: loopback for all, with free ports.
+	// Addresses holds one IP address per node; all nodes then use the same ports. By default,
+	// all nodes use loopback with free ports.
 	Addresses []string
-	// QueueServers has each node run a queue server.
+	// QueueServers runs a queue server on each node.
 	QueueServers bool
 	// Join sets the nodes up with `fairlead cluster init` and `fairlead cluster join`, one after
 	// the other, instead of writing their node files. Such nodes always use TLS.
 	Join bool
 	// Witness makes the last node a witness. It needs Join.
 	Witness bool
-	// Wrap returns the command to run instead of a node's own, given the node's
-	// number from 0: to run it in a network namespace, say. It has to become the
-	// given command by exec, so that signals reach the node. Default: none.
+	// Wrap, if set, rewrites the command line of the node with the given zero-based index, for
+	// example to run it in a network namespace. The wrapper must exec the original command, so
+	// that signals reach the node.
 	Wrap func(node int, command []string) []string
 }
 
 const (
-	// portsOfANode lie in a row: gossip, cluster, http, queue server, queue clients.
-	portsOfANode = 5
-	// fixedPort is the first of nodes with addresses of their own.
+	// portsPerNode is the number of consecutive ports per node: gossip, cluster, HTTP, queue
+	// server and queue clients.
+	portsPerNode = 5
+	// fixedPort is the first port of a node that has its own address.
 	fixedPort = 7946
 )
 
@@ -61,11 +61,11 @@ const (
 type Cluster struct {
 	cfg   Config
 	Nodes []*Node
-	// release gives the ports back.
+	// release frees the reserved ports.
 	release []func()
 }
 
-// Node is one node: a directory that outlives its processes.
+// Node is one node. Its directory persists across restarts.
 type Node struct {
 	Name, Dir string
 	cfg       Config
@@ -76,7 +76,7 @@ type Node struct {
 
 	mu  sync.Mutex
 	cmd *exec.Cmd
-	// guardian is the process that is known to be one.
+	// guardian is the PID that was last identified as the guardian.
 	guardian int
 	// done is closed when the process has been reaped.
 	done chan struct{}
@@ -96,7 +96,7 @@ func Start(cfg Config) (*Cluster, error) {
 	var ca *certificates.Certificate
 	if cfg.TLS {
 		if ca, err = certificates.New(nil, nil); err != nil {
-			return nil, fmt.Errorf("authority: %w", err)
+			return nil, fmt.Errorf("create the CA: %w", err)
 		}
 	}
 	var join []string
@@ -137,13 +137,13 @@ func Start(cfg Config) (*Cluster, error) {
 // ports returns the first of each node's ports, and fills in the addresses.
 func (c *Cluster) ports() (first []int, err error) {
 	if n := len(c.cfg.Addresses); n != 0 && n != c.cfg.Nodes {
-		return nil, fmt.Errorf("%d addresses for %d nodes; give one for each, or none", n, c.cfg.Nodes)
+		return nil, fmt.Errorf("got %d addresses for %d nodes; provide one per node, or none", n, c.cfg.Nodes)
 	}
 	if len(c.cfg.Addresses) > 0 {
 		return slices.Repeat([]int{fixedPort}, c.cfg.Nodes), nil
 	}
 	for range c.cfg.Nodes {
-		port, release, err := freeport.Take(portsOfANode)
+		port, release, err := freeport.Take(portsPerNode)
 		if err != nil {
 			return nil, err
 		}
@@ -158,7 +158,7 @@ func at(address string, port int) string { return net.JoinHostPort(address, strc
 
 func (n *Node) configure(port int, join []string, ca *certificates.Certificate) error {
 	if err := os.MkdirAll(n.Dir, 0o700); err != nil {
-		return fmt.Errorf("directory of %s: %w", n.Name, err)
+		return fmt.Errorf("create the directory of %s: %w", n.Name, err)
 	}
 	file := fmt.Sprintf(`node:
   name: %s
@@ -192,17 +192,17 @@ log: {level: info, format: text}
 
 func (n *Node) file() string { return filepath.Join(n.Dir, "node.yaml") }
 
-// LogFile is where the node's log goes, through all its processes.
+// LogFile returns the path of the log that all of the node's processes write to.
 func (n *Node) LogFile() string { return filepath.Join(n.Dir, "log") }
 
-// Socket is the node's local API socket.
+// Socket returns the path of the node's local API socket.
 func (n *Node) Socket() string { return n.socket }
 
-// Start starts the node's process; it ends with this one at the latest.
+// Start starts the node's process. On Linux, it is killed when the calling process exits.
 func (n *Node) Start() error {
 	log, err := os.OpenFile(n.LogFile(), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
-		return fmt.Errorf("log of %s: %w", n.Name, err)
+		return fmt.Errorf("open the log of %s: %w", n.Name, err)
 	}
 	command := []string{n.cfg.Binary, "run", "-c", n.file()}
 	if n.cfg.Wrap != nil {
@@ -218,7 +218,7 @@ func (n *Node) Start() error {
 	n.mu.Lock()
 	n.cmd, n.done = cmd, done
 	n.mu.Unlock()
-	go func() { // ends with the process, which Close kills
+	go func() { // exits with the process, which Close kills
 		defer close(done)
 		_ = cmd.Wait()
 		log.Close()

@@ -14,16 +14,16 @@ import (
 	"github.com/fairlead-io/fairlead/internal/pause"
 )
 
-// enrollWithin bounds the setup of one node, including the wait for the first node's election.
+// enrollWithin is the timeout for setting up one node, including the first node's election.
 const enrollWithin = time.Minute
 
-// enroll writes the node's file as docs/operations.md describes: the first node founds the
-// cluster, and the others join it with a token.
+// enroll creates the node file as an operator would: the first node initializes the cluster, and
+// the others join it with a token.
 func (n *Node) enroll(first *Node) error {
 	ctx, cancel := context.WithTimeout(context.Background(), enrollWithin)
 	defer cancel()
 	if err := os.MkdirAll(n.Dir, 0o700); err != nil {
-		return fmt.Errorf("directory of %s: %w", n.Name, err)
+		return fmt.Errorf("create the directory of %s: %w", n.Name, err)
 	}
 	args := []string{"cluster", "init", "demo", "--profile", n.cfg.Profile}
 	if n != first {
@@ -47,9 +47,9 @@ func (n *Node) enroll(first *Node) error {
 	return os.WriteFile(n.file(), file, 0o600)
 }
 
-// Replace sets a stopped node up again on an empty disk, under its old name, as docs/operations.md
-// describes: it removes the node from the cluster and joins it with a new token. Both commands go
-// through via, a node that runs.
+// Replace sets up a stopped node again on an empty disk, under its old name, as
+// docs/how-to/replace-a-node.md describes. It removes the node from the cluster and rejoins it
+// with a new token. Both commands go through via, which must be running.
 func (n *Node) Replace(via *Node) error {
 	if err := os.RemoveAll(filepath.Join(n.Dir, "data")); err != nil {
 		return err

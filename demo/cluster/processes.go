@@ -12,16 +12,16 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/queueserver"
 )
 
-// Part is what a process of a node is there for.
+// Part is the role of a process within a node.
 type Part string
 
-// The parts of a node. A node without a guardian, on platforms that have none, is a
-// runtime and its plugins.
+// The parts of a node. On platforms without a guardian, a node consists of a runtime and its
+// plugins.
 const (
 	Guardian Part = "guardian"
 	Runtime  Part = "runtime"
 	Plugin   Part = "plugin"
-	// QueueServer is there only with Config.QueueServers.
+	// QueueServer runs only with Config.QueueServers.
 	QueueServer Part = "queue server"
 )
 
@@ -33,17 +33,17 @@ type Process struct {
 	Adapter string
 }
 
-// Signal sends a signal to the process; os.ErrProcessDone if it is gone.
+// Signal sends a signal to the process. It returns os.ErrProcessDone if the process has exited.
 func (p Process) Signal(s syscall.Signal) error { return signal(p.PID, s) }
 
-// adapterPrefix begins the name of every plugin's binary.
+// adapterPrefix is the prefix of every plugin binary's name.
 const adapterPrefix = "fairlead-adapter-"
 
-// goneWithin bounds the wait for killed processes.
-const goneWithin = 10 * time.Second
+// exitTimeout is how long to wait for killed processes to exit.
+const exitTimeout = 10 * time.Second
 
-// PID is the process that Start started, 0 if it does not run: the guardian, or the
-// runtime where there is none.
+// PID returns the ID of the process that Start launched, or 0 if it is not running. That process
+// is the guardian, or the runtime if there is no guardian.
 func (n *Node) PID() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -58,8 +58,8 @@ func (n *Node) PID() int {
 	}
 }
 
-// Processes returns what runs of the node now: what descends from the process that
-// Start started. It is empty when the node does not run, and needs /proc.
+// Processes returns the process that Start launched and its descendants, or nothing if the node
+// is not running. It requires /proc.
 func (n *Node) Processes() ([]Process, error) {
 	root := n.PID()
 	if root == 0 {
@@ -67,12 +67,12 @@ func (n *Node) Processes() ([]Process, error) {
 	}
 	all, err := processTable()
 	if err != nil {
-		return nil, fmt.Errorf("processes of %s: %w", n.Name, err)
+		return nil, fmt.Errorf("list the processes of %s: %w", n.Name, err)
 	}
 	found := classify(root, all)
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	// Between two runtimes a guardian is alone and looks like one.
+	// While it restarts the runtime, a guardian has no children and looks like a runtime itself.
 	switch {
 	case len(found) > 0 && found[0].Part == Guardian:
 		n.guardian = root
@@ -82,15 +82,15 @@ func (n *Node) Processes() ([]Process, error) {
 	return found, nil
 }
 
-// proc is one row of the machine's table of processes.
+// proc is one entry in the process table.
 type proc struct {
 	pid, parent int
 	// args is the command line.
 	args []string
 }
 
-// classify tells what the descendants of root are. A guardian is a node's process
-// that has a child with its own command line: the runtime.
+// classify identifies root and its descendants. Root is a guardian if it has a child with the
+// same command, which is the runtime.
 func classify(root int, all []proc) []Process {
 	children := map[int][]proc{}
 	var top proc
@@ -119,7 +119,7 @@ func classify(root int, all []proc) []Process {
 				first = Guardian
 				found = append(found, Process{PID: c.pid, Part: Runtime})
 			default:
-				continue // a program that something has started for a moment
+				continue // an unrelated short-lived process
 			}
 			walk(c)
 		}
@@ -128,7 +128,7 @@ func classify(root int, all []proc) []Process {
 	return append([]Process{{PID: root, Part: first}}, found...)
 }
 
-// base is the name of the program without its folder.
+// base returns the program's base name.
 func base(p proc) string {
 	if len(p.args) == 0 {
 		return ""
@@ -136,7 +136,8 @@ func base(p proc) string {
 	return p.args[0][strings.LastIndexByte(p.args[0], '/')+1:]
 }
 
-// PIDs returns the node's processes of the given parts; without parts all of them.
+// PIDs returns the IDs of the node's processes with the given parts, or of all if no parts are
+// given.
 func (n *Node) PIDs(parts ...Part) ([]int, error) {
 	all, err := n.Processes()
 	var pids []int
@@ -148,24 +149,24 @@ func (n *Node) PIDs(parts ...Part) ([]int, error) {
 	return pids, err
 }
 
-// Signal sends a signal to the process that Start started.
+// Signal sends a signal to the process that Start launched.
 func (n *Node) Signal(s syscall.Signal) error {
 	pid := n.PID()
 	if pid == 0 {
-		return fmt.Errorf("%s does not run", n.Name)
+		return fmt.Errorf("%s is not running", n.Name)
 	}
 	return signal(pid, s)
 }
 
-// SignalParts sends a signal to the node's processes of the given parts, in the order
-// guardian, runtime, plugins, and returns their ids. That there is none is an error.
+// SignalParts sends a signal to the node's processes with the given parts, parents first, and
+// returns their IDs. It returns an error if there are none.
 func (n *Node) SignalParts(s syscall.Signal, parts ...Part) ([]int, error) {
 	pids, err := n.PIDs(parts...)
 	if err == nil && len(pids) == 0 {
 		err = fmt.Errorf("%s has no %v process", n.Name, parts)
 	}
 	for _, pid := range pids {
-		// A process may end by itself between the look and the signal.
+		// A process may exit between the listing and the signal.
 		if e := signal(pid, s); e != nil && !errors.Is(e, os.ErrProcessDone) {
 			err = errors.Join(err, fmt.Errorf("signal process %d of %s: %w", pid, n.Name, e))
 		}
@@ -173,15 +174,15 @@ func (n *Node) SignalParts(s syscall.Signal, parts ...Part) ([]int, error) {
 	return pids, err
 }
 
-// Kill kills all processes of the node, as a loss of power would, and waits until
-// they are gone: the guardian first, so that nobody can tell the cluster of it.
+// Kill kills all of the node's processes, like a power failure, and waits for them to exit. It
+// kills the guardian first, so that it cannot notify the cluster.
 func (n *Node) Kill() error {
 	pids, err := n.PIDs()
-	if err != nil { // no /proc here: then there is one process to know of
+	if err != nil { // without /proc, only the root process is known
 		pids = []int{n.PID()}
 	}
 	if len(pids) == 0 || pids[0] == 0 {
-		return fmt.Errorf("%s does not run", n.Name)
+		return fmt.Errorf("%s is not running", n.Name)
 	}
 	n.mu.Lock()
 	done := n.done
@@ -192,17 +193,17 @@ func (n *Node) Kill() error {
 			errs = append(errs, fmt.Errorf("kill process %d of %s: %w", pid, n.Name, err))
 		}
 	}
-	end := time.NewTimer(goneWithin)
+	end := time.NewTimer(exitTimeout)
 	defer end.Stop()
 	select {
 	case <-done:
 	case <-end.C:
-		return errors.Join(append(errs, fmt.Errorf("%s: process %d still runs %v after SIGKILL", n.Name, pids[0], goneWithin))...)
+		return errors.Join(append(errs, fmt.Errorf("%s: process %d is still running %v after SIGKILL", n.Name, pids[0], exitTimeout))...)
 	}
-	return errors.Join(append(errs, Gone(pids, goneWithin))...)
+	return errors.Join(append(errs, Gone(pids, exitTimeout))...)
 }
 
-// Gone waits until none of the processes runs any more. A zombie does not run.
+// Gone waits until all of the processes have exited. A zombie counts as exited.
 func Gone(pids []int, within time.Duration) error {
 	tick := time.NewTicker(2 * time.Millisecond)
 	defer tick.Stop()
@@ -212,17 +213,16 @@ func Gone(pids []int, within time.Duration) error {
 			return nil
 		}
 		if time.Now().After(end) {
-			return fmt.Errorf("processes %v still run after %v", left, within)
+			return fmt.Errorf("processes %v are still running after %v", left, within)
 		}
 	}
 }
 
-// Freeze stops the node's processes of the given parts where they are (SIGSTOP);
-// without parts all of them. Where the parts cannot be told, it stops the process
-// that Start started.
+// Freeze sends SIGSTOP to the node's processes with the given parts, or to all if no parts are
+// given. If processes cannot be listed, it signals only the process that Start launched.
 func (n *Node) Freeze(parts ...Part) error { return n.hold(stopSignal, parts) }
 
-// Thaw lets frozen processes go on (SIGCONT).
+// Thaw resumes frozen processes with SIGCONT.
 func (n *Node) Thaw(parts ...Part) error { return n.hold(continueSignal, parts) }
 
 func (n *Node) hold(s syscall.Signal, parts []Part) error {

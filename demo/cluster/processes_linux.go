@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// processTable reads /proc. Processes that end meanwhile are left out.
+// processTable reads /proc. It skips processes that exit during the scan.
 func processTable() ([]proc, error) {
 	stats, err := filepath.Glob("/proc/[0-9]*/stat")
 	if err != nil {
@@ -54,7 +54,7 @@ func stat(name string) (state byte, parent int, ok bool) {
 	return fields[0][0], parent, err == nil
 }
 
-// Alive reports whether the process exists and is no zombie.
+// Alive reports whether the process exists and is not a zombie.
 func Alive(pid int) bool {
 	state, _, ok := stat(fmt.Sprintf("/proc/%d/stat", pid))
 	return ok && state != 'Z' && state != 'X'

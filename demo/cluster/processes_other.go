@@ -5,9 +5,8 @@ package cluster
 import "errors"
 
 func processTable() ([]proc, error) {
-	return nil, errors.New("only Linux tells here which processes belong to a node")
+	return nil, errors.New("listing a node's processes is supported only on Linux")
 }
 
-// Alive reports whether a process runs; it cannot be told here, and is taken to be
-// over.
+// Alive reports whether a process is running. On this platform it always returns false.
 func Alive(int) bool { return false }

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestProcessesAreKnownByTheirPlaceInTheTree(t *testing.T) {
+func TestClassifyProcessTree(t *testing.T) {
 	run := []string{"/bin/fairlead", "run", "-c", "node.yaml"}
 	ftp := []string{"/lib/fairlead-adapter-ftp"}
 	elsewhere := []proc{{pid: 1, args: []string{"init"}}, {pid: 90, parent: 1, args: run}, {pid: 91, parent: 90, args: ftp}}
@@ -21,7 +21,7 @@ func TestProcessesAreKnownByTheirPlaceInTheTree(t *testing.T) {
 			all:  []proc{{pid: 10, parent: 1, args: run}, {pid: 12, parent: 10, args: ftp}},
 			want: []Process{{PID: 10, Part: Runtime}, {PID: 12, Part: Plugin, Adapter: "ftp"}},
 		},
-		"a plugin that its runtime has left behind": {
+		"an orphaned plugin": {
 			all:  []proc{{pid: 10, parent: 1, args: run}, {pid: 11, parent: 10, args: run}, {pid: 12, parent: 10, args: ftp}},
 			want: []Process{{PID: 10, Part: Guardian}, {PID: 11, Part: Runtime}, {PID: 12, Part: Plugin, Adapter: "ftp"}},
 		},

@@ -14,7 +14,7 @@ const (
 	continueSignal = syscall.SIGCONT
 )
 
-// signal returns os.ErrProcessDone for a process that is gone.
+// signal returns os.ErrProcessDone if the process has exited.
 func signal(pid int, s syscall.Signal) error {
 	err := syscall.Kill(pid, s)
 	if errors.Is(err, syscall.ESRCH) {

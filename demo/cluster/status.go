@@ -12,13 +12,13 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// askWithin bounds the wait for one node's answer: a frozen one gives none.
-const askWithin = 2 * time.Second
+// statusTimeout limits the wait for one node's reply, since a frozen node never replies.
+const statusTimeout = 2 * time.Second
 
-// Status asks the nodes that run, all at once, and returns the first answer of one
-// that has a quorum.
+// Status queries all running nodes concurrently and returns the first reply from a node that has
+// a quorum.
 func (c *Cluster) Status(ctx context.Context) (*api.Status, error) {
-	ctx, cancel := context.WithTimeout(ctx, askWithin)
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	type answer struct {
 		s   *api.Status
@@ -31,12 +31,12 @@ func (c *Cluster) Status(ctx context.Context) (*api.Status, error) {
 			continue
 		}
 		asked++
-		go func() { // ends with ctx, which this call cancels
+		go func() { // exits when this call cancels ctx
 			s, err := n.Status(ctx)
 			answers <- answer{s, err}
 		}()
 	}
-	err := errors.New("no node runs")
+	err := errors.New("no node is running")
 	for range asked {
 		a := <-answers
 		if err = a.err; err != nil {
@@ -50,19 +50,20 @@ func (c *Cluster) Status(ctx context.Context) (*api.Status, error) {
 	return nil, err
 }
 
-// Status asks this node.
+// Status returns the status that this node reports.
 func (n *Node) Status(ctx context.Context) (*api.Status, error) {
 	client, err := n.Client()
 	if err != nil {
 		return nil, err
 	}
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(ctx, askWithin)
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	return client.Status(ctx)
 }
 
-// WaitStatus asks until ok is satisfied, and says what was missing if ctx ends.
+// WaitStatus polls the status until ok returns true. If ctx ends first, the error includes what,
+// the last status and the nodes' logs.
 func (c *Cluster) WaitStatus(ctx context.Context, what string, ok func(*api.Status) bool) (*api.Status, error) {
 	var last *api.Status
 	for {
@@ -74,7 +75,7 @@ func (c *Cluster) WaitStatus(ctx context.Context, what string, ok func(*api.Stat
 		}
 		select {
 		case <-ctx.Done():
-			return last, fmt.Errorf("waiting until %s: %w (last answer: %v, %v)%s", what, ctx.Err(), summary(last), err, c.logs())
+			return last, fmt.Errorf("waiting until %s: %w (last status: %v, %v)%s", what, ctx.Err(), summary(last), err, c.logs())
 		case <-time.After(20 * time.Millisecond):
 		}
 	}
@@ -97,7 +98,7 @@ func summary(s *api.Status) string {
 	return b.String()
 }
 
-// logs returns the end of every node's log, for failures.
+// logs returns the tail of every node's log, for error messages.
 func (c *Cluster) logs() string {
 	var b strings.Builder
 	for _, n := range c.Nodes {
@@ -111,7 +112,7 @@ func (c *Cluster) logs() string {
 	return b.String()
 }
 
-// Running reports whether the hosts run: for WaitStatus.
+// Running returns a WaitStatus condition that holds when all the hosts are running.
 func Running(hosts ...string) func(*api.Status) bool {
 	return func(s *api.Status) bool {
 		for _, name := range hosts {
@@ -132,7 +133,7 @@ func hostOf(s *api.Status, name string) *api.HostStatus {
 	return nil
 }
 
-// OwnedBy reports whether the host runs on a node other than not: for WaitStatus.
+// OwnedBy returns a WaitStatus condition that holds when the host runs on a node other than not.
 func OwnedBy(host string, not string) func(*api.Status) bool {
 	return func(s *api.Status) bool {
 		h := hostOf(s, host)
@@ -140,7 +141,7 @@ func OwnedBy(host string, not string) func(*api.Status) bool {
 	}
 }
 
-// Owner is the node that owns the host, empty if none does.
+// Owner returns the node that owns the host, or "" if there is none.
 func Owner(s *api.Status, host string) string {
 	if h := hostOf(s, host); h != nil {
 		return h.Owner
@@ -148,7 +149,7 @@ func Owner(s *api.Status, host string) string {
 	return ""
 }
 
-// Deploy deploys the file through the first node that takes it.
+// Deploy deploys the file through the first node that accepts it, retrying until ctx ends.
 func (c *Cluster) Deploy(ctx context.Context, name, source string) error {
 	for {
 		err := c.deploy(ctx, name, source)
@@ -157,7 +158,7 @@ func (c *Cluster) Deploy(ctx context.Context, name, source string) error {
 		}
 		var p *api.Problem
 		if errors.As(err, &p) && len(p.Findings) > 0 {
-			return err // asking again will not mend the file
+			return err // the file is invalid, so retrying is pointless
 		}
 		select {
 		case <-ctx.Done():
@@ -168,7 +169,7 @@ func (c *Cluster) Deploy(ctx context.Context, name, source string) error {
 }
 
 func (c *Cluster) deploy(ctx context.Context, name, source string) error {
-	err := errors.New("no node runs")
+	err := errors.New("no node is running")
 	for _, n := range c.Nodes {
 		if n.PID() == 0 {
 			continue
@@ -186,9 +187,9 @@ func (c *Cluster) deploy(ctx context.Context, name, source string) error {
 	return err
 }
 
-// Move asks for the host to be moved and waits for the answer.
+// Move requests a host move and waits for the reply.
 func (c *Cluster) Move(ctx context.Context, host, to string) (*api.MoveReply, error) {
-	err := errors.New("no node runs")
+	err := errors.New("no node is running")
 	for _, n := range c.Nodes {
 		if n.PID() == 0 {
 			continue

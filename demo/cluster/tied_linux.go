@@ -8,13 +8,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// startTied starts the command so that the kernel kills it when this process
-// ends, however it ends. Linux ties that to the thread that forks, so one thread
-// is kept for it as long as the child lives.
+// startTied starts the command so that the kernel kills it when this process exits for any
+// reason. Linux ties the signal to the forking thread, so a goroutine holds that thread for the
+// child's lifetime.
 func startTied(cmd *exec.Cmd) error {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	started := make(chan error)
-	go func() { // ends with the child
+	go func() { // exits with the child
 		runtime.LockOSThread()
 		defer runtime.UnlockOSThread()
 		err := cmd.Start()
@@ -24,7 +24,7 @@ func startTied(cmd *exec.Cmd) error {
 		}
 		started <- err
 		for pid != 0 {
-			// Waits without reaping, which is cmd.Wait's business.
+			// Wait without reaping; cmd.Wait reaps the child.
 			var info unix.Siginfo
 			if err := unix.Waitid(unix.P_PID, pid, &info, unix.WEXITED|unix.WNOWAIT, nil); err != unix.EINTR {
 				return

@@ -9,38 +9,38 @@ import (
 	"slices"
 )
 
-// Item is one generated file or mail.
+// Item is one generated file or email.
 type Item struct {
 	Name    string
 	Content []byte
 }
 
-// Hash identifies a content.
+// Hash returns the hex-encoded SHA-256 of content.
 func Hash(content []byte) string {
 	sum := sha256.Sum256(content)
 	return hex.EncodeToString(sum[:])
 }
 
-// oddNames are the shapes of names that scripts and servers stumble over.
+// oddNames are file name patterns that often break scripts and servers.
 var oddNames = []string{
 	"plain-%04d.edi", "with space %04d.edi", "-leading-dash-%04d.edi", "it's \"quoted\" %04d.edi",
 	"Bestellung-Übergröße-%04d.edi", "注文-%04d.edi", "trailing.dots..%04d", "(brackets)[%04d]{x}.edi", "per%%cent&amp;%04d.edi",
 }
 
-// Files returns n files with odd names and sizes from nothing to most bytes: most
-// are small, every hundredth is large. The same seed gives the same files.
-func Files(seed uint64, n int, most int) []Item {
+// Files returns n files with unusual names and sizes from 0 to maxSize bytes. Most are small,
+// and one in a hundred has the maximum size. The same seed produces the same files.
+func Files(seed uint64, n int, maxSize int) []Item {
 	rng := rand.New(rand.NewPCG(seed, 1))
 	items := make([]Item, n)
 	for i := range items {
-		size := rng.IntN(min(16<<10, most+1))
+		size := rng.IntN(min(16<<10, maxSize+1))
 		switch {
 		case i%100 == 50:
-			size = most
+			size = maxSize
 		case i%25 == 0:
 			size = 0
 		case i%20 == 3:
-			size = rng.IntN(min(1<<20, most+1))
+			size = rng.IntN(min(1<<20, maxSize+1))
 		}
 		items[i] = Item{fmt.Sprintf(oddNames[i%len(oddNames)], i), content(rng, size)}
 	}
@@ -58,7 +58,7 @@ func content(rng *rand.Rand, size int) []byte {
 	return data
 }
 
-// Mails returns n mails.
+// Mails returns n emails.
 func Mails(seed uint64, n int) []Item {
 	rng := rand.New(rand.NewPCG(seed, 2))
 	items := make([]Item, n)
@@ -74,10 +74,10 @@ func Mails(seed uint64, n int) []Item {
 	return items
 }
 
-// Verdict compares what went in with what came out, by content.
+// Verdict is the result of comparing inputs with outputs by content.
 type Verdict struct {
 	In, Out, Lost, Duplicated int
-	// Problems name the first few contents that are lost or doubled.
+	// Problems describes the first few lost or duplicated items.
 	Problems []string
 }
 
@@ -88,8 +88,8 @@ func (v Verdict) String() string {
 	return fmt.Sprintf("in %d, out %d, lost %d, duplicated %d", v.In, v.Out, v.Lost, v.Duplicated)
 }
 
-// Judge returns the verdict on contents that went in, by name, and the hashes of
-// those that came out. Equal contents count as often as they went in.
+// Judge compares the input items with the hashes of the outputs. Identical contents are expected
+// as many times as they appear in the input.
 func Judge(in []Item, out []string) Verdict {
 	v := Verdict{In: len(in), Out: len(out)}
 	balance, names := map[string]int{}, map[string]string{}
@@ -108,7 +108,7 @@ func Judge(in []Item, out []string) Verdict {
 			v.Problems = append(v.Problems, fmt.Sprintf("lost: %q (%s)", names[h], h[:12]))
 		case n < 0:
 			v.Duplicated -= n
-			v.Problems = append(v.Problems, fmt.Sprintf("%d too many: %q (%s)", -n, names[h], h[:12]))
+			v.Problems = append(v.Problems, fmt.Sprintf("duplicated (%d extra): %q (%s)", -n, names[h], h[:12]))
 		}
 	}
 	slices.Sort(v.Problems)

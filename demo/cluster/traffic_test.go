@@ -2,7 +2,7 @@ package cluster
 
 import "testing"
 
-func TestTheVerdictSeesLossAndDoubling(t *testing.T) {
+func TestJudgeDetectsLossAndDuplicates(t *testing.T) {
 	in := Files(1, 40, 4096)
 	hashes := func() (out []string) {
 		for _, f := range in {
@@ -17,16 +17,16 @@ func TestTheVerdictSeesLossAndDoubling(t *testing.T) {
 		t.Errorf("one missing: %v", v)
 	}
 	if v := Judge(in, append(hashes(), Hash(in[7].Content))); v.OK() || v.Duplicated != 1 {
-		t.Errorf("one doubled: %v", v)
+		t.Errorf("one duplicated: %v", v)
 	}
-	// A loss and a doubling do not cancel out.
+	// A loss and a duplicate do not cancel out.
 	swapped := append(hashes()[1:], Hash(in[7].Content))
 	if v := Judge(in, swapped); v.OK() || v.Lost != 1 || v.Duplicated != 1 {
-		t.Errorf("one missing and one doubled: %v", v)
+		t.Errorf("one missing and one duplicated: %v", v)
 	}
 }
 
-func TestGeneratedFilesCoverTheOddCases(t *testing.T) {
+func TestGeneratedFilesCoverEdgeCases(t *testing.T) {
 	files := Files(7, 500, 8<<20)
 	empty, large := 0, 0
 	names := map[string]bool{}

@@ -15,7 +15,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/certificates"
 )
 
-// driver is what the FTP library asks about accounts, settings and files.
+// driver provides accounts, settings and files to the FTP library.
 type driver struct {
 	cfg     Config
 	listen  net.Listener // set before the server starts
@@ -38,7 +38,7 @@ func newDriver(cfg Config) (*driver, error) {
 	}
 	if d.fs == nil {
 		if cfg.Root == "" {
-			return nil, errors.New("ftpd: neither a root directory nor a file system given")
+			return nil, errors.New("ftpd: a root directory or a file system is required")
 		}
 		d.fs = afero.NewBasePathFs(afero.NewOsFs(), cfg.Root)
 	}
@@ -53,12 +53,12 @@ func newDriver(cfg Config) (*driver, error) {
 	if cert == nil {
 		made, err := certificates.New(nil, nil)
 		if err != nil {
-			return nil, fmt.Errorf("ftpd: make certificate: %w", err)
+			return nil, fmt.Errorf("ftpd: create certificate: %w", err)
 		}
 		cert, d.pem = &made.Certificate, made.PEM()
 	}
-	// One config for both channels: its ticket keys are what lets a data
-	// connection resume the session of its control connection.
+	// Both channels share one config, because a data connection needs the same ticket keys to
+	// resume the control connection's TLS session.
 	d.tls = &tls.Config{
 		Certificates: []tls.Certificate{*cert},
 		MinVersion:   tls.VersionTLS12,
@@ -78,8 +78,8 @@ func (d *driver) GetSettings() (*ftpserver.Settings, error) {
 	s := &ftpserver.Settings{
 		Listener: d.listen,
 		Banner:   "Fairlead demo FTP server",
-		// Data ports are opened on all interfaces by the library; it drops peers
-		// that are not the control connection's, which is on loopback.
+		// The library opens data ports on all interfaces, but drops any peer other than the
+		// control connection's, which is on loopback.
 		PasvConnectionsCheck: ftpserver.IPMatchRequired,
 		DisableActiveMode:    true,
 		DisableSite:          true,
@@ -126,7 +126,7 @@ func (d *driver) ClientDisconnected(cc ftpserver.ClientContext) {
 	d.mu.Unlock()
 }
 
-// AuthUser knows one account.
+// AuthUser authenticates the server's only account.
 func (d *driver) AuthUser(cc ftpserver.ClientContext, user, pass string) (ftpserver.ClientDriver, error) {
 	ok := subtle.ConstantTimeCompare([]byte(user), []byte(d.cfg.User)) &
 		subtle.ConstantTimeCompare([]byte(pass), []byte(d.cfg.Password))

@@ -1,11 +1,9 @@
 // Package ftpd is a small FTP server for the demo and for tests.
 //
-// It answers for: files under one directory (or in memory) for one user, in
-// plain, explicit or implicit TLS, and a journal of who did what when, by which
-// a judge can tell afterwards whether two clients overlapped. It promises to be
-// reached from this machine only and to leave nothing behind after [Server.Stop].
-// It leaves everything a real server needs (accounts, quotas, hardening) to real
-// servers.
+// It serves one directory or in-memory file system to one user, over plain FTP or explicit or
+// implicit TLS. It keeps a journal of commands, so that a test can detect overlapping clients.
+// It accepts only local clients and releases all resources on [Server.Stop]. It has no account
+// management, quotas or hardening.
 package ftpd
 
 import (
@@ -21,7 +19,7 @@ import (
 	"github.com/spf13/afero"
 )
 
-// TLSMode says how the server encrypts.
+// TLSMode selects how the server uses TLS.
 type TLSMode string
 
 // The modes. In Explicit and Implicit mode a client that does not encrypt both
@@ -32,13 +30,12 @@ const (
 	Implicit TLSMode = "implicit"
 )
 
-// stopTimeout bounds how long Stop waits for sessions to notice that they ended.
+// stopTimeout is how long Stop waits for sessions to exit.
 const stopTimeout = 5 * time.Second
 
-// Config is what Start needs. User and one of Root and Fs are required.
+// Config configures [Start]. User and either Root or Fs are required.
 type Config struct {
-	// Addr is where to listen, default "127.0.0.1:0". Only loopback addresses are
-	// taken.
+	// Addr is the listen address, which must be on loopback. The default is "127.0.0.1:0".
 	Addr string
 	// Root is the directory whose content is served.
 	Root string
@@ -46,15 +43,14 @@ type Config struct {
 	Fs afero.Fs
 	// User and Password of the only account.
 	User, Password string
-	// TLS is the mode; the certificate is Certificate, or one made at start.
+	// TLS selects the mode. If Certificate is not set, Start generates one.
 	TLS         TLSMode
 	Certificate *tls.Certificate
-	// ClientCAs, when set, are the authorities of whose certificates every client has to
-	// show one, on both channels.
+	// ClientCAs, if set, requires a client certificate from one of these CAs on both channels.
 	ClientCAs *x509.CertPool
-	// DisableMLSD takes MLSD and MLST away, as vsftpd has neither.
+	// DisableMLSD disables MLSD and MLST, to mimic vsftpd.
 	DisableMLSD bool
-	// Log is called for every event, from the session's goroutine; it must be quick.
+	// Log is called for every event on the session's goroutine, and must return quickly.
 	Log func(Event)
 }
 
@@ -79,7 +75,7 @@ func Start(cfg Config) (*Server, error) {
 		return nil, err
 	}
 	if cfg.User == "" {
-		return nil, errors.New("ftpd: no user given")
+		return nil, errors.New("ftpd: a user is required")
 	}
 	d, err := newDriver(cfg)
 	if err != nil {
@@ -100,7 +96,7 @@ func Start(cfg Config) (*Server, error) {
 		return nil, fmt.Errorf("ftpd: %w", err)
 	}
 	s.addr = s.ftp.Addr()
-	// Serve ends only by Stop, whose error it would repeat.
+	// Serve returns only after Stop, which reports the same error.
 	s.serving.Go(func() { _ = s.ftp.Serve() })
 	return s, nil
 }
@@ -119,8 +115,8 @@ func checkLoopback(addr string) error {
 // Addr is the address to connect to, as host:port.
 func (s *Server) Addr() string { return s.addr }
 
-// CertificatePEM is the server's certificate for clients to trust; nil without
-// TLS, and when the certificate was given.
+// CertificatePEM returns the generated server certificate for clients to trust. It is nil if TLS
+// is off or the caller supplied the certificate.
 func (s *Server) CertificatePEM() []byte { return s.pem }
 
 // Events returns a copy of the journal, oldest first: the last 100,000 events.
@@ -129,12 +125,11 @@ func (s *Server) Events() []Event { return s.driver.journal.events() }
 // Sessions is the number of clients connected now.
 func (s *Server) Sessions() int { return s.driver.sessions() }
 
-// DropSessions ends every session at once without a word, as a crash of the
-// server would. New ones are taken.
+// DropSessions closes all sessions abruptly, as a server crash would. The server keeps accepting
+// new ones.
 func (s *Server) DropSessions() { s.control.cut() }
 
-// Stop ends the server and every session and waits for them. It may be called
-// several times.
+// Stop stops the server and waits for all sessions to exit. It is idempotent.
 func (s *Server) Stop() error {
 	s.once.Do(func() {
 		if err := s.ftp.Stop(); err != nil && !errors.Is(err, ftpserver.ErrNotListening) {

@@ -104,7 +104,7 @@ func TestServesOneDirectoryInEveryMode(t *testing.T) {
 	}
 }
 
-func TestPlainClientsAreRefusedWhereTLSIsWanted(t *testing.T) {
+func TestPlainClientsAreRejectedWhenTLSIsRequired(t *testing.T) {
 	s := start(t, Config{Fs: afero.NewMemMapFs(), TLS: Explicit})
 	c, err := ftpclient.Dial(s.Addr(), ftpclient.DialWithTimeout(5*time.Second))
 	if err != nil {
@@ -112,11 +112,11 @@ func TestPlainClientsAreRefusedWhereTLSIsWanted(t *testing.T) {
 	}
 	defer c.Quit()
 	if err := c.Login("tester", "secret"); err == nil {
-		t.Error("a plain login was taken")
+		t.Error("a plain login was accepted")
 	}
 }
 
-func TestWrongPasswordIsRefusedAndNoted(t *testing.T) {
+func TestWrongPasswordIsRejectedAndLogged(t *testing.T) {
 	var log []Event
 	s := start(t, Config{Fs: afero.NewMemMapFs(), Log: func(e Event) { log = append(log, e) }})
 	c, err := ftpclient.Dial(s.Addr(), ftpclient.DialWithTimeout(5*time.Second))
@@ -124,7 +124,7 @@ func TestWrongPasswordIsRefusedAndNoted(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := c.Login("tester", "wrong"); err == nil {
-		t.Error("a wrong password was taken")
+		t.Error("a wrong password was accepted")
 	}
 	c.Quit()
 	if err := s.Stop(); err != nil {
@@ -135,7 +135,7 @@ func TestWrongPasswordIsRefusedAndNoted(t *testing.T) {
 	}
 }
 
-func TestStopEndsSessionsAndMayBeRepeated(t *testing.T) {
+func TestStopClosesSessionsAndIsIdempotent(t *testing.T) {
 	s := start(t, Config{Fs: afero.NewMemMapFs()})
 	c := login(t, s, Plain)
 	for range 2 {
@@ -144,7 +144,7 @@ func TestStopEndsSessionsAndMayBeRepeated(t *testing.T) {
 		}
 	}
 	if err := c.NoOp(); err == nil {
-		t.Error("the session goes on after Stop")
+		t.Error("the session is still open after Stop")
 	}
 	if n := s.Sessions(); n != 0 {
 		t.Errorf("%d sessions after Stop", n)

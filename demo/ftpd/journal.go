@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// journalMax bounds the journal's memory in a demo that is left running.
+// journalMax limits the journal's memory use in a long-running demo.
 const journalMax = 100_000
 
-// Event is one thing a client did.
+// Event records one client action.
 type Event struct {
 	Time time.Time
 	// Session numbers the control connections from 1.
@@ -18,13 +18,13 @@ type Event struct {
 	// Command is the FTP command in upper case, or one of CONNECT, DISCONNECT,
 	// and TLS for a finished handshake on either channel.
 	Command string
-	// Path the command was about, To the new path of a RNTO.
+	// Path is the command's path. To is the new path of an RNTO.
 	Path, To string
-	// Bytes transferred by RETR, STOR and APPE, which are noted when they end.
+	// Bytes is the amount transferred by RETR, STOR or APPE, which are recorded when they finish.
 	Bytes int64
-	// Resumed says of TLS that an earlier session was resumed.
+	// Resumed is set on a TLS event if an earlier session was resumed.
 	Resumed bool
-	// Err is why the command failed, nil if it did not.
+	// Err is the command's error, or nil if it succeeded.
 	Err error
 }
 

@@ -5,9 +5,8 @@ import (
 	"sync"
 )
 
-// trackedListener knows the control connections that it accepted, so that they
-// can be cut from outside: the library's own way of closing a client is not safe
-// while the client is being served.
+// trackedListener tracks accepted control connections so that they can be closed externally. The
+// library's own method for closing a client is unsafe while the client is being served.
 type trackedListener struct {
 	net.Listener
 

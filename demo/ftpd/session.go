@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/afero"
 )
 
-// sessionFs is the file system as one session sees it: it notes what is done.
+// sessionFs wraps the file system for one session and records its operations in the journal.
 type sessionFs struct {
 	afero.Fs
 	client  ftpserver.ClientContext
@@ -98,7 +98,7 @@ func (t *transfer) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// TransferError is told of an interrupted transfer before Close.
+// TransferError is called before Close if a transfer was interrupted.
 func (t *transfer) TransferError(err error) { t.err = err }
 
 func (t *transfer) Close() error {

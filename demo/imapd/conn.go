@@ -23,7 +23,7 @@ func (l *listener) Accept() (net.Conn, error) {
 	return c, nil
 }
 
-// conn notes what the client says and carries out the faults.
+// conn records client commands and injects faults.
 type conn struct {
 	net.Conn
 	s *Server
@@ -64,7 +64,7 @@ func (c *conn) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// admit tells how many of the next bytes the client gets.
+// admit returns how many of the next bytes to send to the client.
 func (c *conn) admit(bytes int) (keep int, muted bool) {
 	c.s.mu.Lock()
 	defer c.s.mu.Unlock()

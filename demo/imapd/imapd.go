@@ -1,9 +1,9 @@
 // Package imapd is a small IMAP server for tests.
 //
-// It answers for: one account in memory, served by the go-imap library; a record of what
-// clients say; and faults at a chosen command or byte. It promises to be reached from this
-// machine only and to leave nothing behind after [Server.Down], but for sessions of the
-// library that wait for a lock of a client that went away in the middle of a mail.
+// It serves one in-memory account using the go-imap library, records client commands, and can
+// inject faults at a chosen command or byte. It accepts only local clients. [Server.Down]
+// releases all resources, except for library sessions blocked on a lock held by a client that
+// disconnected in the middle of a message.
 package imapd
 
 import (
@@ -20,13 +20,13 @@ import (
 	"github.com/emersion/go-imap/v2/imapserver/imapmemserver"
 )
 
-// Config is what Start needs.
+// Config configures [Start].
 type Config struct {
 	// User and Password of the only account.
 	User, Password string
-	// Mailboxes beside INBOX.
+	// Mailboxes are created in addition to INBOX.
 	Mailboxes []string
-	// Capabilities are announced besides IMAP4rev1.
+	// Capabilities are advertised in addition to IMAP4rev1.
 	Capabilities []imap.Cap
 }
 
@@ -44,10 +44,10 @@ type Server struct {
 	listen net.Listener
 	served chan struct{} // closed when the server has ended
 	conns  map[*conn]bool
-	heard  []string // what all clients said
-	// silentAt makes the server mute from the first command that contains it.
+	heard  []string // commands from all clients
+	// silentAt makes the server stop responding at the first command that contains it.
 	silentAt string
-	// cutAfter breaks a connection when it has sent so many bytes; 0: never.
+	// cutAfter closes a connection after it has sent this many bytes. Zero disables it.
 	cutAfter int
 	watch    func(command string) bool
 }
@@ -63,7 +63,7 @@ func Start(cfg Config) (*Server, error) {
 	}
 	for _, name := range append([]string{"INBOX"}, cfg.Mailboxes...) {
 		if err := s.Account.Create(name, nil); err != nil {
-			return nil, fmt.Errorf("imapd: make mailbox %s: %w", name, err)
+			return nil, fmt.Errorf("imapd: create mailbox %s: %w", name, err)
 		}
 	}
 	s.store.AddUser(s.Account)
@@ -88,14 +88,14 @@ func (s *Server) Up() error {
 	s.mu.Lock()
 	s.addr, s.server, s.listen, s.served = l.Addr().String(), server, l, served
 	s.mu.Unlock()
-	go func() { // Down ends it
+	go func() { // stopped by Down
 		defer close(served)
 		_ = server.Serve(&listener{l, s})
 	}()
 	return nil
 }
 
-// Down makes the server unreachable and ends all connections. The mails stay.
+// Down makes the server unreachable and closes all connections. The mailboxes are preserved.
 func (s *Server) Down() {
 	s.mu.Lock()
 	server, listen, served := s.server, s.listen, s.served
@@ -105,12 +105,12 @@ func (s *Server) Down() {
 		return
 	}
 	_ = server.Close()
-	_ = listen.Close() // the server does not, if it was closed before it began
+	_ = listen.Close() // the server does not close it if it was stopped before serving
 	<-served
 	s.DropSessions()
 }
 
-// DropSessions ends all connections without a word.
+// DropSessions closes all connections abruptly.
 func (s *Server) DropSessions() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -127,7 +127,7 @@ func (s *Server) Addr() string {
 	return s.addr
 }
 
-// Deliver puts a mail into a mailbox.
+// Deliver adds an email to a mailbox.
 func (s *Server) Deliver(mailbox string, mail []byte, options imap.AppendOptions) (imap.UID, error) {
 	data, err := s.Account.Append(mailbox, literal{bytes.NewReader(mail)}, &options)
 	if err != nil {
@@ -153,23 +153,23 @@ func (s *Server) Commands(text string) int {
 	return n
 }
 
-// SilentAt makes the server mute for a client from its first command that contains the text;
-// GREETING: from the beginning.
+// SilentAt makes the server stop responding to a client at its first command that contains the
+// text. With GREETING, it never responds.
 func (s *Server) SilentAt(text string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.silentAt = text
 }
 
-// CutAfter breaks connections that have sent so many bytes; 0: none.
+// CutAfter closes connections after they have sent the given number of bytes. Zero disables it.
 func (s *Server) CutAfter(sent int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.cutAfter = sent
 }
 
-// Watch has a function called with each command before it is carried out. The server waits for
-// it. If it returns false the connection ends, and the command has no effect.
+// Watch registers a function that is called synchronously before each command. If it returns
+// false, the connection is closed and the command has no effect.
 func (s *Server) Watch(f func(command string) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

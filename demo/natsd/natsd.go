@@ -1,13 +1,12 @@
-// Package natsd runs a NATS server with JetStream inside the calling process. It
-// is the broker of `fairlead demo` and of tests: one node, one account, without TLS and
-// login unless told otherwise, so it belongs on loopback only.
+// Package natsd runs an in-process NATS server with JetStream, for `fairlead demo` and for
+// tests. It has one node and one account, and by default no TLS or authentication, so use it
+// only on loopback.
 //
-// It promises that Start returns a server that accepts clients and has recovered
-// its streams, and that Stop returns after everything was written and every
-// goroutine of the server has been told to end. Started again on the same
-// directory and address it has the same streams and consumers. Durability across
-// a power loss is not its business: like every NATS server it acknowledges before
-// it syncs, unless SyncAlways is set.
+// Start returns once the server accepts clients and has recovered its streams. Stop returns once
+// all data is written and the server's goroutines have been signaled to exit. A server restarted
+// with the same directory and address has the same streams and consumers. Like any NATS server,
+// it acknowledges messages before fsync unless SyncAlways is set, so they may not survive a
+// power failure.
 package natsd
 
 import (
@@ -21,27 +20,27 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 )
 
-// MaxMaxPayload is the largest Config.MaxPayload that the broker takes, in bytes.
+// MaxMaxPayload is the upper limit for Config.MaxPayload, in bytes.
 const MaxMaxPayload = 64 << 20
 
-// startTimeout bounds how long Start waits for recovery and the listener.
+// startTimeout is how long Start waits for recovery and the listener.
 const startTimeout = 30 * time.Second
 
-// Config says how a server runs.
+// Config configures [Start].
 type Config struct {
-	// Addr to listen on, as host:port. Empty means 127.0.0.1:0; port 0 takes a
-	// free one, to be read from Server.Addr.
+	// Addr is the listen address, as host:port. The default is 127.0.0.1:0. Port 0 selects a
+	// free port, which Server.Addr reports.
 	Addr string
-	// Dir is where streams are stored. It is made when missing. Required.
+	// Dir is the required storage directory. It is created if it does not exist.
 	Dir string
 	// MaxPayload is the largest message, headers included, in bytes; at most
 	// MaxMaxPayload. 0 means the broker's own default of 1 MiB.
 	MaxPayload int
 	// SyncAlways makes the broker sync every message before it acknowledges it.
 	SyncAlways bool
-	// User and Password, when set, are asked of every client.
+	// User and Password, if set, are required from every client.
 	User, Password string
-	// TLS, when set, makes the server speak TLS only.
+	// TLS, if set, makes the server require TLS.
 	TLS *tls.Config
 }
 
@@ -67,17 +66,17 @@ func Start(cfg Config) (*Server, error) {
 	if !s.ReadyForConnections(startTimeout) {
 		s.Shutdown()
 		s.WaitForShutdown()
-		return nil, fmt.Errorf("start broker: not ready on %s within %s; is the address taken?", cfg.Addr, startTimeout)
+		return nil, fmt.Errorf("start broker: not ready on %s within %s; is the address in use?", cfg.Addr, startTimeout)
 	}
 	return &Server{s}, nil
 }
 
 func options(cfg Config) (*server.Options, error) {
 	if cfg.Dir == "" {
-		return nil, errors.New("start broker: no directory given")
+		return nil, errors.New("start broker: a directory is required")
 	}
 	if cfg.MaxPayload < 0 || cfg.MaxPayload > MaxMaxPayload {
-		return nil, fmt.Errorf("start broker: max payload of %d bytes; the broker takes at most %d", cfg.MaxPayload, MaxMaxPayload)
+		return nil, fmt.Errorf("start broker: max payload is %d bytes; the limit is %d", cfg.MaxPayload, MaxMaxPayload)
 	}
 	if cfg.Addr == "" {
 		cfg.Addr = "127.0.0.1:0"
@@ -110,8 +109,8 @@ func options(cfg Config) (*server.Options, error) {
 	}, nil
 }
 
-// free finds out at once whether the address can be listened on; the broker would
-// only log it and never become ready.
+// free checks that the address is available. The broker would only log the error and never
+// become ready.
 func free(opts *server.Options) error {
 	port := max(opts.Port, 0)
 	l, err := net.Listen("tcp", net.JoinHostPort(opts.Host, strconv.Itoa(port)))
@@ -127,7 +126,7 @@ func (s *Server) Addr() string { return s.s.Addr().String() }
 // URL is what clients connect to, as nats://host:port, without credentials.
 func (s *Server) URL() string { return "nats://" + s.Addr() }
 
-// Stop closes every connection and stops the broker. It may be called twice.
+// Stop closes all connections and stops the broker. It is idempotent.
 func (s *Server) Stop() {
 	s.s.Shutdown()
 	s.s.WaitForShutdown()

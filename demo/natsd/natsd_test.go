@@ -35,7 +35,7 @@ func publish(t *testing.T, url, subject string, data []byte) error {
 	return err
 }
 
-func TestStreamsSurviveARestartOnTheSameAddress(t *testing.T) {
+func TestStreamsSurviveRestart(t *testing.T) {
 	dir := t.TempDir()
 	first, err := natsd.Start(natsd.Config{Dir: dir})
 	if err != nil {
@@ -74,7 +74,7 @@ func TestStreamsSurviveARestartOnTheSameAddress(t *testing.T) {
 	}
 }
 
-func TestMaxPayloadIsWhatWasConfigured(t *testing.T) {
+func TestMaxPayloadIsEnforced(t *testing.T) {
 	s, err := natsd.Start(natsd.Config{Dir: t.TempDir(), MaxPayload: 9 << 20})
 	if err != nil {
 		t.Fatal(err)
@@ -88,7 +88,7 @@ func TestMaxPayloadIsWhatWasConfigured(t *testing.T) {
 	}
 }
 
-func TestWrongConfigurationsAreRefused(t *testing.T) {
+func TestInvalidConfigIsRejected(t *testing.T) {
 	for name, cfg := range map[string]natsd.Config{
 		"no directory":      {},
 		"address":           {Dir: t.TempDir(), Addr: "nowhere"},
@@ -105,7 +105,7 @@ func TestWrongConfigurationsAreRefused(t *testing.T) {
 	}
 }
 
-func TestAddressInUseIsAnErrorSoon(t *testing.T) {
+func TestAddressInUseFailsFast(t *testing.T) {
 	s, err := natsd.Start(natsd.Config{Dir: t.TempDir()})
 	if err != nil {
 		t.Fatal(err)
@@ -118,6 +118,6 @@ func TestAddressInUseIsAnErrorSoon(t *testing.T) {
 		t.Fatal("two brokers on one address")
 	}
 	if took := time.Since(began); took > 10*time.Second {
-		t.Errorf("took %s to say so", took)
+		t.Errorf("took %s to fail", took)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// do carries out one command. An error ends the session.
+// do executes one command. An error ends the session.
 func (c *session) do(command, argument string) error {
 	switch {
 	case command == "CAPA" && !c.s.cfg.WithoutCAPA:
@@ -45,7 +45,7 @@ func (c *session) capabilities() []string {
 	return caps
 }
 
-// authorize is the state before login.
+// authorize handles commands in the AUTHORIZATION state, before login.
 func (c *session) authorize(command, argument string) error {
 	if command == "STLS" && c.s.cfg.TLS == STLS && !c.tls {
 		if err := c.ok("begin TLS"); err != nil {
@@ -100,7 +100,7 @@ func (c *session) enter(right bool) error {
 	return c.ok(fmt.Sprintf("%d messages", len(c.mails)))
 }
 
-// transact is the state after login.
+// transact handles commands in the TRANSACTION state, after login.
 func (c *session) transact(command, argument string) error {
 	switch command {
 	case "NOOP":
@@ -120,7 +120,7 @@ func (c *session) transact(command, argument string) error {
 		}
 	case "RETR", "DELE":
 		return c.one(command, argument)
-	case "TOP": // of the header alone
+	case "TOP": // headers only
 		if _, m, err := c.find(strings.TrimSuffix(argument, " 0")); err == nil {
 			head, _, _ := bytes.Cut(m.content, []byte("\r\n\r\n"))
 			return c.multi("header follows", append(bytes.Clone(head), "\r\n\r\n"...))
@@ -130,7 +130,7 @@ func (c *session) transact(command, argument string) error {
 	return c.err("unknown command")
 }
 
-// each visits what is not deleted.
+// each visits the messages that are not marked as deleted.
 func (c *session) each(f func(number int, m mail)) {
 	for i, m := range c.mails {
 		if !c.deleted[i] {
@@ -175,13 +175,13 @@ func (c *session) one(command, argument string) error {
 	return c.multi(fmt.Sprintf("%d octets", len(m.content)), m.content)
 }
 
-// quit is the update state: here and only here mails are deleted.
+// quit enters the UPDATE state, the only place where messages are deleted.
 func (c *session) quit() error {
 	for i := range c.deleted {
 		c.s.drop.remove(c.mails[i].uidl)
 	}
 	if c.login {
-		// Before the answer, so that a client that got it can log in again.
+		// Unlock before replying, so that a client can log in again as soon as it has the reply.
 		c.s.drop.unlock()
 		c.login = false
 	}

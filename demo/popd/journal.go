@@ -5,43 +5,42 @@ import (
 	"time"
 )
 
-// journalMax bounds the journal's memory in a demo that is left running.
+// journalMax limits the journal's memory use in a long-running demo.
 const journalMax = 100_000
 
-// Event is one thing a client did.
+// Event records one client action.
 type Event struct {
 	Time time.Time
-	// Session numbers the connections from 1, Number the commands of a session.
+	// Session numbers the connections from 1. Number counts the commands within a session.
 	Session uint32
 	Number  int
 	// Remote is the client's address.
 	Remote string
 	// Command is in upper case, or one of CONNECT, GREETING and DISCONNECT.
 	Command string
-	// Argument is what followed, empty where it would tell a secret.
+	// Argument is the command's argument. It is empty if it would reveal a secret.
 	Argument string
-	// UIDL of the mail that RETR or DELE is about.
+	// UIDL identifies the message of a RETR or DELE.
 	UIDL string
 }
 
-// Fault is how the server fails at a command.
+// Fault is a failure to inject at a command.
 type Fault int
 
 const (
-	// None: it does not fail.
+	// None injects no fault.
 	None Fault = iota
-	// DropBefore: the connection ends, and the command has no effect.
+	// DropBefore closes the connection without executing the command.
 	DropBefore
-	// DropAfter: the command has its effect (QUIT deletes), and the connection ends
-	// without an answer.
+	// DropAfter executes the command (QUIT deletes), then closes the connection without replying.
 	DropAfter
-	// Silent: no effect and no answer, and the connection stays.
+	// Silent ignores the command and leaves the connection open.
 	Silent
-	// Half: the answer breaks off in its middle, and the connection ends.
+	// Half sends half of the reply and closes the connection.
 	Half
-	// HalfSilent: the answer stops in its middle, and the connection stays.
+	// HalfSilent sends half of the reply and leaves the connection open.
 	HalfSilent
-	// Refuse: -ERR, and no effect.
+	// Refuse replies -ERR without executing the command.
 	Refuse
 )
 

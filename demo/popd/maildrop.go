@@ -12,13 +12,13 @@ type mail struct {
 	content []byte
 }
 
-// maildrop holds the mails of the account. The zero value is empty.
+// maildrop holds the account's messages. The zero value is empty.
 type maildrop struct {
 	mu     sync.Mutex
 	list   []mail
 	next   int
 	locked bool
-	opened time.Time // by the latest login
+	opened time.Time // time of the latest login
 	// freedCh is closed when the session that holds the lock ends; nil if no session holds it.
 	freedCh chan struct{}
 }
@@ -87,7 +87,7 @@ func (d *maildrop) isLocked() bool {
 	return d.locked
 }
 
-// snapshot is what a session sees until it ends.
+// snapshot returns the messages that a session sees for its lifetime.
 func (d *maildrop) snapshot() []mail {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -1,13 +1,13 @@
 // Package popd is a small POP3 server for the demo and for tests.
 //
-// It answers for: one account whose maildrop is in memory (RFC 1939), with CAPA
-// (RFC 2449), STLS or implicit TLS (RFC 2595), APOP and SASL PLAIN (RFC 5034); the
-// exclusive lock that a session holds on the maildrop; deletions that happen at
-// QUIT and not before; UIDLs that never change and never return; a journal of who
-// did what when, by which a judge can tell whether two clients overlapped; and
-// faults on request. It promises to be reached from this machine only and to
-// leave nothing behind after [Server.Stop]. It stores nothing on disk and leaves
-// what a real server needs (accounts, quotas, hardening) to real servers.
+// It serves one account with an in-memory maildrop (RFC 1939), and supports CAPA (RFC 2449),
+// STLS or implicit TLS (RFC 2595), APOP and SASL PLAIN (RFC 5034). A session locks the maildrop
+// exclusively, deletions take effect only at QUIT, and UIDLs are never changed or reused. The
+// server can inject faults, and keeps a journal of commands so that a test can detect
+// overlapping clients.
+//
+// It accepts only local clients, stores nothing on disk, and releases all resources on
+// [Server.Stop]. It has no account management, quotas or hardening.
 package popd
 
 import (
@@ -22,7 +22,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/certificates"
 )
 
-// TLSMode says how the server encrypts.
+// TLSMode selects how the server uses TLS.
 type TLSMode string
 
 // The modes. With STLS a client that does not encrypt before it logs in is refused.
@@ -32,36 +32,34 @@ const (
 	Implicit TLSMode = "implicit"
 )
 
-// defaultIdle is shorter than the ten minutes that RFC 1939 asks for, so that the
-// maildrop of a demo is not held by a client that was stopped.
+// defaultIdle is shorter than the ten minutes that RFC 1939 requires, so that a frozen client
+// does not keep the demo's maildrop locked.
 const defaultIdle = time.Minute
 
-// Config is what Start needs. User is required.
+// Config configures [Start]. User is required.
 type Config struct {
-	// Addr is where to listen, default "127.0.0.1:0". Only loopback addresses are
-	// taken.
+	// Addr is the listen address, which must be on loopback. The default is "127.0.0.1:0".
 	Addr string
 	// User and Password of the only account.
 	User, Password string
-	// TLS is the mode; the certificate is Certificate, or one made at start.
+	// TLS selects the mode. If Certificate is not set, Start generates one.
 	TLS         TLSMode
 	Certificate *tls.Certificate
-	// IdleTimeout ends a session that sends nothing for so long, without deleting.
-	// Default: one minute.
+	// IdleTimeout closes an idle session without applying its deletions. The default is one minute.
 	IdleTimeout time.Duration
-	// WithoutCAPA and WithoutUIDL take these commands away, WithoutSASL takes AUTH,
-	// and WithoutAPOP the timestamp in the greeting.
+	// WithoutCAPA and WithoutUIDL disable those commands. WithoutSASL disables AUTH, and
+	// WithoutAPOP omits the timestamp from the greeting.
 	WithoutCAPA, WithoutUIDL, WithoutSASL, WithoutAPOP bool
-	// WithoutPipelining takes the capability away by which clients send several commands at once.
+	// WithoutPipelining omits the PIPELINING capability.
 	WithoutPipelining bool
-	// Capabilities are announced besides those that the server has.
+	// Capabilities are advertised in addition to the built-in ones.
 	Capabilities []string
-	// LoginDelay is the least time between two logins (RFC 2449, 6.5), in whole seconds.
+	// LoginDelay is the minimum time between logins (RFC 2449, 6.5), in whole seconds.
 	LoginDelay time.Duration
-	// Token, if not nil, says whether an access token is good: the server then offers the
-	// mechanisms XOAUTH2 and OAUTHBEARER (RFC 7628), and no other way to log in.
+	// Token, if set, reports whether an access token is valid. The server then offers only the
+	// XOAUTH2 and OAUTHBEARER (RFC 7628) mechanisms.
 	Token func(token string) bool
-	// Log is called for every event, from the session's goroutine; it must be quick.
+	// Log is called for every event on the session's goroutine, and must return quickly.
 	Log func(Event)
 }
 
@@ -73,17 +71,17 @@ type Server struct {
 	journal journal
 	drop    maildrop
 
-	// running are the accept loops and sessions.
+	// running tracks the accept loops and sessions.
 	running sync.WaitGroup
 
 	mu       sync.Mutex
-	addr     string       // once it listens
+	addr     string       // set once listening
 	listener net.Listener // nil while down
 	conns    map[net.Conn]struct{}
-	sessions uint32 // begun so far
+	sessions uint32 // number started so far
 	fault    func(Event) Fault
 	stopped  bool
-	ahead    int // the most commands that were there at once
+	ahead    int // the largest number of pipelined commands seen
 }
 
 // Start listens and serves until Stop.
@@ -98,7 +96,7 @@ func Start(cfg Config) (*Server, error) {
 		return nil, err
 	}
 	if cfg.User == "" {
-		return nil, errors.New("popd: no user given")
+		return nil, errors.New("popd: a user is required")
 	}
 	s := &Server{cfg: cfg, conns: map[net.Conn]struct{}{}, journal: journal{log: cfg.Log}}
 	if err := s.prepareTLS(); err != nil {
@@ -122,7 +120,7 @@ func (s *Server) prepareTLS() error {
 	if cert == nil {
 		made, err := certificates.New(nil, nil)
 		if err != nil {
-			return fmt.Errorf("popd: make certificate: %w", err)
+			return fmt.Errorf("popd: create certificate: %w", err)
 		}
 		cert, s.pem = &made.Certificate, made.PEM()
 	}
@@ -186,54 +184,54 @@ func (s *Server) Addr() string {
 	return s.addr
 }
 
-// CertificatePEM is the server's certificate for clients to trust; nil without
-// TLS, and when the certificate was given.
+// CertificatePEM returns the generated server certificate for clients to trust. It is nil if TLS
+// is off or the caller supplied the certificate.
 func (s *Server) CertificatePEM() []byte { return s.pem }
 
-// Deliver puts a mail into the maildrop, visible to sessions that log in from now
-// on, and returns its UIDL. The bytes are kept as they are; POP3 itself adds a
-// line end to a mail that lacks the last one.
+// Deliver adds an email to the maildrop and returns its UIDL. Only sessions that log in later
+// see it. The bytes are stored unchanged, but POP3 adds a final line ending if there is none.
 func (s *Server) Deliver(mail []byte) (uidl string) { return s.drop.deliver(mail) }
 
-// Count is the number of mails in the maildrop.
+// Count returns the number of messages in the maildrop.
 func (s *Server) Count() int { return s.drop.count() }
 
-// Mails returns the mails in the maildrop, oldest first.
+// Mails returns the messages in the maildrop, oldest first.
 func (s *Server) Mails() [][]byte { return s.drop.mails() }
 
-// Remove takes a mail out of the maildrop, as a client of another protocol would,
-// and reports whether it was there.
+// Remove deletes a message, as a client using another protocol would, and reports whether it
+// existed.
 func (s *Server) Remove(uidl string) bool { return s.drop.remove(uidl) }
 
 // Locked reports whether a session holds the maildrop.
 func (s *Server) Locked() bool { return s.drop.isLocked() }
 
-// Lock takes the maildrop away from all clients until Unlock, as a session that
-// was left behind would. It reports false while a session holds it.
+// Lock locks the maildrop until Unlock, as a stale session would. It returns false if a session
+// holds the lock.
 func (s *Server) Lock() bool { return s.drop.lock() }
 
-// Unlock ends Lock.
+// Unlock undoes Lock.
 func (s *Server) Unlock() { s.drop.unlock() }
 
 // Events returns a copy of the journal, oldest first: the last 100,000 events.
 func (s *Server) Events() []Event { return s.journal.events() }
 
-// Ahead is the most commands that one client had sent before the first of them was answered.
+// Ahead returns the largest number of commands that a client sent before the first of them was
+// answered.
 func (s *Server) Ahead() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.ahead
 }
 
-// noteAhead counts the commands that wait behind the present one.
+// noteAhead counts the commands pipelined behind the current one.
 func (s *Server) noteAhead(waiting []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.ahead = max(s.ahead, 1+bytes.Count(waiting, []byte{'\n'}))
 }
 
-// SetFault sets what decides, before each command is carried out, how to fail;
-// nil ends it. The function is called from the sessions' goroutines.
+// SetFault sets a function that chooses the fault to inject before each command. It is called on
+// the sessions' goroutines. Nil disables faults.
 func (s *Server) SetFault(f func(Event) Fault) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -250,8 +248,8 @@ func (s *Server) faultFor(e Event) Fault {
 	return f(e)
 }
 
-// DropSessions ends every session at once without a word, as a crash of the
-// server would: nothing is deleted. New ones are taken.
+// DropSessions closes all sessions abruptly, as a server crash would, so nothing is deleted. The
+// server keeps accepting new ones.
 func (s *Server) DropSessions() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -260,8 +258,7 @@ func (s *Server) DropSessions() {
 	}
 }
 
-// Down makes the server unreachable: nobody listens, and sessions end without a
-// word. The maildrop stays.
+// Down closes the listener and drops all sessions. The maildrop is preserved.
 func (s *Server) Down() {
 	s.mu.Lock()
 	l := s.listener
@@ -276,8 +273,7 @@ func (s *Server) Down() {
 // Up makes the server reachable again after Down, under the same address.
 func (s *Server) Up() error { return s.listen(s.Addr()) }
 
-// Stop ends the server and every session and waits for them. It may be called
-// several times.
+// Stop stops the server and waits for all sessions to exit. It is idempotent.
 func (s *Server) Stop() error {
 	s.mu.Lock()
 	s.stopped = true

@@ -23,7 +23,7 @@ func start(t *testing.T, cfg Config) *Server {
 	return s
 }
 
-// peer is a client that says exactly what a test wants.
+// peer is a raw POP3 client.
 type peer struct {
 	*textproto.Conn
 	t *testing.T
@@ -112,7 +112,7 @@ func TestDeletionsHappenAtQuitOnly(t *testing.T) {
 	p.want("STAT", "+OK 1 8")
 }
 
-func TestSessionSeesWhatWasThereAtItsBeginning(t *testing.T) {
+func TestSessionSeesSnapshotFromLogin(t *testing.T) {
 	s := start(t, Config{})
 	p := dial(t, s)
 	p.login()
@@ -166,7 +166,7 @@ func TestDownAndUpKeepAddressAndMails(t *testing.T) {
 	p.want("STAT", "+OK 1 8")
 }
 
-func TestJournalTellsCommandsAndNoSecrets(t *testing.T) {
+func TestJournalRecordsCommandsWithoutSecrets(t *testing.T) {
 	s := start(t, Config{})
 	uidl := s.Deliver([]byte("A: 1\r\n\r\n"))
 	p := dial(t, s)

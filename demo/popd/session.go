@@ -17,7 +17,7 @@ import (
 	"time"
 )
 
-// commandMax is the longest command line that is taken, with its argument.
+// commandMax is the maximum length of a command line, including its argument.
 const commandMax = 1024
 
 // errEnd ends a session.
@@ -34,11 +34,11 @@ type session struct {
 	stamp  string
 	tls    bool
 	user   string
-	// mails is what the session sees, nil before login; deleted goes by index.
+	// mails is the session's snapshot, or nil before login. deleted uses the same indexes.
 	mails   []mail
 	deleted map[int]bool
 	login   bool
-	fault   Fault // of the command that is being carried out
+	fault   Fault // for the current command
 }
 
 func (s *Server) serve(conn net.Conn, number uint32) {
@@ -64,7 +64,7 @@ func (s *Server) serve(conn net.Conn, number uint32) {
 		c.stamp = fmt.Sprintf("<%d.%d@popd.example>", number, time.Now().UnixNano())
 		greeting += " " + c.stamp
 	}
-	if c.obey("GREETING", "") != nil || c.ok(greeting) != nil {
+	if c.injectFault("GREETING", "") != nil || c.ok(greeting) != nil {
 		return
 	}
 	for c.next() == nil {
@@ -91,7 +91,7 @@ func (c *session) note(command, argument, uidl string) Event {
 	return e
 }
 
-// next reads one command and carries it out.
+// next reads and executes one command.
 func (c *session) next() error {
 	line, err := c.line()
 	if err != nil {
@@ -105,7 +105,7 @@ func (c *session) next() error {
 	c.count++
 	waiting, _ := c.r.Peek(c.r.Buffered()) // does not read, so it cannot fail
 	c.s.noteAhead(waiting)
-	if err := c.obey(command, argument); err != nil {
+	if err := c.injectFault(command, argument); err != nil {
 		return err
 	}
 	if c.fault == Refuse {
@@ -114,8 +114,8 @@ func (c *session) next() error {
 	return c.do(command, argument)
 }
 
-// obey notes the command and fails before it as asked.
-func (c *session) obey(command, argument string) error {
+// injectFault records the command and injects any fault that precedes it.
+func (c *session) injectFault(command, argument string) error {
 	shown := argument
 	if command == "PASS" || command == "APOP" || command == "AUTH" {
 		shown = ""
@@ -131,7 +131,7 @@ func (c *session) obey(command, argument string) error {
 	return nil
 }
 
-// beSilent lasts until the client or the server ends the connection.
+// beSilent blocks until the client or the server closes the connection.
 func (c *session) beSilent() error {
 	_ = c.raw.SetReadDeadline(time.Time{})
 	_, _ = io.Copy(io.Discard, c.raw)
@@ -181,7 +181,7 @@ func (c *session) write(data []byte) error {
 	return nil
 }
 
-// multi writes a multi-line answer: the lines are stuffed here.
+// multi writes a dot-stuffed multi-line reply.
 func (c *session) multi(text string, body []byte) error {
 	var b bytes.Buffer
 	b.WriteString("+OK " + text + "\r\n")
@@ -209,7 +209,7 @@ func (c *session) checkPassword(user, password string) bool {
 }
 
 func (c *session) checkDigest(user, digest string) bool {
-	sum := md5.Sum([]byte(c.stamp + c.s.cfg.Password)) // APOP is made of it
+	sum := md5.Sum([]byte(c.stamp + c.s.cfg.Password)) // APOP requires MD5
 	right := subtle.ConstantTimeCompare([]byte(digest), []byte(hex.EncodeToString(sum[:]))) == 1
 	return right && user == c.s.cfg.User
 }
@@ -233,8 +233,8 @@ func (c *session) plain(initial string) error {
 	return c.enter(c.checkPassword(fields[1], fields[2]))
 }
 
-// token is a login with an access token. Its refusal has two steps: the reason, which the client
-// acknowledges, and the error (RFC 7628, 3.2.3).
+// token handles a login with an access token. A rejection has two steps: a reason, which the
+// client acknowledges, and then the error (RFC 7628, 3.2.3).
 func (c *session) token(mechanism string) error {
 	if err := c.write([]byte("+ \r\n")); err != nil {
 		return err
@@ -259,5 +259,5 @@ func (c *session) token(mechanism string) error {
 	if _, err := c.line(); err != nil {
 		return err
 	}
-	return c.err("[AUTH] the token " + token + " is not good") // some servers repeat what they got
+	return c.err("[AUTH] the token " + token + " is not good") // some servers echo the token
 }

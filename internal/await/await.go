@@ -1,5 +1,4 @@
-// Package await lets tests wait for conditions that other goroutines, processes or nodes bring
-// about.
+// Package await lets tests wait for conditions that depend on other goroutines, processes or nodes.
 package await
 
 import (
@@ -8,7 +7,7 @@ import (
 )
 
 const (
-	// limit bounds every wait; a condition that is met ends the wait at once.
+	// limit is the timeout of Until.
 	limit = time.Minute
 	look  = 5 * time.Millisecond
 )
@@ -30,12 +29,12 @@ func Success(t testing.TB, timeout time.Duration, check func() error) {
 	}
 }
 
-// Until returns when a condition holds. After a minute the test fails, and says what is missing.
+// Until waits for a condition. After a minute it fails the test with the given description.
 func Until(t testing.TB, what string, holds func() bool) {
 	t.Helper()
 	for end := time.Now().Add(limit); !holds(); time.Sleep(look) {
 		if time.Now().After(end) {
-			t.Fatalf("after %v still not: %s", limit, what)
+			t.Fatalf("timed out after %v waiting until %s", limit, what)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-// Package certificates makes certificates for tests, the demo and standalone nodes.
+// Package certificates generates certificates for tests, the demo and standalone nodes.
 package certificates
 
 import (
@@ -20,9 +20,9 @@ import (
 // Certificate is a certificate with its key. Leaf is set.
 type Certificate struct{ tls.Certificate }
 
-// New makes a certificate for localhost and the loopback addresses, which servers and clients may
-// show. It signs itself unless there is an issuer, and may then sign others. change, if not nil,
-// changes it before it is signed.
+// New generates a server and client certificate for localhost and the loopback addresses. If
+// issuer is nil, the certificate is self-signed and can sign others. If change is not nil, it
+// modifies the template before signing.
 func New(issuer *Certificate, change func(*x509.Certificate)) (*Certificate, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {

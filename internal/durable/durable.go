@@ -1,4 +1,4 @@
-// Package durable writes files that outlast a power cut.
+// Package durable writes files that survive a power failure.
 package durable
 
 import (
@@ -8,8 +8,7 @@ import (
 	"runtime"
 )
 
-// Replace writes a file, readable by its owner alone, that is there whole or not at all, also
-// after a power cut.
+// Replace atomically and durably writes a file that only its owner can read.
 func Replace(path string, data []byte) error {
 	dir := filepath.Dir(path)
 	f, err := os.CreateTemp(dir, filepath.Base(path)+".new-*") // with mode 0600
@@ -27,7 +26,7 @@ func Replace(path string, data []byte) error {
 	return Directory(dir)
 }
 
-// Directory makes the names in a directory durable. Windows has no such operation.
+// Directory fsyncs a directory. It does nothing on Windows, which has no such operation.
 func Directory(path string) error {
 	if runtime.GOOS == "windows" {
 		return nil

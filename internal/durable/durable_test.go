@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestAFileIsReplacedAsAWholeAndNothingElseIsLeft(t *testing.T) {
+func TestReplaceLeavesNoTemporaryFiles(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "key")
 	for _, text := range []string{"a longer text", "short"} {
 		if err := Replace(path, []byte(text)); err != nil {
@@ -18,9 +18,9 @@ func TestAFileIsReplacedAsAWholeAndNothingElseIsLeft(t *testing.T) {
 	}
 	left, err := os.ReadDir(filepath.Dir(path))
 	if err != nil || len(left) != 1 {
-		t.Errorf("left are %v, %v", left, err)
+		t.Errorf("directory contains %v, %v", left, err)
 	}
 	if err := Replace(filepath.Join(path, "none"), nil); err == nil {
-		t.Error("a file in a directory that is none was written")
+		t.Error("Replace succeeded without a valid parent directory")
 	}
 }

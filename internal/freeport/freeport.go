@@ -1,11 +1,10 @@
-// Package freeport finds loopback ports for tests and for the demo: for processes that
-// are started with a port's number, and may be started again on the same one.
+// Package freeport reserves loopback ports for tests and the demo, whose processes are given a
+// port number and may be restarted on it.
 //
-// To ask the system for a free port and to give it back is a race: until the process
-// has started, the port can go to anybody, such as another test or an outgoing
-// connection. The ports here lie outside the range that the system itself gives away,
-// and among users of this package, in whatever process, nobody else gets them: they
-// come in blocks, and a block belongs to who listens on its last port.
+// Asking the system for a free port and closing it is racy: another test or an outgoing
+// connection can take the port before the process starts. This package uses ports outside the
+// ephemeral range and allocates them in blocks. A block belongs to the process that listens on
+// its last port, so no two users of this package get the same port, even across processes.
 package freeport
 
 import (
@@ -19,31 +18,31 @@ import (
 )
 
 const (
-	// block is the number of ports that are taken together, the guard included.
+	// block is the number of ports per block, including the guard port.
 	block = 8
-	// Most is the number of ports in a row that can be had.
+	// Most is the maximum number of consecutive ports that Take can reserve.
 	Most = block - 1
 
-	// lowest and highest bound the ports. No system is known to give them to
-	// connections by default, and well-known services are rare among them.
+	// lowest and highest delimit the port range. No known system uses it for ephemeral ports by
+	// default, and it contains few well-known services.
 	lowest, highest = 10_000, 32_767
 
 	attempts = 1000
 )
 
-// Take returns the first of n ports in a row, at most [Most], that are free for TCP and
-// UDP on 127.0.0.1. They are the caller's until release is called, which may be done
-// more than once, or the process ends.
+// Take reserves n consecutive ports, at most [Most], that are free for TCP and UDP on 127.0.0.1,
+// and returns the first. The reservation lasts until the process exits or calls release, which
+// is idempotent.
 func Take(n int) (first int, release func(), err error) {
 	if n < 1 || n > Most {
-		return 0, nil, fmt.Errorf("%d ports in a row; 1 to %d can be had", n, Most)
+		return 0, nil, fmt.Errorf("cannot reserve %d consecutive ports; the number must be between 1 and %d", n, Most)
 	}
 	low, high := span(os.ReadFile)
 	for range attempts {
 		first := low + rand.IntN((high-low+1)/block)*block
 		guard, err := net.Listen("tcp", address(first+Most))
 		if err != nil {
-			continue // another's block
+			continue // the block is already reserved
 		}
 		if !allFree(first, n) {
 			guard.Close()
@@ -54,8 +53,8 @@ func Take(n int) (first int, release func(), err error) {
 	return 0, nil, errors.New("no free loopback ports between " + strconv.Itoa(low) + " and " + strconv.Itoa(high))
 }
 
-// span is the range to choose from: the part that outgoing connections do not use, as
-// far as the system tells.
+// span returns the range to allocate from, excluding the system's ephemeral ports if they are
+// known.
 func span(read func(string) ([]byte, error)) (low, high int) {
 	low, high = lowest, highest
 	text, err := read("/proc/sys/net/ipv4/ip_local_port_range")
@@ -73,10 +72,10 @@ func span(read func(string) ([]byte, error)) (low, high int) {
 	case 65_535-to >= enough:
 		return to + 1, 65_535
 	}
-	return low, high // all ports are given to connections: it cannot be helped
+	return low, high // the ephemeral range covers everything, so overlap is unavoidable
 }
 
-// allFree reports whether nobody uses these ports now.
+// allFree reports whether all of these ports are currently unused.
 func allFree(first, n int) bool {
 	for port := first; port < first+n; port++ {
 		l, err := net.Listen("tcp", address(port))

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestNoPortIsGivenTwice(t *testing.T) {
+func TestNoPortIsReservedTwice(t *testing.T) {
 	const takers, each = 8, 20
 	var mu sync.Mutex
 	var wg sync.WaitGroup
@@ -35,7 +35,7 @@ func TestNoPortIsGivenTwice(t *testing.T) {
 	wg.Wait()
 }
 
-func TestPortsCanBeListenedOnAndGivenBack(t *testing.T) {
+func TestPortsAreUsableAndReleased(t *testing.T) {
 	first, release, err := Take(1)
 	if err != nil {
 		t.Fatal(err)
@@ -54,7 +54,7 @@ func TestPortsCanBeListenedOnAndGivenBack(t *testing.T) {
 	guard.Close()
 }
 
-func TestTakeRefusesWhatDoesNotFitABlock(t *testing.T) {
+func TestTakeRejectsInvalidCount(t *testing.T) {
 	for _, n := range []int{0, -1, Most + 1} {
 		if _, _, err := Take(n); err == nil {
 			t.Errorf("Take(%d) succeeds", n)
@@ -62,7 +62,7 @@ func TestTakeRefusesWhatDoesNotFitABlock(t *testing.T) {
 	}
 }
 
-func TestTheSystemsOwnRangeIsLeftAlone(t *testing.T) {
+func TestEphemeralRangeIsAvoided(t *testing.T) {
 	for _, tc := range []struct {
 		file      string
 		low, high int

@@ -1,5 +1,5 @@
-// Package growing lets content be sent while it is still being read: the side that reads reports
-// its progress, and the side that sends follows.
+// Package growing lets content be sent while it is still being read. The reader reports its
+// progress, and the sender waits for it.
 package growing
 
 import (
@@ -7,7 +7,7 @@ import (
 	"sync"
 )
 
-// Content is the progress of reading a message's content. Safe for concurrent use.
+// Content tracks how much of a message's content has been read. It is safe for concurrent use.
 type Content struct {
 	mu      sync.Mutex
 	changed chan struct{} // closed and replaced with every change
@@ -25,10 +25,10 @@ type State struct {
 	Broken error
 }
 
-// Ended reports whether the content is complete or broken.
+// Ended reports whether the content is complete or has failed.
 func (s State) Ended() bool { return s.Broken != nil || len(s.SHA256) > 0 }
 
-// NewContent returns content of which nothing is available yet.
+// NewContent returns content with no bytes available yet.
 func NewContent() *Content { return &Content{changed: make(chan struct{})} }
 
 func (c *Content) change(f func()) {
@@ -39,7 +39,7 @@ func (c *Content) change(f func()) {
 	c.changed = make(chan struct{})
 }
 
-// Grow notes the number of available bytes, and reports whether this is the first note.
+// Grow records the number of available bytes and reports whether this is the first call.
 func (c *Content) Grow(available int64) (first bool) {
 	c.change(func() {
 		first, c.begun = !c.begun, true
@@ -48,13 +48,13 @@ func (c *Content) Grow(available int64) (first bool) {
 	return first
 }
 
-// Complete notes that the content is complete.
+// Complete marks the content as complete.
 func (c *Content) Complete(size int64, sha256 []byte) {
 	c.change(func() { c.state.Available, c.state.SHA256 = max(c.state.Available, size), sha256 })
 }
 
-// Break notes that the content will never be complete, or that nobody may read it any more. The
-// first reason counts.
+// Break marks the content as failed: it will never be complete, or may no longer be read. Only
+// the first reason is kept.
 func (c *Content) Break(reason error) {
 	c.change(func() {
 		if c.state.Broken == nil {
@@ -63,15 +63,15 @@ func (c *Content) Break(reason error) {
 	})
 }
 
-// State returns the present state, and a channel that is closed when the state changes.
+// State returns the current state and a channel that is closed when the state changes.
 func (c *Content) State() (s State, changed <-chan struct{}) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.state, c.changed
 }
 
-// Await returns the state as soon as more than read bytes are available, or the content has ended.
-// It fails with the cause when ctx ends first.
+// Await returns the state once more than read bytes are available or the content has ended. If
+// ctx ends first, it returns the context's cause.
 func (c *Content) Await(ctx context.Context, read int64) (State, error) {
 	for {
 		s, changed := c.State()

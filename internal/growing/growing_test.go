@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestAReaderWaitsForMoreOrTheEnd(t *testing.T) {
+func TestAwaitReturnsOnProgressOrEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := NewContent()
 		go func() {
@@ -29,10 +29,10 @@ func TestAReaderWaitsForMoreOrTheEnd(t *testing.T) {
 	})
 }
 
-func TestTheFirstReasonForAnEndCounts(t *testing.T) {
+func TestBreakKeepsFirstReason(t *testing.T) {
 	c, first := NewContent(), errors.New("the source is gone")
 	if !c.Grow(1) || c.Grow(2) {
-		t.Error("not only the first progress is the first")
+		t.Error("Grow must return true for the first call only")
 	}
 	c.Break(first)
 	c.Break(errors.New("cancelled"))
@@ -41,7 +41,7 @@ func TestTheFirstReasonForAnEndCounts(t *testing.T) {
 	}
 }
 
-func TestAWaitEndsWithItsContext(t *testing.T) {
+func TestAwaitHonorsContext(t *testing.T) {
 	stalled := errors.New("stalled")
 	ctx, cancel := context.WithCancelCause(t.Context())
 	cancel(stalled)

@@ -1,12 +1,11 @@
-// Package itemcontext finds what is known of an item among its context properties, whatever
-// adapter it came by: an adapter calls its items' names, sizes and times NAME.name, NAME.size and
-// NAME.modified.
+// Package itemcontext looks up an item's context properties regardless of its adapter. Adapters
+// report an item's name, size and time as ADAPTER.name, ADAPTER.size and ADAPTER.modified.
 package itemcontext
 
 import "strings"
 
-// Find returns the property with this last part, such as that of ftp.size for size. If there are
-// several, it is that of the first adapter in alphabetical order.
+// Find returns the property whose name has the given last component, such as ftp.size for size.
+// If several match, it returns the alphabetically first.
 func Find(context map[string]string, last string) (value string, ok bool) {
 	first := ""
 	for name, v := range context {

@@ -9,9 +9,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// ForHashicorp returns a logger for a library of HashiCorp that writes to the node's log.
-// levelOf chooses the level of a message there: what is an error to the library need be none to
-// people.
+// ForHashicorp returns an hclog logger that writes to the node's log. levelOf chooses each
+// message's level, because an error for the library is not always an error for operators.
 func ForHashicorp(to *slog.Logger, name string, levelOf func(level hclog.Level, message string) slog.Level) hclog.Logger {
 	l := hclog.NewInterceptLogger(&hclog.LoggerOptions{Name: name, Level: hclog.Off, Output: io.Discard})
 	l.RegisterSink(&sink{to, levelOf})

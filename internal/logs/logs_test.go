@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-func TestARepeatedMessageIsLoggedOnceInAPeriod(t *testing.T) {
+func TestRepeatedMessageIsLoggedOncePerPeriod(t *testing.T) {
 	var r Repeats
 	now := time.Unix(0, 0)
 	for i, want := range []bool{true, false, false} {
@@ -27,7 +27,7 @@ func TestARepeatedMessageIsLoggedOnceInAPeriod(t *testing.T) {
 	}
 }
 
-func TestALibrarysMessagesGetTheLevelThatPeopleNeed(t *testing.T) {
+func TestLibraryLogLevelsAreMapped(t *testing.T) {
 	var out bytes.Buffer
 	l := ForHashicorp(slog.New(slog.NewTextHandler(&out, nil)), "raft", func(level hclog.Level, _ string) slog.Level {
 		if level >= hclog.Error {

@@ -1,5 +1,5 @@
-// Package logs has what the logs of several packages need: a limit for messages that repeat
-// themselves, and the way from the loggers of libraries to the node's.
+// Package logs provides shared logging helpers: rate limiting of repeated messages, and a bridge
+// from library loggers to the node's logger.
 package logs
 
 import (
@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// maxRepeats bounds the messages that a Repeats remembers.
+// maxRepeats is the maximum number of messages that a Repeats tracks.
 const maxRepeats = 1000
 
 // Repeats suppresses repeated log messages. The zero value is ready, and safe for concurrent
@@ -22,8 +22,8 @@ type repeat struct {
 	suppressed int
 }
 
-// Allow reports whether to log a message now, if the same one may be logged once in every
-// period, and how many equal ones were suppressed since the last time.
+// Allow reports whether to log a message now, allowing it once per period. It also returns how
+// many repeats were suppressed since it was last logged.
 func (r *Repeats) Allow(message string, every time.Duration, now time.Time) (suppressed int, due bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

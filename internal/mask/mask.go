@@ -35,7 +35,7 @@ var process registry
 func Secret(reference, value string) { process.add(entry{reference, value, true}) }
 
 // Setting registers a value that may be a secret or an ordinary setting, such as an environment
-// variable. [Data] leaves it alone.
+// variable. [Data] does not mask it.
 func Setting(reference, value string) { process.add(entry{reference, value, false}) }
 
 // Text masks all registered values in an error, a log record or other text for operators.
@@ -64,7 +64,7 @@ type pattern struct {
 }
 
 type registry struct {
-	used atomic.Bool // spares the lock in a process without secrets
+	used atomic.Bool // avoids locking in a process without secrets
 
 	mu      sync.RWMutex
 	entries []*entry // least recently registered first
@@ -99,7 +99,8 @@ func (r *registry) add(e entry) {
 	r.used.Store(true)
 }
 
-// makeRoomLocked forgets the oldest value of the reference, or of all, if a limit is reached.
+// makeRoomLocked evicts the oldest value of the reference, or the oldest overall, if a limit is
+// reached.
 func (r *registry) makeRoomLocked(reference string) {
 	var same []int
 	for i, e := range r.entries {

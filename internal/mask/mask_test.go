@@ -48,7 +48,7 @@ func TestReplace(t *testing.T) {
 	}
 }
 
-func TestAChangingValueDoesNotEvictOthers(t *testing.T) {
+func TestChangingValueDoesNotEvictOthers(t *testing.T) {
 	var r registry
 	r.add(entry{"${secret:a}", "long-lived", true})
 	for i := range 100 {

@@ -1,5 +1,5 @@
-// Package overlap compares what receive locations read, by the [sdk.Reads] that their adapter
-// declares. It assumes that the locations have the same source.
+// Package overlap detects receive locations that read the same items, using the [sdk.Reads] that
+// their adapter declares. It assumes that the locations have the same source.
 package overlap
 
 import (
@@ -50,8 +50,8 @@ type schema struct {
 // Endpoint has the properties of a receive location.
 type Endpoint = map[string]any
 
-// Conflict reports whether two locations take the same items in a way that the adapter wants
-// reported, and describes what they share.
+// Conflict reports whether two locations pick up the same items in a way that the adapter
+// considers a problem, and describes the overlap.
 func (r Rules) Conflict(a, b Endpoint) (shared string, ok bool) {
 	both := func(condition string) bool { return r.Meets(a, condition) && r.Meets(b, condition) }
 	switch {
@@ -160,7 +160,7 @@ func (r Rules) members(e Endpoint) (all []string) {
 
 func (r Rules) sharedNames(a, b Endpoint) (what string, ok bool) {
 	x, y := cmp.Or(r.text(a, r.Pattern), "*"), cmp.Or(r.text(b, r.Pattern), "*")
-	what = fmt.Sprintf("the patterns %q and %q have names in common", x, y)
+	what = fmt.Sprintf("the patterns %q and %q overlap", x, y)
 	if r.text(a, r.IgnoreCase) == "true" || r.text(b, r.IgnoreCase) == "true" {
 		x, y = strings.ToLower(x), strings.ToLower(y)
 	}

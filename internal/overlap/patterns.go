@@ -6,13 +6,13 @@ import (
 	"unicode/utf8"
 )
 
-// longestName is the longest pattern that is compared: longer ones match nothing.
+// longestName is the maximum pattern length. Longer patterns are treated as not overlapping.
 const longestName = 255
 
-// haveNameInCommon reports whether some name matches both patterns, which are those of path.Match.
+// haveNameInCommon reports whether some name matches both path.Match patterns.
 func haveNameInCommon(a, b string) bool {
 	x, y := patternParts(a), patternParts(b)
-	// From the end: common[i][j] is whether x[i:] and y[j:] have a text in common.
+	// Working backward, common[i][j] records whether some string matches both x[i:] and y[j:].
 	common := make([][]bool, len(x)+1)
 	for i := range common {
 		common[i] = make([]bool, len(y)+1)
@@ -34,7 +34,7 @@ func haveNameInCommon(a, b string) bool {
 	return common[0][0]
 }
 
-// patternParts takes a pattern apart: each part is *, or matches one character.
+// patternParts splits a pattern into parts, each of which is * or matches one character.
 func patternParts(pattern string) []string {
 	var parts []string
 	for pattern != "" {
@@ -53,7 +53,7 @@ func patternParts(pattern string) []string {
 	return parts
 }
 
-// lastTried is the last character that is tried for two ranges: Latin ones.
+// lastTried is the highest character tried when intersecting two ranges. It covers Latin scripts.
 const lastTried = 0x17f
 
 func haveCharacterInCommon(a, b string) bool {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// What the comparison says of two patterns agrees with path.Match for each name.
+// The overlap check must agree with path.Match for every name.
 func FuzzPatternsWithANameInCommon(f *testing.F) {
 	for _, seed := range [][3]string{{"*.csv", "a*", "a.csv"}, {"[a-c]?", "b*", "bx"}, {`\*a`, "*", "*a"}, {"[", "a", "a"}, {"[]a]", "?", "]"}, {"ä*", "?x", "äx"}} {
 		f.Add(seed[0], seed[1], seed[2])
@@ -18,7 +18,7 @@ func FuzzPatternsWithANameInCommon(f *testing.F) {
 		inA, errA := path.Match(a, name)
 		inB, errB := path.Match(b, name)
 		if errA == nil && errB == nil && inA && inB && !common {
-			t.Errorf("%q matches %q and %q, which are said to have no name in common", name, a, b)
+			t.Errorf("%q matches both %q and %q, which were reported as disjoint", name, a, b)
 		}
 	})
 }

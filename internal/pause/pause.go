@@ -1,4 +1,4 @@
-// Package pause has the waits between repeated attempts.
+// Package pause provides cancelable sleeps and retry backoff.
 package pause
 
 import (
@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// For waits for d and reports whether ctx lasted as long.
+// For sleeps for d. It returns false if ctx ends first.
 func For(ctx context.Context, d time.Duration) bool {
 	timer := time.NewTimer(max(d, 0))
 	defer timer.Stop()
@@ -21,8 +21,8 @@ func For(ctx context.Context, d time.Duration) bool {
 // maxDoublings keeps Doubling from overflowing.
 const maxDoublings = 16
 
-// Doubling returns the wait before the next attempt after the given number of earlier failures. It
-// begins with first and doubles with each failure, up to longest.
+// Doubling returns the exponential backoff after the given number of earlier failures. It starts
+// at first and doubles with each failure, up to longest.
 func Doubling(first, longest time.Duration, failures int) time.Duration {
 	if failures >= maxDoublings {
 		return longest
@@ -30,8 +30,8 @@ func Doubling(first, longest time.Duration, failures int) time.Duration {
 	return min(first<<failures, longest)
 }
 
-// Every calls do after each interval until ctx ends. An interval that passes while do works is
-// left out.
+// Every calls do once per interval until ctx ends. Intervals that elapse while do is running are
+// skipped.
 func Every(ctx context.Context, interval time.Duration, do func()) {
 	tick := time.NewTicker(interval)
 	defer tick.Stop()

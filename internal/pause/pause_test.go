@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestForEndsWithTheTimeOrTheContext(t *testing.T) {
+func TestForHonorsDurationAndContext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()
 		if !For(t.Context(), time.Hour) || time.Since(began) != time.Hour {
@@ -20,12 +20,12 @@ func TestForEndsWithTheTimeOrTheContext(t *testing.T) {
 			t.Errorf("a context of a minute ended after %v", time.Since(began))
 		}
 		if !For(t.Context(), -time.Hour) {
-			t.Error("a time that has passed is waited for")
+			t.Error("For waited for a duration that had already elapsed")
 		}
 	})
 }
 
-func TestDoublingEndsAtTheLongest(t *testing.T) {
+func TestDoublingIsCapped(t *testing.T) {
 	want := map[int]time.Duration{0: time.Second, 1: 2 * time.Second, 3: 8 * time.Second, 4: 10 * time.Second, 15: 10 * time.Second, 1000: 10 * time.Second}
 	for failures, want := range want {
 		if got := Doubling(time.Second, 10*time.Second, failures); got != want {
@@ -34,7 +34,7 @@ func TestDoublingEndsAtTheLongest(t *testing.T) {
 	}
 }
 
-func TestEveryIntervalHasItsCallUntilTheContextEnds(t *testing.T) {
+func TestEveryRunsUntilCanceled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute+time.Second)
 		defer cancel()

@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	// Lifetime is the length of a shift. After it, a user signs in again.
+	// Lifetime is how long a session lasts, about one work shift.
 	Lifetime = 10 * time.Hour
-	// maxSessions limits the open sessions. At the limit, a new session ends the oldest.
+	// maxSessions limits the open sessions. At the limit, a new session evicts the oldest.
 	maxSessions = 10_000
 
 	prefix = "fairlead_session_"

@@ -1,4 +1,4 @@
-// Package sorted lists the keys of maps in order, for all that has to be the same each time.
+// Package sorted returns map keys in sorted order, for deterministic iteration.
 package sorted
 
 import (

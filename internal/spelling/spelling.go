@@ -1,10 +1,11 @@
-// Package spelling compares words that people have typed with those that there are.
+// Package spelling measures edit distance, to suggest corrections for typos.
 package spelling
 
-// longest is the length of the words that are compared; longer ones are far from each other.
+// longest is the maximum length of compared words. Longer words are treated as far apart.
 const longest = 64
 
-// Distance is the number of letters to insert, delete, replace or swap.
+// Distance returns the number of insertions, deletions, substitutions and transpositions between
+// two words.
 func Distance(a, b string) int {
 	if len(a) > longest || len(b) > longest {
 		return longest

@@ -1,4 +1,4 @@
-// Package testlog makes loggers for tests.
+// Package testlog creates loggers for tests.
 package testlog
 
 import (
@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// New returns a logger that writes to the test's output, and to nowhere when the test has ended:
-// goroutines of a stopped server may log a little longer, and such a write would panic.
+// New returns a logger that writes to the test's output and discards lines after the test ends.
+// A stopped server's goroutines may log a little longer, and such a write would panic.
 func New(t testing.TB) *slog.Logger {
 	o := &output{to: t.Output()}
 	t.Cleanup(o.end)

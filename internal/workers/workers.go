@@ -1,5 +1,5 @@
-// Package workers reuses goroutines for short jobs. A goroutine that has done such a job has
-// grown its stack already; a new one for each message spends a quarter of its time on that.
+// Package workers reuses goroutines for short jobs. A reused goroutine has already grown its
+// stack; a new goroutine per message spends a quarter of its time doing that.
 package workers
 
 import (
@@ -7,21 +7,20 @@ import (
 	"sync/atomic"
 )
 
-// maxIdle is how many goroutines of one pool wait for the next job.
+// maxIdle is the maximum number of idle goroutines per pool.
 const maxIdle = 128
 
-// Pool has goroutines that wait for another job. Its owner starts them, so that the owner can
-// wait for their end.
+// Pool holds idle goroutines. The caller starts them, so that it can wait for them to exit.
 type Pool struct {
-	jobs chan func() // unbuffered: a job is taken only by a worker that waits
+	jobs chan func() // unbuffered, so only an idle worker can receive a job
 	idle atomic.Int32
 }
 
 // New returns a pool without workers.
 func New() *Pool { return &Pool{jobs: make(chan func())} }
 
-// Take hands the job to a worker that waits. If there is none it returns false: the caller
-// then starts a goroutine with Work.
+// Take hands the job to an idle worker. If there is none, it returns false, and the caller
+// should start a goroutine that calls Work.
 func (p *Pool) Take(job func()) bool {
 	select {
 	case p.jobs <- job:
@@ -31,8 +30,8 @@ func (p *Pool) Take(job func()) bool {
 	}
 }
 
-// Work does the job and those that come after it. It returns when ctx ends, and when enough
-// other workers wait.
+// Work runs the job and then waits for more. It returns when ctx ends or enough other workers
+// are idle.
 func (p *Pool) Work(ctx context.Context, job func()) {
 	for ; job != nil; job = p.next(ctx) {
 		job()

@@ -7,17 +7,17 @@ import (
 	"testing/synctest"
 )
 
-func TestAWorkerThatWaitsTakesTheNextJob(t *testing.T) {
+func TestIdleWorkerTakesNextJob(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		p, done := New(), 0
 		if p.Take(func() { done++ }) {
-			t.Fatal("a pool without workers has taken a job")
+			t.Fatal("a pool without workers accepted a job")
 		}
 		go p.Work(ctx, func() { done++ })
 		synctest.Wait()
 		if !p.Take(func() { done++ }) {
-			t.Fatal("the worker waits and has not taken the job")
+			t.Fatal("the idle worker did not accept the job")
 		}
 		synctest.Wait()
 		if done != 2 {
@@ -26,13 +26,13 @@ func TestAWorkerThatWaitsTakesTheNextJob(t *testing.T) {
 		cancel()
 		synctest.Wait()
 		if p.Take(func() {}) {
-			t.Error("a worker takes jobs after the end of its context")
+			t.Error("a worker accepted a job after its context ended")
 		}
 	})
 }
 
-// However many jobs there were at once, only maxIdle goroutines stay.
-func TestFewWorkersStay(t *testing.T) {
+// Only maxIdle goroutines remain, however many jobs ran concurrently.
+func TestIdleWorkersAreLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
@@ -45,7 +45,7 @@ func TestFewWorkersStay(t *testing.T) {
 		close(release)
 		synctest.Wait()
 		if have := p.idle.Load(); have != maxIdle {
-			t.Errorf("%d workers wait, want %d", have, maxIdle)
+			t.Errorf("%d workers are idle, want %d", have, maxIdle)
 		}
 		cancel()
 		ended.Wait()

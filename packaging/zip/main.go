@@ -1,5 +1,5 @@
-// Command zip packs a directory into an archive for Windows, where nothing else is needed to
-// open it: zip ARCHIVE DIRECTORY
+// Command zip packs a directory into a ZIP archive, which Windows can open without extra tools.
+// Usage: zip ARCHIVE DIRECTORY
 package main
 
 import (
