@@ -85,7 +85,7 @@ func awaitFiles(t *testing.T, dir string, want int) {
 		before := have
 		eventually(t, time.Minute, func() string {
 			if have = len(finalNames(t, dir)); have == before {
-				return fmt.Sprintf("%d of %d files have arrived, and no other comes", have, want)
+				return fmt.Sprintf("%d of %d files arrived, then delivery stalled", have, want)
 			}
 			return ""
 		})
@@ -137,7 +137,7 @@ func unsettled(t *testing.T, c *cluster.Cluster) string {
 		}
 	}
 	if !known {
-		left = append(left, "no queue server tells of the queue")
+		left = append(left, "no queue server reports the queue")
 	}
 	return strings.Join(left, "; ")
 }

@@ -78,7 +78,7 @@ func keptOnQueueServers(t *testing.T, c *cluster.Cluster, want int) string {
 			}
 		}
 	}
-	return "no queue server tells of kept content"
+	return "no queue server reports kept content"
 }
 
 func TestKeepClusterIsRefusedWithoutQueueServers(t *testing.T) {

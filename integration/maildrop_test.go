@@ -55,7 +55,7 @@ send_ports:
 	}
 	eventually(t, time.Minute, func() string {
 		if commands()["AUTH"] == 0 {
-			return "nobody has tried to log in"
+			return "no login has been attempted"
 		}
 		return ""
 	})

@@ -95,7 +95,7 @@ func (b *broker) awaitMore(t *testing.T, want int) (have int) {
 		before := have
 		eventually(t, time.Minute, func() string {
 			if have = b.count(t); have == before {
-				return fmt.Sprintf("%d of %d messages have arrived, and no other comes", have, want)
+				return fmt.Sprintf("%d of %d messages arrived, then delivery stalled", have, want)
 			}
 			return ""
 		})

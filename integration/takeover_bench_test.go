@@ -302,7 +302,7 @@ func (s *takeoverStage) settled(ctx context.Context) (*api.Status, error) {
 	const steady = time.Second
 	var since time.Time
 	var last string
-	return s.c.WaitStatus(ctx, "the cluster is at rest", func(st *api.Status) bool {
+	return s.c.WaitStatus(ctx, "the cluster is stable", func(st *api.Status) bool {
 		now := fmt.Sprint(st.Cluster.Leader, cluster.Owner(st, takeoverHost))
 		for _, n := range st.Nodes {
 			now += n.Incarnation

@@ -54,7 +54,7 @@ func (c *session) authorize(command, argument string) error {
 		return c.encrypt()
 	}
 	if c.s.cfg.TLS == STLS && !c.tls {
-		return c.err("[AUTH] encrypt first: STLS")
+		return c.err("[AUTH] use STLS before logging in")
 	}
 	if c.s.cfg.Token != nil {
 		mechanism, _, _ := strings.Cut(strings.ToUpper(argument), " ")
@@ -66,13 +66,13 @@ func (c *session) authorize(command, argument string) error {
 	switch command {
 	case "USER":
 		c.user = argument
-		return c.ok("now the password")
+		return c.ok("send the password")
 	case "PASS":
 		return c.enter(c.checkPassword(c.user, argument))
 	case "APOP":
 		user, digest, _ := strings.Cut(argument, " ")
 		if c.stamp == "" {
-			return c.err("no APOP here")
+			return c.err("APOP is not supported")
 		}
 		return c.enter(c.checkDigest(user, digest))
 	case "AUTH":
@@ -82,7 +82,7 @@ func (c *session) authorize(command, argument string) error {
 		}
 		return c.plain(initial)
 	}
-	return c.err("unknown command, or not before login")
+	return c.err("unknown command, or login required")
 }
 
 func (c *session) enter(right bool) error {
@@ -91,7 +91,7 @@ func (c *session) enter(right bool) error {
 	}
 	opened, early := c.s.drop.open(c.s.cfg.LoginDelay)
 	if early {
-		return c.err("[LOGIN-DELAY] the login before was a moment ago")
+		return c.err("[LOGIN-DELAY] too soon after the previous login")
 	}
 	if !opened {
 		return c.err("[IN-USE] another session holds the maildrop")
@@ -125,7 +125,7 @@ func (c *session) transact(command, argument string) error {
 			head, _, _ := bytes.Cut(m.content, []byte("\r\n\r\n"))
 			return c.multi("header follows", append(bytes.Clone(head), "\r\n\r\n"...))
 		}
-		return c.err("want TOP and a message's number, and 0")
+		return c.err("usage: TOP NUMBER 0")
 	}
 	return c.err("unknown command")
 }

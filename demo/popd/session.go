@@ -228,7 +228,7 @@ func (c *session) plain(initial string) error {
 	data, err := base64.StdEncoding.DecodeString(initial)
 	fields := strings.Split(string(data), "\x00")
 	if err != nil || len(fields) != 3 {
-		return c.err("[AUTH] not a response of PLAIN")
+		return c.err("[AUTH] invalid response for PLAIN")
 	}
 	return c.enter(c.checkPassword(fields[1], fields[2]))
 }
@@ -247,7 +247,7 @@ func (c *session) token(mechanism string) error {
 	who := map[string]string{"XOAUTH2": "user=" + c.s.cfg.User, "OAUTHBEARER": "n,a=" + c.s.cfg.User + ","}[mechanism]
 	fields := strings.Split(string(data), "\x01")
 	if err != nil || len(fields) != 4 || fields[0] != who {
-		return c.err("[AUTH] not a response of " + mechanism)
+		return c.err("[AUTH] invalid response for " + mechanism)
 	}
 	token := strings.TrimPrefix(fields[1], "auth=Bearer ")
 	if c.s.cfg.Token(token) {
@@ -259,5 +259,5 @@ func (c *session) token(mechanism string) error {
 	if _, err := c.line(); err != nil {
 		return err
 	}
-	return c.err("[AUTH] the token " + token + " is not good") // some servers echo the token
+	return c.err("[AUTH] the token " + token + " is invalid") // some servers echo the token
 }

@@ -33,7 +33,7 @@ func TestTwoMembersAndAWitness(t *testing.T) {
 	c := start(t, cluster.Config{Nodes: 3, Witness: true, QueueServers: true})
 	t.Run("no port answers without credentials", func(t *testing.T) { noPortAnswersWithoutCredentials(t, c) })
 	t.Run("the witness works without the key to the secrets", func(t *testing.T) { witnessWorksWithoutTheKey(t, c) })
-	t.Run("without a quorum only the socket gives backups", func(t *testing.T) { backupNeedsTheSocket(t, c) })
+	t.Run("backups without a quorum require the socket", func(t *testing.T) { backupNeedsTheSocket(t, c) })
 }
 
 func witnessWorksWithoutTheKey(t *testing.T, c *cluster.Cluster) {

@@ -24,7 +24,7 @@ type stall struct {
 const restarted = "clustered: true, limits: {memory: 1GiB}"
 
 var ways = []stall{
-	{"an item that its writer has given up", func(p *site, f string) {
+	{"an abandoned partial upload", func(p *site, f string) {
 		p.deploy(f)
 		p.put(f + "/in/a.edi.part")
 	}, "location in has not delivered 1 item", func(p *site, f string) { p.rename(f+"/in/a.edi.part", f+"/in/a.edi") }},
@@ -42,7 +42,7 @@ var ways = []stall{
 		p.run("location", "stop", "in")
 	}, "location in is stopped by order", nil},
 
-	{"a source that is away", func(p *site, f string) {
+	{"an unavailable source", func(p *site, f string) {
 		p.deploy(f)
 		p.rename(f+"/in", f+"/away")
 	}, "location in is backing-off", func(p *site, f string) { p.rename(f+"/away", f+"/in") }},
@@ -52,7 +52,7 @@ var ways = []stall{
 		p.put(f + "/in/a.edi")
 	}, "location in has 1 suspended message", func(p *site, _ string) { p.run("message", "discard", "--all", "--yes") }},
 
-	{"items behind one that is suspended", func(p *site, f string) {
+	{"items blocked by a suspended message", func(p *site, f string) {
 		p.deploy(f, "to: [out]", "ordered: true\n    on_failure: hold", "send_ports:",
 			"routes: [{when: 'context[\"file.name\"] != \"a.edi\"', to: [out]}]\nsend_ports:")
 		p.put(f + "/in/a.edi")
@@ -60,7 +60,7 @@ var ways = []stall{
 		p.put(f + "/in/b.edi")
 	}, "held behind a suspended one", func(p *site, _ string) { p.run("message", "discard", "--all", "--yes") }},
 
-	{"an item whose location is not deployed any more", func(p *site, f string) {
+	{"an item whose location was removed", func(p *site, f string) {
 		p.deploy(f, "to: [out]", "track: headers", "send_ports:", "routes: [{when: 'location == \"x\"', to: [out]}]\nsend_ports:")
 		p.put(f + "/in/a.edi")
 		p.await("1 suspended message")
@@ -72,7 +72,7 @@ var ways = []stall{
 		p.run("port", "stop", "out")
 	}, "port out is stopped by order", nil},
 
-	{"a destination that is away", func(p *site, f string) {
+	{"an unavailable destination", func(p *site, f string) {
 		p.deploy(f)
 		p.rename(f+"/out", f+"/away")
 		p.put(f + "/in/a.edi")
@@ -88,7 +88,7 @@ var ways = []stall{
 			"out: {host: h", "out: {host: apart")
 	}, "is unowned", func(p *site, f string) { p.deploy(f) }},
 
-	{"a message of which nobody knows whether it has arrived", func(p *site, f string) {
+	{"an in-doubt message", func(p *site, f string) {
 		p.deploy(f, `/out"}`, `/out", name: all.log, if_exists: append}`) // a port that stages leaves no doubt
 		p.rename(f+"/out", f+"/away")
 		p.put(f + "/in/a.edi")
@@ -101,7 +101,7 @@ var ways = []stall{
 		p.mustRun("port", "acknowledge", "out")
 	}},
 
-	{"a process that a hung share keeps", func(p *site, f string) {
+	{"a process stuck on a hung share", func(p *site, f string) {
 		p.deploy(f)
 		pid := p.process("h")
 		p.hold(pid)

@@ -90,7 +90,7 @@ func TestRebuiltAdapterDeliversOnce(t *testing.T) {
 			}
 			for host, pid := range before {
 				if h := c.node.running()[host].Handlers; len(h) != 1 || h[0].PID == 0 || h[0].PID == pid {
-					return "host " + host + " still runs the binary of before"
+					return "host " + host + " still runs the old binary"
 				}
 			}
 			return ""

@@ -64,8 +64,8 @@ func TestPOP3DeliversOnceAcrossOwnerCrashes(t *testing.T) {
 		{name: "before the commit", step: exchange.StepSent},
 		{name: "after the commit", step: exchange.StepDelivered},
 		{name: "DELE", command: "DELE", done: true},
-		{name: "QUIT, which the server does not get", command: "QUIT"},
-		{name: "QUIT, which the server carries out", command: "QUIT", done: true},
+		{name: "QUIT not executed", command: "QUIT"},
+		{name: "QUIT executed", command: "QUIT", done: true},
 	})
 }
 
@@ -119,10 +119,10 @@ func TestIMAPDeliversOnceAcrossOwnerCrashes(t *testing.T) {
 		{name: "before the commit", mailbox: "deleted", step: exchange.StepSent},
 		{name: "after the commit", mailbox: "moved", step: exchange.StepDelivered},
 		{name: "STORE", mailbox: "marked", command: "STORE"},
-		{name: "MOVE, which the server does not get", mailbox: "moved", command: "MOVE"},
-		{name: "MOVE, which the server carries out", mailbox: "moved", command: "MOVE", done: true},
-		{name: "EXPUNGE, which the server does not get", mailbox: "deleted", command: "EXPUNGE"},
-		{name: "EXPUNGE, which the server carries out", mailbox: "deleted", command: "EXPUNGE", done: true},
+		{name: "MOVE not executed", mailbox: "moved", command: "MOVE"},
+		{name: "MOVE executed", mailbox: "moved", command: "MOVE", done: true},
+		{name: "EXPUNGE not executed", mailbox: "deleted", command: "EXPUNGE"},
+		{name: "EXPUNGE executed", mailbox: "deleted", command: "EXPUNGE", done: true},
 	}
 	crashOwners(t, c, imapServer{server}, to, moments)
 	moved := 0

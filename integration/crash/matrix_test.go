@@ -61,7 +61,7 @@ func TestNodeCrashAtAnyStepDeliversLargeItemOnce(t *testing.T) {
 // crash kills the node at the step, restarts it and checks the result.
 func (c *campaign) crash(step exchange.Step, times int) {
 	c.t.Helper()
-	c.scene(fmt.Sprintf("the node dies at step %q, time %d", step, times), func() {
+	c.scene(fmt.Sprintf("the node dies at step %q, occurrence %d", step, times), func() {
 		c.node.running()
 		c.node.arm(step, times, c.node.pid())
 		c.put()
@@ -75,7 +75,7 @@ func (c *campaign) crash(step exchange.Step, times int) {
 // has been listed again and would show up as a duplicate.
 func (c *campaign) epilogue() {
 	c.t.Helper()
-	c.scene("in peace after all crashes", func() {
+	c.scene("a final batch without crashes", func() {
 		c.put()
 		c.settled()
 	})
@@ -122,7 +122,7 @@ const maxHandlerCrashes = 3
 // crashHandler kills the host's handler at the step and checks the result.
 func (c *campaign) crashHandler(host string, step exchange.Step, times int) {
 	c.t.Helper()
-	c.scene(fmt.Sprintf("the handler of %s dies at step %q, time %d", host, step, times), func() {
+	c.scene(fmt.Sprintf("the handler of %s dies at step %q, occurrence %d", host, step, times), func() {
 		if c.handlerCrashes++; c.handlerCrashes%maxHandlerCrashes == 0 {
 			c.node.kill()
 			c.node.start()

@@ -288,7 +288,7 @@ func (q *queue) left(t testing.TB) string {
 		return fmt.Sprintf("%d messages are still in the source's stream", n)
 	}
 	if n := count(t, q.dead); n > 0 {
-		return fmt.Sprintf("%d messages were given up", n)
+		return fmt.Sprintf("%d messages were dead-lettered", n)
 	}
 	return ""
 }

@@ -53,7 +53,7 @@ func (c *nodeSet) owner(host string, not *victim) (owner *victim) {
 			}
 		}
 		if not != nil && !cluster.OwnedBy(host, not.name)(s) || !cluster.Running(host)(s) {
-			return fmt.Sprintf("host %s does not run elsewhere: %+v", host, s.Hosts)
+			return fmt.Sprintf("host %s is not running on another node: %+v", host, s.Hosts)
 		}
 		owner = c.named(cluster.Owner(s, host))
 		return ""

@@ -325,7 +325,7 @@ func (v *victim) unfinished(pushed bool) string {
 			busy += l.Settling
 		}
 		if busy > 0 {
-			return fmt.Sprintf("location %s has something to do: %+v", l.Name, l)
+			return fmt.Sprintf("location %s has pending work: %+v", l.Name, l)
 		}
 	}
 	return v.spooled()

@@ -131,18 +131,18 @@ func (a *arena) isolateLeader(ctx context.Context) (string, error) {
 		return "", errors.Join(err, a.net.healPartition(leader))
 	}
 	began := time.Now()
-	story := a.c.Nodes[leader].Name + " led and is cut off from the nodes"
+	story := a.c.Nodes[leader].Name + " was the leader and is partitioned from the other nodes"
 	took, err := until(ctx, takeoverWithin, func(ctx context.Context) string {
 		s := a.view(ctx, leader)
 		if s == nil || s.Cluster.Leader == a.c.Nodes[leader].Name {
-			return "no other node leads"
+			return "no new leader has been elected"
 		}
 		if owner := hostStatus(s); owner.State != "running" || owner.Owner == a.c.Nodes[leader].Name {
 			return describe(s)
 		}
 		return ""
 	})
-	story += fmt.Sprintf("; another leads after %d ms", took.Milliseconds())
+	story += fmt.Sprintf("; new leader after %d ms", took.Milliseconds())
 	pause.For(ctx, beyondLease-time.Since(began))
 	return story, errors.Join(err, a.net.healPartition(leader), a.revive(leader))
 }
@@ -190,10 +190,10 @@ func (a *arena) killThree(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	story := fmt.Sprintf("%s owns and is left with one other", a.c.Nodes[owner].Name)
+	story := fmt.Sprintf("only the owner %s and one other node are left", a.c.Nodes[owner].Name)
 	quiet, err := a.quiet(ctx)
 	if err == nil {
-		story += fmt.Sprintf("; nobody at the server after %d ms", quiet.Milliseconds())
+		story += fmt.Sprintf("; server activity stopped after %d ms", quiet.Milliseconds())
 		err = a.reportsNoQuorum(ctx, owner)
 	}
 	for _, i := range dead {
@@ -216,7 +216,7 @@ func (a *arena) quiet(ctx context.Context) (time.Duration, error) {
 			size, last = info.Size(), time.Now()
 		}
 		if time.Since(last) < quietFor {
-			return "somebody talks to the server without a majority"
+			return "a node is contacting the server without a quorum"
 		}
 		return ""
 	})

@@ -12,6 +12,6 @@
 // queue, and the slow link is a frame relay in this process.
 //
 //	FAIRLEAD_SEED=n          repeats a run's random choices
-//	CHAOS_ROUNDS=n           so many random faults after those that always come
-//	FAIRLEAD_BIN=dir         other binaries than the repository's bin/
+//	CHAOS_ROUNDS=n           number of random faults after the fixed ones
+//	FAIRLEAD_BIN=dir         directory of the binaries, instead of bin/
 package netns

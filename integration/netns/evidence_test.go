@@ -138,7 +138,7 @@ func checkOverlaps(commands []command) overlaps {
 				isLate[ended] = true
 			} else {
 				o.violations = append(o.violations, fmt.Sprintf(
-					"%s goes on for %d commands after %s began:\n  %d: %s\n  %d: %s\n  %d: %s",
+					"%s sent %d more commands after %s started:\n  %d: %s\n  %d: %s\n  %d: %s",
 					commands[began].client, after, commands[i].client, commands[began].line, commands[began].text,
 					commands[i].line, commands[i].text, commands[ended].line, commands[ended].text))
 			}
@@ -190,7 +190,7 @@ func checkOrder(o overlaps, ledger []string) string {
 			at++
 		}
 		if at == len(ledger) {
-			return fmt.Sprintf("the %d. owner at the server, %s from line %d on, was not given the group then; the server saw %v, the ledger's owners were %v",
+			return fmt.Sprintf("owner number %d at the server, %s from line %d, did not own the group at that time; the server saw %v, the ledger's owners were %v",
 				i+1, client, o.lines[i], o.owners, ledger)
 		}
 	}

@@ -44,7 +44,7 @@ func TestCheckerDetectsConcurrentOwners(t *testing.T) {
 			steps:  []string{"1 11 LIST", "1 11 RETR a", "2 12 LIST", "2 12 DELE a", "3 11 LIST"},
 			owners: "11 12 11",
 		},
-		"one command was on its way": {
+		"one command in flight": {
 			steps: []string{"1 11 LIST", "1 11 RETR a", "2 12 LIST", "1 11 DELE a", "2 12 RETR b", "2 12 DELE b"},
 			late:  1, owners: "11 12",
 		},
@@ -52,7 +52,7 @@ func TestCheckerDetectsConcurrentOwners(t *testing.T) {
 			steps: []string{"1 11 LIST", "2 11 LIST", "3 12 LIST", "1 11 DELE a", "2 11 DELE b", "3 12 RETR c"},
 			late:  2, owners: "11 12",
 		},
-		"the old owner goes on": {
+		"the old owner continues": {
 			steps:      []string{"1 11 LIST", "2 12 LIST", "1 11 RETR a", "1 11 DELE a", "2 12 RETR b"},
 			violations: 1, owners: "11 12 11 12",
 		},
@@ -60,33 +60,33 @@ func TestCheckerDetectsConcurrentOwners(t *testing.T) {
 			steps:      []string{"1 11 LIST", "2 12 LIST", "3 11 USER", "3 11 LIST", "2 12 RETR a", "2 12 DELE a"},
 			violations: 1, owners: "11 12 11 12",
 		},
-		"the first command of a connection from its own time was on its way": {
+		"first command in flight on a connection opened as owner": {
 			steps: []string{"1 11 LIST", "5 11 CONNECT", "2 12 LIST", "5 11 USER", "2 12 RETR a", "2 12 DELE a"},
 			late:  1, owners: "11 12",
 		},
-		"the first command after a login in its own time was on its way": {
+		"first command in flight after a login as owner": {
 			steps: []string{"1 11 LIST", "4 11 USER", "5 11 230 Login successful", "2 12 LIST", "5 11 FEAT", "2 12 RETR a", "2 12 DELE a"},
 			late:  1, owners: "11 12",
 		},
-		"the first command of another process after a login in its own time": {
+		"first command from another process after a login as owner": {
 			steps: []string{"1 11 LIST", "4 11 USER", "4 11 PASS", "2 12 LIST", "5 11 FEAT", "2 12 RETR a", "2 12 DELE a"},
 			late:  1, owners: "11 12",
 		},
-		"the first commands of two connections from its own time were on their way": {
+		"first commands in flight on two connections opened as owner": {
 			steps: []string{
 				"1 11 LIST", "5 11 CONNECT", "6 11 CONNECT", "2 12 LIST", "5 11 USER", "6 11 USER", "2 12 RETR a", "2 12 DELE a",
 			},
 			late: 2, owners: "11 12",
 		},
-		"a connection from another's time": {
+		"a connection opened while another node was the owner": {
 			steps:      []string{"1 11 LIST", "2 12 LIST", "5 11 CONNECT", "5 11 USER", "2 12 RETR a", "2 12 DELE a"},
 			violations: 1, owners: "11 12 11 12",
 		},
-		"two commands on a connection from its own time": {
+		"two commands on a connection opened as owner": {
 			steps:      []string{"1 11 LIST", "5 11 CONNECT", "2 12 LIST", "5 11 USER", "5 11 PASS", "2 12 RETR a", "2 12 DELE a"},
 			violations: 1, owners: "11 12 11 12",
 		},
-		"a process number that is used again is another session": {
+		"a reused PID is a new session": {
 			steps:  []string{"1 11 LIST", "2 12 LIST", "1 11 CONNECT", "1 11 USER", "1 11 LIST"},
 			owners: "11 12 11",
 		},

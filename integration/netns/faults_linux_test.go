@@ -70,12 +70,12 @@ func faults() []fault {
 			heal:   func(a *arena, i int) error { return errors.Join(a.net.plug(i), a.revive(i)) },
 		},
 		fault{
-			name: "what it sends is lost", leader: true, takeover: true, hold: beyondLease,
+			name: "its outgoing packets are dropped", leader: true, takeover: true, hold: beyondLease,
 			inject: func(a *arena, i int) error { return a.net.dropPackets(i, true) },
 			heal:   func(a *arena, i int) error { return errors.Join(a.net.restorePackets(i, true), a.revive(i)) },
 		},
 		fault{
-			name: "what is sent to it is lost", leader: true, takeover: true, hold: beyondLease,
+			name: "its incoming packets are dropped", leader: true, takeover: true, hold: beyondLease,
 			inject: func(a *arena, i int) error { return a.net.dropPackets(i, false) },
 			heal:   func(a *arena, i int) error { return errors.Join(a.net.restorePackets(i, false), a.revive(i)) },
 		},

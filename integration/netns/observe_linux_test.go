@@ -112,7 +112,7 @@ func (a *arena) takenOver(ctx context.Context, hurt []int) (to int, took time.Du
 			return "no node has a quorum"
 		}
 		if to = a.number(hostStatus(s).Owner); to < 0 || slices.Contains(hurt, to) || hostStatus(s).State != "running" {
-			return "nobody has taken over: " + describe(s)
+			return "no node has taken over: " + describe(s)
 		}
 		return ""
 	})
@@ -134,7 +134,7 @@ func (a *arena) converged(ctx context.Context) (story string, err error) {
 		return "", err
 	}
 	through, err := a.arrives(ctx, probe)
-	return fmt.Sprintf("converged %d ms after it was over, at last was missing: %s; %s was through after another %d ms",
+	return fmt.Sprintf("converged %d ms after the fault ended (last waited for: %s); %s was delivered %d ms later",
 		took.Milliseconds(), last, probe, through.Milliseconds()), err
 }
 
@@ -153,7 +153,7 @@ func (a *arena) arrives(ctx context.Context, name string) (took time.Duration, e
 			}
 			there = len(files[name]) > 0
 			if !there && len(files) <= arrived {
-				return fmt.Sprintf("%s, which was put after the fault, has not arrived, nor has any other file since the %d.", name, arrived)
+				return fmt.Sprintf("%s, created after the fault, has not arrived; delivery stalled after %d files", name, arrived)
 			}
 			arrived = len(files)
 			return ""
@@ -194,7 +194,7 @@ func (a *arena) move(ctx context.Context) error {
 		answers := a.ask(ctx)
 		for i, n := range a.c.Nodes {
 			if s := answers[i]; s == nil || epoch(s) < moved.Epoch {
-				return fmt.Sprintf("%s has not learnt of epoch %d", n.Name, moved.Epoch)
+				return fmt.Sprintf("%s has not seen epoch %d", n.Name, moved.Epoch)
 			}
 		}
 		return ""

@@ -131,7 +131,7 @@ func (m *machine) awaitOutput(text string, args ...string) {
 		if out, _ = m.try(args...); strings.Contains(out, text) {
 			return ""
 		}
-		return "fairlead " + strings.Join(args, " ") + " does not say " + text + " but\n" + out
+		return "fairlead " + strings.Join(args, " ") + " does not print " + text + "; got:\n" + out
 	})
 }
 

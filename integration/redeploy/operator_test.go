@@ -31,9 +31,9 @@ type operator struct {
 
 // The reasons for which a deployment can suspend a message.
 var expected = map[string]*regexp.Regexp{
-	"ports of today":       regexp.MustCompile(`^it was delivered to .* under an earlier deployment, and .* of today has not got it`),
+	"ports changed":        regexp.MustCompile(`^it was delivered to .* under an earlier deployment, and .* of today has not got it`),
 	"new destination":      regexp.MustCompile(`^it was delivered to an earlier destination`),
-	"settings of today":    regexp.MustCompile(`the location's settings of today leave it out`),
+	"settings changed":     regexp.MustCompile(`the location's settings of today leave it out`),
 	"port is not deployed": regexp.MustCompile(`send port ".*" is not deployed any more`),
 }
 
@@ -92,7 +92,7 @@ func (o *operator) decide(ctx context.Context, m *api.Message) {
 	if strings.Contains(m.Where, "no deployed location reads") && o.rng.IntN(50) != 0 {
 		return // until its source is deployed again
 	}
-	if expected["settings of today"].MatchString(m.Reason) && o.rng.IntN(10) != 0 {
+	if expected["settings changed"].MatchString(m.Reason) && o.rng.IntN(10) != 0 {
 		return // until the operator expects them to accept it
 	}
 	item := inKey.FindString(m.Key)
@@ -120,7 +120,7 @@ func (o *operator) decide(ctx context.Context, m *api.Message) {
 		_, err = client.ResumeMessages(ctx, api.MessageCommand{IDs: []string{m.ID}, Port: to})
 	}
 	if err != nil {
-		o.count("order refused, or not answered") // decided about again
+		o.count("command rejected or unanswered") // retried later
 	}
 }
 

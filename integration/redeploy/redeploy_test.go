@@ -183,7 +183,7 @@ func (r *run) finish() {
 	r.t.Helper()
 	for place := range 2 {
 		r.deploy(r.newest().last(place), fmt.Sprintf("everything of place %d", place))
-		r.until("nothing is left at its place", func(context.Context) (left []string, err error) { return r.w.left(place) })
+		r.until("the sources are empty", func(context.Context) (left []string, err error) { return r.w.left(place) })
 	}
 	r.until("nothing waits for a decision", r.o.undecided)
 	// Sources that no retained deployment reads are forgotten, except for their undelivered items.
@@ -204,7 +204,7 @@ func (r *run) finish() {
 		more, err1 := r.w.left(1)
 		return append(left, more...), errors.Join(err, err1)
 	})
-	r.until("the ledger knows of no delivered item", func(ctx context.Context) (known []string, err error) {
+	r.until("the ledger has no delivered items", func(ctx context.Context) (known []string, err error) {
 		list, err := r.o.messages(ctx, api.MessageDelivered)
 		for _, m := range list {
 			known = append(known, m.Key)

@@ -28,13 +28,13 @@ func verify(w *world, history []version, gaveUp map[string][]bool) (problems []s
 			}
 		}
 		if !enough(got, feed, w.removed[item], history) {
-			problems = append(problems, fmt.Sprintf("%s is gone from its source and has reached only %v", item, got))
+			problems = append(problems, fmt.Sprintf("%s left its source but reached only %v", item, got))
 		}
 	}
 	for outlet := range outlets {
 		for item := range w.arrived[outlet] {
 			if _, known := w.put[item]; !known {
-				problems = append(problems, fmt.Sprintf("%q arrived at %s and was never put anywhere", item, outletNames[outlet]))
+				problems = append(problems, fmt.Sprintf("%q arrived at %s but was never an input", item, outletNames[outlet]))
 			}
 		}
 	}
@@ -68,12 +68,12 @@ func TestVerifyDetectsLossAndDuplicates(t *testing.T) {
 		gaveUp  []bool
 		want    string
 	}{
-		"arrived":                      {arrived: [outlets]int{1, 1}, removed: time.Hour},
-		"by the first deployment":      {arrived: [outlets]int{1, 0}, removed: time.Second},
-		"not to the ports of today":    {arrived: [outlets]int{1, 0}, removed: time.Hour, want: "only"},
-		"the operator has given it up": {arrived: [outlets]int{1, 0}, removed: time.Hour, gaveUp: []bool{false, true}},
-		"lost":                         {removed: time.Second, want: "only"},
-		"doubled":                      {arrived: [outlets]int{1, 2}, removed: time.Hour, want: "2 times"},
+		"arrived":                   {arrived: [outlets]int{1, 1}, removed: time.Hour},
+		"by the first deployment":   {arrived: [outlets]int{1, 0}, removed: time.Second},
+		"missing a current port":    {arrived: [outlets]int{1, 0}, removed: time.Hour, want: "only"},
+		"discarded by the operator": {arrived: [outlets]int{1, 0}, removed: time.Hour, gaveUp: []bool{false, true}},
+		"lost":                      {removed: time.Second, want: "only"},
+		"duplicated":                {arrived: [outlets]int{1, 2}, removed: time.Hour, want: "2 times"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := &world{put: map[string]int{"one": orders}, removed: map[string]time.Time{"one": start.Add(test.removed)}}

@@ -44,12 +44,12 @@ const fifths = 5
 // times its median in the second fifth, plus slack. It also reports having too few samples.
 func growth(samples []sample) (findings []string) {
 	if len(samples) < 2*fifths {
-		return []string{fmt.Sprintf("%d samples: too few to judge, want at least %d", len(samples), 2*fifths)}
+		return []string{fmt.Sprintf("%d samples: too few to evaluate, want at least %d", len(samples), 2*fifths)}
 	}
 	for q, more := range slack {
 		before, after := medianOf(samples, q, 1), medianOf(samples, q, fifths-1)
 		if limit := factor*before + more; after > limit {
-			findings = append(findings, fmt.Sprintf("%s: %.1f at the end, %.1f before; at most %.1f would be steady", q, after, before, limit))
+			findings = append(findings, fmt.Sprintf("%s: %.1f at the end, %.1f before; the limit is %.1f", q, after, before, limit))
 		}
 	}
 	slices.Sort(findings)
@@ -99,7 +99,7 @@ func TestGrowthDetectionIgnoresNoise(t *testing.T) {
 		want    quantity // empty: nothing
 	}{
 		{"steady", made(nodeMemory, 100, func(int) float64 { return 300 }), ""},
-		{"it fills in the beginning", made(nodeMemory, 100, func(i int) float64 { return min(float64(i)*20, 400) }), ""},
+		{"growth during warm-up", made(nodeMemory, 100, func(i int) float64 { return min(float64(i)*20, 400) }), ""},
 		{"a saw", made(pluginMemory, 100, func(i int) float64 { return 100 + 200*float64(i%10)/10 }), ""},
 		{"a single peak at the end", made(spooled, 100, func(i int) float64 { return float64(i/99) * 4000 }), ""},
 		{"within the slack", made(goroutines, 100, func(i int) float64 { return 100 + float64(i)/2 }), ""},

@@ -230,15 +230,15 @@ func (f *flow) verdict(out []string) string {
 	for _, h := range out {
 		balance[h]--
 	}
-	lost, doubled := 0, 0
+	lost, duplicated := 0, 0
 	for _, n := range balance {
 		lost += max(n, 0)
-		doubled += max(-n, 0)
+		duplicated += max(-n, 0)
 	}
-	if lost+doubled == 0 {
+	if lost+duplicated == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s: in %d, out %d, lost %d, doubled %d", f.name, len(f.in), len(out), lost, doubled)
+	return fmt.Sprintf("%s: in %d, out %d, lost %d, duplicated %d", f.name, len(f.in), len(out), lost, duplicated)
 }
 
 func (o *outside) toFolder(name string) func(context.Context, int, []byte) error {
@@ -338,10 +338,10 @@ func TestVerdictDetectsLossAndDuplicates(t *testing.T) {
 		want string
 	}{
 		{"all", []string{"c", "a", "b"}, ""},
-		{"one lost", []string{"c", "a"}, "lost 1, doubled 0"},
-		{"one doubled", []string{"c", "a", "b", "b"}, "lost 0, doubled 1"},
-		{"one in the place of another", []string{"a", "b", "b"}, "lost 1, doubled 1"},
-		{"one that never went in", append(slices.Clone(in), "x"), "lost 0, doubled 1"},
+		{"one lost", []string{"c", "a"}, "lost 1, duplicated 0"},
+		{"one duplicated", []string{"c", "a", "b", "b"}, "lost 0, duplicated 1"},
+		{"one in the place of another", []string{"a", "b", "b"}, "lost 1, duplicated 1"},
+		{"one that never went in", append(slices.Clone(in), "x"), "lost 0, duplicated 1"},
 	} {
 		got := (&flow{name: "test", in: in}).verdict(c.out)
 		if (got == "") != (c.want == "") || !strings.HasSuffix(got, c.want) {

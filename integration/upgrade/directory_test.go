@@ -86,7 +86,7 @@ func TestReleasedDataDirectoryOpensIntact(t *testing.T) {
 // supports them.
 func setLocation(t *testing.T, n *cluster.Node, order string) {
 	t.Helper()
-	eventually(t, "the order "+order+" is taken", func() error {
+	eventually(t, "the command "+order+" is accepted", func() error {
 		_, err := ask(t, n, func(ctx context.Context, c *api.Client) (*api.LocationStatus, error) {
 			return c.SetLocation(ctx, "stopped", order)
 		})
