@@ -116,7 +116,7 @@ func crash(t *testing.T, n *cluster.Node) {
 	})
 }
 
-// checkAPIForLeaks searches the responses of all API routes that take no parameters.
+// checkAPIForLeaks searches the responses of the API's GET routes, except those that need an ID.
 func checkAPIForLeaks(t *testing.T, n *cluster.Node) {
 	t.Helper()
 	client := &http.Client{Timeout: 30 * time.Second, Transport: &http.Transport{

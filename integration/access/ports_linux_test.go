@@ -137,7 +137,7 @@ func probeTLS(t *testing.T, address string) string {
 		} else if err != nil {
 			continue
 		}
-		if !asked { // otherwise the refusal arrives by itself
+		if !asked { // otherwise the server rejects the connection unprompted
 			_, _ = io.WriteString(conn, greeting)
 		}
 		first, err := bufio.NewReader(conn).ReadString('\n')

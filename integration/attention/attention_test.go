@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// stall is one stall for processing to stop.
+// stall is one way for processing to stop.
 type stall struct {
 	name string
 	// cause triggers the stall in a separate folder.
