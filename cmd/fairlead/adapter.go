@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -82,8 +81,7 @@ func (c *cli) localAdapters(cmd *cobra.Command, dirs []string) ([]api.Adapter, e
 func (c *cli) scan(cmd *cobra.Command, dirs []string) ([]handler.Binary, error) {
 	ctx, cancel := c.withTimeout(cmd, changeTimeout)
 	defer cancel()
-	log := slog.New(slog.NewTextHandler(c.env.err, &slog.HandlerOptions{Level: slog.LevelWarn}))
-	found := handler.Scan(ctx, dirs, log)
+	found := handler.Scan(ctx, dirs, c.warningLog())
 	return found, ctx.Err()
 }
 

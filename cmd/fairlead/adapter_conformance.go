@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"runtime"
 	"strings"
 	"time"
@@ -62,7 +61,7 @@ Each check gets its own empty directory and port. See docs/writing-an-adapter.md
 			}
 			ctx, cancel := c.withTimeout(cmd, conformanceTimeout)
 			defer cancel()
-			binary := handler.Inspect(ctx, args[0], slog.New(slog.NewTextHandler(c.env.err, &slog.HandlerOptions{Level: slog.LevelWarn})))
+			binary := handler.Inspect(ctx, args[0], c.warningLog())
 			if binary.Err != nil {
 				return &usageError{binary.Err}
 			}

@@ -44,3 +44,11 @@ func TestAdapterInstallPutsAdaptersWhereNodesLook(t *testing.T) {
 		}
 	}
 }
+
+func TestAdapterInstallSetsOnlySemanticVersions(t *testing.T) {
+	for version, want := range map[string]bool{"1.2.0": true, develVersion: false} {
+		if got := linkerFlags(version); strings.Contains(got, "main.version="+version) != want {
+			t.Errorf("version %s: got %q", version, got)
+		}
+	}
+}

@@ -118,7 +118,7 @@ func (m *setupResult) table(p *page) {
 	if m.Earlier != "" {
 		p.linef(plain, "Moved the previous node file to %s", m.Earlier)
 	}
-	p.linef(good, "Node %s is ready to start: wrote %s, and its certificate in %s", m.Node, m.Config, m.DataDir)
+	p.linef(good, "Node %s is ready to start. Its node file is %s and its certificate is in %s", m.Node, m.Config, m.DataDir)
 	if m.Config == packagedNodeFile {
 		p.linef(plain, "Start the node:  systemctl restart fairlead")
 		return

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
+	"log/slog"
 	"strings"
 	"time"
 
@@ -87,4 +89,22 @@ func (c *cli) stopProgress() {
 		c.endProgress()
 		c.endProgress = nil
 	}
+}
+
+// warningLog returns a logger for warnings on standard error. Any goroutine may use it while
+// progress is shown: each record overwrites the progress line, which is then redrawn below it.
+func (c *cli) warningLog() *slog.Logger {
+	out := c.env.err
+	if c.endProgress != nil {
+		out = lineEraser{out}
+	}
+	return slog.New(slog.NewTextHandler(out, &slog.HandlerOptions{Level: slog.LevelWarn}))
+}
+
+// lineEraser erases the terminal's current line before each write.
+type lineEraser struct{ to io.Writer }
+
+func (e lineEraser) Write(data []byte) (int, error) {
+	n, err := io.WriteString(e.to, eraseLine+string(data))
+	return max(n-len(eraseLine), 0), err
 }

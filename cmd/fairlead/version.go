@@ -3,6 +3,7 @@ package main
 import (
 	"runtime"
 	"runtime/debug"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -12,6 +13,9 @@ import (
 // version and commit are set by the linker. Builds without the Makefile use the module's build
 // info.
 var version, commit string
+
+// develVersion is the version of a build that has no version information.
+const develVersion = "devel"
 
 func newVersionCommand(c *cli) *cobra.Command {
 	return &cobra.Command{
@@ -36,10 +40,10 @@ func buildVersion() api.Version {
 	v := api.Version{Version: version, Commit: commit, Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH}
 	info, ok := debug.ReadBuildInfo()
 	if ok && v.Version == "" && info.Main.Version != "(devel)" {
-		v.Version = info.Main.Version
+		v.Version = strings.TrimPrefix(info.Main.Version, "v") // as the Makefile does
 	}
 	if v.Version == "" {
-		v.Version = "devel"
+		v.Version = develVersion
 	}
 	if !ok || v.Commit != "" {
 		return v

@@ -79,7 +79,7 @@ func (l *list) setup(n *api.NodeStatus) {
 		l.add(of, alert{
 			typ: typeNoAdapters, id: "adapters",
 			title: "node " + n.Name + " has no adapters", cause: "it cannot run any endpoint",
-			action: "install the adapters or set node.adapter_dirs to their directory, then restart the node",
+			action: "run `fairlead adapter install` on it or set node.adapter_dirs, then restart the node",
 		})
 	}
 	// Several nodes often watch the same file. Report each error once.
