@@ -96,7 +96,7 @@ func authorization(r *http.Request) string {
 
 func (s *Server) bearer(r *http.Request, given string, here bool) (*Principal, *Problem) {
 	secret, isBearer := strings.CutPrefix(given, "Bearer ")
-	keeper, ok := s.backend.(TokenStore)
+	store, ok := s.backend.(TokenStore)
 	if !isBearer || !ok {
 		return nil, unauthorized("the Authorization header must have the form \"Bearer TOKEN\"")
 	}
@@ -106,11 +106,11 @@ func (s *Server) bearer(r *http.Request, given string, here bool) (*Principal, *
 	if token, ok := s.sessions.Lookup(secret, time.Now()); ok {
 		secret = token
 	}
-	if t := keeper.TokenOf(secret); t != nil {
+	if t := store.TokenOf(secret); t != nil {
 		return t.principal("token "), nil
 	}
-	if people := s.opts.CurrentPeople(); people != nil {
-		h, err := people.Holder(r.Context(), secret)
+	if provider := s.opts.CurrentPeople(); provider != nil {
+		h, err := provider.Holder(r.Context(), secret)
 		if err != nil {
 			return nil, unauthorized("%v", err)
 		}
@@ -133,8 +133,8 @@ type Authenticator interface {
 }
 
 func (s *Server) certificatePrincipal(cert *x509.Certificate) (*Principal, *Problem) {
-	if keeper, ok := s.backend.(TokenStore); ok {
-		if t := keeper.CertificateOf(cert); t != nil {
+	if store, ok := s.backend.(TokenStore); ok {
+		if t := store.CertificateOf(cert); t != nil {
 			return t.principal("certificate "), nil
 		}
 	}

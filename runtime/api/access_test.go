@@ -175,7 +175,7 @@ func TestOperatorScope(t *testing.T) {
 	}
 	for _, p := range []Target{{"payments", "payments", ""}, {"payments", "payments", "salaries"}, {"", "", ""}} {
 		if err := Authorize(ctx, p); err == nil || !strings.Contains(err.Error(), "token night is limited to the hosts intake and the groups mail and the locations bank and has no access to") {
-			t.Errorf("an order about %v: %v", p, err)
+			t.Errorf("a command for %v: %v", p, err)
 		}
 	}
 	if err := Authorize(t.Context(), Target{Host: "payments"}); err != nil {

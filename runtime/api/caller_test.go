@@ -31,7 +31,7 @@ func TestCommandCarriesCallerName(t *testing.T) {
 		t.Fatal(err)
 	}
 	if b.by != me.Username {
-		t.Errorf("the order was %q's, want %q's", b.by, me.Username)
+		t.Errorf("the caller is %q, want %q", b.by, me.Username)
 	}
 }
 

@@ -19,7 +19,7 @@ import (
 func TestDialRejectsInvalidAddress(t *testing.T) {
 	for _, address := range []string{"", "ftp://host", "http://", "unix:" + strings.Repeat("/x", 60), "http://a b"} {
 		if _, err := Dial(address); err == nil {
-			t.Errorf("address %q was taken", address)
+			t.Errorf("address %q was accepted", address)
 		}
 	}
 }
@@ -156,11 +156,11 @@ func TestStreamLimits(t *testing.T) {
 	network := "http://" + s.Addr().String()
 	for range maxStreamsEach {
 		if s.streamSlots.take("127.0.0.1") == nil {
-			t.Fatal("a client has fewer streams than it may")
+			t.Fatal("a client was refused a stream below its limit")
 		}
 	}
 	if !refused(network) {
-		t.Error("one client has more streams than it may")
+		t.Error("a client exceeded its stream limit")
 	}
 	for client := range 2 * maxStreams / maxStreamsEach {
 		for range maxStreamsEach {
@@ -168,7 +168,7 @@ func TestStreamLimits(t *testing.T) {
 		}
 	}
 	if s.streamSlots.take("another") != nil {
-		t.Error("the network has more streams than it may")
+		t.Error("remote clients exceeded the total stream limit")
 	}
 	if refused(socket) {
 		t.Error("clients from the network lock out the unix socket")
@@ -178,11 +178,11 @@ func TestStreamLimits(t *testing.T) {
 		if s.streamSlots.take(unixPeer) != nil {
 			taken++
 		} else if runtime.Gosched(); ctx.Err() != nil {
-			t.Fatal("a stream that ended makes no room")
+			t.Fatal("a closed stream did not free its slot")
 		}
 	}
 	if !refused(socket) {
-		t.Error("the unix socket has no bound")
+		t.Error("the unix socket has no stream limit")
 	}
 }
 
@@ -191,12 +191,12 @@ func TestClosedStreamFreesSlot(t *testing.T) {
 	for range 3 * maxStreams {
 		release := s.take("192.0.2.1")
 		if release == nil {
-			t.Fatal("no room although no stream is left")
+			t.Fatal("no slot is free although all streams are closed")
 		}
 		release()
 	}
 	if len(s.by) != 0 || s.remote != 0 {
-		t.Errorf("counts are left: %v, %d", s.by, s.remote)
+		t.Errorf("counters were not reset: %v, %d", s.by, s.remote)
 	}
 }
 

@@ -88,7 +88,7 @@ func (s *Server) content(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *Server) findContent(w http.ResponseWriter, r *http.Request) (*Content, error) {
-	keeper, ok := s.backend.(ContentStore)
+	store, ok := s.backend.(ContentStore)
 	if !ok {
 		return nil, NotFound("no such path %s", r.URL.Path)
 	}
@@ -109,7 +109,7 @@ func (s *Server) findContent(w http.ResponseWriter, r *http.Request) (*Content, 
 	// Only the search has a timeout. The body can be read for as long as the request lasts.
 	ctx, cancel := context.WithCancel(r.Context())
 	limit := time.AfterFunc(findContent, cancel)
-	found, err := keeper.Content(ctx, id, part)
+	found, err := store.Content(ctx, id, part)
 	if !limit.Stop() || err != nil {
 		cancel()
 		if found != nil {

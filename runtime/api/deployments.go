@@ -43,12 +43,12 @@ type RestoreRequest struct {
 }
 
 func (s *Server) deploymentRoutes(mux *router) {
-	keeper, ok := s.backend.(DeploymentStore)
+	store, ok := s.backend.(DeploymentStore)
 	if !ok {
 		return
 	}
 	get := func(path string, a jsonHandler) { mux.Handle("GET "+path, s.only(http.MethodGet, requestTimeout, a)) }
-	get("/v1/deployments", func(r *http.Request) (any, error) { return list(keeper.Deployments(r.Context())) })
+	get("/v1/deployments", func(r *http.Request) (any, error) { return list(store.Deployments(r.Context())) })
 	get("/v1/deployments/{version}", func(r *http.Request) (any, error) {
 		// Reads may be open to anyone who can reach the address, and the file may contain
 		// passwords.
@@ -59,7 +59,7 @@ func (s *Server) deploymentRoutes(mux *router) {
 		if err != nil {
 			return nil, err
 		}
-		return keeper.DeploymentFile(r.Context(), version)
+		return store.DeploymentFile(r.Context(), version)
 	})
 	get("/v1/deployments/{version}/differences", func(r *http.Request) (any, error) {
 		after, err := parseVersion(r.PathValue("version"))
@@ -70,7 +70,7 @@ func (s *Server) deploymentRoutes(mux *router) {
 		if err != nil {
 			return nil, err
 		}
-		return list(keeper.Compare(r.Context(), before, after))
+		return list(store.Compare(r.Context(), before, after))
 	})
 	mux.Handle("/v1/deployments/{version}/restore", s.change(func(r *http.Request) (any, error) {
 		version, err := parseVersion(r.PathValue("version"))
@@ -83,7 +83,7 @@ func (s *Server) deploymentRoutes(mux *router) {
 				return nil, err
 			}
 		}
-		reply, err := keeper.Restore(r.Context(), version, o.DryRun)
+		reply, err := store.Restore(r.Context(), version, o.DryRun)
 		if err != nil {
 			return nil, err
 		}

@@ -17,14 +17,14 @@ func (s *Server) endpointRoutes(mux *router, get func(string, func(*http.Request
 	get("/v1/ports/{name}", func(r *http.Request, x Exchange) (any, error) {
 		return x.Port(r.Context(), r.PathValue("name"))
 	})
-	for _, order := range LocationCommands {
-		mux.Handle("/v1/locations/{name}/"+order, s.command(s.withExchange(func(r *http.Request, x Exchange) (any, error) {
-			return x.SetLocation(r.Context(), r.PathValue("name"), order)
+	for _, command := range LocationCommands {
+		mux.Handle("/v1/locations/{name}/"+command, s.command(s.withExchange(func(r *http.Request, x Exchange) (any, error) {
+			return x.SetLocation(r.Context(), r.PathValue("name"), command)
 		})))
 	}
-	for _, order := range PortCommands {
-		mux.Handle("/v1/ports/{name}/"+order, s.command(s.withExchange(func(r *http.Request, x Exchange) (any, error) {
-			return x.SetPort(r.Context(), r.PathValue("name"), order)
+	for _, command := range PortCommands {
+		mux.Handle("/v1/ports/{name}/"+command, s.command(s.withExchange(func(r *http.Request, x Exchange) (any, error) {
+			return x.SetPort(r.Context(), r.PathValue("name"), command)
 		})))
 	}
 }
@@ -89,9 +89,9 @@ func (c *Client) Location(ctx context.Context, name string) (*LocationStatus, er
 }
 
 // SetLocation implements Exchange. It passes ctx's deadline to the node, capped at one hour.
-func (c *Client) SetLocation(ctx context.Context, name, order string) (*LocationStatus, error) {
+func (c *Client) SetLocation(ctx context.Context, name, command string) (*LocationStatus, error) {
 	var reply LocationStatus
-	err := c.command(ctx, "/v1/locations/"+url.PathEscape(name)+"/"+url.PathEscape(order), &reply)
+	err := c.command(ctx, "/v1/locations/"+url.PathEscape(name)+"/"+url.PathEscape(command), &reply)
 	return &reply, err
 }
 
@@ -101,9 +101,9 @@ func (c *Client) Port(ctx context.Context, name string) (*PortStatus, error) {
 }
 
 // SetPort implements Exchange. It passes ctx's deadline to the node, capped at one hour.
-func (c *Client) SetPort(ctx context.Context, name, order string) (*PortStatus, error) {
+func (c *Client) SetPort(ctx context.Context, name, command string) (*PortStatus, error) {
 	var reply PortStatus
-	err := c.command(ctx, "/v1/ports/"+url.PathEscape(name)+"/"+url.PathEscape(order), &reply)
+	err := c.command(ctx, "/v1/ports/"+url.PathEscape(name)+"/"+url.PathEscape(command), &reply)
 	return &reply, err
 }
 

@@ -29,10 +29,10 @@ type Exchange interface {
 
 	Location(ctx context.Context, name string) (*LocationStatus, error)
 	// SetLocation runs one of LocationCommands and returns the location's resulting state.
-	SetLocation(ctx context.Context, name, order string) (*LocationStatus, error)
+	SetLocation(ctx context.Context, name, command string) (*LocationStatus, error)
 	Port(ctx context.Context, name string) (*PortStatus, error)
 	// SetPort runs one of PortCommands and returns the port's resulting state.
-	SetPort(ctx context.Context, name, order string) (*PortStatus, error)
+	SetPort(ctx context.Context, name, command string) (*PortStatus, error)
 
 	// TestRoute reports where a message with the given properties would be routed. Nothing is sent.
 	TestRoute(ctx context.Context, r RouteRequest) (*RouteReply, error)

@@ -187,7 +187,7 @@ func TestEndpointCommandsReachBackend(t *testing.T) {
 		all = append(all, "port erp "+order)
 	}
 	if !slices.Equal(b.commands, all) {
-		t.Errorf("got orders %q, want %q", b.commands, all)
+		t.Errorf("got commands %q, want %q", b.commands, all)
 	}
 	patient, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 	defer cancel()
@@ -229,7 +229,7 @@ func TestRemoteExchangeCommandsAreRejected(t *testing.T) {
 		}
 	}
 	if len(b.resumed)+len(b.given)+len(b.commands) != 0 {
-		t.Errorf("orders from another machine were carried out: %v %v %v", b.resumed, b.given, b.commands)
+		t.Errorf("commands from another machine were run: %v %v %v", b.resumed, b.given, b.commands)
 	}
 }
 

@@ -155,7 +155,7 @@ func TestFilterQueryRoundTrip(t *testing.T) {
 		t.Errorf("got %+v, %v; want %+v", got, err, f)
 	}
 	if len((MessageFilter{}).query()) != 0 {
-		t.Error("the empty filter asks for something")
+		t.Error("the empty filter has query parameters")
 	}
 }
 

@@ -55,9 +55,9 @@ var _ Admitter = (*Client)(nil)
 
 // MakeJoinToken implements Admitter.
 func (c *Client) MakeJoinToken(ctx context.Context, validFor time.Duration) (*JoinToken, error) {
-	var made JoinToken
-	err := c.change(ctx, "/v1/join-tokens", JoinTokenRequest{ValidForMS: validFor.Milliseconds()}, &made)
-	return &made, err
+	var created JoinToken
+	err := c.change(ctx, "/v1/join-tokens", JoinTokenRequest{ValidForMS: validFor.Milliseconds()}, &created)
+	return &created, err
 }
 
 // RotateCredentials implements Admitter.

@@ -49,6 +49,6 @@ func TestOnlyChangesWaitForLeader(t *testing.T) {
 		t.Errorf("test of a route: %v", err)
 	}
 	if got := b.awaited.Load(); got != 0 {
-		t.Errorf("questions waited %d times for a leader, want none to", got)
+		t.Errorf("reads waited %d times for a leader, want 0", got)
 	}
 }

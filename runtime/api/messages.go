@@ -31,14 +31,14 @@ func listMessages(r *http.Request, x Exchange) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	answer := MessageList{Messages: append([]Message{}, found.Messages...), Truncated: found.Truncated}
-	for i := range answer.Messages {
-		m := answer.Messages[i].withoutNulls()
+	result := MessageList{Messages: append([]Message{}, found.Messages...), Truncated: found.Truncated}
+	for i := range result.Messages {
+		m := result.Messages[i].withoutNulls()
 		// Keep long lists small. The context was needed only for filtering.
 		m.Context, m.History = nil, nil
-		answer.Messages[i] = m
+		result.Messages[i] = m
 	}
-	return answer, nil
+	return result, nil
 }
 
 func showMessage(r *http.Request, x Exchange) (any, error) {

@@ -11,9 +11,9 @@ import (
 type Operator interface {
 	// SetNode runs one of NodeCommands. A drain returns once the node owns nothing. If ctx is
 	// done first, the error lists what the node still owns.
-	SetNode(ctx context.Context, name, order string) (*NodeReply, error)
+	SetNode(ctx context.Context, name, command string) (*NodeReply, error)
 	// SetHost runs one of HostCommands.
-	SetHost(ctx context.Context, name, order string) (*HostStatus, error)
+	SetHost(ctx context.Context, name, command string) (*HostStatus, error)
 	// Explain returns one sentence per node that explains why it can or cannot own the host.
 	Explain(ctx context.Context, host string) ([]string, error)
 }
@@ -73,18 +73,18 @@ func (s *Server) operatorRoutes(mux *router) {
 	mux.Handle("/v1/hosts/{name}/explain", s.only(http.MethodGet, requestTimeout, func(r *http.Request) (any, error) {
 		return list(s.backend.Explain(r.Context(), r.PathValue("name")))
 	}))
-	for _, order := range NodeCommands {
-		mux.Handle("/v1/nodes/{name}/"+order, s.command(func(r *http.Request) (any, error) {
-			reply, err := s.backend.SetNode(r.Context(), r.PathValue("name"), order)
+	for _, command := range NodeCommands {
+		mux.Handle("/v1/nodes/{name}/"+command, s.command(func(r *http.Request) (any, error) {
+			reply, err := s.backend.SetNode(r.Context(), r.PathValue("name"), command)
 			if err != nil {
 				return nil, err
 			}
 			return NodeReply{Node: reply.Node, State: reply.State, Moved: orEmpty(reply.Moved), Readiness: reply.Readiness}, nil
 		}))
 	}
-	for _, order := range HostCommands {
-		mux.Handle("/v1/hosts/{name}/"+order, s.command(func(r *http.Request) (any, error) {
-			return s.backend.SetHost(r.Context(), r.PathValue("name"), order)
+	for _, command := range HostCommands {
+		mux.Handle("/v1/hosts/{name}/"+command, s.command(func(r *http.Request) (any, error) {
+			return s.backend.SetHost(r.Context(), r.PathValue("name"), command)
 		}))
 	}
 }
@@ -159,16 +159,16 @@ func (c *Client) Nodes(ctx context.Context) ([]NodeStatus, error) {
 }
 
 // SetNode implements Operator. It passes ctx's deadline to the node, capped at one hour.
-func (c *Client) SetNode(ctx context.Context, name, order string) (*NodeReply, error) {
+func (c *Client) SetNode(ctx context.Context, name, command string) (*NodeReply, error) {
 	var reply NodeReply
-	err := c.command(ctx, "/v1/nodes/"+url.PathEscape(name)+"/"+url.PathEscape(order), &reply)
+	err := c.command(ctx, "/v1/nodes/"+url.PathEscape(name)+"/"+url.PathEscape(command), &reply)
 	return &reply, err
 }
 
 // SetHost implements Operator. It passes ctx's deadline to the node, capped at one hour.
-func (c *Client) SetHost(ctx context.Context, name, order string) (*HostStatus, error) {
+func (c *Client) SetHost(ctx context.Context, name, command string) (*HostStatus, error) {
 	var reply HostStatus
-	err := c.command(ctx, "/v1/hosts/"+url.PathEscape(name)+"/"+url.PathEscape(order), &reply)
+	err := c.command(ctx, "/v1/hosts/"+url.PathEscape(name)+"/"+url.PathEscape(command), &reply)
 	return &reply, err
 }
 

@@ -34,7 +34,7 @@ func TestNodeAndHostCommandsReachBackend(t *testing.T) {
 		t.Errorf("without a body: %d %s", resp.status, resp.body)
 	}
 	if !slices.Equal(b.commands, all) {
-		t.Errorf("got orders %q, want %q", b.commands, all)
+		t.Errorf("got commands %q, want %q", b.commands, all)
 	}
 }
 
@@ -66,7 +66,7 @@ func TestInvalidCommandsChangeNothing(t *testing.T) {
 		})
 	}
 	if len(b.commands) != 0 {
-		t.Errorf("refused orders reached the backend: %q", b.commands)
+		t.Errorf("rejected commands reached the backend: %q", b.commands)
 	}
 }
 
@@ -91,7 +91,7 @@ func TestRemoteCommandsAreRejected(t *testing.T) {
 		}
 	}
 	if len(b.commands) != 0 {
-		t.Errorf("orders from another machine were carried out: %q", b.commands)
+		t.Errorf("commands from another machine were run: %q", b.commands)
 	}
 }
 
@@ -138,7 +138,7 @@ func TestMetricsRouteIsOptional(t *testing.T) {
 	}
 	with, _ := serveOn(t, sample(), Options{Metrics: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if _, bounded := r.Context().Deadline(); !bounded {
-			t.Error("a scrape is not bounded")
+			t.Error("a scrape has no deadline")
 		}
 		w.Header().Set("Content-Type", "text/plain")
 		_, _ = w.Write([]byte("fairlead_cluster_quorum 1\n"))

@@ -39,12 +39,12 @@ type SecretValue struct {
 const maxSecretBody = 6*secrets.MaxValue + 1<<10
 
 func (s *Server) secretRoutes(mux *router) {
-	keeper, ok := s.backend.(SecretStore)
+	store, ok := s.backend.(SecretStore)
 	if !ok {
 		return
 	}
 	mux.Handle("/v1/secrets", s.only(http.MethodGet, requestTimeout, func(r *http.Request) (any, error) {
-		return list(keeper.Secrets(r.Context()))
+		return list(store.Secrets(r.Context()))
 	}))
 	mux.Handle("/v1/secrets/{name}", s.change(func(r *http.Request) (any, error) {
 		var v SecretValue
@@ -60,13 +60,13 @@ func (s *Server) secretRoutes(mux *router) {
 		case len(v.Value) > secrets.MaxValue:
 			return nil, tooLarge(secrets.MaxValue)
 		}
-		return struct{}{}, keeper.SetSecret(r.Context(), name, v.Value)
+		return struct{}{}, store.SetSecret(r.Context(), name, v.Value)
 	}))
 	mux.Handle("/v1/secrets/{name}/remove", s.command(func(r *http.Request) (any, error) {
-		return struct{}{}, keeper.RemoveSecret(r.Context(), r.PathValue("name"))
+		return struct{}{}, store.RemoveSecret(r.Context(), r.PathValue("name"))
 	}))
 	mux.Handle("/v1/secret-key/rotate", s.command(func(r *http.Request) (any, error) {
-		return struct{}{}, keeper.RotateKey(r.Context())
+		return struct{}{}, store.RotateKey(r.Context())
 	}))
 }
 

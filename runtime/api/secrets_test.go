@@ -45,12 +45,12 @@ func TestSecretsThroughTheAPI(t *testing.T) {
 	longest := strings.Repeat("\x01", secrets.MaxValue) // each character takes six bytes in JSON
 	for name, value := range map[string]string{"bank": "a \"word\"\nand another", "key-1.pem": longest} {
 		if err := c.SetSecret(ctx, name, value); err != nil || k.values[name] != value {
-			t.Errorf("%s: %v, and %d bytes have come", name, err, len(k.values[name]))
+			t.Errorf("%s: %v, received %d bytes", name, err, len(k.values[name]))
 		}
 	}
 	for name, value := range map[string]string{"bank": "", "a b": "x", "long": longest + "x"} {
 		if err := c.SetSecret(ctx, name, value); err == nil {
-			t.Errorf("%q with %d bytes is taken", name, len(value))
+			t.Errorf("%q with %d bytes was accepted", name, len(value))
 		}
 	}
 	if list, err := c.Secrets(ctx); err != nil || len(list) != 2 {

@@ -27,11 +27,11 @@ type streamSlots struct {
 func (s *streamSlots) take(client string) (release func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	most, remote := maxStreamsEach, 1
+	limit, remote := maxStreamsEach, 1
 	if client == unixPeer {
-		most, remote = maxStreams, 0
+		limit, remote = maxStreams, 0
 	}
-	if s.by[client] >= most || s.remote+remote > maxStreams {
+	if s.by[client] >= limit || s.remote+remote > maxStreams {
 		return nil
 	}
 	if s.by == nil {

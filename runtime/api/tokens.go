@@ -104,12 +104,12 @@ func (q *TokenRequest) validate(name string) error {
 }
 
 func (s *Server) tokenRoutes(mux *router) {
-	keeper, ok := s.backend.(TokenStore)
+	store, ok := s.backend.(TokenStore)
 	if !ok {
 		return
 	}
 	mux.Handle("/v1/tokens", s.only(http.MethodGet, requestTimeout, func(r *http.Request) (any, error) {
-		return list(keeper.Tokens(r.Context()))
+		return list(store.Tokens(r.Context()))
 	}))
 	mux.Handle("/v1/tokens/{name}", s.change(func(r *http.Request) (any, error) {
 		var q TokenRequest
@@ -120,10 +120,10 @@ func (s *Server) tokenRoutes(mux *router) {
 		if err := q.validate(name); err != nil {
 			return nil, err
 		}
-		return keeper.MakeToken(r.Context(), name, q)
+		return store.MakeToken(r.Context(), name, q)
 	}))
 	mux.Handle("/v1/tokens/{name}/remove", s.command(func(r *http.Request) (any, error) {
-		return struct{}{}, keeper.RemoveToken(r.Context(), r.PathValue("name"))
+		return struct{}{}, store.RemoveToken(r.Context(), r.PathValue("name"))
 	}))
 }
 
@@ -134,9 +134,9 @@ func (c *Client) Tokens(ctx context.Context) ([]Token, error) {
 
 // MakeToken creates a token.
 func (c *Client) MakeToken(ctx context.Context, name string, r TokenRequest) (*NewToken, error) {
-	var made NewToken
-	err := c.change(ctx, "/v1/tokens/"+url.PathEscape(name), r, &made)
-	return &made, err
+	var created NewToken
+	err := c.change(ctx, "/v1/tokens/"+url.PathEscape(name), r, &created)
+	return &created, err
 }
 
 // RemoveToken revokes a token.

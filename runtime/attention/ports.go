@@ -49,6 +49,6 @@ func (l *list) notices(p *api.PortStatus) {
 	}
 	if n := p.ReplacedFiles; n != nil {
 		add(typeFileReplaced, api.NoticeFileReplaced, n, "has overwritten "+Count(n.Messages, "unconsumed file"),
-			"set if_exists or use unique names, check what was lost")
+			"check which files were lost and set if_exists or use unique names")
 	}
 }

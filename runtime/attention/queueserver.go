@@ -99,19 +99,19 @@ func (l *list) queueResets(resets []api.QueueReset) {
 
 // longest returns a clause that names the queue with the largest backlog.
 func longest(nodes []api.NodeStatus) string {
-	var most api.Queue
+	var largest api.Queue
 	for _, n := range nodes {
 		if n.QueueServer == nil {
 			continue
 		}
 		for _, q := range n.QueueServer.Queues {
-			if q.Waiting > most.Waiting {
-				most = q
+			if q.Waiting > largest.Waiting {
+				largest = q
 			}
 		}
 	}
-	if most.Name == "" {
+	if largest.Name == "" {
 		return ""
 	}
-	return ", with the largest backlog in queue " + most.Name
+	return ", with the largest backlog in queue " + largest.Name
 }

@@ -28,12 +28,12 @@ func Disk(dir string, limit time.Duration) []Finding {
 	case err != nil:
 		return []Finding{{"data directory", Wrong, err.Error(), "make " + dir + " writable by the service user, and run this command as that user"}}
 	}
-	median, most := took[len(took)/2], took[len(took)-1]
-	f := Finding{About: "disk", State: Fine, Text: fmt.Sprintf("fsync latency: median %v, maximum %v", median.Round(10*time.Microsecond), most.Round(10*time.Microsecond))}
+	median, worst := took[len(took)/2], took[len(took)-1]
+	f := Finding{About: "disk", State: Fine, Text: fmt.Sprintf("fsync latency: median %v, maximum %v", median.Round(10*time.Microsecond), worst.Round(10*time.Microsecond))}
 	switch {
 	case median > limit:
 		f.State, f.Remedy = Wrong, fmt.Sprintf("leases need a latency below %v: put node.data_dir on a local disk, or run `fairlead cluster set profile=wan`", limit)
-	case most > limit:
+	case worst > limit:
 		f.State, f.Remedy = Warning, fmt.Sprintf("latency spikes above %v can make the node lose its lease: check what else writes to this disk", limit)
 	}
 	findings := []Finding{f}

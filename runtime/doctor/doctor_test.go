@@ -73,7 +73,7 @@ func TestDiskCheckLeavesNoFiles(t *testing.T) {
 		t.Errorf("without the directory: %+v", got)
 	}
 	if left, err := os.ReadDir(dir); err != nil || len(left) != 0 {
-		t.Errorf("left are %v, %v", left, err)
+		t.Errorf("leftover files: %v, %v", left, err)
 	}
 }
 
@@ -118,7 +118,7 @@ func TestClusterFindings(t *testing.T) {
 		for _, f := range got {
 			text.WriteString(f.Text + "\n")
 			if (f.State == Fine) != (f.Remedy == "") {
-				t.Errorf("%s: %+v: what is not fine has a remedy", name, f)
+				t.Errorf("%s: %+v: want a remedy exactly if the state is not ok", name, f)
 			}
 		}
 		if Worst(got) != tt.state || !strings.Contains(text.String(), tt.says) {

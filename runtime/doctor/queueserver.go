@@ -17,8 +17,8 @@ func QueueServer(n *config.Node) []Finding {
 		return []Finding{{"queue server", Wrong, err.Error(), "install the complete package for this version of Fairlead"}}
 	}
 	free, _, ok := datadir.Space(n.Node.DataDir)
-	if most := uint64(n.QueueServer.MaxBytes); ok && free < most/10 {
-		return []Finding{{"queue server", Warning, fmt.Sprintf("storage limit is %d MiB, but the disk has only %d MiB free", most>>20, free>>20), "free up space, or lower queue_server.max_bytes"}}
+	if limit := uint64(n.QueueServer.MaxBytes); ok && free < limit/10 {
+		return []Finding{{"queue server", Warning, fmt.Sprintf("storage limit is %d MiB, but the disk has only %d MiB free", limit>>20, free>>20), "free up space, or lower queue_server.max_bytes"}}
 	}
 	return []Finding{{About: "queue server", State: Fine, Text: fmt.Sprintf("installed, storage limit %d MiB", n.QueueServer.MaxBytes>>20)}}
 }

@@ -88,9 +88,9 @@ func TestItemsStayOverdueUntilTheyArrive(t *testing.T) {
 		m := follow(rule(t, c.spec), at(t, "2026-01-01 00:00"), came, at(t, c.now))
 		switch want := at(t, c.since); {
 		case m == nil && c.since != "":
-			t.Errorf("%s: nothing is missing, want what was due at %v", c.name, want)
+			t.Errorf("%s: nothing is overdue, want the period due at %v", c.name, want)
 		case m != nil && !m.Deadline.Equal(want):
-			t.Errorf("%s: missing is what was due at %v, want %q", c.name, m.Deadline, c.since)
+			t.Errorf("%s: got the period due at %v, want %q", c.name, m.Deadline, c.since)
 		}
 	}
 }
@@ -148,7 +148,7 @@ func TestInvalidSpecNamesKeyAndRemedy(t *testing.T) {
 	} {
 		_, err := Parse(s)
 		if p := (*Problem)(nil); !errors.As(err, &p) || p.Key != key || p.Remedy == "" {
-			t.Errorf("%+v: got %v, want a problem of %s", s, err, key)
+			t.Errorf("%+v: got %v, want a problem for %s", s, err, key)
 		}
 	}
 }

@@ -128,7 +128,7 @@ func TestClientCertificateAccess(t *testing.T) {
 	}
 	events, err := admin.Events(ctx, 0)
 	if err != nil || !slices.ContainsFunc(events, func(e api.Event) bool { return e.Kind == "deployed" && e.By == "certificate anna on node-a" }) {
-		t.Errorf("nobody has deployed: %v, %v", events, err)
+		t.Errorf("nothing was deployed: %v, %v", events, err)
 	}
 	night := g.with(g.certificate("night", api.TokenRequest{Role: api.RoleOperator, Hosts: []string{"intake"}, Groups: []string{"bank"}, ValidForMS: year}))
 	for host, order := range map[string]string{"intake": api.HostStop, "bank": api.HostReset} {
@@ -176,7 +176,7 @@ func TestClientCertificateAccess(t *testing.T) {
 		t.Errorf("the certificate of a node: %v", err)
 	}
 	if err := g.callAsNode(filepath.Join(g.dir, "anna.pem")); err == nil {
-		t.Error("the cluster port takes the certificate of a person")
+		t.Error("the cluster port accepts a client certificate")
 	}
 	if err := g.callAsNode(g.file.TLS.Cert); err != nil {
 		t.Errorf("the cluster port refuses a node: %v", err)
@@ -194,7 +194,7 @@ func TestClientCertificateAccess(t *testing.T) {
 	if err != nil || !slices.ContainsFunc(events, func(e api.Event) bool {
 		return e.Kind == "secret-set" && strings.HasPrefix(e.Text, ".authority") && e.By == "certificate anna on node-a"
 	}) {
-		t.Errorf("after the change of the authority: %v, %v", events, err)
+		t.Errorf("after the CA rotation: %v, %v", events, err)
 	}
 }
 

@@ -100,7 +100,7 @@ func TestEveryCommandIsRecorded(t *testing.T) {
 	dir := withAdapter(t, "desk")
 	nodes := startPrepared(t, func(n *Node) { n.cfg.File.Node.AdapterDirs = []string{dir} }, "local", "local")
 	a := nodes[0]
-	until(t, "the ledger keeps secrets", func() bool { return a.peers.AwaitVersion(t.Context(), ledger.VersionOfSecrets, "a secret") == nil })
+	until(t, "the ledger supports secrets", func() bool { return a.peers.AwaitVersion(t.Context(), ledger.VersionOfSecrets, "a secret") == nil })
 	c, err := api.Dial("unix:" + a.cfg.File.Listen.Socket)
 	if err != nil {
 		t.Fatal(err)
@@ -172,14 +172,14 @@ func TestEveryCommandIsRecorded(t *testing.T) {
 	for route := range api.Rights() {
 		path, changes := strings.CutPrefix(route, "POST ")
 		if _, known := orders[path]; changes && !known {
-			t.Errorf("nothing says how %s is recorded", path)
+			t.Errorf("%s is missing from the table of recorded commands", path)
 		}
 	}
 
 	if _, err := c.Deploy(ctx, api.DeployRequest{Name: "a", Source: desks}); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "both letters wait for somebody", func() bool {
+	until(t, "both letters are suspended", func() bool {
 		list, err := c.Messages(ctx, api.MessageFilter{State: api.MessageSuspended})
 		if err == nil {
 			suspended = list.Messages
@@ -232,6 +232,6 @@ func recorded(ctx context.Context, t *testing.T, c *api.Client, path string, o c
 		})
 	})
 	if i := slices.IndexFunc(since, func(e api.Event) bool { return !slices.Contains(api.EventKinds, e.Kind) }); i >= 0 {
-		t.Errorf("%s is no kind of event that scripts are told of", since[i].Kind)
+		t.Errorf("%s is not in api.EventKinds", since[i].Kind)
 	}
 }

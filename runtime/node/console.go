@@ -48,8 +48,8 @@ func (c *console) state() *consoleState {
 
 // authenticator returns the OpenID Connect authenticator, or nil.
 func (c *console) authenticator() api.Authenticator {
-	if people := c.state().provider; people != nil {
-		return people
+	if provider := c.state().provider; provider != nil {
+		return provider
 	}
 	return nil
 }

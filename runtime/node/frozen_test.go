@@ -46,7 +46,7 @@ func TestCommandAbandonsReplacedFrozenLeader(t *testing.T) {
 		t.Fatal(err)
 	}
 	var err error
-	until(t, "the command has left the leader of before", func() bool {
+	until(t, "the command gives up on the old leader", func() bool {
 		select {
 		case err = <-left:
 			return true
@@ -55,6 +55,6 @@ func TestCommandAbandonsReplacedFrozenLeader(t *testing.T) {
 		}
 	})
 	if err == nil || !strings.Contains(err.Error(), "the leader has changed") {
-		t.Errorf("got %v, want that the leader has changed", err)
+		t.Errorf("got %v, want an error about the leader change", err)
 	}
 }

@@ -47,13 +47,13 @@ cluster: {name: test, bootstrap_expect: 1, profile: local}
 	stop := startNode(ctx, t, file)
 	reply, err := client.Deploy(ctx, api.DeployRequest{Source: "hosts: {h: {clustered: true}}"})
 	if err != nil || reply.Version != 1 {
-		t.Fatalf("deploy at once: got %+v, %v", reply, err)
+		t.Fatalf("deploy right after a start: got %+v, %v", reply, err)
 	}
 	stop()
 	stop = startNode(ctx, t, file)
 	defer stop()
 	if _, err := client.SetHost(ctx, "h", api.HostStop); err != nil {
-		t.Errorf("order right after a start: %v", err)
+		t.Errorf("command right after a start: %v", err)
 	}
 }
 

@@ -48,7 +48,7 @@ func TestNotifiesOnceAcrossLeaderChange(t *testing.T) {
 		n.cfg.File.Notify.URL = sdk.Secret(server.URL)
 	}, "lan", "lan", "lan")
 	leader := func() (leads *Node) {
-		until(t, "a node leads and the ledger knows what needs attention", func() bool {
+		until(t, "there is a leader and the ledger supports alerts", func() bool {
 			i := slices.IndexFunc(nodes, func(n *Node) bool { return n.ledger.Leading() && n.concerns.Known() != nil })
 			if i >= 0 {
 				leads = nodes[i]
@@ -59,14 +59,14 @@ func TestNotifiesOnceAcrossLeaderChange(t *testing.T) {
 	}
 	attend := func(a *pb.Attend) {
 		t.Helper()
-		until(t, "the ledger takes a concern", func() bool {
+		until(t, "the ledger accepts an alert", func() bool {
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 			defer cancel()
 			return leader().peers.Propose(ctx, &pb.Command{Kind: &pb.Command_Attend{Attend: a}}) == nil
 		})
 	}
 	attend(&pb.Attend{Begin: []*pb.Concern{{Key: "port/erp", Kind: "port", Name: "erp", Text: "port erp is down"}}})
-	until(t, "people hear of it, and the ledger that they have", func() bool {
+	until(t, "the notification is sent and recorded", func() bool {
 		return len(heard()) > 0 && leader().concerns.Known()["port/erp"].GetTold()["http"].GetBegun()
 	})
 	first := leader()
@@ -75,7 +75,7 @@ func TestNotifiesOnceAcrossLeaderChange(t *testing.T) {
 	}
 	nodes = slices.DeleteFunc(nodes, func(n *Node) bool { return n == first })
 	attend(&pb.Attend{End: []string{"port/erp"}})
-	until(t, "people hear that it is over", func() bool { return len(heard()) > 1 && len(leader().concerns.Known()) == 0 })
+	until(t, "the resolution is sent", func() bool { return len(heard()) > 1 && len(leader().concerns.Known()) == 0 })
 	if got := heard(); !slices.Equal(got, []string{"begun port erp is down", "over port erp is down"}) {
 		t.Errorf("people heard %q", got)
 	}

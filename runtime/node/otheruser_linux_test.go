@@ -79,6 +79,6 @@ func TestAsUnprivilegedUser(t *testing.T) {
 	}
 	resp.Body.Close()
 	if resp.StatusCode != http.StatusUnauthorized {
-		t.Errorf("an order: got %s", resp.Status)
+		t.Errorf("a command: got %s", resp.Status)
 	}
 }

@@ -27,7 +27,7 @@ func TestMain(m *testing.M) {
 		return
 	case handler.Prefix + "sink":
 		sdk.Serve(sdk.Adapter{
-			Name: "sink", Version: "1.0.0", Summary: "Takes nothing.",
+			Name: "sink", Version: "1.0.0", Summary: "Discards every message.",
 			Send: sdk.Sends(func(context.Context, struct{}, sdk.Env) (sdk.Sink, error) { return sink{}, nil }),
 		})
 		return
@@ -61,7 +61,7 @@ func TestOverloadedNodeShedsGroups(t *testing.T) {
 		fmt.Fprintf(&ports, "  p%d: {host: h%d, adapter: sink, endpoint: {}}\n", i, i)
 	}
 	source := "hosts:\n" + hosts.String() + "send_ports:\n" + ports.String()
-	until(t, "the deployment is taken", func() bool {
+	until(t, "the deployment is accepted", func() bool {
 		_, err = nodes[1].backend.Deploy(t.Context(), api.DeployRequest{Name: "app.yaml", Source: source})
 		if p := (*api.Problem)(nil); errors.As(err, &p) && len(p.Findings) > 0 {
 			t.Fatal(err, p.Findings)
@@ -90,8 +90,8 @@ func TestOverloadedNodeShedsGroups(t *testing.T) {
 	says := func(text string) bool {
 		return slices.ContainsFunc(status().Attention, func(a api.Attention) bool { return strings.Contains(a.Text, text) })
 	}
-	until(t, "the first lines say that hosts wait", func() bool { return says("still starting") })
-	until(t, "node-a says that it cannot bear that", func() bool {
+	until(t, "an alert reports the waiting hosts", func() bool { return says("still starting") })
+	until(t, "node-a reports that it is overloaded", func() bool {
 		st := nodes[1].nodeStatus(t, "node-a")
 		return st.State == "quarantined" && strings.Contains(st.Reason, succession.Overloaded) && says("node node-a is quarantined: "+succession.Overloaded)
 	})

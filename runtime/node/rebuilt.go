@@ -20,11 +20,11 @@ const (
 // publishRebuilt records reloaded adapters in the ledger, which placement, validation and status
 // rely on, until ctx is done.
 func (n *Node) publishRebuilt(ctx context.Context) {
-	for told := uint64(0); ; {
+	for published := uint64(0); ; {
 		now, next := n.adapters.Changes()
-		for now != told {
+		for now != published {
 			if err := n.publishAdapters(ctx); err == nil {
-				told = now
+				published = now
 			} else if n.log.Debug("cannot record the rebuilt adapters yet; retrying", "error", err); !pause.For(ctx, publishAgain) {
 				return
 			}

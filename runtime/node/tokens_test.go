@@ -18,7 +18,7 @@ import (
 func TestTokensAreValidOnEveryNode(t *testing.T) {
 	nodes := startNodes(t, "local", "local", "local")
 	a, b := nodes[0], nodes[1]
-	until(t, "the ledger keeps tokens", func() bool { return a.peers.AwaitVersion(t.Context(), ledger.VersionOfSecrets, "a secret") == nil })
+	until(t, "the ledger supports tokens", func() bool { return a.peers.AwaitVersion(t.Context(), ledger.VersionOfSecrets, "a secret") == nil })
 	make := func(name string, r api.TokenRequest) string {
 		t.Helper()
 		made, err := a.backend.MakeToken(t.Context(), name, r)
@@ -33,10 +33,10 @@ func TestTokensAreValidOnEveryNode(t *testing.T) {
 		token := b.backend.TokenOf(lasting)
 		return token != nil && token.Name == "night" && token.Role == api.RoleOperator && len(token.Hosts) == 1
 	})
-	until(t, "a token that was for a moment has expired", func() bool { return a.backend.TokenOf(short) == nil })
+	until(t, "the short-lived token has expired", func() bool { return a.backend.TokenOf(short) == nil })
 	for _, wrong := range []string{"", "night", lasting + "x", lasting[1:]} {
 		if a.backend.TokenOf(wrong) != nil {
-			t.Errorf("%q is taken for a token", wrong)
+			t.Errorf("%q was accepted as a token", wrong)
 		}
 	}
 	a.ledger.View(func(s *pb.State) {
@@ -46,12 +46,12 @@ func TestTokensAreValidOnEveryNode(t *testing.T) {
 	})
 	var p *api.Problem
 	if _, err := a.backend.MakeToken(t.Context(), "night", api.TokenRequest{Role: api.RoleAdmin}); !errors.As(err, &p) || p.Type != api.TypeConflict {
-		t.Errorf("a second token of the name: %v", err)
+		t.Errorf("a second token with the same name: %v", err)
 	}
 	if err := b.backend.RemoveToken(t.Context(), "night"); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "the removed token opens nothing", func() bool { return a.backend.TokenOf(lasting) == nil && b.backend.TokenOf(lasting) == nil })
+	until(t, "the revoked token is rejected", func() bool { return a.backend.TokenOf(lasting) == nil && b.backend.TokenOf(lasting) == nil })
 }
 
 func TestTokenErrorsNameRemedy(t *testing.T) {

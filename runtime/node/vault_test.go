@@ -25,7 +25,7 @@ func opens(n *Node, name, value string) func() bool {
 func TestEveryMemberDecryptsSecrets(t *testing.T) {
 	nodes := startNodes(t, "local", "local", "local")
 	a, b, c := nodes[0], nodes[1], nodes[2]
-	until(t, "the ledger keeps secrets", func() bool { return a.peers.AwaitVersion(t.Context(), ledger.VersionOfSecrets, "a secret") == nil })
+	until(t, "the ledger supports secrets", func() bool { return a.peers.AwaitVersion(t.Context(), ledger.VersionOfSecrets, "a secret") == nil })
 	set := func(n *Node, name, value string) {
 		t.Helper()
 		if err := n.backend.SetSecret(t.Context(), name, value); err != nil {
@@ -90,7 +90,7 @@ func vaultOf(n *Node) (v *pb.Vault) {
 
 func TestSecretInUseCannotBeDeleted(t *testing.T) {
 	n := startNodes(t, "local")[0]
-	until(t, "the ledger keeps secrets", func() bool { return n.peers.AwaitVersion(t.Context(), ledger.VersionOfSecrets, "a secret") == nil })
+	until(t, "the ledger supports secrets", func() bool { return n.peers.AwaitVersion(t.Context(), ledger.VersionOfSecrets, "a secret") == nil })
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
 	if err := n.backend.SetSecret(ctx, "ftp", "one"); err != nil {
@@ -109,6 +109,6 @@ func TestSecretInUseCannotBeDeleted(t *testing.T) {
 		t.Fatal(err)
 	}
 	if list, err := n.backend.Secrets(ctx); err != nil || len(list) != 0 {
-		t.Errorf("left are %v, %v", list, err)
+		t.Errorf("remaining secrets: %v, %v", list, err)
 	}
 }

@@ -101,12 +101,12 @@ func TestMailIsEncryptedAndListsAlerts(t *testing.T) {
 	login := base64.StdEncoding.EncodeToString([]byte("\x00edi\x00dummy-password"))
 	for _, want := range []string{"STARTTLS\r\n", login, "RCPT TO:<b@example.com>", "Subject: fairlead edi: 1 thing needs attention\r\n", "port erp is down: Gr=C3=B6=C3=9Fe", "node node-b is dead"} {
 		if !strings.Contains(text, want) {
-			t.Errorf("the server has not heard %q:\n%s", want, text)
+			t.Errorf("the server did not receive %q:\n%s", want, text)
 		}
 	}
 	head, _, _ := strings.Cut(text, "\r\n\r\n")
 	if strings.Contains(head, "Bcc") {
-		t.Errorf("a partner's text is among the headers:\n%s", head)
+		t.Errorf("untrusted text is among the headers:\n%s", head)
 	}
 }
 
@@ -114,12 +114,12 @@ func TestPlaintextMailNeedsOptIn(t *testing.T) {
 	address, _ := mailServer(t, nil)
 	m := Mail{Server: address, From: "edi@example.com", To: []string{"a@example.com"}}
 	if err := m.Send(t.Context(), report()); err == nil || !strings.Contains(err.Error(), "smtp_tls: none") {
-		t.Errorf("got %v, want that the server does not encrypt", err)
+		t.Errorf("got %v, want an error about STARTTLS", err)
 	}
 	address, got := mailServer(t, nil)
 	m.Server, m.TLS = address, "none"
 	if err := m.Send(t.Context(), report()); err != nil || !strings.Contains(<-got, "port erp is down") {
-		t.Errorf("got %v, want that the mail is sent as asked", err)
+		t.Errorf("got %v, want the mail to be sent unencrypted", err)
 	}
 }
 

@@ -52,7 +52,7 @@ func TestShareWorksOnlyForItsNode(t *testing.T) {
 		t.Error("another key opens the secret")
 	}
 	if bytes.Contains(sealed, []byte("s3cret")) {
-		t.Error("the secret stands in plain text")
+		t.Error("the secret is stored in plain text")
 	}
 }
 
@@ -67,7 +67,7 @@ func TestSecretIsBoundToItsName(t *testing.T) {
 	}
 	sealed[len(sealed)-1] ^= 1
 	if _, err := k.Open("test-server", sealed); err == nil {
-		t.Error("a changed secret opens")
+		t.Error("a tampered secret decrypts")
 	}
 }
 
@@ -75,7 +75,7 @@ func TestValueSizeLimit(t *testing.T) {
 	k := newKey(t)
 	for _, value := range []string{"", strings.Repeat("x", MaxValue+1)} {
 		if _, err := Seal(k.Recipient(), "a", value); err == nil {
-			t.Errorf("%d bytes are taken", len(value))
+			t.Errorf("%d bytes were accepted", len(value))
 		}
 	}
 	longest := strings.Repeat("x", MaxValue)
@@ -84,7 +84,7 @@ func TestValueSizeLimit(t *testing.T) {
 		t.Fatal(err)
 	}
 	if value, err := k.Open(strings.Repeat("n", 100), sealed); err != nil || value != longest {
-		t.Errorf("%d bytes come back, %v", len(value), err)
+		t.Errorf("%d bytes were returned, %v", len(value), err)
 	}
 }
 
@@ -102,10 +102,10 @@ func TestIdentityPersistsAndUsesPassphrase(t *testing.T) {
 		t.Fatal("the identity changes with a passphrase")
 	}
 	if data, err := os.ReadFile(path); err != nil || bytes.Contains(data, []byte("AGE-SECRET-KEY")) {
-		t.Errorf("the identity lies there in plain text, or not at all: %v", err)
+		t.Errorf("the identity file is unencrypted or missing: %v", err)
 	}
 	if again := identity(t, dir, "correct horse").Recipient(); again != made {
-		t.Fatal("the identity does not come back")
+		t.Fatal("the identity changed after reopening")
 	}
 	for _, wrong := range []string{"", "battery staple"} {
 		if _, err := OpenIdentity(dir, wrong); !errors.Is(err, ErrSealed) {

@@ -194,7 +194,7 @@ func TestIssuerOutage(t *testing.T) {
 		}
 	}
 	if asked := s.asked.Load(); asked > 10 {
-		t.Errorf("50 tokens of unknown keys had the issuer asked %d times", asked)
+		t.Errorf("50 tokens of unknown keys caused %d requests to the issuer", asked)
 	}
 	s.down.Store(true)
 	if _, err := p.Holder(t.Context(), s.sign(nil)); err != nil {
@@ -260,13 +260,13 @@ func TestBrowserSignIn(t *testing.T) {
 		}
 	}
 	if who, _ := read(t, b, node); who != "anna@example.com operator" {
-		t.Errorf("signed in is %q", who)
+		t.Errorf("signed in as %q", who)
 	}
 	// The callback works only once, and only in this browser.
 	done := resp.Request.URL.String()
 	for name, browser := range map[string]*http.Client{"the same browser": b, "another one": newBrowser(t)} {
 		if why, _ := read(t, browser, done); why != WhyAgain {
-			t.Errorf("%s comes back again and gets %q", name, why)
+			t.Errorf("%s replays the callback and gets %q", name, why)
 		}
 	}
 	at, err := url.Parse(node)
@@ -275,7 +275,7 @@ func TestBrowserSignIn(t *testing.T) {
 	}
 	p.End(b.Jar.Cookies(at)[0].Value)
 	if who, _ := read(t, b, node); who != "" {
-		t.Errorf("signed out is %q", who)
+		t.Errorf("after sign-out, got %q", who)
 	}
 }
 
@@ -296,7 +296,7 @@ func TestSignInDenials(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", name, why, tt.why)
 		}
 		if who, _ := read(t, b, node); who != "" {
-			t.Errorf("%s: signed in is %q", name, who)
+			t.Errorf("%s: signed in as %q", name, who)
 		}
 	}
 }

@@ -18,7 +18,7 @@ func TestJSONRecordsCarryTheNodeAndObeyTheLevel(t *testing.T) {
 	log.Warn("shown", "epoch", 4)
 	var rec map[string]any
 	if err := json.Unmarshal(out.Bytes(), &rec); err != nil {
-		t.Fatalf("use one JSON record, got %q: %v", out.String(), err)
+		t.Fatalf("want one JSON record, got %q: %v", out.String(), err)
 	}
 	if rec["msg"] != "shown" || rec["node"] != "node-a" || rec["epoch"] != 4.0 {
 		t.Errorf("got record %v", rec)
@@ -54,7 +54,7 @@ func TestUnknownSettingListsChoices(t *testing.T) {
 	for _, o := range []LogOptions{{Level: "loud"}, {Format: "xml"}, {Level: "INFO+3"}} {
 		_, _, err := NewLogger(&bytes.Buffer{}, o)
 		if err == nil || !strings.Contains(err.Error(), "use") {
-			t.Errorf("%+v: got error %v, want one that says what is possible", o, err)
+			t.Errorf("%+v: got error %v, want one that lists the valid values", o, err)
 		}
 	}
 }

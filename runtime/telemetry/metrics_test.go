@@ -119,7 +119,7 @@ func TestRemovedObjectsDisappear(t *testing.T) {
 	scrape(t, h)
 	s = Snapshot{Node: "node-a"}
 	if _, page := scrape(t, h); strings.Contains(page, "edi") || strings.Contains(page, "supplier-orders") {
-		t.Errorf("metrics of what is gone:\n%s", page)
+		t.Errorf("metrics for removed objects:\n%s", page)
 	}
 }
 
@@ -199,16 +199,16 @@ func TestSampleAlertsUseExistingMetrics(t *testing.T) {
 	seen := map[string]bool{}
 	for _, r := range file.Groups[0].Rules {
 		if r.Alert == "" || seen[r.Alert] || r.Labels["severity"] == "" || r.Annotations["summary"] == "" || r.Annotations["description"] == "" {
-			t.Errorf("alert %q lacks its name, severity, summary or description, or is there twice", r.Alert)
+			t.Errorf("alert %q lacks its name, severity, summary or description, or is a duplicate", r.Alert)
 		}
 		seen[r.Alert] = true
 		used := name.FindAllString(r.Expr, -1)
 		if len(used) == 0 {
-			t.Errorf("%s asks for no metric: %s", r.Alert, r.Expr)
+			t.Errorf("%s uses no metric: %s", r.Alert, r.Expr)
 		}
 		for _, metric := range used {
 			if !strings.Contains(page, "# TYPE "+metric+" ") {
-				t.Errorf("%s asks for %s, which no node tells", r.Alert, metric)
+				t.Errorf("%s uses %s, which no node exports", r.Alert, metric)
 			}
 		}
 		if strings.Count(r.Expr, "(") != strings.Count(r.Expr, ")") {

@@ -201,7 +201,7 @@ func TestEveryCommandInBrowser(t *testing.T) {
 		b.run(step.before + "; document.querySelector(`" + step.button + "`).click()")
 		b.await("notice.textContent.startsWith('Done')")
 		if got := c.given()[before:]; !slices.Equal(got, []string{step.order}) {
-			t.Errorf("%s on %s gave the orders %q, want %q", step.button, step.page, got, step.order)
+			t.Errorf("%s on %s sent the commands %q, want %q", step.button, step.page, got, step.order)
 		}
 		if asked := fmt.Sprint(b.run("asked.join()")); (asked != "") != (step.asks != "") || !strings.Contains(asked, step.asks) {
 			t.Errorf("%s on %s asks %q, want %q", step.button, step.page, asked, step.asks)
@@ -235,13 +235,13 @@ func TestManyMessagesWithHostileNamesInBrowser(t *testing.T) {
 	for _, page := range []string{"/", "/messages", "/messages/" + c.messages[0].ID, "/locations/orders", "/events", "/deployments"} {
 		b.open(node + page)
 		if b.run("globalThis.attacked === undefined && !document.querySelector('img') && document.body.innerText.includes('onerror')") != true {
-			t.Errorf("%s: a name from a partner is no text", page)
+			t.Errorf("%s: an untrusted name was not escaped", page)
 		}
 	}
 	b.call("Page.navigate", map[string]any{"url": node + "/v1/messages/" + c.messages[0].ID + "/content?show=text"}, nil)
 	b.await("location.pathname.endsWith('/content') && document.body !== null && document.body.innerText.includes('onerror')")
 	if b.run("!document.querySelector('img')") != true {
-		t.Error("content of a partner is a page")
+		t.Error("untrusted content was rendered as HTML")
 	}
 }
 

@@ -155,7 +155,7 @@ func (b *browser) await(condition string) {
 	defer tick.Stop()
 	for end := time.Now().Add(time.Minute); b.run(condition) != true; <-tick.C {
 		if time.Now().After(end) {
-			b.t.Fatalf("after a minute not yet: %s; the page says: %v", condition, b.run("document.body.innerText.slice(0, 2000)"))
+			b.t.Fatalf("timed out after a minute waiting for: %s; the page says: %v", condition, b.run("document.body.innerText.slice(0, 2000)"))
 		}
 	}
 }

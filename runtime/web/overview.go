@@ -120,8 +120,8 @@ func ownerOf(s *api.Status, a api.Attention) string {
 // simpleCommand matches commands that a single API request can replace.
 var simpleCommand = regexp.MustCompile(`^fairlead (host|node|location|port) (start|resume|reset|poll) ([a-z0-9][a-z0-9-]*)$`)
 
-func requestOf(order string) (path, verb string) {
-	if found := simpleCommand.FindStringSubmatch(order); found != nil {
+func requestOf(command string) (path, verb string) {
+	if found := simpleCommand.FindStringSubmatch(command); found != nil {
 		return "/v1/" + found[1] + "s/" + found[3] + "/" + found[2], found[2]
 	}
 	return "", ""

@@ -92,7 +92,7 @@ func TestUntrustedTextIsEscaped(t *testing.T) {
 			t.Errorf("%s: %d, want a page with %q", path, w.Code, says)
 		}
 		if strings.Contains(body, "<script>") || !strings.Contains(body, "&lt;script&gt;alert(1)") {
-			t.Errorf("%s: a partner's text is not there as text", path)
+			t.Errorf("%s: untrusted text is missing or not escaped", path)
 		}
 		if policy := w.Header().Get("Content-Security-Policy"); !strings.Contains(policy, "default-src 'none'") || strings.Contains(policy, "unsafe") {
 			t.Errorf("%s: the policy is %q", path, policy)
@@ -146,7 +146,7 @@ func TestSignInStateIsShown(t *testing.T) {
 	r = httptest.NewRequestWithContext(t.Context(), http.MethodGet, api.SignInPath, nil)
 	r.AddCookie(&http.Cookie{Name: api.TokenCookie, Value: "of-yesterday"})
 	if body := serve(t, &node{}, r).Body.String(); !strings.Contains(body, "Your session has ended") {
-		t.Errorf("nothing says why: %s", body)
+		t.Errorf("the page does not show the reason: %s", body)
 	}
 	w := serve(t, &node{}, httptest.NewRequestWithContext(t.Context(), http.MethodPost, signOutPath, nil))
 	if cookies := w.Result().Cookies(); w.Code != http.StatusSeeOther || len(cookies) != 1 || cookies[0].MaxAge >= 0 {

@@ -91,11 +91,11 @@ func (a *Admission) MakeToken(ctx context.Context, name string, r api.TokenReque
 	if r.ValidForMS > 0 {
 		t.ExpiresAtMs = t.MadeAtMs + r.ValidForMS
 	}
-	made := &api.NewToken{}
+	created := &api.NewToken{}
 	var hash [sha256.Size]byte
 	if r.CertificateRequest == "" {
-		made.Secret = tokenPrefix + rand.Text()
-		hash = sha256.Sum256([]byte(made.Secret)) // 128 random bits cannot be guessed, so a slow hash would add nothing
+		created.Secret = tokenPrefix + rand.Text()
+		hash = sha256.Sum256([]byte(created.Secret)) // 128 random bits cannot be guessed, so a slow hash would add nothing
 	} else {
 		client := authority.Client{Cluster: a.cfg.File.Cluster.Name, Name: name, From: now, Until: time.UnixMilli(t.ExpiresAtMs)}
 		cert, err := client.Issue([]byte(r.CertificateRequest))
@@ -103,14 +103,14 @@ func (a *Admission) MakeToken(ctx context.Context, name string, r api.TokenReque
 			return nil, api.BadRequest("%v", err)
 		}
 		hash, t.Certificate = sha256.Sum256(cert.Raw), true
-		made.PEM = string(authority.EncodeCertificate(cert)) + string(a.cfg.Credentials.CA())
+		created.PEM = string(authority.EncodeCertificate(cert)) + string(a.cfg.Credentials.CA())
 	}
 	t.Sha256 = hash[:]
 	if err := a.setToken(ctx, &pb.SetToken{Name: name, Token: t}); err != nil {
 		return nil, err
 	}
-	made.Token = *tokenOf(name, t)
-	return made, nil
+	created.Token = *tokenOf(name, t)
+	return created, nil
 }
 
 // RemoveToken implements api.TokenStore.

@@ -40,9 +40,9 @@ type Arrivals struct {
 
 // periodCount is the number of arrivals in one period.
 type periodCount struct {
-	period expect.Period
-	looked time.Time
-	items  int64
+	period  expect.Period
+	checked time.Time
+	items   int64
 }
 
 // periodFor is how long a computed period is cached, to avoid calendar arithmetic for every item.
@@ -98,8 +98,8 @@ func (a *Arrivals) countLocked(location string, e deployed.Expectation, now time
 		c = &periodCount{}
 		a.counts[at] = c
 	}
-	if now.Sub(c.looked).Abs() >= periodFor {
-		c.looked = now
+	if now.Sub(c.checked).Abs() >= periodFor {
+		c.checked = now
 		if p, _ := e.Rule.At(now); !p.Start.Equal(c.period.Start) {
 			c.period, c.items = p, 0
 		}
@@ -161,13 +161,13 @@ func (a *Arrivals) Run(ctx context.Context) {
 // report commits the pending arrivals. It returns false if they must be retried.
 func (a *Arrivals) report(ctx context.Context) bool {
 	a.mu.Lock()
-	told := a.waiting
+	batch := a.waiting
 	a.waiting = map[[2]string]*pb.Arrival{}
 	a.mu.Unlock()
 	c, knows := &pb.Arrived{}, false
 	a.cfg.Ledger.View(func(s *pb.State) {
 		knows = s.GetVersion() >= ledger.VersionOfAttention
-		for at, x := range told {
+		for at, x := range batch {
 			if at[1] == "" {
 				x = &pb.Arrival{Record: ledger.RecordOf(s, at[0])}
 			}
@@ -187,7 +187,7 @@ func (a *Arrivals) report(ctx context.Context) bool {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	for at, x := range told {
+	for at, x := range batch {
 		if a.waiting[at] == nil {
 			a.waiting[at] = x
 		}

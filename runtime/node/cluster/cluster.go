@@ -99,7 +99,7 @@ const bootstrapEvery = 50 * time.Millisecond
 // bootstrap creates the cluster once the expected number of nodes is present and none of them
 // has belonged to a cluster before.
 func (c *Cluster) bootstrap(ctx context.Context) {
-	for told := false; ; {
+	for logged := false; ; {
 		if has, err := c.cfg.Ledger.HasState(); err == nil && has {
 			c.announce()
 			return
@@ -110,8 +110,8 @@ func (c *Cluster) bootstrap(ctx context.Context) {
 			} else {
 				c.cfg.Log.Info("bootstrapped a new cluster", "voters", len(servers))
 			}
-		} else if !told && ctx.Err() == nil {
-			told = true
+		} else if !logged && ctx.Err() == nil {
+			logged = true
 			c.cfg.Log.Info("waiting for other nodes to bootstrap or join a cluster", "bootstrap_expect", c.cfg.Founders)
 		}
 		if !pause.For(ctx, bootstrapEvery) {
@@ -139,14 +139,14 @@ func (c *Cluster) followLeader(ctx context.Context) {
 	defer stop()
 	tick := time.NewTicker(peersEvery)
 	defer tick.Stop()
-	told, cluster := []string(nil), ""
+	lastPeers, cluster := []string(nil), ""
 	for {
 		if id := c.cfg.Ledger.ClusterID(); id != cluster {
 			cluster = id
 			c.announce()
 		}
-		if addresses := c.addresses(); c.cfg.Peers != nil && !slices.Equal(addresses, told) {
-			told = addresses
+		if addresses := c.addresses(); c.cfg.Peers != nil && !slices.Equal(addresses, lastPeers) {
+			lastPeers = addresses
 			c.cfg.Peers(addresses)
 		}
 		select {

@@ -28,7 +28,7 @@ func TestQuorumTextExplainsRejectedCertificates(t *testing.T) {
 			t.Errorf("%s: got %+v, want %q", name, q, c.want)
 		}
 		if q.Refused != strings.Contains(q.Text, "`fairlead cluster token`") {
-			t.Errorf("%s: the remedy is not that of its cause: %s", name, q.Text)
+			t.Errorf("%s: the remedy does not match the cause: %s", name, q.Text)
 		}
 	}
 }

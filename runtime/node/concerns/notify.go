@@ -105,11 +105,11 @@ func (c *channel) due(known map[string]*pb.Concern, turn time.Duration, now time
 	seen := map[string]time.Time{}
 	for _, key := range sorted.Keys(known) {
 		concern, phase := known[key], "begun "
-		told := concern.GetTold()[c.name].GetBegun()
-		if told == (concern.GetEndedMs() == 0) { // the start is already reported, or the alert ended before it was reported
+		reported := concern.GetTold()[c.name].GetBegun()
+		if reported == (concern.GetEndedMs() == 0) { // the start is already reported, or the alert ended before it was reported
 			continue
 		}
-		if told {
+		if reported {
 			phase = "over "
 		}
 		at, ok := c.seen[phase+key]
@@ -119,7 +119,7 @@ func (c *channel) due(known map[string]*pb.Concern, turn time.Duration, now time
 		seen[phase+key] = at
 		switch {
 		case now.Before(c.again) || now.Sub(at) < turn:
-		case told:
+		case reported:
 			over = append(over, concern)
 		default:
 			begun = append(begun, concern)

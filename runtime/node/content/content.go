@@ -122,14 +122,14 @@ func (f *Finder) copyOf(ctx context.Context, r *peerpb.ContentRequest) (*api.Con
 func (f *Finder) findLocal(ctx context.Context, r *peerpb.ContentRequest) (*api.Content, error) {
 	part := int(r.GetPart())
 	if r.GetSource() {
-		looked, err := f.cfg.Groups.Look(ctx, r.GetLocation(), r.GetKey(), part)
+		opened, err := f.cfg.Groups.Look(ctx, r.GetLocation(), r.GetKey(), part)
 		if err != nil {
 			return nil, err
 		}
-		if looked == nil {
+		if opened == nil {
 			return nil, fmt.Errorf("%s does not run location %s", f.cfg.Node, r.GetLocation())
 		}
-		return contentOf(looked, "its source, read by "+f.cfg.Node), nil
+		return contentOf(opened, "its source, read by "+f.cfg.Node), nil
 	}
 	if there := f.cfg.Copies.HasContent(r.GetMessage(), maxParts); len(there) > 0 {
 		if !slices.Contains(there, part) {
@@ -151,11 +151,11 @@ func (f *Finder) findLocal(ctx context.Context, r *peerpb.ContentRequest) (*api.
 	if err != nil || content == nil || message != r.GetMessage() {
 		return nil, err
 	}
-	looked, err := exchange.OpenPart(content, part)
+	opened, err := exchange.OpenPart(content, part)
 	if err != nil {
 		return nil, err
 	}
-	return contentOf(looked, from), nil
+	return contentOf(opened, from), nil
 }
 
 func contentOf(l *exchange.ContentView, from string) *api.Content {

@@ -170,7 +170,7 @@ func (c *Credentials) follow(ctx context.Context) {
 		c.cfg.Ledger.View(func(s *pb.State) { at = s.GetVault().GetChanged() })
 		return at
 	}
-	told := ""
+	lastError := ""
 	for {
 		err := c.followCluster()
 		if err == nil {
@@ -179,11 +179,11 @@ func (c *Credentials) follow(ctx context.Context) {
 		if err == nil {
 			err = c.reloadFiles()
 		}
-		if err != nil && err.Error() != told {
+		if err != nil && err.Error() != lastError {
 			c.log.Warn("cannot update the node's certificate; keeping the current one", "until", c.leaf().NotAfter, "error", err)
-			told = err.Error()
+			lastError = err.Error()
 		} else if err == nil {
-			told = ""
+			lastError = ""
 		}
 		for now := seen; now == seen; {
 			select {

@@ -84,7 +84,7 @@ func (dp *Deployer) participants() (live, down []string) {
 // awaitOwners waits for every group to have an owner, and returns those that do not, with the
 // reason.
 func (dp *Deployer) awaitOwners(ctx context.Context) (unowned []string) {
-	for looks := 0; ; looks++ {
+	for polls := 0; ; polls++ {
 		waits := false
 		unowned = nil
 		dp.cfg.Deployed.View(func(s *pb.State) {
@@ -98,7 +98,7 @@ func (dp *Deployer) awaitOwners(ctx context.Context) (unowned []string) {
 				unowned = append(unowned, fmt.Sprintf("group %s is not running on any node: %s", d.Group, d.Reason))
 			}
 		})
-		if !waits || !pause.For(ctx, pause.Doubling(minPoll, maxPoll, looks)) {
+		if !waits || !pause.For(ctx, pause.Doubling(minPoll, maxPoll, polls)) {
 			return unowned
 		}
 	}
@@ -121,7 +121,7 @@ type member struct {
 
 func (m *member) await(ctx context.Context) []string {
 	known := []string{fmt.Sprintf("node %s did not confirm in time that it applied the deployment; see `fairlead status`", m.name)}
-	for looks := 0; ; looks++ {
+	for polls := 0; ; polls++ {
 		missing, waits, err := m.ask(ctx)
 		switch {
 		case status.Code(err) == codes.Unimplemented:
@@ -134,7 +134,7 @@ func (m *member) await(ctx context.Context) []string {
 				return missing // its lease has expired, and other nodes have taken over its hosts
 			}
 		}
-		if !waits || !pause.For(ctx, pause.Doubling(minPoll, maxPoll, looks)) {
+		if !waits || !pause.For(ctx, pause.Doubling(minPoll, maxPoll, polls)) {
 			return missing
 		}
 		known = missing

@@ -27,7 +27,7 @@ func TestSlowNodeIsNotReportedAsUnresponsive(t *testing.T) {
 			t.Errorf("got %q, want %q", got, busy)
 		}
 		if got := m.await(ctx); len(got) != 1 || !strings.Contains(got[0], "did not confirm in time") {
-			t.Errorf("without time for a question: got %q", got)
+			t.Errorf("with an expired context: got %q", got)
 		}
 	})
 }

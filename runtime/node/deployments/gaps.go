@@ -91,13 +91,13 @@ func differing(adapter string, nodes []string, members map[string]map[string]*pb
 
 // someOf lists hosts, abbreviating a long list.
 func someOf(hosts []string) string {
-	const most = 3
+	const maxListed = 3
 	word := "host "
 	if len(hosts) > 1 {
 		word = "hosts "
 	}
-	if more := len(hosts) - most; more > 0 {
-		return fmt.Sprintf("%s%s and %d more", word, strings.Join(hosts[:most], ", "), more)
+	if more := len(hosts) - maxListed; more > 0 {
+		return fmt.Sprintf("%s%s and %d more", word, strings.Join(hosts[:maxListed], ", "), more)
 	}
 	return word + strings.Join(hosts, ", ")
 }

@@ -24,10 +24,10 @@ func TestOutdatedDeploymentIsReportedNotRejected(t *testing.T) {
 	defer end()
 	d.examine(&pb.Deployment{Version: 3, Name: "app.yaml", Source: []byte(strings.Replace(running, "NAME", `"%SourceFileName%"`, 1))}, facts)
 	if got := d.Findings(3); len(got) != 1 || !strings.Contains(got[0], "%SourceFileName% is not a Fairlead placeholder") {
-		t.Errorf("got findings %q, want the macro alone", got)
+		t.Errorf("got findings %q, want only the one about the macro", got)
 	}
 	if got := d.Findings(4); got != nil {
-		t.Errorf("got findings %q of a deployment that was not looked at", got)
+		t.Errorf("got findings %q for a deployment that was not reviewed", got)
 	}
 	d.examine(&pb.Deployment{Version: 4, Name: "app.yaml", Source: []byte(strings.Replace(running, "NAME", `"{{file.name}}"`, 1))}, facts)
 	if got := d.Findings(4); len(got) != 0 {

@@ -20,9 +20,9 @@ const (
 // AwaitApplied waits until this node has fully applied a deployment, or until ctx is done. It
 // returns what is still pending, one sentence each. waits is true if that may change soon.
 func (gs *Groups) AwaitApplied(ctx context.Context, deployment uint64) (missing []string, waits bool) {
-	for looks := 0; ; looks++ {
+	for polls := 0; ; polls++ {
 		missing, waits = gs.pending(deployment)
-		if !waits || !pause.For(ctx, pause.Doubling(minPoll, maxPoll, looks)) {
+		if !waits || !pause.For(ctx, pause.Doubling(minPoll, maxPoll, polls)) {
 			return missing, waits
 		}
 	}

@@ -72,8 +72,8 @@ func (g *group) fail(ctx context.Context, reason string, lasts func() bool) {
 	g.log.Error("group failed on this node", "reason", reason)
 	tick := time.NewTicker(failEvery)
 	defer tick.Stop()
-	for told := false; g.cfg.Succession.Elsewhere(g.tenure.Group) == "" || told && !lasts(); told = true {
-		if !told {
+	for logged := false; g.cfg.Succession.Elsewhere(g.tenure.Group) == "" || logged && !lasts(); logged = true {
+		if !logged {
 			g.log.Warn("no other node can take over the group; retrying on this node")
 		}
 		select {

@@ -34,11 +34,11 @@ func (gs *Groups) OverloadReason() string {
 // watchOverload announces when this node is overloaded, so that it is assigned no more groups,
 // and hands over waiting groups, until ctx is done.
 func (gs *Groups) watchOverload(ctx context.Context) {
-	told := false
+	announced := false
 	pause.Every(ctx, overloadEvery, func() {
 		why := gs.OverloadReason()
-		if is := why != ""; is != told {
-			told = is
+		if is := why != ""; is != announced {
+			announced = is
 			if is {
 				gs.cfg.Log.Warn("node is overloaded", "reason", why)
 			} else {
@@ -48,7 +48,7 @@ func (gs *Groups) watchOverload(ctx context.Context) {
 				gs.cfg.Log.Debug("cannot gossip the overload state yet", "error", err)
 			}
 		}
-		if told {
+		if announced {
 			gs.shedGroups(ctx)
 		}
 	})

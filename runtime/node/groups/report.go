@@ -70,8 +70,8 @@ func (gs *Groups) Poll(ctx context.Context, location string) bool {
 // this node.
 func (gs *Groups) Look(ctx context.Context, location, key string, part int) (*exchange.ContentView, error) {
 	for _, e := range gs.exchanges() {
-		if looked, err := e.Inspect(ctx, location, key, part); looked != nil || err != nil {
-			return looked, err
+		if opened, err := e.Inspect(ctx, location, key, part); opened != nil || err != nil {
+			return opened, err
 		}
 	}
 	return nil, nil //nolint:nilnil // documented above

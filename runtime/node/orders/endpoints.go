@@ -13,7 +13,7 @@ import (
 )
 
 // SetLocation implements api.Exchange.
-func (o *Orders) SetLocation(ctx context.Context, name, order string) (*api.LocationStatus, error) {
+func (o *Orders) SetLocation(ctx context.Context, name, command string) (*api.LocationStatus, error) {
 	l, err := o.cfg.View.Location(ctx, name)
 	if err != nil {
 		return nil, err
@@ -21,7 +21,7 @@ func (o *Orders) SetLocation(ctx context.Context, name, order string) (*api.Loca
 	if err := o.authorize(ctx, l.Host, name); err != nil {
 		return nil, err
 	}
-	switch order {
+	switch command {
 	case api.LocationPoll:
 		if err := o.poll(ctx, l); err != nil {
 			return nil, err
@@ -31,16 +31,16 @@ func (o *Orders) SetLocation(ctx context.Context, name, order string) (*api.Loca
 		}
 		return o.cfg.View.Location(ctx, name)
 	case api.LocationAsNew, api.LocationAsDelivered:
-		err = o.releaseLocation(ctx, name, order)
+		err = o.releaseLocation(ctx, name, command)
 	default:
-		err = o.setEndpoint(ctx, name, true, order == api.LocationStop)
+		err = o.setEndpoint(ctx, name, true, command == api.LocationStop)
 	}
 	if err != nil {
 		return nil, err
 	}
 	off := o.isDisabled(name)
-	l, err = o.awaitLocation(ctx, name, order == api.LocationStop || off)
-	if err == nil && off && order == api.LocationStart {
+	l, err = o.awaitLocation(ctx, name, command == api.LocationStop || off)
+	if err == nil && off && command == api.LocationStart {
 		l.LastError = disabledRemedy
 	}
 	return l, err
@@ -69,8 +69,8 @@ func (o *Orders) awaitLocation(ctx context.Context, name string, stopped bool) (
 }
 
 // releaseLocation runs a command that releases a held location.
-func (o *Orders) releaseLocation(ctx context.Context, name, order string) error {
-	c := &pb.ReleaseLocation{Location: name, Delivered: order == api.LocationAsDelivered}
+func (o *Orders) releaseLocation(ctx context.Context, name, command string) error {
+	c := &pb.ReleaseLocation{Location: name, Delivered: command == api.LocationAsDelivered}
 	err := o.cfg.Peers.ProposeAndApply(ctx, &pb.Command{Kind: &pb.Command_ReleaseLocation{ReleaseLocation: c}})
 	switch {
 	case errors.Is(err, ledger.ErrUnknown):
@@ -82,7 +82,7 @@ func (o *Orders) releaseLocation(ctx context.Context, name, order string) error 
 }
 
 // SetPort implements api.Exchange.
-func (o *Orders) SetPort(ctx context.Context, name, order string) (*api.PortStatus, error) {
+func (o *Orders) SetPort(ctx context.Context, name, command string) (*api.PortStatus, error) {
 	p, err := o.cfg.View.Port(ctx, name)
 	if err != nil {
 		return nil, err
@@ -90,10 +90,10 @@ func (o *Orders) SetPort(ctx context.Context, name, order string) (*api.PortStat
 	if err := o.authorizePort(ctx, p.Host, name); err != nil {
 		return nil, err
 	}
-	if order == api.PortAcknowledge {
+	if command == api.PortAcknowledge {
 		err = o.acknowledge(ctx, name)
 	} else {
-		err = o.setEndpoint(ctx, name, false, order == api.PortStop)
+		err = o.setEndpoint(ctx, name, false, command == api.PortStop)
 	}
 	if err != nil {
 		return nil, err

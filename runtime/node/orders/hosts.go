@@ -13,12 +13,12 @@ import (
 )
 
 // SetHost implements api.Operator.
-func (o *Orders) SetHost(ctx context.Context, name, order string) (*api.HostStatus, error) {
-	answers := o.authorizeGroup
-	if order == api.HostStart || order == api.HostStop {
-		answers = o.authorizeHost
+func (o *Orders) SetHost(ctx context.Context, name, command string) (*api.HostStatus, error) {
+	authorize := o.authorizeGroup
+	if command == api.HostStart || command == api.HostStop {
+		authorize = o.authorizeHost
 	}
-	if err := answers(ctx, name); err != nil {
+	if err := authorize(ctx, name); err != nil {
 		return nil, err
 	}
 	group, clustered, err := o.hostGroup(name)
@@ -26,31 +26,31 @@ func (o *Orders) SetHost(ctx context.Context, name, order string) (*api.HostStat
 		return nil, err
 	}
 	var c *pb.Command
-	switch order {
+	switch command {
 	case api.HostStart, api.HostStop:
-		c = &pb.Command{Kind: &pb.Command_SetHost{SetHost: &pb.SetHost{Host: name, Stopped: order == api.HostStop}}}
+		c = &pb.Command{Kind: &pb.Command_SetHost{SetHost: &pb.SetHost{Host: name, Stopped: command == api.HostStop}}}
 	default:
 		if !clustered {
-			return nil, api.BadRequest("host %s is not clustered: it runs on every member, so there is nothing to %s", name, order)
+			return nil, api.BadRequest("host %s is not clustered: it runs on every member, so there is nothing to %s", name, command)
 		}
 		c = &pb.Command{Kind: &pb.Command_SetGroup{SetGroup: &pb.SetGroup{
-			Group: group, Reset_: order == api.HostReset, Resume: order == api.HostResume,
+			Group: group, Reset_: command == api.HostReset, Resume: command == api.HostResume,
 		}}}
 	}
 	if err := o.commit(ctx, c); err != nil {
 		return nil, err
 	}
-	return o.awaitHost(ctx, name, order)
+	return o.awaitHost(ctx, name, command)
 }
 
 // awaitHost waits until the host has reached the state that the command asks for.
-func (o *Orders) awaitHost(ctx context.Context, name, order string) (h *api.HostStatus, err error) {
+func (o *Orders) awaitHost(ctx context.Context, name, command string) (h *api.HostStatus, err error) {
 	over := until(ctx, func() bool {
 		h, err = o.cfg.View.Host(ctx, name)
-		return err == nil && (order == api.HostResume ||
-			order == api.HostStop && h.State == "stopped" ||
-			order == api.HostStart && h.State == "running" ||
-			order == api.HostReset && h.State != "failed")
+		return err == nil && (command == api.HostResume ||
+			command == api.HostStop && h.State == "stopped" ||
+			command == api.HostStart && h.State == "running" ||
+			command == api.HostReset && h.State != "failed")
 	})
 	if over != nil {
 		return nil, fmt.Errorf("the command is committed but has not taken effect yet: %w; see `fairlead host show %s`", over, name)

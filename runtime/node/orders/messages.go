@@ -14,36 +14,36 @@ import (
 )
 
 // ResumeMessages implements api.Exchange.
-func (o *Orders) ResumeMessages(ctx context.Context, order api.MessageCommand) (*api.CommandReply, error) {
-	if order.Port != "" {
+func (o *Orders) ResumeMessages(ctx context.Context, command api.MessageCommand) (*api.CommandReply, error) {
+	if command.Port != "" {
 		d, err := o.deployment()
 		if err != nil {
 			return nil, err
 		}
-		port, ok := d.SendPorts[order.Port]
+		port, ok := d.SendPorts[command.Port]
 		if !ok {
-			return nil, api.NotFound("no send port %q in the deployment; its ports are %s", order.Port, strings.Join(sorted.Keys(d.SendPorts), ", "))
+			return nil, api.NotFound("no send port %q in the deployment; its ports are %s", command.Port, strings.Join(sorted.Keys(d.SendPorts), ", "))
 		}
-		if err := o.authorizePort(ctx, port.Host, order.Port); err != nil {
+		if err := o.authorizePort(ctx, port.Host, command.Port); err != nil {
 			return nil, err
 		}
 	}
-	return o.messages(ctx, order, pb.OrderItems_RESUME)
+	return o.messages(ctx, command, pb.OrderItems_RESUME)
 }
 
 // DiscardMessages implements api.Exchange.
-func (o *Orders) DiscardMessages(ctx context.Context, order api.MessageCommand) (*api.CommandReply, error) {
-	return o.messages(ctx, order, pb.OrderItems_DISCARD)
+func (o *Orders) DiscardMessages(ctx context.Context, command api.MessageCommand) (*api.CommandReply, error) {
+	return o.messages(ctx, command, pb.OrderItems_DISCARD)
 }
 
 // itemsPerEntry is the maximum number of items in one ledger entry.
 const itemsPerEntry = 500
 
-func (o *Orders) messages(ctx context.Context, order api.MessageCommand, kind pb.OrderItems_Order) (*api.CommandReply, error) {
+func (o *Orders) messages(ctx context.Context, command api.MessageCommand, kind pb.OrderItems_Order) (*api.CommandReply, error) {
 	if err := o.awaitSupport(ctx); err != nil {
 		return nil, err
 	}
-	chosen, skipped, err := o.cfg.View.Selected(ctx, order)
+	chosen, skipped, err := o.cfg.View.Selected(ctx, command)
 	if err != nil {
 		return nil, err
 	}
@@ -56,10 +56,10 @@ func (o *Orders) messages(ctx context.Context, order api.MessageCommand, kind pb
 			return m.Former
 		})
 	}
-	chosen = o.suspendInFlight(ctx, chosen, &pb.OrderItems{Order: kind, Port: order.Port}, &skipped)
+	chosen = o.suspendInFlight(ctx, chosen, &pb.OrderItems{Order: kind, Port: command.Port}, &skipped)
 	reply := &api.CommandReply{Skipped: skipped}
 	for batch := range slices.Chunk(chosen, itemsPerEntry) {
-		items := &pb.OrderItems{Order: kind, Port: order.Port}
+		items := &pb.OrderItems{Order: kind, Port: command.Port}
 		for _, m := range batch {
 			items.Items = append(items.Items, &pb.ItemRef{Location: cmp.Or(m.Record, m.Location), Key: m.Key, MessageId: m.ID})
 		}
@@ -68,7 +68,7 @@ func (o *Orders) messages(ctx context.Context, order api.MessageCommand, kind pb
 			return nil, api.Unavailable("the command is committed for %d of %d messages: %v; it is safe to run it again", reply.Done, len(chosen), err)
 		}
 		reply.Done += len(batch)
-		o.note(batch, kind, order.Port)
+		o.note(batch, kind, command.Port)
 	}
 	return reply, nil
 }
@@ -90,9 +90,9 @@ func (o *Orders) authorizedMessages(ctx context.Context, chosen []api.Message, s
 }
 
 // note records a command in the messages' history.
-func (o *Orders) note(messages []api.Message, order pb.OrderItems_Order, port string) {
+func (o *Orders) note(messages []api.Message, command pb.OrderItems_Order, port string) {
 	kind := tracking.Resumed
-	if order == pb.OrderItems_DISCARD {
+	if command == pb.OrderItems_DISCARD {
 		kind = tracking.Discarded
 	}
 	for _, m := range messages {

@@ -15,15 +15,15 @@ import (
 
 var _ api.Operator = (*Orders)(nil)
 
-var nodeOrders = map[string]pb.SetNode_Order{
+var nodeCommands = map[string]pb.SetNode_Order{
 	api.NodeDrain: pb.SetNode_DRAIN, api.NodePause: pb.SetNode_PAUSE,
 	api.NodeResume: pb.SetNode_RESUME, api.NodeRemove: pb.SetNode_REMOVE,
 }
 
 // SetNode implements api.Operator.
-func (o *Orders) SetNode(ctx context.Context, name, order string) (*api.NodeReply, error) {
+func (o *Orders) SetNode(ctx context.Context, name, command string) (*api.NodeReply, error) {
 	owned := o.ownedBy(name)
-	err := o.cfg.Peers.Propose(ctx, &pb.Command{Kind: &pb.Command_SetNode{SetNode: &pb.SetNode{Node: name, Order: nodeOrders[order]}}})
+	err := o.cfg.Peers.Propose(ctx, &pb.Command{Kind: &pb.Command_SetNode{SetNode: &pb.SetNode{Node: name, Order: nodeCommands[command]}}})
 	switch {
 	case errors.Is(err, ledger.ErrUnknown):
 		return nil, api.NotFound("no node %q in the cluster", name)
@@ -32,7 +32,7 @@ func (o *Orders) SetNode(ctx context.Context, name, order string) (*api.NodeRepl
 	case err != nil:
 		return nil, api.Unavailable("cannot commit the command: %v", err)
 	}
-	switch order {
+	switch command {
 	case api.NodeRemove:
 		// The leader removes the node from the raft configuration shortly afterward.
 		return &api.NodeReply{Node: name, State: "removed"}, nil
@@ -49,7 +49,7 @@ func (o *Orders) SetNode(ctx context.Context, name, order string) (*api.NodeRepl
 	for _, node := range st.Nodes {
 		if node.Name == name {
 			reply.State = node.State
-			if order == api.NodeDrain {
+			if command == api.NodeDrain {
 				reply.Readiness = node.Readiness
 			}
 		}

@@ -60,8 +60,8 @@ const (
 
 // until polls until effective returns true, or returns ctx's error.
 func until(ctx context.Context, effective func() bool) error {
-	for looks := 0; !effective(); looks++ {
-		if !pause.For(ctx, pause.Doubling(minPoll, maxPoll, looks/4)) {
+	for polls := 0; !effective(); polls++ {
+		if !pause.For(ctx, pause.Doubling(minPoll, maxPoll, polls/4)) {
 			return ctx.Err()
 		}
 	}

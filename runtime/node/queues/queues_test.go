@@ -22,7 +22,7 @@ func TestQueueServerJoinsAfterKeyRotation(t *testing.T) {
 	before.TLS.CA, after.TLS.CA = "", "/etc/ssl/company.pem" // a CA that also issues certificates to others
 	for _, f := range []*config.Node{before, after} {
 		if string(serversSecret(f)) != f.Cluster.GossipKey.Reveal() {
-			t.Errorf("with the authority %q everybody is let in who has a certificate", f.TLS.CA)
+			t.Errorf("with the CA %q, any certificate holder is admitted", f.TLS.CA)
 		}
 	}
 }
