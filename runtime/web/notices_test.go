@@ -49,3 +49,10 @@ func TestPossibleDuplicatesInBrowser(t *testing.T) {
 		t.Errorf("the button sent %q", got)
 	}
 }
+
+func TestDrainAlertHasUncordonButton(t *testing.T) {
+	alerts := attention.Of(&api.Status{Cluster: api.ClusterStatus{Quorum: true}, Nodes: []api.NodeStatus{{Name: "a", State: "draining"}}})
+	if path, verb := requestOf(alerts[0].Order); path != "/v1/nodes/a/resume" || verb != "uncordon" {
+		t.Errorf("%q becomes the button %q for %q", alerts[0].Order, verb, path)
+	}
+}

@@ -118,13 +118,18 @@ func ownerOf(s *api.Status, a api.Attention) string {
 }
 
 // simpleCommand matches commands that a single API request can replace.
-var simpleCommand = regexp.MustCompile(`^fairlead (host|node|location|port) (start|resume|reset|poll) ([a-z0-9][a-z0-9-]*)$`)
+var simpleCommand = regexp.MustCompile(`^fairlead (host|node|location|port) (start|uncordon|reset|poll) ([a-z0-9][a-z0-9-]*)$`)
 
 func requestOf(command string) (path, verb string) {
-	if found := simpleCommand.FindStringSubmatch(command); found != nil {
-		return "/v1/" + found[1] + "s/" + found[3] + "/" + found[2], found[2]
+	found := simpleCommand.FindStringSubmatch(command)
+	if found == nil {
+		return "", ""
 	}
-	return "", ""
+	action := found[2]
+	if action == "uncordon" {
+		action = api.NodeResume
+	}
+	return "/v1/" + found[1] + "s/" + found[3] + "/" + action, found[2]
 }
 
 func (p *pages) location(w http.ResponseWriter, r *http.Request) {

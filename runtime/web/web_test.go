@@ -28,7 +28,7 @@ func (*node) Status(context.Context) (*api.Status, error) {
 		ReceiveLocations: []api.LocationStatus{{Name: "orders", LastItem: hostile, LastError: hostile, Suspended: 2, NextPoll: &now,
 			Expected: []api.Expected{{Rule: hostile, AtLeast: 1, Due: &now, Missing: true}}, Left: []api.Left{{Reason: hostile, Names: []string{hostile}, Since: now}}}},
 		SendPorts: []api.PortStatus{{Name: "erp", LastError: hostile, DownSince: &now}},
-		Attention: []api.Attention{{Text: hostile, Since: &now}, {Title: hostile, Cause: hostile, Action: hostile, Order: hostile}},
+		Attention: []api.Attention{{Text: hostile, Cause: hostile, Action: hostile, Order: hostile, Since: &now}},
 	}, nil
 }
 
