@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"net/url"
+	"slices"
 	"strconv"
 	"time"
 
@@ -61,7 +62,8 @@ func (q *queues) options(s queueserver.Settings) (*server.Options, error) {
 	if o.Cluster.Port, err = strconv.Atoi(port); err != nil {
 		return nil, fmt.Errorf("queue_server.listen: %w", err)
 	}
-	for _, address := range s.Routes {
+	// A reload sorts the routes in place while other goroutines read them, so they must be sorted already.
+	for _, address := range slices.Sorted(slices.Values(s.Routes)) {
 		o.Routes = append(o.Routes, &url.URL{Scheme: "nats", Host: address, User: url.UserPassword(routeUser, s.RoutePassword)})
 	}
 	o.Cluster.TLSConfig, err = q.trust.mutualTLS(s)
