@@ -198,7 +198,7 @@ func TestActiveModeTimesOutIfServerNeverConnects(t *testing.T) {
 	s := activeServer(t, true, func(string) (net.Conn, error) { return nil, errors.New("filtered") }, nil)
 	src := newSource(t, s.props("data_mode", "active"))
 	_, err := src.List(testContext(t))
-	mustContain(t, err, "did not connect", "300ms", "active_address", "passive")
+	mustContain(t, err, "did not connect", "1s", "active_address", "passive")
 	err = newSink(t, s.props("data_mode", "active")).Send(testContext(t), newMessage(t, nil))
 	mustContain(t, err, "did not connect")
 	ctx, cancel := context.WithCancel(testContext(t))

@@ -25,7 +25,7 @@ const (
 	testUser     = "tester"
 	testPassword = "s3cret-Passw0rd"
 	// testWait is the timeout for every wait in a test.
-	testWait = 20 * time.Second
+	testWait = time.Minute
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

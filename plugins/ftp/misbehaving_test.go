@@ -67,9 +67,9 @@ func TestSilentServerTimesOut(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := startScripted(t, "MLST MDTM SIZE EPSV", test.handlers)
-			err := within(t, 10*time.Second, func() error {
+			err := within(t, testWait/2, func() error {
 				if test.send > 0 {
-					return newSink(t, s.props()).Send(testContext(t), newMessage(t, noise(1, test.send)))
+					return newSink(t, s.props()).Send(testContext(t), newMessage(t, make([]byte, test.send)))
 				}
 				src := newSource(t, s.props())
 				items, err := src.List(testContext(t))

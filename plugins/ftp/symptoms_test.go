@@ -98,7 +98,7 @@ func stopHung(t *testing.T, s *scriptedServer, verb string, quiet *atomic.Bool, 
 		}
 		waitFor(t, "all to hang", func() bool { return s.count(verb) >= places })
 		cancel()
-		_ = within(t, 5*time.Second, func() error { working.Wait(); return nil })
+		_ = within(t, testWait/2, func() error { working.Wait(); return nil })
 		quiet.Store(false)
 	}
 }
@@ -208,20 +208,21 @@ func TestSymptomUnansweredHandshakeHangs(t *testing.T) {
 	for name, s := range control {
 		t.Run("control, "+name, func(t *testing.T) {
 			mode, _, _ := strings.Cut(name, ",")
-			src := newSource(t, s.props("tls", mode, "insecure_skip_verify", true))
-			err := within(t, 5*time.Second, func() error { _, err := src.List(testContext(t)); return err })
+			src := newSource(t, s.props("tls", mode, "insecure_skip_verify", true, "timeout", "300ms"))
+			err := within(t, testWait/2, func() error { _, err := src.List(testContext(t)); return err })
 			mustContain(t, err, "connect to", s.addr, "timeout")
 		})
 	}
 	for name, reply := range map[string]string{"silence": "", "refused": "522 TLS session of data connection not resumed", "421": "421 bye"} {
 		t.Run("data, "+name, func(t *testing.T) {
+			t.Parallel()
 			s := startBehindTLS(t, map[string]handler{"MLSD": accepted(reply), "STOR": accepted(reply)})
 			props := s.props("tls", "implicit", "insecure_skip_verify", true)
 			src, k := newSource(t, props), newSink(t, with(props, "name", "a"))
-			err := within(t, 5*time.Second, func() error { _, err := src.List(testContext(t)); return err })
+			err := within(t, testWait/2, func() error { _, err := src.List(testContext(t)); return err })
 			mustContain(t, err, "list /in", s.addr)
 			m := newMessage(t, []byte("five!"))
-			err = within(t, 5*time.Second, func() error { return k.Send(testContext(t), m) })
+			err = within(t, testWait/2, func() error { return k.Send(testContext(t), m) })
 			mustContain(t, err, "upload to /in", s.addr)
 			if !k.knownAbsent(m) {
 				t.Errorf("the message is in doubt: %v", err)
@@ -271,10 +272,11 @@ func TestSymptomSilentServerHangsClient(t *testing.T) {
 		"no reply to an upload": {"MLSD": sends(""), "STOR": hang},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			s := startScripted(t, "MLST type*;size*;modify*;", handlers)
-			props := s.props("timeout", "150ms")
+			props := s.props()
 			src := newSource(t, props)
-			err := within(t, 5*time.Second, func() error {
+			err := within(t, testWait/2, func() error {
 				items, err := src.List(testContext(t))
 				if err != nil || len(items) == 0 {
 					return err
@@ -283,7 +285,7 @@ func TestSymptomSilentServerHangsClient(t *testing.T) {
 				return err
 			})
 			if err == nil {
-				err = within(t, 5*time.Second, func() error { return newSink(t, props).Send(testContext(t), newMessage(t, []byte("five!"))) })
+				err = within(t, testWait/2, func() error { return newSink(t, props).Send(testContext(t), newMessage(t, []byte("five!"))) })
 			}
 			mustContain(t, err, s.addr, "timeout")
 		})

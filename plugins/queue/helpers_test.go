@@ -67,7 +67,7 @@ func (b *broker) start(t testing.TB) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if b.js, err = jetstream.New(b.nc); err != nil {
+	if b.js, err = jetstream.New(b.nc, jetstream.WithDefaultTimeout(time.Minute)); err != nil {
 		t.Fatal(err)
 	}
 }

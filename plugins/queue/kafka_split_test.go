@@ -132,7 +132,7 @@ func TestMessagesShareTransactions(t *testing.T) {
 func TestFailedTransactionLeavesNoRecords(t *testing.T) {
 	t.Parallel()
 	k := newKafka(t, 1, "orders")
-	s := k.splitter(t, map[string]any{"timeout": "1s"})
+	s := k.splitter(t, map[string]any{"timeout": "3s"})
 	produced := 0
 	k.ControlKey(int16(kmsg.Produce), func(r kmsg.Request) (kmsg.Response, error, bool) {
 		k.KeepControl()

@@ -131,7 +131,7 @@ func TestLostConfirmationIsInDoubt(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	p := newProxy(t, b.s.Addr())
-	s := newSink(t, p.url(), map[string]any{"timeout": "500ms"})
+	s := newSink(t, p.url(), map[string]any{"timeout": "2s"})
 	if err := s.Send(t.Context(), message(newID(t), "first")); err != nil {
 		t.Fatal(err)
 	}

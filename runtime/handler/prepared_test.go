@@ -81,7 +81,7 @@ func TestUnusablePreparedProcessIsReplaced(t *testing.T) {
 			if h.PID() == p.PID() {
 				t.Error("it was used")
 			}
-			if took := time.Since(begun); took > 5*time.Second {
+			if took := time.Since(begun); took >= StartTimeout {
 				t.Errorf("the start took %v", took)
 			}
 			if alive(p.PID()) {

@@ -1,6 +1,7 @@
 package handler
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync/atomic"
@@ -58,9 +59,12 @@ func TestSlowReceiveDoesNotCountAgainstAdapter(t *testing.T) {
 
 func TestLeaseExpiryKillsProcess(t *testing.T) {
 	s, _, _ := spec(t, "good")
-	end := bootclock.Now().Add(1500 * time.Millisecond)
-	s.Lease = func() bootclock.Time { return end }
+	var end atomic.Int64 // zero until the process has started, however long that takes
+	s.Lease = func() bootclock.Time {
+		return cmp.Or(bootclock.Time(end.Load()), bootclock.Now().Add(5*time.Second))
+	}
 	h := start(t, s)
+	end.Store(int64(bootclock.Now().Add(500 * time.Millisecond)))
 	await(t, h.Done(), "the end of the handler")
 	if err := h.Err(); !errors.Is(err, ErrLeaseEnded) {
 		t.Errorf("got %v, want ErrLeaseEnded", err)
