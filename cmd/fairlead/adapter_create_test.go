@@ -116,16 +116,16 @@ func TestAdapterTestExplainsFailures(t *testing.T) {
 	inProject(t, dir, "make", "build")
 	binary, file := filepath.Join(dir, "adapters", "fairlead-adapter-my-polled"), filepath.Join(dir, "case.yaml")
 	r := fairlead(t, "adapter", "test", binary, "--case", file, "--only", "keys outlive")
-	for _, want := range []string{"FAILED  receive: keys outlive a restart", "key of item-0.txt is", "is delivered again", "1 check, 1 failed"} {
+	for _, want := range []string{"FAILED  receive: keys outlive a restart", "key of item-0.txt changed", "is delivered again", "1 check, 1 failed"} {
 		if r.code != 1 || !strings.Contains(r.out, want) {
 			t.Errorf("exit status %d, want 1 and %q:\n%s%s", r.code, want, r.out, r.err)
 		}
 	}
 	for args, want := range map[string]string{
 		binary + " --case nowhere.yaml":           "nowhere.yaml",
-		source + " --case " + file:                "the name of an adapter's file is fairlead-adapter-NAME",
+		source + " --case " + file:                "an adapter's file must be named fairlead-adapter-NAME",
 		binary + " --only sings --case " + file:   `no check name contains "sings"`,
-		binary + "-not-there --case " + file:      "put it there",
+		binary + "-not-there --case " + file:      "install it there",
 		binary + " --case " + source:              "main.go: yaml",
 		binary + " " + binary + " --case " + file: "accepts 1 arg",
 	} {

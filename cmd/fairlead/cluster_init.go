@@ -100,8 +100,8 @@ func detectAddress(addresses func() ([]net.Addr, error)) (string, error) {
 	return "", errors.New("this machine has several addresses; use --host to choose the one that other nodes can reach: " + strings.Join(found, ", "))
 }
 
-// packagedNodeFile is the node file that packages install. Its data directory and socket have their own
-// default paths.
+// packagedNodeFile is the node file that packages install. Its data directory and socket have their
+// own default paths.
 const packagedNodeFile = "/etc/fairlead/node.yaml"
 
 // nodeSetup holds the paths, name and address of a new node.

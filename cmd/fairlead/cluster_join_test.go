@@ -188,14 +188,14 @@ func TestJoinFromEmptyDirectory(t *testing.T) {
 	if left, err := a.credentials().Founding(); err != nil || left != nil {
 		t.Errorf("the CA key is still on disk: %v", err)
 	}
-	if r := c.setUp("node-c", join...); r.code != 1 || !strings.Contains(r.err, "used already") {
+	if r := c.setUp("node-c", join...); r.code != 1 || !strings.Contains(r.err, "already used") {
 		t.Errorf("reused token: %d %q", r.code, r.err)
 	}
 	if r := b.setUp("node-b", join...); r.code != 2 || !strings.Contains(r.err, "already belongs to a node: stop that node and move the raft and tls directories away") {
 		t.Errorf("data directory in use: %d %q", r.code, r.err)
 	}
 	stop := b.start()
-	a.awaitOutput("node-b can open the cluster's secrets", "events")
+	a.awaitOutput("node-b can decrypt the cluster's secrets", "events")
 	b.awaitOutput("node-a", "node", "list")
 
 	if err := a.accepts(read(t, b.credentials().Node())); err != nil {
@@ -253,7 +253,7 @@ func TestJoinFromEmptyDirectory(t *testing.T) {
 		t.Error("the certificate of a removed node is accepted")
 	}
 	stop = b.start()
-	b.awaitOutput("certificate is refused by node-a", "status")
+	b.awaitOutput("certificate is rejected by node-a", "status")
 	b.awaitOutput("`fairlead cluster token` on another node", "doctor")
 	stop()
 	again := newMachine(t)
@@ -282,7 +282,7 @@ func TestNodesReconnectAfterKeyRotationAndFullRestart(t *testing.T) {
 		t.Fatalf("join: %d %q", r.code, r.err)
 	}
 	stopB := b.start()
-	a.awaitOutput("node-b can open the cluster's secrets", "events")
+	a.awaitOutput("node-b can decrypt the cluster's secrets", "events")
 	b.awaitOutput("node-a", "node", "list")
 	passphrase := filepath.Join(t.TempDir(), "pass")
 	write(t, passphrase, "correct horse battery staple")
@@ -361,9 +361,9 @@ func TestJoinRejectsBadTokens(t *testing.T) {
 		code                 int
 	}{
 		"expired":     {expired[1], expired[2], "has expired", 1},
-		"foreign":     {expired[1], foreign[2], "does not belong to the cluster that made the token", 1},
-		"cut off":     {expired[1], expired[2][:len(expired[2])-3], "copy the whole", 2},
-		"not a token": {expired[1], "hunter2", "no token for a node", 2},
+		"foreign":     {expired[1], foreign[2], "does not belong to the cluster that issued the token", 1},
+		"cut off":     {expired[1], expired[2][:len(expired[2])-3], "copy all of it", 2},
+		"not a token": {expired[1], "hunter2", "not a join token", 2},
 		"unreachable": {nobody, expired[2], "connect to " + nobody, 1},
 	} {
 		r := b.setUp("node-b", "join", tt.address, tt.token)
@@ -410,12 +410,12 @@ func TestValidateReadsCertificates(t *testing.T) {
 		code        int
 		want        string
 	}{
-		"good":    {m.file(), issue(t, ca, "node-a", time.Now()), 0, "ok (node)"},
-		"address": {away, elsewhere, 2, "tls.cert: other nodes refuse"},
-		"foreign": {m.file(), issue(t, other, "node-a", time.Now()), 2, "unknown authority"},
-		"expired": {m.file(), issue(t, ca, "node-a", time.Now().AddDate(-1, 0, 0)), 2, "expired"},
-		"ends":    {m.file(), issue(t, ca, "node-a", time.Now().AddDate(0, 0, -80)), 0, "ends soon"},
-		"empty":   {m.file(), []byte("x"), 2, "tls.cert"},
+		"good":     {m.file(), issue(t, ca, "node-a", time.Now()), 0, "ok (node)"},
+		"address":  {away, elsewhere, 2, "tls.cert: other nodes will reject"},
+		"foreign":  {m.file(), issue(t, other, "node-a", time.Now()), 2, "unknown authority"},
+		"expired":  {m.file(), issue(t, ca, "node-a", time.Now().AddDate(-1, 0, 0)), 2, "expired"},
+		"expiring": {m.file(), issue(t, ca, "node-a", time.Now().AddDate(0, 0, -80)), 0, "expires soon"},
+		"empty":    {m.file(), []byte("x"), 2, "tls.cert"},
 	} {
 		if err := os.WriteFile(m.credentials().Node(), tt.certificate, 0o600); err != nil {
 			t.Fatal(err)
@@ -427,7 +427,7 @@ func TestValidateReadsCertificates(t *testing.T) {
 	if err := os.RemoveAll(filepath.Join(m.dir, "data")); err != nil {
 		t.Fatal(err)
 	}
-	if r := fairlead(t, "validate", m.file()); r.code != 0 || !strings.Contains(r.out, "cannot be examined here") {
+	if r := fairlead(t, "validate", m.file()); r.code != 0 || !strings.Contains(r.out, "cannot read the certificates") {
 		t.Errorf("on another machine: %d %q", r.code, r.out)
 	}
 }

@@ -15,7 +15,7 @@ type overlays struct{ values, set []string }
 
 func (o *overlays) flags(cmd *cobra.Command) {
 	cmd.Flags().StringArrayVar(&o.values, "values", nil, "file with values that override the deployment's, such as test.yaml; repeatable")
-	cmd.Flags().StringArrayVar(&o.set, "set", nil, "override one value, as KEY=VALUE, such as send_ports.erp.endpoint.address=test.example:21; repeatable")
+	cmd.Flags().StringArrayVar(&o.set, "set", nil, "override one value, as KEY=VALUE, such as send_ports.erp.endpoint.user=test; repeatable")
 	must(cmd.MarkFlagFilename("values", "yaml", "yml", "toml", "json"))
 }
 

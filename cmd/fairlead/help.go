@@ -83,8 +83,8 @@ func wrap(text string, columns int) string {
 // unbreakable matches a word. A command in backquotes counts as one word.
 var unbreakable = regexp.MustCompile("(?:`[^`]*`|\\S)+")
 
-// hangingIndent returns first followed by text, wrapped to columns. Continuation lines are aligned with
-// the text, or indented less if that would leave little room.
+// hangingIndent returns first followed by text, wrapped to columns. Continuation lines are aligned
+// with the text, or indented less if that would leave little room.
 func hangingIndent(first, text string, columns int) string {
 	at := utf8.RuneCountInString(first)
 	indent := strings.Repeat(" ", min(at, columns*9/20))

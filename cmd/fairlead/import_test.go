@@ -8,7 +8,7 @@ import (
 
 func TestImportBindingsPrintsOnlyDeploymentToStdout(t *testing.T) {
 	r := fairlead(t, "import", "bindings", "--timezone", "Europe/Paris", "--clustered", "SendHost", "../../runtime/bindings/testdata/estate.xml")
-	if r.code != 0 || !strings.HasPrefix(r.out, "# Made from") || !strings.Contains(r.out, "# Receive locations begin when this is deployed.") || !strings.Contains(r.out, "send-host:\n    clustered: true") {
+	if r.code != 0 || !strings.HasPrefix(r.out, "# Generated from") || !strings.Contains(r.out, "# Receive locations start as soon as this file is deployed.") || !strings.Contains(r.out, "send-host:\n    clustered: true") {
 		t.Errorf("exit %d, printed\n%s", r.code, r.out)
 	}
 	for _, want := range []string{"estate.xml:4: orchestration Estate.Processes.Approve", "fairlead secret set shop-at-pop-example"} {

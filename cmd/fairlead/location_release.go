@@ -40,14 +40,14 @@ you must decide how to treat the unknown items at each source:
   --as delivered  Do not send them. They are deleted, moved or kept, as after a delivery.
                   Items that arrive later are sent.
 
---as delivered cannot be undone, so it first lists the items. On a terminal it asks for
-confirmation; in a script it continues. --dry-run only lists them.`,
+Treating items as delivered cannot be undone, so the command lists them first. On a terminal it
+asks for confirmation; in a script it continues. --dry-run only lists them.`,
 		Example: `  fairlead location release supplier-orders --as new
   fairlead location release --all --as delivered --dry-run`,
 		ValidArgsFunction: c.complete(locationNames),
 		RunE:              r.run,
 	}
-	cmd.Flags().StringVar(&r.as, "as", "", "new or delivered: how to treat the items at the source")
+	cmd.Flags().StringVar(&r.as, "as", "", "how to treat the items at the source: new or delivered")
 	cmd.Flags().BoolVar(&r.all, "all", false, "release all held locations")
 	cmd.Flags().BoolVar(&r.dry, "dry-run", false, "only list the items that would be affected")
 	cmd.Flags().BoolVarP(&r.yes, "yes", "y", false, "do not ask for confirmation")

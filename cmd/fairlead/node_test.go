@@ -136,8 +136,8 @@ func TestEventsSince(t *testing.T) {
 
 func TestEventsDescribeInternalSecrets(t *testing.T) {
 	for text, want := range map[string]string{
-		"bank, by order":         "bank, by order",
-		".credentials, by order": "internal node certificates or keys, by order",
+		"bank, by an operator":         "bank, by an operator",
+		".credentials, by an operator": "internal node certificates or keys, by an operator",
 	} {
 		if got := eventText(api.Event{Kind: "secret-set", Text: text}); got != want {
 			t.Errorf("%s: got %q, want %q", text, got, want)

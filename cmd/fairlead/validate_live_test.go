@@ -71,7 +71,7 @@ send_ports:
 		"receive location good (file)\n", "  would be picked up: 2\n    a.edi (5 bytes, ", "    and 1 more\n", "  skipped: 1: pattern \"*.edi\"\n    c.txt\n",
 		"receive location hangs (ftp)\n  error: timed out after 2s", "error: on this machine: password: environment variable FAIRLEAD_TEST_NONE",
 		"--set receive_locations.secret.endpoint.PROPERTY='${env:NAME}'",
-		"send port out (file)\n  error: look: look at ",
+		"send port out (file)\n  error: examine: stat ",
 	} {
 		if !strings.Contains(r.out, want) {
 			t.Errorf("output lacks %q:\n%s", want, r.out)

@@ -22,10 +22,10 @@ func explainUnwritableDisks(s *api.Status, missing []string) {
 	}
 }
 
-// flagCopiedDataDirs raises the alert for copied data directories if the cluster may have lost commits.
-// That is the case if a majority of the voters run on copies, and none of those directories was
-// still in use when the first copy was started. Moving nodes to new disks one at a time raises
-// no alert.
+// flagCopiedDataDirs raises the alert for copied data directories if the cluster may have lost
+// commits. That is the case if a majority of the voters run on copies, and none of those
+// directories was still in use when the first copy was started. Moving nodes to new disks one at a
+// time raises no alert.
 func flagCopiedDataDirs(nodes []api.NodeStatus, voters int, events []*pb.Event, now time.Time) {
 	copies, first := map[string]*api.DataDirCopy{}, now
 	for i := range nodes {

@@ -181,8 +181,8 @@ func (x *items) message(i ledger.Item) api.Message {
 	return m
 }
 
-// missingFromSource returns the content location of a suspended item whose reason says that it has left
-// its source, and "" otherwise. Every version writes these exact phrases to the ledger; see
+// missingFromSource returns the content location of a suspended item whose reason says that it has
+// left its source, and "" otherwise. Every version writes these exact phrases to the ledger; see
 // package exchange.
 func missingFromSource(reason string) string {
 	if strings.Contains(reason, "it is not at the source any more") || strings.Contains(reason, "it is not listed at its source any more") {

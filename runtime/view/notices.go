@@ -12,7 +12,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 )
 
-// incidentAlertPeriod is how long an alert about a past incident lasts unless an operator acknowledges it.
+// incidentAlertPeriod is how long an alert about a past incident lasts unless an operator
+// acknowledges it.
 const incidentAlertPeriod = 24 * time.Hour
 
 // addRecentNotices adds the notices that raise an alert to a port's status.
